@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -38,7 +39,10 @@ func (a *api) keptOf(ctx context.Context, done *Response) *apiv1.RequestInfo {
 	if done.Kept == [16]byte{} {
 		return nil
 	}
-	k, there := a.node.ledger.row(done.Kept)
+	k, there, err := a.node.ledger.row(ctx, done.Kept)
+	if err != nil { // what became of it is told all the same
+		return &apiv1.RequestInfo{Id: idText(done.Kept), Fate: done.Fate.String()}
+	}
 	if !there {
 		return nil
 	}
@@ -68,9 +72,11 @@ func (a *api) Requests(ctx context.Context, q *apiv1.RequestsRequest) (*apiv1.Re
 		return nil, model.Errorf(model.KindInvalid, "wait goes with the ID of a request")
 	}
 	out := &apiv1.RequestsResponse{}
-	for _, k := range a.node.ledger.all(q.GetEnded()) {
+	for k, err := range a.node.ledger.behind(ctx, last, q.GetEnded()) {
 		switch {
-		case last != nil && newestFirst(&k, last) <= 0 || !a.maySee(ctx, &k):
+		case err != nil:
+			return nil, err
+		case !a.maySee(ctx, &k):
 		case len(out.GetRequests()) == limit:
 			out.More = true
 			return out, nil
@@ -82,7 +88,7 @@ func (a *api) Requests(ctx context.Context, q *apiv1.RequestsRequest) (*apiv1.Re
 }
 
 // lastRead is the request behind which a page begins, nil for the first page. It may have ended since the page before, and be in no list of open ones any more.
-func (a *api) lastRead(ctx context.Context, after string) (*kept, error) {
+func (a *api) lastRead(ctx context.Context, after string) (*store.Ledger, error) {
 	if after == "" {
 		return nil, nil //nolint:nilnil // the first page is behind none
 	}
@@ -90,13 +96,16 @@ func (a *api) lastRead(ctx context.Context, after string) (*kept, error) {
 	if err != nil {
 		return nil, err
 	}
-	k, there := a.node.ledger.row(id)
+	k, there, err := a.node.ledger.row(ctx, id)
+	if err != nil {
+		return nil, err
+	}
 	if !there || !a.maySee(ctx, &k) {
 		return nil, &model.Error{
 			Kind: model.KindInvalid, Detail: fmt.Sprintf("%s is no cursor: no request that you may see has this ID any more", idText(id)), Remedy: "begin with the first page again",
 		}
 	}
-	return &k, nil
+	return &k.Ledger, nil
 }
 
 // oneRequest is what is known of a request; with wait once it has ended, or shortly before the caller's deadline.
@@ -113,9 +122,12 @@ func (a *api) oneRequest(ctx context.Context, text string, wait bool) (*apiv1.Re
 			cancel()
 			waiting, cancel = context.WithTimeout(ctx, min(attemptTime, left-min(mostMargin, left/10)))
 		}
-		k, _ = a.node.ledger.await(waiting, id)
+		a.node.ledger.await(waiting, id)
 		cancel()
 		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		if k, _, err = a.node.ledger.row(ctx, id); err != nil {
 			return nil, err
 		}
 		if !a.maySee(ctx, &k) {
@@ -132,17 +144,16 @@ func (a *api) requestNamed(ctx context.Context, text string) (kept, error) {
 		if err != nil {
 			return kept{}, &model.Error{Kind: model.KindInvalid, Detail: "the ID of a request has 32 hexadecimal digits, of which the first four or more do", Remedy: "see banyan requests --all"}
 		}
-		if k, there := a.node.ledger.row(id); there && a.maySee(ctx, &k) {
-			return k, nil
+		if k, there, err := a.node.ledger.row(ctx, id); err != nil || there && a.maySee(ctx, &k) {
+			return k, err
 		}
 		return kept{}, noRequest()
 	}
-	var found []kept
-	for _, k := range a.node.ledger.all(true) {
-		if strings.HasPrefix(idText(k.ID), strings.ToLower(text)) && a.maySee(ctx, &k) {
-			found = append(found, k)
-		}
+	found, err := a.node.ledger.beginning(ctx, text)
+	if err != nil {
+		return kept{}, err
 	}
+	found = slices.DeleteFunc(found, func(k kept) bool { return !a.maySee(ctx, &k) })
 	switch len(found) {
 	case 0:
 		return kept{}, noRequest()
@@ -178,7 +189,9 @@ func (a *api) CancelRequest(ctx context.Context, q *apiv1.CancelRequestRequest) 
 	if err := a.node.ledger.cancel(ctx, who, id); err != nil {
 		return nil, err
 	}
-	k, _ = a.node.ledger.row(id)
+	if k, _, err = a.node.ledger.row(ctx, id); err != nil {
+		return nil, err
+	}
 	return a.requestInfo(ctx, &k), nil
 }
 
@@ -269,10 +282,15 @@ func (a *api) functionOf(k *kept) *model.Function {
 func (l *ledger) cancel(ctx context.Context, who access.Principal, id store.RequestID) error {
 	l.turn.Lock()
 	defer l.turn.Unlock()
-	k, _ := l.row(id)
+	open := l.open(id)
+	k, _, err := l.row(ctx, id)
 	switch {
+	case err != nil:
+		return err
 	case k.Fate.Ended():
 		return &model.Error{Kind: model.KindConflict, Detail: "it has ended: it is " + k.Fate.String()}
+	case !open: // forgotten, or on the disk a moment before it is taken up
+		return noRequest()
 	case k.Role != store.RoleMade:
 		return &model.Error{Kind: model.KindConflict, Detail: "it was not made here", Remedy: "cancel it at the node where it was made"}
 	case k.Doubt || k.Fate != model.FatePending:

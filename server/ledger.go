@@ -1,12 +1,9 @@
 package server
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -22,7 +19,7 @@ import (
 )
 
 // ledger is what this node knows of requests that are sent until they are answered: those made here, which it sends, those that pass, and those that
-// it does itself. What it knows is on disk before anything is done by it.
+// it does itself. What it knows is on disk before anything is done by it, and only what has not ended is in memory as well.
 //
 // Only the node where a request was made sends it again. Its fate is done or failed when its owner said so, expired when it certainly was
 // not done in its time, and unknown when nobody can say. It is not done twice, unless its owner declares it idempotent or was put back to before it
@@ -38,9 +35,9 @@ type ledger struct {
 
 	turn sync.Mutex // held while a request that was made here is looked at and taken further
 
-	mu      sync.Mutex // guards the rest
-	rows    map[store.RequestID]*kept
-	changed chan struct{} // closed when a row changes
+	mu      sync.Mutex                // guards the rest
+	rows    map[store.RequestID]*kept // the open ones; a row is replaced, never changed
+	changed chan struct{}             // closed when a row changes
 	doing   map[store.RequestID]bool
 	tend    func(store.RequestID) // sends a request until it has ended; nil while the node does not run
 }
@@ -66,9 +63,9 @@ const (
 
 var errHeld = errors.New("judged, and not done")
 
-// load reads what is kept.
+// load reads the requests that are open.
 func (l *ledger) load(ctx context.Context) error {
-	rows, err := l.store.Ledger(ctx)
+	rows, err := l.store.LedgerOpen(ctx)
 	if err != nil {
 		return err
 	}
@@ -119,35 +116,6 @@ func (l *ledger) rowOf(who access.Principal, q *Request, role store.Role, fate m
 	return row
 }
 
-// row is what is known of a request.
-func (l *ledger) row(id store.RequestID) (kept, bool) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if k := l.rows[id]; k != nil {
-		return *k, true
-	}
-	return kept{}, false
-}
-
-// all are the requests of the ledger, the newest first.
-func (l *ledger) all(ended bool) []kept {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	var all []kept
-	for _, k := range l.rows {
-		if ended || !k.Fate.Ended() {
-			all = append(all, *k)
-		}
-	}
-	slices.SortFunc(all, func(a, b kept) int { return newestFirst(&a, &b) })
-	return all
-}
-
-// newestFirst is the order of lists. Nothing that it looks at changes while a request is known.
-func newestFirst(a, b *kept) int {
-	return cmp.Or(cmp.Compare(b.Made, a.Made), bytes.Compare(a.ID[:], b.ID[:]))
-}
-
 // put commits a row, and with it what else belongs to it. Whoever gave up meanwhile does not keep it from being known.
 func (l *ledger) put(ctx context.Context, row store.Ledger, with ...store.Change) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), recordWait)
@@ -165,7 +133,11 @@ func (l *ledger) show(row *store.Ledger, waits *model.Error) {
 	shown.Body, shown.Result = nil, nil
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.rows[row.ID] = shown
+	if row.Fate.Ended() {
+		delete(l.rows, row.ID)
+	} else {
+		l.rows[row.ID] = shown
+	}
 	close(l.changed)
 	l.changed = make(chan struct{})
 }
@@ -179,9 +151,6 @@ func (l *ledger) room(row *store.Ledger) error {
 	}
 	ofOne, made, ofLink := 0, 0, 0
 	for _, k := range l.rows {
-		if k.Fate.Ended() {
-			continue
-		}
 		switch {
 		case k.Link != "" && k.Link == row.Link:
 			ofLink++
@@ -206,26 +175,6 @@ func (l *ledger) room(row *store.Ledger) error {
 		return full(mostOpen, "of this node")
 	}
 	return nil
-}
-
-// await waits until a request has ended, and says whether it has.
-func (l *ledger) await(ctx context.Context, id store.RequestID) (kept, bool) {
-	for {
-		l.mu.Lock()
-		k, changed := l.rows[id], l.changed
-		l.mu.Unlock()
-		if k == nil {
-			return kept{}, false
-		}
-		if k.Fate.Ended() {
-			return *k, true
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return *k, false
-		}
-	}
 }
 
 // problemOfRow is what stands in a row, nil for nothing.

@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -10,7 +11,7 @@ import (
 )
 
 // TestLedgerForgetsAFlood keeps more requests that came over one link and were refused than are remembered: the ledger goes back to its size at once, and what
-// was made here, which is older, is still known.
+// was made here, which is older, is still known. None of them takes memory.
 func TestLedgerForgetsAFlood(t *testing.T) {
 	n := makeNode(t, "hq")
 	now := model.TimeOf(time.Now())
@@ -28,15 +29,25 @@ func TestLedgerForgetsAFlood(t *testing.T) {
 	if err := n.ledger.put(t.Context(), mine); err != nil {
 		t.Fatal(err)
 	}
-	n.ledger.mu.Lock()
+	var flood []store.Change
 	for i := range mostLedger + 3000 {
-		l := row(i, fmt.Sprint("link", i%8/7), now-model.Time(i))
-		n.ledger.rows[l.ID] = &kept{Ledger: l}
+		flood = append(flood, row(i, fmt.Sprint("link", i%8/7), now-model.Time(i)))
 	}
-	n.ledger.mu.Unlock()
+	for changes := range slices.Chunk(flood, 1000) {
+		if _, err := n.router.commits.Do(t.Context(), store.Commit{Changes: changes}); err != nil {
+			t.Fatal(err)
+		}
+		n.ledger.wrote(changes)
+	}
+	if held := len(n.ledger.openBehind(nil)); held > 0 {
+		t.Errorf("%d requests that have ended are in memory", held)
+	}
 	n.ledger.sweep(t.Context())
 	counts := map[string]int{}
-	for _, k := range n.ledger.all(true) {
+	for k, err := range n.ledger.behind(t.Context(), nil, true) {
+		if err != nil {
+			t.Fatal(err)
+		}
 		counts[k.Link]++
 	}
 	if counts[""] != 1 || counts["link0"] != mostLedgerOf || counts["link1"] != (mostLedger+3000)/8 {

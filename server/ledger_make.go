@@ -17,7 +17,11 @@ import (
 
 // make keeps a request of somebody who is logged in here, and waits a moment for its fate. It is judged first as if it were sent now.
 func (l *ledger) make(ctx context.Context, who access.Principal, q *Request) (Response, error) {
-	if known, there := l.row(q.ID); there {
+	known, there, err := l.row(ctx, q.ID)
+	if err != nil {
+		return Response{}, err
+	}
+	if there {
 		if known.Role != store.RoleMade || subtle.ConstantTimeCompare(known.Digest, l.router.digest(who, q)) != 1 {
 			return Response{}, model.Errorf(model.KindInvalid, "the ID of this request was used for another one: each request has an ID of its own")
 		}
@@ -31,7 +35,6 @@ func (l *ledger) make(ctx context.Context, who access.Principal, q *Request) (Re
 		return Response{}, err
 	}
 	row := l.rowOf(who, q, store.RoleMade, model.FatePending)
-	var err error
 	if row.Account, err = l.accountOf(ctx, who); err != nil {
 		return Response{}, err
 	}
@@ -149,8 +152,14 @@ func (l *ledger) answer(ctx context.Context, q *Request) (Response, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	k, ended := l.await(ctx, q.ID)
-	if !ended {
+	l.await(ctx, q.ID)
+	k, _, err := l.row(ctx, q.ID)
+	if err != nil {
+		return Response{Kept: q.ID}, &model.Error{
+			Kind: model.KindUnknownFate, Detail: "it has ended, and how cannot be read", Err: err, Remedy: "look again: banyan requests show " + idText(q.ID),
+		}
+	}
+	if !k.Fate.Ended() {
 		return Response{Fate: k.Fate, Kept: q.ID}, nil
 	}
 	response, err := l.outcome(context.WithoutCancel(ctx), &k)

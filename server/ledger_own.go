@@ -50,12 +50,15 @@ func (l *ledger) own(ctx context.Context, who access.Principal, q *Request) (Res
 // do carries a request out. What came over a link goes on when the neighbour is gone.
 func (l *ledger) do(ctx context.Context, who access.Principal, q *Request) (Response, error) {
 	row := l.rowOf(who, q, store.RoleOwner, model.FateStarted)
-	if known, there := l.row(q.ID); there {
+	known, there, err := l.row(ctx, q.ID)
+	if err != nil {
+		return Response{Fate: model.FatePending}, err
+	}
+	if there {
 		row.Made, row.Attempts = known.Made, known.Attempts
 	}
 	row.Attempts = max(row.Attempts, q.Attempt) + 1
 	if who.Link == "" {
-		var err error
 		if row.Account, err = l.accountOf(ctx, who); err != nil {
 			return Response{}, err
 		}

@@ -14,7 +14,10 @@ import (
 // pass hands a request of a neighbour on, and keeps that it was here and what its owner said of it. It goes on when the neighbour is gone, so that
 // this node hears the answer.
 func (l *ledger) pass(ctx context.Context, who access.Principal, q *Request) (Response, error) {
-	known, there := l.row(q.ID)
+	known, there, err := l.row(ctx, q.ID)
+	if err != nil {
+		return Response{Fate: model.FatePending}, err
+	}
 	if there && (known.Role != store.RolePassed || known.Link != who.Link) {
 		return Response{}, model.Errorf(model.KindInvalid, "the ID of this request was used for another one: each request has an ID of its own")
 	}
@@ -62,7 +65,11 @@ func (l *ledger) heardOf(ctx context.Context, row store.Ledger, h *heard) {
 	case fate == model.FateNone:
 		fate = model.FateSent
 	}
-	now, there := l.row(row.ID)
+	now, there, err := l.row(ctx, row.ID)
+	if err != nil {
+		l.log.Warn("the fate of a request that passed could not be read", "request", idText(row.ID), "error", err)
+		return
+	}
 	if there && (now.Fate.Ended() && !fate.Ended() || now.Fate == fate) || fate == model.FatePending && h.owner.IsZero() && h.handed {
 		return // nothing new, or what could not be asked
 	}

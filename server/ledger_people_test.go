@@ -136,7 +136,7 @@ func TestRequestOutlivesATokenNotRead(t *testing.T) {
 	stopped, stop := context.WithCancel(t.Context())
 	stop()
 	again.ledger.try(stopped, q.ID)
-	if k, _ := again.ledger.row(q.ID); k.Fate != model.FatePending {
+	if k, _ := again.ledger.openRow(q.ID); k.Fate != model.FatePending {
 		t.Errorf("it is %s: %v", k.Fate, problemOfRow(&k.Ledger))
 	}
 	judged := func(ctx context.Context, want string) {

@@ -31,7 +31,7 @@ func (l *ledger) Run(ctx context.Context) error {
 	l.tend = func(id store.RequestID) { work.Go(func() { l.follow(ctx, id, slots) }) }
 	var open []store.RequestID
 	for id, k := range l.rows {
-		if k.Role == store.RoleMade && !k.Fate.Ended() {
+		if k.Role == store.RoleMade {
 			open = append(open, id)
 		}
 	}
@@ -66,8 +66,8 @@ func (l *ledger) follow(ctx context.Context, id store.RequestID, slots chan stru
 		began := model.TimeOf(l.now())
 		l.try(ctx, id)
 		<-slots
-		k, there := l.row(id)
-		if !there || k.Fate.Ended() || ctx.Err() != nil {
+		k, open := l.openRow(id)
+		if !open || ctx.Err() != nil {
 			return
 		}
 		path, _ := model.ParsePath(k.Path)
@@ -103,8 +103,8 @@ func (l *ledger) rest(ctx context.Context, k *kept, path model.Path, wait time.D
 
 // try looks what became of a request, and sends it where it is not done.
 func (l *ledger) try(ctx context.Context, id store.RequestID) {
-	k, there := l.row(id)
-	if !there || k.Fate.Ended() || ctx.Err() != nil {
+	k, open := l.openRow(id)
+	if !open || ctx.Err() != nil {
 		return
 	}
 	c := course{fate: k.Fate, doubt: k.Doubt, owner: k.Owner, attempts: k.Attempts}
@@ -157,8 +157,8 @@ func (l *ledger) endOf(k *kept) error {
 
 // open reports whether a request has not ended, as it may have while its fate was looked for.
 func (l *ledger) open(id store.RequestID) bool {
-	k, there := l.row(id)
-	return there && !k.Fate.Ended()
+	_, open := l.openRow(id)
+	return open
 }
 
 // again is who asks for a kept request, as they are now, and what they ask for.

@@ -43,7 +43,10 @@ func (n *linkedNode) fate(id [16]byte, want model.Fate) kept {
 	n.t.Helper()
 	deadline := time.Now().Add(20 * time.Second)
 	for {
-		k, there := n.ledger.row(id)
+		k, there, err := n.ledger.row(n.t.Context(), id)
+		if err != nil {
+			n.t.Fatal(err)
+		}
 		if there && k.Fate == want {
 			return k
 		}
@@ -95,7 +98,7 @@ func TestKeptRequestIsDoneWhenTheOwnerIsBack(t *testing.T) {
 	}
 	n.hq.stop()
 	n.hq.start("hq")
-	if k, there := n.hq.ledger.row(set.Kept); !there || k.Fate.Ended() {
+	if k, there := n.hq.ledger.openRow(set.Kept); !there || k.Fate.Ended() {
 		t.Fatalf("after a restart: %v", k)
 	}
 	// HQ has another port now: north is told, as somebody who administers it would.

@@ -142,35 +142,6 @@ func (t *Transaction) forgetLedger(c *ForgetLedger) error {
 	return nil
 }
 
-// Ledger is what is known of requests, without their bodies and results, those made first before others. It sees what is on disk.
-func (s *Store) Ledger(ctx context.Context) ([]Ledger, error) {
-	rows, err := s.reader.QueryContext(ctx, `SELECT id, role, fate, who, person, link, account, digest, operation, path, name, made, until, since, attempts, doubt,
-		owner_ordinal, owner_random, owner_number, via, problem FROM ledger ORDER BY made, id`)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { _ = rows.Close() }()
-	var all []Ledger
-	for rows.Next() {
-		var l Ledger
-		var id []byte
-		var ordinal, random, number int64
-		var via string
-		err := rows.Scan(&id, &l.Role, &l.Fate, &l.Who, &l.Person, &l.Link, &l.Account, &l.Digest, &l.Operation, &l.Path, &l.Name, &l.Made, &l.Until, &l.Since,
-			&l.Attempts, &l.Doubt, &ordinal, &random, &number, &via, &l.Problem)
-		if err != nil {
-			return nil, err
-		}
-		if l.ID, err = toRequestID(id); err != nil {
-			return nil, err
-		}
-		l.Owner = model.Position{Epoch: model.Epoch{Ordinal: uint64(ordinal), Random: uint64(random)}, Number: uint64(number)}
-		l.Via = viaOf(via)
-		all = append(all, l)
-	}
-	return all, rows.Err()
-}
-
 // LedgerContent is what a request asks for and what was answered, as they were sealed; false where nothing is known of it.
 func (s *Store) LedgerContent(ctx context.Context, id RequestID) (body, result []byte, known bool, err error) {
 	err = s.reader.QueryRowContext(ctx, "SELECT body, result FROM ledger WHERE id = ?1", id[:]).Scan(&body, &result)

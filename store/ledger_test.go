@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"banyan/model"
@@ -29,7 +30,7 @@ func TestLedger(t *testing.T) {
 	row.Via, row.Problem = []string{"north", "berlin"}, []byte("problem")
 	n.do(row)
 	n = n.reopen()
-	known, err := n.Ledger(t.Context())
+	known, err := n.LedgerOpen(t.Context())
 	if diff := cmp.Diff([]Ledger{row}, known); diff != "" || err != nil {
 		t.Errorf("%v, (-want +got):\n%s", err, diff)
 	}
@@ -61,7 +62,67 @@ func TestLedger(t *testing.T) {
 		}
 	}
 	n.do(ForgetLedger{IDs: []RequestID{id}})
-	if known, err := n.Ledger(t.Context()); len(known) != 0 || err != nil {
+	if known, there, err := n.LedgerOf(t.Context(), id); there || err != nil {
 		t.Errorf("after it was forgotten: %v, %v", known, err)
+	}
+}
+
+// TestLedgerSurplus: what is old goes, then the oldest of a link that has too many, then the oldest of all, and never one that has not ended.
+func TestLedgerSurplus(t *testing.T) {
+	n := openNode(t, Config{Dir: t.TempDir()})
+	for i, row := range []Ledger{
+		{Fate: model.FateSent, Link: "north"},
+		{Fate: model.FateDone},
+		{Fate: model.FateDone, Until: 100},
+		{Fate: model.FateFailed, Link: "north"},
+		{Fate: model.FateUnknown, Link: "north"},
+		{Fate: model.FateDone, Link: "south"},
+	} {
+		row.ID, row.Role, row.Since = RequestID{byte(i + 1)}, RoleOwner, model.Time(i+1)
+		n.do(row)
+	}
+	for bounds, want := range map[LedgerBounds][]byte{
+		{Most: 6, MostOfLink: 3}:           nil,
+		{Since: 4, Most: 6, MostOfLink: 3}: {2},
+		{Since: 4, Most: 5, MostOfLink: 3}: {2},
+		{Most: 6, MostOfLink: 2}:           {4},
+		{Most: 6, MostOfLink: 1}:           {4, 5},
+		{Most: 5, MostOfLink: 2}:           {4},
+		{Most: 3, MostOfLink: 2}:           {2, 3, 4},
+		{}:                                 {2, 3, 4, 5, 6},
+	} {
+		gone, err := n.LedgerSurplus(t.Context(), bounds)
+		var got []byte
+		for _, id := range gone {
+			got = append(got, id[0])
+		}
+		if slices.Sort(got); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("within %+v go %v, want %v: %v", bounds, got, want, err)
+		}
+	}
+}
+
+// TestLedgerInOrder goes through more than a page of requests, of which some were made at once.
+func TestLedgerInOrder(t *testing.T) {
+	n := openNode(t, Config{Dir: t.TempDir()})
+	var rows []Change
+	for i := range 2*ledgerPage + 1 {
+		rows = append(rows, Ledger{ID: RequestID{1, byte(i >> 8), byte(i)}, Role: RoleOwner, Fate: model.FateDone, Made: model.Time(1000 - i/7)})
+	}
+	n.do(rows...)
+	third := rows[2].(Ledger)
+	for last, at := range map[*Ledger]int{nil: 0, &third: 3} {
+		for row, err := range n.LedgerBehind(t.Context(), last) {
+			if err != nil || at == len(rows) || row.ID != rows[at].(Ledger).ID {
+				t.Fatalf("request %d is %x: %v", at, row.ID, err)
+			}
+			at++
+		}
+		if at != len(rows) {
+			t.Errorf("they end at %d of %d", at, len(rows))
+		}
+	}
+	if found, err := n.LedgerBeginning(t.Context(), []byte{1, 1}); len(found) != 256 || err != nil {
+		t.Errorf("%d begin alike, want 256: %v", len(found), err)
 	}
 }
