@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"runtime"
+	"runtime/pprof"
 	"syscall"
 	"time"
 
@@ -18,8 +20,9 @@ import (
 
 // Environment of a node's process.
 const (
-	leafVariable = "SOAK_LEAF" // how long certificates of links live
-	leakVariable = "SOAK_LEAK" // what the process loses on purpose, to prove that it is seen: goroutines, files, memory
+	leafVariable  = "SOAK_LEAF"  // how long certificates of links live
+	leakVariable  = "SOAK_LEAK"  // what the process loses on purpose, to prove that it is seen: goroutines, files, memory
+	heapsVariable = "SOAK_HEAPS" // a directory for profiles of the heap, which say what it is that grows
 )
 
 // serve runs a node.
@@ -46,8 +49,28 @@ func serve(config string) error {
 	if err != nil {
 		return err
 	}
+	go profileHeap(ctx, os.Getenv(heapsVariable), file.Name)
 	go leak(ctx, os.Getenv(leakVariable))
 	return node.Run(ctx)
+}
+
+// profileHeap writes a profile of the heap into dir each minute, named by node, process and minute of its life. Without a dir it does nothing.
+func profileHeap(ctx context.Context, dir, node string) {
+	if dir == "" {
+		return
+	}
+	for minute := 1; ctx.Err() == nil; minute++ {
+		wait(ctx, time.Minute)
+		runtime.GC() // a profile is as old as the last collection
+		file, err := os.Create(filepath.Join(dir, fmt.Sprintf("%s-%d-%03d.heap", node, os.Getpid(), minute)))
+		if err == nil {
+			err = errors.Join(pprof.WriteHeapProfile(file), file.Close())
+		}
+		if err != nil {
+			fmt.Fprintln(os.Stderr, "no more profiles of the heap:", err)
+			return
+		}
+	}
 }
 
 // leak loses something as long as the node runs.
