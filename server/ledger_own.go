@@ -63,13 +63,16 @@ func (l *ledger) do(ctx context.Context, who access.Principal, q *Request) (Resp
 			return Response{}, err
 		}
 	}
-	if err := l.room(&row); err != nil {
+	if err := l.room(&row); err != nil && !there {
 		return Response{Fate: model.FatePending}, err
 	}
 	if !l.begin(q.ID) {
 		return Response{Fate: model.FateStarted}, nil
 	}
 	defer l.end(q.ID)
+	if response, err, known := l.before(ctx, who, q, l.idempotent(q)); known { // it came twice, and the other one began and ended since it was looked for
+		return response, err
+	}
 	if who.Link != "" {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), ownTime)

@@ -40,7 +40,7 @@ func (l *ledger) pass(ctx context.Context, who access.Principal, q *Request) (Re
 		row.Made, row.Attempts, row.Via = known.Made, known.Attempts, known.Via
 	}
 	row.Attempts++
-	if err := l.room(&row); err != nil {
+	if err := l.room(&row); err != nil && !there {
 		return Response{Fate: model.FatePending}, err
 	}
 	if err := l.put(ctx, row); err != nil {
@@ -66,7 +66,7 @@ func (l *ledger) heardOf(ctx context.Context, row store.Ledger, h *heard) {
 		fate = model.FateSent
 	}
 	now, there, err := l.row(ctx, row.ID)
-	if err != nil {
+	if err != nil && !fate.Ended() { // it must not take the place of an end
 		l.log.Warn("the fate of a request that passed could not be read", "request", idText(row.ID), "error", err)
 		return
 	}

@@ -285,3 +285,19 @@ func TestKeptRequestIsSealed(t *testing.T) {
 		t.Error("the device is not there")
 	}
 }
+
+// TestRequestThatCameTwice: both were looked for before either began, and one has ended when the other goes on. That one is told what became of it, and writes nothing.
+func TestRequestThatCameTwice(t *testing.T) {
+	n := startNode(t)
+	q := setRequest("/system", "log_level", model.String("error"))
+	q.ID, q.Until = store.RequestID{7}, model.TimeOf(time.Now().Add(time.Hour))
+	twin := q
+	first, err := n.ledger.own(t.Context(), n.admin(), &q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.ledger.reached = func(step string) { t.Errorf("the second one came as far as %s", step) }
+	if second, err := n.ledger.do(t.Context(), n.admin(), &twin); err != nil || second.Fate != model.FateDone || second.Revision != first.Revision {
+		t.Errorf("the first gave %+v, the second %+v, %v", first, second, err)
+	}
+}

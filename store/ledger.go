@@ -55,7 +55,7 @@ type Ledger struct {
 	Result    []byte   // sealed
 }
 
-// ForgetLedger forgets requests.
+// ForgetLedger forgets requests that have ended. One that was sent again meanwhile stays.
 type ForgetLedger struct{ IDs []RequestID }
 
 func (Ledger) change()       {}
@@ -135,7 +135,7 @@ func bytesOf(b []byte) []byte {
 
 func (t *Transaction) forgetLedger(c *ForgetLedger) error {
 	for _, id := range c.IDs {
-		if err := t.exec("DELETE FROM ledger WHERE id = ?1", id[:]); err != nil {
+		if err := t.exec("DELETE FROM ledger WHERE id = ?1 AND fate >= ?2", id[:], int64(model.FateDone)); err != nil {
 			return err
 		}
 	}

@@ -29,6 +29,7 @@ func TestLedger(t *testing.T) {
 	row.Owner = model.Position{Epoch: model.Epoch{Ordinal: 7, Random: 1 << 63}, Number: 12}
 	row.Via, row.Problem = []string{"north", "berlin"}, []byte("problem")
 	n.do(row)
+	n.do(ForgetLedger{IDs: []RequestID{id}}) // it has not ended, and stays
 	n = n.reopen()
 	known, err := n.LedgerOpen(t.Context())
 	if diff := cmp.Diff([]Ledger{row}, known); diff != "" || err != nil {
