@@ -68,6 +68,7 @@ type EventLog struct {
 	last     atomic.Int64  // key of the newest event
 	numbered atomic.Uint64 // number of the newest own one
 	total    atomic.Uint64 // how many were ever kept, those of other nodes included
+	severe   lastSevere
 	chain    atomic.Pointer[model.Chain]
 
 	covering sync.RWMutex // guards what is known of other nodes' numbers

@@ -39,6 +39,9 @@ func (l *EventLog) read(ctx context.Context, of model.EventRange, most int) (*Pi
 	piece := &Piece{CountedRange: model.CountedRange{EventRange: of}}
 	var read []model.KeptEvent
 	for _, s := range l.stretches(of) {
+		if l.severe.noneAfter(s.from-1, of.Least) {
+			continue
+		}
 		events, damaged, through, err := s.numbered(ctx, of.First, piece.Last, of.Least, most)
 		if errors.Is(err, errSegmentGone) {
 			continue

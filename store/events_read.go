@@ -58,7 +58,10 @@ func (l *EventLog) Read(ctx context.Context, q EventQuery) (*EventPage, error) {
 	}
 	// What is committed meanwhile can be read, but nobody can say yet whose it is: it is for the next page.
 	q.Before = min(q.Before, l.Last()+1)
-	segments := l.between(q.After, q.Before)
+	var segments []*segment
+	if !l.severe.noneAfter(q.After, q.Least) {
+		segments = l.between(q.After, q.Before)
+	}
 	if q.Newest {
 		slices.Reverse(segments)
 	}

@@ -139,6 +139,7 @@ func (w *segmentWriter) undo(before *segmentWriter, known int) {
 
 // show lets everybody know what was committed.
 func (l *EventLog) show(w *segmentWriter) {
+	l.severe.note(w.now)
 	w.mu.Lock()
 	for _, r := range w.changed {
 		w.runs.put(r)

@@ -1,0 +1,34 @@
+package store
+
+import (
+	"context"
+	"testing"
+
+	"banyan/model"
+)
+
+// TestSevereEventsAmongOthers: whoever follows the log from a severity up gets each such event, also over a start, and the file is not asked where none has come.
+func TestSevereEventsAmongOthers(t *testing.T) {
+	l := openEvents(t, EventLogConfig{})
+	over, cancel := context.WithCancel(t.Context())
+	cancel() // no statement runs with it
+	for _, restart := range []bool{false, true} {
+		for came := model.SeverityDebug; came <= model.SeverityCritical; came++ {
+			before := l.Last()
+			l.mustWrite(model.Event{Name: "message", Severity: came})
+			if restart {
+				l = l.reopen()
+			}
+			for least := range model.SeverityCritical + 1 {
+				ctx := t.Context()
+				if came < least && !restart {
+					ctx = over
+				}
+				page, err := l.Read(ctx, EventQuery{After: before, Least: least})
+				if err != nil || (len(page.Events) == 1) != (came >= least) || page.Reached != l.Last() {
+					t.Errorf("%s came, restart %t: from %d up there is %+v, %v", came, restart, least, page, err)
+				}
+			}
+		}
+	}
+}
