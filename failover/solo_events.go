@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"banyan/aside"
 	"banyan/model"
 	"banyan/store"
 
@@ -19,6 +20,7 @@ const (
 	mostEventBytes     = 8 << 20  // of a group
 	mostEventsWaiting  = 32 << 20 // bytes
 	mostRecordingBytes = 8 << 20
+	largeGroup         = 500              // events, which take milliseconds to write
 	tendEvents         = 10 * time.Second // how often retention is looked at where nothing happens
 )
 
@@ -151,6 +153,8 @@ func (s *Solo) Record(ctx context.Context, events store.Recording) (model.Positi
 func (l *eventLane) run(ctx context.Context) error {
 	tend := time.NewTicker(tendEvents)
 	defer tend.Stop()
+	var worker aside.Worker
+	defer worker.Done()
 	for {
 		var group []*recording
 		select {
@@ -161,10 +165,19 @@ func (l *eventLane) run(ctx context.Context) error {
 		case <-l.wake:
 			group = l.take()
 		}
+		worker.Busy(l.of == model.LogEvent && newIn(group) >= largeGroup)
 		if err := l.record(ctx, group); err != nil {
 			return err
 		}
 	}
+}
+
+// newIn counts the new events of a group. Copies are no flood: they come as fast as this node asks for them.
+func newIn(group []*recording) (events int) {
+	for _, r := range group {
+		events += len(r.Events)
+	}
+	return events
 }
 
 // record writes a group and answers it. Its error is that of a write, after which nothing goes on.

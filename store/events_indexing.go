@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"banyan/aside"
 	"banyan/model"
 )
 
@@ -30,18 +31,20 @@ func (l *EventLog) IndexText(ctx context.Context) error {
 	l.mu.RLock()
 	segments := slices.Clone(l.segments)
 	l.mu.RUnlock()
+	var worker aside.Worker
+	defer worker.Done()
 	for i := len(segments) - 1; i >= 0; i-- {
 		if t := &segments[i].text; t.whole.Load() && !t.damaged.Load() {
 			continue
 		}
-		if err := l.indexSegment(ctx, &segments[i].text, i < len(segments)-1); err != nil && !errors.Is(err, errSegmentGone) {
+		if err := l.indexSegment(ctx, &worker, &segments[i].text, i < len(segments)-1); err != nil && !errors.Is(err, errSegmentGone) {
 			return errors.Join(err, l.texts.close())
 		}
 	}
 	return nil
 }
 
-func (l *EventLog) indexSegment(ctx context.Context, t *textIndex, sealed bool) error {
+func (l *EventLog) indexSegment(ctx context.Context, worker *aside.Worker, t *textIndex, sealed bool) error {
 	w := &l.texts
 	if damaged := t.damaged.Load(); damaged || w.index != t {
 		if damaged {
@@ -65,7 +68,9 @@ func (l *EventLog) indexSegment(ctx context.Context, t *textIndex, sealed bool) 
 		if err != nil {
 			return err
 		}
-		if came := l.total.Load() - before; came > uint64(n)/floodShare && l.Last().Time()-model.EventKey(t.reached.Load()).Time() < mostBehind {
+		flood := l.total.Load()-before > uint64(n)/floodShare
+		worker.Busy(flood && n == indexedAtOnce)
+		if flood && l.Last().Time()-model.EventKey(t.reached.Load()).Time() < mostBehind {
 			// In a flood the processor is for those who write: nobody waits for the index.
 			select {
 			case <-time.After(floodShare * time.Since(began)):

@@ -32,6 +32,9 @@ var folders = []folder{
 	{name: "durable", layer: 1,
 		above:  "a fault is planted where a file is written; nothing is written to plant one",
 		beside: "words do nothing, least of all write files"},
+	{name: "aside", layer: 1,
+		above:  "a planted fault is the same on every processor",
+		beside: "words and single files are no work in bulk"},
 
 	{name: "logging", layer: 2,
 		above:  "words are not logged by themselves",
