@@ -46,6 +46,7 @@ type EventRecorder interface {
 	// Record keeps events of this context, whose ID they need not have. It returns when they are on disk, all of them, so that a producer is
 	// answered then and not before; until then the device waits, and so does whoever it reads from. After an error none was kept: of kind invalid where one of
 	// them breaks a limit of model.Event, exhausted where there is no room. What is sent twice is kept twice, unless mark tells.
+	// Once it has returned all memory of the events is the device's again, that of their texts, too: who keeps something of them clones it.
 	//
 	// mark says how far the device has read, in words of its own, 64 KiB at most. It is kept with the events, or neither is. Nil leaves the one before.
 	Record(ctx context.Context, events []model.Event, mark []byte) error

@@ -2,6 +2,8 @@ package model
 
 import (
 	"math"
+	"slices"
+	"strings"
 	"unicode/utf8"
 )
 
@@ -27,6 +29,20 @@ const (
 	MaxEventFields = 256
 	MaxEventSource = 255 // bytes
 )
+
+// Clone is the event with texts, fields and raw bytes of its own, for who keeps it longer than its maker lends them. Tables and bytes in fields are shared.
+func (e *Event) Clone() Event {
+	c := *e
+	c.Name, c.Source, c.Message = strings.Clone(e.Name), strings.Clone(e.Source), strings.Clone(e.Message)
+	c.Fields, c.Raw = slices.Clone(e.Fields), slices.Clone(e.Raw)
+	for i, f := range c.Fields {
+		c.Fields[i].Name = strings.Clone(f.Name)
+		if f.Value.Type() == TypeString {
+			c.Fields[i].Value = String(strings.Clone(f.Value.Text()))
+		}
+	}
+	return c
+}
 
 // Size is how many bytes the event's texts, bytes and values have, about.
 func (e *Event) Size() int {

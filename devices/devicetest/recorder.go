@@ -211,7 +211,9 @@ func (r *Recorder) Record(ctx context.Context, events []model.Event, mark []byte
 			return err
 		}
 	}
-	r.events = append(r.events, events...)
+	for i := range events {
+		r.events = append(r.events, events[i].Clone())
+	}
 	if mark != nil {
 		r.mark = slices.Clone(mark)
 	}

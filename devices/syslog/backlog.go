@@ -15,8 +15,8 @@ type delivery struct {
 const (
 	chunkBytes    = 64 << 10 // a datagram always fits
 	chunkMessages = 1000
-	maxChunks     = 256 // 16 MiB: two seconds of 100,000 messages each
-	spareChunks   = 4
+	maxChunks     = 256                   // 16 MiB: two seconds of 100,000 messages each
+	spareChunks   = maxBytes / chunkBytes // what is kept at once comes back at once
 )
 
 // backlog holds datagrams between the socket and the disk. When it is full nothing more is taken from the socket, so that what is lost is lost in the kernel,
@@ -29,13 +29,44 @@ type backlog struct {
 	mu     sync.Mutex // guards the rest
 	chunks []*chunk   // in order; the last one is being filled
 	spare  []*chunk
+	taken  []message // last
 }
 
-// chunk is datagrams that lie behind each other in one piece of memory.
+// chunk is datagrams that lie behind each other in one piece of memory. While it waits it has no pointers for each of them: a full backlog would be most of what the
+// collector of garbage has to go through.
 type chunk struct {
-	memory   []byte // never grows, so that the texts of messages stay where they are
-	messages []message
-	done     func()
+	memory  []byte   // never grows, so that the texts of messages stay where they are
+	ends    []uint32 // of each datagram, in memory
+	senders []sentBy
+	done    func()
+}
+
+// sentBy is who has sent the datagrams of a chunk from one on, until the next sender.
+type sentBy struct {
+	first int
+	from  netip.Addr
+}
+
+// messages appends those of the chunk, of so many bytes at most.
+func (c *chunk) messages(to []message, most int) []message {
+	begin, senders := uint32(0), c.senders
+	for i, end := range c.ends {
+		if len(senders) > 1 && senders[1].first == i {
+			senders = senders[1:]
+		}
+		text := c.memory[begin:end]
+		var joined *split
+		if len(text) > most {
+			joined = &split{}
+		}
+		for len(text) > 0 {
+			n := cut(text, most)
+			to = append(to, message{text: text[:n:n], from: senders[0].from, split: joined})
+			text = text[n:]
+		}
+		begin = end
+	}
+	return to
 }
 
 func newBacklog(most int) *backlog {
@@ -60,18 +91,11 @@ func (b *backlog) put(datagram []byte, from netip.Addr) {
 		b.mu.Lock()
 	}
 	c := b.chunks[len(b.chunks)-1]
-	at := len(c.memory)
+	if n := len(c.senders); n == 0 || c.senders[n-1].from != from {
+		c.senders = append(c.senders, sentBy{len(c.ends), from})
+	}
 	c.memory = append(c.memory, datagram...)
-	text := c.memory[at:]
-	var joined *split
-	if len(text) > b.most {
-		joined = &split{}
-	}
-	for len(text) > 0 {
-		n := cut(text, b.most)
-		c.messages = append(c.messages, message{text: text[:n:n], from: from, split: joined})
-		text = text[n:]
-	}
+	c.ends = append(c.ends, uint32(len(c.memory)))
 }
 
 // full says whether the chunk that is being filled has no room for so many bytes.
@@ -80,7 +104,7 @@ func (b *backlog) full(bytes int) bool {
 		return true
 	}
 	c := b.chunks[len(b.chunks)-1]
-	return len(c.memory)+bytes > cap(c.memory) || len(c.messages) >= chunkMessages
+	return len(c.memory)+bytes > cap(c.memory) || len(c.ends) >= chunkMessages
 }
 
 func (b *backlog) fresh() *chunk {
@@ -102,7 +126,7 @@ func (b *backlog) wake() {
 	}
 }
 
-// take is the oldest datagrams, none where there are none.
+// take is the oldest datagrams, none where there are none. The list of their messages is used again by the next call.
 func (b *backlog) take() delivery {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -118,12 +142,13 @@ func (b *backlog) take() delivery {
 	case b.room <- struct{}{}:
 	default:
 	}
-	return delivery{messages: c.messages, done: c.done}
+	clear(b.taken)
+	b.taken = c.messages(b.taken[:0], b.most)
+	return delivery{messages: b.taken, done: c.done}
 }
 
 func (b *backlog) giveBack(c *chunk) {
-	clear(c.messages)
-	c.memory, c.messages = c.memory[:0], c.messages[:0]
+	c.memory, c.ends, c.senders = c.memory[:0], c.ends[:0], c.senders[:0]
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(b.spare) < spareChunks {

@@ -7,9 +7,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// dontWait has a socket answer at once when it has nothing.
-const dontWait = unix.MSG_DONTWAIT
-
 // enlarge gives a socket a large receive buffer: beyond the machine's limit where this program may do that, else up to it.
 func enlarge(conn *net.UDPConn) {
 	raw, err := conn.SyscallConn()

@@ -4,8 +4,6 @@ package syslog
 
 import "net"
 
-const dontWait = 0 // there is no such thing everywhere
-
 // enlarge gives a socket as large a receive buffer as the machine allows.
 func enlarge(conn *net.UDPConn) { _ = conn.SetReadBuffer(receiveBuffer) }
 

@@ -19,6 +19,8 @@ const (
 	fieldProcID   = "proc_id"
 	fieldMsgID    = "msg_id"
 	fieldFrom     = "from"
+
+	headerFields = 5 // how many these are
 )
 
 // facilities are the names of those of RFC 5424, section 6.2.1, as syslog.conf calls them.
@@ -39,7 +41,14 @@ type Parser struct {
 // year gets the one that brings it nearest to now. False means that there is neither a priority nor a time at the beginning: the event then
 // has the whole text.
 func (p Parser) Parse(message []byte, from string, now time.Time) (model.Event, bool) {
-	whole := string(message)
+	e, understood := p.parse(bytes.Clone(message), from, now, &scratch{})
+	e.Raw = bytes.Clone(e.Raw) // its texts are not to change with it
+	return e, understood
+}
+
+// parse is Parse for who leaves the message as it is for as long as the event is used, whose texts and Raw lie in it. Its fields lie in memory.
+func (p Parser) parse(message []byte, from string, now time.Time, memory *scratch) (model.Event, bool) {
+	whole := lent(message)
 	text := trimEnd(whole)
 	h := header{severity: model.SeverityNotice}
 	rest := h.priority(text)
@@ -56,9 +65,9 @@ func (p Parser) Parse(message []byte, from string, now time.Time) (model.Event, 
 	if e.Source == "" {
 		e.Source = from
 	}
-	e.Fields = h.fields(e.Source, from, strings.Count(structured, `="`))
+	e.Fields = h.fields(memory, e.Source, from, strings.Count(structured, `="`))
 	if structured != "" {
-		e.Fields, body = appendStructured(e.Fields, structured)
+		e.Fields, body = memory.appendStructured(e.Fields, structured)
 	}
 	e.Message = body
 	valid := utf8.ValidString(body)
@@ -66,7 +75,7 @@ func (p Parser) Parse(message []byte, from string, now time.Time) (model.Event, 
 		e.Message = strings.ToValidUTF8(body, "\uFFFD")
 	}
 	if !valid || len(body) != len(message) {
-		e.Raw = bytes.Clone(message)
+		e.Raw = message
 	}
 	return e, understood
 }
@@ -96,8 +105,8 @@ func trimEnd(text string) string {
 }
 
 // fields are those of the header, with room for more.
-func (h *header) fields(source, from string, more int) []model.Argument {
-	fields := make([]model.Argument, 0, 5+min(more, maxStructured))
+func (h *header) fields(memory *scratch, source, from string, more int) []model.Argument {
+	fields := memory.room(headerFields + min(more, maxStructured))
 	if h.facility > 0 {
 		fields = append(fields, model.Argument{Name: fieldFacility, Value: facilities[h.facility-1]})
 	}

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"banyan/aside"
 	"banyan/devices"
 	"banyan/model"
 )
@@ -14,6 +15,9 @@ const (
 	maxEvents = 2000
 	maxBytes  = 1 << 20
 )
+
+// manyEvents take about a millisecond to make.
+const manyEvents = 500
 
 // Pauses before events that could not be kept are tried again.
 const (
@@ -29,7 +33,9 @@ type recording struct {
 	publish devices.Publisher
 	report  func(devices.Publisher) // publishes the counters
 
+	worker   aside.Worker
 	events   []model.Event
+	scratch  scratch // of events
 	bytes    int
 	waiting  []func() // whose messages are among events
 	reported time.Time
@@ -41,6 +47,7 @@ type recording struct {
 
 // run records until ended is closed, which is when nobody delivers any more, and nothing is left. Once ctx has ended, what cannot be kept at once is lost.
 func (r *recording) run(ctx context.Context, datagrams *backlog, streams <-chan delivery, ended <-chan struct{}) {
+	defer r.worker.Done()
 	for {
 		var d delivery
 		select {
@@ -93,13 +100,13 @@ func (r *recording) event(m *message) model.Event {
 	if m.from != r.from {
 		r.from, r.address = m.from, m.from.String()
 	}
-	e, understood := r.parser.Parse(m.text, r.address, r.now)
+	e, understood := r.parser.parse(m.text, r.address, r.now, &r.scratch)
 	if !understood {
 		r.counts.unparsed.Add(1)
 	}
 	if m.split != nil {
 		r.counts.split.Add(1)
-		first := e // a copy, so that e itself need not be on the heap for all the others
+		first := e.Clone() // its other pieces may come after these events are kept
 		m.split.first = &first
 	}
 	return e
@@ -107,7 +114,9 @@ func (r *recording) event(m *message) model.Event {
 
 // flush has the events kept and answers those who wait for it.
 func (r *recording) flush(ctx context.Context) {
+	r.worker.Busy(len(r.events) >= manyEvents)
 	r.keep(ctx, r.events)
+	r.scratch.reset()
 	clear(r.events)
 	r.events, r.bytes = r.events[:0], 0
 	for _, done := range r.waiting {

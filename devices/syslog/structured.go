@@ -14,7 +14,7 @@ const byteOrderMark = "\uFEFF"
 
 // appendStructured reads STRUCTURED-DATA and MSG of RFC 5424, sections 6.3 and 6.4. What is no structured data belongs to the message: there are devices that
 // leave it out, and some that write lists of their own in brackets.
-func appendStructured(fields []model.Argument, text string) (_ []model.Argument, message string) {
+func (s *scratch) appendStructured(fields []model.Argument, text string) (_ []model.Argument, message string) {
 	rest := text
 	if after, none := strings.CutPrefix(text, "-"); none && (after == "" || after[0] == ' ') {
 		rest = after
@@ -22,7 +22,7 @@ func appendStructured(fields []model.Argument, text string) (_ []model.Argument,
 	before := len(fields)
 	for strings.HasPrefix(rest, "[") {
 		var ok bool
-		if fields, rest, ok = appendElement(fields, before, rest[1:]); !ok {
+		if fields, rest, ok = s.appendElement(fields, before, rest[1:]); !ok {
 			fields, rest = fields[:before], text
 			break
 		}
@@ -32,7 +32,7 @@ func appendStructured(fields []model.Argument, text string) (_ []model.Argument,
 }
 
 // appendElement reads one element behind its bracket. Fields from own on are of structured data.
-func appendElement(fields []model.Argument, own int, text string) (_ []model.Argument, rest string, ok bool) {
+func (s *scratch) appendElement(fields []model.Argument, own int, text string) (_ []model.Argument, rest string, ok bool) {
 	end := strings.IndexAny(text, ` ]="`)
 	if end <= 0 || text[end] == '=' || text[end] == '"' {
 		return fields, "", false
@@ -51,7 +51,7 @@ func appendElement(fields []model.Argument, own int, text string) (_ []model.Arg
 		if !closed {
 			return fields, "", false
 		}
-		fields, rest = appendParameter(fields, own, element+"."+name, value), after
+		fields, rest = appendParameter(fields, own, s.name(element, name), value), after
 	}
 }
 

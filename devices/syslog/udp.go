@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/net/ipv4"
+	"banyan/aside"
 )
 
 const (
@@ -18,42 +18,38 @@ const (
 // hear puts datagrams into the backlog until ctx ends, and then those that the kernel still has.
 func hear(ctx context.Context, conn *net.UDPConn, to *backlog) error {
 	defer context.AfterFunc(ctx, func() { _ = conn.SetReadDeadline(time.Unix(1, 0)) })()
-	in := ipv4.NewPacketConn(conn) // it takes IPv6 as well: addresses say what they are
-	batch := make([]ipv4.Message, atOnce)
-	for i := range batch {
-		batch[i].Buffers = [][]byte{make([]byte, maxDatagram)}
+	in, err := newReceiver(conn)
+	if err != nil {
+		return err
 	}
-	take := func(flags int) (n int, err error) {
-		n, err = in.ReadBatch(batch, flags)
-		for i := range batch[:max(n, 0)] {
-			to.put(batch[i].Buffers[0][:batch[i].N], addressOf(batch[i].Addr))
-		}
+	var worker aside.Worker
+	defer worker.Done()
+	take := func(wait bool) (int, error) {
+		n, err := in.read(wait, to.put)
 		to.wake()
+		worker.Busy(n == atOnce)
 		return n, err
 	}
 	for {
-		if _, err := take(0); ctx.Err() != nil {
+		if _, err := take(true); ctx.Err() != nil {
 			break
 		} else if err != nil {
 			return err
 		}
 	}
 	_ = conn.SetReadBuffer(1) // what is sent from now on is lost in the kernel, so that there is an end
-	if dontWait == 0 || conn.SetReadDeadline(time.Time{}) != nil {
+	if conn.SetReadDeadline(time.Time{}) != nil {
 		return nil
 	}
 	for n := atOnce; n == atOnce; {
-		n, _ = take(dontWait)
+		n, _ = take(false)
 	}
 	return nil
 }
 
 // addressOf is the address without port; of IPv4 as such, also where it came to a socket of IPv6.
 func addressOf(at net.Addr) netip.Addr {
-	switch a := at.(type) {
-	case *net.UDPAddr:
-		return a.AddrPort().Addr().Unmap()
-	case *net.TCPAddr:
+	if a, is := at.(*net.TCPAddr); is {
 		return a.AddrPort().Addr().Unmap()
 	}
 	return netip.Addr{}
