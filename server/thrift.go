@@ -28,6 +28,8 @@ const (
 	thriftMost  = 100              // percent, which is what the runtime does by itself
 	thriftFree  = 8 << 20          // less is not worth a collection
 	thriftBacks = 30 * time.Second // so often what is not used is given back while little is made
+	// A small heap is collected in some milliseconds, too, in which updates wait. Each second that would be one update of a hundred, to save a few MiB.
+	thriftApart = 10 * time.Second
 )
 
 // What thrift looks at.
@@ -54,7 +56,7 @@ func KeepThrift(ctx context.Context) {
 	for {
 		now := time.Now()
 		metrics.Read(sample)
-		if wanted := t.look(now, sample[0].Value.Uint64()); wanted != percent {
+		if wanted := t.look(now, sample[0].Value.Uint64(), sample[2].Value.Uint64()); wanted != percent {
 			percent = wanted
 			debug.SetGCPercent(percent)
 		}
@@ -108,9 +110,9 @@ type madeRate struct {
 	rate float64
 }
 
-// look takes how many bytes were made since the start, and says by how many percent the heap may grow: what the busiest time of the newest ones asks for, in
+// look takes how many bytes were made since the start and how many live, and says by how many percent the heap may grow: what the busiest time of the newest ones asks for, in
 // steps of ten, so that it does not change all the time.
-func (t *thrift) look(now time.Time, made uint64) int {
+func (t *thrift) look(now time.Time, made, live uint64) int {
 	took := now.Sub(t.at)
 	rate := float64(made-t.made) / max(took, thriftWindow).Seconds()
 	if took >= thriftWindow {
@@ -126,5 +128,6 @@ func (t *thrift) look(now time.Time, made uint64) int {
 	for _, r := range t.rates {
 		most = max(most, r.rate)
 	}
-	return max(thriftLeast, min(thriftMost, int(math.Ceil(most/thriftBytes/10))*10))
+	percent := max(most/thriftBytes, 100*most*thriftApart.Seconds()/float64(max(live, 1)))
+	return max(thriftLeast, int(math.Ceil(min(percent, thriftMost)/10))*10)
 }

@@ -26,7 +26,7 @@ func TestThrift(t *testing.T) {
 	} {
 		at = at.Add(step.after)
 		made += uint64(step.rate * step.after.Seconds())
-		if got := to.look(at, made); got != step.want {
+		if got := to.look(at, made, 200<<20); got != step.want {
 			t.Errorf("look %d, after %.0f bytes in a second for %s: %d percent, want %d", i, step.rate, step.after, got, step.want)
 		}
 	}
@@ -63,6 +63,17 @@ func TestFreeMemoryIsGivenBack(t *testing.T) {
 	} {
 		if got := tooMuchFree(c.goal, c.live, c.free); got != c.want {
 			t.Errorf("%d MiB free, %d of %d MiB live: %t", c.free/mib, c.live/mib, c.goal/mib, got)
+		}
+	}
+}
+
+// TestThriftOfASmallHeap: it is not collected each second, where it need not more than double for that; that of an idle node grows by as little as any.
+func TestThriftOfASmallHeap(t *testing.T) {
+	at := time.Unix(1_000_000, 0)
+	for rate, want := range map[uint64]int{20_000: thriftLeast, 500_000: 50, 1_500_000: thriftMost} {
+		to := thrift{at: at}
+		if got := to.look(at.Add(5*time.Second), 5*rate, 10_000_000); got != want {
+			t.Errorf("at %d bytes in a second: %d percent, want %d", rate, got, want)
 		}
 	}
 }
