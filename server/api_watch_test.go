@@ -15,6 +15,10 @@ func TestWatchKeepsTheOrder(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/sim", model.Argument{Name: settingEnabled, Value: model.Bool(false)})
 	at := address("/devices/sim", "setpoint")
+	waitUntil(t, "the device has said its last word", func() bool {
+		r, _ := n.tree.Read(address("/devices/sim", "state"))
+		return r.Sample.Value.Text() == "disabled"
+	})
 	c, _ := n.tree.Lookup(at.Path)
 	publish := func(value float64) {
 		b := tree.Batch{}
