@@ -34,6 +34,13 @@ type NoiseMade struct {
 // work costs. The least weight is not enough, since who has that runs for milliseconds before the next one has its turn. It is called before much was begun, since threads
 // inherit it.
 func StandAside() error {
+	return eachThread(func(id int) error {
+		return unix.SchedSetAttr(id, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_IDLE}, 0)
+	})
+}
+
+// eachThread does something to all threads that this process has.
+func eachThread(do func(id int) error) error {
 	threads, err := os.ReadDir("/proc/self/task")
 	if err != nil {
 		return err
@@ -43,7 +50,7 @@ func StandAside() error {
 		if err != nil {
 			return err
 		}
-		if err := unix.SchedSetAttr(id, &unix.SchedAttr{Size: unix.SizeofSchedAttr, Policy: unix.SCHED_IDLE}, 0); err != nil {
+		if err := do(id); err != nil {
 			return err
 		}
 	}

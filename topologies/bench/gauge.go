@@ -7,7 +7,41 @@ import (
 	"fmt"
 	"math"
 	"os"
+	"time"
 )
+
+// gauge is a process that follows the load of a chain at its centre, and measures how long each update took.
+type gauge struct{ *process }
+
+func startGauge(c *chain, on place) (gauge, error) {
+	p, err := start("gauge", append(on.arguments(), "-address", c.centre().at.API, "-dir", c.centre().dir, "-path", c.path+loadDevice)...)
+	if err != nil {
+		return gauge{}, err
+	}
+	if _, err := p.line(); err != nil { // it is told all that there is
+		p.stop()
+		return gauge{}, err
+	}
+	return gauge{p}, nil
+}
+
+// listen is what arrives from now on for a while.
+func (g gauge) listen(lasts time.Duration) (seen arrived, err error) {
+	for _, wait := range []time.Duration{0, lasts} {
+		time.Sleep(wait)
+		if err := g.tell(""); err != nil {
+			return seen, err
+		}
+		seen = arrived{}
+		if err := g.result(&seen); err != nil {
+			return seen, err
+		}
+	}
+	if seen.P99 == 0 {
+		return seen, fmt.Errorf("nothing arrived for %s", lasts)
+	}
+	return seen, nil
+}
 
 // runGauge follows a path and says for each line that it is told what has come since the one before.
 func runGauge(o *options) error {

@@ -5,6 +5,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -12,6 +13,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"banyan/topologies"
 )
 
 func main() {
@@ -48,6 +51,7 @@ var roles = map[string]func(*options) error{
 	"drain":              func(o *options) error { return runDrain(o.dir, o.address, o.consumers) },
 	"prober":             func(o *options) error { return runProber(o.address, o.dir, o.path, o.lasts) },
 	"probes":             runProbes,
+	"flood":              func(o *options) error { return topologies.SendFlood(o.address) },
 	"gauge":              runGauge,
 	"nats-server":        runNATSServer,
 	"events-producer":    runEventsProducer,
@@ -107,7 +111,7 @@ func run() error {
 }
 
 // bars are what is measured, by their IDs.
-var bars = []string{"P1", "P2", "P3", "P4", "P5", "P6", "P7", "P10", "R3", "R8", "X50"}
+var bars = []string{"P1", "P2", "P3", "P4", "P5", "P6", "P7", "P10", "E12", "R3", "R8", "X50"}
 
 func wanted(only string) map[string]bool {
 	want := make(map[string]bool)
@@ -119,87 +123,49 @@ func wanted(only string) map[string]bool {
 	return want
 }
 
+// reporter is what was measured. It is printed when all has been, so that the lines of a run stand together.
+type reporter interface{ report() }
+
+// measurements are those of all bars but P1 to P3, which share theirs.
+var measurements = []struct {
+	bar, of string
+	measure func(context.Context, *options) (reporter, error)
+}{
+	{"P4", "events that pour in", func(ctx context.Context, o *options) (reporter, error) {
+		return measureEvents(ctx, 20*o.lasts, o.profile)
+	}},
+	{"P6", "searches", func(ctx context.Context, o *options) (reporter, error) { return measureSearch(ctx, o) }},
+	{"P6", "rules", func(ctx context.Context, _ *options) (reporter, error) { return measureRules(ctx) }},
+	{"P5", "a million contexts at one consumer", func(ctx context.Context, o *options) (reporter, error) {
+		return measureMillion(ctx, cmp.Or(o.contexts, millionContexts), o.profile)
+	}},
+	{"P7", "a thousand linked probes", func(ctx context.Context, o *options) (reporter, error) {
+		if o.consumers > 1 {
+			return measureLinked(ctx, o.consumers, o.profile)
+		}
+		return measureLinked(ctx, linkedProbes, o.profile)
+	}},
+	{"P10", "the start of a node", func(ctx context.Context, o *options) (reporter, error) { return measureStart(ctx, o.contexts) }},
+	{"E12", "updates beside a flood of events", func(ctx context.Context, o *options) (reporter, error) { return measureFlood(ctx, o) }},
+	{"R3", "what a neighbour feels of a noisy one", func(ctx context.Context, o *options) (reporter, error) { return measureNoise(ctx, o) }},
+	{"R8", "a monitoring server behind a reporting one", func(ctx context.Context, o *options) (reporter, error) { return measureRoles(ctx, o.lasts, o.profile) }},
+	{"X50", "one export shown to one consumer, and to fifty", func(_ context.Context, o *options) (reporter, error) { return measureFifty(o.profile) }},
+}
+
 func measure(ctx context.Context, want map[string]bool, o *options) error {
-	lasts, profile := o.lasts, o.profile
 	if len(want) == 0 {
 		return fmt.Errorf("none of these bars is measured yet; there are %s", strings.Join(bars, ", "))
 	}
-	if want["P4"] {
-		fmt.Fprintln(os.Stderr, "measuring events that pour in ...")
-		events, err := measureEvents(ctx, 20*lasts, profile)
+	for _, m := range measurements {
+		if !want[m.bar] {
+			continue
+		}
+		fmt.Fprintf(os.Stderr, "measuring %s ...\n", m.of)
+		measured, err := m.measure(ctx, o)
 		if err != nil {
-			return fmt.Errorf("events: %w", err)
+			return fmt.Errorf("%s: %w", m.of, err)
 		}
-		defer events.report()
-	}
-	if want["P6"] {
-		fmt.Fprintln(os.Stderr, "measuring searches ...")
-		found, err := measureSearch(ctx, o)
-		if err != nil {
-			return fmt.Errorf("searches: %w", err)
-		}
-		defer found.report()
-		ruled, err := measureRules(ctx)
-		if err != nil {
-			return err
-		}
-		defer ruled.report()
-	}
-	if want["P5"] {
-		fmt.Fprintln(os.Stderr, "measuring a million contexts at one consumer ...")
-		contexts := o.contexts
-		if contexts == 0 {
-			contexts = millionContexts
-		}
-		million, err := measureMillion(ctx, contexts, profile)
-		if err != nil {
-			return fmt.Errorf("a million contexts: %w", err)
-		}
-		defer million.report()
-	}
-	if want["P7"] {
-		fmt.Fprintln(os.Stderr, "measuring a thousand linked probes ...")
-		probes := o.consumers
-		if probes <= 1 {
-			probes = linkedProbes
-		}
-		linked, err := measureLinked(ctx, probes, profile)
-		if err != nil {
-			return fmt.Errorf("linked probes: %w", err)
-		}
-		defer linked.report()
-	}
-	if want["P10"] {
-		fmt.Fprintln(os.Stderr, "measuring the start of a node ...")
-		started, err := measureStart(ctx, o.contexts)
-		if err != nil {
-			return fmt.Errorf("start of a node: %w", err)
-		}
-		defer started.report()
-	}
-	if want["R3"] {
-		fmt.Fprintln(os.Stderr, "measuring what a neighbour feels of a noisy one ...")
-		all, err := measureNoise(ctx, o)
-		if err != nil {
-			return fmt.Errorf("a noisy neighbour: %w", err)
-		}
-		defer reportNoise(all)
-	}
-	if want["R8"] {
-		fmt.Fprintln(os.Stderr, "measuring a monitoring server behind a reporting one ...")
-		roles, err := measureRoles(ctx, lasts, profile)
-		if err != nil {
-			return fmt.Errorf("roles: %w", err)
-		}
-		defer roles.report()
-	}
-	if want["X50"] {
-		fmt.Fprintln(os.Stderr, "measuring one export shown to one consumer, and to fifty ...")
-		shown, err := measureFifty(profile)
-		if err != nil {
-			return fmt.Errorf("fifty consumers: %w", err)
-		}
-		defer shown.report()
+		defer measured.report()
 	}
 	if !want["P1"] && !want["P2"] && !want["P3"] {
 		return nil

@@ -77,13 +77,13 @@ func (f *felt) spread() float64 {
 type noiseScene struct {
 	dir               string
 	chain             *chain
-	gauge             *process
+	gauge             gauge
 	thrower, attacker *process // that make noise
 	window            time.Duration
 	joined            int
 }
 
-func measureNoise(ctx context.Context, o *options) (all []*felt, err error) {
+func measureNoise(ctx context.Context, o *options) (all allFelt, err error) {
 	err = inDirectory(func(dir string) error {
 		s, err := startNoise(ctx, dir, o)
 		if err != nil {
@@ -140,10 +140,7 @@ func startNoise(ctx context.Context, dir string, o *options) (s *noiseScene, err
 	if _, err := victim.trees.Set(ctx, &apiv1.SetRequest{Address: "/system:log_level", Text: "error"}); err != nil { // each noise is a warning
 		return nil, err
 	}
-	if s.gauge, err = start("gauge", append(place{cpu: ownProcessor}.arguments(), "-address", victim.at.API, "-dir", victim.dir, "-path", s.chain.path+loadDevice)...); err != nil {
-		return nil, err
-	}
-	if _, err := s.gauge.line(); err != nil { // it is told all that there is
+	if s.gauge, err = startGauge(s.chain, place{cpu: ownProcessor}); err != nil {
 		return nil, err
 	}
 	if s.thrower, err = startNoisy(dir, "hostile"); err != nil {
@@ -172,7 +169,7 @@ func startNoisy(dir, of string) (*process, error) {
 }
 
 func (s *noiseScene) stop() {
-	for _, p := range []*process{s.thrower, s.attacker, s.gauge} {
+	for _, p := range []*process{s.thrower, s.attacker, s.gauge.process} {
 		if p != nil {
 			p.stop()
 		}
@@ -245,22 +242,9 @@ func (s *noiseScene) noisily(f *felt) error {
 }
 
 // listen is what is seen for a while, after what went on before has come to rest.
-func (s *noiseScene) listen() (seen arrived, err error) {
+func (s *noiseScene) listen() (arrived, error) {
 	time.Sleep(noiseSettle)
-	for _, wait := range []time.Duration{0, s.window} {
-		time.Sleep(wait)
-		if err := s.gauge.tell(""); err != nil {
-			return seen, err
-		}
-		seen = arrived{}
-		if err := s.gauge.result(&seen); err != nil {
-			return seen, err
-		}
-	}
-	if seen.P99 == 0 {
-		return seen, fmt.Errorf("nothing arrived for %s", s.window)
-	}
-	return seen, nil
+	return s.gauge.listen(s.window)
 }
 
 // order tells who makes a noise something, and is how it went until then.
@@ -306,7 +290,10 @@ func (f *felt) line(spread float64) string {
 	return text + ": " + verdictOf(f.loss() <= bar)
 }
 
-func reportNoise(all []*felt) {
+// allFelt is silence beside silence, and then each noise.
+type allFelt []*felt
+
+func (all allFelt) report() {
 	silence := all[0]
 	rounds := slices.Concat(silence.without, silence.with)
 	fmt.Printf("R3  silence beside silence: median p99 over %d rounds %.0f and %.0f us, A-A spread %.1f %%; single rounds %.0f to %.0f us\n",

@@ -12,7 +12,7 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// flooded is a node that is sent more by syslog than it can take.
+// flooded is a node that is sent more by syslog than it can take, while it tells another one a thousand updates a second.
 type flooded struct {
 	*trial
 	address string
@@ -21,6 +21,19 @@ type flooded struct {
 
 // floodRoom is how much room the node has for events, in bytes: a flood takes more.
 var floodRoom = int64(times(32, 256)) << 20
+
+const floodWatched = "/site/devices/moves/group-000:p000"
+
+const floodNetwork = `network: flooded
+nodes:
+  hq: {}
+  site:
+    devices:
+      /devices/log: {kind: syslog, udp: %q}
+      /devices/moves: {kind: simulator, points: 1, rate: 1000, poll_interval: 24h}
+links:
+  - {provider: site, consumer: hq, dials: provider, export: {paths: ["/**"]}, mount: /site}
+`
 
 func startFlooded(t *testing.T) *flooded {
 	free, err := net.ListenPacket("udp", "127.0.0.1:0")
@@ -31,7 +44,8 @@ func startFlooded(t *testing.T) *flooded {
 	if err := free.Close(); err != nil {
 		t.Fatal(err)
 	}
-	f.trial = start(t, fmt.Sprintf("network: flooded\nnodes:\n  site:\n    devices:\n      /devices/log: {kind: syslog, udp: %q}\n", f.address), nil)
+	f.trial = start(t, fmt.Sprintf(floodNetwork, f.address), nil)
+	f.until("updates come to the node above", time.Minute, func() bool { return f.get("hq", floodWatched).GetQuality() == "good" })
 	if _, err := f.at("site").Tree.Set(t.Context(), &apiv1.SetRequest{Address: "/events:max_bytes", Text: fmt.Sprint(floodRoom)}); err != nil {
 		t.Fatal(err)
 	}
@@ -63,33 +77,12 @@ func (f *flooded) measure() {
 	f.room = max(f.room, taken)
 }
 
-// feels measures how long the node takes for others: to say a value, and to confirm an alert.
-func (f *flooded) feels(lasts time.Duration) (values, alerts []time.Duration) {
-	f.Helper()
-	for began := time.Now(); time.Since(began) < lasts; {
-		asked := time.Now()
-		f.get("site", "/system:name")
-		values = append(values, time.Since(asked))
-		asked = time.Now()
-		alert := []*apiv1.Event{{Severity: "critical", Message: "look at this"}}
-		if _, err := f.at("site").Events.Append(f.Context(), &apiv1.AppendRequest{Log: "alert", Path: "/system", Events: alert}); err != nil {
-			f.Error(err)
-		}
-		alerts = append(alerts, time.Since(asked))
-		f.measure()
-		<-time.After(20 * time.Millisecond)
-	}
-	slices.Sort(values)
-	slices.Sort(alerts)
-	return values, alerts
-}
-
 // withstand floods the node for so long. Each datagram is kept, or counted as lost; the log stays within its room, and others are still served.
 func (f *flooded) withstand(lasts time.Duration) {
 	f.Helper()
-	quiet, quietAlerts := f.feels(min(lasts/5, 10*time.Second))
+	quiet := f.feels(min(lasts/5, time.Minute))
 	before, end := f.count("/events:info"), startFlood(f.T, f.address)
-	values, alerts := f.feels(lasts)
+	loud := f.feels(lasts)
 	sent := end()
 	var kept, lost, dropped int64
 	f.until("each datagram is kept or counted", time.Minute, func() bool {
@@ -98,7 +91,12 @@ func (f *flooded) withstand(lasts time.Duration) {
 		return kept+lost+dropped == sent
 	})
 	f.Logf("%d datagrams in %s, %.1f times what was kept = %d kept + %d lost + %d lost by the kernel", sent, lasts, float64(sent)/float64(max(kept, 1)), kept, lost, dropped)
-	f.Logf("median and 99 of 100: a value after %s (before %s), an alert after %s (%s)", middle(values), middle(quiet), middle(alerts), middle(quietAlerts))
+	f.Logf("median, 99 of 100 and worst: a value after %s (before %s)", loud.values, quiet.values)
+	f.Logf("%d alerts after %s (%s)", len(loud.alerts), loud.alerts, quiet.alerts)
+	f.Logf("%d updates at the node above after %s (%s)", len(loud.updates), loud.updates, quiet.updates)
+	f.until("each alert is at the node above", time.Minute, func() bool {
+		return f.get("hq", "/events/alerts:critical").GetValue().GetStringValue() == fmt.Sprint(len(quiet.alerts)+len(loud.alerts))
+	})
 	f.until("the log, which measures itself each second, has as many as the device counts", time.Minute, func() bool { return f.count("/events:info")-before == kept })
 	gone := f.count("/events:dropped")
 	f.Logf("events took %d MiB at most, as the node says %d, and %d were dropped to make room", f.room>>20, f.count("/events:bytes")>>20, gone)
@@ -108,14 +106,9 @@ func (f *flooded) withstand(lasts time.Duration) {
 	if dropped+lost == 0 {
 		f.Error("the node took all of it: that was no flood")
 	}
-	if worst := alerts[len(alerts)-1]; worst > 2*time.Second {
+	if worst := slices.Max(loud.alerts); worst > 2*time.Second {
 		f.Errorf("an alert was confirmed after %s", worst)
 	}
-}
-
-// middle is the median and the 99th percentile of what is sorted.
-func middle(took []time.Duration) string {
-	return fmt.Sprintf("%s and %s", took[len(took)/2].Round(10*time.Microsecond), took[len(took)*99/100].Round(10*time.Microsecond))
 }
 
 func TestFloodIsAccountedFor(t *testing.T) {

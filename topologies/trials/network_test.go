@@ -21,7 +21,7 @@ import (
 
 // TestMain runs a node where the test's program was started as one.
 func TestMain(m *testing.M) {
-	run := map[string]func(string) error{"serve": serve, "hang": hang, "flood": sendFlood}
+	run := map[string]func(string) error{"serve": serve, "hang": hang, "flood": topologies.SendFlood}
 	if len(os.Args) == 3 && run[os.Args[1]] != nil {
 		if err := run[os.Args[1]](os.Args[2]); err != nil {
 			fmt.Fprintln(os.Stderr, err)

@@ -1,0 +1,135 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"time"
+
+	"banyan/proto/apiv1"
+)
+
+// E12: P2 at an edge that is sent far more by syslog than it can keep. Nodes and watcher run wherever the kernel puts them.
+const (
+	floodRounds  = 5
+	floodDevice  = "/devices/log"
+	floodRoom    = 256 << 20 // bytes for events, so that old ones are dropped meanwhile
+	floodAllowed = 2         // times as long as without
+)
+
+// latencies are those of some rounds, microseconds.
+type latencies struct{ p50, p99 []float64 }
+
+func (l latencies) String() string {
+	return fmt.Sprintf("p50 %.0f us, p99 %.0f us (%.0f to %.0f)", median(l.p50), median(l.p99), slices.Min(l.p99), slices.Max(l.p99))
+}
+
+// flooded is what was measured before a flood and in it.
+type flooded struct {
+	quiet, loud latencies
+	past        latencies // while the same flood goes past the node: what its sender alone does to this machine
+	kept, lost  float64   // datagrams a second
+}
+
+func measureFlood(ctx context.Context, o *options) (f flooded, err error) {
+	err = inDirectory(func(dir string) error {
+		c, err := startChain(ctx, dir, 1, noiseLoad, loadGroup, o.profile)
+		if err != nil {
+			return err
+		}
+		defer c.stop()
+		g, err := startGauge(c, anywhere)
+		if err != nil {
+			return err
+		}
+		defer g.stop()
+		address, err := prepareFlood(ctx, c.edge())
+		if err != nil {
+			return err
+		}
+		// Not by turns: what follows a flood is not quiet, since its words are still being indexed.
+		if f.quiet, err = g.rounds(o.lasts); err != nil {
+			return err
+		}
+		if f.past, err = g.pastFlood(o.lasts); err != nil {
+			return err
+		}
+		began := time.Now()
+		if f.loud, err = g.inFlood(address, o.lasts); err != nil {
+			return err
+		}
+		if f.kept, err = rateOf(ctx, c.edge(), "kept", began); err != nil {
+			return err
+		}
+		f.lost, err = rateOf(ctx, c.edge(), "lost_by_kernel", began)
+		return err
+	})
+	return f, err
+}
+
+// prepareFlood lets a node publish updates and listen for syslog, and says where.
+func prepareFlood(ctx context.Context, n *node) (address string, err error) {
+	if address, err = freeAddress(); err != nil {
+		return "", err
+	}
+	if _, err := n.trees.Create(ctx, &apiv1.CreateRequest{Path: floodDevice, Kind: "syslog", Texts: map[string]string{"udp": address}}); err != nil {
+		return "", err
+	}
+	if _, err := n.trees.Set(ctx, &apiv1.SetRequest{Address: "/events:max_bytes", Text: fmt.Sprint(floodRoom)}); err != nil {
+		return "", err
+	}
+	_, err = n.trees.Set(ctx, &apiv1.SetRequest{Address: loadDevice + ":rate", Text: fmt.Sprint(noiseRate)})
+	return address, err
+}
+
+func (g gauge) rounds(each time.Duration) (l latencies, err error) {
+	time.Sleep(noiseSettle)
+	for range floodRounds {
+		seen, err := g.listen(each)
+		if err != nil {
+			return l, err
+		}
+		l.p50, l.p99 = append(l.p50, seen.P50), append(l.p99, seen.P99)
+	}
+	return l, nil
+}
+
+// inFlood measures while a flood is sent to an address.
+func (g gauge) inFlood(address string, each time.Duration) (latencies, error) {
+	sender, err := start("flood", "-address", address)
+	if err != nil {
+		return latencies{}, err
+	}
+	defer sender.stop()
+	return g.rounds(each)
+}
+
+// pastFlood measures while a flood is sent to a socket that nobody reads.
+func (g gauge) pastFlood(each time.Duration) (latencies, error) {
+	nobody, err := net.ListenPacket("udp", "127.0.0.1:0")
+	if err != nil {
+		return latencies{}, err
+	}
+	defer nobody.Close()
+	return g.inFlood(nobody.LocalAddr().String(), each)
+}
+
+// rateOf is by how much a counter of the syslog server has grown in a second. It is published each second, so that this is a little too low.
+func rateOf(ctx context.Context, n *node, counter string, since time.Time) (float64, error) {
+	got, err := n.trees.Get(ctx, &apiv1.GetRequest{Address: floodDevice + ":" + counter})
+	if err != nil {
+		return 0, err
+	}
+	count, err := strconv.ParseFloat(got.GetValue().GetStringValue(), 64)
+	return count / time.Since(since).Seconds(), err
+}
+
+func (f flooded) report() {
+	p50, p99 := median(f.loud.p50)/median(f.quiet.p50), median(f.loud.p99)/median(f.quiet.p99)
+	fmt.Printf("E12 a flood of %.0f datagrams/s at the edge, %.1f times the %.0f/s that are kept\n", f.kept+f.lost, 1+f.lost/f.kept, f.kept)
+	fmt.Printf("E12 an update over one hop beside the sender alone: %s\n", f.past)
+	fmt.Printf("E12 an update over one hop, %d rounds: before %s, in it %s: %.1f and %.1f times (bar: %d): %s\n",
+		floodRounds, f.quiet, f.loud, p50, p99, floodAllowed, verdictOf(max(p50, p99) <= floodAllowed))
+}
