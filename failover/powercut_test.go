@@ -133,8 +133,8 @@ func TestPowerCuts(t *testing.T) {
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	var l *lossy
-	confirmed, starts, steps := 0, 0, 0
-	for cut := range cuts {
+	confirmed, starts, steps, cut := 0, 0, 0, 0
+	for ; cut < cuts || starts < cuts/2 && cut < 3*cuts; cut++ { // more where chance has put most of them before the first commit
 		if cut%3 == 0 { // a new machine: much is written once in the life of a directory
 			if l != nil {
 				confirmed += l.ledger.Count()
@@ -157,7 +157,7 @@ func TestPowerCuts(t *testing.T) {
 		}
 	}
 	confirmed += l.ledger.Count()
-	t.Logf("%d cuts, %d steps, %d operations confirmed, %d cuts with some confirmed before", cuts, steps, confirmed, starts)
+	t.Logf("%d cuts, %d steps, %d operations confirmed, %d cuts with some confirmed before", cut, steps, confirmed, starts)
 	if starts < cuts/2 || confirmed < cuts {
 		t.Error("hardly anything was confirmed: this proves nothing")
 	}
