@@ -48,14 +48,11 @@ func (w *fullWriter) run(ctx context.Context, t *trial) {
 		w.tried++
 		value := w.tried
 		w.mu.Unlock()
-		asked, cancel := context.WithTimeout(ctx, 20*time.Second)
+		asked, cancel := context.WithTimeout(context.WithoutCancel(ctx), 20*time.Second) // the last one is waited for, or it might be done after it was looked
 		began := time.Now()
 		_, err := client.Tree.Set(asked, &apiv1.SetRequest{Address: w.address, Text: strconv.FormatInt(value, 10)})
 		took := time.Since(began)
 		cancel()
-		if ctx.Err() != nil {
-			return // what became of the last one nobody was told
-		}
 		w.mu.Lock()
 		switch {
 		case err == nil:
@@ -228,8 +225,7 @@ func (f *fullTrial) lives() {
 	f.until("the node tells since when its disk is full", time.Second, func() bool { return f.get("edge", "/system:disk_full").GetType() == "time" })
 }
 
-// settled checks that what is stored is what was confirmed, at the owner and above. What a writer asked for last, and did not wait for, may still be
-// done meanwhile: both are read until they are the same.
+// settled checks that what is stored is what was confirmed, at the owner and above.
 func (f *fullTrial) settled() {
 	f.Helper()
 	for _, w := range f.writers {
@@ -242,7 +238,7 @@ func (f *fullTrial) settled() {
 		if err != nil || got < w.confirmed || got > w.tried {
 			f.Errorf("%s is %q, confirmed was %d, tried %d", w.own, own, w.confirmed, w.tried)
 		}
-		if got != w.confirmed && got != w.unknown && got != w.tried { // the last one was not waited for
+		if got != w.confirmed && got != w.unknown {
 			f.Errorf("%s is %d: it was refused, and done", w.own, got)
 		}
 		w.confirmed, w.tried = got, max(got, w.tried)
