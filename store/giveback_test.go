@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 var resident = regexp.MustCompile(`RssAnon:\s+(\d+) kB`)
@@ -56,11 +58,7 @@ func TestMemoryOfMirrorsIsGivenBack(t *testing.T) {
 func TestMemoryOfALongLifeIsBounded(t *testing.T) {
 	n, before := openNode(t, Config{Dir: t.TempDir()}), Taken()
 	for range 60 {
-		commits := make([]Commit, 1000)
-		for i := range commits {
-			commits[i].Changes = []Change{Audit{Who: "alice", Operation: "set", Path: "/devices/pump", What: strings.Repeat("x", 200)}}
-		}
-		n.submit(commits...)
+		n.submit(auditRows()...)
 	}
 	var size int64
 	for _, file := range []string{n.nodeFile(), n.nodeFile() + "-wal"} {
@@ -76,4 +74,27 @@ func TestMemoryOfALongLifeIsBounded(t *testing.T) {
 	if size < 3*most/2 || took > most {
 		t.Errorf("%d KiB are held of %d", took>>10, size>>10)
 	}
+}
+
+// TestMemoryOfAQuietLifeStays: a node that writes a little all the time holds what it wrote of late, and does not fill its cache in the course of hours.
+func TestMemoryOfAQuietLifeStays(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n, before := openNode(t, Config{Dir: t.TempDir()}), Taken()
+		for range 20 {
+			n.submit(auditRows()...)
+			time.Sleep(pagesKept / 2)
+		}
+		if took := Taken() - before; took > 2<<20 {
+			t.Errorf("%d KiB are held", took>>10)
+		}
+	})
+}
+
+// auditRows are commits that take some 300 KiB of the file.
+func auditRows() []Commit {
+	commits := make([]Commit, 1000)
+	for i := range commits {
+		commits[i].Changes = []Change{Audit{Who: "alice", Operation: "set", Path: "/devices/pump", What: strings.Repeat("x", 200)}}
+	}
+	return commits
 }

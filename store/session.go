@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"time"
 )
 
 // session is the one writing connection to a file, with its prepared statements. It is for one goroutine at a time. It takes no
@@ -15,6 +16,7 @@ type session struct {
 	conn       *sql.Conn
 	statements map[string]*sql.Stmt
 	bulks      map[string]*bulk
+	shed       time.Time // when it last gave up its pages
 }
 
 // openSession opens a file for writing and brings it to the newest layout of its kind.
@@ -27,7 +29,7 @@ func openSession(ctx context.Context, file string, d durability, kind string) (*
 	if err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
-	s := &session{db: d.open(file, 1, false), statements: map[string]*sql.Stmt{}, bulks: map[string]*bulk{}}
+	s := &session{db: d.open(file, 1, false), statements: map[string]*sql.Stmt{}, bulks: map[string]*bulk{}, shed: time.Now()}
 	if s.conn, err = s.db.Conn(ctx); err == nil {
 		if err = d.check(ctx, s.conn); err == nil {
 			err = migrate(ctx, s.conn, kind)
@@ -69,6 +71,11 @@ func (s *session) query(scan func(*sql.Rows) error, query string, arguments ...a
 	if err != nil {
 		return err
 	}
+	return scanAll(rows, scan)
+}
+
+// scanAll calls scan for each of the rows, and closes them.
+func scanAll(rows *sql.Rows, scan func(*sql.Rows) error) error {
 	defer rows.Close()
 	for rows.Next() {
 		if err := scan(rows); err != nil {
@@ -78,8 +85,22 @@ func (s *session) query(scan func(*sql.Rows) error, query string, arguments ...a
 	return rows.Err()
 }
 
+// pagesKept is how long a writer keeps pages of its file in memory.
+const pagesKept = time.Minute
+
+// shedPages gives up the pages that are in memory, now and then, before a transaction. Logs grow at their ends, and SQLite keeps each page that it has written until its cache is
+// full: a node that writes little would grow for hours, by pages that nobody reads again. The few that are in use come back from the kernel.
+func (s *session) shedPages() {
+	if time.Since(s.shed) >= pagesKept {
+		s.shed = time.Now()
+		// Not as a prepared statement, since it is done while it is prepared. Where it fails the transaction will, and say why.
+		_, _ = s.conn.ExecContext(context.Background(), "PRAGMA shrink_memory")
+	}
+}
+
 // transaction runs do between BEGIN and COMMIT, or undoes it.
 func (s *session) transaction(do func() error) error {
+	s.shedPages()
 	if err := s.exec("BEGIN IMMEDIATE"); err != nil {
 		return err
 	}

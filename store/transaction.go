@@ -59,6 +59,7 @@ func (s *Store) Begin() (*Transaction, error) {
 	t := &Transaction{store: s, counters: s.state.counters, chains: s.state.chains}
 	err := s.logFits()
 	if err == nil {
+		s.writer.shedPages()
 		err = failure("beginning a transaction", t.step("begin", "BEGIN IMMEDIATE"))
 	}
 	if err != nil {
