@@ -10,6 +10,7 @@ import (
 	"banyan/model"
 	"banyan/proto"
 
+	"golang.org/x/time/rate"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/peer"
 	pb "google.golang.org/protobuf/proto"
@@ -27,8 +28,15 @@ const (
 	mostOpen     = 2*mostFeeds + 8 // streams
 )
 
+// Who asks without a pause is answered at an even pace: else there are always some dozen of its requests ready to run, behind which everybody else waits.
+const (
+	requestRate  = 2000 // a second
+	requestBurst = maxStreams
+)
+
 // intake is what one neighbour has under way.
 type intake struct {
+	pace  *rate.Limiter  // of requests
 	reads chan struct{}  // holds one while a request comes in, and guards frame
 	frame proto.RawFrame // what the one that comes in is packed in
 	mu    sync.Mutex     // guards the rest
@@ -44,7 +52,7 @@ type waiter struct {
 }
 
 func newIntake(most int64) *intake {
-	return &intake{reads: make(chan struct{}, 1), most: most, left: most}
+	return &intake{pace: rate.NewLimiter(requestRate, requestBurst), reads: make(chan struct{}, 1), most: most, left: most}
 }
 
 // read reads a request when those before it have been read, and unpacks it when there is room for it. It says how much it takes.
@@ -59,6 +67,7 @@ func (i *intake) read(ctx context.Context, from func(any) error, into any) (shar
 	case <-ctx.Done():
 		return 0, proto.Status(ctx.Err())
 	}
+	awaitTurn(ctx, i.pace)
 	if cap(i.frame.Bytes) > keptFrame {
 		i.frame.Bytes = nil
 	}
@@ -74,6 +83,13 @@ func (i *intake) read(ctx context.Context, from func(any) error, into any) (shar
 		return nil
 	})
 	return share, proto.Status(err)
+}
+
+// awaitTurn waits until a pace allows one more, or ctx has ended.
+func awaitTurn(ctx context.Context, pace *rate.Limiter) {
+	if wait := pace.Reserve().Delay(); wait > 0 {
+		sleep(ctx, wait)
+	}
 }
 
 // take waits for a share.
@@ -179,12 +195,7 @@ func measured(service grpc.ServiceDesc) *grpc.ServiceDesc {
 	for at := range service.Streams {
 		inner := service.Streams[at].Handler
 		service.Streams[at].Handler = func(server any, stream grpc.ServerStream) error {
-			i := intakeOf(stream.Context())
-			if err := i.enter(); err != nil {
-				return proto.Status(err)
-			}
-			defer i.leave()
-			return inner(server, stream)
+			return intakeOf(stream.Context()).serve(server, stream, inner)
 		}
 	}
 	return &service

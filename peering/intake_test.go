@@ -132,3 +132,24 @@ func TestLargeRequestIsUnpackedWhenThereIsRoom(t *testing.T) {
 		time.Sleep(time.Second) // what the last one had taken is given back
 	})
 }
+
+// As many requests as a connection carries are read at once; who goes on without a pause is read at an even pace.
+func TestRequestsWithoutAPauseArePaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		i := newIntake(mostIntake)
+		ask := func(times int) time.Duration {
+			began := time.Now()
+			for range times {
+				share, err := i.read(t.Context(), func(any) error { return nil }, &linkv1.ExplainRequest{})
+				if err != nil {
+					t.Fatal(err)
+				}
+				i.give(share)
+			}
+			return time.Since(began).Round(time.Millisecond)
+		}
+		if first, then := ask(maxStreams), ask(requestRate); first != 0 || then != time.Second {
+			t.Errorf("the first took %s, %d more %s", first, requestRate, then)
+		}
+	})
+}

@@ -13,6 +13,7 @@ import (
 	"banyan/proto"
 	"banyan/proto/linkv1"
 
+	"golang.org/x/time/rate"
 	"google.golang.org/grpc"
 )
 
@@ -64,7 +65,7 @@ func (l *link) follow(stream linkv1.LinkService_FollowServer, conn *provenConn) 
 	first, err := stream.Recv()
 	early.Stop()
 	if err != nil {
-		return proto.FromStatus(err)
+		return err
 	}
 	s, refused := l.enter(first.GetHello(), conn, cancel)
 	if refused != nil {
@@ -113,7 +114,12 @@ func (s *providerSession) refuse(err error) error {
 // receive hands what the consumer says to the session's own goroutine.
 func (s *providerSession) receive(ctx context.Context, stream linkv1.LinkService_FollowServer) error {
 	raw := &proto.RawFrame{}
+	// Another interest or permit is much work. Nodes change them less often than they tick; who is faster is not read meanwhile.
+	terms := rate.NewLimiter(rate.Every(tickTime), 2)
 	for {
+		if cap(raw.Bytes) > keptFrame {
+			raw.Bytes = nil
+		}
 		if err := stream.RecvMsg(raw); err != nil {
 			if errors.Is(err, io.EOF) {
 				return nil
@@ -129,6 +135,9 @@ func (s *providerSession) receive(ctx context.Context, stream linkv1.LinkService
 		frame := &linkv1.ConsumerFrame{}
 		if err := proto.Unmarshal(raw.Bytes, frame); err != nil {
 			return s.refuse(err)
+		}
+		if frame.GetInterest() != nil || frame.GetPermit() != nil {
+			awaitTurn(ctx, terms)
 		}
 		select {
 		case s.in <- frame:
@@ -395,7 +404,7 @@ func (s *providerSession) farewell(f *linkv1.Farewell) {
 func (l *link) serveBulk(stream linkv1.LinkService_BulkServer) error {
 	frame, err := stream.Recv()
 	if err != nil {
-		return proto.FromStatus(err)
+		return err
 	}
 	s := l.sessionOf(string(frame.GetJoinBulk().GetSession()))
 	if s == nil {

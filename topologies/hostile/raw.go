@@ -12,7 +12,8 @@ import (
 	"sync"
 
 	"banyan/pki"
-	"banyan/proto/linkv1"
+
+	pb "google.golang.org/protobuf/proto"
 )
 
 // packed sends a request that unpacks to a hundred times its length and more.
@@ -38,9 +39,9 @@ func packed(c *Calling) error {
 	return errors.New("status " + response.Trailer.Get("Grpc-Status") + response.Header.Get("Grpc-Status"))
 }
 
-// halves sends the greater part of many requests at once over one connection.
-func halves(c *Calling) error {
-	c.note(&linkv1.ExecuteRequest{}) // what it is to be taken for
+// halves sends the greater part of many messages to a method at once, over one connection.
+func (c *Calling) halves(method string, takenFor pb.Message) error {
+	c.note(takenFor)
 	conn, err := c.dial(c.ctx, pki.ProtocolConsumer)
 	if err != nil {
 		return err
@@ -59,7 +60,7 @@ func halves(c *Calling) error {
 		work.Go(func() {
 			head := binary.BigEndian.AppendUint32([]byte{0}, 3<<20+1)
 			body := io.MultiReader(bytes.NewReader(head), io.LimitReader(zeros{}, 3<<20), waiting{ctx})
-			request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://victim"+linkv1.LinkService_Execute_FullMethodName, body)
+			request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://victim"+method, body)
 			if err != nil {
 				return
 			}
