@@ -47,6 +47,10 @@ func (x *eventExports) count(ctx context.Context, link string, q *linkv1.CountRe
 	if err != nil {
 		return nil, err
 	}
+	if err := e.asked.enter(ctx); err != nil {
+		return nil, err
+	}
+	defer e.asked.leave()
 	s, err := x.question(link, e, q.GetSearch())
 	if err != nil {
 		return nil, err

@@ -51,6 +51,7 @@ type eventExport struct {
 
 	owners    owners
 	searching chan struct{} // has who searches now
+	asked     turns         // has whose search is under way
 
 	mu      sync.Mutex // guards the rest
 	offered map[offeredTo]offered
@@ -72,7 +73,7 @@ func (x *eventExports) of(link, name string) (*eventExport, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &eventExport{version: c.Version, view: view, selected: selected, searching: make(chan struct{}, mostSearches)}
+	e := &eventExport{version: c.Version, view: view, selected: selected, searching: make(chan struct{}, mostOfExport), asked: turns{make(chan struct{}, mostAsked)}}
 	e.owners = owners{tree: x.links.tree, below: view.Root, self: x.links.self.Node, sets: &x.sets, counts: func(c *tree.Context) bool {
 		return selected.Selects(c.Path, c.Schema.Kind) // the view would ask the tree, which stands still
 	}}

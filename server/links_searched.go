@@ -20,6 +20,10 @@ func (x *eventExports) search(ctx context.Context, link string, q *linkv1.Search
 	if err != nil {
 		return nil, err
 	}
+	if err := e.asked.enter(ctx); err != nil {
+		return nil, err
+	}
+	defer e.asked.leave()
 	s, err := x.question(link, e, q)
 	if err != nil {
 		return nil, err

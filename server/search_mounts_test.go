@@ -79,7 +79,7 @@ func TestExportSpeaksForItself(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range mostSearches {
+	for range mostOfExport {
 		e.searching <- struct{}{}
 	}
 	if found, counted, missing := hq.dripping(&apiv1.EventFilter{}, "1s"); found != 2 || counted != 2 || len(missing) != 1 || missing[0] != "berlin /second/devices/b" {
@@ -139,7 +139,7 @@ func TestWhoHasCopiesIsMissingToo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range mostSearches {
+	for range mostOfExport {
 		e.searching <- struct{}{}
 	}
 	look("berlin /north/berlin/devices", "north /north/berlin/devices")
