@@ -70,19 +70,9 @@ func (l *copiedLog) lag() time.Duration {
 
 // hear takes over what is offered: all of the sources that have changed, or of all where it begins anew.
 func (l *copiedLog) hear(offer *linkv1.LogOffer, anew bool) error {
-	told := map[model.EventSource][]model.CountedRange{}
-	for _, m := range offer.GetRanges() {
-		r, err := proto.ToCountedRange(m)
-		if err != nil {
-			return err
-		}
-		told[r.EventSource] = append(told[r.EventSource], r)
-	}
-	for source, ranges := range told {
-		if more := len(ranges) - mostPieces; more > 0 { // the oldest wait until there are fewer: what is new, and other nodes, must not wait for that
-			slices.SortFunc(ranges, func(a, b model.CountedRange) int { return cmp.Compare(a.First, b.First) })
-			told[source] = slices.Clone(ranges[more:])
-		}
+	told, err := readOffer(offer)
+	if err != nil {
+		return err
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -107,6 +97,33 @@ func (l *copiedLog) hear(offer *linkv1.LogOffer, anew bool) error {
 		l.news.ring()
 	}
 	return nil
+}
+
+// readOffer is the ranges of an offer by their sources. It goes through them twice: a list that grows to tens of thousands leaves four times as much behind.
+func readOffer(offer *linkv1.LogOffer) (map[model.EventSource][]model.CountedRange, error) {
+	counts := map[model.EventSource]int{}
+	for _, m := range offer.GetRanges() {
+		r, err := proto.ToCountedRange(m)
+		if err != nil {
+			return nil, err
+		}
+		counts[r.EventSource]++
+	}
+	told := make(map[model.EventSource][]model.CountedRange, len(counts))
+	for source, count := range counts {
+		told[source] = make([]model.CountedRange, 0, count)
+	}
+	for _, m := range offer.GetRanges() {
+		r, _ := proto.ToCountedRange(m) // as before
+		told[r.EventSource] = append(told[r.EventSource], r)
+	}
+	for source, ranges := range told {
+		if more := len(ranges) - mostPieces; more > 0 { // the oldest wait until there are fewer: what is new, and other nodes, must not wait for that
+			slices.SortFunc(ranges, func(a, b model.CountedRange) int { return cmp.Compare(a.First, b.First) })
+			told[source] = slices.Clone(ranges[more:])
+		}
+	}
+	return told, nil
 }
 
 // fetchMissing begins to fetch where something may be missing.
