@@ -24,13 +24,14 @@ type figure struct {
 // figures are what must not grow. What lies on the disk grows with what was done, by design: the audit log keeps each, and what was asked for is kept for a day.
 var figures = []figure{
 	{"resident memory", "MiB", "process_resident_memory_bytes", 1.0 / (1 << 20), rule{16, 0.2}},
-	{"live heap", "MiB", "go_memstats_next_gc_bytes", 0.5 / (1 << 20), rule{4, 0.2}}, // the collector lets the heap grow to twice of what it left
+	{"live heap", "MiB", "go_gc_heap_live_bytes", 1.0 / (1 << 20), rule{4, 0.2}},
+	{"memory of SQLite", "MiB", "banyan_store_memory_bytes", 1.0 / (1 << 20), rule{4, 0.2}},
 	{"open files", "", "process_open_fds", 1, rule{8, 0.1}},
 	{"goroutines", "", "go_goroutines", 1, rule{16, 0.1}},
 	{"disk for a commit", "KiB", "", 1, rule{8, 0.2}},
 }
 
-const diskFigure = 4
+const diskFigure = 5
 
 // gauges are all samples, by node and figure.
 type gauges struct {

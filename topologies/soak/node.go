@@ -25,7 +25,7 @@ const (
 	heapsVariable = "SOAK_HEAPS" // a directory for profiles of the heap, which say what it is that grows
 )
 
-// serve runs a node.
+// serve runs a node, with threads and memory as banyan serve has them.
 func serve(config string) error {
 	raw, err := os.ReadFile(config)
 	if err != nil {
@@ -37,6 +37,9 @@ func serve(config string) error {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
+	file.Ceilings.KeepMemory()
+	server.KeepAnswering()
+	go server.KeepThrift(ctx)
 	cfg := server.Config{File: file, Logger: server.NewLogger(file.Log, file.Name)}
 	cfg.Drivers = []devices.Driver{simulator.Driver{}, counter{filepath.Join(cfg.Data, "counted")}}
 	cfg.Reconnect = 2 * time.Second
