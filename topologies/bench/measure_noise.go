@@ -47,21 +47,33 @@ var noises = []topologies.Noise{
 	{Name: "person at api: rapid reset"},
 }
 
-func nameOf(n *topologies.Noise) string {
-	if n.Role == "" {
-		return n.Name
-	}
-	return n.Role + ": " + n.Name
+// controls are made at a decoy in place of the victim: another node on the victim's processor, which has only what the victim leaves there. No program can keep a noise that
+// it serves further from the others than that, so that what is felt of these is the machine's doing.
+var controls = []topologies.Noise{
+	{Name: "samples as fast as they go", Role: "provider"},
+	{Name: "stranger at api: handshakes"},
 }
 
 // felt is what was measured of one noise, or of silence beside silence where it has no name.
 type felt struct {
 	noise         *topologies.Noise
+	control       bool      // it is made at the decoy
 	without, with []float64 // p99 of each round, microseconds
 	missed, skips uint64    // updates beside the noise: not seen, and told as left out
 	cores         float64   // that the victim used beside the noise
 	times         int
 	said          string
+}
+
+func (f *felt) name() string {
+	name := f.noise.Name
+	if f.noise.Role != "" {
+		name = f.noise.Role + ": " + name
+	}
+	if f.control {
+		name = "at a decoy, " + name
+	}
+	return name
 }
 
 // loss is by how much the median p99 is greater with the noise, a share.
@@ -77,6 +89,7 @@ func (f *felt) spread() float64 {
 type noiseScene struct {
 	dir               string
 	chain             *chain
+	decoy             *node
 	gauge             gauge
 	thrower, attacker *process // that make noise
 	window            time.Duration
@@ -95,13 +108,13 @@ func measureNoise(ctx context.Context, o *options) (all allFelt, err error) {
 			return err
 		}
 		all = append(all, silence)
-		for i := range noises {
-			if !strings.Contains(nameOf(&noises[i]), o.name) {
+		for i, noise := range slices.Concat(controls, noises) {
+			f := &felt{noise: &noise, control: i < len(controls)}
+			if !strings.Contains(f.name(), o.name) {
 				continue
 			}
-			f := &felt{noise: &noises[i]}
 			if err := s.rounds(ctx, f); err != nil {
-				return fmt.Errorf("%s: %w", nameOf(f.noise), err)
+				return fmt.Errorf("%s: %w", f.name(), err)
 			}
 			all = append(all, f)
 			fmt.Fprintf(os.Stderr, "  %s\n", f.line(silence.spread()))
@@ -136,9 +149,13 @@ func startNoise(ctx context.Context, dir string, o *options) (s *noiseScene, err
 	if err := s.chain.link(ctx, noiseLoad, loadGroup); err != nil {
 		return nil, err
 	}
-	victim := s.chain.centre()
-	if _, err := victim.trees.Set(ctx, &apiv1.SetRequest{Address: "/system:log_level", Text: "error"}); err != nil { // each noise is a warning
+	if s.decoy, err = startNodeAt(ctx, place{cpu: victimsPlace}, dir, "decoy", ""); err != nil {
 		return nil, err
+	}
+	for _, n := range []*node{s.chain.centre(), s.decoy} {
+		if _, err := n.trees.Set(ctx, &apiv1.SetRequest{Address: "/system:log_level", Text: "error"}); err != nil { // each noise is a warning
+			return nil, err
+		}
 	}
 	if s.gauge, err = startGauge(s.chain, place{cpu: ownProcessor}); err != nil {
 		return nil, err
@@ -174,13 +191,16 @@ func (s *noiseScene) stop() {
 			p.stop()
 		}
 	}
+	if s.decoy != nil {
+		s.decoy.stop()
+	}
 	s.chain.stop()
 }
 
 // rounds measures without the noise and with it, in turns, of which every other one begins with it.
 func (s *noiseScene) rounds(ctx context.Context, f *felt) error {
 	if f.noise != nil {
-		if err := s.invite(ctx, f.noise); err != nil {
+		if err := s.invite(ctx, f); err != nil {
 			return err
 		}
 	}
@@ -259,9 +279,12 @@ func (s *noiseScene) order(n *topologies.Noise, line string) (made topologies.No
 	return made, maker.result(&made)
 }
 
-// invite lets the victim invite the one that makes a noise.
-func (s *noiseScene) invite(ctx context.Context, n *topologies.Noise) error {
-	victim := s.chain.centre()
+// invite lets the victim, or the decoy, invite the one that makes a noise.
+func (s *noiseScene) invite(ctx context.Context, f *felt) error {
+	victim, n := s.chain.centre(), f.noise
+	if f.control {
+		victim = s.decoy
+	}
 	n.API, n.Links, n.Data = victim.at.API, victim.at.Links, victim.dir
 	if n.Role == "" {
 		token, err := os.ReadFile(victim.dir + "/token")
@@ -282,10 +305,13 @@ func (s *noiseScene) invite(ctx context.Context, n *topologies.Noise) error {
 // line is a noise for people, beside the spread of equal rounds.
 func (f *felt) line(spread float64) string {
 	bar := max(allowedLoss, spread)
-	text := fmt.Sprintf("%-38s p99 %6.0f us without, %6.0f us with: %+6.1f %% (bar: %.1f %%); victim %.2f processors, %d times, %d of %d updates not seen",
-		nameOf(f.noise), median(f.without), median(f.with), 100*f.loss(), 100*bar, f.cores, f.times, f.missed, noiseRounds*noiseRate)
+	text := fmt.Sprintf("%-48s p99 %6.0f us without, %6.0f us with: %+6.1f %% (bar: %.1f %%); victim %.2f processors, %d times, %d of %d updates not seen",
+		f.name(), median(f.without), median(f.with), 100*f.loss(), 100*bar, f.cores, f.times, f.missed, noiseRounds*noiseRate)
 	if f.said != "" {
 		text += fmt.Sprintf("; it says %.60q", f.said)
+	}
+	if f.control {
+		return text
 	}
 	return text + ": " + verdictOf(f.loss() <= bar)
 }
@@ -301,7 +327,7 @@ func (all allFelt) report() {
 	met := true
 	for _, f := range all[1:] {
 		fmt.Printf("R3  %s\n", f.line(silence.spread()))
-		met = met && f.loss() <= max(allowedLoss, silence.spread())
+		met = met && (f.control || f.loss() <= max(allowedLoss, silence.spread()))
 	}
 	fmt.Printf("R3  all of them: %s\n", verdictOf(met))
 }
