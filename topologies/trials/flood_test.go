@@ -100,7 +100,7 @@ func (f *flooded) withstand(lasts time.Duration) {
 	f.until("the log, which measures itself each second, has as many as the device counts", time.Minute, func() bool { return f.count("/events:info")-before == kept })
 	gone := f.count("/events:dropped")
 	f.Logf("events took %d MiB at most, as the node says %d, and %d were dropped to make room", f.room>>20, f.count("/events:bytes")>>20, gone)
-	if f.room > floodRoom*5/4 || gone == 0 {
+	if f.room > floodRoom || gone == 0 {
 		f.Errorf("events took %d MiB, and %d are allowed; %d were dropped", f.room>>20, floodRoom>>20, gone)
 	}
 	if dropped+lost == 0 {
