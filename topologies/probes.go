@@ -14,6 +14,7 @@ import (
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"
+	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/tree"
 
@@ -151,7 +152,7 @@ func (p *Probes) join(ctx context.Context, number int) (*probe, error) {
 	known := Known{}
 	made.hub = peering.NewHub(peering.HubConfig{
 		Self: tree.Hop{Node: authority.ID(), Name: made.name}, Epoch: epoch, Chain: model.Chain{{Epoch: epoch, First: 1}}, Tree: made.tree,
-		Certificate: leaf.Current, Pins: known, Dial: peering.DialEach(p.dials.dial), Logger: p.cfg.Logger,
+		Certificate: leaf.Current, Pins: known, Dial: peering.DialEach(p.dials.dial), Logger: p.cfg.Logger, OfferEvents: offerNothing(epoch),
 	})
 	p.work.Go(func() { _ = made.hub.Run(ctx, nil) })
 	p.work.Go(func() { _ = leaf.Run(ctx) })
@@ -180,4 +181,20 @@ func (p *probe) redeem(ctx context.Context, token pki.Token, authority *pki.Auth
 		}
 	}
 	return who, err
+}
+
+// offerNothing answers who asks for events as a node does at which nothing happens: when they have waited as long as they wanted.
+func offerNothing(epoch model.Epoch) func(context.Context, string, *linkv1.OfferEventsRequest) (*linkv1.OfferEventsResponse, error) {
+	return func(ctx context.Context, _ string, q *linkv1.OfferEventsRequest) (*linkv1.OfferEventsResponse, error) {
+		select {
+		case <-time.After(time.Duration(q.GetWaitNanoseconds())):
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+		answer := &linkv1.OfferEventsResponse{Epoch: proto.FromEpoch(epoch)}
+		for _, wish := range q.GetLogs() {
+			answer.Logs = append(answer.Logs, &linkv1.LogOffer{Log: wish.GetLog(), At: 1})
+		}
+		return answer, nil
+	}
 }
