@@ -63,10 +63,10 @@ func (n numbers) around(first, last uint64) numbers {
 
 // with is the union of two sets.
 func (n numbers) with(other numbers) numbers {
-	for _, s := range other {
-		n, _ = n.add(s.first, s.last)
+	if len(other) == 0 {
+		return n
 	}
-	return n
+	return joined(slices.Concat(n, other))
 }
 
 // without is the set without the numbers of another one.
