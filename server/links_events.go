@@ -25,6 +25,8 @@ const (
 	gatherEvents = 20 * time.Millisecond
 	// mostFetched bounds one answer with events.
 	mostFetched = 2 << 20
+	// mostReading is how many offers and answers are made of one log for one consumer of an export at once: a mount asks for one of each.
+	mostReading = 2
 	// setBits is how much of a position counts writes; what is above it says for which owners they were told.
 	setBits = 40
 	// contextWithin is how long an event waits for its context. Then that is gone, and nobody can say whose it was.
@@ -55,6 +57,7 @@ type eventExport struct {
 
 	mu      sync.Mutex // guards the rest
 	offered map[offeredTo]offered
+	reading map[logReader]turns
 	lost    map[string]*[model.Logs]lostThere // by link
 }
 
@@ -77,9 +80,27 @@ func (x *eventExports) of(link, name string) (*eventExport, error) {
 	e.owners = owners{tree: x.links.tree, below: view.Root, self: x.links.self.Node, sets: &x.sets, counts: func(c *tree.Context) bool {
 		return selected.Selects(c.Path, c.Schema.Kind) // the view would ask the tree, which stands still
 	}}
-	e.offered = map[offeredTo]offered{}
+	e.offered, e.reading = map[offeredTo]offered{}, map[logReader]turns{}
 	x.known[c.ID] = e
 	return e, nil
+}
+
+// logReader is a consumer at one log: alerts wait for no events, and nobody for another consumer.
+type logReader struct {
+	link string
+	log  linkv1.EventLog
+}
+
+// enterLog waits until a consumer has its turn at a log. Unless that fails, leave has to be called.
+func (e *eventExport) enterLog(ctx context.Context, who logReader) (leave func(), err error) {
+	e.mu.Lock()
+	t := e.reading[who]
+	if t == nil {
+		t = turns{make(chan struct{}, mostReading)}
+		e.reading[who] = t
+	}
+	e.mu.Unlock()
+	return t.leave, t.enter(ctx)
 }
 
 // fetch hands events over.
@@ -94,6 +115,11 @@ func (x *eventExports) fetch(ctx context.Context, link string, q *linkv1.FetchEv
 	if len(q.GetRanges()) > sourcesAtOnce {
 		return nil, model.Errorf(model.KindInvalid, "%d ranges of events are asked for at once, at most %d are answered", len(q.GetRanges()), sourcesAtOnce)
 	}
+	leave, err := e.enterLog(ctx, logReader{link, q.GetLog()})
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
 	telling, log := x.telling(e), x.links.node.logs[q.GetLog()].kept
 	telling.copied = true
 	if telling.where, err = condition.Optional(q.GetWhere()); err != nil {

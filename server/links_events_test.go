@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -322,5 +323,35 @@ func TestLostAtOneMountOnly(t *testing.T) {
 	other.logs[model.LogEvent].wish.Least = model.SeverityCritical
 	if left := log.nowhere(log.offered()); len(left) != 1 || left[0].Last != 100 {
 		t.Errorf("where the other mount brings the worst only, lost are %v", left)
+	}
+}
+
+// TestConsumerTakesTurnsAtALog: while as much is read of the event log for a consumer as may be, its further questions for events wait, and those for alerts do not.
+func TestConsumerTakesTurnsAtALog(t *testing.T) {
+	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
+	linkUp(berlin, hq, "berlin", "/berlin", "view")
+	hq.until("it is mounted", func() bool { return hq.has("/berlin/system") })
+	x := berlin.peers.(*links).exportsOfEvents
+	e, err := x.of("hq", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range mostReading {
+		if _, err := e.enterLog(t.Context(), logReader{"hq", linkv1.EventLog(model.LogEvent)}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	ask := func(of model.Log, within time.Duration) (offer, fetch error) {
+		ctx, cancel := context.WithTimeout(t.Context(), within)
+		defer cancel()
+		_, fetch = x.fetch(ctx, "hq", &linkv1.FetchEventsRequest{Log: linkv1.EventLog(of)})
+		_, _, offer = x.offerOf(ctx, e, "hq", &linkv1.LogWish{Log: linkv1.EventLog(of)}, true, true)
+		return offer, fetch
+	}
+	if offer, fetch := ask(model.LogEvent, 50*time.Millisecond); !errors.Is(offer, context.DeadlineExceeded) || !errors.Is(fetch, context.DeadlineExceeded) {
+		t.Errorf("events: %v and %v", offer, fetch)
+	}
+	if err := errors.Join(ask(model.LogAlert, time.Minute)); err != nil {
+		t.Errorf("alerts: %v", err)
 	}
 }

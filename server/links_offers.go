@@ -86,6 +86,11 @@ func (x *eventExports) offerOf(ctx context.Context, e *eventExport, link string,
 	if wish.GetLog() < 0 || int(wish.GetLog()) >= int(model.Logs) {
 		return nil, false, model.Errorf(model.KindUnsupported, "this node has no such log")
 	}
+	leave, err := e.enterLog(ctx, logReader{link, wish.GetLog()})
+	if err != nil {
+		return nil, false, err
+	}
+	defer leave()
 	log, least := x.links.node.logs[wish.GetLog()].kept, model.Severity(min(wish.GetSeverity(), uint32(model.SeverityCritical)))
 	// A position holds for one set of owners: to another one all is told again.
 	shown, set := e.owners.now()

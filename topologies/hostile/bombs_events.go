@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"math"
+	"slices"
 	"sync"
 
 	"banyan/model"
@@ -197,6 +198,7 @@ func eventRequestBombs() []*Bomb {
 		fetch("crooked question", "a question for events 9 to 3", "a range of events from 9 to 3", func(c *Calling) *linkv1.FetchEventsRequest {
 			return &linkv1.FetchEventsRequest{Ranges: []*linkv1.EventRange{c.events(9, 3)}}
 		}),
+		{Name: "fetches at once", Sends: "500 questions at once, each for all events of the victim 60 times", Aims: []string{"FetchEventsRequest"}, call: fetchesAtOnce},
 		{Name: "waits without end", Sends: "that it waits for events, 1,000 times at once", Aims: []string{"OfferEventsRequest"}, call: func(c *Calling) error {
 			ctx, cancel := context.WithTimeout(c.ctx, Within)
 			defer cancel()
@@ -210,6 +212,19 @@ func eventRequestBombs() []*Bomb {
 			return nil
 		}},
 	}
+}
+
+func fetchesAtOnce(c *Calling) error {
+	q := &linkv1.FetchEventsRequest{Bytes: math.MaxUint32, Ranges: slices.Repeat([]*linkv1.EventRange{c.offered()}, 60)}
+	c.note(q)
+	ctx, cancel := context.WithTimeout(c.ctx, Within)
+	defer cancel()
+	var asking sync.WaitGroup
+	for range 500 {
+		asking.Go(func() { _, _ = c.Link.FetchEvents(ctx, q) })
+	}
+	asking.Wait()
+	return nil
 }
 
 // offered are the events that the victim has of its own, as it tells those whom it shows something.
