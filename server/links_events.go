@@ -25,8 +25,6 @@ const (
 	gatherEvents = 20 * time.Millisecond
 	// mostFetched bounds one answer with events.
 	mostFetched = 2 << 20
-	// mostReading is how many offers and answers are made of one log for one consumer of an export at once: a mount asks for one of each.
-	mostReading = 2
 	// setBits is how much of a position counts writes; what is above it says for which owners they were told.
 	setBits = 40
 	// contextWithin is how long an event waits for its context. Then that is gone, and nobody can say whose it was.
@@ -57,7 +55,7 @@ type eventExport struct {
 
 	mu      sync.Mutex // guards the rest
 	offered map[offeredTo]offered
-	reading map[logReader]turns
+	reading map[logReader]*logQueue
 	lost    map[string]*[model.Logs]lostThere // by link
 }
 
@@ -80,27 +78,9 @@ func (x *eventExports) of(link, name string) (*eventExport, error) {
 	e.owners = owners{tree: x.links.tree, below: view.Root, self: x.links.self.Node, sets: &x.sets, counts: func(c *tree.Context) bool {
 		return selected.Selects(c.Path, c.Schema.Kind) // the view would ask the tree, which stands still
 	}}
-	e.offered, e.reading = map[offeredTo]offered{}, map[logReader]turns{}
+	e.offered, e.reading = map[offeredTo]offered{}, map[logReader]*logQueue{}
 	x.known[c.ID] = e
 	return e, nil
-}
-
-// logReader is a consumer at one log: alerts wait for no events, and nobody for another consumer.
-type logReader struct {
-	link string
-	log  linkv1.EventLog
-}
-
-// enterLog waits until a consumer has its turn at a log. Unless that fails, leave has to be called.
-func (e *eventExport) enterLog(ctx context.Context, who logReader) (leave func(), err error) {
-	e.mu.Lock()
-	t := e.reading[who]
-	if t == nil {
-		t = turns{make(chan struct{}, mostReading)}
-		e.reading[who] = t
-	}
-	e.mu.Unlock()
-	return t.leave, t.enter(ctx)
 }
 
 // fetch hands events over.
@@ -115,7 +95,7 @@ func (x *eventExports) fetch(ctx context.Context, link string, q *linkv1.FetchEv
 	if len(q.GetRanges()) > sourcesAtOnce {
 		return nil, model.Errorf(model.KindInvalid, "%d ranges of events are asked for at once, at most %d are answered", len(q.GetRanges()), sourcesAtOnce)
 	}
-	leave, err := e.enterLog(ctx, logReader{link, q.GetLog()})
+	leave, err := e.enterLog(ctx, logReader{link: link, log: q.GetLog(), fetches: true})
 	if err != nil {
 		return nil, err
 	}

@@ -326,7 +326,7 @@ func TestLostAtOneMountOnly(t *testing.T) {
 	}
 }
 
-// TestConsumerTakesTurnsAtALog: while as much is read of the event log for a consumer as may be, its further questions for events wait, and those for alerts do not.
+// TestConsumerTakesTurnsAtALog: while the event log is read for a consumer, its further questions for events wait, and those for alerts do not.
 func TestConsumerTakesTurnsAtALog(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
@@ -336,8 +336,8 @@ func TestConsumerTakesTurnsAtALog(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range mostReading {
-		if _, err := e.enterLog(t.Context(), logReader{"hq", linkv1.EventLog(model.LogEvent)}); err != nil {
+	for _, fetches := range []bool{false, true} {
+		if _, err := e.enterLog(t.Context(), logReader{"hq", linkv1.EventLog(model.LogEvent), fetches}); err != nil {
 			t.Fatal(err)
 		}
 	}

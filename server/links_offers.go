@@ -86,7 +86,7 @@ func (x *eventExports) offerOf(ctx context.Context, e *eventExport, link string,
 	if wish.GetLog() < 0 || int(wish.GetLog()) >= int(model.Logs) {
 		return nil, false, model.Errorf(model.KindUnsupported, "this node has no such log")
 	}
-	leave, err := e.enterLog(ctx, logReader{link, wish.GetLog()})
+	leave, err := e.enterLog(ctx, logReader{link: link, log: wish.GetLog()})
 	if err != nil {
 		return nil, false, err
 	}

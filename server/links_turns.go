@@ -1,0 +1,41 @@
+package server
+
+import (
+	"context"
+	"sync/atomic"
+
+	"banyan/model"
+	"banyan/proto/linkv1"
+)
+
+// mostQueued is how many questions of one logReader may wait. A mount has one.
+const mostQueued = 16
+
+// logReader is a consumer at one log: alerts wait for no events, and nobody for another consumer.
+type logReader struct {
+	link    string
+	log     linkv1.EventLog
+	fetches bool // else it asks for offers; a mount does both at once
+}
+
+// logQueue has the questions of a logReader, of which one is worked on at a time.
+type logQueue struct {
+	turn    turns
+	waiting atomic.Int32
+}
+
+// enterLog waits until a question has its turn at a log, and refuses one too many. Unless that fails, leave has to be called.
+func (e *eventExport) enterLog(ctx context.Context, who logReader) (leave func(), err error) {
+	e.mu.Lock()
+	q := e.reading[who]
+	if q == nil {
+		q = &logQueue{turn: turns{make(chan struct{}, 1)}}
+		e.reading[who] = q
+	}
+	e.mu.Unlock()
+	defer q.waiting.Add(-1)
+	if q.waiting.Add(1) > mostQueued {
+		return nil, model.Errorf(model.KindExhausted, "%d questions for events of this export wait already", mostQueued)
+	}
+	return q.turn.leave, q.turn.enter(ctx)
+}
