@@ -36,14 +36,15 @@ const (
 
 // intake is what one neighbour has under way.
 type intake struct {
-	pace  *rate.Limiter  // of requests
-	reads chan struct{}  // holds one while a request comes in, and guards frame
-	frame proto.RawFrame // what the one that comes in is packed in
-	mu    sync.Mutex     // guards the rest
-	most  int64
-	left  int64
-	open  int
-	wait  []*waiter
+	unsent unsent
+	pace   *rate.Limiter  // of requests
+	reads  chan struct{}  // holds one while a request comes in, and guards frame
+	frame  proto.RawFrame // what the one that comes in is packed in
+	mu     sync.Mutex     // guards the rest
+	most   int64
+	left   int64
+	open   int
+	wait   []*waiter
 }
 
 type waiter struct {
@@ -181,15 +182,19 @@ func intakeOf(ctx context.Context) *intake {
 func measured(service grpc.ServiceDesc) *grpc.ServiceDesc {
 	service.Methods, service.Streams = slices.Clone(service.Methods), slices.Clone(service.Streams)
 	for at := range service.Methods {
-		inner := service.Methods[at].Handler
+		inner, method := service.Methods[at].Handler, "/"+service.ServiceName+"/"+service.Methods[at].MethodName
 		service.Methods[at].Handler = func(server any, ctx context.Context, read func(any) error, each grpc.UnaryServerInterceptor) (any, error) {
 			i, share, taken := intakeOf(ctx), int64(0), time.Time{}
 			defer func() { i.settle(share, taken) }()
-			return inner(server, ctx, func(into any) (err error) {
+			answer, err := inner(server, ctx, func(into any) (err error) {
 				share, err = i.read(ctx, read, into)
 				taken = time.Now()
 				return err
 			}, each)
+			if err != nil {
+				return nil, err
+			}
+			return i.unsent.add(method, answer)
 		}
 	}
 	for at := range service.Streams {

@@ -166,6 +166,8 @@ func (Codec) Marshal(v any) (mem.BufferSlice, error) {
 	switch frame := v.(type) {
 	case *RawFrame:
 		return mem.BufferSlice{mem.SliceBuffer(frame.Bytes)}, nil
+	case mem.BufferSlice:
+		return frame, nil
 	case *SplitFrame:
 		return mem.BufferSlice{mem.SliceBuffer(frame.Head), mem.SliceBuffer(frame.Shared)}, nil
 	}

@@ -90,10 +90,10 @@ func crowdBombs() []*Bomb {
 				return err
 			})
 		}},
-		{Name: "half a request", Sends: "900 requests of 3 MiB of which the end never comes", Aims: []string{"ExecuteRequest"}, Rude: true, call: func(c *Calling) error {
+		{Name: "half a request", Sends: "500 requests of 3 MiB of which the end never comes", Aims: []string{"ExecuteRequest"}, Rude: true, call: func(c *Calling) error {
 			return c.halves(linkv1.LinkService_Execute_FullMethodName, &linkv1.ExecuteRequest{})
 		}},
-		{Name: "half a frame in each stream", Sends: "900 streams with a frame of 3 MiB of which the end never comes", Aims: []string{"ConsumerFrame"}, Rude: true, call: func(c *Calling) error {
+		{Name: "half a frame in each stream", Sends: "500 streams with a frame of 3 MiB of which the end never comes", Aims: []string{"ConsumerFrame"}, Rude: true, call: func(c *Calling) error {
 			return c.halves(linkv1.LinkService_Follow_FullMethodName, &linkv1.ConsumerFrame{})
 		}},
 		{Name: "packed request", Sends: "a request of 100 MiB of zeros, compressed", Reason: "Decompressor is not installed", Aims: []string{"ExecuteRequest"}, Rude: true, call: packed},

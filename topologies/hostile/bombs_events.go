@@ -198,15 +198,18 @@ func eventRequestBombs() []*Bomb {
 		fetch("crooked question", "a question for events 9 to 3", "a range of events from 9 to 3", func(c *Calling) *linkv1.FetchEventsRequest {
 			return &linkv1.FetchEventsRequest{Ranges: []*linkv1.EventRange{c.events(9, 3)}}
 		}),
-		{Name: "fetches at once", Sends: "500 questions at once, each for all events of the victim 60 times", Aims: []string{"FetchEventsRequest"}, call: fetchesAtOnce},
+		{Name: "fetches at once", Sends: "500 questions at once, each for all events of the victim 60 times, and again when it is answered", Aims: []string{"FetchEventsRequest"}, call: fetchesAtOnce},
+		{Name: "answers that nobody reads", Sends: "500 questions for all events of the victim, and no room for the answers", Aims: []string{"FetchEventsRequest"}, Rude: true, call: func(c *Calling) error {
+			return c.deaf(linkv1.LinkService_FetchEvents_FullMethodName, c.allEvents())
+		}},
 		{Name: "waits without end", Sends: "that it waits for events, 1,000 times at once", Aims: []string{"OfferEventsRequest"}, call: func(c *Calling) error {
 			ctx, cancel := context.WithTimeout(c.ctx, Within)
 			defer cancel()
+			q := &linkv1.OfferEventsRequest{WaitNanoseconds: math.MaxInt64, Logs: []*linkv1.LogWish{{Severity: uint32(model.SeverityCritical)}}}
+			c.note(q)
 			var asking sync.WaitGroup
 			for range 1000 {
-				asking.Go(func() {
-					_, _ = c.Link.OfferEvents(ctx, &linkv1.OfferEventsRequest{WaitNanoseconds: math.MaxInt64, Logs: []*linkv1.LogWish{{Severity: uint32(model.SeverityCritical)}}})
-				})
+				asking.Go(func() { _, _ = c.Link.OfferEvents(ctx, q) })
 			}
 			asking.Wait()
 			return nil
@@ -214,14 +217,25 @@ func eventRequestBombs() []*Bomb {
 	}
 }
 
+// allEvents asks for the victim's own events, 60 times in one.
+func (c *Calling) allEvents() *linkv1.FetchEventsRequest {
+	return &linkv1.FetchEventsRequest{Bytes: math.MaxUint32, Ranges: slices.Repeat([]*linkv1.EventRange{c.offered()}, 60)}
+}
+
 func fetchesAtOnce(c *Calling) error {
-	q := &linkv1.FetchEventsRequest{Bytes: math.MaxUint32, Ranges: slices.Repeat([]*linkv1.EventRange{c.offered()}, 60)}
+	q := c.allEvents()
 	c.note(q)
 	ctx, cancel := context.WithTimeout(c.ctx, Within)
 	defer cancel()
 	var asking sync.WaitGroup
 	for range 500 {
-		asking.Go(func() { _, _ = c.Link.FetchEvents(ctx, q) })
+		asking.Go(func() {
+			for ctx.Err() == nil {
+				if _, err := c.Link.FetchEvents(ctx, q); err != nil {
+					return
+				}
+			}
+		})
 	}
 	asking.Wait()
 	return nil

@@ -7,9 +7,11 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"sync"
+	"time"
 
 	"banyan/pki"
 
@@ -42,6 +44,28 @@ func packed(c *Calling) error {
 // halves sends the greater part of many messages to a method at once, over one connection.
 func (c *Calling) halves(method string, takenFor pb.Message) error {
 	c.note(takenFor)
+	return c.unread(method, func(ctx context.Context) io.Reader {
+		head := binary.BigEndian.AppendUint32([]byte{0}, 3<<20+1)
+		return io.MultiReader(bytes.NewReader(head), io.LimitReader(zeros{}, 3<<20), waiting{ctx})
+	})
+}
+
+// deaf asks a method the same many times, and makes no room for the answers.
+func (c *Calling) deaf(method string, request pb.Message) error {
+	c.note(request)
+	raw, err := pb.Marshal(request)
+	if err != nil {
+		return err
+	}
+	message := append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(raw))), raw...)
+	return c.unread(method, func(context.Context) io.Reader {
+		time.Sleep(rand.N(Within)) // of those that come at once most would be refused
+		return bytes.NewReader(message)
+	})
+}
+
+// unread sends 500 bodies to a method over one connection, and reads nothing of what is answered.
+func (c *Calling) unread(method string, body func(context.Context) io.Reader) error {
 	conn, err := c.dial(c.ctx, pki.ProtocolConsumer)
 	if err != nil {
 		return err
@@ -51,22 +75,21 @@ func (c *Calling) halves(method string, takenFor pb.Message) error {
 	protocols.SetUnencryptedHTTP2(true)
 	transport := &http.Transport{
 		Protocols: protocols, DialContext: func(context.Context, string, string) (net.Conn, error) { return conn, nil }, MaxConnsPerHost: 1,
-		HTTP2: &http.HTTP2Config{StrictMaxConcurrentRequests: true},
+		HTTP2: &http.HTTP2Config{StrictMaxConcurrentRequests: true, MaxReceiveBufferPerStream: 1},
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, Within)
 	defer cancel()
 	var work sync.WaitGroup
-	for range 900 {
+	for range 500 { // with more than the connection carries, net/http may send hardly any
 		work.Go(func() {
-			head := binary.BigEndian.AppendUint32([]byte{0}, 3<<20+1)
-			body := io.MultiReader(bytes.NewReader(head), io.LimitReader(zeros{}, 3<<20), waiting{ctx})
-			request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://victim"+method, body)
+			request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://victim"+method, body(ctx))
 			if err != nil {
 				return
 			}
 			request.Header.Set("Content-Type", "application/grpc")
 			request.Header.Set("Te", "trailers")
 			if response, err := transport.RoundTrip(request); err == nil {
+				<-ctx.Done()
 				_ = response.Body.Close()
 			}
 		})

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"runtime/debug"
 	"runtime/pprof"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -120,6 +121,11 @@ func besiege(t *testing.T) *scene {
 		t.Fatal(err)
 	}
 	if _, err := s.victim.Tree.Set(t.Context(), &apiv1.SetRequest{Address: "/mounts/evil-provider:memory", Text: strconv.Itoa(grantedMemory)}); err != nil {
+		t.Fatal(err)
+	}
+	// So that answers to the consumer can be long.
+	events := slices.Repeat([]*apiv1.Event{{Severity: "error", Message: strings.Repeat("x", 4<<10)}}, 4)
+	if _, err := s.victim.Events.Append(t.Context(), &apiv1.AppendRequest{Path: "/system", Events: events}); err != nil {
 		t.Fatal(err)
 	}
 	s.neglect()
