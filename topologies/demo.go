@@ -159,7 +159,11 @@ func (c *DemoConfig) show(ctx context.Context, n *Network) error {
 		} else {
 			head += fmt.Sprintf("  (%d of %d)", shown, c.Refreshes)
 		}
-		if err := screen.draw(head, tree); err != nil || !screen.terminal && shown >= c.Refreshes {
+		err = screen.draw(head, tree)
+		if screen.terminal && errors.Is(err, syscall.EIO) {
+			return nil // it was closed, and SIGHUP has not come yet
+		}
+		if err != nil || !screen.terminal && shown >= c.Refreshes {
 			return err
 		}
 		select {
