@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -81,7 +82,14 @@ func TestAlertPassesEvents(t *testing.T) {
 	if _, err := n.at("hq").Tree.Set(t.Context(), &apiv1.SetRequest{Address: "/mounts/berlin:copy_events", Text: "info"}); err != nil {
 		t.Fatal(err)
 	}
-	began, before := time.Now(), n.lab.counted()
+	sent := func() (bytes int64) { // what the narrow line itself has let through
+		_, counts, _ := strings.Cut(n.lab.in("berlin", "tc", "-s", "qdisc", "show", "dev", n.lab.prefix+"i1"), "Sent ")
+		if _, err := fmt.Sscan(counts, &bytes); err != nil {
+			t.Fatal(err)
+		}
+		return bytes
+	}
+	began, before := time.Now(), sent()
 	n.until("events arrive", 10*time.Second, func() bool { return n.count("info") > had+1000 })
 	var took []time.Duration
 	for i := 0; n.count("info") < had+all; i++ {
@@ -102,7 +110,7 @@ func TestAlertPassesEvents(t *testing.T) {
 		}
 		<-time.After(100 * time.Millisecond)
 	}
-	share := float64(n.lab.counted()-before) / time.Since(began).Seconds() / lineRate
+	share := float64(sent()-before) / time.Since(began).Seconds() / lineRate
 	slices.Sort(took)
 	t.Logf("%d events of backlog in %s, %.0f %% of the line; %d alerts took %s in the middle, %s at worst",
 		all, time.Since(began).Round(100*time.Millisecond), 100*share, len(took), took[len(took)/2].Round(time.Millisecond), took[len(took)-1].Round(time.Millisecond))
