@@ -34,10 +34,6 @@ nodes:
 links:
   - {provider: berlin, consumer: hq, dials: provider, export: {paths: ["/**"]}, mount: /sites/berlin, events: none}
 `, n.lab.subnet)
-	n.lab.rules("berlin", fmt.Sprintf(`table inet count {
-		counter up {}
-		chain out { type filter hook output priority 0; ip daddr %s.10 counter name up; }
-	}`, n.lab.subnet))
 	n.trial = start(t, text, n.lab.command)
 	return n
 }
