@@ -331,6 +331,8 @@ func TestForgeries(t *testing.T) {
 	if model.KindOf(err) != model.KindTimeout {
 		t.Errorf("answered by a forger: %v", err)
 	}
+	driver.pool.mu.Lock() // the last forgeries may still be coming in
+	defer driver.pool.mu.Unlock()
 	if driver.pool.foreign == 0 {
 		t.Error("no forgery arrived, so nothing was tried")
 	}
