@@ -86,7 +86,7 @@ func (i *intake) read(ctx context.Context, from func(any) error, into any) (shar
 	return share, proto.Status(err)
 }
 
-// awaitTurn waits until a pace allows one more, or ctx has ended.
+// awaitTurn waits until a pace allows one more, or ctx has ended. What is given up meanwhile counts all the same: it was sent, and has cost.
 func awaitTurn(ctx context.Context, pace *rate.Limiter) {
 	if wait := pace.Reserve().Delay(); wait > 0 {
 		sleep(ctx, wait)
@@ -186,15 +186,16 @@ func measured(service grpc.ServiceDesc) *grpc.ServiceDesc {
 		service.Methods[at].Handler = func(server any, ctx context.Context, read func(any) error, each grpc.UnaryServerInterceptor) (any, error) {
 			i, share, taken := intakeOf(ctx), int64(0), time.Time{}
 			defer func() { i.settle(share, taken) }()
+			var request any
 			answer, err := inner(server, ctx, func(into any) (err error) {
 				share, err = i.read(ctx, read, into)
-				taken = time.Now()
+				request, taken = into, time.Now()
 				return err
 			}, each)
 			if err != nil {
 				return nil, err
 			}
-			return i.unsent.add(method, answer)
+			return i.unsent.add(method, request, answer)
 		}
 	}
 	for at := range service.Streams {

@@ -14,17 +14,19 @@ import (
 )
 
 // gRPC keeps an answer until the other end makes room for it, long after its request has given its share back. So long answers are counted until they are sent,
-// and who does not read those that wait gets no further ones.
+// and who does not read those that wait gets no further ones. What matters more has room beyond what matters less, which therefore never keeps it out.
 const (
-	mostUnsent  = 8 << 20
-	shortAnswer = mostUnsent / maxStreams // is not counted
+	mostUnsent       = 8 << 20
+	mostUnsentDone   = mostUnsent + 4<<20      // with the answers of what was done
+	mostUnsentAlerts = mostUnsentDone + 4<<20  // and with alerts
+	shortAnswer      = mostUnsent / maxStreams // is not counted
 )
 
 // unsent counts the long answers to one neighbour that gRPC still has.
 type unsent struct{ bytes atomic.Int64 }
 
-// add is what gRPC is to send for an answer. That of something which was done is never refused: it would seem not to have been.
-func (u *unsent) add(method string, answer any) (any, error) {
+// add is what gRPC is to send for the answer to a request.
+func (u *unsent) add(method string, request, answer any) (any, error) {
 	m, is := answer.(pb.Message)
 	if !is {
 		return answer, nil
@@ -34,9 +36,9 @@ func (u *unsent) add(method string, answer any) (any, error) {
 		return answer, nil
 	}
 	release := sync.OnceFunc(func() { u.bytes.Add(-int64(size)) })
-	if u.bytes.Add(int64(size)) > mostUnsent && method != linkv1.LinkService_Execute_FullMethodName {
+	if most, refusal := roomFor(method, request); u.bytes.Add(int64(size)) > most {
 		release()
-		return nil, proto.Status(model.Errorf(model.KindExhausted, "earlier answers are not read yet, and %d MiB of them may wait", mostUnsent>>20))
+		return nil, proto.Status(model.Errorf(refusal, "the answer is dropped: earlier ones are not read yet, and %d MiB of them may wait", most>>20))
 	}
 	packed, err := pb.MarshalOptions{UseCachedSize: true}.MarshalAppend(make([]byte, 0, size), m) // gRPC's own buffers can be thirty times as long
 	if err != nil {
@@ -46,6 +48,17 @@ func (u *unsent) add(method string, answer any) (any, error) {
 	pool := &releasingPool{release: release}
 	runtime.AddCleanup(pool, func(release func()) { release() }, release) // what waits when a connection breaks may never be given back
 	return mem.BufferSlice{mem.NewBuffer(&packed, pool)}, nil
+}
+
+// roomFor is how many bytes may wait with the answer to a request, and what is said where it would be more.
+func roomFor(method string, request any) (most int64, refusal model.ErrorKind) {
+	if method == linkv1.LinkService_Execute_FullMethodName {
+		return mostUnsentDone, model.KindUnknownFate // it must not seem that nothing was done
+	}
+	if fetch, _ := request.(*linkv1.FetchEventsRequest); fetch.GetLog() == linkv1.EventLog_EVENT_LOG_ALERT || method == linkv1.LinkService_OfferEvents_FullMethodName {
+		return mostUnsentAlerts, model.KindExhausted // alerts are offered before they are fetched
+	}
+	return mostUnsent, model.KindExhausted
 }
 
 // releasingPool hears when gRPC is done with one buffer.

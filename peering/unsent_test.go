@@ -1,6 +1,7 @@
 package peering
 
 import (
+	"context"
 	"runtime"
 	"strings"
 	"testing"
@@ -10,7 +11,9 @@ import (
 	"banyan/proto"
 	"banyan/proto/linkv1"
 
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/mem"
+	"google.golang.org/grpc/peer"
 	pb "google.golang.org/protobuf/proto"
 )
 
@@ -20,7 +23,7 @@ func TestUnsentAnswersAreCounted(t *testing.T) {
 	u, long := &unsent{}, &linkv1.FetchEventsResponse{Words: []string{strings.Repeat("x", mostUnsent/3)}}
 	add := func(method string, answer pb.Message) mem.BufferSlice {
 		t.Helper()
-		sent, err := u.add(method, answer)
+		sent, err := u.add(method, nil, answer)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -31,11 +34,10 @@ func TestUnsentAnswersAreCounted(t *testing.T) {
 		return packed
 	}
 	first, second := add(fetch, long), add(fetch, long)
-	if _, err := u.add(fetch, long); model.KindOf(proto.FromStatus(err)) != model.KindExhausted {
+	if _, err := u.add(fetch, nil, long); model.KindOf(proto.FromStatus(err)) != model.KindExhausted {
 		t.Errorf("a third long answer: %v", err)
 	}
 	add(fetch, &linkv1.FetchEventsResponse{Words: []string{"short"}}).Free()
-	add(linkv1.LinkService_Execute_FullMethodName, long).Free()
 	first.Free()
 	add(fetch, long).Free()
 	runtime.KeepAlive(second)
@@ -44,4 +46,44 @@ func TestUnsentAnswersAreCounted(t *testing.T) {
 			t.Fatalf("%d bytes are counted of what nobody has any more", u.bytes.Load())
 		}
 	}
+}
+
+// When no more events have room, answers of what was done still have some, and after them alerts. Nothing has room without end, and what was done is never said not to be.
+func TestWhatMattersMoreHasMoreRoom(t *testing.T) {
+	ctx := peer.NewContext(t.Context(), &peer.Peer{AuthInfo: provenPeer{conn: &provenConn{intake: newIntake(mostIntake)}}})
+	long := &linkv1.FetchEventsResponse{Words: []string{strings.Repeat("x", 1<<20-100)}}
+	var waiting []any
+	for _, test := range []struct {
+		method  string
+		request pb.Message
+		fit     int
+		refusal model.ErrorKind
+	}{
+		{"FetchEvents", &linkv1.FetchEventsRequest{}, 8, model.KindExhausted},
+		{"Search", &linkv1.SearchRequest{Log: linkv1.EventLog_EVENT_LOG_ALERT}, 0, model.KindExhausted},
+		{"Execute", &linkv1.ExecuteRequest{}, 4, model.KindUnknownFate},
+		{"FetchEvents", &linkv1.FetchEventsRequest{Log: linkv1.EventLog_EVENT_LOG_ALERT}, 4, model.KindExhausted},
+	} {
+		handle := measured(grpc.ServiceDesc{ServiceName: linkv1.LinkService_ServiceDesc.ServiceName, Methods: []grpc.MethodDesc{{
+			MethodName: test.method,
+			Handler: func(_ any, _ context.Context, read func(any) error, _ grpc.UnaryServerInterceptor) (any, error) {
+				return long, read(test.request.ProtoReflect().New().Interface())
+			},
+		}}}).Methods[0].Handler
+		packed := func(into any) (err error) {
+			into.(*proto.RawFrame).Bytes, err = pb.Marshal(test.request)
+			return err
+		}
+		for i := range test.fit {
+			answer, err := handle(nil, ctx, packed, nil)
+			if err != nil {
+				t.Fatalf("answer %d to %s %v: %v", i+1, test.method, test.request, err)
+			}
+			waiting = append(waiting, answer)
+		}
+		if _, err := handle(nil, ctx, packed, nil); err == nil || model.KindOf(proto.FromStatus(err)) != test.refusal {
+			t.Errorf("one more answer to %s %v: %v", test.method, test.request, err)
+		}
+	}
+	runtime.KeepAlive(waiting)
 }
