@@ -47,10 +47,11 @@ func (x *eventExports) count(ctx context.Context, link string, q *linkv1.CountRe
 	if err != nil {
 		return nil, err
 	}
-	if err := e.asked.enter(ctx); err != nil {
+	asked := e.searchesOf(link).asked
+	if err := asked.enter(ctx); err != nil {
 		return nil, err
 	}
-	defer e.asked.leave()
+	defer asked.leave()
 	s, err := x.question(link, e, q.GetSearch())
 	if err != nil {
 		return nil, err

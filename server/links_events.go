@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -49,14 +50,13 @@ type eventExport struct {
 	view     *follow.View
 	selected *access.Selection
 
-	owners    owners
-	searching chan struct{} // has who searches now
-	asked     turns         // has whose search is under way
+	owners owners
 
-	mu      sync.Mutex // guards the rest
-	offered map[offeredTo]offered
-	reading map[logReader]*logQueue
-	lost    map[string]*[model.Logs]lostThere // by link
+	mu       sync.Mutex // guards the rest
+	offered  map[offeredTo]offered
+	reading  map[logReader]*logQueue
+	searches map[string]*consumerSearches      // by link
+	lost     map[string]*[model.Logs]lostThere // by link
 }
 
 // of is what the consumer of a link means by the name of an export.
@@ -74,11 +74,12 @@ func (x *eventExports) of(link, name string) (*eventExport, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &eventExport{version: c.Version, view: view, selected: selected, searching: make(chan struct{}, mostOfExport), asked: turns{make(chan struct{}, mostAsked)}}
+	e := &eventExport{version: c.Version, view: view, selected: selected}
 	e.owners = owners{tree: x.links.tree, below: view.Root, self: x.links.self.Node, sets: &x.sets, counts: func(c *tree.Context) bool {
 		return selected.Selects(c.Path, c.Schema.Kind) // the view would ask the tree, which stands still
 	}}
-	e.offered, e.reading = map[offeredTo]offered{}, map[logReader]*logQueue{}
+	e.offered, e.reading, e.searches = map[offeredTo]offered{}, map[logReader]*logQueue{}, map[string]*consumerSearches{}
+	maps.DeleteFunc(x.known, func(id model.ContextID, _ *eventExport) bool { return len(x.links.tree.ByID(id)) == 0 }) // exports that were removed
 	x.known[c.ID] = e
 	return e, nil
 }

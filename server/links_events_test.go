@@ -355,3 +355,22 @@ func TestConsumerTakesTurnsAtALog(t *testing.T) {
 		t.Errorf("alerts: %v", err)
 	}
 }
+
+// TestRemovedExportsAreForgotten: exports that come and go leave nothing behind of what was offered through them.
+func TestRemovedExportsAreForgotten(t *testing.T) {
+	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
+	linkUp(berlin, hq, "berlin", "/berlin", "view")
+	x, path := berlin.peers.(*links).exportsOfEvents, model.MustPath("/exports/brief")
+	for range 5 {
+		berlin.must(Request{Op: OpCreate, Path: path, Kind: KindExport, Arguments: []model.Argument{textArgument("links", "hq"), textArgument("paths", "/system")}})
+		if _, err := x.of("hq", "brief"); err != nil {
+			t.Fatal(err)
+		}
+		berlin.must(Request{Op: OpRemove, Path: path})
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if len(x.known) > 2 {
+		t.Errorf("%d exports are known, where one is left and one was the last to go", len(x.known))
+	}
+}

@@ -20,10 +20,11 @@ func (x *eventExports) search(ctx context.Context, link string, q *linkv1.Search
 	if err != nil {
 		return nil, err
 	}
-	if err := e.asked.enter(ctx); err != nil {
+	asked := e.searchesOf(link).asked
+	if err := asked.enter(ctx); err != nil {
 		return nil, err
 	}
-	defer e.asked.leave()
+	defer asked.leave()
 	s, err := x.question(link, e, q)
 	if err != nil {
 		return nil, err
@@ -66,9 +67,10 @@ func (x *eventExports) question(link string, e *eventExport, q *linkv1.SearchReq
 	if q.GetLog() < 0 || int(q.GetLog()) >= int(model.Logs) {
 		return nil, model.Errorf(model.KindUnsupported, "this node has no such log")
 	}
-	n := x.links.node
+	n, others := x.links.node, e.searchesOf(link)
 	s := &search{
-		node: n, log: n.logs[q.GetLog()], source: q.GetSource(), name: q.GetName(), text: q.GetText(), where: q.GetWhere(), principal: x.links.principalOf(who), reading: []chan struct{}{e.searching},
+		node: n, log: n.logs[q.GetLog()], source: q.GetSource(), name: q.GetName(), text: q.GetText(), where: q.GetWhere(), principal: x.links.principalOf(who),
+		reading: others.reading, gathered: &others.gathered,
 		shows:   func(c *tree.Context) bool { return root.Contains(c.Path) && e.selected.Selects(c.Path, c.Schema.Kind) },
 		reaches: e.selected.MayMatchBelow,
 	}

@@ -39,3 +39,19 @@ func (e *eventExport) enterLog(ctx context.Context, who logReader) (leave func()
 	}
 	return q.turn.leave, q.turn.enter(ctx)
 }
+
+// consumerSearches are the searches and counts of one consumer in an export. They wait for each other, and for those of no other consumer.
+type consumerSearches struct {
+	asked    turns        // has those that are under way
+	reading  turns        // has those that go through a log now
+	gathered atomic.Int64 // bytes of events that they hold
+}
+
+func (e *eventExport) searchesOf(link string) *consumerSearches {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.searches[link] == nil {
+		e.searches[link] = &consumerSearches{asked: turns{make(chan struct{}, mostAsked)}, reading: turns{make(chan struct{}, mostOfConsumer)}}
+	}
+	return e.searches[link]
+}

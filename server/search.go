@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"banyan/model"
@@ -16,11 +17,11 @@ const (
 	usualSearch   = 5 * time.Second
 	longestSearch = time.Minute
 	// mostSearches is how many go through the logs at once for people. Others wait. Who waits for other nodes does not count.
-	mostSearches = 16
-	mostOfPerson = 4    // of them for one person: others get their answers, too
-	mostOfExport = 6    // and besides them for each export: more than one person above has, and at some 4 MiB each no more than a neighbour may cost
-	mostAsked    = 64   // are under way for each export, also those that wait for other nodes; further ones wait before their conditions are compiled
-	mostMissing  = 1000 // nodes that are named
+	mostSearches   = 16
+	mostOfPerson   = 4    // of them for one person: others get their answers, too
+	mostOfConsumer = 6    // and besides them for each consumer of an export: more than one person above has, and at some 4 MiB each no more than a neighbour may cost
+	mostAsked      = 64   // are under way for each such consumer, also those that wait for other nodes; further ones wait before their conditions are compiled
+	mostMissing    = 1000 // nodes that are named
 	// leastAsked is how many events each of many nodes is asked for at least: one that has more of the page is asked again.
 	leastAsked = 16
 )
@@ -41,6 +42,7 @@ type search struct {
 	asked        []model.NodeID
 	principal    *linkv1.Principal // as other nodes are told who asks
 	reading      turns             // that it has to wait for before it goes through the log
+	gathered     *atomic.Int64     // bytes that all searches of its consumer hold; nil for one of a person
 	most         int               // bytes that its answer may have; 0 is mostFetched
 	share        int               // bytes that each node may answer with
 
@@ -76,7 +78,7 @@ func (s *search) run(ctx context.Context, timeout time.Duration) searchAnswer {
 	began := time.Now()
 	gathering, cancel := context.WithTimeout(ctx, timeout*9/10)
 	defer cancel()
-	room := &searchRoom{all: &s.node.gathered}
+	room := &searchRoom{all: &s.node.gathered, consumer: s.gathered}
 	defer room.leave()
 	here, mounts := &branch{ask: s.here(), room: room}, s.node.peers.Search(s)
 	branches := []*branch{here}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/proto"
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
 )
@@ -79,12 +80,49 @@ func TestExportSpeaksForItself(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range mostOfExport {
-		e.searching <- struct{}{}
+	for range mostOfConsumer {
+		e.searchesOf("hq").reading[0] <- struct{}{}
 	}
 	if found, counted, missing := hq.dripping(&apiv1.EventFilter{}, "1s"); found != 2 || counted != 2 || len(missing) != 1 || missing[0] != "berlin /second/devices/b" {
 		t.Errorf("of 3 events, 2 of them copied, %d are found and %d counted, missing are %v", found, counted, missing)
 	}
+}
+
+// TestConsumersSearchByThemselves: of two consumers of one export, one that has taken all its turns, or all its room, takes nothing from the other one.
+func TestConsumersSearchByThemselves(t *testing.T) {
+	north, south, berlin := makeNode(t, "north"), makeNode(t, "south"), makeNode(t, "berlin")
+	berlin.device("/devices/a")
+	berlin.drips("/devices/a", model.SeverityDebug, model.SeverityDebug, model.SeverityDebug)
+	linkUp(berlin, north, "berlin", "/berlin", "view")
+	linkUp(berlin, south, "berlin", "/berlin", "view")
+	berlin.must(Request{Op: OpCreate, Path: model.MustPath("/exports/both"), Kind: KindExport, Arguments: []model.Argument{textArgument("links", "north,south"), textArgument("paths", "/devices/a")}})
+	x := berlin.peers.(*links).exportsOfEvents
+	e, err := x.of("north", "both")
+	if err != nil {
+		t.Fatal(err)
+	}
+	finds := func(link string, within time.Duration, want int) {
+		t.Helper()
+		ctx, cancel := context.WithTimeout(t.Context(), within)
+		defer cancel()
+		answer, err := x.search(ctx, link, &linkv1.SearchRequest{
+			Export: "both", Path: "/", Called: "/", Name: "drip", Limit: 10, Principal: &linkv1.Principal{Person: "alice"}, TimeoutNanoseconds: int64(within),
+		})
+		if found, _ := proto.ToFound(answer.GetFound()); len(found) != want {
+			t.Errorf("%s finds %d, not %d: %v", link, len(found), want, err)
+		}
+	}
+	busy := e.searchesOf("north")
+	busy.gathered.Add(mostGatheredForConsumer)
+	finds("north", time.Minute, 1)
+	if left := busy.gathered.Load() - mostGatheredForConsumer; left != 0 {
+		t.Errorf("%d bytes are held after the search", left)
+	}
+	for range mostAsked {
+		busy.asked[0] <- struct{}{}
+	}
+	finds("north", 50*time.Millisecond, 0)
+	finds("south", time.Minute, 3)
 }
 
 // TestWayShowsPart: of two ways to a node the one that shows all of it is down, and the other one answers for the part that it shows.
@@ -139,8 +177,8 @@ func TestWhoHasCopiesIsMissingToo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range mostOfExport {
-		e.searching <- struct{}{}
+	for range mostOfConsumer {
+		e.searchesOf("hq").reading[0] <- struct{}{}
 	}
 	look("berlin /north/berlin/devices", "north /north/berlin/devices")
 	for range mostSearches {

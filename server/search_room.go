@@ -7,16 +7,18 @@ import (
 
 // How many bytes of events searches gather.
 const (
-	mostOfSearch = 32 << 20  // from all nodes that are asked for one, about; each may answer with its share
-	leastShare   = 64 << 10  // and with so many at least
-	mostGathered = 256 << 20 // in all searches together
-	keptBytes    = 300       // that an event takes besides its texts and values
+	mostOfSearch            = 32 << 20  // from all nodes that are asked for one, about; each may answer with its share
+	leastShare              = 64 << 10  // and with so many at least
+	mostGathered            = 256 << 20 // in all searches together
+	mostGatheredForConsumer = 16 << 20  // in those of one consumer of an export
+	keptBytes               = 300       // that an event takes besides its texts and values
 )
 
 // searchRoom is what one search takes of the memory that there is for all of them. It waits for nobody, since somebody who is silent would keep the room from all others.
 type searchRoom struct {
-	all *atomic.Int64 // bytes that all searches hold
-	own atomic.Int64
+	all      *atomic.Int64 // bytes that all searches hold
+	consumer *atomic.Int64 // and those of the same consumer; nil where a person has asked
+	own      atomic.Int64
 }
 
 // cut counts the events of an answer. Where there is no room for all of them the others are left out, and the answer ends before them: the page ends there, too, and the next one
@@ -26,9 +28,7 @@ func (r *searchRoom) cut(a *branchAnswer) bool {
 		return false
 	}
 	for i := range a.events {
-		size := int64(keptBytes + a.events[i].Size())
-		r.own.Add(size)
-		if r.all.Add(size) > mostGathered && i > 0 {
+		if fits := r.add(int64(keptBytes + a.events[i].Size())); !fits && i > 0 {
 			a.events, a.through = slices.Clone(a.events[:i]), a.events[i-1].Place()
 			return true
 		}
@@ -36,5 +36,12 @@ func (r *searchRoom) cut(a *branchAnswer) bool {
 	return false
 }
 
+// add counts bytes, and reports whether there is room for them.
+func (r *searchRoom) add(size int64) bool {
+	r.own.Add(size)
+	fits := r.consumer == nil || r.consumer.Add(size) <= mostGatheredForConsumer
+	return r.all.Add(size) <= mostGathered && fits
+}
+
 // leave gives back the room.
-func (r *searchRoom) leave() { r.all.Add(-r.own.Swap(0)) }
+func (r *searchRoom) leave() { r.add(-r.own.Load()) }
