@@ -69,21 +69,30 @@ func (s *Store) Audit(ctx context.Context, q AuditQuery) (found []AuditRow, more
 	return found, more, err
 }
 
-func (s *Store) auditRows(ctx context.Context, query string, arguments ...any) ([]AuditRow, error) {
+func (s *Store) auditRows(ctx context.Context, query string, arguments ...any) (found []AuditRow, err error) {
+	err = s.eachAuditRow(ctx, func(r *AuditRow) bool {
+		found = append(found, *r)
+		return true
+	}, query, arguments...)
+	return found, err
+}
+
+// eachAuditRow shows visit the rows of a query until it says false. All are in the same memory.
+func (s *Store) eachAuditRow(ctx context.Context, visit func(*AuditRow) bool, query string, arguments ...any) error {
 	rows, err := s.reader.QueryContext(ctx, query, arguments...)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer rows.Close()
 	chains := s.published.Load()
-	var found []AuditRow
+	var r AuditRow
+	var at, epoch int64
+	var request, hash sql.RawBytes
 	for rows.Next() {
-		var r AuditRow
-		var at, epoch int64
-		var request, hash sql.RawBytes
+		r = AuditRow{}
 		err := rows.Scan(&r.Seq, &at, &epoch, &r.Revision.Number, &r.Who, &r.From, &r.Operation, &r.Path, &r.Name, &r.What, &r.Decision, &r.Outcome, &request, &hash)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		r.Time, r.Revision.Epoch = model.Time(at), chains.epochOf(uint64(epoch))
 		if len(request) == len(r.Request) {
@@ -92,9 +101,11 @@ func (s *Store) auditRows(ctx context.Context, query string, arguments ...any) (
 		if len(hash) == len(r.Hash) { // a damaged one matches nothing
 			copy(r.Hash[:], hash)
 		}
-		found = append(found, r)
+		if !visit(&r) {
+			break
+		}
 	}
-	return found, rows.Err()
+	return rows.Err()
 }
 
 // AuditReport says whether the audit log is whole.
@@ -105,7 +116,7 @@ type AuditReport struct {
 	Problem     string    // what is wrong with it
 }
 
-// verifyChunk is how many rows are read at once: between the chunks the write-ahead log can be moved into the file.
+// verifyChunk is how many rows are read by one query: between the chunks the write-ahead log can be moved into the file.
 const verifyChunk = 5_000
 
 // VerifyAudit walks the audit log from its beginning, or from where it was trimmed to, and says where the chain breaks. remembered is a head that
@@ -131,16 +142,16 @@ func (s *Store) verifyAudit(ctx context.Context, remembered AuditHead) (report A
 		v.last.Hash = beginAudit(s.cfg.Node)
 	}
 	for full := true; full && v.report.Broken == 0; {
-		rows, err := s.auditRows(ctx, "SELECT "+auditColumns+" FROM audit WHERE seq > ?1 ORDER BY seq LIMIT ?2", v.last.Seq, verifyChunk)
+		read := 0
+		err := s.eachAuditRow(ctx, func(r *AuditRow) bool {
+			read++
+			v.take(r)
+			return v.report.Broken == 0
+		}, "SELECT "+auditColumns+" FROM audit WHERE seq > ?1 ORDER BY seq LIMIT ?2", v.last.Seq, verifyChunk)
 		if err != nil {
 			return v.report, false, err
 		}
-		for i := range rows {
-			if v.take(&rows[i]); v.report.Broken != 0 {
-				break
-			}
-		}
-		full = len(rows) == verifyChunk
+		full = read == verifyChunk
 	}
 	// A row and the counter that knows of it come in one commit, so that whatever was read above is known of now.
 	after, err := s.auditEnds(ctx)

@@ -33,6 +33,17 @@ func (n *node) verify(remembered AuditHead) AuditReport {
 	return report
 }
 
+// TestLongAuditIsWalkedToItsEnd: a log that takes several queries is whole.
+func TestLongAuditIsWalkedToItsEnd(t *testing.T) {
+	n := openNode(t, Config{Dir: t.TempDir()})
+	for n.AuditHead().Seq <= verifyChunk {
+		n.submit(auditRows()...)
+	}
+	if report := n.verify(AuditHead{}); report.Broken != 0 || report.Head != n.AuditHead() {
+		t.Errorf("%+v, head %s", report, n.AuditHead())
+	}
+}
+
 // TestAuditChain: rows are numbered in the order of commits, through restarts; a commit that is refused leaves none.
 func TestAuditChain(t *testing.T) {
 	n := audited(t, 10)

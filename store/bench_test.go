@@ -144,3 +144,17 @@ func used(b *testing.B) time.Duration {
 	}
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
+
+// BenchmarkVerifyAudit walks 20,000 rows.
+func BenchmarkVerifyAudit(b *testing.B) {
+	n := openNode(b, Config{Dir: b.TempDir()})
+	for range 20 {
+		n.submit(auditRows()...)
+	}
+	b.ReportAllocs()
+	for b.Loop() {
+		if report, err := n.VerifyAudit(b.Context(), AuditHead{}); err != nil || report.Last != 20_000 || report.Broken != 0 {
+			b.Fatal(report, err)
+		}
+	}
+}
