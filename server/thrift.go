@@ -27,7 +27,7 @@ const (
 	thriftLeast = 20               // percent; less would be felt when more is made all at once
 	thriftMost  = 100              // percent, which is what the runtime does by itself
 	thriftFree  = 8 << 20          // less is not worth a collection
-	thriftBacks = 30 * time.Second // so often what is not used is given back while little is made
+	thriftBacks = 30 * time.Second // so often what is not used is given back: by SQLite always, by the heap while little is made
 	// A small heap is collected in some milliseconds, too, in which updates wait. Each second that would be one update of a hundred, to save a few MiB.
 	thriftApart = 10 * time.Second
 )
@@ -60,9 +60,9 @@ func KeepThrift(ctx context.Context) {
 			percent = wanted
 			debug.SetGCPercent(percent)
 		}
-		if percent < thriftMost && now.Sub(back) >= thriftBacks {
+		if now.Sub(back) >= thriftBacks {
 			store.GiveBack()
-			if tooMuchFree(sample[1].Value.Uint64(), sample[2].Value.Uint64(), sample[3].Value.Uint64()) {
+			if percent < thriftMost && tooMuchFree(sample[1].Value.Uint64(), sample[2].Value.Uint64(), sample[3].Value.Uint64()) {
 				debug.FreeOSMemory()
 			}
 			back = now
