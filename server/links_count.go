@@ -47,11 +47,11 @@ func (x *eventExports) count(ctx context.Context, link string, q *linkv1.CountRe
 	if err != nil {
 		return nil, err
 	}
-	asked := e.searchesOf(link).asked
-	if err := asked.enter(ctx); err != nil {
+	leave, err := e.searchesOf(link).asked.enter(ctx)
+	if err != nil {
 		return nil, err
 	}
-	defer asked.leave()
+	defer leave()
 	s, err := x.question(link, e, q.GetSearch())
 	if err != nil {
 		return nil, err

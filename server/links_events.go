@@ -54,7 +54,7 @@ type eventExport struct {
 
 	mu       sync.Mutex // guards the rest
 	offered  map[offeredTo]offered
-	reading  map[logReader]*logQueue
+	reading  map[logReader]*questionQueue
 	searches map[string]*consumerSearches      // by link
 	lost     map[string]*[model.Logs]lostThere // by link
 }
@@ -78,7 +78,7 @@ func (x *eventExports) of(link, name string) (*eventExport, error) {
 	e.owners = owners{tree: x.links.tree, below: view.Root, self: x.links.self.Node, sets: &x.sets, counts: func(c *tree.Context) bool {
 		return selected.Selects(c.Path, c.Schema.Kind) // the view would ask the tree, which stands still
 	}}
-	e.offered, e.reading, e.searches = map[offeredTo]offered{}, map[logReader]*logQueue{}, map[string]*consumerSearches{}
+	e.offered, e.reading, e.searches = map[offeredTo]offered{}, map[logReader]*questionQueue{}, map[string]*consumerSearches{}
 	maps.DeleteFunc(x.known, func(id model.ContextID, _ *eventExport) bool { return len(x.links.tree.ByID(id)) == 0 }) // exports that were removed
 	x.known[c.ID] = e
 	return e, nil

@@ -19,8 +19,8 @@ const (
 	// mostSearches is how many go through the logs at once for people. Others wait. Who waits for other nodes does not count.
 	mostSearches   = 16
 	mostOfPerson   = 4    // of them for one person: others get their answers, too
-	mostOfConsumer = 6    // and besides them for each consumer of an export: more than one person above has, and at some 4 MiB each no more than a neighbour may cost
-	mostAsked      = 64   // are under way for each such consumer, also those that wait for other nodes; further ones wait before their conditions are compiled
+	mostOfConsumer = 5    // and besides them for each consumer of an export: more than one person above has, and at some 4 MiB each no more than a neighbour may cost
+	mostAsked      = 64   // are under way for each such consumer, also those that wait for other nodes; as many more wait before their conditions are compiled
 	mostMissing    = 1000 // nodes that are named
 	// leastAsked is how many events each of many nodes is asked for at least: one that has more of the page is asked again.
 	leastAsked = 16

@@ -119,9 +119,13 @@ func TestConsumersSearchByThemselves(t *testing.T) {
 		t.Errorf("%d bytes are held after the search", left)
 	}
 	for range mostAsked {
-		busy.asked[0] <- struct{}{}
+		busy.asked.turn[0] <- struct{}{}
 	}
 	finds("north", 50*time.Millisecond, 0)
+	busy.asked.waiting.Add(mostAsked)
+	if _, err := x.search(t.Context(), "north", &linkv1.SearchRequest{Export: "both"}); model.KindOf(err) != model.KindExhausted {
+		t.Errorf("one more than may wait: %v", err)
+	}
 	finds("south", time.Minute, 3)
 }
 
