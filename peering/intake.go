@@ -2,6 +2,8 @@ package peering
 
 import (
 	"context"
+	"runtime"
+	"runtime/metrics"
 	"slices"
 	"sync"
 	"time"
@@ -24,6 +26,7 @@ const (
 	leastIntake  = 4 << 10
 	mostUnpacked = 32 << 20 // a second: who unpacks much waits until that can have been collected
 	smallShare   = 256 << 10
+	hugeShare    = 8 << 20
 	keptFrame    = 64 << 10        // a frame that is no longer is used again for the next request
 	mostOpen     = 2*mostFeeds + 8 // streams
 )
@@ -127,11 +130,26 @@ func (i *intake) settle(share int64, taken time.Time) {
 		return
 	}
 	left := time.Duration(share)*time.Second/mostUnpacked - time.Since(taken)
-	if share <= smallShare || left <= 0 || fault.Planted(fault.RequestsUnpaced) {
+	if share <= smallShare || left <= 0 && share < hugeShare || fault.Planted(fault.RequestsUnpaced) {
 		i.give(share)
 		return
 	}
-	time.AfterFunc(left, func() { i.give(share) })
+	time.AfterFunc(left, func() {
+		collectAfter(share)
+		i.give(share)
+	})
+}
+
+// collectAfter collects what a huge request has left, where that is a good part of the heap and so costs little more than it would anyway. A collection that
+// met the request alive has let the heap grow to twice that, and the next two would be unpacked beside its remains.
+func collectAfter(share int64) {
+	if share < hugeShare {
+		return
+	}
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	if metrics.Read(live); live[0].Value.Uint64() <= 4*uint64(share) {
+		runtime.GC()
+	}
 }
 
 // give gives a share back.
