@@ -16,9 +16,9 @@ import (
 // gRPC keeps an answer until the other end makes room for it, long after its request has given its share back. So long answers are counted until they are sent,
 // and who does not read those that wait gets no further ones. What matters more has room beyond what matters less, which therefore never keeps it out.
 const (
-	mostUnsent       = 8 << 20
-	mostUnsentDone   = mostUnsent + 4<<20      // with the answers of what was done
-	mostUnsentAlerts = mostUnsentDone + 4<<20  // and with alerts
+	mostUnsent       = 6 << 20
+	mostUnsentDone   = mostUnsent + 3<<20      // with the answers of what was done
+	mostUnsentAlerts = mostUnsentDone + 3<<20  // and with alerts
 	shortAnswer      = mostUnsent / maxStreams // is not counted
 )
 
