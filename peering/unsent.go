@@ -1,6 +1,7 @@
 package peering
 
 import (
+	"fmt"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -16,10 +17,10 @@ import (
 // gRPC keeps an answer until the other end makes room for it, long after its request has given its share back. So long answers are counted until they are sent,
 // and who does not read those that wait gets no further ones. What matters more has room beyond what matters less, which therefore never keeps it out.
 const (
-	mostUnsent       = 6 << 20
-	mostUnsentDone   = mostUnsent + 3<<20      // with the answers of what was done
-	mostUnsentAlerts = mostUnsentDone + 3<<20  // and with alerts
-	shortAnswer      = mostUnsent / maxStreams // is not counted
+	mostUnsent       = 7 << 20                          // three of the longest answers with events
+	mostUnsentDone   = mostUnsent + proto.MaxFrameBytes // with the answers of what was done
+	mostUnsentAlerts = mostUnsentDone + 3<<20           // and with alerts, of which 2 MiB are fetched at most
+	shortAnswer      = mostUnsent / maxStreams          // is not counted
 )
 
 // unsent counts the long answers to one neighbour that gRPC still has.
@@ -36,9 +37,9 @@ func (u *unsent) add(method string, request, answer any) (any, error) {
 		return answer, nil
 	}
 	release := sync.OnceFunc(func() { u.bytes.Add(-int64(size)) })
-	if most, refusal := roomFor(method, request); u.bytes.Add(int64(size)) > most {
+	if most := roomFor(request); u.bytes.Add(int64(size)) > most {
 		release()
-		return nil, proto.Status(model.Errorf(refusal, "the answer is dropped: earlier ones are not read yet, and %d MiB of them may wait", most>>20))
+		return nil, proto.Status(noRoom(method, most))
 	}
 	packed, err := pb.MarshalOptions{UseCachedSize: true}.MarshalAppend(make([]byte, 0, size), m) // gRPC's own buffers can be thirty times as long
 	if err != nil {
@@ -50,15 +51,31 @@ func (u *unsent) add(method string, request, answer any) (any, error) {
 	return mem.BufferSlice{mem.NewBuffer(&packed, pool)}, nil
 }
 
-// roomFor is how many bytes may wait with the answer to a request, and what is said where it would be more.
-func roomFor(method string, request any) (most int64, refusal model.ErrorKind) {
-	if method == linkv1.LinkService_Execute_FullMethodName {
-		return mostUnsentDone, model.KindUnknownFate // it must not seem that nothing was done
+// roomFor is how many bytes may wait with the answer to a request.
+func roomFor(request any) int64 {
+	switch q := request.(type) {
+	case *linkv1.ExecuteRequest: // also a look, by which a dropped answer is had again
+		return mostUnsentDone
+	case *linkv1.OfferEventsRequest: // alerts are offered before they are fetched
+		return mostUnsentAlerts
+	case *linkv1.FetchEventsRequest:
+		if q.GetLog() == linkv1.EventLog_EVENT_LOG_ALERT {
+			return mostUnsentAlerts
+		}
 	}
-	if fetch, _ := request.(*linkv1.FetchEventsRequest); fetch.GetLog() == linkv1.EventLog_EVENT_LOG_ALERT || method == linkv1.LinkService_OfferEvents_FullMethodName {
-		return mostUnsentAlerts, model.KindExhausted // alerts are offered before they are fetched
+	return mostUnsent
+}
+
+// noRoom is said in place of an answer. Of what was done it must not seem that it was not.
+func noRoom(method string, most int64) error {
+	why := fmt.Sprintf("earlier answers are not read yet, and %d MiB of them may wait", most>>20)
+	if method != linkv1.LinkService_Execute_FullMethodName {
+		return &model.Error{Kind: model.KindExhausted, Detail: why}
 	}
-	return mostUnsent, model.KindExhausted
+	return &model.Error{
+		Kind: model.KindUnknownFate, Detail: "it may have been done, but its answer was dropped: " + why,
+		Remedy: "look what became of it before it is asked for again",
+	}
 }
 
 // releasingPool hears when gRPC is done with one buffer.

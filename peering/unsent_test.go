@@ -59,9 +59,10 @@ func TestWhatMattersMoreHasMoreRoom(t *testing.T) {
 		fit     int
 		refusal model.ErrorKind
 	}{
-		{"FetchEvents", &linkv1.FetchEventsRequest{}, 6, model.KindExhausted},
+		{"FetchEvents", &linkv1.FetchEventsRequest{}, 7, model.KindExhausted},
 		{"Search", &linkv1.SearchRequest{Log: linkv1.EventLog_EVENT_LOG_ALERT}, 0, model.KindExhausted},
-		{"Execute", &linkv1.ExecuteRequest{}, 3, model.KindUnknownFate},
+		{"Execute", &linkv1.ExecuteRequest{}, 4, model.KindUnknownFate},
+		{"Look", &linkv1.ExecuteRequest{}, 0, model.KindExhausted},
 		{"FetchEvents", &linkv1.FetchEventsRequest{Log: linkv1.EventLog_EVENT_LOG_ALERT}, 3, model.KindExhausted},
 	} {
 		handle := measured(grpc.ServiceDesc{ServiceName: linkv1.LinkService_ServiceDesc.ServiceName, Methods: []grpc.MethodDesc{{
