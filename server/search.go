@@ -85,7 +85,7 @@ func (s *search) run(ctx context.Context, timeout time.Duration) searchAnswer {
 	for _, m := range mounts {
 		branches = append(branches, &branch{ask: m.ask, room: room})
 	}
-	s.share = min(max(mostOfSearch/max(len(mounts), 1), leastShare), mostFetched)
+	s.share = room.share(len(mounts))
 	a := searchAnswer{}
 	a.events, a.through = s.gather(gathering, branches)
 	a.through = s.cursor(a.events, a.through)

@@ -21,6 +21,15 @@ type searchRoom struct {
 	own      atomic.Int64
 }
 
+// share is how many bytes each of so many nodes may answer with.
+func (r *searchRoom) share(nodes int) int {
+	all := mostOfSearch
+	if r.consumer != nil {
+		all = mostGatheredForConsumer / 2 // the rest is for this node's own events, and for what all take besides their bytes
+	}
+	return min(max(all/max(nodes, 1), leastShare), mostFetched)
+}
+
 // cut counts the events of an answer. Where there is no room for all of them the others are left out, and the answer ends before them: the page ends there, too, and the next one
 // goes on behind it. One event always has room, so that each page comes further.
 func (r *searchRoom) cut(a *branchAnswer) bool {

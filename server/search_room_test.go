@@ -90,6 +90,16 @@ func TestSearchesShareTheirRoom(t *testing.T) {
 	}
 }
 
+// TestSharesFitTheirRoom: a search for a consumer asks for no more than it may keep, or its pages would be cut to a few events each.
+func TestSharesFitTheirRoom(t *testing.T) {
+	for _, nodes := range []int{1, 8, 100} {
+		room := &searchRoom{all: new(atomic.Int64), consumer: new(atomic.Int64)}
+		if share := room.share(nodes); !room.add(int64(mostFetched + nodes*share)) {
+			t.Errorf("%d nodes may answer with %d bytes each, for which there is no room", nodes, share)
+		}
+	}
+}
+
 // crowdedNodes are peers behind which more nodes are missing than are named.
 type crowdedNodes struct{ silentNodes }
 
