@@ -186,6 +186,20 @@ func (f *fullTrial) free() {
 	}
 }
 
+// grow makes the disk larger where the nodes' own files have left little of it: their audit logs keep each change, and in the end there would be no room to give back.
+func (f *fullTrial) grow() {
+	f.Helper()
+	const room = 16 << 20
+	var disk syscall.Statfs_t
+	err := syscall.Statfs(f.disk, &disk)
+	if block := uint64(disk.Bsize); err == nil && disk.Bfree*block < room {
+		err = syscall.Mount("", f.disk, "", syscall.MS_REMOUNT, fmt.Sprint("size=", (disk.Blocks-disk.Bfree)*block+room))
+	}
+	if err != nil {
+		f.Fatal(err)
+	}
+}
+
 func (f *fullTrial) all(holds func(confirmed int64, refused int) bool) bool {
 	for _, w := range f.writers {
 		if !holds(w.state()) {
@@ -274,6 +288,7 @@ func TestDiskFull(t *testing.T) {
 		f.free()
 		back := f.until("every writer is confirmed", backWithin, func() bool { return f.all(func(_ int64, refused int) bool { return refused == 0 }) })
 		f.check()
+		f.grow()
 		longest = max(longest, back)
 		for node, pid := range pids {
 			if gone(pid) {
