@@ -23,7 +23,7 @@ func ParseEndpoint(name, text string, usual uint16) (Endpoint, error) {
 	}
 	if usual != 0 {
 		if at, err := netip.ParseAddr(strings.Trim(text, "[]")); err == nil {
-			return Endpoint{Host: at.String(), Port: usual}, nil
+			return Endpoint{Host: at.String(), Port: usual}, CheckHost(name, at.String())
 		}
 		if !strings.Contains(text, ":") {
 			return Endpoint{Host: text, Port: usual}, CheckHost(name, text)
@@ -45,13 +45,14 @@ func CheckHost(name, host string) error {
 	if host == "" {
 		return BadSetting(name, "the host is missing")
 	}
-	if _, err := netip.ParseAddr(host); err == nil {
-		return nil
+	named := host
+	if at, err := netip.ParseAddr(host); err == nil {
+		named = at.Zone() // the name of an interface, for which netip takes anything
 	}
 	foreign := func(r rune) bool {
 		return r != '-' && r != '_' && r != '.' && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
 	}
-	if len(host) > 253 || strings.ContainsFunc(host, foreign) || strings.HasPrefix(host, "-") {
+	if len(named) > 253 || strings.ContainsFunc(named, foreign) || strings.HasPrefix(host, "-") {
 		return BadSetting(name, "%q is neither the name nor the address of a host", host)
 	}
 	return nil

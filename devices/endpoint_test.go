@@ -27,6 +27,15 @@ func TestParseEndpoint(t *testing.T) {
 	}
 }
 
+// TestZoneIsAName: what follows the % of an address is checked where it is set, and does not fail at each attempt to dial.
+func TestZoneIsAName(t *testing.T) {
+	for text, taken := range map[string]bool{"fe80::1%eth0.100": true, "fe80::1%2": true, "::%]x": false, "[fe80::1%a b]:80": false, "::%\n": false} {
+		if e, err := ParseEndpoint("address", text, 53); (err == nil) != taken {
+			t.Errorf("%q is %s, %v", text, e, err)
+		}
+	}
+}
+
 func FuzzParseEndpoint(f *testing.F) {
 	f.Add("192.0.2.1:80", uint16(0))
 	f.Add("[::1]", uint16(53))
