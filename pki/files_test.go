@@ -46,7 +46,7 @@ func TestRootSurvives(t *testing.T) {
 	if err != nil || again.ID() != a.ID() {
 		t.Fatal(again, err)
 	}
-	if pem, err := os.ReadFile(filepath.Join(a.dir, CAFile)); err != nil || !bytes.Equal(pem, encodeCertificates(a.Root())) || bytes.Contains(pem, []byte("KEY")) {
+	if pem, err := os.ReadFile(filepath.Join(a.dir, CAFile)); err != nil || !bytes.Equal(pem, encodeCertificates(a.Root())) || bytes.Contains(pem, []byte("PRIVATE KEY")) {
 		t.Errorf("%s was not made anew: %s, %v", CAFile, pem, err)
 	}
 	if left, _ := filepath.Glob(filepath.Join(a.dir, ".*.*")); len(left) > 0 {
