@@ -36,11 +36,10 @@ func (u *unsent) add(method string, request, answer any) (any, error) {
 	if size <= shortAnswer {
 		return answer, nil
 	}
-	release := sync.OnceFunc(func() { u.bytes.Add(-int64(size)) })
-	if most := roomFor(request); u.bytes.Add(int64(size)) > most {
-		release()
+	if most := roomFor(request); !u.reserve(int64(size), most) {
 		return nil, proto.Status(noRoom(method, most))
 	}
+	release := sync.OnceFunc(func() { u.bytes.Add(-int64(size)) })
 	packed, err := pb.MarshalOptions{UseCachedSize: true}.MarshalAppend(make([]byte, 0, size), m) // gRPC's own buffers can be thirty times as long
 	if err != nil {
 		release()
@@ -49,6 +48,16 @@ func (u *unsent) add(method string, request, answer any) (any, error) {
 	pool := &releasingPool{release: release}
 	runtime.AddCleanup(pool, func(release func()) { release() }, release) // what waits when a connection breaks may never be given back
 	return mem.BufferSlice{mem.NewBuffer(&packed, pool)}, nil
+}
+
+// reserve counts bytes where they fit. Those that do not are not counted even for an instant, in which they would keep out others that do.
+func (u *unsent) reserve(size, most int64) bool {
+	for had := u.bytes.Load(); had+size <= most; had = u.bytes.Load() {
+		if u.bytes.CompareAndSwap(had, had+size) {
+			return true
+		}
+	}
+	return false
 }
 
 // roomFor is how many bytes may wait with the answer to a request.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"runtime"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -46,6 +47,23 @@ func TestUnsentAnswersAreCounted(t *testing.T) {
 			t.Fatalf("%d bytes are counted of what nobody has any more", u.bytes.Load())
 		}
 	}
+}
+
+// Answers that are refused keep out none that fits, however they meet.
+func TestRefusedAnswersTakeNoRoom(t *testing.T) {
+	u := &unsent{}
+	var answering sync.WaitGroup
+	for size, fits := range map[int64]bool{1: true, mostUnsent + 1: false} {
+		answering.Go(func() {
+			for range 1_000_000 {
+				if u.reserve(size, mostUnsent) != fits {
+					t.Errorf("%d bytes have room: %t", size, !fits)
+					return
+				}
+			}
+		})
+	}
+	answering.Wait()
 }
 
 // When no more events have room, answers of what was done still have some, and after them alerts. Nothing has room without end, and what was done is never said not to be.
