@@ -149,6 +149,9 @@ func (n *node) begin(arguments ...string) (err error) {
 	return err
 }
 
+// stop ends the process that the node has by then. That of the embedded one, when it is deferred, would miss a restart.
+func (n *node) stop() { n.process.stop() }
+
 // serving waits until the node answers.
 func (n *node) serving() error {
 	if n.program == "" {
