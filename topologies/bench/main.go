@@ -145,7 +145,9 @@ var measurements = []struct {
 		}
 		return measureLinked(ctx, linkedProbes, o.profile)
 	}},
-	{"P10", "the start of a node", func(ctx context.Context, o *options) (reporter, error) { return measureStart(ctx, o.contexts) }},
+	{"P10", "the start of a node", func(ctx context.Context, o *options) (reporter, error) {
+		return measureStart(ctx, o.contexts, o.profile)
+	}},
 	{"E12", "updates beside a flood of events", func(ctx context.Context, o *options) (reporter, error) { return measureFlood(ctx, o) }},
 	{"R3", "what a neighbour feels of a noisy one", func(ctx context.Context, o *options) (reporter, error) { return measureNoise(ctx, o) }},
 	{"R8", "a monitoring server behind a reporting one", func(ctx context.Context, o *options) (reporter, error) { return measureRoles(ctx, o.lasts, o.profile) }},

@@ -39,7 +39,7 @@ type startResult struct {
 	peak         int64
 }
 
-func measureStart(ctx context.Context, contexts int) (*startResult, error) {
+func measureStart(ctx context.Context, contexts int, profile string) (*startResult, error) {
 	if contexts == 0 {
 		contexts = startContexts
 	}
@@ -54,7 +54,7 @@ func measureStart(ctx context.Context, contexts int) (*startResult, error) {
 		if err := r.measureIdle(ctx, dir, program); err != nil {
 			return err
 		}
-		return r.measureStarts(ctx, dir, program)
+		return r.measureStarts(ctx, dir, program, profile)
 	})
 }
 
@@ -86,7 +86,7 @@ func (r *startResult) measureIdle(ctx context.Context, dir, program string) erro
 }
 
 // measureStarts says how long nodes with contexts take to answer.
-func (r *startResult) measureStarts(ctx context.Context, dir, program string) error {
+func (r *startResult) measureStarts(ctx context.Context, dir, program, profile string) error {
 	c := &chain{}
 	defer c.stop()
 	for _, name := range []string{"edge", "centre"} {
@@ -119,7 +119,21 @@ func (r *startResult) measureStarts(ctx context.Context, dir, program string) er
 			r.contexts, own.Seconds(), usedOwn.Seconds(), mounted.Seconds(), used.Seconds())
 		r.own, r.mounted, r.cpu, r.cpuOwn = append(r.own, own), append(r.mounted, mounted), append(r.cpu, used), append(r.cpuOwn, usedOwn)
 	}
-	return nil
+	if profile == "" {
+		return nil
+	}
+	if err := c.centre().profileStart(ctx, c.path+last, profile); err != nil {
+		return err
+	}
+	return c.edge().profileStart(ctx, last, profile)
+}
+
+// profileStart starts the node once more, in this program, which can profile itself, and stops it as soon as it says what something is.
+func (n *node) profileStart(ctx context.Context, address, profile string) error {
+	defer n.stop()
+	n.program = ""
+	_, _, err := n.restartUntil(ctx, address, "-address", n.at.API, "-links", n.at.Links, "-profile", profile)
+	return err
 }
 
 // startProduct makes a node and runs the product's program for it.
@@ -191,11 +205,11 @@ func (n *node) answers(ctx context.Context, address string, most time.Duration) 
 }
 
 // restartUntil kills the node, starts it again and says how long it is from there until it says what something is, and with how much processor time.
-func (n *node) restartUntil(ctx context.Context, address string) (took, used time.Duration, err error) {
+func (n *node) restartUntil(ctx context.Context, address string, arguments ...string) (took, used time.Duration, err error) {
 	_ = n.cmd.Process.Kill()
 	_ = n.cmd.Wait()
 	began := time.Now()
-	if err := n.begin(); err != nil {
+	if err := n.begin(arguments...); err != nil {
 		return 0, 0, err
 	}
 	if _, err := n.answers(ctx, address, answerTime); err != nil {
