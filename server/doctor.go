@@ -13,6 +13,7 @@ import (
 	"banyan/model"
 	"banyan/pki"
 	"banyan/store"
+	"banyan/tree"
 )
 
 const functionDoctor = "doctor"
@@ -74,7 +75,7 @@ func (n *Node) examine(ctx context.Context, by access.Principal) []doctor.Findin
 	found = append(found, n.logsFound()...)
 	found = append(found, doctor.OpenFiles(), doctor.Memory())
 	found = append(found, n.ceilingsFound()...)
-	if len(n.ownOf("ping")) > 0 {
+	if len(n.ownWhere(func(c *tree.Context) bool { return c.Schema.Kind == "ping" })) > 0 {
 		found = append(found, doctor.Ping())
 	}
 	found = append(found, n.rootFound(now))

@@ -69,6 +69,12 @@ func (n *Node) addBuiltin() error {
 	return n.addDevicesKind()
 }
 
+// hasOtherSchema reports whether a context is of a kind that this version knows, with another schema than that kind has.
+func (n *Node) hasOtherSchema(c *tree.Context) bool {
+	_, known := n.kinds[c.Schema.Kind]
+	return known && c.Schema.Hash != n.kinds[kindNow(c)].Schema.Hash
+}
+
 // kindNow is the kind that an own context has in this version: what was a folder for what every node has may have got a kind of its own.
 func kindNow(c *tree.Context) string {
 	for _, place := range ownPlaces {
@@ -96,21 +102,19 @@ func (n *Node) missingPlaces() []store.Change {
 func (n *Node) upgrade(ctx context.Context) error {
 	changes := n.missingPlaces()
 	put := map[string]bool{}
-	for kind := range n.kinds {
-		for _, c := range n.ownOf(kind) {
-			now := kindNow(&c)
-			schema := n.kinds[now].Schema
-			if c.Schema.Hash == schema.Hash || n.devices.fits(&c, schema) {
-				continue
-			}
-			if !put[now] {
-				changes = append(changes, store.PutSchema{Schema: schema})
-				put[now] = true
-			}
-			changes = append(changes, store.Rebind{Target: target(&c), Schema: schema.Hash})
-			if one := c.SettingNamed(settingLink); now == KindExport && one.Text() != "" {
-				changes = append(changes, store.Set{Target: target(&c), Settings: []store.Setting{{Name: settingLinks, Value: one}}})
-			}
+	for _, c := range n.ownWhere(n.hasOtherSchema) {
+		now := kindNow(&c)
+		schema := n.kinds[now].Schema
+		if n.devices.fits(&c, schema) {
+			continue
+		}
+		if !put[now] {
+			changes = append(changes, store.PutSchema{Schema: schema})
+			put[now] = true
+		}
+		changes = append(changes, store.Rebind{Target: target(&c), Schema: schema.Hash})
+		if one := c.SettingNamed(settingLink); now == KindExport && one.Text() != "" {
+			changes = append(changes, store.Set{Target: target(&c), Settings: []store.Setting{{Name: settingLinks, Value: one}}})
 		}
 	}
 	for len(changes) > 0 {

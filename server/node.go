@@ -304,11 +304,11 @@ func (n *Node) Tree() *tree.Tree { return n.tree }
 // Router is the way of requests, for whoever serves them.
 func (n *Node) Router() *Router { return n.router }
 
-// ownOf are the own contexts of a kind.
-func (n *Node) ownOf(kind string) []tree.Context {
+// ownWhere are the own contexts that are wanted. It goes through the whole tree, which wanted must not call.
+func (n *Node) ownWhere(wanted func(*tree.Context) bool) []tree.Context {
 	var found []tree.Context
 	n.tree.Walk(model.Root, nil, func(c *tree.Context) bool {
-		if own(c) && c.Schema.Kind == kind {
+		if own(c) && wanted(c) {
 			found = append(found, *c)
 		}
 		return true
