@@ -36,7 +36,10 @@ func (l *links) Mounts(puts []tree.Put) []store.Mount {
 		if err != nil {
 			continue
 		}
-		mounts = append(mounts, store.Mount{ID: put.ID, Path: path, Each: func(row *store.MirrorRow) {
+		mounts = append(mounts, store.Mount{ID: put.ID, Path: path, Each: func(row *store.MirrorRow, count int) {
+			if l.kept[put.ID] == nil {
+				l.kept[put.ID] = make([]peering.Row, 0, count)
+			}
 			l.kept[put.ID] = append(l.kept[put.ID], peering.Row{
 				ID: row.ID, Path: row.Path, Label: row.Label, Schema: row.Schema, Settings: row.Settings, Version: row.Version,
 				Change: row.ProviderChange, Local: row.Change, Route: row.Route, Extra: row.Extra,

@@ -9,17 +9,24 @@ import (
 	"banyan/tree"
 )
 
+// countContexts is asked before they are read: a long list that grows row by row is allocated five times over.
+const countContexts = "SELECT count(*) FROM contexts"
+
 // Own reads all own contexts, in the order of their change numbers, as they stand on disk. A start reads them first, finds the mounts among
 // them, and hands both to Load.
 func (s *Store) Own(ctx context.Context) ([]tree.Put, error) {
 	chains := s.published.Load()
+	var count int
+	if err := s.reader.QueryRowContext(ctx, countContexts).Scan(&count); err != nil {
+		return nil, err
+	}
 	rows, err := s.reader.QueryContext(ctx, "SELECT "+contextColumns+" FROM contexts ORDER BY change, key")
 	if err != nil {
 		return nil, err
 	}
 	defer rows.Close()
-	var puts []tree.Put
-	at := map[int64]int{}
+	puts := make([]tree.Put, 0, count)
+	at := make(map[int64]int, count)
 	for rows.Next() {
 		var row contextRow
 		if err := row.scan(rows, chains); err != nil {
@@ -65,8 +72,8 @@ func (s *Store) ownSettings(ctx context.Context, puts []tree.Put, at map[int64]i
 type Mount struct {
 	ID   model.ContextID // of the context that is the mount
 	Path model.Path
-	// Each, where it is not nil, is told each row before it goes into the tree, for whoever goes on mirroring from there.
-	Each func(*MirrorRow)
+	// Each, where it is not nil, is told each row before it goes into the tree, and how many there are: for whoever goes on mirroring from there.
+	Each func(row *MirrorRow, count int)
 }
 
 // Tree is where Load puts what it reads. *tree.Tree is one.

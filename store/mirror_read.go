@@ -37,7 +37,11 @@ func (m *Mirror) read(ctx context.Context, mount Mount) (found *remembered, whol
 }
 
 func (m *Mirror) readRows(mount Mount) (*remembered, error) {
-	found := &remembered{}
+	var count int
+	if err := m.session.decode(func(rows *sql.Rows) error { return rows.Scan(&count) }, countContexts); err != nil {
+		return nil, err
+	}
+	found := &remembered{puts: make([]tree.Put, 0, count)}
 	err := m.session.decode(func(rows *sql.Rows) error {
 		row, err := m.scanRow(rows)
 		if err != nil {
@@ -48,7 +52,7 @@ func (m *Mirror) readRows(mount Mount) (*remembered, error) {
 			return nil //nolint:nilerr // the mount was moved to where this path is too long: it is not shown
 		}
 		if mount.Each != nil {
-			mount.Each(row)
+			mount.Each(row, count)
 		}
 		found.puts = append(found.puts, tree.Put{
 			ID: row.ID, Path: path, Label: row.Label, Schema: row.Schema, Settings: row.Settings, Version: row.Version, Route: row.Route, Extra: row.Extra, Number: row.Change,
