@@ -18,12 +18,18 @@ func TestTryingCountsAllFindings(t *testing.T) {
 	for i := range happened {
 		happened[i] = model.Event{Context: at.ID, Name: "message", Severity: model.SeverityInfo, Source: fmt.Sprint("s", i)}
 	}
-	before := model.TimeOf(time.Now().Add(-time.Minute))
-	if _, err := n.solo.Record(t.Context(), store.Recording{Log: model.LogEvent, Arrived: before, Events: happened}); err != nil {
-		t.Fatal(err)
+	// Time in a log never goes back, and the node's own start may be there already: so a minute passes by a later event, which is not looked at.
+	began := model.TimeOf(time.Now())
+	for _, r := range []store.Recording{
+		{Log: model.LogEvent, Arrived: began, Events: happened},
+		{Log: model.LogEvent, Arrived: began + model.Time(time.Minute), Events: happened[:1]},
+	} {
+		if _, err := n.solo.Record(t.Context(), r); err != nil {
+			t.Fatal(err)
+		}
 	}
 	results := n.call("/rules", functionTry, textArgument("when", `name == "message"`), textArgument("unless", "false"), textArgument("by", "source"),
-		model.Argument{Name: "window", Value: model.Duration(time.Second)}, model.Argument{Name: "until", Value: model.Instant(before + model.Time(30*time.Second))})
+		model.Argument{Name: "window", Value: model.Duration(time.Second)}, model.Argument{Name: "until", Value: model.Instant(began + model.Time(30*time.Second))})
 	if found, told := results["found"].Int64(), len(results["findings"].Table().Rows); found != sources || told != mostTried {
 		t.Errorf("%d are found and %d told, of %d", found, told, sources)
 	}
