@@ -197,20 +197,24 @@ func TestEventManagement(t *testing.T) {
 		t.Fatal(err)
 	}
 	text, ports := string(source), map[string]string{}
+	var held []net.Listener
 	for _, fixed := range []string{"15140", "15141", "11620"} {
 		free, err := net.Listen("tcp", "127.0.0.2:0") // where no node takes the port meanwhile
 		if err != nil {
 			t.Fatal(err)
 		}
 		_, ports[fixed], _ = net.SplitHostPort(free.Addr().String())
+		held = append(held, free) // or the next one could be the same
+		text = strings.ReplaceAll(text, "127.0.0.1:"+fixed, free.Addr().String())
+	}
+	for _, free := range held {
 		_ = free.Close()
-		text = strings.ReplaceAll(text, fixed, ports[fixed])
 	}
 	tr := start(t, text, nil)
 	for site, port := range map[string]string{"events-north": ports["15140"], "events-south": ports["15141"]} {
 		tr.until(site+" listens", 10*time.Second, func() bool { return tr.get(site, "/devices/syslog:state").GetValue().GetStringValue() == "ok" })
 		for i := range 6 {
-			devicetest.Command(t, devicetest.Program(t, "logger", "bsdutils"), "--server", "127.0.0.1", "--tcp", "--port", port, "--octet-count", "-t", "sshd", "-p", "auth.info",
+			devicetest.Command(t, devicetest.Program(t, "logger", "bsdutils"), "--server", "127.0.0.2", "--tcp", "--port", port, "--octet-count", "-t", "sshd", "-p", "auth.info",
 				fmt.Sprintf("Failed password for root from 198.51.100.7 port %d ssh2", 4000+i))
 		}
 	}
