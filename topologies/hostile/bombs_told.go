@@ -151,10 +151,18 @@ func (f *Following) flood(most uint64, frame func(uint64) *linkv1.ProviderFrame)
 	f.note(frame(1))
 	defer time.AfterFunc(Within, func() { tell(f.thrown) }).Stop() // a victim that reads slowly lets the last one wait
 	for began, n := time.Now(), uint64(1); n <= most && time.Since(began) < Within; n++ {
-		f.mu.Lock()
-		err := f.stream.SendMsg(frame(n))
-		f.mu.Unlock()
-		if err != nil {
+		if err := f.send(frame(n)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// overrun is flood for a bomb that has to reach a limit: it goes on until the victim ends it, however slow the machine is.
+func (f *Following) overrun(most uint64, frame func(uint64) *linkv1.ProviderFrame) error {
+	f.note(frame(1))
+	for n := range most {
+		if err := f.send(frame(n + 1)); err != nil {
 			return err
 		}
 	}

@@ -60,8 +60,8 @@ func schemaBombs() []*Bomb {
 				return hashed(&modelv1.Schema{Kind: fmt.Sprintf("k%d", n), Description: text})
 			})
 		}},
-		{Name: "small kinds without end", Sends: "as many kinds of 10 bytes as go through in 3 s", Reason: "schemas", Aims: []string{"ProviderFrame.schema"}, follow: func(f *Following) error {
-			return f.flood(2_000_000, func(n uint64) *linkv1.ProviderFrame { return hashed(&modelv1.Schema{Kind: fmt.Sprintf("k%d", n)}) })
+		{Name: "small kinds without end", Sends: "kinds of 10 bytes until they are refused", Reason: "schemas", Aims: []string{"ProviderFrame.schema"}, follow: func(f *Following) error {
+			return f.overrun(2_000_000, func(n uint64) *linkv1.ProviderFrame { return hashed(&modelv1.Schema{Kind: fmt.Sprintf("k%d", n)}) })
 		}},
 		{Name: "rich kinds", Sends: "3,000 kinds with 4,000 entries each, of which each takes ten times its length", Reason: "", Aims: []string{"SchemaBody"}, follow: func(f *Following) error {
 			s := &modelv1.Schema{}
@@ -172,13 +172,13 @@ func deltaBombs() []*Bomb {
 		setting("ragged table", "a table with a row that is too short", "row of 0 cells", []string{"Row"}, 2, ragged),
 		setting("reference that climbs", "a reference to a path that climbs", "path", []string{"Value.ref", "Ref"}, 3, &modelv1.Value{Kind: &modelv1.Value_Ref{Ref: &modelv1.Ref{Path: "/../x"}}}),
 		{Name: "position rollback", Sends: "changes, then that they went back, and heads that nobody reaches", Aims: []string{"Delta", "Lane"}, follow: rollback},
-		{Name: "tree without end", Sends: "contexts with as many settings as go through in 3 s", Reason: "may take", Aims: []string{"Definition", "SettingValue"}, follow: func(f *Following) error {
+		{Name: "tree without end", Sends: "contexts with settings until they are refused", Reason: "may take", Aims: []string{"Definition", "SettingValue"}, follow: func(f *Following) error {
 			if err := f.Send(schemaFrame(schema)); err != nil {
 				return err
 			}
 			note := strings.Repeat("x", 200)
 			at := 0
-			return f.flood(2000, func(uint64) *linkv1.ProviderFrame {
+			return f.overrun(2000, func(uint64) *linkv1.ProviderFrame {
 				var paths []string
 				for range 500 {
 					at++
@@ -196,7 +196,7 @@ func deltaBombs() []*Bomb {
 				return err
 			}
 			note := strings.Repeat("x", 1<<20)
-			return f.flood(2000, func(n uint64) *linkv1.ProviderFrame {
+			return f.overrun(2000, func(n uint64) *linkv1.ProviderFrame {
 				d := f.delta(fmt.Sprintf("/l%d", n))
 				d.Definitions[0].Settings = []*linkv1.SettingValue{{Index: 1, Value: &modelv1.Value{Kind: &modelv1.Value_String_{String_: note}}}}
 				return deltaFrame(d)
@@ -350,7 +350,7 @@ func sampleBombs() []*Bomb {
 				return err
 			}
 			value := text(256 << 10)
-			return f.flood(3000, func(n uint64) *linkv1.ProviderFrame {
+			return f.overrun(3000, func(n uint64) *linkv1.ProviderFrame {
 				return samplesFrame(proto.Samples{Keys: []uint32{uint32(n-1)*uint32(len(schema.Variables)) + 2}, Bits: []uint64{0}, Source: []model.Time{now}, Boxed: []proto.Boxed{{Value: value}}}, n)
 			})
 		}},

@@ -67,6 +67,11 @@ type Following struct {
 // Send says something.
 func (f *Following) Send(frame *linkv1.ProviderFrame) error {
 	f.note(frame)
+	return f.send(frame)
+}
+
+// send does not note what is in a frame, which would slow a flood down.
+func (f *Following) send(frame *linkv1.ProviderFrame) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.stream.SendMsg(frame)
