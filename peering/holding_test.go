@@ -3,6 +3,7 @@ package peering
 import (
 	"fmt"
 	"testing"
+	"testing/synctest"
 
 	"banyan/model"
 	"banyan/proto"
@@ -60,6 +61,10 @@ func TestComingAndGoingForLong(t *testing.T) {
 
 // Somebody who does not read lets the ring of samples grow: by what one mount publishes no more than it may take, by the node's own as far as there is room.
 func TestMountsShareOfTheRing(t *testing.T) {
+	synctest.Test(t, mountsShareOfTheRing) // time stands still, so that nothing leaves the ring by its age
+}
+
+func mountsShareOfTheRing(t *testing.T) {
 	hq, c := victim(t)
 	c.mirror.Bound(4 << 20)
 	hq.put("/own")
