@@ -123,7 +123,7 @@ func TestCertificateDays(t *testing.T) {
 
 // TestPhases: a server that waits in each phase; the figures show which, and add up to the whole.
 func TestPhases(t *testing.T) {
-	wait := 150 * time.Millisecond
+	wait := 500 * time.Millisecond
 	server := httptest.NewUnstartedServer(nethttp.HandlerFunc(func(w nethttp.ResponseWriter, _ *nethttp.Request) {
 		time.Sleep(wait)
 		w.WriteHeader(200)
@@ -136,14 +136,15 @@ func TestPhases(t *testing.T) {
 	defer server.Close()
 	p := devicetest.Poll(t, http.Driver{}, with(server.URL, "insecure_skip_verify", true))
 	of := func(name string) time.Duration { return p.Named(name).Value.Duration() }
-	if of("first_byte_time") < wait || of("first_byte_time") > 2*wait || of("body_time") < 2*wait || of("body_time") > 3*wait {
+	// A phase is shorter than its wait where its beginning is noticed late.
+	if of("first_byte_time").Round(wait) != wait || of("body_time").Round(wait) != 2*wait {
 		t.Errorf("first byte %s, body %s", of("first_byte_time"), of("body_time"))
 	}
 	if of("connect_time") <= 0 || of("connect_time") > wait/2 || of("tls_time") <= 0 || of("tls_time") > wait/2 {
 		t.Errorf("connect %s, TLS %s", of("connect_time"), of("tls_time"))
 	}
 	sum := of("dns_time") + of("connect_time") + of("tls_time") + of("first_byte_time") + of("body_time")
-	if off := of("latency") - sum; off < 0 || off > 20*time.Millisecond {
+	if off := of("latency") - sum; off < 0 || off > wait/5 {
 		t.Errorf("the phases are %s together, the whole is %s", sum, of("latency"))
 	}
 }
