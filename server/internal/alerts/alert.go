@@ -1,0 +1,144 @@
+package alerts
+
+import (
+	"context"
+
+	"banyan/access"
+	"banyan/model"
+)
+
+// Reasons why nobody should be notified of an alert.
+const (
+	SuppressedShelved     = "shelved"
+	SuppressedMaintenance = "maintenance"
+	SuppressedRootCause   = "root-cause"
+)
+
+// Alert is one occurrence of an alert as this node sees it. Paths are in this node's tree. Values
+// are shared between readers and must not be modified.
+type Alert struct {
+	ID         string     // the same on every tier; every occurrence has a new one
+	Path       model.Path // the context that the alert is about; it may not be exported to this node
+	Variable   string     // empty for alerts on events
+	Definition model.Path
+	Context    model.Path // the alert's own context, on which rights are checked
+	Node       string     // the owner's name
+	Via        []string   // the route to the owner, nearest first; empty for an own alert
+
+	Severity model.Severity
+	Message  string // may contain text from devices
+	Value    string // the value that raised it
+	Labels   map[string]string
+	Since    model.Time // when it was raised
+	Updated  model.Time // the time of its latest transition
+	Count    int        // how many events it stands for; 1 for alerts on variables
+	Affected int        // devices behind a link or parent device that is down
+
+	Active    bool
+	ClearedAt model.Time
+	Flapping  bool
+	Escalated bool
+	// Unknown is set while the input is stale or bad, or the owner is unreachable. Active is then
+	// the last known state.
+	Unknown       bool
+	UnknownReason string
+
+	AcknowledgedBy string // "alice@hq"
+	AcknowledgedAt model.Time
+	AssignedTo     string
+	ShelvedUntil   model.Time
+
+	Suppressed string // one of the Suppressed constants, or empty
+	Cause      string // the ID of the root-cause alert, or the path of the maintenance window
+
+	Pending  []Pending // actions taken on this node that have not reached the owner
+	Timeline []Entry   // the latest transitions of this occurrence, oldest first
+}
+
+// Pending is an action that waits in this node's durable request queue.
+type Pending struct {
+	Action  string // "acknowledge", "shelve", ...
+	By      string
+	Time    model.Time
+	Request string // its ID in the queue
+}
+
+// Entry is one line of an alert's timeline.
+type Entry struct {
+	Time model.Time
+	Kind string   // "raised", "acknowledged", "delivery", ...
+	By   string   // the user, empty for what a node did
+	Via  []string // the nodes that the action passed, starting where the user acted
+	Text string
+}
+
+// Acknowledged reports whether the owner has recorded an acknowledgement, or one is pending here.
+func (a *Alert) Acknowledged() bool { return a.AcknowledgedBy != "" || a.pending("acknowledge") }
+
+// Silenced reports whether notifications are suppressed, counting a pending request to shelve.
+func (a *Alert) Silenced() bool { return a.Suppressed != "" || a.pending("shelve") }
+
+func (a *Alert) pending(action string) bool {
+	for _, p := range a.Pending {
+		if p.Action == action {
+			return true
+		}
+	}
+	return false
+}
+
+// Change is the difference between two states of one occurrence.
+type Change struct {
+	Before *Alert // nil if the alert is new to the subscriber
+	After  *Alert // the final state if Closed is set
+	// Closed means that the alert is no longer open: it was cleared and acknowledged, a new
+	// occurrence replaced it, or it is no longer exported to this node (After.Active may be true).
+	Closed bool
+}
+
+// Subscription delivers changes of open alerts. It is for one goroutine. A slow subscriber gets
+// one change per occurrence, from the state it last saw to the latest.
+type Subscription interface {
+	// Wake is signalled when Next has something to return.
+	Wake() <-chan struct{}
+	// Next never blocks. The first call returns every open alert.
+	Next() []Change
+	Close()
+}
+
+// External is the state of an alert that another system owns, such as Alertmanager.
+type External struct {
+	Key      string // identifies it within its source, for example a fingerprint
+	Active   bool
+	Severity model.Severity
+	Message  string
+	Labels   map[string]string
+	Since    model.Time // zero means now
+	Expires  model.Time // it clears then unless it is received again; zero means never
+}
+
+// Feed is what other modules of a node need from this one. It checks no rights on reading.
+type Feed interface {
+	// Open returns the open alerts of all tiers, most severe first.
+	Open() []*Alert
+	// Lookup returns the open alert with exactly this ID.
+	Lookup(id string) (*Alert, bool)
+	Subscribe() Subscription
+	// Note adds entries to the timelines of alerts, own or mounted, open or closed. They are
+	// durable events of this node that belong to the context of, such as a channel.
+	Note(ctx context.Context, of model.ContextID, notes ...Note) error
+	// Escalate marks an alert as escalated and runs its definition's on_escalate action, once per
+	// occurrence. With the zero principal it affects only own alerts; otherwise the request
+	// travels to the owner with that principal's rights.
+	Escalate(ctx context.Context, who access.Principal, id, reason string) error
+	// Receive raises, updates and clears alerts about the context at source. It returns once they
+	// are committed.
+	Receive(ctx context.Context, source model.Path, alerts []External) error
+}
+
+// Note is a timeline entry that another module adds. An empty Kind means "delivery".
+type Note struct {
+	Alert  string // its ID
+	Failed bool   // recorded as a warning
+	Entry
+}
