@@ -39,15 +39,15 @@ type Condition struct {
 
 // Names are what an expression can name, with a word on each, in the order in which people are told.
 var Names = []struct{ Name, Means string }{
-	{"severity", "how much it matters: compare it with debug, info, notice, warning, error, critical"},
-	{"message", "the text for people, its first 8 KiB"},
-	{"source", "what in the world it is about: a host, an address"},
-	{"name", "which sort of event"},
-	{"path", "the context whose event it is; path.below(\"/devices\") holds for all at and below one"},
-	{"fields", `what else was told, by name: fields.level < 0.2 or fields["ifIndex.3"] == 3; what an event does not have fulfils nothing`},
-	{"count", "how many events it stands for"},
-	{"time", "when it happened, or else was kept: time.getHours() < 6"},
-	{"node", "the ID of the node that numbered it"},
+	{"severity", "compare with debug, info, notice, warning, error, critical"},
+	{"message", "the first 8 KiB of the message"},
+	{"source", "the source, such as a host name or address"},
+	{"name", "the event name"},
+	{"path", "the event's context; path.below(\"/devices\") matches a subtree"},
+	{"fields", `fields.level < 0.2 or fields["ifIndex.3"] == 3; a missing field never matches`},
+	{"count", "the number of events that this one represents"},
+	{"time", "when it happened, or else when it was stored: time.getHours() < 6"},
+	{"node", "the ID of the node of origin"},
 }
 
 // environment is what expressions can use. It is made once, when somebody needs it: that takes a millisecond.

@@ -33,21 +33,24 @@ type applyFlags struct {
 
 func (f *applyFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.secrets, "secrets", "", "a YAML `FILE` of secrets by name")
-	cmd.Flags().BoolVar(&f.renew, "renew-secrets", false, "set secrets that are given also where one is set already")
-	cmd.Flags().BoolVar(&f.prune, "prune", false, "remove what lies below the file's path and does not stand in it")
+	cmd.Flags().BoolVar(&f.renew, "renew-secrets", false, "also replace secrets that are already set")
+	cmd.Flags().BoolVar(&f.prune, "prune", false, "remove contexts below the file's path that the file does not list")
 }
 
-const filesHelp = `FILE is as "banyan export" writes it; - is standard input. A context that stands there is as it stands there: settings that
-are not named have their defaults. {secret: NAME} takes NAME from --secrets FILE, or from the environment: users/alice/password
-from BANYAN_SECRET_USERS_ALICE_PASSWORD; a secret that is set already is left as it is.`
+const filesHelp = `FILE has the format that "banyan export" writes; - reads standard input. Settings that a
+listed context does not name are reset to their defaults. {secret: NAME} is looked up in
+--secrets FILE, then in the environment: users/alice/password is
+BANYAN_SECRET_USERS_ALICE_PASSWORD. Secrets that are already set are left unchanged.`
 
 func newDiff(c *cli) *cobra.Command {
 	f := &applyFlags{}
 	cmd := &cobra.Command{
 		Use:   "diff FILE",
 		Short: "Show what applying a settings file would change",
-		Long: "Show what applying a settings file would change. It ends with 0 where that is nothing, 1 where it is something, 2 where it\n" +
-			"cannot be told.\n\n" + filesHelp,
+		Long: `Show what applying a settings file would change. The exit code is 0 if there are no changes,
+1 if there are changes, and 2 on error.
+
+` + filesHelp,
 		Example: `  banyan diff site.yaml
   banyan diff site.yaml --prune --json`,
 		Args: cobra.ExactArgs(1),
@@ -74,9 +77,12 @@ func newApply(c *cli) *cobra.Command {
 	f := &applyFlags{}
 	cmd := &cobra.Command{
 		Use:   "apply FILE",
-		Short: "Make a node be as a settings file says",
-		Long: "Make a node be as a settings file says, and print what changes: all of what one node owns, or nothing. What somebody else\n" +
-			"changed while the file was compared is not overwritten: then nothing is done, and the command says so.\n\n" + filesHelp,
+		Short: "Apply a settings file to a node",
+		Long: `Apply a settings file and print the changes. The changes for each owning node are applied
+atomically. If someone else changes the same settings during the comparison, nothing is
+applied and the command reports the conflict.
+
+` + filesHelp,
 		Example: `  banyan apply site.yaml --dry-run
   banyan apply site.yaml --secrets secrets.yaml
   banyan export /devices | banyan --profile other apply -`,
@@ -95,7 +101,7 @@ func newApply(c *cli) *cobra.Command {
 	}
 	f.register(cmd)
 	f.keep.register(cmd)
-	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "have the node judge everything, and do nothing")
+	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "validate the changes on the node without applying them")
 	return cmd
 }
 

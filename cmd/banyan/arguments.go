@@ -63,7 +63,7 @@ type namedFlags struct{ values, secret string }
 
 func (f *namedFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.values, "values", "", "all values as one JSON object; - reads it from standard input")
-	cmd.Flags().StringVar(&f.secret, "stdin", "", "name of a value that is read from standard input, so that no list of processes shows it")
+	cmd.Flags().StringVar(&f.secret, "stdin", "", "name of a value to read from standard input, which keeps it out of the process list")
 }
 
 // read puts the values of arguments and flags together.

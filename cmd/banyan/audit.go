@@ -38,10 +38,12 @@ func newAudit(c *cli) *cobra.Command {
 	var f auditFlags
 	cmd := &cobra.Command{
 		Use:   "audit",
-		Short: "Show who did what at a node, and prove that the log is whole",
-		Long: `Show the audit log of a node, the newest last: who set, called, created and removed what, who was refused, who logged in. What was
-asked for over a link names who asked, and whose word that is. --since and --until take an instant like 2026-01-02T15:04:05Z or a length of
-time like 2h or 7d, which means so long ago. The table cuts long values, --json does not.`,
+		Short: "Show and verify the audit log",
+		Long: `Show a node's audit log, newest last: sets, calls, creations, removals, denials and logins.
+A request that arrived over a link names the user and the node that vouched for them.
+
+--since and --until take a timestamp such as 2026-01-02T15:04:05Z, or an age such as 2h or
+7d. The table truncates long values; --json does not.`,
 		Example: "  banyan audit\n  banyan audit --who alice --since 24h\n  banyan audit --path /devices/plc-7 --operation set\n  banyan audit verify",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -57,16 +59,16 @@ time like 2h or 7d, which means so long ago. The table cuts long values, --json 
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.who, "who", "", "only this person: alice, which finds alice@hq too")
-	flags.StringVar(&f.operation, "operation", "", "only this: "+strings.Join(auditOperations, ", "))
-	flags.StringVar(&f.path, "path", "", "only at and below this path")
-	flags.StringVar(&f.outcome, "outcome", "", "only what came out so: "+strings.Join(auditOutcomes, ", "))
-	flags.StringVar(&f.since, "since", "", "only from then on")
-	flags.StringVar(&f.until, "until", "", "only before then")
-	flags.Int64Var(&f.limit, "limit", 100, "the most rows")
-	flags.Int64Var(&f.after, "after", 0, "only rows behind this number, the first ones of them")
-	flags.Int64Var(&f.before, "before", 0, "only rows before this number")
-	flags.BoolVar(&f.wide, "decisions", false, "show by which rule it was decided, and from where it came, too")
+	flags.StringVar(&f.who, "who", "", "filter by user; alice also matches alice@hq")
+	flags.StringVar(&f.operation, "operation", "", "filter by operation: "+strings.Join(auditOperations, ", "))
+	flags.StringVar(&f.path, "path", "", "filter by this path and everything below it")
+	flags.StringVar(&f.outcome, "outcome", "", "filter by outcome: "+strings.Join(auditOutcomes, ", "))
+	flags.StringVar(&f.since, "since", "", "start of the time range")
+	flags.StringVar(&f.until, "until", "", "end of the time range (exclusive)")
+	flags.Int64Var(&f.limit, "limit", 100, "maximum number of rows")
+	flags.Int64Var(&f.after, "after", 0, "show the first rows after this row number")
+	flags.Int64Var(&f.before, "before", 0, "show rows before this row number")
+	flags.BoolVar(&f.wide, "decisions", false, "also show the deciding rule and the origin of each request")
 	completeWords(cmd, "operation", auditOperations...)
 	completeWords(cmd, "outcome", auditOutcomes...)
 	cmd.AddCommand(newAuditVerify(c))
@@ -173,10 +175,12 @@ func newAuditVerify(c *cli) *cobra.Command {
 	var head string
 	cmd := &cobra.Command{
 		Use:   "verify",
-		Short: "Walk the audit log, and say where it is not whole",
-		Long: `Walk the audit log of a node: each row holds the one before it, so that one that was changed, taken out or put in is found. That the
-end was cut off, or all was written anew, is found only by whoever remembers a head: --head takes one as "banyan audit verify" prints it and
-as the variable /system:audit_head has it, at the node itself and wherever it is mounted. The exit code is 1 where the log is not whole.`,
+		Short: "Verify the hash chain of the audit log",
+		Long: `Verify the hash chain of a node's audit log. This detects changed, removed and inserted
+rows. To also detect a truncated or completely rewritten log, pass a head that you recorded
+earlier with --head. This command prints the current head, which is also the variable
+/system:audit_head, on the node and wherever it is mounted. The exit code is 1 if
+verification fails.`,
 		Example: "  banyan audit verify\n  banyan audit verify --head 4711:9f2c...",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -192,7 +196,7 @@ as the variable /system:audit_head has it, at the node itself and wherever it is
 			return c.printVerified(answer)
 		},
 	}
-	cmd.Flags().StringVar(&head, "head", "", "a head that was remembered, NUMBER:HASH")
+	cmd.Flags().StringVar(&head, "head", "", "a head recorded earlier, as NUMBER:HASH")
 	return cmd
 }
 

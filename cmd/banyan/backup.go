@@ -38,11 +38,13 @@ func newBackup(c *cli) *cobra.Command {
 	var force, events bool
 	cmd := &cobra.Command{
 		Use:   "backup --out FILE",
-		Short: "Make a sealed backup of a node while it runs",
-		Long: `Make a backup of a node while it runs, and take it over the API into FILE. Everything that was confirmed before is in it:
-database, keys, configuration, profiles, and with --events what happened. It is checked before FILE gets its name, and sealed to the node's recovery
-key, so that it can lie anywhere; only who has that key opens it ("banyan init" and "banyan recovery renew" print
-it). "banyan restore" brings the node back.`,
+		Short: "Create an encrypted backup of a running node",
+		Long: `Create a backup of a running node and download it to FILE. It contains everything confirmed
+so far: the database, keys, configuration and profiles, and with --events the event logs.
+The download is verified before it is renamed to FILE.
+
+The backup is encrypted to the node's recovery key, which "banyan init" and
+"banyan recovery renew" print. Restore it with "banyan restore".`,
 		Example: `  banyan backup --out berlin.banyan
   banyan backup --out berlin.banyan --events
   banyan backup now                                  # into backup_dir of the node
@@ -60,9 +62,9 @@ it). "banyan restore" brings the node back.`,
 			return c.backup(cmd.Context(), out, events)
 		},
 	}
-	cmd.Flags().StringVar(&out, "out", "", "`FILE` to put the backup into")
-	cmd.Flags().BoolVar(&events, "events", false, "with the event and alert logs, which can be long")
-	cmd.Flags().BoolVar(&force, "force", false, "replace a FILE that is there, once the new backup is whole")
+	cmd.Flags().StringVar(&out, "out", "", "`FILE` to write the backup to")
+	cmd.Flags().BoolVar(&events, "events", false, "include the event and alert logs, which can be large")
+	cmd.Flags().BoolVar(&force, "force", false, "replace an existing FILE once the new backup is complete")
 	cmd.AddCommand(newBackupNow(c), newBackupVerify(c))
 	return cmd
 }
@@ -185,9 +187,10 @@ func (c *cli) printBackup(done, file string, h backup.Header, whole *backup.Mani
 
 func newBackupNow(c *cli) *cobra.Command {
 	return &cobra.Command{
-		Use:     "now",
-		Short:   "Make a backup in the node's own directory for backups",
-		Long:    "Make a backup in the directory of the node's host that /system:backup_dir names, as the schedule does.",
+		Use:   "now",
+		Short: "Create a backup in the node's backup directory",
+		Long: `Create a backup in the directory named by /system:backup_dir on the node's host, as a
+scheduled backup does.`,
 		Example: "  banyan set /system:backup_dir /var/backups/banyan\n  banyan backup now",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -211,10 +214,10 @@ func newBackupVerify(c *cli) *cobra.Command {
 	var keyFile string
 	cmd := &cobra.Command{
 		Use:   "verify FILE",
-		Short: "Check a backup",
-		Long: `Check a backup. Without --key-file only what stands in front is read: whose it is, of when, and whose key opens it. With
-it everything is opened and checked as a restore does. That needs room for the node's data and keys in the directory for
-temporary files, which TMPDIR names; they are removed after.`,
+		Short: "Verify a backup",
+		Long: `Verify a backup. Without --key-file, only the header is read: the node, the time and the
+recovery key it needs. With --key-file, the backup is decrypted and checked as in a restore.
+This needs space for the node's data and keys in TMPDIR; they are removed afterwards.`,
 		Example: "  banyan backup verify berlin.banyan\n  banyan backup verify berlin.banyan --key-file berlin.key",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -28,9 +28,9 @@ func newCall(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "call PATH:FUNCTION [NAME=VALUE]...",
 		Short: "Call a function of a context",
-		Long: `Call a function of a context, at the node that owns it, and print what it answers. NAME=VALUE is read by the
-parameter's type; NAME:=JSON gives the JSON form. "banyan get PATH" shows the functions of a context. At
---timeout the owner's work ends, too.`,
+		Long: `Call a function on the node that owns the context, and print the result. NAME=VALUE is
+parsed according to the parameter's type; NAME:=JSON takes the JSON form. "banyan get PATH"
+lists a context's functions. --timeout also cancels the work on the owner.`,
 		Example: `  banyan call /sites/berlin/devices/local:poll_now --timeout 3s
   banyan call /devices/plc:write register=40001 values:='[1,2,3]'`,
 		Args:              cobra.MinimumNArgs(1),

@@ -17,9 +17,9 @@ const completionWait = 2 * time.Second
 func newCompletion() *cobra.Command {
 	return &cobra.Command{
 		Use:   "completion bash|zsh|fish|powershell",
-		Short: "Print the script that completes commands, paths and names",
-		Long: `Print the script with which a shell completes commands, flags, and paths and names of the tree, which are asked of
-the node. For bash it needs the package bash-completion.`,
+		Short: "Print a shell completion script",
+		Long: `Print a shell script that completes commands and flags, and queries the node to complete
+paths and names. For bash, install the bash-completion package.`,
 		Example: `  source <(banyan completion bash)
   banyan completion zsh > "${fpath[1]}/_banyan"
   banyan completion fish | source`,

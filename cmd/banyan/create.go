@@ -14,9 +14,9 @@ func newCreate(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "create PATH KIND [NAME=VALUE]...",
 		Short: "Create a context",
-		Long: `Create a context of a kind at a path, at the node that owns the place. NAME=VALUE gives settings, read by their
-types; NAME:=JSON gives the JSON form. --stdin NAME reads one from standard input, like a table from a CSV file.
-What is not given has its default.`,
+		Long: `Create a context of the given kind on the node that owns the path. NAME=VALUE gives a
+setting, parsed according to its type; NAME:=JSON takes the JSON form. --stdin NAME reads
+one setting from standard input, such as a table in CSV. Other settings take their defaults.`,
 		Example: `  banyan create /devices/sim simulator points=100 poll_interval=1s
   banyan create /sites/berlin/devices/hall folder --label "Hall 3"
   banyan create /rules/owners processor when=true match=source --stdin table < owners.csv
@@ -54,6 +54,6 @@ What is not given has its default.`,
 	}
 	flags.register(cmd)
 	keep.register(cmd)
-	cmd.Flags().StringVar(&label, "label", "", "what people read, in any script")
+	cmd.Flags().StringVar(&label, "label", "", "display name (any Unicode text)")
 	return cmd
 }

@@ -15,11 +15,12 @@ func newDemo(c *cli) *cobra.Command {
 	var refreshes int
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "Start a network of three tiers and show its living tree",
-		Long: `Start a network of four nodes on three tiers on this machine, and show the tree of the top one as it lives: what the probes
-at the bottom measure, with the age of each value. Ctrl-C ends it and leaves nothing behind. Without a terminal it
-shows the tree five times and ends. With --dir the network's data stay there, and other commands can join in with
---net DIR.`,
+		Short: "Run a three-tier demo network and show its live tree",
+		Long: `Start four nodes in three tiers on this machine and show the top node's live tree: what the
+probes measure, and the age of each value. Ctrl-C stops the network and removes its data.
+Without a terminal, the tree is printed five times.
+
+With --dir the data is kept, and other commands can connect with --net DIR.`,
 		Example: `  banyan demo
   banyan demo --dir D                    # and elsewhere: banyan --net D --node hq tree
   banyan demo --file my-network.yaml --node hq`,
@@ -35,10 +36,10 @@ shows the tree five times and ends. With --dir the network's data stay there, an
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&dir, "dir", "", "`DIR` of the network, which stays (default a temporary one)")
-	flags.StringVar(&file, "file", "", "another `FILE` than the three tiers")
-	flags.DurationVar(&every, "every", time.Second, "time between two looks")
-	flags.IntVar(&refreshes, "refreshes", 5, "how often to look where there is no terminal")
+	flags.StringVar(&dir, "dir", "", "`DIR` in which to keep the network (default a temporary directory)")
+	flags.StringVar(&file, "file", "", "topology `FILE` to run instead of the built-in one")
+	flags.DurationVar(&every, "every", time.Second, "refresh interval")
+	flags.IntVar(&refreshes, "refreshes", 5, "number of refreshes when there is no terminal")
 	_ = cmd.MarkFlagDirname("dir") // the flags are there
 	_ = cmd.MarkFlagFilename("file", "yaml", "yml")
 	return cmd

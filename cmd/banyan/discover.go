@@ -31,12 +31,13 @@ func newDiscover(c *cli) *cobra.Command {
 	var d discovering
 	cmd := &cobra.Command{
 		Use:   "discover SUBNET",
-		Short: "Find devices in a subnet",
-		Long: `Ask the addresses of a subnet what is there, and print what answers. SUBNET is prefixes, ranges and addresses,
-separated by commas, 4096 addresses at most. The node asks, not this machine. --hint gives settings that are the
-same for all addresses; a secret one is better read with --stdin, so that no list of processes shows it. --create
-makes a device of each that is not there yet. Interrupted, or at --timeout (10m if not given), it ends with what
-was found by then.`,
+		Short: "Discover devices in a subnet",
+		Long: `Scan a subnet from the node and list the devices that answer. SUBNET is a comma-separated
+list of prefixes, ranges and addresses, with at most 4096 addresses in total.
+
+--hint gives a setting to use for every address; pass secrets with --stdin to keep them out
+of the process list. --create adds each new device to the tree. When interrupted, or after
+--timeout (default 10m), the command ends with the devices found so far.`,
 		Example: `  banyan discover 10.0.0.0/24 --kinds snmp --hint community=public
   echo "$COMMUNITY" | banyan discover 10.0.0.0/22 --stdin community --create /devices/hall
   banyan discover 192.168.7.1-192.168.7.40 --at /sites/berlin/devices`,
@@ -57,12 +58,12 @@ was found by then.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&d.at, "at", "/devices", "the place of devices of the node that is to ask")
-	flags.StringVar(&d.kinds, "kinds", "", "kinds of devices, separated by commas; all that can be found if not given")
-	flags.StringArrayVar(&d.hints, "hint", nil, "a setting that is the same for all, as `NAME=VALUE`")
-	flags.StringVar(&d.stdin, "stdin", "", "`NAME` of a hint that is read from standard input")
-	flags.StringVar(&d.create, "create", "", "create devices below this `PATH` of the node that asks")
-	flags.DurationVar(&d.each, "each", 0, "how long to wait at each address; 2s if not given")
+	flags.StringVar(&d.at, "at", "/devices", "devices folder of the node that runs the scan")
+	flags.StringVar(&d.kinds, "kinds", "", "comma-separated device kinds (default all discoverable kinds)")
+	flags.StringArrayVar(&d.hints, "hint", nil, "setting to use for every address, as `NAME=VALUE`")
+	flags.StringVar(&d.stdin, "stdin", "", "`NAME` of a hint to read from standard input")
+	flags.StringVar(&d.create, "create", "", "create devices below this `PATH` on the scanning node")
+	flags.DurationVar(&d.each, "each", 0, "timeout per address (default 2s)")
 	return cmd
 }
 

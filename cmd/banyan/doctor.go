@@ -19,11 +19,13 @@ func newDoctor(c *cli) *cobra.Command {
 	var dir, config string
 	cmd := &cobra.Command{
 		Use:   "doctor [--dir DIR | --config FILE]",
-		Short: "Look whether a node and its machine are in order",
-		Long: `Look whether a node and its machine are in order: room on the disk, permissions of keys, the clock, versions, limits
-of the system, certificates, ports, the database, backup, links and devices. Each line says how it is, and what to do
-where something is wrong. Without flags the node that runs is asked; --dir looks at the directory of one on this
-machine, whether or not it runs. The exit code is 1 when something has failed; warnings leave it at 0.`,
+		Short: "Run health checks",
+		Long: `Check a node and its host: free disk space, key permissions, clock, versions, resource
+limits, certificates, ports, database, backups, links and devices. Each problem comes with a
+hint.
+
+By default the running node is queried. --dir checks a local data directory, whether or not
+its node is running. The exit code is 1 if a check fails; warnings leave it at 0.`,
 		Example: `  banyan doctor
   banyan doctor --json
   banyan doctor --dir /var/lib/banyan`,
@@ -48,8 +50,8 @@ machine, whether or not it runs. The exit code is 1 when something has failed; w
 			return c.printFindings(found)
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", "", "directory that banyan init made")
-	cmd.Flags().StringVar(&config, "config", "", "configuration file of the node")
+	cmd.Flags().StringVar(&dir, "dir", "", "data directory created by banyan init")
+	cmd.Flags().StringVar(&config, "config", "", "node configuration file")
 	return cmd
 }
 

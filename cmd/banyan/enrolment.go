@@ -10,25 +10,27 @@ import (
 
 // newNodes shows and revokes what hangs below a node.
 func newNodes(c *cli) *cobra.Command {
-	cmd := c.linksTable("nodes", "nodes", "Show the nodes below this one", `Show the nodes below this one: those that it mounts, and those behind them, with the way to each and how many
-contexts come through it. LINE and SINCE are how the way to it is: of several links the nearest that is not up. What is
-taken from behind a node is bounded by the settings enrol of its mount; "banyan mounts" names what is refused.`,
+	cmd := c.linksTable("nodes", "nodes", "List the nodes below this one", `List the nodes that this one mounts, directly or through other nodes, with the route to each
+and its number of contexts. LINE and SINCE show the state of the nearest link on the route
+that is not up. A mount's enrol settings limit which indirect nodes are accepted;
+"banyan mounts" lists those refused.`,
 		"  banyan nodes\n  banyan nodes revoke berlin\n  banyan set /mounts/north:enrol_hops 0", "node", "link", "mount", "route", "contexts", "state", "line", "since", "id")
 	cmd.AddCommand(
-		c.linksDo("revoke ID|NAME", "revoked", "revoke_node", "node", "nodes", "node", "taken", "Take a node from nowhere below any more",
-			"Take a node from nowhere below any more, however it comes. What is here of it goes within 10 s, and the nodes below are told.", "  banyan nodes revoke berlin"),
-		c.linksDo("admit ID|NAME", "admitted", "admit_node", "node", "nodes", "node", "revoked", "Take a node again that was revoked", "Take a node again that was revoked.", "  banyan nodes admit berlin"),
+		c.linksDo("revoke ID|NAME", "revoked", "revoke_node", "node", "nodes", "node", "taken", "Revoke a node on every route",
+			`Refuse a node below this one, by whatever route it arrives. Its contexts are removed within
+10 s, and the nodes below are notified.`, "  banyan nodes revoke berlin"),
+		c.linksDo("admit ID|NAME", "admitted", "admit_node", "node", "nodes", "node", "revoked", "Admit a revoked node again", "Admit a node again that was revoked.", "  banyan nodes admit berlin"),
 	)
 	return cmd
 }
 
 // newInvitations shows and withdraws invitations.
 func newInvitations(c *cli) *cobra.Command {
-	cmd := c.linksTable("invitations", "invitations", "Show the invitations that were made here", `Show the invitations that were made here: for which link, who made them, until when they hold, and what became of them. One that
-expired is kept for a day, and then removed with the link that nobody joined.`,
+	cmd := c.linksTable("invitations", "invitations", "List and revoke invitations", `List the invitations created on this node, with their link, creator, expiry and state. An
+expired invitation is removed after a day, together with its unused link.`,
 		"  banyan invitations\n  banyan invitations revoke berlin", "link", "role", "by", "until", "state", "peer", "again")
-	cmd.AddCommand(c.linksDo("revoke NAME", "revoked", "withdraw", "name", "invitations", "link", "open", "End an invitation that nobody has used",
-		"End an invitation that nobody has used. The link that was made with it goes too.", "  banyan invitations revoke berlin"))
+	cmd.AddCommand(c.linksDo("revoke NAME", "revoked", "withdraw", "name", "invitations", "link", "open", "Revoke an unused invitation",
+		"Revoke an unused invitation and remove the link that was created with it.", "  banyan invitations revoke berlin"))
 	return cmd
 }
 

@@ -35,14 +35,16 @@ func newEvents(c *cli) *cobra.Command {
 	var f eventFlags
 	cmd := &cobra.Command{
 		Use:   "events",
-		Short: "Show what happened: the event log of a node",
-		Long: `Show the newest events of a node, the newest last: messages of syslog, traps, lines of log files, and what the node itself has seen. You see
-those of contexts that you may view. --since and --until take an instant like 2026-01-02T15:04:05Z or a length of time like 2h or 7d, which means
-so long ago, by when the events came to this node.
+		Short: "List, search and follow events",
+		Long: `List a node's most recent events, newest last: syslog messages, SNMP traps, log file lines
+and system events. You see events of the contexts that you may view.
 
---where takes a condition, which is written in CEL and can name:
+--since and --until take a timestamp such as 2026-01-02T15:04:05Z, or an age such as 2h or
+7d. They refer to the time an event arrived at this node.
+
+--where takes a CEL expression over these names:
 ` + namedInConditions() + `
-How long events are kept is set at /events: "banyan get /events:keep_for".`,
+Retention is configured at /events: "banyan get /events:keep_for".`,
 		Example: "  banyan events\n  banyan events --severity warning --since 2h\n  banyan events --source core-switch-1 --text 'link down'\n  banyan events --where 'severity >= error && fields.facility in [3, 4]'\n  banyan events tail --severity error",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -76,29 +78,29 @@ func namedInConditions() string {
 // add adds the flags that choose events wherever they are chosen.
 func (f *eventFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&f.path, "path", "", "only of contexts at and below this path")
-	flags.StringVar(&f.severity, "severity", "", "only of this severity and above: "+strings.Join(severities, ", "))
-	flags.StringVar(&f.source, "source", "", "only of this source: a host, an address")
-	flags.StringVar(&f.name, "name", "", "only this sort of event: message, trap, state")
-	flags.StringVar(&f.where, "where", "", "only those for which this condition holds, like 'fields.level < 0.2'")
-	flags.StringVar(&f.text, "text", "", "only with all these words in the message; 'link*' stands for all words that begin so")
+	flags.StringVar(&f.path, "path", "", "filter by this path and everything below it")
+	flags.StringVar(&f.severity, "severity", "", "minimum severity: "+strings.Join(severities, ", "))
+	flags.StringVar(&f.source, "source", "", "filter by source, such as a host name or address")
+	flags.StringVar(&f.name, "name", "", "filter by event name, such as message, trap or state")
+	flags.StringVar(&f.where, "where", "", "filter by a CEL expression, such as 'fields.level < 0.2'")
+	flags.StringVar(&f.text, "text", "", "full-text filter: all words must occur in the message; 'link*' matches a prefix")
 	completeWords(cmd, "severity", severities...)
 	addLogFlag(cmd, &f.log)
 }
 
 // between adds the flags that say from when until when, and how many.
 func (f *eventFlags) between(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.since, "since", "", "only from then on")
-	cmd.Flags().StringVar(&f.until, "until", "", "only before then")
-	cmd.Flags().IntVar(&f.limit, "limit", 50, "the most events; 0 is all of them")
+	cmd.Flags().StringVar(&f.since, "since", "", "start of the time range")
+	cmd.Flags().StringVar(&f.until, "until", "", "end of the time range (exclusive)")
+	cmd.Flags().IntVar(&f.limit, "limit", 50, "maximum number of events; 0 means no limit")
 }
 
 // searching adds the flags of a search at all nodes.
 func (f *eventFlags) searching(c *cli, cmd *cobra.Command) {
 	f.add(cmd)
 	f.between(cmd)
-	cmd.Flags().StringVar(&f.saved, "saved", "", "the search of this name below /searches; flags given besides hold in place of what it says")
-	cmd.Flags().StringVar(&f.format, "format", "", "print a file: csv for a spreadsheet, or jsonl, which is JSON with one object a line")
+	cmd.Flags().StringVar(&f.saved, "saved", "", "use this saved search from /searches; other flags override its settings")
+	cmd.Flags().StringVar(&f.format, "format", "", "export format: csv, or jsonl (one JSON object per line)")
 	completeWords(cmd, "format", formatCSV, formatLines)
 	_ = cmd.RegisterFlagCompletionFunc("saved", c.completeChild(searchesPath)) // there is that flag
 }
@@ -117,7 +119,7 @@ func (f *eventFlags) searched(c *cli, cmd *cobra.Command) (*apiv1.ReadRequest, e
 
 // addLogFlag adds the flag that chooses a log.
 func addLogFlag(cmd *cobra.Command, to *string) {
-	cmd.Flags().StringVar(to, "log", model.LogEvent.String(), "which log: event, or alert for what somebody must look at")
+	cmd.Flags().StringVar(to, "log", model.LogEvent.String(), "log to use: event or alert")
 	completeWords(cmd, "log", model.LogEvent.String(), model.LogAlert.String())
 }
 
@@ -255,8 +257,8 @@ func newEventsShow(c *cli) *cobra.Command {
 	var log string
 	cmd := &cobra.Command{
 		Use:     "show KEY",
-		Short:   "Show one event with everything of it",
-		Long:    "Show one event with its fields and the bytes that it came as. Its key stands first in the table of \"banyan events\".",
+		Short:   "Show one event in full",
+		Long:    `Show one event with its fields and raw bytes. KEY is the first column of "banyan events".`,
 		Example: "  banyan events show 3638784512000000000",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -320,9 +322,10 @@ func newEventsStats(c *cli) *cobra.Command {
 	var log string
 	cmd := &cobra.Command{
 		Use:   "stats",
-		Short: "Show how many events a node has kept, and how much room they take",
-		Long: `Show how many events of each severity a node has kept since it was made, how many of them are gone since they were too old or too many,
-and how much room the others take. The same are variables of /events, and of /events/alerts for the alert log.`,
+		Short: "Show event counts and disk usage",
+		Long: `Show how many events of each severity a node has stored since it was created, how many were
+deleted by retention, and how much disk space the rest use. The same figures are variables
+of /events and, for the alert log, /events/alerts.`,
 		Example: "  banyan events stats",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -20,9 +20,12 @@ func newEventsAppend(c *cli) *cobra.Command {
 	var fields []string
 	cmd := &cobra.Command{
 		Use:   "append PATH MESSAGE | PATH -",
-		Short: "Put an event into the log of a node",
-		Long: `Put an event into the log of the node that owns the context at PATH. The command ends when the event is on disk. With - each line of the standard
-input is one. It takes the right to operate the context. What somebody must look at soon belongs into the alert log: it passes all events on the way up.`,
+		Short: "Append an event to a node's log",
+		Long: `Append an event to the log of the node that owns PATH. The command returns once the event is
+on disk. With -, each line of standard input becomes an event. Requires the operate right on
+the context.
+
+Use --log alert for urgent events: the alert log is replicated ahead of the event log.`,
 		Example: `  banyan events append /system "maintenance begins" --severity notice
   banyan events append /devices/plc-7 "door opened" --field door=north --source gate-2
   banyan events append /devices/plc-7 "pressure too high" --severity critical --log alert
@@ -69,10 +72,10 @@ input is one. It takes the right to operate the context. What somebody must look
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&severity, "severity", "info", strings.Join(severities, ", "))
-	flags.StringVar(&name, "name", "message", "which sort of event it is")
-	flags.StringVar(&source, "source", "", "what it is about: a host, an address")
-	flags.StringVar(&happened, "time", "", "when it happened, like 2026-01-02T15:04:05Z")
-	flags.StringArrayVar(&fields, "field", nil, "NAME=VALUE, as often as wanted")
+	flags.StringVar(&name, "name", "message", "event name")
+	flags.StringVar(&source, "source", "", "event source, such as a host name or address")
+	flags.StringVar(&happened, "time", "", "time of the event, such as 2026-01-02T15:04:05Z")
+	flags.StringArrayVar(&fields, "field", nil, "a field as NAME=VALUE; may be repeated")
 	completeWords(cmd, "severity", severities...)
 	addLogFlag(cmd, &log)
 	return cmd

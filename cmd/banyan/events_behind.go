@@ -15,9 +15,10 @@ func newEventsBehind(c *cli) *cobra.Command {
 	var after int64
 	cmd := &cobra.Command{
 		Use:   "behind KEY",
-		Short: "Show the events that an incident came from",
-		Long: `Show the events that a rule has found an incident in, the oldest first. They are asked for at the node that has the rule, however far away that is, and most of
-them were never sent anywhere else. The key of the incident stands first in the table of "banyan events".`,
+		Short: "List the events that caused an incident",
+		Long: `List the events from which a correlation rule raised an incident, oldest first. They are
+fetched from the node that runs the rule, so they need not have been replicated. KEY is the
+incident's key, the first column of "banyan events".`,
 		Example: "  banyan events --name incident\n  banyan events behind 3638784512000000000",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -54,8 +55,8 @@ them were never sent anywhere else. The key of the incident stands first in the 
 			return rows.print("time", "severity", "source", "path", "message").write(c.out)
 		},
 	}
-	cmd.Flags().IntVar(&limit, "limit", 100, "the most events, 1 to 1000")
-	cmd.Flags().Int64Var(&after, "after", 0, "go on behind the event with this key")
+	cmd.Flags().IntVar(&limit, "limit", 100, "maximum number of events, 1 to 1000")
+	cmd.Flags().Int64Var(&after, "after", 0, "continue after the event with this key")
 	addLogFlag(cmd, &log)
 	return cmd
 }

@@ -21,14 +21,17 @@ func newEventsCount(c *cli) *cobra.Command {
 	var every time.Duration
 	cmd := &cobra.Command{
 		Use:   "count",
-		Short: "Count the events of a node and of all nodes below it",
-		Long: `Show how many events there are at a node and at all nodes below it. Each event counts once, wherever it is known, and only if you may see it.
+		Short: "Count events across a node and all nodes below it",
+		Long: `Count the events on a node and all nodes below it. Each event that you may see counts once,
+however many nodes hold a copy.
 
---by counts apart what differs in severity, source, name, path, node, or in a field like fields.facility. --every counts times of that length apart.
---of takes a field with numbers, like fields.level, and shows how large they are, each to one in a hundred: the least, the median, what nine in ten and
-99 in a hundred do not exceed, and the greatest. --since and --until go by when the node of an event had it on its disk.
+--by groups by severity, source, name, path, node, or a field such as fields.facility.
+--every groups into time buckets. --of summarises a numeric field such as fields.level:
+minimum, median, 90th and 99th percentile and maximum, accurate to 1%. --since and --until
+refer to the time an event was stored on its node of origin.
 
-A node that did not answer within --timeout is named below the table; of its events those count that other nodes have copied.`,
+Nodes that do not answer within --timeout are listed below the table; only their replicated
+events are counted.`,
 		Example: "  banyan events count --by source --since 1h --severity error\n  banyan events count --every 1h --since 24h\n  banyan events count --by node --of fields.duration --name request",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -57,11 +60,11 @@ A node that did not answer within --timeout is named below the table; of its eve
 		},
 	}
 	f.searching(c, cmd)
-	cmd.Flags().Lookup("limit").Usage = fmt.Sprintf("the most values, those with the most events first; 0 is %d, the most that can be shown", mostValues)
-	cmd.Flags().StringVar(&q.By, "by", "", "count apart by severity, source, name, path, node, or a field like fields.facility")
-	cmd.Flags().DurationVar(&every, "every", 0, "count times of this length apart")
-	cmd.Flags().StringVar(&q.Of, "of", "", "show how large the numbers of this field are, like fields.level")
-	cmd.Flags().DurationVar(&f.timeout, "timeout", 5*time.Second, "how long the nodes have to answer; 60s at most")
+	cmd.Flags().Lookup("limit").Usage = fmt.Sprintf("maximum number of groups, largest first; 0 means the upper limit of %d", mostValues)
+	cmd.Flags().StringVar(&q.By, "by", "", "group by severity, source, name, path, node, or a field such as fields.facility")
+	cmd.Flags().DurationVar(&every, "every", 0, "group into time buckets of this length")
+	cmd.Flags().StringVar(&q.Of, "of", "", "show percentiles of this numeric field, such as fields.level")
+	cmd.Flags().DurationVar(&f.timeout, "timeout", 5*time.Second, "time allowed for nodes to answer; maximum 60s")
 	completeWords(cmd, "by", "severity", "source", "name", "path", "node")
 	return cmd
 }

@@ -6,9 +6,11 @@ func newEventsGaps(c *cli) *cobra.Command {
 	var log string
 	cmd := &cobra.Command{
 		Use:   "gaps",
-		Short: "Show which events of other nodes are lost",
-		Long: `Show which events of other nodes will never come here: an outage was longer than those nodes keep events. All are counted, also those that are less severe
-than what is copied; CRITICAL, ERROR and WARNING are empty where nobody here knows how severe they were. AFTER and BEFORE are when the other node kept the events on both sides.`,
+		Short: "List gaps in replicated events",
+		Long: `List ranges of events that will never be replicated here, because an outage outlasted the
+retention on their node. The totals include events below the replicated severity. CRITICAL,
+ERROR and WARNING are empty if the severities are unknown. AFTER and BEFORE are the times at
+which the other node stored the events on either side of the gap.`,
 		Example: "  banyan events gaps",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

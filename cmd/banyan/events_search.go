@@ -16,19 +16,24 @@ func newEventsSearch(c *cli) *cobra.Command {
 	var oldest bool
 	cmd := &cobra.Command{
 		Use:   "search",
-		Short: "Search the events of a node and of all nodes below it",
-		Long: `Show the newest events of a node and of all nodes below it, the newest last. Each node answers for itself, so that what was never copied is found, too.
-You see those of contexts that you may view here. --since and --until take an instant like 2026-01-02T15:04:05Z or a length of time like 2h or 7d,
-which means so long ago, by when the node of an event had it on its disk.
+		Short: "Search events across a node and all nodes below it",
+		Long: `Search a node and all nodes below it, and list the most recent matches, newest last. Each
+node searches its own log, so events that were never replicated are found too. You see
+events of the contexts that you may view here.
 
-The answer comes after --timeout at the latest. A node that did not answer by then is named below the table; of its events you see what other nodes
-have copied. With --late 1h they are asked again and again for so long, and what they have follows. An event without a KEY is not in the log of the
-node that you ask: --json shows everything of it.
+--since and --until take a timestamp such as 2026-01-02T15:04:05Z, or an age such as 2h or
+7d. They refer to the time an event was stored on its node of origin.
 
---where takes a condition; "banyan events --help" lists what it can name. --saved takes a search that is kept: "banyan create /searches/NAME search severity=error"
-makes one, "banyan set" changes it, and "banyan ls /searches" shows which there are.
+Nodes that do not answer within --timeout are listed below the table; only their replicated
+events are shown. --late 1h retries them for an hour and prints their results as they
+arrive. An event without a KEY is not in the queried node's own log; use --json to see it in
+full.
 
---format csv prints a file for a spreadsheet, with a column for each field, and --format jsonl one with an event on each line.`,
+--where takes a CEL expression; see "banyan events --help". --saved runs a saved search.
+Create one with "banyan create /searches/NAME search severity=error", change it with
+"banyan set" and list them with "banyan ls /searches".
+
+--format csv exports a column per field; --format jsonl exports one event per line.`,
 		Example: "  banyan events search --severity error --since 1h\n  banyan events search --path /sites/berlin --text 'link down'\n  banyan events search --oldest --since 2026-01-02T15:04:05Z --limit 0\n  banyan events search --saved night --severity critical\n  banyan events search --since 7d --limit 0 --format csv > week.csv",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -55,9 +60,9 @@ makes one, "banyan set" changes it, and "banyan ls /searches" shows which there 
 		},
 	}
 	f.searching(c, cmd)
-	cmd.Flags().BoolVar(&oldest, "oldest", false, "the oldest ones instead of the newest")
-	cmd.Flags().DurationVar(&f.timeout, "timeout", 5*time.Second, "how long the nodes have to answer, for each 1000 events; 60s at most")
-	cmd.Flags().DurationVar(&f.late, "late", 0, "for how long to go on asking nodes that did not answer; what they have is shown as it comes")
+	cmd.Flags().BoolVar(&oldest, "oldest", false, "list the oldest matches instead of the newest")
+	cmd.Flags().DurationVar(&f.timeout, "timeout", 5*time.Second, "time allowed for nodes to answer, per 1000 events; maximum 60s")
+	cmd.Flags().DurationVar(&f.late, "late", 0, "keep retrying unresponsive nodes for this long, and print results as they arrive")
 	return cmd
 }
 

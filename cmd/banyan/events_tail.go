@@ -15,9 +15,9 @@ func newEventsTail(c *cli) *cobra.Command {
 	var period time.Duration
 	cmd := &cobra.Command{
 		Use:   "tail",
-		Short: "Print events as they come",
-		Long: `Print events as they come, first the newest ones that are there. It goes on until it is interrupted, --for has passed or --count events came. Who reads
-more slowly than they come misses none: they are read from the log.`,
+		Short: "Follow events as they arrive",
+		Long: `Print the most recent events, then follow new ones until interrupted, --for has elapsed or
+--count is reached. Events are read from the log, so a slow reader misses none.`,
 		Example: "  banyan events tail\n  banyan events tail --severity warning --path /sites/berlin\n  banyan events tail --last 0 --count 1 --text 'link up'",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -32,9 +32,9 @@ more slowly than they come misses none: they are read from the log.`,
 		},
 	}
 	f.add(cmd)
-	cmd.Flags().IntVar(&last, "last", 10, "so many of the newest first")
-	cmd.Flags().IntVar(&count, "count", 0, "end after so many events; 0 goes on")
-	cmd.Flags().DurationVar(&period, "for", 0, "end after this time; 0 goes on")
+	cmd.Flags().IntVar(&last, "last", 10, "number of recent events to print first")
+	cmd.Flags().IntVar(&count, "count", 0, "stop after this many events; 0 means no limit")
+	cmd.Flags().DurationVar(&period, "for", 0, "stop after this long; 0 means no limit")
 	return cmd
 }
 

@@ -14,8 +14,8 @@ import (
 func newExplain(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "explain",
-		Short:   "Say why somebody may do something or not, and what is wrong with a link",
-		Long:    "Say why something is as it is.",
+		Short:   "Explain an access decision or diagnose a link",
+		Long:    `Explain why a user is allowed or denied something, or diagnose a link.`,
 		Example: "  banyan explain right alice /devices/plc-7:setpoint operate\n  banyan explain link hq",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
@@ -27,11 +27,14 @@ func newExplain(c *cli) *cobra.Command {
 func newExplainRight(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "right USER PATH[:NAME] [RIGHT]",
-		Short: "Say whether a user may do something, by which rule, and at which node",
-		Long: `Say whether a user has a right on a context, a setting, a variable or a function, and by which rule: at this node, and at each
-further one on the way to the owner, which are asked. USER is somebody who logs in here, or alice@hq for
-somebody of a node that is linked with this one. RIGHT is view, operate, configure or administer; left out it is what NAME asks for.
-About yourself you may always ask; about others with the right to administer the node. The exit code is 0 also where it is denied.`,
+		Short: "Explain an access decision, rule by rule and node by node",
+		Long: `Show whether a user has a right on a context, setting, variable or function, and which rule
+decides on each node between here and the owner. USER is a local user, or alice@hq for a
+user of a linked node. RIGHT is view, operate, configure or administer, and defaults to the
+right that NAME requires.
+
+Asking about another user requires the administer right on the node. The exit code is 0 even
+if access is denied.`,
 		Example: "  banyan explain right alice /devices/plc-7:setpoint\n  banyan explain right alice /sites/berlin/devices/plc-7 configure",
 		Args:    cobra.RangeArgs(2, 3),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -10,10 +10,12 @@ import (
 func newExplainLink(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "link NAME",
-		Short: "Say what is wrong with a link, and what to do",
-		Long: `Look what is wrong with a link, step by step, and say what to do: settings, clocks, names, connections, proxy, certificates, what the
-other end says, versions, what is shown and mounted, what the other end knows. The first line is the verdict. It takes 20 s at most and
-disturbs nothing. A link that the other node dials is best looked at there. The exit code is 1 when something is wrong.`,
+		Short: "Diagnose a link",
+		Long: `Diagnose a link step by step and suggest a fix. The checks cover settings, clocks, DNS,
+connectivity, proxy, certificates, the peer's response, versions, exports and mounts. The
+first line is the verdict. The checks take at most 20 s and do not disturb the link.
+
+Run this on the node that dials. The exit code is 1 if there is a problem.`,
 		Example:           "  banyan explain link hq\n  banyan explain link hq --json",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.completeChild(linksPath),

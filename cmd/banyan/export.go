@@ -15,10 +15,11 @@ import (
 func newExport(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "export [PATH]",
-		Short: "Write the settings of everything below a path as a file",
-		Long: `Write the settings of everything at and below a path as a YAML file, of one moment: what differs from its default,
-as far as you may see it. Secrets are written as {secret: NAME}; what was found by devices, what is mounted from
-other nodes, links and tokens are left out, and counted at the top of the file.`,
+		Short: "Export settings as a YAML file",
+		Long: `Write a consistent snapshot of the settings at and below a path as YAML. It contains the
+non-default settings that you may see. Secrets are written as {secret: NAME}. Contexts
+discovered by devices, mounted contexts, links and tokens are omitted, and counted in the
+file's header.`,
 		Example: `  banyan export > site.yaml
   banyan export /devices > devices.yaml`,
 		Args:              cobra.MaximumNArgs(1),

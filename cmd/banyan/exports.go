@@ -16,8 +16,13 @@ func newExports(c *cli) *cobra.Command {
 		{head: "LINKS", name: "links"}, {head: "PATHS", name: "paths"}, {head: "RIGHT", name: "right"}, {head: "ROOT", name: "root"},
 		{head: "SHOWN", whole: shownText},
 	}}
-	cmd := list.command(c, "exports", "Show what is shown to other nodes, and up to which right",
-		"Show what a node shows to others over its links, and up to which right they may act on it. An export is for\nthe links that it names; one link may have several. It is changed like everything else, with\n\"banyan set /exports/NAME:paths ...\", and taken back with \"banyan remove /exports/NAME\": what the other node has of it\nis deleted there. SHOWN is how much of each context under PATHS.",
+	cmd := list.command(c, "exports", "List exports and the rights they grant",
+		`List the subtrees that a node exports, the links they are for, and the highest right each
+grants. A link can have several exports. SHOWN says which parts of the contexts under PATHS
+are exported.
+
+Change an export with "banyan set /exports/NAME:paths ...". "banyan remove /exports/NAME"
+withdraws it, and the consumer deletes its replica.`,
 		"  banyan exports\n  banyan exports add devices --link hq,ops --path '/devices/**'\n  banyan exports preview north\n  banyan set /exports/north:right operate")
 	cmd.AddCommand(newExportAdd(c), newPreview(c))
 	return cmd
@@ -67,9 +72,9 @@ func newExportAdd(c *cli) *cobra.Command {
 	var secrets, people bool
 	cmd := &cobra.Command{
 		Use:   "add NAME --link LINK",
-		Short: "Show another part of this node over a link",
-		Long: `Show another part of this node over one or more of its links, beside what is shown over them already. The other node mounts
-it by its name, with "banyan mounts add". What it may do there is what all exports for its link together allow.`,
+		Short: "Export another subtree over a link",
+		Long: `Add an export to one or more links. The consumer mounts it by name with "banyan mounts add".
+A consumer's rights are the union of all exports for its link.`,
 		Example: `  banyan exports add pumps --link hq --path '/devices/pumps/**' --root /devices --right operate
   banyan exports add everything --link hq,ops --preset whole-tree
   banyan exports add values --link hq --path '/devices/**' --show variables --events warning --hide host:name`,
@@ -91,19 +96,19 @@ it by its name, with "banyan mounts add". What it may do there is what all expor
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringSliceVar(&links, "link", nil, "`LINK` over which it is shown; several with commas")
-	flags.StringSliceVar(&paths, "path", nil, "`PATTERNS` of what is shown (default /**)")
-	flags.StringVar(&right, "right", "", "the highest right that is granted (default view)")
-	flags.StringVar(&root, "root", "", "the `PATH` that the other node sees as the root (default /)")
-	flags.StringSliceVar(&kinds, "kind", nil, "only contexts of these `KINDS`")
-	flags.StringSliceVar(&except, "except-kind", nil, "no contexts of these `KINDS`")
-	flags.StringVar(&preset, "preset", "", "whole-tree, or custom (the default): what the other flags say; alerts-only is for a later version and shows nothing yet")
-	flags.StringSliceVar(&shows, "show", nil, "settings, variables, functions: what of each context is shown, or none (default all)")
-	flags.StringVar(&events, "events", "", "the `SEVERITY` from which up events are shown, or none (default debug)")
-	flags.StringSliceVar(&hide, "hide", nil, "settings, variables, functions and events that are left out, `NAMES` or KIND:NAME")
-	flags.BoolVar(&secrets, "secrets", false, "let secret settings be known of and written")
-	flags.BoolVar(&people, "people", false, "show users and roles")
-	flags.StringVar(&label, "label", "", "what people read, in any script")
+	flags.StringSliceVar(&links, "link", nil, "`LINK` to export over; separate several with commas")
+	flags.StringSliceVar(&paths, "path", nil, "`PATTERNS` of the paths to export (default /**)")
+	flags.StringVar(&right, "right", "", "highest right granted (default view)")
+	flags.StringVar(&root, "root", "", "`PATH` that the consumer sees as the root (default /)")
+	flags.StringSliceVar(&kinds, "kind", nil, "export only contexts of these `KINDS`")
+	flags.StringSliceVar(&except, "except-kind", nil, "exclude contexts of these `KINDS`")
+	flags.StringVar(&preset, "preset", "", "whole-tree, or custom (default) to use the other flags; alerts-only is reserved and exports nothing yet")
+	flags.StringSliceVar(&shows, "show", nil, "parts of each context to export: settings, variables, functions, or none (default all)")
+	flags.StringVar(&events, "events", "", "minimum `SEVERITY` of exported events, or none (default debug)")
+	flags.StringSliceVar(&hide, "hide", nil, "`NAMES` (or KIND:NAME) of settings, variables, functions and events to hide")
+	flags.BoolVar(&secrets, "secrets", false, "let the consumer list and write secret settings")
+	flags.BoolVar(&people, "people", false, "export users and roles")
+	flags.StringVar(&label, "label", "", "display name (any Unicode text)")
 	completeWords(cmd, "right", rightNames...)
 	completeWords(cmd, "preset", "whole-tree", "custom")
 	completeWords(cmd, "show", "settings", "variables", "functions", "none")

@@ -15,11 +15,11 @@ import (
 func newFreshness(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "freshness PATH",
-		Short: "Show how fresh what another node owns is here, hop by hop",
-		Long: `Show how fresh what another node owns is here: since when all of it is known to be true, and for each hop on the way to the owner
-how the link is, what comes over it is as of when, how long a heartbeat takes, for how long something is missing that was told
-(changes of contexts and settings, samples), how far the clocks are apart, and how often samples come. Times are by the clock of
-the node that is asked. What this node owns itself is true now.`,
+		Short: "Show the freshness of mounted data, hop by hop",
+		Long: `Show when a mounted context was last confirmed by its owner. For each hop to the owner, list
+the link state, the time last confirmed, the heartbeat round trip, the backlog of changes
+and samples, the clock offset and the update interval. Times use the queried node's clock.
+Contexts that this node owns are always current.`,
 		Example:           "  banyan freshness /regions/north/sites/berlin/devices/local\n  banyan freshness /sites/berlin/devices/local --json",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.completePath,

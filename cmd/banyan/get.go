@@ -15,10 +15,10 @@ import (
 func newGet(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "get PATH:NAME... | PATH...",
-		Short: "Show what a setting, a variable or a whole context is now",
-		Long: `Show what a setting or a variable is now: value, unit, how far it can be trusted, and how old it is.
-PATH alone shows all of a context: settings, variables, and functions with their parameters.
-With --json each answer is one line: a reading, or a context with its readings.`,
+		Short: "Read a setting, a variable or a whole context",
+		Long: `Print the value, unit, quality and age of a setting or variable. PATH alone prints the whole
+context: its settings, variables, and functions with their parameters. With --json, each
+result is one line.`,
 		Example: `  banyan get /regions/north/sites/berlin/devices/local:cpu_percent
   banyan get /devices/local:cpu_percent --json
   banyan get /devices/local`,

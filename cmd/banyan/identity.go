@@ -11,10 +11,11 @@ import (
 func newIdentity(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "identity",
-		Short: "Show how a node proves who it is",
-		Long: `Show how a node proves who it is to others: its ID, which is for life, the root in use, which signs its certificates, and
-until when. A node makes its next root by itself from DUE on, while another node that is linked vouches for its clock,
-and its peers take it by themselves, also those that are away meanwhile, as long as the root that they know is valid.`,
+		Short: "Show a node's ID and root certificate",
+		Long: `Show a node's permanent ID, the root CA that signs its certificates, and the root's expiry.
+From DUE onwards, the node rotates its root automatically, provided a linked peer confirms
+its clock. Peers accept the new root automatically, even after an outage, as long as the
+root they know is still valid.`,
 		Example: `  banyan identity
   banyan identity rotate
   banyan identity --json`,
@@ -67,13 +68,15 @@ and its peers take it by themselves, also those that are away meanwhile, as long
 func newRotate(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "rotate",
-		Short: "Make a new root, which the present one signs for",
-		Long: `Make a new root, for which the present one signs, and let all peers take it. The node keeps its ID, its links and its settings;
-the key of the old root is removed. Links are made anew at once and come back within a second. People reach the API by the
-ca.pem of before for some weeks more; give them the new one from the node's directory meanwhile.
+		Short: "Rotate the node's root CA",
+		Long: `Create a new root CA, signed by the current one, and distribute it to all peers. The node
+keeps its ID, links and settings; the old root's key is deleted. Links reconnect within a
+second. The old ca.pem remains valid for API clients for some weeks; give them the new one
+from the data directory before then.
 
-This is not for a key that somebody may have stolen, since who has it can sign as well: there, rotate, and then renew each
-link by "banyan invite --again LINK" at the other node and "banyan join TOKEN" here.`,
+Rotation alone does not revoke a stolen key, because the thief can also sign a successor. In
+that case, rotate and then renew each link: run "banyan invite --again LINK" on the peer and
+"banyan join TOKEN" here.`,
 		Example: "  banyan identity rotate",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

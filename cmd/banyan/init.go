@@ -29,11 +29,13 @@ func newInit(c *cli) *cobra.Command {
 	var hosts []string
 	cmd := &cobra.Command{
 		Use:   "init --dir DIR --name NAME",
-		Short: "Make a node, and print the administrator's password",
-		Long: `Make the directory of a node: its identity, its database, its first administrator ("admin"), and node.yaml for "banyan
-serve". The administrator's password is drawn and shown once, alone on standard output. The recovery key, which opens the
-node's backups, is shown once on standard error, or written to --recovery-key; the node never has it. --host names
-how people reach the node: its certificate is for these names and addresses.`,
+		Short: "Create a node and print the administrator's password",
+		Long: `Create a node's data directory: its identity, database, first administrator ("admin"), and
+the node.yaml that "banyan serve" reads.
+
+The generated password is printed once, on standard output. The recovery key, which decrypts
+backups, is printed once on standard error or written to --recovery-key; the node does not
+store it. --host lists the names and addresses for the API certificate.`,
 		Example: `  banyan init --dir /var/lib/banyan --name berlin --host berlin.example
   banyan init --dir second --name second --api 127.0.0.1:8543 --links 127.0.0.1:7543    # beside another node
   banyan init --dir ./hq --name hq --api 0.0.0.0:8443 --links 0.0.0.0:7443 --host hq.example --host 10.0.0.5`,
@@ -57,12 +59,12 @@ how people reach the node: its certificate is for these names and addresses.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&dir, "dir", "", "directory to make the node in")
-	flags.StringVar(&name, "name", "", "what people call the node")
-	flags.StringSliceVar(&hosts, "host", nil, "name or address by which the API is reached (default this machine, and the address of --api where it is one); may be repeated")
-	flags.StringVar(&api, "api", "127.0.0.1:8443", "where the API listens; each node of a machine needs a port of its own")
-	flags.StringVar(&links, "links", "127.0.0.1:7443", "where links of other nodes are accepted, likewise")
-	flags.StringVar(&keyFile, "recovery-key", "", "new `FILE` to write the recovery key to, in place of showing it")
+	flags.StringVar(&dir, "dir", "", "data directory to create")
+	flags.StringVar(&name, "name", "", "name of the node")
+	flags.StringSliceVar(&hosts, "host", nil, "name or address for the API certificate (default this machine, and the address in --api if it has one); may be repeated")
+	flags.StringVar(&api, "api", "127.0.0.1:8443", "API listen address; each node on a host needs its own port")
+	flags.StringVar(&links, "links", "127.0.0.1:7443", "listen address for links from other nodes; each node on a host needs its own port")
+	flags.StringVar(&keyFile, "recovery-key", "", "write the recovery key to this new `FILE` instead of printing it")
 	return cmd
 }
 

@@ -29,14 +29,15 @@ func newInvite(c *cli) *cobra.Command {
 	var proxy proxyFlags
 	cmd := &cobra.Command{
 		Use:   "invite NAME --as consumer|provider | invite --again LINK",
-		Short: "Invite another node to a link",
-		Long: `Make a link called NAME and an invitation to it, which another node redeems once with "banyan join". As consumer this
-node will see the other's tree at --mount; as provider it shows its own, as far as --export and --right say. The
-other side adds what it gives. The token alone goes to standard output, the explanation to standard error.
+		Short: "Create a link and a one-time invitation to it",
+		Long: `Create the link NAME and a one-time token that another node redeems with "banyan join". As
+consumer, this node mounts the peer's tree at --mount. As provider, it exports its own tree
+according to --export and --right. The peer supplies its side when it joins. The token goes
+to standard output, the instructions to standard error.
 
-With --again the invitation is for the node that LINK is with already: where one of them does not take the other's
-certificate any more, since its root has expired, or was succeeded while nobody could tell, "banyan join TOKEN" there
-lets both pin each other's root anew. Everything that is set stays.`,
+--again renews an existing link whose nodes no longer accept each other's certificates, for
+example after a root CA expired. "banyan join TOKEN" on the peer makes both pin the current
+roots. All settings are kept.`,
 		Example: `  banyan invite berlin --as consumer --mount /sites/berlin
   banyan invite hq --as provider --export '/devices/**,/sites/**' --right operate --dials inviter
   banyan invite --again berlin
@@ -84,14 +85,14 @@ lets both pin each other's root anew. Everything that is set stays.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&again, "again", "", "the `LINK` whose node is to join once more; nothing else is given then but --address and --expires")
-	flags.StringVar(&as, "as", "", "this node's part: consumer or provider")
-	flags.StringVar(&mount, "mount", "", "as consumer: where the other's tree is to hang")
-	flags.StringVar(&right, "right", "", "as provider: the highest right that is granted (default view)")
-	flags.StringSliceVar(&exports, "export", nil, "as provider: patterns of what is shown (default /**)")
-	flags.StringVar(&dials, "dials", "", "who opens the connections: joiner (default) or inviter")
-	flags.DurationVar(&expires, "expires", 15*time.Minute, "how long the invitation holds")
-	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the other node reaches this one (default where it listens, or the names and addresses of the machine where that is everywhere)")
+	flags.StringVar(&again, "again", "", "existing `LINK` to renew; combines only with --address and --expires")
+	flags.StringVar(&as, "as", "", "role of this node: consumer or provider")
+	flags.StringVar(&mount, "mount", "", "as consumer: path at which to mount the peer's tree")
+	flags.StringVar(&right, "right", "", "as provider: highest right granted (default view)")
+	flags.StringSliceVar(&exports, "export", nil, "as provider: patterns of the paths to export (default /**)")
+	flags.StringVar(&dials, "dials", "", "which node opens the connections: joiner (default) or inviter")
+	flags.DurationVar(&expires, "expires", 15*time.Minute, "lifetime of the invitation")
+	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the peer reaches this node (default the listen address, or this host's names and addresses if it listens on all interfaces)")
 	proxy.add(cmd)
 	completeWords(cmd, "as", "consumer", "provider")
 	_ = cmd.RegisterFlagCompletionFunc("again", c.completeChild(linksPath))
@@ -179,9 +180,10 @@ func newJoin(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "join TOKEN | join -",
 		Short: "Redeem another node's invitation",
-		Long: `Redeem the invitation that "banyan invite" printed at another node. With - the token comes from standard input, so that
-no list of processes shows it. Where the other node consumes, --export and --right say what this one shows and how
-far the other may act on it; where it provides, --mount says where its tree is to hang here.`,
+		Long: `Redeem a token that "banyan invite" printed on another node. With -, the token is read from
+standard input, which keeps it out of the process list. If this node is the provider,
+--export and --right set what the peer may see and do. If it is the consumer, --mount sets
+where the peer's tree is mounted.`,
 		Example: `  banyan join - < token.txt
   banyan join TOKEN --export '/devices/**' --right configure
   banyan join TOKEN --mount /regions/north --name north
@@ -226,11 +228,11 @@ far the other may act on it; where it provides, --mount says where its tree is t
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&name, "name", "", "what the link is called here (default the other node's name)")
-	flags.StringVar(&mount, "mount", "", "as consumer: where the other's tree is to hang")
-	flags.StringVar(&right, "right", "", "as provider: the highest right that is granted (default view)")
-	flags.StringSliceVar(&exports, "export", nil, "as provider: patterns of what is shown (default /**)")
-	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the inviter reaches this node, where the inviter dials")
+	flags.StringVar(&name, "name", "", "local name of the link (default the peer's name)")
+	flags.StringVar(&mount, "mount", "", "as consumer: path at which to mount the peer's tree")
+	flags.StringVar(&right, "right", "", "as provider: highest right granted (default view)")
+	flags.StringSliceVar(&exports, "export", nil, "as provider: patterns of the paths to export (default /**)")
+	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the inviter reaches this node, if the inviter dials")
 	proxy.add(cmd)
 	completeWords(cmd, "right", rightNames...)
 	return cmd

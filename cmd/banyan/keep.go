@@ -17,8 +17,8 @@ type keeping struct {
 }
 
 func (k *keeping) register(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&k.until, "until", "", "have the node send it until it is answered, or until then: 10m, or an instant")
-	cmd.Flags().BoolVar(&k.wait, "wait", false, "with --until: wait until its fate is known, whatever --timeout says")
+	cmd.Flags().StringVar(&k.until, "until", "", "queue the request and retry until this deadline: a duration such as 10m, or a timestamp")
+	cmd.Flags().BoolVar(&k.wait, "wait", false, "with --until: wait for the outcome, ignoring --timeout")
 }
 
 // check refuses what does not go together.

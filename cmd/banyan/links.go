@@ -20,10 +20,15 @@ func newLinks(c *cli) *cobra.Command {
 		{head: "IN", name: "bytes_in", text: size}, {head: "OUT", name: "bytes_out", text: size}, {head: "PER DAY", name: "bytes_per_day", text: size},
 		{head: "ADDRESS", name: "address"}, {head: "REHEARSAL", name: "rehearsal"}, {head: "DETAIL", name: "detail"},
 	}}
-	cmd := list.command(c, "links", "Show the links to other nodes",
-		"Show the links of a node to other nodes. ROLE is this node's part: a consumer sees the other's tree, a provider shows\nits own. DIALS says whether this node opens the connections; LAG is how long a heartbeat takes both ways.\n"+
-			"IN and OUT are what passed today, by UTC, with TLS; PER DAY is what both would be in a day that goes on like the last hour.\n"+
-			"REHEARSAL is the outage that somebody rehearses on it now. On a link that costs by the byte, have a mount tell less\nwhile nobody looks, and heartbeats come seldom.",
+	cmd := list.command(c, "links", "List links to other nodes",
+		`List a node's links. ROLE is this node's role: a consumer mounts the peer's tree, a provider
+exports its own. DIALS says whether this node opens the connections. LAG is the heartbeat
+round-trip time. IN and OUT are today's traffic (UTC), including TLS overhead; PER DAY
+projects the last hour's traffic over a day. REHEARSAL shows any fault injection in
+progress.
+
+To save traffic on a metered link, raise the mount's interval and the link's heartbeat
+interval (beat).`,
 		"  banyan links\n  banyan set /mounts/berlin:interval 10m\n  banyan set /links/berlin:beat 1m\n  banyan links revoke berlin")
 	cmd.AddCommand(newRevoke(c))
 	return cmd
@@ -31,9 +36,10 @@ func newLinks(c *cli) *cobra.Command {
 
 func newRevoke(c *cli) *cobra.Command {
 	return &cobra.Command{
-		Use:               "revoke NAME",
-		Short:             "End a link for good",
-		Long:              "End a link for good: its connections end at once, and the other node is refused from then on.",
+		Use:   "revoke NAME",
+		Short: "Revoke a link permanently",
+		Long: `Revoke a link permanently. Its connections close at once and the peer is refused from then
+on.`,
 		Example:           "  banyan links revoke berlin",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.completeChild(linksPath),

@@ -21,11 +21,13 @@ func newLogin(c *cli) *cobra.Command {
 	var asToken bool
 	cmd := &cobra.Command{
 		Use:   "login URL",
-		Short: "Log in at a node and keep the session in a profile",
-		Long: `Log in at a node with a password, which is asked for or read from standard input, and keep the session in a profile, a
-file that only you can read. --ca is the ca.pem of the node's directory; without it the node's certificate must be
-signed by somebody whom this machine trusts. With --token, a token made by "banyan tokens add" is read in place of
-a password.`,
+		Short: "Log in to a node and save the session in a profile",
+		Long: `Log in to a node and save the session in a profile, a file that only you can read. The
+password is prompted for, or read from standard input. With --token, an API token from
+"banyan tokens add" is read instead.
+
+--ca is the ca.pem in the node's data directory. Without it, the node's certificate must be
+signed by a CA that this machine trusts.`,
 		Example: `  banyan login https://hq.example:8443 --ca ca.pem --name alice
   banyan login 127.0.0.1:8443 --ca /var/lib/banyan/ca.pem --name admin --profile here < password.txt
   banyan login https://hq.example:8443 --token < token.txt`,
@@ -57,9 +59,9 @@ a password.`,
 			return c.login(cmd, p, asToken)
 		},
 	}
-	cmd.Flags().StringVar(&caFile, "ca", "", "file with the certificate of who signs the node's, PEM")
-	cmd.Flags().StringVar(&name, "name", "", "user to log in as (default the name that you have on this machine)")
-	cmd.Flags().BoolVar(&asToken, "token", false, "read a token in place of a password")
+	cmd.Flags().StringVar(&caFile, "ca", "", "PEM file with the CA certificate to trust")
+	cmd.Flags().StringVar(&name, "name", "", "user name (default your user name on this machine)")
+	cmd.Flags().BoolVar(&asToken, "token", false, "read an API token instead of a password")
 	return cmd
 }
 
@@ -152,8 +154,8 @@ func (c *cli) askSecret(name string, asToken bool) (string, error) {
 func newLogout(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:     "logout",
-		Short:   "End the session of a profile",
-		Long:    "End the session of a profile, at the node and here.",
+		Short:   "Log out of a profile's session",
+		Long:    `End a profile's session, both on the node and locally.`,
 		Example: "  banyan logout --profile here",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

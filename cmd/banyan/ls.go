@@ -38,9 +38,10 @@ func newLs(c *cli) *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
 		Use:   "ls [PATH]",
-		Short: "List what lies directly below a path",
-		Long: `List what lies directly below a path, with how fresh it is: the worst quality of its variables, the age of its
-newest value, and since when it is stale where a link to its owner is cut. With --json one object a line.`,
+		Short: "List the children of a path",
+		Long: `List the children of a path with their freshness: the worst quality of their variables, the
+age of the newest value and, if a link to the owner is down, when they became stale. With
+--json, each entry is one line.`,
 		Example: `  banyan ls
   banyan ls /regions/north/sites/berlin/devices
   banyan ls /sites --after berlin --limit 100`,
@@ -76,8 +77,8 @@ newest value, and since when it is stale where a link to its owner is cut. With 
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&after, "after", "", "go on after the entry of this name")
-	cmd.Flags().IntVar(&limit, "limit", 1000, "how many entries to show at most")
+	cmd.Flags().StringVar(&after, "after", "", "continue after the entry with this name")
+	cmd.Flags().IntVar(&limit, "limit", 1000, "maximum number of entries")
 	return cmd
 }
 

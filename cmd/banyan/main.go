@@ -63,26 +63,26 @@ func run(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) 
 	return report(errs, err)
 }
 
-const rootHelp = `banyan runs and operates a network of supervision nodes. Every node owns its part of one context tree and
-exports subtrees to the nodes above it. PATH names a context (/sites/berlin/plc-7); PATH:NAME names a
-setting, a variable or a function of it.
+const rootHelp = `banyan is a federated monitoring and control server, and the client for it. Each node owns
+part of one context tree and exports subtrees to the nodes above it. PATH names a context
+(/sites/berlin/plc-7); PATH:NAME names one of its settings, variables or functions.
 
-Which node a command speaks to:
-  --net DIR --node NAME   a node of the network that "banyan topology up" made in DIR
-  --profile NAME          a node where "banyan login" was; the profile "default" needs no flag
+Choosing a node:
+  --profile NAME          a node you logged in to with "banyan login" (default "default")
+  --net DIR --node NAME   a node of the network that "banyan topology up" created in DIR
 
 Exit codes:
-  0  done
-  1  failed
-  2  the command line is wrong
-  3  denied, or not logged in
-  4  nothing is there, or nothing that you may see
-  5  not reachable, or not within --timeout: what was asked for may have been done
-  6  with --until: the node keeps it, and it is not done yet
+  0  success
+  1  failure
+  2  invalid command line
+  3  access denied, or not logged in
+  4  not found, or not visible to you
+  5  node unreachable or --timeout exceeded; the request may have been executed
+  6  with --until: the request is queued and has not finished yet
 
 Environment:
-  BANYAN_NET, BANYAN_NODE, BANYAN_USER, BANYAN_PROFILE   stand for the flags of these names
-  BANYAN_CONFIG                                          folder of the profiles, in place of ~/.config/banyan`
+  BANYAN_NET, BANYAN_NODE, BANYAN_USER, BANYAN_PROFILE   defaults for the matching flags
+  BANYAN_CONFIG                                          profile folder (default ~/.config/banyan)`
 
 const rootExample = `  banyan demo
   banyan --net D --node hq tree
@@ -94,7 +94,7 @@ const rootExample = `  banyan demo
 func newRoot(c *cli) *cobra.Command {
 	root := &cobra.Command{
 		Use:     "banyan",
-		Short:   "Federated supervision: one context tree over many nodes",
+		Short:   "Federated monitoring and control server",
 		Long:    rootHelp,
 		Example: rootExample,
 		Args:    cobra.NoArgs,
@@ -114,19 +114,19 @@ func newRoot(c *cli) *cobra.Command {
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 	}
 	flags := root.PersistentFlags()
-	flags.StringVar(&c.net, "net", os.Getenv("BANYAN_NET"), "a network's `DIR`, made by banyan topology up")
-	flags.StringVar(&c.node, "node", os.Getenv("BANYAN_NODE"), "the `NAME` of the node of that network to speak to")
-	flags.StringVar(&c.user, "user", os.Getenv("BANYAN_USER"), "the `NAME` as whom to act there (default admin)")
-	flags.StringVar(&c.profile, "profile", os.Getenv("BANYAN_PROFILE"), "the `NAME` of a profile, made by banyan login (default \"default\")")
-	flags.BoolVar(&c.json, "json", false, "print JSON: one object, or one a line")
-	flags.DurationVar(&c.timeout, "timeout", 30*time.Second, "how long to wait for the answer; 0 waits as long as it takes")
+	flags.StringVar(&c.net, "net", os.Getenv("BANYAN_NET"), "network `DIR` created by banyan topology up")
+	flags.StringVar(&c.node, "node", os.Getenv("BANYAN_NODE"), "`NAME` of the node in that network to connect to")
+	flags.StringVar(&c.user, "user", os.Getenv("BANYAN_USER"), "`NAME` of the user to act as on that node (default admin)")
+	flags.StringVar(&c.profile, "profile", os.Getenv("BANYAN_PROFILE"), "`NAME` of a profile created by banyan login (default \"default\")")
+	flags.BoolVar(&c.json, "json", false, "print JSON: one object, or one object per line")
+	flags.DurationVar(&c.timeout, "timeout", 30*time.Second, "time to wait for a response; 0 waits indefinitely")
 	for _, name := range []string{"net", "node", "user", "profile"} {
 		flags.Lookup(name).DefValue = "" // help tells what is built in, not what the environment says
 	}
 	root.SetFlagErrorFunc(explainFlag)
 	c.completeFlags(root)
 	root.AddGroup(
-		&cobra.Group{ID: groupTree, Title: "The tree:"}, &cobra.Group{ID: groupPeople, Title: "Links and people:"},
+		&cobra.Group{ID: groupTree, Title: "Contexts, devices and events:"}, &cobra.Group{ID: groupPeople, Title: "Federation and access control:"},
 		&cobra.Group{ID: groupNodes, Title: "Nodes and networks:"},
 	)
 	root.SetHelpCommandGroupID(groupNodes)

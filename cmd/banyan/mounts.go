@@ -12,8 +12,13 @@ func newMounts(c *cli) *cobra.Command {
 		{head: "SINCE", name: "since", text: since}, {head: "CONTEXTS", name: "contexts"}, {head: "WANTED", name: "wanted"},
 		{head: "DETAIL", name: "detail"},
 	}}
-	cmd := list.command(c, "mounts", "Show where the trees of other nodes hang",
-		"Show where the trees of other nodes hang in a node's own. EXPORT is the name of what is mounted\nat the other node, where it shows several. Of a loop, DETAIL names the nodes that it goes through.\nWANTED is at which interval samples are asked for now: as the mount is set, and live where somebody looks.\nA mount is taken away with \"banyan remove /mounts/NAME\", and what hangs there is deleted.",
+	cmd := list.command(c, "mounts", "List mounts",
+		`List the exports of other nodes that are mounted in this node's tree. EXPORT is the name on
+the provider, if it has several. WANTED is the update interval currently requested: the
+mount's setting, or live while someone is watching. If there is a loop, DETAIL names its
+nodes.
+
+"banyan remove /mounts/NAME" removes a mount and deletes the replicated contexts.`,
 		"  banyan mounts\n  banyan mounts add berlin-alerts --link berlin --export alerts --at /alerts/berlin\n  banyan set /mounts/berlin:interval 10m")
 	cmd.AddCommand(newMountAdd(c))
 	return cmd
@@ -23,9 +28,9 @@ func newMountAdd(c *cli) *cobra.Command {
 	var link, export, at, label string
 	cmd := &cobra.Command{
 		Use:   "add NAME --link LINK --at PATH",
-		Short: "Mount another part of what a node shows",
-		Long: `Mount another part of what the node at the other end of a link shows, beside what is mounted of it already. --export is
-the name that it has there; without one it is what the link was made with.`,
+		Short: "Mount another export of a linked node",
+		Long: `Mount another export of the provider at the other end of a link. --export is its name on the
+provider, and defaults to the export created with the link.`,
 		Example:           "  banyan mounts add berlin-alerts --link berlin --export alerts --at /alerts/berlin",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -40,10 +45,10 @@ the name that it has there; without one it is what the link was made with.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&link, "link", "", "`LINK` to the node whose tree it is")
-	flags.StringVar(&export, "export", "", "`NAME` of what is mounted at the other node")
-	flags.StringVar(&at, "at", "", "the `PATH` where it is to hang; nothing of this node may lie there")
-	flags.StringVar(&label, "label", "", "what people read, in any script")
+	flags.StringVar(&link, "link", "", "`LINK` to the provider")
+	flags.StringVar(&export, "export", "", "`NAME` of the export on the provider")
+	flags.StringVar(&at, "at", "", "`PATH` of the mount point; it must not be in use")
+	flags.StringVar(&label, "label", "", "display name (any Unicode text)")
 	c.completeLinks(cmd)
 	return cmd
 }

@@ -16,10 +16,12 @@ func newPreview(c *cli) *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
 		Use:   "preview NAME",
-		Short: "Show exactly what another node sees by an export",
-		Long: `Show exactly what another node sees by an export: the contexts with the paths that it sees, the highest right on each, what is shown
-of each kind, and what is left out and why. It is worked out by what is sent. Contexts that the other node has given you stand under
-what is left out, since it takes nothing of its own back. An export may be for several links: --link says for whom it is shown.`,
+		Short: "Preview what a consumer sees through an export",
+		Long: `Show exactly what a consumer sees through an export: the contexts under the consumer's
+paths, the highest right on each, the exported parts of each kind, and what is excluded and
+why. The preview is computed from the data that the link sends. Contexts that came from the
+consumer are excluded, because they are never sent back. If the export serves several links,
+choose one with --link.`,
 		Example:           "  banyan exports preview north\n  banyan exports preview north --below /devices --limit 50",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.completeChild(exportsPath),
@@ -45,9 +47,9 @@ what is left out, since it takes nothing of its own back. An export may be for s
 			return c.printPreview(answer)
 		},
 	}
-	cmd.Flags().StringVar(&link, "link", "", "`NAME` of the link for whose node it is shown")
-	cmd.Flags().StringVar(&below, "below", "", "only at and below this `PATH`, as the other node sees it")
-	cmd.Flags().IntVar(&limit, "limit", 1000, "how many contexts to list at most; all are counted")
+	cmd.Flags().StringVar(&link, "link", "", "`NAME` of the link to preview for")
+	cmd.Flags().StringVar(&below, "below", "", "limit the list to this `PATH`, as the consumer sees it")
+	cmd.Flags().IntVar(&limit, "limit", 1000, "maximum number of contexts to list; all are counted")
 	c.completeLinks(cmd)
 	return cmd
 }

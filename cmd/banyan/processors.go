@@ -9,9 +9,13 @@ import (
 func newProcessors(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "processors",
-		Short: "Show what makes more of events before they are kept, and try one",
-		Long: `Show the processors of a node in the order in which they are applied, to how many events each was, and how many of those did not have the form that it expects. A processor
-is a context below /rules: "banyan create /rules/NAME processor when=..." makes one, "banyan set" changes it while it runs, "banyan remove" ends it.`,
+		Short: "List and test event processors",
+		Long: `List a node's event processors in the order they run, with the number of events each matched
+and failed to parse. A processor parses or enriches events before they are stored.
+
+Processors are contexts below /rules. Create one with
+"banyan create /rules/NAME processor when=...", change it with "banyan set" and delete it
+with "banyan remove".`,
 		Example: "  banyan processors\n  banyan create /rules/1-web processor 'when=fields.app_name == \"web\"' parse=logfmt",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -25,10 +29,13 @@ is a context below /rules: "banyan create /rules/NAME processor when=..." makes 
 func newProcessorsTest(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test [PROCESSOR] [SETTING=VALUE]...",
-		Short: "Show stored events before and after a processor",
-		Long: `Apply a processor to the events that a node has stored, the newest first, and show what it makes of them: severity and source before and after, and the fields that it
-finds. The events stay as they are. PROCESSOR is the name of one that there is; settings that are given hold in place of its own. --since and --until take an instant like
-2026-01-02T15:04:05Z or a length of time like 2h or 7d.`,
+		Short: "Dry-run a processor on stored events",
+		Long: `Run a processor on stored events, newest first, and show severity and source before and
+after, and the extracted fields. The events are not changed. PROCESSOR names an existing
+processor; SETTING=VALUE overrides its settings.
+
+--since and --until take a timestamp such as 2026-01-02T15:04:05Z, or an age such as 2h or
+7d.`,
 		Example: "  banyan processors test 1-web --since 1h\n  banyan processors test 'when=source == \"fw-1\"' parse=cef severity=notice",
 	}
 	return c.tries(cmd, "processor", "test_processor", func(answer *apiv1.CallResponse) error {

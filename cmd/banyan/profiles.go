@@ -14,9 +14,9 @@ func newProfiles(c *cli) *cobra.Command {
 	where := "/devices"
 	cmd := &cobra.Command{
 		Use:   "profiles",
-		Short: "Show the device profiles of a node, and check one",
-		Long: `Show the device profiles that a node has: those that came with the program, and those that lie as NAME.yaml in the
-folder "profiles" of the node's directory, where they are taken in while it runs.`,
+		Short: "List and validate device profiles",
+		Long: `List a node's device profiles: the built-in ones, and the NAME.yaml files in the "profiles"
+folder of its data directory, which are loaded without a restart.`,
 		Example: "  banyan profiles\n  banyan profiles --at /sites/berlin/devices\n  banyan profiles check pump.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -32,7 +32,7 @@ folder "profiles" of the node's directory, where they are taken in while it runs
 			return c.showProfiles(ctx, node, at)
 		},
 	}
-	cmd.Flags().StringVar(&where, "at", where, "the place of devices of the node that has them")
+	cmd.Flags().StringVar(&where, "at", where, "devices folder of the node to query")
 	cmd.AddCommand(newProfileCheck(c))
 	return cmd
 }
@@ -61,9 +61,9 @@ type checkedJSON struct {
 func newProfileCheck(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "check FILE",
-		Short: "Say what is wrong in a device profile",
-		Long: `Read a device profile as a node would, and print each problem with its line, its column, and what to do about it.
-No node is needed.`,
+		Short: "Validate a device profile",
+		Long: `Validate a device profile and print each problem with its line, column and a hint. No
+running node is needed.`,
 		Example: "  banyan profiles check pump.yaml",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {

@@ -19,9 +19,9 @@ type proxyFlags struct{ url, user, file string }
 
 func (p *proxyFlags) add(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.StringVar(&p.url, "proxy", "", "where this node dials: through the proxy http://HOST:PORT or https://HOST:PORT, or none (default what its environment says)")
-	flags.StringVar(&p.user, "proxy-user", "", "user at the proxy; its password is asked for")
-	flags.StringVar(&p.file, "proxy-password-file", "", "file with that password, in place of asking")
+	flags.StringVar(&p.url, "proxy", "", "proxy to dial through: http://HOST:PORT, https://HOST:PORT or none (default from the node's environment)")
+	flags.StringVar(&p.user, "proxy-user", "", "proxy user name; the password is prompted for")
+	flags.StringVar(&p.file, "proxy-password-file", "", "read the proxy password from this file instead of prompting")
 }
 
 // give adds what was given to the parameters of a call. The password is asked for, or read from a file; it never is an argument, which everybody

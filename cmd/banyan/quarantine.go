@@ -21,24 +21,27 @@ func newQuarantine(c *cli) *cobra.Command {
 	var log string
 	cmd := &cobra.Command{
 		Use:   "quarantine",
-		Short: "Show events of other nodes that cannot be read, and settle them",
-		Long: `Show events that came over a link and cannot be read by this node, as where the other node has a newer version. Each is kept with its bytes, and
-those behind it have passed. After an upgrade "retry" reads it again; "drop" takes it off the list.`,
+		Short: "Manage replicated events that cannot be decoded",
+		Long: `List replicated events that this node cannot decode, typically because the peer runs a newer
+version. Their raw bytes are kept, and they do not block later events. Use "retry" after an
+upgrade, or "drop" to remove one from the list.`,
 		Example: "  banyan quarantine\n  banyan quarantine show 3638784512000000000\n  banyan quarantine retry 3638784512000000000",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listQuarantine(cmd, log) },
 	}
 	list := &cobra.Command{
-		Use: "list", Short: "List events that cannot be read", Long: "List events that cannot be read by this node, the newest first.", Example: "  banyan quarantine list",
+		Use: "list", Short: "List quarantined events", Long: `List quarantined events, newest first.`, Example: "  banyan quarantine list",
 		Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error { return c.listQuarantine(cmd, log) },
 	}
 	show := newEventsShow(c)
-	show.Short, show.Long = "Show what is known of an event that cannot be read", "Show an event in quarantine with the bytes that came. Its key stands first in the list."
+	show.Short, show.Long = "Show a quarantined event", "Show a quarantined event and its raw bytes. KEY is the first column of the list."
 	show.Example = "  banyan quarantine show 3638784512000000000"
 	cmd.AddCommand(list, show,
-		newSettle(c, &log, "retry", "Read an event again, as after an upgrade",
-			"Read an event in quarantine again. What it is becomes an event of this node, which says where it was before; where it still cannot be read it stays."),
-		newSettle(c, &log, "drop", "Take an event off the list", "Take an event off the list without reading it. Its bytes stay in the log for as long as that keeps events."))
+		newSettle(c, &log, "retry", "Decode a quarantined event again",
+			`Decode a quarantined event again, for example after an upgrade. On success it is appended as
+an event of this node that records its origin; otherwise it stays in quarantine.`),
+		newSettle(c, &log, "drop", "Remove an event from quarantine", `Remove an event from quarantine without decoding it. Its raw bytes stay in the log until
+retention deletes them.`))
 	addLogFlag(cmd, &log)
 	addLogFlag(list, &log)
 	return cmd

@@ -13,10 +13,11 @@ func newRecover(c *cli) *cobra.Command {
 	var addresses []string
 	cmd := &cobra.Command{
 		Use:   "recover LINK",
-		Short: "Let a dead node be replaced from the backup that is kept here",
-		Long: `Make a token with which the sealed backup that this node keeps of the node at the other end of LINK is handed out, once,
-within 15 minutes, to who proves to have its recovery key. On the new machine "banyan restore TOKEN --dir DIR" takes it
-from there; after "banyan serve" the link comes back by itself. The token alone goes to standard output.`,
+		Short: "Create a token to restore a lost node from its backup on this node",
+		Long: `Create a token that releases this node's copy of the encrypted backup of LINK's peer. The
+token works once, within 15 minutes, and only together with the peer's recovery key. On the
+replacement machine, run "banyan restore TOKEN --dir DIR" and then "banyan serve"; the link
+reconnects automatically. The token is printed on standard output.`,
 		Example: `  banyan recover berlin
   banyan --profile hq recover berlin | ssh newberlin banyan restore - --dir /var/lib/banyan --key-file berlin.key`,
 		Args:              cobra.ExactArgs(1),
@@ -51,6 +52,6 @@ from there; after "banyan serve" the link comes back by itself. The token alone 
 			return c.printf("%s\n", clean(result(answer, "token")))
 		},
 	}
-	cmd.Flags().StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the new machine reaches this node (default where it listens)")
+	cmd.Flags().StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the new machine reaches this node (default the listen address)")
 	return cmd
 }

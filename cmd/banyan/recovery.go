@@ -19,9 +19,9 @@ import (
 func newRecovery(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "recovery",
-		Short: "The recovery key, which opens a node's backups",
-		Long: `The recovery key opens a node's backups. The node has its public half only: backups can be made by it and not be opened.
-Keep the key where the node's end does not reach it.`,
+		Short: "Manage the recovery key that decrypts backups",
+		Long: `The recovery key decrypts a node's backups. The node stores only the public key, so it can
+create backups but not read them. Keep the key somewhere that survives the loss of the node.`,
 		Example: "  banyan recovery renew --out berlin-2.key",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
@@ -34,15 +34,18 @@ func newRecoveryRenew(c *cli) *cobra.Command {
 	var out string
 	cmd := &cobra.Command{
 		Use:   "renew",
-		Short: "Draw a new recovery key",
-		Long: `Draw a recovery key, let the node seal its backups to it from now on, and write it to --out, or print it once, alone on
-standard output. It is drawn here and never sent to the node. Backups that were made before need the key of then: keep
-it, and give the new one a file of its own. --out never writes over a file; a shell's > empties it before anything is done.`,
+		Short: "Generate a new recovery key",
+		Long: `Generate a recovery key and make the node encrypt future backups to it. The key is generated
+locally and never sent to the node. It is written to --out, or printed once on standard
+output.
+
+Earlier backups still need the old key, so keep it. Prefer --out, which never overwrites a
+file, to shell redirection, which truncates the file first.`,
 		Example: "  banyan recovery renew --out berlin-2.key\n  banyan recovery renew",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return c.renewRecovery(cmd.Context(), out) },
 	}
-	cmd.Flags().StringVar(&out, "out", "", "new `FILE` to write the key to, in place of showing it")
+	cmd.Flags().StringVar(&out, "out", "", "write the key to this new `FILE` instead of printing it")
 	return cmd
 }
 

@@ -27,18 +27,22 @@ func newRehearse(c *cli) *cobra.Command {
 	var end bool
 	cmd := &cobra.Command{
 		Use:   "rehearse LINK [WHAT]...",
-		Short: "Rehearse an outage: make the line of a link worse on purpose",
-		Long: `Make the line of a link worse on purpose, and show how the link is meanwhile, until --for has passed or Ctrl-C. It ends within 15 s also when
-this command dies or cannot reach the node any more, and with the node's program; another link is never touched. Of WHAT:
-  delay=300ms    what is sent arrives so much later, each way
-  jitter=50ms    and by chance up to that much earlier or later
-  rate=20k       so many bytes a second, each way (k, M, G)
-  loss=2%        so many packets are lost, which in a stream is a pause each time
-  block=in       silence: nothing arrives here (in), nothing leaves (out), or both
-  cut            connections break, and none comes about
-  refuse         those that stand are left alone, and none comes about
-A schedule has a step a line, or apart by semicolons, each over WHAT: after=10s for=5s cut repeat=3. It needs the right to administer
-the link, at the node itself: a request that came over a link cannot change it.`,
+		Short: "Inject network faults into a link",
+		Long: `Inject network faults into one link and show its state until --for has elapsed or you press
+Ctrl-C. The faults also end when the node stops, and within 15 s if this command dies or
+loses its connection. WHAT is one or more of:
+
+  delay=300ms    added latency in each direction
+  jitter=50ms    random variation of the latency
+  rate=20k       bytes per second in each direction (k, M, G)
+  loss=2%        packet loss, simulated as pauses in the stream
+  block=in       silently block traffic: in, out or both
+  cut            close connections and refuse new ones
+  refuse         keep connections but refuse new ones
+
+A schedule has one step per line or semicolon, each applied on top of WHAT, for example
+"after=10s for=5s cut repeat=3". Requires the administer right on the link, and cannot be
+requested over a link.`,
 		Example: `  banyan rehearse hq block=both --for 2m
   banyan rehearse hq delay=600ms jitter=50ms rate=20k --for 30m
   banyan rehearse hq --schedule "after=30s for=10s cut repeat=5" --for 10m
@@ -67,9 +71,9 @@ the link, at the node itself: a request that came over a link cannot change it.`
 			return c.rehearse(cmd.Context(), path, texts("what", strings.Join(args[1:], " "), "schedule", schedule, "for", lasts.String()))
 		},
 	}
-	cmd.Flags().StringVar(&schedule, "schedule", "", "the `STEPS`, or @FILE with them")
-	cmd.Flags().DurationVar(&lasts, "for", time.Minute, "how long at most, up to 1h")
-	cmd.Flags().BoolVar(&end, "end", false, "end the rehearsal that runs on the link, whoever began it")
+	cmd.Flags().StringVar(&schedule, "schedule", "", "schedule `STEPS`, or @FILE to read them from a file")
+	cmd.Flags().DurationVar(&lasts, "for", time.Minute, "maximum duration, up to 1h")
+	cmd.Flags().BoolVar(&end, "end", false, "stop the fault injection on the link, whoever started it")
 	return cmd
 }
 

@@ -14,7 +14,7 @@ func newRemove(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "remove PATH",
 		Short: "Remove a context",
-		Long:  `Remove a context, at the node that owns it. One that has others below it is only removed together with them.`,
+		Long:  `Remove a context on the node that owns it. A context that has children requires --below.`,
 		Example: `  banyan remove /devices/sim
   banyan remove /devices/hall --below`,
 		Args:              cobra.ExactArgs(1),
@@ -45,7 +45,7 @@ func newRemove(c *cli) *cobra.Command {
 		},
 	}
 	keep.register(cmd)
-	cmd.Flags().BoolVar(&below, "below", false, "remove everything below it, too")
-	cmd.Flags().StringVar(&expected, "expected", "", "do it only if this is the current revision")
+	cmd.Flags().BoolVar(&below, "below", false, "also remove everything below it")
+	cmd.Flags().StringVar(&expected, "expected", "", "fail unless this is the current revision")
 	return cmd
 }

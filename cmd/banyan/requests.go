@@ -45,20 +45,21 @@ func newRequests(c *cli) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
 		Use:   "requests",
-		Short: "Show requests that are sent until they are answered, and what became of them",
-		Long: `Show the requests that a node keeps: those made here with --until, those that pass it on their way, and those that it does itself as the owner.
-Shown are your own ones, and those for what you may see. Their fates:
+		Short: "List queued requests and their outcomes",
+		Long: `List a node's durable requests: those made here with --until, those it forwards, and those
+it executes as the owner. You see your own requests and those for contexts that you may
+view. The states are:
 
-  pending   it waits, and was not handed to the owner
-  sent      it was sent, and no answer is here yet
-  started   the owner is at it
-  done      the owner has done it
-  failed    it was refused or cancelled, and is not done
-  expired   its time was over before it was done, and it is not done any more
-  unknown   it may have been done or not, and nobody will find out: look, and decide anew
+  pending   waiting; not yet sent to the owner
+  sent      sent; no response yet
+  started   the owner is executing it
+  done      the owner has executed it
+  failed    refused or cancelled; not executed
+  expired   the deadline passed; it will not be executed
+  unknown   it may or may not have been executed; check before retrying
 
-Only the node where a request was made sends it again. What is not declared idempotent is not done twice. A request is remembered for a day
-after its end.`,
+Only the originating node resends a request. A request is never executed twice unless it is
+declared idempotent. Finished requests are kept for a day.`,
 		Example: "  banyan set /sites/berlin/devices/plc:limit 40 --until 2h\n  banyan requests\n  banyan requests show ID --wait\n  banyan requests cancel ID",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -93,7 +94,7 @@ after its end.`,
 			return t.write(c.out)
 		},
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "those that have ended, too")
+	cmd.Flags().BoolVar(&all, "all", false, "include finished requests")
 	cmd.AddCommand(newRequestsShow(c), newRequestsCancel(c))
 	return cmd
 }
@@ -101,9 +102,11 @@ after its end.`,
 func newRequestsShow(c *cli) *cobra.Command {
 	var wait bool
 	cmd := &cobra.Command{
-		Use:               "show ID",
-		Short:             "Show one request with what it gave",
-		Long:              "Show one request with what it gave. The exit code says its fate: 0 done, 6 not ended, 5 expired or unknown, and that of the refusal where it failed.\nThe first digits of the ID, four at least, do where no other request of yours begins so.",
+		Use:   "show ID",
+		Short: "Show a request and its result",
+		Long: `Show a request and its result. The exit code reflects the outcome: 0 done, 6 not finished, 5
+expired or unknown, or the code of the error if it failed. ID may be shortened to a unique
+prefix of at least four digits.`,
 		Example:           "  banyan requests show 00112233445566778899aabbccddeeff\n  banyan requests show 0011 --wait",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.completeRequest,
@@ -129,15 +132,17 @@ func newRequestsShow(c *cli) *cobra.Command {
 			return c.printRequest(info)
 		},
 	}
-	cmd.Flags().BoolVar(&wait, "wait", false, "wait until it has ended, whatever --timeout says")
+	cmd.Flags().BoolVar(&wait, "wait", false, "wait until the request finishes, ignoring --timeout")
 	return cmd
 }
 
 func newRequestsCancel(c *cli) *cobra.Command {
 	return &cobra.Command{
-		Use:               "cancel ID",
-		Short:             "Give up a request that has not been sent",
-		Long:              "Give up a request that was made at this node and has not been sent. One that was sent may have been done, and is waited for.\nThe first digits of the ID, four at least, do where no other request of yours begins so.",
+		Use:   "cancel ID",
+		Short: "Cancel a request that has not been sent",
+		Long: `Cancel a request that was made on this node and has not been sent. A request that was sent
+may already have been executed and cannot be cancelled. ID may be shortened to a unique
+prefix of at least four digits.`,
 		Example:           "  banyan requests cancel 00112233445566778899aabbccddeeff",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.completeRequest,

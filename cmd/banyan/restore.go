@@ -25,13 +25,15 @@ func newRestore(c *cli) *cobra.Command {
 	var proxy proxyFlags
 	cmd := &cobra.Command{
 		Use:   "restore FILE|TOKEN --dir DIR",
-		Short: "Bring a node back from a backup",
-		Long: `Bring a node back from a backup: same ID, same keys, same settings. DIR is empty but for hidden files, or not there yet.
-The backup is a file that "banyan backup" made, or the one that another node keeps: TOKEN is what "banyan recover"
-printed there, - reads it from standard input.
-"banyan serve --dir DIR" starts it, with an epoch of its own, and its links come back by themselves. The recovery
-key is read from --key-file, asked for, or read from standard input; it never is an argument. What was confirmed
-after the backup is not in it, and what was revoked after it holds again: look at users, tokens and links.`,
+		Short: "Restore a node from a backup",
+		Long: `Restore a node with its ID, keys and settings. DIR must not exist, or contain only hidden
+files. The source is a FILE from "banyan backup", or a TOKEN from "banyan recover" on a node
+that holds a backup; - reads the token from standard input. The recovery key is read from
+--key-file, a prompt or standard input, never from an argument.
+
+Start the node with "banyan serve --dir DIR"; it begins a new epoch and its links reconnect
+automatically. Changes made after the backup are lost, including revocations, so review
+users, tokens and links.`,
 		Example: `  banyan restore berlin.banyan --dir /var/lib/banyan --key-file berlin.key
   banyan restore - --dir /var/lib/banyan --key-file berlin.key < token
   banyan restore berlin.banyan --dir new --api 127.0.0.1:8543 --links 127.0.0.1:7543 < berlin.key`,
@@ -62,10 +64,10 @@ after the backup is not in it, and what was revoked after it holds again: look a
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&dir, "dir", "", "`DIR` to restore to; it must be empty but for hidden files, or not there")
+	flags.StringVar(&dir, "dir", "", "`DIR` to restore to; it must not exist, or contain only hidden files")
 	flags.StringVar(&keyFile, "key-file", "", "`FILE` with the recovery key")
-	flags.StringVar(&api, "api", "", "`HOST:PORT` for people, in place of the one in the backup")
-	flags.StringVar(&links, "links", "", "`HOST:PORT` for other nodes, likewise")
+	flags.StringVar(&api, "api", "", "API listen address `HOST:PORT`, overriding the one in the backup")
+	flags.StringVar(&links, "links", "", "link listen address `HOST:PORT`, overriding the one in the backup")
 	proxy.add(cmd)
 	return cmd
 }

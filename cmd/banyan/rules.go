@@ -12,10 +12,13 @@ var rulesPath = model.MustPath("/rules")
 func newRules(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "rules",
-		Short: "Show the rules by which events are understood, and try one",
-		Long: `Show the rules of a node, which find in many events what they mean together: that something happens often, at many places, or after something else, or that
-it does not. A rule is a context below /rules: "banyan create /rules/NAME rule when=..." makes one, "banyan set" changes it while it runs, "banyan remove" ends it.
-What it finds is an event called incident; "banyan events behind KEY" shows what that came from.`,
+		Short: "List and test event correlation rules",
+		Long: `List a node's correlation rules. A rule detects that something happens often, in many
+places, after something else, or not at all, and raises an event named incident.
+"banyan events behind KEY" lists the events that caused it.
+
+Rules are contexts below /rules. Create one with "banyan create /rules/NAME rule when=...",
+change it with "banyan set" and delete it with "banyan remove".`,
 		Example: "  banyan rules\n  banyan create /rules/guesses rule 'when=message.contains(\"Failed password\")' by=source count=5 window=1m",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -29,9 +32,13 @@ What it finds is an event called incident; "banyan events behind KEY" shows what
 func newRulesTest(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test [RULE] [SETTING=VALUE]...",
-		Short: "Show what a rule would have found in stored events",
-		Long: `Apply a rule to the events that a node has stored, and show what it would have found. Nothing is kept. RULE is the name of one that there is; settings that are given
-hold in place of its own, so that a change can be tried before it is made. --since and --until take an instant like 2026-01-02T15:04:05Z or a length of time like 2h or 7d.`,
+		Short: "Dry-run a rule on stored events",
+		Long: `Run a rule on stored events and show the incidents it would have raised. Nothing is stored.
+RULE names an existing rule; SETTING=VALUE overrides its settings, so you can try a change
+before making it.
+
+--since and --until take a timestamp such as 2026-01-02T15:04:05Z, or an age such as 2h or
+7d.`,
 		Example: "  banyan rules test guesses count=10 --since 7d\n  banyan rules test 'when=severity >= error' by=source count=20 window=5m",
 	}
 	return c.tries(cmd, "rule", "test", func(answer *apiv1.CallResponse) error {

@@ -15,9 +15,9 @@ func newServe(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve --config FILE | serve --dir DIR",
 		Short: "Run a node",
-		Long: `Run a node in the foreground until SIGTERM or SIGINT, which stop it cleanly within ten seconds; a second start goes on
-where it stopped. --dir DIR is short for --config DIR/node.yaml, which "banyan init" writes. The log goes to
-standard error.`,
+		Long: `Run a node in the foreground. SIGTERM or SIGINT shuts it down cleanly within ten seconds.
+--dir DIR is short for --config DIR/node.yaml, the file that "banyan init" writes. The log
+goes to standard error.`,
 		Example: `  banyan serve --dir /var/lib/banyan
   banyan serve --config /etc/banyan/node.yaml`,
 		Args: cobra.NoArgs,
@@ -35,8 +35,8 @@ standard error.`,
 			return serve(cmd.Context(), file)
 		},
 	}
-	cmd.Flags().StringVar(&config, "config", "", "configuration file of the node")
-	cmd.Flags().StringVar(&dir, "dir", "", "directory that banyan init made")
+	cmd.Flags().StringVar(&config, "config", "", "node configuration file")
+	cmd.Flags().StringVar(&dir, "dir", "", "data directory created by banyan init")
 	return cmd
 }
 

@@ -15,20 +15,21 @@ func number(n int64) string { return strconv.FormatInt(n, 10) }
 func newSessions(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "sessions",
-		Short: "Show who is logged in, and end sessions",
-		Long: `Show where you are logged in at a node; "banyan who --all" shows everybody. A session that is ended is ended everywhere
-within a second, and what it watches with it. A token is ended by removing its context.`,
+		Short: "List and end login sessions",
+		Long: `List your sessions on a node; "banyan who --all" lists everyone's. Ending a session takes
+effect everywhere within a second and closes its subscriptions. To revoke an API token,
+remove its context.`,
 		Example: "  banyan sessions\n  banyan sessions end 1f0c23aa9b1d\n  banyan sessions end --user alice",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listSessions(cmd, "") },
 	}
 	var user string
 	list := &cobra.Command{
-		Use: "list", Short: "Show who is logged in", Long: "Show where you are logged in at a node, or somebody else with --user.",
+		Use: "list", Short: "List login sessions", Long: `List your sessions on a node, or another user's with --user.`,
 		Example: "  banyan sessions list\n  banyan sessions list --user alice", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return c.listSessions(cmd, user) },
 	}
-	list.Flags().StringVar(&user, "user", "", "whose sessions (default your own)")
+	list.Flags().StringVar(&user, "user", "", "user whose sessions to list (default you)")
 	cmd.AddCommand(list, newSessionEnd(c))
 	return cmd
 }
@@ -84,9 +85,9 @@ func newSessionEnd(c *cli) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
 		Use:   "end [SESSION]",
-		Short: "End a session, or all of a user",
-		Long: `End one session by its ID, all of your own with --all, or all of another user with --user. Your own you may always end; those of
-others take the right to administer the node.`,
+		Short: "End one session, or all sessions of a user",
+		Long: `End one session by ID, all of your own with --all, or all of another user's with --user.
+Ending another user's sessions requires the administer right on the node.`,
 		Example: "  banyan sessions end 1f0c23aa9b1d\n  banyan sessions end --all\n  banyan sessions end --user alice",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -110,8 +111,8 @@ others take the right to administer the node.`,
 			return c.printf("sessions ended: %d\n", ended)
 		},
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "end all of your own, this one included")
-	cmd.Flags().StringVar(&user, "user", "", "end all of this user")
+	cmd.Flags().BoolVar(&all, "all", false, "end all of your sessions, including this one")
+	cmd.Flags().StringVar(&user, "user", "", "end all sessions of this user")
 	return cmd
 }
 

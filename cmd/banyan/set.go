@@ -38,11 +38,14 @@ func newSet(c *cli) *cobra.Command {
 	var keep keeping
 	cmd := &cobra.Command{
 		Use:   "set PATH:NAME VALUE",
-		Short: "Set a setting, or a variable that can be written",
-		Long: `Set a setting or a writable variable, at the node that owns it. It is done, and on the owner's disk, when the
-command ends with 0. VALUE is read by the type: 2s, true, 12, some text; - reads it from standard input, so
-that no list of processes shows it. A table is read as CSV, whose first line names the columns; text:int64 names
-the type of one, too. The JSON form of any value is given with --value.`,
+		Short: "Change a setting or write a variable",
+		Long: `Change a setting or write a variable on the node that owns it. Exit code 0 means that the
+owner has committed the change to disk.
+
+VALUE is parsed according to the type: 2s, true, 12, some text. With -, it is read from
+standard input, which keeps it out of the process list. A table is read as CSV with a header
+line; a header such as text:int64 also gives the column's type. --value takes the JSON form
+of any value.`,
 		Example: `  banyan set /sites/berlin/devices/local:poll_interval 2s
   banyan set /devices/sim:offset -- -5
   banyan set /users/bob:rules --value '{"columns":[{"name":"pattern","type":"string"},{"name":"right","type":"string"}],"rows":[["/**","view"]]}'
@@ -103,8 +106,8 @@ the type of one, too. The JSON form of any value is given with --value.`,
 	}
 	keep.register(cmd)
 	cmd.Flags().StringVar(&value, "value", "", "the value in the JSON form of its type")
-	cmd.Flags().BoolVar(&standard, "default", false, "put the setting's default back")
-	cmd.Flags().StringVar(&expected, "expected", "", "do it only if this is the current revision")
+	cmd.Flags().BoolVar(&standard, "default", false, "reset the setting to its default")
+	cmd.Flags().StringVar(&expected, "expected", "", "fail unless this is the current revision")
 	return cmd
 }
 

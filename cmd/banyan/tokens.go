@@ -18,9 +18,9 @@ import (
 func newTokens(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "tokens",
-		Short: "Show the tokens of programs, and make them",
-		Long: `Show the tokens with which programs act as a user. "banyan remove PATH" ends one. What a token is, is shown only
-when it is made.`,
+		Short: "List and create API tokens",
+		Long: `List the API tokens with which programs act as a user. "banyan remove PATH" revokes one. A
+token's secret is shown only when it is created.`,
 		Example: "  banyan tokens\n  banyan tokens add backup --of alice --expires 720h\n  banyan remove /users/alice/tokens/4f1c2a9e0b7d",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -103,9 +103,10 @@ func newTokenAdd(c *cli) *cobra.Command {
 	var scope, from []string
 	cmd := &cobra.Command{
 		Use:   "add NAME",
-		Short: "Make a token, and print it",
-		Long: `Make a token with which a program acts as a user, for the header "Authorization: Bearer TOKEN". It is shown once, alone
-on standard output. --scope narrows what it may do to less than the user may, by rules like a user's: what is done must be allowed by both.`,
+		Short: "Create an API token and print it",
+		Long: `Create an API token for the header "Authorization: Bearer TOKEN". It is printed once, on
+standard output. --scope restricts the token with rules like a user's; an operation must be
+allowed by both the scope and the user's rights.`,
 		Example: "  banyan tokens add backup --expires 30d\n  banyan tokens add dashboard --of alice --scope '/devices/** view' --from 10.1.0.0/16 > token.txt",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -145,10 +146,10 @@ on standard output. --scope narrows what it may do to less than the user may, by
 			return c.printf("%s\n", clean(token))
 		},
 	}
-	cmd.Flags().StringVar(&user, "of", "", "the user as whom the program acts (default who asks)")
-	cmd.Flags().StringVar(&expires, "expires", "", "how long it is valid, like 12h or 30d (default 90d)")
-	cmd.Flags().StringArrayVar(&scope, "scope", nil, "rule that narrows it, 'PATTERN RIGHT' or PATTERN=RIGHT; may be repeated, the first that selects a path decides")
-	cmd.Flags().StringSliceVar(&from, "from", nil, "network or address from which alone it can be used; may be repeated")
+	cmd.Flags().StringVar(&user, "of", "", "user the token acts as (default you)")
+	cmd.Flags().StringVar(&expires, "expires", "", "lifetime, such as 12h or 30d (default 90d)")
+	cmd.Flags().StringArrayVar(&scope, "scope", nil, "restricting rule, as 'PATTERN RIGHT' or PATTERN=RIGHT; may be repeated, the first match decides")
+	cmd.Flags().StringSliceVar(&from, "from", nil, "allow use only from this network or address; may be repeated")
 	return cmd
 }
 

@@ -13,10 +13,10 @@ func newTopology(c *cli) *cobra.Command {
 	t := &topologyFlags{cli: c}
 	cmd := &cobra.Command{
 		Use:   "topology",
-		Short: "Run a whole network from one file",
-		Long: `Run a whole network of nodes, links, devices and people from one YAML file, as processes on this machine. "up" makes
-DIR with everything that the network has: identities, data, passwords, logs. Two networks in two directories do
-not disturb each other.`,
+		Short: "Run a local multi-node network from a YAML file",
+		Long: `Run a network of nodes, links, devices and users, described in one YAML file, as processes
+on this machine. "up" creates DIR, which holds the identities, data, passwords and logs.
+Networks in different directories are independent.`,
 		Example: `  banyan topology check topologies/three-tier.yaml
   banyan topology up topologies/three-tier.yaml --dir D --detach
   banyan --net D --node hq tree
@@ -51,7 +51,7 @@ func (t *topologyFlags) config(cmd *cobra.Command, detach bool) (topologies.Conf
 
 // withDir adds --dir, and completes names of nodes.
 func (t *topologyFlags) withDir(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().StringVar(&t.dir, "dir", "", "`DIR` of the network (default what --net says)")
+	cmd.Flags().StringVar(&t.dir, "dir", "", "network `DIR` (default the value of --net)")
 	_ = cmd.MarkFlagDirname("dir") // the flag is there
 	return cmd
 }
@@ -71,8 +71,8 @@ func (t *topologyFlags) completeNodes(_ *cobra.Command, _ []string, _ string) ([
 func (t *topologyFlags) check() *cobra.Command {
 	return &cobra.Command{
 		Use:     "check FILE",
-		Short:   "Check the file of a network",
-		Long:    "Check the file of a network, and tell everything that is wrong with it: where it stands and what to do about it.",
+		Short:   "Validate a topology file",
+		Long:    `Validate a topology file and print each problem with its position and a hint.`,
 		Example: "  banyan topology check topologies/three-tier.yaml",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -99,10 +99,11 @@ func (t *topologyFlags) check() *cobra.Command {
 func (t *topologyFlags) up() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "up FILE",
-		Short: "Start the network of a file, and join its links",
-		Long: `Make the network in DIR what the file says: make the nodes that are missing, start those that do not run, join the
-links, create devices and people. Done again it does only what is left to do. The nodes run until this command is
-ended by Ctrl-C or SIGTERM; with --detach it ends when all is up, and "banyan topology down" ends the network.`,
+		Short: "Start a network and connect its links",
+		Long: `Bring the network in DIR into line with the file: create and start nodes, join links, and
+create devices and users. Running it again does only what is missing. The nodes run until
+Ctrl-C or SIGTERM. With --detach the command returns once the network is up; stop it with
+"banyan topology down".`,
 		Example: `  banyan topology up topologies/three-tier.yaml --dir D
   banyan topology up topologies/three-tier.yaml --dir D --detach`,
 		Args: cobra.ExactArgs(1),
@@ -124,7 +125,7 @@ ended by Ctrl-C or SIGTERM; with --detach it ends when all is up, and "banyan to
 			return n.Stop(context.WithoutCancel(cmd.Context()))
 		},
 	}
-	cmd.Flags().BoolVar(&t.detach, "detach", false, "end when all is up, and leave the network running")
+	cmd.Flags().BoolVar(&t.detach, "detach", false, "return once the network is up, and leave it running")
 	return t.withDir(cmd)
 }
 
@@ -161,9 +162,10 @@ func (t *topologyFlags) change(cmd *cobra.Command, do func(ctx context.Context, 
 
 func (t *topologyFlags) status() *cobra.Command {
 	return t.change(&cobra.Command{
-		Use:     "status",
-		Short:   "Show how the nodes and links of a network are",
-		Long:    "Show the nodes of a network, their links and how these are, and in which files their administrators' passwords are.",
+		Use:   "status",
+		Short: "Show the state of a network's nodes and links",
+		Long: `Show a network's nodes, the state of their links, and the files that hold the administrator
+passwords.`,
 		Example: "  banyan topology status --dir D\n  banyan topology status --dir D --json",
 		Args:    cobra.NoArgs,
 	}, func(ctx context.Context, n *topologies.Network, _ []string) error { return t.printStatus(ctx, n) })
@@ -172,8 +174,8 @@ func (t *topologyFlags) status() *cobra.Command {
 func (t *topologyFlags) start() *cobra.Command {
 	return t.change(&cobra.Command{
 		Use:     "start [NODE]...",
-		Short:   "Start nodes of a network that do not run",
-		Long:    "Start nodes of a network, all when none is named, and leave them running.",
+		Short:   "Start stopped nodes",
+		Long:    `Start the named nodes, or all nodes, and leave them running.`,
 		Example: "  banyan topology start --dir D\n  banyan topology start berlin --dir D",
 	}, func(ctx context.Context, n *topologies.Network, args []string) error { return n.Start(ctx, args...) })
 }
@@ -181,8 +183,8 @@ func (t *topologyFlags) start() *cobra.Command {
 func (t *topologyFlags) stop() *cobra.Command {
 	return t.change(&cobra.Command{
 		Use:     "stop [NODE]...",
-		Short:   "Stop nodes of a network; their data stay",
-		Long:    "Stop nodes of a network, all when none is named. Their data stay for the next start.",
+		Short:   "Stop nodes and keep their data",
+		Long:    `Stop the named nodes, or all nodes. Their data is kept for the next start.`,
 		Example: "  banyan topology stop berlin --dir D",
 	}, func(ctx context.Context, n *topologies.Network, args []string) error { return n.Stop(ctx, args...) })
 }
@@ -190,20 +192,21 @@ func (t *topologyFlags) stop() *cobra.Command {
 func (t *topologyFlags) restart() *cobra.Command {
 	return t.change(&cobra.Command{
 		Use:     "restart [NODE]...",
-		Short:   "Stop nodes of a network and start them again",
-		Long:    "Stop nodes of a network and start them again, all when none is named.",
+		Short:   "Restart nodes",
+		Long:    `Restart the named nodes, or all nodes.`,
 		Example: "  banyan topology restart region-north --dir D",
 	}, func(ctx context.Context, n *topologies.Network, args []string) error { return n.Restart(ctx, args...) })
 }
 
 func (t *topologyFlags) down() *cobra.Command {
 	cmd := t.change(&cobra.Command{
-		Use:     "down",
-		Short:   "Stop a network and remove it",
-		Long:    "Stop all nodes of a network and remove what was made for it; with --keep its data stay for another \"up\".",
+		Use:   "down",
+		Short: "Stop a network and remove it",
+		Long: `Stop all nodes and remove the network's data. With --keep, the data remains for the next
+"up".`,
 		Example: "  banyan topology down --dir D\n  banyan topology down --dir D --keep",
 		Args:    cobra.NoArgs,
 	}, func(ctx context.Context, n *topologies.Network, _ []string) error { return n.Down(ctx, t.keep) })
-	cmd.Flags().BoolVar(&t.keep, "keep", false, "leave the data where they are")
+	cmd.Flags().BoolVar(&t.keep, "keep", false, "keep the data")
 	return cmd
 }

@@ -14,9 +14,10 @@ func newTree(c *cli) *cobra.Command {
 	w := &treeWalk{cli: c}
 	cmd := &cobra.Command{
 		Use:   "tree [PATH]",
-		Short: "Show everything below a path as a tree",
-		Long: `Show everything below a path as a tree, with how fresh it is: the worst quality of a context's variables, the age of
-its newest value, and since when it is stale where a link to its owner is cut. With --json one object a line.`,
+		Short: "Show the tree below a path",
+		Long: `Show the tree below a path with each context's freshness: the worst quality of its
+variables, the age of its newest value and, if a link to the owner is down, when it became
+stale. With --json, each context is one line.`,
 		Example: `  banyan tree
   banyan tree /regions/north --depth 3
   banyan tree /sites/berlin/devices --values`,
@@ -38,9 +39,9 @@ its newest value, and since when it is stale where a link to its owner is cut. W
 			return w.show(ctx, at, path)
 		},
 	}
-	cmd.Flags().IntVar(&w.depth, "depth", 0, "how many levels to show; 0 shows all")
-	cmd.Flags().IntVar(&w.limit, "limit", 1000, "how many contexts to show at most")
-	cmd.Flags().BoolVar(&w.values, "values", false, "show the variables of each context, too")
+	cmd.Flags().IntVar(&w.depth, "depth", 0, "number of levels to show; 0 shows all")
+	cmd.Flags().IntVar(&w.limit, "limit", 1000, "maximum number of contexts")
+	cmd.Flags().BoolVar(&w.values, "values", false, "also show each context's variables")
 	return cmd
 }
 

@@ -48,8 +48,8 @@ func (c *cli) tries(cmd *cobra.Command, kind, function string, show func(*apiv1.
 		return show(answer)
 	}
 	flags.register(cmd)
-	cmd.Flags().StringVar(&since, "since", "24h", "on events that came from then on")
-	cmd.Flags().StringVar(&until, "until", "", "on events that came before then")
+	cmd.Flags().StringVar(&since, "since", "24h", "use events received at or after this time")
+	cmd.Flags().StringVar(&until, "until", "", "use events received before this time")
 	return cmd
 }
 

@@ -22,8 +22,10 @@ func newUsers(c *cli) *cobra.Command {
 	list := listing{usersPath, []string{server.KindUser, server.KindForeign}, "USER", []column{
 		{head: "PERSON", name: "person"}, {head: "ENABLED", name: "enabled"}, {head: "ROLES", name: "roles"}, {head: "RULES", name: "rules", text: rulesText},
 	}}
-	cmd := list.command(c, "users", "Show who may log in, and add people",
-		"Show who may log in at a node, and up to which right they may act. PERSON stands where somebody of another node is\nnarrowed. The first rule whose pattern selects a path decides; what no rule selects is denied.",
+	cmd := list.command(c, "users", "List and manage users",
+		`List a node's users and their access rules. PERSON is set on entries that restrict a user of
+another node. The first rule whose pattern matches a path decides; if none matches, access
+is denied.`,
 		"  banyan users\n  banyan users add alice --right operate --pattern '/sites/**'")
 	cmd.AddCommand(newUserAdd(c), newUserRules(c), newUserPassword(c), newUserLocks(c), newUserUnlock(c))
 	return cmd
@@ -55,9 +57,10 @@ func newUserAdd(c *cli) *cobra.Command {
 	var patterns, rules, roles []string
 	cmd := &cobra.Command{
 		Use:   "add NAME",
-		Short: "Add a user, and print the password that was drawn",
-		Long: `Add a user with a password that is drawn and shown once, on standard output. --right and --pattern give rules, one
-for each pattern; --rule gives them one by one, in the order in which they are tried.`,
+		Short: "Add a user and print the generated password",
+		Long: `Add a user. The generated password is printed once, on standard output. --right and
+--pattern create one access rule per pattern; --rule gives rules individually, in the order
+they are evaluated.`,
 		Example: `  banyan users add alice --right operate --pattern '/sites/**'
   banyan users add bob --rule '/sites/berlin/**=configure' --rule '/**=view' --role auditors`,
 		Args: cobra.ExactArgs(1),
@@ -98,11 +101,11 @@ for each pattern; --rule gives them one by one, in the order in which they are t
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&right, "right", "view", "right on what --pattern selects: "+strings.Join(rightNames, ", "))
-	flags.StringArrayVar(&patterns, "pattern", nil, "pattern of paths: * is one segment, ** any number; may be repeated")
-	flags.StringArrayVar(&rules, "rule", nil, "PATTERN=RIGHT, or 'PATTERN RIGHT'; may be repeated, the first that selects a path decides")
+	flags.StringVar(&right, "right", "view", "right to grant on --pattern: "+strings.Join(rightNames, ", "))
+	flags.StringArrayVar(&patterns, "pattern", nil, "path pattern: * matches one segment, ** any number; may be repeated")
+	flags.StringArrayVar(&rules, "rule", nil, "PATTERN=RIGHT or 'PATTERN RIGHT'; may be repeated, the first match decides")
 	flags.StringSliceVar(&roles, "role", nil, "role of the user; may be repeated")
-	flags.StringVar(&label, "label", "", "the person's name, in any script")
+	flags.StringVar(&label, "label", "", "display name (any Unicode text)")
 	completeWords(cmd, "right", rightNames...)
 	return cmd
 }
@@ -110,9 +113,10 @@ for each pattern; --rule gives them one by one, in the order in which they are t
 func newUserRules(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "rules NAME RULE...",
-		Short: "Give a user other rules",
-		Long: `Give a user these rules in place of those that "banyan users" shows, in the order in which they are tried: the first whose pattern
-selects a path decides, so that an exception stands before the general rule. RULE is PATTERN=RIGHT, or 'PATTERN RIGHT'. They hold at once.`,
+		Short: "Replace a user's access rules",
+		Long: `Replace a user's access rules, with immediate effect. RULE is PATTERN=RIGHT or 'PATTERN
+RIGHT'. The first rule whose pattern matches a path decides, so put exceptions before
+general rules.`,
 		Example:           "  banyan users rules alice '/sites/berlin/devices/plc-7=operate' '/sites/**=view'",
 		Args:              cobra.MinimumNArgs(2),
 		ValidArgsFunction: c.completeChild(usersPath),
@@ -184,9 +188,10 @@ func (c *cli) printPassword(user, password string, lost error) error {
 
 func newUserPassword(c *cli) *cobra.Command {
 	return &cobra.Command{
-		Use:               "password NAME",
-		Short:             "Draw a new password for a user, and print it",
-		Long:              "Draw a new password for a user and show it once, on standard output. The user's sessions end.",
+		Use:   "password NAME",
+		Short: "Generate a new password for a user and print it",
+		Long: `Generate a new password for a user and print it once, on standard output. The user's
+sessions end.`,
 		Example:           "  banyan users password alice",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.completeChild(usersPath),
@@ -218,9 +223,9 @@ func newUserPassword(c *cli) *cobra.Command {
 func newUserLocks(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "locks",
-		Short: "Show who may not log in for now",
-		Long: `Show the names and the addresses that may not log in for now, after too many tries with a wrong password: five for a name, fifty for
-an address, within a quarter of an hour. Tokens and open sessions are not affected.`,
+		Short: "List locked-out user names and addresses",
+		Long: `List the user names and addresses that are locked out after too many failed logins: 5 per
+name or 50 per address within 15 minutes. API tokens and open sessions are not affected.`,
 		Example: "  banyan users locks",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -250,8 +255,8 @@ an address, within a quarter of an hour. Tokens and open sessions are not affect
 func newUserUnlock(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:     "unlock NAME",
-		Short:   "Let a name or an address log in again at once",
-		Long:    `Let a name or an address log in again at once that "banyan users locks" shows.`,
+		Short:   "Clear the lockout of a user name or address",
+		Long:    `Clear the lockout of a user name or address that "banyan users locks" lists.`,
 		Example: "  banyan users unlock alice",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -21,7 +21,7 @@ type versionInfo struct {
 func newVersion(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:     "version",
-		Short:   "Show the version of this program",
+		Short:   "Print the version",
 		Example: "  banyan version --json",
 		Args:    cobra.NoArgs,
 		RunE: func(*cobra.Command, []string) error {

@@ -16,10 +16,11 @@ func newWatch(c *cli) *cobra.Command {
 	var period time.Duration
 	cmd := &cobra.Command{
 		Use:   "watch PATH:NAME... | PATH...",
-		Short: "Print readings as they change",
-		Long: `Print readings as they change, first what they are now. PATH alone watches all of a context. It goes on until it
-is interrupted, --for has passed or --count readings came; --timeout bounds how long the first takes. With
---json each reading is one line. A reader that is too slow gets the latest value instead of each one, and is told.`,
+		Short: "Subscribe to values and print them as they change",
+		Long: `Print the current values, then each change, until interrupted, --for has elapsed or --count
+is reached. PATH alone watches the whole context. --timeout limits the wait for the first
+value. With --json, each reading is one line. A reader that falls behind receives the latest
+value instead of every change, and is notified of that.`,
 		Example: `  banyan watch /sites/berlin/devices/local:cpu_percent
   banyan watch /devices/local /devices/sim:p1 --json
   banyan watch /devices/local:cpu_percent --for 1m`,
@@ -37,8 +38,8 @@ is interrupted, --for has passed or --count readings came; --timeout bounds how 
 			return c.watch(cmd.Context(), args, count, period)
 		},
 	}
-	cmd.Flags().IntVar(&count, "count", 0, "end after so many readings; 0 goes on")
-	cmd.Flags().DurationVar(&period, "for", 0, "end after this time; 0 goes on")
+	cmd.Flags().IntVar(&count, "count", 0, "stop after this many readings; 0 means no limit")
+	cmd.Flags().DurationVar(&period, "for", 0, "stop after this long; 0 means no limit")
 	return cmd
 }
 

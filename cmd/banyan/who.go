@@ -20,9 +20,10 @@ func newWho(c *cli) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
 		Use:   "who",
-		Short: "Show who you are at a node, and what you may do",
-		Long: `Show who you are at a node, until when, by which rules you are judged, and where you are logged in. The first rule whose
-pattern selects a path decides. With --all everybody who is logged in there is shown.`,
+		Short: "Show the current user, access rules and sessions",
+		Long: `Show the current user, when the login expires, the access rules that apply, and the user's
+sessions. The first rule whose pattern matches a path decides. --all lists everyone who is
+logged in.`,
 		Example: "  banyan who\n  banyan who --all",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -41,7 +42,7 @@ pattern selects a path decides. With --all everybody who is logged in there is s
 			return c.printWho(who)
 		},
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "show everybody who is logged in")
+	cmd.Flags().BoolVar(&all, "all", false, "list everyone who is logged in")
 	return cmd
 }
 

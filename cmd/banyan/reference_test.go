@@ -1,0 +1,78 @@
+package main
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+)
+
+var referenceFile = flag.String("cli-reference", "", "write the command reference to this file")
+
+// TestCLIReference checks that docs/cli.md matches the commands' help texts. With
+// -cli-reference it writes the page instead, which is how tools/generate builds it.
+func TestCLIReference(t *testing.T) {
+	page := reference(newRoot(&cli{}))
+	if *referenceFile != "" {
+		if err := os.WriteFile(*referenceFile, []byte(page), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return
+	}
+	committed, err := os.ReadFile("../../docs/cli.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if string(committed) != page {
+		t.Error("docs/cli.md is stale: run 'make gen' or 'tools/generate --cli'")
+	}
+}
+
+// reference renders the command tree as Markdown: an index by group, then every command.
+func reference(root *cobra.Command) string {
+	var page strings.Builder
+	page.WriteString("<!-- Generated from the help texts in cmd/banyan by `make gen`. Do not edit. -->\n\n")
+	page.WriteString("# Command reference\n\n")
+	codeBlock(&page, root.Long)
+	codeBlock(&page, "Global flags:\n"+root.PersistentFlags().FlagUsages())
+	for _, group := range root.Groups() {
+		fmt.Fprintf(&page, "| %s | |\n| --- | --- |\n", strings.TrimSuffix(group.Title, ":"))
+		for _, cmd := range root.Commands() {
+			if cmd.GroupID == group.ID && cmd.IsAvailableCommand() {
+				fmt.Fprintf(&page, "| [%[1]s](#banyan-%[1]s) | %s |\n", cmd.Name(), cmd.Short)
+			}
+		}
+		page.WriteString("\n")
+	}
+	referenceBelow(&page, root, "##")
+	return strings.TrimSuffix(page.String(), "\n")
+}
+
+func referenceBelow(page *strings.Builder, parent *cobra.Command, heading string) {
+	for _, cmd := range parent.Commands() {
+		if !cmd.IsAvailableCommand() {
+			continue
+		}
+		fmt.Fprintf(page, "%s %s\n\n%s.\n\n", heading, cmd.CommandPath(), cmd.Short)
+		// Help texts are plain text: Markdown would misread patterns such as /devices/**.
+		parts := []string{parent.CommandPath() + " " + cmd.Use}
+		if cmd.Long != "" {
+			parts = append(parts, cmd.Long)
+		}
+		if flags := cmd.LocalFlags().FlagUsages(); flags != "" {
+			parts = append(parts, "Flags:\n"+strings.TrimRight(flags, "\n"))
+		}
+		if cmd.Example != "" {
+			parts = append(parts, "Examples:\n"+cmd.Example)
+		}
+		codeBlock(page, strings.Join(parts, "\n\n"))
+		referenceBelow(page, cmd, "###")
+	}
+}
+
+func codeBlock(page *strings.Builder, text string) {
+	fmt.Fprintf(page, "```text\n%s\n```\n\n", strings.TrimRight(text, "\n"))
+}
