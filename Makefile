@@ -119,8 +119,15 @@ endif
 faults: ## plant each fault and prove that its test turns red
 	@tools/planted-faults
 
+# Released commits that must stay compatible, one a line.
+RELEASES += cab39bd
+
+.PHONY: compat
+compat: build bin/tools/buf ## check that programs, data and nodes of each release still work
+	@tools/compat $(RELEASES)
+
 .PHONY: check
-check: lint gen-check test faults ## all that must hold before a commit; what CI runs
+check: lint gen-check compat test faults ## all that must hold before a commit; what CI runs
 
 .PHONY: lint
 lint: bin/tools/golangci-lint bin/tools/buf ## check format, vet, lint

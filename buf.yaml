@@ -18,4 +18,5 @@ lint:
   disallow_comment_ignores: false
 breaking:
   use:
-    - WIRE_JSON
+    # The strictest set: WIRE_JSON would allow a method or a message to be deleted.
+    - FILE

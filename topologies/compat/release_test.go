@@ -1,0 +1,101 @@
+package compat
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// timeout bounds each command and each wait. It is generous because only a failure reaches it.
+const timeout = 90 * time.Second
+
+// version is one of the two sides of a comparison.
+type version struct {
+	name    string
+	source  string // the folder of go.mod
+	program string
+}
+
+// versions returns the release that BANYAN_RELEASE names, and this checkout.
+func versions(t *testing.T) (release, current version) {
+	t.Helper()
+	dir := os.Getenv("BANYAN_RELEASE")
+	if dir == "" {
+		t.Skip("run by make compat")
+	}
+	t.Parallel()
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	release = version{filepath.Base(dir), filepath.Join(dir, "src"), filepath.Join(dir, "banyan")}
+	return release, version{"this checkout", root, filepath.Join(root, "bin", "banyan")}
+}
+
+// run runs the program with home as its working directory and profile folder, and returns its
+// standard output. The caller's BANYAN_ variables and proxies do not reach it.
+func (v version) run(home, input string, args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	cmd := v.command(ctx, home, args...)
+	var stderr bytes.Buffer
+	cmd.Stdin, cmd.Stderr = strings.NewReader(input), &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		err = fmt.Errorf("banyan %s (%s): %w: %s", strings.Join(args, " "), v.name, err, &stderr)
+	}
+	return string(out), err
+}
+
+func (v version) command(ctx context.Context, home string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, v.program, args...)
+	cmd.Dir = home
+	// A node reports its memory limit as a metric only if it has one.
+	cmd.Env = []string{"HOME=" + home, "BANYAN_CONFIG=" + home, "TMPDIR=" + os.TempDir(), "GOMEMLIMIT=1GiB"}
+	return cmd
+}
+
+// surface is a set of facts that programs may rely on, such as "banyan get --json".
+type surface map[string]bool
+
+func (s surface) add(format string, args ...any) { s[fmt.Sprintf(format, args...)] = true }
+
+// missingFrom lists the facts that other lacks, sorted.
+func (s surface) missingFrom(other surface) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s)), func(fact string) bool { return other[fact] })
+}
+
+// requireKept fails if a released fact no longer holds. The release must show at least minimum
+// facts, so that a reader that has stopped finding them cannot pass.
+func requireKept(t *testing.T, released, current surface, minimum int) {
+	t.Helper()
+	if len(released) < minimum {
+		t.Fatalf("found %d facts in the release, expected at least %d", len(released), minimum)
+	}
+	if missing := released.missingFrom(current); len(missing) > 0 {
+		t.Errorf("removed or changed since the release:\n%s", strings.Join(missing, "\n"))
+	}
+	t.Logf("compared %d released facts", len(released))
+}
+
+// eventually retries check until it succeeds, and fails with its last error after the timeout.
+func eventually(t *testing.T, check func() error) {
+	t.Helper()
+	for deadline := time.Now().Add(timeout); ; time.Sleep(100 * time.Millisecond) {
+		err := check()
+		if err == nil {
+			return
+		}
+		if time.Now().After(deadline) {
+			t.Fatal(err)
+		}
+	}
+}
