@@ -53,20 +53,22 @@ clean: ## remove what was built
 
 # ---- testing --------------------------------------------------------------
 
-# The packages whose tests do not link SQLite. The race detector would compile
-# it once more, for code that is not Go and that it cannot look into.
-RACE_PACKAGES = go list -test -f '{{$$sqlite := false}}{{range .Deps}}{{if eq . "github.com/mattn/go-sqlite3"}}{{$$sqlite = true}}{{end}}{{end}}{{if not $$sqlite}}{{.ImportPath}}{{end}}' ./... | sed -n 's/\.test$$//p'
-
-# Real agents, servers and clients that the product is tried against.
-.PHONY: peers
+# Real agents, servers and clients that the product is tested against. The script lists what it is
+# about to install, so it comes first among a target's prerequisites.
+.PHONY: peers peers-long
 peers:
 	@tools/peers
+peers-long:
+	@tools/peers long
 
+# tools/long-tests.txt says which tests are long. Between them the two targets run every test.
 .PHONY: test
-test: peers clients/typescript/node_modules/.package-lock.json ## run all tests, then those without SQLite again under the race detector
-	go test -timeout 15m ./...
-	go test -tags=sqlite_fts5,faults ./fault
-	packages=$$($(RACE_PACKAGES)); [ -z "$$packages" ] || go test -race -timeout 15m $$packages
+test: peers clients/typescript/node_modules/.package-lock.json ## run the everyday tests; first lists and installs the packages they need
+	@tools/run-tests short
+
+.PHONY: test-long
+test-long: peers-long clients/typescript/node_modules/.package-lock.json faults ## run the long tests: power cuts, kills, attacks, browsers, injected bugs
+	@tools/run-tests long
 
 # DATA is a folder with recordings of real devices, in snmpsim's format, below snmp.
 .PHONY: realdata
@@ -116,8 +118,9 @@ endif
 # ---- checking -------------------------------------------------------------
 
 .PHONY: faults
-faults: ## plant each fault and prove that its test turns red
-	@tools/planted-faults
+faults: ## inject each known bug and check that its test fails
+	@go test -tags=sqlite_fts5,faults ./fault
+	tools/planted-faults
 
 # Released commits that must stay compatible, one a line.
 RELEASES += cab39bd
@@ -127,7 +130,7 @@ compat: build bin/tools/buf ## check that programs, data and nodes of each relea
 	@tools/compat $(RELEASES)
 
 .PHONY: check
-check: lint gen-check compat test faults ## all that must hold before a commit; what CI runs
+check: lint gen-check compat test ## all that must hold before a commit; CI adds test-long
 
 .PHONY: lint
 lint: bin/tools/golangci-lint bin/tools/buf ## check format, vet, lint
