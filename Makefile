@@ -110,7 +110,7 @@ bench: ## measure speed; ONLY=P1,P2 chooses bars
 ifneq ($(wildcard topologies/bench),)
 	go run ./topologies/bench $(if $(ONLY),-only '$(ONLY)') $(if $(wildcard bench-data/made.json),-data bench-data)
 else ifneq ($(ONLY),)
-	@echo 'bench: nothing measures $(ONLY) yet; see docs/roadmap.md' >&2; exit 1
+	@echo 'bench: nothing measures $(ONLY) yet; see docs/performance.md' >&2; exit 1
 else
 	go test -run '^$$' -bench . -benchmem ./...
 endif
