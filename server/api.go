@@ -3,10 +3,11 @@ package server
 import (
 	"context"
 	"net/http"
-	"sync"
 	"sync/atomic"
 
+	"banyan/access"
 	"banyan/model"
+	"banyan/pki"
 	"banyan/proto"
 	"banyan/proto/apiv1/apiv1connect"
 
@@ -27,20 +28,15 @@ const (
 
 // api answers people and programs. It turns messages into the model's words and back; what is done, and for whom, the Router and the decider say.
 type api struct {
-	node    *Node
-	log     hclog.Logger
-	router  *Router
-	streams atomic.Int64
-	follows follows
-
-	searching chan struct{} // has who searches now
-	searchers sync.Map      // the same for each person by name, who may have some of that, and for each link, which has its own
-}
-
-func newAPI(n *Node) *api {
-	a := &api{node: n, log: n.log.Named("api"), router: n.router, searching: make(chan struct{}, mostSearches)}
-	a.follows.tree = n.tree
-	return a
+	node      apiConfig
+	counts    *counts
+	certifier atomic.Pointer[pki.Certifier] // once it serves
+	methods   access.Methods                // of all services
+	modules   []Module
+	log       hclog.Logger
+	router    *Router
+	streams   atomic.Int64
+	follows   follows
 }
 
 var (
@@ -54,7 +50,7 @@ var (
 func (a *api) handler() http.Handler {
 	options := []connect.HandlerOption{
 		connect.WithRequestGate(a.gate), connect.WithReadMaxBytes(maxBodyBytes), connect.WithSendMaxBytes(2 * proto.MaxFrameBytes),
-		connect.WithRecover(a.recovered), connect.WithInterceptors(countCalls{a.node.counts}, errorsOut{a.log}),
+		connect.WithRecover(a.recovered), connect.WithInterceptors(countCalls{a.counts}, errorsOut{a.log}),
 		connect.WithCompressMinBytes(1 << 10), unpackLimited(), connect.WithConditionalHandlerOptions(uncompressed),
 	}
 	mux := http.NewServeMux()
@@ -65,8 +61,14 @@ func (a *api) handler() http.Handler {
 	mount(apiv1connect.NewEventServiceHandler(a, options...))
 	mount(apiv1connect.NewSessionServiceHandler(a, options...))
 	mount(apiv1connect.NewNodeServiceHandler(a, options...))
-	reflector := grpcreflect.NewStaticReflector(
-		apiv1connect.TreeServiceName, apiv1connect.EventServiceName, apiv1connect.SessionServiceName, apiv1connect.NodeServiceName)
+	names := []string{apiv1connect.TreeServiceName, apiv1connect.EventServiceName, apiv1connect.SessionServiceName, apiv1connect.NodeServiceName}
+	for _, m := range a.modules {
+		for _, service := range m.Services {
+			mount(service.Handler(options...))
+			names = append(names, service.Name)
+		}
+	}
+	reflector := grpcreflect.NewStaticReflector(names...)
 	mount(grpcreflect.NewHandlerV1(reflector, options...))
 	mount(grpcreflect.NewHandlerV1Alpha(reflector, options...))
 	return mux

@@ -70,11 +70,6 @@ func (a *api) Set(ctx context.Context, q *apiv1.SetRequest) (*apiv1.SetResponse,
 	return &apiv1.SetResponse{Revision: done.Revision.String(), Mirrored: done.Mirrored, Via: done.Via, Request: a.keptOf(ctx, &done)}, nil
 }
 
-// about says of an error what was being done, and with what.
-func about(err error, op string, at model.Address) error {
-	return &model.Error{Kind: model.KindOf(err), Op: op, Path: at.Path, Name: at.Name, Err: err}
-}
-
 // parseID reads a request's ID, 32 hexadecimal digits; empty is none.
 func parseID(text string) (id [16]byte, err error) {
 	if text == "" {
@@ -263,8 +258,8 @@ func (a *api) schemaOf(who access.Principal, path model.Path, kind string) (*mod
 		top = above
 	}
 	var found *model.Schema
-	decider := a.router.policies.Decider()
-	a.node.tree.Walk(top, nil, func(c *tree.Context) bool {
+	decider := a.router.Decider()
+	a.node.Tree.Walk(top, nil, func(c *tree.Context) bool {
 		if c.Schema.Kind == kind && sees(decider, who, c) {
 			found = c.Schema
 		}

@@ -115,7 +115,7 @@ func (a *api) readChange(who access.Principal, e *Edit, wire *apiv1.ChangeEdit) 
 	if err != nil {
 		return err
 	}
-	decider := a.router.policies.Decider()
+	decider := a.router.Decider()
 	e.Settings, err = arguments(func(name string) (model.Type, bool) {
 		found, there := settable(c.Schema, name)
 		return found.typ, there && seesEntry(decider, who, &c, name, &found)

@@ -12,17 +12,9 @@ import (
 	"connectrpc.com/connect"
 )
 
-type callerKey struct{}
-
-// callerOf is who calls; a method that answers strangers has the zero Caller.
-func callerOf(ctx context.Context) Caller {
-	c, _ := ctx.Value(callerKey{}).(Caller)
-	return c
-}
-
 // gate lets in whom the table of methods says, before anything of the request is read. What the caller may do is decided by what it asks for.
 func (a *api) gate(ctx context.Context, spec connect.Spec, peer connect.Peer, header http.Header) (context.Context, error) {
-	requirement, err := Methods.Of(spec.Procedure)
+	requirement, err := a.methods.Of(spec.Procedure)
 	if err == nil {
 		ctx, err = a.enter(ctx, requirement, header, peer.Addr)
 	}
@@ -37,11 +29,11 @@ func (a *api) gate(ctx context.Context, spec connect.Spec, peer connect.Peer, he
 func (a *api) enter(ctx context.Context, requirement access.Requirement, header http.Header, address string) (context.Context, error) {
 	caller, err := a.authenticate(ctx, header, address)
 	if err == nil {
-		if full := a.node.letIn(ctx); full != nil {
+		if full := a.letIn(ctx); full != nil {
 			return ctx, full
 		}
 	}
-	if tooMany := a.node.limits.admit(&caller, address); tooMany != nil {
+	if tooMany := a.node.Auth.limits.admit(&caller, address); tooMany != nil {
 		return ctx, tooMany
 	}
 	switch requirement.Who {
@@ -55,7 +47,7 @@ func (a *api) enter(ctx context.Context, requirement access.Requirement, header 
 	if err != nil {
 		return ctx, err
 	}
-	return context.WithValue(ctx, callerKey{}, caller), nil
+	return withCaller(ctx, caller), nil
 }
 
 // authenticate finds whose token a request carries. It says the same of a token that never was, of one that has ended, and of one that may not be used
@@ -66,11 +58,11 @@ func (a *api) authenticate(ctx context.Context, header http.Header, address stri
 		hash := tokenHash(sha256.Sum256([]byte(token)))
 		switch {
 		case strings.HasPrefix(token, sessionPrefix):
-			if c, ok := a.node.sessions.caller(hash, address); ok {
+			if c, ok := a.node.Auth.sessions.caller(hash, address); ok {
 				return c, nil
 			}
 		case strings.HasPrefix(token, tokenPrefix):
-			if c, ok := a.node.tokens.caller(ctx, hash, address); ok {
+			if c, ok := a.node.Auth.tokens.caller(ctx, hash, address); ok {
 				return c, nil
 			}
 		}

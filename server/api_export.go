@@ -37,13 +37,13 @@ func (a *api) export(ctx context.Context, q *apiv1.ExportRequest, send func(*api
 	if err != nil {
 		return err
 	}
-	contexts, head := a.node.tree.Snapshot(path)
-	secrets, err := a.node.store.SecretsSet(ctx)
+	contexts, head := a.node.Tree.Snapshot(path)
+	secrets, err := a.node.Store.SecretsSet(ctx)
 	if err != nil {
 		return err
 	}
 	e := &exporter{
-		api: a, who: callerOf(ctx).Principal, decider: a.router.policies.Decider(), secrets: secrets, send: send,
+		api: a, who: callerOf(ctx).Principal, decider: a.router.Decider(), secrets: secrets, send: send,
 		keys: map[model.SchemaHash]uint32{}, own: map[string]uint32{}, whole: map[model.Path]bool{},
 	}
 	e.tellKinds()
@@ -60,7 +60,7 @@ func (a *api) export(ctx context.Context, q *apiv1.ExportRequest, send func(*api
 	if e.told == 0 && !path.IsRoot() {
 		return access.NotFound("export", model.Address{Path: path})
 	}
-	e.part.Node, e.part.Change, e.part.Complete = a.node.cfg.Name, head, true
+	e.part.Node, e.part.Change, e.part.Complete = a.node.Name, head, true
 	return send(&e.part)
 }
 

@@ -40,12 +40,12 @@ func (a *api) Follow(ctx context.Context, q *apiv1.FollowRequest, to *connect.Se
 	if !path.IsRoot() && !a.seesAny(caller.Principal, path) {
 		return notFollowed(path)
 	}
-	view, err := a.follows.enter(a.node.policies, caller.Principal, path)
+	view, err := a.follows.enter(a.node.Auth.policies, caller.Principal, path)
 	if err != nil {
 		return err
 	}
 	defer a.follows.leave(view)
-	defer a.node.peers.Look(nil, []model.Path{path})()
+	defer a.node.Peers.Look(nil, []model.Path{path})()
 	s := &followStream{api: a, caller: caller, view: view, follower: view.NewFollower(follow.Start{}), to: to, json: speaksJSON(ctx)}
 	defer s.follower.Close()
 	return s.run(ctx)
@@ -119,7 +119,7 @@ func (s *followStream) check() error {
 	if !s.caller.Alive() {
 		return errEnded()
 	}
-	key, err := followKey(s.api.node.policies, s.caller.Principal, s.view.path)
+	key, err := followKey(s.api.node.Auth.policies, s.caller.Principal, s.view.path)
 	if err != nil {
 		return err
 	}

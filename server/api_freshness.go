@@ -10,17 +10,12 @@ import (
 	"banyan/tree"
 )
 
-// Freshness is how fresh what is mounted at a path is.
-func (l *links) Freshness(path model.Path, route tree.Route) ([]peering.HopFreshness, model.Time) {
-	return l.hub.FreshnessOf(path, route)
-}
-
 // freshnessOf tells how fresh a context is, nothing of this node's own: that is true now.
 func (a *api) freshnessOf(c *tree.Context) *apiv1.Freshness {
 	if own(c) {
 		return nil
 	}
-	hops, asOf := a.node.peers.Freshness(c.Path, c.Route)
+	hops, asOf := a.node.Peers.Freshness(c.Path, c.Route)
 	out := &apiv1.Freshness{AsOf: asOf.String()}
 	for i := range hops {
 		out.Hops = append(out.Hops, freshnessHop(&hops[i]))

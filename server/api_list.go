@@ -9,9 +9,6 @@ import (
 	"banyan/tree"
 )
 
-// variableState is by what devices and links say how they are.
-const variableStateName = "state"
-
 // List answers what lies directly below a path, as far as the caller may see it. The root can always be listed; any other path must be one that
 // may be seen, or lie on the way to one.
 func (a *api) List(ctx context.Context, q *apiv1.ListRequest) (*apiv1.ListResponse, error) {
@@ -32,7 +29,7 @@ func (a *api) List(ctx context.Context, q *apiv1.ListRequest) (*apiv1.ListRespon
 	}
 	out := &apiv1.ListResponse{}
 	for after := q.GetAfter(); ; {
-		children, more := a.node.tree.Children(path, after, limit+1)
+		children, more := a.node.Tree.Children(path, after, limit+1)
 		for i := range children {
 			entry := a.entry(who, &children[i])
 			if entry == nil {
@@ -51,12 +48,6 @@ func (a *api) List(ctx context.Context, q *apiv1.ListRequest) (*apiv1.ListRespon
 	}
 }
 
-// sees reports whether a context may be seen.
-func sees(d *access.Decider, who access.Principal, c *tree.Context) bool {
-	entity := access.Entity{Path: c.Path, Kind: c.Schema.Kind}
-	return d.Decide(access.Question{Principal: who, Entity: entity, Need: model.RightView}).Allowed
-}
-
 // seesAny reports whether something at or below path may be seen.
 func (a *api) seesAny(who access.Principal, path model.Path) bool {
 	return a.findSeen(who, path, func(*tree.Context) bool { return true })
@@ -68,9 +59,9 @@ func (a *api) seesBelow(who access.Principal, path model.Path) bool {
 }
 
 func (a *api) findSeen(who access.Principal, path model.Path, counts func(*tree.Context) bool) bool {
-	decider, found := a.router.policies.Decider(), false
+	decider, found := a.router.Decider(), false
 	descend := func(at model.Path) bool { return decider.MayMatchBelow(who, at) }
-	a.node.tree.Walk(path, descend, func(c *tree.Context) bool {
+	a.node.Tree.Walk(path, descend, func(c *tree.Context) bool {
 		found = counts(c) && sees(decider, who, c)
 		return !found
 	})
@@ -80,11 +71,11 @@ func (a *api) findSeen(who access.Principal, path model.Path, counts func(*tree.
 // entry is what a caller may know of a child, nil for nothing.
 func (a *api) entry(who access.Principal, child *tree.Child) *apiv1.Entry {
 	below := child.Parent && a.seesBelow(who, child.Path)
-	if child.Context.Schema == nil || !sees(a.router.policies.Decider(), who, &child.Context) {
+	if child.Context.Schema == nil || !sees(a.router.Decider(), who, &child.Context) {
 		if !below {
 			return nil
 		}
-		f, _ := a.node.tree.Freshness(child.Path)
+		f, _ := a.node.Tree.Freshness(child.Path)
 		e := &apiv1.Entry{Path: child.Path.String(), Parent: true}
 		if child.Context.Schema == nil {
 			e.Stale = f.Stale.String()
@@ -99,14 +90,14 @@ func (a *api) entry(who access.Principal, child *tree.Child) *apiv1.Entry {
 
 // freshness sums up a context's variables: the newest source time, the worst quality, and the state where it has one.
 func (a *api) freshness(e *apiv1.Entry, c *tree.Context) {
-	f, variables := a.node.tree.Freshness(c.Path)
+	f, variables := a.node.Tree.Freshness(c.Path)
 	e.Stale = f.Stale.String()
 	if variables == 0 {
 		return
 	}
 	e.Newest, e.Quality, e.Reason = f.Newest.String(), f.Quality.Level.String(), f.Quality.Reason.String()
 	if i := c.Schema.VariableIndex(variableStateName); i >= 0 && c.Schema.Variables[i].Type == model.TypeString {
-		if r, there := a.node.tree.Read(model.Address{Path: c.Path, Name: variableStateName}); there {
+		if r, there := a.node.Tree.Read(model.Address{Path: c.Path, Name: variableStateName}); there {
 			e.State = r.Sample.Value.Text()
 		}
 	}

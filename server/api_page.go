@@ -13,7 +13,7 @@ import (
 
 // Read reads a page of the event log. It is full with as many events as were asked for, with as many as one answer has room for, or when its time is over.
 func (a *api) Read(ctx context.Context, q *apiv1.ReadRequest) (*apiv1.ReadResponse, error) {
-	log, err := a.node.logNamed(q.GetLog())
+	log, err := a.node.Logs.logNamed(q.GetLog())
 	if err != nil {
 		return nil, err
 	}
@@ -30,7 +30,7 @@ func (a *api) Read(ctx context.Context, q *apiv1.ReadRequest) (*apiv1.ReadRespon
 	if err != nil {
 		return nil, err
 	}
-	return &apiv1.ReadResponse{Damaged: uint32(len(page.Damaged)), Events: filter.messages(page.Events), Cursor: pageCursor(&query, page)}, nil
+	return &apiv1.ReadResponse{Damaged: uint32(len(page.Damaged)), Events: eventMessages(filter, page.Events), Cursor: pageCursor(&query, page)}, nil
 }
 
 // readPage reads where a page begins and ends.
@@ -76,7 +76,7 @@ func readPage(query *store.EventQuery, q *apiv1.ReadRequest) error {
 func (a *api) page(ctx context.Context, who access.Principal, log *events, q store.EventQuery) (*store.EventPage, error) {
 	waiting, cancel := context.WithTimeout(ctx, longestSearch)
 	defer cancel()
-	turns := a.turnsOf(who)
+	turns := a.node.Searcher.turnsOf(who)
 	if err := turns.enter(waiting); err != nil {
 		return nil, &model.Error{Kind: model.KindOf(err), Op: "read events", Detail: "others were read all the time", Remedy: "try again later, with fewer questions at once", Err: err}
 	}

@@ -18,7 +18,7 @@ func TestLongEventsAreRead(t *testing.T) {
 	n := startNode(t)
 	const all = 60
 	system, _ := n.tree.Lookup(systemPath)
-	before := n.logs[model.LogEvent].kept.Last()
+	before := n.logs.all[model.LogEvent].kept.Last()
 	random := rand.NewChaCha8([32]byte{}) // so that compressing does not help
 	for range all / 10 {
 		long := make([]model.Event, 10)
@@ -27,7 +27,7 @@ func TestLongEventsAreRead(t *testing.T) {
 			_, _ = random.Read(raw)
 			long[i] = model.Event{Name: "long", Severity: model.SeverityInfo, Raw: raw}
 		}
-		if _, err := n.logs[model.LogEvent].add(t.Context(), system.ID, long, nil); err != nil {
+		if _, err := n.logs.all[model.LogEvent].add(t.Context(), system.ID, long, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -56,9 +56,9 @@ func TestReadersTakeTurns(t *testing.T) {
 	n.Node = n.openedAt("berlin", "127.0.0.1:0") // does not run: nothing in it waits for real time
 	t.Cleanup(func() { _ = n.Close() })
 	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithCancel(context.WithValue(t.Context(), callerKey{}, Caller{Principal: administrator}))
+		ctx, cancel := context.WithCancel(withCaller(t.Context(), Caller{Principal: administrator}))
 		defer cancel()
-		n.api.searching = make(chan struct{}) // has room for nobody
+		n.searcher.searching = make(chan struct{}) // has room for nobody
 		began := false
 		tell := func(*apiv1.TailResponse) error {
 			began = true

@@ -25,7 +25,7 @@ func (a *api) Get(ctx context.Context, q *apiv1.GetRequest) (*apiv1.Reading, err
 		return nil, err
 	}
 	out := toReading(reading)
-	if c, there := a.node.tree.Lookup(address.Path); there && !own(&c) {
+	if c, there := a.node.Tree.Lookup(address.Path); there && !own(&c) {
 		out.AsOf = trueAsOf(&reading, a.freshnessOf(&c))
 	}
 	return out, nil
@@ -44,7 +44,7 @@ func (a *api) read(who access.Principal, op string, address model.Address) (mode
 	if err := a.router.decide(who, e.entity(&c, address.Name), model.RightView, false).Err(op, address); err != nil {
 		return model.Reading{}, err
 	}
-	reading, there := a.node.tree.Read(address)
+	reading, there := a.node.Tree.Read(address)
 	if !there {
 		return model.Reading{}, access.NotFound(op, address) // it went meanwhile
 	}
@@ -67,7 +67,7 @@ func (a *api) Describe(ctx context.Context, q *apiv1.DescribeRequest) (*apiv1.Co
 		Path: c.Path.String(), Id: c.ID.String(), Kind: c.Schema.Kind, Label: c.Label, Revision: c.Version.String(),
 		Description: c.Schema.Description, Via: c.Route.Names(),
 	}
-	if o, stale := a.node.tree.Staleness(path); stale {
+	if o, stale := a.node.Tree.Staleness(path); stale {
 		info.Stale = o.Since.String()
 		if o.Nodes.On(c.Route) { // it can lie over what came by another way, while a view changes
 			info.Hop = o.Hop

@@ -39,7 +39,7 @@ func (a *api) keptOf(ctx context.Context, done *Response) *apiv1.RequestInfo {
 	if done.Kept == [16]byte{} {
 		return nil
 	}
-	k, there, err := a.node.ledger.row(ctx, done.Kept)
+	k, there, err := a.router.ledger.row(ctx, done.Kept)
 	if err != nil { // what became of it is told all the same
 		return &apiv1.RequestInfo{Id: idText(done.Kept), Fate: done.Fate.String()}
 	}
@@ -72,7 +72,7 @@ func (a *api) Requests(ctx context.Context, q *apiv1.RequestsRequest) (*apiv1.Re
 		return nil, model.Errorf(model.KindInvalid, "wait goes with the ID of a request")
 	}
 	out := &apiv1.RequestsResponse{}
-	for k, err := range a.node.ledger.behind(ctx, last, q.GetEnded()) {
+	for k, err := range a.router.ledger.behind(ctx, last, q.GetEnded()) {
 		switch {
 		case err != nil:
 			return nil, err
@@ -96,7 +96,7 @@ func (a *api) lastRead(ctx context.Context, after string) (*store.Ledger, error)
 	if err != nil {
 		return nil, err
 	}
-	k, there, err := a.node.ledger.row(ctx, id)
+	k, there, err := a.router.ledger.row(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -122,12 +122,12 @@ func (a *api) oneRequest(ctx context.Context, text string, wait bool) (*apiv1.Re
 			cancel()
 			waiting, cancel = context.WithTimeout(ctx, min(attemptTime, left-min(mostMargin, left/10)))
 		}
-		a.node.ledger.await(waiting, id)
+		a.router.ledger.await(waiting, id)
 		cancel()
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		if k, _, err = a.node.ledger.row(ctx, id); err != nil {
+		if k, _, err = a.router.ledger.row(ctx, id); err != nil {
 			return nil, err
 		}
 		if !a.maySee(ctx, &k) {
@@ -144,12 +144,12 @@ func (a *api) requestNamed(ctx context.Context, text string) (kept, error) {
 		if err != nil {
 			return kept{}, &model.Error{Kind: model.KindInvalid, Detail: "the ID of a request has 32 hexadecimal digits, of which the first four or more do", Remedy: "see banyan requests --all"}
 		}
-		if k, there, err := a.node.ledger.row(ctx, id); err != nil || there && a.maySee(ctx, &k) {
+		if k, there, err := a.router.ledger.row(ctx, id); err != nil || there && a.maySee(ctx, &k) {
 			return k, err
 		}
 		return kept{}, noRequest()
 	}
-	found, err := a.node.ledger.beginning(ctx, text)
+	found, err := a.router.ledger.beginning(ctx, text)
 	if err != nil {
 		return kept{}, err
 	}
@@ -168,10 +168,6 @@ func isPrefix(text string) bool {
 	return len(text) >= 4 && len(text) < 2*len(store.RequestID{}) && strings.Trim(text, "0123456789abcdefABCDEF") == ""
 }
 
-func noRequest() error {
-	return &model.Error{Kind: model.KindNotFound, Detail: "there is no such request that you may see", Remedy: "see banyan requests --all"}
-}
-
 // CancelRequest ends a request that was made here, and has not been sent.
 func (a *api) CancelRequest(ctx context.Context, q *apiv1.CancelRequestRequest) (*apiv1.RequestInfo, error) {
 	if q.GetId() == "" {
@@ -184,12 +180,12 @@ func (a *api) CancelRequest(ctx context.Context, q *apiv1.CancelRequestRequest) 
 	id := k.ID
 	who := callerOf(ctx).Principal
 	if !a.mine(who, &k) && !a.administers(who) {
-		return nil, model.Errorf(model.KindDenied, "denied by %s: a request is cancelled by who made it, or who may administer the node", a.node.cfg.Name)
+		return nil, model.Errorf(model.KindDenied, "denied by %s: a request is cancelled by who made it, or who may administer the node", a.node.Name)
 	}
-	if err := a.node.ledger.cancel(ctx, who, id); err != nil {
+	if err := a.router.ledger.cancel(ctx, who, id); err != nil {
 		return nil, err
 	}
-	if k, _, err = a.node.ledger.row(ctx, id); err != nil {
+	if k, _, err = a.router.ledger.row(ctx, id); err != nil {
 		return nil, err
 	}
 	return a.requestInfo(ctx, &k), nil
@@ -197,7 +193,7 @@ func (a *api) CancelRequest(ctx context.Context, q *apiv1.CancelRequestRequest) 
 
 // mine reports whether somebody made a request here. A token with a scope has made only what it may see.
 func (a *api) mine(who access.Principal, k *kept) bool {
-	return who.Link == "" && who.Scope == nil && a.node.ledger.isOf(&k.Ledger, who.Chain.Person.Name)
+	return who.Link == "" && who.Scope == nil && a.router.ledger.isOf(&k.Ledger, who.Chain.Person.Name)
 }
 
 func (a *api) administers(who access.Principal) bool {
@@ -218,7 +214,7 @@ func (a *api) maySee(ctx context.Context, k *kept) bool {
 		return false
 	}
 	entity := access.Entity{Path: path}
-	if c, there := a.node.tree.Lookup(path); there {
+	if c, there := a.node.Tree.Lookup(path); there {
 		entity.Kind = c.Schema.Kind
 	}
 	return a.router.decide(who, entity, model.RightView, false).Allowed
@@ -252,7 +248,7 @@ func (a *api) requestInfo(ctx context.Context, k *kept) *apiv1.RequestInfo {
 	if !own || k.Role != store.RoleMade || k.Fate != model.FateDone {
 		return info
 	}
-	if done, err := a.node.ledger.outcome(ctx, k); err == nil {
+	if done, err := a.router.ledger.outcome(ctx, k); err == nil {
 		if !done.Revision.IsZero() {
 			info.Revision = done.Revision.String()
 		}
@@ -267,7 +263,7 @@ func (a *api) functionOf(k *kept) *model.Function {
 	if err != nil {
 		return nil
 	}
-	c, there := a.node.tree.Lookup(path)
+	c, there := a.node.Tree.Lookup(path)
 	if !there {
 		return nil
 	}
@@ -276,30 +272,4 @@ func (a *api) functionOf(k *kept) *model.Function {
 		return nil
 	}
 	return &c.Schema.Functions[at]
-}
-
-// cancel ends a request that nothing was sent of.
-func (l *ledger) cancel(ctx context.Context, who access.Principal, id store.RequestID) error {
-	l.turn.Lock()
-	defer l.turn.Unlock()
-	open := l.open(id)
-	k, _, err := l.row(ctx, id)
-	switch {
-	case err != nil:
-		return err
-	case k.Fate.Ended():
-		return &model.Error{Kind: model.KindConflict, Detail: "it has ended: it is " + k.Fate.String()}
-	case !open: // forgotten, or on the disk a moment before it is taken up
-		return noRequest()
-	case k.Role != store.RoleMade:
-		return &model.Error{Kind: model.KindConflict, Detail: "it was not made here", Remedy: "cancel it at the node where it was made"}
-	case k.Doubt || k.Fate != model.FatePending:
-		return &model.Error{
-			Kind: model.KindConflict, Detail: "it was sent, and may have been done", Remedy: "wait for its fate: banyan requests show " + idText(id) + " --wait",
-		}
-	}
-	row := k.Ledger
-	row.Fate, row.Since = model.FateFailed, model.TimeOf(l.now())
-	row.Problem = problemBytes(&model.Error{Kind: model.KindCanceled, Detail: "cancelled by " + who.Chain.String() + ", and not done"})
-	return l.put(ctx, row, l.endRows(&row)...)
 }

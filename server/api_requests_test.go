@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"strings"
 	"testing"
 	"time"
@@ -14,12 +13,12 @@ import (
 // TestPagesOfRequests: whoever goes through the open requests page by page sees each that stays open, though the last one of a page ends before the next is read.
 func TestPagesOfRequests(t *testing.T) {
 	n := startNode(t)
-	asks, as := newAPI(n.Node), context.WithValue(t.Context(), callerKey{}, Caller{Principal: n.admin()})
+	asks, as := n.Node.api, withCaller(t.Context(), Caller{Principal: n.admin()})
 	put := func(number byte, fate model.Fate) {
 		q := Request{Op: OpCall, ID: store.RequestID{number}, Path: model.MustPath("/devices/none"), Name: "reset", Until: model.TimeOf(time.Now().Add(time.Hour))}
-		row := n.ledger.rowOf(n.admin(), &q, store.RolePassed, fate)
+		row := n.router.ledger.rowOf(n.admin(), &q, store.RolePassed, fate)
 		row.Made = 1000 - model.Time(number/2) // two are made at once
-		if err := n.ledger.put(t.Context(), row); err != nil {
+		if err := n.router.ledger.put(t.Context(), row); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
@@ -22,7 +21,7 @@ func (a *api) Search(ctx context.Context, q *apiv1.SearchRequest) (*apiv1.Search
 		return nil, err
 	}
 	found := s.run(ctx, timeout)
-	out := &apiv1.SearchResponse{Events: filter.messages(found.events), MoreMissing: found.more, Damaged: uint32(found.damaged)}
+	out := &apiv1.SearchResponse{Events: eventMessages(filter, found.events), MoreMissing: found.more, Damaged: uint32(found.damaged)}
 	for i, e := range found.events {
 		if e.Key == 0 {
 			out.Events[i].Key = ""
@@ -48,7 +47,7 @@ func (a *api) search(ctx context.Context, q *apiv1.SearchRequest) (*search, *eve
 	if err != nil {
 		return nil, nil, 0, err
 	}
-	log, err := a.node.logNamed(q.GetLog())
+	log, err := a.node.Logs.logNamed(q.GetLog())
 	if err != nil {
 		return nil, nil, 0, err
 	}
@@ -56,11 +55,11 @@ func (a *api) search(ctx context.Context, q *apiv1.SearchRequest) (*search, *eve
 	if err != nil {
 		return nil, nil, 0, err
 	}
-	decider := a.router.policies.Decider()
+	decider := a.router.Decider()
 	s := &search{
-		node: a.node, log: log, below: filter.below, called: filter.below, source: filter.source, name: filter.name, text: q.GetFilter().GetText(), where: q.GetFilter().GetWhere(), namesPath: filter.where.NamesPath(),
-		principal: &linkv1.Principal{Person: who.Chain.Person.Name, Node: a.node.cfg.Name},
-		reading:   a.turnsOf(who),
+		node: a.node.Searcher, log: log, below: filter.below, called: filter.below, source: filter.source, name: filter.name, text: q.GetFilter().GetText(), where: q.GetFilter().GetWhere(), namesPath: filter.where.NamesPath(),
+		principal: &linkv1.Principal{Person: who.Chain.Person.Name, Node: a.node.Name},
+		reading:   a.node.Searcher.turnsOf(who),
 		shows:     func(c *tree.Context) bool { return sees(decider, who, c) },
 		reaches:   func(path model.Path) bool { return decider.MayMatchBelow(who, path) },
 		sight: func(below model.Path) eventSight {
@@ -71,23 +70,6 @@ func (a *api) search(ctx context.Context, q *apiv1.SearchRequest) (*search, *eve
 	}
 	s.EventSearch, err = a.searched(q, log, filter)
 	return s, filter, timeout, err
-}
-
-// searcherLink is a link over which somebody searches. People at other nodes are not told apart: any number of names may come from there.
-type searcherLink string
-
-// turnsOf are what somebody waits for before they may go through the logs: for others, and for themselves. Whoever asks over a link takes no turns of this node's people.
-func (a *api) turnsOf(who access.Principal) turns {
-	var key any = who.Chain.Person.Name
-	if who.Link != "" {
-		key = searcherLink(who.Link)
-	}
-	own, _ := a.searchers.LoadOrStore(key, make(chan struct{}, mostOfPerson))
-	all := turns{own.(chan struct{})} //nolint:forcetypeassert // there is nothing else in it
-	if who.Link == "" {
-		all = append(all, a.searching)
-	}
-	return all
 }
 
 // searched reads between which times and places events are looked for, and how many.
@@ -154,18 +136,4 @@ func parseSearchCursor(text string) (c searchCursor, err error) {
 		return c, wrong
 	}
 	return searchCursor{model.EventPlace{Committed: model.Time(committed), EventSource: model.EventSource{Origin: node, Epoch: position.Epoch}, Number: position.Number}, model.Time(from), model.Time(until)}, nil
-}
-
-// reasons are what a node that is missing is told with.
-var reasons = map[linkv1.SearchOutcome]string{
-	linkv1.SearchOutcome_SEARCH_OUTCOME_DOWN: "down", linkv1.SearchOutcome_SEARCH_OUTCOME_TIMEOUT: "timeout",
-	linkv1.SearchOutcome_SEARCH_OUTCOME_VERSION: "version",
-}
-
-func (m *missingNode) message() *apiv1.MissingNode {
-	reason := reasons[m.outcome]
-	if reason == "" {
-		reason = "refused"
-	}
-	return &apiv1.MissingNode{Id: m.Node.String(), Name: m.Name, Path: m.path.String(), Reason: reason, Known: m.known.String()}
 }

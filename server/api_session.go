@@ -13,11 +13,11 @@ import (
 
 // Login opens a session.
 func (a *api) Login(ctx context.Context, q *apiv1.LoginRequest) (*apiv1.LoginResponse, error) {
-	token, expires, err := a.node.sessions.login(ctx, q.GetName(), q.GetPassword(), callerOf(ctx).address)
+	token, expires, err := a.node.Auth.sessions.login(ctx, q.GetName(), q.GetPassword(), callerOf(ctx).address)
 	if err != nil {
 		return nil, err
 	}
-	if err := a.node.letIn(ctx); err != nil {
+	if err := a.letIn(ctx); err != nil {
 		return nil, err
 	}
 	return &apiv1.LoginResponse{Token: token, Expires: expires.String()}, nil
@@ -37,9 +37,9 @@ func (a *api) Logout(ctx context.Context, q *apiv1.LogoutRequest) (*apiv1.Logout
 		return nil, model.Errorf(model.KindUnsupported, "this is a token of a program: remove its context to end it")
 	}
 	if caller.Principal.Scope != nil {
-		return nil, model.Errorf(model.KindDenied, "denied by %s: a token with a scope ends no sessions", a.node.cfg.Name)
+		return nil, model.Errorf(model.KindDenied, "denied by %s: a token with a scope ends no sessions", a.node.Name)
 	}
-	ended := a.node.sessions.endWhere(meant)
+	ended := a.node.Auth.sessions.endWhere(meant)
 	if ended == 0 && q.GetSession() != "" {
 		return nil, noSession()
 	}
@@ -52,7 +52,7 @@ func (a *api) Logout(ctx context.Context, q *apiv1.LogoutRequest) (*apiv1.Logout
 	// They have ended whether or not that can be written down.
 	wait, cancel := context.WithTimeout(context.WithoutCancel(ctx), auditWait)
 	defer cancel()
-	if err := a.node.audit.write(wait, store.Audit{Who: auditText(name), From: auditText(caller.From), Operation: "logout", What: auditText(what), Outcome: outcomeDone}); err != nil {
+	if err := a.node.Audit.write(wait, store.Audit{Who: auditText(name), From: auditText(caller.From), Operation: "logout", What: auditText(what), Outcome: outcomeDone}); err != nil {
 		a.log.Warn("a logout could not be recorded", "user", name, "error", err)
 	}
 	return &apiv1.LogoutResponse{Ended: int64(ended)}, nil
@@ -69,17 +69,17 @@ func (a *api) Who(ctx context.Context, q *apiv1.WhoRequest) (*apiv1.WhoResponse,
 	for _, r := range caller.Principal.Scope.Rules() {
 		out.Scope = append(out.Scope, r.Pattern.String()+" "+r.Right.String())
 	}
-	user, enabled := enabledUser(a.node.tree, person.Name)
+	user, enabled := enabledUser(a.node.Tree, person.Name)
 	if !enabled {
 		return out, nil
 	}
 	if q.GetAddress() != "" {
 		var err error
-		if out.Explanation, err = a.node.explainSelf(ctx, caller.Principal, q.GetAddress(), q.GetRight()); err != nil {
+		if out.Explanation, err = a.router.explainSelf(ctx, caller.Principal, q.GetAddress(), q.GetRight()); err != nil {
 			return nil, err
 		}
 	}
-	rules, err := policyRules(a.node.policies, &user)
+	rules, err := policyRules(a.node.Auth.policies, &user)
 	for _, r := range rules {
 		out.Rules = append(out.Rules, r.Pattern.String()+" "+r.Right.String())
 	}
@@ -90,7 +90,7 @@ func (a *api) Who(ctx context.Context, q *apiv1.WhoRequest) (*apiv1.WhoResponse,
 func (a *api) sessionsOf(caller *Caller) []*apiv1.Session {
 	var out []*apiv1.Session
 	name := caller.Principal.Chain.Person.Name
-	for _, p := range append(a.node.sessions.present(name), a.node.tokens.present(name)...) {
+	for _, p := range append(a.node.Auth.sessions.present(name), a.node.Auth.tokens.present(name)...) {
 		current := caller.session != nil && p.id == caller.session.id || caller.token != nil && p.id == caller.token.path.Base()
 		if caller.Principal.Scope != nil && !current {
 			continue
@@ -110,13 +110,13 @@ func (a *api) sessionsOf(caller *Caller) []*apiv1.Session {
 // see it.
 func (a *api) Info(ctx context.Context, _ *apiv1.InfoRequest) (*apiv1.InfoResponse, error) {
 	n := a.node
-	out := &apiv1.InfoResponse{Name: n.cfg.Name, Id: n.ID().String()}
+	out := &apiv1.InfoResponse{Name: a.node.Name, Id: n.ID.String()}
 	who := callerOf(ctx).Principal
 	if !a.router.decide(who, access.Entity{Path: systemPath, Kind: KindNode}, model.RightView, false).Allowed {
 		return out, nil
 	}
-	contexts, _ := n.tree.Count()
-	out.Version, out.Epoch, out.Started = n.cfg.Version, n.store.Epoch().String(), model.TimeOf(n.started).String()
+	contexts, _ := a.node.Tree.Count()
+	out.Version, out.Epoch, out.Started = a.node.Version, n.Store.Epoch().String(), model.TimeOf(n.Started).String()
 	out.Contexts, out.ProcessId = int64(contexts), int64(os.Getpid())
 	return out, nil
 }

@@ -25,7 +25,7 @@ func (a *api) enterStream(ctx context.Context) (within context.Context, leave fu
 		return ctx, nil, model.Errorf(model.KindExhausted, "%d streams are open, no more are allowed", maxStreams)
 	}
 	caller := callerOf(ctx)
-	if err := a.node.limits.admitStream(&caller); err != nil {
+	if err := a.node.Auth.limits.admitStream(&caller); err != nil {
 		a.streams.Add(-1)
 		return ctx, nil, err
 	}
@@ -35,7 +35,7 @@ func (a *api) enterStream(ctx context.Context) (within context.Context, leave fu
 	return within, func() {
 		end(nil)
 		guard.Wait()
-		a.node.limits.leaveStream(&caller)
+		a.node.Auth.limits.leaveStream(&caller)
 		a.streams.Add(-1)
 	}, nil
 }

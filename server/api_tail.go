@@ -26,7 +26,7 @@ func (a *api) tail(ctx context.Context, q *apiv1.TailRequest, send func(*apiv1.T
 		return err
 	}
 	defer leave()
-	log, err := a.node.logNamed(q.GetLog())
+	log, err := a.node.Logs.logNamed(q.GetLog())
 	if err != nil {
 		return err
 	}
@@ -34,24 +34,24 @@ func (a *api) tail(ctx context.Context, q *apiv1.TailRequest, send func(*apiv1.T
 	if err != nil {
 		return err
 	}
-	first, after, err := filter.tailBegins(ctx, log, q)
+	first, after, err := a.tailBegins(ctx, filter, log, q)
 	if err == nil {
 		err = send(first) // also without events: it has begun
 	}
 	if err != nil {
 		return err
 	}
-	contexts := newAwaited(a.node)
+	contexts := newAwaited(a.node.Env)
 	for behind := q.GetAfter() != ""; ; { // then all of the log may have to be gone through
 		came := log.came.next()
 		filter.seen = nil // rights may have changed
-		page, again, err := filter.readOn(ctx, log, contexts, after, behind)
+		page, again, err := a.readOn(ctx, filter, log, contexts, after, behind)
 		if err != nil {
 			return err
 		}
 		after = max(after, page.Reached)
 		if len(page.Events) > 0 {
-			if err := send(filter.tailed(page.Events)); err != nil {
+			if err := send(tailed(filter, page.Events)); err != nil {
 				return err
 			}
 		}
@@ -67,7 +67,7 @@ func (a *api) tail(ctx context.Context, q *apiv1.TailRequest, send func(*apiv1.T
 }
 
 // readOn reads what came behind an event, up to the first one whose context may still come. Then again says when to look whether it has.
-func (f *eventFilter) readOn(ctx context.Context, log *events, contexts *awaited, after model.EventKey, behind bool) (page *store.EventPage, again <-chan time.Time, err error) {
+func (a *api) readOn(ctx context.Context, f *eventFilter, log *events, contexts *awaited, after model.EventKey, behind bool) (page *store.EventPage, again <-chan time.Time, err error) {
 	held := model.EventKey(0)
 	q := f.query()
 	q.After, q.Limit = after, usuallyRead
@@ -82,7 +82,7 @@ func (f *eventFilter) readOn(ctx context.Context, log *events, contexts *awaited
 		}
 		return path != ""
 	}
-	page, err = f.page(ctx, log, q, behind)
+	page, err = a.tailPage(ctx, f, log, q, behind)
 	if err == nil && held > 0 {
 		page.Reached, page.Full, again = min(page.Reached, held-1), false, time.After(lookAgain)
 	}
@@ -90,7 +90,7 @@ func (f *eventFilter) readOn(ctx context.Context, log *events, contexts *awaited
 }
 
 // tailBegins is what is told first, and the event behind which the rest is.
-func (f *eventFilter) tailBegins(ctx context.Context, log *events, q *apiv1.TailRequest) (first *apiv1.TailResponse, after model.EventKey, err error) {
+func (a *api) tailBegins(ctx context.Context, f *eventFilter, log *events, q *apiv1.TailRequest) (first *apiv1.TailResponse, after model.EventKey, err error) {
 	count := int(q.GetLast())
 	if count > mostRead {
 		return nil, 0, model.Errorf(model.KindInvalid, "the last %d: at most %d are told first", count, mostRead)
@@ -106,20 +106,20 @@ func (f *eventFilter) tailBegins(ctx context.Context, log *events, q *apiv1.Tail
 		}
 		count = 0 // the log was brought back from a backup, and goes on from here
 	}
-	first, err = f.newest(ctx, log, after, count)
+	first, err = a.newest(ctx, f, log, after, count)
 	return first, after, err
 }
 
-// page reads events when it is the caller's turn, or at once where only few can have come.
-func (f *eventFilter) page(ctx context.Context, log *events, q store.EventQuery, many bool) (*store.EventPage, error) {
+// tailPage reads events when it is the caller's turn, or at once where only few can have come.
+func (a *api) tailPage(ctx context.Context, f *eventFilter, log *events, q store.EventQuery, many bool) (*store.EventPage, error) {
 	if many {
-		return f.api.page(ctx, f.who, log, q)
+		return a.page(ctx, f.who, log, q)
 	}
 	return log.kept.Read(ctx, q)
 }
 
 // newest are so many of the newest events, up to one, or fewer where they are long or take long to be found. Exactly when that came is not for who may not see it: where there is none to tell, the cursor lies shortly before it.
-func (f *eventFilter) newest(ctx context.Context, log *events, upTo model.EventKey, count int) (*apiv1.TailResponse, error) {
+func (a *api) newest(ctx context.Context, f *eventFilter, log *events, upTo model.EventKey, count int) (*apiv1.TailResponse, error) {
 	const about = model.Time(time.Millisecond)
 	shortly := model.EventKeyAt(upTo.Time() / about * about)
 	q := f.query()
@@ -127,7 +127,7 @@ func (f *eventFilter) newest(ctx context.Context, log *events, upTo model.EventK
 	if count == 0 {
 		q.After, q.Limit = shortly, 1
 	}
-	page, err := f.page(ctx, log, q, count > 0)
+	page, err := a.tailPage(ctx, f, log, q, count > 0)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +135,7 @@ func (f *eventFilter) newest(ctx context.Context, log *events, upTo model.EventK
 		return &apiv1.TailResponse{Cursor: strconv.FormatInt(int64(shortly), 10)}, nil
 	}
 	slices.Reverse(page.Events)
-	m := f.tailed(page.Events)
+	m := tailed(f, page.Events)
 	if count == 0 {
 		m.Events = nil
 	}
@@ -143,6 +143,6 @@ func (f *eventFilter) newest(ctx context.Context, log *events, upTo model.EventK
 }
 
 // tailed are some events as they are told. The last one is the cursor: how far the log was read, those included that are not for the caller, is not told.
-func (f *eventFilter) tailed(events []model.KeptEvent) *apiv1.TailResponse {
-	return &apiv1.TailResponse{Events: f.messages(events), Cursor: strconv.FormatInt(int64(events[len(events)-1].Key), 10)}
+func tailed(f *eventFilter, events []model.KeptEvent) *apiv1.TailResponse {
+	return &apiv1.TailResponse{Events: eventMessages(f, events), Cursor: strconv.FormatInt(int64(events[len(events)-1].Key), 10)}
 }

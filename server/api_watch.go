@@ -68,7 +68,7 @@ func (w *watch) run(ctx context.Context, to sink) error {
 			w.unlook()
 		}
 	}()
-	changed := w.api.node.pulse.next()
+	changed := w.api.node.Commits.pulse.next()
 	if err := w.resolve(); err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func (w *watch) run(ctx context.Context, to sink) error {
 				return err
 			}
 		case <-changed:
-			changed = w.api.node.pulse.next()
+			changed = w.api.node.Commits.pulse.next()
 			if err := w.resolve(); err != nil {
 				return err
 			}
@@ -135,7 +135,7 @@ func (w *watch) resolve() error {
 		list = append(list, slot)
 	}
 	w.addresses, w.slots, w.told = addresses, slots, make([]model.Reading, len(addresses))
-	w.watcher, w.fresh = w.api.node.tree.Watch(list), true
+	w.watcher, w.fresh = w.api.node.Tree.Watch(list), true
 	return nil
 }
 
@@ -148,7 +148,7 @@ func (w *watch) look(addresses []model.Address) {
 		}
 	}
 	before := w.unlook
-	w.unlook = w.api.node.peers.Look(paths, nil)
+	w.unlook = w.api.node.Peers.Look(paths, nil)
 	if before != nil {
 		before()
 	}
@@ -280,13 +280,13 @@ func (w *watch) samples(to sink) error {
 // now, which is told when its turn comes.
 func (w *watch) reading(at int, u *tree.Update, conflated bool) model.Reading {
 	if conflated {
-		if now, there := w.api.node.tree.Read(w.addresses[at]); there && sameSample(&now.Sample, &u.Sample) {
+		if now, there := w.api.node.Tree.Read(w.addresses[at]); there && sameSample(&now.Sample, &u.Sample) {
 			return now
 		}
 	}
 	r := w.told[at]
 	r.Sample, r.Received, r.Since = u.Sample, u.Received, 0
-	if o, stale := w.api.node.tree.Staleness(r.Path); stale {
+	if o, stale := w.api.node.Tree.Staleness(r.Path); stale {
 		r.Since = o.Since
 		if r.Sample.Quality.Level == model.Good {
 			r.Sample.Quality = model.QualityStale

@@ -165,3 +165,11 @@ func (a *auditor) surplus(ctx context.Context) (uint64, error) {
 
 // trimStep is how many rows are trimmed at least.
 const trimStep = 100
+
+// recordWait bounds how long the end of a request waits to be recorded, after its caller may have gone.
+const recordWait = 2 * time.Second
+
+// Module registers the audit log with a node.
+func (a *auditor) Module() Module {
+	return Module{Name: "audit", Observe: a.observe, Tasks: []Task{{Name: "audit", Run: a.Run}}}
+}

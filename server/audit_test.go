@@ -273,7 +273,7 @@ func TestAuditIsRead(t *testing.T) {
 	}
 	head := answer.Results[2].Value
 	c, _ := n.Tree().Lookup(systemPath)
-	n.publishSelf(&c)
+	n.system.publishSelf(&c)
 	if shown, _ := n.Tree().Read(model.Address{Path: systemPath, Name: "audit_head"}); !shown.Sample.Value.Equal(head) {
 		t.Errorf("the variable is %s, the head %s", shown.Sample.Value, head)
 	}

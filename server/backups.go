@@ -69,7 +69,7 @@ var backupFunctions = []model.Function{{
 
 // backups makes backups of the node: those that are due, and those that somebody asks for. One is made at a time.
 type backups struct {
-	node  *Node
+	node  backupsConfig
 	log   hclog.Logger
 	turn  chan struct{} // capacity 1: full while one is made
 	wake  chan struct{} // capacity 1: settings changed
@@ -102,20 +102,15 @@ const (
 	backupFailed = "failed"
 )
 
-func newBackups(n *Node) *backups {
-	backup.Tidy(n.cfg.Data)
-	return &backups{node: n, log: n.log.Named("backup"), turn: make(chan struct{}, 1), wake: make(chan struct{}, 1), began: n.cfg.Now(), state: backupNone}
-}
-
 // setRecovery is the function set_recovery of /system. Whoever has the key reads all that a backup holds, so that no part of the node is enough: else
 // administer on /system would be the way to everybody's secrets.
 func (b *backups) setRecovery(_ context.Context, who access.Principal, g given) ([]model.Argument, error) {
 	everything := []access.Rule{{Pattern: model.Everything, Right: model.RightAdminister}}
-	if err := b.node.policies.Decider().CanGrant(who, everything); err != nil {
+	if err := b.node.Policies.Decider().CanGrant(who, everything); err != nil {
 		return nil, err
 	}
-	err := backup.SetRecipient(b.node.cfg.Data, g.text("recipient", ""))
-	signal(b.node.measure)
+	err := backup.SetRecipient(b.node.Dir, g.text("recipient", ""))
+	b.node.Changed()
 	return nil, err
 }
 
@@ -123,13 +118,13 @@ func (b *backups) setRecovery(_ context.Context, who access.Principal, g given) 
 func (b *backups) source(recipient string, why purpose) backup.Source {
 	n := b.node
 	s := backup.Source{
-		Node: n.ID(), Name: n.cfg.Name, Dir: n.cfg.Data, Config: n.cfg.source(), Program: n.cfg.Version, Recipient: recipient,
-		Copy: n.store.CopyTo, Now: func() model.Time { return model.TimeOf(n.cfg.Now()) },
+		Node: n.ID, Name: n.Name, Dir: n.Dir, Config: n.File, Program: n.Version, Recipient: recipient,
+		Copy: n.Store.CopyTo, Now: func() model.Time { return model.TimeOf(n.Now()) },
 		LeftOut: func(name string, why error) { b.log.Warn("a profile is not in the backup", "file", name, "error", why) },
 	}
 	if why == forDownloadWithEvents {
 		s.Events = func(ctx context.Context, dir string) error {
-			for _, log := range n.logs {
+			for _, log := range n.Logs.all {
 				if err := log.kept.LinkTo(ctx, filepath.Join(dir, log.of.String()+"s")); err != nil {
 					return err
 				}
@@ -173,13 +168,13 @@ func (b *backups) make(ctx context.Context, file string, why purpose) (backup.Ma
 
 // produce makes a backup, and tells how far it is where people wait for it.
 func (b *backups) produce(ctx context.Context, file string, why purpose) (backup.Manifest, int64, error) {
-	recipient, err := backup.Recipient(b.node.cfg.Data)
+	recipient, err := backup.Recipient(b.node.Dir)
 	if err != nil {
 		return backup.Manifest{}, 0, err
 	}
-	said := b.node.cfg.Now()
+	said := b.node.Now()
 	m, err := backup.Make(ctx, b.source(recipient, why), file, func(p backup.Progress) {
-		if now := b.node.cfg.Now(); why != forConsumers && now.Sub(said) >= backupTellEvery {
+		if now := b.node.Now(); why != forConsumers && now.Sub(said) >= backupTellEvery {
 			said = now
 			b.tell(func() { b.doing = progressText(p) })
 		}
@@ -209,7 +204,7 @@ func (b *backups) tell(change func()) {
 	b.mu.Lock()
 	change()
 	b.mu.Unlock()
-	signal(b.node.measure)
+	b.node.Changed()
 }
 
 // values are the variables of /system that tell of backups.
@@ -227,22 +222,13 @@ func (b *backups) values() map[string]model.Value {
 	if !b.last.IsZero() {
 		values[variableBackupTime], values[variableBackupSize] = model.Instant(model.TimeOf(b.last)), model.Int64(b.size)
 	}
-	recipient, _ := backup.Recipient(b.node.cfg.Data) // a damaged one is told when it is needed
+	recipient, _ := backup.Recipient(b.node.Dir) // a damaged one is told when it is needed
 	values[variableRecipient] = model.String(recipient)
-	if restores := b.node.store.Restores(); len(restores) > 0 {
+	if restores := b.node.Store.Restores(); len(restores) > 0 {
 		newest := restores[len(restores)-1]
 		values[variableRestored], values[variableRestoredBackup] = model.Instant(newest.Time), model.Instant(newest.Backup)
 	}
 	return values
-}
-
-// systemSetting is a setting of the node's own context.
-func (n *Node) systemSetting(name string) model.Value {
-	c, there := n.tree.Lookup(systemPath)
-	if !there {
-		return model.Value{}
-	}
-	return c.SettingNamed(name)
 }
 
 // observe wakes the schedule when its settings may have changed.
@@ -278,3 +264,11 @@ func checkBackupSettings(p *Proposal) error {
 	}
 	return nil
 }
+
+// settingSendEvery is how often backups are made for those who keep them.
+const settingSendEvery = "backup_up_every"
+
+var sendSettings = []model.Setting{{
+	Name: settingSendEvery, Type: model.TypeDuration, Right: model.RightAdminister, Default: model.Duration(10 * time.Minute),
+	Description: "The least time between two backups that are made for consumers to keep, 1s at least. One is made when settings have changed, and once a day.",
+}}

@@ -32,10 +32,10 @@ func (b *backups) run(ctx context.Context) error {
 	for {
 		wait := time.Duration(1<<63 - 1)
 		if due, scheduled := b.due(failed); scheduled {
-			if wait = due.Sub(b.node.cfg.Now()); wait <= 0 {
+			if wait = due.Sub(b.node.Now()); wait <= 0 {
 				failed = time.Time{}
 				if _, err := b.now(ctx, access.Principal{}, nil); err != nil {
-					failed = b.node.cfg.Now()
+					failed = b.node.Now()
 				}
 				if ctx.Err() != nil {
 					return nil
@@ -70,7 +70,7 @@ func (b *backups) due(failed time.Time) (time.Time, bool) {
 	if !last.IsZero() && b.rootSince(model.TimeOf(last)) {
 		due = last
 	}
-	if now := b.node.cfg.Now(); last.After(now) {
+	if now := b.node.Now(); last.After(now) {
 		due = b.began.Add(every) // all were made while the clock was ahead, and do not tell when
 	}
 	if !failed.IsZero() {
@@ -83,9 +83,9 @@ func (b *backups) due(failed time.Time) (time.Time, bool) {
 // Where the clock was set back behind the succession, a backup of now would seem to be older, too, and so would each one after it: none is asked for before
 // the clock is past it again.
 func (b *backups) rootSince(made model.Time) bool {
-	root := b.node.authority
+	root := b.node.Authority
 	succeeded := model.TimeOf(root.Born().Add(time.Second)) // certificates tell whole seconds
-	return root.Successions() > 0 && !root.IsProvisional() && made < succeeded && succeeded <= model.TimeOf(b.node.cfg.Now())
+	return root.Successions() > 0 && !root.IsProvisional() && made < succeeded && succeeded <= model.TimeOf(b.node.Now())
 }
 
 func later(a, b time.Time) time.Time {
@@ -104,8 +104,8 @@ func (b *backups) now(ctx context.Context, _ access.Principal, _ given) ([]model
 			Remedy: "set " + systemPath.String() + ":" + settingBackupDir + ", or take one with `banyan backup --out FILE`",
 		}
 	}
-	backup.Sweep(filepath.Join(dir, b.node.cfg.Name+"-*"+backupSuffix))
-	name := b.node.cfg.Name + "-" + b.node.cfg.Now().UTC().Format(backupStamp) + backupSuffix
+	backup.Sweep(filepath.Join(dir, b.node.Name+"-*"+backupSuffix))
+	name := b.node.Name + "-" + b.node.Now().UTC().Format(backupStamp) + backupSuffix
 	file := filepath.Join(dir, name)
 	m, size, err := b.make(ctx, file, forDirectory)
 	if err != nil {
@@ -144,11 +144,11 @@ func (b *backups) kept() []keptBackup {
 		file := filepath.Join(dir, e.Name())
 		header, err := backup.ReadHeader(file)
 		info, failed := e.Info()
-		if err == nil && failed == nil && header.Node == b.node.ID() {
+		if err == nil && failed == nil && header.Node == b.node.ID {
 			kept = append(kept, keptBackup{file, header.Made, info.Size()})
 		}
 	}
-	now := model.TimeOf(b.node.cfg.Now())
+	now := model.TimeOf(b.node.Now())
 	slices.SortFunc(kept, func(x, y keptBackup) int {
 		if ahead := x.made > now; ahead != (y.made > now) { // made before the clock was set back, and so older than all since
 			if ahead {

@@ -21,14 +21,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// settingSendEvery is how often backups are made for those who keep them.
-const settingSendEvery = "backup_up_every"
-
-var sendSettings = []model.Setting{{
-	Name: settingSendEvery, Type: model.TypeDuration, Right: model.RightAdminister, Default: model.Duration(10 * time.Minute),
-	Description: "The least time between two backups that are made for consumers to keep, 1s at least. One is made when settings have changed, and once a day.",
-}}
-
 const (
 	// sendAnew is after how long a backup is made though nothing has changed: the audit log has gone on.
 	sendAnew = 24 * time.Hour
@@ -60,7 +52,7 @@ var _ peering.BackupSource = (*sent)(nil)
 
 func newSent(b *backups, l *links) *sent {
 	return &sent{
-		backups: b, links: l, log: b.log, file: filepath.Join(b.node.cfg.Data, "outgoing"+backupSuffix), wake: make(chan struct{}, 1),
+		backups: b, links: l, log: b.log, file: filepath.Join(b.node.Dir, "outgoing"+backupSuffix), wake: make(chan struct{}, 1),
 		kept: map[string]model.Time{}, problem: map[string]string{}, unmade: map[string]string{},
 	}
 }
@@ -143,37 +135,37 @@ func (s *sent) tellUnmade(to []string, err error) {
 
 // receivers are the links whose consumers are to keep backups, and may be reached.
 func (s *sent) receivers() []string {
-	var links []string
+	var names []string
 	for _, c := range directlyBelow(s.links.tree, linksPath) {
 		if c.Schema.Kind != KindLink || roleOf(&c) != pki.RoleProvider || !c.SettingNamed(settingBackupUp).Bool() {
 			continue
 		}
 		status, there := s.links.hub.Status(c.Path.Base())
 		if there && (status.State == peering.StateUp || status.State == peering.StateStalled) {
-			links = append(links, c.Path.Base())
+			names = append(names, c.Path.Base())
 		}
 	}
-	return links
+	return names
 }
 
 // due reports whether there is more to keep than the newest backup has.
 func (s *sent) due() bool {
-	recipient, err := backup.Recipient(s.backups.node.cfg.Data)
+	recipient, err := backup.Recipient(s.backups.node.Dir)
 	if err != nil || recipient == "" {
 		return false
 	}
 	s.mu.Lock()
 	made, header, failed := s.sum != nil, s.header, s.failed
 	s.mu.Unlock()
-	if !failed.IsZero() && s.backups.node.cfg.Now().Sub(failed) < s.every() {
+	if !failed.IsZero() && s.backups.node.Now().Sub(failed) < s.every() {
 		return false // a full disk is not filled with tries
 	}
-	age := s.backups.node.cfg.Now().Sub(header.Made.Std())
+	age := s.backups.node.Now().Sub(header.Made.Std())
 	switch {
 	case !made, header.Recipient != recipient, age < 0, age > sendAnew, s.backups.rootSince(header.Made):
 		return true
 	}
-	return age >= s.every() && s.backups.node.store.LastChange() != header.Change
+	return age >= s.every() && s.backups.node.Store.LastChange() != header.Change
 }
 
 func (s *sent) make(ctx context.Context) error {
@@ -181,7 +173,7 @@ func (s *sent) make(ctx context.Context) error {
 	s.mu.Lock()
 	s.failed = time.Time{}
 	if err != nil {
-		s.failed = s.backups.node.cfg.Now()
+		s.failed = s.backups.node.Now()
 	}
 	s.mu.Unlock()
 	if err != nil {
@@ -211,7 +203,7 @@ func (s *sent) load() error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if header.Node != s.backups.node.ID() {
+	if header.Node != s.backups.node.ID {
 		return model.Errorf(model.KindCorrupt, "it is of another node")
 	}
 	s.header, s.sum, s.size = header, sum.Sum(nil), size

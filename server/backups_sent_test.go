@@ -21,11 +21,11 @@ func TestBackupForConsumersFails(t *testing.T) {
 	}
 	berlin.set("/devices/d0", "seed", model.Int64(4711))
 	berlin.waits("/links/hq:sent_backup_problem", func(v string) bool { return strings.HasPrefix(v, "none could be made: ") })
-	if f := worst(t, berlin.sentFound(administrator), "backup"); f.State != doctor.Warning || !strings.Contains(f.Detail, "hq keeps only the backup of 20") {
+	if f := worst(t, berlin.system.sentFound(administrator), "backup"); f.State != doctor.Warning || !strings.Contains(f.Detail, "hq keeps only the backup of 20") {
 		t.Errorf("%+v", f)
 	}
 	berlin.set("/links/hq", settingBackupUp, model.Bool(false))
-	if found := berlin.sentFound(administrator); len(found) > 0 {
+	if found := berlin.system.sentFound(administrator); len(found) > 0 {
 		t.Errorf("when nobody wants a backup there: %v", found)
 	}
 	berlin.set("/links/hq", settingBackupUp, model.Bool(true))
@@ -34,7 +34,7 @@ func TestBackupForConsumersFails(t *testing.T) {
 	}
 	keeps(hq, berlin)
 	berlin.waits("/links/hq:sent_backup_problem", is(" good"))
-	if found := berlin.sentFound(administrator); len(found) > 0 {
+	if found := berlin.system.sentFound(administrator); len(found) > 0 {
 		t.Errorf("when all is well: %v", found)
 	}
 }

@@ -238,7 +238,7 @@ func TestBackupWithEvents(t *testing.T) {
 	happens := func(n *linkedNode, text string) {
 		t.Helper()
 		at, _ := n.tree.Lookup(systemPath)
-		for _, log := range n.logs {
+		for _, log := range n.logs.all {
 			if _, err := log.add(t.Context(), at.ID, []model.Event{{Name: "told", Severity: model.SeverityError, Message: text}}, nil); err != nil {
 				t.Fatal(err)
 			}

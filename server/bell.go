@@ -26,3 +26,10 @@ func (b *bell) ring() {
 		b.rung = nil
 	}
 }
+
+func signal(wake chan struct{}) {
+	select {
+	case wake <- struct{}{}:
+	default:
+	}
+}

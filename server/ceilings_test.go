@@ -54,7 +54,7 @@ func TestCeilings(t *testing.T) {
 	if have, _ := n.Tree().Count(); have > 100 {
 		t.Errorf("there are %d contexts", have)
 	}
-	if f := worst(t, n.examine(t.Context(), n.admin()), "limits"); f.State != doctor.Failed || f.Remedy == "" {
+	if f := worst(t, n.system.examine(t.Context(), n.admin()), "limits"); f.State != doctor.Failed || f.Remedy == "" {
 		t.Errorf("%+v", f)
 	}
 }
@@ -89,7 +89,7 @@ func TestConnectionsAreCounted(t *testing.T) {
 			t.Fatal(status, said)
 		}
 	}
-	if f := worst(t, n.ceilingsFound(), "limits"); f.State != doctor.Failed || !strings.Contains(f.Detail, "10 connections") {
+	if f := worst(t, n.system.ceilingsFound(), "limits"); f.State != doctor.Failed || !strings.Contains(f.Detail, "10 connections") {
 		t.Errorf("%+v", f)
 	}
 	if status, said := ask(n.client); status != http.StatusTooManyRequests || !strings.Contains(said, "10 connections are open") || n.doors[DoorAPI].Stats().Full == 0 {

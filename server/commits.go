@@ -9,6 +9,8 @@ import (
 	"banyan/model"
 	"banyan/store"
 	"banyan/tree"
+
+	"github.com/prometheus/client_golang/prometheus"
 )
 
 // committer is what commits need of package failover.
@@ -25,13 +27,39 @@ type Commits struct {
 	pulse   *pulse
 	now     func() time.Time
 	done    atomic.Int64
-	counts  *counts
+	took    prometheus.Histogram
+	refused *prometheus.CounterVec     // by kind of error
 	room    func([]store.Change) error // refuses what is too much
 	witness func([]store.Change)       // is told what was done
 
 	mu        sync.Mutex // one at a time tells the observers
 	seen      uint64     // change number up to which they were told
 	observers []Observer
+}
+
+// CommitsConfig is what Commits are made of.
+type CommitsConfig struct {
+	To    committer
+	Store *store.Store
+	Tree  *tree.Tree
+	Now   func() time.Time
+	// Admit refuses a commit that would exceed a resource limit.
+	Admit func([]store.Change) error
+	// Committed is called with the changes of each confirmed commit.
+	Committed func([]store.Change)
+}
+
+// NewCommits makes the write path of a node.
+func NewCommits(cfg CommitsConfig) *Commits {
+	return &Commits{
+		to: cfg.To, store: cfg.Store, tree: cfg.Tree, pulse: newPulse(cfg.Tree), now: cfg.Now, room: cfg.Admit, witness: cfg.Committed,
+		took: prometheus.NewHistogram(prometheus.HistogramOpts{
+			Namespace: "banyan", Name: "commit_duration_seconds", Help: "From handing a commit in to its confirmation, waiting for others included.", Buckets: commitBuckets,
+		}),
+		refused: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Namespace: "banyan", Name: "commits_refused_total", Help: "Commits that were not confirmed, by the kind of the error.",
+		}, []string{"kind"}),
+	}
 }
 
 // Observer is told of own contexts that came, changed or went. It must be quick and must not commit: a mark and a wake is what it does.
@@ -50,7 +78,7 @@ func (c *Commits) Do(ctx context.Context, commit store.Commit) (store.Result, er
 	}
 	began := time.Now()
 	result, err := c.to.Submit(ctx, commit)
-	c.counts.commit(time.Since(began), err)
+	c.count(time.Since(began), err)
 	if err != nil {
 		return result, err
 	}

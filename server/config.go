@@ -182,3 +182,6 @@ func (c *Config) validate() error {
 	}
 	return c.File.validate()
 }
+
+// rootDue is how early people want to know that the node's root ends; leaves renew themselves at two thirds of their life.
+const rootDue = 180 * 24 * time.Hour

@@ -70,10 +70,10 @@ type countAnswer struct {
 
 // run counts, and answers when the time is over at the latest. While others count theirs, this node counts its own; what nobody has counted is counted from copies then.
 func (c *census) run(ctx context.Context, timeout time.Duration) countAnswer {
-	self, began := c.node.ID(), time.Now()
+	self, began := c.node.ID, time.Now()
 	asking, cancel := context.WithTimeout(ctx, timeout*7/10)
 	defer cancel()
-	mounts := c.node.peers.Search(c.search)
+	mounts := c.node.remote.Search(c.search)
 	parts := make([]countedPart, len(mounts))
 	var work sync.WaitGroup
 	for i, m := range mounts {

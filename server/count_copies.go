@@ -94,7 +94,7 @@ func (l *leftover) count(ctx context.Context, all *tally) (looked bool, err erro
 
 // shareOf is what is left of a source. Mostly all who could know of it say the same, and nothing has to be looked at.
 func (l *leftover) shareOf(of model.EventSource) share {
-	if s, known := l.shares[of]; known || of.Origin == l.node.ID() {
+	if s, known := l.shares[of]; known || of.Origin == l.node.ID {
 		return s
 	}
 	least, most, counted, apart := uint64(store.AllNumbers), uint64(0), false, false
@@ -153,7 +153,7 @@ func (l *leftover) sources(own, copies bool) map[model.EventSource]uint64 {
 		}
 	}
 	for of, first := range l.have {
-		if isOwn := of.Origin == l.node.ID(); isOwn && own || !isOwn && copies {
+		if isOwn := of.Origin == l.node.ID; isOwn && own || !isOwn && copies {
 			add(of, first)
 		}
 	}

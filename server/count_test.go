@@ -52,7 +52,7 @@ func (p *plumbing) compareCount(q inquiry, away []*linkedNode) {
 		}
 		want[countWays[count.GetBy()](p, q.who, d)[0]+" "+at]++
 	}
-	answer, err := p.hq.api.Count(context.WithValue(p.Context(), callerKey{}, Caller{Principal: principal(q.who, "hq")}), count)
+	answer, err := p.hq.api.Count(withCaller(p.Context(), Caller{Principal: principal(q.who, "hq")}), count)
 	if err != nil {
 		p.Fatal(err)
 	}
@@ -164,10 +164,10 @@ func TestTallyIsBounded(t *testing.T) {
 func TestCountIsWholeOrNothing(t *testing.T) {
 	n := makeNode(t, "berlin")
 	system, _ := n.tree.Lookup(systemPath)
-	if _, err := n.logs[model.LogEvent].add(t.Context(), system.ID, slices.Repeat([]model.Event{{Name: "drip", Severity: model.SeverityInfo}}, 5000), nil); err != nil {
+	if _, err := n.logs.all[model.LogEvent].add(t.Context(), system.ID, slices.Repeat([]model.Event{{Name: "drip", Severity: model.SeverityInfo}}, 5000), nil); err != nil {
 		t.Fatal(err)
 	}
-	s, _, _, err := n.api.search(context.WithValue(t.Context(), callerKey{}, Caller{Principal: administrator}), &apiv1.SearchRequest{})
+	s, _, _, err := n.api.search(withCaller(t.Context(), Caller{Principal: administrator}), &apiv1.SearchRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}

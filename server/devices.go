@@ -11,6 +11,7 @@ import (
 	"banyan/access"
 	"banyan/devices"
 	"banyan/model"
+	"banyan/profiles"
 	"banyan/store"
 	"banyan/tree"
 
@@ -20,15 +21,17 @@ import (
 // deviceHub is the controller of devices: it keeps what runs the same as what the tree says is set, and gives each device the place where it
 // publishes.
 type deviceHub struct {
-	tree    *tree.Tree
-	store   *store.Store
-	commits *Commits
-	manager *devices.Manager
-	drivers []devices.Driver
-	events  eventLog        // nil where no events are kept
-	kinds   map[string]bool // of devices
-	all     Kinds           // of the node
-	log     hclog.Logger
+	tree     *tree.Tree
+	store    *store.Store
+	commits  *Commits
+	manager  *devices.Manager
+	drivers  []devices.Driver
+	events   eventLog        // nil where no events are kept
+	kinds    map[string]bool // of devices
+	all      Kinds           // of the node
+	log      hclog.Logger
+	router   *Router
+	profiles *profiles.Registry
 
 	discovery discovery
 
@@ -46,27 +49,32 @@ type deviceHub struct {
 	schemas map[*model.Schema]*model.Schema // of children, encoded
 }
 
-func newDeviceHub(drivers []devices.Driver, t *tree.Tree, s *store.Store, c *Commits, log hclog.Logger) (*deviceHub, error) {
+// deviceHubConfig is what the hub is made of.
+type deviceHubConfig struct {
+	Env
+	Router   *Router
+	Drivers  []devices.Driver
+	Profiles *profiles.Registry
+	Events   eventLog
+}
+
+// newDeviceHub makes the module. Devices start when it runs.
+func newDeviceHub(cfg deviceHubConfig) (*deviceHub, error) {
 	h := &deviceHub{
-		tree: t, store: s, commits: c, log: log, drivers: drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{},
+		tree: cfg.Tree, store: cfg.Store, commits: cfg.Commits, all: cfg.Kinds, log: cfg.Log.Named("devices"),
+		router: cfg.Router, profiles: cfg.Profiles, events: cfg.Events, drivers: cfg.Drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{},
 		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{},
 		places: map[model.ContextID]*place{}, broods: map[model.ContextID]*brood{}, schemas: map[*model.Schema]*model.Schema{},
 	}
 	var err error
-	h.manager, err = devices.New(devices.Config{Drivers: drivers, Sink: h.sink, Log: log})
-	return h, err
-}
-
-// addKinds makes each driver's kind one of the node's.
-func (h *deviceHub) addKinds(kinds Kinds) error {
-	h.all = kinds
+	h.manager, err = devices.New(devices.Config{Drivers: cfg.Drivers, Sink: h.sink, Log: h.log})
+	if err != nil {
+		return nil, err
+	}
 	for _, schema := range h.manager.Schemas() {
 		h.kinds[schema.Kind] = true
-		if err := kinds.Add(*schema, Kind{Controller: h, Whole: true}); err != nil {
-			return err
-		}
 	}
-	return nil
+	return h, nil
 }
 
 // Run runs devices until ctx ends.
@@ -308,4 +316,16 @@ func (h *deviceHub) Call(
 func (h *deviceHub) Write(ctx context.Context, at *tree.Context, variable string, value model.Value) error {
 	h.reconcile(ctx)
 	return h.manager.Write(ctx, at.ID, variable, value)
+}
+
+// profilesChanged starts the devices anew that have one of these profiles, and those that choose one by themselves.
+func (h *deviceHub) profilesChanged(names []string) {
+	h.log.Info("profiles were changed", "profiles", names)
+	h.manager.Renew(func(kind string, settings devices.Settings) bool {
+		if h.all[kind].Schema.SettingIndex(devices.SettingProfile) < 0 {
+			return false
+		}
+		profile := settings[devices.SettingProfile].Text()
+		return profile == "" || slices.Contains(names, profile)
+	})
 }

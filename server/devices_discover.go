@@ -86,7 +86,7 @@ type wish struct {
 
 // discover runs a discovery and answers what was found.
 func (k *devicesKeeper) discover(ctx context.Context, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
-	w, err := k.node.devices.wish(arguments)
+	w, err := k.hub.wish(arguments)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +97,7 @@ func (k *devicesKeeper) discover(ctx context.Context, arguments []model.Argument
 	defer end()
 	asking, stop := context.WithDeadline(asking, discoverUntil(ctx, time.Now()))
 	defer stop()
-	hub := k.node.devices
+	hub := k.hub
 	now := model.TimeOf(time.Now())
 	show := func(state string, done, found int) {
 		hub.publish(variableDiscoveryState, model.String(state), model.Instant(now),
@@ -250,8 +250,8 @@ func (h *deviceHub) hints(drivers []devices.Discoverer, texts map[string]string)
 // knownAddresses are the devices by their kind and the addresses that stand in their settings. The root stands for those that who asks may not see.
 func (k *devicesKeeper) knownAddresses(by access.Principal) map[string]model.Path {
 	known := map[string]model.Path{}
-	k.node.tree.Walk(devicesPath, nil, func(c *tree.Context) bool {
-		if !own(c) || !k.node.devices.kinds[c.Schema.Kind] {
+	k.hub.tree.Walk(devicesPath, nil, func(c *tree.Context) bool {
+		if !own(c) || !k.hub.kinds[c.Schema.Kind] {
 			return true
 		}
 		for _, v := range c.Settings {
@@ -260,7 +260,7 @@ func (k *devicesKeeper) knownAddresses(by access.Principal) map[string]model.Pat
 				continue
 			}
 			name := c.Schema.Kind + " " + at.String()
-			if k.node.seen(by, c) {
+			if k.hub.router.Sees(by, c) {
 				known[name] = c.Path
 			} else if _, there := known[name]; !there {
 				known[name] = model.Root
@@ -315,7 +315,7 @@ func (k *devicesKeeper) sightings(ctx context.Context, w *wish, found []devices.
 		}
 		table.Rows = append(table.Rows, []model.Value{
 			model.String(s.At.String()), model.String(s.Kind), model.String(s.Profile), model.String(s.Name), model.String(s.Description),
-			model.String(k.node.devices.shownSettings(s)), device, model.String(problem),
+			model.String(k.hub.shownSettings(s)), device, model.String(problem),
 		})
 	}
 	if v := model.TableValue(table); table.Validate() == nil {
@@ -356,10 +356,10 @@ func (k *devicesKeeper) create(ctx context.Context, w *wish, s *devices.Sighting
 		if q.Path, err = w.under.Child(namer.Segment(name)); err != nil {
 			return q.Path, err
 		}
-		if _, taken := k.node.tree.Lookup(q.Path); taken {
+		if _, taken := k.hub.tree.Lookup(q.Path); taken {
 			continue
 		}
-		if _, err = k.node.router.Execute(ctx, by, q); model.KindOf(err) != model.KindExists {
+		if _, err = k.hub.router.Execute(ctx, by, q); model.KindOf(err) != model.KindExists {
 			return q.Path, err
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"banyan/devices"
@@ -103,25 +102,8 @@ func (n *Node) openProfiles(context.Context) error {
 	})
 	if err == nil && n.cfg.Drivers == nil {
 		n.cfg.Drivers = Drivers(DriverEnv{
-			Profiles: n.profiles, Dir: n.cfg.Data, Certificate: n.ownCertificate, Log: n.log.Named("devices"),
+			Profiles: n.profiles, Dir: n.cfg.Data, Certificate: n.certificate, Log: n.log.Named("devices"),
 		})
 	}
 	return err
-}
-
-// watchProfiles starts devices anew whose profile was changed, until ctx ends.
-func (n *Node) watchProfiles(ctx context.Context) error {
-	return n.profiles.Run(ctx, n.devices.profilesChanged)
-}
-
-// profilesChanged starts the devices anew that have one of these profiles, and those that choose one by themselves.
-func (h *deviceHub) profilesChanged(names []string) {
-	h.log.Info("profiles were changed", "profiles", names)
-	h.manager.Renew(func(kind string, settings devices.Settings) bool {
-		if h.all[kind].Schema.SettingIndex(devices.SettingProfile) < 0 {
-			return false
-		}
-		profile := settings[devices.SettingProfile].Text()
-		return profile == "" || slices.Contains(names, profile)
-	})
 }

@@ -9,9 +9,6 @@ import (
 	"banyan/tree"
 )
 
-// KindDevices is the kind of the one context below which devices are.
-const KindDevices = "devices"
-
 // Functions of the place of devices.
 const (
 	functionDiscover        = "discover"
@@ -81,7 +78,7 @@ var devicesSchema = model.Schema{
 // devicesKeeper is the controller of the place of devices.
 type devicesKeeper struct {
 	folders
-	node      *Node
+	hub       *deviceHub
 	discovery *discovery
 }
 
@@ -114,9 +111,9 @@ func (k *devicesKeeper) profiles() model.Value {
 		}
 		table.Rows = append(table.Rows, row)
 	}
-	problems := k.node.profiles.Problems()
-	for _, schema := range k.node.devices.manager.Schemas() {
-		for _, p := range k.node.profiles.All(schema.Kind) {
+	problems := k.hub.profiles.Problems()
+	for _, schema := range k.hub.manager.Schemas() {
+		for _, p := range k.hub.profiles.All(schema.Kind) {
 			origin, problem := "node", ""
 			if p.Shipped {
 				origin = "program"
@@ -145,13 +142,4 @@ func (h *deviceHub) publish(first int, values ...model.Value) {
 		batch.Add(c.Slots.First+tree.Slot(first+i), model.Sample{Value: v, Source: model.TimeOf(time.Now())})
 	}
 	h.tree.Publish(&batch)
-}
-
-// addDevicesKind makes the place of devices one of the node's kinds, and what can be in it.
-func (n *Node) addDevicesKind() error {
-	keeper := &devicesKeeper{node: n, discovery: &n.devices.discovery}
-	if err := n.kinds.Add(devicesSchema, Kind{Controller: keeper, Fixed: true, Confidential: true}); err != nil {
-		return err
-	}
-	return n.devices.addKinds(n.kinds)
 }

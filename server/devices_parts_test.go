@@ -126,7 +126,7 @@ func (n *linkedNode) settled(path, variable string) tree.Context {
 	var c tree.Context
 	ctx, cancel := context.WithTimeout(n.t.Context(), 20*time.Second)
 	defer cancel()
-	if !n.pulse.until(ctx, func() bool {
+	if !n.commits.pulse.until(ctx, func() bool {
 		c, _ = n.Tree().Lookup(model.MustPath(path))
 		return c.Schema != nil && c.Schema.VariableIndex(variable) >= 0
 	}) {

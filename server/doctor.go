@@ -32,42 +32,30 @@ const (
 	quickCheckWithin = 8 * time.Second
 	// reachWithin bounds a connection to the node's own listeners.
 	reachWithin = 2 * time.Second
-	// rootDue is how early people want to know that the node's root ends; leaves renew themselves at two thirds of their life.
-	rootDue    = 180 * 24 * time.Hour
-	rootRemedy = "call `banyan identity rotate`; the node does it by itself while a linked node vouches for its clock"
-	ownDue     = 14 * 24 * time.Hour
+	rootRemedy  = "call `banyan identity rotate`; the node does it by itself while a linked node vouches for its clock"
+	ownDue      = 14 * 24 * time.Hour
 	// mostNamed is how many links or devices of one state are named.
 	mostNamed = 5
 )
 
 // doctor examines the node for somebody.
-func (n *Node) doctor(ctx context.Context, by access.Principal, _ given) ([]model.Argument, error) {
+func (n *System) doctor(ctx context.Context, by access.Principal, _ given) ([]model.Argument, error) {
 	found := n.examine(ctx, by)
 	return []model.Argument{
 		{Name: "state", Value: model.String(string(doctor.Worst(found)))}, {Name: "checks", Value: findingsTable(found)},
 	}, nil
 }
 
-func findingsTable(found []doctor.Finding) model.Value {
-	t := &model.Table{Columns: []model.Column{
-		{Name: "check", Type: model.TypeString}, {Name: "state", Type: model.TypeString}, {Name: "detail", Type: model.TypeString}, {Name: "remedy", Type: model.TypeString},
-	}}
-	for _, f := range found {
-		t.Rows = append(t.Rows, []model.Value{model.String(f.Check), model.String(string(f.State)), model.String(f.Detail), model.String(f.Remedy)})
-	}
-	return model.TableValue(t)
-}
-
 // examine makes all checks. Links and devices are named to whoever may see them.
-func (n *Node) examine(ctx context.Context, by access.Principal) []doctor.Finding {
-	now := n.cfg.Now()
-	found := doctor.Disk(n.cfg.Data)
-	if since := n.solo.FullSince(); since != 0 {
+func (n *System) examine(ctx context.Context, by access.Principal) []doctor.Finding {
+	now := n.Now()
+	found := doctor.Disk(n.Dir)
+	if since := n.Disk.FullSince(); since != 0 {
 		found = append(found, doctor.Found("disk", doctor.Failed, "make room on it: everything goes on by itself then", "it is full since %s: nothing is kept", since))
-	} else if err := n.logs[model.LogEvent].checkRoom(); err != nil {
+	} else if err := n.Logs.all[model.LogEvent].checkRoom(); err != nil {
 		found = append(found, doctor.Found("disk", doctor.Failed, "make room on it: everything goes on by itself then", "events are refused: %v", err))
 	}
-	found = append(found, doctor.Files(nodeFiles(n.cfg.Data), os.Geteuid())...)
+	found = append(found, doctor.Files(nodeFiles(n.Dir), os.Geteuid())...)
 	found = append(found, doctor.Clock(now)...)
 	found = append(found, n.jumps.Findings(now)...)
 	found = append(found, n.versions()...)
@@ -75,26 +63,32 @@ func (n *Node) examine(ctx context.Context, by access.Principal) []doctor.Findin
 	found = append(found, n.logsFound()...)
 	found = append(found, doctor.OpenFiles(), doctor.Memory())
 	found = append(found, n.ceilingsFound()...)
-	if len(n.ownWhere(func(c *tree.Context) bool { return c.Schema.Kind == "ping" })) > 0 {
+	if len(ownWhere(n.Tree, func(c *tree.Context) bool { return c.Schema.Kind == "ping" })) > 0 {
 		found = append(found, doctor.Ping())
 	}
 	found = append(found, n.rootFound(now))
 	found = append(found, n.apiCertificates(now)...)
-	found = append(found, n.reachable(ctx, "API", n.APIAddress()), n.reachable(ctx, "links", n.LinksAddress()))
+	found = append(found, n.reachable(ctx, "API", n.Doors.address(DoorAPI)), n.reachable(ctx, "links", n.Doors.address(DoorLinks)))
 	found = append(found, n.backedUp(now)...)
 	found = append(found, n.sentFound(by)...)
 	found = append(found, n.linksFound(by)...)
-	return append(found, n.devicesFound(by)...)
+	found = append(found, n.devicesFound(by)...)
+	for _, m := range n.modules {
+		if m.Checks != nil {
+			found = append(found, m.Checks(ctx, by)...)
+		}
+	}
+	return found
 }
 
 // rootFound judges the node's root.
-func (n *Node) rootFound(now time.Time) doctor.Finding {
-	if n.authority.IsProvisional() {
+func (n *System) rootFound(now time.Time) doctor.Finding {
+	if n.Authority.IsProvisional() {
 		return doctor.Found("root", doctor.Failed, "look at the clock; `banyan invite --again LINK` at each other node, and `banyan join TOKEN` here",
 			"it has expired, or the clock is wrong: other nodes do not take this one")
 	}
-	left := min(rootDue, n.authority.Root().NotAfter.Sub(n.authority.DueAt(n.cfg.Certificates.Root))/2)
-	return doctor.Certificate("root", n.authority.Root(), now, left, rootRemedy)
+	left := min(rootDue, n.Authority.Root().NotAfter.Sub(n.Authority.DueAt(n.Options.Certificates.Root))/2)
+	return doctor.Certificate("root", n.Authority.Root(), now, left, rootRemedy)
 }
 
 // nodeFiles are the files of a node that others must not read.
@@ -106,8 +100,8 @@ func nodeFiles(dir string) []doctor.File {
 	return append(files, doctor.File{Path: filepath.Join(dir, pki.APIFile), Most: 0o600})
 }
 
-func (n *Node) versions() []doctor.Finding {
-	version := n.cfg.Version
+func (n *System) versions() []doctor.Finding {
+	version := n.Version
 	if version == "" {
 		version = "one that tells no version"
 	}
@@ -115,14 +109,14 @@ func (n *Node) versions() []doctor.Finding {
 	if err != nil {
 		return []doctor.Finding{doctor.Found("versions", doctor.Failed, "use a build with a newer SQLite", "%v", err)}
 	}
-	return []doctor.Finding{doctor.Good("versions", "banyan %s, SQLite %s, database of layout %d", version, sqlite, n.store.Layout())}
+	return []doctor.Finding{doctor.Good("versions", "banyan %s, SQLite %s, database of layout %d", version, sqlite, n.Store.Layout())}
 }
 
-func (n *Node) database(ctx context.Context) doctor.Finding {
+func (n *System) database(ctx context.Context) doctor.Finding {
 	ctx, cancel := context.WithTimeout(ctx, quickCheckWithin)
 	defer cancel()
 	began := time.Now()
-	err := n.store.QuickCheck(ctx)
+	err := n.Store.QuickCheck(ctx)
 	return databaseFound(ctx, err, time.Since(began))
 }
 
@@ -137,8 +131,8 @@ func databaseFound(ctx context.Context, err error, took time.Duration) doctor.Fi
 }
 
 // apiCertificates judges what people see when they connect.
-func (n *Node) apiCertificates(now time.Time) []doctor.Finding {
-	held := n.certifier.Load()
+func (n *System) apiCertificates(now time.Time) []doctor.Finding {
+	held := n.API.certifier.Load()
 	if held == nil {
 		return []doctor.Finding{doctor.Found("API certificate", doctor.Unknown, "", "the API does not serve yet")}
 	}
@@ -151,18 +145,18 @@ func (n *Node) apiCertificates(now time.Time) []doctor.Finding {
 		return []doctor.Finding{doctor.Found("API certificate", doctor.Failed, "look at the files of the certificate", "%v", err)}
 	}
 	remedy, due := "look in the log why it was not renewed", leaf.NotAfter.Sub(leaf.NotBefore)/4
-	if n.cfg.API.Certificate != "" {
-		remedy, due = "renew "+n.cfg.API.Certificate+"; the node notices by itself", ownDue
+	if n.Options.API.Certificate != "" {
+		remedy, due = "renew "+n.Options.API.Certificate+"; the node notices by itself", ownDue
 	}
-	return []doctor.Finding{doctor.Certificate("API certificate", leaf, now, due, remedy), doctor.Names(leaf, apiHosts(n.tree))}
+	return []doctor.Finding{doctor.Certificate("API certificate", leaf, now, due, remedy), doctor.Names(leaf, apiHosts(n.Tree))}
 }
 
 // reachable connects to one of the node's own listeners.
-func (n *Node) reachable(ctx context.Context, what, address string) doctor.Finding {
+func (n *System) reachable(ctx context.Context, what, address string) doctor.Finding {
 	ctx, cancel := context.WithTimeout(ctx, reachWithin)
 	defer cancel()
 	target := here(address)
-	dial := n.cfg.Dial
+	dial := n.Options.Dial
 	if dial == nil {
 		dial = func(ctx context.Context, address string) (net.Conn, error) {
 			return (&net.Dialer{}).DialContext(ctx, "tcp", address)

@@ -10,14 +10,12 @@ import (
 	"banyan/access"
 	"banyan/devices"
 	"banyan/doctor"
-	"banyan/model"
 	"banyan/peering"
-	"banyan/tree"
 )
 
 // backedUp judges the backups and the key by which they are sealed, as the node's own context tells of them.
-func (n *Node) backedUp(now time.Time) []doctor.Finding {
-	c, there := n.tree.Lookup(systemPath)
+func (n *System) backedUp(now time.Time) []doctor.Finding {
+	c, there := n.Tree.Lookup(systemPath)
 	if !there {
 		return nil
 	}
@@ -42,9 +40,9 @@ func (n *Node) backedUp(now time.Time) []doctor.Finding {
 }
 
 // sentFound tells which consumers do not keep the newest backup of this node, though they are to.
-func (n *Node) sentFound(by access.Principal) []doctor.Finding {
+func (n *System) sentFound(by access.Principal) []doctor.Finding {
 	var found []doctor.Finding
-	for _, c := range directlyBelow(n.tree, linksPath) {
+	for _, c := range directlyBelow(n.Tree, linksPath) {
 		if c.Schema.Kind != KindLink || !c.SettingNamed(settingBackupUp).Bool() {
 			continue
 		}
@@ -53,7 +51,7 @@ func (n *Node) sentFound(by access.Principal) []doctor.Finding {
 			continue
 		}
 		name := c.Path.Base()
-		if !n.seen(by, &c) {
+		if !n.Router.Sees(by, &c) {
 			name, problem = "a node that you may not see", "look at the log"
 		}
 		badness, kept := doctor.Failed, "no backup of this node"
@@ -66,9 +64,9 @@ func (n *Node) sentFound(by access.Principal) []doctor.Finding {
 }
 
 // logsFound tells which files of the logs cannot be read.
-func (n *Node) logsFound() []doctor.Finding {
+func (n *System) logsFound() []doctor.Finding {
 	var found []doctor.Finding
-	for _, log := range n.logs {
+	for _, log := range n.Logs.all {
 		if files := log.kept.Unreadable(); len(files) > 0 {
 			found = append(found, doctor.Found("events", doctor.Failed, "look at the disk; stop the node and put the file of a backup in its place, or let it go in time",
 				"damaged, so that nothing in them is found: %s", strings.Join(files, ", ")))
@@ -81,27 +79,16 @@ func (n *Node) logsFound() []doctor.Finding {
 	return found
 }
 
-// variable is the latest value of a variable of an own context.
-func (n *Node) variable(path model.Path, name string) model.Value {
-	r, _ := n.tree.Read(model.Address{Path: path, Name: name})
-	return r.Sample.Value
-}
-
-// seen reports whether somebody may know of a context.
-func (n *Node) seen(by access.Principal, c *tree.Context) bool {
-	return n.router.decide(by, access.Entity{Path: c.Path, Kind: c.Schema.Kind}, model.RightView, false).Allowed
-}
-
 // linksFound tells which links are not up, and whose clock is wrong.
-func (n *Node) linksFound(by access.Principal) []doctor.Finding {
+func (n *System) linksFound(by access.Principal) []doctor.Finding {
 	var found []doctor.Finding
 	up, all := 0, 0
-	for _, c := range directlyBelow(n.tree, linksPath) {
+	for _, c := range directlyBelow(n.Tree, linksPath) {
 		if c.Schema.Kind != KindLink {
 			continue
 		}
 		name := c.Path.Base()
-		if !n.seen(by, &c) {
+		if !n.Router.Sees(by, &c) {
 			name = "one that you may not see"
 		}
 		state := n.variable(c.Path, variableState).Text()
@@ -120,7 +107,7 @@ func (n *Node) linksFound(by access.Principal) []doctor.Finding {
 				badness = doctor.Failed
 			}
 			detail := n.variable(c.Path, variableDetail).Text()
-			if !n.seen(by, &c) {
+			if !n.Router.Sees(by, &c) {
 				detail = ""
 			}
 			found = append(found, doctor.Found("links", badness, "look at `banyan links` at both nodes", "%s is %s since %s", name, state,
@@ -134,10 +121,10 @@ func (n *Node) linksFound(by access.Principal) []doctor.Finding {
 }
 
 // devicesFound tells which devices do not work.
-func (n *Node) devicesFound(by access.Principal) []doctor.Finding {
+func (n *System) devicesFound(by access.Principal) []doctor.Finding {
 	named := map[string][]string{}
 	counts := map[string]int{}
-	contexts, _ := n.tree.Snapshot(devicesPath) // whoever walks through the tree may not read in it
+	contexts, _ := n.Tree.Snapshot(devicesPath) // whoever walks through the tree may not read in it
 	for i := range contexts {
 		c := &contexts[i]
 		if !own(c) || c.Schema.SettingIndex(devices.SettingEnabled) < 0 {
@@ -145,7 +132,7 @@ func (n *Node) devicesFound(by access.Principal) []doctor.Finding {
 		}
 		state := n.variable(c.Path, "state").Text()
 		counts[state]++
-		if len(named[state]) < mostNamed && n.seen(by, c) {
+		if len(named[state]) < mostNamed && n.Router.Sees(by, c) {
 			named[state] = append(named[state], c.Path.String())
 		}
 	}

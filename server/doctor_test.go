@@ -39,7 +39,7 @@ func worst(t *testing.T, found []doctor.Finding, check string) doctor.Finding {
 // TestDoctor: a node that is well says so for everything that a test can answer for, and what is made wrong is told with what to do.
 func TestDoctor(t *testing.T) {
 	n := startNode(t)
-	found := n.examine(t.Context(), n.admin())
+	found := n.system.examine(t.Context(), n.admin())
 	for _, check := range []string{"files", "versions", "database", "root", "API certificate", "API names", "port of API", "port of links", "links", "devices"} {
 		if f := worst(t, found, check); f.State != doctor.OK {
 			t.Errorf("%s: %s, %s", check, f.State, f.Detail)
@@ -53,7 +53,7 @@ func TestDoctor(t *testing.T) {
 	n.must(setRequest("/devices/sim", "fail_ratio", model.Float64(1)))
 	_, _ = n.execute(n.admin(), Request{Op: OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"})
 	n.must(Request{Op: OpCall, Path: linksPath, Name: functionInvite, Arguments: []model.Argument{textArgument("name", "north"), textArgument("role", roleProvider)}})
-	found = n.examine(t.Context(), n.admin())
+	found = n.system.examine(t.Context(), n.admin())
 	for check, says := range map[string]string{"files": "secret.key", "API names": "not for elsewhere.example", "devices": "/devices/sim"} {
 		if f := worst(t, found, check); f.State != doctor.Warning && f.State != doctor.Failed || f.Remedy == "" || !strings.Contains(f.Detail, says) {
 			t.Errorf("%s: %+v", check, f)
@@ -75,7 +75,7 @@ func TestDoctorNamesNothingHidden(t *testing.T) {
 	n.must(setRequest("/devices/canary", "fail_ratio", model.Float64(1)))
 	_, _ = n.execute(n.admin(), Request{Op: OpCall, Path: model.MustPath("/devices/canary"), Name: "poll_now"})
 	keeper := n.user("keeper", rule("/system/**", model.RightAdminister))
-	for _, f := range n.examine(t.Context(), keeper) {
+	for _, f := range n.system.examine(t.Context(), keeper) {
 		if strings.Contains(f.Detail+f.Remedy, "canary") {
 			t.Errorf("%+v", f)
 		}
@@ -130,7 +130,7 @@ func TestExamine(t *testing.T) {
 // TestDoctorNamesDamagedEvents: a node starts though an old file of its events is damaged, and says which one.
 func TestDoctorNamesDamagedEvents(t *testing.T) {
 	n := startNode(t)
-	kept := n.logs[model.LogEvent].kept
+	kept := n.logs.all[model.LogEvent].kept
 	happened := model.Event{Context: n.store.NewID(), Name: "message", Severity: model.SeverityInfo, Message: "x"}
 	if _, err := kept.Write([]*store.Recording{{Arrived: model.TimeOf(n.cfg.Now()), Events: []model.Event{happened}}}); err != nil {
 		t.Fatal(err)
@@ -145,7 +145,7 @@ func TestDoctorNamesDamagedEvents(t *testing.T) {
 		t.Fatal(err)
 	}
 	n = runNode(t, n.dir, n.password)
-	if f := worst(t, n.examine(t.Context(), n.admin()), "events"); f.State != doctor.Failed || f.Remedy == "" || !strings.Contains(f.Detail, "events/00000001.db") {
+	if f := worst(t, n.system.examine(t.Context(), n.admin()), "events"); f.State != doctor.Failed || f.Remedy == "" || !strings.Contains(f.Detail, "events/00000001.db") {
 		t.Errorf("%+v", f)
 	}
 }

@@ -3,8 +3,10 @@ package server
 import (
 	"errors"
 	"net"
+	"syscall"
 
 	"banyan/doorstep"
+	"banyan/model"
 	"banyan/pki"
 )
 
@@ -41,33 +43,32 @@ type doors map[string]*doorstep.Listener
 // listenTCP is how a node listens, where a test gives it no network of its own.
 func listenTCP(address string) (net.Listener, error) { return net.Listen("tcp", address) }
 
-// openDoors listens on all of them.
-func (n *Node) openDoors() error {
-	n.doors = doors{}
+// open listens on all of them.
+func (all doors) open(cfg *Config) error {
 	bench := doorstep.NewBench()
 	for _, d := range Doors {
-		address := d.Address(&n.cfg.Listeners)
-		l, err := n.cfg.Listen(address)
+		address := d.Address(&cfg.Listeners)
+		l, err := cfg.Listen(address)
 		if err != nil {
 			return cannotListen(d.For, "listeners."+d.Name, address, err)
 		}
 		limits := doorstep.Config{Bench: bench}
 		switch d.Name {
 		case DoorAPI:
-			limits.Most = n.cfg.Ceilings.Connections
+			limits.Most = cfg.Ceilings.Connections
 		case DoorLinks:
 			// Package pki says at the end of its own time why, which is the same: so it is to come first.
 			limits.Within = pki.HandshakeTimeout + pki.HandshakeTimeout/20
 		}
-		n.doors[d.Name] = doorstep.New(l, limits)
+		all[d.Name] = doorstep.New(l, limits)
 	}
 	return nil
 }
 
 // close closes all of them.
-func (d doors) close() error {
+func (all doors) close() error {
 	var problems []error
-	for _, l := range d {
+	for _, l := range all {
 		if err := l.Close(); err != nil && !errors.Is(err, net.ErrClosed) {
 			problems = append(problems, err)
 		}
@@ -76,4 +77,13 @@ func (d doors) close() error {
 }
 
 // address is where a door is, HOST:PORT.
-func (d doors) address(name string) string { return d[name].Addr().String() }
+func (all doors) address(name string) string { return all[name].Addr().String() }
+
+func cannotListen(what, setting, address string, err error) error {
+	cannot := model.Error{Kind: model.KindUnavailable, Detail: "cannot listen for " + what + " on " + address, Err: err}
+	if errors.Is(err, syscall.EADDRINUSE) {
+		cannot.Detail += ", which another program uses"
+		cannot.Remedy = "end that program, or give " + setting + " another port in the node's configuration file"
+	}
+	return &cannot
+}

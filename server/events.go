@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"banyan/failover"
 	"banyan/model"
 	"banyan/store"
 	"banyan/tree"
@@ -45,39 +44,10 @@ type events struct {
 	counted, at uint64 // events, and when they were counted, nanoseconds: for the rate
 }
 
-var _ eventLog = (*events)(nil)
-
-// openLogs opens the logs of the node.
-func (n *Node) openLogs(ctx context.Context) error {
-	var kept [model.Logs]*store.EventLog
-	for of := range n.logs {
-		log := model.Log(of)
-		opened, err := n.store.OpenEvents(ctx, store.EventLogConfig{Log: log})
-		if err != nil {
-			return err
-		}
-		kept[of] = opened
-		n.logs[of] = &events{
-			of: log, node: n.ID(), log: n.log.Named(log.String() + "s"), kept: opened, tree: n.tree, now: n.cfg.Now, dir: n.cfg.Data, any: &n.happened,
-			before: opened.Last(),
-		}
-	}
-	n.logs[model.LogEvent].alerts = n.logs[model.LogAlert]
-	var err error
-	n.solo, err = failover.NewSolo(failover.Config{
-		Store: n.store, Logs: kept, Retention: func(of model.Log) store.Retention { return n.logs[of].keep() }, Numbers: n.tree, Logger: n.log.Named("commits"),
-		Now: n.cfg.Now, Full: func() { signal(n.measure) },
-	})
-	for _, log := range n.logs {
-		log.to = n.solo
-	}
-	return err
-}
-
 // observeLogs takes over what is set for the logs.
-func (n *Node) observeLogs(changed []tree.Context, _ []tree.Tombstone) {
+func (l *Logs) observeLogs(changed []tree.Context, _ []tree.Tombstone) {
 	for i := range changed {
-		for _, log := range n.logs {
+		for _, log := range l.all {
 			if changed[i].Path == log.path() {
 				log.set(&changed[i])
 			}
@@ -236,4 +206,13 @@ func instantOf(key model.EventKey, there bool) model.Value {
 		return model.Value{}
 	}
 	return model.Instant(key.Time())
+}
+
+// logNamed is the log that somebody names, the event log where that is none.
+func (l *Logs) logNamed(text string) (*events, error) {
+	if text == "" {
+		return l.all[model.LogEvent], nil
+	}
+	of, err := model.ParseLog(text)
+	return l.all[of], err
 }

@@ -22,10 +22,6 @@ const mostVain = 10_000
 // lookAgain is how often somebody who waits looks whether a context has come.
 const lookAgain = 200 * time.Millisecond
 
-func newAwaited(n *Node) *awaited {
-	return &awaited{tree: n.tree, self: n.ID(), now: n.cfg.Now, vain: map[model.ContextID]bool{}}
-}
-
 // holds reports whether reading has to stop before an event.
 func (a *awaited) holds(e *model.KeptEvent) bool {
 	if e.Origin == a.self || e.Context.IsZero() || a.vain[e.Context] || len(a.tree.ByID(e.Context)) > 0 {
@@ -39,4 +35,9 @@ func (a *awaited) holds(e *model.KeptEvent) bool {
 	}
 	a.vain[e.Context] = true
 	return false
+}
+
+// newAwaited makes the state of one reader.
+func newAwaited(env Env) *awaited {
+	return &awaited{tree: env.Tree, self: env.ID, now: env.Now, vain: map[model.ContextID]bool{}}
 }

@@ -17,7 +17,7 @@ func TestReadersWaitForContexts(t *testing.T) {
 	berlin.device("/devices/pump")
 	pump, _ := berlin.tree.Lookup(model.MustPath("/devices/pump"))
 	hq.makeRule("pumps", map[string]any{"when": `name == "fail" && path.below("/sites/berlin")`, "message": "a pump has failed"})
-	ctx, cancel := context.WithCancel(context.WithValue(t.Context(), callerKey{}, Caller{Principal: administrator}))
+	ctx, cancel := context.WithCancel(withCaller(t.Context(), Caller{Principal: administrator}))
 	told := make(chan *apiv1.TailResponse, 9)
 	var tailing sync.WaitGroup
 	tailing.Go(func() {
@@ -33,11 +33,11 @@ func TestReadersWaitForContexts(t *testing.T) {
 	e.Position = model.Position{Epoch: model.Epoch{Ordinal: 1, Random: 1}, Number: 1}
 	piece := store.Piece{Events: []model.KeptEvent{e}}
 	piece.EventSource, piece.First, piece.Last = e.Place().EventSource, 1, 1
-	if err := hq.logs[model.LogEvent].copy(t.Context(), []store.Piece{piece}); err != nil {
+	if err := hq.logs.all[model.LogEvent].copy(t.Context(), []store.Piece{piece}); err != nil {
 		t.Fatal(err)
 	}
 	system, _ := hq.tree.Lookup(systemPath)
-	if _, err := hq.logs[model.LogEvent].add(t.Context(), system.ID, []model.Event{{Name: "fail", Severity: model.SeverityInfo}}, nil); err != nil {
+	if _, err := hq.logs.all[model.LogEvent].add(t.Context(), system.ID, []model.Event{{Name: "fail", Severity: model.SeverityInfo}}, nil); err != nil {
 		t.Fatal(err)
 	}
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
@@ -58,7 +58,7 @@ func TestReadersWaitForContexts(t *testing.T) {
 func TestContextsAreAwaitedOnce(t *testing.T) {
 	n := makeNode(t, "hq")
 	now := time.Now()
-	a := newAwaited(n.Node)
+	a := newAwaited(n.env())
 	a.now = func() time.Time { return now }
 	probe := model.NodeID{7}
 	system, _ := n.tree.Lookup(systemPath)

@@ -9,9 +9,6 @@ import (
 	"banyan/tree"
 )
 
-// KindEvents is the kind of the contexts that stand for logs of what happens.
-const KindEvents = "events"
-
 // logPaths are where the logs are in the tree.
 var logPaths = [model.Logs]model.Path{model.LogEvent: eventsPath, model.LogAlert: alertsPath}
 
@@ -72,7 +69,7 @@ var eventsSchema = model.Schema{
 // eventLogs is the controller of the contexts of logs.
 type eventLogs struct {
 	passive
-	node *Node
+	logs [model.Logs]*events
 }
 
 // Check refuses limits that are too small to be kept.
@@ -88,9 +85,9 @@ func (eventLogs) Check(_ context.Context, p *Proposal) error {
 
 // Call runs a function of a log.
 func (c eventLogs) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
-	log, key := c.node.logs[model.LogEvent], argumentsOf(arguments)["key"].Int64()
+	log, key := c.logs[model.LogEvent], argumentsOf(arguments)["key"].Int64()
 	if at.Path == alertsPath {
-		log = c.node.logs[model.LogAlert]
+		log = c.logs[model.LogAlert]
 	}
 	switch function {
 	case functionGaps:

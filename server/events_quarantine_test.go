@@ -39,7 +39,7 @@ func poisoned(t *testing.T) ([]model.KeptEvent, model.CountedRange) {
 func TestQuarantine(t *testing.T) {
 	n := startNode(t)
 	events, of := poisoned(t)
-	if err := n.logs[model.LogEvent].copy(t.Context(), []store.Piece{{CountedRange: of, Events: events}}); err != nil {
+	if err := n.logs.all[model.LogEvent].copy(t.Context(), []store.Piece{{CountedRange: of, Events: events}}); err != nil {
 		t.Fatal(err)
 	}
 	list := func() *model.Table {
@@ -102,10 +102,10 @@ func (n *linkedNode) readLater(number int, from model.NodeID, of model.ContextID
 	events[1].Raw, _ = pb.Marshal(message)
 	events[1].Fields[0].Value = model.Int64(int64(len(events[1].Raw)))
 	r.Origin, r.Epoch.Ordinal = from, uint64(number+1)
-	if err := n.logs[model.LogEvent].copy(n.t.Context(), []store.Piece{{CountedRange: r, Events: events}}); err != nil {
+	if err := n.logs.all[model.LogEvent].copy(n.t.Context(), []store.Piece{{CountedRange: r, Events: events}}); err != nil {
 		n.t.Fatal(err)
 	}
-	log := n.logs[model.LogEvent]
+	log := n.logs.all[model.LogEvent]
 	waits, err := log.inQuarantine(n.t.Context())
 	if err != nil || len(waits) != 1 {
 		n.t.Fatal(waits, err)

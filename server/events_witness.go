@@ -58,12 +58,6 @@ const (
 	recordPause = time.Second
 )
 
-func newWitness(n *Node) *witness {
-	return &witness{
-		events: n.logs[model.LogEvent], tree: n.tree, node: n.cfg.Name, now: n.cfg.Now, log: n.log.Named("events"), wake: make(chan struct{}, 1), acts: make(chan store.Audit, mostActs),
-	}
-}
-
 // committed takes the rows of the audit log that a commit has written. It never waits.
 func (w *witness) committed(changes []store.Change) {
 	for _, change := range changes {

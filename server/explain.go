@@ -43,25 +43,25 @@ type explainedHop struct {
 
 // explain says what the nodes on the way to an address decide on somebody, this one first. A right of none stands for what the address asks for. Of what is
 // hidden from them, or from by, who wants to know, nothing is told but which of their own rules hides it, so that they may be answered themselves.
-func (n *Node) explain(ctx context.Context, by, who access.Principal, at model.Address, need model.Right) []explainedHop {
+func (r *Router) explain(ctx context.Context, by, who access.Principal, at model.Address, need model.Right) []explainedHop {
 	entity := access.Entity{Path: at.Path, Name: at.Name}
-	c, there := n.tree.Lookup(at.Path)
-	there = there && sees(n.policies.Decider(), by, &c)
-	seen := there && sees(n.policies.Decider(), who, &c)
+	c, there := r.tree.Lookup(at.Path)
+	there = there && sees(r.rules.Decider(), by, &c)
+	seen := there && sees(r.rules.Decider(), who, &c)
 	asked := need
 	need = max(need, model.RightView)
 	if seen {
 		declared, known := declare(&c, at.Name, &entity)
 		switch {
-		case !known || !n.router.decide(who, entity, model.RightView, false).Allowed: // a single entry is hidden in the same words
-			return []explainedHop{{node: n.cfg.Name, known: true, need: need, text: "nothing of that name is there"}}
+		case !known || !r.decide(who, entity, model.RightView, false).Allowed: // a single entry is hidden in the same words
+			return []explainedHop{{node: r.node, known: true, need: need, text: "nothing of that name is there"}}
 		case asked == model.RightNone:
 			need = declared
 		}
 	}
-	decision := n.router.decide(who, entity, need, need > model.RightView)
-	hop := explainedHop{node: n.cfg.Name, known: true, allowed: decision.Allowed, rule: decision.Rule, has: decision.Has, need: decision.Need, text: decision.Explain()}
-	hop.origin = n.originOf(who, &decision)
+	decision := r.decide(who, entity, need, need > model.RightView)
+	hop := explainedHop{node: r.node, known: true, allowed: decision.Allowed, rule: decision.Rule, has: decision.Has, need: decision.Need, text: decision.Explain()}
+	hop.origin = r.originOf(who, &decision)
 	if hop.origin != "" {
 		hop.text += " (" + hop.origin + ")"
 	}
@@ -70,7 +70,7 @@ func (n *Node) explain(ctx context.Context, by, who access.Principal, at model.A
 		hops[0].text += "; nothing is there now"
 	}
 	if seen && !own(&c) {
-		hops = append(hops, n.peers.Explain(ctx, who, at, need, c.Route)...)
+		hops = append(hops, r.explainer.Explain(ctx, who, at, need, c.Route)...)
 	}
 	return hops
 }
@@ -96,18 +96,18 @@ func declare(c *tree.Context, name string, entity *access.Entity) (model.Right, 
 }
 
 // originOf says where the rule of a decision stands.
-func (n *Node) originOf(who access.Principal, d *access.Decision) string {
+func (r *Router) originOf(who access.Principal, d *access.Decision) string {
 	switch {
 	case d.Scope != "" && who.Scope != nil:
 		return d.Scope
 	case d.Rule == 0 || who.Link != "":
 		return ""
 	}
-	user, there := enabledUser(n.tree, who.Chain.Person.Name)
+	user, there := enabledUser(r.commits.tree, who.Chain.Person.Name)
 	if !there {
 		return ""
 	}
-	policy, err := policyOf(&user, n.policies.roles(n.tree))
+	policy, err := policyOf(&user, r.rules.roles(r.tree))
 	if err != nil {
 		return ""
 	}
@@ -119,16 +119,16 @@ func (n *Node) originOf(who access.Principal, d *access.Decision) string {
 }
 
 // explainRight answers the function explain_right.
-func (n *Node) explainRight(ctx context.Context, by access.Principal, g given) ([]model.Argument, error) {
+func (r *Router) explainRight(ctx context.Context, by access.Principal, g given) ([]model.Argument, error) {
 	address, right, err := readQuestion(g.text("address", ""), g.text("right", ""))
 	if err != nil {
 		return nil, err
 	}
-	who, err := n.personAsked(g.text("user", ""))
+	who, err := r.personAsked(g.text("user", ""))
 	if err != nil {
 		return nil, err
 	}
-	hops := n.explain(ctx, by, who, address, right)
+	hops := r.explain(ctx, by, who, address, right)
 	table := &model.Table{Columns: []model.Column{
 		{Name: "node", Type: model.TypeString}, {Name: "known", Type: model.TypeBool}, {Name: "allowed", Type: model.TypeBool}, {Name: "rule", Type: model.TypeInt64},
 		{Name: "origin", Type: model.TypeString}, {Name: "has", Type: model.TypeString}, {Name: "need", Type: model.TypeString}, {Name: "text", Type: model.TypeString},
@@ -166,22 +166,22 @@ func readQuestion(address, right string) (model.Address, model.Right, error) {
 }
 
 // personAsked is somebody who logs in here, or somebody of another node as a link with it would name them.
-func (n *Node) personAsked(text string) (access.Principal, error) {
+func (r *Router) personAsked(text string) (access.Principal, error) {
 	if !strings.Contains(text, "@") {
 		path, err := usersPath.Child(text)
 		if err != nil {
 			return access.Principal{}, err
 		}
-		if c, there := n.tree.Lookup(path); !there || c.Schema.Kind != KindUser {
+		if c, there := r.tree.Lookup(path); !there || c.Schema.Kind != KindUser {
 			return access.Principal{}, model.Errorf(model.KindInvalid, "there is no user %s here", text)
 		}
-		return principal(text, n.cfg.Name), nil
+		return principal(text, r.node), nil
 	}
 	person, err := access.ParsePerson(text)
 	if err != nil {
 		return access.Principal{}, err
 	}
-	for link, grant := range n.peers.Grants() {
+	for link, grant := range r.rules.grants() {
 		if grant.Node == person.Node {
 			return access.Principal{Link: link, Chain: access.Chain{Person: person, Hops: []access.Hop{{Node: grant.Node, ID: grant.ID}}}}, nil
 		}
@@ -190,13 +190,13 @@ func (n *Node) personAsked(text string) (access.Principal, error) {
 }
 
 // explainSelf answers somebody who asks about themselves.
-func (n *Node) explainSelf(ctx context.Context, who access.Principal, address, right string) (*apiv1.Explanation, error) {
+func (r *Router) explainSelf(ctx context.Context, who access.Principal, address, right string) (*apiv1.Explanation, error) {
 	at, need, err := readQuestion(address, right)
 	if err != nil {
 		return nil, err
 	}
 	out := &apiv1.Explanation{}
-	hops := n.explain(ctx, who, who, at, need)
+	hops := r.explain(ctx, who, who, at, need)
 	out.Allowed, out.Text = verdict(hops)
 	out.Remedy = remedyFor(hops, who.Chain.Person.Name, at)
 	for _, h := range hops {

@@ -120,7 +120,7 @@ func TestExplainSaysWhatIsDone(t *testing.T) {
 	}
 	hidden := func(path string) string {
 		t.Helper()
-		answer, err := berlin.peers.(*links).explainTo(t.Context(), "north", &linkv1.ExplainRequest{Principal: &linkv1.Principal{Person: "x", Node: "hq"}, Path: path})
+		answer, err := berlin.peers.explainTo(t.Context(), "north", &linkv1.ExplainRequest{Principal: &linkv1.Principal{Person: "x", Node: "hq"}, Path: path})
 		if err != nil || len(answer.GetHops()) != 1 {
 			t.Fatal(answer, err)
 		}

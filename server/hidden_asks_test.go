@@ -175,7 +175,7 @@ func TestEveryAnswerHidesAlike(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/open")
 	waitUntil(t, "what is open was read, and says the same from then on", func() bool {
-		return n.variable(model.MustPath("/devices/open"), "state").Text() == "ok" && !n.variable(devicesPath, "polls").IsNone()
+		return n.system.variable(model.MustPath("/devices/open"), "state").Text() == "ok" && !n.system.variable(devicesPath, "polls").IsNone()
 	})
 	n.user("eve", rule("/devices/hall/**", model.RightNone), rule("/devices/**", model.RightConfigure))
 	token := n.login("eve", "correct horse")

@@ -125,7 +125,7 @@ func allTwins() []twins {
 // answers are those to everything that the neighbour can ask about a place, and a name there.
 func (h *hiddenLink) answers(at model.Address, operations []string) map[string]string {
 	h.Helper()
-	links, all, path := h.berlin.peers.(*links), map[string]string{}, at.Path.String()
+	links, all, path := h.berlin.peers, map[string]string{}, at.Path.String()
 	for _, operation := range operations {
 		for _, kept := range []bool{false, true} {
 			what, q := fmt.Sprintf("%s, kept %v", operation, kept), h.request(operation, path, at.Name)
@@ -178,7 +178,7 @@ func TestEveryAnswerOverALinkHidesAlike(t *testing.T) {
 	h := startHidden(t)
 	for _, path := range []string{"/devices/open", "/devices/halla"} { // so that there is something to be found
 		c, _ := h.berlin.tree.Lookup(model.MustPath(path))
-		if _, err := h.berlin.logs[model.LogEvent].add(t.Context(), c.ID, []model.Event{{Name: "drip", Severity: model.SeverityError}}, nil); err != nil {
+		if _, err := h.berlin.logs.all[model.LogEvent].add(t.Context(), c.ID, []model.Event{{Name: "drip", Severity: model.SeverityError}}, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -230,7 +230,7 @@ func TestHiddenCostsAsMuch(t *testing.T) {
 			h.berlin.store.AuditHead().Seq + h.hq.store.AuditHead().Seq - before.audited,
 		}
 	}
-	links := h.berlin.peers.(*links)
+	links := h.berlin.peers
 	for _, p := range allTwins() {
 		for _, operation := range p.operations {
 			for where, ask := range map[string]func(at model.Address) error{
@@ -269,7 +269,7 @@ func TestHiddenCostsAsMuch(t *testing.T) {
 // machine does hits both alike. It looks again before it says so.
 func TestHiddenTakesAsLong(t *testing.T) {
 	h := startHidden(t)
-	links := h.berlin.peers.(*links)
+	links := h.berlin.peers
 	for _, p := range allTwins() {
 		for what, ask := range map[string]func(at model.Address){
 			"over the link": func(at model.Address) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log"
+	"maps"
 	"net"
 	"net/http"
 	"strings"
@@ -28,17 +29,17 @@ const (
 )
 
 // serveAPI listens for people and programs until ctx ends.
-func (n *Node) serveAPI(ctx context.Context) error {
-	certificate, err := n.apiCertificate()
+func (a *api) serveAPI(ctx context.Context) error {
+	certificate, err := a.apiCertificate()
 	if err != nil {
 		return err
 	}
-	n.certifier.Store(&certificate)
+	a.certifier.Store(&certificate)
 	parts, partsCtx := newTasks(ctx)
 	requests, stop := context.WithCancelCause(context.WithoutCancel(ctx)) // that of the parts could not say why it ends
 	defer stop(nil)
-	server := n.httpServer(requests)
-	listener := n.doors[DoorAPI].Secure(pki.APIConfig(certificate), n.frames)
+	server := a.httpServer(requests)
+	listener := a.node.Doors[DoorAPI].Secure(pki.APIConfig(certificate), a.node.Frames)
 	parts.start(partsCtx, "certificate", certificate.Run)
 	parts.start(partsCtx, "requests", func(context.Context) error {
 		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
@@ -53,7 +54,7 @@ func (n *Node) serveAPI(ctx context.Context) error {
 	defer cancel()
 	if server.Shutdown(grace) != nil {
 		if err := server.Close(); err != nil {
-			n.log.Debug("some connections were not closed cleanly", "error", err)
+			a.node.Log.Debug("some connections were not closed cleanly", "error", err)
 		}
 	}
 	<-parts.ended()
@@ -65,40 +66,35 @@ func errStopping() error {
 	return &model.Error{Kind: model.KindUnavailable, Detail: "the node is stopping", Remedy: "connect again in a while"}
 }
 
-// apiCertificate is the administrator's own where there is one, else one that the node's root signs.
-func (n *Node) apiCertificate() (pki.Certifier, error) {
-	files := n.cfg.API
-	if files.Certificate != "" {
-		return pki.LoadFiles(files.Certificate, files.Key, n.cfg.Now, n.log.Named("pki"))
-	}
-	return n.authority.APILeaf(apiHosts(n.tree), pki.LeafConfig{Clock: n.cfg.Now, Logger: n.log.Named("pki")})
-}
-
-func (n *Node) httpServer(ctx context.Context) *http.Server {
+func (a *api) httpServer(ctx context.Context) *http.Server {
 	protocols := &http.Protocols{}
 	protocols.SetHTTP1(true)
 	protocols.SetUnencryptedHTTP2(true) // TLS is below, on the doorstep
 	return &http.Server{
-		Handler: forStrangers(limitBody(n.counts.counted(n.routes()))), Protocols: protocols, MaxHeaderBytes: maxHeaderBytes, ReadHeaderTimeout: headerWithin, IdleTimeout: idleConnection,
+		Handler: forStrangers(limitBody(a.counts.counted(a.routes()))), Protocols: protocols, MaxHeaderBytes: maxHeaderBytes, ReadHeaderTimeout: headerWithin, IdleTimeout: idleConnection,
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: streamsOfOne, SendPingTimeout: pingIdle, PingTimeout: pingTimeout, WriteByteTimeout: writeStallLimit,
 			MaxReceiveBufferPerConnection: 1 << 20, MaxReceiveBufferPerStream: 256 << 10,
 		},
 		BaseContext: func(net.Listener) context.Context { return ctx },
 		ConnContext: withStep,
-		ErrorLog:    log.New(quietLog{n.log.Named("http")}, "", 0),
+		ErrorLog:    log.New(quietLog{a.node.Log.Named("http")}, "", 0),
 	}
 }
 
 // routes are all ways in, each behind its line of a table.
-func (n *Node) routes() *routes {
-	all := newRoutes(n, Routes)
-	all.methods(n.api.handler())
-	all.resources(n.restHandler())
-	all.HandleFunc("GET /healthz", n.healthz)
-	all.Handle("GET /metrics", n.metricsHandler())
-	all.HandleFunc("GET /backup", n.backups.serveBackup)
-	n.addEventRoutes(all)
+func (a *api) routes() *routes {
+	all := newRoutes(a, maps.Clone(Routes))
+	all.methods(a.handler())
+	all.resources(a.restHandler())
+	all.HandleFunc("GET /healthz", a.healthz)
+	a.addEventRoutes(all)
+	for _, m := range a.modules {
+		for _, route := range m.Routes {
+			all.table[route.Pattern] = route.Requirement
+			all.Handle(route.Pattern, route.Handler)
+		}
+	}
 	return all
 }
 
@@ -129,9 +125,9 @@ func (q quietLog) Write(line []byte) (int, error) {
 }
 
 // healthz says whether the node is well: to strangers in one word.
-func (n *Node) healthz(w http.ResponseWriter, _ *http.Request) {
+func (a *api) healthz(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	if n.healthy() {
+	if a.healthy() {
 		_, _ = w.Write([]byte("ok\n"))
 		return
 	}
@@ -140,27 +136,11 @@ func (n *Node) healthz(w http.ResponseWriter, _ *http.Request) {
 }
 
 // healthy reports whether the node can confirm something.
-func (n *Node) healthy() bool {
+func (a *api) healthy() bool {
 	select {
-	case <-n.solo.Failed():
+	case <-a.node.Health.Failed():
 		return false
 	default:
 		return true
-	}
-}
-
-// Alive reports whether the node does its work: it can confirm something, and gives its tree and its commits out when asked. It answers before ctx ends.
-func (n *Node) Alive(ctx context.Context) bool {
-	answered := make(chan struct{})
-	go func() {
-		defer close(answered)
-		n.tree.Lookup(systemPath)
-		n.commits.tell()
-	}()
-	select {
-	case <-answered:
-		return n.healthy()
-	case <-ctx.Done():
-		return false
 	}
 }

@@ -13,19 +13,19 @@ import (
 
 // addEventRoutes serves what programs send events to: exporters of OpenTelemetry, and whoever has JSON. They are events of the context that the parameter path
 // names, /events where it names none, in the log that the parameter log names, event or alert; the caller must have the right to operate it.
-func (n *Node) addEventRoutes(r *routes) {
+func (a *api) addEventRoutes(r *routes) {
 	in := newIntake()
 	for pattern, handler := range map[string]http.Handler{
-		"POST /v1/logs":   ingest.OTLP(ingested{n}, ingest.Config{}),
-		"POST /v1/events": ingest.JSON(ingested{n}, ingest.Config{}),
+		"POST /v1/logs":   ingest.OTLP(ingested{a}, ingest.Config{}),
+		"POST /v1/events": ingest.JSON(ingested{a}, ingest.Config{}),
 	} {
 		r.HandleFunc(pattern, func(w http.ResponseWriter, q *http.Request) {
-			log, err := n.logNamed(q.URL.Query().Get("log"))
+			log, err := a.node.Logs.logNamed(q.URL.Query().Get("log"))
 			if err != nil {
 				r.refused(w, q, err)
 				return
 			}
-			at, err := n.api.eventTarget(callerOf(q.Context()).Principal, q.URL.Query().Get("path"))
+			at, err := a.eventTarget(callerOf(q.Context()).Principal, q.URL.Query().Get("path"))
 			if err != nil {
 				r.refused(w, q, err)
 				return
@@ -45,7 +45,7 @@ type ingestTo struct {
 }
 
 // ingested keeps events that came by HTTP, of the context that the request was let in for.
-type ingested struct{ node *Node }
+type ingested struct{ api *api }
 
 // Record is as in ingest.Recorder.
 func (i ingested) Record(ctx context.Context, happened []model.Event) (int, error) {
@@ -58,7 +58,7 @@ func (i ingested) Record(ctx context.Context, happened []model.Event) (int, erro
 	to, _ := ctx.Value(ingestKey{}).(ingestTo)
 	kept, err := to.log.add(ctx, to.of, happened, nil)
 	if model.KindOf(err) == model.KindInternal {
-		i.node.log.Error("events that came by HTTP could not be kept", "error", err)
+		i.api.node.Log.Error("events that came by HTTP could not be kept", "error", err)
 	}
 	return kept.count, err
 }

@@ -43,8 +43,8 @@ func (s stuck) Read([]byte) (int, error) {
 // TestSlowSendersHoldUpNobody: as many as have a turn at once are being read, and another one is served all the same.
 func TestSlowSendersHoldUpNobody(t *testing.T) {
 	n := startNode(t)
-	in := newRoutes(n.Node, Routes)
-	n.addEventRoutes(in)
+	in := newRoutes(n.Node.api, Routes)
+	n.Node.api.addEventRoutes(in)
 	send := func(ctx context.Context, body io.Reader) *httptest.ResponseRecorder {
 		q := httptest.NewRequestWithContext(ctx, http.MethodPost, "/v1/events", body)
 		q.Header.Set("Content-Type", "application/json")

@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
 	"time"
 
@@ -50,13 +49,13 @@ type identityKept struct {
 }
 
 // keepRoot succeeds the root when it is due, until ctx ends.
-func (n *Node) keepRoot(ctx context.Context) error {
+func (n *System) keepRoot(ctx context.Context) error {
 	var kept identityKept
-	ticker := time.NewTicker(max(100*time.Millisecond, min(rootCheck, n.cfg.Certificates.Root/20)))
+	ticker := time.NewTicker(max(100*time.Millisecond, min(rootCheck, n.Options.Certificates.Root/20)))
 	defer ticker.Stop()
 	for {
 		if err := n.lookAtRoot(ctx, &kept); err != nil {
-			n.log.Error("the node's root is not succeeded", "valid_until", n.authority.Root().NotAfter, "error", err)
+			n.Log.Error("the node's root is not succeeded", "valid_until", n.Authority.Root().NotAfter, "error", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -66,19 +65,19 @@ func (n *Node) keepRoot(ctx context.Context) error {
 	}
 }
 
-func (n *Node) lookAtRoot(ctx context.Context, kept *identityKept) error {
-	now := n.cfg.Now()
-	linked, agree := n.peers.ClocksAgree()
+func (n *System) lookAtRoot(ctx context.Context, kept *identityKept) error {
+	now := n.Now()
+	linked, agree := n.Peers.ClocksAgree()
 	if agree {
 		kept.agreed, kept.agreedRun = now, time.Now()
 	}
 	switch {
-	case now.Before(n.authority.DueAt(n.cfg.Certificates.Root)) || n.authority.IsProvisional():
+	case now.Before(n.Authority.DueAt(n.Options.Certificates.Root)) || n.Authority.IsProvisional():
 		return nil
 	case !linked || kept.holds(now):
 		return n.succeedRoot(ctx, "banyan", "the node itself, since it was due")
-	case now.After(n.authority.Root().NotAfter):
-		if err := n.rescueRoot(now); err != nil {
+	case now.After(n.Authority.Root().NotAfter):
+		if err := rescueRoot(n.Authority, n.Options, now); err != nil {
 			return err
 		}
 		return n.showCertificates()
@@ -92,75 +91,57 @@ func (k *identityKept) holds(now time.Time) bool {
 }
 
 // rescueRoot lets a node whose root has expired by its clock be reached by people, who can repair it. Its peers take none of its certificates.
-func (n *Node) rescueRoot(now time.Time) error {
-	n.log.Error("this node's root has expired, or its clock is wrong: other nodes do not take it", "valid_until", n.authority.Root().NotAfter,
+func rescueRoot(authority *pki.Authority, cfg *Config, now time.Time) error {
+	cfg.Logger.Error("this node's root has expired, or its clock is wrong: other nodes do not take it", "valid_until", authority.Root().NotAfter,
 		"remedy", "look at the clock; `banyan invite --again LINK` at each other node, and `banyan join TOKEN` here")
-	return n.authority.Provisional(now, n.cfg.Certificates.Root)
+	return authority.Provisional(now, cfg.Certificates.Root)
 }
 
 // succeedRoot makes the next root, and lets everybody see it. The API shows a certificate of the old one for as long as one lives, so that people have
 // time for the new ca.pem.
-func (n *Node) succeedRoot(ctx context.Context, who, why string) error {
+func (n *System) succeedRoot(ctx context.Context, who, why string) error {
 	row := store.Audit{
-		Who: auditText(who), From: auditText(why), Operation: "succeed", Path: systemPath.String(), What: "the node's root " + pki.Fingerprint(n.authority.Root()).Short(), Outcome: "begun",
+		Who: auditText(who), From: auditText(why), Operation: "succeed", Path: systemPath.String(), What: "the node's root " + pki.Fingerprint(n.Authority.Root()).Short(), Outcome: "begun",
 	}
-	if err := n.audit.write(ctx, row); err != nil {
+	if err := n.Audit.write(ctx, row); err != nil {
 		return err
 	}
-	now := n.cfg.Now()
-	if api := n.ownLeaf(); api != nil && now.Before(n.authority.Root().NotAfter) && !n.authority.IsProvisional() {
+	now := n.Now()
+	if api := n.API.ownLeaf(); api != nil && now.Before(n.Authority.Root().NotAfter) && !n.Authority.IsProvisional() {
 		if err := api.Renew(); err != nil {
-			n.log.Warn("the API's certificate could not be renewed before the root is succeeded", "error", err)
+			n.Log.Warn("the API's certificate could not be renewed before the root is succeeded", "error", err)
 		}
 	}
 	var err error
-	if n.authority.IsProvisional() {
-		err = n.authority.Confirm()
+	if n.Authority.IsProvisional() {
+		err = n.Authority.Confirm()
 	} else {
-		err = n.authority.Rotate(now, n.cfg.Certificates.Root)
+		err = n.Authority.Rotate(now, n.Options.Certificates.Root)
 	}
 	if err != nil {
 		return err
 	}
-	n.log.Info("this node's root was succeeded", "root", pki.Fingerprint(n.authority.Root()).Short(), "valid_until", n.authority.Root().NotAfter, "by", who)
-	return n.peers.Renewed()
+	n.Log.Info("this node's root was succeeded", "root", pki.Fingerprint(n.Authority.Root()).Short(), "valid_until", n.Authority.Root().NotAfter, "by", who)
+	return n.Peers.Renewed()
 }
 
 // showCertificates lets people and peers see certificates of the present root.
-func (n *Node) showCertificates() error {
-	if api := n.ownLeaf(); api != nil {
+func (n *System) showCertificates() error {
+	if api := n.API.ownLeaf(); api != nil {
 		if err := api.Renew(); err != nil {
 			return err
 		}
 	}
-	return n.peers.Renewed()
-}
-
-// ownCertificate is the API's certificate, for others that listen.
-func (n *Node) ownCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-	of := n.certifier.Load()
-	if of == nil {
-		return nil, model.Errorf(model.KindUnavailable, "the node has no certificate yet")
-	}
-	return (*of).GetCertificate(hello)
-}
-
-// ownLeaf is the API's certificate where the node's root signs it.
-func (n *Node) ownLeaf() *pki.Leaf {
-	if of := n.certifier.Load(); of != nil {
-		leaf, _ := (*of).(*pki.Leaf)
-		return leaf
-	}
-	return nil
+	return n.Peers.Renewed()
 }
 
 // rotateRoot is the function rotate_root of /system. Whoever has the root's key speaks for the node to all its peers.
-func (n *Node) rotateRoot(ctx context.Context, by access.Principal, _ given) ([]model.Argument, error) {
+func (n *System) rotateRoot(ctx context.Context, by access.Principal, _ given) ([]model.Argument, error) {
 	everything := []access.Rule{{Pattern: model.Everything, Right: model.RightAdminister}}
-	if err := n.policies.Decider().CanGrant(by, everything); err != nil {
+	if err := n.Auth.policies.Decider().CanGrant(by, everything); err != nil {
 		return nil, err
 	}
-	if n.authority.Successions() >= pki.MostSuccessions {
+	if n.Authority.Successions() >= pki.MostSuccessions {
 		return nil, &model.Error{
 			Kind: model.KindExhausted, Detail: fmt.Sprintf("the root was succeeded %d times, and a node that is linked anew could not follow another time", pki.MostSuccessions),
 			Remedy: "go on with this root, or set the node up anew: `banyan init`",
@@ -169,29 +150,29 @@ func (n *Node) rotateRoot(ctx context.Context, by access.Principal, _ given) ([]
 	if err := n.succeedRoot(ctx, by.Chain.String(), "somebody asked for it"); err != nil {
 		return nil, err
 	}
-	root := n.authority.Root()
+	root := n.Authority.Root()
 	return []model.Argument{
 		{Name: "root", Value: model.String(pki.Fingerprint(root).String())}, {Name: "until", Value: model.Instant(model.TimeOf(root.NotAfter))},
 	}, nil
 }
 
 // identity is the function identity of /system.
-func (n *Node) identity(context.Context, access.Principal, given) ([]model.Argument, error) {
-	root, now := n.authority.Root(), n.cfg.Now()
+func (n *System) identity(context.Context, access.Principal, given) ([]model.Argument, error) {
+	root, now := n.Authority.Root(), n.Now()
 	problem := ""
 	switch {
-	case n.authority.IsProvisional():
+	case n.Authority.IsProvisional():
 		problem = "its root has expired, or its clock is wrong: what is shown is a provisional one, which no other node takes"
 	case now.After(root.NotAfter), now.Before(root.NotBefore):
 		problem = "its root is not valid by this machine's clock"
-	case now.After(n.authority.DueAt(n.cfg.Certificates.Root)):
+	case now.After(n.Authority.DueAt(n.Options.Certificates.Root)):
 		problem = "its root is due to be succeeded, and no linked node vouches for this one's clock"
 	}
 	return []model.Argument{
-		{Name: "id", Value: model.String(n.ID().String())}, {Name: "root", Value: model.String(pki.Fingerprint(root).String())},
+		{Name: "id", Value: model.String(n.ID.String())}, {Name: "root", Value: model.String(pki.Fingerprint(root).String())},
 		{Name: "from", Value: model.Instant(model.TimeOf(root.NotBefore))}, {Name: "until", Value: model.Instant(model.TimeOf(root.NotAfter))},
-		{Name: "due", Value: model.Instant(model.TimeOf(n.authority.DueAt(n.cfg.Certificates.Root)))},
-		{Name: "successions", Value: model.Int64(int64(n.authority.Successions()))},
-		{Name: "links_until", Value: model.Instant(model.TimeOf(n.peers.LeafUntil()))}, {Name: "problem", Value: model.String(problem)},
+		{Name: "due", Value: model.Instant(model.TimeOf(n.Authority.DueAt(n.Options.Certificates.Root)))},
+		{Name: "successions", Value: model.Int64(int64(n.Authority.Successions()))},
+		{Name: "links_until", Value: model.Instant(model.TimeOf(n.Peers.LeafUntil()))}, {Name: "problem", Value: model.String(problem)},
 	}, nil
 }

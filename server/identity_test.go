@@ -53,7 +53,7 @@ func TestRootIsDue(t *testing.T) {
 	var kept identityKept
 	look := func(n *linkedNode) {
 		t.Helper()
-		if err := n.lookAtRoot(t.Context(), &kept); err != nil {
+		if err := n.system.lookAtRoot(t.Context(), &kept); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -109,7 +109,7 @@ func (l *links) Look(at, below []model.Path) (end func()) {
 	signal(i.wake)
 	return sync.OnceFunc(func() {
 		i.mu.Lock()
-		made.until = l.node.cfg.Now().Add(lookLingers)
+		made.until = l.node.Now().Add(lookLingers)
 		i.mu.Unlock()
 		signal(i.wake)
 	})
@@ -118,7 +118,7 @@ func (l *links) Look(at, below []model.Path) (end func()) {
 // run keeps what is asked for true until ctx ends.
 func (i *interests) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		next := time.NewTimer(i.apply(i.links.node.cfg.Now()))
+		next := time.NewTimer(i.apply(i.links.node.Now()))
 		pause := time.NewTimer(interestPause)
 		select {
 		case <-pause.C:

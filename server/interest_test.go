@@ -137,7 +137,7 @@ func TestStreamsLook(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/sim")
 	looks := func() (at, below []string) {
-		i := n.peers.(*links).interests
+		i := n.peers.interests
 		i.mu.Lock()
 		defer i.mu.Unlock()
 		for made := range i.looks {

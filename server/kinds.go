@@ -134,58 +134,12 @@ func (k Kinds) Add(schema model.Schema, kind Kind) error {
 	return nil
 }
 
-// folders are contexts that hold others and nothing else.
-type folders struct{ passive }
-
-// Check keeps folders out of the places that have a meaning, and those that every node has where they are.
-func (folders) Check(_ context.Context, p *Proposal) error {
-	if p.Op == OpSet {
-		return nil
-	}
-	for _, place := range ownPlaces {
-		if p.Op == OpRemove && p.Path == place.path {
-			return model.Errorf(model.KindUnsupported, "every node has %s", p.Path)
-		}
-		if p.Op == OpCreate && !place.folders && place.path.Contains(p.Path) {
-			return model.Errorf(model.KindUnsupported, "there are no folders below %s", place.path)
+// Declare adds the kinds of a module.
+func (k Kinds) Declare(kinds []Declaration) error {
+	for _, d := range kinds {
+		if err := k.Add(d.Schema, d.Kind); err != nil {
+			return err
 		}
 	}
 	return nil
 }
-
-type ownPlace struct {
-	path    model.Path
-	kind    string
-	label   string
-	folders bool // folders may be made below it
-}
-
-// ownPlaces are the contexts that every node begins with.
-var ownPlaces = []ownPlace{
-	{systemPath, KindNode, "This node", false},
-	{usersPath, KindFolder, "Users", false},
-	{rolesPath, KindFolder, "Roles", false},
-	{devicesPath, KindDevices, "Devices", true},
-	{eventsPath, KindEvents, "Events", false},
-	{alertsPath, KindEvents, "Alerts", false},
-	{rulesPath, KindRules, "Rules", true},
-	{searchesPath, KindFolder, "Searches", false},
-	{linksPath, KindLinks, "Links", false},
-	{exportsPath, KindFolder, "Exports", false},
-	{mountsPath, KindFolder, "Mounts", false},
-}
-
-// Where the own contexts of a node are.
-var (
-	systemPath  = model.MustPath("/system")
-	usersPath   = model.MustPath("/users")
-	rolesPath   = model.MustPath("/roles")
-	devicesPath = model.MustPath("/devices")
-	eventsPath  = model.MustPath("/events")
-	alertsPath  = model.MustPath("/events/alerts")
-	linksPath   = model.MustPath("/links")
-	exportsPath = model.MustPath("/exports")
-	mountsPath  = model.MustPath("/mounts")
-)
-
-var folderSchema = model.Schema{Kind: KindFolder, Description: "A place for other contexts."}

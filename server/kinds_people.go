@@ -1,11 +1,8 @@
 package server
 
 import (
-	"strings"
-
 	"banyan/access"
 	"banyan/model"
-	"banyan/tree"
 )
 
 // Names of settings of users, roles and tokens.
@@ -133,17 +130,3 @@ func RulesValue(rules []access.Rule) model.Value {
 	}
 	return model.TableValue(table)
 }
-
-// roleNames splits the setting roles.
-func roleNames(text string) []string {
-	var names []string
-	for name := range strings.SplitSeq(text, ",") {
-		if name = strings.TrimSpace(name); name != "" {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
-// own reports whether a context is this node's: only then does its kind mean anything here.
-func own(c *tree.Context) bool { return len(c.Route) == 0 }

@@ -26,7 +26,7 @@ func TestLedgerForgetsAFlood(t *testing.T) {
 		return l
 	}
 	mine := row(1<<20, "", now-model.Time(time.Hour))
-	if err := n.ledger.put(t.Context(), mine); err != nil {
+	if err := n.router.ledger.put(t.Context(), mine); err != nil {
 		t.Fatal(err)
 	}
 	var flood []store.Change
@@ -37,14 +37,14 @@ func TestLedgerForgetsAFlood(t *testing.T) {
 		if _, err := n.router.commits.Do(t.Context(), store.Commit{Changes: changes}); err != nil {
 			t.Fatal(err)
 		}
-		n.ledger.wrote(changes)
+		n.router.ledger.wrote(changes)
 	}
-	if held := len(n.ledger.openBehind(nil)); held > 0 {
+	if held := len(n.router.ledger.openBehind(nil)); held > 0 {
 		t.Errorf("%d requests that have ended are in memory", held)
 	}
-	n.ledger.sweep(t.Context())
+	n.router.ledger.sweep(t.Context())
 	counts := map[string]int{}
-	for k, err := range n.ledger.behind(t.Context(), nil, true) {
+	for k, err := range n.router.ledger.behind(t.Context(), nil, true) {
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -225,3 +225,33 @@ func (l *ledger) resultOf(id store.RequestID, r *Response) []byte {
 	}
 	return sealed
 }
+
+// cancel ends a request that nothing was sent of.
+func (l *ledger) cancel(ctx context.Context, who access.Principal, id store.RequestID) error {
+	l.turn.Lock()
+	defer l.turn.Unlock()
+	open := l.open(id)
+	k, _, err := l.row(ctx, id)
+	switch {
+	case err != nil:
+		return err
+	case k.Fate.Ended():
+		return &model.Error{Kind: model.KindConflict, Detail: "it has ended: it is " + k.Fate.String()}
+	case !open: // forgotten, or on the disk a moment before it is taken up
+		return noRequest()
+	case k.Role != store.RoleMade:
+		return &model.Error{Kind: model.KindConflict, Detail: "it was not made here", Remedy: "cancel it at the node where it was made"}
+	case k.Doubt || k.Fate != model.FatePending:
+		return &model.Error{
+			Kind: model.KindConflict, Detail: "it was sent, and may have been done", Remedy: "wait for its fate: banyan requests show " + idText(id) + " --wait",
+		}
+	}
+	row := k.Ledger
+	row.Fate, row.Since = model.FateFailed, model.TimeOf(l.now())
+	row.Problem = problemBytes(&model.Error{Kind: model.KindCanceled, Detail: "cancelled by " + who.Chain.String() + ", and not done"})
+	return l.put(ctx, row, l.endRows(&row)...)
+}
+
+func noRequest() error {
+	return &model.Error{Kind: model.KindNotFound, Detail: "there is no such request that you may see", Remedy: "see banyan requests --all"}
+}

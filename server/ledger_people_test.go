@@ -22,7 +22,7 @@ func TestRequestsAreNotInherited(t *testing.T) {
 			{Name: settingRules, Value: RulesValue([]access.Rule{rule(pattern, r)})},
 		}}
 	}
-	as := context.WithValue(t.Context(), callerKey{}, Caller{Principal: principal("alice", "hq")})
+	as := withCaller(t.Context(), Caller{Principal: principal("alice", "hq")})
 	n.hq.must(alice(model.RightAdminister, "/**"))
 	local := Request{Op: OpCall, Path: systemPath, Name: "doctor", Until: model.TimeOf(time.Now().Add(time.Minute))}
 	ids := []string{}
@@ -41,7 +41,7 @@ func TestRequestsAreNotInherited(t *testing.T) {
 		t.Fatal(err)
 	}
 	ids = append(ids, idText(waits.Kept))
-	asks := newAPI(n.hq.Node)
+	asks := n.hq.Node.api
 	if list, err := asks.Requests(as, &apiv1.RequestsRequest{Ended: true}); err != nil || len(list.GetRequests()) != len(ids) {
 		t.Fatalf("alice sees %v, %v", list, err)
 	}
@@ -63,14 +63,14 @@ func TestRequestsAreNotInherited(t *testing.T) {
 // The first digits of a request's ID are enough where no other request that who asks may see begins so; what is hidden from them makes nothing ambiguous.
 func TestRequestsByTheirFirstDigits(t *testing.T) {
 	n := makeNode(t, "hq")
-	asks := newAPI(n.Node)
+	asks := n.Node.api
 	as := func(name string) context.Context {
 		if _, there := n.tree.Lookup(model.MustPath("/users/" + name)); !there {
 			n.must(Request{Op: OpCreate, Path: model.MustPath("/users/" + name), Kind: KindUser, Arguments: []model.Argument{
 				{Name: settingRules, Value: RulesValue([]access.Rule{rule("/system/**", model.RightOperate)})},
 			}})
 		}
-		return context.WithValue(t.Context(), callerKey{}, Caller{Principal: principal(name, "hq")})
+		return withCaller(t.Context(), Caller{Principal: principal(name, "hq")})
 	}
 	put := func(name, id string) {
 		raw, err := parseID(id)
@@ -78,10 +78,10 @@ func TestRequestsByTheirFirstDigits(t *testing.T) {
 			t.Fatal(err)
 		}
 		q := Request{Op: OpCall, ID: raw, Path: model.MustPath("/devices/none"), Name: "reset", Until: model.TimeOf(time.Now().Add(time.Minute))}
-		row := n.ledger.rowOf(principal(name, "hq"), &q, store.RoleMade, model.FatePending)
+		row := n.router.ledger.rowOf(principal(name, "hq"), &q, store.RoleMade, model.FatePending)
 		user, _ := n.tree.Lookup(model.MustPath("/users/" + name))
 		row.Account = user.ID.String()
-		if err := n.ledger.put(t.Context(), row); err != nil {
+		if err := n.router.ledger.put(t.Context(), row); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -115,14 +115,14 @@ func TestRequestsByTheirFirstDigits(t *testing.T) {
 func TestRequestOutlivesATokenNotRead(t *testing.T) {
 	n := startNode(t)
 	made := n.must(Request{Op: OpCall, Path: model.MustPath("/users/admin"), Name: functionCreateToken, Arguments: []model.Argument{textArgument("name", "x")}})
-	caller, _ := n.tokens.caller(t.Context(), sha256.Sum256([]byte(made.Results[0].Value.Text())), "127.0.0.1:1")
+	caller, _ := n.auth.tokens.caller(t.Context(), sha256.Sum256([]byte(made.Results[0].Value.Text())), "127.0.0.1:1")
 	q := Request{Op: OpCall, ID: store.RequestID{1}, Path: model.MustPath("/devices/none"), Name: "reset", Until: model.TimeOf(time.Now().Add(time.Minute))}
-	row := n.ledger.rowOf(caller.Principal, &q, store.RoleMade, model.FatePending)
+	row := n.router.ledger.rowOf(caller.Principal, &q, store.RoleMade, model.FatePending)
 	var err error
-	if row.Account, err = n.ledger.accountOf(context.WithValue(t.Context(), callerKey{}, caller), caller.Principal); err != nil {
+	if row.Account, err = n.router.ledger.accountOf(withCaller(t.Context(), caller), caller.Principal); err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(n.ledger.put(t.Context(), row), n.stop()); err != nil {
+	if err := errors.Join(n.router.ledger.put(t.Context(), row), n.stop()); err != nil {
 		t.Fatal(err)
 	}
 	again, err := New(t.Context(), testConfig(n.dir))
@@ -131,18 +131,18 @@ func TestRequestOutlivesATokenNotRead(t *testing.T) {
 	}
 	defer again.Close()
 	commits, ctx := newTasks(t.Context())
-	commits.start(ctx, "commits", again.solo.Run)
+	commits.start(ctx, "commits", again.committer.Run)
 	defer func() { commits.cancel(); <-commits.ended() }()
 	stopped, stop := context.WithCancel(t.Context())
 	stop()
-	again.ledger.try(stopped, q.ID)
-	if k, _ := again.ledger.openRow(q.ID); k.Fate != model.FatePending {
+	again.router.ledger.try(stopped, q.ID)
+	if k, _ := again.router.ledger.openRow(q.ID); k.Fate != model.FatePending {
 		t.Errorf("it is %s: %v", k.Fate, problemOfRow(&k.Ledger))
 	}
 	judged := func(ctx context.Context, want string) {
 		t.Helper()
 		got := "good"
-		if _, err := again.ledger.principalOf(ctx, &row); err != nil {
+		if _, err := again.router.ledger.principalOf(ctx, &row); err != nil {
 			got = model.KindOf(err).String()
 		}
 		if got != want {

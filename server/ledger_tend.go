@@ -174,7 +174,7 @@ func (l *ledger) again(ctx context.Context, row *store.Ledger) (access.Principal
 // carry hands a request to the next node, where it may still be asked for, and tells what was heard.
 func (l *ledger) carry(ctx context.Context, who access.Principal, q *Request) (*heard, Response) {
 	left := min(attemptTime, time.Duration(q.Until-model.TimeOf(l.now()))+time.Second)
-	ctx, cancel := context.WithTimeout(context.WithValue(ctx, callerKey{}, Caller{Principal: who, From: "kept request"}), left)
+	ctx, cancel := context.WithTimeout(withCaller(ctx, Caller{Principal: who, From: "kept request"}), left)
 	defer cancel()
 	h := &heard{}
 	q.heard = h

@@ -43,7 +43,7 @@ func (n *linkedNode) fate(id [16]byte, want model.Fate) kept {
 	n.t.Helper()
 	deadline := time.Now().Add(20 * time.Second)
 	for {
-		k, there, err := n.ledger.row(n.t.Context(), id)
+		k, there, err := n.router.ledger.row(n.t.Context(), id)
 		if err != nil {
 			n.t.Fatal(err)
 		}
@@ -98,7 +98,7 @@ func TestKeptRequestIsDoneWhenTheOwnerIsBack(t *testing.T) {
 	}
 	n.hq.stop()
 	n.hq.start("hq")
-	if k, there := n.hq.ledger.openRow(set.Kept); !there || k.Fate.Ended() {
+	if k, there := n.hq.router.ledger.openRow(set.Kept); !there || k.Fate.Ended() {
 		t.Fatalf("after a restart: %v", k)
 	}
 	// HQ has another port now: north is told, as somebody who administers it would.
@@ -121,7 +121,7 @@ func TestKeptRequestIsDoneWhenTheOwnerIsBack(t *testing.T) {
 		t.Errorf("berlin has %s", got)
 	}
 	n.hq.waits("/regions/north/sites/berlin/devices/new:enabled", func(got string) bool { return got != "absent" })
-	done, err := n.hq.ledger.outcome(t.Context(), &kept{Ledger: store.Ledger{ID: set.Kept, Fate: model.FateDone}})
+	done, err := n.hq.router.ledger.outcome(t.Context(), &kept{Ledger: store.Ledger{ID: set.Kept, Fate: model.FateDone}})
 	if err != nil || done.Revision.IsZero() {
 		t.Errorf("the set gave %+v, %v", done, err)
 	}
@@ -137,7 +137,7 @@ func TestResultOfALostAnswerIsLookedFor(t *testing.T) {
 		}
 	}
 	cut := make(chan struct{})
-	n.berlin.ledger.reached = func(step string) {
+	n.berlin.router.ledger.reached = func(step string) {
 		if step == "recorded" { // it is done, and not answered
 			enable(false)
 			for up := "up good"; n.hq.read("/links/north:state") == up; {
@@ -153,7 +153,7 @@ func TestResultOfALostAnswerIsLookedFor(t *testing.T) {
 	<-cut
 	enable(true)
 	k := n.hq.fate(set.Kept, model.FateDone)
-	done, err := n.hq.ledger.outcome(t.Context(), &k)
+	done, err := n.hq.router.ledger.outcome(t.Context(), &k)
 	if err != nil || done.Revision.IsZero() {
 		t.Errorf("the set gave %+v, %v", done, err)
 	}
@@ -202,11 +202,11 @@ func TestKeptRequestEnds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := n.hq.ledger.cancel(t.Context(), administrator, long.Kept); err != nil {
+	if err := n.hq.router.ledger.cancel(t.Context(), administrator, long.Kept); err != nil {
 		t.Fatal(err)
 	}
 	n.hq.fate(long.Kept, model.FateFailed)
-	if err := n.hq.ledger.cancel(t.Context(), administrator, long.Kept); model.KindOf(err) != model.KindConflict {
+	if err := n.hq.router.ledger.cancel(t.Context(), administrator, long.Kept); model.KindOf(err) != model.KindConflict {
 		t.Errorf("cancelled twice: %v", err)
 	}
 	alice := Request{Op: OpCreate, Path: model.MustPath("/users/alice"), Kind: KindUser, Arguments: []model.Argument{
@@ -292,12 +292,12 @@ func TestRequestThatCameTwice(t *testing.T) {
 	q := setRequest("/system", "log_level", model.String("error"))
 	q.ID, q.Until = store.RequestID{7}, model.TimeOf(time.Now().Add(time.Hour))
 	twin := q
-	first, err := n.ledger.own(t.Context(), n.admin(), &q)
+	first, err := n.router.ledger.own(t.Context(), n.admin(), &q)
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.ledger.reached = func(step string) { t.Errorf("the second one came as far as %s", step) }
-	if second, err := n.ledger.do(t.Context(), n.admin(), &twin); err != nil || second.Fate != model.FateDone || second.Revision != first.Revision {
+	n.router.ledger.reached = func(step string) { t.Errorf("the second one came as far as %s", step) }
+	if second, err := n.router.ledger.do(t.Context(), n.admin(), &twin); err != nil || second.Fate != model.FateDone || second.Revision != first.Revision {
 		t.Errorf("the first gave %+v, the second %+v, %v", first, second, err)
 	}
 }

@@ -23,9 +23,9 @@ func stepOf(ctx context.Context) *doorstep.Conn {
 }
 
 // letIn takes the connection of a request in, on which somebody has proved who they are: by a token, or by a password.
-func (n *Node) letIn(ctx context.Context) error {
+func (a *api) letIn(ctx context.Context) error {
 	if c := stepOf(ctx); c != nil && !c.LetIn() {
-		most := n.cfg.Ceilings.Connections
+		most := a.node.Options.Ceilings.Connections
 		return &model.Error{
 			Kind: model.KindExhausted, Detail: strconv.Itoa(most) + " connections are open, no more may be",
 			Remedy: "try again when some have ended, or raise limits: connections in the node's configuration file and start it again",

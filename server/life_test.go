@@ -280,7 +280,7 @@ func TestUpgradeRebinds(t *testing.T) {
 	n = runNodeWith(t, dir, made.Password, func(c *Config) { c.Drivers = []devices.Driver{hung{release: release}} })
 	// What a device consists of is settled when it is opened, a moment after the start.
 	var after tree.Context
-	n.pulse.until(t.Context(), func() bool {
+	n.commits.pulse.until(t.Context(), func() bool {
 		after, _ = n.Tree().Lookup(before.Path)
 		return after.Schema.FunctionIndex("wait") >= 0
 	})

@@ -29,7 +29,7 @@ func limited(t *testing.T) (*running, *stoppedClock) {
 	n := startNode(t)
 	clock := &stoppedClock{}
 	clock.at.Store(time.Now().UnixNano())
-	n.limits.now = clock.now
+	n.auth.limits.now = clock.now
 	return n, clock
 }
 
@@ -169,26 +169,26 @@ func TestStrangersHaveBoundedRoom(t *testing.T) {
 		return "10." + strconv.Itoa(i>>16) + "." + strconv.Itoa(i>>8&255) + "." + strconv.Itoa(i&255) + ":1"
 	}
 	for i := range mostStrangers + 50 {
-		if err := n.limits.admit(&Caller{}, address(i)); err != nil {
+		if err := n.auth.limits.admit(&Caller{}, address(i)); err != nil {
 			t.Fatalf("%d: %v", i, err)
 		}
 	}
 	var err error
 	for i := range strangerBurst {
-		err = n.limits.admit(&Caller{}, address(mostStrangers+i))
+		err = n.auth.limits.admit(&Caller{}, address(mostStrangers+i))
 	}
-	if model.KindOf(err) != model.KindExhausted || len(n.limits.strangers) != mostStrangers {
-		t.Errorf("%v, %d addresses", err, len(n.limits.strangers))
+	if model.KindOf(err) != model.KindExhausted || len(n.auth.limits.strangers) != mostStrangers {
+		t.Errorf("%v, %d addresses", err, len(n.auth.limits.strangers))
 	}
 	clock.pass(forgetAfter)
-	if err := n.limits.admit(&Caller{}, address(mostStrangers+1000)); err != nil || len(n.limits.strangers) != 1 {
-		t.Errorf("%v, %d addresses", err, len(n.limits.strangers))
+	if err := n.auth.limits.admit(&Caller{}, address(mostStrangers+1000)); err != nil || len(n.auth.limits.strangers) != 1 {
+		t.Errorf("%v, %d addresses", err, len(n.auth.limits.strangers))
 	}
 	// All addresses of one host of IPv6 are one.
 	for i := range strangerBurst {
-		err = n.limits.admit(&Caller{}, "[2001:db8::"+strconv.FormatInt(int64(i+1), 16)+"]:1")
+		err = n.auth.limits.admit(&Caller{}, "[2001:db8::"+strconv.FormatInt(int64(i+1), 16)+"]:1")
 	}
-	if err != nil || model.KindOf(n.limits.admit(&Caller{}, "[2001:db8::ffff:1]:1")) != model.KindExhausted {
+	if err != nil || model.KindOf(n.auth.limits.admit(&Caller{}, "[2001:db8::ffff:1]:1")) != model.KindExhausted {
 		t.Errorf("%v, and one more is let in", err)
 	}
 }
@@ -225,7 +225,7 @@ func TestRequestsRaceForWhatIsLeft(t *testing.T) {
 	for range 16 {
 		all.Go(func() {
 			for range 50 {
-				if n.limits.admit(caller, "") == nil {
+				if n.auth.limits.admit(caller, "") == nil {
 					in.Add(1)
 				}
 			}

@@ -23,7 +23,8 @@ import (
 // links makes what the tree says of links, exports and mounts true: it keeps peering.Hub's links, the views that are exported, and the mirrors that
 // are mounted.
 type links struct {
-	node    *Node
+	node    linksConfig
+	hooks   Hooks
 	self    tree.Hop
 	tree    *tree.Tree
 	store   *store.Store
@@ -38,13 +39,9 @@ type links struct {
 	// kept are the rows of mirrors that were loaded, until their mounts are made. For Mounts and the first reconcile.
 	kept map[model.ContextID][]peering.Row
 
-	exportsOfEvents *eventExports
-	patience        patience // with neighbours that are searched
-	copies          *copies
-	listed          *listed
-	interests       *interests
-	carried         *carried
-	reaches         map[uint64][]model.Path // where what a view shows lies; guarded by mu
+	interests *interests
+	carried   *carried
+	reaches   map[uint64][]model.Path // where what a view shows lies; guarded by mu
 
 	forgot atomic.Bool // a mirror was purged, and its removals are forgotten with it
 
@@ -52,10 +49,6 @@ type links struct {
 	published uint64
 
 	rehearsals *rehearsals
-	shelf      *keptShelf // backups of providers
-	sent       *sent      // backups for consumers
-	recoveries recoveries
-	hashes     invitedHashes
 
 	redeeming sync.Mutex // held while an invitation is looked at and taken
 	pinning   sync.Mutex // held while a root takes the place of another
@@ -72,49 +65,6 @@ type links struct {
 	readmitted map[string]time.Time // by link: until when any life of the provider is taken
 }
 
-// mountPoint is where requests for a path go.
-type mountPoint struct {
-	path   model.Path
-	link   string
-	export string
-}
-
-var _ Peers = (*links)(nil)
-
-// newPeers makes the node's links.
-func (n *Node) newPeers() (Peers, error) {
-	leaf, err := n.authority.LinkLeaf(pki.LeafConfig{Lifetime: n.cfg.Certificates.Link, Clock: n.cfg.Now, Logger: n.log.Named("pki")})
-	if err != nil {
-		return nil, err
-	}
-	l := &links{
-		node: n, self: tree.Hop{Node: n.authority.ID(), Name: n.cfg.Name}, tree: n.tree, store: n.store, commits: n.commits,
-		log: n.log.Named("links"), leaf: leaf, wake: make(chan struct{}, 1), settled: make(chan chan struct{}), kept: make(map[model.ContextID][]peering.Row),
-		mounts: make(map[model.ContextID]*mount), permits: make(map[string]peering.Permitted), roots: make(map[model.NodeID][]*x509.Certificate), views: make(map[uint64]*follow.View), reaches: make(map[uint64][]model.Path),
-	}
-	l.shelf, l.sent = newKeptShelf(l), newSent(n.backups, l)
-	l.recoveries.open, l.readmitted = make(map[string]*openRecovery), make(map[string]time.Time)
-	n.commits.Observe(l.sent.observe)
-	var restores []peering.RestoreID
-	for _, r := range n.store.Restores() {
-		restores = append(restores, peering.RestoreID(r.ID))
-	}
-	l.exportsOfEvents = &eventExports{links: l, known: make(map[model.ContextID]*eventExport)}
-	l.copies = &copies{links: l, running: make(map[model.ContextID]*copying)}
-	l.listed = &listed{links: l, all: make(map[model.ContextID]time.Time)}
-	l.rehearsals = &rehearsals{links: l, lease: rehearsalLease, running: make(map[string]*rehearsing)}
-	l.hub = peering.NewHub(peering.HubConfig{
-		Frames: l.node.frames,
-		Self:   l.self, Epoch: n.store.Epoch(), Chain: n.store.ChangeChain(), Tree: n.tree, Certificate: leaf.Current, Pins: l,
-		Logger: n.log, Beat: n.cfg.Beat, Reconnect: n.cfg.Reconnect, Now: n.cfg.Now, Dial: n.dialer(), Lines: &l.rehearsals.lines, Software: n.cfg.Version, Inspect: l.inspect, Execute: l.serve, Look: l.look, Explain: l.explainTo,
-		OfferEvents: l.exportsOfEvents.offer, FetchEvents: l.exportsOfEvents.fetch, Search: l.exportsOfEvents.search, Count: l.exportsOfEvents.count, Redeem: l.redeem, Joining: l.joining, Changed: l.publish,
-		Wished:  func() { signal(l.interests.wake) },
-		Recover: l.handOut, Meet: l.meet, Succeed: l.succeed, Twins: l.twins, Permitted: l.permitted, Restores: restores, Shelf: l.shelf, Backups: l.sent,
-	})
-	l.interests, l.carried = newInterests(l), newCarried(l.hub.Carried)
-	return l, nil
-}
-
 // Observe wakes the reconciling when something of links changed.
 func (l *links) Observe(changed []tree.Context, removed []tree.Tombstone) {
 	concerned := false
@@ -125,20 +75,13 @@ func (l *links) Observe(changed []tree.Context, removed []tree.Tombstone) {
 		concerned = concerned || ofLinks(removed[i].Path)
 	}
 	if concerned {
-		l.node.policies.Changed()
+		l.node.Policies.Changed()
 		signal(l.wake)
 	}
 }
 
 func ofLinks(path model.Path) bool {
 	return linksPath.Contains(path) || exportsPath.Contains(path) || mountsPath.Contains(path)
-}
-
-func signal(wake chan struct{}) {
-	select {
-	case wake <- struct{}{}:
-	default:
-	}
 }
 
 // reconcile makes what runs what is set. Rights were told before; here connections follow.
@@ -184,9 +127,8 @@ func (l *links) reconcile(ctx context.Context) {
 		return slices.ContainsFunc(wanted, func(c peering.LinkConfig) bool { return c.Name == link && !c.Refused })
 	})
 	l.dropMounts(ctx, used)
-	l.copies.settle(ctx)
 	signal(l.interests.wake)
-	l.sweepInvitations(ctx, rows)
+	l.hooks.Reconciled(ctx, rows)
 	l.publishChanged(rows, mounts)
 	l.published = head
 }
@@ -268,4 +210,23 @@ func (l *links) revoke(ctx context.Context, at *tree.Context) error {
 		l.settle(ctx)
 	}
 	return err
+}
+
+// provider is the provider of a link, and the link.
+func (l *links) provider(name string) (tree.Context, model.NodeID, bool) {
+	path, err := linksPath.Child(name)
+	if err != nil {
+		return tree.Context{}, model.NodeID{}, false
+	}
+	c, there := l.tree.Lookup(path)
+	if !there || c.Schema.Kind != KindLink || roleOf(&c) != pki.RoleConsumer {
+		return c, model.NodeID{}, false
+	}
+	peer, err := model.ParseNodeID(c.SettingNamed(settingPeer).Text())
+	return c, peer, err == nil
+}
+
+// Freshness is how fresh what is mounted at a path is.
+func (l *links) Freshness(path model.Path, route tree.Route) ([]peering.HopFreshness, model.Time) {
+	return l.hub.FreshnessOf(path, route)
 }

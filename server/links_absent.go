@@ -9,7 +9,7 @@ import (
 
 // Absent names the links over which events are missing that are copied here: those behind which a node cannot be reached, however far away, and those that have not brought yet
 // what came during an outage. Nodes further away are not named: not everybody who is told of this may know of them.
-func (l *links) Absent() []string {
+func (l *Replication) Absent() []string {
 	overlays, _, _, _ := l.tree.OverlaysSince(0)
 	var names []string
 	for _, r := range l.copies.all() {

@@ -30,7 +30,7 @@ var inviteAgainFunction = model.Function{
 }
 
 // inviteAgain makes an invitation to a link that is there. An earlier one that nobody used ends by it.
-func (l *links) inviteAgain(ctx context.Context, at *tree.Context, g given, by string) ([]model.Argument, error) {
+func (l *Enrolment) inviteAgain(ctx context.Context, at *tree.Context, g given, by string) ([]model.Argument, error) {
 	switch {
 	case at.SettingNamed(settingPeer).Text() == "":
 		return nil, &model.Error{Kind: model.KindUnsupported, Detail: "nobody has joined this link yet", Remedy: "remove it, and invite the other node anew"}
@@ -41,12 +41,12 @@ func (l *links) inviteAgain(ctx context.Context, at *tree.Context, g given, by s
 	if err := checkAddresses(addresses); err != nil {
 		return nil, err
 	}
-	now := l.node.cfg.Now()
+	now := l.node.Now()
 	token := pki.Token{
 		Addresses: splitList(addresses), Node: l.self.Node, JoinDials: !at.SettingNamed(settingDials).Bool(), Inviter: roleOf(at), Again: true,
 	}
 	var err error
-	if token.Expires, err = g.expires(now); err != nil {
+	if token.Expires, err = expiresOf(g, now); err != nil {
 		return nil, err
 	}
 	if token, err = pki.NewToken(token, now); err != nil {
@@ -65,13 +65,13 @@ func (l *links) inviteAgain(ctx context.Context, at *tree.Context, g given, by s
 }
 
 // used reports whether an invitation was redeemed.
-func (l *links) used(ctx context.Context, c *tree.Context) (bool, error) {
+func (l *Enrolment) used(ctx context.Context, c *tree.Context) (bool, error) {
 	attempt, err := l.store.Secret(ctx, c.ID, settingAttempt)
 	return len(attempt.Bytes()) > 0, err
 }
 
 // redeemAgain pins the root of the node that a link is with anew. The secret says that it is meant; the ID says that nobody else is.
-func (l *links) redeemAgain(ctx context.Context, c *tree.Context, candidate pki.Peer, request *linkv1.RedeemRequest) error {
+func (l *Enrolment) redeemAgain(ctx context.Context, c *tree.Context, candidate pki.Peer, request *linkv1.RedeemRequest) error {
 	l.redeeming.Lock()
 	defer l.redeeming.Unlock()
 	if c.SettingNamed(settingPeer).Text() != candidate.Node.String() {
@@ -83,7 +83,7 @@ func (l *links) redeemAgain(ctx context.Context, c *tree.Context, candidate pki.
 }
 
 // renew pins a root for the node of a link, at all links with it, and forgets which of its lives were given up: who comes by an invitation is the one.
-func (l *links) renew(ctx context.Context, row store.Audit, c *tree.Context, peer pki.Peer, settings []store.Setting, expected model.Revision) error {
+func (l *Enrolment) renew(ctx context.Context, row store.Audit, c *tree.Context, peer pki.Peer, settings []store.Setting, expected model.Revision) error {
 	l.pinning.Lock()
 	defer l.pinning.Unlock()
 	row.What = auditText(strings.TrimPrefix(row.What+", its root "+pki.Fingerprint(peer.Root).Short()+" pinned anew", ", "))
@@ -92,14 +92,14 @@ func (l *links) renew(ctx context.Context, row store.Audit, c *tree.Context, pee
 		return err
 	}
 	l.mu.Lock()
-	l.readmitted[c.Path.Base()] = l.node.cfg.Now().Add(readmitFor)
+	l.readmitted[c.Path.Base()] = l.node.Now().Add(readmitFor)
 	l.mu.Unlock()
 	l.publishValues(c, map[string]model.Value{variableClone: model.String("")})
 	return nil
 }
 
 // joinAgain redeems an invitation to a link that is there.
-func (l *links) joinAgain(ctx context.Context, token pki.Token, g given) ([]model.Argument, error) {
+func (l *Enrolment) joinAgain(ctx context.Context, token pki.Token, g given) ([]model.Argument, error) {
 	for _, other := range []string{"name", "mount", "paths", "right"} {
 		if g.text(other, "") != "" {
 			return nil, &model.Error{Kind: model.KindInvalid, Detail: "the invitation renews a link that is there, which keeps its " + other, Remedy: "leave it out; set it afterwards where it is to change"}
@@ -126,14 +126,14 @@ func (l *links) joinAgain(ctx context.Context, token pki.Token, g given) ([]mode
 		proxy = l.proxyOf(ctx, &c)
 	}
 	response, who, address, err := l.hub.Join(ctx, token, proxy, &linkv1.RedeemRequest{
-		Secret: secret, Name: l.self.Name, Roots: [][]byte{l.node.authority.Root().Raw}, Attempt: attempt[:],
+		Secret: secret, Name: l.self.Name, Roots: [][]byte{l.node.Authority.Root().Raw}, Attempt: attempt[:],
 	})
 	if err != nil {
 		return nil, err
 	}
 	// The other end has taken this node's certificate by its own clock, and has pinned the root.
-	if l.node.authority.IsProvisional() {
-		if err := l.node.succeedRoot(ctx, "banyan", "joining "+address+" by an invitation"); err != nil {
+	if l.node.Authority.IsProvisional() {
+		if err := l.succeedRoot(ctx, "banyan", "joining "+address+" by an invitation"); err != nil {
 			return nil, err
 		}
 	}
@@ -149,7 +149,7 @@ func (l *links) joinAgain(ctx context.Context, token pki.Token, g given) ([]mode
 }
 
 // linkWith is the link with a node in which this one has a role, and that may be used.
-func (l *links) linkWith(peer model.NodeID, role pki.Role) (tree.Context, bool) {
+func (l *Enrolment) linkWith(peer model.NodeID, role pki.Role) (tree.Context, bool) {
 	for _, c := range directlyBelow(l.tree, linksPath) {
 		if c.Schema.Kind == KindLink && c.SettingNamed(settingPeer).Text() == peer.String() && roleOf(&c) == role && !c.SettingNamed(settingRevoked).Bool() {
 			return c, true
@@ -160,7 +160,7 @@ func (l *links) linkWith(peer model.NodeID, role pki.Role) (tree.Context, bool) 
 
 // checkKnown refuses a candidate that shows another root than the one that is pinned for its ID at another link: an old key of a node that is linked
 // would get in by an invitation that is for anybody.
-func (l *links) checkKnown(candidate pki.Peer) error {
+func (l *Enrolment) checkKnown(candidate pki.Peer) error {
 	l.mu.RLock()
 	known := len(l.roots[candidate.Node]) > 0
 	l.mu.RUnlock()

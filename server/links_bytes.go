@@ -83,7 +83,7 @@ func (l *links) carriedValues(c *tree.Context) map[string]model.Value {
 	return l.carried.values(c, func(name string) (model.Sample, bool) {
 		r, there := l.tree.Read(model.Address{Path: c.Path, Name: name})
 		return r.Sample, there
-	}, model.TimeOf(l.node.cfg.Now()))
+	}, model.TimeOf(l.node.Now()))
 }
 
 func bytesValue(n uint64) model.Value { return model.Int64(int64(n)) }

@@ -45,7 +45,7 @@ func copiedFrom(v model.Value) (least model.Severity, on bool, err error) {
 
 // copies keeps events of mounted nodes here, for each mount that wants them.
 type copies struct {
-	links *links
+	links *Replication
 
 	mu      sync.Mutex // guards running; held while one of them ends, which may take a while
 	running map[model.ContextID]*copying

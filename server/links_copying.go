@@ -36,7 +36,7 @@ var errOfferGone = model.Errorf(model.KindUnavailable, "the provider has nothing
 // copying is one mount whose events are kept here. It hears all the time what the provider has. What is missing of a log is fetched beside that, by a goroutine
 // that ends when nothing is, so that an alert waits for no event.
 type copying struct {
-	links *links
+	links *Replication
 	mount model.ContextID
 	point mountPoint
 	peer  model.NodeID
@@ -53,7 +53,7 @@ func (c *copies) start(ctx context.Context, mount model.ContextID, point mountPo
 	ctx, cancel := context.WithCancel(ctx)
 	r := &copying{links: c.links, mount: mount, point: point, peer: peer, wish: wish, stop: cancel, done: make(chan struct{})}
 	r.owners = owners{tree: c.links.tree, below: point.path, self: peer, sets: &c.sets}
-	for of, to := range c.links.node.logs {
+	for of, to := range c.links.logs.all {
 		r.logs[of] = &copiedLog{copying: r, to: to, offers: map[model.EventSource][]model.CountedRange{}}
 	}
 	r.logs[model.LogEvent].wish = wish

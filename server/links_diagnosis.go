@@ -49,10 +49,10 @@ func (e *linkExplainer) say(check string, state doctor.State, remedy, format str
 }
 
 // explainLink answers the function.
-func (l *links) explainLink(ctx context.Context, at *tree.Context) []model.Argument {
+func (l *Federation) explainLink(ctx context.Context, at *tree.Context) []model.Argument {
 	ctx, cancel := context.WithTimeout(ctx, explainWithin)
 	defer cancel()
-	e := &linkExplainer{links: l, c: at, name: at.Path.Base(), peer: at.SettingNamed(settingPeerName).Text(), now: l.node.cfg.Now()}
+	e := &linkExplainer{links: l.links, c: at, name: at.Path.Base(), peer: at.SettingNamed(settingPeerName).Text(), now: l.node.Now()}
 	if e.peer == "" {
 		e.peer = "the other node"
 	}
@@ -204,7 +204,7 @@ func (e *linkExplainer) certificate() {
 		e.say("own certificate", doctor.OK, "", "it holds until %s", instant(leaf.NotAfter))
 	}
 	const renew = "`banyan identity rotate` makes a new root, and peers take it"
-	if f := doctor.Certificate("own root", e.node.authority.Root(), e.now, rootDue, renew); f.State != doctor.OK {
+	if f := doctor.Certificate("own root", e.node.Authority.Root(), e.now, rootDue, renew); f.State != doctor.OK {
 		e.found = append(e.found, f)
 	}
 	for _, f := range doctor.Clock(e.now) {
@@ -242,7 +242,7 @@ func (e *linkExplainer) otherEnd() {
 	if e.d.Config.Role == pki.RoleProvider {
 		when = fmt.Sprintf(", as it told at %s: a provider cannot ask", instant(told.At.Std()))
 	}
-	e.say("versions", doctor.OK, "", "%s speaks protocol %d (banyan %s), this node banyan %s; both use %d%s", e.peer, told.Version, orUnknown(told.Software), orUnknown(e.node.cfg.Version), e.d.Status.Version, when)
+	e.say("versions", doctor.OK, "", "%s speaks protocol %d (banyan %s), this node banyan %s; both use %d%s", e.peer, told.Version, orUnknown(told.Software), orUnknown(e.node.Version), e.d.Status.Version, when)
 	skew := e.d.Status.Skew
 	if told.Clock != 0 && e.d.Config.Role == pki.RoleConsumer {
 		skew = told.Skew
@@ -269,8 +269,8 @@ func orUnknown(version string) string {
 }
 
 // inspect adds what the other end of a link is told about what it is granted.
-func (l *links) inspect(link string, told *linkv1.InspectResponse) {
-	told.RootUntil = l.node.authority.Root().NotAfter.UnixNano()
+func (l *Federation) inspect(link string, told *linkv1.InspectResponse) {
+	told.RootUntil = l.node.Authority.Root().NotAfter.UnixNano()
 	told.Rehearsal = l.rehearsals.text(link)
 	for _, c := range exportsOf(l.tree, link) {
 		export, _, err := readExport(c.Path.Base(), c.SettingNamed)

@@ -174,7 +174,7 @@ func (e *linkExplainer) answered() {
 
 // awaited tells what is known here of a peer that dials and is not there.
 func (e *linkExplainer) awaited() {
-	listens := e.node.LinksAddress()
+	listens := e.node.Doors.address(DoorLinks)
 	host, port, _ := net.SplitHostPort(listens)
 	if ip := net.ParseIP(host); ip != nil && ip.IsLoopback() {
 		e.say("listener", doctor.Warning, "if "+e.peer+" is on another machine, set listeners.links in the file of this node to an address that it reaches", "this node listens on %s, which only this machine reaches", listens)

@@ -121,11 +121,3 @@ func (e *linkExplainer) passing() {
 		e.say("feeds", doctor.Warning, "run `banyan explain link` at "+e.peer+": its mount may be missing", "%s is connected and follows nothing", e.peer)
 	}
 }
-
-// because is the reason of a state behind what it is; a state that has just begun has none.
-func because(detail string) string {
-	if detail == "" {
-		return ""
-	}
-	return ": " + pki.Printable(detail, 600)
-}

@@ -108,7 +108,7 @@ func TestWhatAnExportLeavesOut(t *testing.T) {
 		case *linkv1.ExecuteRequest_Call:
 			operation.Call.Function = as
 		}
-		_, err := berlin.peers.(*links).serve(t.Context(), "hq", request)
+		_, err := berlin.peers.serve(t.Context(), "hq", request)
 		if err == nil {
 			return "done"
 		}

@@ -24,19 +24,13 @@ const (
 	mostOfferWait = 2 * time.Minute
 	// gatherEvents is how long offers are put off after events came, so that a flood is one offer and not thousands.
 	gatherEvents = 20 * time.Millisecond
-	// mostFetched bounds one answer with events.
-	mostFetched = 2 << 20
 	// setBits is how much of a position counts writes; what is above it says for which owners they were told.
 	setBits = 40
-	// contextWithin is how long an event waits for its context. Then that is gone, and nobody can say whose it was.
-	contextWithin = 30 * time.Second
-	// knownOwners is how long it counts at least who owns what a mount or an export has: to find that out, all of its contexts are gone through.
-	knownOwners = 5 * time.Second
 )
 
 // eventExports hands events to consumers: those of contexts that an export shows, from the severity on that it says.
 type eventExports struct {
-	links *links
+	links *Replication
 
 	mu    sync.Mutex // guards known
 	known map[model.ContextID]*eventExport
@@ -101,7 +95,7 @@ func (x *eventExports) fetch(ctx context.Context, link string, q *linkv1.FetchEv
 		return nil, err
 	}
 	defer leave()
-	telling, log := x.telling(e), x.links.node.logs[q.GetLog()].kept
+	telling, log := x.telling(e), x.links.logs.all[q.GetLog()].kept
 	telling.copied = true
 	if telling.where, err = condition.Optional(q.GetWhere()); err != nil {
 		return nil, err
@@ -173,7 +167,7 @@ func (t *eventTelling) read(ctx context.Context, log *store.EventLog, of model.E
 		return nil, 0, err
 	}
 	if piece == nil {
-		t.exports.links.node.happened.ring() // dropped since it was offered: the consumer hears of that now
+		t.exports.links.logs.happened.ring() // dropped since it was offered: the consumer hears of that now
 		return nil, 0, nil
 	}
 	for i := range piece.Events {

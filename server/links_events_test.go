@@ -29,7 +29,7 @@ func TestEventWaitsForItsContext(t *testing.T) {
 	add(5, time.Now(), unknown)
 	add(7, time.Now().Add(-2*contextWithin), unknown)
 	add(9, time.Now(), unknown)
-	x := n.peers.(*links).exportsOfEvents
+	x := n.peers.exportsOfEvents
 	var settled []uint64
 	for _, p := range x.telling(&eventExport{}).told(t.Context(), piece) {
 		if len(p.Events) > 0 {
@@ -53,7 +53,7 @@ func TestNumbersAreSettledInTheEnd(t *testing.T) {
 	if _, err := hq.execute(Request{Op: OpSet, Path: model.MustPath("/mounts/berlin"), Name: settingCopyEvents, Value: model.String(nothingShown)}); err != nil {
 		t.Fatal(err)
 	}
-	x, q := berlin.peers.(*links).exportsOfEvents, &linkv1.OfferEventsRequest{Logs: []*linkv1.LogWish{{Severity: uint32(model.SeverityWarning)}}}
+	x, q := berlin.peers.exportsOfEvents, &linkv1.OfferEventsRequest{Logs: []*linkv1.LogWish{{Severity: uint32(model.SeverityWarning)}}}
 	ask := func() *linkv1.LogOffer {
 		t.Helper()
 		answer, err := x.offer(t.Context(), "hq", q)
@@ -65,7 +65,7 @@ func TestNumbersAreSettledInTheEnd(t *testing.T) {
 	}
 	for len(ask().GetRanges()) > 0 { // until what happens at the start is over
 	}
-	kept, err := berlin.logs[model.LogEvent].add(t.Context(), model.ContextID{}, []model.Event{{Name: "quiet", Severity: model.SeverityDebug, Message: "nobody asked"}}, nil)
+	kept, err := berlin.logs.all[model.LogEvent].add(t.Context(), model.ContextID{}, []model.Event{{Name: "quiet", Severity: model.SeverityDebug, Message: "nobody asked"}}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,7 +82,7 @@ func TestProviderHearsWhatIsLost(t *testing.T) {
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
 	hq.waits("/links/berlin:state", is("up good"))
 	hq.set("/mounts/berlin", settingCopyEvents, model.String(nothingShown))
-	x, log := berlin.peers.(*links).exportsOfEvents, berlin.logs[model.LogEvent].kept
+	x, log := berlin.peers.exportsOfEvents, berlin.logs.all[model.LogEvent].kept
 	from := log.Last()
 	for _, lost := range []uint64{0, 12, 12, 19} {
 		if _, err := x.offer(t.Context(), "hq", &linkv1.OfferEventsRequest{Logs: []*linkv1.LogWish{{Lost: lost}}}); err != nil {
@@ -119,7 +119,7 @@ func TestMoreIsLost(t *testing.T) {
 // messagesNamed are the messages of all events of a name in a log that have some words, in order.
 func (n *linkedNode) messagesNamed(name string, of model.Log, words store.Words) string {
 	n.t.Helper()
-	page, err := n.logs[of].kept.Read(context.Background(), store.EventQuery{Words: words, Wanted: func(e *model.KeptEvent) bool { return e.Name == name }})
+	page, err := n.logs.all[of].kept.Read(context.Background(), store.EventQuery{Words: words, Wanted: func(e *model.KeptEvent) bool { return e.Name == name }})
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -159,7 +159,7 @@ func TestMountChoosesEvents(t *testing.T) {
 	pump, _ := berlin.tree.Lookup(model.MustPath("/devices/pump"))
 	for i, text := range []string{"a", "b", "c", "d", "e"} {
 		drip := model.Event{Name: "drip", Severity: model.SeverityError, Message: text, Fields: []model.Argument{{Name: "liters", Value: model.Int64(int64(i))}}}
-		if _, err := berlin.logs[model.LogEvent].add(t.Context(), pump.ID, []model.Event{drip}, nil); err != nil {
+		if _, err := berlin.logs.all[model.LogEvent].add(t.Context(), pump.ID, []model.Event{drip}, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -191,7 +191,7 @@ func TestEventsOfTwoExports(t *testing.T) {
 	}
 	for _, name := range []string{"a", "b", "c"} {
 		c, _ := berlin.tree.Lookup(model.MustPath("/devices/" + name))
-		if _, err := berlin.logs[model.LogEvent].add(t.Context(), c.ID, []model.Event{{Name: "drip", Severity: model.SeverityError, Message: name + "1"}, {Name: "drip", Severity: model.SeverityError, Message: name + "2"}}, nil); err != nil {
+		if _, err := berlin.logs.all[model.LogEvent].add(t.Context(), c.ID, []model.Event{{Name: "drip", Severity: model.SeverityError, Message: name + "1"}, {Name: "drip", Severity: model.SeverityError, Message: name + "2"}}, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -226,7 +226,7 @@ func TestRemovedDeviceIsTold(t *testing.T) {
 func TestContextsMayComeAfterAnOutage(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
-	in := hq.peers.(*links)
+	in := hq.peers
 	mount, _ := hq.tree.Lookup(model.MustPath("/mounts/berlin"))
 	hq.until("the mount has caught up", func() bool {
 		_, caught := in.listed.since(berlin.ID())
@@ -260,7 +260,7 @@ func TestLinksOfOneExportAreTold(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
 	hq.set("/mounts/berlin", settingCopyEvents, model.String(nothingShown))
-	x := berlin.peers.(*links).exportsOfEvents
+	x := berlin.peers.exportsOfEvents
 	e, err := x.of("hq", "")
 	if err != nil {
 		t.Fatal(err)
@@ -277,7 +277,7 @@ func TestLinksOfOneExportAreTold(t *testing.T) {
 	}
 	hq.until("what happens at the start is over", func() bool { return !hears("one", model.SeverityCritical) && !hears("other", model.SeverityError) })
 	system, _ := berlin.tree.Lookup(systemPath)
-	if _, err := berlin.logs[model.LogEvent].add(t.Context(), system.ID, []model.Event{{Name: "loud", Severity: model.SeverityError}}, nil); err != nil {
+	if _, err := berlin.logs.all[model.LogEvent].add(t.Context(), system.ID, []model.Event{{Name: "loud", Severity: model.SeverityError}}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if hears("one", model.SeverityCritical) || !hears("other", model.SeverityError) {
@@ -288,7 +288,7 @@ func TestLinksOfOneExportAreTold(t *testing.T) {
 // TestLongEventWithReference: an event that is as long as one may be, and refers to something, does not get too long by where that is mounted.
 func TestLongEventWithReference(t *testing.T) {
 	n := startNode(t)
-	r := &copying{links: n.peers.(*links), point: mountPoint{path: model.MustPath("/sites/berlin")}}
+	r := &copying{links: n.peers.Replication, point: mountPoint{path: model.MustPath("/sites/berlin")}}
 	e := model.KeptEvent{Event: model.Event{Name: "message", Severity: model.SeverityError, Fields: []model.Argument{{Name: "at", Value: model.Ref(model.Address{Path: systemPath})}}}}
 	for _, room := range []int{100, 0} {
 		e := e
@@ -305,10 +305,10 @@ func TestLongEventWithReference(t *testing.T) {
 // TestLostAtOneMountOnly: what a provider has lost does not count as lost while another mount still brings it.
 func TestLostAtOneMountOnly(t *testing.T) {
 	n := startNode(t)
-	in, of := n.peers.(*links), model.EventSource{Origin: model.NodeID{7}, Epoch: model.Epoch{Ordinal: 1, Random: 1}}
+	in, of := n.peers, model.EventSource{Origin: model.NodeID{7}, Epoch: model.Epoch{Ordinal: 1, Random: 1}}
 	offers := func(first, last uint64, lost bool) *copying {
-		r := &copying{links: in}
-		for log, to := range n.logs {
+		r := &copying{links: in.Replication}
+		for log, to := range n.logs.all {
 			r.logs[log] = &copiedLog{copying: r, to: to, wish: store.Wish{Least: model.SeverityWarning}}
 		}
 		r.logs[model.LogEvent].offers = map[model.EventSource][]model.CountedRange{of: {{EventRange: model.EventRange{EventSource: of, First: first, Last: last, Lost: lost}}}}
@@ -331,7 +331,7 @@ func TestConsumerTakesTurnsAtALog(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
 	hq.until("it is mounted", func() bool { return hq.has("/berlin/system") })
-	x := berlin.peers.(*links).exportsOfEvents
+	x := berlin.peers.exportsOfEvents
 	e, err := x.of("hq", "")
 	if err != nil {
 		t.Fatal(err)
@@ -360,7 +360,7 @@ func TestConsumerTakesTurnsAtALog(t *testing.T) {
 func TestRemovedExportsAreForgotten(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
-	x, path := berlin.peers.(*links).exportsOfEvents, model.MustPath("/exports/brief")
+	x, path := berlin.peers.exportsOfEvents, model.MustPath("/exports/brief")
 	for range 5 {
 		berlin.must(Request{Op: OpCreate, Path: path, Kind: KindExport, Arguments: []model.Argument{textArgument("links", "hq"), textArgument("paths", "/system")}})
 		if _, err := x.of("hq", "brief"); err != nil {

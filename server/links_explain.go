@@ -84,13 +84,13 @@ func (l *links) explainTo(ctx context.Context, link string, request *linkv1.Expl
 	}
 	need := model.Right(min(max(0, request.GetRight()), modelv1.Right(model.RightAdminister)))
 	c, there := l.tree.Lookup(at.Path)
-	if !there || !l.node.router.decide(who, access.Entity{Path: at.Path, Kind: c.Schema.Kind}, model.RightView, false).Allowed {
+	if !there || !l.node.Router.decide(who, access.Entity{Path: at.Path, Kind: c.Schema.Kind}, model.RightView, false).Allowed {
 		return &linkv1.ExplainResponse{Hops: []*linkv1.ExplainedHop{{
 			Node: l.self.Name, Known: true, Need: modelv1.Right(max(need, model.RightView)), Text: "denied by " + l.self.Name + ": nothing is there that may be seen over this link",
 		}}}, nil
 	}
 	answer := &linkv1.ExplainResponse{}
-	for _, h := range l.node.explain(ctx, who, who, at, need) {
+	for _, h := range l.node.Router.explain(ctx, who, who, at, need) {
 		answer.Hops = append(answer.Hops, &linkv1.ExplainedHop{
 			Node: h.node, Known: h.known, Allowed: h.allowed, Rule: int32(h.rule), Origin: h.origin, Has: modelv1.Right(h.has), Need: modelv1.Right(h.need), Text: h.text,
 		})

@@ -48,7 +48,7 @@ func (l *links) exported(at *tree.Context) (*follow.View, *access.Selection, err
 	if err != nil {
 		return nil, nil, err
 	}
-	made := follow.NewView(l.tree, root, ownNamed{follow.Export(selected), l.node.sealer.Name(root.String() + "\n" + selected.Key())})
+	made := follow.NewView(l.tree, root, ownNamed{follow.Export(selected), l.node.Sealer.Name(root.String() + "\n" + selected.Key())})
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.reaches[made.ID] = reach(root, export.Paths)

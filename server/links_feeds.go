@@ -9,16 +9,6 @@ import (
 	"banyan/tree"
 )
 
-// exportedTo are the links over which an export is shown. Earlier versions knew one, in another setting: it is read as well, as another node may
-// still have it.
-func exportedTo(setting func(string) model.Value) []string {
-	to := splitList(setting(settingLinks).Text())
-	if one := setting(settingLink).Text(); one != "" && !slices.Contains(to, one) {
-		to = append(to, one)
-	}
-	return to
-}
-
 // exportsOf are the exports that are shown over a link.
 func exportsOf(in View, link string) (found []tree.Context) {
 	for _, c := range directlyBelow(in, exportsPath) {

@@ -123,7 +123,7 @@ func TestForgedOrigins(t *testing.T) {
 	}}); err != nil {
 		t.Fatal(err)
 	}
-	links := berlin.peers.(*links)
+	links := berlin.peers
 	before := ownState(berlin)
 	tried := 0
 	for _, f := range forgeries {

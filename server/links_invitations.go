@@ -34,7 +34,7 @@ const (
 )
 
 // invitation is what became of the invitation to a link, empty where there is none.
-func (l *links) invitation(ctx context.Context, c *tree.Context) (string, error) {
+func (l *Enrolment) invitation(ctx context.Context, c *tree.Context) (string, error) {
 	until := c.SettingNamed(settingInvitedTill).Time()
 	if c.Schema.Kind != KindLink || until == 0 {
 		return "", nil
@@ -45,14 +45,14 @@ func (l *links) invitation(ctx context.Context, c *tree.Context) (string, error)
 		return "", err
 	case used:
 		return invitationUsed, nil
-	case model.TimeOf(l.node.cfg.Now()) > until:
+	case model.TimeOf(l.node.Now()) > until:
 		return invitationExpired, nil
 	}
 	return invitationOpen, nil
 }
 
 // listInvitations is the function invitations of /links.
-func (l *links) listInvitations(ctx context.Context) ([]model.Argument, error) {
+func (l *Enrolment) listInvitations(ctx context.Context) ([]model.Argument, error) {
 	t := &model.Table{Columns: []model.Column{
 		{Name: "link", Type: model.TypeString}, {Name: "role", Type: model.TypeString}, {Name: "by", Type: model.TypeString}, {Name: "until", Type: model.TypeTime},
 		{Name: "state", Type: model.TypeString}, {Name: "peer", Type: model.TypeString}, {Name: "again", Type: model.TypeBool},
@@ -74,7 +74,7 @@ func (l *links) listInvitations(ctx context.Context) ([]model.Argument, error) {
 }
 
 // withdraw ends an invitation that nobody has used.
-func (l *links) withdraw(ctx context.Context, g given) error {
+func (l *Enrolment) withdraw(ctx context.Context, g given) error {
 	c, there := l.linkNamed(g.text("name", ""))
 	if !there {
 		return &model.Error{Kind: model.KindNotFound, Detail: "there is no link of that name", Remedy: "`banyan invitations` shows those that were made here"}
@@ -94,7 +94,7 @@ func (l *links) withdraw(ctx context.Context, g given) error {
 }
 
 // endInvitation removes a link that nobody has joined, with what was made with it, or takes the invitation from one that is there.
-func (l *links) endInvitation(ctx context.Context, c *tree.Context, more ...store.Change) error {
+func (l *Enrolment) endInvitation(ctx context.Context, c *tree.Context, more ...store.Change) error {
 	if c.SettingNamed(settingPeer).Text() != "" {
 		_, err := l.commits.Do(ctx, store.Commit{Changes: append(more, store.Set{Target: store.ByID(c.ID), Expected: c.Version, Settings: []store.Setting{
 			{Name: settingInvitation}, {Name: settingInvitedTill}, {Name: settingInvitedBy},
@@ -115,8 +115,8 @@ func (l *links) endInvitation(ctx context.Context, c *tree.Context, more ...stor
 }
 
 // sweepInvitations removes what was made with invitations that expired a day ago and that nobody used.
-func (l *links) sweepInvitations(ctx context.Context, rows []tree.Context) {
-	now := l.node.cfg.Now()
+func (l *Enrolment) sweepInvitations(ctx context.Context, rows []tree.Context) {
+	now := l.node.Now()
 	for i := range rows {
 		c := &rows[i]
 		until := c.SettingNamed(settingInvitedTill).Time()

@@ -24,7 +24,7 @@ type invitedHash struct {
 }
 
 // invited finds the link that a secret invites to.
-func (l *links) invited(ctx context.Context, presented []byte) (tree.Context, error) {
+func (l *Enrolment) invited(ctx context.Context, presented []byte) (tree.Context, error) {
 	rows := directlyBelow(l.tree, linksPath)
 	l.hashes.mu.Lock()
 	defer l.hashes.mu.Unlock()

@@ -17,19 +17,8 @@ import (
 	"banyan/tree"
 )
 
-// given are the arguments of a call by name, text ones without the space around them.
-type given map[string]model.Value
-
-func argumentsOf(arguments []model.Argument) given {
-	g := make(given, len(arguments))
-	for _, a := range arguments {
-		g[a.Name] = a.Value
-	}
-	return g
-}
-
-// expires is until when an invitation holds, zero where nothing is said of it.
-func (g given) expires(now time.Time) (time.Time, error) {
+// expiresOf is until when an invitation holds, zero where nothing is said of it.
+func expiresOf(g given, now time.Time) (time.Time, error) {
 	holds, there := g["expires"]
 	if !there {
 		return time.Time{}, nil
@@ -43,15 +32,8 @@ func (g given) expires(now time.Time) (time.Time, error) {
 	return now.Add(holds.Duration()), nil
 }
 
-func (g given) text(name, otherwise string) string {
-	if text := strings.TrimSpace(g[name].Text()); text != "" {
-		return text
-	}
-	return otherwise
-}
-
 // invite makes a link that nobody has joined yet, with what this node gives, and the token by which another node joins it.
-func (l *links) invite(ctx context.Context, arguments []model.Argument, by string) ([]model.Argument, error) {
+func (l *Enrolment) invite(ctx context.Context, arguments []model.Argument, by string) ([]model.Argument, error) {
 	g := argumentsOf(arguments)
 	name := g.text("name", "")
 	path, err := linksPath.Child(name)
@@ -69,12 +51,12 @@ func (l *links) invite(ctx context.Context, arguments []model.Argument, by strin
 	if err := checkAddresses(addresses); err != nil {
 		return nil, err
 	}
-	now := l.node.cfg.Now()
+	now := l.node.Now()
 	token := pki.Token{Addresses: splitList(addresses), Node: l.self.Node, JoinDials: dials == "joiner", Inviter: pki.RoleProvider}
 	if role == roleConsumer {
 		token.Inviter = pki.RoleConsumer
 	}
-	if token.Expires, err = g.expires(now); err != nil {
+	if token.Expires, err = expiresOf(g, now); err != nil {
 		return nil, err
 	}
 	if token, err = pki.NewToken(token, now); err != nil {
@@ -106,7 +88,7 @@ func (l *links) invite(ctx context.Context, arguments []model.Argument, by strin
 }
 
 // linkCommit makes a link.
-func (l *links) linkCommit(path model.Path, settings []store.Setting) store.Commit {
+func (l *Enrolment) linkCommit(path model.Path, settings []store.Setting) store.Commit {
 	schema := l.kinds[KindLink].Schema
 	return store.Commit{Changes: []store.Change{
 		store.PutSchema{Schema: schema},
@@ -129,7 +111,7 @@ func checkSide(role string, g given) error {
 }
 
 // addSide adds what this node gives or takes over the link: an export or a mount.
-func (l *links) addSide(commit *store.Commit, role, name string, g given) error {
+func (l *Enrolment) addSide(commit *store.Commit, role, name string, g given) error {
 	if err := checkSide(role, g); err != nil {
 		return err
 	}
@@ -180,7 +162,7 @@ func (l *links) addSide(commit *store.Commit, role, name string, g given) error 
 }
 
 // checkLeft refuses a name for which an earlier link left its export or its mount: that would hold for the new link as well.
-func (l *links) checkLeft(role, name string) error {
+func (l *Enrolment) checkLeft(role, name string) error {
 	left := exportsOf(l.tree, name)
 	if role == roleConsumer {
 		left = mountsOf(l.tree, name)
@@ -196,7 +178,7 @@ func (l *links) checkLeft(role, name string) error {
 
 // checkSecond refuses a second link of one role with one node: by its certificate alone nobody could tell which of the two it speaks over, and what
 // is granted for one would be used for the other. except is the link that is asked for.
-func (l *links) checkSecond(peer model.NodeID, role string, except model.Path) error {
+func (l *Enrolment) checkSecond(peer model.NodeID, role string, except model.Path) error {
 	for _, c := range directlyBelow(l.tree, linksPath) {
 		of := c.SettingNamed(settingPeer).Text() == peer.String() && c.SettingNamed(settingRole).Text() == role
 		if of && c.Path != except && !c.SettingNamed(settingRevoked).Bool() {
@@ -209,15 +191,15 @@ func (l *links) checkSecond(peer model.NodeID, role string, except model.Path) e
 	return nil
 }
 
-func (l *links) addContext(commit *store.Commit, kind string, path model.Path, settings []store.Setting) {
+func (l *Enrolment) addContext(commit *store.Commit, kind string, path model.Path, settings []store.Setting) {
 	schema := l.kinds[kind].Schema
 	commit.Changes = append(commit.Changes,
 		store.PutSchema{Schema: schema}, store.Create{ID: l.commits.NewID(), Path: path, Schema: schema.Hash, Settings: settings})
 }
 
 // joining says whether anybody may join: nobody is heard where nobody was ever invited.
-func (l *links) joining() error {
-	if l.recoveries.any(l.node.cfg.Now()) {
+func (l *Enrolment) joining() error {
+	if l.recoveries.any(l.node.Now()) {
 		return nil
 	}
 	for _, c := range directlyBelow(l.tree, linksPath) {
@@ -232,17 +214,17 @@ func (l *links) joining() error {
 const redeemTries = 3
 
 // redeem lets a node join by an invitation, and notes who was refused and why.
-func (l *links) redeem(ctx context.Context, candidate pki.Peer, request *linkv1.RedeemRequest) (*linkv1.RedeemResponse, error) {
+func (l *Enrolment) redeem(ctx context.Context, candidate pki.Peer, request *linkv1.RedeemRequest) (*linkv1.RedeemResponse, error) {
 	response, err := l.redeemOnce(ctx, candidate, request)
 	if err != nil {
 		l.log.Warn("an invitation was not redeemed", "node", candidate.Node.Short(), "address", candidate.Address, "error", err)
-		l.node.audit.refused(ctx, joinRow(candidate, request, failedText(err)))
+		l.node.Audit.refused(ctx, joinRow(candidate, request, failedText(err)))
 	}
 	return response, err
 }
 
 // redeemOnce takes an invitation: once, and again for the same node and the same attempt, whose answer may have been lost.
-func (l *links) redeemOnce(ctx context.Context, candidate pki.Peer, request *linkv1.RedeemRequest) (*linkv1.RedeemResponse, error) {
+func (l *Enrolment) redeemOnce(ctx context.Context, candidate pki.Peer, request *linkv1.RedeemRequest) (*linkv1.RedeemResponse, error) {
 	if err := model.CheckSegment(request.GetName()); err != nil {
 		return nil, model.Errorf(model.KindInvalid, "name of the joining node: %w", err)
 	}
@@ -265,7 +247,7 @@ func (l *links) redeemOnce(ctx context.Context, candidate pki.Peer, request *lin
 		if used && !fault.Planted(fault.InvitationTwice) {
 			return l.redeemedBefore(ctx, &c, peer, candidate, request)
 		}
-		if l.node.cfg.Now().After(c.SettingNamed(settingInvitedTill).Time().Std()) {
+		if l.node.Now().After(c.SettingNamed(settingInvitedTill).Time().Std()) {
 			return nil, pki.Refuse(pki.InvitationExpired, "the invitation expired at "+c.SettingNamed(settingInvitedTill).Time().String())
 		}
 		if peer != "" && !used {
@@ -287,7 +269,7 @@ func (l *links) redeemOnce(ctx context.Context, candidate pki.Peer, request *lin
 }
 
 // redeemLink is one redemption at a time, so that one node that comes with two invitations gets one link.
-func (l *links) redeemLink(ctx context.Context, c *tree.Context, candidate pki.Peer, request *linkv1.RedeemRequest) error {
+func (l *Enrolment) redeemLink(ctx context.Context, c *tree.Context, candidate pki.Peer, request *linkv1.RedeemRequest) error {
 	l.redeeming.Lock()
 	defer l.redeeming.Unlock()
 	if err := l.checkSecond(candidate.Node, c.SettingNamed(settingRole).Text(), c.Path); err != nil {
@@ -304,7 +286,7 @@ func (l *links) redeemLink(ctx context.Context, c *tree.Context, candidate pki.P
 	return l.commitRedeemed(ctx, c, candidate, request)
 }
 
-func (l *links) commitRedeemed(ctx context.Context, c *tree.Context, candidate pki.Peer, request *linkv1.RedeemRequest) error {
+func (l *Enrolment) commitRedeemed(ctx context.Context, c *tree.Context, candidate pki.Peer, request *linkv1.RedeemRequest) error {
 	settings := []store.Setting{
 		{Name: settingPeer, Value: model.String(candidate.Node.String())}, {Name: settingPeerName, Value: model.String(request.GetName())},
 		{Name: settingRoots, Value: model.Bytes(candidate.Root.Raw)}, {Name: settingAttempt, Value: model.Bytes(request.GetAttempt())},
@@ -329,7 +311,7 @@ func joinRow(candidate pki.Peer, request *linkv1.RedeemRequest, outcome string) 
 }
 
 // redeemedBefore answers again whoever redeemed by this attempt, and refuses everybody else.
-func (l *links) redeemedBefore(ctx context.Context, c *tree.Context, used string, candidate pki.Peer, request *linkv1.RedeemRequest) (*linkv1.RedeemResponse, error) {
+func (l *Enrolment) redeemedBefore(ctx context.Context, c *tree.Context, used string, candidate pki.Peer, request *linkv1.RedeemRequest) (*linkv1.RedeemResponse, error) {
 	attempt, err := l.store.Secret(ctx, c.ID, settingAttempt)
 	if err != nil {
 		return nil, err
@@ -340,8 +322,8 @@ func (l *links) redeemedBefore(ctx context.Context, c *tree.Context, used string
 	return nil, pki.Refuse(pki.InvitationUsed, "the invitation was used already")
 }
 
-func (l *links) redeemed(c *tree.Context) *linkv1.RedeemResponse {
-	response := &linkv1.RedeemResponse{Link: c.Path.Base(), Name: l.self.Name, Roots: [][]byte{l.node.authority.Root().Raw}}
+func (l *Enrolment) redeemed(c *tree.Context) *linkv1.RedeemResponse {
+	response := &linkv1.RedeemResponse{Link: c.Path.Base(), Name: l.self.Name, Roots: [][]byte{l.node.Authority.Root().Raw}}
 	if e, there := exportFor(l.tree, c.Path.Base(), ""); there {
 		if export, root, err := readExport(e.Path.Base(), e.SettingNamed); err == nil {
 			response.Terms = &linkv1.ExportTerms{Right: modelv1.Right(export.Right), Root: root.String()}
@@ -354,7 +336,7 @@ func (l *links) redeemed(c *tree.Context) *linkv1.RedeemResponse {
 }
 
 // join redeems an invitation of another node and makes this node's side of the link.
-func (l *links) join(ctx context.Context, arguments []model.Argument) ([]model.Argument, error) {
+func (l *Enrolment) join(ctx context.Context, arguments []model.Argument) ([]model.Argument, error) {
 	g := argumentsOf(arguments)
 	token, err := pki.ParseToken(g["token"].Text())
 	if err != nil {
@@ -363,7 +345,7 @@ func (l *links) join(ctx context.Context, arguments []model.Argument) ([]model.A
 	if token.Recovery {
 		return nil, &model.Error{Kind: model.KindInvalid, Detail: "this is a recovery token, not an invitation", Remedy: "use it with `banyan restore`, on the new machine"}
 	}
-	if err := token.CheckExpiry(l.node.cfg.Now()); err != nil {
+	if err := token.CheckExpiry(l.node.Now()); err != nil {
 		return nil, err
 	}
 	if token.Again {
@@ -400,7 +382,7 @@ func (l *links) join(ctx context.Context, arguments []model.Argument) ([]model.A
 		return nil, err
 	}
 	request := &linkv1.RedeemRequest{
-		Secret: secret, Name: l.self.Name, Roots: [][]byte{l.node.authority.Root().Raw}, Attempt: attempt[:], Addresses: splitList(addresses),
+		Secret: secret, Name: l.self.Name, Roots: [][]byte{l.node.Authority.Root().Raw}, Attempt: attempt[:], Addresses: splitList(addresses),
 	}
 	response, who, _, err := l.hub.Join(ctx, token, proxy, request)
 	if err != nil {
@@ -430,7 +412,7 @@ func (l *links) join(ctx context.Context, arguments []model.Argument) ([]model.A
 }
 
 // joinedBefore finds the link that this node made by the same invitation, where the answer was lost or somebody pastes it twice.
-func (l *links) joinedBefore(ctx context.Context, attempt []byte) (tree.Context, bool, error) {
+func (l *Enrolment) joinedBefore(ctx context.Context, attempt []byte) (tree.Context, bool, error) {
 	for _, c := range directlyBelow(l.tree, linksPath) {
 		if c.Schema.Kind != KindLink || c.SettingNamed(settingInvitedTill).Time() != 0 {
 			continue
@@ -446,7 +428,7 @@ func (l *links) joinedBefore(ctx context.Context, attempt []byte) (tree.Context,
 	return tree.Context{}, false, nil
 }
 
-func (l *links) checkJoin(role string, g given) error {
+func (l *Enrolment) checkJoin(role string, g given) error {
 	trial := store.Commit{}
 	name := g.text("name", "trial")
 	path, err := linksPath.Child(name)
@@ -460,7 +442,7 @@ func (l *links) checkJoin(role string, g given) error {
 }
 
 // freeName is name, or name with a number behind it where it is taken.
-func (l *links) freeName(name string) string {
+func (l *Enrolment) freeName(name string) string {
 	free := name
 	for n := 2; ; n++ {
 		taken := false

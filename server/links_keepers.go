@@ -2,18 +2,15 @@ package server
 
 import (
 	"context"
-	"net"
-	"strings"
 
 	"banyan/access"
 	"banyan/condition"
 	"banyan/model"
-	"banyan/pki"
 	"banyan/tree"
 )
 
 // linkMaker is the controller of /links.
-type linkMaker struct{ *links }
+type linkMaker struct{ *Federation }
 
 // Check reads which nodes are revoked.
 func (linkMaker) Check(_ context.Context, p *Proposal) error {
@@ -50,7 +47,7 @@ func (m linkMaker) Call(ctx context.Context, at *tree.Context, function string, 
 }
 
 // linkKeeper is the controller of links.
-type linkKeeper struct{ *links }
+type linkKeeper struct{ *Federation }
 
 // Check lets invitations and joins make links, and people switch and remove them.
 func (k linkKeeper) Check(_ context.Context, p *Proposal) error {
@@ -125,7 +122,7 @@ func (k linkKeeper) Call(ctx context.Context, at *tree.Context, function string,
 }
 
 // exportKeeper is the controller of exports.
-type exportKeeper struct{ *links }
+type exportKeeper struct{ *Federation }
 
 // Check refuses what could not be compiled, or shown over the links that it is for.
 func (exportKeeper) Check(_ context.Context, p *Proposal) error {
@@ -153,7 +150,7 @@ func (k exportKeeper) Call(ctx context.Context, at *tree.Context, f string, a []
 }
 
 // mountKeeper is the controller of mounts.
-type mountKeeper struct{ *links }
+type mountKeeper struct{ *Federation }
 
 // Check keeps mounts apart from each other and from this node's own contexts.
 func (k mountKeeper) Check(_ context.Context, p *Proposal) error {
@@ -199,62 +196,4 @@ func (mountKeeper) Write(ctx context.Context, at *tree.Context, name string, v m
 // Call has nothing to call.
 func (mountKeeper) Call(ctx context.Context, at *tree.Context, f string, a []model.Argument, by access.Principal) ([]model.Argument, error) {
 	return passive{}.Call(ctx, at, f, a, by)
-}
-
-// checkMount refuses a mount point that is not free in a tree. except is the mount that is asked for.
-func checkMount(in View, text string, except model.Path) error {
-	path, err := model.ParsePath(text)
-	if err != nil {
-		return err
-	}
-	if path.IsRoot() {
-		return &model.Error{Kind: model.KindInvalid, Detail: "the root cannot be a mount point", Remedy: "use a path like /sites/berlin"}
-	}
-	for _, other := range directlyBelow(in, mountsPath) {
-		taken, err := model.ParsePath(other.SettingNamed(settingPath).Text())
-		if err == nil && other.Path != except && (taken.Contains(path) || path.Contains(taken)) {
-			return model.Errorf(model.KindExists, "%s overlaps with %s, the mount point of %s", path, taken, other.Path.Base())
-		}
-	}
-	for _, place := range ownPlaces {
-		if place.path.Contains(path) || path.Contains(place.path) {
-			return model.Errorf(model.KindInvalid, "%s is a place of this node's own", path)
-		}
-	}
-	blocked := model.Path{}
-	in.Walk(path, nil, func(c *tree.Context) bool {
-		if own(c) {
-			blocked = c.Path
-		}
-		return blocked.IsRoot()
-	})
-	for up := path; blocked.IsRoot() && !up.IsRoot(); up = up.Parent() {
-		if c, there := in.Lookup(up); there && own(&c) && c.Schema.Kind != KindFolder {
-			blocked = up
-		}
-	}
-	if !blocked.IsRoot() {
-		return model.Errorf(model.KindExists, "%s is this node's own: a mount point must be free", blocked)
-	}
-	return nil
-}
-
-// splitList splits text at commas.
-func splitList(text string) []string { return roleNames(text) }
-
-func checkAddresses(text string) error {
-	list := splitList(text)
-	if len(list) > pki.MaxAddresses {
-		return model.Errorf(model.KindInvalid, "%d addresses, at most %d are allowed", len(list), pki.MaxAddresses)
-	}
-	for _, address := range list {
-		host, port, err := net.SplitHostPort(address)
-		if err != nil || host == "" || port == "" {
-			return model.Errorf(model.KindInvalid, "%q is no address: write host:port", strings.ToValidUTF8(address, "?"))
-		}
-		if isEverywhere(host) {
-			return model.Errorf(model.KindInvalid, "%s stands for all addresses of a machine: write the one at which the other node reaches it", address)
-		}
-	}
-	return nil
 }

@@ -56,21 +56,7 @@ type keptShelf struct {
 var _ peering.Shelf = (*keptShelf)(nil)
 
 func newKeptShelf(l *links) *keptShelf {
-	return &keptShelf{links: l, shelf: backup.NewShelf(filepath.Join(l.node.cfg.Data, "kept"), keptOfEach), newest: map[model.NodeID]backup.Kept{}}
-}
-
-// provider is the provider of a link, and the link.
-func (l *links) provider(name string) (tree.Context, model.NodeID, bool) {
-	path, err := linksPath.Child(name)
-	if err != nil {
-		return tree.Context{}, model.NodeID{}, false
-	}
-	c, there := l.tree.Lookup(path)
-	if !there || c.Schema.Kind != KindLink || roleOf(&c) != pki.RoleConsumer {
-		return c, model.NodeID{}, false
-	}
-	peer, err := model.ParseNodeID(c.SettingNamed(settingPeer).Text())
-	return c, peer, err == nil
+	return &keptShelf{links: l, shelf: backup.NewShelf(filepath.Join(l.node.Dir, "kept"), keptOfEach), newest: map[model.NodeID]backup.Kept{}}
 }
 
 // Keeps says how large a backup is kept for a link's provider, and which the newest is.
@@ -94,7 +80,7 @@ func (s *keptShelf) of(node model.NodeID) (backup.Kept, bool) {
 	if !known {
 		var err error
 		if kept, err = s.shelf.Newest(node); err != nil {
-			s.links.node.log.Warn("kept backups cannot be read", "node", node.Short(), "error", err)
+			s.links.node.Log.Warn("kept backups cannot be read", "node", node.Short(), "error", err)
 			return kept, false
 		}
 		s.newest[node] = kept

@@ -6,66 +6,6 @@ import (
 	"banyan/model"
 )
 
-// Kinds that links are made of.
-const (
-	KindLinks  = "links"
-	KindLink   = "link"
-	KindExport = "export"
-	KindMount  = "mount"
-)
-
-// Settings, variables and functions of links, exports and mounts.
-const (
-	settingPeer        = "peer"
-	settingPeerName    = "peer_name"
-	settingRole        = "role"
-	settingDials       = "dials"
-	settingAddresses   = "addresses"
-	settingRevoked     = "revoked"
-	settingRoots       = "roots"
-	settingInvitation  = "invitation"
-	settingInvitedTill = "invitation_expires"
-	settingInvitedBy   = "invitation_by"
-	settingAttempt     = "invitation_attempt"
-	settingLink        = "link"
-	settingLinks       = "links"
-	settingExport      = "export"
-	settingPaths       = "paths"
-	settingRight       = "right"
-	settingRoot        = "root"
-	settingKinds       = "kinds"
-	settingExceptKinds = "except_kinds"
-	settingSecrets     = "secrets"
-	settingPeople      = "people"
-	settingPath        = "path"
-
-	variableState   = "state"
-	variableSince   = "since"
-	variableLag     = "lag"
-	variableDetail  = "detail"
-	variableAddress = "address"
-	variableMounted = "contexts"
-
-	variableAsOf       = "true_as_of"
-	variableLagChanges = "lag_changes"
-	variableLagSamples = "lag_samples"
-
-	variableSkew      = "skew"
-	variableRoute     = "route"
-	variableProblem   = "last_problem"
-	variableProblemAt = "last_problem_at"
-
-	functionInvite = "invite"
-	functionJoin   = "join"
-	functionRevoke = "revoke"
-)
-
-// Roles as settings write them.
-const (
-	roleConsumer = "consumer"
-	roleProvider = "provider"
-)
-
 var linksSchema = model.Schema{
 	Kind: KindLinks, Description: "Links to other nodes.",
 	Settings: linksSettings,
@@ -172,23 +112,4 @@ var mountSchema = model.Schema{
 		wantedVariable,
 		{Name: variableRefused, Type: model.TypeString, Description: "Nodes behind the other one that are not taken, and why."},
 	},
-}
-
-// AddKinds adds the kinds of links.
-func (l *links) AddKinds(kinds Kinds) error {
-	for _, k := range []struct {
-		schema model.Schema
-		kind   Kind
-	}{
-		{linksSchema, Kind{Controller: linkMaker{l}, Fixed: true, Confidential: true, Shows: map[string]bool{functionInvitations: true, functionNodes: true}}},
-		{linkSchema, Kind{Controller: linkKeeper{l}, Confidential: true, Shows: map[string]bool{functionKeepRehearsing: true, functionExplainLink: true}}},
-		{exportSchema, Kind{Controller: exportKeeper{l}, Shows: map[string]bool{functionPreview: true}}},
-		{mountSchema, Kind{Controller: mountKeeper{l}}},
-	} {
-		if err := kinds.Add(k.schema, k.kind); err != nil {
-			return err
-		}
-	}
-	l.kinds = kinds
-	return nil
 }

@@ -11,7 +11,7 @@ import (
 
 // listed knows since when all is here that mounts mirror. What is not here yet may still come before that.
 type listed struct {
-	links *links
+	links *Replication
 
 	mu  sync.Mutex                    // guards all
 	all map[model.ContextID]time.Time // by mount; those that have caught up

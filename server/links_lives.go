@@ -100,7 +100,7 @@ func (l *links) meet(ctx context.Context, m peering.Meeting) error {
 	if !ok {
 		return model.Errorf(model.KindUnavailable, "the link is gone")
 	}
-	now := l.node.cfg.Now()
+	now := l.node.Now()
 	l.mu.RLock()
 	readmitted := now.Before(l.readmitted[m.Link])
 	l.mu.RUnlock()
@@ -177,7 +177,7 @@ func (l *links) twins(link, address, other string) {
 	}
 	l.log.Warn("two nodes with one ID take turns at a link", "link", link, "address", address, "other", other)
 	l.publishValues(&c, map[string]model.Value{variableClone: model.String(fmt.Sprintf("clone: two nodes with the ID of %s take turns, last at %s from %s and %s: stop one of them",
-		c.SettingNamed(settingPeerName).Text(), model.TimeOf(l.node.cfg.Now().Truncate(time.Second)), address, other))})
+		c.SettingNamed(settingPeerName).Text(), model.TimeOf(l.node.Now().Truncate(time.Second)), address, other))})
 }
 
 // linkNamed is the link of a name.
@@ -236,7 +236,7 @@ func readLives(c *tree.Context) (restores []peering.RestoreID, left []model.Epoc
 // readmit forgets which lives of the other node were given up.
 func (l *links) readmit(ctx context.Context, at *tree.Context) error {
 	l.mu.Lock()
-	l.readmitted[at.Path.Base()] = l.node.cfg.Now().Add(readmitFor)
+	l.readmitted[at.Path.Base()] = l.node.Now().Add(readmitFor)
 	l.mu.Unlock()
 	l.publishValues(at, map[string]model.Value{variableClone: model.String("")})
 	_, err := l.commits.Do(ctx, store.Commit{Changes: []store.Change{store.Set{Target: store.ByID(at.ID), Settings: []store.Setting{

@@ -22,7 +22,7 @@ func TestFullDiskTakesTheConsumer(t *testing.T) {
 		t.Fatal(err)
 	}
 	full := &Commits{now: time.Now, room: func([]store.Change) error { return model.Errorf(model.KindExhausted, "the disk is full") }}
-	running := berlin.peers.(*links)
+	running := berlin.peers
 	l := &links{node: running.node, tree: running.tree, log: running.log, commits: full}
 	m := peering.Meeting{Link: "hq", Told: peering.Life{Chain: model.Chain{first, second}}, Known: model.Chain{first}}
 	if err := l.meet(t.Context(), m); err != nil {

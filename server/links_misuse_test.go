@@ -92,7 +92,7 @@ func TestJoinIsGivenUp(t *testing.T) {
 	berlin.call("/links", "join", token...)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if joined, err := berlin.peers.(*links).join(ctx, token); err == nil || joined != nil {
+	if joined, err := berlin.peers.join(ctx, token); err == nil || joined != nil {
 		t.Errorf("joined %v: %v", joined, err)
 	}
 }

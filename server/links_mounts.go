@@ -2,6 +2,8 @@ package server
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"sync/atomic"
 
 	"banyan/model"
@@ -101,7 +103,7 @@ func (l *links) newMount(ctx context.Context, id model.ContextID, at mountPoint,
 	}
 	m.mirror = peering.NewMirror(peering.MirrorConfig{
 		Tree: l.tree, Mount: at.path, Self: l.self, Peer: tree.Hop{Node: peer, Name: peerName}, Keeper: keeper{kept, l},
-		Room: l.node.contextsLeft,
+		Room: l.contextsLeft,
 	}, rows, place)
 	go func() {
 		defer close(m.done)
@@ -205,4 +207,49 @@ func (k keeper) Keep(gone []peering.Gone, rows []peering.Row, at peering.Place) 
 		}
 	}
 	k.to.Keep(removals, kept, store.MirrorState{Chain: at.Chain, Position: at.Changes, View: at.View, Epoch: at.Epoch, Heard: at.Heard})
+}
+
+// checkMount refuses a mount point that is not free in a tree. except is the mount that is asked for.
+func checkMount(in View, text string, except model.Path) error {
+	path, err := model.ParsePath(text)
+	if err != nil {
+		return err
+	}
+	if path.IsRoot() {
+		return &model.Error{Kind: model.KindInvalid, Detail: "the root cannot be a mount point", Remedy: "use a path like /sites/berlin"}
+	}
+	for _, other := range directlyBelow(in, mountsPath) {
+		taken, err := model.ParsePath(other.SettingNamed(settingPath).Text())
+		if err == nil && other.Path != except && (taken.Contains(path) || path.Contains(taken)) {
+			return model.Errorf(model.KindExists, "%s overlaps with %s, the mount point of %s", path, taken, other.Path.Base())
+		}
+	}
+	for _, place := range ownPlaces {
+		if place.path.Contains(path) || path.Contains(place.path) {
+			return model.Errorf(model.KindInvalid, "%s is a place of this node's own", path)
+		}
+	}
+	blocked := model.Path{}
+	in.Walk(path, nil, func(c *tree.Context) bool {
+		if own(c) {
+			blocked = c.Path
+		}
+		return blocked.IsRoot()
+	})
+	for up := path; blocked.IsRoot() && !up.IsRoot(); up = up.Parent() {
+		if c, there := in.Lookup(up); there && own(&c) && c.Schema.Kind != KindFolder {
+			blocked = up
+		}
+	}
+	if !blocked.IsRoot() {
+		return model.Errorf(model.KindExists, "%s is this node's own: a mount point must be free", blocked)
+	}
+	return nil
+}
+
+// AllMounts returns the mounts that exist now.
+func (l *links) AllMounts() []*mount {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return slices.Collect(maps.Values(l.mounts))
 }

@@ -42,7 +42,7 @@ func (x *eventExports) offer(ctx context.Context, link string, q *linkv1.OfferEv
 	over := time.NewTimer(min(time.Duration(max(q.GetWaitNanoseconds(), 0)), mostOfferWait))
 	defer over.Stop()
 	for settle := false; ; {
-		came := x.links.node.happened.next()
+		came := x.links.logs.happened.next()
 		e, err := x.of(link, q.GetExport())
 		if err != nil {
 			return nil, err
@@ -91,7 +91,7 @@ func (x *eventExports) offerOf(ctx context.Context, e *eventExport, link string,
 		return nil, false, err
 	}
 	defer leave()
-	log, least := x.links.node.logs[wish.GetLog()].kept, model.Severity(min(wish.GetSeverity(), uint32(model.SeverityCritical)))
+	log, least := x.links.logs.all[wish.GetLog()].kept, model.Severity(min(wish.GetSeverity(), uint32(model.SeverityCritical)))
 	// A position holds for one set of owners: to another one all is told again.
 	shown, set := e.owners.now()
 	since := wish.GetAt() & (1<<setBits - 1)

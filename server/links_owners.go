@@ -48,3 +48,6 @@ func (o *owners) now() (all map[model.NodeID]bool, set uint64) {
 	o.as = time.Now()
 	return o.all, o.set
 }
+
+// knownOwners is how long it counts at least who owns what a mount or an export has: to find that out, all of its contexts are gone through.
+const knownOwners = 5 * time.Second

@@ -14,7 +14,7 @@ func TestOwnersWhileTheTreeChanges(t *testing.T) {
 	linkUp(north, hq, "north", "/north", "configure")
 	linkUp(berlin, north, "berlin", "/berlin", "configure")
 	hq.waits("/north/berlin/system:name", is("berlin good"))
-	e, err := north.peers.(*links).exportsOfEvents.of("hq", "")
+	e, err := north.peers.exportsOfEvents.of("hq", "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -80,7 +80,7 @@ func (p *patience) forget(link string) {
 
 // patiently asks the node behind a mount, unless it is left in peace.
 func patiently[Q, A any](ctx context.Context, m *searchedMount, request Q, ask func(context.Context, string, Q) (A, error)) (answer A, err error) {
-	p, link, began := &m.links.patience, m.point.link, time.Now()
+	p, link, began := &m.search.node.patience, m.point.link, time.Now()
 	if err := p.lost(link, began); err != nil {
 		return answer, err
 	}

@@ -48,7 +48,7 @@ func TestPatienceIsForOneConnection(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
 	hq.waits("/links/berlin:state", is("up good"))
-	p, now := &hq.peers.(*links).patience, time.Now()
+	p, now := &hq.searcher.patience, time.Now()
 	for range mostSilent {
 		now = now.Add(2 * leastWaited)
 		p.learn("berlin", model.Errorf(model.KindTimeout, "the deadline passed"), leastWaited, now)

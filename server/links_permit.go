@@ -137,7 +137,7 @@ func (l *links) ownPermit(c *tree.Context) (peering.Permit, model.Time) {
 		}
 	}
 	until := c.SettingNamed(settingEnrolUntil).Time()
-	p.Closed = until != 0 && model.TimeOf(l.node.cfg.Now()) > until
+	p.Closed = until != 0 && model.TimeOf(l.node.Now()) > until
 	return p, until
 }
 
@@ -343,7 +343,7 @@ func (l *links) checkEnrol(path model.Path) (refused error) {
 		switch {
 		case p.Nodes == 0:
 			why = "takes no nodes from behind this one"
-		case p.Until != 0 && model.TimeOf(l.node.cfg.Now()) > p.Until:
+		case p.Until != 0 && model.TimeOf(l.node.Now()) > p.Until:
 			why = "takes no new nodes from behind this one since " + p.Until.String()
 		case !p.Hangs(p.at):
 			why = "takes other nodes at other paths only, and not at " + path.String()

@@ -63,7 +63,7 @@ func TestEnrolmentIsPermitted(t *testing.T) {
 	hq.call("/links", "revoke_node", textArgument("node", "berlin"))
 	gone()
 	north.waits("/sites/berlin/system:name", is("berlin good")) // north is its own master
-	north.until("north is told", func() bool { return north.peers.(*links).checkRevoked(berlin.ID()) != nil })
+	north.until("north is told", func() bool { return north.peers.checkRevoked(berlin.ID()) != nil })
 	hq.call("/links", "admit_node", textArgument("node", "berlin")) // by the name that it had
 	hq.waits(deep, is("berlin good"))
 }
@@ -72,7 +72,7 @@ func TestEnrolmentIsPermitted(t *testing.T) {
 func TestPermitGoesWithItsLink(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
-	links := berlin.peers.(*links)
+	links := berlin.peers
 	keeps := func(key string) bool {
 		links.mu.RLock()
 		defer links.mu.RUnlock()
@@ -124,30 +124,30 @@ func TestOneConsumerNarrowsNothingForOthers(t *testing.T) {
 	linkUp(north, hq, "north", "/regions/north", "view")
 	linkUp(north, other, "north", "/regions/north", "view")
 	linkUp(berlin, north, "berlin", "/sites/berlin", "view")
-	links := north.peers.(*links)
+	peers := north.peers
 	c, _ := north.tree.Lookup(model.MustPath("/mounts/berlin"))
 	told := func() *linkv1.Permit {
-		return links.permission(&c, model.MustPath("/sites/berlin"), links.permitsTold(directlyBelow(links.tree, linksPath))).Told
+		return peers.permission(&c, model.MustPath("/sites/berlin"), peers.permitsTold(directlyBelow(peers.tree, linksPath))).Told
 	}
 	next := model.MustPath("/sites/next")
 	narrow := func(link string) {
-		links.permitted(peering.Permitted{Link: link, Export: link, By: link, Until: 1, Revoked: []model.NodeID{berlin.ID()}})
+		peers.permitted(peering.Permitted{Link: link, Export: link, By: link, Until: 1, Revoked: []model.NodeID{berlin.ID()}})
 	}
 	narrow("other")
-	if err := links.checkEnrol(next); err != nil {
+	if err := peers.checkEnrol(next); err != nil {
 		t.Errorf("one of two takes no nodes: %v", err)
 	}
-	if err := links.checkRevoked(berlin.ID()); err != nil {
+	if err := peers.checkRevoked(berlin.ID()); err != nil {
 		t.Errorf("one of two has revoked it: %v", err)
 	}
 	if !pb.Equal(told(), freePermit) {
 		t.Errorf("berlin is told %v", told())
 	}
 	narrow("hq")
-	if err := links.checkEnrol(next); err == nil || !strings.Contains(err.Error(), "takes no nodes") {
+	if err := peers.checkEnrol(next); err == nil || !strings.Contains(err.Error(), "takes no nodes") {
 		t.Errorf("none takes nodes: %v", err)
 	}
-	if links.checkRevoked(berlin.ID()) == nil || told().GetNodes() != 0 || told().GetUntil() != 1 || len(told().GetRevoked()) != 1 {
+	if peers.checkRevoked(berlin.ID()) == nil || told().GetNodes() != 0 || told().GetUntil() != 1 || len(told().GetRevoked()) != 1 {
 		t.Errorf("both have revoked it: berlin is told %v", told())
 	}
 	many := peering.Permitted{Link: "hq", Export: "hq", Nodes: peering.Unlimited, Hops: peering.Unlimited, Revoked: make([]model.NodeID, peering.MostRevoked)}
@@ -182,7 +182,7 @@ func TestRevokedAtOnce(t *testing.T) {
 		})
 	}
 	work.Wait()
-	if got := len(hq.peers.(*links).revokedIDs()); got != many {
+	if got := len(hq.peers.revokedIDs()); got != many {
 		t.Errorf("%d nodes are revoked of %d", got, many)
 	}
 	list := strings.Repeat(hq.ID().String()+",", mostRevokedNodes+1)

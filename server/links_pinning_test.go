@@ -41,7 +41,7 @@ func TestPinnedRootStays(t *testing.T) {
 	berlin.Node = berlin.openedAt("berlin", "127.0.0.1:0") // only commits run: nobody else looks at its links
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	go func() { ended <- berlin.solo.Run(ctx) }()
+	go func() { ended <- berlin.committer.Run(ctx) }()
 	defer func() {
 		cancel()
 		if err := errors.Join(<-ended, berlin.Close()); err != nil {
@@ -49,7 +49,7 @@ func TestPinnedRootStays(t *testing.T) {
 		}
 	}()
 	before, after := newAuthority(t), newAuthority(t)
-	peer, l := before.ID(), berlin.peers.(*links)
+	peer, l := before.ID(), berlin.peers
 	link, _ := berlin.Tree().Lookup(model.MustPath("/links/hq"))
 	if _, err := berlin.commits.Do(t.Context(), store.Commit{Changes: []store.Change{store.Set{Target: target(&link), Settings: []store.Setting{
 		{Name: settingPeer, Value: model.String(peer.String())}, {Name: settingRoots, Value: model.Bytes(before.Root().Raw)},

@@ -105,7 +105,7 @@ func (l *links) newPreview(at *tree.Context, g given, by access.Principal) (*pre
 		return nil, err
 	}
 	p := &preview{
-		links: l, by: by, decider: l.node.policies.Decider(), peerName: link.SettingNamed(settingPeerName).Text(), limit: defaultPreview,
+		links: l, by: by, decider: l.node.Policies.Decider(), peerName: link.SettingNamed(settingPeerName).Text(), limit: defaultPreview,
 		kinds: make(map[previewedKind]*previewedEntries), leftOut: make(map[string]*previewedOmission),
 	}
 	p.peer, _ = model.ParseNodeID(link.SettingNamed(settingPeer).Text()) // none while nobody has joined

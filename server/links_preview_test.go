@@ -158,7 +158,7 @@ func TestViewsHaveNamesOfTheirOwn(t *testing.T) {
 		if !there {
 			t.Fatal("the export is gone")
 		}
-		view, _, err := n.peers.(*links).exported(&c)
+		view, _, err := n.peers.exported(&c)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -31,11 +31,11 @@ var proxyParameters = []model.Field{
 }
 
 // dialer is how this node connects to others.
-func (n *Node) dialer() peering.Dialer {
-	if n.cfg.Dial != nil {
-		return peering.DialEach(n.cfg.Dial)
+func (l *links) dialer() peering.Dialer {
+	if l.node.Options.Dial != nil {
+		return peering.DialEach(l.node.Options.Dial)
 	}
-	return dialing.New(n.cfg.Dialling)
+	return dialing.New(l.node.Options.Dialling)
 }
 
 // checkProxy refuses settings of a proxy that cannot be meant. A user stays where the proxy is none for a while.

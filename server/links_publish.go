@@ -16,7 +16,7 @@ import (
 // publish publishes how a link is.
 func (l *links) publish(name string, status peering.Status) {
 	if status.State == peering.StateStale || status.State == peering.StateConnecting {
-		l.patience.forget(name)
+		l.hooks.Lost(name)
 	}
 	path, err := linksPath.Child(name)
 	if err != nil {
@@ -41,14 +41,13 @@ func (l *links) publish(name string, status peering.Status) {
 	if status.Failed != 0 {
 		values[variableProblem], values[variableProblemAt] = model.String(status.Problem), model.Instant(status.Failed)
 	}
-	maps.Copy(values, l.shelf.values(&c))
-	maps.Copy(values, l.sent.values(name))
+	maps.Copy(values, l.hooks.Values(&c))
 	maps.Copy(values, l.carriedValues(&c))
 	l.publishValues(&c, values)
 	if roleOf(&c) != pki.RoleConsumer {
 		return
 	}
-	l.copies.hear(name, &status)
+	l.hooks.Provider(name, &status)
 	feeds := make(map[string]*peering.FeedStatus)
 	for i := range status.Feeds {
 		feeds[status.Feeds[i].Mount] = &status.Feeds[i]
@@ -60,7 +59,7 @@ func (l *links) publish(name string, status peering.Status) {
 		m, there := l.tree.Lookup(path)
 		feed := feeds[path.Base()]
 		if there {
-			l.listed.hear(m.ID, feed)
+			l.hooks.Mount(m.ID, feed)
 		}
 		if there && feed != nil {
 			l.publishMount(&m, feed, cutText(name, &status, feed))
@@ -117,7 +116,7 @@ func (l *links) publishMount(c *tree.Context, feed *peering.FeedStatus, cut stri
 
 // publishValues publishes those values of an own context that changed.
 func (l *links) publishValues(c *tree.Context, values map[string]model.Value) {
-	now := model.TimeOf(l.node.cfg.Now())
+	now := model.TimeOf(l.node.Now())
 	var batch tree.Batch
 	for i := range c.Schema.Variables {
 		name := c.Schema.Variables[i].Name

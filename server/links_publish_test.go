@@ -13,7 +13,7 @@ func TestLinkThatHasGoneIsNotPublished(t *testing.T) {
 	hq.call("/links", "invite", textArgument("name", "open"), textArgument("role", "consumer"), textArgument("mount", "/sites/open"))
 	gone, _ := hq.tree.Lookup(model.MustPath("/links/open"))
 	hq.call("/links", "withdraw", textArgument("name", "open"))
-	running := hq.peers.(*links)
+	running := hq.peers
 	reader := hq.tree.NewReader()
 	defer reader.Close()
 	l := &links{node: running.node, tree: running.tree, hub: running.hub}

@@ -6,13 +6,14 @@ import (
 	"slices"
 	"strings"
 
+	"banyan/model"
 	"banyan/pki"
 )
 
 // reachedAt is where other nodes reach this one, as far as it knows: where it listens for links. Where that stands for all addresses of the machine, it is by the names that
 // people have for the node, and by the machine's own addresses.
 func (l *links) reachedAt() string {
-	at := l.node.LinksAddress()
+	at := l.node.Doors.address(DoorLinks)
 	host, port, err := net.SplitHostPort(at)
 	if err != nil || !isEverywhere(host) {
 		return at
@@ -44,4 +45,21 @@ func (l *links) reachedAt() string {
 func isEverywhere(host string) bool {
 	ip, err := netip.ParseAddr(host)
 	return host == "" || err == nil && ip.IsUnspecified()
+}
+
+func checkAddresses(text string) error {
+	list := splitList(text)
+	if len(list) > pki.MaxAddresses {
+		return model.Errorf(model.KindInvalid, "%d addresses, at most %d are allowed", len(list), pki.MaxAddresses)
+	}
+	for _, address := range list {
+		host, port, err := net.SplitHostPort(address)
+		if err != nil || host == "" || port == "" {
+			return model.Errorf(model.KindInvalid, "%q is no address: write host:port", strings.ToValidUTF8(address, "?"))
+		}
+		if isEverywhere(host) {
+			return model.Errorf(model.KindInvalid, "%s stands for all addresses of a machine: write the one at which the other node reaches it", address)
+		}
+	}
+	return nil
 }

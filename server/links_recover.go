@@ -49,7 +49,7 @@ type openRecovery struct {
 }
 
 // recoverToken is the function recover of a link.
-func (l *links) recoverToken(at *tree.Context, g given) ([]model.Argument, error) {
+func (l *Enrolment) recoverToken(at *tree.Context, g given) ([]model.Argument, error) {
 	_, peer, ok := l.provider(at.Path.Base())
 	switch {
 	case !ok:
@@ -68,7 +68,7 @@ func (l *links) recoverToken(at *tree.Context, g given) ([]model.Argument, error
 	if err := checkAddresses(addresses); err != nil {
 		return nil, err
 	}
-	now := l.node.cfg.Now()
+	now := l.node.Now()
 	token, err := pki.NewToken(pki.Token{
 		Addresses: splitList(addresses), Node: l.self.Node, Inviter: pki.RoleConsumer, JoinDials: true, Recovery: true, Expires: now.Add(pki.TokenLifetime),
 	}, now)
@@ -133,17 +133,17 @@ func (r *recoveries) use(o *openRecovery) error {
 }
 
 // handOut answers who has a token for a backup, and notes who was refused and why.
-func (l *links) handOut(ctx context.Context, candidate pki.Peer, secret []byte) (peering.Recovery, error) {
+func (l *Enrolment) handOut(ctx context.Context, candidate pki.Peer, secret []byte) (peering.Recovery, error) {
 	try, err := l.beginRecovery(ctx, candidate, secret)
 	if err != nil {
-		l.node.audit.refused(ctx, recoverRow("", candidate, failedText(err)))
+		l.node.Audit.refused(ctx, recoverRow("", candidate, failedText(err)))
 		return nil, err
 	}
 	return try, nil
 }
 
-func (l *links) beginRecovery(ctx context.Context, candidate pki.Peer, secret []byte) (*recoveryTry, error) {
-	o, err := l.recoveries.show(secret, l.node.cfg.Now())
+func (l *Enrolment) beginRecovery(ctx context.Context, candidate pki.Peer, secret []byte) (*recoveryTry, error) {
+	o, err := l.recoveries.show(secret, l.node.Now())
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +174,7 @@ func recoverRow(link string, candidate pki.Peer, outcome string) store.Audit {
 
 // recoveryTry is one try to get a kept backup.
 type recoveryTry struct {
-	links     *links
+	links     *Enrolment
 	ctx       context.Context //nolint:containedctx // of the one request that it is
 	token     *openRecovery
 	candidate pki.Peer
@@ -189,10 +189,10 @@ func (t *recoveryTry) Challenge() []byte { return t.challenge.Sealed }
 func (t *recoveryTry) Answered(answer []byte) (io.ReadCloser, int64, []byte, error) {
 	if !t.challenge.Matches(answer) {
 		err := &model.Error{Kind: model.KindDenied, Detail: "the recovery key is not the one that opens this backup", Remedy: "give the key of " + t.kept.Recipient}
-		t.links.node.audit.refused(t.ctx, recoverRow(t.token.link, t.candidate, failedText(err)))
+		t.links.node.Audit.refused(t.ctx, recoverRow(t.token.link, t.candidate, failedText(err)))
 		return nil, 0, nil, err
 	}
-	if err := t.links.node.audit.write(t.ctx, recoverRow(t.token.link, t.candidate, "handed out: the backup of "+t.kept.Made.String())); err != nil {
+	if err := t.links.node.Audit.write(t.ctx, recoverRow(t.token.link, t.candidate, "handed out: the backup of "+t.kept.Made.String())); err != nil {
 		return nil, 0, nil, err
 	}
 	file, err := t.links.shelf.shelf.Open(t.kept)

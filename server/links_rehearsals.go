@@ -115,7 +115,7 @@ func (r *rehearsals) start(at *tree.Context, g given, who access.Principal) ([]m
 		plan.Seed = plan.Seed<<8 | uint64(b)
 	}
 	one := &rehearsing{
-		id: hex.EncodeToString(random[:]), by: who.Chain.String(), plan: plan, until: model.TimeOf(r.links.node.cfg.Now().Add(plan.For).Truncate(time.Second)), done: make(chan struct{}),
+		id: hex.EncodeToString(random[:]), by: who.Chain.String(), plan: plan, until: model.TimeOf(r.links.node.Now().Add(plan.For).Truncate(time.Second)), done: make(chan struct{}),
 	}
 	if err := r.begin(at.Path, one); err != nil {
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"banyan/model"
 )
 
-func (n *linkedNode) lines() *rehearsals { return n.peers.(*links).rehearsals }
+func (n *linkedNode) lines() *rehearsals { return n.peers.rehearsals }
 
 // auditEnds counts rows about how rehearsals ended.
 func (n *linkedNode) auditHas(text string) int {

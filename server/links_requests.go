@@ -7,7 +7,6 @@ import (
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
-	"banyan/proto/modelv1"
 )
 
 // point is the mount point that a path lies at or below.
@@ -58,36 +57,6 @@ func (l *links) Forward(ctx context.Context, who access.Principal, q Request) (R
 	return answered(&p, answer)
 }
 
-// requestWire is a request as whoever knows base as the root is asked for it.
-func requestWire(q *Request, base model.Path, outward func(model.Value) model.Value) (*linkv1.ExecuteRequest, error) {
-	below, _ := base.Below(q.Path)
-	request := &linkv1.ExecuteRequest{Id: q.ID[:], Path: below.String()}
-	switch q.Op {
-	case OpSet:
-		request.Operation = &linkv1.ExecuteRequest_Set{Set: &linkv1.SetOperation{
-			Name: q.Name, Value: proto.FromValue(outward(q.Value)), Expected: proto.FromPosition(q.Expected),
-		}}
-	case OpCall:
-		request.Operation = &linkv1.ExecuteRequest_Call{Call: &linkv1.CallOperation{
-			Function: q.Name, Arguments: proto.FromArguments(relocateAll(q.Arguments, outward)),
-		}}
-	case OpCreate:
-		request.Operation = &linkv1.ExecuteRequest_Create{Create: &linkv1.CreateOperation{
-			Kind: q.Kind, Label: q.Label, Settings: proto.FromArguments(relocateAll(q.Arguments, outward)),
-		}}
-	case OpRemove:
-		request.Operation = &linkv1.ExecuteRequest_Remove{Remove: &linkv1.RemoveOperation{Expected: proto.FromPosition(q.Expected), Below: q.Below}}
-	case OpApply:
-		apply, err := fromEdits(q, base, outward)
-		if err != nil {
-			return nil, err
-		}
-		request.Operation, request.Document = &linkv1.ExecuteRequest_Apply{Apply: apply}, q.Document
-	}
-	request.ProtoReflect().SetUnknown(q.extra)
-	return request, nil
-}
-
 // answered is what came back over a link.
 func answered(p *mountPoint, answer *linkv1.ExecuteResponse) (Response, error) {
 	if err := proto.ToError(answer.GetError()); err != nil {
@@ -105,30 +74,6 @@ func answered(p *mountPoint, answer *linkv1.ExecuteResponse) (Response, error) {
 		Revision: proto.ToPosition(answer.GetRevision()), ID: created, Results: relocateAll(results, p.inward), Via: answer.GetVia(),
 		extra: answer.ProtoReflect().GetUnknown(),
 	}, nil
-}
-
-// fromCreated is the ID of a context that was created, in an answer; nil where there is none to tell.
-func fromCreated(id model.ContextID) *modelv1.ContextId {
-	if id.IsZero() {
-		return nil
-	}
-	return proto.FromContextID(id)
-}
-
-// toCreated reads it. An owner of an earlier version does not say it: it is zero then.
-func toCreated(wire *modelv1.ContextId) (model.ContextID, error) {
-	if wire == nil {
-		return model.ContextID{}, nil
-	}
-	return proto.ToContextID(wire)
-}
-
-// inward is a value from behind a mount as it is here.
-func (p *mountPoint) inward(v model.Value) model.Value {
-	return relocate(v, func(path model.Path) (model.Path, bool) {
-		joined, err := p.path.Join(path)
-		return joined, err == nil
-	})
 }
 
 // principalOf is who asks as the next node is told: the person, the node where they logged in, and the nodes that handed the request on before this one.
@@ -168,11 +113,11 @@ func (l *links) served(ctx context.Context, link string, request *linkv1.Execute
 	if look && q.Until == 0 {
 		return nil, model.Errorf(model.KindInvalid, "only requests with a time until which they are sent are looked for")
 	}
-	response, err := l.node.router.Execute(ctx, who, q)
+	response, err := l.node.Router.Execute(ctx, who, q)
 	if err != nil && (q.Until == 0 || response.old) {
 		return nil, err
 	}
-	outward := func(v model.Value) model.Value { return relocate(l.node.router.shown(who, v), root.Below) }
+	outward := func(v model.Value) model.Value { return relocate(l.node.Router.shown(who, v), root.Below) }
 	answer := &linkv1.ExecuteResponse{
 		Revision: proto.FromPosition(response.Revision), Results: proto.FromArguments(relocateAll(response.Results, outward)),
 		Via: append([]string{l.self.Name}, response.Via...), Change: response.Change, Created: fromCreated(response.ID),
@@ -222,68 +167,4 @@ func neighbour(link, name, id string, p *linkv1.Principal) (access.Principal, er
 	}
 	who.Chain.Hops = append(who.Chain.Hops, access.Hop{Node: name, ID: node})
 	return who, nil
-}
-
-// mostExtra bounds what is handed on of a request without being understood.
-const mostExtra = 64 << 10
-
-func readRequest(wire *linkv1.ExecuteRequest, root model.Path, inward func(model.Value) model.Value) (Request, error) {
-	var q Request
-	below, err := model.ParsePath(wire.GetPath())
-	if err != nil {
-		return q, err
-	}
-	if q.Path, err = root.Join(below); err != nil {
-		return q, err
-	}
-	if len(wire.GetId()) != len(q.ID) {
-		return q, model.Errorf(model.KindInvalid, "a request has an ID of %d bytes, received %d", len(q.ID), len(wire.GetId()))
-	}
-	copy(q.ID[:], wire.GetId())
-	if q.extra = wire.ProtoReflect().GetUnknown(); len(q.extra) > mostExtra {
-		return q, model.Errorf(model.KindExhausted, "the request has %d bytes that this version does not know, at most %d are handed on", len(q.extra), mostExtra)
-	}
-	switch operation := wire.GetOperation().(type) {
-	case *linkv1.ExecuteRequest_Set:
-		q.Op, q.Name, q.Expected = OpSet, operation.Set.GetName(), proto.ToPosition(operation.Set.GetExpected())
-		if q.Value, err = proto.ToValue(operation.Set.GetValue()); err != nil {
-			return q, err
-		}
-		q.Value = inward(q.Value)
-		return q, model.CheckName(q.Name)
-	case *linkv1.ExecuteRequest_Call:
-		q.Op, q.Name = OpCall, operation.Call.GetFunction()
-		if q.Arguments, err = proto.ToArguments(operation.Call.GetArguments()); err != nil {
-			return q, err
-		}
-		q.Arguments = relocateAll(q.Arguments, inward)
-		return q, model.CheckName(q.Name)
-	case *linkv1.ExecuteRequest_Create:
-		q.Op, q.Kind, q.Label = OpCreate, operation.Create.GetKind(), operation.Create.GetLabel()
-		if q.Arguments, err = proto.ToArguments(operation.Create.GetSettings()); err != nil {
-			return q, err
-		}
-		q.Arguments = relocateAll(q.Arguments, inward)
-		return q, model.CheckName(q.Kind)
-	case *linkv1.ExecuteRequest_Remove:
-		q.Op, q.Expected, q.Below = OpRemove, proto.ToPosition(operation.Remove.GetExpected()), operation.Remove.GetBelow()
-		return q, nil
-	case *linkv1.ExecuteRequest_Apply:
-		q.Op, q.DryRun, q.Document = OpApply, operation.Apply.GetDryRun(), wire.GetDocument()
-		if len(q.Document) > mostDocument {
-			return q, longDocument()
-		}
-		q.Edits, err = toEdits(operation.Apply.GetEdits(), root, inward)
-		return q, err
-	default:
-		return q, model.Errorf(model.KindUnsupported, "received an operation that this version does not know")
-	}
-}
-
-func relocateAll(arguments []model.Argument, move func(model.Value) model.Value) []model.Argument {
-	moved := make([]model.Argument, len(arguments))
-	for i, a := range arguments {
-		moved[i] = model.Argument{Name: a.Name, Value: move(a.Value)}
-	}
-	return moved
 }

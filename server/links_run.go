@@ -22,8 +22,8 @@ func (l *links) Run(ctx context.Context) error {
 	l.reconcile(ctx) // before anybody is heard: nobody is to be told that a link is not known
 	var work sync.WaitGroup
 	work.Go(func() { _ = l.leaf.Run(inner) })
-	work.Go(func() { _ = l.hub.Run(inner, l.node.doors[DoorLinks]) })
-	work.Go(func() { _ = l.sent.run(inner) })
+	work.Go(func() { _ = l.hub.Run(inner, l.node.Doors[DoorLinks]) })
+	work.Go(func() { _ = l.hooks.Run(inner) })
 	work.Go(func() { l.interests.run(inner) })
 	ticker := time.NewTicker(refreshTime)
 	defer ticker.Stop()
@@ -36,7 +36,7 @@ func (l *links) Run(ctx context.Context) error {
 		waiting, over = l.await(ctx, ticker.C, time.Since(began))
 	}
 	l.rehearsals.stop()
-	l.copies.close()
+	l.hooks.Stopping()
 	work.Wait()
 	l.mu.Lock()
 	mounts := l.mounts
@@ -71,7 +71,7 @@ func (l *links) await(ctx context.Context, ticks <-chan time.Time, took time.Dur
 			return l.whoWaits(done), false
 		case <-ticks:
 			l.published = 0
-			l.tree.ForgetWithdrawn(model.TimeOf(l.node.cfg.Now().Add(-withdrawnTime)))
+			l.tree.ForgetWithdrawn(model.TimeOf(l.node.Now().Add(-withdrawnTime)))
 			return nil, false
 		case <-ctx.Done():
 			return nil, true

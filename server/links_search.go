@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -11,24 +10,6 @@ import (
 	"banyan/proto/linkv1"
 	"banyan/tree"
 )
-
-// Search are the mounts behind which something is that is looked for, and may be seen. No node is asked through which the question came.
-func (l *links) Search(s *search) (mounts []*searchedMount) {
-	l.mu.RLock()
-	all := slices.Collect(maps.Values(l.mounts))
-	l.mu.RUnlock()
-	for _, p := range all {
-		link, there := l.linkNamed(p.link)
-		if !there || !s.below.Contains(p.path) && !p.path.Contains(s.below) || !s.reaches(p.path) {
-			continue
-		}
-		peer, err := model.ParseNodeID(link.SettingNamed(settingPeer).Text())
-		if err == nil && !slices.Contains(s.asked, peer) {
-			mounts = append(mounts, &searchedMount{links: l, hub: l.hub, search: s, point: p.mountPoint, owners: &p.owners, sight: s.sight(deeper(p.path, s.below)), owned: map[model.ContextID]model.NodeID{}})
-		}
-	}
-	return mounts
-}
 
 // searchedHub asks the nodes behind links.
 type searchedHub interface {
@@ -39,7 +20,6 @@ type searchedHub interface {
 // searchedMount is a way to events over a mount. It speaks for what whoever asks may see below the mount, and for nothing else: over another mount more may be shown of the
 // same nodes. It is for one goroutine at a time.
 type searchedMount struct {
-	links  *links
 	hub    searchedHub
 	search *search
 	point  mountPoint
@@ -140,8 +120,8 @@ func (m *searchedMount) repeats(e *model.KeptEvent) bool {
 func (m *searchedMount) ownerOf(of model.ContextID) model.NodeID {
 	owner, known := m.owned[of]
 	if !known {
-		for _, path := range m.links.tree.ByID(of) {
-			if c, there := m.links.tree.Lookup(path); there && m.point.path.Contains(path) && len(c.Route) > 0 && m.search.shows(&c) {
+		for _, path := range m.search.node.Tree.ByID(of) {
+			if c, there := m.search.node.Tree.Lookup(path); there && m.point.path.Contains(path) && len(c.Route) > 0 && m.search.shows(&c) {
 				owner = c.Route[len(c.Route)-1].Node
 			}
 		}
@@ -169,7 +149,7 @@ func (m *searchedMount) request() *linkv1.SearchRequest {
 	if s.namesPath { // else nobody below needs to know what is called how here
 		q.Called = s.calls(at).String()
 	}
-	for _, id := range append(slices.Clone(s.asked), s.node.ID()) {
+	for _, id := range append(slices.Clone(s.asked), s.node.ID) {
 		q.Asked = append(q.Asked, id[:])
 	}
 	return q
@@ -186,10 +166,10 @@ func deeper(a, b model.Path) model.Path {
 // narrowed is where below a path all lies that whoever asks may see: somebody who sees one site of a thousand should not be sent the events of all to choose from.
 func (s *search) narrowed(at model.Path) model.Path {
 	for {
-		if c, there := s.node.tree.Lookup(at); there && s.shows(&c) {
+		if c, there := s.node.Tree.Lookup(at); there && s.shows(&c) {
 			return at
 		}
-		children, more := s.node.tree.Children(at, "", mostNarrowed)
+		children, more := s.node.Tree.Children(at, "", mostNarrowed)
 		seen := slices.DeleteFunc(children, func(c tree.Child) bool { return !s.reaches(c.Path) })
 		if more || len(seen) != 1 {
 			return at
@@ -206,4 +186,12 @@ func (s *search) calls(path model.Path) model.Path {
 	below, _ := s.below.Below(path)
 	called, _ := s.called.Join(below) // a path that is too long is called like nothing
 	return called
+}
+
+// Over returns the part of the search that goes through one mount.
+func (s *search) Over(hub searchedHub, point mountPoint, owners *owners) *searchedMount {
+	return &searchedMount{
+		hub: hub, search: s, point: point, owners: owners, sight: s.sight(deeper(point.path, s.below)),
+		owned: map[model.ContextID]model.NodeID{},
+	}
 }

@@ -50,7 +50,7 @@ func TestSearchedNodeTellsWhatItWasAsked(t *testing.T) {
 		{"all between, backwards", true, []model.KeptEvent{at(9), at(5)}, place(5), 2},
 		{"one from behind, backwards", true, []model.KeptEvent{at(9), at(4)}, place(5), -1},
 	} {
-		s, _, _, err := hq.api.search(context.WithValue(t.Context(), callerKey{}, Caller{Principal: administrator}), &apiv1.SearchRequest{Newest: c.newest})
+		s, _, _, err := hq.api.search(withCaller(t.Context(), Caller{Principal: administrator}), &apiv1.SearchRequest{Newest: c.newest})
 		if err != nil {
 			t.Fatal(err)
 		}

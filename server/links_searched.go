@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"banyan/access"
 	"banyan/condition"
 	"banyan/model"
 	"banyan/proto"
@@ -31,7 +30,7 @@ func (x *eventExports) search(ctx context.Context, link string, q *linkv1.Search
 	}
 	found := s.run(ctx, timeoutOf(q))
 	return &linkv1.SearchResponse{
-		Found: proto.FromFound(found.events), Through: proto.FromEventPlace(found.through), Nodes: e.searchedNodes(s.node.ID(), &found.responses, found.missing),
+		Found: proto.FromFound(found.events), Through: proto.FromEventPlace(found.through), Nodes: e.searchedNodes(s.node.ID, &found.responses, found.missing),
 		MoreMissing: found.more,
 	}, nil
 }
@@ -67,9 +66,9 @@ func (x *eventExports) question(link string, e *eventExport, q *linkv1.SearchReq
 	if q.GetLog() < 0 || int(q.GetLog()) >= int(model.Logs) {
 		return nil, model.Errorf(model.KindUnsupported, "this node has no such log")
 	}
-	n, others := x.links.node, e.searchesOf(link)
+	others := e.searchesOf(link)
 	s := &search{
-		node: n, log: n.logs[q.GetLog()], source: q.GetSource(), name: q.GetName(), text: q.GetText(), where: q.GetWhere(), principal: x.links.principalOf(who),
+		node: x.links.searcher, log: x.links.logs.all[q.GetLog()], source: q.GetSource(), name: q.GetName(), text: q.GetText(), where: q.GetWhere(), principal: x.links.principalOf(who),
 		reading: others.reading, gathered: &others.gathered,
 		shows:   func(c *tree.Context) bool { return root.Contains(c.Path) && e.selected.Selects(c.Path, c.Schema.Kind) },
 		reaches: e.selected.MayMatchBelow,
@@ -90,42 +89,6 @@ func (x *eventExports) question(link string, e *eventExport, q *linkv1.SearchReq
 	}
 	s.namesPath = where.NamesPath()
 	return s, s.take(q, root)
-}
-
-// take takes over what has to be read first. root is that of the export.
-func (s *search) take(q *linkv1.SearchRequest, root model.Path) (err error) {
-	if s.asked, err = askedNodes(q.GetAsked()); err != nil {
-		return err
-	}
-	if s.Words, err = store.ParseWords(q.GetText()); err != nil {
-		return err
-	}
-	if s.After, err = proto.ToEventPlace(q.GetAfter()); err != nil {
-		return err
-	}
-	if s.called, err = model.ParsePath(q.GetCalled()); err != nil {
-		return err
-	}
-	below, err := model.ParsePath(q.GetPath())
-	if err == nil {
-		s.below, err = root.Join(below)
-	}
-	return err
-}
-
-// askedNodes are the nodes that a question has come through.
-func askedNodes(wire [][]byte) (asked []model.NodeID, err error) {
-	if len(wire) > access.MaxHops {
-		return nil, model.Errorf(model.KindExhausted, "the search has passed %d nodes, at most %d are allowed", len(wire), access.MaxHops)
-	}
-	for _, raw := range wire {
-		id, err := proto.ToNodeID(raw)
-		if err != nil {
-			return nil, err
-		}
-		asked = append(asked, id)
-	}
-	return asked, nil
 }
 
 // consumerSight is what the consumer of an export may know of events, and means.

@@ -191,7 +191,7 @@ func TestBackupAfterSuccession(t *testing.T) {
 	hq, berlin, key := gateway(t, 1)
 	keeps(hq, berlin)
 	of := func() model.Time {
-		kept, _ := hq.peers.(*links).shelf.of(berlin.ID())
+		kept, _ := hq.peers.shelf.of(berlin.ID())
 		return kept.Made
 	}
 	before := of()

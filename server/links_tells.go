@@ -7,7 +7,7 @@ import (
 )
 
 // Tells decides which events the other node of a link may know of, over any of the exports that it has.
-func (l *links) Tells(link string) func(*model.KeptEvent) bool {
+func (l *Replication) Tells(link string) func(*model.KeptEvent) bool {
 	var all []*eventTelling
 	for _, c := range exportsOf(l.tree, link) {
 		if e, err := l.exportsOfEvents.of(link, c.Path.Base()); err == nil {

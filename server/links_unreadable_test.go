@@ -37,5 +37,5 @@ func TestEventsAroundDamageAreCopied(t *testing.T) {
 		came := hq.messagesNamed("message", model.LogEvent, nil)
 		return strings.Contains(came, "after the start") && strings.Contains(came, "known behind") && strings.Contains(came, "known before")
 	})
-	hq.until("the odd one is counted", func() bool { return hq.logs[model.LogEvent].kept.Lost(nil) == 1 })
+	hq.until("the odd one is counted", func() bool { return hq.logs.all[model.LogEvent].kept.Lost(nil) == 1 })
 }

@@ -213,12 +213,12 @@ func (s *script) shown(name string) string {
 // connect lets a process answer the consumer, and holds what becomes of it against what is to become of it.
 func (s *script) connect(l *life) {
 	before, last := s.stored(), s.known.Last().Epoch
-	s.hq.peers.(*links).publishValues(s.context(), map[string]model.Value{variableClone: model.String(""), variableRolledBack: model.String("")})
+	s.hq.peers.publishValues(s.context(), map[string]model.Value{variableClone: model.String(""), variableRolledBack: model.String("")})
 	m := peering.Meeting{
 		Link: s.link.Base(), Address: l.name, Told: peering.Life{Chain: l.chain, Restores: l.restores}, Known: s.known, Heard: s.heard,
 		Live: s.linked != nil && s.linked != l,
 	}
-	err := s.hq.peers.(*links).meet(context.Background(), m)
+	err := s.hq.peers.meet(context.Background(), m)
 	s.note("%s answers, live=%v: %v", l.name, m.Live, err)
 	givenUp := slices.ContainsFunc(l.chain, func(b model.Begin) bool { return s.given[b.Epoch] })
 	onward := last.IsZero() || l.chain.Index(last) >= 0

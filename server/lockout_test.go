@@ -25,7 +25,7 @@ func (r *running) clientFrom(address string) *http.Client {
 func TestLockoutIsOfOneAddress(t *testing.T) {
 	n := startNode(t)
 	for i := range mostTriesOfSource - 1 { // without the cost of a hash for each
-		if err := n.sessions.lockout.begin("name-"+strconv.Itoa(i), "127.0.0.2:1"); err != nil {
+		if err := n.auth.sessions.lockout.begin("name-"+strconv.Itoa(i), "127.0.0.2:1"); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -36,7 +36,7 @@ func TestLockoutIsOfOneAddress(t *testing.T) {
 		}
 	}
 	n.login(AdminName, n.password)
-	if locks := n.sessions.lockout.locks(); len(locks) != 1 || locks[0].what != "127.0.0.2" {
+	if locks := n.auth.sessions.lockout.locks(); len(locks) != 1 || locks[0].what != "127.0.0.2" {
 		t.Errorf("locked: %+v", locks)
 	}
 	rows, _, err := n.store.Audit(t.Context(), store.AuditQuery{Operation: "login", Limit: store.MaxAuditRows})

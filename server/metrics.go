@@ -1,34 +1,11 @@
 package server
 
-import (
-	"net/http"
-	"regexp"
-
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
-)
-
-// metricsHandler serves Prometheus. It tells how the node is, so that it is for whoever may see the node.
-func (n *Node) metricsHandler() http.Handler {
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(
-		collectors.NewGoCollector(collectors.WithGoCollectorRuntimeMetrics(collectors.GoRuntimeMetricsRule{Matcher: regexp.MustCompile("^" + heapLive + "$")})),
-		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), &nodeMetrics{n}, &deviceMetrics{n.devices},
-		&storageMetrics{n}, &eventMetrics{n}, &linkMetrics{n.peers}, &doorMetrics{n},
-	)
-	registry.MustRegister(n.counts.collectors()...)
-	return promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: 4})
-}
+import "github.com/prometheus/client_golang/prometheus"
 
 // nodeMetrics collects what the parts count.
-type nodeMetrics struct{ node *Node }
+type nodeMetrics struct{ node *System }
 
 var _ prometheus.Collector = (*nodeMetrics)(nil)
-
-func describe(name, help string, labels ...string) *prometheus.Desc {
-	return prometheus.NewDesc("banyan_"+name, help, labels, nil)
-}
 
 var (
 	metricContexts   = describe("contexts", "Contexts in the tree, mounted ones included.")
@@ -60,16 +37,16 @@ func (m *nodeMetrics) Collect(to chan<- prometheus.Metric) {
 	counter := func(d *prometheus.Desc, v float64) {
 		to <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, v)
 	}
-	contexts, identities := n.tree.Count()
+	contexts, identities := n.Tree.Count()
 	gauge(metricContexts, float64(contexts))
 	gauge(metricIdentities, float64(identities))
-	counter(metricSamples, float64(n.tree.Head()))
-	counter(metricCommits, float64(n.commits.done.Load()))
-	gauge(metricStreams, float64(n.api.streams.Load()))
-	gauge(metricSessions, float64(n.sessions.count()))
-	counter(metricRefused, float64(n.limits.refused.Load()))
+	counter(metricSamples, float64(n.Tree.Head()))
+	counter(metricCommits, float64(n.Commits.done.Load()))
+	gauge(metricStreams, float64(n.API.streams.Load()))
+	gauge(metricSessions, float64(n.Auth.sessions.count()))
+	counter(metricRefused, float64(n.Auth.limits.refused.Load()))
 	healthy := 0.0
-	if n.healthy() {
+	if n.API.healthy() {
 		healthy = 1
 	}
 	gauge(metricHealthy, healthy)

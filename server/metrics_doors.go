@@ -5,7 +5,7 @@ import (
 )
 
 // doorMetrics collects who stands at the doors of a node, and who was sent away.
-type doorMetrics struct{ node *Node }
+type doorMetrics struct{ api *api }
 
 var _ prometheus.Collector = (*doorMetrics)(nil)
 
@@ -27,7 +27,7 @@ func (m *doorMetrics) Describe(to chan<- *prometheus.Desc) {
 // Collect reads them.
 func (m *doorMetrics) Collect(to chan<- prometheus.Metric) {
 	for _, d := range Doors {
-		now := m.node.doors[d.Name].Stats()
+		now := m.api.node.Doors[d.Name].Stats()
 		for proved, count := range map[string]int{"no": now.Standing, "yes": now.Inside} {
 			to <- prometheus.MustNewConstMetric(metricDoorConns, prometheus.GaugeValue, float64(count), d.Name, proved)
 		}
@@ -35,5 +35,5 @@ func (m *doorMetrics) Collect(to chan<- prometheus.Metric) {
 			to <- prometheus.MustNewConstMetric(metricDoorsShut, prometheus.CounterValue, float64(count), d.Name, reason)
 		}
 	}
-	to <- prometheus.MustNewConstMetric(metricPaced, prometheus.CounterValue, float64(m.node.frames.Paced()))
+	to <- prometheus.MustNewConstMetric(metricPaced, prometheus.CounterValue, float64(m.api.node.Frames.Paced()))
 }

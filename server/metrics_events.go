@@ -10,7 +10,7 @@ import (
 )
 
 // eventMetrics collects what the logs of events count.
-type eventMetrics struct{ node *Node }
+type eventMetrics struct{ logs *Logs }
 
 var _ prometheus.Collector = (*eventMetrics)(nil)
 
@@ -31,7 +31,7 @@ func (*eventMetrics) Describe(to chan<- *prometheus.Desc) {
 
 // Collect reads them.
 func (m *eventMetrics) Collect(to chan<- prometheus.Metric) {
-	for _, log := range m.node.logs {
+	for _, log := range m.logs.all {
 		stats, err := log.kept.Stats(context.Background())
 		if err != nil {
 			continue // the node stops

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"banyan/model"
 	"banyan/proto"
 
 	"connectrpc.com/connect"
@@ -21,14 +20,11 @@ type counts struct {
 	requests *prometheus.CounterVec   // of HTTP, by route and status
 	calls    *prometheus.CounterVec   // of methods, by code
 	took     *prometheus.HistogramVec // methods that answer once
-	commits  prometheus.Histogram
-	refused  *prometheus.CounterVec // commits, by kind of error
 }
 
-// Buckets reach from what a look into memory takes to what a person gives up on; a commit takes an fsync at least.
+// Buckets reach from what a look into memory takes to what a person gives up on.
 var (
-	callBuckets   = []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
-	commitBuckets = []float64{.00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10}
+	callBuckets = []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30}
 )
 
 func newCounts() *counts {
@@ -41,24 +37,11 @@ func newCounts() *counts {
 		took: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Namespace: "banyan", Name: "rpc_duration_seconds", Help: "How long methods of the API took that answer once, without reading the request and writing the answer.", Buckets: callBuckets,
 		}, []string{"method"}),
-		commits: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Namespace: "banyan", Name: "commit_duration_seconds", Help: "From handing a commit in to its confirmation, waiting for others included.", Buckets: commitBuckets,
-		}),
-		refused: counter("commits_refused_total", "Commits that were not confirmed, by the kind of the error.", "kind"),
 	}
 }
 
 func (c *counts) collectors() []prometheus.Collector {
-	return []prometheus.Collector{c.requests, c.calls, c.took, c.commits, c.refused}
-}
-
-// commit counts one that has ended.
-func (c *counts) commit(took time.Duration, err error) {
-	if err != nil {
-		c.refused.WithLabelValues(model.KindOf(err).String()).Inc()
-		return
-	}
-	c.commits.Observe(took.Seconds())
+	return []prometheus.Collector{c.requests, c.calls, c.took}
 }
 
 // counted counts requests by their route, which is known once they were served: what has no route is "other".

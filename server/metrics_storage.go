@@ -9,7 +9,7 @@ import (
 )
 
 // storageMetrics collects how much room the node's files take, and the limits of the process that its own collector does not tell.
-type storageMetrics struct{ node *Node }
+type storageMetrics struct{ node *System }
 
 var _ prometheus.Collector = (*storageMetrics)(nil)
 
@@ -52,8 +52,8 @@ func (m *storageMetrics) Collect(to chan<- prometheus.Metric) {
 	}
 	gauge(metricDiskFull, full)
 	gauge(metricFileMemory, float64(store.Taken()))
-	gauge(metricConnections, float64(m.node.doors[DoorAPI].Stats().Inside))
-	most := &m.node.cfg.Ceilings
+	gauge(metricConnections, float64(m.node.Doors[DoorAPI].Stats().Inside))
+	most := &m.node.Options.Ceilings
 	for of, limit := range map[string]int{"contexts": most.Contexts, "devices": most.Devices, "connections": most.Connections} {
 		gauge(metricCeilings, float64(limit), of)
 	}

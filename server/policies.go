@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 
 	"banyan/access"
-	"banyan/model"
 	"banyan/tree"
 
 	"github.com/hashicorp/go-hclog"
@@ -112,7 +111,7 @@ func (p *policies) For(view View, who access.Principal) *access.Decider {
 	} else if path, err := usersPath.Child(who.Chain.Person.Name); err == nil {
 		if c, there := view.Lookup(path); there && own(&c) && c.Schema.Kind == KindUser && c.SettingNamed(settingEnabled).Bool() {
 			roles := map[string][]access.Rule{}
-			for _, name := range roleNames(c.SettingNamed(settingRoles).Text()) {
+			for _, name := range splitList(c.SettingNamed(settingRoles).Text()) {
 				roles[name], _ = p.role(view, name)
 			}
 			p.addPerson(&cfg, &c, roles)
@@ -127,7 +126,7 @@ func policyOf(c *tree.Context, roles map[string][]access.Rule) (*access.Policy, 
 		return nil, err
 	}
 	var has []access.Role
-	for _, name := range roleNames(c.SettingNamed(settingRoles).Text()) {
+	for _, name := range splitList(c.SettingNamed(settingRoles).Text()) {
 		has = append(has, access.Role{Name: name, Rules: roles[name]})
 	}
 	return access.NewPolicy(rules, has...)
@@ -163,16 +162,4 @@ func (p *policies) rulesOfRole(c *tree.Context) []access.Rule {
 		p.log.Error("a role's rules cannot be used", "role", c.Path, "error", err)
 	}
 	return rules
-}
-
-// directlyBelow are the own contexts one level below a path.
-func directlyBelow(t View, path model.Path) []tree.Context {
-	var found []tree.Context
-	t.Walk(path, func(at model.Path) bool { return at == path }, func(c *tree.Context) bool {
-		if c.Path != path && own(c) {
-			found = append(found, *c)
-		}
-		return true
-	})
-	return found
 }

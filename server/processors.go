@@ -44,10 +44,6 @@ type processorNow struct {
 	applied, unread int64 // when it was ready last
 }
 
-func newProcessors(n *Node) *processors {
-	return &processors{node: n.ID(), tree: n.tree, now: n.cfg.Now, log: n.log.Named("processors"), wake: make(chan struct{}, 1), names: newHostNames(n.cfg.Now)}
-}
-
 // process changes events of a context, and returns those that are to be kept.
 func (p *processors) process(of model.ContextID, happened []model.Event) []model.Event {
 	chain := p.chain.Load()

@@ -16,7 +16,6 @@ const (
 	settingParse  = "parse"
 	settingKey    = "match"
 	settingTable  = "table"
-	settingSource = "source"
 	settingWithin = "contexts"
 	settingLookUp = "resolve"
 	settingDrop   = "drop"

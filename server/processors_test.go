@@ -37,7 +37,7 @@ func TestProcessorsMakeMoreOfEvents(t *testing.T) {
 	n.makeRule("fatal", map[string]any{"when": `severity == critical && fields.level == "fatal"`, "by": "host", "message": "{host} died"})
 	n.tells("/devices/hall", "level=trace x=1", "level=info x=2", "level=fatal x=3 host=db-1", "nothing")
 	n.until("the rule sees what was found", func() bool { return len(n.found(model.LogEvent)) == 1 })
-	page, err := n.logs[model.LogEvent].kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Name == "message" }})
+	page, err := n.logs.all[model.LogEvent].kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Name == "message" }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +54,7 @@ func TestProcessorsMakeMoreOfEvents(t *testing.T) {
 	hall, _ := n.tree.Lookup(model.MustPath("/devices/hall"))
 	noise := model.Event{Name: "message", Severity: model.SeverityInfo, Message: "level=trace"}
 	news := model.Event{Name: "message", Severity: model.SeverityInfo, Message: "level=info"}
-	if kept, err := n.logs[model.LogEvent].add(t.Context(), hall.ID, []model.Event{noise, news, noise}, nil); err != nil || kept.count != 1 {
+	if kept, err := n.logs.all[model.LogEvent].add(t.Context(), hall.ID, []model.Event{noise, news, noise}, nil); err != nil || kept.count != 1 {
 		t.Errorf("of one event and two that are left out %d are kept, %v", kept.count, err)
 	}
 	if _, err := n.execute(setRequest("/rules/1-read", "parse", model.String("xml"))); err == nil || !strings.Contains(err.Error(), "logfmt") {
@@ -161,7 +161,7 @@ func TestSlowProcessorIsStopped(t *testing.T) {
 		t.Errorf("it was applied to %s events", applied)
 	}
 	n.tells("/devices/hall", "now!")
-	page, err := n.logs[model.LogEvent].kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Message == "now!" && len(e.Fields) == 1 }})
+	page, err := n.logs.all[model.LogEvent].kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Message == "now!" && len(e.Fields) == 1 }})
 	if err != nil || len(page.Events) != 1 {
 		t.Errorf("the quick one alone does not go on: %v", err)
 	}

@@ -34,12 +34,12 @@ var processedTable = []model.Column{
 	{Name: "source", Type: model.TypeString}, {Name: "new_source", Type: model.TypeString}, {Name: "message", Type: model.TypeString}, {Name: "found", Type: model.TypeString},
 }
 
-func (n *Node) tryProcessor(ctx context.Context, given given) ([]model.Argument, error) {
+func (n *Correlation) tryProcessor(ctx context.Context, given given) ([]model.Argument, error) {
 	_, setting, err := n.triedSettings(given, &processorSchema)
 	if err != nil {
 		return nil, err
 	}
-	made, err := processorOf(n.tree, setting)
+	made, err := processorOf(n.Tree, setting)
 	if err != nil {
 		return nil, err
 	}
@@ -51,7 +51,7 @@ func (n *Node) tryProcessor(ctx context.Context, given given) ([]model.Argument,
 	room := model.MaxValueBytes / 2 // a table takes no more than twice as much
 	q := n.triedOn(given)
 	q.Newest = true
-	q.Wanted = func(e *model.KeptEvent) bool { return e.Origin == n.ID() } // others are as their nodes have made them
+	q.Wanted = func(e *model.KeptEvent) bool { return e.Origin == n.ID } // others are as their nodes have made them
 	looked, err := n.tryOn(ctx, q, func(s *condition.Subject) {
 		trial, applies := processor.Try(s)
 		if !applies || strings.HasPrefix(s.Path, rulesPath.String()+"/") { // what rules find is kept as it is

@@ -73,3 +73,18 @@ func refer(v model.Value, change func(model.Address) (model.Address, bool)) mode
 		return v
 	}
 }
+
+// mountPoint is where requests for a path go.
+type mountPoint struct {
+	path   model.Path
+	link   string
+	export string
+}
+
+// inward is a value from behind a mount as it is here.
+func (p *mountPoint) inward(v model.Value) model.Value {
+	return relocate(v, func(path model.Path) (model.Path, bool) {
+		joined, err := p.path.Join(path)
+		return joined, err == nil
+	})
+}

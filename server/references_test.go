@@ -44,7 +44,7 @@ func TestAnswersNameNothingHidden(t *testing.T) {
 		{model.Address{Path: model.MustPath("/folder")}, false},
 	} {
 		table := &model.Table{Columns: []model.Column{{Name: "n", Type: model.TypeInt64}, {Name: "ref", Type: model.TypeRef}}, Rows: [][]model.Value{{model.Int64(1), model.Ref(test.to)}}}
-		answer, err := berlin.peers.(*links).serve(t.Context(), "hq", &linkv1.ExecuteRequest{
+		answer, err := berlin.peers.serve(t.Context(), "hq", &linkv1.ExecuteRequest{
 			Id: []byte("0123456789abcdef"), Path: "/sim", Principal: &linkv1.Principal{Person: "alice", Node: "hq"},
 			Operation: &linkv1.ExecuteRequest_Call{Call: &linkv1.CallOperation{Function: "echo", Arguments: proto.FromArguments([]model.Argument{
 				{Name: "ref", Value: model.Ref(test.to)}, {Name: "table", Value: model.TableValue(table)},

@@ -97,7 +97,7 @@ func gateway(t *testing.T, devices int) (hq, berlin *linkedNode, key backup.Key)
 // keeps waits until hq keeps a backup of berlin that has everything.
 func keeps(hq, berlin *linkedNode) {
 	hq.t.Helper()
-	link := hq.peers.(*links)
+	link := hq.peers
 	deadline := time.Now().Add(20 * time.Second)
 	for {
 		if kept, there := link.shelf.of(berlin.ID()); there && kept.Change == berlin.store.LastChange() {

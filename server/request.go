@@ -3,34 +3,11 @@ package server
 import (
 	"crypto/rand"
 	"encoding/json"
-	"strconv"
 
 	"banyan/access"
 	"banyan/model"
 	"banyan/store"
 )
-
-// Op is what is asked for.
-type Op uint8
-
-// The operations.
-const (
-	OpSet Op = iota + 1
-	OpCall
-	OpCreate
-	OpRemove
-	OpApply
-)
-
-var opNames = [...]string{"", "set", "call", "create", "remove", "apply"}
-
-// String is the operation's name in messages.
-func (o Op) String() string {
-	if int(o) < len(opNames) {
-		return opNames[o]
-	}
-	return "operation-" + strconv.Itoa(int(o))
-}
 
 // Request is something that somebody wants done: by a person who is logged in here, or by a neighbour on behalf of one. It is carried out by the
 // owner of Path, and the same request has the same ID wherever it passes.

@@ -10,11 +10,11 @@ import (
 )
 
 // restHandler serves the tree as resources, by the handlers that answer the RPCs.
-func (n *Node) restHandler() http.Handler {
+func (a *api) restHandler() http.Handler {
 	return rest.New(rest.Config{
-		Core: restCore{n.api}, Logger: n.log.Named("rest"), MaxBody: maxBodyBytes,
+		Core: restCore{a}, Logger: a.node.Log.Named("rest"), MaxBody: maxBodyBytes,
 		Enter: func(r *http.Request, requirement access.Requirement) (context.Context, error) {
-			return n.api.enter(r.Context(), requirement, r.Header, r.RemoteAddr)
+			return a.enter(r.Context(), requirement, r.Header, r.RemoteAddr)
 		},
 	})
 }

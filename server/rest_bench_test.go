@@ -24,10 +24,10 @@ func BenchmarkGet(b *testing.B) {
 	b.Cleanup(func() { _ = n.Close() })
 	token, key := drawToken(sessionPrefix)
 	user, _ := enabledUser(n.tree, AdminName)
-	n.sessions.byHash[key] = &session{id: "x", user: user.ID, name: AdminName, hash: key, expires: n.cfg.Now().Add(sessionLifetime), used: n.cfg.Now()}
-	handler := n.routes()
-	n.limits.changes.Store(0) // no limit: an allowance that was never looked up is as of then
-	n.sessions.byHash[key].allowed.rate = rate.NewLimiter(rate.Inf, 0)
+	n.auth.sessions.byHash[key] = &session{id: "x", user: user.ID, name: AdminName, hash: key, expires: n.cfg.Now().Add(sessionLifetime), used: n.cfg.Now()}
+	handler := n.api.routes()
+	n.auth.limits.changes.Store(0) // no limit: an allowance that was never looked up is as of then
+	n.auth.sessions.byHash[key].allowed.rate = rate.NewLimiter(rate.Inf, 0)
 	for name, request := range map[string]func() *http.Request{
 		"REST": func() *http.Request {
 			return httptest.NewRequest(http.MethodGet, "/api/v1/values/system:"+settingHosts, nil)

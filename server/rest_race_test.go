@@ -33,7 +33,7 @@ func TestRESTLostRaceBelowAMount(t *testing.T) {
 	}
 	here.waits("/below/devices/sim:step", func(v string) bool { return strings.HasSuffix(v, "good") })
 	step := 100.0
-	router, asked := *n.router, newAPI(n.Node)
+	router, asked := *n.router, n.Node.api
 	router.forward = overtaking{n.router.forward, func() {
 		if _, err := below.execute(setRequest("/devices/sim", "step", model.Float64(step))); err != nil {
 			t.Error(err)
@@ -41,7 +41,7 @@ func TestRESTLostRaceBelowAMount(t *testing.T) {
 	}}
 	asked.router = &router
 	handler := rest.New(rest.Config{Core: restCore{asked}, Enter: func(r *http.Request, _ access.Requirement) (context.Context, error) {
-		return context.WithValue(r.Context(), callerKey{}, Caller{Principal: n.admin()}), nil
+		return withCaller(r.Context(), Caller{Principal: n.admin()}), nil
 	}})
 	for _, second := range [][3]string{
 		{http.MethodPut, "/values/below/devices/sim:step", `{"value":1}`}, {http.MethodPut, "/settings/below/devices/sim", `{"settings":{"step":1}}`},

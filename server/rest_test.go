@@ -83,9 +83,9 @@ func TestRESTHidesWhatIsAbsent(t *testing.T) {
 func TestRESTDenies(t *testing.T) {
 	n := startNode(t)
 	for route, requirement := range rest.Routes {
-		n.limits.mu.Lock()
-		clear(n.limits.strangers) // there are more of them than a stranger may ask at once
-		n.limits.mu.Unlock()
+		n.auth.limits.mu.Lock()
+		clear(n.auth.limits.strangers) // there are more of them than a stranger may ask at once
+		n.auth.limits.mu.Unlock()
 		method, target, _ := strings.Cut(route, " ")
 		target = strings.TrimPrefix(target, rest.Prefix)
 		target = strings.NewReplacer("{path}", "system", "{address}", "system:name").Replace(target)

@@ -36,21 +36,22 @@ type rights interface {
 // Router is the one way that every set, call, creation, removal and batch takes, whoever asks and however: it finds the owner, decides, and has
 // it done here or hands it on.
 type Router struct {
-	node     string
-	tree     View
-	policies rights
-	rules    *policies // what rights are made of
-	kinds    Kinds
-	part     func(*tree.Context) (Kind, bool) // the kind of what is part of a device, whatever it is called
-	commits  *Commits
-	pulse    *pulse
-	forward  Forwarder
-	now      func() time.Time
-	log      hclog.Logger
-	audit    *auditor
-	ledger   *ledger
-	sealer   *pki.Sealer
-	trial    bool // nothing that is proposed will be done
+	node      string
+	tree      View
+	policies  rights
+	rules     *policies // what rights are made of
+	kinds     Kinds
+	part      func(*tree.Context) (Kind, bool) // the kind of what is part of a device, whatever it is called
+	commits   *Commits
+	pulse     *pulse
+	forward   Forwarder
+	explainer Explainer
+	now       func() time.Time
+	log       hclog.Logger
+	audit     *auditor
+	ledger    *ledger
+	sealer    *pki.Sealer
+	trial     bool // nothing that is proposed will be done
 }
 
 // Execute carries out a request and returns when it is done, refused, or ctx has ended, which ends the owner's work. An error of kind

@@ -2,15 +2,11 @@ package server
 
 import (
 	"context"
-	"time"
 
 	"banyan/access"
 	"banyan/model"
 	"banyan/store"
 )
-
-// recordWait bounds how long the end of a request waits to be recorded, after its caller may have gone.
-const recordWait = 2 * time.Second
 
 // auditRows are the changes by which a commit tells of a request; none where there is nothing to tell.
 func (r *Router) auditRows(ctx context.Context, who access.Principal, q *Request, outcome string) []store.Change {

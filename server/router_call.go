@@ -147,12 +147,6 @@ func fateOf(err error) model.Fate {
 	return model.FateFailed
 }
 
-// unknown reports whether an error leaves open what was done.
-func unknown(err error) bool {
-	kind := model.KindOf(err)
-	return kind == model.KindUnknownFate || kind == model.KindTimeout || kind == model.KindCanceled
-}
-
 // replay is the answer to a request that was carried out before.
 func replay(recorded []byte) (Response, error) {
 	var outcome linkv1.ExecuteResponse

@@ -86,9 +86,6 @@ func (r *Router) proposeSet(ctx context.Context, who access.Principal, c *tree.C
 	return p, nil
 }
 
-// target names a context by its ID, with its path for messages.
-func target(c *tree.Context) store.Target { return store.Target{ID: c.ID, Path: c.Path} }
-
 func toSettings(arguments []model.Argument) []store.Setting {
 	settings := make([]store.Setting, len(arguments))
 	for i, a := range arguments {

@@ -25,7 +25,7 @@ var Routes = access.Methods{
 // it is stands in the request's context (callerOf). Where the line names a path of its own, the right there is decided here, too; where it names a
 // part of the request, what the caller may do with that is decided by who reads it, through the Router or the decider.
 type routes struct {
-	node   *Node
+	api    *api
 	mux    *http.ServeMux
 	table  access.Methods
 	served []string
@@ -33,8 +33,8 @@ type routes struct {
 	refuse func(w http.ResponseWriter, r *http.Request, err error)
 }
 
-func newRoutes(n *Node, table access.Methods) *routes {
-	return &routes{node: n, mux: http.NewServeMux(), table: table}
+func newRoutes(a *api, table access.Methods) *routes {
+	return &routes{api: a, mux: http.NewServeMux(), table: table}
 }
 
 // Handle serves a route.
@@ -42,7 +42,7 @@ func (r *routes) Handle(pattern string, h http.Handler) {
 	r.served = append(r.served, pattern)
 	requirement, err := r.table.Of(pattern)
 	if err != nil {
-		r.node.log.Error("a route is not declared, and answers nobody", "route", pattern)
+		r.api.node.Log.Error("a route is not declared, and answers nobody", "route", pattern)
 		requirement = access.Requirement{}
 	}
 	r.mux.Handle(pattern, http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {
@@ -72,10 +72,10 @@ func (r *routes) recorded(ctx context.Context, requirement access.Requirement, p
 	}
 	if refusal != nil {
 		row.Outcome = auditText(failedText(refusal))
-		r.node.audit.refused(ctx, row)
+		r.api.node.Audit.refused(ctx, row)
 		return refusal
 	}
-	return r.node.audit.write(ctx, row)
+	return r.api.node.Audit.write(ctx, row)
 }
 
 // HandleFunc serves a route by a function.
@@ -94,7 +94,7 @@ func (r *routes) ServeHTTP(w http.ResponseWriter, q *http.Request) { r.mux.Serve
 
 // gate lets in whom a requirement says.
 func (r *routes) gate(ctx context.Context, requirement access.Requirement, header http.Header, address string) (context.Context, error) {
-	ctx, err := r.node.api.enter(ctx, requirement, header, address)
+	ctx, err := r.api.enter(ctx, requirement, header, address)
 	if err != nil || requirement.Who != access.Entitled || !strings.HasPrefix(requirement.Field, "/") {
 		return ctx, err
 	}
@@ -103,10 +103,10 @@ func (r *routes) gate(ctx context.Context, requirement access.Requirement, heade
 		return ctx, err
 	}
 	entity := access.Entity{Path: at}
-	if c, there := r.node.tree.Lookup(at); there {
+	if c, there := r.api.node.Tree.Lookup(at); there {
 		entity.Kind = c.Schema.Kind
 	}
-	if !r.node.router.decide(callerOf(ctx).Principal, entity, requirement.Right, false).Allowed {
+	if !r.api.router.decide(callerOf(ctx).Principal, entity, requirement.Right, false).Allowed {
 		return ctx, model.Errorf(model.KindDenied, "%s on %s is needed", requirement.Right, at)
 	}
 	return ctx, nil

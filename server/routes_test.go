@@ -17,7 +17,7 @@ import (
 // TestEveryRouteIsDeclared: a route that says nothing about whom it answers fails here, and answers nobody.
 func TestEveryRouteIsDeclared(t *testing.T) {
 	n := startNode(t)
-	if err := Routes.Check(n.Node.routes().served); err != nil {
+	if err := Routes.Check(n.Node.api.routes().served); err != nil {
 		t.Error(err)
 	}
 }
@@ -31,7 +31,7 @@ func TestRoutesDenyByDefault(t *testing.T) {
 		"GET /public": {Who: access.Public}, "GET /known": {Who: access.Authenticated}, "GET /system": {Who: access.Entitled, Right: model.RightView, Field: "/system"},
 		"GET /empty": {}, "GET /half": {Who: access.Entitled}, "GET /neighbour": {Who: access.Neighbour},
 	}
-	r := newRoutes(n.Node, table)
+	r := newRoutes(n.Node.api, table)
 	const none, not, yes = http.StatusUnauthorized, http.StatusForbidden, http.StatusOK
 	for pattern, want := range map[string][3]int{ // a stranger, bob, the administrator
 		"GET /public": {yes, yes, yes}, "GET /known": {none, yes, yes}, "GET /system": {none, not, yes},

@@ -61,15 +61,6 @@ const (
 	rulesSave = 5 * time.Minute
 )
 
-func newRuleRunner(n *Node) *ruleRunner {
-	began := time.Now()
-	return &ruleRunner{
-		engine: rules.Engine{Clock: func() time.Duration { return time.Since(began) }},
-		logs:   n.logs, tree: n.tree, file: n.cfg.Data + "/rules.state", now: n.cfg.Now, log: n.log.Named("rules"), wake: make(chan struct{}, 1), passed: make(chan latePass, 1),
-		absent: func() []string { return n.peers.Absent() }, awaited: newAwaited(n), away: rules.Away{Until: model.TimeOf(n.started)},
-	}
-}
-
 // observe marks that rules may have changed.
 func (r *ruleRunner) observe(changed []tree.Context, removed []tree.Tombstone) {
 	touched := false

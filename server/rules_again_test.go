@@ -29,9 +29,9 @@ func (n *linkedNode) idle(name string) *idleRules {
 	n.stop()
 	node := n.openedAt(name, "127.0.0.1:0")
 	n.t.Cleanup(func() { _ = node.Close() })
-	r := &idleRules{newRuleRunner(node), n.t, node, 0, make(chan struct{}), make(chan struct{})}
+	r := &idleRules{node.correlation.newRuleRunner(), n.t, node, 0, make(chan struct{}), make(chan struct{})}
 	r.now = func() time.Time { return time.Now().Add(r.later) }
-	for _, log := range node.logs {
+	for _, log := range node.logs.all {
 		log.to = r
 	}
 	return r
@@ -43,7 +43,7 @@ func (r *idleRules) Record(_ context.Context, recording store.Recording) (model.
 		close(r.taken)
 		<-r.disk
 	}
-	first, err := r.node.logs[recording.Log].kept.Write([]*store.Recording{&recording})
+	first, err := r.node.logs.all[recording.Log].kept.Write([]*store.Recording{&recording})
 	if err != nil {
 		return model.Position{}, err
 	}
@@ -53,7 +53,7 @@ func (r *idleRules) Record(_ context.Context, recording store.Recording) (model.
 func (r *idleRules) tells(path, text string) {
 	c, _ := r.node.tree.Lookup(model.MustPath(path))
 	event := model.Event{Name: "message", Severity: model.SeverityInfo, Message: text, Source: strings.Fields(text)[0]}
-	if _, err := r.node.logs[model.LogEvent].add(r.t.Context(), c.ID, []model.Event{event}, nil); err != nil {
+	if _, err := r.node.logs.all[model.LogEvent].add(r.t.Context(), c.ID, []model.Event{event}, nil); err != nil {
 		r.t.Error(err)
 	}
 }
@@ -114,7 +114,7 @@ func TestQuietHoursAreNoTimeAway(t *testing.T) {
 	r.finds("while nothing happens")
 	r.save()
 	now := r.now
-	r.ruleRunner = newRuleRunner(r.node) // as after a crash
+	r.ruleRunner = r.node.correlation.newRuleRunner() // as after a crash
 	r.now, r.later = now, r.later+time.Minute
 	r.away.Until = model.TimeOf(r.now())
 	r.begins()
@@ -181,25 +181,25 @@ func TestClockWasAhead(t *testing.T) {
 	n.makeRule("each", map[string]any{"when": `name == "message"`, "by": "source", "window": time.Hour, "message": "{source}"})
 	r := n.idle("berlin")
 	r.begins()
-	log, ahead := r.node.logs[model.LogEvent], time.Hour
+	log, ahead := r.node.logs.all[model.LogEvent], time.Hour
 	log.now = func() time.Time { return time.Now().Add(ahead) }
 	r.tells("/devices/hall", "a x")
 	ahead = 0
 	r.tells("/devices/hall", "b x")
 	r.publish()
-	if detail := r.node.variable(model.MustPath("/rules/each"), "detail").Text(); !strings.Contains(detail, "the clock was ahead") {
+	if detail := r.node.system.variable(model.MustPath("/rules/each"), "detail").Text(); !strings.Contains(detail, "the clock was ahead") {
 		t.Errorf("the rule says %q", detail)
 	}
-	if found := r.node.logsFound(); len(found) != 1 || !strings.Contains(found[0].Detail, "ahead") {
+	if found := r.node.system.logsFound(); len(found) != 1 || !strings.Contains(found[0].Detail, "ahead") {
 		t.Errorf("the doctor says %v", found)
 	}
-	ask := context.WithValue(t.Context(), callerKey{}, Caller{Principal: administrator})
+	ask := withCaller(t.Context(), Caller{Principal: administrator})
 	answer, err := r.node.api.Search(ask, &apiv1.SearchRequest{Filter: &apiv1.EventFilter{Name: "message"}})
 	if err != nil || len(answer.GetEvents()) != 2 {
 		t.Errorf("%d of 2 events are found: %v", len(answer.GetEvents()), err)
 	}
 	tried := 0
-	if _, err := r.node.tryOn(t.Context(), r.node.triedOn(given{}), func(s *condition.Subject) {
+	if _, err := r.node.correlation.tryOn(t.Context(), r.node.correlation.triedOn(given{}), func(s *condition.Subject) {
 		if s.Name == "message" {
 			tried++
 		}

@@ -42,7 +42,7 @@ var behindTable = []model.Column{
 	{Name: "position", Type: model.TypeString},
 }
 
-func (n *Node) behind(ctx context.Context, at *tree.Context, given given, by access.Principal) ([]model.Argument, error) {
+func (n *Correlation) behind(ctx context.Context, at *tree.Context, given given, by access.Principal) ([]model.Argument, error) {
 	limit := int(given["limit"].Int64())
 	if limit == 0 {
 		limit = usuallyBehind
@@ -54,13 +54,13 @@ func (n *Node) behind(ctx context.Context, at *tree.Context, given given, by acc
 	if err != nil {
 		return nil, err
 	}
-	filter := &eventFilter{api: n.api, who: by}
+	filter := &eventFilter{node: n.Searcher, who: by}
 	wanted := filter.wanted
 	if by.Link != "" { // of what a neighbour may see, the exports say which events are told
-		tells := n.peers.Tells(by.Link)
+		tells := n.Coverage.Tells(by.Link)
 		wanted = func(e *model.KeptEvent) bool { return filter.wanted(e) && tells(e) }
 	}
-	turns := n.api.turnsOf(by)
+	turns := n.Searcher.turnsOf(by)
 	if err := turns.enter(ctx); err != nil {
 		return nil, model.Errorf(model.KindOf(err), "others were searching all the time: %w", err)
 	}
@@ -76,19 +76,19 @@ func (n *Node) behind(ctx context.Context, at *tree.Context, given given, by acc
 	if err != nil {
 		return nil, err
 	}
-	q := filter.behindQuery(finding, to, belongs)
+	q := behindQuery(filter, finding, to, belongs)
 	q.After, q.Limit, q.Wanted = max(q.After, model.EventKey(given["after"].Int64())), limit, wanted
-	page, err := n.logs[model.LogEvent].kept.Read(ctx, q)
+	page, err := n.Logs.all[model.LogEvent].kept.Read(ctx, q)
 	if err != nil {
 		return nil, err
 	}
 	more := page.Full && len(page.Events) > 0
 	changed := rules.VersionOf(&finding.Event) != at.Version.String()
-	return []model.Argument{{Name: "events", Value: model.TableValue(filter.behindRows(page.Events))}, {Name: "more", Value: model.Bool(more)}, {Name: "changed", Value: model.Bool(changed)}}, nil
+	return []model.Argument{{Name: "events", Value: model.TableValue(behindRows(filter, page.Events))}, {Name: "more", Value: model.Bool(more)}, {Name: "changed", Value: model.Bool(changed)}}, nil
 }
 
 // behindQuery looks for the events that belong to a finding, which is in a log itself, where they may be.
-func (f *eventFilter) behindQuery(finding *model.KeptEvent, in model.Log, belongs func(*condition.Subject) bool) store.EventQuery {
+func behindQuery(f *eventFilter, finding *model.KeptEvent, in model.Log, belongs func(*condition.Subject) bool) store.EventQuery {
 	q := store.EventQuery{After: model.EventKeyAt(finding.First) - 1, Bytes: mostBehind, Where: func(e *model.KeptEvent) bool {
 		return belongs(&condition.Subject{KeptEvent: e, Path: f.pathOf(e.Context)})
 	}}
@@ -101,7 +101,7 @@ func (f *eventFilter) behindQuery(finding *model.KeptEvent, in model.Log, belong
 	return q
 }
 
-func (f *eventFilter) behindRows(events []model.KeptEvent) *model.Table {
+func behindRows(f *eventFilter, events []model.KeptEvent) *model.Table {
 	table := &model.Table{Columns: behindTable}
 	for i := range events {
 		e := &events[i]
@@ -115,12 +115,12 @@ func (f *eventFilter) behindRows(events []model.KeptEvent) *model.Table {
 }
 
 // finding is the event of this node with which a rule told something.
-func (n *Node) finding(ctx context.Context, in model.Log, of model.ContextID, position string) (*model.KeptEvent, error) {
+func (n *Correlation) finding(ctx context.Context, in model.Log, of model.ContextID, position string) (*model.KeptEvent, error) {
 	at, err := model.ParsePosition(position)
 	if err != nil {
 		return nil, err
 	}
-	piece, err := n.logs[in].kept.Range(ctx, model.EventRange{EventSource: model.EventSource{Origin: n.ID(), Epoch: at.Epoch}, First: at.Number, Last: at.Number}, model.MaxEventBytes)
+	piece, err := n.Logs.all[in].kept.Range(ctx, model.EventRange{EventSource: model.EventSource{Origin: n.ID, Epoch: at.Epoch}, First: at.Number, Last: at.Number}, model.MaxEventBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -133,8 +133,8 @@ func (n *Node) finding(ctx context.Context, in model.Log, of model.ContextID, po
 }
 
 // whole is the last that a rule has told of a finding: how many there were when nothing belonged to it any more, or what is so with late events; else the finding itself.
-func (n *Node) whole(ctx context.Context, in model.Log, finding *model.KeptEvent) (*model.KeptEvent, error) {
-	page, err := n.logs[in].kept.Read(ctx, store.EventQuery{
+func (n *Correlation) whole(ctx context.Context, in model.Log, finding *model.KeptEvent) (*model.KeptEvent, error) {
+	page, err := n.Logs.all[in].kept.Read(ctx, store.EventQuery{
 		After: finding.Key, Least: finding.Severity, Newest: true, Limit: 1, Wanted: func(e *model.KeptEvent) bool {
 			return e.Name == rules.EventEnded && e.Context == finding.Context && (rules.Corrects(&e.Event, finding.Position) || e.First == finding.First && sameGroup(&e.Event, &finding.Event))
 		},

@@ -62,7 +62,7 @@ func (r *ruleRunner) flush(ctx context.Context) error {
 	}
 	var problems []error
 	for of := range r.found {
-		left, err := r.logs[of].recordAll(ctx, r.found[of])
+		left, err := recordAll(ctx, r.logs[of], r.found[of])
 		if r.found[of] = left; err != nil {
 			r.unsure = true
 			problems = append(problems, err)
@@ -72,7 +72,7 @@ func (r *ruleRunner) flush(ctx context.Context) error {
 }
 
 // recordAll keeps findings a piece at a time, since there can be more than a log takes at once, and returns those that are left after an error.
-func (e *events) recordAll(ctx context.Context, found []model.Event) (left []model.Event, err error) {
+func recordAll(ctx context.Context, e *events, found []model.Event) (left []model.Event, err error) {
 	for len(found) > 0 {
 		piece, size := 0, 0
 		for piece < len(found) && piece < rulesFindings && size < rulesFindingBytes {

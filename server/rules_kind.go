@@ -12,11 +12,8 @@ import (
 
 // Kinds of the place of rules, and of a rule.
 const (
-	KindRules = "rules"
-	KindRule  = "rule"
+	KindRule = "rule"
 )
-
-var rulesPath = model.MustPath("/rules")
 
 // What is set for a rule.
 const (
@@ -29,9 +26,7 @@ const (
 	settingThen     = "then"
 	settingUnless   = "unless"
 	settingUsual    = "usual"
-	settingSeverity = "severity"
 	settingMessage  = "message"
-	settingLog      = "log"
 	settingLate     = "late"
 )
 
@@ -148,7 +143,7 @@ func CheckRule(kind string, given map[string]model.Value) error {
 // ruleControl is the controller of rules and of their place.
 type ruleControl struct {
 	passive
-	node *Node
+	node *Correlation
 }
 
 // Check refuses a rule that cannot be applied.

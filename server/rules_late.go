@@ -117,7 +117,7 @@ func (r *ruleRunner) pass(ctx context.Context, p *latePass) error {
 		}
 		return err != nil
 	})
-	_, err = r.logs[p.to].recordAll(ctx, say)
+	_, err = recordAll(ctx, r.logs[p.to], say)
 	return err
 }
 

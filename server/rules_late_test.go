@@ -19,10 +19,10 @@ func TestAllThatWasToldIsCompared(t *testing.T) {
 		told[i] = model.Event{Name: rules.EventIncident, Severity: model.SeverityWarning}
 	}
 	before := model.TimeOf(time.Now())
-	if _, err := n.logs[model.LogEvent].add(t.Context(), c.ID, told, nil); err != nil {
+	if _, err := n.logs.all[model.LogEvent].add(t.Context(), c.ID, told, nil); err != nil {
 		t.Fatal(err)
 	}
-	past, heard := rulePast{findings: n.logs[model.LogEvent].kept, rule: &rules.Rule{ID: c.ID}}, 0
+	past, heard := rulePast{findings: n.logs.all[model.LogEvent].kept, rule: &rules.Rule{ID: c.ID}}, 0
 	err := past.Told(t.Context(), before, func(*model.KeptEvent) bool {
 		heard++
 		return heard < findings

@@ -29,19 +29,19 @@ var processorsTable = []model.Column{
 	{Name: "when", Type: model.TypeString}, {Name: "detail", Type: model.TypeString},
 }
 
-func (n *Node) listRules(by access.Principal) []model.Argument {
+func (n *Correlation) listRules(by access.Principal) []model.Argument {
 	return []model.Argument{
 		{Name: "rules", Value: n.listed(by, KindRule, rulesTable)}, {Name: "processors", Value: n.listed(by, KindProcessor, processorsTable)},
 	}
 }
 
 // listed has a row for each context of a kind below /rules. Its columns are the name, and settings and variables, as far as somebody may see them.
-func (n *Node) listed(by access.Principal, kind string, columns []model.Column) model.Value {
+func (n *Correlation) listed(by access.Principal, kind string, columns []model.Column) model.Value {
 	table := &model.Table{Columns: columns}
-	contexts, _ := n.tree.Snapshot(rulesPath) // whoever walks through the tree may not read in it
+	contexts, _ := n.Tree.Snapshot(rulesPath) // whoever walks through the tree may not read in it
 	for i := range contexts {
 		c := &contexts[i]
-		if !own(c) || c.Schema.Kind != kind || !n.seen(by, c) {
+		if !own(c) || c.Schema.Kind != kind || !n.Router.Sees(by, c) {
 			continue
 		}
 		name, _ := rulesPath.Below(c.Path)
@@ -63,6 +63,6 @@ func (n *Node) listed(by access.Principal, kind string, columns []model.Column) 
 }
 
 // seesEntry reports whether somebody may know what a context's setting or variable says.
-func (n *Node) seesEntry(by access.Principal, c *tree.Context, name string, sort model.EntrySort) bool {
-	return n.router.decide(by, access.Entity{Path: c.Path, Kind: c.Schema.Kind, Name: name, Sort: sort}, model.RightView, false).Allowed
+func (n *Correlation) seesEntry(by access.Principal, c *tree.Context, name string, sort model.EntrySort) bool {
+	return n.Router.decide(by, access.Entity{Path: c.Path, Kind: c.Schema.Kind, Name: name, Sort: sort}, model.RightView, false).Allowed
 }

@@ -15,7 +15,7 @@ func TestGreedyRuleIsStopped(t *testing.T) {
 	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
 	n.makeRule("greedy", map[string]any{"when": `name == "message"`, "distinct": "message", "count": 256, "by": "source", "window": time.Hour})
 	n.makeRule("modest", map[string]any{"when": `name == "message"`, "by": "source", "count": 2, "window": time.Hour})
-	r := newRuleRunner(n.Node)
+	r := n.correlation.newRuleRunner()
 	r.file, r.engine.Memory = filepath.Join(t.TempDir(), "rules.state"), 1<<20
 	if err := r.restore(t.Context()); err != nil {
 		t.Fatal(err)

@@ -52,7 +52,7 @@ func (n *linkedNode) tells(path string, messages ...string) {
 	for _, text := range messages {
 		happened = append(happened, model.Event{Name: "message", Severity: model.SeverityInfo, Message: text, Source: strings.Fields(text)[0]})
 	}
-	if _, err := n.logs[model.LogEvent].add(n.t.Context(), c.ID, happened, nil); err != nil {
+	if _, err := n.logs.all[model.LogEvent].add(n.t.Context(), c.ID, happened, nil); err != nil {
 		n.t.Fatal(err)
 	}
 }
@@ -60,7 +60,7 @@ func (n *linkedNode) tells(path string, messages ...string) {
 // found are the events that rules of this node have told.
 func (n *linkedNode) found(in model.Log) []model.KeptEvent {
 	n.t.Helper()
-	page, err := n.logs[in].kept.Read(n.t.Context(), store.EventQuery{Limit: 100_000, Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventIncident }})
+	page, err := n.logs.all[in].kept.Read(n.t.Context(), store.EventQuery{Limit: 100_000, Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventIncident }})
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -169,7 +169,7 @@ func TestRulesEndBeforeTheyBegin(t *testing.T) {
 	n.makeRule("each", map[string]any{"when": `name == "message"`})
 	remembered := n.remembered()
 	n.tells("/devices/hall", "a")
-	r := newRuleRunner(n.Node)
+	r := n.correlation.newRuleRunner()
 	r.file = filepath.Join(t.TempDir(), "rules.state")
 	if err := os.WriteFile(r.file, remembered, 0o600); err != nil {
 		t.Fatal(err)
@@ -193,7 +193,7 @@ func TestRulesGoOnBehindDamage(t *testing.T) {
 	n.stop()
 	older := n.remembered()
 	n.start("berlin")
-	if err := n.logs[model.LogEvent].kept.Tend(t.Context(), model.TimeOf(time.Now()), store.Retention{Bytes: 1}); err != nil {
+	if err := n.logs.all[model.LogEvent].kept.Tend(t.Context(), model.TimeOf(time.Now()), store.Retention{Bytes: 1}); err != nil {
 		t.Fatal(err)
 	}
 	n.tells("/devices/hall", "behind")
@@ -210,10 +210,10 @@ func TestRulesGoOnBehindDamage(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.start("berlin")
-	from := n.logs[model.LogEvent].kept.Last()
+	from := n.logs.all[model.LogEvent].kept.Last()
 	n.until("they go on", func() bool {
 		n.tells("/devices/hall", "new") // the first ones may come before they begin
-		page, err := n.logs[model.LogEvent].kept.Read(t.Context(), store.EventQuery{After: from, Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventIncident && e.Message == "new" }})
+		page, err := n.logs.all[model.LogEvent].kept.Read(t.Context(), store.EventQuery{After: from, Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventIncident && e.Message == "new" }})
 		return err == nil && len(page.Events) > 0
 	})
 }
@@ -274,7 +274,7 @@ func TestLateEventsAreUnderstood(t *testing.T) {
 			piece.Events = append(piece.Events, e)
 		}
 		piece.Last = number
-		if err := n.logs[model.LogEvent].copy(t.Context(), []store.Piece{piece}); err != nil {
+		if err := n.logs.all[model.LogEvent].copy(t.Context(), []store.Piece{piece}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -303,7 +303,7 @@ func TestLookAtLateEventsEndsWithTheNode(t *testing.T) {
 	n.tells("/devices/hall", "a x")
 	stopping, stop := context.WithCancel(t.Context())
 	stop()
-	past := rulePast{findings: n.logs[model.LogEvent].kept, rule: &rules.Rule{}}
+	past := rulePast{findings: n.logs.all[model.LogEvent].kept, rule: &rules.Rule{}}
 	if err := past.Told(stopping, 0, func(*model.KeptEvent) bool { return true }); !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
@@ -335,11 +335,11 @@ func TestAbsenceIsDoubted(t *testing.T) {
 	closed.Event = model.Event{Name: "message", Severity: model.SeverityInfo, Source: "gate", Message: "gate closed"}
 	piece := store.Piece{Events: []model.KeptEvent{closed}}
 	piece.EventSource, piece.First, piece.Last = model.EventSource{Origin: closed.Origin, Epoch: closed.Position.Epoch}, 1, 1
-	if err := hq.logs[model.LogEvent].copy(t.Context(), []store.Piece{piece}); err != nil {
+	if err := hq.logs.all[model.LogEvent].copy(t.Context(), []store.Piece{piece}); err != nil {
 		t.Fatal(err)
 	}
 	hq.until("it is revoked", func() bool {
-		page, err := hq.logs[model.LogEvent].kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventRevoked }})
+		page, err := hq.logs.all[model.LogEvent].kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventRevoked }})
 		return err == nil && len(page.Events) == 1 && rules.Corrects(&page.Events[0].Event, hq.found(model.LogEvent)[1].Position)
 	})
 }
@@ -352,7 +352,7 @@ func TestAbsentNodes(t *testing.T) {
 	linkUp(north, hq, "north", "/north", "view")
 	hq.waits("/north/berlin/system:name", is("berlin good"))
 	var events *copiedLog
-	for _, r := range hq.peers.(*links).copies.running {
+	for _, r := range hq.peers.copies.running {
 		events = r.logs[model.LogEvent]
 	}
 	absent := func(why string, behind time.Time, want ...string) {
@@ -376,7 +376,7 @@ func TestLagOfEvents(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
 	var log *copiedLog
-	for _, r := range hq.peers.(*links).copies.running {
+	for _, r := range hq.peers.copies.running {
 		log = &copiedLog{copying: r, to: r.logs[model.LogEvent].to, wish: store.Wish{Least: model.SeverityDebug}}
 	}
 	source := model.EventSource{Origin: berlin.ID(), Epoch: model.Epoch{Ordinal: 99, Random: 1}}
@@ -460,7 +460,7 @@ func (n *linkedNode) oracle(name string) (messages []string) {
 	if err := engine.Set([]rules.Rule{rule}); err != nil {
 		n.t.Fatal(err)
 	}
-	page, err := n.logs[model.LogEvent].kept.Read(n.t.Context(), store.EventQuery{Limit: 100_000})
+	page, err := n.logs.all[model.LogEvent].kept.Read(n.t.Context(), store.EventQuery{Limit: 100_000})
 	if err != nil {
 		n.t.Fatal(err)
 	}

@@ -33,7 +33,7 @@ var triedTable = []model.Column{
 	{Name: "first", Type: model.TypeTime}, {Name: "last", Type: model.TypeTime},
 }
 
-func (n *Node) tryRule(ctx context.Context, given given) ([]model.Argument, error) {
+func (n *Correlation) tryRule(ctx context.Context, given given) ([]model.Argument, error) {
 	id, setting, err := n.triedSettings(given, &ruleSchema)
 	if err != nil {
 		return nil, err

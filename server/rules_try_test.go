@@ -24,7 +24,7 @@ func TestTryingCountsAllFindings(t *testing.T) {
 		{Log: model.LogEvent, Arrived: began, Events: happened},
 		{Log: model.LogEvent, Arrived: began + model.Time(time.Minute), Events: happened[:1]},
 	} {
-		if _, err := n.solo.Record(t.Context(), r); err != nil {
+		if _, err := n.committer.Record(t.Context(), r); err != nil {
 			t.Fatal(err)
 		}
 	}

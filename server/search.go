@@ -32,7 +32,7 @@ const (
 type search struct {
 	store.EventSearch // what each log is asked, without Wanted and Where
 
-	node         *Node
+	node         *Searcher
 	log          *events
 	below        model.Path // of contexts at and below it
 	called       model.Path // what below is called by who asked first
@@ -80,7 +80,7 @@ func (s *search) run(ctx context.Context, timeout time.Duration) searchAnswer {
 	defer cancel()
 	room := &searchRoom{all: &s.node.gathered, consumer: s.gathered}
 	defer room.leave()
-	here, mounts := &branch{ask: s.here(), room: room}, s.node.peers.Search(s)
+	here, mounts := &branch{ask: s.here(), room: room}, s.node.remote.Search(s)
 	branches := []*branch{here}
 	for _, m := range mounts {
 		branches = append(branches, &branch{ask: m.ask, room: room})

@@ -58,12 +58,11 @@ func TestPageEndsWhereSomebodyFallsSilent(t *testing.T) {
 }
 
 // silentNodes are peers of whom each takes every question and answers none. They hang below /sites.
-type silentNodes struct{ Peers }
+type silentNodes struct{}
 
 func (p silentNodes) Search(s *search) []*searchedMount {
-	l, _ := p.Peers.(*links)
 	at := mountPoint{path: model.MustPath("/sites"), link: "berlin"}
-	return []*searchedMount{{links: l, hub: p, search: s, point: at, owners: &owners{tree: l.tree, below: at.path, sets: new(atomic.Uint64)}, sight: s.sight(at.path), owned: map[model.ContextID]model.NodeID{}}}
+	return []*searchedMount{s.Over(p, at, &owners{tree: s.node.Tree, below: at.path, sets: new(atomic.Uint64)})}
 }
 
 func (silentNodes) AskSearch(ctx context.Context, _ string, _ *linkv1.SearchRequest) (*linkv1.SearchResponse, error) {
@@ -83,13 +82,13 @@ func TestSearchAndCountEndExactly(t *testing.T) {
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
 	hq.waits("/sites/berlin/system:name", is("berlin good"))
 	system, _ := hq.tree.Lookup(systemPath)
-	if _, err := hq.logs[model.LogEvent].add(t.Context(), system.ID, []model.Event{{Name: "drip", Severity: model.SeverityInfo}}, nil); err != nil {
+	if _, err := hq.logs.all[model.LogEvent].add(t.Context(), system.ID, []model.Event{{Name: "drip", Severity: model.SeverityInfo}}, nil); err != nil {
 		t.Fatal(err)
 	}
 	hq.stop()
 	n := hq.openedAt("hq", "127.0.0.1:0") // does not run: nothing in it waits for real time
 	t.Cleanup(func() { _ = n.Close() })
-	n.peers = silentNodes{n.peers}
+	n.searcher.Connect(silentNodes{})
 	const timeout = 10 * time.Second
 	for _, test := range []struct {
 		busy              bool
@@ -97,7 +96,7 @@ func TestSearchAndCountEndExactly(t *testing.T) {
 		missing           int
 	}{{false, timeout * 9 / 10, timeout * 7 / 10, 1}, {true, timeout * 9 / 10, timeout * 9 / 10, 2}} {
 		synctest.Test(t, func(t *testing.T) {
-			s, _, _, err := n.api.search(context.WithValue(t.Context(), callerKey{}, Caller{Principal: administrator}), &apiv1.SearchRequest{Filter: &apiv1.EventFilter{Name: "drip"}, Newest: true})
+			s, _, _, err := n.api.search(withCaller(t.Context(), Caller{Principal: administrator}), &apiv1.SearchRequest{Filter: &apiv1.EventFilter{Name: "drip"}, Newest: true})
 			if err != nil {
 				t.Fatal(err)
 			}

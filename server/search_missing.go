@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"banyan/model"
+	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
 	"banyan/tree"
 )
@@ -78,7 +79,7 @@ func (s *search) missing(ctx context.Context, r *responses, events []model.KeptE
 	for _, m := range r.mounts {
 		at[m.point.path] = m
 	}
-	s.node.tree.Walk(s.below, s.reaches, func(c *tree.Context) bool {
+	s.node.Tree.Walk(s.below, s.reaches, func(c *tree.Context) bool {
 		m := missingNode{Hop: s.self(), path: c.Path, outcome: r.here}
 		if n := len(c.Route); n > 0 {
 			m.Hop, m.over = c.Route[n-1], nearest(at, c.Path)
@@ -118,7 +119,7 @@ func (s *search) lack(found *missingNodes, r *responses, route tree.Route, m mis
 	}
 }
 
-func (s *search) self() tree.Hop { return tree.Hop{Node: s.node.ID(), Name: s.node.cfg.Name} }
+func (s *search) self() tree.Hop { return tree.Hop{Node: s.node.ID, Name: s.node.Name} }
 
 // nearest is the mount that a path lies below; nil where nobody was asked over it.
 func nearest(mounts map[model.Path]*searchedMount, path model.Path) *searchedMount {
@@ -198,4 +199,18 @@ func above(a, b model.Path) model.Path {
 		a = a.Parent()
 	}
 	return a
+}
+
+// reasons are what a node that is missing is told with.
+var reasons = map[linkv1.SearchOutcome]string{
+	linkv1.SearchOutcome_SEARCH_OUTCOME_DOWN: "down", linkv1.SearchOutcome_SEARCH_OUTCOME_TIMEOUT: "timeout",
+	linkv1.SearchOutcome_SEARCH_OUTCOME_VERSION: "version",
+}
+
+func (m *missingNode) message() *apiv1.MissingNode {
+	reason := reasons[m.outcome]
+	if reason == "" {
+		reason = "refused"
+	}
+	return &apiv1.MissingNode{Id: m.Node.String(), Name: m.Name, Path: m.path.String(), Reason: reason, Known: m.known.String()}
 }

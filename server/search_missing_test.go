@@ -28,7 +28,7 @@ func TestSearchEndsInTime(t *testing.T) {
 	hq.waits("/links/berlin:detection", is("20s good"))
 	hq.waits("/sites/berlin/system:name", is("berlin good"))
 	system, _ := berlin.tree.Lookup(model.MustPath("/system"))
-	if _, err := berlin.logs[model.LogEvent].add(t.Context(), system.ID, []model.Event{
+	if _, err := berlin.logs.all[model.LogEvent].add(t.Context(), system.ID, []model.Event{
 		{Name: "drip", Severity: model.SeverityError, Message: "copied"}, {Name: "drip", Severity: model.SeverityDebug, Message: "not copied"},
 	}, nil); err != nil {
 		t.Fatal(err)
@@ -38,7 +38,7 @@ func TestSearchEndsInTime(t *testing.T) {
 		t.Helper()
 		began := time.Now()
 		q := &apiv1.SearchRequest{Filter: &apiv1.EventFilter{Name: "drip"}, Timeout: within.String()}
-		answer, err := hq.api.Search(context.WithValue(t.Context(), callerKey{}, Caller{Principal: administrator}), q)
+		answer, err := hq.api.Search(withCaller(t.Context(), Caller{Principal: administrator}), q)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -56,7 +56,7 @@ func TestSearchEndsInTime(t *testing.T) {
 	if m := answer.GetMissing(); len(answer.GetEvents()) != 1 || len(m) != 1 || m[0].GetName() != "berlin" || m[0].GetPath() != "/sites/berlin" || m[0].GetReason() != "timeout" || m[0].GetKnown() != hq.newestOf(administrator, berlin) {
 		t.Errorf("over a silent line: %v", answer)
 	}
-	s, _, _, err := hq.api.search(context.WithValue(t.Context(), callerKey{}, Caller{Principal: administrator}), &apiv1.SearchRequest{})
+	s, _, _, err := hq.api.search(withCaller(t.Context(), Caller{Principal: administrator}), &apiv1.SearchRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestSearchEndsInTime(t *testing.T) {
 // newestOf is when the newest event of a node was committed that somebody may read here.
 func (n *linkedNode) newestOf(who access.Principal, of *linkedNode) string {
 	n.t.Helper()
-	page, err := n.api.Read(context.WithValue(context.Background(), callerKey{}, Caller{Principal: who}), &apiv1.ReadRequest{
+	page, err := n.api.Read(withCaller(context.Background(), Caller{Principal: who}), &apiv1.ReadRequest{
 		Filter: &apiv1.EventFilter{Where: "node == '" + of.ID().String() + "'"}, Newest: true, Limit: 1,
 	})
 	if err != nil || len(page.GetEvents()) != 1 {
@@ -96,7 +96,7 @@ func TestMissingTellsOfNothingHidden(t *testing.T) {
 	berlin.stop()
 	north.waits("/links/berlin:state", func(v string) bool { return v != "up good" })
 	eve := principal("eve", "hq")
-	answer, err := hq.api.Search(context.WithValue(t.Context(), callerKey{}, Caller{Principal: eve}), &apiv1.SearchRequest{})
+	answer, err := hq.api.Search(withCaller(t.Context(), Caller{Principal: eve}), &apiv1.SearchRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +125,7 @@ func TestSearchOutlivesRetention(t *testing.T) {
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
 	hq.waits("/sites/berlin/system:name", is("berlin good"))
 	system, _ := berlin.tree.Lookup(model.MustPath("/system"))
-	log := berlin.logs[model.LogEvent]
+	log := berlin.logs.all[model.LogEvent]
 	drip := func(severity model.Severity) {
 		t.Helper()
 		var events []model.Event
@@ -136,7 +136,7 @@ func TestSearchOutlivesRetention(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	ask := context.WithValue(t.Context(), callerKey{}, Caller{Principal: administrator})
+	ask := withCaller(t.Context(), Caller{Principal: administrator})
 	count := func() uint64 {
 		t.Helper()
 		counted, err := hq.api.Count(ask, &apiv1.CountRequest{Filter: &apiv1.EventFilter{Name: "drip"}})
@@ -147,7 +147,7 @@ func TestSearchOutlivesRetention(t *testing.T) {
 	}
 	drip(model.SeverityError)
 	hq.until("all are copied", func() bool {
-		page, err := hq.logs[model.LogEvent].kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Name == "drip" }})
+		page, err := hq.logs.all[model.LogEvent].kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Name == "drip" }})
 		return err == nil && len(page.Events) == 12
 	})
 	for range 2 { // the first begins the next file, the second drops the one before
@@ -223,7 +223,7 @@ func TestSearchAsksForWhatIsSeen(t *testing.T) {
 		hq.must(Request{Op: OpCreate, Path: model.MustPath("/users/" + name), Kind: KindUser, Arguments: []model.Argument{
 			{Name: settingPassword, Value: model.String("correct horse")}, {Name: settingRules, Value: RulesValue(c.rules)},
 		}})
-		s, _, _, err := hq.api.search(context.WithValue(t.Context(), callerKey{}, Caller{Principal: principal(name, "hq")}), &apiv1.SearchRequest{})
+		s, _, _, err := hq.api.search(withCaller(t.Context(), Caller{Principal: principal(name, "hq")}), &apiv1.SearchRequest{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -242,7 +242,7 @@ func TestOnePersonLeavesRoom(t *testing.T) {
 	n := makeNode(t, "berlin")
 	of := func(person string) *search {
 		t.Helper()
-		s, _, _, err := n.api.search(context.WithValue(t.Context(), callerKey{}, Caller{Principal: principal(person, "berlin")}), &apiv1.SearchRequest{})
+		s, _, _, err := n.api.search(withCaller(t.Context(), Caller{Principal: principal(person, "berlin")}), &apiv1.SearchRequest{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -262,14 +262,14 @@ func TestOnePersonLeavesRoom(t *testing.T) {
 	if err := bob.enter(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if bob.leave(); len(n.api.searching) != mostOfPerson {
-		t.Errorf("%d search, and not %d", len(n.api.searching), mostOfPerson)
+	if bob.leave(); len(n.searcher.searching) != mostOfPerson {
+		t.Errorf("%d search, and not %d", len(n.searcher.searching), mostOfPerson)
 	}
 }
 
 // TestNeighboursLeaveRoom: whoever searches over a link waits for others of that link, whatever they are called, and takes no turns of people here.
 func TestNeighboursLeaveRoom(t *testing.T) {
-	a := &api{searching: make(chan struct{}, mostSearches)}
+	a := &Searcher{searching: make(chan struct{}, mostSearches)}
 	of := func(i int) turns {
 		who := principal(fmt.Sprint("stranger", i), "berlin")
 		who.Link = "berlin"

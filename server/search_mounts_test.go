@@ -24,7 +24,7 @@ func (n *linkedNode) drips(device string, severities ...model.Severity) {
 	for _, severity := range severities {
 		events = append(events, model.Event{Name: "drip", Severity: severity, Message: "x"})
 	}
-	if _, err := n.logs[model.LogEvent].add(context.Background(), c.ID, events, nil); err != nil {
+	if _, err := n.logs.all[model.LogEvent].add(context.Background(), c.ID, events, nil); err != nil {
 		n.t.Fatal(err)
 	}
 }
@@ -33,7 +33,7 @@ func (n *linkedNode) drips(device string, severities ...model.Severity) {
 func (n *linkedNode) dripping(q *apiv1.EventFilter, timeout string) (found, counted int, missing []string) {
 	n.t.Helper()
 	q.Name = "drip"
-	ask := context.WithValue(context.Background(), callerKey{}, Caller{Principal: administrator})
+	ask := withCaller(context.Background(), Caller{Principal: administrator})
 	answer, err := n.api.Search(ask, &apiv1.SearchRequest{Filter: q, Timeout: timeout})
 	if err != nil {
 		n.t.Fatal(err)
@@ -76,7 +76,7 @@ func TestExportSpeaksForItself(t *testing.T) {
 	if found, counted, missing := hq.dripping(&apiv1.EventFilter{}, ""); found != 3 || counted != 3 || len(missing) > 0 {
 		t.Errorf("while all is well %d are found and %d counted, missing are %v", found, counted, missing)
 	}
-	e, err := berlin.peers.(*links).exportsOfEvents.of("hq", "second")
+	e, err := berlin.peers.exportsOfEvents.of("hq", "second")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +96,7 @@ func TestConsumersSearchByThemselves(t *testing.T) {
 	linkUp(berlin, north, "berlin", "/berlin", "view")
 	linkUp(berlin, south, "berlin", "/berlin", "view")
 	berlin.must(Request{Op: OpCreate, Path: model.MustPath("/exports/both"), Kind: KindExport, Arguments: []model.Argument{textArgument("links", "north,south"), textArgument("paths", "/devices/a")}})
-	x := berlin.peers.(*links).exportsOfEvents
+	x := berlin.peers.exportsOfEvents
 	e, err := x.of("north", "both")
 	if err != nil {
 		t.Fatal(err)
@@ -177,7 +177,7 @@ func TestWhoHasCopiesIsMissingToo(t *testing.T) {
 		}
 	}
 	look("berlin /north/berlin/devices")
-	e, err := north.peers.(*links).exportsOfEvents.of("hq", "hq")
+	e, err := north.peers.exportsOfEvents.of("hq", "hq")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -186,7 +186,7 @@ func TestWhoHasCopiesIsMissingToo(t *testing.T) {
 	}
 	look("berlin /north/berlin/devices", "north /north/berlin/devices")
 	for range mostSearches {
-		hq.api.searching <- struct{}{}
+		hq.searcher.searching <- struct{}{}
 	}
 	look("berlin /north/berlin/devices", "hq /north/berlin/devices", "north /north/berlin/devices")
 }
@@ -200,12 +200,12 @@ func TestNodeSpeaksForItsMount(t *testing.T) {
 	hq.waits("/munich/system:name", is("munich good"))
 	munich.drips("/system", model.SeverityError)
 	hq.until("it is copied", func() bool { return hq.messagesNamed("drip", model.LogEvent, nil) == "x" })
-	s, _, _, err := hq.api.search(context.WithValue(t.Context(), callerKey{}, Caller{Principal: administrator}), &apiv1.SearchRequest{})
+	s, _, _, err := hq.api.search(withCaller(t.Context(), Caller{Principal: administrator}), &apiv1.SearchRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	of := model.EventSource{Origin: munich.ID()}
-	for source := range hq.logs[model.LogEvent].kept.Sources() {
+	for source := range hq.logs.all[model.LogEvent].kept.Sources() {
 		if source.Origin == munich.ID() {
 			of = source
 		}

@@ -122,8 +122,8 @@ func (crowdedNodes) AskCount(context.Context, string, *linkv1.CountRequest) (*li
 // TestOthersAreCounted: of many missing nodes some are named, and of all others it is told how many there are, also of those that other nodes did not name.
 func TestOthersAreCounted(t *testing.T) {
 	n := makeNode(t, "hq").idle("hq").node
-	n.peers = crowdedNodes{silentNodes{n.peers}}
-	ask := context.WithValue(t.Context(), callerKey{}, Caller{Principal: administrator})
+	n.searcher.Connect(crowdedNodes{})
+	ask := withCaller(t.Context(), Caller{Principal: administrator})
 	if found, err := n.api.Search(ask, &apiv1.SearchRequest{}); err != nil || found.GetMoreMissing() != unnamed {
 		t.Errorf("a search tells of %d others: %v", found.GetMoreMissing(), err)
 	}

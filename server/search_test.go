@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -78,11 +77,11 @@ func (p *plumbing) drip(at *linkedNode) {
 			Message: fmt.Sprintf("Water, level %d", p.random.IntN(5)), Fields: []model.Argument{{Name: "liters", Value: model.Int64(p.random.Int64N(10))}},
 		})
 	}
-	noted, err := at.logs[model.LogEvent].add(p.Context(), c.ID, slices.Clone(events), nil)
+	noted, err := at.logs.all[model.LogEvent].add(p.Context(), c.ID, slices.Clone(events), nil)
 	if err != nil {
 		p.Fatal(err)
 	}
-	page, err := at.logs[model.LogEvent].kept.Read(p.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool {
+	page, err := at.logs.all[model.LogEvent].kept.Read(p.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool {
 		return e.Origin == at.ID() && e.Position.Number >= noted.first.Number
 	}})
 	if err != nil || len(page.Events) < len(events) {
@@ -182,7 +181,7 @@ func (p *plumbing) inquire() inquiry {
 // ask asks hq.
 func (p *plumbing) ask(who string, q *apiv1.SearchRequest) *apiv1.SearchResponse {
 	p.Helper()
-	ctx := context.WithValue(p.Context(), callerKey{}, Caller{Principal: principal(who, "hq")})
+	ctx := withCaller(p.Context(), Caller{Principal: principal(who, "hq")})
 	answer, err := p.hq.api.Search(ctx, q)
 	if err != nil {
 		p.Fatalf("%v: %v", q, err)
@@ -250,7 +249,7 @@ func (p *plumbing) copied() {
 			}
 		}
 		n.until(n.cfg.Name+" has copies of all", func() bool {
-			page, err := n.logs[model.LogEvent].kept.Read(p.Context(), store.EventQuery{Limit: want + 1, Wanted: func(e *model.KeptEvent) bool { return e.Name == "drip" || e.Name == "drop" }})
+			page, err := n.logs.all[model.LogEvent].kept.Read(p.Context(), store.EventQuery{Limit: want + 1, Wanted: func(e *model.KeptEvent) bool { return e.Name == "drip" || e.Name == "drop" }})
 			return err == nil && len(page.Events) == want
 		})
 	}

@@ -3,25 +3,22 @@ package server
 import (
 	"context"
 
-	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/tree"
-
-	protobuf "google.golang.org/protobuf/proto"
 )
 
 // KindSearch is the kind of a search that is kept under a name.
 const KindSearch = "search"
 
-var searchesPath = model.MustPath("/searches")
-
-// What is set for a search, besides path, severity, source and log.
+// What is set for a search, besides path.
 const (
-	settingCalled = "name"
-	settingText   = "text"
-	settingWhere  = "where"
-	settingSince  = "since"
+	settingSeverity = "severity"
+	settingSource   = "source"
+	settingLog      = "log"
+	settingCalled   = "name"
+	settingText     = "text"
+	settingWhere    = "where"
+	settingSince    = "since"
 )
 
 // searchSchema has what a request can say of events, by the same names. In which order they come is not there: a request always says it.
@@ -75,32 +72,4 @@ func (searchControl) Check(_ context.Context, p *Proposal) error {
 		return misplaced(KindSearch, searchesPath)
 	}
 	return checkSearch(p.After)
-}
-
-// saved fills in what a request leaves out, where it names a search that is kept here. To who may not see that one it is not there.
-func (a *api) saved(who access.Principal, q *apiv1.SearchRequest) (*apiv1.SearchRequest, error) {
-	if q.GetSaved() == "" {
-		return q, nil
-	}
-	path, err := searchesPath.Child(q.GetSaved())
-	if err != nil {
-		return nil, err
-	}
-	c, there := a.node.tree.Lookup(path)
-	if !there || c.Schema.Kind != KindSearch || !sees(a.router.policies.Decider(), who, &c) {
-		return nil, access.NotFound("search events", model.Address{Path: path})
-	}
-	whole := searchOf(c.SettingNamed)
-	whole.From = a.sinceOf(&c)
-	protobuf.Merge(whole, q) // only what is given
-	return whole, nil
-}
-
-// sinceOf is from when on a search looks that is used now; empty for always.
-func (a *api) sinceOf(c *tree.Context) string {
-	since := c.SettingNamed(settingSince).Duration()
-	if since <= 0 {
-		return ""
-	}
-	return model.TimeOf(a.node.cfg.Now().Add(-since)).String()
 }

@@ -13,7 +13,7 @@ import (
 
 // asks is the context of a question by somebody of this node.
 func (n *linkedNode) asks(name string) context.Context {
-	return context.WithValue(n.t.Context(), callerKey{}, Caller{Principal: principal(name, n.cfg.Name)})
+	return withCaller(n.t.Context(), Caller{Principal: principal(name, n.cfg.Name)})
 }
 
 // messages are those that a search finds, in order.

@@ -50,19 +50,6 @@ func (h tokenHash) id() string {
 	return hex.EncodeToString(sum[:6])
 }
 
-// Caller is somebody who has proved who they are.
-type Caller struct {
-	Principal access.Principal
-	Expires   model.Time
-	Alive     func() bool   // false once the session or the token has ended; it counts as use of a session
-	From      string        // the address, and by which session or token; of a stranger the address alone
-	address   string        // the address alone
-	session   *session      // nil for a token
-	token     *apiToken     // nil for a session
-	streams   *atomic.Int64 // of the session or the token that are open
-	allowance *allowance    // of the session or the token; nil for a stranger
-}
-
 // session is somebody who is logged in. Sessions live in memory: a restart of the node ends them.
 type session struct {
 	id      string

@@ -51,10 +51,10 @@ var sessionFunctions = []model.Function{
 }
 
 // sessionCalls are what they do.
-func (n *Node) sessionCalls() map[string]systemCall {
+func (a *Auth) sessionCalls() map[string]systemCall {
 	return map[string]systemCall{
-		functionSessions: n.tellSessions, functionEndSession: n.endSession, functionEndSessions: n.endSessions,
-		functionLocks: n.tellLocks, functionUnlock: n.unlock,
+		functionSessions: a.tellSessions, functionEndSession: a.endSession, functionEndSessions: a.endSessions,
+		functionLocks: a.tellLocks, functionUnlock: a.unlock,
 	}
 }
 
@@ -66,10 +66,10 @@ var sessionColumns = []model.Column{
 // mostTold bounds the rows of a table that tells of people.
 const mostTold = 2_000
 
-func (n *Node) tellSessions(_ context.Context, _ access.Principal, g given) ([]model.Argument, error) {
+func (a *Auth) tellSessions(_ context.Context, _ access.Principal, g given) ([]model.Argument, error) {
 	user := g.text("user", "")
 	table := &model.Table{Columns: sessionColumns}
-	for _, p := range append(n.sessions.present(user), n.tokens.present(user)...) {
+	for _, p := range append(a.sessions.present(user), a.tokens.present(user)...) {
 		if len(table.Rows) == mostTold {
 			break
 		}
@@ -81,9 +81,9 @@ func (n *Node) tellSessions(_ context.Context, _ access.Principal, g given) ([]m
 	return []model.Argument{{Name: "sessions", Value: model.TableValue(table)}}, nil
 }
 
-func (n *Node) endSession(_ context.Context, _ access.Principal, g given) ([]model.Argument, error) {
+func (a *Auth) endSession(_ context.Context, _ access.Principal, g given) ([]model.Argument, error) {
 	id := g.text("id", "")
-	if n.sessions.endWhere(func(s *session) bool { return s.id == id }) == 0 {
+	if a.sessions.endWhere(func(s *session) bool { return s.id == id }) == 0 {
 		return nil, noSession()
 	}
 	return nil, nil
@@ -93,8 +93,8 @@ func noSession() error {
 	return &model.Error{Kind: model.KindInvalid, Detail: "there is no such session", Remedy: "it may have ended: list the sessions again"}
 }
 
-func (n *Node) endSessions(_ context.Context, _ access.Principal, g given) ([]model.Argument, error) {
-	ended := n.sessions.endOf(g.text("user", ""))
+func (a *Auth) endSessions(_ context.Context, _ access.Principal, g given) ([]model.Argument, error) {
+	ended := a.sessions.endOf(g.text("user", ""))
 	return []model.Argument{{Name: "ended", Value: model.Int64(int64(ended))}}, nil
 }
 
@@ -102,9 +102,9 @@ var lockColumns = []model.Column{
 	{Name: "what", Type: model.TypeString}, {Name: "kind", Type: model.TypeString}, {Name: "tries", Type: model.TypeInt64}, {Name: "until", Type: model.TypeTime},
 }
 
-func (n *Node) tellLocks(context.Context, access.Principal, given) ([]model.Argument, error) {
+func (a *Auth) tellLocks(context.Context, access.Principal, given) ([]model.Argument, error) {
 	table := &model.Table{Columns: lockColumns}
-	for _, l := range n.sessions.lockout.locks() {
+	for _, l := range a.sessions.lockout.locks() {
 		if len(table.Rows) == mostTold {
 			break
 		}
@@ -117,8 +117,8 @@ func (n *Node) tellLocks(context.Context, access.Principal, given) ([]model.Argu
 	return []model.Argument{{Name: "locks", Value: model.TableValue(table)}}, nil
 }
 
-func (n *Node) unlock(_ context.Context, _ access.Principal, g given) ([]model.Argument, error) {
-	return []model.Argument{{Name: "locked", Value: model.Bool(n.sessions.lockout.unlock(g.text("what", "")))}}, nil
+func (a *Auth) unlock(_ context.Context, _ access.Principal, g given) ([]model.Argument, error) {
+	return []model.Argument{{Name: "locked", Value: model.Bool(a.sessions.lockout.unlock(g.text("what", "")))}}, nil
 }
 
 // presence is a session, or a token that is used, as people are shown it.

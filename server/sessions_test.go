@@ -275,7 +275,7 @@ func TestTwoHundredTries(t *testing.T) {
 	n := startNode(t)
 	// How many requests of any sort an address may make is another limit, for which time goes fast here.
 	var seconds atomic.Int64
-	n.limits.now = func() time.Time { return time.Unix(seconds.Add(1), 0) }
+	n.auth.limits.now = func() time.Time { return time.Unix(seconds.Add(1), 0) }
 	n.user("alice", rule("/**", model.RightView))
 	try := func(name string) int {
 		status, _ := n.post(apiv1connect.SessionServiceLoginProcedure, "", `{"name":"`+name+`","password":"wrong password"}`)
@@ -438,7 +438,7 @@ func TestTokensWithScope(t *testing.T) {
 		at, _ := made.Results[2].Value.Ref()
 		usedFrom := model.Address{Path: at.Path, Name: variableUsedFrom}
 		if want != http.StatusOK {
-			n.tokens.tell(t.Context())
+			n.auth.tokens.tell(t.Context())
 			if used, _ := n.Tree().Read(usedFrom); !used.Sample.Value.IsNone() {
 				t.Errorf("from %s: used from %s", from, used.Sample.Value)
 			}
@@ -499,7 +499,7 @@ func TestWhatAGrantRestsOn(t *testing.T) {
 	if !gives {
 		t.Fatal("it gives nothing")
 	}
-	q.relied = n.policies.relied(t.Context(), keeper, to...)
+	q.relied = n.auth.policies.relied(t.Context(), keeper, to...)
 	n.must(setRequest("/users/keeper", settingRules, RulesValue([]access.Rule{rule("/users/**", model.RightAdminister)})))
 	c, _ := n.Tree().Lookup(q.Path)
 	if _, err := n.router.setSetting(t.Context(), n.admin(), &q, &c); model.KindOf(err) != model.KindConflict {

@@ -160,5 +160,5 @@ func (s *stagedRights) follow(path model.Path, kind string) bool {
 		return false
 	}
 	c, there := s.view.Lookup(asker)
-	return there && slices.Contains(roleNames(c.SettingNamed(settingRoles).Text()), path.Base())
+	return there && slices.Contains(splitList(c.SettingNamed(settingRoles).Text()), path.Base())
 }

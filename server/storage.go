@@ -29,9 +29,9 @@ func (s *storage) full() model.Value {
 }
 
 // storage measures the node's files. What cannot be measured counts as nothing.
-func (n *Node) storage() storage {
-	s := measureFiles(n.cfg.Data)
-	s.fullSince = n.solo.FullSince()
+func (n *System) storage() storage {
+	s := measureFiles(n.Dir)
+	s.fullSince = n.Disk.FullSince()
 	return s
 }
 

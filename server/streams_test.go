@@ -44,7 +44,7 @@ func TestAllWaysToReadAgree(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/sim")
 	n.must(Request{Op: OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"})
-	waitUntil(t, "it was polled by itself, too", func() bool { return n.variable(model.MustPath("/devices/sim"), "polls").Int64() == 2 })
+	waitUntil(t, "it was polled by itself, too", func() bool { return n.system.variable(model.MustPath("/devices/sim"), "polls").Int64() == 2 })
 	c, _ := n.Tree().Lookup(model.MustPath("/devices/sim"))
 	plain, ctx := n.plainGRPC()
 	viaConnect := n.api(n.token, connect.WithGRPC())
@@ -408,7 +408,7 @@ func TestWatchThatLookedTooEarly(t *testing.T) {
 		bob, _ := n.Tree().Lookup(model.MustPath("/users/bob"))
 		return len(bob.SettingNamed(settingRules).Table().Rows) == 0
 	}
-	if !n.pulse.until(t.Context(), shown) {
+	if !n.commits.pulse.until(t.Context(), shown) {
 		t.Fatal("the tree does not show it")
 	}
 	n.Tree().SetOverlay(tree.Overlay{Path: devicesPath, Since: 7})

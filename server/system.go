@@ -4,15 +4,11 @@ import (
 	"context"
 	"runtime"
 	"slices"
-	"strings"
 	"time"
 
 	"banyan/model"
 	"banyan/tree"
 )
-
-// settingHosts names what the API's certificate is for.
-const settingHosts = "api_hosts"
 
 var nodeSchema = model.Schema{
 	Kind: KindNode, Description: "The node itself.",
@@ -66,12 +62,12 @@ const (
 const systemEvery = 5 * time.Second
 
 // measureSelf publishes what the node is and how it is, until ctx ends.
-func (n *Node) measureSelf(ctx context.Context) error {
+func (n *System) measureSelf(ctx context.Context) error {
 	ticker := time.NewTicker(systemEvery)
 	defer ticker.Stop()
 	for {
-		n.jumps.Look(n.cfg.Now(), time.Now())
-		if c, there := n.tree.Lookup(systemPath); there && c.Schema.Hash == n.kinds[KindNode].Schema.Hash {
+		n.jumps.Look(n.Now(), time.Now())
+		if c, there := n.Tree.Lookup(systemPath); there && c.Schema.Hash == n.Kinds[KindNode].Schema.Hash {
 			n.publishSelf(&c)
 		}
 		select {
@@ -83,46 +79,28 @@ func (n *Node) measureSelf(ctx context.Context) error {
 	}
 }
 
-func (n *Node) publishSelf(c *tree.Context) {
+func (n *System) publishSelf(c *tree.Context) {
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)
-	now := n.cfg.Now()
-	contexts, _ := n.tree.Count()
+	now := n.Now()
+	contexts, _ := n.Tree.Count()
 	disk := n.storage()
 	values := [...]model.Value{
-		variableName: model.String(n.cfg.Name), variableVersion: model.String(n.cfg.Version), variableEpoch: model.String(n.store.Epoch().String()),
-		variableStarted: model.Instant(model.TimeOf(n.started)), variableUptime: model.Duration(now.Sub(n.started)),
-		variableContexts: model.Int64(int64(contexts)), variableSamples: model.Int64(int64(n.tree.Head())),
-		variableCommits: model.Int64(n.commits.done.Load()), variableFollowers: model.Int64(n.api.streams.Load()),
-		variableSessions: model.Int64(int64(n.sessions.count())), variableGoroutines: model.Int64(int64(runtime.NumGoroutine())),
+		variableName: model.String(n.Name), variableVersion: model.String(n.Version), variableEpoch: model.String(n.Store.Epoch().String()),
+		variableStarted: model.Instant(model.TimeOf(n.Started)), variableUptime: model.Duration(now.Sub(n.Started)),
+		variableContexts: model.Int64(int64(contexts)), variableSamples: model.Int64(int64(n.Tree.Head())),
+		variableCommits: model.Int64(n.Commits.done.Load()), variableFollowers: model.Int64(n.API.streams.Load()),
+		variableSessions: model.Int64(int64(n.Auth.sessions.count())), variableGoroutines: model.Int64(int64(runtime.NumGoroutine())),
 		variableMemory:   model.Int64(int64(memory.Sys - memory.HeapReleased)),
 		variableDiskFree: model.Int64(disk.free), variableDiskFull: disk.full(), variableStore: model.Int64(disk.total()),
-		variableAuditHead: model.String(n.store.AuditHead().String()),
+		variableAuditHead: model.String(n.Store.AuditHead().String()),
 	}
 	var batch tree.Batch
 	for i, v := range values {
 		batch.Add(c.Slots.First+tree.Slot(i), model.Sample{Value: v, Source: model.TimeOf(now)})
 	}
-	for name, v := range n.backups.values() {
+	for name, v := range n.Backups.values() {
 		batch.Add(c.Slots.First+tree.Slot(c.Schema.VariableIndex(name)), model.Sample{Value: v, Source: model.TimeOf(now)})
 	}
-	n.tree.Publish(&batch)
-}
-
-// apiHosts are the names for the API's certificate.
-func apiHosts(t *tree.Tree) []string {
-	c, there := t.Lookup(systemPath)
-	if !there {
-		return []string{"localhost"}
-	}
-	var hosts []string
-	for host := range strings.SplitSeq(c.SettingNamed(settingHosts).Text(), ",") {
-		if host = strings.TrimSpace(host); host != "" {
-			hosts = append(hosts, host)
-		}
-	}
-	if len(hosts) == 0 {
-		return []string{"localhost"}
-	}
-	return hosts
+	n.Tree.Publish(&batch)
 }

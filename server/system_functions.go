@@ -3,24 +3,22 @@ package server
 import (
 	"context"
 	"maps"
+	"strings"
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/pki"
 	"banyan/tree"
 )
 
-// systemCall does what a function of the node's own context is declared to do. The declaration stands with its concept, in a list that nodeSchema takes
-// in; Node.systemCalls says which call belongs to which name.
-type systemCall func(ctx context.Context, by access.Principal, given given) ([]model.Argument, error)
-
 // systemCalls are what the functions of /system do, by name.
-func (n *Node) systemCalls() map[string]systemCall {
+func (n *System) systemCalls() map[string]systemCall {
 	calls := map[string]systemCall{
-		functionAudit: n.audit.read, functionVerifyAudit: n.audit.verify, functionExplainRight: n.explainRight,
-		functionBackup: n.backups.now, functionSetRecovery: n.backups.setRecovery, functionDoctor: n.doctor,
+		functionAudit: n.Audit.read, functionVerifyAudit: n.Audit.verify, functionExplainRight: n.Router.explainRight,
+		functionBackup: n.Backups.now, functionSetRecovery: n.Backups.setRecovery, functionDoctor: n.doctor,
 		functionIdentity: n.identity, functionRotateRoot: n.rotateRoot,
 	}
-	maps.Copy(calls, n.sessionCalls())
+	maps.Copy(calls, n.Auth.sessionCalls())
 	return calls
 }
 
@@ -34,4 +32,36 @@ func (c *nodes) Call(ctx context.Context, _ *tree.Context, function string, argu
 		return nil, model.Errorf(model.KindUnsupported, "the node has no function %s", function)
 	}
 	return run(ctx, by, argumentsOf(arguments))
+}
+
+// nodes is the controller of the node's own context.
+type nodes struct {
+	passive
+	calls map[string]systemCall
+}
+
+// Check reads the names for the certificate, and what is set for backups.
+func (*nodes) Check(_ context.Context, p *Proposal) error {
+	if p.Op == OpSet {
+		if err := checkAudit(p); err != nil {
+			return err
+		}
+		if err := checkLog(p); err != nil {
+			return err
+		}
+	}
+	if err := checkBackupSettings(p); err != nil {
+		return err
+	}
+	if err := checkLimits(p); err != nil {
+		return err
+	}
+	if v, given := p.Given(settingHosts); given && !v.IsNone() {
+		for host := range strings.SplitSeq(v.Text(), ",") {
+			if err := pki.CheckHost(strings.TrimSpace(host)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }

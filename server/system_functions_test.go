@@ -4,7 +4,7 @@ import "testing"
 
 // TestSystemFunctions: what the node's own context declares is done by something, and nothing is done that is not declared.
 func TestSystemFunctions(t *testing.T) {
-	calls := (&Node{}).systemCalls()
+	calls := (&Node{}).system.systemCalls()
 	for _, f := range nodeSchema.Functions {
 		if calls[f.Name] == nil {
 			t.Errorf("%s is declared, and nothing does it", f.Name)

@@ -35,7 +35,7 @@ type tokens struct {
 	tree    *tree.Tree
 	store   *store.Store
 	commits *Commits
-	schema  *model.Schema
+	kinds   Kinds
 	audit   *auditor
 	log     hclog.Logger
 	wake    chan struct{} // a token was used for the first time
@@ -158,8 +158,8 @@ func (t *tokens) create(ctx context.Context, user *tree.Context, terms tokenTerm
 	_, err = t.commits.Do(ctx, store.Commit{
 		Conditions: append([]store.Condition{{Target: store.ByID(user.ID)}}, conditions...),
 		Changes: []store.Change{
-			store.PutSchema{Schema: t.schema},
-			store.Create{ID: t.commits.NewID(), Path: path, Label: terms.name, Schema: t.schema.Hash, Settings: settings},
+			store.PutSchema{Schema: t.kinds[KindToken].Schema},
+			store.Create{ID: t.commits.NewID(), Path: path, Label: terms.name, Schema: t.kinds[KindToken].Schema.Hash, Settings: settings},
 		},
 	})
 	if err != nil {

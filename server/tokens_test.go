@@ -13,19 +13,19 @@ func TestDamagedTokenIsReadOnce(t *testing.T) {
 	n := startNode(t)
 	made := n.must(Request{Op: OpCall, Path: model.MustPath("/users/admin"), Name: functionCreateToken, Arguments: []model.Argument{textArgument("name", "x")}})
 	hash := tokenHash(sha256.Sum256([]byte(made.Results[0].Value.Text())))
-	damaged := store.Create{ID: n.commits.NewID(), Path: model.MustPath("/users/admin/tokens/damaged"), Schema: n.tokens.schema.Hash}
+	damaged := store.Create{ID: n.commits.NewID(), Path: model.MustPath("/users/admin/tokens/damaged"), Schema: n.kinds[KindToken].Schema.Hash}
 	if _, err := n.commits.Do(t.Context(), store.Commit{Changes: []store.Change{damaged}}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := n.tokens.byID(t.Context(), damaged.ID); model.KindOf(err) != model.KindCorrupt {
+	if _, err := n.auth.tokens.byID(t.Context(), damaged.ID); model.KindOf(err) != model.KindCorrupt {
 		t.Errorf("a token without a hash is read with %v", err)
 	}
-	if _, good := n.tokens.caller(t.Context(), hash, "127.0.0.1:1"); !good {
+	if _, good := n.auth.tokens.caller(t.Context(), hash, "127.0.0.1:1"); !good {
 		t.Error("the other token is refused")
 	}
-	n.tokens.mu.Lock()
-	defer n.tokens.mu.Unlock()
-	if n.tokens.stale {
+	n.auth.tokens.mu.Lock()
+	defer n.auth.tokens.mu.Unlock()
+	if n.auth.tokens.stale {
 		t.Error("all tokens are read again for each request")
 	}
 }

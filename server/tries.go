@@ -27,14 +27,14 @@ func tryParameters(kind string, settings []model.Setting) []model.Field {
 }
 
 // triedSettings are those of what is tried: what is given, else what is set for the one that is named, else the defaults. The ID is that of the named one.
-func (n *Node) triedSettings(given given, schema *model.Schema) (of model.ContextID, setting func(string) model.Value, err error) {
+func (n *Correlation) triedSettings(given given, schema *model.Schema) (of model.ContextID, setting func(string) model.Value, err error) {
 	var set *tree.Context
 	if name := given[schema.Kind].Text(); name != "" {
 		path, err := rulesPath.Child(name)
 		if err != nil {
 			return of, nil, err
 		}
-		c, there := n.tree.Lookup(path)
+		c, there := n.Tree.Lookup(path)
 		if !there || c.Schema.Kind != schema.Kind {
 			return of, nil, &model.Error{Kind: model.KindNotFound, Detail: "there is no " + schema.Kind + " " + name, Remedy: "`banyan " + schema.Kind + "s` lists them"}
 		}
@@ -52,8 +52,8 @@ func (n *Node) triedSettings(given given, schema *model.Schema) (of model.Contex
 }
 
 // triedOn are the events on which something is tried.
-func (n *Node) triedOn(given given) store.EventSearch {
-	q := store.EventSearch{From: model.TimeOf(n.cfg.Now().Add(-24 * time.Hour)), Until: n.logs[model.LogEvent].untilNow()}
+func (n *Correlation) triedOn(given given) store.EventSearch {
+	q := store.EventSearch{From: model.TimeOf(n.Now().Add(-24 * time.Hour)), Until: n.Logs.all[model.LogEvent].untilNow()}
 	if since := given["since"]; !since.IsNone() {
 		q.From = since.Time()
 	}
@@ -70,7 +70,7 @@ type looked struct {
 }
 
 // tryOn shows stored events one after the other, for as long as there is time.
-func (n *Node) tryOn(ctx context.Context, q store.EventSearch, observe func(*condition.Subject)) (to looked, err error) {
+func (n *Correlation) tryOn(ctx context.Context, q store.EventSearch, observe func(*condition.Subject)) (to looked, err error) {
 	reading := ctx
 	if deadline, limited := ctx.Deadline(); limited { // with time to tell what was found
 		var stop context.CancelFunc
@@ -81,9 +81,9 @@ func (n *Node) tryOn(ctx context.Context, q store.EventSearch, observe func(*con
 	if q.Newest {
 		begin = q.Until
 	}
-	placed := newPlaced(n.tree)
+	placed := newPlaced(n.Tree)
 	for {
-		page, err := n.logs[model.LogEvent].kept.Search(reading, q)
+		page, err := n.Logs.all[model.LogEvent].kept.Search(reading, q)
 		if err != nil && (reading.Err() == nil || ctx.Err() != nil) {
 			return to, err
 		}

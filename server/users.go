@@ -37,7 +37,7 @@ func (u *users) Check(ctx context.Context, p *Proposal) error {
 	if err != nil {
 		return err
 	}
-	for _, role := range roleNames(p.After(settingRoles).Text()) {
+	for _, role := range splitList(p.After(settingRoles).Text()) {
 		known, there := u.policies.role(p.Tree, role)
 		if !there {
 			return model.Errorf(model.KindInvalid, "there is no role %q below %s", role, rolesPath)
@@ -56,7 +56,7 @@ func (u *users) rulesOfThere(p *Proposal) []access.Rule {
 	if err != nil {
 		rules = nil // nobody has anything by them
 	}
-	for _, role := range roleNames(p.At.SettingNamed(settingRoles).Text()) {
+	for _, role := range splitList(p.At.SettingNamed(settingRoles).Text()) {
 		known, _ := u.policies.role(p.Tree, role)
 		rules = append(rules, known...)
 	}
@@ -129,14 +129,10 @@ func policyRules(p *policies, at *tree.Context) ([]access.Rule, error) {
 		return nil, err
 	}
 	roles := p.roles(p.tree)
-	for _, role := range roleNames(at.SettingNamed(settingRoles).Text()) {
+	for _, role := range splitList(at.SettingNamed(settingRoles).Text()) {
 		rules = append(rules, roles[role]...)
 	}
 	return rules, nil
-}
-
-func misplaced(kind string, where model.Path) error {
-	return model.Errorf(model.KindInvalid, "a %s is directly below %s", kind, where)
 }
 
 // roles is the controller of roles.
@@ -164,7 +160,7 @@ func (r *roles) Check(_ context.Context, p *Proposal) error {
 	known := r.policies.roles(p.Tree)
 	known[name] = changed
 	for _, user := range directlyBelow(p.Tree, usersPath) {
-		has := roleNames(user.SettingNamed(settingRoles).Text())
+		has := splitList(user.SettingNamed(settingRoles).Text())
 		if user.Schema.Kind != KindUser || !slices.Contains(has, name) {
 			continue
 		}

@@ -1,0 +1,40 @@
+package server
+
+import (
+	"strconv"
+
+	"banyan/model"
+	"banyan/store"
+)
+
+// room refuses a commit that would make more contexts or devices than there may be. It is asked for each commit, and costs nothing where none is made.
+func (n *Node) room(changes []store.Change) error {
+	contexts, machines := 0, 0
+	for _, change := range changes {
+		if create, is := change.(store.Create); is {
+			contexts++
+			if n.deviceSchemas[create.Schema] {
+				machines++
+			}
+		}
+	}
+	if contexts == 0 {
+		return nil
+	}
+	if have, _ := n.tree.Count(); have+contexts > n.cfg.Ceilings.Contexts {
+		return reached("contexts", have, n.cfg.Ceilings.Contexts)
+	}
+	if machines > 0 {
+		if have := n.devices.Count(); have+machines > n.cfg.Ceilings.Devices {
+			return reached("devices", have, n.cfg.Ceilings.Devices)
+		}
+	}
+	return nil
+}
+
+func reached(what string, have, most int) error {
+	return &model.Error{
+		Kind: model.KindExhausted, Detail: "there are " + strconv.Itoa(have) + " " + what + ", and at most " + strconv.Itoa(most) + " may be",
+		Remedy: "remove some, or raise limits: " + what + " in the node's configuration file and start it again",
+	}
+}

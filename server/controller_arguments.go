@@ -1,0 +1,60 @@
+package server
+
+import (
+	"context"
+	"strings"
+
+	"banyan/access"
+	"banyan/doctor"
+	"banyan/model"
+)
+
+// given are the arguments of a call by name, text ones without the space around them.
+type given map[string]model.Value
+
+func (g given) text(name, otherwise string) string {
+	if text := strings.TrimSpace(g[name].Text()); text != "" {
+		return text
+	}
+	return otherwise
+}
+
+func argumentsOf(arguments []model.Argument) given {
+	g := make(given, len(arguments))
+	for _, a := range arguments {
+		g[a.Name] = a.Value
+	}
+	return g
+}
+
+// splitList splits text at commas.
+func splitList(text string) []string {
+	var names []string
+	for name := range strings.SplitSeq(text, ",") {
+		if name = strings.TrimSpace(name); name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func instantOrNone(t model.Time) model.Value {
+	if t == 0 {
+		return model.Value{}
+	}
+	return model.Instant(t)
+}
+
+func findingsTable(found []doctor.Finding) model.Value {
+	t := &model.Table{Columns: []model.Column{
+		{Name: "check", Type: model.TypeString}, {Name: "state", Type: model.TypeString}, {Name: "detail", Type: model.TypeString}, {Name: "remedy", Type: model.TypeString},
+	}}
+	for _, f := range found {
+		t.Rows = append(t.Rows, []model.Value{model.String(f.Check), model.String(string(f.State)), model.String(f.Detail), model.String(f.Remedy)})
+	}
+	return model.TableValue(t)
+}
+
+// systemCall does what a function of the node's own context is declared to do. The declaration stands with its concept, in a list that nodeSchema takes
+// in; Node.systemCalls says which call belongs to which name.
+type systemCall func(ctx context.Context, by access.Principal, given given) ([]model.Argument, error)

@@ -1,0 +1,159 @@
+package server
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// list is every module of a node. A new feature is one more line here. Observers are called, and
+// tasks are started, in this order: rights first, the API last.
+func (n *Node) list() []Module {
+	return []Module{
+		{Name: "folders", Kinds: []Declaration{{Schema: folderSchema, Kind: Kind{Controller: folders{}}}}},
+		n.commits.Module(),
+		n.auth.Module(),
+		n.audit.Module(),
+		n.router.Module(),
+		n.devices.Module(),
+		n.logs.Module(),
+		n.searcher.Module(),
+		n.correlation.Module(),
+		n.peers.Module(),
+		n.backups.Module(),
+
+		n.system.Module(),
+		n.api.Module(),
+	}
+}
+
+// compose makes the modules that others depend on. Where an earlier one needs a later one, it gets
+// a function that is first called when all exist.
+func (n *Node) compose(context.Context) error {
+	env := n.env()
+	n.audit = newAuditor(env.Commits, env.Now, env.Log.Named("audit"))
+	n.auth = newAuth(authConfig{Env: env, Audit: n.audit, Grants: func() map[string]*access.Grant { return n.peers.Grants() }})
+	n.router = newRouter(routerConfig{
+		Env: env, Auth: n.auth, Audit: n.audit, Sealer: n.sealer, Reached: n.cfg.Reached,
+		Part: func(c *tree.Context) (Kind, bool) { return n.devices.part(c) },
+	})
+	n.searcher = newSearcher(env, n.router)
+	var err error
+	n.devices, err = newDeviceHub(deviceHubConfig{
+		Env: env, Router: n.router, Drivers: n.cfg.Drivers, Profiles: n.profiles, Events: n.logs.all[model.LogEvent],
+	})
+	if err != nil {
+		return err
+	}
+	n.backups = newBackups(backupsConfig{
+		Env: env, File: n.cfg.source(), Authority: n.authority, Policies: n.auth.policies, Logs: n.logs, Changed: n.measure,
+	})
+	n.peers, err = newFederation(federationConfig{
+		Links: linksConfig{
+			Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Sealer: n.sealer,
+			Audit: n.audit, Policies: n.auth.policies, Router: n.router,
+		},
+		Logs: n.logs, Searcher: n.searcher, Backups: n.backups,
+		RotateRoot: func(ctx context.Context, who, why string) error { return n.system.succeedRoot(ctx, who, why) },
+	})
+	if err != nil {
+		return err
+	}
+	n.correlation = newCorrelation(correlationConfig{Env: env, Router: n.router, Logs: n.logs, Searcher: n.searcher, Coverage: n.peers})
+	n.api = newAPI(apiConfig{
+		Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Health: n.committer,
+		Audit: n.audit, Auth: n.auth, Router: n.router, Logs: n.logs, Searcher: n.searcher, Peers: n.peers,
+	})
+	n.system = newSystem(systemConfig{
+		Env: env, Options: &n.cfg, Doors: n.doors, Authority: n.authority, Disk: n.committer, Audit: n.audit, Auth: n.auth,
+		Router: n.router, Logs: n.logs, Devices: n.devices, Backups: n.backups, Peers: n.peers, API: n.api,
+	})
+	return nil
+}
+
+func (n *Node) env() Env {
+	return Env{
+		Name: n.cfg.Name, ID: n.ID(), Dir: n.cfg.Data, Version: n.cfg.Version, Started: n.started, Now: n.cfg.Now,
+		Log: n.log, Tree: n.tree, Store: n.store, Commits: n.commits, Kinds: n.kinds,
+	}
+}
+
+func (n *Node) measure() { n.system.Measure() }
+
+func (n *Node) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+	return n.api.ownCertificate(hello)
+}
+
+// register hands what each module declares to the part that serves it.
+func (n *Node) register(context.Context) error {
+	n.modules = n.list()
+	for _, m := range n.modules {
+		if err := n.kinds.Declare(m.Kinds); err != nil {
+			return fmt.Errorf("module %s: %w", m.Name, err)
+		}
+		if m.Observe != nil {
+			n.commits.Observe(m.Observe)
+		}
+	}
+	n.deviceSchemas = make(map[model.SchemaHash]bool)
+	for name, kind := range n.kinds {
+		if n.devices.IsDevice(name) {
+			n.deviceSchemas[kind.Schema.Hash] = true
+		}
+	}
+	n.api.Serve(n.modules)
+	return n.system.Report(n.modules)
+}
+
+// start creates the root folders of modules and runs their Start functions.
+func (n *Node) start(ctx context.Context) error {
+	if err := n.createRoots(ctx); err != nil {
+		return err
+	}
+	for _, m := range n.modules {
+		if m.Start == nil {
+			continue
+		}
+		if err := m.Start(ctx); err != nil {
+			return fmt.Errorf("start %s: %w", m.Name, err)
+		}
+	}
+	return nil
+}
+
+// createRoots creates each module's folders where the path is free. A node at its context limit or
+// on a full disk still starts, and tries again next time.
+func (n *Node) createRoots(ctx context.Context) error {
+	folder := n.kinds[KindFolder].Schema
+	changes := []store.Change{store.PutSchema{Schema: folder}}
+	for _, m := range n.modules {
+		for _, root := range m.Roots {
+			if _, taken := n.tree.Lookup(root.Path); !taken && !n.mountPointAt(root.Path) {
+				changes = append(changes, store.Create{ID: n.store.NewID(), Path: root.Path, Label: root.Label, Schema: folder.Hash})
+			}
+		}
+	}
+	if len(changes) == 1 {
+		return nil
+	}
+	_, err := n.commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: changes})
+	if model.KindOf(err) == model.KindExhausted {
+		n.log.Warn("root folders were not created", "error", err)
+		return nil
+	}
+	return err
+}
+
+// mountPointAt reports whether a mount is set for a path, even if nothing has arrived there yet.
+func (n *Node) mountPointAt(path model.Path) bool {
+	return slices.ContainsFunc(directlyBelow(n.tree, mountsPath), func(mount tree.Context) bool {
+		at, err := model.ParsePath(mount.SettingNamed(settingPath).Text())
+		return err == nil && at.Contains(path)
+	})
+}
