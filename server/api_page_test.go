@@ -10,15 +10,18 @@ import (
 
 	"banyan/model"
 	"banyan/proto/apiv1"
-	"banyan/store"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/eventlog"
+	"banyan/server/internal/search"
 )
 
 // TestLongEventsAreRead: an answer has room for what is in it, however long events are, and none is missing: neither from pages nor from a stream that begins before them.
 func TestLongEventsAreRead(t *testing.T) {
 	n := startNode(t)
 	const all = 60
-	system, _ := n.tree.Lookup(systemPath)
-	before := n.logs.all[model.LogEvent].kept.Last()
+	system, _ := n.tree.Lookup(controller.SystemPath)
+	before := n.logs.All[model.LogEvent].Kept.Last()
 	random := rand.NewChaCha8([32]byte{}) // so that compressing does not help
 	for range all / 10 {
 		long := make([]model.Event, 10)
@@ -27,13 +30,13 @@ func TestLongEventsAreRead(t *testing.T) {
 			_, _ = random.Read(raw)
 			long[i] = model.Event{Name: "long", Severity: model.SeverityInfo, Raw: raw}
 		}
-		if _, err := n.logs.all[model.LogEvent].add(t.Context(), system.ID, long, nil); err != nil {
+		if _, err := n.logs.All[model.LogEvent].Add(t.Context(), system.ID, long, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
 	filter := &apiv1.EventFilter{Name: "long"}
 	for _, newest := range []bool{false, true} {
-		if read := n.readEvents(n.token, &apiv1.ReadRequest{Filter: filter, Limit: mostRead, Newest: newest}); len(read) != all {
+		if read := n.readEvents(n.token, &apiv1.ReadRequest{Filter: filter, Limit: eventlog.MostRead, Newest: newest}); len(read) != all {
 			t.Errorf("newest first %v: %d of %d are read", newest, len(read), all)
 		}
 	}
@@ -56,9 +59,9 @@ func TestReadersTakeTurns(t *testing.T) {
 	n.Node = n.openedAt("berlin", "127.0.0.1:0") // does not run: nothing in it waits for real time
 	t.Cleanup(func() { _ = n.Close() })
 	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithCancel(withCaller(t.Context(), Caller{Principal: administrator}))
+		ctx, cancel := context.WithCancel(auth.WithCaller(t.Context(), auth.Caller{Principal: administrator}))
 		defer cancel()
-		n.searcher.searching = make(chan struct{}) // has room for nobody
+		n.searcher.Searching = make(chan struct{}) // has room for nobody
 		began := false
 		tell := func(*apiv1.TailResponse) error {
 			began = true
@@ -67,45 +70,19 @@ func TestReadersTakeTurns(t *testing.T) {
 		}
 		for what, ask := range map[string]func() error{
 			"a page":                               func() error { _, err := n.api.Read(ctx, &apiv1.ReadRequest{}); return err },
-			"a stream that begins with the newest": func() error { return n.api.tail(ctx, &apiv1.TailRequest{Last: 5}, tell) },
+			"a stream that begins with the newest": func() error { return n.api.TailTo(ctx, &apiv1.TailRequest{Last: 5}, tell) },
 			"a stream that goes on": func() error {
-				return n.api.tail(ctx, &apiv1.TailRequest{After: "1"}, func(*apiv1.TailResponse) error { return nil })
+				return n.api.TailTo(ctx, &apiv1.TailRequest{After: "1"}, func(*apiv1.TailResponse) error { return nil })
 			},
 		} {
 			asked := time.Now()
-			if err := ask(); model.KindOf(err) != model.KindTimeout || time.Since(asked) != longestSearch {
+			if err := ask(); model.KindOf(err) != model.KindTimeout || time.Since(asked) != search.LongestSearch {
 				t.Errorf("%s ends after %s: %v", what, time.Since(asked), err)
 			}
 		}
 		asked := time.Now()
-		if _ = n.api.tail(ctx, &apiv1.TailRequest{}, tell); !began || time.Since(asked) != 0 {
+		if _ = n.api.TailTo(ctx, &apiv1.TailRequest{}, tell); !began || time.Since(asked) != 0 {
 			t.Errorf("a stream of what comes has begun: %v, after %s", began, time.Since(asked))
 		}
 	})
-}
-
-// TestPageCursor: the next page begins behind what was told, or where the time was over, which is not told exactly. It never begins before this one.
-func TestPageCursor(t *testing.T) {
-	at := func(microseconds int64) model.EventKey { return model.EventKeyAt(model.Time(microseconds * 1000)) }
-	told := []model.KeptEvent{{Key: at(1_000_001)}, {Key: at(1_000_002)}}
-	for _, c := range []struct {
-		query store.EventQuery
-		page  store.EventPage
-		want  model.EventKey
-	}{
-		{page: store.EventPage{Events: told, Reached: at(5_000_000)}},
-		{page: store.EventPage{Events: told, Reached: at(5_000_000), Full: true}, want: told[1].Key},
-		{page: store.EventPage{Reached: at(5_000_007), Full: true}, want: at(5_000_000) - 1},
-		{query: store.EventQuery{After: at(5_000_003)}, page: store.EventPage{Reached: at(5_000_007), Full: true}, want: at(5_000_007)},
-		{query: store.EventQuery{Newest: true}, page: store.EventPage{Reached: at(5_000_007), Full: true}, want: at(5_001_000)},
-		{query: store.EventQuery{Newest: true, Before: at(5_000_009)}, page: store.EventPage{Reached: at(5_000_007), Full: true}, want: at(5_000_007)},
-	} {
-		want := ""
-		if c.want != 0 {
-			want = strconv.FormatInt(int64(c.want), 10)
-		}
-		if got := pageCursor(&c.query, &c.page); got != want {
-			t.Errorf("%+v of %+v: the next one begins at %s, not %s", c.page, c.query, got, want)
-		}
-	}
 }

@@ -7,18 +7,22 @@ import (
 
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/api"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 	"banyan/store"
 )
 
 // TestPagesOfRequests: whoever goes through the open requests page by page sees each that stays open, though the last one of a page ends before the next is read.
 func TestPagesOfRequests(t *testing.T) {
 	n := startNode(t)
-	asks, as := n.Node.api, withCaller(t.Context(), Caller{Principal: n.admin()})
+	asks, as := n.Node.api, auth.WithCaller(t.Context(), auth.Caller{Principal: n.admin()})
 	put := func(number byte, fate model.Fate) {
-		q := Request{Op: OpCall, ID: store.RequestID{number}, Path: model.MustPath("/devices/none"), Name: "reset", Until: model.TimeOf(time.Now().Add(time.Hour))}
-		row := n.router.ledger.rowOf(n.admin(), &q, store.RolePassed, fate)
+		q := router.Request{Op: controller.OpCall, ID: store.RequestID{number}, Path: model.MustPath("/devices/none"), Name: "reset", Until: model.TimeOf(time.Now().Add(time.Hour))}
+		row := n.router.Ledger.RowOf(n.admin(), &q, store.RolePassed, fate)
 		row.Made = 1000 - model.Time(number/2) // two are made at once
-		if err := n.router.ledger.put(t.Context(), row); err != nil {
+		if err := n.router.Ledger.Put(t.Context(), row); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -35,7 +39,7 @@ func TestPagesOfRequests(t *testing.T) {
 			after = info.GetId()
 			seen = append(seen, after[:2])
 		}
-		id, _ := parseID(after)
+		id, _ := api.ParseID(after)
 		put(id[0], model.FateDone)
 		more = page.GetMore()
 	}

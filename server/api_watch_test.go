@@ -7,13 +7,16 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/rest"
+	"banyan/server/internal/api"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
 	"banyan/tree"
 )
 
 // TestWatchKeepsTheOrder: what changes somewhere in the tree has a watch look at everything anew, while samples wait to be told. Each of them is told once, and in order.
 func TestWatchKeepsTheOrder(t *testing.T) {
 	n := startNode(t)
-	n.simulator("/devices/sim", model.Argument{Name: settingEnabled, Value: model.Bool(false)})
+	n.simulator("/devices/sim", model.Argument{Name: auth.SettingEnabled, Value: model.Bool(false)})
 	at := address("/devices/sim", "setpoint")
 	waitUntil(t, "the device has said its last word", func() bool {
 		r, _ := n.tree.Read(address("/devices/sim", "state"))
@@ -32,10 +35,10 @@ func TestWatchKeepsTheOrder(t *testing.T) {
 		}
 		return nil
 	}
-	w := &watch{api: n.Node.api, caller: Caller{Principal: n.admin()}, asked: []model.Address{at}}
-	defer func() { w.close(); w.unlook() }()
+	w := &api.Watch{API: n.Node.api, Caller: auth.Caller{Principal: n.admin()}, Asked: []model.Address{at}}
+	defer func() { w.Close(); w.Unlook() }()
 	publish(1)
-	if err := w.resolve(); err != nil {
+	if err := w.Resolve(); err != nil {
 		t.Fatal(err)
 	}
 	step := func(err error) {
@@ -44,19 +47,19 @@ func TestWatchKeepsTheOrder(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	step(w.tell(to, true))
-	step(w.samples(to))
+	step(w.Tell(to, true))
+	step(w.Samples(to))
 	publish(2)
 	publish(3)
-	step(w.tell(to, false))
-	step(w.samples(to))
-	step(w.tell(to, false))
-	n.tree.SetOverlay(tree.Overlay{Path: devicesPath, Since: 7})
+	step(w.Tell(to, false))
+	step(w.Samples(to))
+	step(w.Tell(to, false))
+	n.tree.SetOverlay(tree.Overlay{Path: controller.DevicesPath, Since: 7})
 	publish(4)
-	step(w.tell(to, false))
-	step(w.samples(to))
-	n.tree.ClearOverlay(devicesPath)
-	step(w.tell(to, false)) // the same value, with another quality
+	step(w.Tell(to, false))
+	step(w.Samples(to))
+	n.tree.ClearOverlay(controller.DevicesPath)
+	step(w.Tell(to, false)) // the same value, with another quality
 	if want := []float64{1, 2, 3, 4, 4}; !slices.Equal(told, want) {
 		t.Errorf("told %v, not %v", told, want)
 	}

@@ -11,28 +11,33 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 	"banyan/tree"
 
 	"google.golang.org/protobuf/types/known/structpb"
 )
 
-func create(path, kind string, settings ...model.Argument) Edit {
-	return Edit{Op: OpCreate, Path: model.MustPath(path), Kind: kind, Settings: settings}
+func create(path, kind string, settings ...model.Argument) router.Edit {
+	return router.Edit{Op: controller.OpCreate, Path: model.MustPath(path), Kind: kind, Settings: settings}
 }
 
-func change(path string, settings ...model.Argument) Edit {
-	return Edit{Op: OpSet, Path: model.MustPath(path), Settings: settings}
+func change(path string, settings ...model.Argument) router.Edit {
+	return router.Edit{Op: controller.OpSet, Path: model.MustPath(path), Settings: settings}
 }
 
-func relabel(path, label string) Edit {
-	return Edit{Op: OpSet, Path: model.MustPath(path), Label: &label}
+func relabel(path, label string) router.Edit {
+	return router.Edit{Op: controller.OpSet, Path: model.MustPath(path), Label: &label}
 }
 
-func gone(path string, below bool) Edit {
-	return Edit{Op: OpRemove, Path: model.MustPath(path), Below: below}
+func gone(path string, below bool) router.Edit {
+	return router.Edit{Op: controller.OpRemove, Path: model.MustPath(path), Below: below}
 }
 
-func batchOf(edits ...Edit) Request { return Request{Op: OpApply, Edits: edits} }
+func batchOf(edits ...router.Edit) router.Request {
+	return router.Request{Op: controller.OpApply, Edits: edits}
+}
 
 func hourly() model.Argument {
 	return model.Argument{Name: "poll_interval", Value: model.Duration(time.Hour)}
@@ -41,7 +46,7 @@ func hourly() model.Argument {
 func step(f float64) model.Argument { return model.Argument{Name: "step", Value: model.Float64(f)} }
 
 func rulesArgument(rules ...access.Rule) model.Argument {
-	return model.Argument{Name: settingRules, Value: RulesValue(rules)}
+	return model.Argument{Name: auth.SettingRules, Value: auth.RulesValue(rules)}
 }
 
 // refusals are the errors of a refused batch by the number of the edit.
@@ -60,14 +65,14 @@ func refusals(err error) map[int]string {
 // TestBatchBuildsOnItself makes contexts that need each other, in one commit.
 func TestBatchBuildsOnItself(t *testing.T) {
 	n := startNode(t)
-	before := n.commits.done.Load()
+	before := n.commits.Done.Load()
 	done := n.must(batchOf(
-		create("/devices/hall", KindFolder), create("/devices/hall/sim", "simulator", hourly(), step(2)),
-		create("/roles/viewers", KindRole, rulesArgument(rule("/devices/**", model.RightView))),
-		create("/users/alice", KindUser, textArgument(settingPassword, "correct horse"), textArgument(settingRoles, "viewers")),
-		relabel("/devices", "Machines"), change("/system", textArgument(settingHosts, "berlin.example")),
+		create("/devices/hall", controller.KindFolder), create("/devices/hall/sim", "simulator", hourly(), step(2)),
+		create("/roles/viewers", controller.KindRole, rulesArgument(rule("/devices/**", model.RightView))),
+		create("/users/alice", controller.KindUser, textArgument(auth.SettingPassword, "correct horse"), textArgument(auth.SettingRoles, "viewers")),
+		relabel("/devices", "Machines"), change("/system", textArgument(controller.SettingHosts, "berlin.example")),
 	))
-	if commits := n.commits.done.Load() - before; commits != 1 {
+	if commits := n.commits.Done.Load() - before; commits != 1 {
 		t.Errorf("%d commits", commits)
 	}
 	for _, path := range []string{"/devices/hall", "/devices/hall/sim", "/roles/viewers", "/users/alice", "/devices", "/system"} {
@@ -75,7 +80,7 @@ func TestBatchBuildsOnItself(t *testing.T) {
 			t.Errorf("%s: %v, %v instead of %v", path, there, c.Version, done.Revision)
 		}
 	}
-	if c, _ := n.Tree().Lookup(devicesPath); c.Label != "Machines" {
+	if c, _ := n.Tree().Lookup(controller.DevicesPath); c.Label != "Machines" {
 		t.Errorf("the label is %q", c.Label)
 	}
 	alice := n.login("alice", "correct horse")
@@ -97,34 +102,34 @@ func TestBatchIsRefusedAsAWhole(t *testing.T) {
 	old.Expected = made.Revision
 	good := create("/devices/new", "simulator", hourly())
 	for name, test := range map[string]struct {
-		edits []Edit
+		edits []router.Edit
 		says  map[int]string
 	}{
 		"several": {
-			[]Edit{good, create("/x", "thing"), change("/devices/sim", step(1), step(2)), change("/devices/none", step(1)), create("/sim", "simulator")},
+			[]router.Edit{good, create("/x", "thing"), change("/devices/sim", step(1), step(2)), change("/devices/none", step(1)), create("/sim", "simulator")},
 			map[int]string{2: "no kind", 3: "twice", 4: "nothing is there", 5: "below /devices"},
 		},
 		"what builds on a refusal is passed over": {
-			[]Edit{good, create("/roles/r", KindRole, textArgument("wrong", "x")), create("/users/u", KindUser, textArgument(settingRoles, "r")), create("/y", "thing")},
+			[]router.Edit{good, create("/roles/r", controller.KindRole, textArgument("wrong", "x")), create("/users/u", controller.KindUser, textArgument(auth.SettingRoles, "r")), create("/y", "thing")},
 			map[int]string{2: "no setting", 4: "no kind"},
 		},
-		"stale":            {[]Edit{good, old}, map[int]string{2: "its revision is"}},
-		"there already":    {[]Edit{good, create("/devices/sim", "simulator")}, map[int]string{2: "something of that name"}},
-		"twice made":       {[]Edit{good, good}, map[int]string{2: "edit 1"}},
-		"changed twice":    {[]Edit{change("/devices/sim", step(1)), relabel("/devices/sim", "x")}, map[int]string{2: "edit 1"}},
-		"nothing":          {[]Edit{good, change("/devices/sim")}, map[int]string{2: "neither"}},
-		"a variable":       {[]Edit{good, change("/devices/sim", model.Argument{Name: "setpoint", Value: model.Float64(1)})}, map[int]string{2: "not part of a batch"}},
-		"a call":           {[]Edit{good, {Op: OpCall, Path: model.MustPath("/devices/sim")}}, map[int]string{2: "cannot call"}},
-		"over another":     {[]Edit{create("/devices/f/s", "simulator", hourly()), create("/devices/f", "simulator", hourly())}, map[int]string{2: "part of it"}},
-		"below a device":   {[]Edit{good, create("/devices/new/x", KindFolder)}, map[int]string{2: "made by it"}},
-		"below what goes":  {[]Edit{good, gone("/devices/sim", false), change("/devices/sim", step(1))}, map[int]string{3: "edit 2"}},
-		"not empty":        {[]Edit{create("/devices/f", KindFolder), create("/devices/f/s", "simulator"), create("/devices/g", KindFolder), gone("/users", false)}, map[int]string{4: "something is below it"}},
-		"wrong type":       {[]Edit{good, change("/devices/sim", textArgument("step", "x"))}, map[int]string{2: "float64"}},
-		"control in label": {[]Edit{good, relabel("/devices/sim", "a\x00b")}, map[int]string{2: "control characters"}},
+		"stale":            {[]router.Edit{good, old}, map[int]string{2: "its revision is"}},
+		"there already":    {[]router.Edit{good, create("/devices/sim", "simulator")}, map[int]string{2: "something of that name"}},
+		"twice made":       {[]router.Edit{good, good}, map[int]string{2: "edit 1"}},
+		"changed twice":    {[]router.Edit{change("/devices/sim", step(1)), relabel("/devices/sim", "x")}, map[int]string{2: "edit 1"}},
+		"nothing":          {[]router.Edit{good, change("/devices/sim")}, map[int]string{2: "neither"}},
+		"a variable":       {[]router.Edit{good, change("/devices/sim", model.Argument{Name: "setpoint", Value: model.Float64(1)})}, map[int]string{2: "not part of a batch"}},
+		"a call":           {[]router.Edit{good, {Op: controller.OpCall, Path: model.MustPath("/devices/sim")}}, map[int]string{2: "cannot call"}},
+		"over another":     {[]router.Edit{create("/devices/f/s", "simulator", hourly()), create("/devices/f", "simulator", hourly())}, map[int]string{2: "part of it"}},
+		"below a device":   {[]router.Edit{good, create("/devices/new/x", controller.KindFolder)}, map[int]string{2: "made by it"}},
+		"below what goes":  {[]router.Edit{good, gone("/devices/sim", false), change("/devices/sim", step(1))}, map[int]string{3: "edit 2"}},
+		"not empty":        {[]router.Edit{create("/devices/f", controller.KindFolder), create("/devices/f/s", "simulator"), create("/devices/g", controller.KindFolder), gone("/users", false)}, map[int]string{4: "something is below it"}},
+		"wrong type":       {[]router.Edit{good, change("/devices/sim", textArgument("step", "x"))}, map[int]string{2: "float64"}},
+		"control in label": {[]router.Edit{good, relabel("/devices/sim", "a\x00b")}, map[int]string{2: "control characters"}},
 		"empty":            {nil, map[int]string{0: "without edits"}},
-		"too many":         {make([]Edit, MaxEdits+1), map[int]string{0: "too many"}},
+		"too many":         {make([]router.Edit, router.MaxEdits+1), map[int]string{0: "too many"}},
 	} {
-		commits, head := n.commits.done.Load(), n.Tree().ChangeHead()
+		commits, head := n.commits.Done.Load(), n.Tree().ChangeHead()
 		_, err := n.execute(n.admin(), batchOf(test.edits...))
 		told := refusals(err)
 		for edit, says := range test.says {
@@ -135,7 +140,7 @@ func TestBatchIsRefusedAsAWhole(t *testing.T) {
 		if len(told) != len(test.says) {
 			t.Errorf("%s: %v", name, told)
 		}
-		if n.commits.done.Load() != commits || n.Tree().ChangeHead() != head {
+		if n.commits.Done.Load() != commits || n.Tree().ChangeHead() != head {
 			t.Errorf("%s: something was done", name)
 		}
 	}
@@ -144,12 +149,12 @@ func TestBatchIsRefusedAsAWhole(t *testing.T) {
 // TestBatchRefusalsAreBounded: ten thousand wrong edits make one short answer.
 func TestBatchRefusalsAreBounded(t *testing.T) {
 	n := startNode(t)
-	var edits []Edit
-	for i := range MaxEdits {
+	var edits []router.Edit
+	for i := range router.MaxEdits {
 		edits = append(edits, create(fmt.Sprintf("/devices/d%d", i), "thing"))
 	}
 	_, err := n.execute(n.admin(), batchOf(edits...))
-	if told := refusals(err); len(told) != mostRefusals {
+	if told := refusals(err); len(told) != router.MostRefusals {
 		t.Errorf("%d refusals are told", len(told))
 	}
 }
@@ -158,9 +163,9 @@ func TestBatchRefusalsAreBounded(t *testing.T) {
 func TestBatchGivesNobodyMore(t *testing.T) {
 	n := startNode(t)
 	bob := n.user("bob", rule("/users/**", model.RightAdminister), rule("/roles/**", model.RightAdminister), rule("/devices/a/**", model.RightConfigure))
-	for name, edits := range map[string][]Edit{
-		"a wide role":            {create("/roles/all", KindRole, rulesArgument(rule("/**", model.RightAdminister)))},
-		"a role widened":         {create("/roles/r", KindRole), create("/users/eve", KindUser, textArgument(settingRoles, "r")), change("/roles/r", rulesArgument(rule("/**", model.RightView)))},
+	for name, edits := range map[string][]router.Edit{
+		"a wide role":            {create("/roles/all", controller.KindRole, rulesArgument(rule("/**", model.RightAdminister)))},
+		"a role widened":         {create("/roles/r", controller.KindRole), create("/users/eve", controller.KindUser, textArgument(auth.SettingRoles, "r")), change("/roles/r", rulesArgument(rule("/**", model.RightView)))},
 		"oneself":                {change("/users/bob", rulesArgument(rule("/**", model.RightAdminister))), create("/devices/b", "simulator")},
 		"another's place":        {create("/devices/a/x", "simulator", hourly()), create("/devices/b/x", "simulator", hourly())},
 		"after giving it up":     {change("/users/bob", rulesArgument(rule("/users/**", model.RightAdminister))), create("/devices/a/x", "simulator", hourly())},
@@ -178,7 +183,7 @@ func TestBatchGivesNobodyMore(t *testing.T) {
 // TestBatchIsDoneOnce sends a batch again.
 func TestBatchIsDoneOnce(t *testing.T) {
 	n := startNode(t)
-	q := batchOf(create("/devices/a", "simulator", hourly()), create("/users/carol", KindUser, textArgument(settingPassword, "correct horse")))
+	q := batchOf(create("/devices/a", "simulator", hourly()), create("/users/carol", controller.KindUser, textArgument(auth.SettingPassword, "correct horse")))
 	q.ID = [16]byte{7}
 	first := n.must(q)
 	if again := n.must(q); again.Revision != first.Revision {
@@ -194,15 +199,15 @@ func TestBatchIsDoneOnce(t *testing.T) {
 // TestDryRunDoesNothing judges as the batch would be, and leaves the tree.
 func TestDryRunDoesNothing(t *testing.T) {
 	n := startNode(t)
-	commits := n.commits.done.Load()
-	q := batchOf(create("/devices/a", "simulator", hourly()), create("/users/carol", KindUser, textArgument(settingPassword, "correct horse")))
+	commits := n.commits.Done.Load()
+	q := batchOf(create("/devices/a", "simulator", hourly()), create("/users/carol", controller.KindUser, textArgument(auth.SettingPassword, "correct horse")))
 	q.DryRun, q.ID = true, [16]byte{8}
 	n.must(q)
 	q.Edits[1].Settings[0].Value = model.String("short")
 	if _, err := n.execute(n.admin(), q); model.KindOf(err) != model.KindInvalid {
 		t.Errorf("a short password: %v", err)
 	}
-	if n.commits.done.Load() != commits || n.router.has(model.MustPath("/devices/a")) {
+	if n.commits.Done.Load() != commits || n.router.Has(model.MustPath("/devices/a")) {
 		t.Error("a trial did something")
 	}
 }
@@ -218,7 +223,7 @@ func TestBatchEqualsSingleRequests(t *testing.T) {
 		one := randomEdit(random)
 		if random.IntN(2) == 0 { // half of the batches have something true before the edit that is tried
 			path := fmt.Sprintf("/devices/n%d", random.Int())
-			before := create(path, KindFolder)
+			before := create(path, controller.KindFolder)
 			_, err := batched.execute(batched.admin(), batchOf(before, one))
 			_, wrong := single.execute(single.admin(), singleOf(&one))
 			if (err == nil) != (wrong == nil) || model.KindOf(err) != model.KindOf(wrong) {
@@ -240,13 +245,13 @@ func TestBatchEqualsSingleRequests(t *testing.T) {
 	}
 }
 
-func randomEdit(random *rand.Rand) Edit {
+func randomEdit(random *rand.Rand) router.Edit {
 	name := func() string { return string('a' + rune(random.IntN(4))) }
 	switch random.IntN(9) {
 	case 0:
 		return create("/devices/"+name(), "simulator", hourly())
 	case 1:
-		return create("/devices/"+name(), KindFolder)
+		return create("/devices/"+name(), controller.KindFolder)
 	case 2:
 		return create("/devices/"+name()+"/"+name(), "simulator", hourly())
 	case 3:
@@ -254,19 +259,19 @@ func randomEdit(random *rand.Rand) Edit {
 	case 4:
 		return gone("/devices/"+name(), random.IntN(2) == 0)
 	case 5:
-		return create("/roles/"+name(), KindRole, rulesArgument(rule("/devices/**", model.RightView)))
+		return create("/roles/"+name(), controller.KindRole, rulesArgument(rule("/devices/**", model.RightView)))
 	case 6:
-		return create("/users/"+name(), KindUser, textArgument(settingRoles, name()))
+		return create("/users/"+name(), controller.KindUser, textArgument(auth.SettingRoles, name()))
 	case 7:
-		return change("/users/"+name(), textArgument(settingRoles, name()))
+		return change("/users/"+name(), textArgument(auth.SettingRoles, name()))
 	default:
 		return gone([]string{"/users/", "/roles/"}[random.IntN(2)]+name(), false)
 	}
 }
 
-func singleOf(e *Edit) Request {
-	q := Request{Op: e.Op, Path: e.Path, Kind: e.Kind, Arguments: e.Settings, Below: e.Below}
-	if e.Op == OpSet {
+func singleOf(e *router.Edit) router.Request {
+	q := router.Request{Op: e.Op, Path: e.Path, Kind: e.Kind, Arguments: e.Settings, Below: e.Below}
+	if e.Op == controller.OpSet {
 		q.Name, q.Value, q.Arguments = e.Settings[0].Name, e.Settings[0].Value, nil
 	}
 	return q
@@ -277,7 +282,7 @@ func shown(t *tree.Tree) []string {
 	var all []string
 	contexts, _ := t.Snapshot(model.Root)
 	for i := range contexts {
-		if c := &contexts[i]; own(c) && c.Path != systemPath && !strings.HasPrefix(c.Path.String(), "/devices/n") {
+		if c := &contexts[i]; controller.Own(c) && c.Path != controller.SystemPath && !strings.HasPrefix(c.Path.String(), "/devices/n") {
 			all = append(all, fmt.Sprint(c.Path, " ", c.Schema.Kind, " ", c.Settings))
 		}
 	}
@@ -292,7 +297,7 @@ func TestBatchOverLinks(t *testing.T) {
 	linkUp(berlin, north, "berlin", "/sites/berlin", "configure")
 	const below = "/regions/north/sites/berlin"
 	hq.waits(below+"/system:name", func(got string) bool { return got != "absent" })
-	done, err := hq.execute(batchOf(create(below+"/devices/f", KindFolder), create(below+"/devices/f/sim", "simulator", hourly()), relabel(below+"/devices", "D")))
+	done, err := hq.execute(batchOf(create(below+"/devices/f", controller.KindFolder), create(below+"/devices/f/sim", "simulator", hourly()), relabel(below+"/devices", "D")))
 	if err != nil || strings.Join(done.Via, " ") != "north berlin" || !done.Mirrored {
 		t.Fatalf("%+v, %v", done, err)
 	}
@@ -302,7 +307,7 @@ func TestBatchOverLinks(t *testing.T) {
 	if c, _ := hq.Tree().Lookup(model.MustPath(below + "/devices")); c.Label != "D" {
 		t.Errorf("the label is %q", c.Label)
 	}
-	_, err = hq.execute(batchOf(create(below+"/devices/g", "simulator"), create(below+"/devices/f", KindFolder), create(below+"/devices/h", "thing")))
+	_, err = hq.execute(batchOf(create(below+"/devices/g", "simulator"), create(below+"/devices/f", controller.KindFolder), create(below+"/devices/h", "thing")))
 	if told := refusals(err); len(told) != 2 || !strings.Contains(told[2], below+"/devices/f: there is something") || !strings.Contains(told[3], "thing") {
 		t.Errorf("the owner's refusal: %v", told)
 	}
@@ -314,7 +319,7 @@ func TestBatchOverLinks(t *testing.T) {
 	if _, err := hq.execute(trial); err != nil || berlin.read("/devices/g:step") != "absent" {
 		t.Errorf("a trial: %v", err)
 	}
-	for name, edits := range map[string][]Edit{
+	for name, edits := range map[string][]router.Edit{
 		"own and mounted":    {create("/devices/g", "simulator"), create(below+"/devices/g", "simulator")},
 		"two further owners": {create("/regions/north/devices/g", "simulator"), create(below+"/devices/g", "simulator")},
 	} {
@@ -348,7 +353,7 @@ func TestExport(t *testing.T) {
 			t.Errorf("the device: %v", sim)
 		}
 		for _, c := range contexts {
-			if c.Path == "/users/bob" && !slices.Equal(c.Secrets, []string{settingPassword}) {
+			if c.Path == "/users/bob" && !slices.Equal(c.Secrets, []string{auth.SettingPassword}) {
 				t.Errorf("bob's secrets: %v", c.Secrets)
 			}
 		}

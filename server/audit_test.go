@@ -5,14 +5,16 @@ import (
 	"fmt"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 	"banyan/store"
 )
 
@@ -44,39 +46,39 @@ func TestAuditOfRequests(t *testing.T) {
 	for _, test := range []struct {
 		name string
 		who  access.Principal
-		q    Request
+		q    router.Request
 		want []string
 	}{
 		{"a setting", n.admin(), setRequest("/devices/sim", "step", model.Float64(2)), []string{"admin set /devices/sim:step 2 | done"}},
 		{"its default", n.admin(), setRequest("/devices/sim", "step", model.Value{}), []string{"admin set /devices/sim:step default | done"}},
-		{"a secret", n.admin(), setRequest("/users/alice", settingPassword, model.String("battery staple")), []string{"admin set /users/alice:password set | done"}},
+		{"a secret", n.admin(), setRequest("/users/alice", auth.SettingPassword, model.String("battery staple")), []string{"admin set /users/alice:password set | done"}},
 		{"a variable", alice, setRequest("/devices/sim", "setpoint", model.Float64(3)),
 			[]string{"alice set /devices/sim:setpoint 3 | begun", "alice set /devices/sim:setpoint 3 | done"}},
-		{"a call", alice, Request{Op: OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"},
+		{"a call", alice, router.Request{Op: controller.OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"},
 			[]string{"alice call /devices/sim:poll_now | begun", "alice call /devices/sim:poll_now | done"}},
-		{"a call that is remembered", alice, Request{ID: request, Op: OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"},
+		{"a call that is remembered", alice, router.Request{ID: request, Op: controller.OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"},
 			[]string{"alice call /devices/sim:poll_now | begun", "alice call /devices/sim:poll_now | done"}},
-		{"a setting that is remembered", n.admin(), Request{ID: [16]byte{2}, Op: OpSet, Path: model.MustPath("/devices/sim"), Name: "step", Value: model.Float64(5)},
+		{"a setting that is remembered", n.admin(), router.Request{ID: [16]byte{2}, Op: controller.OpSet, Path: model.MustPath("/devices/sim"), Name: "step", Value: model.Float64(5)},
 			[]string{"admin set /devices/sim:step 5 | done"}},
-		{"the same again", n.admin(), Request{ID: [16]byte{2}, Op: OpSet, Path: model.MustPath("/devices/sim"), Name: "step", Value: model.Float64(5)}, nil},
-		{"a creation", n.admin(), Request{Op: OpCreate, Path: model.MustPath("/users/bob"), Kind: KindUser, Arguments: []model.Argument{
-			{Name: settingPassword, Value: model.String("correct horse")}, {Name: settingEnabled, Value: model.Bool(false)}}},
+		{"the same again", n.admin(), router.Request{ID: [16]byte{2}, Op: controller.OpSet, Path: model.MustPath("/devices/sim"), Name: "step", Value: model.Float64(5)}, nil},
+		{"a creation", n.admin(), router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/bob"), Kind: controller.KindUser, Arguments: []model.Argument{
+			{Name: auth.SettingPassword, Value: model.String("correct horse")}, {Name: auth.SettingEnabled, Value: model.Bool(false)}}},
 			[]string{"admin create /users/bob: kind user password=set enabled=false | done"}},
-		{"a removal", n.admin(), Request{Op: OpRemove, Path: model.MustPath("/users/bob"), Below: true}, []string{"admin remove /users/bob: with everything below it | done"}},
-		{"a batch", n.admin(), Request{Op: OpApply, Edits: []Edit{
-			{Op: OpCreate, Path: model.MustPath("/x"), Kind: KindFolder}, {Op: OpSet, Path: model.MustPath("/devices/sim"), Settings: []model.Argument{{Name: "step", Value: model.Float64(1)}}}}},
+		{"a removal", n.admin(), router.Request{Op: controller.OpRemove, Path: model.MustPath("/users/bob"), Below: true}, []string{"admin remove /users/bob: with everything below it | done"}},
+		{"a batch", n.admin(), router.Request{Op: controller.OpApply, Edits: []router.Edit{
+			{Op: controller.OpCreate, Path: model.MustPath("/x"), Kind: controller.KindFolder}, {Op: controller.OpSet, Path: model.MustPath("/devices/sim"), Settings: []model.Argument{{Name: "step", Value: model.Float64(1)}}}}},
 			[]string{"admin create /x: kind folder | done", "admin set /devices/sim: step=1 | done"}},
-		{"a batch that is tried", n.admin(), Request{Op: OpApply, DryRun: true, Edits: []Edit{{Op: OpCreate, Path: model.MustPath("/y"), Kind: KindFolder}}}, nil},
+		{"a batch that is tried", n.admin(), router.Request{Op: controller.OpApply, DryRun: true, Edits: []router.Edit{{Op: controller.OpCreate, Path: model.MustPath("/y"), Kind: controller.KindFolder}}}, nil},
 		{"what may not be", alice, setRequest("/devices/sim", "step", model.Float64(2)),
 			[]string{"alice set /devices/sim:step 2 | refused: denied: set /devices/sim:step: denied by berlin, rule 1: alice has operate, configure is needed"}},
-		{"what is hidden", alice, setRequest("/users/admin", settingEnabled, model.Bool(false)),
+		{"what is hidden", alice, setRequest("/users/admin", auth.SettingEnabled, model.Bool(false)),
 			[]string{"alice set /users/admin:enabled false | refused: not-found: set /users/admin:enabled: nothing is there that you may see"}},
-		{"what is not there", alice, setRequest("/users/nobody", settingEnabled, model.Bool(false)),
+		{"what is not there", alice, setRequest("/users/nobody", auth.SettingEnabled, model.Bool(false)),
 			[]string{"alice set /users/nobody:enabled set | refused: not-found: set /users/nobody:enabled: nothing is there that you may see"}},
 		{"what cannot be", n.admin(), setRequest("/devices/sim", "poll_interval", model.Duration(1)), nil},
-		{"reading the log", n.admin(), Request{Op: OpCall, Path: systemPath, Name: functionAudit}, nil},
-		{"a secret somewhere else", n.admin(), Request{Op: OpCreate, Path: model.MustPath("/roles/r"), Kind: KindRole, Arguments: []model.Argument{
-			{Name: settingRules, Value: RulesValue([]access.Rule{rule("/btk_0123456789", model.RightView)})}}},
+		{"reading the log", n.admin(), router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: audit.FunctionAudit}, nil},
+		{"a secret somewhere else", n.admin(), router.Request{Op: controller.OpCreate, Path: model.MustPath("/roles/r"), Kind: controller.KindRole, Arguments: []model.Argument{
+			{Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule("/btk_0123456789", model.RightView)})}}},
 			[]string{"admin create /roles/r: kind role rules=set | done"}},
 	} {
 		before := n.store.AuditHead().Seq
@@ -98,7 +100,7 @@ func TestAuditOfRequests(t *testing.T) {
 func TestAuditComesBeforeTheEffect(t *testing.T) {
 	n := startNode(t)
 	seen := ""
-	_, err := n.router.once(t.Context(), n.admin(), &Request{Op: OpCall, Path: model.MustPath("/system"), Name: "x", ID: [16]byte{3}}, false, false, func() ([]model.Argument, error) {
+	_, err := n.router.Once(t.Context(), n.admin(), &router.Request{Op: controller.OpCall, Path: model.MustPath("/system"), Name: "x", ID: [16]byte{3}}, false, false, func() ([]model.Argument, error) {
 		rows := n.audited(n.store.AuditHead().Seq - 1)
 		seen = rows[len(rows)-1]
 		return nil, model.Errorf(model.KindUnavailable, "the device is away")
@@ -116,7 +118,7 @@ func TestAuditComesBeforeTheEffect(t *testing.T) {
 	}
 	ran := false
 	for _, free := range []bool{true, false} {
-		_, err = n.router.once(t.Context(), n.admin(), &Request{Op: OpCall, Path: model.MustPath("/system"), Name: "x", ID: [16]byte{4}}, free, false, func() ([]model.Argument, error) {
+		_, err = n.router.Once(t.Context(), n.admin(), &router.Request{Op: controller.OpCall, Path: model.MustPath("/system"), Name: "x", ID: [16]byte{4}}, free, false, func() ([]model.Argument, error) {
 			ran = true
 			return nil, nil
 		})
@@ -138,7 +140,7 @@ func TestAuditOfLogins(t *testing.T) {
 	n.post(apiv1connect.SessionServiceLoginProcedure, "", `{"name":"my secret password","password":"alice"}`)
 	n.post(apiv1connect.SessionServiceLogoutProcedure, token, `{}`)
 	n.post(apiv1connect.SessionServiceLogoutProcedure, token, `{}`)
-	id := tokenHash(sha256.Sum256([]byte(token))).id()
+	id := auth.TokenHash(sha256.Sum256([]byte(token))).ID()
 	want := []string{"alice login : session " + id + " | done"}
 	for range 5 {
 		want = append(want, "alice login : | refused: name or password is wrong")
@@ -164,7 +166,7 @@ func TestAuditUnderAFlood(t *testing.T) {
 	}
 	group.Wait()
 	_, _ = n.execute(bob, setRequest("/devices", "x", model.Bool(true)))
-	n.audit.tell(t.Context())
+	n.audit.Tell(t.Context())
 	counts := map[string]int{}
 	told := 0
 	for _, line := range n.audited(before) {
@@ -174,53 +176,16 @@ func TestAuditUnderAFlood(t *testing.T) {
 			told += more
 		}
 	}
-	if written := counts["eve set"]; written < floodBurst || written > floodBurst+20 || written+told != 500 || counts["bob set"] != 1 {
+	if written := counts["eve set"]; written < audit.FloodBurst || written > audit.FloodBurst+20 || written+told != 500 || counts["bob set"] != 1 {
 		t.Errorf("%v, and %d told of", counts, told)
 	}
-}
-
-// TestFlood: how many rows a source gets, in whatever time.
-func TestFlood(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		f := &flood{now: time.Now}
-		admitted := func(source string, tries int) int {
-			var count atomic.Int32
-			for range tries {
-				if f.admit(source) {
-					count.Add(1)
-				}
-			}
-			return int(count.Load())
-		}
-		if got := admitted("a", 100); got != floodBurst {
-			t.Errorf("%d rows at once", got)
-		}
-		time.Sleep(10 * floodEvery)
-		if got := admitted("a", 100); got != 10 {
-			t.Errorf("%d rows after a while", got)
-		}
-		all := 0
-		for i := range 10 * mostSources {
-			all += admitted(fmt.Sprint("source ", i), 1)
-		}
-		if all > floodAll+1 || len(f.sources) > mostSources+1 {
-			t.Errorf("%d rows of %d sources", all, len(f.sources))
-		}
-		left := 0
-		for _, l := range f.drain() {
-			left += l.count
-		}
-		if left != 170+10*mostSources-all || len(f.drain()) != 0 {
-			t.Errorf("%d were left out", left)
-		}
-	})
 }
 
 // TestAuditIsTrimmed: by count and by age, never below the least, and the chain holds.
 func TestAuditIsTrimmed(t *testing.T) {
 	n := startNode(t)
 	now := time.Now()
-	n.audit.now = func() time.Time { return now }
+	n.audit.Now = func() time.Time { return now }
 	fill := func(rows int) {
 		t.Helper()
 		for made := 0; made < rows; made += 500 {
@@ -228,34 +193,34 @@ func TestAuditIsTrimmed(t *testing.T) {
 			for i := range many {
 				many[i] = store.Audit{Operation: "set", Who: "x"}
 			}
-			if err := n.audit.write(t.Context(), many...); err != nil {
+			if err := n.audit.Write(t.Context(), many...); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
 	kept := func() uint64 { return n.store.AuditHead().Seq - n.store.AuditTrimmed().Seq }
 	fill(30_000)
-	n.must(setRequest("/system", settingAuditRows, model.Int64(5_000)))
-	n.audit.trim(t.Context())
+	n.must(setRequest("/system", audit.SettingAuditRows, model.Int64(5_000)))
+	n.audit.Trim(t.Context())
 	if kept() < 5_000 || kept() > 5_100 {
 		t.Errorf("%d rows are kept", kept())
 	}
-	n.audit.trim(t.Context())
-	n.must(setRequest("/system", settingAuditAge, model.Duration(48*time.Hour)))
+	n.audit.Trim(t.Context())
+	n.must(setRequest("/system", audit.SettingAuditAge, model.Duration(48*time.Hour)))
 	now = now.Add(47 * time.Hour)
-	n.audit.trim(t.Context())
+	n.audit.Trim(t.Context())
 	if kept() < 5_000 {
 		t.Errorf("%d rows are kept", kept())
 	}
 	now = now.Add(2 * time.Hour)
-	n.audit.trim(t.Context())
-	if kept() < leastAuditRows || kept() > leastAuditRows+trimStep+10 {
+	n.audit.Trim(t.Context())
+	if kept() < audit.LeastAuditRows || kept() > audit.LeastAuditRows+audit.TrimStep+10 {
 		t.Errorf("%d rows are kept of old ones", kept())
 	}
 	if report, err := n.store.VerifyAudit(t.Context(), store.AuditHead{}); err != nil || report.Broken != 0 {
 		t.Errorf("%+v, %v", report, err)
 	}
-	for name, v := range map[string]model.Value{settingAuditRows: model.Int64(10), settingAuditAge: model.Duration(time.Hour)} {
+	for name, v := range map[string]model.Value{audit.SettingAuditRows: model.Int64(10), audit.SettingAuditAge: model.Duration(time.Hour)} {
 		if _, err := n.execute(n.admin(), setRequest("/system", name, v)); model.KindOf(err) != model.KindInvalid {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -266,27 +231,27 @@ func TestAuditIsTrimmed(t *testing.T) {
 func TestAuditIsRead(t *testing.T) {
 	n := startNode(t)
 	n.user("bob", rule("/system", model.RightConfigure))
-	answer := n.must(Request{Op: OpCall, Path: systemPath, Name: functionAudit, Arguments: []model.Argument{{Name: "limit", Value: model.Int64(1)}, {Name: "path", Value: model.String("/users")}}})
+	answer := n.must(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: audit.FunctionAudit, Arguments: []model.Argument{{Name: "limit", Value: model.Int64(1)}, {Name: "path", Value: model.String("/users")}}})
 	table := answer.Results[0].Value.Table()
 	if len(table.Rows) != 1 || table.Rows[0][2].Text() != "admin" || table.Rows[0][5].Text() != "/users/bob" || answer.Results[2].Value.Text() != n.store.AuditHead().String() {
 		t.Errorf("%v", answer)
 	}
 	head := answer.Results[2].Value
-	c, _ := n.Tree().Lookup(systemPath)
-	n.system.publishSelf(&c)
-	if shown, _ := n.Tree().Read(model.Address{Path: systemPath, Name: "audit_head"}); !shown.Sample.Value.Equal(head) {
+	c, _ := n.Tree().Lookup(controller.SystemPath)
+	n.system.PublishSelf(&c)
+	if shown, _ := n.Tree().Read(model.Address{Path: controller.SystemPath, Name: "audit_head"}); !shown.Sample.Value.Equal(head) {
 		t.Errorf("the variable is %s, the head %s", shown.Sample.Value, head)
 	}
-	whole := n.must(Request{Op: OpCall, Path: systemPath, Name: functionVerifyAudit, Arguments: []model.Argument{{Name: "head", Value: head}}})
+	whole := n.must(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: audit.FunctionVerifyAudit, Arguments: []model.Argument{{Name: "head", Value: head}}})
 	if !whole.Results[0].Value.Bool() || len(whole.Results) != 3 {
 		t.Errorf("%v", whole)
 	}
 	remembered := model.String("1" + strings.Repeat("0", 5) + ":" + strings.Repeat("00", 32))
-	broken := n.must(Request{Op: OpCall, Path: systemPath, Name: functionVerifyAudit, Arguments: []model.Argument{{Name: "head", Value: remembered}}})
+	broken := n.must(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: audit.FunctionVerifyAudit, Arguments: []model.Argument{{Name: "head", Value: remembered}}})
 	if broken.Results[0].Value.Bool() || broken.Results[3].Value.Int64() == 0 {
 		t.Errorf("%v", broken)
 	}
-	if _, err := n.execute(principal("bob", "berlin"), Request{Op: OpCall, Path: systemPath, Name: functionAudit}); model.KindOf(err) != model.KindDenied {
+	if _, err := n.execute(auth.Principal("bob", "berlin"), router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: audit.FunctionAudit}); model.KindOf(err) != model.KindDenied {
 		t.Error(err)
 	}
 }
@@ -297,7 +262,7 @@ func TestAuditOfLinks(t *testing.T) {
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
 	linkUp(north, hq, "north", "/regions/north", "configure")
 	linkUp(berlin, north, "berlin", "/sites/berlin", "configure")
-	if _, err := berlin.execute(Request{Op: OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator"}); err != nil {
+	if _, err := berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator"}); err != nil {
 		t.Fatal(err)
 	}
 	const device = "/regions/north/sites/berlin/devices/sim"
@@ -306,10 +271,10 @@ func TestAuditOfLinks(t *testing.T) {
 	if _, err := hq.execute(setRequest(device, "step", model.Float64(7))); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := hq.execute(Request{Op: OpCall, Path: model.MustPath(device).Parent().Parent(), Name: "x"}); err == nil {
+	if _, err := hq.execute(router.Request{Op: controller.OpCall, Path: model.MustPath(device).Parent().Parent(), Name: "x"}); err == nil {
 		t.Fatal("what is not there was called")
 	}
-	if _, err := hq.execute(Request{Op: OpCall, Path: model.MustPath("/regions/north/links"), Name: "invite", Arguments: []model.Argument{textArgument("name", "x"), textArgument("role", "provider")}}); err == nil {
+	if _, err := hq.execute(router.Request{Op: controller.OpCall, Path: model.MustPath("/regions/north/links"), Name: "invite", Arguments: []model.Argument{textArgument("name", "x"), textArgument("role", "provider")}}); err == nil {
 		t.Fatal("links were changed over a link")
 	}
 	for _, test := range []struct {

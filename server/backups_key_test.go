@@ -6,6 +6,9 @@ import (
 	"banyan/access"
 	"banyan/backup"
 	"banyan/model"
+	"banyan/server/internal/backups"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 )
 
 // TestKeyOfBackups: who may administer the node itself and not everything cannot have its backups sealed to a key of their own, in which they would read
@@ -16,7 +19,7 @@ func TestKeyOfBackups(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	renew := Request{Op: OpCall, Path: systemPath, Name: functionSetRecovery, Arguments: []model.Argument{{Name: "recipient", Value: model.String(key.Recipient())}}}
+	renew := router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: backups.FunctionSetRecovery, Arguments: []model.Argument{{Name: "recipient", Value: model.String(key.Recipient())}}}
 	for _, who := range []access.Principal{
 		n.user("keeper", rule("/system/**", model.RightAdminister)),
 		n.user("almost", rule("/users/boss", model.RightView), rule("/**", model.RightAdminister)),

@@ -9,32 +9,34 @@ import (
 
 	"banyan/doctor"
 	"banyan/model"
+	"banyan/server/internal/backups"
+	"banyan/server/internal/offsite"
 )
 
 // TestBackupForConsumersFails: where no backup can be made for the consumer, the link says so and the doctor does, until one is made.
 func TestBackupForConsumersFails(t *testing.T) {
 	hq, berlin, _ := gateway(t, 1)
 	keeps(hq, berlin)
-	outgoing := filepath.Join(berlin.dir, "outgoing"+backupSuffix)
+	outgoing := filepath.Join(berlin.dir, "outgoing"+backups.BackupSuffix)
 	if err := errors.Join(os.Remove(outgoing), os.MkdirAll(filepath.Join(outgoing, "in the way"), 0o700)); err != nil {
 		t.Fatal(err)
 	}
 	berlin.set("/devices/d0", "seed", model.Int64(4711))
 	berlin.waits("/links/hq:sent_backup_problem", func(v string) bool { return strings.HasPrefix(v, "none could be made: ") })
-	if f := worst(t, berlin.system.sentFound(administrator), "backup"); f.State != doctor.Warning || !strings.Contains(f.Detail, "hq keeps only the backup of 20") {
+	if f := worst(t, berlin.system.SentFound(administrator), "backup"); f.State != doctor.Warning || !strings.Contains(f.Detail, "hq keeps only the backup of 20") {
 		t.Errorf("%+v", f)
 	}
-	berlin.set("/links/hq", settingBackupUp, model.Bool(false))
-	if found := berlin.system.sentFound(administrator); len(found) > 0 {
+	berlin.set("/links/hq", offsite.SettingBackupUp, model.Bool(false))
+	if found := berlin.system.SentFound(administrator); len(found) > 0 {
 		t.Errorf("when nobody wants a backup there: %v", found)
 	}
-	berlin.set("/links/hq", settingBackupUp, model.Bool(true))
+	berlin.set("/links/hq", offsite.SettingBackupUp, model.Bool(true))
 	if err := os.RemoveAll(outgoing); err != nil {
 		t.Fatal(err)
 	}
 	keeps(hq, berlin)
 	berlin.waits("/links/hq:sent_backup_problem", is(" good"))
-	if found := berlin.system.sentFound(administrator); len(found) > 0 {
+	if found := berlin.system.SentFound(administrator); len(found) > 0 {
 		t.Errorf("when all is well: %v", found)
 	}
 }

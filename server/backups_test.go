@@ -12,6 +12,11 @@ import (
 
 	"banyan/backup"
 	"banyan/model"
+	"banyan/server/internal/backups"
+	"banyan/server/internal/config"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
 	"banyan/store"
 )
 
@@ -23,7 +28,7 @@ func TestBackupsBySchedule(t *testing.T) {
 		t.Fatal(err)
 	}
 	n, dir := makeNode(t, "berlin"), t.TempDir()
-	n.set("/system", settingBackupDir, model.String(dir))
+	n.set("/system", backups.SettingBackupDir, model.String(dir))
 	n.waits("/system:backup_state", is("failed good"))
 	n.waits("/system:backup_detail", func(v string) bool {
 		return strings.Contains(v, "no recovery key") && strings.Contains(v, "banyan recovery renew")
@@ -35,7 +40,7 @@ func TestBackupsBySchedule(t *testing.T) {
 	if _, err := backup.Verify(t.Context(), first, key, t.TempDir(), nil); err != nil {
 		t.Fatal(err)
 	}
-	n.set("/system", settingBackupKeep, model.Int64(2))
+	n.set("/system", backups.SettingBackupKeep, model.Int64(2))
 	foreign := filepath.Join(dir, "munich-20260101T000000.000Z.banyan")
 	if err := os.WriteFile(foreign, []byte("of somebody else"), 0o600); err != nil {
 		t.Fatal(err)
@@ -53,10 +58,10 @@ func TestBackupsBySchedule(t *testing.T) {
 	if _, err := os.Stat(foreign); err != nil {
 		t.Error(err)
 	}
-	if due, scheduled := n.backups.due(time.Time{}); !scheduled || time.Until(due) < 23*time.Hour {
+	if due, scheduled := n.backups.Due(time.Time{}); !scheduled || time.Until(due) < 23*time.Hour {
 		t.Errorf("the next one is due %s", due)
 	}
-	if due, _ := n.backups.due(time.Now()); time.Until(due) < 23*time.Hour {
+	if due, _ := n.backups.Due(time.Now()); time.Until(due) < 23*time.Hour {
 		t.Errorf("after a failure the next one is due %s", due)
 	}
 	before := kept()
@@ -65,35 +70,35 @@ func TestBackupsBySchedule(t *testing.T) {
 	n.waits("/system:backup_state", is("ok good"))
 	n.waits("/system:backup_time", func(v string) bool { return strings.HasPrefix(v, "20") && strings.HasSuffix(v, "good") })
 	for range 2 { // the second is taken when the schedule has looked at what is due, and has made that
-		n.backups.wake <- struct{}{}
+		n.backups.Wake <- struct{}{}
 	}
 	if names := kept(); !slices.Equal(names, before) {
 		t.Errorf("after a restart there are %v, and before it %v", names, before)
 	}
 	dir = t.TempDir()
-	n.set("/system", settingBackupDir, model.String(dir))
-	n.until("one is made by the schedule", func() bool { return len(n.backups.kept()) == 1 })
-	if _, err := backup.Verify(t.Context(), n.backups.kept()[0].file, key, t.TempDir(), nil); err != nil {
+	n.set("/system", backups.SettingBackupDir, model.String(dir))
+	n.until("one is made by the schedule", func() bool { return len(n.backups.Kept()) == 1 })
+	if _, err := backup.Verify(t.Context(), n.backups.Kept()[0].File, key, t.TempDir(), nil); err != nil {
 		t.Error(err)
 	}
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
-	_, err = n.execute(Request{Op: OpCall, Path: systemPath, Name: functionBackup})
+	_, err = n.execute(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: backups.FunctionBackup})
 	if err == nil {
 		t.Fatal("a backup in a directory that is gone")
 	}
 	n.waits("/system:backup_state", is("failed good"))
 	n.waits("/system:backup_time", func(v string) bool { return strings.HasPrefix(v, "20") }) // of the one that succeeded
 	for name, v := range map[string]model.Value{
-		settingBackupDir: model.String("relative"), settingBackupEvery: model.Duration(time.Second), settingBackupKeep: model.Int64(0),
-		settingSendEvery: model.Duration(time.Millisecond),
+		backups.SettingBackupDir: model.String("relative"), backups.SettingBackupEvery: model.Duration(time.Second), backups.SettingBackupKeep: model.Int64(0),
+		backups.SettingSendEvery: model.Duration(time.Millisecond),
 	} {
-		if _, err := n.execute(Request{Op: OpSet, Path: systemPath, Name: name, Value: v}); model.KindOf(err) != model.KindInvalid {
+		if _, err := n.execute(router.Request{Op: controller.OpSet, Path: controller.SystemPath, Name: name, Value: v}); model.KindOf(err) != model.KindInvalid {
 			t.Errorf("%s = %s: %v", name, v, err)
 		}
 	}
-	if _, err := n.execute(Request{Op: OpCall, Path: systemPath, Name: functionSetRecovery, Arguments: []model.Argument{
+	if _, err := n.execute(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: backups.FunctionSetRecovery, Arguments: []model.Argument{
 		textArgument("recipient", key.Reveal()),
 	}}); model.KindOf(err) != model.KindInvalid || strings.Contains(err.Error(), key.Reveal()) {
 		t.Errorf("a key in place of its recipient: %v", err)
@@ -111,16 +116,16 @@ func TestBackupsOfPeopleStay(t *testing.T) {
 	}
 	n, dir := makeNode(t, "berlin"), t.TempDir()
 	n.call("/system", "set_recovery", textArgument("recipient", key.Recipient()))
-	n.set("/system", settingBackupEvery, model.Duration(0))
-	n.set("/system", settingBackupKeep, model.Int64(1))
-	n.set("/system", settingBackupDir, model.String(dir))
+	n.set("/system", backups.SettingBackupEvery, model.Duration(0))
+	n.set("/system", backups.SettingBackupKeep, model.Int64(1))
+	n.set("/system", backups.SettingBackupDir, model.String(dir))
 	byHand := []string{"berlin-before-upgrade.banyan", "berlin-20260101T000000Z.banyan", "20260101T000000.000Z.banyan"}
 	for _, name := range byHand {
-		if _, _, err := n.backups.make(t.Context(), filepath.Join(dir, name), forDownload); err != nil {
+		if _, _, err := n.backups.Make(t.Context(), filepath.Join(dir, name), backups.ForDownload); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if kept := n.backups.kept(); len(kept) != 0 {
+	if kept := n.backups.Kept(); len(kept) != 0 {
 		t.Errorf("taken for the schedule's own: %v", kept)
 	}
 	first := n.call("/system", "backup")["file"].Text()
@@ -144,14 +149,14 @@ func runAhead(t *testing.T) (n *running, ahead *atomic.Int64) {
 		t.Fatal(err)
 	}
 	ahead = &atomic.Int64{}
-	n = runNodeWith(t, dir, made.Password, func(c *Config) {
+	n = runNodeWith(t, dir, made.Password, func(c *config.Config) {
 		c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 	})
 	key, err := backup.NewKey()
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.must(Request{Op: OpCall, Path: systemPath, Name: functionSetRecovery, Arguments: []model.Argument{textArgument("recipient", key.Recipient())}})
+	n.must(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: backups.FunctionSetRecovery, Arguments: []model.Argument{textArgument("recipient", key.Recipient())}})
 	return n, ahead
 }
 
@@ -162,14 +167,14 @@ func TestBackupsBeforeRootIsBorn(t *testing.T) {
 	if err := n.authority.Rotate(n.cfg.Now().Add(time.Hour), n.cfg.Certificates.Root); err != nil {
 		t.Fatal(err)
 	}
-	n.must(Request{Op: OpSet, Path: systemPath, Name: settingBackupDir, Value: model.String(t.TempDir())})
-	n.must(Request{Op: OpCall, Path: systemPath, Name: functionBackup})
-	if due, scheduled := n.backups.due(time.Time{}); !scheduled || time.Until(due) < 23*time.Hour {
+	n.must(router.Request{Op: controller.OpSet, Path: controller.SystemPath, Name: backups.SettingBackupDir, Value: model.String(t.TempDir())})
+	n.must(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: backups.FunctionBackup})
+	if due, scheduled := n.backups.Due(time.Time{}); !scheduled || time.Until(due) < 23*time.Hour {
 		t.Errorf("the next one is due %s", due)
 	}
 	before := model.TimeOf(n.cfg.Now())
 	ahead.Store(int64(2 * time.Hour))
-	if !n.backups.rootSince(before) {
+	if !n.backups.RootSince(before) {
 		t.Error("none is made anew after the succession")
 	}
 }
@@ -179,17 +184,17 @@ func TestBackupsAfterClockWasAhead(t *testing.T) {
 	n, ahead := runAhead(t)
 	place := t.TempDir()
 	ahead.Store(int64(1000 * time.Hour))
-	n.must(Request{Op: OpSet, Path: systemPath, Name: settingBackupDir, Value: model.String(place)})
+	n.must(router.Request{Op: controller.OpSet, Path: controller.SystemPath, Name: backups.SettingBackupDir, Value: model.String(place)})
 	waiting := &linkedNode{t: t, Node: n.Node}
-	waiting.until("one is made while the clock is ahead", func() bool { return len(n.backups.kept()) == 1 })
-	wrong := n.backups.kept()[0].file
+	waiting.until("one is made while the clock is ahead", func() bool { return len(n.backups.Kept()) == 1 })
+	wrong := n.backups.Kept()[0].File
 	ahead.Store(int64(25 * time.Hour)) // the node has run for longer than a day
-	n.must(Request{Op: OpSet, Path: systemPath, Name: settingBackupKeep, Value: model.Int64(1)})
+	n.must(router.Request{Op: controller.OpSet, Path: controller.SystemPath, Name: backups.SettingBackupKeep, Value: model.Int64(1)})
 	waiting.until("a newer one is in its place", func() bool {
-		kept := n.backups.kept()
-		return len(kept) == 1 && kept[0].file != wrong
+		kept := n.backups.Kept()
+		return len(kept) == 1 && kept[0].File != wrong
 	})
-	if due, _ := n.backups.due(time.Time{}); due.Sub(n.cfg.Now()) < 23*time.Hour {
+	if due, _ := n.backups.Due(time.Time{}); due.Sub(n.cfg.Now()) < 23*time.Hour {
 		t.Errorf("the next one is due %s", due)
 	}
 }
@@ -204,8 +209,8 @@ func TestRestoredInvitationIsEnded(t *testing.T) {
 	hq.call("/system", "set_recovery", textArgument("recipient", key.Recipient()))
 	invitation := hq.call("/links", "invite", textArgument("name", "berlin"), textArgument("role", "consumer"), textArgument("mount", "/sites/berlin"))
 	dir := t.TempDir()
-	hq.set("/system", settingBackupEvery, model.Duration(0))
-	hq.set("/system", settingBackupDir, model.String(dir))
+	hq.set("/system", backups.SettingBackupEvery, model.Duration(0))
+	hq.set("/system", backups.SettingBackupDir, model.String(dir))
 	file := hq.call("/system", "backup")["file"].Text()
 	hq.stop()
 	fresh := filepath.Join(dir, "hq")
@@ -215,7 +220,7 @@ func TestRestoredInvitationIsEnded(t *testing.T) {
 	address := hq.LinksAddress()
 	again := &linkedNode{t: t, dir: fresh}
 	again.startAt("hq", address)
-	_, err = berlin.execute(Request{Op: OpCall, Path: linksPath, Name: functionJoin, Arguments: []model.Argument{textArgument("token", invitation["token"].Text())}})
+	_, err = berlin.execute(router.Request{Op: controller.OpCall, Path: controller.LinksPath, Name: links.FunctionJoin, Arguments: []model.Argument{textArgument("token", invitation["token"].Text())}})
 	if err == nil || !strings.Contains(err.Error(), "expired") {
 		t.Errorf("an invitation of before the restore: %v", err)
 	}
@@ -237,9 +242,9 @@ func TestBackupWithEvents(t *testing.T) {
 	hq.waits("/sites/berlin/system:name", is("berlin good"))
 	happens := func(n *linkedNode, text string) {
 		t.Helper()
-		at, _ := n.tree.Lookup(systemPath)
-		for _, log := range n.logs.all {
-			if _, err := log.add(t.Context(), at.ID, []model.Event{{Name: "told", Severity: model.SeverityError, Message: text}}, nil); err != nil {
+		at, _ := n.tree.Lookup(controller.SystemPath)
+		for _, log := range n.logs.All {
+			if _, err := log.Add(t.Context(), at.ID, []model.Event{{Name: "told", Severity: model.SeverityError, Message: text}}, nil); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -258,7 +263,7 @@ func TestBackupWithEvents(t *testing.T) {
 	happens(berlin, "b second one")
 	berlin.call("/system", "set_recovery", textArgument("recipient", key.Recipient()))
 	file := filepath.Join(t.TempDir(), "berlin.banyan")
-	if _, _, err := berlin.backups.make(t.Context(), file, forDownloadWithEvents); err != nil {
+	if _, _, err := berlin.backups.Make(t.Context(), file, backups.ForDownloadWithEvents); err != nil {
 		t.Fatal(err)
 	}
 	happens(berlin, "c after the backup")

@@ -23,6 +23,12 @@ import (
 	"banyan/backup"
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/config"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
 	"banyan/tree"
 
 	"github.com/hashicorp/go-hclog"
@@ -32,7 +38,7 @@ import (
 type canaries map[string]string
 
 func (c canaries) draw(what string) model.Value {
-	c[what] = fmt.Sprintf("canary-%d-%s", len(c), DrawPassword())
+	c[what] = fmt.Sprintf("canary-%d-%s", len(c), auth.DrawPassword())
 	return model.String(c[what])
 }
 
@@ -100,7 +106,7 @@ func TestSecretsStayWhereTheyAre(t *testing.T) {
 		t.Fatal(err)
 	}
 	var log safeBuffer
-	n := runNodeWith(t, dir, made.Password, func(c *Config) {
+	n := runNodeWith(t, dir, made.Password, func(c *config.Config) {
 		c.Logger = hclog.New(&hclog.LoggerOptions{Level: hclog.Trace, Output: &log})
 	})
 	found := canaries{"the recovery key": key.Reveal(), "the administrator's password": made.Password, "the administrator's session": n.token}
@@ -108,7 +114,7 @@ func TestSecretsStayWhereTheyAre(t *testing.T) {
 	hq := makeNode(t, "hq")
 	invitation := hq.call("/links", "invite", textArgument("name", "berlin"), textArgument("role", "consumer"), textArgument("mount", "/sites/berlin"))
 	found["an invitation"] = invitation["token"].Text()
-	n.must(Request{Op: OpCall, Path: linksPath, Name: functionJoin, Arguments: []model.Argument{textArgument("token", invitation["token"].Text()), textArgument("right", "administer")}})
+	n.must(router.Request{Op: controller.OpCall, Path: controller.LinksPath, Name: links.FunctionJoin, Arguments: []model.Argument{textArgument("token", invitation["token"].Text()), textArgument("right", "administer")}})
 	hq.waits("/sites/berlin/devices/with-http:url", func(s string) bool { return strings.Contains(s, "127.0.0.1") })
 	n.askWithSecrets(t, found)
 	n.searchAnswers(t, found)
@@ -149,9 +155,9 @@ func (r *running) giveSecrets(t *testing.T, found canaries) {
 		}
 		path := model.MustPath("/devices/with-" + kind)
 		switch {
-		case len(secrets) == 0 || kind == KindLink:
+		case len(secrets) == 0 || kind == controller.KindLink:
 			continue
-		case kind == KindUser:
+		case kind == controller.KindUser:
 			path = model.MustPath("/users/canary")
 		case withSecrets[kind] == nil:
 			t.Errorf("the kind %s has secret settings: say in withSecrets how one is made", kind)
@@ -164,15 +170,15 @@ func (r *running) giveSecrets(t *testing.T, found canaries) {
 		if kind == "exec" {
 			arguments = append(arguments, textArgument("program", addProgram(t, r.dir, "canary", "echo a=1")))
 		}
-		if _, err := r.execute(r.admin(), Request{Op: OpCreate, Path: path, Kind: kind, Arguments: arguments}); err != nil {
+		if _, err := r.execute(r.admin(), router.Request{Op: controller.OpCreate, Path: path, Kind: kind, Arguments: arguments}); err != nil {
 			t.Errorf("%s: %v", kind, err)
 		}
 	}
 	found["a user's session"] = r.login("canary", found["setting password of the kind user"])
-	token := r.must(Request{Op: OpCall, Path: model.MustPath("/users/canary"), Name: functionCreateToken, Arguments: []model.Argument{textArgument("name", "x")}, ID: [16]byte{9}})
+	token := r.must(router.Request{Op: controller.OpCall, Path: model.MustPath("/users/canary"), Name: auth.FunctionCreateToken, Arguments: []model.Argument{textArgument("name", "x")}, ID: [16]byte{9}})
 	found["a token"] = token.Results[0].Value.Text()
 	r.post("/banyan.api.v1.SessionService/Who", found["a token"], "{}")
-	invited := r.must(Request{Op: OpCall, Path: linksPath, Name: functionInvite, Arguments: []model.Argument{
+	invited := r.must(router.Request{Op: controller.OpCall, Path: controller.LinksPath, Name: links.FunctionInvite, Arguments: []model.Argument{
 		textArgument("name", "x"), textArgument("role", "provider"), textArgument("dials", "inviter"), {Name: "proxy_password", Value: found.draw("the password of a link's proxy")}, textArgument("proxy", "http://127.0.0.1:1"), textArgument("proxy_user", "u"),
 	}, ID: [16]byte{8}})
 	found["an invitation of one's own"] = invited.Results[0].Value.Text()
@@ -184,7 +190,7 @@ func (r *running) askWithSecrets(t *testing.T, found canaries) {
 	for _, what := range []string{"a new password", "a password of nobody", "a name", "a token that is none"} {
 		found.draw(what)
 	}
-	password, nobody, name, none := found["a new password"], found["a password of nobody"], found["a name"], tokenPrefix+found["a token that is none"]
+	password, nobody, name, none := found["a new password"], found["a password of nobody"], found["a name"], auth.TokenPrefix+found["a token that is none"]
 	for _, ask := range [][3]string{
 		{"SessionService/Login", "", `{"name":"admin","password":"` + password + `"}`}, {"SessionService/Login", "", `{"name":"nobody","password":"` + nobody + `"}`},
 		{"SessionService/Login", "", `{"name":"` + name + ` ","password":"x"}`}, {"SessionService/Who", none, `{}`},
@@ -244,7 +250,7 @@ func (r *running) searchAnswers(t *testing.T, found canaries) {
 	}
 	ask("SessionService/Who", `{}`)
 	ask("NodeService/Info", `{}`)
-	for _, function := range []string{functionAudit, functionSessions, functionLocks, functionVerifyAudit} {
+	for _, function := range []string{audit.FunctionAudit, auth.FunctionSessions, auth.FunctionLocks, audit.FunctionVerifyAudit} {
 		ask("TreeService/Call", `{"path":"/system","function":"`+function+`"}`)
 	}
 	// The same requests again: what they answered is not kept.

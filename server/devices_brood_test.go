@@ -9,12 +9,13 @@ import (
 
 	"banyan/devices"
 	"banyan/model"
+	"banyan/server/internal/controller"
 	"banyan/store"
 )
 
 // moody is a committer that refuses, or does what it is told and says that it took too long.
 type moody struct {
-	committer
+	controller.Committer
 	refuses, dawdles atomic.Bool
 }
 
@@ -22,7 +23,7 @@ func (m *moody) Submit(ctx context.Context, commit store.Commit) (store.Result, 
 	if m.refuses.Load() {
 		return store.Result{}, model.Errorf(model.KindExhausted, "the disk is full")
 	}
-	result, err := m.committer.Submit(ctx, commit)
+	result, err := m.Committer.Submit(ctx, commit)
 	if m.dawdles.Load() {
 		return store.Result{}, model.Errorf(model.KindTimeout, "the disk is slow")
 	}
@@ -37,12 +38,12 @@ func finder(t *testing.T) (*linkedNode, *moody, devices.Publisher) {
 		t.Fatal(err)
 	}
 	n.Node = n.openedAt("berlin", "127.0.0.1:0")
-	disk := &moody{committer: n.commits.to}
-	n.commits.to = disk
+	disk := &moody{Committer: n.commits.To}
+	n.commits.To = disk
 	n.run("berlin")
 	createPLC(n, "/devices/plc")
 	n.waits("/devices/plc/relays/r1:on", is("false good"))
-	return n, disk, n.devices.sink(n.settled("/devices/plc", "a").ID)
+	return n, disk, n.devices.Sink(n.settled("/devices/plc", "a").ID)
 }
 
 func mustChild(t *testing.T, of devices.Publisher, segment, label string, schema *model.Schema) devices.Publisher {
@@ -61,10 +62,10 @@ func switchOn(relay devices.Publisher) {
 // rested ends the pause after a commit that failed.
 func rested(n *linkedNode, parent string) {
 	c, _ := n.Tree().Lookup(model.MustPath(parent))
-	b := n.devices.broodOf(c.ID)
-	b.making.Lock()
-	defer b.making.Unlock()
-	b.failed = time.Time{}
+	b := n.devices.BroodOf(c.ID)
+	b.Making.Lock()
+	defer b.Making.Unlock()
+	b.Failed = time.Time{}
 }
 
 // TestAnyLabelCanBeFound: what a device calls its parts is not up to the node, and one odd name hides no other.

@@ -16,6 +16,10 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/proto"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/devicehub"
+	"banyan/server/internal/router"
 	"banyan/store"
 )
 
@@ -73,7 +77,7 @@ func TestDiscovery(t *testing.T) {
 	n.waits("/devices:discovery_state", is("idle good"))
 	n.waits("/devices:devices", is("0 good"))
 	n.waits("/devices:poll_late_max", is("0s good"))
-	results := n.call("/devices", functionDiscover, discoverArguments("10.0.0.0/29")...)
+	results := n.call("/devices", devicehub.FunctionDiscover, discoverArguments("10.0.0.0/29")...)
 	table := results["found"].Table()
 	if results["ended"].Text() != "complete" || results["done"].Int64() != 6 || results["total"].Int64() != 6 || results["problems"].Text() != "" {
 		t.Errorf("%v", results)
@@ -90,13 +94,13 @@ func TestDiscovery(t *testing.T) {
 		}
 	}
 
-	created := n.call("/devices", functionDiscover, discoverArguments("10.0.0.0/29",
+	created := n.call("/devices", devicehub.FunctionDiscover, discoverArguments("10.0.0.0/29",
 		model.Argument{Name: "create", Value: model.Bool(true)}, textArgument("under", "/devices/hall"))...)["found"].Table()
 	if got := strings.Join(cells(created, "device"), " "); got != "/devices/hall/radio-b /devices/hall/radio-a /devices/hall/radio-c" {
 		t.Errorf("created %s; problems %q", got, cells(created, "problem"))
 	}
 	for range 2 {
-		again := n.call("/devices", functionDiscover, discoverArguments("10.0.0.1-10.0.0.7", model.Argument{Name: "create", Value: model.Bool(true)})...)["found"].Table()
+		again := n.call("/devices", devicehub.FunctionDiscover, discoverArguments("10.0.0.1-10.0.0.7", model.Argument{Name: "create", Value: model.Bool(true)})...)["found"].Table()
 		if got := strings.Join(cells(again, "device"), " "); got != "/devices/hall/radio-b /devices/hall/radio-a /devices/hall/radio-c /devices/radio-b" {
 			t.Errorf("again: %s; problems %q", got, cells(again, "problem"))
 		}
@@ -124,12 +128,12 @@ func TestDiscovery(t *testing.T) {
 // TestDiscoveryHidesDevices: what somebody may not see is found like what is not there, and not created a second time.
 func TestDiscoveryHidesDevices(t *testing.T) {
 	n := makeNodeWith(t, "berlin", []devices.Driver{&radio{}})
-	for _, q := range []Request{
-		{Op: OpCreate, Path: model.MustPath("/devices/hidden"), Kind: "radio", Arguments: []model.Argument{textArgument("address", "10.0.0.1")}},
-		{Op: OpCreate, Path: model.MustPath("/devices/shown"), Kind: "radio", Arguments: []model.Argument{textArgument("address", "10.0.0.3")}},
-		{Op: OpCreate, Path: model.MustPath("/users/helper"), Kind: KindUser, Arguments: []model.Argument{
-			{Name: settingPassword, Value: model.String("correct horse")},
-			{Name: settingRules, Value: RulesValue([]access.Rule{rule("/devices/hidden/**", model.RightNone), rule("/devices/**", model.RightConfigure)})},
+	for _, q := range []router.Request{
+		{Op: controller.OpCreate, Path: model.MustPath("/devices/hidden"), Kind: "radio", Arguments: []model.Argument{textArgument("address", "10.0.0.1")}},
+		{Op: controller.OpCreate, Path: model.MustPath("/devices/shown"), Kind: "radio", Arguments: []model.Argument{textArgument("address", "10.0.0.3")}},
+		{Op: controller.OpCreate, Path: model.MustPath("/users/helper"), Kind: controller.KindUser, Arguments: []model.Argument{
+			{Name: auth.SettingPassword, Value: model.String("correct horse")},
+			{Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule("/devices/hidden/**", model.RightNone), rule("/devices/**", model.RightConfigure)})},
 		}},
 	} {
 		if _, err := n.execute(q); err != nil {
@@ -138,8 +142,8 @@ func TestDiscoveryHidesDevices(t *testing.T) {
 	}
 	helper := access.Principal{Chain: access.Chain{Person: access.Person{Name: "helper"}}}
 	for create, want := range map[bool]string{false: `["-" "/devices/shown"] ["" ""]`, true: `["-" "/devices/shown"] ["there is a device for it already, which you may not see" ""]`} {
-		response, err := n.Router().Execute(t.Context(), helper, Request{
-			Op: OpCall, Path: devicesPath, Name: functionDiscover, Arguments: discoverArguments("10.0.0.1-10.0.0.3", model.Argument{Name: "create", Value: model.Bool(create)}),
+		response, err := n.Router().Execute(t.Context(), helper, router.Request{
+			Op: controller.OpCall, Path: controller.DevicesPath, Name: devicehub.FunctionDiscover, Arguments: discoverArguments("10.0.0.1-10.0.0.3", model.Argument{Name: "create", Value: model.Bool(create)}),
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -155,7 +159,7 @@ func TestDiscoveryHidesDevices(t *testing.T) {
 func TestDiscoveryIsBounded(t *testing.T) {
 	n := makeNodeWith(t, "berlin", []devices.Driver{&radio{}})
 	call := func(ctx context.Context, who access.Principal, function string, arguments ...model.Argument) (map[string]model.Value, error) {
-		response, err := n.Router().Execute(ctx, who, Request{Op: OpCall, Path: devicesPath, Name: function, Arguments: arguments})
+		response, err := n.Router().Execute(ctx, who, router.Request{Op: controller.OpCall, Path: controller.DevicesPath, Name: function, Arguments: arguments})
 		results := map[string]model.Value{}
 		for _, r := range response.Results {
 			results[r.Name] = r.Value
@@ -165,21 +169,21 @@ func TestDiscoveryIsBounded(t *testing.T) {
 	silent := discoverArguments("10.0.9.0/24,10.0.0.1", model.Argument{Name: "timeout", Value: model.Duration(30 * time.Second)})
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 	defer cancel()
-	results, err := call(ctx, administrator, functionDiscover, silent...)
+	results, err := call(ctx, administrator, devicehub.FunctionDiscover, silent...)
 	if err != nil || ctx.Err() != nil || results["ended"].Text() != "deadline" || results["total"].Int64() != 255 {
 		t.Errorf("at the deadline: %v, %v (%v)", results, err, ctx.Err())
 	}
 
 	ended := make(chan map[string]model.Value, 1)
 	go func() {
-		results, _ := call(context.Background(), administrator, functionDiscover, silent...)
+		results, _ := call(context.Background(), administrator, devicehub.FunctionDiscover, silent...)
 		ended <- results
 	}()
 	n.waits("/devices:discovery_state", is("running good"))
-	if _, err := call(t.Context(), administrator, functionDiscover, silent...); model.KindOf(err) != model.KindUnavailable || !strings.Contains(err.Error(), "cancel_discovery") {
+	if _, err := call(t.Context(), administrator, devicehub.FunctionDiscover, silent...); model.KindOf(err) != model.KindUnavailable || !strings.Contains(err.Error(), "cancel_discovery") {
 		t.Errorf("a second one: %v", err)
 	}
-	if _, err := call(t.Context(), administrator, functionCancelDiscovery); err != nil {
+	if _, err := call(t.Context(), administrator, devicehub.FunctionCancelDiscovery); err != nil {
 		t.Error(err)
 	}
 	if results := <-ended; results["ended"].Text() != "cancelled" {
@@ -197,14 +201,14 @@ func TestDiscoveryIsBounded(t *testing.T) {
 		`a setting "colour"`:    discoverArguments("10.0.0.1", hintArgument("colour", canary)),
 		"the hint port is no i": discoverArguments("10.0.0.1", hintArgument("port", canary)),
 	} {
-		if _, err := call(t.Context(), administrator, functionDiscover, arguments...); err == nil || !strings.Contains(err.Error(), what) || strings.Contains(err.Error(), canary) {
+		if _, err := call(t.Context(), administrator, devicehub.FunctionDiscover, arguments...); err == nil || !strings.Contains(err.Error(), what) || strings.Contains(err.Error(), canary) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
-	if _, err := call(t.Context(), access.Principal{Chain: access.Chain{Person: access.Person{Name: "nobody"}}}, functionDiscover, silent...); model.KindOf(err) != model.KindNotFound {
+	if _, err := call(t.Context(), access.Principal{Chain: access.Chain{Person: access.Person{Name: "nobody"}}}, devicehub.FunctionDiscover, silent...); model.KindOf(err) != model.KindNotFound {
 		t.Errorf("somebody without rights: %v", err)
 	}
-	if results, err := call(t.Context(), administrator, functionProfiles); err != nil || len(results["profiles"].Table().Columns) != 5 {
+	if results, err := call(t.Context(), administrator, devicehub.FunctionProfiles); err != nil || len(results["profiles"].Table().Columns) != 5 {
 		t.Errorf("profiles: %v, %v", results, err)
 	}
 }
@@ -220,19 +224,19 @@ func hintArgument(name, value string) model.Argument {
 func TestDevicesWasAFolder(t *testing.T) {
 	n := makeNodeWith(t, "berlin", []devices.Driver{newPLC()})
 	createPLC(n, "/devices/plc")
-	before, _ := n.Tree().Lookup(devicesPath)
-	folder, err := proto.NewSchema(folderSchema)
+	before, _ := n.Tree().Lookup(controller.DevicesPath)
+	folder, err := proto.NewSchema(controller.FolderSchema)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := n.commits.Do(t.Context(), store.Commit{Changes: []store.Change{store.Rebind{Target: target(&before), Schema: folder.Hash}}}); err != nil {
+	if _, err := n.commits.Do(t.Context(), store.Commit{Changes: []store.Change{store.Rebind{Target: controller.Target(&before), Schema: folder.Hash}}}); err != nil {
 		t.Fatal(err)
 	}
 	n.stop()
 	n.start("berlin")
 	n.waits("/devices:discovery_state", is("idle good"))
-	after, _ := n.Tree().Lookup(devicesPath)
-	if after.ID != before.ID || after.Schema.Kind != KindDevices || n.read("/devices/plc:profile") != "small good" {
+	after, _ := n.Tree().Lookup(controller.DevicesPath)
+	if after.ID != before.ID || after.Schema.Kind != controller.KindDevices || n.read("/devices/plc:profile") != "small good" {
 		t.Errorf("%+v", after)
 	}
 }

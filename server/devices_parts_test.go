@@ -12,6 +12,9 @@ import (
 	"banyan/access"
 	"banyan/devices"
 	"banyan/model"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 	"banyan/tree"
 )
 
@@ -114,10 +117,10 @@ func (*plcDevice) Close() error { return nil }
 func createPLC(n *linkedNode, path string, settings ...model.Argument) {
 	n.t.Helper()
 	settings = append(settings, model.Argument{Name: devices.SettingPollInterval, Value: model.Duration(time.Hour)})
-	if _, err := n.execute(Request{Op: OpCreate, Path: model.MustPath(path), Kind: "plc", Arguments: settings}); err != nil {
+	if _, err := n.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath(path), Kind: "plc", Arguments: settings}); err != nil {
 		n.t.Fatal(err)
 	}
-	_, _ = n.execute(Request{Op: OpCall, Path: model.MustPath(path), Name: devices.FunctionPollNow}) // it may be one that cannot
+	_, _ = n.execute(router.Request{Op: controller.OpCall, Path: model.MustPath(path), Name: devices.FunctionPollNow}) // it may be one that cannot
 }
 
 // settled waits until the context has a variable, and returns it as it is then.
@@ -126,7 +129,7 @@ func (n *linkedNode) settled(path, variable string) tree.Context {
 	var c tree.Context
 	ctx, cancel := context.WithTimeout(n.t.Context(), 20*time.Second)
 	defer cancel()
-	if !n.commits.pulse.until(ctx, func() bool {
+	if !n.commits.Pulse.Until(ctx, func() bool {
 		c, _ = n.Tree().Lookup(model.MustPath(path))
 		return c.Schema != nil && c.Schema.VariableIndex(variable) >= 0
 	}) {
@@ -158,8 +161,8 @@ func TestShapeOfADevice(t *testing.T) {
 	n.waits("/devices/plc:a", is("polled a good"))
 	again := n.settled("/devices/plc", "a")
 	relay, _ := n.Tree().Lookup(model.MustPath("/devices/plc/relays"))
-	if again.Version != first.Version || again.ID != first.ID || n.commits.done.Load() != 0 {
-		t.Errorf("the restart changed %v to %v, with %d commits; what it found: %v", first.Version, again.Version, n.commits.done.Load(), relay.Version)
+	if again.Version != first.Version || again.ID != first.ID || n.commits.Done.Load() != 0 {
+		t.Errorf("the restart changed %v to %v, with %d commits; what it found: %v", first.Version, again.Version, n.commits.Done.Load(), relay.Version)
 	}
 
 	// Another profile, by the settings.
@@ -184,8 +187,8 @@ func TestShapeOfADevice(t *testing.T) {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	n.devices.profilesChanged([]string{"other"})
-	n.devices.profilesChanged([]string{"large"})
+	n.devices.ProfilesChanged([]string{"other"})
+	n.devices.ProfilesChanged([]string{"large"})
 	n.settled("/devices/plc", "d")
 	n.waits("/devices/plc:d", is("polled d good"))
 }
@@ -199,7 +202,7 @@ func TestLastValuesSurviveAnotherShape(t *testing.T) {
 	shape := plcSchema
 	shape.Variables = []model.Variable{{Name: "z", Type: model.TypeInt64}, {Name: "a", Type: model.TypeString}, {Name: "state_", Type: model.TypeBool}}
 	before, _ := n.Tree().Read(model.Address{Path: c.Path, Name: "a"})
-	if err := n.devices.sink(c.ID).Rebind(t.Context(), devices.Complete(&shape)); err != nil {
+	if err := n.devices.Sink(c.ID).Rebind(t.Context(), devices.Complete(&shape)); err != nil {
 		t.Fatal(err)
 	}
 	after, _ := n.Tree().Read(model.Address{Path: c.Path, Name: "a"})
@@ -242,23 +245,23 @@ func TestChildrenTakeValues(t *testing.T) {
 	hq.waits("/sites/site"+relay+":on", is("false good"))
 
 	viewer := access.Principal{Chain: access.Chain{Person: access.Person{Name: "viewer"}}}
-	if _, err := site.execute(Request{Op: OpCreate, Path: model.MustPath("/users/viewer"), Kind: KindUser, Arguments: []model.Argument{
-		{Name: settingPassword, Value: model.String("correct horse")}, {Name: settingRules, Value: RulesValue([]access.Rule{rule("/**", model.RightView)})},
+	if _, err := site.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/viewer"), Kind: controller.KindUser, Arguments: []model.Argument{
+		{Name: auth.SettingPassword, Value: model.String("correct horse")}, {Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule("/**", model.RightView)})},
 	}}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := site.Router().Execute(t.Context(), viewer, setRequest(relay, "on", model.Bool(true))); model.KindOf(err) != model.KindDenied {
 		t.Errorf("a viewer switches a relay: %v", err)
 	}
-	for what, q := range map[string]Request{
+	for what, q := range map[string]router.Request{
 		"a variable to be read":   setRequest(relay, "load", model.Float64(1)),
-		"removal":                 {Op: OpRemove, Path: model.MustPath(relay)},
-		"removal of a folder":     {Op: OpRemove, Path: model.MustPath("/devices/plc/relays"), Below: true},
-		"creation below it":       {Op: OpCreate, Path: model.MustPath("/devices/plc/relays/r2"), Kind: KindFolder},
+		"removal":                 {Op: controller.OpRemove, Path: model.MustPath(relay)},
+		"removal of a folder":     {Op: controller.OpRemove, Path: model.MustPath("/devices/plc/relays"), Below: true},
+		"creation below it":       {Op: controller.OpCreate, Path: model.MustPath("/devices/plc/relays/r2"), Kind: controller.KindFolder},
 		"another type of value":   setRequest(relay, "on", model.Int64(1)),
 		"no value":                setRequest(relay, "on", model.Value{}),
-		"creation of its kind":    {Op: OpCreate, Path: model.MustPath("/devices/r"), Kind: "plc.relay"},
-		"device below the device": {Op: OpCreate, Path: model.MustPath(relay + "/x"), Kind: "plc"},
+		"creation of its kind":    {Op: controller.OpCreate, Path: model.MustPath("/devices/r"), Kind: "plc.relay"},
+		"device below the device": {Op: controller.OpCreate, Path: model.MustPath(relay + "/x"), Kind: "plc"},
 	} {
 		if _, err := site.execute(q); model.KindOf(err) != model.KindUnsupported && model.KindOf(err) != model.KindInvalid {
 			t.Errorf("%s: %v", what, err)
@@ -274,7 +277,7 @@ func TestWhatDevicesMayNotFind(t *testing.T) {
 	driver := newPLC()
 	n := makeNodeWith(t, "berlin", []devices.Driver{driver})
 	for _, schema := range []*model.Schema{
-		{Kind: KindUser}, {Kind: KindNode}, {Kind: KindToken}, {Kind: "plc"},
+		{Kind: controller.KindUser}, {Kind: controller.KindNode}, {Kind: controller.KindToken}, {Kind: "plc"},
 		{Kind: "relay", Settings: []model.Setting{{Name: "x", Type: model.TypeBool, Right: model.RightOperate}}},
 	} {
 		driver.mu.Lock()

@@ -7,6 +7,8 @@ import (
 	"banyan/access"
 	"banyan/devices"
 	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 )
 
 // TestSecretsAreNotLedAway: who may configure a device and can read none of its secrets cannot have them sent elsewhere, by a single set or in a batch,
@@ -45,13 +47,13 @@ func TestSecretsAreNotLedAway(t *testing.T) {
 			if d.here != "" {
 				settings = append(settings, textArgument(d.where, d.here))
 			}
-			n.must(Request{Op: OpCreate, Path: path, Kind: d.kind, Arguments: settings})
-			move := Request{Op: OpSet, Path: path, Name: d.where, Value: model.String(d.there)}
-			batch := func(settings ...model.Argument) Request {
-				return Request{Op: OpApply, Edits: []Edit{{Op: OpSet, Path: path, Settings: settings}}}
+			n.must(router.Request{Op: controller.OpCreate, Path: path, Kind: d.kind, Arguments: settings})
+			move := router.Request{Op: controller.OpSet, Path: path, Name: d.where, Value: model.String(d.there)}
+			batch := func(settings ...model.Argument) router.Request {
+				return router.Request{Op: controller.OpApply, Edits: []router.Edit{{Op: controller.OpSet, Path: path, Settings: settings}}}
 			}
 			for _, who := range []access.Principal{mallory, programs} {
-				for _, q := range []Request{move, batch(textArgument(d.where, d.there))} {
+				for _, q := range []router.Request{move, batch(textArgument(d.where, d.there))} {
 					_, err := n.execute(who, q)
 					if model.KindOf(err) != model.KindDenied || !strings.Contains(err.Error(), "secrets of the device") || strings.Contains(err.Error(), "canary") {
 						t.Errorf("%s by %s: %v", q.Op, who.Chain.Person.Name, err)
@@ -64,7 +66,7 @@ func TestSecretsAreNotLedAway(t *testing.T) {
 			if _, err := n.execute(mallory, batch(textArgument(d.where, d.there), textArgument(d.secret, "X-Word: mine"))); err != nil {
 				t.Errorf("with the secret given anew: %v", err)
 			}
-			n.must(Request{Op: OpSet, Path: path, Name: d.where, Value: model.String(d.here)})
+			n.must(router.Request{Op: controller.OpSet, Path: path, Name: d.where, Value: model.String(d.here)})
 			if _, err := n.execute(mallory, setRequest(path.String(), d.secret, model.Value{})); err != nil {
 				t.Fatal(err)
 			}
@@ -90,7 +92,7 @@ func TestParentTellsOfNothingHidden(t *testing.T) {
 	for _, path := range []string{"/devices/hall/gate", "/users/eve"} {
 		before := ask(path)
 		if path == "/devices/hall/gate" {
-			n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+			n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 			n.simulator(path)
 		}
 		if after := ask(path); after != before || after == "done" {

@@ -10,6 +10,10 @@ import (
 	"banyan/doctor"
 	"banyan/model"
 	"banyan/pki"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
+	"banyan/server/internal/system"
 	"banyan/store"
 )
 
@@ -39,7 +43,7 @@ func worst(t *testing.T, found []doctor.Finding, check string) doctor.Finding {
 // TestDoctor: a node that is well says so for everything that a test can answer for, and what is made wrong is told with what to do.
 func TestDoctor(t *testing.T) {
 	n := startNode(t)
-	found := n.system.examine(t.Context(), n.admin())
+	found := n.system.Examine(t.Context(), n.admin())
 	for _, check := range []string{"files", "versions", "database", "root", "API certificate", "API names", "port of API", "port of links", "links", "devices"} {
 		if f := worst(t, found, check); f.State != doctor.OK {
 			t.Errorf("%s: %s, %s", check, f.State, f.Detail)
@@ -48,12 +52,12 @@ func TestDoctor(t *testing.T) {
 	if err := os.Chmod(filepath.Join(n.dir, pki.SecretFile), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	n.must(setRequest("/system", settingHosts, model.String("elsewhere.example")))
+	n.must(setRequest("/system", controller.SettingHosts, model.String("elsewhere.example")))
 	n.simulator("/devices/sim")
 	n.must(setRequest("/devices/sim", "fail_ratio", model.Float64(1)))
-	_, _ = n.execute(n.admin(), Request{Op: OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"})
-	n.must(Request{Op: OpCall, Path: linksPath, Name: functionInvite, Arguments: []model.Argument{textArgument("name", "north"), textArgument("role", roleProvider)}})
-	found = n.system.examine(t.Context(), n.admin())
+	_, _ = n.execute(n.admin(), router.Request{Op: controller.OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"})
+	n.must(router.Request{Op: controller.OpCall, Path: controller.LinksPath, Name: links.FunctionInvite, Arguments: []model.Argument{textArgument("name", "north"), textArgument("role", links.RoleProvider)}})
+	found = n.system.Examine(t.Context(), n.admin())
 	for check, says := range map[string]string{"files": "secret.key", "API names": "not for elsewhere.example", "devices": "/devices/sim"} {
 		if f := worst(t, found, check); f.State != doctor.Warning && f.State != doctor.Failed || f.Remedy == "" || !strings.Contains(f.Detail, says) {
 			t.Errorf("%s: %+v", check, f)
@@ -62,7 +66,7 @@ func TestDoctor(t *testing.T) {
 	if f := worst(t, found, "links"); f.State != doctor.OK { // nobody has joined yet, which is no fault
 		t.Errorf("links: %+v", f)
 	}
-	results := argumentsOf(n.must(Request{Op: OpCall, Path: systemPath, Name: functionDoctor}).Results)
+	results := controller.ArgumentsOf(n.must(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: system.FunctionDoctor}).Results)
 	if results["state"].Text() != string(doctor.Failed) || len(results["checks"].Table().Rows) < 10 {
 		t.Errorf("called: %v", results)
 	}
@@ -73,9 +77,9 @@ func TestDoctorNamesNothingHidden(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/canary", model.Argument{Name: devices.SettingEnabled, Value: model.Bool(true)})
 	n.must(setRequest("/devices/canary", "fail_ratio", model.Float64(1)))
-	_, _ = n.execute(n.admin(), Request{Op: OpCall, Path: model.MustPath("/devices/canary"), Name: "poll_now"})
+	_, _ = n.execute(n.admin(), router.Request{Op: controller.OpCall, Path: model.MustPath("/devices/canary"), Name: "poll_now"})
 	keeper := n.user("keeper", rule("/system/**", model.RightAdminister))
-	for _, f := range n.system.examine(t.Context(), keeper) {
+	for _, f := range n.system.Examine(t.Context(), keeper) {
 		if strings.Contains(f.Detail+f.Remedy, "canary") {
 			t.Errorf("%+v", f)
 		}
@@ -91,14 +95,14 @@ func TestExamine(t *testing.T) {
 	file := n.cfg.File
 	file.Listeners.API, file.Listeners.Links = n.APIAddress(), n.LinksAddress()
 	for _, check := range []string{"port of API", "database", "files", "root"} {
-		if f := worst(t, Examine(t.Context(), file), check); f.State != doctor.OK {
+		if f := worst(t, system.Examine(t.Context(), file), check); f.State != doctor.OK {
 			t.Errorf("while it runs: %+v", f)
 		}
 	}
 	if err := n.stop(); err != nil {
 		t.Fatal(err)
 	}
-	found := Examine(t.Context(), file)
+	found := system.Examine(t.Context(), file)
 	if f := worst(t, found, "port of API"); f.State != doctor.OK || !strings.Contains(f.Detail, "is free") {
 		t.Errorf("%+v", f)
 	}
@@ -116,13 +120,13 @@ func TestExamine(t *testing.T) {
 	if err := os.WriteFile(database, raw, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if f := worst(t, Examine(t.Context(), file), "database"); f.State != doctor.Failed || !strings.Contains(f.Remedy, "backup") {
+	if f := worst(t, system.Examine(t.Context(), file), "database"); f.State != doctor.Failed || !strings.Contains(f.Remedy, "backup") {
 		t.Errorf("%+v", f)
 	}
 	if err := os.Remove(filepath.Join(n.dir, pki.RootFile)); err != nil {
 		t.Fatal(err)
 	}
-	if f := worst(t, Examine(t.Context(), file), "root"); f.State != doctor.Failed {
+	if f := worst(t, system.Examine(t.Context(), file), "root"); f.State != doctor.Failed {
 		t.Errorf("%+v", f)
 	}
 }
@@ -130,7 +134,7 @@ func TestExamine(t *testing.T) {
 // TestDoctorNamesDamagedEvents: a node starts though an old file of its events is damaged, and says which one.
 func TestDoctorNamesDamagedEvents(t *testing.T) {
 	n := startNode(t)
-	kept := n.logs.all[model.LogEvent].kept
+	kept := n.logs.All[model.LogEvent].Kept
 	happened := model.Event{Context: n.store.NewID(), Name: "message", Severity: model.SeverityInfo, Message: "x"}
 	if _, err := kept.Write([]*store.Recording{{Arrived: model.TimeOf(n.cfg.Now()), Events: []model.Event{happened}}}); err != nil {
 		t.Fatal(err)
@@ -145,7 +149,7 @@ func TestDoctorNamesDamagedEvents(t *testing.T) {
 		t.Fatal(err)
 	}
 	n = runNode(t, n.dir, n.password)
-	if f := worst(t, n.system.examine(t.Context(), n.admin()), "events"); f.State != doctor.Failed || f.Remedy == "" || !strings.Contains(f.Detail, "events/00000001.db") {
+	if f := worst(t, n.system.Examine(t.Context(), n.admin()), "events"); f.State != doctor.Failed || f.Remedy == "" || !strings.Contains(f.Detail, "events/00000001.db") {
 		t.Errorf("%+v", f)
 	}
 }

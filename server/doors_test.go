@@ -30,6 +30,8 @@ import (
 	"banyan/pki"
 	"banyan/proto"
 	"banyan/proto/linkv1"
+	"banyan/server/internal/config"
+	"banyan/server/internal/links"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -249,7 +251,7 @@ func TestDoorMatrix(t *testing.T) {
 	f := forgerOf(t, berlin)
 	rows := badCertificates(t, f)
 	columns := map[string]func(t *testing.T, protocol string, row badCard){
-		DoorLinks: func(t *testing.T, protocol string, row badCard) {
+		config.DoorLinks: func(t *testing.T, protocol string, row badCard) {
 			before := len(hq.log.String())
 			conn, verdict := knockWith(t, hq.LinksAddress(), protocol, row)
 			if protocol == pki.ProtocolJoin && row.join == verdict {
@@ -263,7 +265,7 @@ func TestDoorMatrix(t *testing.T) {
 			}
 			waitUntil(t, "the log names "+row.want, func() bool { return strings.Contains(hq.log.String()[before:], "refusal="+row.want+" ") })
 		},
-		DoorAPI: func(t *testing.T, protocol string, row badCard) {
+		config.DoorAPI: func(t *testing.T, protocol string, row badCard) {
 			asked := false
 			config := &tls.Config{InsecureSkipVerify: true, NextProtos: []string{protocol}, GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 				asked = true
@@ -281,7 +283,7 @@ func TestDoorMatrix(t *testing.T) {
 			}
 		},
 	}
-	for _, door := range Doors {
+	for _, door := range config.Doors {
 		column := columns[door.Name]
 		if column == nil {
 			t.Errorf("the door %s has no column: say what it answers to each certificate", door.Name)
@@ -293,8 +295,8 @@ func TestDoorMatrix(t *testing.T) {
 			}
 		}
 	}
-	if len(columns) != len(Doors) {
-		t.Errorf("%d columns for %d doors", len(columns), len(Doors))
+	if len(columns) != len(config.Doors) {
+		t.Errorf("%d columns for %d doors", len(columns), len(config.Doors))
 	}
 	// A good one is taken for what was agreed, and for nothing else; and after a revocation for nothing.
 	good := badCard{name: "good", certificate: f.leaf(nil, nil)}
@@ -303,7 +305,7 @@ func TestDoorMatrix(t *testing.T) {
 			t.Errorf("a good certificate with %s: %s, want %s", protocol, verdict, want)
 		}
 	}
-	hq.call("/links/berlin", functionRevoke)
+	hq.call("/links/berlin", links.FunctionRevoke)
 	for _, protocol := range []string{pki.ProtocolProvider, pki.ProtocolConsumer} {
 		if _, verdict := knockWith(t, hq.LinksAddress(), protocol, good); verdict == "ok" || verdict == "none" {
 			t.Errorf("a revoked node with %s: %s", protocol, verdict)
@@ -366,7 +368,7 @@ func TestLinkMethodsByProtocol(t *testing.T) {
 		_ = client.Close()
 	}
 	// What dials as a provider serves, and the node does not: it asks for nothing that it would answer itself.
-	if slices.Contains(Doors[0].Protocols, pki.ProtocolProvider) {
+	if slices.Contains(config.Doors[0].Protocols, pki.ProtocolProvider) {
 		t.Error("the API takes links")
 	}
 }

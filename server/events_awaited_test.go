@@ -8,6 +8,9 @@ import (
 
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/eventlog"
 	"banyan/store"
 )
 
@@ -17,11 +20,11 @@ func TestReadersWaitForContexts(t *testing.T) {
 	berlin.device("/devices/pump")
 	pump, _ := berlin.tree.Lookup(model.MustPath("/devices/pump"))
 	hq.makeRule("pumps", map[string]any{"when": `name == "fail" && path.below("/sites/berlin")`, "message": "a pump has failed"})
-	ctx, cancel := context.WithCancel(withCaller(t.Context(), Caller{Principal: administrator}))
+	ctx, cancel := context.WithCancel(auth.WithCaller(t.Context(), auth.Caller{Principal: administrator}))
 	told := make(chan *apiv1.TailResponse, 9)
 	var tailing sync.WaitGroup
 	tailing.Go(func() {
-		_ = hq.api.tail(ctx, &apiv1.TailRequest{Filter: &apiv1.EventFilter{Name: "fail"}}, func(m *apiv1.TailResponse) error {
+		_ = hq.api.TailTo(ctx, &apiv1.TailRequest{Filter: &apiv1.EventFilter{Name: "fail"}}, func(m *apiv1.TailResponse) error {
 			told <- m
 			return nil
 		})
@@ -33,11 +36,11 @@ func TestReadersWaitForContexts(t *testing.T) {
 	e.Position = model.Position{Epoch: model.Epoch{Ordinal: 1, Random: 1}, Number: 1}
 	piece := store.Piece{Events: []model.KeptEvent{e}}
 	piece.EventSource, piece.First, piece.Last = e.Place().EventSource, 1, 1
-	if err := hq.logs.all[model.LogEvent].copy(t.Context(), []store.Piece{piece}); err != nil {
+	if err := hq.logs.All[model.LogEvent].Copy(t.Context(), []store.Piece{piece}); err != nil {
 		t.Fatal(err)
 	}
-	system, _ := hq.tree.Lookup(systemPath)
-	if _, err := hq.logs.all[model.LogEvent].add(t.Context(), system.ID, []model.Event{{Name: "fail", Severity: model.SeverityInfo}}, nil); err != nil {
+	system, _ := hq.tree.Lookup(controller.SystemPath)
+	if _, err := hq.logs.All[model.LogEvent].Add(t.Context(), system.ID, []model.Event{{Name: "fail", Severity: model.SeverityInfo}}, nil); err != nil {
 		t.Fatal(err)
 	}
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
@@ -58,10 +61,10 @@ func TestReadersWaitForContexts(t *testing.T) {
 func TestContextsAreAwaitedOnce(t *testing.T) {
 	n := makeNode(t, "hq")
 	now := time.Now()
-	a := newAwaited(n.env())
-	a.now = func() time.Time { return now }
+	a := eventlog.NewAwaited(n.env())
+	a.Now = func() time.Time { return now }
 	probe := model.NodeID{7}
-	system, _ := n.tree.Lookup(systemPath)
+	system, _ := n.tree.Lookup(controller.SystemPath)
 	for _, c := range []struct {
 		what    string
 		event   model.Event
@@ -73,12 +76,12 @@ func TestContextsAreAwaitedOnce(t *testing.T) {
 		{"of none", model.Event{}, probe, 0, false},
 		{"of a context of this node that is gone", model.Event{Context: model.ContextID{Node: n.ID(), Number: 999}}, n.ID(), 0, false},
 		{"just now", model.Event{Context: model.ContextID{Node: probe, Number: 1}}, probe, -time.Second, true},
-		{"long ago", model.Event{Context: model.ContextID{Node: probe, Number: 1}}, probe, -2 * contextWithin, false},
+		{"long ago", model.Event{Context: model.ContextID{Node: probe, Number: 1}}, probe, -2 * eventlog.ContextWithin, false},
 		{"again", model.Event{Context: model.ContextID{Node: probe, Number: 1}}, probe, -time.Second, false},
 		{"before the clock went back", model.Event{Context: model.ContextID{Node: probe, Number: 2}}, probe, time.Hour, false},
 	} {
 		e := &model.KeptEvent{Event: c.event, Origin: c.origin, Key: model.EventKeyAt(model.TimeOf(now.Add(c.arrived)))}
-		if a.holds(e) != c.holds {
+		if a.Holds(e) != c.holds {
 			t.Errorf("an event %s is waited for: %v", c.what, !c.holds)
 		}
 	}

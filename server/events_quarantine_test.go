@@ -7,6 +7,9 @@ import (
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/proto/modelv1"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/eventlog"
+	"banyan/server/internal/router"
 	"banyan/store"
 
 	pb "google.golang.org/protobuf/proto"
@@ -39,25 +42,25 @@ func poisoned(t *testing.T) ([]model.KeptEvent, model.CountedRange) {
 func TestQuarantine(t *testing.T) {
 	n := startNode(t)
 	events, of := poisoned(t)
-	if err := n.logs.all[model.LogEvent].copy(t.Context(), []store.Piece{{CountedRange: of, Events: events}}); err != nil {
+	if err := n.logs.All[model.LogEvent].Copy(t.Context(), []store.Piece{{CountedRange: of, Events: events}}); err != nil {
 		t.Fatal(err)
 	}
 	list := func() *model.Table {
-		return n.must(Request{Op: OpCall, Path: eventsPath, Name: functionQuarantine}).Results[0].Value.Table()
+		return n.must(router.Request{Op: controller.OpCall, Path: controller.EventsPath, Name: eventlog.FunctionQuarantine}).Results[0].Value.Table()
 	}
 	rows := list().Rows
 	if len(rows) != 1 || rows[0][4].Int64() == 0 {
 		t.Fatalf("%v", rows)
 	}
 	key := []model.Argument{{Name: "key", Value: rows[0][0]}}
-	if _, err := n.execute(n.admin(), Request{Op: OpCall, Path: eventsPath, Name: functionRetry, Arguments: key, ID: [16]byte{1}}); model.KindOf(err) != model.KindInvalid {
+	if _, err := n.execute(n.admin(), router.Request{Op: controller.OpCall, Path: controller.EventsPath, Name: eventlog.FunctionRetry, Arguments: key, ID: [16]byte{1}}); model.KindOf(err) != model.KindInvalid {
 		t.Errorf("it was read: %v", err)
 	}
-	n.must(Request{Op: OpCall, Path: eventsPath, Name: functionDrop, Arguments: key, ID: [16]byte{2}})
+	n.must(router.Request{Op: controller.OpCall, Path: controller.EventsPath, Name: eventlog.FunctionDrop, Arguments: key, ID: [16]byte{2}})
 	if rows := list().Rows; len(rows) != 0 {
 		t.Errorf("it is still there: %v", rows)
 	}
-	if _, err := n.execute(n.admin(), Request{Op: OpCall, Path: eventsPath, Name: functionDrop, Arguments: key, ID: [16]byte{3}}); model.KindOf(err) != model.KindNotFound {
+	if _, err := n.execute(n.admin(), router.Request{Op: controller.OpCall, Path: controller.EventsPath, Name: eventlog.FunctionDrop, Arguments: key, ID: [16]byte{3}}); model.KindOf(err) != model.KindNotFound {
 		t.Errorf("it was dropped twice: %v", err)
 	}
 }
@@ -67,7 +70,7 @@ func TestQuarantinedEventIsReadLater(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
 	hq.waits("/sites/berlin/system:name", is("berlin good"))
-	here, _ := hq.tree.Lookup(systemPath)
+	here, _ := hq.tree.Lookup(controller.SystemPath)
 	mounted, _ := hq.tree.Lookup(model.MustPath("/sites/berlin/system"))
 	gone := model.ContextID{Node: model.NodeID{7}, Number: 3}
 	for i, c := range []struct {
@@ -97,24 +100,24 @@ func (n *linkedNode) readLater(number int, from model.NodeID, of model.ContextID
 	message.Words = append(message.Words, "message", "at") // as if this version knew better
 	one := message.GetPieces()[0].GetEvents()[0]
 	one.Name = uint32(len(message.GetWords()) - 1)
-	one.Fields = append(one.Fields, &linkv1.CopiedField{Name: one.GetName() + 1, Value: proto.FromValue(model.Ref(model.Address{Path: systemPath}))})
+	one.Fields = append(one.Fields, &linkv1.CopiedField{Name: one.GetName() + 1, Value: proto.FromValue(model.Ref(model.Address{Path: controller.SystemPath}))})
 	message.Contexts = []*modelv1.ContextId{proto.FromContextID(of)}
 	events[1].Raw, _ = pb.Marshal(message)
 	events[1].Fields[0].Value = model.Int64(int64(len(events[1].Raw)))
 	r.Origin, r.Epoch.Ordinal = from, uint64(number+1)
-	if err := n.logs.all[model.LogEvent].copy(n.t.Context(), []store.Piece{{CountedRange: r, Events: events}}); err != nil {
+	if err := n.logs.All[model.LogEvent].Copy(n.t.Context(), []store.Piece{{CountedRange: r, Events: events}}); err != nil {
 		n.t.Fatal(err)
 	}
-	log := n.logs.all[model.LogEvent]
-	waits, err := log.inQuarantine(n.t.Context())
+	log := n.logs.All[model.LogEvent]
+	waits, err := log.InQuarantine(n.t.Context())
 	if err != nil || len(waits) != 1 {
 		n.t.Fatal(waits, err)
 	}
-	c, _ := n.tree.Lookup(log.path())
-	if _, err := log.retry(n.t.Context(), c.ID, waits[0].Key, administrator); err != nil {
+	c, _ := n.tree.Lookup(log.Path())
+	if _, err := log.Retry(n.t.Context(), c.ID, waits[0].Key, administrator); err != nil {
 		n.t.Fatal(err)
 	}
-	page, err := log.kept.Read(n.t.Context(), store.EventQuery{Newest: true, Limit: 1, Wanted: func(k *model.KeptEvent) bool { return k.Message == "the one" }})
+	page, err := log.Kept.Read(n.t.Context(), store.EventQuery{Newest: true, Limit: 1, Wanted: func(k *model.KeptEvent) bool { return k.Message == "the one" }})
 	if err != nil || len(page.Events) != 1 {
 		n.t.Fatal(page, err)
 	}

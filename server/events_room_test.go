@@ -10,6 +10,9 @@ import (
 
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/eventlog"
+	"banyan/server/internal/router"
 
 	"connectrpc.com/connect"
 )
@@ -48,7 +51,7 @@ func TestEventsLeaveRoomForAlerts(t *testing.T) {
 	}
 
 	filler := filepath.Join(disk, "filler")
-	free, _, reserve := diskRoom(disk)
+	free, _, reserve := eventlog.DiskRoom(disk)
 	if err := os.WriteFile(filler, make([]byte, free-reserve*3/4), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +64,7 @@ func TestEventsLeaveRoomForAlerts(t *testing.T) {
 		if err := add("alert", "it burns"); err != nil {
 			t.Fatalf("an alert: %v", err)
 		}
-		n.must(Request{Op: OpSet, Path: eventsPath, Name: settingKeepFor, Value: model.Duration(time.Duration(i+1) * time.Hour)})
+		n.must(router.Request{Op: controller.OpSet, Path: controller.EventsPath, Name: eventlog.SettingKeepFor, Value: model.Duration(time.Duration(i+1) * time.Hour)})
 	}
 
 	if err := os.Remove(filler); err != nil {

@@ -14,6 +14,10 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/config"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/eventlog"
+	"banyan/server/internal/router"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/structpb"
@@ -34,7 +38,9 @@ func (r *running) readEvents(token string, q *apiv1.ReadRequest) []*apiv1.Event 
 		}
 		all = append(all, page.GetEvents()...)
 		if q.After = page.GetCursor(); q.GetAfter() == "" {
-			return slices.DeleteFunc(all, func(e *apiv1.Event) bool { return e.GetName() == eventState || e.GetName() == eventAct })
+			return slices.DeleteFunc(all, func(e *apiv1.Event) bool {
+				return e.GetName() == eventlog.EventState || e.GetName() == eventlog.EventAct
+			})
 		}
 	}
 }
@@ -93,7 +99,7 @@ func TestEventsAreForWhoSeesTheirContext(t *testing.T) {
 			t.Errorf("appending to %s: %v", path, err)
 		}
 	}
-	n.must(Request{Op: OpRemove, Path: model.MustPath("/devices/shown")})
+	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/devices/shown")})
 	if seen := n.readEvents(alice, &apiv1.ReadRequest{}); len(seen) != 0 {
 		t.Errorf("of a context that is gone alice sees %s", messagesOf(seen))
 	}
@@ -178,14 +184,14 @@ func (m *meter) Poll(ctx context.Context, to devices.Publisher) error {
 // TestDevicesGoOnAtTheirMark: a device records each line once, whoever stops in between.
 func TestDevicesGoOnAtTheirMark(t *testing.T) {
 	driver := &meterReader{lines: []string{"a", "b", "c", "d", "e", "f"}}
-	with := func(c *Config) { c.Drivers = []devices.Driver{simulator.Driver{}, driver} }
+	with := func(c *config.Config) { c.Drivers = []devices.Driver{simulator.Driver{}, driver} }
 	dir := filepath.Join(t.TempDir(), "node")
 	made, err := Init(t.Context(), dir, "berlin", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	n := runNodeWith(t, dir, made.Password, with)
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/meter"), Kind: "meter", Arguments: []model.Argument{{Name: "poll_interval", Value: model.Duration(time.Hour)}}})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/meter"), Kind: "meter", Arguments: []model.Argument{{Name: "poll_interval", Value: model.Duration(time.Hour)}}})
 	for life := range 3 {
 		if life > 0 {
 			if err := n.stop(); err != nil {
@@ -194,10 +200,10 @@ func TestDevicesGoOnAtTheirMark(t *testing.T) {
 			n = runNodeWith(t, dir, made.Password, with)
 		}
 		for range 2 {
-			n.must(Request{Op: OpCall, Path: model.MustPath("/devices/meter"), Name: "poll_now"})
+			n.must(router.Request{Op: controller.OpCall, Path: model.MustPath("/devices/meter"), Name: "poll_now"})
 		}
 	}
-	n.must(Request{Op: OpCall, Path: model.MustPath("/devices/meter"), Name: "poll_now"})
+	n.must(router.Request{Op: controller.OpCall, Path: model.MustPath("/devices/meter"), Name: "poll_now"})
 	if found := n.readEvents(n.token, &apiv1.ReadRequest{Filter: &apiv1.EventFilter{Path: "/devices/meter"}}); messagesOf(found) != "a b c d e f" {
 		t.Errorf("recorded: %s", messagesOf(found))
 	}
@@ -215,7 +221,7 @@ func TestTheNodeTellsWhatItSees(t *testing.T) {
 		t.Fatal("alice may configure")
 	}
 	n.simulator("/devices/secret")
-	n.must(Request{Op: OpRemove, Path: model.MustPath("/devices/secret")})
+	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/devices/secret")})
 	n.must(setRequest("/devices/sim", "enabled", model.Bool(false)))
 	wanted := map[string]string{
 		"berlin started": "/system", "sim is disabled": "/devices/sim", "alice: login: done": "", "alice: set /devices/sim:step: refused": "/devices/sim",
@@ -246,7 +252,7 @@ func TestTheNodeTellsWhatItSees(t *testing.T) {
 		t.Errorf("who may see the node does not hear that it started: %v, %v", page, err)
 	}
 	for _, e := range page.GetEvents() {
-		if e.GetName() == eventAct {
+		if e.GetName() == eventlog.EventAct {
 			t.Errorf("who may only see the node hears %q", e.GetMessage())
 		}
 	}

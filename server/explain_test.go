@@ -9,6 +9,10 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/proto/linkv1"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
 
 	"connectrpc.com/connect"
 )
@@ -17,14 +21,14 @@ import (
 func TestExplainRight(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/sim")
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/roles/operators"), Kind: KindRole, Arguments: []model.Argument{
-		{Name: settingRules, Value: RulesValue([]access.Rule{rule("/devices/**", model.RightOperate)})},
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/roles/operators"), Kind: controller.KindRole, Arguments: []model.Argument{
+		{Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule("/devices/**", model.RightOperate)})},
 	}})
 	n.user("alice", rule("/devices/gate/**", model.RightNone), rule("/system", model.RightView))
-	n.must(setRequest("/users/alice", settingRoles, model.String("operators")))
+	n.must(setRequest("/users/alice", auth.SettingRoles, model.String("operators")))
 	explain := func(user, address, right string) (bool, string) {
 		t.Helper()
-		done := n.must(Request{Op: OpCall, Path: systemPath, Name: functionExplainRight, Arguments: []model.Argument{
+		done := n.must(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: router.FunctionExplainRight, Arguments: []model.Argument{
 			textArgument("user", user), textArgument("address", address), textArgument("right", right),
 		}})
 		return done.Results[0].Value.Bool(), done.Results[1].Value.Text()
@@ -57,7 +61,7 @@ func TestExplainRight(t *testing.T) {
 		}
 	}
 	for _, bad := range [][3]string{{"nobody", "/", ""}, {"alice@hq", "/", ""}, {"alice", "x", ""}, {"alice", "/", "everything"}, {"alice", "/", "none"}} {
-		_, err := n.execute(n.admin(), Request{Op: OpCall, Path: systemPath, Name: functionExplainRight, Arguments: []model.Argument{
+		_, err := n.execute(n.admin(), router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: router.FunctionExplainRight, Arguments: []model.Argument{
 			textArgument("user", bad[0]), textArgument("address", bad[1]), textArgument("right", bad[2]),
 		}})
 		if model.KindOf(err) != model.KindInvalid {
@@ -71,7 +75,7 @@ func TestExplainSaysWhatIsDone(t *testing.T) {
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
 	linkUp(north, hq, "north", "/regions/north", "operate")
 	linkUp(berlin, north, "berlin", "/sites/berlin", "configure")
-	if _, err := berlin.execute(Request{Op: OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator"}); err != nil {
+	if _, err := berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator"}); err != nil {
 		t.Fatal(err)
 	}
 	const device = "/regions/north/sites/berlin/devices/sim"
@@ -80,7 +84,7 @@ func TestExplainSaysWhatIsDone(t *testing.T) {
 	hq.waits("/regions/north/exports/hq:right", is("operate good"))
 	explain := func(name string) (string, *model.Table) {
 		t.Helper()
-		results := hq.call("/system", functionExplainRight, textArgument("user", AdminName), textArgument("address", device+":"+name))
+		results := hq.call("/system", router.FunctionExplainRight, textArgument("user", AdminName), textArgument("address", device+":"+name))
 		return results["text"].Text(), results["hops"].Table()
 	}
 	text, hops := explain("step")
@@ -97,13 +101,13 @@ func TestExplainSaysWhatIsDone(t *testing.T) {
 	if _, err := hq.execute(setRequest(device, "setpoint", model.Float64(2))); err != nil {
 		t.Error(err)
 	}
-	results := berlin.call("/system", functionExplainRight, textArgument("user", "admin@north"), textArgument("address", "/devices/sim:step"))
+	results := berlin.call("/system", router.FunctionExplainRight, textArgument("user", "admin@north"), textArgument("address", "/devices/sim:step"))
 	if !results["allowed"].Bool() || !strings.Contains(results["text"].Text(), "export north: north has configure") {
 		t.Errorf("%v", results)
 	}
 	// A rule of the owner for a name of two links away, of which nobody above is shown anything.
-	if _, err := berlin.execute(Request{Op: OpCreate, Path: model.MustPath("/users/hqadmin"), Kind: KindForeign, Arguments: []model.Argument{
-		{Name: settingPerson, Value: model.String(AdminName + "@hq")}, {Name: settingRules, Value: RulesValue([]access.Rule{rule("/devices/**", model.RightView)})},
+	if _, err := berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/hqadmin"), Kind: controller.KindForeign, Arguments: []model.Argument{
+		{Name: auth.SettingPerson, Value: model.String(AdminName + "@hq")}, {Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule("/devices/**", model.RightView)})},
 	}}); err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +124,7 @@ func TestExplainSaysWhatIsDone(t *testing.T) {
 	}
 	hidden := func(path string) string {
 		t.Helper()
-		answer, err := berlin.peers.explainTo(t.Context(), "north", &linkv1.ExplainRequest{Principal: &linkv1.Principal{Person: "x", Node: "hq"}, Path: path})
+		answer, err := berlin.peers.ExplainTo(t.Context(), "north", &linkv1.ExplainRequest{Principal: &linkv1.Principal{Person: "x", Node: "hq"}, Path: path})
 		if err != nil || len(answer.GetHops()) != 1 {
 			t.Fatal(answer, err)
 		}
@@ -142,18 +146,18 @@ func TestExplainRightProblems(t *testing.T) {
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "operate")
 	create := func(n *linkedNode, path, kind string, arguments ...model.Argument) {
 		t.Helper()
-		if _, err := n.execute(Request{Op: OpCreate, Path: model.MustPath(path), Kind: kind, Arguments: arguments}); err != nil {
+		if _, err := n.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath(path), Kind: kind, Arguments: arguments}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	create(berlin, "/devices/sim", "simulator")
-	create(berlin, "/devices/secret", KindFolder)
+	create(berlin, "/devices/secret", controller.KindFolder)
 	password := textArgument("password", "correct horse")
-	create(hq, "/users/alice", KindUser, password, model.Argument{Name: settingRules, Value: RulesValue([]access.Rule{rule("/sites/**", model.RightAdminister)})})
-	create(hq, "/users/bob", KindUser, password, model.Argument{Name: settingRules, Value: RulesValue([]access.Rule{rule("/sites/**", model.RightView)})})
-	create(hq, "/users/carol", KindUser, password)
-	create(berlin, "/users/alice-at-hq", KindForeign, textArgument(settingPerson, "alice@hq"),
-		model.Argument{Name: settingRules, Value: RulesValue([]access.Rule{rule("/devices/**", model.RightView), rule("/**", model.RightAdminister)})})
+	create(hq, "/users/alice", controller.KindUser, password, model.Argument{Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule("/sites/**", model.RightAdminister)})})
+	create(hq, "/users/bob", controller.KindUser, password, model.Argument{Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule("/sites/**", model.RightView)})})
+	create(hq, "/users/carol", controller.KindUser, password)
+	create(berlin, "/users/alice-at-hq", controller.KindForeign, textArgument(auth.SettingPerson, "alice@hq"),
+		model.Argument{Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule("/devices/**", model.RightView), rule("/**", model.RightAdminister)})})
 	const device = "/sites/berlin/devices/sim"
 	hq.waits(device+":poll_interval", is("10s good"))
 	for _, c := range []struct {
@@ -166,18 +170,18 @@ func TestExplainRightProblems(t *testing.T) {
 		{"no such entry", "alice", device + ":setpiont", "", "nothing of that name is there", "banyan get " + device},
 		{"a function that is local", "alice", "/sites/berlin/links:invite", "", "denied by berlin: ", "log in at berlin and do it there"},
 	} {
-		results := hq.call("/system", functionExplainRight, textArgument("user", c.user), textArgument("address", c.address), textArgument("right", c.right))
+		results := hq.call("/system", router.FunctionExplainRight, textArgument("user", c.user), textArgument("address", c.address), textArgument("right", c.right))
 		if results["allowed"].Bool() || !strings.Contains(results["text"].Text(), c.says) || !strings.Contains(results["remedy"].Text(), c.remedy) {
 			t.Errorf("%s: %s: %s", c.name, results["text"].Text(), results["remedy"].Text())
 		}
 	}
 	// What the export hides is told by the node that hides it: its administrator asks as the one from elsewhere.
-	berlin.set("/exports/hq", settingPaths, model.String("/devices/sim"))
-	results := berlin.call("/system", functionExplainRight, textArgument("user", "alice@hq"), textArgument("address", "/devices/secret"))
+	berlin.set("/exports/hq", links.SettingPaths, model.String("/devices/sim"))
+	results := berlin.call("/system", router.FunctionExplainRight, textArgument("user", "alice@hq"), textArgument("address", "/devices/secret"))
 	if results["allowed"].Bool() || !strings.Contains(results["text"].Text(), "no export selects it") || !strings.Contains(results["remedy"].Text(), "have it shown at berlin") {
 		t.Errorf("hidden: %s: %s", results["text"].Text(), results["remedy"].Text())
 	}
-	if results := hq.call("/system", functionExplainRight, textArgument("user", AdminName), textArgument("address", device)); !results["allowed"].Bool() || results["remedy"].Text() != "" {
+	if results := hq.call("/system", router.FunctionExplainRight, textArgument("user", AdminName), textArgument("address", device)); !results["allowed"].Bool() || results["remedy"].Text() != "" {
 		t.Errorf("allowed: %v", results)
 	}
 }

@@ -18,6 +18,8 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/rest"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 
 	"connectrpc.com/connect"
 )
@@ -175,12 +177,12 @@ func TestEveryAnswerHidesAlike(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/open")
 	waitUntil(t, "what is open was read, and says the same from then on", func() bool {
-		return n.system.variable(model.MustPath("/devices/open"), "state").Text() == "ok" && !n.system.variable(devicesPath, "polls").IsNone()
+		return n.system.Variable(model.MustPath("/devices/open"), "state").Text() == "ok" && !n.system.Variable(controller.DevicesPath, "polls").IsNone()
 	})
 	n.user("eve", rule("/devices/hall/**", model.RightNone), rule("/devices/**", model.RightConfigure))
 	token := n.login("eve", "correct horse")
 	absent := n.hiddenAnswers(token, true)
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	n.simulator("/devices/hall/sim")
 	if status, raw := n.post("/banyan.api.v1.TreeService/Call", n.token, `{"path":"/devices/hall/sim","function":"poll_now","until":"1m","id":"0b000000000000000000000000000001"}`); status != http.StatusOK {
 		t.Fatalf("%d %s", status, raw)
@@ -219,7 +221,7 @@ func TestExplainingForOthersHidesAlike(t *testing.T) {
 		return all
 	}
 	absent := ask()
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	n.simulator("/devices/hall/sim")
 	if there := ask(); there != absent {
 		t.Errorf("absent: %s\nhidden: %s", absent, there)

@@ -15,6 +15,9 @@ import (
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/proto/modelv1"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
 
 	"google.golang.org/grpc/status"
 	pb "google.golang.org/protobuf/proto"
@@ -31,7 +34,7 @@ var hiddenOperations = map[string]func(q *linkv1.ExecuteRequest, name string){
 	},
 	"create": func(q *linkv1.ExecuteRequest, _ string) { // where something hidden stands a creation is refused, and tells it: so below it only
 		q.Path += "/x"
-		q.Operation = &linkv1.ExecuteRequest_Create{Create: &linkv1.CreateOperation{Kind: KindFolder}}
+		q.Operation = &linkv1.ExecuteRequest_Create{Create: &linkv1.CreateOperation{Kind: controller.KindFolder}}
 	},
 	"remove": func(q *linkv1.ExecuteRequest, _ string) {
 		q.Operation = &linkv1.ExecuteRequest_Remove{Remove: &linkv1.RemoveOperation{Below: true}}
@@ -65,8 +68,8 @@ func startHidden(t *testing.T) *hiddenLink {
 	h.simulator("/devices/open")
 	h.simulator("/devices/halla")
 	h.berlin.call("/links", "invite", textArgument("name", "canary"), textArgument("role", "provider"))
-	for name, value := range map[string]string{settingPaths: "/devices/open,/system/**", settingHide: "simulator:step,simulator:poll_now,simulator:setpoint"} {
-		h.berlin.must(Request{Op: OpSet, Path: model.MustPath("/exports/hq"), Name: name, Value: model.String(value)})
+	for name, value := range map[string]string{links.SettingPaths: "/devices/open,/system/**", links.SettingHide: "simulator:step,simulator:poll_now,simulator:setpoint"} {
+		h.berlin.must(router.Request{Op: controller.OpSet, Path: model.MustPath("/exports/hq"), Name: name, Value: model.String(value)})
 	}
 	h.hq.waits("/berlin/devices/open:poll_interval", is("1h0m0s good"))
 	h.hq.waits("/berlin/devices/open:step", is("absent"))
@@ -75,7 +78,7 @@ func startHidden(t *testing.T) *hiddenLink {
 
 func (h *hiddenLink) simulator(path string) {
 	h.Helper()
-	h.berlin.must(Request{Op: OpCreate, Path: model.MustPath(path), Kind: "simulator", Arguments: []model.Argument{{Name: "poll_interval", Value: model.Duration(time.Hour)}}})
+	h.berlin.must(router.Request{Op: controller.OpCreate, Path: model.MustPath(path), Kind: "simulator", Arguments: []model.Argument{{Name: "poll_interval", Value: model.Duration(time.Hour)}}})
 }
 
 // request is one over the link, with an ID of its own.
@@ -131,13 +134,13 @@ func (h *hiddenLink) answers(at model.Address, operations []string) map[string]s
 			what, q := fmt.Sprintf("%s, kept %v", operation, kept), h.request(operation, path, at.Name)
 			if kept {
 				q.Until = int64(model.TimeOf(time.Now().Add(time.Minute)))
-				all["look for "+what] = said(links.look(h.Context(), "hq", q))
+				all["look for "+what] = said(links.AnswerLook(h.Context(), "hq", q))
 			}
-			all[what] = said(links.serve(h.Context(), "hq", q))
+			all[what] = said(links.Serve(h.Context(), "hq", q))
 		}
 	}
 	for right := range model.RightAdminister + 1 {
-		answer, err := links.explainTo(h.Context(), "hq", &linkv1.ExplainRequest{
+		answer, err := links.ExplainTo(h.Context(), "hq", &linkv1.ExplainRequest{
 			Principal: &linkv1.Principal{Person: "alice", Node: "hq"}, Path: path, Name: at.Name, Right: modelv1.Right(right),
 		})
 		all[fmt.Sprint("explain ", right)] = said(answer, err)
@@ -145,15 +148,15 @@ func (h *hiddenLink) answers(at model.Address, operations []string) map[string]s
 	sought := &linkv1.SearchRequest{
 		Principal: &linkv1.Principal{Person: "alice", Node: "hq"}, Path: path, Called: path, Where: fmt.Sprintf("path.below(%q) || name == %q", path, at.Name), TimeoutNanoseconds: int64(5 * time.Second),
 	}
-	found, err := links.exportsOfEvents.search(h.Context(), "hq", sought)
+	found, err := links.ExportsOfEvents.Search(h.Context(), "hq", sought)
 	all["search"] = said(found, err)
-	counted, err := links.exportsOfEvents.count(h.Context(), "hq", &linkv1.CountRequest{Search: sought, By: "source"})
+	counted, err := links.ExportsOfEvents.Count(h.Context(), "hq", &linkv1.CountRequest{Search: sought, By: "source"})
 	slices.SortFunc(counted.GetSources(), func(a, b *linkv1.CountedSource) int {
 		return int(a.GetSource().GetEpoch().GetOrdinal()) - int(b.GetSource().GetEpoch().GetOrdinal())
 	})
 	all["count"] = said(counted, err)
 	told := &linkv1.InspectResponse{}
-	links.inspect("hq", told)
+	links.Inspect("hq", told)
 	all["inspect"] = said(told, nil)
 	for what := range all { // what was asked for stands in answers
 		all[what] = strings.NewReplacer(path, "PATH", at.Name, "NAME").Replace(all[what])
@@ -178,7 +181,7 @@ func TestEveryAnswerOverALinkHidesAlike(t *testing.T) {
 	h := startHidden(t)
 	for _, path := range []string{"/devices/open", "/devices/halla"} { // so that there is something to be found
 		c, _ := h.berlin.tree.Lookup(model.MustPath(path))
-		if _, err := h.berlin.logs.all[model.LogEvent].add(t.Context(), c.ID, []model.Event{{Name: "drip", Severity: model.SeverityError}}, nil); err != nil {
+		if _, err := h.berlin.logs.All[model.LogEvent].Add(t.Context(), c.ID, []model.Event{{Name: "drip", Severity: model.SeverityError}}, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -206,11 +209,11 @@ type spent struct{ forwarded, revisions, audited uint64 }
 
 // counting counts what a node hands on.
 type counting struct {
-	Forwarder
+	router.Forwarder
 	count *uint64
 }
 
-func (c counting) Forward(ctx context.Context, who access.Principal, q Request) (Response, error) {
+func (c counting) Forward(ctx context.Context, who access.Principal, q router.Request) (router.Response, error) {
 	*c.count++
 	return c.Forwarder.Forward(ctx, who, q)
 }
@@ -221,7 +224,7 @@ func (c counting) Forward(ctx context.Context, who access.Principal, q Request) 
 func TestHiddenCostsAsMuch(t *testing.T) {
 	h := startHidden(t)
 	var forwarded uint64
-	h.hq.router.forward = counting{h.hq.router.forward, &forwarded}
+	h.hq.router.Forward = counting{h.hq.router.Forward, &forwarded}
 	during := func(do func()) spent {
 		before := spent{forwarded, h.berlin.store.Revision().Number + h.hq.store.Revision().Number, h.berlin.store.AuditHead().Seq + h.hq.store.AuditHead().Seq}
 		do()
@@ -235,11 +238,11 @@ func TestHiddenCostsAsMuch(t *testing.T) {
 		for _, operation := range p.operations {
 			for where, ask := range map[string]func(at model.Address) error{
 				"over the link": func(at model.Address) error {
-					_, err := links.serve(t.Context(), "hq", h.request(operation, at.Path.String(), at.Name))
+					_, err := links.Serve(t.Context(), "hq", h.request(operation, at.Path.String(), at.Name))
 					return err
 				},
 				"at the node above": func(at model.Address) error {
-					q, err := readRequest(h.request(operation, at.Path.String(), at.Name), model.MustPath("/berlin"), func(v model.Value) model.Value { return v })
+					q, err := router.ReadRequest(h.request(operation, at.Path.String(), at.Name), model.MustPath("/berlin"), func(v model.Value) model.Value { return v })
 					if err == nil {
 						_, err = h.hq.execute(q)
 					}
@@ -273,10 +276,10 @@ func TestHiddenTakesAsLong(t *testing.T) {
 	for _, p := range allTwins() {
 		for what, ask := range map[string]func(at model.Address){
 			"over the link": func(at model.Address) {
-				_, _ = links.serve(t.Context(), "hq", h.request(p.operations[0], at.Path.String(), at.Name))
+				_, _ = links.Serve(t.Context(), "hq", h.request(p.operations[0], at.Path.String(), at.Name))
 			},
 			"explained over the link": func(at model.Address) {
-				_, _ = links.explainTo(t.Context(), "hq", &linkv1.ExplainRequest{Principal: &linkv1.Principal{Person: "alice", Node: "hq"}, Path: at.Path.String(), Name: at.Name})
+				_, _ = links.ExplainTo(t.Context(), "hq", &linkv1.ExplainRequest{Principal: &linkv1.Principal{Person: "alice", Node: "hq"}, Path: at.Path.String(), Name: at.Name})
 			},
 			"at the node above": func(at model.Address) {
 				path, _ := model.MustPath("/berlin").Join(at.Path)
@@ -294,7 +297,7 @@ func TestHiddenTakesAsLong(t *testing.T) {
 			}
 		}
 	}
-	ask := func() { _, _ = links.serve(t.Context(), "hq", h.request("set", "/devices/hallb", "step")) }
+	ask := func() { _, _ = links.Serve(t.Context(), "hq", h.request("set", "/devices/hallb", "step")) }
 	longer := func() {
 		ask()
 		for began := time.Now(); time.Since(began) < 200*time.Microsecond; { // a look at the disk, or a good half of a hop on this machine

@@ -10,6 +10,8 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
@@ -103,7 +105,7 @@ func TestHiddenIsAbsent(t *testing.T) {
 	n.user("eve", rule("/devices/hall/**", model.RightNone), rule("/devices/**", model.RightConfigure), rule("/system/**", model.RightView))
 	token := n.login("eve", "correct horse")
 	absent := n.everything(token)
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	n.simulator("/devices/hall/sim")
 	hidden := n.everything(token)
 	for i := range absent {
@@ -129,7 +131,7 @@ func TestHiddenIsAbsent(t *testing.T) {
 // TestListShowsTheWay: what may be seen can be reached from the root, over places of which nothing else is told.
 func TestListShowsTheWay(t *testing.T) {
 	n := startNode(t)
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder, Label: "The hall"})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder, Label: "The hall"})
 	n.simulator("/devices/hall/a")
 	n.simulator("/devices/hall/b")
 	n.user("bob", rule("/devices/hall/b", model.RightView))
@@ -156,7 +158,7 @@ func TestListShowsTheWay(t *testing.T) {
 func TestListGoesOn(t *testing.T) {
 	n := startNode(t)
 	for _, name := range []string{"a", "b", "c", "d", "e", "f", "g"} {
-		n.must(Request{Op: OpCreate, Path: model.MustPath("/place/" + name), Kind: KindFolder})
+		n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/place/" + name), Kind: controller.KindFolder})
 	}
 	n.user("bob", rule("/place/c", model.RightNone), rule("/place/g", model.RightNone), rule("/place/**", model.RightView))
 	api := n.api(n.login("bob", "correct horse"))

@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -14,6 +13,10 @@ import (
 
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/api"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/correlation"
+	"banyan/server/internal/router"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/types/known/structpb"
@@ -22,7 +25,7 @@ import (
 // TestNobodySpeaksForARule: who could append an event with the greatest number to those of a rule would silence it, since its numbers go on behind the last one.
 func TestNobodySpeaksForARule(t *testing.T) {
 	n := startNode(t)
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/rules/x"), Kind: KindRule, Arguments: []model.Argument{textArgument("when", "true")}})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/rules/x"), Kind: correlation.KindRule, Arguments: []model.Argument{textArgument("when", "true")}})
 	n.user("bob", rule("/rules/**", model.RightOperate))
 	bob := n.login("bob", "correct horse")
 	finding := &apiv1.Event{Name: "incident", Fields: []*apiv1.EventField{{Name: "finding", Type: "int64", Value: structpb.NewStringValue("9000000000000000000")}}}
@@ -43,8 +46,8 @@ func (s stuck) Read([]byte) (int, error) {
 // TestSlowSendersHoldUpNobody: as many as have a turn at once are being read, and another one is served all the same.
 func TestSlowSendersHoldUpNobody(t *testing.T) {
 	n := startNode(t)
-	in := newRoutes(n.Node.api, Routes)
-	n.Node.api.addEventRoutes(in)
+	in := api.NewRoutes(n.Node.api, api.Routes)
+	n.Node.api.AddEventRoutes(in)
 	send := func(ctx context.Context, body io.Reader) *httptest.ResponseRecorder {
 		q := httptest.NewRequestWithContext(ctx, http.MethodPost, "/v1/events", body)
 		q.Header.Set("Content-Type", "application/json")
@@ -55,7 +58,7 @@ func TestSlowSendersHoldUpNobody(t *testing.T) {
 	}
 	slow := stuck{make(chan struct{}), make(chan struct{})}
 	var sending sync.WaitGroup
-	for range mostIngests {
+	for range api.MostIngests {
 		sending.Go(func() {
 			if w := send(t.Context(), slow); w.Code != http.StatusServiceUnavailable || w.Header().Get("Retry-After") == "" {
 				t.Errorf("to a slow one: %d %s", w.Code, w.Body)
@@ -70,19 +73,4 @@ func TestSlowSendersHoldUpNobody(t *testing.T) {
 	}
 	close(slow.free)
 	sending.Wait()
-}
-
-// TestNothingIsConfirmedThatHadNoTurn: who waits when the node stops is asked to come again.
-func TestNothingIsConfirmedThatHadNoTurn(t *testing.T) {
-	in := newIntake()
-	for range mostIngests {
-		in.turn <- struct{}{}
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	q := httptest.NewRequestWithContext(ctx, http.MethodPost, "/v1/events", strings.NewReader("{}"))
-	defer in.admit(q)()
-	if _, err := io.ReadAll(q.Body); !errors.Is(err, context.Canceled) {
-		t.Error(err)
-	}
 }

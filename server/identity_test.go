@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"banyan/pki"
+	"banyan/server/internal/config"
+	"banyan/server/internal/system"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -22,9 +24,9 @@ func clocked(t *testing.T, dir, name string, off *atomic.Int64) *linkedNode {
 func clockedAt(t *testing.T, dir, name, links string, off *atomic.Int64) *linkedNode {
 	t.Helper()
 	n := &linkedNode{t: t, dir: dir}
-	file := File{Name: name, Data: dir}
+	file := config.File{Name: name, Data: dir}
 	file.Listeners.API, file.Listeners.Links = "127.0.0.1:0", links
-	made, err := New(context.Background(), Config{
+	made, err := New(context.Background(), config.Config{
 		File: file, Beat: 300 * time.Millisecond, Logger: hclog.New(&hclog.LoggerOptions{Output: &n.log}),
 		Now: func() time.Time { return time.Now().Add(time.Duration(off.Load())) },
 	})
@@ -50,10 +52,10 @@ func TestRootIsDue(t *testing.T) {
 	alone := makeNode(t, "alone")
 	alone.stop()
 	alone = clocked(t, alone.dir, "alone", &off)
-	var kept identityKept
+	var kept system.IdentityKept
 	look := func(n *linkedNode) {
 		t.Helper()
-		if err := n.system.lookAtRoot(t.Context(), &kept); err != nil {
+		if err := n.system.LookAtRoot(t.Context(), &kept); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -74,12 +76,12 @@ func TestRootIsDue(t *testing.T) {
 	hq.stop()
 	off.Store(0)
 	berlin = clocked(t, berlin.dir, "berlin", &off)
-	first, kept = berlin.root(), identityKept{}
+	first, kept = berlin.root(), system.IdentityKept{}
 	off.Store(int64(pki.RootLifetime * 3 / 4))
 	if look(berlin); berlin.root() != first {
 		t.Error("the root was succeeded though nobody vouched for the clock")
 	}
-	kept = identityKept{agreed: berlin.cfg.Now(), agreedRun: time.Now()} // as when hq had been there with that time
+	kept = system.IdentityKept{Agreed: berlin.cfg.Now(), AgreedRun: time.Now()} // as when hq had been there with that time
 	if look(berlin); berlin.root() == first || berlin.ID() != first {
 		t.Error("the root was not succeeded though another node had vouched for the clock")
 	}

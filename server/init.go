@@ -16,6 +16,14 @@ import (
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/config"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/correlation"
+	"banyan/server/internal/devicehub"
+	"banyan/server/internal/eventlog"
+	"banyan/server/internal/federation"
+	"banyan/server/internal/system"
 	"banyan/store"
 )
 
@@ -67,7 +75,7 @@ func InitNode(ctx context.Context, cfg InitConfig) (InitResult, error) {
 	if err != nil {
 		return InitResult{}, err
 	}
-	result := InitResult{NodeID: authority.ID(), AdminName: AdminName, Password: DrawPassword()}
+	result := InitResult{NodeID: authority.ID(), AdminName: AdminName, Password: auth.DrawPassword()}
 	if err := populate(ctx, s, &cfg, result.Password); err != nil {
 		_ = s.Close() // what was wrong before says more
 		return InitResult{}, err
@@ -105,7 +113,7 @@ func makeKeys(dir, name string) (*pki.Authority, *pki.Sealer, error) {
 // and MIB modules, the configuration, and the certificate that it names.
 func beforeNode(dir string) []string {
 	names := []string{"lost+found", "node.yaml", profilesFolder, programsFolder, "mibs"}
-	file, err := LoadFile(filepath.Join(dir, "node.yaml"))
+	file, err := config.LoadFile(filepath.Join(dir, "node.yaml"))
 	if err != nil {
 		return names // what is wrong with it is told when the node starts
 	}
@@ -170,13 +178,13 @@ func populate(ctx context.Context, s *store.Store, cfg *InitConfig, password str
 		return &model.Error{Kind: model.KindExists, Op: "init " + cfg.Dir, Detail: "a node is there already",
 			Remedy: "start it, or choose another directory; a node whose password was never shown has to be removed and made anew"}
 	}
-	hash, err := newPasswords().hash(ctx, password)
+	hash, err := auth.NewPasswords().Hash(ctx, password)
 	if err != nil {
 		return err
 	}
 	first := store.Commit{Class: store.ClassPeople, Time: model.TimeOf(time.Now())}
 	schemas := map[string]model.SchemaHash{}
-	for _, schema := range []model.Schema{nodeSchema, folderSchema, devicesSchema, eventsSchema, rulesSchema, linksSchema, userSchema} {
+	for _, schema := range []model.Schema{system.NodeSchema, controller.FolderSchema, devicehub.DevicesSchema, eventlog.EventsSchema, correlation.RulesSchema, federation.LinksSchema, auth.UserSchema} {
 		encoded, err := proto.NewSchema(schema)
 		if err != nil {
 			return err
@@ -184,21 +192,21 @@ func populate(ctx context.Context, s *store.Store, cfg *InitConfig, password str
 		schemas[schema.Kind] = encoded.Hash
 		first.Changes = append(first.Changes, store.PutSchema{Schema: encoded})
 	}
-	for _, place := range ownPlaces {
-		create := store.Create{ID: s.NewID(), Path: place.path, Label: place.label, Schema: schemas[place.kind]}
-		if place.kind == KindNode && len(cfg.Hosts) > 0 {
-			create.Settings = []store.Setting{{Name: settingHosts, Value: model.String(strings.Join(cfg.Hosts, ","))}}
+	for _, place := range controller.OwnPlaces {
+		create := store.Create{ID: s.NewID(), Path: place.Path, Label: place.Label, Schema: schemas[place.Kind]}
+		if place.Kind == controller.KindNode && len(cfg.Hosts) > 0 {
+			create.Settings = []store.Setting{{Name: controller.SettingHosts, Value: model.String(strings.Join(cfg.Hosts, ","))}}
 		}
 		first.Changes = append(first.Changes, create)
 	}
-	admin, err := usersPath.Child(AdminName)
+	admin, err := controller.UsersPath.Child(AdminName)
 	if err != nil {
 		return err
 	}
-	everything := RulesValue([]access.Rule{{Pattern: model.Everything, Right: model.RightAdminister}})
+	everything := auth.RulesValue([]access.Rule{{Pattern: model.Everything, Right: model.RightAdminister}})
 	first.Changes = append(first.Changes, store.Create{
-		ID: s.NewID(), Path: admin, Label: "Administrator", Schema: schemas[KindUser],
-		Settings: []store.Setting{{Name: settingPassword, Value: model.String(hash)}, {Name: settingRules, Value: everything}},
+		ID: s.NewID(), Path: admin, Label: "Administrator", Schema: schemas[controller.KindUser],
+		Settings: []store.Setting{{Name: auth.SettingPassword, Value: model.String(hash)}, {Name: auth.SettingRules, Value: everything}},
 	})
 	return apply(ctx, s, first)
 }

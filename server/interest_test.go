@@ -2,16 +2,16 @@ package server
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"banyan/follow"
 	"banyan/model"
-	"banyan/peering"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
 	"banyan/tree"
 )
 
@@ -55,7 +55,7 @@ func (n *linkedNode) source(address string) model.Time {
 
 func (n *linkedNode) still(path string) {
 	n.t.Helper()
-	if _, err := n.execute(Request{Op: OpCreate, Path: model.MustPath(path), Kind: "simulator", Arguments: []model.Argument{
+	if _, err := n.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath(path), Kind: "simulator", Arguments: []model.Argument{
 		{Name: "points", Value: model.Int64(10)}, {Name: "poll_interval", Value: model.Duration(time.Hour)},
 	}}); err != nil {
 		n.t.Fatal(err)
@@ -73,19 +73,19 @@ func TestALookReachesTheOwner(t *testing.T) {
 	hq.waits(one+":all_bool", is("true good"))
 	hq.waits(two+":all_bool", is("true good"))
 	hq.waits("/links/north:state", is("up good"))
-	hq.set("/mounts/north", settingInterval, model.String("never"))
-	north.set("/mounts/berlin", settingInterval, model.String("never"))
+	hq.set("/mounts/north", links.SettingInterval, model.String("never"))
+	north.set("/mounts/berlin", links.SettingInterval, model.String("never"))
 	hq.waits("/mounts/north:wanted", is("never good"))
 	north.waits("/mounts/berlin:wanted", is("never good"))
 
 	// The settings of links: heartbeats are as far apart as one of the two wants them, and what passes is counted.
-	hq.set("/links/north", settingBeat, model.Duration(time.Second))
+	hq.set("/links/north", links.SettingBeat, model.Duration(time.Second))
 	hq.waits("/links/north:detection", is("2s good"))
 	north.waits("/links/hq:detection", is("2s good"))
-	if _, err := hq.execute(Request{Op: OpSet, Path: model.MustPath("/links/north"), Name: settingBeat, Value: model.Duration(time.Hour)}); err == nil {
+	if _, err := hq.execute(router.Request{Op: controller.OpSet, Path: model.MustPath("/links/north"), Name: links.SettingBeat, Value: model.Duration(time.Hour)}); err == nil {
 		t.Error("heartbeats every hour are taken")
 	}
-	for _, name := range []string{variableBytesIn, variableBytesOut} {
+	for _, name := range []string{links.VariableBytesIn, links.VariableBytesOut} {
 		hq.waits("/links/north:"+name, func(got string) bool {
 			var n int
 			_, _ = fmt.Sscan(got, &n)
@@ -125,8 +125,8 @@ func TestALookReachesTheOwner(t *testing.T) {
 		t.Error("a sample was told after the look had ended")
 	}
 	stop()
-	hq.set("/mounts/north", settingInterval, model.String("live"))
-	north.set("/mounts/berlin", settingInterval, model.String("live"))
+	hq.set("/mounts/north", links.SettingInterval, model.String("live"))
+	north.set("/mounts/berlin", links.SettingInterval, model.String("live"))
 	hq.until("everything is as at its owner", func() bool {
 		return hq.read(one+":setpoint") == berlin.read("/devices/one:setpoint") && hq.read(two+":setpoint") == berlin.read("/devices/two:setpoint")
 	})
@@ -137,15 +137,15 @@ func TestStreamsLook(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/sim")
 	looks := func() (at, below []string) {
-		i := n.peers.interests
-		i.mu.Lock()
-		defer i.mu.Unlock()
-		for made := range i.looks {
-			if made.until.IsZero() {
-				for _, p := range made.at {
+		i := n.peers.Interests
+		i.Mu.Lock()
+		defer i.Mu.Unlock()
+		for made := range i.Looks {
+			if made.Until.IsZero() {
+				for _, p := range made.At {
 					at = append(at, p.String())
 				}
-				for _, p := range made.below {
+				for _, p := range made.Below {
 					below = append(below, p.String())
 				}
 			}
@@ -158,94 +158,9 @@ func TestStreamsLook(t *testing.T) {
 	if at, below := looks(); !slices.Equal(at, []string{"/devices/sim"}) || !slices.Equal(below, []string{"/devices"}) {
 		t.Errorf("looked at are %v and %v", at, below)
 	}
-	n.must(Request{Op: OpRemove, Path: model.MustPath("/devices/sim")})
+	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/devices/sim")})
 	_ = w.end()
 	if at, _ := looks(); len(at) != 0 {
 		t.Errorf("after the end %v is looked at", at)
 	}
-}
-
-func TestPacesAreChecked(t *testing.T) {
-	for text, want := range map[string]time.Duration{"": 0, "live": 0, "0": 0, "never": -1, "10m": 10 * time.Minute, "100ms": 100 * time.Millisecond} {
-		if got, err := readInterval(text); err != nil || got != want {
-			t.Errorf("%q is read as %v, %v", text, got, err)
-		}
-	}
-	for _, text := range []string{"often", "-5s", "1ms", "9000h", "10"} {
-		if got, err := readInterval(text); err == nil {
-			t.Errorf("%q is read as %v", text, got)
-		}
-	}
-}
-
-// Three links on top of each other, with random settings and looks at each tier: what each asks of the next is, path by path, the sum of what it is set to,
-// what is looked at there, and what the tier above asks of it.
-func TestInterestsAddUpOverTiers(t *testing.T) {
-	paces := []follow.Pace{{}, follow.Never, {Interval: time.Minute}, {Interval: time.Second, Deadband: 3}, {Deadband: 1}}
-	leaves := []string{"", "/a", "/a/x", "/a/y", "/b", "/b/x"}
-	mount := model.MustPath("/m")
-	for seed := range uint64(1000) {
-		r := rand.New(rand.NewPCG(seed, 9))
-		asked, means := []*peering.Demand{nil}, make(map[string]follow.Pace) // the newest is what the tier above asks
-		for tier := range 3 {
-			base := paces[r.IntN(len(paces))]
-			here := strings.Repeat("/m", 3-tier) // where the lowest tier's tree hangs
-			demand, looked := peering.NewDemand(follow.Never), make(map[string]follow.Pace)
-			for _, leaf := range leaves {
-				looked[leaf] = base
-			}
-			for range r.IntN(4) {
-				leaf, pace := leaves[r.IntN(len(leaves))], paces[r.IntN(len(paces))]
-				if r.IntN(2) == 0 {
-					demand.RaiseAt(model.MustPath(here+leaf), pace)
-					looked[leaf] = looked[leaf].Or(pace)
-					continue
-				}
-				demand.RaiseBelow(model.MustPath(here+leaf), pace)
-				for _, other := range leaves {
-					if model.MustPath(here + leaf).Contains(model.MustPath(here + other)) {
-						looked[other] = looked[other].Or(pace)
-					}
-				}
-			}
-			if above := asked[tier]; above != nil {
-				demand.Raise(wishOf(model.Root, above.Rules(), reach(model.Root, []model.Pattern{model.MustPattern("/m/**")})))
-			}
-			wanted := wantedOf(base, demand, mount)
-			for _, leaf := range leaves {
-				want := looked[leaf]
-				if tier > 0 {
-					want = want.Or(means[leaf])
-				}
-				if got := peering.DemandOf(wanted.Rules()).Of(orRoot(strings.Repeat("/m", 2-tier) + leaf)); got != want {
-					t.Fatalf("seed %d, tier %d: %q is asked for at %v, not %v", seed, tier, leaf, got, want)
-				}
-				means[leaf] = want
-			}
-			asked = append(asked, wanted)
-		}
-	}
-}
-
-// Of what a consumer wants only that counts which lies where it is shown something: the rest is not its to want, and is told to nobody.
-func TestInterestEndsAtTheExport(t *testing.T) {
-	root := model.MustPath("/sites")
-	patterns := []model.Pattern{model.MustPattern("/sites/berlin/**"), model.MustPattern("/secret/**")}
-	demand := wishOf(root, nil, reach(root, patterns)) // one that says nothing wants all that it sees live
-	for path, live := range map[string]bool{"/sites/berlin": true, "/sites/berlin/a": true, "/sites/bonn": false, "/secret": false, "/secret/a": false, "/": false} {
-		if got := demand.Of(model.MustPath(path)).Live(); got != live {
-			t.Errorf("%s is wanted live: %v", path, got)
-		}
-	}
-	asked := demand.Below(model.MustPath("/secret")).Rules()
-	if len(asked) != 1 || asked[0].Pace != follow.Never || asked[0].Pattern.String() != "/**" {
-		t.Errorf("another mount is asked for %v", asked)
-	}
-}
-
-func orRoot(text string) model.Path {
-	if text == "" {
-		return model.Root
-	}
-	return model.MustPath(text)
 }

@@ -5,15 +5,17 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 )
 
 // TestKeptBatchIsKnownAgain: a batch that is sent again with its ID is answered with what became of it, and another one with that ID is refused.
 func TestKeptBatchIsKnownAgain(t *testing.T) {
 	n := makeTiers(t)
-	batch := func(step float64) Request {
-		return Request{
-			ID: [16]byte{1}, Op: OpApply, Until: model.TimeOf(time.Now().Add(time.Minute)),
-			Edits: []Edit{{Op: OpSet, Path: model.MustPath(farDevice), Settings: []model.Argument{{Name: "step", Value: model.Float64(step)}}}},
+	batch := func(step float64) router.Request {
+		return router.Request{
+			ID: [16]byte{1}, Op: controller.OpApply, Until: model.TimeOf(time.Now().Add(time.Minute)),
+			Edits: []router.Edit{{Op: controller.OpSet, Path: model.MustPath(farDevice), Settings: []model.Argument{{Name: "step", Value: model.Float64(step)}}}},
 		}
 	}
 	if _, err := n.hq.execute(batch(7)); err != nil {

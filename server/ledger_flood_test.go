@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/router"
 	"banyan/store"
 )
 
@@ -26,31 +27,31 @@ func TestLedgerForgetsAFlood(t *testing.T) {
 		return l
 	}
 	mine := row(1<<20, "", now-model.Time(time.Hour))
-	if err := n.router.ledger.put(t.Context(), mine); err != nil {
+	if err := n.router.Ledger.Put(t.Context(), mine); err != nil {
 		t.Fatal(err)
 	}
 	var flood []store.Change
-	for i := range mostLedger + 3000 {
+	for i := range router.MostLedger + 3000 {
 		flood = append(flood, row(i, fmt.Sprint("link", i%8/7), now-model.Time(i)))
 	}
 	for changes := range slices.Chunk(flood, 1000) {
-		if _, err := n.router.commits.Do(t.Context(), store.Commit{Changes: changes}); err != nil {
+		if _, err := n.router.Commits.Do(t.Context(), store.Commit{Changes: changes}); err != nil {
 			t.Fatal(err)
 		}
-		n.router.ledger.wrote(changes)
+		n.router.Ledger.Wrote(changes)
 	}
-	if held := len(n.router.ledger.openBehind(nil)); held > 0 {
+	if held := len(n.router.Ledger.OpenBehind(nil)); held > 0 {
 		t.Errorf("%d requests that have ended are in memory", held)
 	}
-	n.router.ledger.sweep(t.Context())
+	n.router.Ledger.Sweep(t.Context())
 	counts := map[string]int{}
-	for k, err := range n.router.ledger.behind(t.Context(), nil, true) {
+	for k, err := range n.router.Ledger.Behind(t.Context(), nil, true) {
 		if err != nil {
 			t.Fatal(err)
 		}
 		counts[k.Link]++
 	}
-	if counts[""] != 1 || counts["link0"] != mostLedgerOf || counts["link1"] != (mostLedger+3000)/8 {
+	if counts[""] != 1 || counts["link0"] != router.MostLedgerOf || counts["link1"] != (router.MostLedger+3000)/8 {
 		t.Errorf("remembered are %v", counts)
 	}
 }

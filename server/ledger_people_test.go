@@ -10,6 +10,10 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/api"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 	"banyan/store"
 )
 
@@ -17,35 +21,35 @@ import (
 // neither what waits nor what was done, at this node or elsewhere.
 func TestRequestsAreNotInherited(t *testing.T) {
 	n := makeTiers(t)
-	alice := func(r model.Right, pattern string) Request {
-		return Request{Op: OpCreate, Path: model.MustPath("/users/alice"), Kind: KindUser, Arguments: []model.Argument{
-			{Name: settingRules, Value: RulesValue([]access.Rule{rule(pattern, r)})},
+	alice := func(r model.Right, pattern string) router.Request {
+		return router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/alice"), Kind: controller.KindUser, Arguments: []model.Argument{
+			{Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule(pattern, r)})},
 		}}
 	}
-	as := withCaller(t.Context(), Caller{Principal: principal("alice", "hq")})
+	as := auth.WithCaller(t.Context(), auth.Caller{Principal: auth.Principal("alice", "hq")})
 	n.hq.must(alice(model.RightAdminister, "/**"))
-	local := Request{Op: OpCall, Path: systemPath, Name: "doctor", Until: model.TimeOf(time.Now().Add(time.Minute))}
+	local := router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: "doctor", Until: model.TimeOf(time.Now().Add(time.Minute))}
 	ids := []string{}
-	for _, q := range []Request{farSet("step", model.Float64(3), time.Minute), local} {
-		made, err := n.hq.Router().Execute(as, principal("alice", "hq"), q)
+	for _, q := range []router.Request{farSet("step", model.Float64(3), time.Minute), local} {
+		made, err := n.hq.Router().Execute(as, auth.Principal("alice", "hq"), q)
 		if err != nil {
 			t.Fatal(err)
 		}
 		n.hq.fate(made.Kept, model.FateDone)
-		ids = append(ids, idText(made.Kept))
+		ids = append(ids, router.IdText(made.Kept))
 	}
 	n.berlin.stop()
 	n.hq.waits(farDevice+":all_bool", is("true uncertain/stale"))
-	waits, err := n.hq.Router().Execute(as, principal("alice", "hq"), farSet("step", model.Float64(4), time.Minute))
+	waits, err := n.hq.Router().Execute(as, auth.Principal("alice", "hq"), farSet("step", model.Float64(4), time.Minute))
 	if err != nil {
 		t.Fatal(err)
 	}
-	ids = append(ids, idText(waits.Kept))
+	ids = append(ids, router.IdText(waits.Kept))
 	asks := n.hq.Node.api
 	if list, err := asks.Requests(as, &apiv1.RequestsRequest{Ended: true}); err != nil || len(list.GetRequests()) != len(ids) {
 		t.Fatalf("alice sees %v, %v", list, err)
 	}
-	n.hq.must(Request{Op: OpRemove, Path: model.MustPath("/users/alice"), Below: true})
+	n.hq.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/users/alice"), Below: true})
 	n.hq.must(alice(model.RightView, "/elsewhere/**"))
 	if list, err := asks.Requests(as, &apiv1.RequestsRequest{Ended: true}); err != nil || len(list.GetRequests()) != 0 {
 		t.Errorf("another alice sees %v, %v", list, err)
@@ -66,22 +70,22 @@ func TestRequestsByTheirFirstDigits(t *testing.T) {
 	asks := n.Node.api
 	as := func(name string) context.Context {
 		if _, there := n.tree.Lookup(model.MustPath("/users/" + name)); !there {
-			n.must(Request{Op: OpCreate, Path: model.MustPath("/users/" + name), Kind: KindUser, Arguments: []model.Argument{
-				{Name: settingRules, Value: RulesValue([]access.Rule{rule("/system/**", model.RightOperate)})},
+			n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/" + name), Kind: controller.KindUser, Arguments: []model.Argument{
+				{Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule("/system/**", model.RightOperate)})},
 			}})
 		}
-		return withCaller(t.Context(), Caller{Principal: principal(name, "hq")})
+		return auth.WithCaller(t.Context(), auth.Caller{Principal: auth.Principal(name, "hq")})
 	}
 	put := func(name, id string) {
-		raw, err := parseID(id)
+		raw, err := api.ParseID(id)
 		if err != nil {
 			t.Fatal(err)
 		}
-		q := Request{Op: OpCall, ID: raw, Path: model.MustPath("/devices/none"), Name: "reset", Until: model.TimeOf(time.Now().Add(time.Minute))}
-		row := n.router.ledger.rowOf(principal(name, "hq"), &q, store.RoleMade, model.FatePending)
+		q := router.Request{Op: controller.OpCall, ID: raw, Path: model.MustPath("/devices/none"), Name: "reset", Until: model.TimeOf(time.Now().Add(time.Minute))}
+		row := n.router.Ledger.RowOf(auth.Principal(name, "hq"), &q, store.RoleMade, model.FatePending)
 		user, _ := n.tree.Lookup(model.MustPath("/users/" + name))
 		row.Account = user.ID.String()
-		if err := n.router.ledger.put(t.Context(), row); err != nil {
+		if err := n.router.Ledger.Put(t.Context(), row); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -114,15 +118,15 @@ func TestRequestsByTheirFirstDigits(t *testing.T) {
 // and is once the token was removed.
 func TestRequestOutlivesATokenNotRead(t *testing.T) {
 	n := startNode(t)
-	made := n.must(Request{Op: OpCall, Path: model.MustPath("/users/admin"), Name: functionCreateToken, Arguments: []model.Argument{textArgument("name", "x")}})
-	caller, _ := n.auth.tokens.caller(t.Context(), sha256.Sum256([]byte(made.Results[0].Value.Text())), "127.0.0.1:1")
-	q := Request{Op: OpCall, ID: store.RequestID{1}, Path: model.MustPath("/devices/none"), Name: "reset", Until: model.TimeOf(time.Now().Add(time.Minute))}
-	row := n.router.ledger.rowOf(caller.Principal, &q, store.RoleMade, model.FatePending)
+	made := n.must(router.Request{Op: controller.OpCall, Path: model.MustPath("/users/admin"), Name: auth.FunctionCreateToken, Arguments: []model.Argument{textArgument("name", "x")}})
+	caller, _ := n.auth.Tokens.Caller(t.Context(), sha256.Sum256([]byte(made.Results[0].Value.Text())), "127.0.0.1:1")
+	q := router.Request{Op: controller.OpCall, ID: store.RequestID{1}, Path: model.MustPath("/devices/none"), Name: "reset", Until: model.TimeOf(time.Now().Add(time.Minute))}
+	row := n.router.Ledger.RowOf(caller.Principal, &q, store.RoleMade, model.FatePending)
 	var err error
-	if row.Account, err = n.router.ledger.accountOf(withCaller(t.Context(), caller), caller.Principal); err != nil {
+	if row.Account, err = n.router.Ledger.AccountOf(auth.WithCaller(t.Context(), caller), caller.Principal); err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(n.router.ledger.put(t.Context(), row), n.stop()); err != nil {
+	if err := errors.Join(n.router.Ledger.Put(t.Context(), row), n.stop()); err != nil {
 		t.Fatal(err)
 	}
 	again, err := New(t.Context(), testConfig(n.dir))
@@ -130,19 +134,19 @@ func TestRequestOutlivesATokenNotRead(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer again.Close()
-	commits, ctx := newTasks(t.Context())
-	commits.start(ctx, "commits", again.committer.Run)
-	defer func() { commits.cancel(); <-commits.ended() }()
+	commits, ctx := controller.NewTasks(t.Context())
+	commits.Start(ctx, "commits", again.committer.Run)
+	defer func() { commits.Cancel(); <-commits.Ended() }()
 	stopped, stop := context.WithCancel(t.Context())
 	stop()
-	again.router.ledger.try(stopped, q.ID)
-	if k, _ := again.router.ledger.openRow(q.ID); k.Fate != model.FatePending {
-		t.Errorf("it is %s: %v", k.Fate, problemOfRow(&k.Ledger))
+	again.router.Ledger.Try(stopped, q.ID)
+	if k, _ := again.router.Ledger.OpenRow(q.ID); k.Fate != model.FatePending {
+		t.Errorf("it is %s: %v", k.Fate, router.ProblemOfRow(&k.Ledger))
 	}
 	judged := func(ctx context.Context, want string) {
 		t.Helper()
 		got := "good"
-		if _, err := again.router.ledger.principalOf(ctx, &row); err != nil {
+		if _, err := again.router.Ledger.PrincipalOf(ctx, &row); err != nil {
 			got = model.KindOf(err).String()
 		}
 		if got != want {
@@ -151,7 +155,7 @@ func TestRequestOutlivesATokenNotRead(t *testing.T) {
 	}
 	judged(stopped, "unavailable")
 	judged(t.Context(), "good")
-	if _, err := again.Router().Execute(t.Context(), n.admin(), Request{Op: OpRemove, Path: caller.token.path}); err != nil {
+	if _, err := again.Router().Execute(t.Context(), n.admin(), router.Request{Op: controller.OpRemove, Path: caller.Token.Path}); err != nil {
 		t.Fatal(err)
 	}
 	judged(t.Context(), "denied")

@@ -11,6 +11,10 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -25,7 +29,7 @@ func makeTiers(t *testing.T) tiers {
 	n := tiers{makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")}
 	linkUp(n.north, n.hq, "north", "/regions/north", "administer")
 	linkUp(n.berlin, n.north, "berlin", "/sites/berlin", "administer")
-	if _, err := n.berlin.execute(Request{Op: OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator", Arguments: []model.Argument{
+	if _, err := n.berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator", Arguments: []model.Argument{
 		{Name: "poll_interval", Value: model.Duration(time.Hour)},
 	}}); err != nil {
 		t.Fatal(err)
@@ -34,16 +38,16 @@ func makeTiers(t *testing.T) tiers {
 	return n
 }
 
-func farSet(name string, v model.Value, lasts time.Duration) Request {
-	return Request{Op: OpSet, Path: model.MustPath(farDevice), Name: name, Value: v, Until: model.TimeOf(time.Now().Add(lasts)), Async: true}
+func farSet(name string, v model.Value, lasts time.Duration) router.Request {
+	return router.Request{Op: controller.OpSet, Path: model.MustPath(farDevice), Name: name, Value: v, Until: model.TimeOf(time.Now().Add(lasts)), Async: true}
 }
 
 // fate waits until a request has this fate at a node.
-func (n *linkedNode) fate(id [16]byte, want model.Fate) kept {
+func (n *linkedNode) fate(id [16]byte, want model.Fate) router.Kept {
 	n.t.Helper()
 	deadline := time.Now().Add(20 * time.Second)
 	for {
-		k, there, err := n.router.ledger.row(n.t.Context(), id)
+		k, there, err := n.router.Ledger.Row(n.t.Context(), id)
 		if err != nil {
 			n.t.Fatal(err)
 		}
@@ -51,7 +55,7 @@ func (n *linkedNode) fate(id [16]byte, want model.Fate) kept {
 			return k
 		}
 		if time.Now().After(deadline) {
-			n.t.Fatalf("%s: the request is %s (%v), want %s", n.cfg.Name, k.Fate, problemOfRow(&k.Ledger), want)
+			n.t.Fatalf("%s: the request is %s (%v), want %s", n.cfg.Name, k.Fate, router.ProblemOfRow(&k.Ledger), want)
 		}
 		<-time.After(5 * time.Millisecond)
 	}
@@ -83,14 +87,14 @@ func TestKeptRequestIsDoneWhenTheOwnerIsBack(t *testing.T) {
 	if err != nil || set.Fate != model.FatePending {
 		t.Fatalf("%+v, %v", set, err)
 	}
-	call := Request{Op: OpCall, Path: model.MustPath(farDevice), Name: "poll_now", Until: model.TimeOf(time.Now().Add(time.Minute)), Async: true}
+	call := router.Request{Op: controller.OpCall, Path: model.MustPath(farDevice), Name: "poll_now", Until: model.TimeOf(time.Now().Add(time.Minute)), Async: true}
 	called, err := n.hq.execute(call)
 	if err != nil {
 		t.Fatal(err)
 	}
-	apply := Request{Op: OpApply, Until: call.Until, Async: true, Edits: []Edit{
-		{Op: OpCreate, Path: model.MustPath("/regions/north/sites/berlin/devices/new"), Kind: "simulator"},
-		{Op: OpSet, Path: model.MustPath(farDevice), Settings: []model.Argument{{Name: "seed", Value: model.Int64(3)}}},
+	apply := router.Request{Op: controller.OpApply, Until: call.Until, Async: true, Edits: []router.Edit{
+		{Op: controller.OpCreate, Path: model.MustPath("/regions/north/sites/berlin/devices/new"), Kind: "simulator"},
+		{Op: controller.OpSet, Path: model.MustPath(farDevice), Settings: []model.Argument{{Name: "seed", Value: model.Int64(3)}}},
 	}}
 	applied, err := n.hq.execute(apply)
 	if err != nil {
@@ -98,7 +102,7 @@ func TestKeptRequestIsDoneWhenTheOwnerIsBack(t *testing.T) {
 	}
 	n.hq.stop()
 	n.hq.start("hq")
-	if k, there := n.hq.router.ledger.openRow(set.Kept); !there || k.Fate.Ended() {
+	if k, there := n.hq.router.Ledger.OpenRow(set.Kept); !there || k.Fate.Ended() {
 		t.Fatalf("after a restart: %v", k)
 	}
 	// HQ has another port now: north is told, as somebody who administers it would.
@@ -121,7 +125,7 @@ func TestKeptRequestIsDoneWhenTheOwnerIsBack(t *testing.T) {
 		t.Errorf("berlin has %s", got)
 	}
 	n.hq.waits("/regions/north/sites/berlin/devices/new:enabled", func(got string) bool { return got != "absent" })
-	done, err := n.hq.router.ledger.outcome(t.Context(), &kept{Ledger: store.Ledger{ID: set.Kept, Fate: model.FateDone}})
+	done, err := n.hq.router.Ledger.Outcome(t.Context(), &router.Kept{Ledger: store.Ledger{ID: set.Kept, Fate: model.FateDone}})
 	if err != nil || done.Revision.IsZero() {
 		t.Errorf("the set gave %+v, %v", done, err)
 	}
@@ -132,12 +136,12 @@ func TestKeptRequestIsDoneWhenTheOwnerIsBack(t *testing.T) {
 func TestResultOfALostAnswerIsLookedFor(t *testing.T) {
 	n := makeTiers(t)
 	enable := func(on bool) {
-		if _, err := n.north.execute(setRequest("/links/hq", settingEnabled, model.Bool(on))); err != nil {
+		if _, err := n.north.execute(setRequest("/links/hq", auth.SettingEnabled, model.Bool(on))); err != nil {
 			t.Error(err)
 		}
 	}
 	cut := make(chan struct{})
-	n.berlin.router.ledger.reached = func(step string) {
+	n.berlin.router.Ledger.Reached = func(step string) {
 		if step == "recorded" { // it is done, and not answered
 			enable(false)
 			for up := "up good"; n.hq.read("/links/north:state") == up; {
@@ -153,7 +157,7 @@ func TestResultOfALostAnswerIsLookedFor(t *testing.T) {
 	<-cut
 	enable(true)
 	k := n.hq.fate(set.Kept, model.FateDone)
-	done, err := n.hq.router.ledger.outcome(t.Context(), &k)
+	done, err := n.hq.router.Ledger.Outcome(t.Context(), &k)
 	if err != nil || done.Revision.IsZero() {
 		t.Errorf("the set gave %+v, %v", done, err)
 	}
@@ -174,7 +178,7 @@ func TestKeptRequestIsNotForAnother(t *testing.T) {
 	id.Node[0]++
 	n.hq.Tree().Apply([]tree.Put{{ID: id, Path: c.Path, Schema: c.Schema, Version: c.Version, Route: c.Route}}, nil)
 	k := n.hq.fate(set.Kept, model.FateFailed)
-	if problem := problemOfRow(&k.Ledger); problem == nil || problem.Kind != model.KindConflict {
+	if problem := router.ProblemOfRow(&k.Ledger); problem == nil || problem.Kind != model.KindConflict {
 		t.Errorf("it failed with %v", problem)
 	}
 }
@@ -187,8 +191,8 @@ func TestKeptRequestEnds(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, at := range []*linkedNode{n.hq, n.north, n.berlin} {
-		if k := at.fate(refused.Kept, model.FateFailed); model.KindOf(problemOfRow(&k.Ledger)) != model.KindInvalid {
-			t.Errorf("%s says %v", at.cfg.Name, problemOfRow(&k.Ledger))
+		if k := at.fate(refused.Kept, model.FateFailed); model.KindOf(router.ProblemOfRow(&k.Ledger)) != model.KindInvalid {
+			t.Errorf("%s says %v", at.cfg.Name, router.ProblemOfRow(&k.Ledger))
 		}
 	}
 	n.berlin.stop()
@@ -202,32 +206,32 @@ func TestKeptRequestEnds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := n.hq.router.ledger.cancel(t.Context(), administrator, long.Kept); err != nil {
+	if err := n.hq.router.Ledger.Cancel(t.Context(), administrator, long.Kept); err != nil {
 		t.Fatal(err)
 	}
 	n.hq.fate(long.Kept, model.FateFailed)
-	if err := n.hq.router.ledger.cancel(t.Context(), administrator, long.Kept); model.KindOf(err) != model.KindConflict {
+	if err := n.hq.router.Ledger.Cancel(t.Context(), administrator, long.Kept); model.KindOf(err) != model.KindConflict {
 		t.Errorf("cancelled twice: %v", err)
 	}
-	alice := Request{Op: OpCreate, Path: model.MustPath("/users/alice"), Kind: KindUser, Arguments: []model.Argument{
-		{Name: settingPassword, Value: model.String("correct horse")}, {Name: settingRules, Value: RulesValue([]access.Rule{rule("/**", model.RightConfigure)})},
+	alice := router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/alice"), Kind: controller.KindUser, Arguments: []model.Argument{
+		{Name: auth.SettingPassword, Value: model.String("correct horse")}, {Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule("/**", model.RightConfigure)})},
 	}}
 	if _, err := n.hq.execute(alice); err != nil {
 		t.Fatal(err)
 	}
-	hers, err := n.hq.Router().Execute(t.Context(), principal("alice", "hq"), farSet("step", model.Float64(3), time.Minute))
+	hers, err := n.hq.Router().Execute(t.Context(), auth.Principal("alice", "hq"), farSet("step", model.Float64(3), time.Minute))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := n.hq.execute(Request{Op: OpRemove, Path: alice.Path, Below: true}); err != nil {
+	if _, err := n.hq.execute(router.Request{Op: controller.OpRemove, Path: alice.Path, Below: true}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := n.hq.execute(alice); err != nil { // another one of the same name
 		t.Fatal(err)
 	}
 	n.berlin.start("berlin")
-	if k := n.hq.fate(hers.Kept, model.FateFailed); model.KindOf(problemOfRow(&k.Ledger)) != model.KindDenied {
-		t.Errorf("%v", problemOfRow(&k.Ledger))
+	if k := n.hq.fate(hers.Kept, model.FateFailed); model.KindOf(router.ProblemOfRow(&k.Ledger)) != model.KindDenied {
+		t.Errorf("%v", router.ProblemOfRow(&k.Ledger))
 	}
 	n.hq.waits(farDevice+":all_bool", is("true good"))
 	if got := n.berlin.read("/devices/sim:step"); got != "1 good" {
@@ -239,8 +243,8 @@ func TestKeptRequestEnds(t *testing.T) {
 func TestKeptRequestIsSealed(t *testing.T) {
 	n := makeTiers(t)
 	for _, at := range []*linkedNode{n.north, n.berlin} {
-		for _, c := range directlyBelow(at.Tree(), exportsPath) {
-			if _, err := at.execute(setRequest(c.Path.String(), settingSecrets, model.Bool(true))); err != nil {
+		for _, c := range controller.DirectlyBelow(at.Tree(), controller.ExportsPath) {
+			if _, err := at.execute(setRequest(c.Path.String(), links.SettingSecrets, model.Bool(true))); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -248,8 +252,8 @@ func TestKeptRequestIsSealed(t *testing.T) {
 	n.berlin.stop()
 	n.hq.waits(farDevice+":all_bool", is("true uncertain/stale"))
 	const canary = "canary-4711-password"
-	made, err := n.hq.execute(Request{
-		Op: OpCreate, Path: model.MustPath("/regions/north/sites/berlin/devices/broker"), Kind: "mqtt", Until: model.TimeOf(time.Now().Add(time.Minute)), Async: true,
+	made, err := n.hq.execute(router.Request{
+		Op: controller.OpCreate, Path: model.MustPath("/regions/north/sites/berlin/devices/broker"), Kind: "mqtt", Until: model.TimeOf(time.Now().Add(time.Minute)), Async: true,
 		Arguments: []model.Argument{
 			{Name: "url", Value: model.String("mqtt://192.0.2.10:1883")}, textArgument("topics", "#"), {Name: "password", Value: model.String(canary)},
 			{Name: "enabled", Value: model.Bool(false)},
@@ -292,12 +296,12 @@ func TestRequestThatCameTwice(t *testing.T) {
 	q := setRequest("/system", "log_level", model.String("error"))
 	q.ID, q.Until = store.RequestID{7}, model.TimeOf(time.Now().Add(time.Hour))
 	twin := q
-	first, err := n.router.ledger.own(t.Context(), n.admin(), &q)
+	first, err := n.router.Ledger.Own(t.Context(), n.admin(), &q)
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.router.ledger.reached = func(step string) { t.Errorf("the second one came as far as %s", step) }
-	if second, err := n.router.ledger.do(t.Context(), n.admin(), &twin); err != nil || second.Fate != model.FateDone || second.Revision != first.Revision {
+	n.router.Ledger.Reached = func(step string) { t.Errorf("the second one came as far as %s", step) }
+	if second, err := n.router.Ledger.Do(t.Context(), n.admin(), &twin); err != nil || second.Fate != model.FateDone || second.Revision != first.Revision {
 		t.Errorf("the first gave %+v, the second %+v, %v", first, second, err)
 	}
 }

@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"errors"
 	"net"
 	"os"
 	"path/filepath"
@@ -13,6 +12,9 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/config"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 	"banyan/tree"
 
 	"connectrpc.com/connect"
@@ -37,7 +39,7 @@ func TestInit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if hosts := strings.Join(apiHosts(n.Tree()), " "); hosts != "berlin.example.org 192.0.2.7" || n.ID() != made.NodeID {
+	if hosts := strings.Join(controller.APIHosts(n.Tree()), " "); hosts != "berlin.example.org 192.0.2.7" || n.ID() != made.NodeID {
 		t.Errorf("%s, %s", hosts, n.ID())
 	}
 	if _, err := New(t.Context(), testConfig(dir)); err == nil {
@@ -82,7 +84,7 @@ func TestInitCompletes(t *testing.T) {
 func TestRestart(t *testing.T) {
 	n := startNode(t)
 	created := n.simulator("/devices/sim", model.Argument{Name: "points", Value: model.Int64(3)})
-	n.must(Request{Op: OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"})
+	n.must(router.Request{Op: controller.OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"})
 	set := n.must(setRequest("/devices/sim", "step", model.Float64(7)))
 	n.must(setRequest("/devices/sim", devices.SettingEnabled, model.Bool(false)))
 	before, _ := n.Tree().Read(model.Address{Path: model.MustPath("/devices/sim/group-000"), Name: "p001"})
@@ -149,8 +151,8 @@ func TestStopWithEverythingHung(t *testing.T) {
 	}
 	device := hung{release: make(chan struct{}), entered: make(chan string)}
 	defer close(device.release)
-	n := runNodeWith(t, dir, made.Password, func(c *Config) { c.Drivers = append(Drivers(DriverEnv{}), device) })
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hung"), Kind: "hung"})
+	n := runNodeWith(t, dir, made.Password, func(c *config.Config) { c.Drivers = append(Drivers(DriverEnv{}), device) })
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hung"), Kind: "hung"})
 	n.simulator("/devices/fast", model.Argument{Name: "points", Value: model.Int64(1000)}, model.Argument{Name: "rate", Value: model.Int64(-1)})
 	crossed := n.takeLittle()
 	for range 3 {
@@ -193,7 +195,7 @@ func TestMarkKeepsValues(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/sim", model.Argument{Name: "points", Value: model.Int64(3)})
 	path := model.MustPath("/devices/sim")
-	n.must(Request{Op: OpCall, Path: path, Name: "poll_now"})
+	n.must(router.Request{Op: controller.OpCall, Path: path, Name: "poll_now"})
 	read := func(at, name string) model.Reading {
 		t.Helper()
 		r, there := n.Tree().Read(model.Address{Path: model.MustPath(at), Name: name})
@@ -204,7 +206,7 @@ func TestMarkKeepsValues(t *testing.T) {
 	}
 	table, point := read("/devices/sim", "all_table"), read("/devices/sim/group-000", "p002")
 	c, _ := n.Tree().Lookup(path)
-	sink := n.devices.sink(c.ID)
+	sink := n.devices.Sink(c.ID)
 	bad := model.Quality{Level: model.Bad, Reason: model.ReasonNoReply}
 	sink.Fail(bad, 1)
 	for was, is := range map[*model.Reading]model.Reading{&table: read("/devices/sim", "all_table"), &point: read("/devices/sim/group-000", "p002")} {
@@ -217,7 +219,7 @@ func TestMarkKeepsValues(t *testing.T) {
 	if n.Tree().Head() != head {
 		t.Error("what was marked already was marked again")
 	}
-	n.must(Request{Op: OpRemove, Path: path})
+	n.must(router.Request{Op: controller.OpRemove, Path: path})
 	head = n.Tree().Head()
 	sink.Publish([]devices.Update{{Variable: 0, Value: model.Bool(true)}})
 	sink.PublishScalars(0, 1, []uint64{1})
@@ -231,8 +233,8 @@ func TestMarkKeepsValues(t *testing.T) {
 // TestNeverReadIsMarked: also variables that never had a value say why.
 func TestNeverReadIsMarked(t *testing.T) {
 	n := startNode(t)
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/off"), Kind: "simulator", Arguments: []model.Argument{{Name: devices.SettingEnabled, Value: model.Bool(false)}}})
-	n.devices.reconcile(t.Context())
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/off"), Kind: "simulator", Arguments: []model.Argument{{Name: devices.SettingEnabled, Value: model.Bool(false)}}})
+	n.devices.Reconcile(t.Context())
 	w := n.watch(n.token, "/devices/off:all_bool")
 	w.until("the mark", func(m *apiv1.WatchResponse) bool {
 		return m.Readings[0].Reason == model.ReasonDisabled.String() && m.Readings[0].Type == "none"
@@ -243,12 +245,12 @@ func TestNeverReadIsMarked(t *testing.T) {
 func TestChildrenFollowTheirDevice(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/sim", model.Argument{Name: "points", Value: model.Int64(30)}, model.Argument{Name: "group_size", Value: model.Int64(10)})
-	path, poll := model.MustPath("/devices/sim"), Request{Op: OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"}
+	path, poll := model.MustPath("/devices/sim"), router.Request{Op: controller.OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"}
 	n.must(poll)
 	first, _ := n.Tree().Lookup(model.MustPath("/devices/sim/group-000"))
 	n.must(setRequest("/devices/sim", "points", model.Int64(15)))
 	n.must(poll)
-	children := directlyBelow(n.Tree(), path)
+	children := controller.DirectlyBelow(n.Tree(), path)
 	again, _ := n.Tree().Lookup(first.Path)
 	if len(children) != 2 || again.ID != first.ID {
 		t.Errorf("%d children, %v was %v", len(children), again.ID, first.ID)
@@ -271,16 +273,16 @@ func TestUpgradeRebinds(t *testing.T) {
 	}
 	release := make(chan struct{})
 	close(release)
-	n := runNodeWith(t, dir, made.Password, func(c *Config) { c.Drivers = []devices.Driver{older{hung{release: release}}} })
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/x"), Kind: "hung", Arguments: []model.Argument{{Name: "timeout", Value: model.Duration(time.Second)}}})
+	n := runNodeWith(t, dir, made.Password, func(c *config.Config) { c.Drivers = []devices.Driver{older{hung{release: release}}} })
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/x"), Kind: "hung", Arguments: []model.Argument{{Name: "timeout", Value: model.Duration(time.Second)}}})
 	before, _ := n.Tree().Lookup(model.MustPath("/devices/x"))
 	if err := n.stop(); err != nil {
 		t.Fatal(err)
 	}
-	n = runNodeWith(t, dir, made.Password, func(c *Config) { c.Drivers = []devices.Driver{hung{release: release}} })
+	n = runNodeWith(t, dir, made.Password, func(c *config.Config) { c.Drivers = []devices.Driver{hung{release: release}} })
 	// What a device consists of is settled when it is opened, a moment after the start.
 	var after tree.Context
-	n.commits.pulse.until(t.Context(), func() bool {
+	n.commits.Pulse.Until(t.Context(), func() bool {
 		after, _ = n.Tree().Lookup(before.Path)
 		return after.Schema.FunctionIndex("wait") >= 0
 	})
@@ -293,31 +295,3 @@ func TestUpgradeRebinds(t *testing.T) {
 type older struct{ hung }
 
 func (o older) Schema() *model.Schema { return &model.Schema{Kind: "hung"} }
-
-// TestPulse: changes of contexts and of staleness are told, samples are not.
-func TestPulse(t *testing.T) {
-	trees := tree.New(tree.Config{})
-	p := newPulse(trees)
-	ctx, cancel := context.WithCancel(t.Context())
-	ended := make(chan error, 1)
-	go func() { ended <- p.Run(ctx) }()
-	for i := range 10 {
-		path := model.MustPath("/a")
-		lay := func() { trees.SetOverlay(tree.Overlay{Path: path, Since: model.Time(i + 1)}) }
-		beat := p.next()
-		lay()
-		<-beat
-		if !p.until(t.Context(), func() bool { o, there := trees.Staleness(path); return there && o.Since == model.Time(i+1) }) {
-			t.Error("it did not come true")
-		}
-	}
-	gone, stop := context.WithCancel(t.Context())
-	stop()
-	if p.until(gone, func() bool { return false }) {
-		t.Error("it came true")
-	}
-	cancel()
-	if err := <-ended; err != nil && !errors.Is(err, context.Canceled) {
-		t.Error(err)
-	}
-}

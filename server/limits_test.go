@@ -12,10 +12,9 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
-	"banyan/tree"
+	"banyan/server/internal/auth"
 
 	"connectrpc.com/connect"
-	"golang.org/x/time/rate"
 )
 
 // stoppedClock is a clock that a test moves.
@@ -29,14 +28,14 @@ func limited(t *testing.T) (*running, *stoppedClock) {
 	n := startNode(t)
 	clock := &stoppedClock{}
 	clock.at.Store(time.Now().UnixNano())
-	n.auth.limits.now = clock.now
+	n.auth.Limits.Now = clock.now
 	return n, clock
 }
 
 func (r *running) setLimits(rate, burst, streams int64) {
-	r.must(setRequest("/system", settingAPIRate, model.Int64(rate)))
-	r.must(setRequest("/system", settingAPIBurst, model.Int64(burst)))
-	r.must(setRequest("/system", settingAPIStreams, model.Int64(streams)))
+	r.must(setRequest("/system", auth.SettingAPIRate, model.Int64(rate)))
+	r.must(setRequest("/system", auth.SettingAPIBurst, model.Int64(burst)))
+	r.must(setRequest("/system", auth.SettingAPIStreams, model.Int64(streams)))
 }
 
 // TestTooManyRequests: what a token may is one count over REST, JSON and gRPC, and another one for each token; it comes back with time, and a change
@@ -93,8 +92,8 @@ func TestTooManyRequests(t *testing.T) {
 			t.Errorf("without a limit: %d", got)
 		}
 	}
-	for _, wrong := range []int64{-1, maxAPIRate + 1} {
-		if _, err := n.execute(n.admin(), setRequest("/system", settingAPIRate, model.Int64(wrong))); model.KindOf(err) != model.KindInvalid {
+	for _, wrong := range []int64{-1, auth.MaxAPIRate + 1} {
+		if _, err := n.execute(n.admin(), setRequest("/system", auth.SettingAPIRate, model.Int64(wrong))); model.KindOf(err) != model.KindInvalid {
 			t.Errorf("%d: %v", wrong, err)
 		}
 	}
@@ -111,7 +110,7 @@ func TestRateOfAUser(t *testing.T) {
 	n, _ := limited(t)
 	n.user("robot", rule("/devices/**", model.RightView))
 	token := n.login("robot", "correct horse")
-	n.must(setRequest("/users/robot", settingAPIRate, model.Int64(2)))
+	n.must(setRequest("/users/robot", auth.SettingAPIRate, model.Int64(2)))
 	var statuses []int
 	for range 6 {
 		statuses = append(statuses, n.rest(token, http.MethodGet, "/session", "").status)
@@ -128,13 +127,13 @@ func TestRateOfAUser(t *testing.T) {
 func TestStrangersAreCountedByAddress(t *testing.T) {
 	n, clock := limited(t)
 	refused := 0
-	for i := range strangerBurst + 20 {
+	for i := range auth.StrangerBurst + 20 {
 		status := 0
 		switch i % 3 {
 		case 0:
 			status = n.rest("", http.MethodGet, "/node", "").status
 		case 1:
-			status = n.rest(sessionPrefix+strconv.Itoa(i), http.MethodGet, "/session", "").status
+			status = n.rest(auth.SessionPrefix+strconv.Itoa(i), http.MethodGet, "/session", "").status
 		case 2:
 			status, _ = n.post(apiv1connect.NodeServiceInfoProcedure, "", "{}")
 		}
@@ -143,7 +142,7 @@ func TestStrangersAreCountedByAddress(t *testing.T) {
 		}
 	}
 	if refused < 15 || refused > 22 { // the login of the test itself came before
-		t.Errorf("%d of %d were refused", refused, strangerBurst+20)
+		t.Errorf("%d of %d were refused", refused, auth.StrangerBurst+20)
 	}
 	if answer := n.rest("", http.MethodPost, "/session", `{"name":"admin","password":"x"}`); answer.status != http.StatusTooManyRequests {
 		t.Errorf("%d %s", answer.status, answer.raw)
@@ -168,27 +167,27 @@ func TestStrangersHaveBoundedRoom(t *testing.T) {
 	address := func(i int) string {
 		return "10." + strconv.Itoa(i>>16) + "." + strconv.Itoa(i>>8&255) + "." + strconv.Itoa(i&255) + ":1"
 	}
-	for i := range mostStrangers + 50 {
-		if err := n.auth.limits.admit(&Caller{}, address(i)); err != nil {
+	for i := range auth.MostStrangers + 50 {
+		if err := n.auth.Limits.Admit(&auth.Caller{}, address(i)); err != nil {
 			t.Fatalf("%d: %v", i, err)
 		}
 	}
 	var err error
-	for i := range strangerBurst {
-		err = n.auth.limits.admit(&Caller{}, address(mostStrangers+i))
+	for i := range auth.StrangerBurst {
+		err = n.auth.Limits.Admit(&auth.Caller{}, address(auth.MostStrangers+i))
 	}
-	if model.KindOf(err) != model.KindExhausted || len(n.auth.limits.strangers) != mostStrangers {
-		t.Errorf("%v, %d addresses", err, len(n.auth.limits.strangers))
+	if model.KindOf(err) != model.KindExhausted || len(n.auth.Limits.Strangers) != auth.MostStrangers {
+		t.Errorf("%v, %d addresses", err, len(n.auth.Limits.Strangers))
 	}
-	clock.pass(forgetAfter)
-	if err := n.auth.limits.admit(&Caller{}, address(mostStrangers+1000)); err != nil || len(n.auth.limits.strangers) != 1 {
-		t.Errorf("%v, %d addresses", err, len(n.auth.limits.strangers))
+	clock.pass(auth.ForgetAfter)
+	if err := n.auth.Limits.Admit(&auth.Caller{}, address(auth.MostStrangers+1000)); err != nil || len(n.auth.Limits.Strangers) != 1 {
+		t.Errorf("%v, %d addresses", err, len(n.auth.Limits.Strangers))
 	}
 	// All addresses of one host of IPv6 are one.
-	for i := range strangerBurst {
-		err = n.auth.limits.admit(&Caller{}, "[2001:db8::"+strconv.FormatInt(int64(i+1), 16)+"]:1")
+	for i := range auth.StrangerBurst {
+		err = n.auth.Limits.Admit(&auth.Caller{}, "[2001:db8::"+strconv.FormatInt(int64(i+1), 16)+"]:1")
 	}
-	if err != nil || model.KindOf(n.auth.limits.admit(&Caller{}, "[2001:db8::ffff:1]:1")) != model.KindExhausted {
+	if err != nil || model.KindOf(n.auth.Limits.Admit(&auth.Caller{}, "[2001:db8::ffff:1]:1")) != model.KindExhausted {
 		t.Errorf("%v, and one more is let in", err)
 	}
 }
@@ -219,13 +218,13 @@ func TestTooManyStreams(t *testing.T) {
 func TestRequestsRaceForWhatIsLeft(t *testing.T) {
 	n, _ := limited(t)
 	n.setLimits(1, 100, 0)
-	caller := &Caller{Principal: access.Principal{}, allowance: &allowance{}}
+	caller := &auth.Caller{Principal: access.Principal{}, Allowance: &auth.Allowance{}}
 	var in atomic.Int64
 	var all sync.WaitGroup
 	for range 16 {
 		all.Go(func() {
 			for range 50 {
-				if n.auth.limits.admit(caller, "") == nil {
+				if n.auth.Limits.Admit(caller, "") == nil {
 					in.Add(1)
 				}
 			}
@@ -234,18 +233,5 @@ func TestRequestsRaceForWhatIsLeft(t *testing.T) {
 	all.Wait()
 	if in.Load() != 100 {
 		t.Errorf("%d got in", in.Load())
-	}
-}
-
-// BenchmarkAdmit is what counting costs a request of a caller, and of a stranger.
-func BenchmarkAdmit(b *testing.B) {
-	l := newLimits(tree.New(tree.Config{}), time.Now)
-	caller := &Caller{allowance: &allowance{changes: 1, rate: rate.NewLimiter(maxAPIRate, maxAPIRate)}}
-	for name, c := range map[string]*Caller{"caller": caller, "stranger": {}} {
-		b.Run(name, func(b *testing.B) {
-			for b.Loop() {
-				_ = l.admit(c, "127.0.0.1:1")
-			}
-		})
 	}
 }

@@ -8,16 +8,19 @@ import (
 
 	"banyan/model"
 	"banyan/pki"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
 )
 
 // shape is everything that is set at links, exports and mounts, but for what an invitation leaves there and what is pinned.
 func (n *linkedNode) shape() map[string]string {
 	found := map[string]string{}
-	for _, folder := range []model.Path{linksPath, exportsPath, mountsPath} {
-		for _, c := range directlyBelow(n.tree, folder) {
+	for _, folder := range []model.Path{controller.LinksPath, controller.ExportsPath, controller.MountsPath} {
+		for _, c := range controller.DirectlyBelow(n.tree, folder) {
 			for i := range c.Schema.Settings {
 				s := &c.Schema.Settings[i]
-				if !s.Secret && s.Name != settingRoots && !strings.HasPrefix(s.Name, "invitation") && !strings.HasPrefix(s.Name, "peer_") {
+				if !s.Secret && s.Name != links.SettingRoots && !strings.HasPrefix(s.Name, "invitation") && !strings.HasPrefix(s.Name, "peer_") {
 					found[c.Path.String()+":"+s.Name] = c.SettingNamed(s.Name).String()
 				}
 			}
@@ -60,7 +63,7 @@ func TestJoinAgain(t *testing.T) {
 	token := textArgument("token", hq.call("/links/berlin", "invite_again")["token"].Text())
 	refused := func(n *linkedNode, want string, arguments ...model.Argument) {
 		t.Helper()
-		_, err := n.execute(Request{Op: OpCall, Path: linksPath, Name: "join", Arguments: arguments})
+		_, err := n.execute(router.Request{Op: controller.OpCall, Path: controller.LinksPath, Name: "join", Arguments: arguments})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("joined with %v", err)
 		}
@@ -82,7 +85,7 @@ func TestJoinAgain(t *testing.T) {
 	hq.kept(atHQ)
 	berlin.kept(atBerlin)
 	hq.call("/links/berlin", "revoke")
-	if _, err := hq.execute(Request{Op: OpCall, Path: model.MustPath("/links/berlin"), Name: "invite_again"}); err == nil {
+	if _, err := hq.execute(router.Request{Op: controller.OpCall, Path: model.MustPath("/links/berlin"), Name: "invite_again"}); err == nil {
 		t.Error("a link that was revoked was renewed")
 	}
 }

@@ -15,6 +15,12 @@ import (
 
 	"banyan/model"
 	"banyan/peering/dialing"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/config"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/federation"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -31,7 +37,7 @@ func (n *linkedNode) explain(link string) explained {
 	n.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
-	response, err := n.Router().Execute(ctx, administrator, Request{Op: OpCall, Path: model.MustPath("/links/" + link), Name: functionExplainLink})
+	response, err := n.Router().Execute(ctx, administrator, router.Request{Op: controller.OpCall, Path: model.MustPath("/links/" + link), Name: federation.FunctionExplainLink})
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -89,7 +95,7 @@ func names(ctx context.Context, family, host string) ([]netip.Addr, error) {
 
 func makePair(t *testing.T) *pair {
 	t.Helper()
-	p := &pair{t: t, hq: makeNode(t, "hq"), berlin: makeUnder(t, "berlin", Config{Dialling: dialing.Config{Resolve: names, Within: 2 * time.Second}})}
+	p := &pair{t: t, hq: makeNode(t, "hq"), berlin: makeUnder(t, "berlin", config.Config{Dialling: dialing.Config{Resolve: names, Within: 2 * time.Second}})}
 	linkUp(p.berlin, p.hq, "berlin", "/sites/berlin", "view")
 	p.berlin.waits("/links/hq:state", is("up good"))
 	p.host, p.port, _ = net.SplitHostPort(p.hq.LinksAddress())
@@ -97,7 +103,7 @@ func makePair(t *testing.T) *pair {
 }
 
 // makeUnder makes a node that differs from others.
-func makeUnder(t *testing.T, name string, cfg Config) *linkedNode {
+func makeUnder(t *testing.T, name string, cfg config.Config) *linkedNode {
 	t.Helper()
 	n := &linkedNode{t: t, dir: t.TempDir()}
 	if _, err := Init(context.Background(), n.dir, name, nil); err != nil {
@@ -107,9 +113,9 @@ func makeUnder(t *testing.T, name string, cfg Config) *linkedNode {
 	return n
 }
 
-func (n *linkedNode) startUnder(name string, cfg Config) {
+func (n *linkedNode) startUnder(name string, cfg config.Config) {
 	n.t.Helper()
-	cfg.File = File{Name: name, Data: n.dir}
+	cfg.File = config.File{Name: name, Data: n.dir}
 	cfg.Listeners.API, cfg.Listeners.Links = "127.0.0.1:0", "127.0.0.1:0"
 	cfg.Beat, cfg.Logger = 300*time.Millisecond, hclog.New(&hclog.LoggerOptions{Output: &n.log})
 	made, err := New(context.Background(), cfg)
@@ -122,14 +128,14 @@ func (n *linkedNode) startUnder(name string, cfg Config) {
 
 func (n *linkedNode) remove(path string) {
 	n.t.Helper()
-	if _, err := n.execute(Request{Op: OpRemove, Path: model.MustPath(path)}); err != nil {
+	if _, err := n.execute(router.Request{Op: controller.OpRemove, Path: model.MustPath(path)}); err != nil {
 		n.t.Fatal(err)
 	}
 }
 
 // dial has the provider dial other addresses.
 func (p *pair) dial(addresses string) {
-	p.berlin.set("/links/hq", settingAddresses, model.String(addresses))
+	p.berlin.set("/links/hq", links.SettingAddresses, model.String(addresses))
 }
 
 // listener is a port of this machine at which somebody answers.
@@ -217,7 +223,7 @@ func TestExplainLink(t *testing.T) {
 		},
 		"a proxy that is down": func(p *pair) {
 			address := closedPort(p.t)
-			p.berlin.set("/links/hq", settingProxy, model.String("http://"+address))
+			p.berlin.set("/links/hq", links.SettingProxy, model.String("http://"+address))
 			p.berlin.explains("hq", false, "Proxy http://"+address+": it cannot be reached", "look whether the proxy runs")
 		},
 		"a proxy that wants a password": func(p *pair) {
@@ -231,7 +237,7 @@ func TestExplainLink(t *testing.T) {
 			}
 			go func() { _ = proxy.Serve(l) }()
 			p.t.Cleanup(func() { _ = proxy.Close() })
-			p.berlin.set("/links/hq", settingProxy, model.String("http://"+l.Addr().String()))
+			p.berlin.set("/links/hq", links.SettingProxy, model.String("http://"+l.Addr().String()))
 			p.berlin.explains("hq", false, "asks for a user and a password", "set proxy_user and proxy_password")
 		},
 		"something else listens": func(p *pair) {
@@ -257,7 +263,7 @@ func TestExplainLink(t *testing.T) {
 		},
 		"a clock that is far off": func(p *pair) {
 			p.berlin.stop()
-			p.berlin.startUnder("berlin", Config{Dialling: dialing.Config{Resolve: names}, Now: func() time.Time { return time.Now().Add(49 * time.Hour) }})
+			p.berlin.startUnder("berlin", config.Config{Dialling: dialing.Config{Resolve: names}, Now: func() time.Time { return time.Now().Add(49 * time.Hour) }})
 			p.berlin.explains("hq", false, "the clocks of this node and hq are apart by more than 2", "set the clock that is wrong", "NTP")
 			// hq cannot know: who does not trust its certificate does not say who it is.
 			p.hq.explains("berlin", false, "berlin is the one that dials", "run `banyan explain link` at berlin")
@@ -265,24 +271,24 @@ func TestExplainLink(t *testing.T) {
 		"a root that has ended": func(p *pair) {
 			other := makeNode(p.t, "other")
 			<-time.After(2100 * time.Millisecond) // certificates count whole seconds; the second root is to hold longer
-			late := makeUnder(p.t, "late", Config{})
+			late := makeUnder(p.t, "late", config.Config{})
 			linkUp(late, other, "late", "/sites/late", "view")
 			late.waits("/links/other:state", is("up good"))
 			ended := other.authority.Root().NotAfter
 			late.stop()
-			late.startUnder("late", Config{Now: func() time.Time { return ended.Add(time.Second) }})
-			late.explains("other", false, "the root of other ended at "+instant(ended), "banyan identity rotate", "banyan invite --again")
+			late.startUnder("late", config.Config{Now: func() time.Time { return ended.Add(time.Second) }})
+			late.explains("other", false, "the root of other ended at "+federation.Instant(ended), "banyan identity rotate", "banyan invite --again")
 		},
 		"switched off here": func(p *pair) {
-			p.berlin.set("/links/hq", settingEnabled, model.Bool(false))
+			p.berlin.set("/links/hq", auth.SettingEnabled, model.Bool(false))
 			p.berlin.explains("hq", false, "switched off at this node", "banyan set /links/hq:enabled true")
 		},
 		"switched off there": func(p *pair) {
-			p.hq.set("/links/berlin", settingEnabled, model.Bool(false))
+			p.hq.set("/links/berlin", auth.SettingEnabled, model.Bool(false))
 			p.berlin.explains("hq", false, "Refusal: ", "switched off", "ask the other node's administrator to enable the link")
 		},
 		"revoked there": func(p *pair) {
-			p.hq.call("/links/berlin", functionRevoke)
+			p.hq.call("/links/berlin", links.FunctionRevoke)
 			p.berlin.explains("hq", false, "Refusal: ", "revoked", "ask the other node's administrator for a new invitation")
 			p.hq.explains("berlin", false, "revoked at this node", "invite berlin again")
 		},
@@ -293,8 +299,8 @@ func TestExplainLink(t *testing.T) {
 		},
 		"a peer that is not heard for a while": func(p *pair) {
 			p.berlin.explains("hq", true, "nothing is wrong")
-			p.hq.set("/mounts/berlin", settingMemory, model.Int64(1<<20))
-			if _, err := p.berlin.execute(Request{Op: OpCreate, Path: model.MustPath("/devices/many"), Kind: "simulator", Arguments: []model.Argument{
+			p.hq.set("/mounts/berlin", links.SettingMemory, model.Int64(1<<20))
+			if _, err := p.berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/many"), Kind: "simulator", Arguments: []model.Argument{
 				{Name: "points", Value: model.Int64(50_000)}, {Name: "poll_interval", Value: model.Duration(time.Hour)},
 			}}); err != nil {
 				p.t.Fatal(err)
@@ -308,7 +314,7 @@ func TestExplainLink(t *testing.T) {
 			}
 		},
 		"an invitation that nobody took": func(p *pair) {
-			p.hq.call("/links", functionInvite, textArgument("name", "late"), textArgument("role", "consumer"), textArgument("mount", "/late"))
+			p.hq.call("/links", links.FunctionInvite, textArgument("name", "late"), textArgument("role", "consumer"), textArgument("mount", "/late"))
 			p.hq.explains("late", false, "nobody has joined yet", "run `banyan join`")
 		},
 		"a peer that does not come": func(p *pair) {
@@ -321,7 +327,7 @@ func TestExplainLink(t *testing.T) {
 			p.berlin.explains("hq", false, "it has no export", "add the link to an export")
 		},
 		"an export of another name": func(p *pair) {
-			p.hq.set("/mounts/berlin", settingExport, model.String("other"))
+			p.hq.set("/mounts/berlin", links.SettingExport, model.String("other"))
 			p.hq.explains("berlin", false, "berlin shows nothing called other over this link; it shows hq", "set export of the mount to one of those")
 		},
 		"a mount that was removed": func(p *pair) {
@@ -333,14 +339,14 @@ func TestExplainLink(t *testing.T) {
 			p.hq.explains("berlin", false, "loop: hq > berlin > hq", "leave that out of one of the exports")
 		},
 		"an outage that is rehearsed here": func(p *pair) {
-			p.berlin.call("/links/hq", functionRehearse, textArgument("what", "block=out"), model.Argument{Name: "for", Value: model.Duration(time.Hour)})
+			p.berlin.call("/links/hq", links.FunctionRehearse, textArgument("what", "block=out"), model.Argument{Name: "for", Value: model.Duration(time.Hour)})
 			p.berlin.explains("hq", false, "an outage is rehearsed here: block=out, by admin", "banyan rehearse hq --end")
 		},
 		"an outage that is rehearsed there": func(p *pair) {
-			p.berlin.call("/links/hq", functionRehearse, textArgument("what", "delay=5ms"), model.Argument{Name: "for", Value: model.Duration(time.Hour)})
+			p.berlin.call("/links/hq", links.FunctionRehearse, textArgument("what", "delay=5ms"), model.Argument{Name: "for", Value: model.Duration(time.Hour)})
 			p.hq.explains("berlin", false, "an outage is rehearsed at berlin: delay=5ms")
-			p.berlin.call("/links/hq", functionEndRehearsal)
-			p.hq.call("/links/berlin", functionRehearse, textArgument("what", "delay=5ms"), model.Argument{Name: "for", Value: model.Duration(time.Hour)})
+			p.berlin.call("/links/hq", links.FunctionEndRehearsal)
+			p.hq.call("/links/berlin", links.FunctionRehearse, textArgument("what", "delay=5ms"), model.Argument{Name: "for", Value: model.Duration(time.Hour)})
 			p.berlin.explains("hq", false, "an outage is rehearsed at hq: delay=5ms")
 		},
 	} {

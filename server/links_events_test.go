@@ -10,6 +10,11 @@ import (
 
 	"banyan/model"
 	"banyan/proto/linkv1"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/eventlog"
+	"banyan/server/internal/links"
+	"banyan/server/internal/replication"
+	"banyan/server/internal/router"
 	"banyan/store"
 )
 
@@ -27,11 +32,11 @@ func TestEventWaitsForItsContext(t *testing.T) {
 	unknown := model.ContextID{Node: probe, Number: 3}
 	add(2, time.Now(), model.ContextID{})
 	add(5, time.Now(), unknown)
-	add(7, time.Now().Add(-2*contextWithin), unknown)
+	add(7, time.Now().Add(-2*eventlog.ContextWithin), unknown)
 	add(9, time.Now(), unknown)
-	x := n.peers.exportsOfEvents
+	x := n.peers.ExportsOfEvents
 	var settled []uint64
-	for _, p := range x.telling(&eventExport{}).told(t.Context(), piece) {
+	for _, p := range x.Telling(&replication.EventExport{}).Told(t.Context(), piece) {
 		if len(p.Events) > 0 {
 			t.Fatal(p)
 		}
@@ -50,13 +55,13 @@ func TestNumbersAreSettledInTheEnd(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
 	hq.waits("/links/berlin:state", is("up good"))
-	if _, err := hq.execute(Request{Op: OpSet, Path: model.MustPath("/mounts/berlin"), Name: settingCopyEvents, Value: model.String(nothingShown)}); err != nil {
+	if _, err := hq.execute(router.Request{Op: controller.OpSet, Path: model.MustPath("/mounts/berlin"), Name: replication.SettingCopyEvents, Value: model.String(links.NothingShown)}); err != nil {
 		t.Fatal(err)
 	}
-	x, q := berlin.peers.exportsOfEvents, &linkv1.OfferEventsRequest{Logs: []*linkv1.LogWish{{Severity: uint32(model.SeverityWarning)}}}
+	x, q := berlin.peers.ExportsOfEvents, &linkv1.OfferEventsRequest{Logs: []*linkv1.LogWish{{Severity: uint32(model.SeverityWarning)}}}
 	ask := func() *linkv1.LogOffer {
 		t.Helper()
-		answer, err := x.offer(t.Context(), "hq", q)
+		answer, err := x.Offer(t.Context(), "hq", q)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -65,14 +70,14 @@ func TestNumbersAreSettledInTheEnd(t *testing.T) {
 	}
 	for len(ask().GetRanges()) > 0 { // until what happens at the start is over
 	}
-	kept, err := berlin.logs.all[model.LogEvent].add(t.Context(), model.ContextID{}, []model.Event{{Name: "quiet", Severity: model.SeverityDebug, Message: "nobody asked"}}, nil)
+	kept, err := berlin.logs.All[model.LogEvent].Add(t.Context(), model.ContextID{}, []model.Event{{Name: "quiet", Severity: model.SeverityDebug, Message: "nobody asked"}}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	q.WaitNanoseconds = int64(100 * time.Millisecond)
 	ranges := ask().GetRanges()
-	if len(ranges) == 0 || ranges[len(ranges)-1].GetLast() < kept.first.Number {
-		t.Errorf("event %d is not settled by %v", kept.first.Number, ranges)
+	if len(ranges) == 0 || ranges[len(ranges)-1].GetLast() < kept.First.Number {
+		t.Errorf("event %d is not settled by %v", kept.First.Number, ranges)
 	}
 }
 
@@ -81,15 +86,15 @@ func TestProviderHearsWhatIsLost(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
 	hq.waits("/links/berlin:state", is("up good"))
-	hq.set("/mounts/berlin", settingCopyEvents, model.String(nothingShown))
-	x, log := berlin.peers.exportsOfEvents, berlin.logs.all[model.LogEvent].kept
+	hq.set("/mounts/berlin", replication.SettingCopyEvents, model.String(links.NothingShown))
+	x, log := berlin.peers.ExportsOfEvents, berlin.logs.All[model.LogEvent].Kept
 	from := log.Last()
 	for _, lost := range []uint64{0, 12, 12, 19} {
-		if _, err := x.offer(t.Context(), "hq", &linkv1.OfferEventsRequest{Logs: []*linkv1.LogWish{{Lost: lost}}}); err != nil {
+		if _, err := x.Offer(t.Context(), "hq", &linkv1.OfferEventsRequest{Logs: []*linkv1.LogWish{{Lost: lost}}}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	page, err := log.Read(t.Context(), store.EventQuery{After: from, Wanted: func(e *model.KeptEvent) bool { return e.Name == eventGap }})
+	page, err := log.Read(t.Context(), store.EventQuery{After: from, Wanted: func(e *model.KeptEvent) bool { return e.Name == replication.EventGap }})
 	if err != nil || len(page.Events) != 1 {
 		t.Fatalf("%v, %v", page.Events, err)
 	}
@@ -99,27 +104,10 @@ func TestProviderHearsWhatIsLost(t *testing.T) {
 	}
 }
 
-// TestMoreIsLost: what a consumer had lost before a node heard of it is no news, nor is what it has told already; what comes in between is told together.
-func TestMoreIsLost(t *testing.T) {
-	var there lostThere
-	for i, step := range []struct{ lost, more uint64 }{{7, 0}, {7, 0}, {19, 12}, {19, 0}, {20, 0}, {25, 0}} {
-		if more := there.more(step.lost); more != step.more {
-			t.Errorf("step %d: %d more, not %d", i, more, step.more)
-		}
-	}
-	there.told = there.told.Add(-tellLostAgain)
-	if more := there.more(25); more != 6 {
-		t.Errorf("after a while %d more", more)
-	}
-	if there.more(3) != 0 || there.more(25) != 0 {
-		t.Errorf("a consumer that has just begun, and does not know all nodes yet: %+v", there)
-	}
-}
-
 // messagesNamed are the messages of all events of a name in a log that have some words, in order.
 func (n *linkedNode) messagesNamed(name string, of model.Log, words store.Words) string {
 	n.t.Helper()
-	page, err := n.logs.all[of].kept.Read(context.Background(), store.EventQuery{Words: words, Wanted: func(e *model.KeptEvent) bool { return e.Name == name }})
+	page, err := n.logs.All[of].Kept.Read(context.Background(), store.EventQuery{Words: words, Wanted: func(e *model.KeptEvent) bool { return e.Name == name }})
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -135,14 +123,14 @@ func (n *linkedNode) messagesNamed(name string, of model.Log, words store.Words)
 func TestMountChoosesEvents(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
-	berlin.must(Request{Op: OpCreate, Path: model.MustPath("/devices/pump"), Kind: "simulator"})
+	berlin.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/pump"), Kind: "simulator"})
 	hq.waits("/sites/berlin/devices/pump:state", is("ok good"))
-	if _, err := hq.execute(Request{Op: OpSet, Path: model.MustPath("/mounts/berlin"), Name: settingCopyWhere, Value: model.String("severty > 1")}); model.KindOf(err) != model.KindInvalid {
+	if _, err := hq.execute(router.Request{Op: controller.OpSet, Path: model.MustPath("/mounts/berlin"), Name: replication.SettingCopyWhere, Value: model.String("severty > 1")}); model.KindOf(err) != model.KindInvalid {
 		t.Errorf("a wrong condition: %v", err)
 	}
 	wishes := func(where string) {
 		t.Helper()
-		hq.set("/mounts/berlin", settingCopyWhere, model.String(where))
+		hq.set("/mounts/berlin", replication.SettingCopyWhere, model.String(where))
 	}
 	seen := func(want string) {
 		t.Helper()
@@ -159,7 +147,7 @@ func TestMountChoosesEvents(t *testing.T) {
 	pump, _ := berlin.tree.Lookup(model.MustPath("/devices/pump"))
 	for i, text := range []string{"a", "b", "c", "d", "e"} {
 		drip := model.Event{Name: "drip", Severity: model.SeverityError, Message: text, Fields: []model.Argument{{Name: "liters", Value: model.Int64(int64(i))}}}
-		if _, err := berlin.logs.all[model.LogEvent].add(t.Context(), pump.ID, []model.Event{drip}, nil); err != nil {
+		if _, err := berlin.logs.All[model.LogEvent].Add(t.Context(), pump.ID, []model.Event{drip}, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -174,14 +162,14 @@ func TestMountChoosesEvents(t *testing.T) {
 func TestEventsOfTwoExports(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
-	berlin.set("/exports/hq", settingPaths, model.String("/devices/a"))
+	berlin.set("/exports/hq", links.SettingPaths, model.String("/devices/a"))
 	for _, name := range []string{"a", "b", "c"} {
-		berlin.must(Request{Op: OpCreate, Path: model.MustPath("/devices/" + name), Kind: "simulator"})
+		berlin.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/" + name), Kind: "simulator"})
 	}
-	berlin.must(Request{Op: OpCreate, Path: model.MustPath("/exports/second"), Kind: KindExport, Arguments: []model.Argument{
+	berlin.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/exports/second"), Kind: controller.KindExport, Arguments: []model.Argument{
 		textArgument("links", "hq"), textArgument("paths", "/devices/b"), textArgument("right", "view"),
 	}})
-	hq.must(Request{Op: OpCreate, Path: model.MustPath("/mounts/second"), Kind: KindMount, Arguments: []model.Argument{
+	hq.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/mounts/second"), Kind: controller.KindMount, Arguments: []model.Argument{
 		textArgument("link", "berlin"), textArgument("export", "second"), textArgument("path", "/second"),
 	}})
 	hq.waits("/second/devices/b:state", is("ok good"))
@@ -191,12 +179,12 @@ func TestEventsOfTwoExports(t *testing.T) {
 	}
 	for _, name := range []string{"a", "b", "c"} {
 		c, _ := berlin.tree.Lookup(model.MustPath("/devices/" + name))
-		if _, err := berlin.logs.all[model.LogEvent].add(t.Context(), c.ID, []model.Event{{Name: "drip", Severity: model.SeverityError, Message: name + "1"}, {Name: "drip", Severity: model.SeverityError, Message: name + "2"}}, nil); err != nil {
+		if _, err := berlin.logs.All[model.LogEvent].Add(t.Context(), c.ID, []model.Event{{Name: "drip", Severity: model.SeverityError, Message: name + "1"}, {Name: "drip", Severity: model.SeverityError, Message: name + "2"}}, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
 	comes("a1 a2 b1 b2")
-	berlin.set("/exports/second", settingPaths, model.String("/devices/b,/devices/c"))
+	berlin.set("/exports/second", links.SettingPaths, model.String("/devices/b,/devices/c"))
 	comes("a1 a2 b1 b2 c1 c2")
 }
 
@@ -204,17 +192,17 @@ func TestEventsOfTwoExports(t *testing.T) {
 func TestRemovedDeviceIsTold(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
-	hq.set("/mounts/berlin", settingCopyEvents, model.String(nothingShown))
-	berlin.set("/exports/hq", settingPaths, model.String("/devices/pump,/devices/valve"))
+	hq.set("/mounts/berlin", replication.SettingCopyEvents, model.String(links.NothingShown))
+	berlin.set("/exports/hq", links.SettingPaths, model.String("/devices/pump,/devices/valve"))
 	for _, name := range []string{"pump", "valve", "hidden"} {
 		path := model.MustPath("/devices/" + name)
-		berlin.must(Request{Op: OpCreate, Path: path, Kind: KindFolder})
+		berlin.must(router.Request{Op: controller.OpCreate, Path: path, Kind: controller.KindFolder})
 		berlin.tells(path.String(), name)
 		if name != "valve" {
-			berlin.must(Request{Op: OpRemove, Path: path})
+			berlin.must(router.Request{Op: controller.OpRemove, Path: path})
 		}
 	}
-	hq.set("/mounts/berlin", settingCopyEvents, model.String("info"))
+	hq.set("/mounts/berlin", replication.SettingCopyEvents, model.String("info"))
 	hq.until("all has come", func() bool { return strings.Contains(hq.messagesNamed("message", model.LogEvent, nil), "valve") })
 	if came := hq.messagesNamed("message", model.LogEvent, nil); came != "pump valve" {
 		t.Errorf("there are %q", came)
@@ -229,28 +217,28 @@ func TestContextsMayComeAfterAnOutage(t *testing.T) {
 	in := hq.peers
 	mount, _ := hq.tree.Lookup(model.MustPath("/mounts/berlin"))
 	hq.until("the mount has caught up", func() bool {
-		_, caught := in.listed.since(berlin.ID())
+		_, caught := in.Listed.Since(berlin.ID())
 		return caught
 	})
-	telling := in.exportsOfEvents.telling(&eventExport{})
+	telling := in.ExportsOfEvents.Telling(&replication.EventExport{})
 	e := &model.KeptEvent{Key: model.EventKeyAt(model.TimeOf(time.Now().Add(-time.Hour))), Origin: berlin.ID()}
 	e.Context = model.ContextID{Node: berlin.ID(), Number: 1 << 40}
 	for _, c := range []struct {
 		caught time.Duration // how long ago; 0 for not yet
 		want   bool
-	}{{0, true}, {time.Second, true}, {contextWithin + time.Second, false}} {
-		in.listed.mu.Lock()
-		delete(in.listed.all, mount.ID)
+	}{{0, true}, {time.Second, true}, {eventlog.ContextWithin + time.Second, false}} {
+		in.Listed.Mu.Lock()
+		delete(in.Listed.All, mount.ID)
 		if c.caught > 0 {
-			in.listed.all[mount.ID] = time.Now().Add(-c.caught)
+			in.Listed.All[mount.ID] = time.Now().Add(-c.caught)
 		}
-		in.listed.mu.Unlock()
-		if telling.undecided(e) != c.want {
+		in.Listed.Mu.Unlock()
+		if telling.Undecided(e) != c.want {
 			t.Errorf("the mount had caught up %s ago: still open is %v", c.caught, !c.want)
 		}
 	}
 	e.Key = model.EventKeyAt(model.TimeOf(time.Now().Add(time.Hour)))
-	if telling.undecided(e) {
+	if telling.Undecided(e) {
 		t.Error("an event from before a clock went back is waited for until it is as late again")
 	}
 }
@@ -259,16 +247,16 @@ func TestContextsMayComeAfterAnOutage(t *testing.T) {
 func TestLinksOfOneExportAreTold(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
-	hq.set("/mounts/berlin", settingCopyEvents, model.String(nothingShown))
-	x := berlin.peers.exportsOfEvents
-	e, err := x.of("hq", "")
+	hq.set("/mounts/berlin", replication.SettingCopyEvents, model.String(links.NothingShown))
+	x := berlin.peers.ExportsOfEvents
+	e, err := x.Of("hq", "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	at := uint64(0) // both are told the same as long as nothing comes
 	hears := func(link string, least model.Severity) bool {
 		t.Helper()
-		offer, _, err := x.offerOf(t.Context(), e, link, &linkv1.LogWish{Severity: uint32(least), At: at}, false, false)
+		offer, _, err := x.OfferOf(t.Context(), e, link, &linkv1.LogWish{Severity: uint32(least), At: at}, false, false)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -276,8 +264,8 @@ func TestLinksOfOneExportAreTold(t *testing.T) {
 		return len(offer.GetRanges()) > 0
 	}
 	hq.until("what happens at the start is over", func() bool { return !hears("one", model.SeverityCritical) && !hears("other", model.SeverityError) })
-	system, _ := berlin.tree.Lookup(systemPath)
-	if _, err := berlin.logs.all[model.LogEvent].add(t.Context(), system.ID, []model.Event{{Name: "loud", Severity: model.SeverityError}}, nil); err != nil {
+	system, _ := berlin.tree.Lookup(controller.SystemPath)
+	if _, err := berlin.logs.All[model.LogEvent].Add(t.Context(), system.ID, []model.Event{{Name: "loud", Severity: model.SeverityError}}, nil); err != nil {
 		t.Fatal(err)
 	}
 	if hears("one", model.SeverityCritical) || !hears("other", model.SeverityError) {
@@ -288,13 +276,13 @@ func TestLinksOfOneExportAreTold(t *testing.T) {
 // TestLongEventWithReference: an event that is as long as one may be, and refers to something, does not get too long by where that is mounted.
 func TestLongEventWithReference(t *testing.T) {
 	n := startNode(t)
-	r := &copying{links: n.peers.Replication, point: mountPoint{path: model.MustPath("/sites/berlin")}}
-	e := model.KeptEvent{Event: model.Event{Name: "message", Severity: model.SeverityError, Fields: []model.Argument{{Name: "at", Value: model.Ref(model.Address{Path: systemPath})}}}}
+	r := &replication.Copying{Links: n.peers.Replication, Point: router.MountPoint{Path: model.MustPath("/sites/berlin")}}
+	e := model.KeptEvent{Event: model.Event{Name: "message", Severity: model.SeverityError, Fields: []model.Argument{{Name: "at", Value: model.Ref(model.Address{Path: controller.SystemPath})}}}}
 	for _, room := range []int{100, 0} {
 		e := e
 		e.Fields = slices.Clone(e.Fields)
 		e.Raw = make([]byte, model.MaxEventBytes-e.Size()-room)
-		r.place(&e)
+		r.Place(&e)
 		to, inside := e.Fields[0].Value.Ref()
 		if err := e.Validate(); err != nil || inside != (room > 0) || inside && to.Path != model.MustPath("/sites/berlin/system") {
 			t.Errorf("with %d bytes of room it refers to %v: %v", room, to, err)
@@ -306,22 +294,22 @@ func TestLongEventWithReference(t *testing.T) {
 func TestLostAtOneMountOnly(t *testing.T) {
 	n := startNode(t)
 	in, of := n.peers, model.EventSource{Origin: model.NodeID{7}, Epoch: model.Epoch{Ordinal: 1, Random: 1}}
-	offers := func(first, last uint64, lost bool) *copying {
-		r := &copying{links: in.Replication}
-		for log, to := range n.logs.all {
-			r.logs[log] = &copiedLog{copying: r, to: to, wish: store.Wish{Least: model.SeverityWarning}}
+	offers := func(first, last uint64, lost bool) *replication.Copying {
+		r := &replication.Copying{Links: in.Replication}
+		for log, to := range n.logs.All {
+			r.Logs[log] = &replication.CopiedLog{Copying: r, To: to, Wish: store.Wish{Least: model.SeverityWarning}}
 		}
-		r.logs[model.LogEvent].offers = map[model.EventSource][]model.CountedRange{of: {{EventRange: model.EventRange{EventSource: of, First: first, Last: last, Lost: lost}}}}
+		r.Logs[model.LogEvent].Offers = map[model.EventSource][]model.CountedRange{of: {{EventRange: model.EventRange{EventSource: of, First: first, Last: last, Lost: lost}}}}
 		return r
 	}
 	one, other := offers(1, 100, true), offers(41, 100, false)
-	in.copies.shown.Store(&[]*copying{one, other})
-	log := one.logs[model.LogEvent]
-	if left := log.nowhere(log.offered()); len(left) != 1 || left[0].First != 1 || left[0].Last != 40 {
+	in.Copies.Shown.Store(&[]*replication.Copying{one, other})
+	log := one.Logs[model.LogEvent]
+	if left := log.Nowhere(log.Offered()); len(left) != 1 || left[0].First != 1 || left[0].Last != 40 {
 		t.Errorf("lost are %v", left)
 	}
-	other.logs[model.LogEvent].wish.Least = model.SeverityCritical
-	if left := log.nowhere(log.offered()); len(left) != 1 || left[0].Last != 100 {
+	other.Logs[model.LogEvent].Wish.Least = model.SeverityCritical
+	if left := log.Nowhere(log.Offered()); len(left) != 1 || left[0].Last != 100 {
 		t.Errorf("where the other mount brings the worst only, lost are %v", left)
 	}
 }
@@ -331,21 +319,21 @@ func TestConsumerTakesTurnsAtALog(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
 	hq.until("it is mounted", func() bool { return hq.has("/berlin/system") })
-	x := berlin.peers.exportsOfEvents
-	e, err := x.of("hq", "")
+	x := berlin.peers.ExportsOfEvents
+	e, err := x.Of("hq", "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, fetches := range []bool{false, true} {
-		if _, err := e.enterLog(t.Context(), logReader{"hq", linkv1.EventLog(model.LogEvent), fetches}); err != nil {
+		if _, err := e.EnterLog(t.Context(), replication.LogReader{Link: "hq", Log: linkv1.EventLog(model.LogEvent), Fetches: fetches}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	ask := func(of model.Log, within time.Duration) (offer, fetch error) {
 		ctx, cancel := context.WithTimeout(t.Context(), within)
 		defer cancel()
-		_, fetch = x.fetch(ctx, "hq", &linkv1.FetchEventsRequest{Log: linkv1.EventLog(of)})
-		_, _, offer = x.offerOf(ctx, e, "hq", &linkv1.LogWish{Log: linkv1.EventLog(of)}, true, true)
+		_, fetch = x.Fetch(ctx, "hq", &linkv1.FetchEventsRequest{Log: linkv1.EventLog(of)})
+		_, _, offer = x.OfferOf(ctx, e, "hq", &linkv1.LogWish{Log: linkv1.EventLog(of)}, true, true)
 		return offer, fetch
 	}
 	if offer, fetch := ask(model.LogEvent, 50*time.Millisecond); !errors.Is(offer, context.DeadlineExceeded) || !errors.Is(fetch, context.DeadlineExceeded) {
@@ -360,17 +348,17 @@ func TestConsumerTakesTurnsAtALog(t *testing.T) {
 func TestRemovedExportsAreForgotten(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
-	x, path := berlin.peers.exportsOfEvents, model.MustPath("/exports/brief")
+	x, path := berlin.peers.ExportsOfEvents, model.MustPath("/exports/brief")
 	for range 5 {
-		berlin.must(Request{Op: OpCreate, Path: path, Kind: KindExport, Arguments: []model.Argument{textArgument("links", "hq"), textArgument("paths", "/system")}})
-		if _, err := x.of("hq", "brief"); err != nil {
+		berlin.must(router.Request{Op: controller.OpCreate, Path: path, Kind: controller.KindExport, Arguments: []model.Argument{textArgument("links", "hq"), textArgument("paths", "/system")}})
+		if _, err := x.Of("hq", "brief"); err != nil {
 			t.Fatal(err)
 		}
-		berlin.must(Request{Op: OpRemove, Path: path})
+		berlin.must(router.Request{Op: controller.OpRemove, Path: path})
 	}
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if len(x.known) > 2 {
-		t.Errorf("%d exports are known, where one is left and one was the last to go", len(x.known))
+	x.Mu.Lock()
+	defer x.Mu.Unlock()
+	if len(x.Known) > 2 {
+		t.Errorf("%d exports are known, where one is left and one was the last to go", len(x.Known))
 	}
 }

@@ -12,6 +12,11 @@ import (
 
 	"banyan/model"
 	"banyan/proto"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/federation"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
 	"banyan/store"
 )
 
@@ -34,7 +39,7 @@ func (n *linkedNode) holds(what string) (files []string) {
 	return files
 }
 
-func (n *linkedNode) must(q Request) {
+func (n *linkedNode) must(q router.Request) {
 	n.t.Helper()
 	if _, err := n.execute(q); err != nil {
 		n.t.Fatal(err)
@@ -52,26 +57,26 @@ func TestWithdrawnMirrorIsDeleted(t *testing.T) {
 	const canary = "canary7391"
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
-	berlin.must(Request{Op: OpSet, Path: model.MustPath("/exports/hq"), Name: settingPaths, Value: model.String("/system/**")})
-	berlin.must(Request{Op: OpCreate, Path: model.MustPath("/devices/" + canary), Kind: KindFolder, Label: canary})
-	berlin.must(Request{Op: OpCreate, Path: model.MustPath("/exports/second"), Kind: KindExport, Arguments: []model.Argument{
+	berlin.must(router.Request{Op: controller.OpSet, Path: model.MustPath("/exports/hq"), Name: links.SettingPaths, Value: model.String("/system/**")})
+	berlin.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/" + canary), Kind: controller.KindFolder, Label: canary})
+	berlin.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/exports/second"), Kind: controller.KindExport, Arguments: []model.Argument{
 		textArgument("links", "hq"), textArgument("paths", "/devices/**"),
 	}})
-	hq.must(Request{Op: OpCreate, Path: model.MustPath("/mounts/second"), Kind: KindMount, Arguments: []model.Argument{
+	hq.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/mounts/second"), Kind: controller.KindMount, Arguments: []model.Argument{
 		textArgument("link", "berlin"), textArgument("export", "second"), textArgument("path", "/second"),
 	}})
 	hq.until("it is mounted", func() bool { return hq.has("/second/devices/" + canary) })
 	hq.until("it is on the disk", func() bool { return len(hq.holds(canary)) > 0 })
 
-	berlin.must(Request{Op: OpSet, Path: model.MustPath("/links/hq"), Name: settingEnabled, Value: model.Bool(false)})
+	berlin.must(router.Request{Op: controller.OpSet, Path: model.MustPath("/links/hq"), Name: auth.SettingEnabled, Value: model.Bool(false)})
 	hq.waits("/links/berlin:state", func(v string) bool { return v != "up good" })
 	if !hq.has("/second/devices/"+canary) || len(hq.holds(canary)) == 0 {
 		t.Error("what a link has that is switched off was purged")
 	}
-	berlin.must(Request{Op: OpSet, Path: model.MustPath("/links/hq"), Name: settingEnabled, Value: model.Bool(true)})
+	berlin.must(router.Request{Op: controller.OpSet, Path: model.MustPath("/links/hq"), Name: auth.SettingEnabled, Value: model.Bool(true)})
 	hq.waits("/links/berlin:state", is("up good"))
 
-	berlin.must(Request{Op: OpRemove, Path: model.MustPath("/exports/second")})
+	berlin.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/exports/second")})
 	hq.waits("/mounts/second:state", is("withdrawn good"))
 	hq.until("it is gone from the tree", func() bool { return !hq.has("/second/devices/" + canary) })
 	hq.until("it is gone from the disk", func() bool { return len(hq.holds(canary)) == 0 })
@@ -83,9 +88,9 @@ func TestWithdrawnMirrorIsDeleted(t *testing.T) {
 
 	// All of it goes with the link, also where the other node learns of that by a later connection.
 	hq.stop()
-	berlin.call("/links/hq", functionRevoke)
+	berlin.call("/links/hq", links.FunctionRevoke)
 	hq.start("hq")
-	berlin.must(Request{Op: OpSet, Path: model.MustPath("/links/hq"), Name: settingAddresses, Value: model.String(hq.LinksAddress())})
+	berlin.must(router.Request{Op: controller.OpSet, Path: model.MustPath("/links/hq"), Name: links.SettingAddresses, Value: model.String(hq.LinksAddress())})
 	hq.until("all is gone from the tree", func() bool { return !hq.has("/berlin/system") })
 	hq.waits("/mounts/berlin:state", is("withdrawn good"))
 	hq.until("all is gone from the disk", func() bool { return len(hq.holds("/system")) == 0 && len(hq.holds(canary)) == 0 })
@@ -98,22 +103,22 @@ func TestLinkIsNotForgottenUntold(t *testing.T) {
 	hq.waits("/berlin/system:name", is("berlin good"))
 	hq.stop()
 	berlin.waits("/links/hq:state", func(v string) bool { return v != "up good" })
-	remove := Request{Op: OpRemove, Path: model.MustPath("/links/hq")}
+	remove := router.Request{Op: controller.OpRemove, Path: model.MustPath("/links/hq")}
 	_, err := berlin.execute(remove)
 	var refused *model.Error
 	if !errors.As(err, &refused) || refused.Kind != model.KindConflict || !strings.Contains(refused.Remedy, "banyan call /links/hq:revoke") {
 		t.Fatalf("the link of a consumer that is away is removed: %v", err)
 	}
-	berlin.call("/links/hq", functionRevoke)
+	berlin.call("/links/hq", links.FunctionRevoke)
 	hq.start("hq")
-	berlin.must(Request{Op: OpSet, Path: model.MustPath("/links/hq"), Name: settingAddresses, Value: model.String(hq.LinksAddress())})
+	berlin.must(router.Request{Op: controller.OpSet, Path: model.MustPath("/links/hq"), Name: links.SettingAddresses, Value: model.String(hq.LinksAddress())})
 	hq.until("all is gone from the tree", func() bool { return !hq.has("/berlin/system") })
 	berlin.must(remove)
 
 	// Who is there is told by the removal itself.
-	hq.must(Request{Op: OpRemove, Path: model.MustPath("/mounts/berlin")})
-	hq.must(Request{Op: OpRemove, Path: model.MustPath("/links/berlin")})
-	berlin.must(Request{Op: OpRemove, Path: model.MustPath("/exports/hq")})
+	hq.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/mounts/berlin")})
+	hq.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/links/berlin")})
+	berlin.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/exports/hq")})
 	linkUp(berlin, hq, "berlin", "/again", "view")
 	hq.waits("/again/system:name", is("berlin good"))
 	berlin.waits("/links/hq:state", is("up good"))
@@ -126,17 +131,17 @@ func TestExportsOfAnEarlierVersion(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
 	hq.waits("/berlin/system:name", is("berlin good"))
-	earlier := exportSchema
-	earlier.Settings = slices.Clone(exportSchema.Settings)
-	earlier.Settings[slices.IndexFunc(earlier.Settings, func(s model.Setting) bool { return s.Name == settingLinks })].Name = settingLink
+	earlier := federation.ExportSchema
+	earlier.Settings = slices.Clone(federation.ExportSchema.Settings)
+	earlier.Settings[slices.IndexFunc(earlier.Settings, func(s model.Setting) bool { return s.Name == controller.SettingLinks })].Name = controller.SettingLink
 	schema, err := proto.NewSchema(earlier)
 	if err != nil {
 		t.Fatal(err)
 	}
 	c, _ := berlin.Tree().Lookup(model.MustPath("/exports/hq"))
 	if _, err := berlin.commits.Do(t.Context(), store.Commit{Changes: []store.Change{
-		store.PutSchema{Schema: schema}, store.Rebind{Target: target(&c), Schema: schema.Hash},
-		store.Set{Target: target(&c), Settings: []store.Setting{{Name: settingLink, Value: model.String("hq")}}},
+		store.PutSchema{Schema: schema}, store.Rebind{Target: controller.Target(&c), Schema: schema.Hash},
+		store.Set{Target: controller.Target(&c), Settings: []store.Setting{{Name: controller.SettingLink, Value: model.String("hq")}}},
 	}}); err != nil {
 		t.Fatal(err)
 	}
@@ -145,7 +150,7 @@ func TestExportsOfAnEarlierVersion(t *testing.T) {
 	berlin.start("berlin")
 	berlin.until("it has the setting of this version", func() bool {
 		c, _ := berlin.Tree().Lookup(model.MustPath("/exports/hq"))
-		return c.SettingNamed(settingLinks).Text() == "hq" && c.SettingNamed(settingLink).IsNone()
+		return c.SettingNamed(controller.SettingLinks).Text() == "hq" && c.SettingNamed(controller.SettingLink).IsNone()
 	})
 	hq.waits("/links/berlin:state", is("up good"))
 	hq.waits("/berlin/system:name", is("berlin good"))

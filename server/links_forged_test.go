@@ -10,6 +10,10 @@ import (
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
 	"banyan/tree"
 )
 
@@ -68,22 +72,22 @@ func forgedRequests() map[string]*linkv1.ExecuteRequest {
 	batch := ask("/")
 	batch.Operation = &linkv1.ExecuteRequest_Apply{Apply: &linkv1.ApplyOperation{Edits: []*linkv1.Edit{
 		{Path: "/devices/sim", Operation: &linkv1.Edit_Change{Change: &linkv1.ChangeOperation{Settings: proto.FromArguments([]model.Argument{{Name: "step", Value: model.Float64(9)}})}}},
-		{Path: "/exports/north", Operation: &linkv1.Edit_Change{Change: &linkv1.ChangeOperation{Settings: proto.FromArguments([]model.Argument{textArgument(settingRight, "administer")})}}},
+		{Path: "/exports/north", Operation: &linkv1.Edit_Change{Change: &linkv1.ChangeOperation{Settings: proto.FromArguments([]model.Argument{textArgument(links.SettingRight, "administer")})}}},
 	}}}
 	return map[string]*linkv1.ExecuteRequest{
 		"beyond the right":            set("/devices/sim", "step", model.Float64(9)),
-		"its own export":              set("/exports/north", settingRight, model.String("administer")),
-		"its own link":                set("/links/north", settingPeerName, model.String("hq")),
-		"its own link's end":          call("/links/north", functionRevoke),
-		"an invitation":               call("/links", functionInvite),
-		"another export":              create("/exports/more", KindExport, textArgument("link", "north"), textArgument("links", "north")),
-		"a mount":                     create("/mounts/more", KindMount, textArgument(settingLink, "north"), textArgument(settingPath, "/evil")),
-		"a user":                      create("/users/evil", KindUser),
-		"a role":                      create("/roles/evil", KindRole),
+		"its own export":              set("/exports/north", links.SettingRight, model.String("administer")),
+		"its own link":                set("/links/north", links.SettingPeerName, model.String("hq")),
+		"its own link's end":          call("/links/north", links.FunctionRevoke),
+		"an invitation":               call("/links", links.FunctionInvite),
+		"another export":              create("/exports/more", controller.KindExport, textArgument("link", "north"), textArgument("links", "north")),
+		"a mount":                     create("/mounts/more", controller.KindMount, textArgument(controller.SettingLink, "north"), textArgument(controller.SettingPath, "/evil")),
+		"a user":                      create("/users/evil", controller.KindUser),
+		"a role":                      create("/roles/evil", controller.KindRole),
 		"a user's password":           call("/users/"+AdminName, "set_password"),
-		"a user's token":              create("/users/"+AdminName+"/tokens/evil", KindToken),
+		"a user's token":              create("/users/"+AdminName+"/tokens/evil", controller.KindToken),
 		"the end of a user":           remove("/users/" + AdminName),
-		"the node":                    call("/system", functionExplainRight),
+		"the node":                    call("/system", router.FunctionExplainRight),
 		"a device":                    create("/devices/evil", "simulator"),
 		"a device that runs programs": create("/devices/evil", "exec", textArgument("command", "/bin/true")),
 		"the end of everything":       remove("/devices"),
@@ -99,7 +103,7 @@ func ownState(n *linkedNode) string {
 	n.Tree().Walk(model.Root, nil, func(c *tree.Context) bool {
 		fmt.Fprintf(&all, "%s %s", c.Path, c.Schema.Kind)
 		for i := range c.Schema.Settings {
-			if s := &c.Schema.Settings[i]; !strings.HasPrefix(s.Name, "peer_") || s.Name == settingPeerName {
+			if s := &c.Schema.Settings[i]; !strings.HasPrefix(s.Name, "peer_") || s.Name == links.SettingPeerName {
 				fmt.Fprintf(&all, " %s=%s", s.Name, c.Setting(i).JSON())
 			}
 		}
@@ -114,12 +118,12 @@ func TestForgedOrigins(t *testing.T) {
 	north, berlin := makeNode(t, "north"), makeNode(t, "berlin")
 	linkUp(berlin, north, "berlin", "/sites/berlin", "operate")
 	for path, kind := range map[string]string{"/devices/sim": "simulator"} {
-		if _, err := berlin.execute(Request{Op: OpCreate, Path: model.MustPath(path), Kind: kind, Arguments: []model.Argument{{Name: "poll_interval", Value: model.Duration(time.Hour)}}}); err != nil {
+		if _, err := berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath(path), Kind: kind, Arguments: []model.Argument{{Name: "poll_interval", Value: model.Duration(time.Hour)}}}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := berlin.execute(Request{Op: OpCreate, Path: model.MustPath("/users/alice-at-hq"), Kind: KindForeign, Arguments: []model.Argument{
-		{Name: settingPerson, Value: model.String("alice@hq")}, {Name: settingRules, Value: RulesValue([]access.Rule{rule("/**", model.RightView)})},
+	if _, err := berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/alice-at-hq"), Kind: controller.KindForeign, Arguments: []model.Argument{
+		{Name: auth.SettingPerson, Value: model.String("alice@hq")}, {Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule("/**", model.RightView)})},
 	}}); err != nil {
 		t.Fatal(err)
 	}
@@ -129,7 +133,7 @@ func TestForgedOrigins(t *testing.T) {
 	for _, f := range forgeries {
 		for what, request := range forgedRequests() {
 			request.Principal = f.said
-			if _, err := links.serve(t.Context(), "north", request); err == nil {
+			if _, err := links.Serve(t.Context(), "north", request); err == nil {
 				t.Errorf("%s, by %s: done", what, f.name)
 			} else if model.KindOf(err) == model.KindInternal {
 				t.Errorf("%s, by %s: %v", what, f.name, err)
@@ -138,7 +142,7 @@ func TestForgedOrigins(t *testing.T) {
 		}
 	}
 	for _, f := range forgeries { // an operation within the right, for those who are no person at all
-		_, err := links.serve(t.Context(), "north", &linkv1.ExecuteRequest{
+		_, err := links.Serve(t.Context(), "north", &linkv1.ExecuteRequest{
 			Id: []byte(fmt.Sprintf("%-16.16s", f.name)), Path: "/devices/sim", Principal: f.said,
 			Operation: &linkv1.ExecuteRequest_Set{Set: &linkv1.SetOperation{Name: "setpoint", Value: proto.FromValue(model.Float64(1))}},
 		})
@@ -149,7 +153,7 @@ func TestForgedOrigins(t *testing.T) {
 			t.Errorf("an operation within the right, by %s: %v", f.name, err)
 		}
 	}
-	if _, err := links.serve(t.Context(), "hq", forgedRequests()["beyond the right"]); err == nil {
+	if _, err := links.Serve(t.Context(), "hq", forgedRequests()["beyond the right"]); err == nil {
 		t.Error("a link that there is not was served")
 	}
 	if now := ownState(berlin); now != before {

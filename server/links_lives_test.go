@@ -7,25 +7,27 @@ import (
 
 	"banyan/model"
 	"banyan/peering"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
 	"banyan/store"
 )
 
 // TestFullDiskTakesTheConsumer: a consumer that was started again is taken also where there is no room to note its new life.
 func TestFullDiskTakesTheConsumer(t *testing.T) {
 	berlin := makeNode(t, "berlin")
-	berlin.call("/links", functionInvite, textArgument("name", "hq"), textArgument("role", "provider"))
+	berlin.call("/links", links.FunctionInvite, textArgument("name", "hq"), textArgument("role", "provider"))
 	link, _ := berlin.Tree().Lookup(model.MustPath("/links/hq"))
 	first, second := model.Begin{Epoch: model.Epoch{Ordinal: 1, Random: 7}, First: 1}, model.Begin{Epoch: model.Epoch{Ordinal: 2, Random: 8}, First: 9}
-	if _, err := berlin.commits.Do(t.Context(), store.Commit{Changes: []store.Change{store.Set{Target: target(&link), Settings: []store.Setting{
-		{Name: settingPeer, Value: model.String(lifeNode.String())}, {Name: settingPeerEpoch, Value: model.String(first.Epoch.String())},
+	if _, err := berlin.commits.Do(t.Context(), store.Commit{Changes: []store.Change{store.Set{Target: controller.Target(&link), Settings: []store.Setting{
+		{Name: links.SettingPeer, Value: model.String(lifeNode.String())}, {Name: links.SettingPeerEpoch, Value: model.String(first.Epoch.String())},
 	}}}}); err != nil {
 		t.Fatal(err)
 	}
-	full := &Commits{now: time.Now, room: func([]store.Change) error { return model.Errorf(model.KindExhausted, "the disk is full") }}
+	full := &controller.Commits{Now: time.Now, Room: func([]store.Change) error { return model.Errorf(model.KindExhausted, "the disk is full") }}
 	running := berlin.peers
-	l := &links{node: running.node, tree: running.tree, log: running.log, commits: full}
+	l := &links.Links{Config: running.Config, Tree: running.Tree, Log: running.Log, Commits: full}
 	m := peering.Meeting{Link: "hq", Told: peering.Life{Chain: model.Chain{first, second}}, Known: model.Chain{first}}
-	if err := l.meet(t.Context(), m); err != nil {
+	if err := l.Meet(t.Context(), m); err != nil {
 		t.Errorf("with a full disk the consumer is answered %v", err)
 	}
 	if !strings.Contains(berlin.log.String(), "the disk is full") {

@@ -7,6 +7,10 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/enrolment"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
 	"banyan/store"
 )
 
@@ -16,22 +20,22 @@ func TestPeerNameThatIsNone(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
 	for _, name := range []model.Value{model.String("a b"), model.String(""), {}, model.String("a/b")} {
-		_, err := berlin.execute(Request{Op: OpSet, Path: model.MustPath("/links/hq"), Name: "peer_name", Value: name})
+		_, err := berlin.execute(router.Request{Op: controller.OpSet, Path: model.MustPath("/links/hq"), Name: "peer_name", Value: name})
 		if model.KindOf(err) != model.KindInvalid {
 			t.Errorf("peer_name was set to %v: %v", name, err)
 		}
-		if _, err := berlin.execute(Request{Op: OpSet, Path: model.MustPath("/links/hq"), Name: "enabled", Value: model.Bool(true)}); err != nil {
+		if _, err := berlin.execute(router.Request{Op: controller.OpSet, Path: model.MustPath("/links/hq"), Name: "enabled", Value: model.Bool(true)}); err != nil {
 			t.Fatalf("after %v: %v", name, err)
 		}
 	}
 	c, _ := berlin.Tree().Lookup(model.MustPath("/links/hq"))
 	_, err := berlin.commits.Do(context.Background(), store.Commit{Changes: []store.Change{store.Set{
-		Target: store.ByID(c.ID), Settings: []store.Setting{{Name: settingPeerName, Value: model.String("a b")}},
+		Target: store.ByID(c.ID), Settings: []store.Setting{{Name: links.SettingPeerName, Value: model.String("a b")}},
 	}}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := berlin.execute(Request{Op: OpSet, Path: c.Path, Name: "peer_name", Value: model.String("hq")}); err != nil {
+	if _, err := berlin.execute(router.Request{Op: controller.OpSet, Path: c.Path, Name: "peer_name", Value: model.String("hq")}); err != nil {
 		t.Errorf("it cannot be put right: %v", err)
 	}
 }
@@ -41,7 +45,7 @@ func TestMountPointIsKeptFree(t *testing.T) {
 	hq := makeNode(t, "hq")
 	hq.call("/links", "invite", textArgument("name", "berlin"), textArgument("role", "consumer"), textArgument("mount", "/sites/berlin"))
 	for path, want := range map[string]model.ErrorKind{"/sites/berlin": model.KindUnavailable, "/sites/berlin/devices": model.KindUnavailable, "/sites/berlin-2": 0} {
-		_, err := hq.execute(Request{Op: OpCreate, Path: model.MustPath(path), Kind: KindFolder})
+		_, err := hq.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath(path), Kind: controller.KindFolder})
 		if (want != 0 || err != nil) && model.KindOf(err) != want {
 			t.Errorf("%s: %v", path, err)
 		}
@@ -51,19 +55,19 @@ func TestMountPointIsKeptFree(t *testing.T) {
 // What one link was granted is not what the next of its name gets: what the first left behind stands in the way and is told.
 func TestNothingIsInherited(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
-	call := func(function string, arguments ...model.Argument) (Response, error) {
-		return berlin.execute(Request{Op: OpCall, Path: model.MustPath("/links"), Name: function, Arguments: arguments})
+	call := func(function string, arguments ...model.Argument) (router.Response, error) {
+		return berlin.execute(router.Request{Op: controller.OpCall, Path: model.MustPath("/links"), Name: function, Arguments: arguments})
 	}
 	invite := func(name string) error {
 		_, err := call("invite", textArgument("name", name), textArgument("role", "provider"))
 		return err
 	}
-	steps := []Request{
-		{Op: OpRemove, Path: model.MustPath("/exports/up")},
-		{Op: OpCreate, Path: model.MustPath("/exports/all"), Kind: KindExport, Arguments: []model.Argument{
+	steps := []router.Request{
+		{Op: controller.OpRemove, Path: model.MustPath("/exports/up")},
+		{Op: controller.OpCreate, Path: model.MustPath("/exports/all"), Kind: controller.KindExport, Arguments: []model.Argument{
 			textArgument("links", "up"), textArgument("right", "administer"), {Name: "people", Value: model.Bool(true)},
 		}},
-		{Op: OpRemove, Path: model.MustPath("/links/up")},
+		{Op: controller.OpRemove, Path: model.MustPath("/links/up")},
 	}
 	if err := invite("up"); err != nil {
 		t.Fatal(err)
@@ -92,7 +96,7 @@ func TestJoinIsGivenUp(t *testing.T) {
 	berlin.call("/links", "join", token...)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if joined, err := berlin.peers.join(ctx, token); err == nil || joined != nil {
+	if joined, err := berlin.peers.Join(ctx, token); err == nil || joined != nil {
 		t.Errorf("joined %v: %v", joined, err)
 	}
 }
@@ -102,13 +106,13 @@ func TestNoSecondLink(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
 	token := hq.call("/links", "invite", textArgument("name", "again"), textArgument("role", "consumer"), textArgument("mount", "/sites/again"))["token"]
-	join := Request{Op: OpCall, Path: model.MustPath("/links"), Name: "join", Arguments: []model.Argument{{Name: "token", Value: token}}}
+	join := router.Request{Op: controller.OpCall, Path: model.MustPath("/links"), Name: "join", Arguments: []model.Argument{{Name: "token", Value: token}}}
 	if _, err := berlin.execute(join); model.KindOf(err) != model.KindExists {
 		t.Errorf("a second link: %v", err)
 	}
 	berlin.waits("/links/hq:state", is("up good"))              // a provider's link goes only while the consumer is there to hear of it
 	for _, path := range []string{"/exports/hq", "/links/hq"} { // the joiner forgets, the inviter does not
-		if _, err := berlin.execute(Request{Op: OpRemove, Path: model.MustPath(path)}); err != nil {
+		if _, err := berlin.execute(router.Request{Op: controller.OpRemove, Path: model.MustPath(path)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -116,7 +120,7 @@ func TestNoSecondLink(t *testing.T) {
 		t.Errorf("a second link at the inviter: %v", err)
 	}
 	for _, path := range []string{"/mounts/berlin", "/links/berlin"} {
-		if _, err := hq.execute(Request{Op: OpRemove, Path: model.MustPath(path)}); err != nil {
+		if _, err := hq.execute(router.Request{Op: controller.OpRemove, Path: model.MustPath(path)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -133,13 +137,13 @@ func TestInvitationThatNeverHolds(t *testing.T) {
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
 	for _, lasts := range []time.Duration{0, -time.Minute} {
 		expires := model.Argument{Name: "expires", Value: model.Duration(lasts)}
-		for _, q := range []Request{
-			{Path: linksPath, Name: functionInvite, Arguments: []model.Argument{
+		for _, q := range []router.Request{
+			{Path: controller.LinksPath, Name: links.FunctionInvite, Arguments: []model.Argument{
 				textArgument("name", "next"), textArgument("role", "consumer"), textArgument("mount", "/next"), expires,
 			}},
-			{Path: model.MustPath("/links/berlin"), Name: functionInviteAgain, Arguments: []model.Argument{expires}},
+			{Path: model.MustPath("/links/berlin"), Name: enrolment.FunctionInviteAgain, Arguments: []model.Argument{expires}},
 		} {
-			q.Op = OpCall
+			q.Op = controller.OpCall
 			if _, err := hq.execute(q); model.KindOf(err) != model.KindInvalid || !strings.Contains(err.Error(), "above zero") {
 				t.Errorf("%s for %s: %v", q.Name, lasts, err)
 			}

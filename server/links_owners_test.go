@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 )
 
 // TestOwnersWhileTheTreeChanges: whose contexts an export has is found out while others write to the tree, and nobody waits for ever.
@@ -14,7 +16,7 @@ func TestOwnersWhileTheTreeChanges(t *testing.T) {
 	linkUp(north, hq, "north", "/north", "configure")
 	linkUp(berlin, north, "berlin", "/berlin", "configure")
 	hq.waits("/north/berlin/system:name", is("berlin good"))
-	e, err := north.peers.exportsOfEvents.of("hq", "")
+	e, err := north.peers.ExportsOfEvents.Of("hq", "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,7 +24,7 @@ func TestOwnersWhileTheTreeChanges(t *testing.T) {
 	go func() {
 		defer close(done)
 		for i := range 100 {
-			north.must(Request{Op: OpCreate, Path: model.MustPath(fmt.Sprintf("/devices/folder-%d", i)), Kind: KindFolder})
+			north.must(router.Request{Op: controller.OpCreate, Path: model.MustPath(fmt.Sprintf("/devices/folder-%d", i)), Kind: controller.KindFolder})
 		}
 	}()
 	go func() {
@@ -45,9 +47,9 @@ func TestOwnersWhileTheTreeChanges(t *testing.T) {
 			t.Fatal("the tree stands still")
 		default:
 		}
-		e.owners.mu.Lock()
-		e.owners.as = time.Time{}
-		e.owners.mu.Unlock()
-		e.owners.now()
+		e.Owners.Mu.Lock()
+		e.Owners.As = time.Time{}
+		e.Owners.Mu.Unlock()
+		e.Owners.Now()
 	}
 }

@@ -5,73 +5,25 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/search"
 )
-
-// TestPatienceEnds: a neighbour that let three searches wait in vain is left in peace for a while, then one waits for it again; an answer, or that there is no connection,
-// makes up for all.
-func TestPatienceEnds(t *testing.T) {
-	var p patience
-	now := time.Unix(1_000_000, 0)
-	silent, down := model.Errorf(model.KindTimeout, "the deadline passed"), model.Errorf(model.KindUnavailable, "down")
-	step := func(err error, waited, later time.Duration, lost bool) {
-		t.Helper()
-		now = now.Add(waited)
-		p.learn("berlin", err, waited, now)
-		now = now.Add(later)
-		if got := p.lost("berlin", now); (got != nil) != lost || lost && model.KindOf(got) != model.KindTimeout {
-			t.Fatalf("after %v: %v", err, got)
-		}
-		if p.lost("munich", now) != nil {
-			t.Fatal("another neighbour is not asked")
-		}
-	}
-	step(silent, 4*time.Second, 0, false)
-	step(silent, 4*time.Second, 0, false)
-	step(silent, 100*time.Millisecond, 0, false) // nobody could answer so quickly
-	step(model.Errorf(model.KindCanceled, "whoever asked has left"), time.Minute, 0, false)
-	step(silent, 4*time.Second, peace-1, true)
-	now = now.Add(1)
-	if first, second := p.lost("berlin", now), p.lost("berlin", now); first != nil || second == nil {
-		t.Fatalf("of two searches after a while one tries it: %v, %v", first, second)
-	}
-	step(silent, 4*time.Second, peace-1, true) // one more is enough
-	now = now.Add(1)
-	step(nil, time.Second, 0, false)
-	step(silent, 4*time.Second, 0, false)
-	step(silent, 4*time.Second, 0, false)
-	step(down, 0, 0, false)
-	step(silent, 4*time.Second, 0, false)
-}
 
 // TestPatienceIsForOneConnection: what a neighbour did not answer before the link was cut does not count once it is there again.
 func TestPatienceIsForOneConnection(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
 	hq.waits("/links/berlin:state", is("up good"))
-	p, now := &hq.searcher.patience, time.Now()
-	for range mostSilent {
-		now = now.Add(2 * leastWaited)
-		p.learn("berlin", model.Errorf(model.KindTimeout, "the deadline passed"), leastWaited, now)
+	p, now := &hq.searcher.Patience, time.Now()
+	for range search.MostSilent {
+		now = now.Add(2 * search.LeastWaited)
+		p.Learn("berlin", model.Errorf(model.KindTimeout, "the deadline passed"), search.LeastWaited, now)
 	}
-	if p.lost("berlin", now) == nil {
+	if p.Lost("berlin", now) == nil {
 		t.Fatal("it is asked without end")
 	}
 	berlin.stop()
 	hq.waits("/links/berlin:state", func(v string) bool { return v != "up good" })
-	if err := p.lost("berlin", now); err != nil {
+	if err := p.Lost("berlin", now); err != nil {
 		t.Errorf("after the link was cut: %v", err)
-	}
-}
-
-// TestOneSilenceCountsOnce: searches that wait at the same time have met one silence.
-func TestOneSilenceCountsOnce(t *testing.T) {
-	var p patience
-	now := time.Unix(1_000_000, 0)
-	for range 2 * mostSilent {
-		p.learn("berlin", model.Errorf(model.KindTimeout, "the deadline passed"), 4*time.Second, now)
-		now = now.Add(100 * time.Millisecond)
-	}
-	if err := p.lost("berlin", now); err != nil {
-		t.Error(err)
 	}
 }

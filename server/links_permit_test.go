@@ -11,6 +11,9 @@ import (
 	"banyan/model"
 	"banyan/peering"
 	"banyan/proto/linkv1"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
 
 	pb "google.golang.org/protobuf/proto"
 )
@@ -34,7 +37,7 @@ func TestEnrolmentIsPermitted(t *testing.T) {
 		hq.waits("/regions/north/system:name", is("north good"))
 	}
 	invite := func(mount string) error {
-		_, err := north.execute(Request{Op: OpCall, Path: linksPath, Name: "invite", Arguments: []model.Argument{
+		_, err := north.execute(router.Request{Op: controller.OpCall, Path: controller.LinksPath, Name: "invite", Arguments: []model.Argument{
 			textArgument("name", "next"), textArgument("role", "consumer"), textArgument("mount", mount),
 		}})
 		return err
@@ -49,21 +52,21 @@ func TestEnrolmentIsPermitted(t *testing.T) {
 			return err != nil && strings.Contains(err.Error(), "hq takes")
 		})
 	}
-	hq.set("/mounts/north", settingEnrol, model.Bool(false))
+	hq.set("/mounts/north", links.SettingEnrol, model.Bool(false))
 	gone()
 	refuses("/sites/next")
-	hq.set("/mounts/north", settingEnrol, model.Bool(true))
+	hq.set("/mounts/north", links.SettingEnrol, model.Bool(true))
 	hq.waits(deep, is("berlin good"))
-	hq.set("/mounts/north", settingEnrolPaths, model.String("/sites/berlin"))
+	hq.set("/mounts/north", links.SettingEnrolPaths, model.String("/sites/berlin"))
 	refuses("/sites/next")
 	hq.waits(deep, is("berlin good"))
-	hq.set("/mounts/north", settingEnrolPaths, model.String(""))
+	hq.set("/mounts/north", links.SettingEnrolPaths, model.String(""))
 	north.until("an invitation is made again", func() bool { return invite("/sites/next") == nil })
 
 	hq.call("/links", "revoke_node", textArgument("node", "berlin"))
 	gone()
 	north.waits("/sites/berlin/system:name", is("berlin good")) // north is its own master
-	north.until("north is told", func() bool { return north.peers.checkRevoked(berlin.ID()) != nil })
+	north.until("north is told", func() bool { return north.peers.CheckRevoked(berlin.ID()) != nil })
 	hq.call("/links", "admit_node", textArgument("node", "berlin")) // by the name that it had
 	hq.waits(deep, is("berlin good"))
 }
@@ -74,14 +77,14 @@ func TestPermitGoesWithItsLink(t *testing.T) {
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
 	links := berlin.peers
 	keeps := func(key string) bool {
-		links.mu.RLock()
-		defer links.mu.RUnlock()
-		_, kept := links.permits[key]
+		links.Mu.RLock()
+		defer links.Mu.RUnlock()
+		_, kept := links.Permits[key]
 		return kept
 	}
 	berlin.until("hq has said what it permits", func() bool { return keeps("hq/hq") })
-	links.permitted(peering.Permitted{Link: "hq", Export: "before"})
-	links.permitted(peering.Permitted{Link: "before", Export: "hq"})
+	links.Permitted(peering.Permitted{Link: "hq", Export: "before"})
+	links.Permitted(peering.Permitted{Link: "before", Export: "hq"})
 	berlin.until("what is gone permits nothing", func() bool { return !keeps("hq/before") && !keeps("before/hq") })
 	if !keeps("hq/hq") {
 		t.Error("what hq permits is forgotten")
@@ -109,10 +112,10 @@ func TestInvitationsAreListedAndWithdrawn(t *testing.T) {
 			t.Errorf("%s is left of what was withdrawn", left)
 		}
 	}
-	if _, err := makeNode(t, "late").execute(Request{Op: OpCall, Path: linksPath, Name: "join", Arguments: []model.Argument{textArgument("token", token)}}); err == nil {
+	if _, err := makeNode(t, "late").execute(router.Request{Op: controller.OpCall, Path: controller.LinksPath, Name: "join", Arguments: []model.Argument{textArgument("token", token)}}); err == nil {
 		t.Error("joined by an invitation that was withdrawn")
 	}
-	if _, err := hq.execute(Request{Op: OpCall, Path: linksPath, Name: "withdraw", Arguments: []model.Argument{textArgument("name", "used")}}); err == nil {
+	if _, err := hq.execute(router.Request{Op: controller.OpCall, Path: controller.LinksPath, Name: "withdraw", Arguments: []model.Argument{textArgument("name", "used")}}); err == nil {
 		t.Error("an invitation that was used was withdrawn")
 	}
 }
@@ -127,45 +130,45 @@ func TestOneConsumerNarrowsNothingForOthers(t *testing.T) {
 	peers := north.peers
 	c, _ := north.tree.Lookup(model.MustPath("/mounts/berlin"))
 	told := func() *linkv1.Permit {
-		return peers.permission(&c, model.MustPath("/sites/berlin"), peers.permitsTold(directlyBelow(peers.tree, linksPath))).Told
+		return peers.Permission(&c, model.MustPath("/sites/berlin"), peers.PermitsTold(controller.DirectlyBelow(peers.Tree, controller.LinksPath))).Told
 	}
 	next := model.MustPath("/sites/next")
 	narrow := func(link string) {
-		peers.permitted(peering.Permitted{Link: link, Export: link, By: link, Until: 1, Revoked: []model.NodeID{berlin.ID()}})
+		peers.Permitted(peering.Permitted{Link: link, Export: link, By: link, Until: 1, Revoked: []model.NodeID{berlin.ID()}})
 	}
 	narrow("other")
-	if err := peers.checkEnrol(next); err != nil {
+	if err := peers.CheckEnrol(next); err != nil {
 		t.Errorf("one of two takes no nodes: %v", err)
 	}
-	if err := peers.checkRevoked(berlin.ID()); err != nil {
+	if err := peers.CheckRevoked(berlin.ID()); err != nil {
 		t.Errorf("one of two has revoked it: %v", err)
 	}
-	if !pb.Equal(told(), freePermit) {
+	if !pb.Equal(told(), links.FreePermit) {
 		t.Errorf("berlin is told %v", told())
 	}
 	narrow("hq")
-	if err := peers.checkEnrol(next); err == nil || !strings.Contains(err.Error(), "takes no nodes") {
+	if err := peers.CheckEnrol(next); err == nil || !strings.Contains(err.Error(), "takes no nodes") {
 		t.Errorf("none takes nodes: %v", err)
 	}
-	if peers.checkRevoked(berlin.ID()) == nil || told().GetNodes() != 0 || told().GetUntil() != 1 || len(told().GetRevoked()) != 1 {
+	if peers.CheckRevoked(berlin.ID()) == nil || told().GetNodes() != 0 || told().GetUntil() != 1 || len(told().GetRevoked()) != 1 {
 		t.Errorf("both have revoked it: berlin is told %v", told())
 	}
 	many := peering.Permitted{Link: "hq", Export: "hq", Nodes: peering.Unlimited, Hops: peering.Unlimited, Revoked: make([]model.NodeID, peering.MostRevoked)}
 	for i := range many.Revoked {
 		binary.BigEndian.PutUint64(many.Revoked[i][:], uint64(i))
 	}
-	links.permitted(many)
+	peers.Permitted(many)
 	many.Link, many.Export = "other", "other"
-	links.permitted(many)
+	peers.Permitted(many)
 	north.call("/links", "revoke_node", textArgument("node", hq.ID().String()))
 	if got := told().GetRevoked(); len(got) != peering.MostRevoked || !slices.ContainsFunc(got, func(id []byte) bool { return model.NodeID(id) == hq.ID() }) {
 		t.Errorf("berlin is told of %d nodes, or not of the one that north has revoked itself", len(got))
 	}
-	north.set("/links/other", settingRevoked, model.Bool(true))
+	north.set("/links/other", links.SettingRevoked, model.Bool(true))
 	narrow("hq")
 	narrow("other")
-	links.permitted(peering.Permitted{Link: "hq", Export: "hq", Nodes: peering.Unlimited, Hops: peering.Unlimited})
-	if err := links.checkRevoked(berlin.ID()); err != nil {
+	peers.Permitted(peering.Permitted{Link: "hq", Export: "hq", Nodes: peering.Unlimited, Hops: peering.Unlimited})
+	if err := peers.CheckRevoked(berlin.ID()); err != nil {
 		t.Errorf("a consumer that was revoked itself says who may join: %v", err)
 	}
 }
@@ -182,11 +185,11 @@ func TestRevokedAtOnce(t *testing.T) {
 		})
 	}
 	work.Wait()
-	if got := len(hq.peers.revokedIDs()); got != many {
+	if got := len(hq.peers.RevokedIDs()); got != many {
 		t.Errorf("%d nodes are revoked of %d", got, many)
 	}
-	list := strings.Repeat(hq.ID().String()+",", mostRevokedNodes+1)
-	if _, err := hq.execute(setRequest("/links", settingRevokedIDs, model.String(list))); err == nil {
+	list := strings.Repeat(hq.ID().String()+",", links.MostRevokedNodes+1)
+	if _, err := hq.execute(setRequest("/links", links.SettingRevokedIDs, model.String(list))); err == nil {
 		t.Error("more nodes are revoked than are told")
 	}
 }
@@ -196,7 +199,7 @@ func TestCutLinkIsNamed(t *testing.T) {
 	n := makeTiers(t)
 	lines := func() map[string]string {
 		lines := map[string]string{}
-		for _, row := range n.hq.call("/links", functionNodes)["nodes"].Table().Rows {
+		for _, row := range n.hq.call("/links", links.FunctionNodes)["nodes"].Table().Rows {
 			lines[row[0].Text()] = row[7].Text()
 			if row[7].Text() != "unknown" && row[8].Type() != model.TypeTime { // before it is told there is no since either
 				t.Errorf("since when the line to %s is %s is not told", row[0].Text(), row[7].Text())

@@ -10,6 +10,9 @@ import (
 
 	"banyan/model"
 	"banyan/pki"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
 	"banyan/store"
 )
 
@@ -36,7 +39,7 @@ func newAuthority(t *testing.T) *pki.Authority {
 // TestPinnedRootStays: a root that is pinned while links are looked at is not replaced by the one before it.
 func TestPinnedRootStays(t *testing.T) {
 	berlin := makeNode(t, "berlin")
-	berlin.call("/links", functionInvite, textArgument("name", "hq"), textArgument("role", "provider"))
+	berlin.call("/links", links.FunctionInvite, textArgument("name", "hq"), textArgument("role", "provider"))
 	berlin.stop()
 	berlin.Node = berlin.openedAt("berlin", "127.0.0.1:0") // only commits run: nobody else looks at its links
 	ctx, cancel := context.WithCancel(t.Context())
@@ -51,26 +54,26 @@ func TestPinnedRootStays(t *testing.T) {
 	before, after := newAuthority(t), newAuthority(t)
 	peer, l := before.ID(), berlin.peers
 	link, _ := berlin.Tree().Lookup(model.MustPath("/links/hq"))
-	if _, err := berlin.commits.Do(t.Context(), store.Commit{Changes: []store.Change{store.Set{Target: target(&link), Settings: []store.Setting{
-		{Name: settingPeer, Value: model.String(peer.String())}, {Name: settingRoots, Value: model.Bytes(before.Root().Raw)},
+	if _, err := berlin.commits.Do(t.Context(), store.Commit{Changes: []store.Change{store.Set{Target: controller.Target(&link), Settings: []store.Setting{
+		{Name: links.SettingPeer, Value: model.String(peer.String())}, {Name: links.SettingRoots, Value: model.Bytes(before.Root().Raw)},
 	}}}}); err != nil {
 		t.Fatal(err)
 	}
-	l.reconcile(t.Context())
-	if !l.pinned(peer, before.Root()) {
+	l.Reconcile(t.Context())
+	if !l.Pinned(peer, before.Root()) {
 		t.Fatal("the first root is not pinned")
 	}
-	l.pinning.Lock()
+	l.Pinning.Lock()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		l.reconcile(t.Context())
+		l.Reconcile(t.Context())
 	}()
 	berlin.until("links are looked at", func() bool { return waitsForLock("(*links).reconcile") })
-	err := l.pin(t.Context(), store.Audit{Who: "hq", Operation: "succeed", Outcome: outcomeDone}, peer, after.Root())
-	l.pinning.Unlock()
+	err := l.Pin(t.Context(), store.Audit{Who: "hq", Operation: "succeed", Outcome: audit.OutcomeDone}, peer, after.Root())
+	l.Pinning.Unlock()
 	<-done
-	if err != nil || !l.pinned(peer, after.Root()) || l.pinned(peer, before.Root()) {
+	if err != nil || !l.Pinned(peer, after.Root()) || l.Pinned(peer, before.Root()) {
 		t.Errorf("the root before is pinned again: %v", err)
 	}
 }

@@ -10,6 +10,9 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
 	"banyan/tree"
 )
 
@@ -21,8 +24,8 @@ func (n *linkedNode) mountedAs(point string) (contexts []string, kinds map[strin
 		below, _ := at.Below(c.Path)
 		contexts = append(contexts, fmt.Sprint(below, " ", c.Schema.Kind, " ", c.Label))
 		var names []string
-		for _, sort := range entrySorts {
-			names = append(names, strings.Join(namesOf(c.Schema, sort), ","))
+		for _, sort := range links.EntrySorts {
+			names = append(names, strings.Join(links.NamesOf(c.Schema, sort), ","))
 		}
 		kinds[c.Schema.Kind] = strings.Join(names, " | ")
 		return true
@@ -51,12 +54,12 @@ func TestPreviewIsWhatThePeerSees(t *testing.T) {
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
 	linkUp(hq, berlin, "down", "/up", "view") // what comes from the other end does not go back there
 	for path, label := range map[string]string{"/devices/hall": "The hall", "/devices/yard": "", "/plans": "Plans"} {
-		if _, err := berlin.execute(Request{Op: OpCreate, Path: model.MustPath(path), Kind: KindFolder, Label: label}); err != nil {
+		if _, err := berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath(path), Kind: controller.KindFolder, Label: label}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, path := range []string{"/devices/hall/sim", "/devices/yard/sim"} {
-		if _, err := berlin.execute(Request{Op: OpCreate, Path: model.MustPath(path), Kind: "simulator", Arguments: []model.Argument{
+		if _, err := berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath(path), Kind: "simulator", Arguments: []model.Argument{
 			{Name: "poll_interval", Value: model.Duration(time.Hour)},
 		}}); err != nil {
 			t.Fatal(err)
@@ -76,13 +79,13 @@ func TestPreviewIsWhatThePeerSees(t *testing.T) {
 		{"preset": "whole-tree"},
 		{"preset": "alerts-only"},
 	} {
-		set := map[string]string{"paths": "/**", "root": "/", "kinds": "", "except_kinds": "", "shows": everySort, "events": "debug", "hide": "", "preset": "custom"}
+		set := map[string]string{"paths": "/**", "root": "/", "kinds": "", "except_kinds": "", "shows": links.EverySort, "events": "debug", "hide": "", "preset": "custom"}
 		maps.Copy(set, settings)
-		edit := Edit{Op: OpSet, Path: model.MustPath("/exports/hq")}
+		edit := router.Edit{Op: controller.OpSet, Path: model.MustPath("/exports/hq")}
 		for name, value := range set {
 			edit.Settings = append(edit.Settings, textArgument(name, value))
 		}
-		if _, err := berlin.execute(Request{Op: OpApply, Edits: []Edit{edit}}); err != nil {
+		if _, err := berlin.execute(router.Request{Op: controller.OpApply, Edits: []router.Edit{edit}}); err != nil {
 			t.Fatal(err)
 		}
 		deadline := time.Now().Add(20 * time.Second)
@@ -108,13 +111,13 @@ func TestPreviewSaysWhatIsLeftOut(t *testing.T) {
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "operate")
 	linkUp(hq, berlin, "down", "/up", "view")
 	for _, path := range []string{"/devices/a", "/devices/b", "/devices/c"} {
-		if _, err := berlin.execute(Request{Op: OpCreate, Path: model.MustPath(path), Kind: "simulator"}); err != nil {
+		if _, err := berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath(path), Kind: "simulator"}); err != nil {
 			t.Fatal(err)
 		}
 	}
 	berlin.waits("/up/system:name", is("hq good"))
 	for name, value := range map[string]string{"except_kinds": "folder", "hide": "simulator:echo", "root": "/"} {
-		if _, err := berlin.execute(Request{Op: OpSet, Path: model.MustPath("/exports/hq"), Name: name, Value: model.String(value)}); err != nil {
+		if _, err := berlin.execute(router.Request{Op: controller.OpSet, Path: model.MustPath("/exports/hq"), Name: name, Value: model.String(value)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -126,7 +129,7 @@ func TestPreviewSaysWhatIsLeftOut(t *testing.T) {
 	for _, row := range results["left_out"].Table().Rows {
 		why[row[0].Text()] = fmt.Sprint(row[1].Int64() > 0, " ", row[2].Text())
 	}
-	for reason, want := range map[string]string{omittedLoop: "true /up/", string(access.OmittedPeople): "true /users/admin", string(access.OmittedExcept): "true /exports"} {
+	for reason, want := range map[string]string{links.OmittedLoop: "true /up/", string(access.OmittedPeople): "true /users/admin", string(access.OmittedExcept): "true /exports"} {
 		if !strings.HasPrefix(why[reason], want) {
 			t.Errorf("left out: %v, want %s: %s", why, reason, want)
 		}
@@ -143,7 +146,7 @@ func TestPreviewSaysWhatIsLeftOut(t *testing.T) {
 	for argument, want := range map[model.Argument]string{
 		textArgument("link", "nobody"): "it is for hq", textArgument("below", "devices"): "path", {Name: "limit", Value: model.Int64(-1)}: "limit is 0 to",
 	} {
-		_, err := berlin.execute(Request{Op: OpCall, Path: model.MustPath("/exports/hq"), Name: "preview", Arguments: []model.Argument{argument}})
+		_, err := berlin.execute(router.Request{Op: controller.OpCall, Path: model.MustPath("/exports/hq"), Name: "preview", Arguments: []model.Argument{argument}})
 		if model.KindOf(err) != model.KindInvalid || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: %v", argument, err)
 		}
@@ -158,7 +161,7 @@ func TestViewsHaveNamesOfTheirOwn(t *testing.T) {
 		if !there {
 			t.Fatal("the export is gone")
 		}
-		view, _, err := n.peers.exported(&c)
+		view, _, err := n.peers.Exported(&c)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -177,7 +180,7 @@ func TestViewsHaveNamesOfTheirOwn(t *testing.T) {
 	if nameOf(berlin) != first {
 		t.Error("after a restart the view has another name: whoever mirrors it compares everything")
 	}
-	if _, err := berlin.execute(Request{Op: OpSet, Path: model.MustPath("/exports/up"), Name: "root", Value: model.String("/devices")}); err != nil {
+	if _, err := berlin.execute(router.Request{Op: controller.OpSet, Path: model.MustPath("/exports/up"), Name: "root", Value: model.String("/devices")}); err != nil {
 		t.Fatal(err)
 	}
 	if nameOf(berlin) == first {

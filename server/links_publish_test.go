@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"banyan/model"
+	"banyan/server/internal/links"
 	"banyan/tree"
 )
 
@@ -16,8 +17,8 @@ func TestLinkThatHasGoneIsNotPublished(t *testing.T) {
 	running := hq.peers
 	reader := hq.tree.NewReader()
 	defer reader.Close()
-	l := &links{node: running.node, tree: running.tree, hub: running.hub}
-	l.publishChanged([]tree.Context{gone}, nil)
+	l := &links.Links{Config: running.Config, Tree: running.Tree, Hub: running.Hub}
+	l.PublishChanged([]tree.Context{gone}, nil)
 	for run, some := reader.Next(); some; run, some = reader.Next() {
 		for _, slot := range run.Slots {
 			if slot >= gone.Slots.First && slot < gone.Slots.First+tree.Slot(gone.Slots.Count) {

@@ -7,6 +7,8 @@ import (
 
 	"banyan/model"
 	"banyan/pki"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 )
 
 // TestListeningEverywhere: who is invited by a node that listens at all addresses of its machine finds it there, without being told where.
@@ -18,14 +20,14 @@ func TestListeningEverywhere(t *testing.T) {
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
 	hq.waits("/links/berlin:state", is("up good"))
 
-	hq.must(setRequest("/system", settingHosts, model.String("localhost,::1,hq.example.org,192.0.2.7")))
+	hq.must(setRequest("/system", controller.SettingHosts, model.String("localhost,::1,hq.example.org,192.0.2.7")))
 	_, port, _ := net.SplitHostPort(hq.LinksAddress())
 	token, err := pki.ParseToken(hq.call("/links", "invite", textArgument("name", "other"), textArgument("role", "consumer"), textArgument("mount", "/other"))["token"].Text())
 	if err != nil || !strings.HasPrefix(strings.Join(token.Addresses, " ")+" ", "hq.example.org:"+port+" 192.0.2.7:"+port+" ") {
 		t.Errorf("an invitation names %q (%v)", token.Addresses, err)
 	}
 	for _, nowhere := range []string{"0.0.0.0:7443", "[::]:7443", ":7443"} {
-		if _, err := hq.execute(Request{Op: OpCall, Path: linksPath, Name: "invite", Arguments: []model.Argument{
+		if _, err := hq.execute(router.Request{Op: controller.OpCall, Path: controller.LinksPath, Name: "invite", Arguments: []model.Argument{
 			textArgument("name", "third"), textArgument("role", "consumer"), textArgument("addresses", nowhere),
 		}}); model.KindOf(err) != model.KindInvalid {
 			t.Errorf("%s: %v", nowhere, err)

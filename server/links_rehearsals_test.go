@@ -8,15 +8,20 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
 )
 
-func (n *linkedNode) lines() *rehearsals { return n.peers.rehearsals }
+func (n *linkedNode) lines() *links.Rehearsals { return n.peers.Rehearsed }
 
 // auditEnds counts rows about how rehearsals ended.
 func (n *linkedNode) auditHas(text string) int {
 	n.t.Helper()
 	found := 0
-	for _, row := range n.call("/system", functionAudit, textArgument("path", "/links"))["rows"].Table().Rows {
+	for _, row := range n.call("/system", audit.FunctionAudit, textArgument("path", "/links"))["rows"].Table().Rows {
 		line := ""
 		for _, cell := range row {
 			line += cell.String() + " "
@@ -37,7 +42,7 @@ func TestRehearsal(t *testing.T) {
 	berlin.waits("/links/hq:rehearsal", is(" good"))
 	rehearse := func(what string, lasts time.Duration) map[string]model.Value {
 		t.Helper()
-		return berlin.call("/links/hq", functionRehearse, textArgument("what", what), model.Argument{Name: "for", Value: model.Duration(lasts)})
+		return berlin.call("/links/hq", links.FunctionRehearse, textArgument("what", what), model.Argument{Name: "for", Value: model.Duration(lasts)})
 	}
 	healed := func(how string) {
 		t.Helper()
@@ -63,18 +68,18 @@ func TestRehearsal(t *testing.T) {
 	}
 	hq.waits("/sites/berlin/system:name", is("berlin uncertain/stale"))
 	berlin.waits("/links/hq:state", func(got string) bool { return got != "up good" })
-	_, err := berlin.execute(Request{Op: OpCall, Path: model.MustPath("/links/hq"), Name: functionRehearse, Arguments: []model.Argument{
+	_, err := berlin.execute(router.Request{Op: controller.OpCall, Path: model.MustPath("/links/hq"), Name: links.FunctionRehearse, Arguments: []model.Argument{
 		textArgument("what", "cut"), {Name: "for", Value: model.Duration(time.Second)},
 	}})
 	if model.KindOf(err) != model.KindExists || !strings.Contains(err.Error(), "by admin until") {
 		t.Errorf("a second one: %v", err)
 	}
-	if now := berlin.call("/links/hq", functionKeepRehearsing, textArgument("id", began["id"].Text()))["now"].Text(); now != "block=in" {
+	if now := berlin.call("/links/hq", links.FunctionKeepRehearsing, textArgument("id", began["id"].Text()))["now"].Text(); now != "block=in" {
 		t.Errorf("now it does %q", now)
 	}
-	berlin.call("/links/hq", functionEndRehearsal)
+	berlin.call("/links/hq", links.FunctionEndRehearsal)
 	healed("somebody ended it")
-	if _, err := berlin.execute(Request{Op: OpCall, Path: model.MustPath("/links/hq"), Name: functionKeepRehearsing, Arguments: []model.Argument{
+	if _, err := berlin.execute(router.Request{Op: controller.OpCall, Path: model.MustPath("/links/hq"), Name: links.FunctionKeepRehearsing, Arguments: []model.Argument{
 		textArgument("id", began["id"].Text()),
 	}}); model.KindOf(err) != model.KindNotFound {
 		t.Errorf("one that is over is extended: %v", err)
@@ -83,22 +88,22 @@ func TestRehearsal(t *testing.T) {
 	rehearse("cut", time.Second)
 	healed("its time was over")
 
-	berlin.lines().lease = 500 * time.Millisecond // who controls it is dead
+	berlin.lines().Lease = 500 * time.Millisecond // who controls it is dead
 	rehearse("block=both", time.Hour)
 	healed("who controlled it was not heard of any more")
-	berlin.lines().lease = rehearsalLease
+	berlin.lines().Lease = links.RehearsalLease
 
 	// X7: over a link nobody makes that link worse.
-	for _, function := range []string{functionRehearse, functionKeepRehearsing, functionEndRehearsal} {
+	for _, function := range []string{links.FunctionRehearse, links.FunctionKeepRehearsing, links.FunctionEndRehearsal} {
 		arguments := []model.Argument{textArgument("id", "x")}
-		if function == functionRehearse {
+		if function == links.FunctionRehearse {
 			arguments = []model.Argument{textArgument("what", "cut"), {Name: "for", Value: model.Duration(time.Second)}}
 		}
-		if function == functionEndRehearsal {
+		if function == links.FunctionEndRehearsal {
 			arguments = nil
 		}
 		who := access.Principal{Chain: access.Chain{Person: access.Person{Name: AdminName}}}
-		_, err := hq.Router().Execute(context.Background(), who, Request{Op: OpCall, Path: model.MustPath("/sites/berlin/links/hq"), Name: function, Arguments: arguments})
+		_, err := hq.Router().Execute(context.Background(), who, router.Request{Op: controller.OpCall, Path: model.MustPath("/sites/berlin/links/hq"), Name: function, Arguments: arguments})
 		if kind := model.KindOf(err); kind != model.KindDenied && kind != model.KindNotFound {
 			t.Errorf("%s over the link: %v", function, err)
 		}
@@ -115,15 +120,15 @@ func TestRehearsalEndsWithItsLink(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
 	hq.waits("/links/berlin:state", is("up good"))
-	hq.call("/links/berlin", functionRehearse, textArgument("schedule", "for=1s delay=10ms; after=1s for=1h refuse"), model.Argument{Name: "for", Value: model.Duration(time.Hour)})
+	hq.call("/links/berlin", links.FunctionRehearse, textArgument("schedule", "for=1s delay=10ms; after=1s for=1h refuse"), model.Argument{Name: "for", Value: model.Duration(time.Hour)})
 	if got := hq.read("/links/berlin:rehearsal"); !strings.Contains(got, "now delay=10ms") && !strings.Contains(got, "now  good") {
 		t.Errorf("the link shows %q", got)
 	}
-	if _, err := hq.execute(Request{Op: OpSet, Path: model.MustPath("/links/berlin"), Name: settingEnabled, Value: model.Bool(false)}); err != nil {
+	if _, err := hq.execute(router.Request{Op: controller.OpSet, Path: model.MustPath("/links/berlin"), Name: auth.SettingEnabled, Value: model.Bool(false)}); err != nil {
 		t.Fatal(err)
 	}
 	hq.waits("/links/berlin:rehearsal", is(" good"))
-	_, err := hq.execute(Request{Op: OpCall, Path: model.MustPath("/links/berlin"), Name: functionRehearse, Arguments: []model.Argument{
+	_, err := hq.execute(router.Request{Op: controller.OpCall, Path: model.MustPath("/links/berlin"), Name: links.FunctionRehearse, Arguments: []model.Argument{
 		textArgument("what", "cut"), {Name: "for", Value: model.Duration(time.Second)},
 	}})
 	if model.KindOf(err) != model.KindUnsupported {

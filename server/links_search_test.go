@@ -9,11 +9,14 @@ import (
 	"banyan/proto"
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/eventlog"
+	"banyan/server/internal/search"
 )
 
 // tellingHub answers each search with the same events, and with how far it says that it has come.
 type tellingHub struct {
-	searchedHub
+	search.SearchedHub
 	events  []model.KeptEvent
 	through model.EventPlace
 }
@@ -50,7 +53,7 @@ func TestSearchedNodeTellsWhatItWasAsked(t *testing.T) {
 		{"all between, backwards", true, []model.KeptEvent{at(9), at(5)}, place(5), 2},
 		{"one from behind, backwards", true, []model.KeptEvent{at(9), at(4)}, place(5), -1},
 	} {
-		s, _, _, err := hq.api.search(withCaller(t.Context(), Caller{Principal: administrator}), &apiv1.SearchRequest{Newest: c.newest})
+		s, _, _, err := hq.api.NewSearch(auth.WithCaller(t.Context(), auth.Caller{Principal: administrator}), &apiv1.SearchRequest{Newest: c.newest})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -58,15 +61,15 @@ func TestSearchedNodeTellsWhatItWasAsked(t *testing.T) {
 		if len(mounts) != 1 {
 			t.Fatalf("%d nodes are asked", len(mounts))
 		}
-		mounts[0].hub = &tellingHub{events: c.events, through: c.through}
+		mounts[0].Hub = &tellingHub{events: c.events, through: c.through}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		answer, again := mounts[0].ask(ctx, place(10), mostRead), mounts[0].ask(ctx, place(10), mostRead)
+		answer, again := mounts[0].Ask(ctx, place(10), eventlog.MostRead), mounts[0].Ask(ctx, place(10), eventlog.MostRead)
 		cancel()
-		if refused := model.KindOf(answer.err) == model.KindInvalid; refused != (c.taken < 0) || len(answer.events) != max(c.taken, 0) {
-			t.Errorf("%s: %d events are taken: %v", c.what, len(answer.events), answer.err)
+		if refused := model.KindOf(answer.Err) == model.KindInvalid; refused != (c.taken < 0) || len(answer.Events) != max(c.taken, 0) {
+			t.Errorf("%s: %d events are taken: %v", c.what, len(answer.Events), answer.Err)
 		}
-		if len(again.events) > 0 {
-			t.Errorf("%s: %d events are taken twice", c.what, len(again.events))
+		if len(again.Events) > 0 {
+			t.Errorf("%s: %d events are taken twice", c.what, len(again.Events))
 		}
 	}
 }

@@ -13,6 +13,12 @@ import (
 	"banyan/backup"
 	"banyan/model"
 	"banyan/pki"
+	"banyan/server/internal/config"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/enrolment"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
+	"banyan/server/internal/system"
 )
 
 // pins is the fingerprint of the root that a node has pinned at a link.
@@ -22,7 +28,7 @@ func (n *linkedNode) pins(link string) model.NodeID {
 	if !there {
 		n.t.Fatalf("there is no link %s", link)
 	}
-	root, err := x509.ParseCertificate(c.SettingNamed(settingRoots).Bytes())
+	root, err := x509.ParseCertificate(c.SettingNamed(links.SettingRoots).Bytes())
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -135,7 +141,7 @@ func TestRootIsSucceeded(t *testing.T) {
 
 // A peer that is away for three lives of a leaf, while the other end's root is succeeded several times, links by itself when it is back: either end.
 func TestPeerIsAwayWhileRootsAreSucceeded(t *testing.T) {
-	short := Certificates{Link: 2 * time.Second}
+	short := config.Certificates{Link: 2 * time.Second}
 	hq, berlin := &linkedNode{t: t, dir: t.TempDir(), certificates: short}, &linkedNode{t: t, dir: t.TempDir(), certificates: short}
 	for name, n := range map[string]*linkedNode{"hq": hq, "berlin": berlin} {
 		if _, err := Init(context.Background(), n.dir, name, nil); err != nil {
@@ -180,7 +186,7 @@ func TestManySuccessions(t *testing.T) {
 	above := makeNode(t, "above")
 	linkUp(above, berlin, "above", "/above", "configure")
 	berlin.waits("/above/system:name", is("above good"))
-	_, err := berlin.execute(Request{Op: OpCall, Path: systemPath, Name: functionRotateRoot})
+	_, err := berlin.execute(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: system.FunctionRotateRoot})
 	if model.KindOf(err) != model.KindExhausted || hq.pins("berlin") != berlin.root() {
 		t.Errorf("once more: %v", err)
 	}
@@ -191,7 +197,7 @@ func TestBackupAfterSuccession(t *testing.T) {
 	hq, berlin, key := gateway(t, 1)
 	keeps(hq, berlin)
 	of := func() model.Time {
-		kept, _ := hq.peers.shelf.of(berlin.ID())
+		kept, _ := hq.peers.Shelf.Of(berlin.ID())
 		return kept.Made
 	}
 	before := of()
@@ -200,7 +206,7 @@ func TestBackupAfterSuccession(t *testing.T) {
 	keeps(hq, berlin)
 	root := berlin.root()
 	berlin.stop()
-	file, err := FetchBackup(t.Context(), Fetch{Token: hq.call("/links/berlin", "recover")["token"].Text(), Key: key, Dir: t.TempDir()})
+	file, err := enrolment.FetchBackup(t.Context(), enrolment.Fetch{Token: hq.call("/links/berlin", "recover")["token"].Text(), Key: key, Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,6 +15,10 @@ import (
 	"banyan/peering"
 	"banyan/pki"
 	"banyan/proto/linkv1"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/config"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 	"banyan/tree"
 
 	"github.com/hashicorp/go-hclog"
@@ -29,7 +33,7 @@ type linkedNode struct {
 	log  safeBuffer
 
 	drivers      []devices.Driver // nil for those of the program
-	certificates Certificates
+	certificates config.Certificates
 }
 
 // safeBuffer is what a node logs.
@@ -75,9 +79,9 @@ func (n *linkedNode) startAt(name, address string) {
 // openedAt is the node as it is before it runs.
 func (n *linkedNode) openedAt(name, address string) *Node {
 	n.t.Helper()
-	file := File{Name: name, Data: n.dir, Certificates: n.certificates}
+	file := config.File{Name: name, Data: n.dir, Certificates: n.certificates}
 	file.Listeners.API, file.Listeners.Links = "127.0.0.1:0", address
-	made, err := New(context.Background(), Config{
+	made, err := New(context.Background(), config.Config{
 		Drivers: n.drivers, File: file, Beat: 300 * time.Millisecond, Logger: hclog.New(&hclog.LoggerOptions{Output: &n.log}),
 	})
 	if err != nil {
@@ -106,7 +110,7 @@ func (n *linkedNode) run(name string) {
 	n.t.Cleanup(n.stop)
 }
 
-func (n *linkedNode) execute(q Request) (Response, error) {
+func (n *linkedNode) execute(q router.Request) (router.Response, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	return n.Router().Execute(ctx, administrator, q)
@@ -114,7 +118,7 @@ func (n *linkedNode) execute(q Request) (Response, error) {
 
 func (n *linkedNode) call(path, function string, arguments ...model.Argument) map[string]model.Value {
 	n.t.Helper()
-	response, err := n.execute(Request{Op: OpCall, Path: model.MustPath(path), Name: function, Arguments: arguments})
+	response, err := n.execute(router.Request{Op: controller.OpCall, Path: model.MustPath(path), Name: function, Arguments: arguments})
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -166,7 +170,7 @@ func TestThreeTiers(t *testing.T) {
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
 	linkUp(north, hq, "north", "/regions/north", "configure")
 	linkUp(berlin, north, "berlin", "/sites/berlin", "configure")
-	if _, err := berlin.execute(Request{Op: OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator", Arguments: []model.Argument{
+	if _, err := berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator", Arguments: []model.Argument{
 		{Name: "points", Value: model.Int64(10)}, {Name: "poll_interval", Value: model.Duration(time.Hour)},
 	}}); err != nil {
 		t.Fatal(err)
@@ -176,7 +180,7 @@ func TestThreeTiers(t *testing.T) {
 	hq.waits("/links/north:state", is("up good"))
 	hq.waits(device+":poll_interval", is("1h0m0s good"))
 
-	response, err := hq.execute(Request{Op: OpSet, Path: model.MustPath(device), Name: "poll_interval", Value: model.Duration(30 * time.Minute)})
+	response, err := hq.execute(router.Request{Op: controller.OpSet, Path: model.MustPath(device), Name: "poll_interval", Value: model.Duration(30 * time.Minute)})
 	if err != nil || !response.Mirrored || strings.Join(response.Via, " ") != "north berlin" {
 		t.Fatalf("set: %+v, %v", response, err)
 	}
@@ -193,14 +197,14 @@ func TestThreeTiers(t *testing.T) {
 	if results["int64"].Int64() != 1<<62+1 || results["ref"].String() != device+":setpoint" {
 		t.Errorf("echo answered %v", results)
 	}
-	if _, err := hq.execute(Request{Op: OpSet, Path: model.MustPath(device), Name: "setpoint", Value: model.Float64(4.5)}); err != nil {
+	if _, err := hq.execute(router.Request{Op: controller.OpSet, Path: model.MustPath(device), Name: "setpoint", Value: model.Float64(4.5)}); err != nil {
 		t.Fatal(err)
 	}
 	hq.waits(device+":setpoint", is("4.5 good"))
 
 	berlin.stop()
 	hq.waits(device+":setpoint", is("4.5 uncertain/stale"))
-	if _, err := hq.execute(Request{Op: OpSet, Path: model.MustPath(device), Name: "setpoint", Value: model.Float64(5)}); model.KindOf(err) != model.KindUnavailable {
+	if _, err := hq.execute(router.Request{Op: controller.OpSet, Path: model.MustPath(device), Name: "setpoint", Value: model.Float64(5)}); model.KindOf(err) != model.KindUnavailable {
 		t.Errorf("set at an owner that is away: %v", err)
 	}
 	north.stop()
@@ -218,7 +222,7 @@ func TestInvitationIsUsedOnce(t *testing.T) {
 	if again := berlin.call("/links", "join", token); again["link"].Text() != "hq" {
 		t.Errorf("pasted twice, the invitation made %v", again)
 	}
-	_, err := thief.execute(Request{Op: OpCall, Path: model.MustPath("/links"), Name: "join", Arguments: []model.Argument{token}})
+	_, err := thief.execute(router.Request{Op: controller.OpCall, Path: model.MustPath("/links"), Name: "join", Arguments: []model.Argument{token}})
 	if err == nil || !strings.Contains(err.Error(), "used already") {
 		t.Errorf("the second redemption: %v", err)
 	}
@@ -237,7 +241,7 @@ func TestNobodyJoinsItself(t *testing.T) {
 		{textArgument("name", "north"), textArgument("role", "provider")},
 	} {
 		token := textArgument("token", hq.call("/links", "invite", arguments...)["token"].Text())
-		_, err := hq.execute(Request{Op: OpCall, Path: model.MustPath("/links"), Name: "join", Arguments: []model.Argument{token, textArgument("mount", "/me")}})
+		_, err := hq.execute(router.Request{Op: controller.OpCall, Path: model.MustPath("/links"), Name: "join", Arguments: []model.Argument{token, textArgument("mount", "/me")}})
 		if err == nil || !strings.Contains(err.Error(), "made here, for another node") {
 			t.Errorf("joining itself: %v", err)
 		}
@@ -250,21 +254,21 @@ func TestNobodyJoinsItself(t *testing.T) {
 func TestRightsEndAtTheOwner(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
-	rules := RulesValue([]access.Rule{{Pattern: model.Everything, Right: model.RightOperate}})
-	if _, err := berlin.execute(Request{Op: OpCreate, Path: model.MustPath("/users/alice-at-hq"), Kind: KindForeign, Arguments: []model.Argument{
+	rules := auth.RulesValue([]access.Rule{{Pattern: model.Everything, Right: model.RightOperate}})
+	if _, err := berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/alice-at-hq"), Kind: controller.KindForeign, Arguments: []model.Argument{
 		textArgument("person", "admin@hq"), {Name: "rules", Value: rules},
 	}}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := berlin.execute(Request{Op: OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator"}); err != nil {
+	if _, err := berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator"}); err != nil {
 		t.Fatal(err)
 	}
 	hq.waits("/sites/berlin/devices/sim:poll_interval", is("10s good"))
-	_, err := hq.execute(Request{Op: OpSet, Path: model.MustPath("/sites/berlin/devices/sim"), Name: "poll_interval", Value: model.Duration(time.Second)})
+	_, err := hq.execute(router.Request{Op: controller.OpSet, Path: model.MustPath("/sites/berlin/devices/sim"), Name: "poll_interval", Value: model.Duration(time.Second)})
 	if err == nil || !strings.Contains(err.Error(), "denied by berlin, rule 1: admin@hq has operate, configure is needed") {
 		t.Errorf("refused with %v", err)
 	}
-	_, err = hq.execute(Request{Op: OpCall, Path: model.MustPath("/sites/berlin/links"), Name: "invite", Arguments: []model.Argument{
+	_, err = hq.execute(router.Request{Op: controller.OpCall, Path: model.MustPath("/sites/berlin/links"), Name: "invite", Arguments: []model.Argument{
 		textArgument("name", "x"), textArgument("role", "provider"),
 	}})
 	if err == nil {
@@ -282,7 +286,7 @@ func TestThousandRedemptionsAtOnce(t *testing.T) {
 	}
 	join := func(attempt int) error {
 		id := sha256.Sum256(fmt.Append(nil, attempt))
-		_, _, _, err := berlin.peers.hub.Join(t.Context(), token, peering.Proxy{}, &linkv1.RedeemRequest{
+		_, _, _, err := berlin.peers.Hub.Join(t.Context(), token, peering.Proxy{}, &linkv1.RedeemRequest{
 			Secret: token.Secret.Reveal(), Name: "berlin", Attempt: id[:],
 		})
 		return err
@@ -393,7 +397,7 @@ func TestRefusedInvitations(t *testing.T) {
 	berlin.call("/links", "join", used)
 	withdrawn := invite(hq, "withdrawn")
 	for _, path := range []string{"/mounts/withdrawn", "/links/withdrawn"} {
-		if _, err := hq.execute(Request{Op: OpRemove, Path: model.MustPath(path)}); err != nil {
+		if _, err := hq.execute(router.Request{Op: controller.OpRemove, Path: model.MustPath(path)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -411,7 +415,7 @@ func TestRefusedInvitations(t *testing.T) {
 		{"cut", textArgument("token", used.Value.Text()[:40]), "invitation", ""},
 		{"empty", textArgument("token", ""), "", ""},
 	} {
-		_, err := other.execute(Request{Op: OpCall, Path: model.MustPath("/links"), Name: "join", Arguments: []model.Argument{c.token}})
+		_, err := other.execute(router.Request{Op: controller.OpCall, Path: model.MustPath("/links"), Name: "join", Arguments: []model.Argument{c.token}})
 		if err == nil || !strings.Contains(err.Error(), c.told) {
 			t.Errorf("%s: the joiner was told %v", c.name, err)
 		}
@@ -422,11 +426,11 @@ func TestRefusedInvitations(t *testing.T) {
 			t.Errorf("%s: the invitation is in a log", c.name)
 		}
 	}
-	if got := len(directlyBelow(other.Tree(), linksPath)); got != 0 {
+	if got := len(controller.DirectlyBelow(other.Tree(), controller.LinksPath)); got != 0 {
 		t.Errorf("refused invitations made %d links", got)
 	}
 	fresh := invite(hq, "fresh")
-	_, err := other.execute(Request{Op: OpCall, Path: model.MustPath("/links"), Name: "join", Arguments: []model.Argument{fresh, textArgument("mount", "/hq")}})
+	_, err := other.execute(router.Request{Op: controller.OpCall, Path: model.MustPath("/links"), Name: "join", Arguments: []model.Argument{fresh, textArgument("mount", "/hq")}})
 	if err == nil || !strings.Contains(err.Error(), "mount is not this node's to give: on this link it is the provider") {
 		t.Errorf("a provider that wants to mount is told %v", err)
 	}

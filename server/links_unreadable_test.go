@@ -7,16 +7,20 @@ import (
 	"testing"
 
 	"banyan/model"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/replication"
+	"banyan/server/internal/router"
 )
 
 // TestEventsAroundDamageAreCopied: a node above gets what lies around events that the disk has damaged, of the same start of the node and of later ones, and counts those.
 func TestEventsAroundDamageAreCopied(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
-	berlin.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	berlin.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
-	hq.set("/mounts/berlin", settingCopyEvents, model.String("info")) // before there is anything: what was looked through for severe events does not count as lost
-	berlin.set("/links/hq", settingEnabled, model.Bool(false))
+	hq.set("/mounts/berlin", replication.SettingCopyEvents, model.String("info")) // before there is anything: what was looked through for severe events does not count as lost
+	berlin.set("/links/hq", auth.SettingEnabled, model.Bool(false))
 	berlin.waits("/links/hq:state", is("disabled good"))
 	berlin.tells("/devices/hall", "known before", "odd one", "known behind")
 	berlin.stop()
@@ -32,10 +36,10 @@ func TestEventsAroundDamageAreCopied(t *testing.T) {
 	}
 	berlin.start("berlin")
 	berlin.tells("/devices/hall", "after the start")
-	berlin.set("/links/hq", settingEnabled, model.Bool(true))
+	berlin.set("/links/hq", auth.SettingEnabled, model.Bool(true))
 	hq.until("what can be read has come", func() bool {
 		came := hq.messagesNamed("message", model.LogEvent, nil)
 		return strings.Contains(came, "after the start") && strings.Contains(came, "known behind") && strings.Contains(came, "known before")
 	})
-	hq.until("the odd one is counted", func() bool { return hq.logs.all[model.LogEvent].kept.Lost(nil) == 1 })
+	hq.until("the odd one is counted", func() bool { return hq.logs.All[model.LogEvent].Kept.Lost(nil) == 1 })
 }

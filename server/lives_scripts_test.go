@@ -18,6 +18,8 @@ import (
 	"banyan/peering"
 	"banyan/pki"
 	"banyan/proto"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
 	"banyan/store"
 	"banyan/tree"
 
@@ -213,20 +215,20 @@ func (s *script) shown(name string) string {
 // connect lets a process answer the consumer, and holds what becomes of it against what is to become of it.
 func (s *script) connect(l *life) {
 	before, last := s.stored(), s.known.Last().Epoch
-	s.hq.peers.publishValues(s.context(), map[string]model.Value{variableClone: model.String(""), variableRolledBack: model.String("")})
+	s.hq.peers.PublishValues(s.context(), map[string]model.Value{links.VariableClone: model.String(""), links.VariableRolledBack: model.String("")})
 	m := peering.Meeting{
 		Link: s.link.Base(), Address: l.name, Told: peering.Life{Chain: l.chain, Restores: l.restores}, Known: s.known, Heard: s.heard,
 		Live: s.linked != nil && s.linked != l,
 	}
-	err := s.hq.peers.meet(context.Background(), m)
+	err := s.hq.peers.Meet(context.Background(), m)
 	s.note("%s answers, live=%v: %v", l.name, m.Live, err)
 	givenUp := slices.ContainsFunc(l.chain, func(b model.Begin) bool { return s.given[b.Epoch] })
 	onward := last.IsZero() || l.chain.Index(last) >= 0
 	if err != nil {
 		s.refused++
 		reason, refused := pki.RefusalOf(err)
-		if !refused || reason != pki.Cloned || !strings.Contains(s.shown(variableClone), l.name) {
-			s.fail("%s is refused by %v, and the link says %q", l.name, err, s.shown(variableClone))
+		if !refused || reason != pki.Cloned || !strings.Contains(s.shown(links.VariableClone), l.name) {
+			s.fail("%s is refused by %v, and the link says %q", l.name, err, s.shown(links.VariableClone))
 		}
 		if onward && !givenUp && slices.Equal(l.restores, s.restores) {
 			s.fail("%s goes on from what was taken, and is refused: %v", l.name, err)
@@ -244,7 +246,7 @@ func (s *script) connect(l *life) {
 	case !onward:
 		s.noted++
 		s.given[last] = true
-		if told := s.shown(variableRolledBack); !strings.Contains(told, l.name) || !strings.Contains(told, last.String()) {
+		if told := s.shown(links.VariableRolledBack); !strings.Contains(told, l.name) || !strings.Contains(told, last.String()) {
 			s.fail("%s does not know %s, and the link says %q", l.name, last, told)
 		}
 	}
@@ -343,7 +345,7 @@ func TestProvidersThatRollBack(t *testing.T) {
 	hq.stop()
 	var off atomic.Int64
 	hq = clocked(t, hq.dir, "hq", &off)
-	hq.call("/links", functionInvite, textArgument("name", "berlin"), textArgument("role", "consumer"), textArgument("mount", "/berlin"))
+	hq.call("/links", links.FunctionInvite, textArgument("name", "berlin"), textArgument("role", "consumer"), textArgument("mount", "/berlin"))
 	refused, noted, rewritten := 0, 0, 0
 	for seed := *livesSeed; seed < *livesSeed+uint64(scripts); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -354,9 +356,9 @@ func TestProvidersThatRollBack(t *testing.T) {
 			s.mirror = peering.NewMirror(peering.MirrorConfig{
 				Tree: s.tree, Mount: model.MustPath("/m"), Self: tree.Hop{Node: model.NodeID{1}, Name: "hq"}, Peer: tree.Hop{Node: lifeNode, Name: "berlin"}, Keeper: s,
 			}, nil, peering.Place{})
-			if _, err := hq.commits.Do(t.Context(), store.Commit{Changes: []store.Change{store.Set{Target: target(s.context()), Settings: []store.Setting{
-				{Name: settingPeer, Value: model.String(lifeNode.String())}, {Name: settingPeerName, Value: model.String("berlin")},
-				{Name: settingPeerRestores}, {Name: settingPeerLeft}, {Name: settingPeerEpoch},
+			if _, err := hq.commits.Do(t.Context(), store.Commit{Changes: []store.Change{store.Set{Target: controller.Target(s.context()), Settings: []store.Setting{
+				{Name: links.SettingPeer, Value: model.String(lifeNode.String())}, {Name: links.SettingPeerName, Value: model.String("berlin")},
+				{Name: links.SettingPeerRestores}, {Name: links.SettingPeerLeft}, {Name: links.SettingPeerEpoch},
 			}}}}); err != nil {
 				t.Fatal(err)
 			}

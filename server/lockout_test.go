@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/auth"
 	"banyan/store"
 )
 
@@ -24,8 +25,8 @@ func (r *running) clientFrom(address string) *http.Client {
 // where each try came from.
 func TestLockoutIsOfOneAddress(t *testing.T) {
 	n := startNode(t)
-	for i := range mostTriesOfSource - 1 { // without the cost of a hash for each
-		if err := n.auth.sessions.lockout.begin("name-"+strconv.Itoa(i), "127.0.0.2:1"); err != nil {
+	for i := range auth.MostTriesOfSource - 1 { // without the cost of a hash for each
+		if err := n.auth.Sessions.Lockout.Begin("name-"+strconv.Itoa(i), "127.0.0.2:1"); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -36,7 +37,7 @@ func TestLockoutIsOfOneAddress(t *testing.T) {
 		}
 	}
 	n.login(AdminName, n.password)
-	if locks := n.auth.sessions.lockout.locks(); len(locks) != 1 || locks[0].what != "127.0.0.2" {
+	if locks := n.auth.Sessions.Lockout.Locks(); len(locks) != 1 || locks[0].What != "127.0.0.2" {
 		t.Errorf("locked: %+v", locks)
 	}
 	rows, _, err := n.store.Audit(t.Context(), store.AuditQuery{Operation: "login", Limit: store.MaxAuditRows})

@@ -8,6 +8,8 @@ import (
 
 	"banyan/logging"
 	"banyan/model"
+	"banyan/server/internal/config"
+	"banyan/server/internal/system"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -39,8 +41,8 @@ func TestLogChangesWhileRunning(t *testing.T) {
 	}
 	out := &lines{}
 	start := func() *running {
-		return runNodeWith(t, dir, made.Password, func(c *Config) {
-			c.Log = LogOptions{Level: "warn"}
+		return runNodeWith(t, dir, made.Password, func(c *config.Config) {
+			c.Log = config.LogOptions{Level: "warn"}
 			c.Logger = logging.New(logging.Config{Name: "berlin", Levels: logging.Levels{All: hclog.Warn}, Output: out})
 		})
 	}
@@ -54,16 +56,16 @@ func TestLogChangesWhileRunning(t *testing.T) {
 	}
 	n := start()
 	says(n, "the file", "peering", hclog.Info, false)
-	n.must(setRequest("/system", settingLogLevel, model.String("info,peering=debug")))
+	n.must(setRequest("/system", system.SettingLogLevel, model.String("info,peering=debug")))
 	says(n, "set", "peering", hclog.Debug, true)
 	says(n, "set", "store", hclog.Debug, false)
 	says(n, "set", "store", hclog.Info, true)
-	n.must(setRequest("/system", settingLogFormat, model.String("json")))
+	n.must(setRequest("/system", system.SettingLogFormat, model.String("json")))
 	n.log.Info("a line")
 	if said := out.take(); !strings.HasPrefix(said, "{") {
 		t.Error(said)
 	}
-	for name, bad := range map[string]string{settingLogLevel: "loud", settingLogFormat: "xml"} {
+	for name, bad := range map[string]string{system.SettingLogLevel: "loud", system.SettingLogFormat: "xml"} {
 		if _, err := n.execute(n.admin(), setRequest("/system", name, model.String(bad))); model.KindOf(err) != model.KindInvalid {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -73,7 +75,7 @@ func TestLogChangesWhileRunning(t *testing.T) {
 	}
 	n = start()
 	says(n, "after a restart", "peering", hclog.Debug, true)
-	n.must(setRequest("/system", settingLogLevel, model.Value{}))
+	n.must(setRequest("/system", system.SettingLogLevel, model.Value{}))
 	says(n, "as in the file again", "peering", hclog.Info, false)
 	says(n, "as in the file again", "peering", hclog.Warn, true)
 }

@@ -17,6 +17,13 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/rest"
+	"banyan/server/internal/api"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/correlation"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
+	"banyan/server/internal/search"
 	"banyan/tree"
 )
 
@@ -38,10 +45,10 @@ func (r *running) askers() []asker {
 		who := r.user(name, rule("/**", right))
 		all = append(all, asker{name, r.login(name, "correct horse"), right, true, who})
 	}
-	made := r.must(Request{Op: OpCall, Path: model.MustPath("/users/may-administer"), Name: functionCreateToken, Arguments: []model.Argument{
-		textArgument("name", "x"), {Name: "scope", Value: RulesValue([]access.Rule{rule("/**", model.RightView)})},
+	made := r.must(router.Request{Op: controller.OpCall, Path: model.MustPath("/users/may-administer"), Name: auth.FunctionCreateToken, Arguments: []model.Argument{
+		textArgument("name", "x"), {Name: "scope", Value: auth.RulesValue([]access.Rule{rule("/**", model.RightView)})},
 	}})
-	scoped := principal("may-administer", "berlin")
+	scoped := auth.Principal("may-administer", "berlin")
 	scoped.Scope, _ = access.NewScope("token x", []access.Rule{rule("/**", model.RightView)})
 	return append(all, asker{"a token that may view", made.Results[0].Value.Text(), model.RightView, true, scoped})
 }
@@ -141,7 +148,7 @@ func TestEveryWayInByEveryRole(t *testing.T) {
 	try := func(what string, requirement access.Requirement, of ask, a asker, do func(body string, number int) string) {
 		t.Helper()
 		asked++
-		n.must(Request{Op: OpCreate, Path: model.MustPath(fmt.Sprintf("/devices/old%d", asked)), Kind: KindFolder})
+		n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath(fmt.Sprintf("/devices/old%d", asked)), Kind: controller.KindFolder})
 		body := of.body
 		if strings.Contains(body, "%d") {
 			body = fmt.Sprintf(body, asked)
@@ -161,7 +168,7 @@ func TestEveryWayInByEveryRole(t *testing.T) {
 	for _, method := range served() {
 		name := method[strings.LastIndexByte(method, '/')+1:]
 		of, known := methodAsks[name]
-		requirement, err := Methods.Of(method)
+		requirement, err := api.Methods.Of(method)
 		if err != nil || !known {
 			t.Errorf("%s is not declared, or nothing says what it is tried with (%v)", method, err)
 			continue
@@ -170,7 +177,7 @@ func TestEveryWayInByEveryRole(t *testing.T) {
 			try(method, requirement, of, a, func(body string, _ int) string { return n.callMethod(method, a.token, body) })
 		}
 	}
-	table := maps.Clone(Routes)
+	table := maps.Clone(api.Routes)
 	maps.Copy(table, rest.Routes)
 	for _, pattern := range slices.Sorted(maps.Keys(table)) {
 		of, known := routeAsks[pattern]
@@ -294,31 +301,31 @@ func (r *running) callRoute(pattern, token, body string, number int) string {
 }
 
 // entriesOf are all that people can act on of a kind, with the right that it declares.
-func entriesOf(s *model.Schema) map[string]entry {
-	entries := map[string]entry{}
+func entriesOf(s *model.Schema) map[string]router.Entry {
+	entries := map[string]router.Entry{}
 	for i := range s.Settings {
-		entries["setting "+s.Settings[i].Name], _ = settable(s, s.Settings[i].Name)
+		entries["setting "+s.Settings[i].Name], _ = router.Settable(s, s.Settings[i].Name)
 	}
 	for i := range s.Variables {
-		if e, _ := settable(s, s.Variables[i].Name); e.write {
+		if e, _ := router.Settable(s, s.Variables[i].Name); e.Write {
 			entries["variable "+s.Variables[i].Name] = e
 		}
 	}
 	for i := range s.Functions {
-		entries["function "+s.Functions[i].Name] = entry{right: s.Functions[i].Right, local: s.Functions[i].Local, write: true}
+		entries["function "+s.Functions[i].Name] = router.Entry{Right: s.Functions[i].Right, Local: s.Functions[i].Local, Write: true}
 	}
 	return entries
 }
 
 // placeOf is where a context of a kind would lie.
 func placeOf(kind string) model.Path {
-	for _, place := range ownPlaces {
-		if place.kind == kind && kind != KindFolder {
-			return place.path
+	for _, place := range controller.OwnPlaces {
+		if place.Kind == kind && kind != controller.KindFolder {
+			return place.Path
 		}
 	}
 	at := map[string]string{
-		KindUser: "/users/x", KindForeign: "/users/x", KindToken: "/users/x/tokens/x", KindRole: "/roles/x", KindLink: "/links/x", KindExport: "/exports/x", KindMount: "/mounts/x", KindRule: "/rules/x", KindSearch: "/searches/x",
+		controller.KindUser: "/users/x", controller.KindForeign: "/users/x", controller.KindToken: "/users/x/tokens/x", controller.KindRole: "/roles/x", controller.KindLink: "/links/x", controller.KindExport: "/exports/x", controller.KindMount: "/mounts/x", correlation.KindRule: "/rules/x", search.KindSearch: "/searches/x",
 	}[kind]
 	if at == "" {
 		at = "/devices/x"
@@ -328,7 +335,7 @@ func placeOf(kind string) model.Path {
 
 // guarded reports whether configuring a kind takes administer: people, and what is granted to other nodes.
 func guarded(kind string) bool {
-	return slices.Contains([]string{KindUser, KindRole, KindForeign, KindToken, KindLink, KindLinks, KindExport, KindMount}, kind)
+	return slices.Contains([]string{controller.KindUser, controller.KindRole, controller.KindForeign, controller.KindToken, controller.KindLink, controller.KindLinks, controller.KindExport, controller.KindMount}, kind)
 }
 
 // TestEveryEntryByEveryRole asks about each setting, each writable variable and each function of every kind, as everybody who can be logged in and as
@@ -340,7 +347,7 @@ func TestEveryEntryByEveryRole(t *testing.T) {
 	for kind, k := range n.kinds {
 		c := tree.Context{Path: placeOf(kind), Schema: k.Schema}
 		for _, what := range undeclared(t, k.Schema) {
-			if kind != KindToken || !strings.HasPrefix(what, "setting ") { // a token's are set when it is made, and by nobody afterwards
+			if kind != controller.KindToken || !strings.HasPrefix(what, "setting ") { // a token's are set when it is made, and by nobody afterwards
 				t.Errorf("%s of the kind %s declares no right", what, kind)
 			}
 		}
@@ -348,8 +355,8 @@ func TestEveryEntryByEveryRole(t *testing.T) {
 			for _, a := range askers[2:] {
 				asked++
 				_, name, _ := strings.Cut(what, " ")
-				err := n.router.may(a.who, OpCall, &c, name, &e)
-				need := e.right
+				err := n.router.May(a.who, controller.OpCall, &c, name, &e)
+				need := e.Right
 				if need == model.RightConfigure && guarded(kind) {
 					need = model.RightAdminister
 				}
@@ -377,22 +384,22 @@ func TestEveryEntryByNeighbours(t *testing.T) {
 	neighbours := access.Principal{Link: "hq", Chain: access.Chain{Person: access.Person{Name: "alice", Node: "hq"}, Hops: []access.Hop{{Node: "hq", ID: hq.ID()}}}}
 	asked := 0
 	for granted := model.RightView; granted <= model.RightAdminister; granted++ {
-		if _, err := berlin.execute(setRequest("/exports/hq", settingRight, model.String(granted.String()))); err != nil {
+		if _, err := berlin.execute(setRequest("/exports/hq", links.SettingRight, model.String(granted.String()))); err != nil {
 			t.Fatal(err)
 		}
 		for kind, k := range berlin.kinds {
 			c := tree.Context{Path: placeOf(kind), Schema: k.Schema}
-			people := slices.Contains([]string{KindUser, KindRole, KindForeign, KindToken}, kind)
-			never := slices.Contains([]string{KindLink, KindLinks, KindExport, KindMount, KindNode}, kind)
+			people := slices.Contains([]string{controller.KindUser, controller.KindRole, controller.KindForeign, controller.KindToken}, kind)
+			never := slices.Contains([]string{controller.KindLink, controller.KindLinks, controller.KindExport, controller.KindMount, controller.KindNode}, kind)
 			for what, e := range entriesOf(k.Schema) {
 				asked++
 				_, name, _ := strings.Cut(what, " ")
-				err := berlin.router.may(neighbours, OpCall, &c, name, &e)
+				err := berlin.router.May(neighbours, controller.OpCall, &c, name, &e)
 				want := model.ErrorKind(0)
 				switch {
-				case people || e.secret: // neither is part of an export that does not say so
+				case people || e.Secret: // neither is part of an export that does not say so
 					want = model.KindNotFound
-				case e.local || never || e.right < model.RightView || e.right > min(granted, model.RightConfigure):
+				case e.Local || never || e.Right < model.RightView || e.Right > min(granted, model.RightConfigure):
 					want = model.KindDenied
 				}
 				if (err == nil) != (want == 0) || err != nil && model.KindOf(err) != want {

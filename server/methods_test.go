@@ -8,13 +8,15 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/api"
+	"banyan/server/internal/auth"
 
 	"connectrpc.com/connect"
 )
 
 // served are all methods of the API, from the descriptors of what is served.
 func served() []string {
-	methods := []string{reflectV1, reflectV1Alpha}
+	methods := []string{api.ReflectV1, api.ReflectV1Alpha}
 	services := apiv1.File_banyan_api_v1_api_proto.Services()
 	for i := range services.Len() {
 		service := services.Get(i)
@@ -27,7 +29,7 @@ func served() []string {
 
 // TestEveryMethodIsDeclared: a method that says nothing about whom it answers fails here, and answers nobody.
 func TestEveryMethodIsDeclared(t *testing.T) {
-	if err := Methods.Check(served()); err != nil {
+	if err := api.Methods.Check(served()); err != nil {
 		t.Error(err)
 	}
 }
@@ -35,7 +37,7 @@ func TestEveryMethodIsDeclared(t *testing.T) {
 func TestUndeclaredMethodAnswersNobody(t *testing.T) {
 	n := startNode(t)
 	header := http.Header{"Authorization": {"Bearer " + n.token}}
-	_, err := n.Node.api.gate(t.Context(), connect.Spec{Procedure: "/banyan.api.v1.TreeService/Erase"}, connect.Peer{}, header)
+	_, err := n.Node.api.Gate(t.Context(), connect.Spec{Procedure: "/banyan.api.v1.TreeService/Erase"}, connect.Peer{}, header)
 	if connect.CodeOf(err) != connect.CodePermissionDenied {
 		t.Errorf("an undeclared method: %v", err)
 	}
@@ -45,17 +47,17 @@ func TestUndeclaredMethodAnswersNobody(t *testing.T) {
 func TestDefaultDeny(t *testing.T) {
 	n, asked := startNode(t), 0
 	for _, method := range served() {
-		requirement, err := Methods.Of(method)
+		requirement, err := api.Methods.Of(method)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if requirement.Who == access.Public || strings.HasSuffix(method, "/Watch") || strings.HasSuffix(method, "/Follow") || strings.HasSuffix(method, "/Export") || strings.HasSuffix(method, "/Tail") {
 			continue // streams are tried below
 		}
-		if asked += 7; asked > strangerBurst { // a node answers so many strangers at once
+		if asked += 7; asked > auth.StrangerBurst { // a node answers so many strangers at once
 			n, asked = startNode(t), 7
 		}
-		for _, token := range []string{"", "x", sessionPrefix + "x", tokenPrefix + "x", n.token + "x", n.token[:len(n.token)-1], "Bearer " + n.token} {
+		for _, token := range []string{"", "x", auth.SessionPrefix + "x", auth.TokenPrefix + "x", n.token + "x", n.token[:len(n.token)-1], "Bearer " + n.token} {
 			if status, raw := n.post(method, token, "{}"); status != http.StatusUnauthorized {
 				t.Errorf("%s with the token %q: %d %s", method, token, status, raw)
 			}

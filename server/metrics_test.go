@@ -11,6 +11,9 @@ import (
 	"testing"
 
 	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
 )
 
 // metrics are what a node tells Prometheus.
@@ -36,7 +39,7 @@ func (r *running) metrics() []byte {
 func TestMetrics(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/canary-device")
-	n.must(Request{Op: OpCall, Path: linksPath, Name: functionInvite, Arguments: []model.Argument{textArgument("name", "canary-link"), textArgument("role", roleProvider)}})
+	n.must(router.Request{Op: controller.OpCall, Path: controller.LinksPath, Name: links.FunctionInvite, Arguments: []model.Argument{textArgument("name", "canary-link"), textArgument("role", links.RoleProvider)}})
 	n.user("canary-user", rule("/**", model.RightView))
 	for range 3 {
 		n.json("/banyan.api.v1.TreeService/Get", `{"address":"/system:name"}`)

@@ -8,15 +8,27 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/api"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/backups"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/correlation"
+	"banyan/server/internal/devicehub"
+	"banyan/server/internal/federation"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
+	"banyan/server/internal/search"
+	"banyan/server/internal/system"
 	"banyan/store"
 	"banyan/tree"
 )
 
 // list is every module of a node. A new feature is one more line here. Observers are called, and
 // tasks are started, in this order: rights first, the API last.
-func (n *Node) list() []Module {
-	return []Module{
-		{Name: "folders", Kinds: []Declaration{{Schema: folderSchema, Kind: Kind{Controller: folders{}}}}},
+func (n *Node) list() []controller.Module {
+	return []controller.Module{
+		{Name: "folders", Kinds: []controller.Declaration{{Schema: controller.FolderSchema, Kind: controller.Kind{Controller: controller.Folders{}}}}},
 		n.commits.Module(),
 		n.auth.Module(),
 		n.audit.Module(),
@@ -37,48 +49,48 @@ func (n *Node) list() []Module {
 // a function that is first called when all exist.
 func (n *Node) compose(context.Context) error {
 	env := n.env()
-	n.audit = newAuditor(env.Commits, env.Now, env.Log.Named("audit"))
-	n.auth = newAuth(authConfig{Env: env, Audit: n.audit, Grants: func() map[string]*access.Grant { return n.peers.Grants() }})
-	n.router = newRouter(routerConfig{
+	n.audit = audit.New(env.Commits, env.Now, env.Log.Named("audit"))
+	n.auth = auth.New(auth.Config{Env: env, Audit: n.audit, Grants: func() map[string]*access.Grant { return n.peers.Grants() }})
+	n.router = router.New(router.Config{
 		Env: env, Auth: n.auth, Audit: n.audit, Sealer: n.sealer, Reached: n.cfg.Reached,
-		Part: func(c *tree.Context) (Kind, bool) { return n.devices.part(c) },
+		Part: func(c *tree.Context) (controller.Kind, bool) { return n.devices.Part(c) },
 	})
-	n.searcher = newSearcher(env, n.router)
+	n.searcher = search.New(env, n.router)
 	var err error
-	n.devices, err = newDeviceHub(deviceHubConfig{
-		Env: env, Router: n.router, Drivers: n.cfg.Drivers, Profiles: n.profiles, Events: n.logs.all[model.LogEvent],
+	n.devices, err = devicehub.New(devicehub.Config{
+		Env: env, Router: n.router, Drivers: n.cfg.Drivers, Profiles: n.profiles, Events: n.logs.All[model.LogEvent],
 	})
 	if err != nil {
 		return err
 	}
-	n.backups = newBackups(backupsConfig{
-		Env: env, File: n.cfg.source(), Authority: n.authority, Policies: n.auth.policies, Logs: n.logs, Changed: n.measure,
+	n.backups = backups.New(backups.Config{
+		Env: env, File: n.cfg.Text(), Authority: n.authority, Policies: n.auth.Policies, Logs: n.logs, Changed: n.measure,
 	})
-	n.peers, err = newFederation(federationConfig{
-		Links: linksConfig{
+	n.peers, err = federation.New(federation.Config{
+		Links: links.Config{
 			Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Sealer: n.sealer,
-			Audit: n.audit, Policies: n.auth.policies, Router: n.router,
+			Audit: n.audit, Policies: n.auth.Policies, Router: n.router,
 		},
 		Logs: n.logs, Searcher: n.searcher, Backups: n.backups,
-		RotateRoot: func(ctx context.Context, who, why string) error { return n.system.succeedRoot(ctx, who, why) },
+		RotateRoot: func(ctx context.Context, who, why string) error { return n.system.SucceedRoot(ctx, who, why) },
 	})
 	if err != nil {
 		return err
 	}
-	n.correlation = newCorrelation(correlationConfig{Env: env, Router: n.router, Logs: n.logs, Searcher: n.searcher, Coverage: n.peers})
-	n.api = newAPI(apiConfig{
+	n.correlation = correlation.New(correlation.Config{Env: env, Router: n.router, Logs: n.logs, Searcher: n.searcher, Coverage: n.peers})
+	n.api = api.New(api.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Health: n.committer,
 		Audit: n.audit, Auth: n.auth, Router: n.router, Logs: n.logs, Searcher: n.searcher, Peers: n.peers,
 	})
-	n.system = newSystem(systemConfig{
+	n.system = system.New(system.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Authority: n.authority, Disk: n.committer, Audit: n.audit, Auth: n.auth,
 		Router: n.router, Logs: n.logs, Devices: n.devices, Backups: n.backups, Peers: n.peers, API: n.api,
 	})
 	return nil
 }
 
-func (n *Node) env() Env {
-	return Env{
+func (n *Node) env() controller.Env {
+	return controller.Env{
 		Name: n.cfg.Name, ID: n.ID(), Dir: n.cfg.Data, Version: n.cfg.Version, Started: n.started, Now: n.cfg.Now,
 		Log: n.log, Tree: n.tree, Store: n.store, Commits: n.commits, Kinds: n.kinds,
 	}
@@ -87,7 +99,7 @@ func (n *Node) env() Env {
 func (n *Node) measure() { n.system.Measure() }
 
 func (n *Node) certificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-	return n.api.ownCertificate(hello)
+	return n.api.OwnCertificate(hello)
 }
 
 // register hands what each module declares to the part that serves it.
@@ -130,7 +142,7 @@ func (n *Node) start(ctx context.Context) error {
 // createRoots creates each module's folders where the path is free. A node at its context limit or
 // on a full disk still starts, and tries again next time.
 func (n *Node) createRoots(ctx context.Context) error {
-	folder := n.kinds[KindFolder].Schema
+	folder := n.kinds[controller.KindFolder].Schema
 	changes := []store.Change{store.PutSchema{Schema: folder}}
 	for _, m := range n.modules {
 		for _, root := range m.Roots {
@@ -152,8 +164,8 @@ func (n *Node) createRoots(ctx context.Context) error {
 
 // mountPointAt reports whether a mount is set for a path, even if nothing has arrived there yet.
 func (n *Node) mountPointAt(path model.Path) bool {
-	return slices.ContainsFunc(directlyBelow(n.tree, mountsPath), func(mount tree.Context) bool {
-		at, err := model.ParsePath(mount.SettingNamed(settingPath).Text())
+	return slices.ContainsFunc(controller.DirectlyBelow(n.tree, controller.MountsPath), func(mount tree.Context) bool {
+		at, err := model.ParsePath(mount.SettingNamed(controller.SettingPath).Text())
 		return err == nil && at.Contains(path)
 	})
 }

@@ -11,6 +11,19 @@ import (
 	"banyan/model"
 	"banyan/pki"
 	"banyan/profiles"
+	"banyan/server/internal/api"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/backups"
+	"banyan/server/internal/config"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/correlation"
+	"banyan/server/internal/devicehub"
+	"banyan/server/internal/eventlog"
+	"banyan/server/internal/federation"
+	"banyan/server/internal/router"
+	"banyan/server/internal/search"
+	"banyan/server/internal/system"
 	"banyan/store"
 	"banyan/tree"
 
@@ -23,41 +36,41 @@ type Node struct {
 	started    time.Time
 	store      *store.Store
 	tree       *tree.Tree
-	commits    *Commits
-	kinds      Kinds
-	cfg        Config
+	commits    *controller.Commits
+	kinds      controller.Kinds
+	cfg        config.Config
 	authority  *pki.Authority
 	sealer     *pki.Sealer
 	committer  failover.Committer
 	checkpoint *store.Checkpoint
 	profiles   *profiles.Registry
-	doors      doors
+	doors      config.OpenDoors
 	frames     *doorstep.Frames // paced at all doors
 	closing    sync.Once        // closes the store
 
-	modules []Module // in the order of registration
+	modules []controller.Module // in the order of registration
 
-	audit       *auditor
-	auth        *Auth
-	router      *Router
-	logs        *Logs
-	searcher    *Searcher
-	devices     *deviceHub
-	backups     *backups
-	peers       *Federation
-	correlation *Correlation
-	api         *api
-	system      *System
+	audit       *audit.Log
+	auth        *auth.Auth
+	router      *router.Router
+	logs        *eventlog.Logs
+	searcher    *search.Searcher
+	devices     *devicehub.Hub
+	backups     *backups.Backups
+	peers       *federation.Federation
+	correlation *correlation.Correlation
+	api         *api.API
+	system      *system.System
 
 	deviceSchemas map[model.SchemaHash]bool // with which devices are created
 }
 
 // New opens a node's directory, begins its epoch, loads its tree, and listens; nothing is answered before Run, which must follow, or Close.
-func New(ctx context.Context, cfg Config) (*Node, error) {
-	if err := cfg.validate(); err != nil {
+func New(ctx context.Context, cfg config.Config) (*Node, error) {
+	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	n := &Node{cfg: cfg, log: cfg.Logger, started: cfg.Now(), kinds: Kinds{}, doors: doors{}, frames: doorstep.NewFrames()}
+	n := &Node{cfg: cfg, log: cfg.Logger, started: cfg.Now(), kinds: controller.Kinds{}, doors: config.OpenDoors{}, frames: doorstep.NewFrames()}
 	for _, step := range []func(context.Context) error{n.openStore, n.openCommits, n.openProfiles, n.compose, n.register, n.load, n.listen} {
 		if err := step(ctx); err != nil {
 			return nil, errors.Join(err, n.Close())
@@ -72,7 +85,7 @@ func (n *Node) openStore(ctx context.Context) error {
 		return err
 	}
 	if now := n.cfg.Now(); now.After(n.authority.Root().NotAfter) {
-		if err := rescueRoot(n.authority, &n.cfg, now); err != nil {
+		if err := system.RescueRoot(n.authority, &n.cfg, now); err != nil {
 			return err
 		}
 	}
@@ -94,7 +107,7 @@ func (n *Node) openStore(ctx context.Context) error {
 // openCommits opens the event logs and makes the write path for settings and events.
 func (n *Node) openCommits(ctx context.Context) error {
 	var err error
-	if n.logs, err = openLogs(ctx, n.env()); err != nil {
+	if n.logs, err = eventlog.Open(ctx, n.env()); err != nil {
 		return err
 	}
 	n.committer, err = failover.NewSolo(failover.Config{
@@ -105,13 +118,13 @@ func (n *Node) openCommits(ctx context.Context) error {
 		return err
 	}
 	n.logs.Connect(n.committer)
-	n.commits = NewCommits(CommitsConfig{
+	n.commits = controller.NewCommits(controller.CommitsConfig{
 		To: n.committer, Store: n.store, Tree: n.tree, Now: n.cfg.Now, Admit: n.room, Committed: n.logs.Committed,
 	})
 	return nil
 }
 
-func (n *Node) listen(context.Context) error { return n.doors.open(&n.cfg) }
+func (n *Node) listen(context.Context) error { return n.doors.Open(&n.cfg) }
 
 // load fills the tree with what is stored.
 func (n *Node) load(ctx context.Context) error {
@@ -126,12 +139,12 @@ func (n *Node) load(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := n.router.ledger.load(ctx); err != nil {
+	if err := n.router.Ledger.Load(ctx); err != nil {
 		return err
 	}
 	samples := n.checkpoint.Restore()
-	n.auth.policies.Changed()
-	n.commits.tell()
+	n.auth.Policies.Changed()
+	n.commits.Tell()
 	n.log.Info("loaded", "contexts", contexts, "samples", samples, "epoch", n.store.Epoch())
 	return nil
 }
@@ -139,10 +152,10 @@ func (n *Node) load(ctx context.Context) error {
 // Run serves until ctx ends or something that a node cannot do without fails, and closes everything: within ten seconds, whatever hangs.
 func (n *Node) Run(ctx context.Context) error {
 	// What others write to outlives them.
-	base, baseCtx := newTasks(context.WithoutCancel(ctx))
-	base.start(baseCtx, "commits", n.committer.Run)
-	base.start(baseCtx, "checkpoint", n.checkpoint.Run)
-	base.start(baseCtx, "pulse", n.commits.pulse.Run)
+	base, baseCtx := controller.NewTasks(context.WithoutCancel(ctx))
+	base.Start(baseCtx, "commits", n.committer.Run)
+	base.Start(baseCtx, "checkpoint", n.checkpoint.Run)
+	base.Start(baseCtx, "pulse", n.commits.Pulse.Run)
 	err := n.upgrade(ctx)
 	if err == nil {
 		err = n.restored(ctx)
@@ -153,18 +166,18 @@ func (n *Node) Run(ctx context.Context) error {
 	if err == nil {
 		err = n.serve(ctx, baseCtx)
 	}
-	base.cancel()
-	<-base.ended()
-	return errors.Join(err, base.err(), n.Close())
+	base.Cancel()
+	<-base.Ended()
+	return errors.Join(err, base.Err(), n.Close())
 }
 
 // serve runs the tasks of all modules, until ctx or the base ends.
 func (n *Node) serve(ctx, baseCtx context.Context) error {
-	services, servicesCtx := newTasks(ctx)
-	defer context.AfterFunc(baseCtx, services.cancel)()
+	services, servicesCtx := controller.NewTasks(ctx)
+	defer context.AfterFunc(baseCtx, services.Cancel)()
 	for _, m := range n.modules {
 		for _, task := range m.Tasks {
-			services.start(servicesCtx, task.Name, task.Run)
+			services.Start(servicesCtx, task.Name, task.Run)
 		}
 	}
 	n.cfg.Serving()
@@ -175,11 +188,11 @@ func (n *Node) serve(ctx, baseCtx context.Context) error {
 	timer := time.NewTimer(n.cfg.StopWithin)
 	defer timer.Stop()
 	select {
-	case <-services.ended():
+	case <-services.Ended():
 	case <-timer.C:
 		n.log.Warn("some parts of the node did not end and are left behind", "waited", n.cfg.StopWithin)
 	}
-	err := services.err()
+	err := services.Err()
 	if err != nil && asked {
 		n.log.Warn("not everything ended cleanly", "error", err)
 		return nil
@@ -192,12 +205,12 @@ func (n *Node) Alive(ctx context.Context) bool {
 	answered := make(chan struct{})
 	go func() {
 		defer close(answered)
-		n.tree.Lookup(systemPath)
-		n.commits.tell()
+		n.tree.Lookup(controller.SystemPath)
+		n.commits.Tell()
 	}()
 	select {
 	case <-answered:
-		return n.api.healthy()
+		return n.api.Healthy()
 	case <-ctx.Done():
 		return false
 	}
@@ -206,7 +219,7 @@ func (n *Node) Alive(ctx context.Context) bool {
 // Close closes files and listeners of a node that was not run.
 func (n *Node) Close() error {
 	var problems []error
-	problems = append(problems, n.doors.close())
+	problems = append(problems, n.doors.Close())
 	if n.store != nil {
 		n.closing.Do(func() {
 			if n.logs != nil {
@@ -222,13 +235,13 @@ func (n *Node) Close() error {
 func (n *Node) ID() model.NodeID { return n.authority.ID() }
 
 // APIAddress is where people and programs find the node, HOST:PORT.
-func (n *Node) APIAddress() string { return n.doors.address(DoorAPI) }
+func (n *Node) APIAddress() string { return n.doors.Address(config.DoorAPI) }
 
 // LinksAddress is where other nodes find it.
-func (n *Node) LinksAddress() string { return n.doors.address(DoorLinks) }
+func (n *Node) LinksAddress() string { return n.doors.Address(config.DoorLinks) }
 
 // Tree is the live tree, for tests that run a node in their process.
 func (n *Node) Tree() *tree.Tree { return n.tree }
 
 // Router is the way of requests, for whoever serves them.
-func (n *Node) Router() *Router { return n.router }
+func (n *Node) Router() *router.Router { return n.router }

@@ -16,6 +16,7 @@ import (
 
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/config"
 
 	"connectrpc.com/connect"
 	"github.com/hashicorp/go-hclog"
@@ -44,8 +45,8 @@ func startNode(t *testing.T) *running {
 	return runNode(t, dir, made.Password)
 }
 
-func testConfig(dir string) Config {
-	cfg := Config{File: File{Name: "berlin", Data: dir, Listeners: Listeners{Links: "127.0.0.1:0", API: "127.0.0.1:0"}}, Version: "test"}
+func testConfig(dir string) config.Config {
+	cfg := config.Config{File: config.File{Name: "berlin", Data: dir, Listeners: config.Listeners{Links: "127.0.0.1:0", API: "127.0.0.1:0"}}, Version: "test"}
 	if os.Getenv("BANYAN_TEST_LOG") != "" {
 		cfg.Logger = hclog.New(&hclog.LoggerOptions{Level: hclog.Debug})
 	}
@@ -55,10 +56,10 @@ func testConfig(dir string) Config {
 // runNode runs the node in dir.
 func runNode(t *testing.T, dir, password string) *running {
 	t.Helper()
-	return runNodeWith(t, dir, password, func(*Config) {})
+	return runNodeWith(t, dir, password, func(*config.Config) {})
 }
 
-func runNodeWith(t *testing.T, dir, password string, change func(*Config)) *running {
+func runNodeWith(t *testing.T, dir, password string, change func(*config.Config)) *running {
 	t.Helper()
 	cfg := testConfig(dir)
 	change(&cfg)

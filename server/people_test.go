@@ -1,7 +1,6 @@
 package server
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -17,140 +16,11 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/config"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 )
-
-func TestPasswords(t *testing.T) {
-	p := newPasswords()
-	hash, err := p.hash(t.Context(), "correct horse")
-	if err != nil || !strings.HasPrefix(hash, "$argon2id$v=19$m=19456,t=2,p=1$") {
-		t.Fatal(hash, err)
-	}
-	if again, _ := p.hash(t.Context(), "correct horse"); again == hash {
-		t.Error("two hashes of one password are the same")
-	}
-	for password, want := range map[string]bool{"correct horse": true, "correct horsf": false, "": false, strings.Repeat("x", 1000): false} {
-		if good, err := p.verify(t.Context(), hash, password); good != want || err != nil {
-			t.Errorf("%.20q: %v, %v", password, good, err)
-		}
-	}
-	if good, err := p.verify(t.Context(), "", "correct horse"); good || err != nil {
-		t.Errorf("nobody's password is right: %v, %v", good, err)
-	}
-	for _, damaged := range []string{
-		"x", "$argon2id$v=19$m=19456,t=2,p=1$AAAA", "$argon2id$v=18$m=19456,t=2,p=1$AAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAAAA",
-		"$argon2id$v=19$m=99999999,t=2,p=1$AAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAAAA", strings.Replace(hash, "t=2", "t=0", 1),
-	} {
-		if good, err := p.verify(t.Context(), damaged, "correct horse"); good || model.KindOf(err) != model.KindCorrupt {
-			t.Errorf("%s: %v, %v", damaged, good, err)
-		}
-	}
-	for _, short := range []string{"", "123456789", strings.Repeat("x", 257)} {
-		if _, err := p.hash(t.Context(), short); model.KindOf(err) != model.KindInvalid {
-			t.Errorf("%d bytes: %v", len(short), err)
-		}
-	}
-}
-
-func TestDrawPassword(t *testing.T) {
-	seen := map[string]bool{}
-	for range 1000 {
-		p := DrawPassword()
-		if len(p) != 20 || strings.ContainsAny(p, "il01o") || seen[p] {
-			t.Fatal(p)
-		}
-		seen[p] = true
-	}
-}
-
-// TestLockout: five tries in fifteen minutes, also when they are made at the same time; fifty from one address, whatever the names are.
-func TestLockout(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l := &lockout{now: time.Now}
-		var allowed atomic.Int32
-		var group sync.WaitGroup
-		for i := range 200 {
-			group.Go(func() {
-				if l.begin("alice", fmt.Sprintf("10.0.0.%d:4711", i%50)) == nil {
-					allowed.Add(1)
-				}
-			})
-		}
-		group.Wait()
-		if allowed.Load() != mostTries {
-			t.Errorf("%d tries were allowed", allowed.Load())
-		}
-		if err := l.begin("bob", "10.0.0.1:1"); err != nil {
-			t.Error("somebody else is locked too:", err)
-		}
-		time.Sleep(triesWithin - time.Second)
-		if model.KindOf(l.begin("alice", "10.0.0.1:1")) != model.KindExhausted {
-			t.Error("it is over too early")
-		}
-		time.Sleep(time.Second)
-		if err := l.begin("alice", "10.0.0.1:1"); err != nil {
-			t.Error("it is never over:", err)
-		}
-		l.succeeded("alice", "10.0.0.1:1")
-		for range mostTries {
-			if err := l.begin("alice", "10.0.0.1:1"); err != nil {
-				t.Error("whoever knows the password is locked out:", err)
-			}
-		}
-		if locks := l.locks(); len(locks) != 1 || locks[0].what != "alice" || !locks[0].name || locks[0].tries != mostTries {
-			t.Errorf("locked: %v", locks)
-		}
-		if !l.unlock("alice") || l.unlock("alice") || l.begin("alice", "10.0.0.1:1") != nil {
-			t.Error("it is not unlocked")
-		}
-		for i := range mostCounted + 20 {
-			address := fmt.Sprintf("10.%d.%d.%d:1", 1+i/65536, i/256%256, i%256)
-			_ = l.begin(fmt.Sprintf("name-%d", i), address)
-			_ = l.begin(fmt.Sprintf("no name %d", i), address)
-		}
-		if len(l.names) > mostCounted+1 || len(l.sources) > mostCounted+1 {
-			t.Errorf("%d names and %d addresses are remembered", len(l.names), len(l.sources))
-		}
-	})
-}
-
-// TestLockoutOfSource: one address tries fifty times, under however many names, and the names that it did not get to stay free.
-func TestLockoutOfSource(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l := &lockout{now: time.Now}
-		var allowed atomic.Int32
-		var group sync.WaitGroup
-		for i := range 500 {
-			group.Go(func() {
-				if l.begin(fmt.Sprintf("name-%d", i%100), fmt.Sprintf("[2001:db8:0:1::%x]:%d", i, 1000+i)) == nil {
-					allowed.Add(1)
-				}
-			})
-		}
-		group.Wait()
-		if allowed.Load() != mostTriesOfSource {
-			t.Errorf("%d tries were allowed", allowed.Load())
-		}
-		locked := 0
-		for i := range 100 {
-			if l.begin(fmt.Sprintf("name-%d", i), "[2001:db8:0:2::1]:1") != nil {
-				locked++
-			}
-		}
-		if locked > mostTriesOfSource { // the second address is locked after its own fifty
-			t.Errorf("%d names are locked", locked)
-		}
-		if locks := l.locks(); len(locks) != 2 || locks[0].what != "2001:db8:0:1::/64" || locks[0].name {
-			t.Errorf("locked: %v", locks)
-		}
-		// Whoever knows the password counts as no try.
-		for range 3 * mostTriesOfSource {
-			if l.begin("alice", "192.0.2.1:1") != nil {
-				t.Fatal("right passwords lock an address")
-			}
-			l.succeeded("alice", "192.0.2.1:1")
-		}
-	})
-}
 
 // TestLoginSaysNothing: a wrong password and an unknown name are answered alike, and both are locked alike under parallel tries.
 func TestLoginSaysNothing(t *testing.T) {
@@ -175,7 +45,7 @@ func TestLoginSaysNothing(t *testing.T) {
 		t.Errorf("alice: %v\nnobody: %v", answers["alice"], answers["nobody"])
 	}
 	for answer, count := range answers["alice"] {
-		if strings.HasPrefix(answer, "401") != (count == mostTries) {
+		if strings.HasPrefix(answer, "401") != (count == auth.MostTries) {
 			t.Errorf("%d times %s", count, answer)
 		}
 	}
@@ -206,13 +76,13 @@ func TestSessionsEnd(t *testing.T) {
 	bob := model.MustPath("/users/bob")
 	for name, end := range map[string]func(token string){
 		"logout":   func(token string) { n.post(apiv1connect.SessionServiceLogoutProcedure, token, "{}") },
-		"password": func(string) { n.must(setRequest("/users/bob", settingPassword, model.String("correct horse"))) },
+		"password": func(string) { n.must(setRequest("/users/bob", auth.SettingPassword, model.String("correct horse"))) },
 		"disabled": func(string) {
-			n.must(setRequest("/users/bob", settingEnabled, model.Bool(false)))
-			n.must(setRequest("/users/bob", settingEnabled, model.Bool(true)))
+			n.must(setRequest("/users/bob", auth.SettingEnabled, model.Bool(false)))
+			n.must(setRequest("/users/bob", auth.SettingEnabled, model.Bool(true)))
 		},
 		"removed": func(string) {
-			n.must(Request{Op: OpRemove, Path: bob})
+			n.must(router.Request{Op: controller.OpRemove, Path: bob})
 			n.user("bob", rule("/**", model.RightView))
 		},
 	} {
@@ -225,22 +95,22 @@ func TestSessionsEnd(t *testing.T) {
 		}
 	}
 	synctest.Test(t, func(t *testing.T) {
-		s := newSessions("berlin", time.Now, n.Tree(), nil, n.audit)
+		s := auth.NewSessions("berlin", time.Now, n.Tree(), nil, n.audit)
 		user, _ := n.Tree().Lookup(bob)
-		_, hash := drawToken(sessionPrefix)
-		s.byHash[hash] = &session{user: user.ID, name: "bob", hash: hash, expires: time.Now().Add(sessionLifetime), used: time.Now()}
+		_, hash := auth.DrawToken(auth.SessionPrefix)
+		s.ByHash[hash] = &auth.Session{User: user.ID, Name: "bob", Hash: hash, Expires: time.Now().Add(auth.SessionLifetime), Used: time.Now()}
 		for range 2*7*24/23 + 20 {
-			if _, alive := s.caller(hash, ""); !alive {
+			if _, alive := s.Caller(hash, ""); !alive {
 				break
 			}
 			time.Sleep(11*time.Hour + 59*time.Minute)
 		}
-		if len(s.byHash) != 0 {
+		if len(s.ByHash) != 0 {
 			t.Error("a session that is used lives for ever")
 		}
-		s.byHash[hash] = &session{user: user.ID, name: "bob", hash: hash, expires: time.Now().Add(sessionLifetime), used: time.Now()}
-		time.Sleep(sessionIdle)
-		if _, alive := s.caller(hash, ""); alive {
+		s.ByHash[hash] = &auth.Session{User: user.ID, Name: "bob", Hash: hash, Expires: time.Now().Add(auth.SessionLifetime), Used: time.Now()}
+		time.Sleep(auth.SessionIdle)
+		if _, alive := s.Caller(hash, ""); alive {
 			t.Error("an idle session goes on")
 		}
 	})
@@ -277,7 +147,7 @@ func TestTokens(t *testing.T) {
 	if status, _ := n.post(apiv1connect.SessionServiceWhoProcedure, token, "{}"); status != http.StatusOK {
 		t.Error("it did not outlive a restart")
 	}
-	n.must(Request{Op: OpRemove, Path: model.MustPath(results["path"])})
+	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath(results["path"])})
 	if status, _ := n.post(apiv1connect.SessionServiceWhoProcedure, token, "{}"); status != http.StatusUnauthorized {
 		t.Error("it goes on after it was removed")
 	}
@@ -291,10 +161,10 @@ func TestTokensExpire(t *testing.T) {
 		t.Fatal(err)
 	}
 	var ahead atomic.Int64
-	n := runNodeWith(t, dir, made.Password, func(c *Config) {
+	n := runNodeWith(t, dir, made.Password, func(c *config.Config) {
 		c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 	})
-	call := Request{Op: OpCall, Path: model.MustPath("/users/admin"), Name: functionCreateToken, Arguments: []model.Argument{
+	call := router.Request{Op: controller.OpCall, Path: model.MustPath("/users/admin"), Name: auth.FunctionCreateToken, Arguments: []model.Argument{
 		{Name: "name", Value: model.String("x")}, {Name: "lifetime", Value: model.Duration(time.Hour)},
 	}}
 	token := n.must(call).Results[0].Value.Text()
@@ -355,46 +225,46 @@ func TestPasswordIsKeptAsHash(t *testing.T) {
 // TestNobodyGivesMoreThanTheyHave: somebody who may change people gives neither themselves nor others what they do not have.
 func TestNobodyGivesMoreThanTheyHave(t *testing.T) {
 	n := startNode(t)
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/roles/all"), Kind: KindRole, Arguments: []model.Argument{
-		{Name: settingRules, Value: RulesValue([]access.Rule{rule("/**", model.RightAdminister)})},
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/roles/all"), Kind: controller.KindRole, Arguments: []model.Argument{
+		{Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule("/**", model.RightAdminister)})},
 	}})
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/roles/little"), Kind: KindRole, Arguments: []model.Argument{
-		{Name: settingRules, Value: RulesValue([]access.Rule{rule("/devices/**", model.RightView)})},
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/roles/little"), Kind: controller.KindRole, Arguments: []model.Argument{
+		{Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule("/devices/**", model.RightView)})},
 	}})
 	keeper := n.user("keeper", rule("/users/**", model.RightAdminister), rule("/roles/**", model.RightAdminister), rule("/devices/**", model.RightOperate))
 	n.user("bob", rule("/devices/**", model.RightView))
 	n.user("dora", rule("/devices/**", model.RightView))
-	everything, devices := RulesValue([]access.Rule{rule("/**", model.RightView)}), RulesValue([]access.Rule{rule("/devices/**", model.RightOperate)})
-	create := func(name string, settings ...model.Argument) Request {
-		return Request{Op: OpCreate, Path: model.MustPath("/users/" + name), Kind: KindUser, Arguments: settings}
+	everything, devices := auth.RulesValue([]access.Rule{rule("/**", model.RightView)}), auth.RulesValue([]access.Rule{rule("/devices/**", model.RightOperate)})
+	create := func(name string, settings ...model.Argument) router.Request {
+		return router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/" + name), Kind: controller.KindUser, Arguments: settings}
 	}
 	for name, test := range map[string]struct {
-		q       Request
+		q       router.Request
 		allowed bool
 	}{
-		"rules for oneself":            {setRequest("/users/keeper", settingRules, everything), false},
-		"a role for oneself":           {setRequest("/users/keeper", settingRoles, model.String("all")), false},
-		"a role that does not exist":   {setRequest("/users/bob", settingRoles, model.String("none-such")), false},
-		"rules for another":            {setRequest("/users/bob", settingRules, everything), false},
-		"what one has":                 {setRequest("/users/bob", settingRules, devices), true},
-		"a small role":                 {setRequest("/users/bob", settingRoles, model.String("little")), true},
-		"a wider role":                 {setRequest("/roles/little", settingRules, everything), false},
-		"the administrator's password": {setRequest("/users/admin", settingPassword, model.String("correct horse")), false},
-		"the administrator's token":    {Request{Op: OpCall, Path: model.MustPath("/users/admin"), Name: functionCreateToken, Arguments: []model.Argument{{Name: "name", Value: model.String("x")}}}, false},
-		"a new user with all":          {create("eve", model.Argument{Name: settingRoles, Value: model.String("all")}), false},
-		"a new user with little":       {create("carol", model.Argument{Name: settingRoles, Value: model.String("little")}), true},
+		"rules for oneself":            {setRequest("/users/keeper", auth.SettingRules, everything), false},
+		"a role for oneself":           {setRequest("/users/keeper", auth.SettingRoles, model.String("all")), false},
+		"a role that does not exist":   {setRequest("/users/bob", auth.SettingRoles, model.String("none-such")), false},
+		"rules for another":            {setRequest("/users/bob", auth.SettingRules, everything), false},
+		"what one has":                 {setRequest("/users/bob", auth.SettingRules, devices), true},
+		"a small role":                 {setRequest("/users/bob", auth.SettingRoles, model.String("little")), true},
+		"a wider role":                 {setRequest("/roles/little", auth.SettingRules, everything), false},
+		"the administrator's password": {setRequest("/users/admin", auth.SettingPassword, model.String("correct horse")), false},
+		"the administrator's token":    {router.Request{Op: controller.OpCall, Path: model.MustPath("/users/admin"), Name: auth.FunctionCreateToken, Arguments: []model.Argument{{Name: "name", Value: model.String("x")}}}, false},
+		"a new user with all":          {create("eve", model.Argument{Name: auth.SettingRoles, Value: model.String("all")}), false},
+		"a new user with little":       {create("carol", model.Argument{Name: auth.SettingRoles, Value: model.String("little")}), true},
 		"a user deeper down":           {create("x/y"), false},
-		"the administrator's removal":  {Request{Op: OpRemove, Path: model.MustPath("/users/admin")}, false},
-		"the removal of a small one":   {Request{Op: OpRemove, Path: model.MustPath("/users/dora")}, true},
+		"the administrator's removal":  {router.Request{Op: controller.OpRemove, Path: model.MustPath("/users/admin")}, false},
+		"the removal of a small one":   {router.Request{Op: controller.OpRemove, Path: model.MustPath("/users/dora")}, true},
 	} {
 		if _, err := n.execute(keeper, test.q); (err == nil) != test.allowed {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	for name, q := range map[string]Request{
+	for name, q := range map[string]router.Request{
 		"a user":     create("dave"),
-		"a password": setRequest("/users/bob", settingPassword, model.String("correct horse")),
-		"a removal":  {Op: OpRemove, Path: model.MustPath("/users/bob")},
+		"a password": setRequest("/users/bob", auth.SettingPassword, model.String("correct horse")),
+		"a removal":  {Op: controller.OpRemove, Path: model.MustPath("/users/bob")},
 	} {
 		if _, err := n.execute(n.user("half-"+strings.Fields(name)[1], rule("/**", model.RightConfigure)), q); model.KindOf(err) != model.KindDenied {
 			t.Errorf("%s by somebody with configure only: %v", name, err)
@@ -423,41 +293,14 @@ func TestRightsBiteAtOnce(t *testing.T) {
 		if _, err := n.execute(bob, set); err != nil {
 			t.Error(err)
 		}
-		n.must(setRequest("/users/bob", settingRules, RulesValue(nil)))
+		n.must(setRequest("/users/bob", auth.SettingRules, auth.RulesValue(nil)))
 		if _, err := n.execute(bob, set); model.KindOf(err) != model.KindNotFound {
 			t.Error(err)
 		}
-		n.must(setRequest("/users/bob", settingRules, RulesValue([]access.Rule{rule("/devices/**", model.RightConfigure)})))
+		n.must(setRequest("/users/bob", auth.SettingRules, auth.RulesValue([]access.Rule{rule("/devices/**", model.RightConfigure)})))
 	}
-	n.must(setRequest("/users/bob", settingEnabled, model.Bool(false)))
+	n.must(setRequest("/users/bob", auth.SettingEnabled, model.Bool(false)))
 	if _, err := n.execute(bob, set); model.KindOf(err) != model.KindNotFound {
 		t.Error(err)
-	}
-}
-
-// TestPasswordsWaitInLine: no more than two at once, and a bounded number waits.
-func TestPasswordsWaitInLine(t *testing.T) {
-	p := newPasswords()
-	var leave []func()
-	for range cap(p.working) {
-		l, err := p.enter(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		leave = append(leave, l)
-	}
-	gone, cancel := context.WithCancel(t.Context())
-	cancel()
-	if _, err := p.enter(gone); err == nil {
-		t.Error("a third one came in")
-	}
-	for range cap(p.waiting) {
-		p.waiting <- struct{}{}
-	}
-	if _, err := p.enter(t.Context()); model.KindOf(err) != model.KindExhausted {
-		t.Error(err)
-	}
-	for _, l := range leave {
-		l()
 	}
 }

@@ -7,6 +7,9 @@ import (
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
 )
 
 // TestAnswersNameNothingHidden: what a function answers over a link names only what the other node may see, in tables too. What is hidden by its path,
@@ -15,16 +18,16 @@ func TestAnswersNameNothingHidden(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "operate")
 	for _, path := range []string{"/devices/sim", "/devices/canary"} {
-		berlin.must(Request{Op: OpCreate, Path: model.MustPath(path), Kind: "simulator", Arguments: []model.Argument{
+		berlin.must(router.Request{Op: controller.OpCreate, Path: model.MustPath(path), Kind: "simulator", Arguments: []model.Argument{
 			{Name: "poll_interval", Value: model.Duration(time.Hour)},
 		}})
 	}
-	berlin.must(Request{Op: OpCreate, Path: model.MustPath("/devices/folder"), Kind: KindFolder})
-	berlin.must(Request{Op: OpCreate, Path: model.MustPath("/outside"), Kind: KindFolder})
+	berlin.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/folder"), Kind: controller.KindFolder})
+	berlin.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/outside"), Kind: controller.KindFolder})
 	for name, value := range map[string]string{
-		settingRoot: "/devices", settingPaths: "/devices/sim,/devices/folder,/devices/later,/outside", settingExceptKinds: "folder", settingHide: "simulator:step",
+		links.SettingRoot: "/devices", links.SettingPaths: "/devices/sim,/devices/folder,/devices/later,/outside", links.SettingExceptKinds: "folder", links.SettingHide: "simulator:step",
 	} {
-		berlin.must(Request{Op: OpSet, Path: model.MustPath("/exports/hq"), Name: name, Value: model.String(value)})
+		berlin.must(router.Request{Op: controller.OpSet, Path: model.MustPath("/exports/hq"), Name: name, Value: model.String(value)})
 	}
 	hq.waits("/berlin/sim:poll_interval", is("1h0m0s good"))
 	for _, test := range []struct {
@@ -44,7 +47,7 @@ func TestAnswersNameNothingHidden(t *testing.T) {
 		{model.Address{Path: model.MustPath("/folder")}, false},
 	} {
 		table := &model.Table{Columns: []model.Column{{Name: "n", Type: model.TypeInt64}, {Name: "ref", Type: model.TypeRef}}, Rows: [][]model.Value{{model.Int64(1), model.Ref(test.to)}}}
-		answer, err := berlin.peers.serve(t.Context(), "hq", &linkv1.ExecuteRequest{
+		answer, err := berlin.peers.Serve(t.Context(), "hq", &linkv1.ExecuteRequest{
 			Id: []byte("0123456789abcdef"), Path: "/sim", Principal: &linkv1.Principal{Person: "alice", Node: "hq"},
 			Operation: &linkv1.ExecuteRequest_Call{Call: &linkv1.CallOperation{Function: "echo", Arguments: proto.FromArguments([]model.Argument{
 				{Name: "ref", Value: model.Ref(test.to)}, {Name: "table", Value: model.TableValue(table)},

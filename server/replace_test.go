@@ -16,7 +16,13 @@ import (
 
 	"banyan/backup"
 	"banyan/model"
-	"banyan/peering"
+	"banyan/server/internal/backups"
+	"banyan/server/internal/config"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/enrolment"
+	"banyan/server/internal/links"
+	"banyan/server/internal/offsite"
+	"banyan/server/internal/router"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -53,9 +59,9 @@ func (c *counted) dial(ctx context.Context, address string) (net.Conn, error) {
 func startCounted(t *testing.T, name, dir string) (*linkedNode, *counted) {
 	t.Helper()
 	n, by := &linkedNode{t: t, dir: dir}, &counted{}
-	file := File{Name: name, Data: dir}
+	file := config.File{Name: name, Data: dir}
 	file.Listeners.API, file.Listeners.Links = "127.0.0.1:0", "127.0.0.1:0"
-	made, err := New(context.Background(), Config{
+	made, err := New(context.Background(), config.Config{
 		File: file, Beat: 300 * time.Millisecond, Logger: hclog.New(&hclog.LoggerOptions{Output: &n.log}), Dial: by.dial,
 	})
 	if err != nil {
@@ -68,7 +74,7 @@ func startCounted(t *testing.T, name, dir string) (*linkedNode, *counted) {
 
 func (n *linkedNode) set(path, name string, v model.Value) {
 	n.t.Helper()
-	if _, err := n.execute(Request{Op: OpSet, Path: model.MustPath(path), Name: name, Value: v}); err != nil {
+	if _, err := n.execute(router.Request{Op: controller.OpSet, Path: model.MustPath(path), Name: name, Value: v}); err != nil {
 		n.t.Fatal(err)
 	}
 }
@@ -82,9 +88,9 @@ func gateway(t *testing.T, devices int) (hq, berlin *linkedNode, key backup.Key)
 	}
 	hq, berlin = makeNode(t, "hq"), makeNode(t, "berlin")
 	berlin.call("/system", "set_recovery", textArgument("recipient", key.Recipient()))
-	berlin.set("/system", settingSendEvery, model.Duration(time.Second))
+	berlin.set("/system", backups.SettingSendEvery, model.Duration(time.Second))
 	for i := range devices {
-		if _, err := berlin.execute(Request{Op: OpCreate, Path: model.MustPath(fmt.Sprintf("/devices/d%d", i)), Kind: "simulator", Arguments: []model.Argument{
+		if _, err := berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath(fmt.Sprintf("/devices/d%d", i)), Kind: "simulator", Arguments: []model.Argument{
 			{Name: "points", Value: model.Int64(2)}, {Name: "poll_interval", Value: model.Duration(time.Hour)}, {Name: "seed", Value: model.Int64(int64(i))},
 		}}); err != nil {
 			t.Fatal(err)
@@ -100,7 +106,7 @@ func keeps(hq, berlin *linkedNode) {
 	link := hq.peers
 	deadline := time.Now().Add(20 * time.Second)
 	for {
-		if kept, there := link.shelf.of(berlin.ID()); there && kept.Change == berlin.store.LastChange() {
+		if kept, there := link.Shelf.Of(berlin.ID()); there && kept.Change == berlin.store.LastChange() {
 			return
 		}
 		if time.Now().After(deadline) {
@@ -125,7 +131,7 @@ func TestGatewayIsReplaced(t *testing.T) {
 	berlin.waits("/links/hq:sent_backup", func(v string) bool { return strings.HasPrefix(v, "20") })
 	folder := filepath.Join(hq.dir, "kept", berlin.ID().String())
 	entries, err := os.ReadDir(folder)
-	if err != nil || len(entries) > keptOfEach {
+	if err != nil || len(entries) > offsite.KeptOfEach {
 		t.Errorf("hq keeps %v, %v", entries, err)
 	}
 	for _, e := range entries {
@@ -141,19 +147,19 @@ func TestGatewayIsReplaced(t *testing.T) {
 	token := hq.call("/links/berlin", "recover")["token"].Text()
 	dir := t.TempDir()
 	stranger, _ := backup.NewKey()
-	fetch := Fetch{Token: token, Key: stranger, Dir: dir}
-	if _, err := FetchBackup(t.Context(), fetch); model.KindOf(err) != model.KindDenied {
+	fetch := enrolment.Fetch{Token: token, Key: stranger, Dir: dir}
+	if _, err := enrolment.FetchBackup(t.Context(), fetch); model.KindOf(err) != model.KindDenied {
 		t.Errorf("with another key: %v", err)
 	}
 	if left, _ := os.ReadDir(dir); len(left) > 0 {
 		t.Errorf("with another key %v is left", left)
 	}
 	fetch.Key = key
-	file, err := FetchBackup(t.Context(), fetch)
+	file, err := enrolment.FetchBackup(t.Context(), fetch)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := FetchBackup(t.Context(), fetch); err == nil {
+	if _, err := enrolment.FetchBackup(t.Context(), fetch); err == nil {
 		t.Error("the token was used twice")
 	}
 	if strings.Contains(hq.log.String(), token) || strings.Contains(hq.log.String(), key.Reveal()) {
@@ -163,7 +169,7 @@ func TestGatewayIsReplaced(t *testing.T) {
 	if _, err := backup.Restore(t.Context(), file, backup.Restoring{Dir: fresh, Key: key, Now: func() model.Time { return model.TimeOf(time.Now()) }}); err != nil {
 		t.Fatal(err)
 	}
-	hq.set("/links/berlin", settingKeepBackups, model.Int64(0)) // what is counted is the tree
+	hq.set("/links/berlin", offsite.SettingKeepBackups, model.Int64(0)) // what is counted is the tree
 	before := hq.tree.ChangeHead()
 	again, crossed := startCounted(t, "berlin", fresh)
 	if again.ID() != berlin.ID() || again.store.Epoch() == was || again.store.Epoch().Ordinal != was.Ordinal+1 {
@@ -263,81 +269,35 @@ func TestCloneIsFenced(t *testing.T) {
 	}
 }
 
-func TestJudgeLife(t *testing.T) {
-	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	epoch := func(ordinal, random uint64) model.Begin {
-		return model.Begin{Epoch: model.Epoch{Ordinal: ordinal, Random: random}, First: ordinal}
-	}
-	a, b, b2, c2 := epoch(1, 1), epoch(2, 1), epoch(2, 2), epoch(3, 2)
-	r, r2 := peering.RestoreID{1}, peering.RestoreID{2}
-	list := func(ids ...peering.RestoreID) []peering.RestoreID { return ids }
-	tests := []struct {
-		name            string
-		known, told     model.Chain
-		restores, tells []peering.RestoreID
-		left            []model.Epoch
-		live            bool
-		silent          time.Duration
-		refused         bool
-		leaves          bool
-		notes           bool
-	}{
-		{name: "the first", told: model.Chain{a}},
-		{name: "the same again", known: model.Chain{a}, told: model.Chain{a}, live: true},
-		{name: "a start after it", known: model.Chain{a}, told: model.Chain{a, b}, live: true},
-		{name: "restored, the old one silent", known: model.Chain{a}, told: model.Chain{a, b2}, tells: list(r), notes: true},
-		{name: "restored, the old one still linked", known: model.Chain{a}, told: model.Chain{a, b2}, tells: list(r), live: true, refused: true},
-		{name: "restored from before the last start", known: model.Chain{a, b}, told: model.Chain{a, b2}, tells: list(r), notes: true, leaves: true},
-		{name: "the replaced one, still in its life", known: model.Chain{a, b2}, told: model.Chain{a}, restores: list(r), refused: true},
-		{name: "the replaced one, started again", known: model.Chain{a, b2}, told: model.Chain{a, b}, restores: list(r), silent: time.Hour, refused: true},
-		{name: "restored on a second machine", known: model.Chain{a, b}, told: model.Chain{a, b2}, restores: list(r), tells: list(r2), silent: time.Hour, refused: true},
-		{name: "restored again from the restored one", known: model.Chain{a, b2}, told: model.Chain{a, b2, c2}, restores: list(r), tells: list(r, r2), notes: true},
-		{name: "a copy beside it", known: model.Chain{a, b}, told: model.Chain{a, b2}, live: true, refused: true},
-		{name: "a copy a moment after it", known: model.Chain{a, b}, told: model.Chain{a, b2}, silent: time.Second, refused: true},
-		{name: "a snapshot that was put back", known: model.Chain{a, b}, told: model.Chain{a, b2}, silent: time.Hour, leaves: true},
-		{name: "what was given up", known: model.Chain{a, b2}, told: model.Chain{a, b, epoch(3, 1)}, left: []model.Epoch{b.Epoch}, silent: time.Hour, refused: true},
-		{name: "the cache is lost", told: model.Chain{a, b2}, restores: list(r), tells: list(r)},
-		{name: "the cache is lost, and the replaced one comes", told: model.Chain{a, b}, restores: list(r), refused: true},
-	}
-	for _, test := range tests {
-		heard := model.TimeOf(now.Add(-test.silent))
-		m := &peering.Meeting{Told: peering.Life{Chain: test.told, Restores: test.tells}, Known: test.known, Heard: heard, Live: test.live}
-		v := judgeLife(m, test.restores, test.left, now)
-		if (v.refused != "") != test.refused || (len(v.left) > 0) != test.leaves || v.note != test.notes {
-			t.Errorf("%s: %+v", test.name, v)
-		}
-	}
-}
-
 // A recovery token works once, for a quarter of an hour, a few times if the key is wrong, and is no invitation.
 func TestRecoveryToken(t *testing.T) {
 	hq, berlin, key := gateway(t, 1)
 	keeps(hq, berlin)
 	dir := t.TempDir()
 	token := hq.call("/links/berlin", "recover")["token"].Text()
-	_, err := berlin.execute(Request{Op: OpCall, Path: model.MustPath("/links"), Name: "join", Arguments: []model.Argument{textArgument("token", token)}})
+	_, err := berlin.execute(router.Request{Op: controller.OpCall, Path: model.MustPath("/links"), Name: "join", Arguments: []model.Argument{textArgument("token", token)}})
 	if err == nil || !strings.Contains(err.Error(), "recovery token") {
 		t.Errorf("joined by a recovery token: %v", err)
 	}
 	stranger, _ := backup.NewKey()
-	for i := range mostRecoverTries {
-		if _, err := FetchBackup(t.Context(), Fetch{Token: token, Key: stranger, Dir: dir}); err == nil {
+	for i := range enrolment.MostRecoverTries {
+		if _, err := enrolment.FetchBackup(t.Context(), enrolment.Fetch{Token: token, Key: stranger, Dir: dir}); err == nil {
 			t.Fatalf("try %d: it was handed out for another key", i)
 		}
 	}
-	if _, err := FetchBackup(t.Context(), Fetch{Token: token, Key: key, Dir: dir}); err == nil {
+	if _, err := enrolment.FetchBackup(t.Context(), enrolment.Fetch{Token: token, Key: key, Dir: dir}); err == nil {
 		t.Error("it was handed out after too many tries")
 	}
 	token = hq.call("/links/berlin", "recover")["token"].Text()
 	hq.call("/links/berlin", "recover") // a newer one takes the place of the one before
-	if _, err := FetchBackup(t.Context(), Fetch{Token: token, Key: key, Dir: dir}); err == nil {
+	if _, err := enrolment.FetchBackup(t.Context(), enrolment.Fetch{Token: token, Key: key, Dir: dir}); err == nil {
 		t.Error("an older token was taken")
 	}
-	if _, err := berlin.execute(Request{Op: OpCall, Path: model.MustPath("/links/hq"), Name: "recover"}); model.KindOf(err) != model.KindUnsupported {
+	if _, err := berlin.execute(router.Request{Op: controller.OpCall, Path: model.MustPath("/links/hq"), Name: "recover"}); model.KindOf(err) != model.KindUnsupported {
 		t.Errorf("a provider keeps something: %v", err)
 	}
 	invitation := hq.call("/links", "invite", textArgument("name", "x"), textArgument("role", "provider"))["token"].Text()
-	if _, err := FetchBackup(t.Context(), Fetch{Token: invitation, Key: key, Dir: dir}); model.KindOf(err) != model.KindInvalid {
+	if _, err := enrolment.FetchBackup(t.Context(), enrolment.Fetch{Token: invitation, Key: key, Dir: dir}); model.KindOf(err) != model.KindInvalid {
 		t.Errorf("an invitation is taken for a recovery token: %v", err)
 	}
 }
@@ -345,13 +305,13 @@ func TestRecoveryToken(t *testing.T) {
 // What a consumer does not grant is not kept, and both say so.
 func TestKeepBackupsIsGranted(t *testing.T) {
 	hq, berlin, _ := gateway(t, 1)
-	hq.set("/links/berlin", settingKeepBackups, model.Int64(1000))
+	hq.set("/links/berlin", offsite.SettingKeepBackups, model.Int64(1000))
 	hq.waits("/links/berlin:state", is("up good"))
 	berlin.waits("/links/hq:sent_backup_problem", func(v string) bool { return strings.Contains(v, "are kept for this node at most") })
 	if got := hq.read("/links/berlin:kept_backup"); strings.HasPrefix(got, "20") {
 		t.Errorf("kept in spite of the limit: %s", got)
 	}
-	_, err := hq.execute(Request{Op: OpSet, Path: model.MustPath("/links/berlin"), Name: settingKeepBackups, Value: model.Int64(-1)})
+	_, err := hq.execute(router.Request{Op: controller.OpSet, Path: model.MustPath("/links/berlin"), Name: offsite.SettingKeepBackups, Value: model.Int64(-1)})
 	if model.KindOf(err) != model.KindInvalid {
 		t.Errorf("less than nothing: %v", err)
 	}
@@ -408,7 +368,7 @@ func TestRolledBackProviderIsShown(t *testing.T) {
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
 	folder := func(name string) {
 		t.Helper()
-		if _, err := berlin.execute(Request{Op: OpCreate, Path: model.MustPath("/devices/" + name), Kind: KindFolder}); err != nil {
+		if _, err := berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/" + name), Kind: controller.KindFolder}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -428,7 +388,7 @@ func TestRolledBackProviderIsShown(t *testing.T) {
 	present("after", true)
 	berlin.stop()
 	hq.waits("/links/berlin:state", is("connecting good"))
-	off.Store(int64(2 * forkPatience))
+	off.Store(int64(2 * links.ForkPatience))
 	startCounted(t, "berlin", older)
 	hq.waits("/links/berlin:state", is("up good"))
 	hq.waits("/links/berlin:rolled_back", func(v string) bool { return strings.Contains(v, "came back") && strings.Contains(v, "older history") })

@@ -6,20 +6,21 @@ import (
 	"testing"
 
 	"banyan/model"
+	"banyan/server/internal/auth"
 )
 
 // TestPasswordIsNotTriedByItsRequest: what is remembered of a request that set a password does not let anybody try passwords without the node's key.
 func TestPasswordIsNotTriedByItsRequest(t *testing.T) {
 	n := startNode(t)
 	n.user("alice", rule("/**", model.RightView))
-	q := setRequest("/users/alice", settingPassword, model.String("battery staple"))
+	q := setRequest("/users/alice", auth.SettingPassword, model.String("battery staple"))
 	q.ID = [16]byte{1}
 	n.must(q)
 	known, there, err := n.store.Request(t.Context(), q.ID)
 	if err != nil || !there {
 		t.Fatal(there, err)
 	}
-	whole := q.whole(n.admin())
+	whole := q.Whole(n.admin())
 	if plain := sha256.Sum256(whole); bytes.Equal(known.Digest, plain[:]) {
 		t.Error("a plain hash of the request lies on the disk")
 	}

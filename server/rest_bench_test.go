@@ -7,6 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+
 	"golang.org/x/time/rate"
 )
 
@@ -22,18 +25,18 @@ func BenchmarkGet(b *testing.B) {
 		b.Fatal(err)
 	}
 	b.Cleanup(func() { _ = n.Close() })
-	token, key := drawToken(sessionPrefix)
-	user, _ := enabledUser(n.tree, AdminName)
-	n.auth.sessions.byHash[key] = &session{id: "x", user: user.ID, name: AdminName, hash: key, expires: n.cfg.Now().Add(sessionLifetime), used: n.cfg.Now()}
-	handler := n.api.routes()
-	n.auth.limits.changes.Store(0) // no limit: an allowance that was never looked up is as of then
-	n.auth.sessions.byHash[key].allowed.rate = rate.NewLimiter(rate.Inf, 0)
+	token, key := auth.DrawToken(auth.SessionPrefix)
+	user, _ := auth.EnabledUser(n.tree, AdminName)
+	n.auth.Sessions.ByHash[key] = &auth.Session{ID: "x", User: user.ID, Name: AdminName, Hash: key, Expires: n.cfg.Now().Add(auth.SessionLifetime), Used: n.cfg.Now()}
+	handler := n.api.Routes()
+	n.auth.Limits.Changes.Store(0) // no limit: an allowance that was never looked up is as of then
+	n.auth.Sessions.ByHash[key].Allowed.Rate = rate.NewLimiter(rate.Inf, 0)
 	for name, request := range map[string]func() *http.Request{
 		"REST": func() *http.Request {
-			return httptest.NewRequest(http.MethodGet, "/api/v1/values/system:"+settingHosts, nil)
+			return httptest.NewRequest(http.MethodGet, "/api/v1/values/system:"+controller.SettingHosts, nil)
 		},
 		"JSON": func() *http.Request {
-			r := httptest.NewRequest(http.MethodPost, "/banyan.api.v1.TreeService/Get", strings.NewReader(`{"address":"/system:`+settingHosts+`"}`))
+			r := httptest.NewRequest(http.MethodPost, "/banyan.api.v1.TreeService/Get", strings.NewReader(`{"address":"/system:`+controller.SettingHosts+`"}`))
 			r.Header.Set("Content-Type", "application/json")
 			return r
 		},

@@ -10,17 +10,21 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/rest"
+	"banyan/server/internal/api"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 )
 
 // overtaking is a way to an owner who refuses each request for what somebody else has done, of which this node hears after the refusal.
 type overtaking struct {
-	Forwarder
+	router.Forwarder
 	done func()
 }
 
-func (o overtaking) Forward(context.Context, access.Principal, Request) (Response, error) {
+func (o overtaking) Forward(context.Context, access.Principal, router.Request) (router.Response, error) {
 	go o.done()
-	return Response{}, &model.Error{Kind: model.KindConflict, Node: "below", Edit: 1, Detail: "it has another revision"}
+	return router.Response{}, &model.Error{Kind: model.KindConflict, Node: "below", Edit: 1, Detail: "it has another revision"}
 }
 
 // TestRESTLostRaceBelowAMount: of two who edit a context of another node, the second is told which revision it has now, though this node hears of it after the owner.
@@ -28,20 +32,20 @@ func TestRESTLostRaceBelowAMount(t *testing.T) {
 	n, below := startNode(t), makeNode(t, "below")
 	here := &linkedNode{t: t, Node: n.Node}
 	linkUp(below, here, "below", "/below", "configure")
-	if _, err := below.execute(Request{Op: OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator"}); err != nil {
+	if _, err := below.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator"}); err != nil {
 		t.Fatal(err)
 	}
 	here.waits("/below/devices/sim:step", func(v string) bool { return strings.HasSuffix(v, "good") })
 	step := 100.0
 	router, asked := *n.router, n.Node.api
-	router.forward = overtaking{n.router.forward, func() {
+	router.Forward = overtaking{n.router.Forward, func() {
 		if _, err := below.execute(setRequest("/devices/sim", "step", model.Float64(step))); err != nil {
 			t.Error(err)
 		}
 	}}
-	asked.router = &router
-	handler := rest.New(rest.Config{Core: restCore{asked}, Enter: func(r *http.Request, _ access.Requirement) (context.Context, error) {
-		return withCaller(r.Context(), Caller{Principal: n.admin()}), nil
+	asked.Router = &router
+	handler := rest.New(rest.Config{Core: api.RestCore{API: asked}, Enter: func(r *http.Request, _ access.Requirement) (context.Context, error) {
+		return auth.WithCaller(r.Context(), auth.Caller{Principal: n.admin()}), nil
 	}})
 	for _, second := range [][3]string{
 		{http.MethodPut, "/values/below/devices/sim:step", `{"value":1}`}, {http.MethodPut, "/settings/below/devices/sim", `{"settings":{"step":1}}`},

@@ -8,12 +8,14 @@ import (
 
 	"banyan/model"
 	"banyan/rest"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 )
 
 // TestRESTSettingsDocument: it is read, edited and put back; what differs is one commit, and what two put back only the first one gets through.
 func TestRESTSettingsDocument(t *testing.T) {
 	n := startNode(t)
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator", Label: "before"})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator", Label: "before"})
 	get := func() (rest.SettingsDocument, string) {
 		answer := n.rest(n.token, http.MethodGet, "/settings/devices/sim", "")
 		var doc rest.SettingsDocument
@@ -88,8 +90,8 @@ func TestRESTReplaceOnce(t *testing.T) {
 	linkUp(below, &linkedNode{t: t, Node: n.Node}, "below", "/below", "configure")
 	for i, device := range []string{"/devices/sim", "/below/devices/sim"} {
 		if i == 0 {
-			n.must(Request{Op: OpCreate, Path: model.MustPath(device), Kind: "simulator"})
-		} else if _, err := below.execute(Request{Op: OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator"}); err != nil {
+			n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath(device), Kind: "simulator"})
+		} else if _, err := below.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator"}); err != nil {
 			t.Fatal(err)
 		}
 		(&linkedNode{t: t, Node: n.Node}).waits(device+":poll_interval", func(v string) bool { return strings.HasSuffix(v, "good") })

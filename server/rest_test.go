@@ -10,6 +10,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/rest"
+	"banyan/server/internal/auth"
 )
 
 // restAnswer is what REST answered.
@@ -83,13 +84,13 @@ func TestRESTHidesWhatIsAbsent(t *testing.T) {
 func TestRESTDenies(t *testing.T) {
 	n := startNode(t)
 	for route, requirement := range rest.Routes {
-		n.auth.limits.mu.Lock()
-		clear(n.auth.limits.strangers) // there are more of them than a stranger may ask at once
-		n.auth.limits.mu.Unlock()
+		n.auth.Limits.Mu.Lock()
+		clear(n.auth.Limits.Strangers) // there are more of them than a stranger may ask at once
+		n.auth.Limits.Mu.Unlock()
 		method, target, _ := strings.Cut(route, " ")
 		target = strings.TrimPrefix(target, rest.Prefix)
 		target = strings.NewReplacer("{path}", "system", "{address}", "system:name").Replace(target)
-		for _, token := range []string{"", "x", sessionPrefix + "x", tokenPrefix + "x", n.token + "x"} {
+		for _, token := range []string{"", "x", auth.SessionPrefix + "x", auth.TokenPrefix + "x", n.token + "x"} {
 			answer := n.rest(token, method, target, "")
 			if requirement.Who == access.Public {
 				if answer.status == http.StatusUnauthorized || answer.status >= 500 {

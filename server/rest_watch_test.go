@@ -5,19 +5,19 @@ import (
 	"context"
 	"crypto/tls"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"banyan/access"
 	"banyan/model"
 	"banyan/rest"
+	"banyan/server/internal/api"
+	"banyan/server/internal/auth"
 )
 
 // event is one server-sent event.
@@ -141,40 +141,13 @@ func TestRESTWatch(t *testing.T) {
 	}
 	s := n.events(n.client, token, "/devices/sim")
 	s.next()
-	n.must(setRequest("/users/bob", settingRules, RulesValue([]access.Rule{rule("/x", model.RightView)})))
+	n.must(setRequest("/users/bob", auth.SettingRules, auth.RulesValue([]access.Rule{rule("/x", model.RightView)})))
 	if e := s.until("not-found"); e.name != "problem" {
 		t.Errorf("%+v", e)
 	}
-	if streams := n.Node.api.streams.Load(); streams != 0 {
+	if streams := n.Node.api.Streams.Load(); streams != 0 {
 		t.Errorf("%d streams are counted", streams)
 	}
-}
-
-// TestSilentStreamLives: a request without a body has none to be waited for, so that the deadline for it cannot end what answers it, over HTTP/1.1 too.
-func TestSilentStreamLives(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		listener := newPipes()
-		var lived error
-		server := &http.Server{Handler: limitBody(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			_ = http.NewResponseController(w).Flush()
-			time.Sleep(10 * time.Minute)
-			lived = r.Context().Err()
-		}))}
-		go func() { _ = server.Serve(listener) }()
-		client := &http.Client{Transport: &http.Transport{DialContext: listener.dial}}
-		response, err := client.Get("http://node/")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := io.ReadAll(response.Body); err != nil || lived != nil {
-			t.Errorf("%v, %v", err, lived)
-		}
-		_ = response.Body.Close()
-		client.CloseIdleConnections()
-		if err := server.Close(); err != nil && !errors.Is(err, io.EOF) {
-			t.Error(err)
-		}
-	})
 }
 
 // TestRESTWatchOfMany: as many addresses can be watched at once as the document says, and more do not fit into a request.
@@ -189,7 +162,7 @@ func TestRESTWatchOfMany(t *testing.T) {
 			t.Errorf("%d addresses of %d characters: %d", count, len(path+":step"), s.status)
 		}
 	}
-	says := fmt.Sprintf("line and headers have %d KiB in all: that is some 500 addresses of 40 characters", maxHeaderBytes>>10)
+	says := fmt.Sprintf("line and headers have %d KiB in all: that is some 500 addresses of 40 characters", api.MaxHeaderBytes>>10)
 	if document := n.rest("", http.MethodGet, "/openapi.json", ""); !strings.Contains(string(document.raw), says) {
 		t.Errorf("the document does not say that the %s", says)
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 
 	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
 	"banyan/store"
 )
 
@@ -17,14 +19,14 @@ func (n *Node) restored(ctx context.Context) error {
 	n.log.Warn("this node was restored from a backup: what was confirmed after the backup is not here, what was revoked after it holds again",
 		"backup", r.Backup, "restored", r.Time, "restore", r.ID, "epoch", n.store.Epoch())
 	commit := store.Commit{Changes: []store.Change{store.Audit{
-		Who: "banyan restore", From: "this host", Operation: "restore", Path: systemPath.String(),
+		Who: "banyan restore", From: "this host", Operation: "restore", Path: controller.SystemPath.String(),
 		What: "restored at " + r.Time.String() + " from the backup of " + r.Backup.String(), Outcome: "done",
 	}}}
 	now := model.TimeOf(n.cfg.Now())
-	for _, c := range directlyBelow(n.tree, linksPath) {
-		if c.SettingNamed(settingInvitedTill).Time() > now {
+	for _, c := range controller.DirectlyBelow(n.tree, controller.LinksPath) {
+		if c.SettingNamed(links.SettingInvitedTill).Time() > now {
 			commit.Changes = append(commit.Changes, store.Set{
-				Target: store.ByID(c.ID), Settings: []store.Setting{{Name: settingInvitedTill, Value: model.Instant(now)}},
+				Target: store.ByID(c.ID), Settings: []store.Setting{{Name: links.SettingInvitedTill, Value: model.Instant(now)}},
 			})
 		}
 	}

@@ -10,18 +10,21 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 )
 
 // admin is the administrator as the router knows them.
-func (r *running) admin() access.Principal { return principal(AdminName, "berlin") }
+func (r *running) admin() access.Principal { return auth.Principal(AdminName, "berlin") }
 
 // execute carries out a request as somebody.
-func (r *running) execute(who access.Principal, q Request) (Response, error) {
+func (r *running) execute(who access.Principal, q router.Request) (router.Response, error) {
 	return r.Router().Execute(r.t.Context(), who, q)
 }
 
 // must carries out a request as the administrator.
-func (r *running) must(q Request) Response {
+func (r *running) must(q router.Request) router.Response {
 	r.t.Helper()
 	done, err := r.execute(r.admin(), q)
 	if err != nil {
@@ -31,31 +34,31 @@ func (r *running) must(q Request) Response {
 }
 
 // simulator creates a device that is polled once an hour.
-func (r *running) simulator(path string, settings ...model.Argument) Response {
+func (r *running) simulator(path string, settings ...model.Argument) router.Response {
 	r.t.Helper()
 	settings = append(settings, model.Argument{Name: "poll_interval", Value: model.Duration(time.Hour)})
-	return r.must(Request{Op: OpCreate, Path: model.MustPath(path), Kind: "simulator", Arguments: settings})
+	return r.must(router.Request{Op: controller.OpCreate, Path: model.MustPath(path), Kind: "simulator", Arguments: settings})
 }
 
 // user creates a user with rules.
 func (r *running) user(name string, rules ...access.Rule) access.Principal {
 	r.t.Helper()
-	path, err := usersPath.Child(name)
+	path, err := controller.UsersPath.Child(name)
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	r.must(Request{Op: OpCreate, Path: path, Kind: KindUser, Arguments: []model.Argument{
-		{Name: settingPassword, Value: model.String("correct horse")}, {Name: settingRules, Value: RulesValue(rules)},
+	r.must(router.Request{Op: controller.OpCreate, Path: path, Kind: controller.KindUser, Arguments: []model.Argument{
+		{Name: auth.SettingPassword, Value: model.String("correct horse")}, {Name: auth.SettingRules, Value: auth.RulesValue(rules)},
 	}})
-	return principal(name, "berlin")
+	return auth.Principal(name, "berlin")
 }
 
 func rule(pattern string, right model.Right) access.Rule {
 	return access.Rule{Pattern: model.MustPattern(pattern), Right: right}
 }
 
-func setRequest(path, name string, v model.Value) Request {
-	return Request{Op: OpSet, Path: model.MustPath(path), Name: name, Value: v}
+func setRequest(path, name string, v model.Value) router.Request {
+	return router.Request{Op: controller.OpSet, Path: model.MustPath(path), Name: name, Value: v}
 }
 
 func TestSetIsConfirmedAndRead(t *testing.T) {
@@ -77,13 +80,13 @@ func TestSetRefusals(t *testing.T) {
 	n.simulator("/devices/hall/sim")
 	stale := setRequest("/devices/sim", "step", model.Float64(3))
 	stale.Expected = created.Revision
-	table := RulesValue([]access.Rule{rule("/**", model.RightView)}).Table()
+	table := auth.RulesValue([]access.Rule{rule("/**", model.RightView)}).Table()
 	table.Rows[0][1] = model.String("everything")
 	badRules := model.TableValue(table)
 	expectedVariable := setRequest("/devices/sim", "setpoint", model.Float64(3))
 	expectedVariable.Expected = created.Revision
 	for name, test := range map[string]struct {
-		request Request
+		request router.Request
 		kind    model.ErrorKind
 		says    string
 	}{
@@ -97,21 +100,21 @@ func TestSetRefusals(t *testing.T) {
 		"no such entry":          {setRequest("/devices/sim", "nothing", model.Bool(true)), model.KindNotFound, ""},
 		"no such context":        {setRequest("/devices/other", "step", model.Float64(1)), model.KindNotFound, ""},
 		"function":               {setRequest("/devices/sim", "poll_now", model.Bool(true)), model.KindNotFound, ""},
-		"no operation":           {Request{Op: 9}, model.KindUnsupported, ""},
-		"missing parameter":      {Request{Op: OpCall, Path: model.MustPath("/devices/sim"), Name: "sleep"}, model.KindInvalid, "duration"},
-		"device elsewhere":       {Request{Op: OpCreate, Path: model.MustPath("/sim"), Kind: "simulator"}, model.KindInvalid, "/devices"},
-		"below a device":         {Request{Op: OpCreate, Path: model.MustPath("/devices/sim/x"), Kind: KindFolder}, model.KindUnsupported, "made by it"},
-		"over another":           {Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: "simulator"}, model.KindConflict, "part of it"},
-		"there already":          {Request{Op: OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator"}, model.KindExists, ""},
-		"folder among users":     {Request{Op: OpCreate, Path: model.MustPath("/users/x"), Kind: KindFolder}, model.KindUnsupported, "/users"},
-		"unknown kind":           {Request{Op: OpCreate, Path: model.MustPath("/x"), Kind: "thing"}, model.KindInvalid, "thing"},
-		"node's own kind":        {Request{Op: OpCreate, Path: model.MustPath("/x"), Kind: KindNode}, model.KindUnsupported, "itself"},
-		"token of one's own":     {Request{Op: OpCreate, Path: model.MustPath("/users/admin/tokens/x"), Kind: KindToken}, model.KindUnsupported, ""},
-		"the node":               {Request{Op: OpRemove, Path: systemPath}, model.KindUnsupported, "every node"},
-		"a place of the node":    {Request{Op: OpRemove, Path: devicesPath, Below: true}, model.KindUnsupported, "every node"},
-		"oneself":                {Request{Op: OpRemove, Path: model.MustPath("/users/admin")}, model.KindUnsupported, "themselves"},
-		"short password":         {setRequest("/users/admin", settingPassword, model.String("short")), model.KindInvalid, "10 to 256"},
-		"bad rule":               {setRequest("/users/admin", settingRules, badRules), model.KindInvalid, "everything"},
+		"no operation":           {router.Request{Op: 9}, model.KindUnsupported, ""},
+		"missing parameter":      {router.Request{Op: controller.OpCall, Path: model.MustPath("/devices/sim"), Name: "sleep"}, model.KindInvalid, "duration"},
+		"device elsewhere":       {router.Request{Op: controller.OpCreate, Path: model.MustPath("/sim"), Kind: "simulator"}, model.KindInvalid, "/devices"},
+		"below a device":         {router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/sim/x"), Kind: controller.KindFolder}, model.KindUnsupported, "made by it"},
+		"over another":           {router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: "simulator"}, model.KindConflict, "part of it"},
+		"there already":          {router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator"}, model.KindExists, ""},
+		"folder among users":     {router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/x"), Kind: controller.KindFolder}, model.KindUnsupported, "/users"},
+		"unknown kind":           {router.Request{Op: controller.OpCreate, Path: model.MustPath("/x"), Kind: "thing"}, model.KindInvalid, "thing"},
+		"node's own kind":        {router.Request{Op: controller.OpCreate, Path: model.MustPath("/x"), Kind: controller.KindNode}, model.KindUnsupported, "itself"},
+		"token of one's own":     {router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/admin/tokens/x"), Kind: controller.KindToken}, model.KindUnsupported, ""},
+		"the node":               {router.Request{Op: controller.OpRemove, Path: controller.SystemPath}, model.KindUnsupported, "every node"},
+		"a place of the node":    {router.Request{Op: controller.OpRemove, Path: controller.DevicesPath, Below: true}, model.KindUnsupported, "every node"},
+		"oneself":                {router.Request{Op: controller.OpRemove, Path: model.MustPath("/users/admin")}, model.KindUnsupported, "themselves"},
+		"short password":         {setRequest("/users/admin", auth.SettingPassword, model.String("short")), model.KindInvalid, "10 to 256"},
+		"bad rule":               {setRequest("/users/admin", auth.SettingRules, badRules), model.KindInvalid, "everything"},
 	} {
 		before, _ := n.Tree().Lookup(test.request.Path)
 		_, err := n.execute(n.admin(), test.request)
@@ -150,16 +153,16 @@ func TestSameRequestIsDoneOnce(t *testing.T) {
 		t.Errorf("an ID of somebody else: %v", err)
 	}
 
-	create := Request{ID: id(2), Op: OpCreate, Path: model.MustPath("/sites"), Kind: KindFolder}
+	create := router.Request{ID: id(2), Op: controller.OpCreate, Path: model.MustPath("/sites"), Kind: controller.KindFolder}
 	made := n.must(create)
 	if again := n.must(create); again.ID != made.ID || again.ID.IsZero() {
 		t.Errorf("create again: %v, at first %v", again, made)
 	}
-	remove := Request{ID: id(3), Op: OpRemove, Path: model.MustPath("/sites")}
+	remove := router.Request{ID: id(3), Op: controller.OpRemove, Path: model.MustPath("/sites")}
 	n.must(remove)
 	n.must(remove)
 
-	call := Request{ID: id(4), Op: OpCall, Path: path, Name: "poll_now"}
+	call := router.Request{ID: id(4), Op: controller.OpCall, Path: path, Name: "poll_now"}
 	called := n.must(call)
 	again := n.must(call)
 	if fmt.Sprint(again.Results) != fmt.Sprint(called.Results) {
@@ -182,8 +185,8 @@ func TestCallEndsWithItsCaller(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
 	began := time.Now()
-	_, err := n.Router().Execute(ctx, n.admin(), Request{
-		Op: OpCall, Path: model.MustPath("/devices/slow"), Name: "sleep", Arguments: []model.Argument{{Name: "duration", Value: model.Duration(time.Hour)}},
+	_, err := n.Router().Execute(ctx, n.admin(), router.Request{
+		Op: controller.OpCall, Path: model.MustPath("/devices/slow"), Name: "sleep", Arguments: []model.Argument{{Name: "duration", Value: model.Duration(time.Hour)}},
 	})
 	if kind := model.KindOf(err); kind != model.KindTimeout && kind != model.KindUnknownFate {
 		t.Errorf("%v", err)
@@ -191,7 +194,7 @@ func TestCallEndsWithItsCaller(t *testing.T) {
 	if !strings.Contains(err.Error(), "/devices/slow") || time.Since(began) > 2*time.Second {
 		t.Errorf("after %s: %v", time.Since(began), err)
 	}
-	if hanging := n.devices.manager.Stats().Hanging; hanging != 0 {
+	if hanging := n.devices.Manager.Stats().Hanging; hanging != 0 {
 		t.Errorf("%d calls go on", hanging)
 	}
 }
@@ -203,27 +206,27 @@ func TestWritersAtOnce(t *testing.T) {
 	for w := range 8 {
 		path := model.MustPath(fmt.Sprintf("/devices/sim-%d", w))
 		writers.Go(func() {
-			if _, err := n.execute(n.admin(), Request{Op: OpCreate, Path: path, Kind: "simulator"}); err != nil {
+			if _, err := n.execute(n.admin(), router.Request{Op: controller.OpCreate, Path: path, Kind: "simulator"}); err != nil {
 				t.Error(err)
 				return
 			}
 			for i := range 20 {
-				_, err := n.execute(n.admin(), Request{Op: OpSet, Path: path, Name: "seed", Value: model.Int64(int64(i))})
+				_, err := n.execute(n.admin(), router.Request{Op: controller.OpSet, Path: path, Name: "seed", Value: model.Int64(int64(i))})
 				if r, _ := n.Tree().Read(model.Address{Path: path, Name: "seed"}); err != nil || r.Sample.Value.Int64() != int64(i) {
 					t.Errorf("%s: %v, %v", path, r.Sample.Value, err)
 				}
 			}
-			if _, err := n.execute(n.admin(), Request{Op: OpCall, Path: path, Name: "poll_now"}); err != nil {
+			if _, err := n.execute(n.admin(), router.Request{Op: controller.OpCall, Path: path, Name: "poll_now"}); err != nil {
 				t.Error(err)
 			}
-			if _, err := n.execute(n.admin(), Request{Op: OpRemove, Path: path}); err != nil {
+			if _, err := n.execute(n.admin(), router.Request{Op: controller.OpRemove, Path: path}); err != nil {
 				t.Error(err)
 			}
 		})
 	}
 	writers.Wait()
-	n.devices.reconcile(t.Context()) // the last removal may still be on its way
-	if running := n.devices.manager.Stats().Devices; running != 0 {
+	n.devices.Reconcile(t.Context()) // the last removal may still be on its way
+	if running := n.devices.Manager.Stats().Devices; running != 0 {
 		t.Errorf("%d devices are left", running)
 	}
 }
@@ -231,22 +234,22 @@ func TestWritersAtOnce(t *testing.T) {
 // TestWhatIsBelowGoesAlong: a device takes what it found with it, a folder goes only when it is empty or all of it is asked for.
 func TestWhatIsBelowGoesAlong(t *testing.T) {
 	n := startNode(t)
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	n.simulator("/devices/hall/sim", model.Argument{Name: "points", Value: model.Int64(5)})
-	n.must(Request{Op: OpCall, Path: model.MustPath("/devices/hall/sim"), Name: "poll_now"})
+	n.must(router.Request{Op: controller.OpCall, Path: model.MustPath("/devices/hall/sim"), Name: "poll_now"})
 	if _, there := n.Tree().Lookup(model.MustPath("/devices/hall/sim/group-000")); !there {
 		t.Fatal("the device has no points")
 	}
-	if _, err := n.execute(n.admin(), Request{Op: OpRemove, Path: model.MustPath("/devices/hall")}); model.KindOf(err) != model.KindConflict {
+	if _, err := n.execute(n.admin(), router.Request{Op: controller.OpRemove, Path: model.MustPath("/devices/hall")}); model.KindOf(err) != model.KindConflict {
 		t.Errorf("a full folder: %v", err)
 	}
 	guarded := n.user("guard", rule("/devices/hall/sim/group-000", model.RightView), rule("/devices/**", model.RightConfigure))
-	if _, err := n.execute(guarded, Request{Op: OpRemove, Path: model.MustPath("/devices/hall/sim")}); model.KindOf(err) != model.KindDenied {
+	if _, err := n.execute(guarded, router.Request{Op: controller.OpRemove, Path: model.MustPath("/devices/hall/sim")}); model.KindOf(err) != model.KindDenied {
 		t.Errorf("with something below that may not be removed: %v", err)
 	}
-	n.must(Request{Op: OpRemove, Path: model.MustPath("/devices/hall/sim")})
-	n.must(Request{Op: OpRemove, Path: model.MustPath("/devices/hall")})
-	if children, _ := n.Tree().Children(devicesPath, "", 10); len(children) != 0 {
+	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/devices/hall/sim")})
+	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/devices/hall")})
+	if children, _ := n.Tree().Children(controller.DevicesPath, "", 10); len(children) != 0 {
 		t.Errorf("left: %v", children)
 	}
 }

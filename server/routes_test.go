@@ -6,18 +6,19 @@ import (
 	"go/token"
 	"net/http"
 	"net/http/httptest"
-	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/api"
 )
 
 // TestEveryRouteIsDeclared: a route that says nothing about whom it answers fails here, and answers nobody.
 func TestEveryRouteIsDeclared(t *testing.T) {
 	n := startNode(t)
-	if err := Routes.Check(n.Node.api.routes().served); err != nil {
+	if err := api.Routes.Check(n.Node.api.Routes().Served); err != nil {
 		t.Error(err)
 	}
 }
@@ -31,7 +32,7 @@ func TestRoutesDenyByDefault(t *testing.T) {
 		"GET /public": {Who: access.Public}, "GET /known": {Who: access.Authenticated}, "GET /system": {Who: access.Entitled, Right: model.RightView, Field: "/system"},
 		"GET /empty": {}, "GET /half": {Who: access.Entitled}, "GET /neighbour": {Who: access.Neighbour},
 	}
-	r := newRoutes(n.Node.api, table)
+	r := api.NewRoutes(n.Node.api, table)
 	const none, not, yes = http.StatusUnauthorized, http.StatusForbidden, http.StatusOK
 	for pattern, want := range map[string][3]int{ // a stranger, bob, the administrator
 		"GET /public": {yes, yes, yes}, "GET /known": {none, yes, yes}, "GET /system": {none, not, yes},
@@ -47,20 +48,20 @@ func TestRoutesDenyByDefault(t *testing.T) {
 			}
 		}
 	}
-	if r.table.Check(r.served) == nil {
+	if r.Table.Check(r.Served) == nil {
 		t.Error("the check of the table finds nothing wrong")
 	}
 }
 
-// TestNobodyGoesAroundTheRoutes: in this package a mux is made where its routes are looked up in a table, and nowhere else.
+// TestNobodyGoesAroundTheRoutes: in a node a mux is made where its routes are looked up in a table, and nowhere else.
 func TestNobodyGoesAroundTheRoutes(t *testing.T) {
-	entries, err := os.ReadDir(".")
-	if err != nil {
-		t.Fatal(err)
+	names, _ := filepath.Glob("*.go")
+	inModules, _ := filepath.Glob("internal/*/*.go")
+	if len(inModules) == 0 {
+		t.Fatal("no source of a module was found")
 	}
-	for _, entry := range entries {
-		name := entry.Name()
-		if !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") || name == "routes.go" || name == "api.go" {
+	for _, name := range append(names, inModules...) {
+		if strings.HasSuffix(name, "_test.go") || name == "internal/api/routes.go" || name == "internal/api/api.go" {
 			continue
 		}
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)
@@ -69,7 +70,7 @@ func TestNobodyGoesAroundTheRoutes(t *testing.T) {
 		}
 		ast.Inspect(file, func(node ast.Node) bool {
 			if s, is := node.(*ast.SelectorExpr); is && (s.Sel.Name == "NewServeMux" || s.Sel.Name == "DefaultServeMux") {
-				t.Errorf("%s makes a mux of its own: serve through Node.routes, with a line in Routes", name)
+				t.Errorf("%s makes a mux of its own: declare a route in Module.Routes", name)
 			}
 			return true
 		})

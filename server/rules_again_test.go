@@ -10,12 +10,16 @@ import (
 	"banyan/condition"
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/correlation"
+	"banyan/server/internal/router"
 	"banyan/store"
 )
 
 // idleRules are the rules of a node that does not run: they do what the test calls, at the time that it says.
 type idleRules struct {
-	*ruleRunner
+	*correlation.RuleRunner
 	t     *testing.T
 	node  *Node
 	later time.Duration // than the machine's clock
@@ -29,10 +33,10 @@ func (n *linkedNode) idle(name string) *idleRules {
 	n.stop()
 	node := n.openedAt(name, "127.0.0.1:0")
 	n.t.Cleanup(func() { _ = node.Close() })
-	r := &idleRules{node.correlation.newRuleRunner(), n.t, node, 0, make(chan struct{}), make(chan struct{})}
-	r.now = func() time.Time { return time.Now().Add(r.later) }
-	for _, log := range node.logs.all {
-		log.to = r
+	r := &idleRules{node.correlation.NewRuleRunner(), n.t, node, 0, make(chan struct{}), make(chan struct{})}
+	r.Now = func() time.Time { return time.Now().Add(r.later) }
+	for _, log := range node.logs.All {
+		log.To = r
 	}
 	return r
 }
@@ -43,7 +47,7 @@ func (r *idleRules) Record(_ context.Context, recording store.Recording) (model.
 		close(r.taken)
 		<-r.disk
 	}
-	first, err := r.node.logs.all[recording.Log].kept.Write([]*store.Recording{&recording})
+	first, err := r.node.logs.All[recording.Log].Kept.Write([]*store.Recording{&recording})
 	if err != nil {
 		return model.Position{}, err
 	}
@@ -53,7 +57,7 @@ func (r *idleRules) Record(_ context.Context, recording store.Recording) (model.
 func (r *idleRules) tells(path, text string) {
 	c, _ := r.node.tree.Lookup(model.MustPath(path))
 	event := model.Event{Name: "message", Severity: model.SeverityInfo, Message: text, Source: strings.Fields(text)[0]}
-	if _, err := r.node.logs.all[model.LogEvent].add(r.t.Context(), c.ID, []model.Event{event}, nil); err != nil {
+	if _, err := r.node.logs.All[model.LogEvent].Add(r.t.Context(), c.ID, []model.Event{event}, nil); err != nil {
 		r.t.Error(err)
 	}
 }
@@ -61,7 +65,7 @@ func (r *idleRules) tells(path, text string) {
 // finds is what rules have told in all, once they have seen everything.
 func (r *idleRules) finds(when string, want ...string) []model.KeptEvent {
 	r.t.Helper()
-	if _, err := r.readOn(r.t.Context()); err != nil {
+	if _, err := r.ReadOn(r.t.Context()); err != nil {
 		r.t.Fatal(err)
 	}
 	found := (&linkedNode{t: r.t, Node: r.node}).found(model.LogEvent)
@@ -77,7 +81,7 @@ func (r *idleRules) finds(when string, want ...string) []model.KeptEvent {
 
 func (r *idleRules) begins() {
 	r.t.Helper()
-	if err := r.restore(r.t.Context()); err != nil {
+	if err := r.Restore(r.t.Context()); err != nil {
 		r.t.Fatal(err)
 	}
 }
@@ -85,20 +89,20 @@ func (r *idleRules) begins() {
 // TestNobodyFellSilentWhileTheNodeWasAway: what did not happen while nobody could hear of it is waited for anew, and what is told then is doubted.
 func TestNobodyFellSilentWhileTheNodeWasAway(t *testing.T) {
 	n := makeNode(t, "berlin")
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	n.makeRule("silent", map[string]any{"when": `message.endsWith("beats")`, "unless": `message.endsWith("beats")`, "by": "source", "window": time.Minute, "message": "{source} is silent"})
 	n.tells("/devices/hall", "pump beats", "fan beats")
 	n.waits("/rules/silent:matched", is("2 good"))
 	r := n.idle("berlin")
 	r.later = 10 * time.Hour
-	r.away.Until = model.TimeOf(r.now())
+	r.Away.Until = model.TimeOf(r.Now())
 	r.begins()
 	r.finds("when the node is back")
 	r.later += 30 * time.Second
 	r.finds("half a minute later")
 	r.later += time.Minute
 	for _, f := range r.finds("after a whole window", "fan is silent", "pump is silent") {
-		if why := besides(&f); len(why) != 1 || why[0].Name != fieldProvisional || !strings.HasPrefix(why[0].Value.Text(), "this node was not running from ") {
+		if why := besides(&f); len(why) != 1 || why[0].Name != correlation.FieldProvisional || !strings.HasPrefix(why[0].Value.Text(), "this node was not running from ") {
 			t.Errorf("%s is told with %v", f.Message, why)
 		}
 	}
@@ -112,14 +116,14 @@ func TestQuietHoursAreNoTimeAway(t *testing.T) {
 	r.begins()
 	r.later = 10 * time.Hour
 	r.finds("while nothing happens")
-	r.save()
-	now := r.now
-	r.ruleRunner = r.node.correlation.newRuleRunner() // as after a crash
-	r.now, r.later = now, r.later+time.Minute
-	r.away.Until = model.TimeOf(r.now())
+	r.Save()
+	now := r.Now
+	r.RuleRunner = r.node.correlation.NewRuleRunner() // as after a crash
+	r.Now, r.later = now, r.later+time.Minute
+	r.Away.Until = model.TimeOf(r.Now())
 	r.begins()
 	r.finds("when the node is back")
-	if away := time.Duration(r.away.Until - r.away.From); away < time.Minute || away > 2*time.Minute {
+	if away := time.Duration(r.Away.Until - r.Away.From); away < time.Minute || away > 2*time.Minute {
 		t.Errorf("it was away for %s", away)
 	}
 }
@@ -127,7 +131,7 @@ func TestQuietHoursAreNoTimeAway(t *testing.T) {
 // TestAbsenceWaitsForTheDisk: an event that came in time and waits for a slow disk has happened.
 func TestAbsenceWaitsForTheDisk(t *testing.T) {
 	n := makeNode(t, "berlin")
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	n.makeRule("open", map[string]any{"when": `message.endsWith("opened")`, "unless": `message.endsWith("closed")`, "by": "source", "window": time.Minute, "message": "{source} stays open"})
 	r := n.idle("berlin")
 	r.begins()
@@ -150,7 +154,7 @@ func TestAbsenceWaitsForTheDisk(t *testing.T) {
 func TestFindingsAreKnownByWhatTheySay(t *testing.T) {
 	n := makeNode(t, "berlin")
 	for _, name := range []string{"gone", "hall"} {
-		n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/" + name), Kind: KindFolder})
+		n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/" + name), Kind: controller.KindFolder})
 	}
 	n.makeRule("each", map[string]any{"when": `name == "message" && path.below("/devices")`, "by": "source", "window": time.Hour, "message": "{source}"})
 	n.stop()
@@ -159,9 +163,9 @@ func TestFindingsAreKnownByWhatTheySay(t *testing.T) {
 	n.tells("/devices/gone", "a x", "b x")
 	n.tells("/devices/hall", "c x")
 	n.until("all are found", func() bool { return len(n.found(model.LogEvent)) == 3 })
-	n.must(Request{Op: OpRemove, Path: model.MustPath("/devices/gone")})
+	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/devices/gone")})
 	r := n.idle("berlin")
-	if err := os.WriteFile(r.file, older, 0o600); err != nil {
+	if err := os.WriteFile(r.File, older, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	r.begins()
@@ -169,7 +173,7 @@ func TestFindingsAreKnownByWhatTheySay(t *testing.T) {
 	r.tells("/devices/hall", "d x")
 	r.tells("/devices/hall", "e x")
 	found := r.finds("something new", "a", "b", "c", "d", "e")
-	if last := numberOf(&found[len(found)-1].Event); last != 5 {
+	if last := correlation.NumberOf(&found[len(found)-1].Event); last != 5 {
 		t.Errorf("the last one has the number %d", last)
 	}
 }
@@ -177,29 +181,29 @@ func TestFindingsAreKnownByWhatTheySay(t *testing.T) {
 // TestClockWasAhead: where the log has events of a time that has not come yet, it is said that rules stand still, and a search until now finds what came since.
 func TestClockWasAhead(t *testing.T) {
 	n := makeNode(t, "berlin")
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	n.makeRule("each", map[string]any{"when": `name == "message"`, "by": "source", "window": time.Hour, "message": "{source}"})
 	r := n.idle("berlin")
 	r.begins()
-	log, ahead := r.node.logs.all[model.LogEvent], time.Hour
-	log.now = func() time.Time { return time.Now().Add(ahead) }
+	log, ahead := r.node.logs.All[model.LogEvent], time.Hour
+	log.Now = func() time.Time { return time.Now().Add(ahead) }
 	r.tells("/devices/hall", "a x")
 	ahead = 0
 	r.tells("/devices/hall", "b x")
-	r.publish()
-	if detail := r.node.system.variable(model.MustPath("/rules/each"), "detail").Text(); !strings.Contains(detail, "the clock was ahead") {
+	r.Publish()
+	if detail := r.node.system.Variable(model.MustPath("/rules/each"), "detail").Text(); !strings.Contains(detail, "the clock was ahead") {
 		t.Errorf("the rule says %q", detail)
 	}
-	if found := r.node.system.logsFound(); len(found) != 1 || !strings.Contains(found[0].Detail, "ahead") {
+	if found := r.node.system.LogsFound(); len(found) != 1 || !strings.Contains(found[0].Detail, "ahead") {
 		t.Errorf("the doctor says %v", found)
 	}
-	ask := withCaller(t.Context(), Caller{Principal: administrator})
+	ask := auth.WithCaller(t.Context(), auth.Caller{Principal: administrator})
 	answer, err := r.node.api.Search(ask, &apiv1.SearchRequest{Filter: &apiv1.EventFilter{Name: "message"}})
 	if err != nil || len(answer.GetEvents()) != 2 {
 		t.Errorf("%d of 2 events are found: %v", len(answer.GetEvents()), err)
 	}
 	tried := 0
-	if _, err := r.node.correlation.tryOn(t.Context(), r.node.correlation.triedOn(given{}), func(s *condition.Subject) {
+	if _, err := r.node.correlation.TryOn(t.Context(), r.node.correlation.TriedOn(controller.Arguments{}), func(s *condition.Subject) {
 		if s.Name == "message" {
 			tried++
 		}

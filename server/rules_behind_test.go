@@ -8,19 +8,22 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/correlation"
+	"banyan/server/internal/router"
 )
 
 // TestBehindSaysWhereTheRuleWasChanged: what stands behind a finding is made out by what the rule says now, and it is told where that is not what it said then.
 func TestBehindSaysWhereTheRuleWasChanged(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	n := makeNode(t, "berlin")
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	n.makeRule("fails", map[string]any{"when": `message.contains("fail")`, "by": "source", "count": 2, "window": time.Minute})
 	n.tells("/devices/hall", "a fail 1", "a fail 2", "a ok")
 	n.until("it is found", func() bool { return len(n.found(model.LogEvent)) == 1 })
 	behind := func(finding int) string {
 		t.Helper()
-		results := n.call("/rules/fails", functionBehind, textArgument("position", n.found(model.LogEvent)[finding].Position.String()))
+		results := n.call("/rules/fails", correlation.FunctionBehind, textArgument("position", n.found(model.LogEvent)[finding].Position.String()))
 		return fmt.Sprint(len(results["events"].Table().Rows), results["changed"].Bool())
 	}
 	want := func(when string, finding int, want string) {
@@ -33,9 +36,9 @@ func TestBehindSaysWhereTheRuleWasChanged(t *testing.T) {
 	n.stop()
 	n.start("berlin")
 	want("after a restart", 0, "2 false")
-	n.set("/rules/fails", settingLate, model.String(lateIgnore)) // which the engine does not know
-	n.set("/rules/fails", settingWhen, model.String(`message.contains("ok")`))
-	n.set("/rules/fails", settingCount, model.Int64(1))
+	n.set("/rules/fails", correlation.SettingLate, model.String(correlation.LateIgnore)) // which the engine does not know
+	n.set("/rules/fails", correlation.SettingWhen, model.String(`message.contains("ok")`))
+	n.set("/rules/fails", correlation.SettingCount, model.Int64(1))
 	want("changed", 0, "1 true")
 	sources := 0
 	n.until("what it finds now is what it looks for now", func() bool {
@@ -50,14 +53,14 @@ func TestBehindSaysWhereTheRuleWasChanged(t *testing.T) {
 func TestLongEventsBehindAFinding(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	n := makeNode(t, "berlin")
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	const long = 20
 	n.makeRule("long", map[string]any{"when": `message.startsWith("a ")`, "by": "source", "count": long, "window": time.Minute})
 	n.tells("/devices/hall", slices.Repeat([]string{"a " + strings.Repeat("x", 100_000)}, long)...)
 	n.until("it is found", func() bool { return len(n.found(model.LogEvent)) == 1 })
 	position, after, seen := textArgument("position", n.found(model.LogEvent)[0].Position.String()), int64(0), 0
 	for more := true; more; {
-		results := n.call("/rules/long", functionBehind, position, model.Argument{Name: "after", Value: model.Int64(after)})
+		results := n.call("/rules/long", correlation.FunctionBehind, position, model.Argument{Name: "after", Value: model.Int64(after)})
 		rows := results["events"].Table().Rows
 		if more = results["more"].Bool(); len(rows) == 0 || len(rows) > model.MaxValueBytes/100_000 {
 			t.Fatalf("%d of them are shown at once, after %d", len(rows), seen)

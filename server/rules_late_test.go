@@ -6,6 +6,7 @@ import (
 
 	"banyan/events/rules"
 	"banyan/model"
+	"banyan/server/internal/correlation"
 )
 
 // TestAllThatWasToldIsCompared: a rule may have told more than a page of findings since late events happened. What it left out would be told again.
@@ -13,16 +14,16 @@ func TestAllThatWasToldIsCompared(t *testing.T) {
 	n := makeNode(t, "hq")
 	n.makeRule("never", map[string]any{"when": "false"})
 	c, _ := n.tree.Lookup(model.MustPath("/rules/never"))
-	const findings = 2*readAtOnce + 10
+	const findings = 2*correlation.ReadAtOnce + 10
 	told := make([]model.Event, findings)
 	for i := range told {
 		told[i] = model.Event{Name: rules.EventIncident, Severity: model.SeverityWarning}
 	}
 	before := model.TimeOf(time.Now())
-	if _, err := n.logs.all[model.LogEvent].add(t.Context(), c.ID, told, nil); err != nil {
+	if _, err := n.logs.All[model.LogEvent].Add(t.Context(), c.ID, told, nil); err != nil {
 		t.Fatal(err)
 	}
-	past, heard := rulePast{findings: n.logs.all[model.LogEvent].kept, rule: &rules.Rule{ID: c.ID}}, 0
+	past, heard := correlation.RulePast{Findings: n.logs.All[model.LogEvent].Kept, Rule: &rules.Rule{ID: c.ID}}, 0
 	err := past.Told(t.Context(), before, func(*model.KeptEvent) bool {
 		heard++
 		return heard < findings

@@ -18,13 +18,18 @@ import (
 	"banyan/events/rules"
 	"banyan/model"
 	"banyan/proto/linkv1"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/correlation"
+	"banyan/server/internal/links"
+	"banyan/server/internal/replication"
+	"banyan/server/internal/router"
 	"banyan/store"
 )
 
 // makeRule creates a rule; settings are NAME=TEXT, numbers and durations as what they are.
 func (n *linkedNode) makeRule(name string, settings map[string]any) {
 	n.t.Helper()
-	q := Request{Op: OpCreate, Path: model.MustPath("/rules/" + name), Kind: KindRule}
+	q := router.Request{Op: controller.OpCreate, Path: model.MustPath("/rules/" + name), Kind: correlation.KindRule}
 	for name, v := range settings {
 		a := model.Argument{Name: name}
 		switch v := v.(type) {
@@ -52,7 +57,7 @@ func (n *linkedNode) tells(path string, messages ...string) {
 	for _, text := range messages {
 		happened = append(happened, model.Event{Name: "message", Severity: model.SeverityInfo, Message: text, Source: strings.Fields(text)[0]})
 	}
-	if _, err := n.logs.all[model.LogEvent].add(n.t.Context(), c.ID, happened, nil); err != nil {
+	if _, err := n.logs.All[model.LogEvent].Add(n.t.Context(), c.ID, happened, nil); err != nil {
 		n.t.Fatal(err)
 	}
 }
@@ -60,7 +65,7 @@ func (n *linkedNode) tells(path string, messages ...string) {
 // found are the events that rules of this node have told.
 func (n *linkedNode) found(in model.Log) []model.KeptEvent {
 	n.t.Helper()
-	page, err := n.logs.all[in].kept.Read(n.t.Context(), store.EventQuery{Limit: 100_000, Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventIncident }})
+	page, err := n.logs.All[in].Kept.Read(n.t.Context(), store.EventQuery{Limit: 100_000, Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventIncident }})
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -83,7 +88,7 @@ func TestFindingLeadsToItsEvents(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
-	berlin.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	berlin.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	berlin.makeRule("guesses", map[string]any{
 		"when": `name == "message"`, "pattern": `password for (?P<user>\w+) from (?P<address>\S+)`, "by": "address", "count": 3, "window": time.Minute,
 		"message": "{count} wrong passwords from {address}",
@@ -95,7 +100,7 @@ func TestFindingLeadsToItsEvents(t *testing.T) {
 	if at.Message != "3 wrong passwords from 10.0.0.9" || at.Count != 3 || at.Severity != model.SeverityWarning {
 		t.Errorf("%+v", at)
 	}
-	behind := hq.call("/sites/berlin/rules/guesses", functionBehind, textArgument("position", at.Position.String()))["events"].Table()
+	behind := hq.call("/sites/berlin/rules/guesses", correlation.FunctionBehind, textArgument("position", at.Position.String()))["events"].Table()
 	var texts []string
 	for _, row := range behind.Rows {
 		texts = append(texts, row[4].String()+" "+row[6].Text())
@@ -107,7 +112,7 @@ func TestFindingLeadsToItsEvents(t *testing.T) {
 	if !slices.Equal(texts, want) {
 		t.Errorf("behind it are %q", texts)
 	}
-	if _, err := hq.execute(Request{Op: OpCall, Path: model.MustPath("/sites/berlin/rules/guesses"), Name: functionBehind, Arguments: []model.Argument{textArgument("position", "1-1:3")}}); err == nil {
+	if _, err := hq.execute(router.Request{Op: controller.OpCall, Path: model.MustPath("/sites/berlin/rules/guesses"), Name: correlation.FunctionBehind, Arguments: []model.Argument{textArgument("position", "1-1:3")}}); err == nil {
 		t.Error("a position at which nothing was found leads somewhere")
 	}
 }
@@ -119,7 +124,7 @@ func TestFindingsAreKeptOnce(t *testing.T) {
 	t.Logf("seed %d", seed)
 	draw := rand.New(rand.NewPCG(seed, 1))
 	n := makeNode(t, "berlin")
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	set := map[string]map[string]any{
 		"often": {"when": `name == "message"`, "by": "source", "count": 3, "window": time.Hour, "message": "{source}"},
 		"loud":  {"when": `name == "message" && message.contains("!")`, "by": "message", "count": 2, "window": time.Hour, "message": "{message}", "log": "alert"},
@@ -165,13 +170,13 @@ func TestFindingsAreKeptOnce(t *testing.T) {
 // TestRulesEndBeforeTheyBegin: a node that is stopped while rules read the log after its start has changed nothing of what they remember.
 func TestRulesEndBeforeTheyBegin(t *testing.T) {
 	n := makeNode(t, "berlin")
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	n.makeRule("each", map[string]any{"when": `name == "message"`})
 	remembered := n.remembered()
 	n.tells("/devices/hall", "a")
-	r := n.correlation.newRuleRunner()
-	r.file = filepath.Join(t.TempDir(), "rules.state")
-	if err := os.WriteFile(r.file, remembered, 0o600); err != nil {
+	r := n.correlation.NewRuleRunner()
+	r.File = filepath.Join(t.TempDir(), "rules.state")
+	if err := os.WriteFile(r.File, remembered, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	over, cancel := context.WithCancel(t.Context())
@@ -179,7 +184,7 @@ func TestRulesEndBeforeTheyBegin(t *testing.T) {
 	if err := r.Run(over); err != nil {
 		t.Error(err)
 	}
-	if after, err := os.ReadFile(r.file); err != nil || !bytes.Equal(after, remembered) {
+	if after, err := os.ReadFile(r.File); err != nil || !bytes.Equal(after, remembered) {
 		t.Errorf("what rules remember was changed: %v", err)
 	}
 }
@@ -187,13 +192,13 @@ func TestRulesEndBeforeTheyBegin(t *testing.T) {
 // TestRulesGoOnBehindDamage: where the log is damaged in which rules would go on after a start, they begin anew behind it.
 func TestRulesGoOnBehindDamage(t *testing.T) {
 	n := makeNode(t, "berlin")
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	n.makeRule("each", map[string]any{"when": `name == "message"`, "by": "source", "message": "{source}"})
 	n.tells("/devices/hall", slices.Repeat([]string{"long " + strings.Repeat("water ", 20_000)}, 12)...)
 	n.stop()
 	older := n.remembered()
 	n.start("berlin")
-	if err := n.logs.all[model.LogEvent].kept.Tend(t.Context(), model.TimeOf(time.Now()), store.Retention{Bytes: 1}); err != nil {
+	if err := n.logs.All[model.LogEvent].Kept.Tend(t.Context(), model.TimeOf(time.Now()), store.Retention{Bytes: 1}); err != nil {
 		t.Fatal(err)
 	}
 	n.tells("/devices/hall", "behind")
@@ -210,10 +215,10 @@ func TestRulesGoOnBehindDamage(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.start("berlin")
-	from := n.logs.all[model.LogEvent].kept.Last()
+	from := n.logs.All[model.LogEvent].Kept.Last()
 	n.until("they go on", func() bool {
 		n.tells("/devices/hall", "new") // the first ones may come before they begin
-		page, err := n.logs.all[model.LogEvent].kept.Read(t.Context(), store.EventQuery{After: from, Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventIncident && e.Message == "new" }})
+		page, err := n.logs.All[model.LogEvent].Kept.Read(t.Context(), store.EventQuery{After: from, Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventIncident && e.Message == "new" }})
 		return err == nil && len(page.Events) > 0
 	})
 }
@@ -222,7 +227,7 @@ func TestRulesGoOnBehindDamage(t *testing.T) {
 func TestManyFindingsAtOnce(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	n := makeNode(t, "berlin")
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	n.makeRule("silent", map[string]any{"when": "true", "unless": `message.endsWith("back")`, "by": "source", "window": time.Second, "message": strings.Repeat("long ", 800) + "{source}"})
 	const sources = 3000
 	var messages []string
@@ -240,16 +245,16 @@ func TestListOfRulesShowsNoMoreThanReading(t *testing.T) {
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
 	berlin.makeRule("secret", map[string]any{"when": `message.contains("canary")`})
 	list := func() string { // nothing while the link is not up
-		answer, err := hq.execute(Request{Op: OpCall, Path: model.MustPath("/sites/berlin/rules"), Name: functionRules})
+		answer, err := hq.execute(router.Request{Op: controller.OpCall, Path: model.MustPath("/sites/berlin/rules"), Name: correlation.FunctionRules})
 		if err != nil {
 			return ""
 		}
 		return fmt.Sprint(answer.Results[0].Value.Table().Rows)
 	}
 	hq.until("it is shown", func() bool { return strings.Contains(list(), "canary") })
-	berlin.set("/exports/hq", settingShows, model.String("functions"))
+	berlin.set("/exports/hq", links.SettingShows, model.String("functions"))
 	hq.until("it is hidden", func() bool {
-		return strings.Contains(list(), "secret") && !strings.Contains(list(), "canary") && !strings.Contains(list(), ruleActive)
+		return strings.Contains(list(), "secret") && !strings.Contains(list(), "canary") && !strings.Contains(list(), correlation.RuleActive)
 	})
 }
 
@@ -259,7 +264,7 @@ func TestLateEventsAreUnderstood(t *testing.T) {
 	n := makeNode(t, "hq")
 	settings := map[string]any{"when": `name == "fail"`, "by": "source", "count": 3, "window": time.Minute, "message": "{source}"}
 	n.makeRule("late", settings)
-	settings["late"] = lateIgnore
+	settings["late"] = correlation.LateIgnore
 	n.makeRule("deaf", settings)
 	probe := model.EventSource{Origin: model.NodeID{7}, Epoch: model.Epoch{Ordinal: 1, Random: 1}}
 	before := model.TimeOf(time.Now().Add(-time.Hour))
@@ -274,7 +279,7 @@ func TestLateEventsAreUnderstood(t *testing.T) {
 			piece.Events = append(piece.Events, e)
 		}
 		piece.Last = number
-		if err := n.logs.all[model.LogEvent].copy(t.Context(), []store.Piece{piece}); err != nil {
+		if err := n.logs.All[model.LogEvent].Copy(t.Context(), []store.Piece{piece}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -286,7 +291,7 @@ func TestLateEventsAreUnderstood(t *testing.T) {
 	var all []string
 	for _, e := range n.found(model.LogEvent) {
 		all = append(all, fmt.Sprintf("%s %d %d-%d %v", e.Message, e.Count, int64(e.First-before)/1e9, int64(e.Last-before)/1e9, besides(&e)))
-		behind := n.call("/rules/late", functionBehind, textArgument("position", e.Position.String()))["events"].Table()
+		behind := n.call("/rules/late", correlation.FunctionBehind, textArgument("position", e.Position.String()))["events"].Table()
 		if want := map[string]int{"s0": 3, "s1": 4, "s2": 3}[e.Message]; len(behind.Rows) != want { // one more came for s1 when it was told
 			t.Errorf("%s leads to %d events, not %d", e.Message, len(behind.Rows), want)
 		}
@@ -299,11 +304,11 @@ func TestLateEventsAreUnderstood(t *testing.T) {
 // TestLookAtLateEventsEndsWithTheNode: a node that stops while a rule looks at what it has told ends that look.
 func TestLookAtLateEventsEndsWithTheNode(t *testing.T) {
 	n := makeNode(t, "hq")
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	n.tells("/devices/hall", "a x")
 	stopping, stop := context.WithCancel(t.Context())
 	stop()
-	past := rulePast{findings: n.logs.all[model.LogEvent].kept, rule: &rules.Rule{}}
+	past := correlation.RulePast{Findings: n.logs.All[model.LogEvent].Kept, Rule: &rules.Rule{}}
 	if err := past.Told(stopping, 0, func(*model.KeptEvent) bool { return true }); !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
@@ -314,7 +319,7 @@ func TestAbsenceIsDoubted(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
-	hq.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	hq.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	hq.makeRule("open", map[string]any{"when": `message.endsWith("opened")`, "unless": `message.endsWith("closed")`, "by": "source", "window": time.Second, "message": "{source} stays open"})
 	hq.waits("/links/berlin:state", is("up good"))
 	hq.tells("/devices/hall", "gate opened", "door opened", "door closed")
@@ -335,11 +340,11 @@ func TestAbsenceIsDoubted(t *testing.T) {
 	closed.Event = model.Event{Name: "message", Severity: model.SeverityInfo, Source: "gate", Message: "gate closed"}
 	piece := store.Piece{Events: []model.KeptEvent{closed}}
 	piece.EventSource, piece.First, piece.Last = model.EventSource{Origin: closed.Origin, Epoch: closed.Position.Epoch}, 1, 1
-	if err := hq.logs.all[model.LogEvent].copy(t.Context(), []store.Piece{piece}); err != nil {
+	if err := hq.logs.All[model.LogEvent].Copy(t.Context(), []store.Piece{piece}); err != nil {
 		t.Fatal(err)
 	}
 	hq.until("it is revoked", func() bool {
-		page, err := hq.logs.all[model.LogEvent].kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventRevoked }})
+		page, err := hq.logs.All[model.LogEvent].Kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Name == rules.EventRevoked }})
 		return err == nil && len(page.Events) == 1 && rules.Corrects(&page.Events[0].Event, hq.found(model.LogEvent)[1].Position)
 	})
 }
@@ -351,16 +356,16 @@ func TestAbsentNodes(t *testing.T) {
 	linkUp(berlin, north, "berlin", "/berlin", "view")
 	linkUp(north, hq, "north", "/north", "view")
 	hq.waits("/north/berlin/system:name", is("berlin good"))
-	var events *copiedLog
-	for _, r := range hq.peers.copies.running {
-		events = r.logs[model.LogEvent]
+	var events *replication.CopiedLog
+	for _, r := range hq.peers.Copies.Running {
+		events = r.Logs[model.LogEvent]
 	}
 	absent := func(why string, behind time.Time, want ...string) {
 		t.Helper()
 		hq.until(why, func() bool {
-			events.mu.Lock()
-			events.behind = behind
-			events.mu.Unlock()
+			events.Mu.Lock()
+			events.Behind = behind
+			events.Mu.Unlock()
 			return slices.Equal(hq.peers.Absent(), want)
 		})
 	}
@@ -375,46 +380,46 @@ func TestAbsentNodes(t *testing.T) {
 func TestLagOfEvents(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
-	var log *copiedLog
-	for _, r := range hq.peers.copies.running {
-		log = &copiedLog{copying: r, to: r.logs[model.LogEvent].to, wish: store.Wish{Least: model.SeverityDebug}}
+	var log *replication.CopiedLog
+	for _, r := range hq.peers.Copies.Running {
+		log = &replication.CopiedLog{Copying: r, To: r.Logs[model.LogEvent].To, Wish: store.Wish{Least: model.SeverityDebug}}
 	}
 	source := model.EventSource{Origin: berlin.ID(), Epoch: model.Epoch{Ordinal: 99, Random: 1}}
 	for _, c := range []struct {
 		offered [][2]uint64
 		behind  bool
-	}{{nil, false}, {[][2]uint64{{1, 10}}, false}, {[][2]uint64{{1, 10}, {20, 30}}, true}, {[][2]uint64{{1, 2 * copiesAtOnce}}, true}, {nil, false}} {
-		log.offers = map[model.EventSource][]model.CountedRange{}
+	}{{nil, false}, {[][2]uint64{{1, 10}}, false}, {[][2]uint64{{1, 10}, {20, 30}}, true}, {[][2]uint64{{1, 2 * replication.CopiesAtOnce}}, true}, {nil, false}} {
+		log.Offers = map[model.EventSource][]model.CountedRange{}
 		for _, n := range c.offered {
-			log.offers[source] = append(log.offers[source], model.CountedRange{EventRange: model.EventRange{EventSource: source, First: n[0], Last: n[1]}})
+			log.Offers[source] = append(log.Offers[source], model.CountedRange{EventRange: model.EventRange{EventSource: source, First: n[0], Last: n[1]}})
 		}
-		if _, _, err := log.missing(t.Context(), nil); err != nil || (log.lag() > 0) != c.behind {
-			t.Errorf("%v: behind for %s, %v", c.offered, log.lag(), err)
+		if _, _, err := log.Missing(t.Context(), nil); err != nil || (log.Lag() > 0) != c.behind {
+			t.Errorf("%v: behind for %s, %v", c.offered, log.Lag(), err)
 		}
 	}
 	look := func(when string, behind bool) {
 		t.Helper()
-		if _, _, err := log.missing(t.Context(), nil); err != nil || (log.lag() > 0) != behind {
-			t.Errorf("%s: behind for %s, %v", when, log.lag(), err)
+		if _, _, err := log.Missing(t.Context(), nil); err != nil || (log.Lag() > 0) != behind {
+			t.Errorf("%s: behind for %s, %v", when, log.Lag(), err)
 		}
 	}
-	log.lose()
+	log.Lose()
 	look("nobody knows what there is", true)
-	if err := log.hear(&linkv1.LogOffer{}, true); err != nil {
+	if err := log.Hear(&linkv1.LogOffer{}, true); err != nil {
 		t.Fatal(err)
 	}
 	look("there is nothing", false)
-	log.offers[source] = []model.CountedRange{{EventRange: model.EventRange{EventSource: source, First: 8, Last: 10}}}
+	log.Offers[source] = []model.CountedRange{{EventRange: model.EventRange{EventSource: source, First: 8, Last: 10}}}
 	look("one has just come", false)
-	log.owed[source] = 8
+	log.Owed[source] = 8
 	look("one came before it was heard again", true)
-	log.owed[source] = 0
+	log.Owed[source] = 0
 	look("it may have been on its way", false)
-	log.passed.by([]model.EventRange{{EventSource: source, First: 8, Last: 10}}, model.Errorf(model.KindCorrupt, "it cannot be read"))
+	log.Passed.By([]model.EventRange{{EventSource: source, First: 8, Last: 10}}, model.Errorf(model.KindCorrupt, "it cannot be read"))
 	look("it cannot be read", true)
-	log.passed.ranges = nil
+	log.Passed.Ranges = nil
 	look("it is asked for again", true)
-	log.offers[source] = nil
+	log.Offers[source] = nil
 	look("it is offered no more", false)
 }
 
@@ -422,13 +427,13 @@ func TestLagOfEvents(t *testing.T) {
 func TestSlowRuleIsStopped(t *testing.T) {
 	t.Parallel() // it waits most of the time
 	n := makeNode(t, "berlin")
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	n.makeRule("slow", map[string]any{"when": "true", "pattern": "(?:x?){900}$"})
 	n.makeRule("quick", map[string]any{"when": `message.endsWith("!")`, "message": "quick"})
 	long := "x " + strings.Repeat("x", 8000)
 	n.until("it is stopped", func() bool {
 		n.tells("/devices/hall", slices.Repeat([]string{long}, 100)...)
-		return strings.HasPrefix(n.read("/rules/slow:state"), ruleStopped)
+		return strings.HasPrefix(n.read("/rules/slow:state"), correlation.RuleStopped)
 	})
 	if detail := n.read("/rules/slow:detail"); !strings.Contains(detail, "for each event, which is too long") {
 		t.Error(detail)
@@ -437,7 +442,7 @@ func TestSlowRuleIsStopped(t *testing.T) {
 	n.until("the other one goes on", func() bool { // the slow one may have found something before
 		return slices.ContainsFunc(n.found(model.LogEvent), func(e model.KeptEvent) bool { return e.Message == "quick" })
 	})
-	n.set("/rules/slow", settingPattern, model.String("^x"))
+	n.set("/rules/slow", correlation.SettingPattern, model.String("^x"))
 	n.waits("/rules/slow:state", is("active good"))
 }
 
@@ -452,7 +457,7 @@ func besides(f *model.KeptEvent) []model.Argument {
 func (n *linkedNode) oracle(name string) (messages []string) {
 	n.t.Helper()
 	c, _ := n.tree.Lookup(model.MustPath("/rules/" + name))
-	rule, _, err := ruleOf(c.ID, c.SettingNamed)
+	rule, _, err := correlation.RuleOf(c.ID, c.SettingNamed)
 	if err != nil {
 		n.t.Fatal(err)
 	}
@@ -460,7 +465,7 @@ func (n *linkedNode) oracle(name string) (messages []string) {
 	if err := engine.Set([]rules.Rule{rule}); err != nil {
 		n.t.Fatal(err)
 	}
-	page, err := n.logs.all[model.LogEvent].kept.Read(n.t.Context(), store.EventQuery{Limit: 100_000})
+	page, err := n.logs.All[model.LogEvent].Kept.Read(n.t.Context(), store.EventQuery{Limit: 100_000})
 	if err != nil {
 		n.t.Fatal(err)
 	}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/correlation"
 	"banyan/store"
 )
 
@@ -13,7 +15,7 @@ import (
 func TestTryingCountsAllFindings(t *testing.T) {
 	n := makeNode(t, "berlin")
 	const sources = 2500
-	at, _ := n.tree.Lookup(eventsPath)
+	at, _ := n.tree.Lookup(controller.EventsPath)
 	happened := make([]model.Event, sources)
 	for i := range happened {
 		happened[i] = model.Event{Context: at.ID, Name: "message", Severity: model.SeverityInfo, Source: fmt.Sprint("s", i)}
@@ -28,9 +30,9 @@ func TestTryingCountsAllFindings(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	results := n.call("/rules", functionTry, textArgument("when", `name == "message"`), textArgument("unless", "false"), textArgument("by", "source"),
+	results := n.call("/rules", correlation.FunctionTry, textArgument("when", `name == "message"`), textArgument("unless", "false"), textArgument("by", "source"),
 		model.Argument{Name: "window", Value: model.Duration(time.Second)}, model.Argument{Name: "until", Value: model.Instant(began + model.Time(30*time.Second))})
-	if found, told := results["found"].Int64(), len(results["findings"].Table().Rows); found != sources || told != mostTried {
+	if found, told := results["found"].Int64(), len(results["findings"].Table().Rows); found != sources || told != correlation.MostTried {
 		t.Errorf("%d are found and %d told, of %d", found, told, sources)
 	}
 }

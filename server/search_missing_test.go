@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"fmt"
 	"strconv"
 	"strings"
 	"testing"
@@ -10,25 +9,25 @@ import (
 
 	"banyan/access"
 	"banyan/model"
-	"banyan/proto"
 	"banyan/proto/apiv1"
-	"banyan/proto/linkv1"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
+	"banyan/server/internal/search"
 	"banyan/store"
-
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 )
 
 // TestSearchEndsInTime: over a line that says nothing any more the answer comes when the time is over, with what was copied, and names who is behind it.
 func TestSearchEndsInTime(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
-	hq.set("/links/berlin", settingBeat, model.Duration(10*time.Second)) // else the link counts as cut before the time is over
+	hq.set("/links/berlin", links.SettingBeat, model.Duration(10*time.Second)) // else the link counts as cut before the time is over
 	berlin.waits("/links/hq:detection", is("20s good"))
 	hq.waits("/links/berlin:detection", is("20s good"))
 	hq.waits("/sites/berlin/system:name", is("berlin good"))
 	system, _ := berlin.tree.Lookup(model.MustPath("/system"))
-	if _, err := berlin.logs.all[model.LogEvent].add(t.Context(), system.ID, []model.Event{
+	if _, err := berlin.logs.All[model.LogEvent].Add(t.Context(), system.ID, []model.Event{
 		{Name: "drip", Severity: model.SeverityError, Message: "copied"}, {Name: "drip", Severity: model.SeverityDebug, Message: "not copied"},
 	}, nil); err != nil {
 		t.Fatal(err)
@@ -38,7 +37,7 @@ func TestSearchEndsInTime(t *testing.T) {
 		t.Helper()
 		began := time.Now()
 		q := &apiv1.SearchRequest{Filter: &apiv1.EventFilter{Name: "drip"}, Timeout: within.String()}
-		answer, err := hq.api.Search(withCaller(t.Context(), Caller{Principal: administrator}), q)
+		answer, err := hq.api.Search(auth.WithCaller(t.Context(), auth.Caller{Principal: administrator}), q)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -47,7 +46,7 @@ func TestSearchEndsInTime(t *testing.T) {
 	if answer, _ := ask(10 * time.Second); len(answer.GetEvents()) != 2 || len(answer.GetMissing()) > 0 || answer.GetEvents()[0].GetKey() == "" || answer.GetEvents()[1].GetKey() != "" {
 		t.Errorf("while all is well: %v", answer)
 	}
-	berlin.call("/links/hq", functionRehearse, textArgument("what", "block=out"), model.Argument{Name: "for", Value: model.Duration(time.Minute)})
+	berlin.call("/links/hq", links.FunctionRehearse, textArgument("what", "block=out"), model.Argument{Name: "for", Value: model.Duration(time.Minute)})
 	const within = 3 * time.Second // less than where no time is given
 	answer, took := ask(within)
 	if took > within+time.Second {
@@ -56,12 +55,12 @@ func TestSearchEndsInTime(t *testing.T) {
 	if m := answer.GetMissing(); len(answer.GetEvents()) != 1 || len(m) != 1 || m[0].GetName() != "berlin" || m[0].GetPath() != "/sites/berlin" || m[0].GetReason() != "timeout" || m[0].GetKnown() != hq.newestOf(administrator, berlin) {
 		t.Errorf("over a silent line: %v", answer)
 	}
-	s, _, _, err := hq.api.search(withCaller(t.Context(), Caller{Principal: administrator}), &apiv1.SearchRequest{})
+	s, _, _, err := hq.api.NewSearch(auth.WithCaller(t.Context(), auth.Caller{Principal: administrator}), &apiv1.SearchRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, looked := range []bool{true, false} { // at the copies
-		if known := s.dated(t.Context(), map[model.NodeID]*missingNode{berlin.ID(): {}}, nil, looked)[0].known; (known > 0) != looked {
+		if known := s.Dated(t.Context(), map[model.NodeID]*search.MissingNode{berlin.ID(): {}}, nil, looked)[0].Known; (known > 0) != looked {
 			t.Errorf("copies were looked at: %v, and events are known until %s", looked, known)
 		}
 	}
@@ -70,7 +69,7 @@ func TestSearchEndsInTime(t *testing.T) {
 // newestOf is when the newest event of a node was committed that somebody may read here.
 func (n *linkedNode) newestOf(who access.Principal, of *linkedNode) string {
 	n.t.Helper()
-	page, err := n.api.Read(withCaller(context.Background(), Caller{Principal: who}), &apiv1.ReadRequest{
+	page, err := n.api.Read(auth.WithCaller(context.Background(), auth.Caller{Principal: who}), &apiv1.ReadRequest{
 		Filter: &apiv1.EventFilter{Where: "node == '" + of.ID().String() + "'"}, Newest: true, Limit: 1,
 	})
 	if err != nil || len(page.GetEvents()) != 1 {
@@ -86,8 +85,8 @@ func TestMissingTellsOfNothingHidden(t *testing.T) {
 	berlin.device("/devices/b")
 	linkUp(berlin, north, "berlin", "/berlin", "view")
 	linkUp(north, hq, "north", "/north", "view")
-	hq.must(Request{Op: OpCreate, Path: model.MustPath("/users/eve"), Kind: KindUser, Arguments: []model.Argument{
-		{Name: settingPassword, Value: model.String("correct horse")}, {Name: settingRules, Value: RulesValue([]access.Rule{rule("/north/berlin/devices/a", model.RightView), rule("/north/system", model.RightView)})},
+	hq.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/eve"), Kind: controller.KindUser, Arguments: []model.Argument{
+		{Name: auth.SettingPassword, Value: model.String("correct horse")}, {Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule("/north/berlin/devices/a", model.RightView), rule("/north/system", model.RightView)})},
 	}})
 	hq.waits("/north/berlin/devices/b:state", is("ok good"))
 	berlin.drips("/devices/a", model.SeverityError)
@@ -95,27 +94,13 @@ func TestMissingTellsOfNothingHidden(t *testing.T) {
 	hq.until("both are copied", func() bool { return hq.messagesNamed("drip", model.LogEvent, nil) == "x x" })
 	berlin.stop()
 	north.waits("/links/berlin:state", func(v string) bool { return v != "up good" })
-	eve := principal("eve", "hq")
-	answer, err := hq.api.Search(withCaller(t.Context(), Caller{Principal: eve}), &apiv1.SearchRequest{})
+	eve := auth.Principal("eve", "hq")
+	answer, err := hq.api.Search(auth.WithCaller(t.Context(), auth.Caller{Principal: eve}), &apiv1.SearchRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if m := answer.GetMissing(); len(m) != 1 || m[0].GetKnown() != hq.newestOf(eve, berlin) || m[0].GetKnown() == hq.newestOf(administrator, berlin) {
 		t.Errorf("%v are missing, and eve may see events until %s", m, hq.newestOf(eve, berlin))
-	}
-}
-
-// TestWhySomebodyIsMissing: errors of a node that is asked, and of what lies between, are told as one of a few reasons.
-func TestWhySomebodyIsMissing(t *testing.T) {
-	for want, err := range map[linkv1.SearchOutcome]error{
-		linkv1.SearchOutcome_SEARCH_OUTCOME_VERSION: proto.FromStatus(status.Error(codes.Unimplemented, "unknown method Search")),
-		linkv1.SearchOutcome_SEARCH_OUTCOME_TIMEOUT: proto.FromStatus(status.Error(codes.DeadlineExceeded, "")),
-		linkv1.SearchOutcome_SEARCH_OUTCOME_DOWN:    model.Errorf(model.KindUnavailable, "the link is down"),
-		linkv1.SearchOutcome_SEARCH_OUTCOME_REFUSED: model.Errorf(model.KindDenied, "nothing is provided over this link"),
-	} {
-		if got := outcomeOfSearch(err); got != want {
-			t.Errorf("%v is told as %s", err, got)
-		}
 	}
 }
 
@@ -125,18 +110,18 @@ func TestSearchOutlivesRetention(t *testing.T) {
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
 	hq.waits("/sites/berlin/system:name", is("berlin good"))
 	system, _ := berlin.tree.Lookup(model.MustPath("/system"))
-	log := berlin.logs.all[model.LogEvent]
+	log := berlin.logs.All[model.LogEvent]
 	drip := func(severity model.Severity) {
 		t.Helper()
 		var events []model.Event
 		for range 12 {
 			events = append(events, model.Event{Name: "drip", Severity: severity, Message: strings.Repeat("water ", 20_000)})
 		}
-		if _, err := log.add(t.Context(), system.ID, events, nil); err != nil {
+		if _, err := log.Add(t.Context(), system.ID, events, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
-	ask := withCaller(t.Context(), Caller{Principal: administrator})
+	ask := auth.WithCaller(t.Context(), auth.Caller{Principal: administrator})
 	count := func() uint64 {
 		t.Helper()
 		counted, err := hq.api.Count(ask, &apiv1.CountRequest{Filter: &apiv1.EventFilter{Name: "drip"}})
@@ -147,15 +132,15 @@ func TestSearchOutlivesRetention(t *testing.T) {
 	}
 	drip(model.SeverityError)
 	hq.until("all are copied", func() bool {
-		page, err := hq.logs.all[model.LogEvent].kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Name == "drip" }})
+		page, err := hq.logs.All[model.LogEvent].Kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Name == "drip" }})
 		return err == nil && len(page.Events) == 12
 	})
 	for range 2 { // the first begins the next file, the second drops the one before
-		if err := log.kept.Tend(t.Context(), model.TimeOf(time.Now().Add(time.Hour)), store.Retention{Age: time.Minute, Bytes: 1}); err != nil {
+		if err := log.Kept.Tend(t.Context(), model.TimeOf(time.Now().Add(time.Hour)), store.Retention{Age: time.Minute, Bytes: 1}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if page, err := log.kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Name == "drip" }}); err != nil || len(page.Events) != 0 {
+	if page, err := log.Kept.Read(t.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Name == "drip" }}); err != nil || len(page.Events) != 0 {
 		t.Fatalf("berlin has %d events still, %v", len(page.Events), err)
 	}
 	if got := count(); got != 12 {
@@ -180,30 +165,6 @@ func TestSearchOutlivesRetention(t *testing.T) {
 	}
 }
 
-// TestPageTellsOfNothingHidden: where a page ends with what is not for whoever asks, it is told about when that was, so that nothing is left out, and not where.
-func TestPageTellsOfNothingHidden(t *testing.T) {
-	hidden := model.EventPlace{Committed: 1_760_000_000_123_456_000, EventSource: model.EventSource{Origin: model.NodeID{7}}, Number: 9}
-	for _, newest := range []bool{false, true} {
-		s := &search{EventSearch: store.EventSearch{Newest: newest}}
-		next := s.cursor(nil, hidden)
-		if !next.Origin.IsZero() || next.Number != 0 || !s.Before(next, hidden) || max(next.Committed-hidden.Committed, hidden.Committed-next.Committed) > model.Time(time.Millisecond) {
-			t.Errorf("newest first %v: %v", newest, next)
-		}
-		told := model.KeptEvent{Committed: hidden.Committed}
-		if next := s.cursor([]model.KeptEvent{told}, hidden); next != told.Place() {
-			t.Errorf("behind an event that is told: %v", next)
-		}
-		s.After = hidden // an event that was told, and what is hidden came right behind it
-		s.After.Number--
-		if newest {
-			s.After.Number += 2
-		}
-		if next := s.cursor(nil, hidden); next != s.After {
-			t.Errorf("newest first %v: the next page would repeat events behind %v, since it begins at %v", newest, s.After, next)
-		}
-	}
-}
-
 // TestSearchAsksForWhatIsSeen: a node is asked for the part of it alone that whoever asks may see, where that is one.
 func TestSearchAsksForWhatIsSeen(t *testing.T) {
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
@@ -220,16 +181,16 @@ func TestSearchAsksForWhatIsSeen(t *testing.T) {
 		{[]access.Rule{rule("/system", model.RightView)}, "nobody is asked"},
 	} {
 		name := "user-" + strconv.Itoa(i)
-		hq.must(Request{Op: OpCreate, Path: model.MustPath("/users/" + name), Kind: KindUser, Arguments: []model.Argument{
-			{Name: settingPassword, Value: model.String("correct horse")}, {Name: settingRules, Value: RulesValue(c.rules)},
+		hq.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/" + name), Kind: controller.KindUser, Arguments: []model.Argument{
+			{Name: auth.SettingPassword, Value: model.String("correct horse")}, {Name: auth.SettingRules, Value: auth.RulesValue(c.rules)},
 		}})
-		s, _, _, err := hq.api.search(withCaller(t.Context(), Caller{Principal: principal(name, "hq")}), &apiv1.SearchRequest{})
+		s, _, _, err := hq.api.NewSearch(auth.WithCaller(t.Context(), auth.Caller{Principal: auth.Principal(name, "hq")}), &apiv1.SearchRequest{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		got := "nobody is asked"
 		for _, m := range hq.peers.Search(s) {
-			got = m.request().GetPath()
+			got = m.Request().GetPath()
 		}
 		if got != c.want {
 			t.Errorf("%v: berlin is asked for %s, not %s", c.rules, got, c.want)
@@ -240,54 +201,29 @@ func TestSearchAsksForWhatIsSeen(t *testing.T) {
 // TestOnePersonLeavesRoom: whoever searches more than one person may waits for their own searches, and others do not.
 func TestOnePersonLeavesRoom(t *testing.T) {
 	n := makeNode(t, "berlin")
-	of := func(person string) *search {
+	of := func(person string) *search.Query {
 		t.Helper()
-		s, _, _, err := n.api.search(withCaller(t.Context(), Caller{Principal: principal(person, "berlin")}), &apiv1.SearchRequest{})
+		s, _, _, err := n.api.NewSearch(auth.WithCaller(t.Context(), auth.Caller{Principal: auth.Principal(person, "berlin")}), &apiv1.SearchRequest{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return s
 	}
-	for range mostOfPerson {
-		if err := of("eve").reading.enter(t.Context()); err != nil {
+	for range search.MostOfPerson {
+		if err := of("eve").Reading.Enter(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := of("eve").reading.enter(over); err == nil {
+	if err := of("eve").Reading.Enter(over); err == nil {
 		t.Error("one person searches without end")
 	}
-	bob := of("bob").reading
-	if err := bob.enter(t.Context()); err != nil {
+	bob := of("bob").Reading
+	if err := bob.Enter(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if bob.leave(); len(n.searcher.searching) != mostOfPerson {
-		t.Errorf("%d search, and not %d", len(n.searcher.searching), mostOfPerson)
-	}
-}
-
-// TestNeighboursLeaveRoom: whoever searches over a link waits for others of that link, whatever they are called, and takes no turns of people here.
-func TestNeighboursLeaveRoom(t *testing.T) {
-	a := &Searcher{searching: make(chan struct{}, mostSearches)}
-	of := func(i int) turns {
-		who := principal(fmt.Sprint("stranger", i), "berlin")
-		who.Link = "berlin"
-		return a.turnsOf(who)
-	}
-	for i := range mostOfPerson {
-		if err := of(i).enter(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-	}
-	over, cancel := context.WithCancel(t.Context())
-	cancel()
-	if err := of(mostOfPerson).enter(over); err == nil {
-		t.Error("one link searches without end")
-	}
-	known := 0
-	a.searchers.Range(func(any, any) bool { known++; return true })
-	if known != 1 || len(a.searching) > 0 {
-		t.Errorf("%d searchers are known, and %d turns of people taken", known, len(a.searching))
+	if bob.Leave(); len(n.searcher.Searching) != search.MostOfPerson {
+		t.Errorf("%d search, and not %d", len(n.searcher.Searching), search.MostOfPerson)
 	}
 }

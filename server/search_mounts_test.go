@@ -11,6 +11,11 @@ import (
 	"banyan/proto"
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
+	"banyan/server/internal/search"
 )
 
 // drips appends errors, which are copied, and others, which are not, to a device.
@@ -24,7 +29,7 @@ func (n *linkedNode) drips(device string, severities ...model.Severity) {
 	for _, severity := range severities {
 		events = append(events, model.Event{Name: "drip", Severity: severity, Message: "x"})
 	}
-	if _, err := n.logs.all[model.LogEvent].add(context.Background(), c.ID, events, nil); err != nil {
+	if _, err := n.logs.All[model.LogEvent].Add(context.Background(), c.ID, events, nil); err != nil {
 		n.t.Fatal(err)
 	}
 }
@@ -33,7 +38,7 @@ func (n *linkedNode) drips(device string, severities ...model.Severity) {
 func (n *linkedNode) dripping(q *apiv1.EventFilter, timeout string) (found, counted int, missing []string) {
 	n.t.Helper()
 	q.Name = "drip"
-	ask := withCaller(context.Background(), Caller{Principal: administrator})
+	ask := auth.WithCaller(context.Background(), auth.Caller{Principal: administrator})
 	answer, err := n.api.Search(ask, &apiv1.SearchRequest{Filter: q, Timeout: timeout})
 	if err != nil {
 		n.t.Fatal(err)
@@ -53,7 +58,7 @@ func (n *linkedNode) dripping(q *apiv1.EventFilter, timeout string) (found, coun
 
 func (n *linkedNode) device(path string) {
 	n.t.Helper()
-	n.must(Request{Op: OpCreate, Path: model.MustPath(path), Kind: "simulator", Arguments: []model.Argument{{Name: "poll_interval", Value: model.Duration(time.Hour)}}})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath(path), Kind: "simulator", Arguments: []model.Argument{{Name: "poll_interval", Value: model.Duration(time.Hour)}}})
 }
 
 // TestExportSpeaksForItself: a node that answers for one export and is busy for another one has not answered for what only that one shows.
@@ -65,9 +70,9 @@ func TestExportSpeaksForItself(t *testing.T) {
 	hq.waits("/berlin/devices/b:state", is("ok good"))
 	berlin.drips("/devices/b", model.SeverityError, model.SeverityError, model.SeverityDebug)
 	hq.until("errors are copied", func() bool { return hq.messagesNamed("drip", model.LogEvent, nil) == "x x" })
-	berlin.must(Request{Op: OpSet, Path: model.MustPath("/exports/hq"), Name: settingPaths, Value: model.String("/devices/a")})
-	berlin.must(Request{Op: OpCreate, Path: model.MustPath("/exports/second"), Kind: KindExport, Arguments: []model.Argument{textArgument("links", "hq"), textArgument("paths", "/devices/b")}})
-	hq.must(Request{Op: OpCreate, Path: model.MustPath("/mounts/second"), Kind: KindMount, Arguments: []model.Argument{
+	berlin.must(router.Request{Op: controller.OpSet, Path: model.MustPath("/exports/hq"), Name: links.SettingPaths, Value: model.String("/devices/a")})
+	berlin.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/exports/second"), Kind: controller.KindExport, Arguments: []model.Argument{textArgument("links", "hq"), textArgument("paths", "/devices/b")}})
+	hq.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/mounts/second"), Kind: controller.KindMount, Arguments: []model.Argument{
 		textArgument("link", "berlin"), textArgument("export", "second"), textArgument("path", "/second"),
 	}})
 	hq.until("both are mounted", func() bool {
@@ -76,12 +81,12 @@ func TestExportSpeaksForItself(t *testing.T) {
 	if found, counted, missing := hq.dripping(&apiv1.EventFilter{}, ""); found != 3 || counted != 3 || len(missing) > 0 {
 		t.Errorf("while all is well %d are found and %d counted, missing are %v", found, counted, missing)
 	}
-	e, err := berlin.peers.exportsOfEvents.of("hq", "second")
+	e, err := berlin.peers.ExportsOfEvents.Of("hq", "second")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range mostOfConsumer {
-		e.searchesOf("hq").reading[0] <- struct{}{}
+	for range search.MostOfConsumer {
+		e.SearchesOf("hq").Reading[0] <- struct{}{}
 	}
 	if found, counted, missing := hq.dripping(&apiv1.EventFilter{}, "1s"); found != 2 || counted != 2 || len(missing) != 1 || missing[0] != "berlin /second/devices/b" {
 		t.Errorf("of 3 events, 2 of them copied, %d are found and %d counted, missing are %v", found, counted, missing)
@@ -95,9 +100,9 @@ func TestConsumersSearchByThemselves(t *testing.T) {
 	berlin.drips("/devices/a", model.SeverityDebug, model.SeverityDebug, model.SeverityDebug)
 	linkUp(berlin, north, "berlin", "/berlin", "view")
 	linkUp(berlin, south, "berlin", "/berlin", "view")
-	berlin.must(Request{Op: OpCreate, Path: model.MustPath("/exports/both"), Kind: KindExport, Arguments: []model.Argument{textArgument("links", "north,south"), textArgument("paths", "/devices/a")}})
-	x := berlin.peers.exportsOfEvents
-	e, err := x.of("north", "both")
+	berlin.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/exports/both"), Kind: controller.KindExport, Arguments: []model.Argument{textArgument("links", "north,south"), textArgument("paths", "/devices/a")}})
+	x := berlin.peers.ExportsOfEvents
+	e, err := x.Of("north", "both")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,25 +110,25 @@ func TestConsumersSearchByThemselves(t *testing.T) {
 		t.Helper()
 		ctx, cancel := context.WithTimeout(t.Context(), within)
 		defer cancel()
-		answer, err := x.search(ctx, link, &linkv1.SearchRequest{
+		answer, err := x.Search(ctx, link, &linkv1.SearchRequest{
 			Export: "both", Path: "/", Called: "/", Name: "drip", Limit: 10, Principal: &linkv1.Principal{Person: "alice"}, TimeoutNanoseconds: int64(within),
 		})
 		if found, _ := proto.ToFound(answer.GetFound()); len(found) != want {
 			t.Errorf("%s finds %d, not %d: %v", link, len(found), want, err)
 		}
 	}
-	busy := e.searchesOf("north")
-	busy.gathered.Add(mostGatheredForConsumer)
+	busy := e.SearchesOf("north")
+	busy.Gathered.Add(search.MostGatheredForConsumer)
 	finds("north", time.Minute, 1)
-	if left := busy.gathered.Load() - mostGatheredForConsumer; left != 0 {
+	if left := busy.Gathered.Load() - search.MostGatheredForConsumer; left != 0 {
 		t.Errorf("%d bytes are held after the search", left)
 	}
-	for range mostAsked {
-		busy.asked.turn[0] <- struct{}{}
+	for range search.MostAsked {
+		busy.Asked.Turn[0] <- struct{}{}
 	}
 	finds("north", 50*time.Millisecond, 0)
-	busy.asked.waiting.Add(mostAsked)
-	if _, err := x.search(t.Context(), "north", &linkv1.SearchRequest{Export: "both"}); model.KindOf(err) != model.KindExhausted {
+	busy.Asked.Waiting.Add(search.MostAsked)
+	if _, err := x.Search(t.Context(), "north", &linkv1.SearchRequest{Export: "both"}); model.KindOf(err) != model.KindExhausted {
 		t.Errorf("one more than may wait: %v", err)
 	}
 	finds("south", time.Minute, 3)
@@ -141,7 +146,7 @@ func TestWayShowsPart(t *testing.T) {
 	berlin.drips("/devices/a", model.SeverityDebug)
 	hq.until("errors are copied", func() bool { return hq.messagesNamed("drip", model.LogEvent, nil) == "x x" })
 	linkUp(berlin, south, "berlin", "/berlin", "view")
-	berlin.must(Request{Op: OpSet, Path: model.MustPath("/exports/south"), Name: settingPaths, Value: model.String("/devices/a")})
+	berlin.must(router.Request{Op: controller.OpSet, Path: model.MustPath("/exports/south"), Name: links.SettingPaths, Value: model.String("/devices/a")})
 	linkUp(south, hq, "south", "/south", "view")
 	hq.until("all is mounted", func() bool {
 		return hq.has("/north/berlin/devices/b") && hq.has("/south/berlin/devices/a") && !hq.has("/south/berlin/devices/b")
@@ -177,16 +182,16 @@ func TestWhoHasCopiesIsMissingToo(t *testing.T) {
 		}
 	}
 	look("berlin /north/berlin/devices")
-	e, err := north.peers.exportsOfEvents.of("hq", "hq")
+	e, err := north.peers.ExportsOfEvents.Of("hq", "hq")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range mostOfConsumer {
-		e.searchesOf("hq").reading[0] <- struct{}{}
+	for range search.MostOfConsumer {
+		e.SearchesOf("hq").Reading[0] <- struct{}{}
 	}
 	look("berlin /north/berlin/devices", "north /north/berlin/devices")
-	for range mostSearches {
-		hq.searcher.searching <- struct{}{}
+	for range search.MostSearches {
+		hq.searcher.Searching <- struct{}{}
 	}
 	look("berlin /north/berlin/devices", "hq /north/berlin/devices", "north /north/berlin/devices")
 }
@@ -200,43 +205,43 @@ func TestNodeSpeaksForItsMount(t *testing.T) {
 	hq.waits("/munich/system:name", is("munich good"))
 	munich.drips("/system", model.SeverityError)
 	hq.until("it is copied", func() bool { return hq.messagesNamed("drip", model.LogEvent, nil) == "x" })
-	s, _, _, err := hq.api.search(withCaller(t.Context(), Caller{Principal: administrator}), &apiv1.SearchRequest{})
+	s, _, _, err := hq.api.NewSearch(auth.WithCaller(t.Context(), auth.Caller{Principal: administrator}), &apiv1.SearchRequest{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	of := model.EventSource{Origin: munich.ID()}
-	for source := range hq.logs.all[model.LogEvent].kept.Sources() {
+	for source := range hq.logs.All[model.LogEvent].Kept.Sources() {
 		if source.Origin == munich.ID() {
 			of = source
 		}
 	}
-	r, parts := responses{searchAnswered, hq.peers.Search(s)}, make([]countedPart, 2)
-	for i, m := range r.mounts {
-		if m.outcome = linkv1.SearchOutcome_SEARCH_OUTCOME_DOWN; m.point.link == "berlin" {
-			m.outcome, m.nodes = searchAnswered, map[model.NodeID]linkv1.SearchOutcome{berlin.ID(): searchAnswered, munich.ID(): searchAnswered}
-			parts[i].sources = map[model.EventSource]uint64{of: 0}
+	r, parts := search.Responses{Here: search.SearchAnswered, Mounts: hq.peers.Search(s)}, make([]search.CountedPart, 2)
+	for i, m := range r.Mounts {
+		if m.Outcome = linkv1.SearchOutcome_SEARCH_OUTCOME_DOWN; m.Point.Link == "berlin" {
+			m.Outcome, m.Nodes = search.SearchAnswered, map[model.NodeID]linkv1.SearchOutcome{berlin.ID(): search.SearchAnswered, munich.ID(): search.SearchAnswered}
+			parts[i].Sources = map[model.EventSource]uint64{of: 0}
 		}
 	}
-	if missing, _ := s.missing(t.Context(), &r, nil); len(missing) != 1 || missing[0].Node != munich.ID() {
+	if missing, _ := s.Missing(t.Context(), &r, nil); len(missing) != 1 || missing[0].Node != munich.ID() {
 		t.Errorf("berlin says that munich has answered, and missing are %v", missing)
 	}
-	if told := r.answered((*searchedMount).owns); !told[berlin.ID()] || told[munich.ID()] {
+	if told := r.Answered((*search.Mount).Owns); !told[berlin.ID()] || told[munich.ID()] {
 		t.Errorf("what berlin says of munich is told on: %v", told)
 	}
-	var all tally
-	left := (&census{search: s}).leftover(r.mounts, parts)
-	if _, err := left.count(t.Context(), &all); err != nil || len(all.counts) == 0 {
-		t.Errorf("berlin says to have counted munich's events, and of the copies %v are counted, %v", all.counts, err)
+	var all search.Tally
+	left := (&search.Census{Query: s}).Leftover(r.Mounts, parts)
+	if _, err := left.Count(t.Context(), &all); err != nil || len(all.Counts) == 0 {
+		t.Errorf("berlin says to have counted munich's events, and of the copies %v are counted, %v", all.Counts, err)
 	}
-	if _, told := left.sources(false, false)[of]; told {
+	if _, told := left.Sources(false, false)[of]; told {
 		t.Error("what berlin says to have counted of munich is told on")
 	}
-	for i, m := range r.mounts {
-		if parts[i].sources = nil; m.point.link == "munich" {
-			parts[i].sources = map[model.EventSource]uint64{of: 5}
+	for i, m := range r.Mounts {
+		if parts[i].Sources = nil; m.Point.Link == "munich" {
+			parts[i].Sources = map[model.EventSource]uint64{of: 5}
 		}
 	}
-	if got := (&census{search: s}).leftover(r.mounts, parts).shareOf(of); got != (share{below: 5}) {
+	if got := (&search.Census{Query: s}).Leftover(r.Mounts, parts).ShareOf(of); got != (search.Share{Below: 5}) {
 		t.Errorf("munich has counted from number 5 on, and what is left is looked at one by one: %+v", got)
 	}
 }
@@ -248,7 +253,7 @@ func TestConditionOnPathsGoesDown(t *testing.T) {
 	berlin.device("/devices/b")
 	linkUp(berlin, north, "berlin", "/sites/berlin", "view")
 	linkUp(north, hq, "north", "/north", "view")
-	north.must(Request{Op: OpSet, Path: model.MustPath("/exports/hq"), Name: settingRoot, Value: model.String("/sites/berlin/devices")})
+	north.must(router.Request{Op: controller.OpSet, Path: model.MustPath("/exports/hq"), Name: links.SettingRoot, Value: model.String("/sites/berlin/devices")})
 	hq.waits("/north/a:state", is("ok good"))
 	hq.waits("/north/b:state", is("ok good"))
 	berlin.drips("/devices/a", model.SeverityDebug, model.SeverityDebug)
@@ -268,8 +273,8 @@ func TestNarrowedExportCountsCopies(t *testing.T) {
 	hq.waits("/berlin/devices/a:state", is("ok good"))
 	berlin.drips("/devices/a", model.SeverityError, model.SeverityError, model.SeverityCritical, model.SeverityDebug)
 	hq.until("errors are copied", func() bool { return hq.messagesNamed("drip", model.LogEvent, nil) == "x x x" })
-	for _, least := range []string{"critical", nothingShown} {
-		berlin.must(Request{Op: OpSet, Path: model.MustPath("/exports/hq"), Name: settingEvents, Value: model.String(least)})
+	for _, least := range []string{"critical", links.NothingShown} {
+		berlin.must(router.Request{Op: controller.OpSet, Path: model.MustPath("/exports/hq"), Name: links.SettingEvents, Value: model.String(least)})
 		hq.until("berlin answers with events="+least, func() bool { // a link can begin anew when an export changes
 			found, counted, missing := hq.dripping(&apiv1.EventFilter{}, "")
 			return len(missing) == 0 && found == 3 && counted == 3

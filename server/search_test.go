@@ -12,6 +12,10 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
 	"banyan/store"
 )
 
@@ -41,18 +45,18 @@ func layPipes(t *testing.T) *plumbing {
 	p.hq, p.north, p.south, p.berlin, p.munich = makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "south"), makeNode(t, "berlin"), makeNode(t, "munich")
 	for _, n := range p.nodes() {
 		for _, device := range []string{"/devices/a", "/devices/b"} {
-			n.must(Request{Op: OpCreate, Path: model.MustPath(device), Kind: "simulator", Arguments: []model.Argument{{Name: "poll_interval", Value: model.Duration(time.Hour)}}})
+			n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath(device), Kind: "simulator", Arguments: []model.Argument{{Name: "poll_interval", Value: model.Duration(time.Hour)}}})
 		}
 	}
 	linkUp(p.munich, p.north, "munich", "/munich", "view")
-	p.munich.must(Request{Op: OpSet, Path: model.MustPath("/exports/north"), Name: settingPaths, Value: model.String("/devices/a,/system/**")})
+	p.munich.must(router.Request{Op: controller.OpSet, Path: model.MustPath("/exports/north"), Name: links.SettingPaths, Value: model.String("/devices/a,/system/**")})
 	linkUp(p.berlin, p.north, "berlin", "/berlin", "view")
 	linkUp(p.berlin, p.south, "berlin", "/berlin", "view")
 	linkUp(p.north, p.hq, "north", "/north", "view")
 	linkUp(p.south, p.hq, "south", "/south", "view")
-	p.hq.must(Request{Op: OpCreate, Path: model.MustPath("/users/eve"), Kind: KindUser, Arguments: []model.Argument{
-		{Name: settingPassword, Value: model.String("correct horse")},
-		{Name: settingRules, Value: RulesValue([]access.Rule{rule("/**/berlin/devices/b", model.RightNone), rule("/north/**", model.RightView), rule("/devices/a", model.RightView)})},
+	p.hq.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/eve"), Kind: controller.KindUser, Arguments: []model.Argument{
+		{Name: auth.SettingPassword, Value: model.String("correct horse")},
+		{Name: auth.SettingRules, Value: auth.RulesValue([]access.Rule{rule("/**/berlin/devices/b", model.RightNone), rule("/north/**", model.RightView), rule("/devices/a", model.RightView)})},
 	}})
 	for _, path := range []string{"/north/devices/b", "/south/devices/b", "/north/berlin/devices/b", "/south/berlin/devices/b", "/north/munich/devices/a"} {
 		p.hq.waits(path+":state", is("ok good"))
@@ -77,12 +81,12 @@ func (p *plumbing) drip(at *linkedNode) {
 			Message: fmt.Sprintf("Water, level %d", p.random.IntN(5)), Fields: []model.Argument{{Name: "liters", Value: model.Int64(p.random.Int64N(10))}},
 		})
 	}
-	noted, err := at.logs.all[model.LogEvent].add(p.Context(), c.ID, slices.Clone(events), nil)
+	noted, err := at.logs.All[model.LogEvent].Add(p.Context(), c.ID, slices.Clone(events), nil)
 	if err != nil {
 		p.Fatal(err)
 	}
-	page, err := at.logs.all[model.LogEvent].kept.Read(p.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool {
-		return e.Origin == at.ID() && e.Position.Number >= noted.first.Number
+	page, err := at.logs.All[model.LogEvent].Kept.Read(p.Context(), store.EventQuery{Wanted: func(e *model.KeptEvent) bool {
+		return e.Origin == at.ID() && e.Position.Number >= noted.First.Number
 	}})
 	if err != nil || len(page.Events) < len(events) {
 		p.Fatalf("%d of %d events, %v", len(page.Events), len(events), err)
@@ -181,7 +185,7 @@ func (p *plumbing) inquire() inquiry {
 // ask asks hq.
 func (p *plumbing) ask(who string, q *apiv1.SearchRequest) *apiv1.SearchResponse {
 	p.Helper()
-	ctx := withCaller(p.Context(), Caller{Principal: principal(who, "hq")})
+	ctx := auth.WithCaller(p.Context(), auth.Caller{Principal: auth.Principal(who, "hq")})
 	answer, err := p.hq.api.Search(ctx, q)
 	if err != nil {
 		p.Fatalf("%v: %v", q, err)
@@ -249,7 +253,7 @@ func (p *plumbing) copied() {
 			}
 		}
 		n.until(n.cfg.Name+" has copies of all", func() bool {
-			page, err := n.logs.all[model.LogEvent].kept.Read(p.Context(), store.EventQuery{Limit: want + 1, Wanted: func(e *model.KeptEvent) bool { return e.Name == "drip" || e.Name == "drop" }})
+			page, err := n.logs.All[model.LogEvent].Kept.Read(p.Context(), store.EventQuery{Limit: want + 1, Wanted: func(e *model.KeptEvent) bool { return e.Name == "drip" || e.Name == "drop" }})
 			return err == nil && len(page.Events) == want
 		})
 	}

@@ -9,11 +9,16 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/api"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
+	"banyan/server/internal/search"
 )
 
 // asks is the context of a question by somebody of this node.
 func (n *linkedNode) asks(name string) context.Context {
-	return withCaller(n.t.Context(), Caller{Principal: principal(name, n.cfg.Name)})
+	return auth.WithCaller(n.t.Context(), auth.Caller{Principal: auth.Principal(name, n.cfg.Name)})
 }
 
 // messages are those that a search finds, in order.
@@ -30,28 +35,28 @@ func (n *linkedNode) messages(who string, q *apiv1.SearchRequest) string {
 	return strings.Join(all, ", ")
 }
 
-func searchRequest(name string, settings ...model.Argument) Request {
-	return Request{Op: OpCreate, Path: model.MustPath("/searches/" + name), Kind: KindSearch, Arguments: settings}
+func searchRequest(name string, settings ...model.Argument) router.Request {
+	return router.Request{Op: controller.OpCreate, Path: model.MustPath("/searches/" + name), Kind: search.KindSearch, Arguments: settings}
 }
 
 // TestSavedSearch: what is kept holds where nothing is given, whoever asks finds what they may see, and to who may not see the search it is not there.
 func TestSavedSearch(t *testing.T) {
 	n := makeNode(t, "berlin")
 	for _, name := range []string{"hall", "yard"} {
-		n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/" + name), Kind: KindFolder})
+		n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/" + name), Kind: controller.KindFolder})
 		n.tells("/devices/"+name, "pump "+name+" stops", "pump "+name+" runs", "gate "+name+" opens")
 	}
 	for name, rules := range map[string][]access.Rule{
 		"bob": {rule("/searches/pumps", model.RightView), rule("/devices/yard", model.RightView)},
 		"eve": {rule("/devices/**", model.RightView)},
 	} {
-		n.must(Request{Op: OpCreate, Path: model.MustPath("/users/" + name), Kind: KindUser, Arguments: []model.Argument{
-			textArgument(settingPassword, "correct horse"), {Name: settingRules, Value: RulesValue(rules)},
+		n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/" + name), Kind: controller.KindUser, Arguments: []model.Argument{
+			textArgument(auth.SettingPassword, "correct horse"), {Name: auth.SettingRules, Value: auth.RulesValue(rules)},
 		}})
 	}
-	n.must(searchRequest("pumps", textArgument(settingPath, "/devices"), textArgument(settingSource, "pump"), textArgument(settingWhere, `message.endsWith("stops")`)))
-	n.must(searchRequest("later", textArgument(settingSource, "gate"), model.Argument{Name: settingSince, Value: model.Duration(time.Nanosecond)}))
-	n.must(searchRequest("loud", textArgument(settingSeverity, "critical"), textArgument(settingLog, "alert")))
+	n.must(searchRequest("pumps", textArgument(controller.SettingPath, "/devices"), textArgument(search.SettingSource, "pump"), textArgument(search.SettingWhere, `message.endsWith("stops")`)))
+	n.must(searchRequest("later", textArgument(search.SettingSource, "gate"), model.Argument{Name: search.SettingSince, Value: model.Duration(time.Nanosecond)}))
+	n.must(searchRequest("loud", textArgument(search.SettingSeverity, "critical"), textArgument(search.SettingLog, "alert")))
 	hidden, absent := n.messages("eve", &apiv1.SearchRequest{Saved: "pumps"}), n.messages("eve", &apiv1.SearchRequest{Saved: "pumpz"})
 	if !strings.Contains(hidden, "/searches/pumps") || strings.ReplaceAll(hidden, "pumps", "pumpz") != absent {
 		t.Errorf("a hidden search is told of as %q, and one that is not there as %q", hidden, absent)
@@ -88,12 +93,12 @@ func TestSavedSearchIsChecked(t *testing.T) {
 		set  model.Argument
 		want string
 	}{
-		{textArgument(settingWhere, "severty >= warning"), "undeclared reference to 'severty'"},
-		{textArgument(settingSeverity, "loud"), "loud"},
-		{textArgument(settingPath, "devices"), "devices"},
-		{textArgument(settingLog, "diary"), "diary"},
-		{textArgument(settingText, "*"), "*"},
-		{model.Argument{Name: settingSince, Value: model.Duration(-time.Hour)}, "not come yet"},
+		{textArgument(search.SettingWhere, "severty >= warning"), "undeclared reference to 'severty'"},
+		{textArgument(search.SettingSeverity, "loud"), "loud"},
+		{textArgument(controller.SettingPath, "devices"), "devices"},
+		{textArgument(search.SettingLog, "diary"), "diary"},
+		{textArgument(search.SettingText, "*"), "*"},
+		{model.Argument{Name: search.SettingSince, Value: model.Duration(-time.Hour)}, "not come yet"},
 	} {
 		_, made := n.execute(searchRequest("wrong", c.set))
 		_, changed := n.execute(setRequest("/searches/good", c.set.Name, c.set.Value))
@@ -103,7 +108,7 @@ func TestSavedSearchIsChecked(t *testing.T) {
 			}
 		}
 	}
-	if _, err := n.execute(Request{Op: OpCreate, Path: model.MustPath("/devices/x"), Kind: KindSearch}); model.KindOf(err) != model.KindInvalid {
+	if _, err := n.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/x"), Kind: search.KindSearch}); model.KindOf(err) != model.KindInvalid {
 		t.Errorf("elsewhere: %v", err)
 	}
 }
@@ -111,18 +116,18 @@ func TestSavedSearchIsChecked(t *testing.T) {
 // TestPagesBeginAtOneTime: what a search of the last so long means is the same for all of its pages.
 func TestPagesBeginAtOneTime(t *testing.T) {
 	n := makeNode(t, "berlin")
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/hall"), Kind: KindFolder})
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	n.tells("/devices/hall", "one", "two")
-	n.must(searchRequest("today", model.Argument{Name: settingSince, Value: model.Duration(24 * time.Hour)}))
+	n.must(searchRequest("today", model.Argument{Name: search.SettingSince, Value: model.Duration(24 * time.Hour)}))
 	first, err := n.api.Search(n.asks(AdminName), &apiv1.SearchRequest{Saved: "today", Limit: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
-	cursor, err := parseSearchCursor(first.GetCursor())
-	if err != nil || cursor.from == 0 {
+	cursor, err := api.ParseSearchCursor(first.GetCursor())
+	if err != nil || cursor.From == 0 {
 		t.Fatal(first, err)
 	}
-	if next, _, _, err := n.api.search(n.asks(AdminName), &apiv1.SearchRequest{Saved: "today", After: first.GetCursor()}); err != nil || next.From != cursor.from {
-		t.Errorf("the next page begins at %s, and not at %s: %v", next.From, cursor.from, err)
+	if next, _, _, err := n.api.NewSearch(n.asks(AdminName), &apiv1.SearchRequest{Saved: "today", After: first.GetCursor()}); err != nil || next.From != cursor.From {
+		t.Errorf("the next page begins at %s, and not at %s: %v", next.From, cursor.From, err)
 	}
 }

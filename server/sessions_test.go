@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"encoding/json"
-
 	"net/http"
 	"strings"
 	"sync"
@@ -15,6 +14,9 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 
 	"connectrpc.com/connect"
 )
@@ -81,7 +83,7 @@ func TestSessionsEndEverywhere(t *testing.T) {
 		return ""
 	}
 	system := func(function, name, value string) {
-		n.must(Request{Op: OpCall, Path: systemPath, Name: function, Arguments: []model.Argument{textArgument(name, value)}})
+		n.must(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: function, Arguments: []model.Argument{textArgument(name, value)}})
 	}
 	path := ""
 	ways := map[string]func(token string){
@@ -97,23 +99,23 @@ func TestSessionsEndEverywhere(t *testing.T) {
 				t.Error(err)
 			}
 		},
-		"by an administrator":      func(token string) { system(functionEndSession, "id", mine(token)) },
-		"all by an administrator":  func(string) { system(functionEndSessions, "user", "bob") },
-		"a new password":           func(string) { n.must(setRequest("/users/bob", settingPassword, model.String("correct horse"))) },
-		"the user is disabled":     func(string) { n.must(setRequest("/users/bob", settingEnabled, model.Bool(false))) },
-		"the user is removed":      func(string) { n.must(Request{Op: OpRemove, Path: model.MustPath("/users/bob")}) },
-		"the rules are taken away": func(string) { n.must(setRequest("/users/bob", settingRules, RulesValue(nil))) },
-		"the token is removed":     func(string) { n.must(Request{Op: OpRemove, Path: model.MustPath(path)}) },
+		"by an administrator":      func(token string) { system(auth.FunctionEndSession, "id", mine(token)) },
+		"all by an administrator":  func(string) { system(auth.FunctionEndSessions, "user", "bob") },
+		"a new password":           func(string) { n.must(setRequest("/users/bob", auth.SettingPassword, model.String("correct horse"))) },
+		"the user is disabled":     func(string) { n.must(setRequest("/users/bob", auth.SettingEnabled, model.Bool(false))) },
+		"the user is removed":      func(string) { n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/users/bob")}) },
+		"the rules are taken away": func(string) { n.must(setRequest("/users/bob", auth.SettingRules, auth.RulesValue(nil))) },
+		"the token is removed":     func(string) { n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath(path)}) },
 		"a token's user is disabled": func(string) {
-			n.must(setRequest("/users/bob", settingEnabled, model.Bool(false)))
+			n.must(setRequest("/users/bob", auth.SettingEnabled, model.Bool(false)))
 		},
 	}
 	for name, end := range ways {
-		_, _ = n.execute(n.admin(), Request{Op: OpRemove, Path: model.MustPath("/users/bob"), Below: true})
+		_, _ = n.execute(n.admin(), router.Request{Op: controller.OpRemove, Path: model.MustPath("/users/bob"), Below: true})
 		n.user("bob", rule("/devices/**", model.RightView))
 		token := ""
 		if strings.Contains(name, "token") {
-			made := n.must(Request{Op: OpCall, Path: model.MustPath("/users/bob"), Name: functionCreateToken, Arguments: []model.Argument{textArgument("name", "x")}})
+			made := n.must(router.Request{Op: controller.OpCall, Path: model.MustPath("/users/bob"), Name: auth.FunctionCreateToken, Arguments: []model.Argument{textArgument("name", "x")}})
 			token, path = made.Results[0].Value.Text(), made.Results[2].Value.String()
 		} else {
 			token = n.login("bob", "correct horse")
@@ -141,7 +143,7 @@ func TestSessionsEndEverywhere(t *testing.T) {
 // TestStreamOfWhoTakesNothing: a reader who takes nothing does not keep a stream from ending.
 func TestStreamOfWhoTakesNothing(t *testing.T) {
 	n := startNode(t)
-	n.must(Request{Op: OpCreate, Path: model.MustPath("/devices/fast"), Kind: "simulator", Arguments: []model.Argument{
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/fast"), Kind: "simulator", Arguments: []model.Argument{
 		{Name: "points", Value: model.Int64(5000)}, {Name: "poll_interval", Value: model.Duration(10 * time.Millisecond)},
 	}})
 	n.user("bob", rule("/devices/**", model.RightView))
@@ -155,12 +157,12 @@ func TestStreamOfWhoTakesNothing(t *testing.T) {
 	}
 	defer stream.Close()
 	n.waitFull(crossed, 1)
-	if n.Node.api.streams.Load() != 1 {
+	if n.Node.api.Streams.Load() != 1 {
 		t.Fatal("the stream is not open")
 	}
 	began := time.Now()
-	n.must(Request{Op: OpCall, Path: systemPath, Name: functionEndSessions, Arguments: []model.Argument{textArgument("user", "bob")}})
-	for n.Node.api.streams.Load() != 0 {
+	n.must(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: auth.FunctionEndSessions, Arguments: []model.Argument{textArgument("user", "bob")}})
+	for n.Node.api.Streams.Load() != 0 {
 		if time.Since(began) > time.Second {
 			t.Fatal("the stream goes on after a second")
 		}
@@ -192,7 +194,7 @@ func TestSessionsAreListed(t *testing.T) {
 			t.Errorf("%+v", s)
 		}
 	}
-	all := n.must(Request{Op: OpCall, Path: systemPath, Name: functionSessions})
+	all := n.must(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: auth.FunctionSessions})
 	if rows := all.Results[0].Value.Table().Rows; len(rows) != 4 {
 		t.Errorf("%v", rows)
 	}
@@ -205,36 +207,11 @@ func TestSessionsAreListed(t *testing.T) {
 	if status, raw := n.post(apiv1connect.SessionServiceLogoutProcedure, eve, `{"session":"`+who.Sessions[0].ID+`"}`); status == http.StatusOK {
 		t.Errorf("eve ended bob's session: %s", raw)
 	}
-	if _, err := n.execute(principal("eve", "berlin"), Request{Op: OpCall, Path: systemPath, Name: functionEndSession, Arguments: []model.Argument{textArgument("id", who.Sessions[0].ID)}}); model.KindOf(err) != model.KindDenied {
+	if _, err := n.execute(auth.Principal("eve", "berlin"), router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: auth.FunctionEndSession, Arguments: []model.Argument{textArgument("id", who.Sessions[0].ID)}}); model.KindOf(err) != model.KindDenied {
 		t.Error(err)
 	}
-	if _, err := n.execute(n.admin(), Request{Op: OpCall, Path: systemPath, Name: functionEndSession, Arguments: []model.Argument{textArgument("id", "nothing")}}); model.KindOf(err) != model.KindInvalid {
+	if _, err := n.execute(n.admin(), router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: auth.FunctionEndSession, Arguments: []model.Argument{textArgument("id", "nothing")}}); model.KindOf(err) != model.KindInvalid {
 		t.Error(err)
-	}
-}
-
-// TestSessionsOfOneUser: who logs in over and over keeps the sessions that are used, and takes no room from others.
-func TestSessionsOfOneUser(t *testing.T) {
-	now := time.Unix(1_800_000_000, 0)
-	s := newSessions("here", func() time.Time { return now }, nil, nil, nil)
-	log := func(name string) *session {
-		t.Helper()
-		now = now.Add(time.Millisecond)
-		_, hash := drawToken(sessionPrefix)
-		opened := &session{name: name, user: model.ContextID{Number: uint64(len(name))}, hash: hash, began: now, used: now, expires: now.Add(sessionLifetime)}
-		if err := s.open(opened); err != nil {
-			t.Fatalf("%s cannot log in beside %d sessions: %v", name, s.count(), err)
-		}
-		return opened
-	}
-	admin, busy, idle := log("admin"), log("bob"), log("bob")
-	for range mostSessions {
-		log("bob")
-		busy.used = now
-	}
-	log("alice")
-	if len(s.present("bob")) != mostSessionsOf || s.byHash[busy.hash] == nil || s.byHash[idle.hash] != nil || s.byHash[admin.hash] == nil {
-		t.Errorf("of bob %d sessions are left", len(s.present("bob")))
 	}
 }
 
@@ -257,7 +234,7 @@ func TestLoginDuringAChangeOfPassword(t *testing.T) {
 				}
 			})
 		}
-		n.must(setRequest("/users/bob", settingPassword, model.String(now)))
+		n.must(setRequest("/users/bob", auth.SettingPassword, model.String(now)))
 		group.Wait()
 		close(tokens)
 		for token := range tokens {
@@ -265,8 +242,8 @@ func TestLoginDuringAChangeOfPassword(t *testing.T) {
 				t.Fatalf("round %d: a session of the old password goes on", i)
 			}
 		}
-		n.must(Request{Op: OpCall, Path: systemPath, Name: functionUnlock, Arguments: []model.Argument{textArgument("what", "bob")}})
-		n.must(Request{Op: OpCall, Path: systemPath, Name: functionUnlock, Arguments: []model.Argument{textArgument("what", "127.0.0.1")}})
+		n.must(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: auth.FunctionUnlock, Arguments: []model.Argument{textArgument("what", "bob")}})
+		n.must(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: auth.FunctionUnlock, Arguments: []model.Argument{textArgument("what", "127.0.0.1")}})
 	}
 }
 
@@ -275,7 +252,7 @@ func TestTwoHundredTries(t *testing.T) {
 	n := startNode(t)
 	// How many requests of any sort an address may make is another limit, for which time goes fast here.
 	var seconds atomic.Int64
-	n.auth.limits.now = func() time.Time { return time.Unix(seconds.Add(1), 0) }
+	n.auth.Limits.Now = func() time.Time { return time.Unix(seconds.Add(1), 0) }
 	n.user("alice", rule("/**", model.RightView))
 	try := func(name string) int {
 		status, _ := n.post(apiv1connect.SessionServiceLoginProcedure, "", `{"name":"`+name+`","password":"wrong password"}`)
@@ -297,14 +274,14 @@ func TestTwoHundredTries(t *testing.T) {
 			})
 		}
 		group.Wait()
-		if statuses[http.StatusUnauthorized] != mostTries || statuses[http.StatusTooManyRequests] != 200-mostTries {
+		if statuses[http.StatusUnauthorized] != auth.MostTries || statuses[http.StatusTooManyRequests] != 200-auth.MostTries {
 			t.Errorf("%s: %v", name, statuses)
 		}
 	}
 	// A try costs the same whether the name is there: a hash each time, of which the answer without one would be a small part.
 	n.user("carol", rule("/**", model.RightView))
 	fastest := map[string]time.Duration{}
-	for range mostTries {
+	for range auth.MostTries {
 		for _, name := range []string{"carol", "no-carol"} {
 			began := time.Now()
 			try(name)
@@ -316,11 +293,11 @@ func TestTwoHundredTries(t *testing.T) {
 	if there, not := fastest["carol"], fastest["no-carol"]; there > 3*not || not > 3*there {
 		t.Errorf("the fastest try took %s where the name is there, and %s where it is not", there, not)
 	}
-	locks := n.must(Request{Op: OpCall, Path: systemPath, Name: functionLocks}).Results[0].Value.Table().Rows
+	locks := n.must(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: auth.FunctionLocks}).Results[0].Value.Table().Rows
 	if len(locks) != 4 || locks[0][0].Text() != "alice" || locks[3][0].Text() != "nobody" {
 		t.Errorf("%v", locks)
 	}
-	n.must(Request{Op: OpCall, Path: systemPath, Name: functionUnlock, Arguments: []model.Argument{textArgument("what", "alice")}})
+	n.must(router.Request{Op: controller.OpCall, Path: controller.SystemPath, Name: auth.FunctionUnlock, Arguments: []model.Argument{textArgument("what", "alice")}})
 	n.login("alice", "correct horse")
 }
 
@@ -330,12 +307,12 @@ func TestTokensWithScope(t *testing.T) {
 	n.simulator("/devices/sim")
 	n.simulator("/devices/gate")
 	n.user("robot", rule("/devices/**", model.RightConfigure), rule("/system", model.RightView))
-	make := func(who access.Principal, scope []access.Rule, from string) (Response, error) {
+	make := func(who access.Principal, scope []access.Rule, from string) (router.Response, error) {
 		arguments := []model.Argument{textArgument("name", "x"), textArgument("from", from)}
 		if scope != nil {
-			arguments = append(arguments, model.Argument{Name: "scope", Value: RulesValue(scope)})
+			arguments = append(arguments, model.Argument{Name: "scope", Value: auth.RulesValue(scope)})
 		}
-		return n.execute(who, Request{Op: OpCall, Path: model.MustPath("/users/robot"), Name: functionCreateToken, Arguments: arguments})
+		return n.execute(who, router.Request{Op: controller.OpCall, Path: model.MustPath("/users/robot"), Name: auth.FunctionCreateToken, Arguments: arguments})
 	}
 	made, err := make(n.admin(), []access.Rule{rule("/devices/gate", model.RightNone), rule("/devices/**", model.RightOperate)}, "")
 	if err != nil {
@@ -401,12 +378,12 @@ func TestTokensWithScope(t *testing.T) {
 		t.Errorf("without a scope %s, with it %s", a, b)
 	}
 	// A token is no way to more: neither for its own holder nor for who makes it.
-	scoped := principal("robot", "berlin")
+	scoped := auth.Principal("robot", "berlin")
 	if scoped.Scope, err = access.NewScope("token x", []access.Rule{rule("/devices/sim", model.RightView)}); err != nil {
 		t.Fatal(err)
 	}
 	n.user("keeper", rule("/users/**", model.RightAdminister), rule("/devices/sim", model.RightView))
-	keeper := principal("keeper", "berlin")
+	keeper := auth.Principal("keeper", "berlin")
 	for name, test := range map[string]struct {
 		who     access.Principal
 		scope   []access.Rule
@@ -436,9 +413,9 @@ func TestTokensWithScope(t *testing.T) {
 			t.Errorf("from %s: %d", from, status)
 		}
 		at, _ := made.Results[2].Value.Ref()
-		usedFrom := model.Address{Path: at.Path, Name: variableUsedFrom}
+		usedFrom := model.Address{Path: at.Path, Name: auth.VariableUsedFrom}
 		if want != http.StatusOK {
-			n.auth.tokens.tell(t.Context())
+			n.auth.Tokens.Tell(t.Context())
 			if used, _ := n.Tree().Read(usedFrom); !used.Sample.Value.IsNone() {
 				t.Errorf("from %s: used from %s", from, used.Sample.Value)
 			}
@@ -468,13 +445,15 @@ func TestRightsTakenAwayAreNotPassedOn(t *testing.T) {
 	n.user("friend")
 	taken, gave := 0, 0
 	for range 40 {
-		n.must(setRequest("/users/keeper", settingRules, RulesValue(all)))
-		n.must(setRequest("/users/friend", settingRules, RulesValue(nil)))
+		n.must(setRequest("/users/keeper", auth.SettingRules, auth.RulesValue(all)))
+		n.must(setRequest("/users/friend", auth.SettingRules, auth.RulesValue(nil)))
 		var group sync.WaitGroup
-		var given, gone Response
+		var given, gone router.Response
 		var refused error
-		group.Go(func() { given, refused = n.execute(keeper, setRequest("/users/friend", settingRules, RulesValue(all))) })
-		group.Go(func() { gone = n.must(setRequest("/users/keeper", settingRules, RulesValue(nil))) })
+		group.Go(func() {
+			given, refused = n.execute(keeper, setRequest("/users/friend", auth.SettingRules, auth.RulesValue(all)))
+		})
+		group.Go(func() { gone = n.must(setRequest("/users/keeper", auth.SettingRules, auth.RulesValue(nil))) })
 		group.Wait()
 		if refused != nil {
 			taken++
@@ -493,23 +472,23 @@ func TestWhatAGrantRestsOn(t *testing.T) {
 	n := startNode(t)
 	keeper := n.user("keeper", rule("/users/**", model.RightAdminister), rule("/devices/**", model.RightView))
 	n.user("friend")
-	q := setRequest("/users/friend", settingRules, RulesValue([]access.Rule{rule("/devices/**", model.RightView)}))
-	q.draw()
-	to, gives := q.gives()
+	q := setRequest("/users/friend", auth.SettingRules, auth.RulesValue([]access.Rule{rule("/devices/**", model.RightView)}))
+	q.Draw()
+	to, gives := q.Gives()
 	if !gives {
 		t.Fatal("it gives nothing")
 	}
-	q.relied = n.auth.policies.relied(t.Context(), keeper, to...)
-	n.must(setRequest("/users/keeper", settingRules, RulesValue([]access.Rule{rule("/users/**", model.RightAdminister)})))
+	q.Relied = n.auth.Policies.Relied(t.Context(), keeper, to...)
+	n.must(setRequest("/users/keeper", auth.SettingRules, auth.RulesValue([]access.Rule{rule("/users/**", model.RightAdminister)})))
 	c, _ := n.Tree().Lookup(q.Path)
-	if _, err := n.router.setSetting(t.Context(), n.admin(), &q, &c); model.KindOf(err) != model.KindConflict {
+	if _, err := n.router.SetSetting(t.Context(), n.admin(), &q, &c); model.KindOf(err) != model.KindConflict {
 		t.Errorf("what was judged before the change was committed after it: %v", err)
 	}
-	if _, err := n.execute(keeper, setRequest("/users/friend", settingRules, q.Value)); model.KindOf(err) != model.KindDenied {
+	if _, err := n.execute(keeper, setRequest("/users/friend", auth.SettingRules, q.Value)); model.KindOf(err) != model.KindDenied {
 		t.Error(err)
 	}
 	// Another revision that was expected is nothing to judge anew for.
-	stale := setRequest("/users/friend", settingEnabled, model.Bool(false))
+	stale := setRequest("/users/friend", auth.SettingEnabled, model.Bool(false))
 	stale.Expected = model.Revision{Epoch: n.store.Epoch(), Number: 1}
 	if _, err := n.execute(n.admin(), stale); model.KindOf(err) != model.KindConflict {
 		t.Error(err)

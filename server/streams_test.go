@@ -15,6 +15,10 @@ import (
 	wire "banyan/proto"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/api"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 	"banyan/store"
 	"banyan/tree"
 
@@ -43,8 +47,8 @@ func (r *running) plainGRPC() (apiv1.TreeServiceClient, context.Context) {
 func TestAllWaysToReadAgree(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/sim")
-	n.must(Request{Op: OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"})
-	waitUntil(t, "it was polled by itself, too", func() bool { return n.system.variable(model.MustPath("/devices/sim"), "polls").Int64() == 2 })
+	n.must(router.Request{Op: controller.OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"})
+	waitUntil(t, "it was polled by itself, too", func() bool { return n.system.Variable(model.MustPath("/devices/sim"), "polls").Int64() == 2 })
 	c, _ := n.Tree().Lookup(model.MustPath("/devices/sim"))
 	plain, ctx := n.plainGRPC()
 	viaConnect := n.api(n.token, connect.WithGRPC())
@@ -314,7 +318,7 @@ func TestWatch(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/sim")
 	n.simulator("/devices/other")
-	n.must(Request{Op: OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"})
+	n.must(router.Request{Op: controller.OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"})
 	w := n.watch(n.token, "/devices/sim:setpoint", "/devices/sim:step")
 	first := w.next()
 	if len(first.Readings) != 2 || first.Conflated {
@@ -337,18 +341,18 @@ func TestWatch(t *testing.T) {
 		t.Errorf("a setting: %v", m)
 	}
 	// Staleness that is laid over the place shows without any sample.
-	n.Tree().SetOverlay(tree.Overlay{Path: devicesPath, Since: 7, Hop: "berlin > cellar"})
+	n.Tree().SetOverlay(tree.Overlay{Path: controller.DevicesPath, Since: 7, Hop: "berlin > cellar"})
 	w.until("staleness", shows("setpoint", "20 uncertain"))
 	n.must(setRequest("/devices/sim", "setpoint", model.Float64(21)))
 	w.until("a sample under staleness", shows("setpoint", "21 uncertain"))
-	n.Tree().ClearOverlay(devicesPath)
+	n.Tree().ClearOverlay(controller.DevicesPath)
 	w.until("the end of staleness", shows("setpoint", "21 good"))
 
-	n.must(Request{Op: OpRemove, Path: model.MustPath("/devices/sim")})
+	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/devices/sim")})
 	if err := w.end(); connect.CodeOf(err) != connect.CodeNotFound {
 		t.Errorf("after removal: %v", err)
 	}
-	for _, addresses := range [][]string{nil, make([]string, maxAddresses+1), {"sim"}} {
+	for _, addresses := range [][]string{nil, make([]string, api.MaxAddresses+1), {"sim"}} {
 		if err := n.watch(n.token, addresses...).end(); connect.CodeOf(err) != connect.CodeInvalidArgument {
 			t.Errorf("%d addresses: %v", len(addresses), err)
 		}
@@ -359,16 +363,16 @@ func TestWatch(t *testing.T) {
 func TestStreamsEndWithRights(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/sim")
-	rules := RulesValue([]access.Rule{rule("/devices/**", model.RightView)})
+	rules := auth.RulesValue([]access.Rule{rule("/devices/**", model.RightView)})
 	n.user("bob", rule("/devices/**", model.RightView))
 	for name, test := range map[string]struct {
 		end          func(token string)
 		watch, other connect.Code
 	}{
 		"logout": {func(token string) { n.post("/banyan.api.v1.SessionService/Logout", token, "{}") }, connect.CodeUnauthenticated, connect.CodeUnauthenticated},
-		"rules":  {func(string) { n.must(setRequest("/users/bob", settingRules, RulesValue(nil))) }, connect.CodeNotFound, connect.CodeUnavailable},
+		"rules":  {func(string) { n.must(setRequest("/users/bob", auth.SettingRules, auth.RulesValue(nil))) }, connect.CodeNotFound, connect.CodeUnavailable},
 	} {
-		n.must(setRequest("/users/bob", settingRules, rules))
+		n.must(setRequest("/users/bob", auth.SettingRules, rules))
 		token := n.login("bob", "correct horse")
 		w, f := n.watch(token, "/devices/sim"), n.follow(token, "/devices")
 		w.next()
@@ -381,10 +385,10 @@ func TestStreamsEndWithRights(t *testing.T) {
 			t.Errorf("%s: the follow ended with %v", name, err)
 		}
 	}
-	if streams := n.Node.api.streams.Load(); streams != 0 {
+	if streams := n.Node.api.Streams.Load(); streams != 0 {
 		t.Errorf("%d streams are counted", streams)
 	}
-	if len(n.Node.api.follows.views) != 0 {
+	if len(n.Node.api.Follows.Views) != 0 {
 		t.Error("views are kept")
 	}
 }
@@ -396,24 +400,24 @@ func TestWatchThatLookedTooEarly(t *testing.T) {
 	n.user("bob", rule("/devices/**", model.RightView))
 	w := n.watch(n.login("bob", "correct horse"), "/devices/sim:step")
 	w.next()
-	n.commits.mu.Lock()
+	n.commits.Mu.Lock()
 	ended := make(chan error, 1)
 	go func() { // not by the router, which hears of everything before it judges who gives rights
 		bob, _ := n.Tree().Lookup(model.MustPath("/users/bob"))
-		set := store.Set{Target: target(&bob), Settings: []store.Setting{{Name: settingRules, Value: RulesValue(nil)}}}
+		set := store.Set{Target: controller.Target(&bob), Settings: []store.Setting{{Name: auth.SettingRules, Value: auth.RulesValue(nil)}}}
 		_, err := n.commits.Do(n.t.Context(), store.Commit{Changes: []store.Change{set}})
 		ended <- err
 	}()
 	shown := func() bool {
 		bob, _ := n.Tree().Lookup(model.MustPath("/users/bob"))
-		return len(bob.SettingNamed(settingRules).Table().Rows) == 0
+		return len(bob.SettingNamed(auth.SettingRules).Table().Rows) == 0
 	}
-	if !n.commits.pulse.until(t.Context(), shown) {
+	if !n.commits.Pulse.Until(t.Context(), shown) {
 		t.Fatal("the tree does not show it")
 	}
-	n.Tree().SetOverlay(tree.Overlay{Path: devicesPath, Since: 7})
+	n.Tree().SetOverlay(tree.Overlay{Path: controller.DevicesPath, Since: 7})
 	w.until("a look after the change", shows("step", "1 uncertain"))
-	n.commits.mu.Unlock()
+	n.commits.Mu.Unlock()
 	if err := <-ended; err != nil {
 		t.Fatal(err)
 	}
@@ -435,7 +439,7 @@ func TestFollow(t *testing.T) {
 		s.until(what, func(m *apiv1.FollowResponse) bool { known.take(t, m); return holds() })
 	}
 	until("the listing", func() bool { return known.listed })
-	n.must(Request{Op: OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"})
+	n.must(router.Request{Op: controller.OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"})
 	until("points", func() bool {
 		return known.paths["/devices/sim/group-000"] && known.values["/devices/sim/group-000:p009"].Value.Type() != 0
 	})
@@ -449,7 +453,7 @@ func TestFollow(t *testing.T) {
 	until("staleness", func() bool { return fmt.Sprint(known.stale) == "[/devices/late]" })
 	n.Tree().ClearOverlay(model.MustPath("/devices/late"))
 	until("its end", func() bool { return len(known.stale) == 0 })
-	n.must(Request{Op: OpRemove, Path: model.MustPath("/devices/sim")})
+	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/devices/sim")})
 	until("a removal", func() bool { return !known.paths["/devices/sim"] && !known.paths["/devices/sim/group-000"] })
 	if known.paths["/devices/secret"] || known.paths["/users"] || !known.paths["/devices"] {
 		t.Errorf("told: %v", known.paths)
@@ -466,9 +470,9 @@ func TestFollowersShareAView(t *testing.T) {
 	for _, name := range []string{"bob", "carol", "dave", "eve"} {
 		n.follow(n.login(name, "correct horse"), "/devices").next()
 	}
-	n.Node.api.follows.mu.Lock()
-	defer n.Node.api.follows.mu.Unlock()
-	if views := len(n.Node.api.follows.views); views != 3 {
+	n.Node.api.Follows.Mu.Lock()
+	defer n.Node.api.Follows.Mu.Unlock()
+	if views := len(n.Node.api.Follows.Views); views != 3 {
 		t.Errorf("%d views", views)
 	}
 }

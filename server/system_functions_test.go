@@ -1,11 +1,15 @@
 package server
 
-import "testing"
+import (
+	"testing"
+
+	"banyan/server/internal/system"
+)
 
 // TestSystemFunctions: what the node's own context declares is done by something, and nothing is done that is not declared.
 func TestSystemFunctions(t *testing.T) {
-	calls := (&Node{}).system.systemCalls()
-	for _, f := range nodeSchema.Functions {
+	calls := (&Node{}).system.SystemCalls()
+	for _, f := range system.NodeSchema.Functions {
 		if calls[f.Name] == nil {
 			t.Errorf("%s is declared, and nothing does it", f.Name)
 		}

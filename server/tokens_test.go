@@ -5,27 +5,30 @@ import (
 	"testing"
 
 	"banyan/model"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
 	"banyan/store"
 )
 
 // TestDamagedTokenIsReadOnce: a token that can never be read is of no use, and costs the requests by other tokens nothing.
 func TestDamagedTokenIsReadOnce(t *testing.T) {
 	n := startNode(t)
-	made := n.must(Request{Op: OpCall, Path: model.MustPath("/users/admin"), Name: functionCreateToken, Arguments: []model.Argument{textArgument("name", "x")}})
-	hash := tokenHash(sha256.Sum256([]byte(made.Results[0].Value.Text())))
-	damaged := store.Create{ID: n.commits.NewID(), Path: model.MustPath("/users/admin/tokens/damaged"), Schema: n.kinds[KindToken].Schema.Hash}
+	made := n.must(router.Request{Op: controller.OpCall, Path: model.MustPath("/users/admin"), Name: auth.FunctionCreateToken, Arguments: []model.Argument{textArgument("name", "x")}})
+	hash := auth.TokenHash(sha256.Sum256([]byte(made.Results[0].Value.Text())))
+	damaged := store.Create{ID: n.commits.NewID(), Path: model.MustPath("/users/admin/tokens/damaged"), Schema: n.kinds[controller.KindToken].Schema.Hash}
 	if _, err := n.commits.Do(t.Context(), store.Commit{Changes: []store.Change{damaged}}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := n.auth.tokens.byID(t.Context(), damaged.ID); model.KindOf(err) != model.KindCorrupt {
+	if _, err := n.auth.Tokens.ByID(t.Context(), damaged.ID); model.KindOf(err) != model.KindCorrupt {
 		t.Errorf("a token without a hash is read with %v", err)
 	}
-	if _, good := n.auth.tokens.caller(t.Context(), hash, "127.0.0.1:1"); !good {
+	if _, good := n.auth.Tokens.Caller(t.Context(), hash, "127.0.0.1:1"); !good {
 		t.Error("the other token is refused")
 	}
-	n.auth.tokens.mu.Lock()
-	defer n.auth.tokens.mu.Unlock()
-	if n.auth.tokens.stale {
+	n.auth.Tokens.Mu.Lock()
+	defer n.auth.Tokens.Mu.Unlock()
+	if n.auth.Tokens.Stale {
 		t.Error("all tokens are read again for each request")
 	}
 }

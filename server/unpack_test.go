@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/api"
 )
 
 // packed is so many megabytes of zeros, packed one by one.
@@ -42,7 +43,7 @@ func TestBombsAreNotUnpacked(t *testing.T) {
 	n := startNode(t)
 	bomb := packed(t, 2048)
 	small := packed(t, 60)
-	if len(bomb) > maxBodyBytes || len(small) > strangersBody {
+	if len(bomb) > api.MaxBodyBytes || len(small) > api.StrangersBody {
 		t.Fatalf("%d and %d bytes are refused for another reason", len(bomb), len(small))
 	}
 	framed := func(body []byte) []byte {

@@ -160,6 +160,8 @@ func forbidden(e edge) string {
 		return fmt.Sprintf("%s has no place in the layers", e.to)
 	}
 	switch {
+	case from.name == to.name && moduleOf(e.from) != "":
+		return forbiddenModule(e)
 	case from.name == to.name:
 		return forbiddenInside(e)
 	case from.layer == to.layer:

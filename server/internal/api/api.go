@@ -1,0 +1,91 @@
+package api
+
+import (
+	"context"
+	"net/http"
+	"sync/atomic"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/pki"
+	"banyan/proto"
+	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
+
+	"connectrpc.com/connect"
+	"connectrpc.com/grpcreflect"
+	"github.com/hashicorp/go-hclog"
+)
+
+// Limits of the API.
+const (
+	MaxBodyBytes   = 4 << 20
+	maxStreams     = 1000 // that watch or follow, over all callers
+	MaxAddresses   = 1000 // of one watch
+	maxList        = 1000
+	defaultList    = 200
+	MaxHeaderBytes = 32 << 10
+)
+
+// API answers people and programs. It turns messages into the model's words and back; what is done, and for whom, the Router and the decider say.
+type API struct {
+	node      Config
+	counts    *counts
+	Certifier atomic.Pointer[pki.Certifier] // once it serves
+	methods   access.Methods                // of all services
+	modules   []controller.Module
+	log       hclog.Logger
+	Router    *router.Router
+	Streams   atomic.Int64
+	Follows   follows
+}
+
+var (
+	_ apiv1connect.TreeServiceHandler    = (*API)(nil)
+	_ apiv1connect.EventServiceHandler   = (*API)(nil)
+	_ apiv1connect.SessionServiceHandler = (*API)(nil)
+	_ apiv1connect.NodeServiceHandler    = (*API)(nil)
+)
+
+// handler is all services, as gRPC, gRPC-Web and JSON, each method behind the table of methods.
+func (a *API) handler() http.Handler {
+	options := []connect.HandlerOption{
+		connect.WithRequestGate(a.Gate), connect.WithReadMaxBytes(MaxBodyBytes), connect.WithSendMaxBytes(2 * proto.MaxFrameBytes),
+		connect.WithRecover(a.recovered), connect.WithInterceptors(countCalls{a.counts}, errorsOut{a.log}),
+		connect.WithCompressMinBytes(1 << 10), unpackLimited(), connect.WithConditionalHandlerOptions(uncompressed),
+	}
+	mux := http.NewServeMux()
+	mount := func(path string, h http.Handler) { mux.Handle(path, h) }
+	path, trees := apiv1connect.NewTreeServiceHandler(a, options...)
+	mount(path, trees)
+	mount(apiv1connect.TreeServiceFollowProcedure, whole(trees))
+	mount(apiv1connect.NewEventServiceHandler(a, options...))
+	mount(apiv1connect.NewSessionServiceHandler(a, options...))
+	mount(apiv1connect.NewNodeServiceHandler(a, options...))
+	names := []string{apiv1connect.TreeServiceName, apiv1connect.EventServiceName, apiv1connect.SessionServiceName, apiv1connect.NodeServiceName}
+	for _, m := range a.modules {
+		for _, service := range m.Services {
+			mount(service.Handler(options...))
+			names = append(names, service.Name)
+		}
+	}
+	reflector := grpcreflect.NewStaticReflector(names...)
+	mount(grpcreflect.NewHandlerV1(reflector, options...))
+	mount(grpcreflect.NewHandlerV1Alpha(reflector, options...))
+	return mux
+}
+
+// uncompressed keeps the hot path from being compressed because a client offers it, as many do unasked.
+func uncompressed(spec connect.Spec) []connect.HandlerOption {
+	if spec.Procedure != apiv1connect.TreeServiceFollowProcedure {
+		return nil
+	}
+	return []connect.HandlerOption{connect.WithCompression("gzip", nil, nil)}
+}
+
+// recovered answers for a handler that panicked: the log has all of it, the caller that it happened.
+func (a *API) recovered(_ context.Context, spec connect.Spec, _ http.Header, what any) error {
+	a.log.Error("a method panicked", "method", spec.Procedure, "panic", what)
+	return model.Errorf(model.KindInternal, "an internal error; the node's log has the detail")
+}

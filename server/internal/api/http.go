@@ -1,0 +1,148 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"log"
+	"maps"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"banyan/model"
+	"banyan/pki"
+	"banyan/server/internal/config"
+	"banyan/server/internal/controller"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+// Limits of the listener for people.
+const (
+	requestWithin   = 30 * time.Second // for the header and the body of one request
+	headerWithin    = 10 * time.Second
+	idleConnection  = 2 * time.Minute
+	streamsOfOne    = 100 // concurrent requests of one connection; each that waits takes some 50 KiB
+	shutdownGrace   = 2 * time.Second
+	pingIdle        = 15 * time.Second // an idle HTTP/2 connection is asked whether it is there
+	pingTimeout     = 10 * time.Second
+	writeStallLimit = 20 * time.Second // a peer that takes nothing for so long is cut off
+)
+
+// serveAPI listens for people and programs until ctx ends.
+func (a *API) serveAPI(ctx context.Context) error {
+	certificate, err := a.apiCertificate()
+	if err != nil {
+		return err
+	}
+	a.Certifier.Store(&certificate)
+	parts, partsCtx := controller.NewTasks(ctx)
+	requests, stop := context.WithCancelCause(context.WithoutCancel(ctx)) // that of the parts could not say why it ends
+	defer stop(nil)
+	server := a.httpServer(requests)
+	listener := a.node.Doors[config.DoorAPI].Secure(pki.APIConfig(certificate), a.node.Frames)
+	parts.Start(partsCtx, "certificate", certificate.Run)
+	parts.Start(partsCtx, "requests", func(context.Context) error {
+		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+			return err
+		}
+		return nil
+	})
+	<-partsCtx.Done()
+	stop(errStopping())
+	// Streams have ended with the context that is theirs, too; what does not end is cut off.
+	grace, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownGrace)
+	defer cancel()
+	if server.Shutdown(grace) != nil {
+		if err := server.Close(); err != nil {
+			a.node.Log.Debug("some connections were not closed cleanly", "error", err)
+		}
+	}
+	<-parts.Ended()
+	return parts.Err()
+}
+
+// errStopping is why requests and streams end with the node.
+func errStopping() error {
+	return &model.Error{Kind: model.KindUnavailable, Detail: "the node is stopping", Remedy: "connect again in a while"}
+}
+
+func (a *API) httpServer(ctx context.Context) *http.Server {
+	protocols := &http.Protocols{}
+	protocols.SetHTTP1(true)
+	protocols.SetUnencryptedHTTP2(true) // TLS is below, on the doorstep
+	return &http.Server{
+		Handler: forStrangers(limitBody(a.counts.counted(a.Routes()))), Protocols: protocols, MaxHeaderBytes: MaxHeaderBytes, ReadHeaderTimeout: headerWithin, IdleTimeout: idleConnection,
+		HTTP2: &http.HTTP2Config{
+			MaxConcurrentStreams: streamsOfOne, SendPingTimeout: pingIdle, PingTimeout: pingTimeout, WriteByteTimeout: writeStallLimit,
+			MaxReceiveBufferPerConnection: 1 << 20, MaxReceiveBufferPerStream: 256 << 10,
+		},
+		BaseContext: func(net.Listener) context.Context { return ctx },
+		ConnContext: withStep,
+		ErrorLog:    log.New(quietLog{a.node.Log.Named("http")}, "", 0),
+	}
+}
+
+// Routes are all ways in, each behind its line of a table.
+func (a *API) Routes() *routes {
+	all := NewRoutes(a, maps.Clone(Routes))
+	all.methods(a.handler())
+	all.resources(a.restHandler())
+	all.HandleFunc("GET /healthz", a.healthz)
+	a.AddEventRoutes(all)
+	for _, m := range a.modules {
+		for _, route := range m.Routes {
+			all.Table[route.Pattern] = route.Requirement
+			all.Handle(route.Pattern, route.Handler)
+		}
+	}
+	return all
+}
+
+// limitBody bounds what one request may send, and how long it may take to send it.
+func limitBody(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// Requests are small; reflection alone keeps its request open, as long as something comes. Once the body has come, net/http takes the
+		// deadline away, so that it does not end a stream that is answered long after.
+		// A request without a body has none to wait for, and its deadline would end the stream that answers it.
+		if !strings.HasPrefix(r.URL.Path, "/grpc.reflection.") && r.Body != http.NoBody {
+			if err := http.NewResponseController(w).SetReadDeadline(time.Now().Add(requestWithin)); err != nil {
+				http.Error(w, "the request cannot be read", http.StatusInternalServerError)
+				return
+			}
+		}
+		r.Body = http.MaxBytesReader(w, r.Body, bodyLimit(r))
+		next.ServeHTTP(w, withCut(w, r))
+	})
+}
+
+// quietLog takes what net/http says about connections: mostly strangers who leave, which is no news to an operator.
+type quietLog struct{ log hclog.Logger }
+
+// Write logs a line.
+func (q quietLog) Write(line []byte) (int, error) {
+	q.log.Debug("connection", "message", strings.TrimSpace(string(line)))
+	return len(line), nil
+}
+
+// healthz says whether the node is well: to strangers in one word.
+func (a *API) healthz(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+	if a.Healthy() {
+		_, _ = w.Write([]byte("ok\n"))
+		return
+	}
+	w.WriteHeader(http.StatusServiceUnavailable)
+	_, _ = w.Write([]byte("not ok\n"))
+}
+
+// Healthy reports whether the node can confirm something.
+func (a *API) Healthy() bool {
+	select {
+	case <-a.node.Health.Failed():
+		return false
+	default:
+		return true
+	}
+}

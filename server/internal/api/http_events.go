@@ -1,0 +1,99 @@
+package api
+
+import (
+	"context"
+	"net"
+	"net/http"
+
+	"banyan/access"
+	"banyan/events/ingest"
+	"banyan/model"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/correlation"
+	"banyan/server/internal/eventlog"
+	"banyan/tree"
+)
+
+// AddEventRoutes serves what programs send events to: exporters of OpenTelemetry, and whoever has JSON. They are events of the context that the parameter path
+// names, /events where it names none, in the log that the parameter log names, event or alert; the caller must have the right to operate it.
+func (a *API) AddEventRoutes(r *routes) {
+	in := newIntake()
+	for pattern, handler := range map[string]http.Handler{
+		"POST /v1/logs":   ingest.OTLP(ingested{a}, ingest.Config{}),
+		"POST /v1/events": ingest.JSON(ingested{a}, ingest.Config{}),
+	} {
+		r.HandleFunc(pattern, func(w http.ResponseWriter, q *http.Request) {
+			log, err := a.node.Logs.LogNamed(q.URL.Query().Get("log"))
+			if err != nil {
+				r.refused(w, q, err)
+				return
+			}
+			at, err := a.eventTarget(auth.CallerOf(q.Context()).Principal, q.URL.Query().Get("path"))
+			if err != nil {
+				r.refused(w, q, err)
+				return
+			}
+			defer in.admit(q)()
+			handler.ServeHTTP(w, q.WithContext(context.WithValue(q.Context(), ingestKey{}, ingestTo{log, at.ID})))
+		})
+	}
+}
+
+type ingestKey struct{}
+
+// ingestTo is whose events a request tells, and for which log.
+type ingestTo struct {
+	log *eventlog.Log
+	of  model.ContextID
+}
+
+// ingested keeps events that came by HTTP, of the context that the request was let in for.
+type ingested struct{ api *API }
+
+// Record is as in ingest.Recorder.
+func (i ingested) Record(ctx context.Context, happened []model.Event) (int, error) {
+	from, _, _ := net.SplitHostPort(auth.CallerOf(ctx).From)
+	for j := range happened {
+		if happened[j].Source == "" {
+			happened[j].Source = from
+		}
+	}
+	to, _ := ctx.Value(ingestKey{}).(ingestTo)
+	kept, err := to.log.Add(ctx, to.of, happened, nil)
+	if model.KindOf(err) == model.KindInternal {
+		i.api.node.Log.Error("events that came by HTTP could not be kept", "error", err)
+	}
+	return kept.Count, err
+}
+
+// eventTarget is the context whose events somebody is about to tell, /events where none is named, if they may.
+func (a *API) eventTarget(who access.Principal, text string) (tree.Context, error) {
+	path := controller.EventsPath
+	if text != "" {
+		var err error
+		if path, err = model.ParsePath(text); err != nil {
+			return tree.Context{}, err
+		}
+	}
+	at := model.Address{Path: path}
+	c, err := a.Router.Look(who, "append events", at)
+	if err != nil {
+		return c, err
+	}
+	if err := a.Router.Decide(who, access.Entity{Path: c.Path, Kind: c.Schema.Kind}, model.RightOperate, false).Err("append events", at); err != nil {
+		return c, err
+	}
+	if !controller.Own(&c) {
+		return c, &model.Error{
+			Kind: model.KindUnsupported, Op: "append events", Path: path, Detail: "another node owns it",
+			Remedy: "append them at " + c.Route.Names()[len(c.Route.Names())-1],
+		}
+	}
+	if c.Schema.Kind == correlation.KindRule { // it goes on behind the last finding that stands among them
+		return c, &model.Error{
+			Kind: model.KindUnsupported, Op: "append events", Path: path, Detail: "a rule tells its events itself", Remedy: "append them to what they are about, or to " + controller.EventsPath.String(),
+		}
+	}
+	return c, nil
+}

@@ -1,0 +1,73 @@
+package api
+
+import (
+	"maps"
+
+	"banyan/doorstep"
+	"banyan/model"
+	"banyan/peering"
+	"banyan/pki"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/config"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/eventlog"
+	"banyan/server/internal/router"
+	"banyan/server/internal/search"
+	"banyan/tree"
+)
+
+// Config is what the API is made of.
+type Config struct {
+	controller.Env
+	Options   *config.Config
+	Doors     config.OpenDoors
+	Frames    *doorstep.Frames
+	Authority *pki.Authority
+	Health    Health
+	Audit     *audit.Log
+	Auth      *auth.Auth
+	Router    *router.Router
+	Logs      *eventlog.Logs
+	Searcher  *search.Searcher
+	Peers     Mounted
+}
+
+// Health says whether the node can commit; failover.Committer is one.
+type Health interface {
+	Failed() <-chan struct{}
+}
+
+// Mounted is what the API asks about mounted contexts.
+type Mounted interface {
+	// Freshness returns the state of each hop to a mounted path, and when all were last confirmed.
+	Freshness(path model.Path, route tree.Route) ([]peering.HopFreshness, model.Time)
+	// Look requests every sample of some contexts and subtrees until end is called.
+	Look(at, below []model.Path) (end func())
+}
+
+// New makes the module. It answers once its task runs.
+func New(cfg Config) *API {
+	a := &API{node: cfg, log: cfg.Log.Named("api"), Router: cfg.Router, counts: newCounts(), methods: maps.Clone(Methods)}
+	a.Follows.tree = cfg.Tree
+	return a
+}
+
+// Serve adds the routes and services of modules, before the API runs.
+func (a *API) Serve(modules []controller.Module) {
+	a.modules = modules
+	for _, m := range modules {
+		for _, service := range m.Services {
+			maps.Copy(a.methods, service.Methods)
+		}
+	}
+}
+
+// Module registers the API listener with a node.
+func (a *API) Module() controller.Module {
+	return controller.Module{
+		Name:    "api",
+		Tasks:   []controller.Task{{Name: "api", Run: a.serveAPI}},
+		Metrics: append(a.counts.collectors(), &doorMetrics{a}),
+	}
+}

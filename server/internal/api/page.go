@@ -1,0 +1,118 @@
+package api
+
+import (
+	"context"
+	"strconv"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/eventlog"
+	"banyan/server/internal/search"
+	"banyan/store"
+)
+
+// Read reads a page of the event log. It is full with as many events as were asked for, with as many as one answer has room for, or when its time is over.
+func (a *API) Read(ctx context.Context, q *apiv1.ReadRequest) (*apiv1.ReadResponse, error) {
+	log, err := a.node.Logs.LogNamed(q.GetLog())
+	if err != nil {
+		return nil, err
+	}
+	who := auth.CallerOf(ctx).Principal
+	filter, err := a.eventFilter(who, q.GetFilter())
+	if err != nil {
+		return nil, err
+	}
+	query := filter.Query()
+	if err := readPage(&query, q); err != nil {
+		return nil, err
+	}
+	page, err := a.page(ctx, who, log, query)
+	if err != nil {
+		return nil, err
+	}
+	return &apiv1.ReadResponse{Damaged: uint32(len(page.Damaged)), Events: eventMessages(filter, page.Events), Cursor: pageCursor(&query, page)}, nil
+}
+
+// readPage reads where a page begins and ends.
+func readPage(query *store.EventQuery, q *apiv1.ReadRequest) error {
+	query.Newest, query.Limit = q.GetNewest(), int(q.GetLimit())
+	if query.Limit == 0 {
+		query.Limit = eventlog.UsuallyRead
+	}
+	if query.Limit < 1 || query.Limit > eventlog.MostRead {
+		return model.Errorf(model.KindInvalid, "a limit of %d: 1 to %d are allowed", query.Limit, eventlog.MostRead)
+	}
+	from, err := timeOf("from", q.GetFrom())
+	if err != nil {
+		return err
+	}
+	until, err := timeOf("until", q.GetUntil())
+	if err != nil {
+		return err
+	}
+	if from != 0 {
+		query.After = model.EventKeyAt(from) - 1
+	}
+	if until != 0 {
+		query.Before = model.EventKeyAt(until)
+	}
+	if q.GetAfter() == "" {
+		return nil
+	}
+	key, err := strconv.ParseInt(q.GetAfter(), 10, 64)
+	if err != nil || key < 1 {
+		return model.Errorf(model.KindInvalid, "%.40q is no cursor: it is what the page before said", q.GetAfter())
+	}
+	if query.Newest {
+		query.Before = model.EventKey(key)
+	} else {
+		query.After = model.EventKey(key)
+	}
+	return nil
+}
+
+// page reads a page for somebody when it is their turn: who asks again and again for what is rare would have the whole log gone through many times at once. When its time is
+// over the page has what was found until then, and may be empty though there is more.
+func (a *API) page(ctx context.Context, who access.Principal, log *eventlog.Log, q store.EventQuery) (*store.EventPage, error) {
+	waiting, cancel := context.WithTimeout(ctx, search.LongestSearch)
+	defer cancel()
+	turns := a.node.Searcher.TurnsOf(who)
+	if err := turns.Enter(waiting); err != nil {
+		return nil, &model.Error{Kind: model.KindOf(err), Op: "read events", Detail: "others were read all the time", Remedy: "try again later, with fewer questions at once", Err: err}
+	}
+	defer turns.Leave()
+	reading, stop := context.WithTimeout(ctx, search.UsualSearch)
+	defer stop()
+	page, err := log.Kept.Read(reading, q)
+	if err == nil || reading.Err() == nil || ctx.Err() != nil {
+		return page, err
+	}
+	if page.Reached == 0 {
+		return nil, &model.Error{Kind: model.KindTimeout, Op: "read events", Detail: "the log did not answer within " + search.UsualSearch.String(), Remedy: "ask for less: from a time on, or of a severity", Err: err}
+	}
+	return page, nil
+}
+
+// pageCursor is where the next page begins: behind the last event that is told. Where none is, since the time was over, it begins about where reading ended: what came there
+// exactly may not be for whoever asks.
+func pageCursor(q *store.EventQuery, page *store.EventPage) string {
+	if !page.Full {
+		return ""
+	}
+	next := page.Reached
+	if n := len(page.Events); n > 0 {
+		next = page.Events[n-1].Key
+	} else {
+		const about = model.Time(time.Millisecond)
+		at := page.Reached.Time() / about * about
+		if before := model.EventKeyAt(at + about); q.Newest && (q.Before == 0 || before < q.Before) {
+			next = before
+		} else if after := model.EventKeyAt(at) - 1; !q.Newest && after > q.After {
+			next = after
+		}
+	}
+	return strconv.FormatInt(int64(next), 10)
+}

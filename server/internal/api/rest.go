@@ -1,0 +1,40 @@
+package api
+
+import (
+	"context"
+	"net/http"
+
+	"banyan/access"
+	"banyan/proto/apiv1"
+	"banyan/rest"
+)
+
+// restHandler serves the tree as resources, by the handlers that answer the RPCs.
+func (a *API) restHandler() http.Handler {
+	return rest.New(rest.Config{
+		Core: RestCore{a}, Logger: a.node.Log.Named("rest"), MaxBody: MaxBodyBytes,
+		Enter: func(r *http.Request, requirement access.Requirement) (context.Context, error) {
+			return a.enter(r.Context(), requirement, r.Header, r.RemoteAddr)
+		},
+	})
+}
+
+// RestCore is the handlers, with streams that send to anybody.
+type RestCore struct{ *API }
+
+var _ rest.Core = RestCore{}
+
+// Watch sends readings as they change.
+func (c RestCore) Watch(ctx context.Context, q *apiv1.WatchRequest, send func(*apiv1.WatchResponse, rest.Phase) error) error {
+	return c.watch(ctx, q, send)
+}
+
+// Tail sends events as they come.
+func (c RestCore) Tail(ctx context.Context, q *apiv1.TailRequest, send func(*apiv1.TailResponse) error) error {
+	return c.TailTo(ctx, q, send)
+}
+
+// Export sends the parts of an export.
+func (c RestCore) Export(ctx context.Context, q *apiv1.ExportRequest, send func(*apiv1.ExportResponse) error) error {
+	return c.export(ctx, q, send)
+}

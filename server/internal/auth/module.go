@@ -1,0 +1,69 @@
+package auth
+
+import (
+	"banyan/access"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/controller"
+	"banyan/tree"
+)
+
+// Auth is the users of a node: their rights, sessions, tokens and rate limits.
+type Auth struct {
+	Policies *Policies
+	Sessions *sessions
+	Tokens   *Tokens
+	Limits   *limits
+}
+
+// Config is what Auth is made of.
+type Config struct {
+	controller.Env
+	Audit *audit.Log
+	// Grants returns what this node has granted to its peers, by link.
+	Grants func() map[string]*access.Grant
+}
+
+// New makes the module. Nothing is read from the tree before the first request.
+func New(cfg Config) *Auth {
+	return &Auth{
+		Policies: &Policies{node: cfg.Name, Tree: cfg.Tree, log: cfg.Log.Named("access"), Grants: cfg.Grants, heard: cfg.Commits.Tell},
+		Sessions: NewSessions(cfg.Name, cfg.Now, cfg.Tree, cfg.Store, cfg.Audit),
+		Tokens: &Tokens{
+			node: cfg.Name, now: cfg.Now, tree: cfg.Tree, store: cfg.Store, commits: cfg.Commits, kinds: cfg.Kinds, audit: cfg.Audit,
+			log: cfg.Log.Named("tokens"), wake: make(chan struct{}, 1),
+		},
+		Limits: newLimits(cfg.Tree, cfg.Now),
+	}
+}
+
+// Module registers users, roles and tokens with a node.
+func (a *Auth) Module() controller.Module {
+	user := &users{policies: a.Policies, sessions: a.Sessions, tokens: a.Tokens}
+	return controller.Module{
+		Name: "auth",
+		Kinds: []controller.Declaration{
+			{Schema: UserSchema, Kind: controller.Kind{Controller: user, Whole: true, Confidential: true}},
+			{Schema: roleSchema, Kind: controller.Kind{Controller: &roles{policies: a.Policies}}},
+			{Schema: foreignSchema, Kind: controller.Kind{Controller: &foreigners{policies: a.Policies}}},
+			{Schema: tokenSchema, Kind: controller.Kind{Controller: a.Tokens}},
+		},
+		Observe: a.observe,
+		Tasks:   []controller.Task{{Name: "tokens", Run: a.Tokens.Run}},
+	}
+}
+
+// observe marks what is derived from users and roles as outdated.
+func (a *Auth) observe(changed []tree.Context, removed []tree.Tombstone) {
+	people := false
+	for i := range changed {
+		people = people || controller.UsersPath.Contains(changed[i].Path) || controller.RolesPath.Contains(changed[i].Path)
+	}
+	for i := range removed {
+		people = people || controller.UsersPath.Contains(removed[i].Path) || controller.RolesPath.Contains(removed[i].Path)
+	}
+	if people {
+		a.Policies.Changed()
+		a.Tokens.changed()
+	}
+	a.Limits.observe(changed, removed)
+}

@@ -1,0 +1,166 @@
+package auth
+
+import (
+	"sync"
+	"sync/atomic"
+
+	"banyan/access"
+	"banyan/server/internal/controller"
+	"banyan/tree"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+// Policies keeps the decider true to the users, roles and grants that the tree holds. It is made anew when it is next asked for after one of
+// them changed, so that whoever saw a change done is judged by it.
+type Policies struct {
+	node   string
+	Tree   *tree.Tree
+	Grants func() map[string]*access.Grant
+	heard  func() // tells everybody who acts by the tree, this included, what it shows by now
+	log    hclog.Logger
+
+	wanted  atomic.Uint64 // counts changes
+	current atomic.Pointer[madeDecider]
+	mu      sync.Mutex // one at a time makes it anew
+}
+
+// madeDecider is a decider that knows of so many changes. The two stand together, since a decider may count as the current one only once it is in
+// place: with a mark beside it, one caller would take the mark away and the next would still be judged by the old one.
+type madeDecider struct {
+	*access.Decider
+	changes uint64
+}
+
+// Changed says that users, roles or grants are no longer what they were.
+func (p *Policies) Changed() { p.wanted.Add(1) }
+
+// Decider is the decider of now.
+func (p *Policies) Decider() *access.Decider {
+	if made := p.current.Load(); made != nil && made.changes == p.wanted.Load() {
+		return made.Decider
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	changes := p.wanted.Load()
+	if made := p.current.Load(); made != nil && made.changes == changes {
+		return made.Decider
+	}
+	decider := p.deciderOf(p.read())
+	p.current.Store(&madeDecider{decider, changes})
+	return decider
+}
+
+func (p *Policies) deciderOf(cfg access.Config) *access.Decider {
+	decider, err := access.New(cfg)
+	if err != nil {
+		// A part that cannot be used must not open anything, nor keep alive what was taken away.
+		p.log.Error("rights cannot be worked out, nobody has any", "error", err)
+		decider, _ = access.New(access.Config{Node: p.node})
+	}
+	return decider
+}
+
+// read collects who may do what. Somebody whose rules cannot be used has none.
+func (p *Policies) read() access.Config {
+	cfg := access.Config{Node: p.node, People: map[string]*access.Policy{}, Foreign: map[access.Person]*access.Policy{}, Grants: p.Grants()}
+	roles := p.Roles(p.Tree)
+	for _, c := range controller.DirectlyBelow(p.Tree, controller.UsersPath) {
+		if c.Schema.Kind == controller.KindUser && c.SettingNamed(SettingEnabled).Bool() {
+			p.addPerson(&cfg, &c, roles)
+		}
+	}
+	p.readForeign(p.Tree, &cfg)
+	return cfg
+}
+
+func (p *Policies) addPerson(cfg *access.Config, c *tree.Context, roles map[string][]access.Rule) {
+	policy, err := PolicyOf(c, roles)
+	if err != nil {
+		p.log.Error("a user's rules cannot be used", "user", c.Path, "error", err)
+		policy, _ = access.NewPolicy(nil)
+	}
+	cfg.People[c.Path.Base()] = policy
+}
+
+// readForeign collects what is said about people of other nodes.
+func (p *Policies) readForeign(of controller.View, cfg *access.Config) {
+	for _, c := range controller.DirectlyBelow(of, controller.UsersPath) {
+		if c.Schema.Kind != controller.KindForeign {
+			continue
+		}
+		person, err := access.ParsePerson(c.SettingNamed(SettingPerson).Text())
+		if err != nil {
+			p.log.Error("a foreign user cannot be used", "user", c.Path, "error", err)
+			continue
+		}
+		policy, err := PolicyOf(&c, nil)
+		if err != nil {
+			p.log.Error("a foreign user's rules cannot be used", "user", c.Path, "error", err)
+			policy, _ = access.NewPolicy(nil)
+		}
+		cfg.Foreign[person] = policy
+	}
+}
+
+// For is the decider that would hold if the tree were view, as far as it decides on one asker. What is granted to neighbours is as it is now:
+// nobody's request changes what they are granted themselves.
+func (p *Policies) For(view controller.View, who access.Principal) *access.Decider {
+	cfg := access.Config{Node: p.node, People: map[string]*access.Policy{}, Foreign: map[access.Person]*access.Policy{}, Grants: p.Grants()}
+	if who.Link != "" {
+		p.readForeign(view, &cfg)
+	} else if path, err := controller.UsersPath.Child(who.Chain.Person.Name); err == nil {
+		if c, there := view.Lookup(path); there && controller.Own(&c) && c.Schema.Kind == controller.KindUser && c.SettingNamed(SettingEnabled).Bool() {
+			roles := map[string][]access.Rule{}
+			for _, name := range controller.SplitList(c.SettingNamed(SettingRoles).Text()) {
+				roles[name], _ = p.role(view, name)
+			}
+			p.addPerson(&cfg, &c, roles)
+		}
+	}
+	return p.deciderOf(cfg)
+}
+
+func PolicyOf(c *tree.Context, roles map[string][]access.Rule) (*access.Policy, error) {
+	rules, err := rulesOf(c.SettingNamed(SettingRules))
+	if err != nil {
+		return nil, err
+	}
+	var has []access.Role
+	for _, name := range controller.SplitList(c.SettingNamed(SettingRoles).Text()) {
+		has = append(has, access.Role{Name: name, Rules: roles[name]})
+	}
+	return access.NewPolicy(rules, has...)
+}
+
+// Roles are the rules of all roles that a tree has.
+func (p *Policies) Roles(of controller.View) map[string][]access.Rule {
+	roles := map[string][]access.Rule{}
+	for _, c := range controller.DirectlyBelow(of, controller.RolesPath) {
+		if c.Schema.Kind == controller.KindRole {
+			roles[c.Path.Base()] = p.rulesOfRole(&c)
+		}
+	}
+	return roles
+}
+
+// role is the rules of one role, where a tree has it.
+func (p *Policies) role(of controller.View, name string) ([]access.Rule, bool) {
+	path, err := controller.RolesPath.Child(name)
+	if err != nil {
+		return nil, false
+	}
+	c, there := of.Lookup(path)
+	if !there || !controller.Own(&c) || c.Schema.Kind != controller.KindRole {
+		return nil, false
+	}
+	return p.rulesOfRole(&c), true
+}
+
+func (p *Policies) rulesOfRole(c *tree.Context) []access.Rule {
+	rules, err := rulesOf(c.SettingNamed(SettingRules))
+	if err != nil {
+		p.log.Error("a role's rules cannot be used", "role", c.Path, "error", err)
+	}
+	return rules
+}

@@ -1,0 +1,73 @@
+package auth
+
+import (
+	"context"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// Relied is what decides whether somebody may give rights: they themselves and whoever is given to, with the roles of both; over a link what the
+// neighbour was granted. A commit that gives rights has their revisions as conditions. Otherwise somebody whose rights are taken away at the same
+// moment could give them to a friend just after, and somebody who sets a password could get more by it than they were judged by.
+//
+// What the tree shows may not be judged by yet: whoever judges after this is.
+func (p *Policies) Relied(ctx context.Context, who access.Principal, to ...model.Path) []store.Condition {
+	defer p.heard()
+	var on []store.Condition
+	seen := map[model.ContextID]bool{}
+	add := func(c *tree.Context) {
+		if controller.Own(c) && !seen[c.ID] && len(on) < mostRelied {
+			seen[c.ID] = true
+			on = append(on, store.Condition{Target: controller.Target(c), Revision: c.Version})
+		}
+	}
+	user := func(path model.Path) {
+		c, there := p.Tree.Lookup(path)
+		if !there || !controller.Own(&c) || c.Schema.Kind != controller.KindUser {
+			return
+		}
+		add(&c)
+		for _, name := range controller.SplitList(c.SettingNamed(SettingRoles).Text()) {
+			if at, err := controller.RolesPath.Child(name); err == nil {
+				if role, there := p.Tree.Lookup(at); there {
+					add(&role)
+				}
+			}
+		}
+	}
+	for _, path := range to {
+		user(path)
+	}
+	if who.Link == "" {
+		if path, err := controller.UsersPath.Child(who.Chain.Person.Name); err == nil {
+			user(path)
+		}
+		if token := CallerOf(ctx).Token; token != nil {
+			on = append(on, store.Condition{Target: store.ByID(token.ID)})
+		}
+		return on
+	}
+	if path, err := controller.LinksPath.Child(who.Link); err == nil {
+		if c, there := p.Tree.Lookup(path); there {
+			add(&c)
+		}
+	}
+	for _, folder := range []model.Path{controller.ExportsPath, controller.UsersPath} {
+		for _, c := range controller.DirectlyBelow(p.Tree, folder) {
+			granted := c.Schema.Kind == controller.KindExport && slices.Contains(controller.ExportedTo(c.SettingNamed), who.Link)
+			narrowed := c.Schema.Kind == controller.KindForeign && c.SettingNamed(SettingPerson).Text() == who.Chain.Person.String()
+			if granted || narrowed {
+				add(&c)
+			}
+		}
+	}
+	return on
+}
+
+// mostRelied bounds the conditions by which a commit is tied to what it was judged by.
+const mostRelied = 200

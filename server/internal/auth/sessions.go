@@ -1,0 +1,268 @@
+package auth
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/controller"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// Limits of sessions.
+const (
+	SessionIdle     = 12 * time.Hour
+	SessionLifetime = 7 * 24 * time.Hour
+	mostSessions    = 10_000
+	mostSessionsOf  = 100 // one user
+)
+
+// Bearer tokens of sessions and of programs tell themselves apart, for people who find one in a file.
+const (
+	SessionPrefix = "bsn_"
+	TokenPrefix   = "btk_"
+)
+
+// SecretPrefixes are how secrets begin that the program itself hands out, those of invitations and recovery keys included; in small letters.
+var SecretPrefixes = []string{SessionPrefix, TokenPrefix, "banyan1.", "age-secret-key-"}
+
+type TokenHash [sha256.Size]byte
+
+// DrawToken draws 256 bits, and the hash by which they are known.
+func DrawToken(prefix string) (token string, hash TokenHash) {
+	var secret [32]byte
+	_, _ = rand.Read(secret[:]) // it never fails
+	token = prefix + base64.RawURLEncoding.EncodeToString(secret[:])
+	return token, sha256.Sum256([]byte(token))
+}
+
+// ID names a session to people. Nobody comes from it to the token: it is a piece of a hash of a hash.
+func (h TokenHash) ID() string {
+	sum := sha256.Sum256(h[:])
+	return hex.EncodeToString(sum[:6])
+}
+
+// Session is somebody who is logged in. Sessions live in memory: a restart of the node ends them.
+type Session struct {
+	ID      string
+	User    model.ContextID
+	Name    string
+	Hash    TokenHash
+	began   time.Time
+	Expires time.Time
+	Used    time.Time
+	from    string // address of the last request
+	streams atomic.Int64
+	Allowed Allowance
+}
+
+// sessions is who is logged in here.
+type sessions struct {
+	node      string
+	now       func() time.Time
+	tree      *tree.Tree
+	store     *store.Store
+	audit     *audit.Log
+	passwords *passwords
+	Lockout   lockout
+
+	mu     sync.Mutex // guards byHash and what changes in a session
+	ByHash map[TokenHash]*Session
+}
+
+func NewSessions(node string, now func() time.Time, t *tree.Tree, s *store.Store, audit *audit.Log) *sessions {
+	return &sessions{
+		node: node, now: now, tree: t, store: s, audit: audit, passwords: NewPasswords(),
+		Lockout: lockout{now: now}, ByHash: map[TokenHash]*Session{},
+	}
+}
+
+// Login opens a session for somebody at an address. Whether the name or the password was wrong, or the user is disabled, nobody learns, nor by how long
+// it took. That somebody logged in is on disk before they have the token.
+func (s *sessions) Login(ctx context.Context, name, password, address string) (token string, expires model.Time, err error) {
+	if err := s.Lockout.Begin(name, address); err != nil {
+		s.audit.Refused(ctx, loginRow(name, address, audit.OutcomeRefused+": locked after too many tries"))
+		return "", 0, err
+	}
+	user, hash, err := s.find(ctx, name)
+	if err != nil {
+		return "", 0, err
+	}
+	good, err := s.passwords.verify(ctx, hash, password)
+	if err != nil {
+		return "", 0, err
+	}
+	if !good {
+		s.audit.Refused(ctx, loginRow(name, address, audit.OutcomeRefused+": name or password is wrong"))
+		return "", 0, &model.Error{
+			Kind: model.KindUnauthenticated, Op: "login", Detail: "name or password is wrong", Remedy: "after five tries a name is locked for a quarter of an hour",
+		}
+	}
+	s.Lockout.succeeded(name, address)
+	token, key := DrawToken(SessionPrefix)
+	row := loginRow(name, address, audit.OutcomeDone)
+	row.What = "session " + key.ID()
+	if err := s.audit.Write(ctx, row); err != nil {
+		return "", 0, err
+	}
+	now := s.now()
+	opened := &Session{ID: key.ID(), User: user, Name: name, Hash: key, began: now, Expires: now.Add(SessionLifetime), Used: now, from: address}
+	if err := s.open(opened); err != nil {
+		return "", 0, err
+	}
+	// A password that was changed meanwhile ends the sessions that it finds. This one is to be found, or to find the change.
+	if again, still, err := s.find(ctx, name); err != nil || again != user || still != hash {
+		s.EndWhere(func(one *Session) bool { return one == opened })
+		return "", 0, cmp.Or(err, error(model.Errorf(model.KindConflict, "the user was changed during the login: try again")))
+	}
+	return token, model.TimeOf(opened.Expires), nil
+}
+
+func loginRow(name, address, outcome string) store.Audit {
+	who := triedName(name)
+	if who == "" {
+		who = "what is no name" // it may be a password in the wrong place
+	}
+	return store.Audit{Who: audit.Text(who), From: audit.Text(address), Operation: "login", Outcome: outcome}
+}
+
+// open takes a session. A user who has as many as one may have loses the one that was not used for longest: whoever logs in over and over, as a script that
+// keeps no token, takes no room from others and is not locked out either.
+func (s *sessions) open(opened *Session) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.sweep(opened.began)
+	count, oldest := 0, (*Session)(nil)
+	for _, one := range s.ByHash {
+		if one.User != opened.User {
+			continue
+		}
+		if count++; oldest == nil || one.Used.Before(oldest.Used) {
+			oldest = one
+		}
+	}
+	if count >= mostSessionsOf {
+		s.end(oldest)
+	}
+	if len(s.ByHash) >= mostSessions {
+		return model.Errorf(model.KindExhausted, "%d sessions are open, no more are allowed", mostSessions)
+	}
+	s.ByHash[opened.Hash] = opened
+	return nil
+}
+
+// find is the user called name and the hash of the password, an empty one where nobody can log in so.
+func (s *sessions) find(ctx context.Context, name string) (model.ContextID, string, error) {
+	user, enabled := EnabledUser(s.tree, name)
+	if !enabled {
+		return model.ContextID{}, "", nil
+	}
+	hash, err := s.store.Secret(ctx, user.ID, SettingPassword)
+	if model.KindOf(err) == model.KindNotFound {
+		return model.ContextID{}, "", nil // removed meanwhile
+	}
+	return user.ID, hash.Text(), err
+}
+
+// EnabledUser is the user of a name, where there is one who may log in.
+func EnabledUser(t *tree.Tree, name string) (tree.Context, bool) {
+	path, err := controller.UsersPath.Child(name)
+	if err != nil {
+		return tree.Context{}, false
+	}
+	c, there := t.Lookup(path)
+	if !there || !controller.Own(&c) || c.Schema.Kind != controller.KindUser || !c.SettingNamed(SettingEnabled).Bool() {
+		return tree.Context{}, false
+	}
+	return c, true
+}
+
+// Caller is whose session a token is, asked for from an address, which is empty where nobody asks but an open stream.
+func (s *sessions) Caller(hash TokenHash, address string) (Caller, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	found := s.ByHash[hash]
+	if found == nil {
+		return Caller{}, false
+	}
+	now := s.now()
+	user, enabled := EnabledUser(s.tree, found.Name)
+	if !enabled || user.ID != found.User || found.over(now) {
+		s.end(found)
+		return Caller{}, false
+	}
+	found.Used = now
+	if address != "" {
+		found.from = address
+	}
+	alive := func() bool {
+		_, still := s.Caller(hash, "")
+		return still
+	}
+	return Caller{
+		Principal: Principal(found.Name, s.node), Expires: model.TimeOf(found.Expires), Alive: alive, Session: found, streams: &found.streams,
+		Allowance: &found.Allowed,
+		From:      address + ", session " + found.ID, Address: address,
+	}, true
+}
+
+func (s *Session) over(now time.Time) bool {
+	return !now.Before(s.Expires) || now.Sub(s.Used) >= SessionIdle
+}
+
+// Principal is somebody who is logged in at this node.
+func Principal(name, node string) access.Principal {
+	return access.Principal{Chain: access.Chain{Person: access.Person{Name: name, Node: node}}}
+}
+
+// endOf ends all sessions of a user, and says how many there were.
+func (s *sessions) endOf(name string) int {
+	return s.EndWhere(func(open *Session) bool { return open.Name == name })
+}
+
+// EndWhere ends the sessions that are meant, and says how many there were.
+func (s *sessions) EndWhere(meant func(*Session) bool) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	count := 0
+	for _, open := range s.ByHash {
+		if meant(open) {
+			s.end(open)
+			count++
+		}
+	}
+	return count
+}
+
+// end ends a session; its mutex is held.
+func (s *sessions) end(open *Session) {
+	if open != nil && s.ByHash[open.Hash] == open {
+		delete(s.ByHash, open.Hash)
+	}
+}
+
+// sweep ends what is over; the mutex is held.
+func (s *sessions) sweep(now time.Time) {
+	for _, open := range s.ByHash {
+		if open.over(now) {
+			s.end(open)
+		}
+	}
+}
+
+// Count is how many sessions are open.
+func (s *sessions) Count() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.ByHash)
+}

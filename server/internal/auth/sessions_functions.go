@@ -1,0 +1,160 @@
+package auth
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/controller"
+)
+
+// Functions of the node about who is logged in, and who may not log in for now. What people do with their own sessions they do by the methods about
+// themselves (Who, Logout), which need no right.
+const (
+	FunctionSessions    = "sessions"
+	FunctionEndSession  = "end_session"
+	FunctionEndSessions = "end_sessions"
+	FunctionLocks       = "locks"
+	FunctionUnlock      = "unlock"
+)
+
+var SessionFunctions = []model.Function{
+	{
+		Name: FunctionSessions, Right: model.RightAdminister, Local: true, Idempotent: true,
+		Description: "Who is logged in here, and which tokens were used since the start.",
+		Parameters:  []model.Field{{Name: "user", Type: model.TypeString, Optional: true, Description: "Only those of this user."}},
+		Results:     []model.Field{{Name: "sessions", Type: model.TypeTable, Description: "One row for each session and each token."}},
+	},
+	{
+		Name: FunctionEndSession, Right: model.RightAdminister, Local: true, Idempotent: true,
+		Description: "Ends a session; its streams end within a second. A token is ended by removing its context.",
+		Parameters:  []model.Field{{Name: "id", Type: model.TypeString, Description: "Of the session, as sessions tells it."}},
+	},
+	{
+		Name: FunctionEndSessions, Right: model.RightAdminister, Local: true, Idempotent: true,
+		Description: "Ends all sessions of a user; their streams end within a second.",
+		Parameters:  []model.Field{{Name: "user", Type: model.TypeString, Description: "Whose."}},
+		Results:     []model.Field{{Name: "ended", Type: model.TypeInt64, Description: "How many there were."}},
+	},
+	{
+		Name: FunctionLocks, Right: model.RightAdminister, Local: true, Idempotent: true,
+		Description: "Names and addresses that may not log in for now, after too many tries with a wrong password.",
+		Results:     []model.Field{{Name: "locks", Type: model.TypeTable, Description: "One row for each; names need not be those of users."}},
+	},
+	{
+		Name: FunctionUnlock, Right: model.RightAdminister, Local: true, Idempotent: true,
+		Description: "Lets a name or an address log in again at once.",
+		Parameters:  []model.Field{{Name: "what", Type: model.TypeString, Description: "The name or the address, as locks tells it."}},
+		Results:     []model.Field{{Name: "locked", Type: model.TypeBool, Description: "Whether it was locked."}},
+	},
+}
+
+// SessionCalls are what they do.
+func (a *Auth) SessionCalls() map[string]controller.SystemCall {
+	return map[string]controller.SystemCall{
+		FunctionSessions: a.tellSessions, FunctionEndSession: a.endSession, FunctionEndSessions: a.endSessions,
+		FunctionLocks: a.tellLocks, FunctionUnlock: a.unlock,
+	}
+}
+
+var sessionColumns = []model.Column{
+	{Name: "id", Type: model.TypeString}, {Name: "user", Type: model.TypeString}, {Name: "from", Type: model.TypeString}, {Name: "since", Type: model.TypeTime},
+	{Name: "used", Type: model.TypeTime}, {Name: "expires", Type: model.TypeTime}, {Name: "kind", Type: model.TypeString}, {Name: "streams", Type: model.TypeInt64},
+}
+
+// MostTold bounds the rows of a table that tells of people.
+const MostTold = 2_000
+
+func (a *Auth) tellSessions(_ context.Context, _ access.Principal, g controller.Arguments) ([]model.Argument, error) {
+	user := g.Text("user", "")
+	table := &model.Table{Columns: sessionColumns}
+	for _, p := range append(a.Sessions.Present(user), a.Tokens.Present(user)...) {
+		if len(table.Rows) == MostTold {
+			break
+		}
+		table.Rows = append(table.Rows, []model.Value{
+			model.String(p.ID), model.String(p.User), model.String(p.From), model.Instant(p.Since), model.Instant(p.Used), model.Instant(p.Expires),
+			model.String(p.Kind), model.Int64(p.Streams),
+		})
+	}
+	return []model.Argument{{Name: "sessions", Value: model.TableValue(table)}}, nil
+}
+
+func (a *Auth) endSession(_ context.Context, _ access.Principal, g controller.Arguments) ([]model.Argument, error) {
+	id := g.Text("id", "")
+	if a.Sessions.EndWhere(func(s *Session) bool { return s.ID == id }) == 0 {
+		return nil, NoSession()
+	}
+	return nil, nil
+}
+
+func NoSession() error {
+	return &model.Error{Kind: model.KindInvalid, Detail: "there is no such session", Remedy: "it may have ended: list the sessions again"}
+}
+
+func (a *Auth) endSessions(_ context.Context, _ access.Principal, g controller.Arguments) ([]model.Argument, error) {
+	ended := a.Sessions.endOf(g.Text("user", ""))
+	return []model.Argument{{Name: "ended", Value: model.Int64(int64(ended))}}, nil
+}
+
+var lockColumns = []model.Column{
+	{Name: "what", Type: model.TypeString}, {Name: "kind", Type: model.TypeString}, {Name: "tries", Type: model.TypeInt64}, {Name: "until", Type: model.TypeTime},
+}
+
+func (a *Auth) tellLocks(context.Context, access.Principal, controller.Arguments) ([]model.Argument, error) {
+	table := &model.Table{Columns: lockColumns}
+	for _, l := range a.Sessions.Lockout.Locks() {
+		if len(table.Rows) == MostTold {
+			break
+		}
+		kind := "address"
+		if l.name {
+			kind = "name"
+		}
+		table.Rows = append(table.Rows, []model.Value{model.String(l.What), model.String(kind), model.Int64(int64(l.tries)), model.Instant(model.TimeOf(l.until))})
+	}
+	return []model.Argument{{Name: "locks", Value: model.TableValue(table)}}, nil
+}
+
+func (a *Auth) unlock(_ context.Context, _ access.Principal, g controller.Arguments) ([]model.Argument, error) {
+	return []model.Argument{{Name: "locked", Value: model.Bool(a.Sessions.Lockout.unlock(g.Text("what", "")))}}, nil
+}
+
+// presence is a session, or a token that is used, as people are shown it.
+type presence struct {
+	ID, User, From, Kind string
+	Since, Used, Expires model.Time
+	Streams              int64
+}
+
+// Present are the sessions of a user, of everybody where none is named.
+func (s *sessions) Present(user string) []presence {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.sweep(s.now())
+	var found []presence
+	for _, open := range s.ByHash {
+		if user == "" || open.Name == user {
+			found = append(found, presence{
+				ID: open.ID, User: open.Name, From: open.from, Kind: "session", Since: model.TimeOf(open.began), Used: model.TimeOf(open.Used),
+				Expires: model.TimeOf(open.Expires), Streams: open.streams.Load(),
+			})
+		}
+	}
+	sortPresence(found)
+	return found
+}
+
+func sortPresence(found []presence) {
+	slices.SortFunc(found, func(a, b presence) int {
+		if c := strings.Compare(a.User, b.User); c != 0 {
+			return c
+		}
+		if a.Since != b.Since {
+			return int(max(-1, min(1, a.Since-b.Since)))
+		}
+		return strings.Compare(a.ID, b.ID)
+	})
+}

@@ -1,0 +1,205 @@
+package auth
+
+import (
+	"context"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/tree"
+)
+
+// users is the controller of users.
+type users struct {
+	controller.Passive
+	policies *Policies
+	sessions *sessions
+	tokens   *Tokens
+}
+
+// Check keeps users where they belong, turns a password into its hash, and refuses to give anybody more than the giver has.
+func (u *users) Check(ctx context.Context, p *controller.Proposal) error {
+	name := p.Path.Base()
+	if p.Op == controller.OpCreate && p.Path.Parent() != controller.UsersPath {
+		return controller.Misplaced(controller.KindUser, controller.UsersPath)
+	}
+	if p.By.Link == "" && p.By.Chain.Person.Name == name && (p.Op == controller.OpRemove || !p.After(SettingEnabled).Bool()) {
+		return model.Errorf(model.KindUnsupported, "nobody removes or disables themselves: another administrator can")
+	}
+	if p.Op == controller.OpRemove {
+		p.Done = func() { u.sessions.endOf(name) }
+		return p.Rights.CanGrant(p.By, u.rulesOfThere(p))
+	}
+	if err := CheckLimits(p); err != nil {
+		return err
+	}
+	rules, err := rulesOf(p.After(SettingRules))
+	if err != nil {
+		return err
+	}
+	for _, role := range controller.SplitList(p.After(SettingRoles).Text()) {
+		known, there := u.policies.role(p.Tree, role)
+		if !there {
+			return model.Errorf(model.KindInvalid, "there is no role %q below %s", role, controller.RolesPath)
+		}
+		rules = append(rules, known...)
+	}
+	if err := p.Rights.CanGrant(p.By, rules); err != nil {
+		return err
+	}
+	return u.settle(ctx, p, name)
+}
+
+// rulesOfThere are the rules of a user who is there, as far as they can be used: whoever may do less than somebody does not remove them.
+func (u *users) rulesOfThere(p *controller.Proposal) []access.Rule {
+	rules, err := rulesOf(p.At.SettingNamed(SettingRules))
+	if err != nil {
+		rules = nil // nobody has anything by them
+	}
+	for _, role := range controller.SplitList(p.At.SettingNamed(SettingRoles).Text()) {
+		known, _ := u.policies.role(p.Tree, role)
+		rules = append(rules, known...)
+	}
+	return rules
+}
+
+// settle hashes a password that is given, and says whose sessions end.
+func (u *users) settle(ctx context.Context, p *controller.Proposal, name string) error {
+	if !p.After(SettingEnabled).Bool() {
+		p.Done = func() { u.sessions.endOf(name) }
+	}
+	at := slices.IndexFunc(p.Settings, func(a model.Argument) bool { return a.Name == SettingPassword })
+	if at < 0 {
+		return nil
+	}
+	p.Done = func() { u.sessions.endOf(name) }
+	if p.Settings[at].Value.IsNone() {
+		return nil
+	}
+	if p.Trial {
+		return checkPassword(p.Settings[at].Value.Text())
+	}
+	hash, err := u.sessions.passwords.Hash(ctx, p.Settings[at].Value.Text())
+	if err == nil {
+		p.Settings[at].Value = model.String(hash)
+	}
+	return err
+}
+
+// Call makes a token.
+func (u *users) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
+	if function != FunctionCreateToken {
+		return nil, model.Errorf(model.KindUnsupported, "a user has no function %s", function)
+	}
+	terms, err := readTerms(controller.ArgumentsOf(arguments))
+	if err != nil {
+		return nil, err
+	}
+	// First what it is judged by, then the judgement: what changes in between is found by the commit.
+	relied := u.policies.Relied(ctx, by, at.Path)
+	now, there := u.policies.Tree.Lookup(at.Path)
+	if !there || now.ID != at.ID {
+		return nil, access.NotFound("call", model.Address{Path: at.Path, Name: function})
+	}
+	if err := u.mayMake(by, &now, terms); err != nil {
+		return nil, err
+	}
+	return u.tokens.create(ctx, &now, terms, relied)
+}
+
+// mayMake refuses a token that would do more than who makes it may: it does what both the user's rules and its scope allow, so that either of them may
+// be what keeps it within.
+func (u *users) mayMake(by access.Principal, at *tree.Context, terms tokenTerms) error {
+	policy, err := PolicyRules(u.policies, at)
+	if err != nil {
+		return err
+	}
+	decider := u.policies.Decider()
+	err = decider.CanGrant(by, policy)
+	if err != nil && terms.scoped && decider.CanGrant(by, terms.scope) == nil {
+		return nil
+	}
+	return err
+}
+
+// PolicyRules are all rules of a user, those of roles included.
+func PolicyRules(p *Policies, at *tree.Context) ([]access.Rule, error) {
+	rules, err := rulesOf(at.SettingNamed(SettingRules))
+	if err != nil {
+		return nil, err
+	}
+	roles := p.Roles(p.Tree)
+	for _, role := range controller.SplitList(at.SettingNamed(SettingRoles).Text()) {
+		rules = append(rules, roles[role]...)
+	}
+	return rules, nil
+}
+
+// roles is the controller of roles.
+type roles struct {
+	controller.Passive
+	policies *Policies
+}
+
+// Check refuses what would give anybody who has the role more than the giver has.
+func (r *roles) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpCreate && p.Path.Parent() != controller.RolesPath {
+		return controller.Misplaced(controller.KindRole, controller.RolesPath)
+	}
+	name := p.Path.Base()
+	var changed []access.Rule
+	if p.Op != controller.OpRemove {
+		var err error
+		if changed, err = rulesOf(p.After(SettingRules)); err != nil {
+			return err
+		}
+		if err := p.Rights.CanGrant(p.By, changed); err != nil {
+			return err
+		}
+	}
+	known := r.policies.Roles(p.Tree)
+	known[name] = changed
+	for _, user := range controller.DirectlyBelow(p.Tree, controller.UsersPath) {
+		has := controller.SplitList(user.SettingNamed(SettingRoles).Text())
+		if user.Schema.Kind != controller.KindUser || !slices.Contains(has, name) {
+			continue
+		}
+		rules, err := rulesOf(user.SettingNamed(SettingRules))
+		if err != nil {
+			return err
+		}
+		for _, role := range has {
+			rules = append(rules, known[role]...)
+		}
+		if err := p.Rights.CanGrant(p.By, rules); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// foreigners is the controller of what is said about people of other nodes.
+type foreigners struct {
+	controller.Passive
+	policies *Policies
+}
+
+// Check reads what is given. Its rules only narrow, so that taking them away is what may give more: that is up to the grant.
+func (f *foreigners) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpCreate && p.Path.Parent() != controller.UsersPath {
+		return controller.Misplaced(controller.KindForeign, controller.UsersPath)
+	}
+	if p.Op == controller.OpRemove {
+		return nil
+	}
+	if _, err := access.ParsePerson(p.After(SettingPerson).Text()); err != nil {
+		return err
+	}
+	rules, err := rulesOf(p.After(SettingRules))
+	if err != nil {
+		return err
+	}
+	_, err = access.NewPolicy(rules)
+	return err
+}

@@ -1,0 +1,275 @@
+package backups
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"banyan/access"
+	"banyan/backup"
+	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/tree"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+// Names of what /system has for backups.
+const (
+	SettingBackupDir   = "backup_dir"
+	SettingBackupEvery = "backup_every"
+	SettingBackupKeep  = "backup_keep"
+
+	VariableBackupTime     = "backup_time"
+	VariableBackupState    = "backup_state"
+	variableBackupSize     = "backup_size"
+	VariableBackupDetail   = "backup_detail"
+	VariableRecipient      = "recovery_recipient"
+	variableRestored       = "restored"
+	variableRestoredBackup = "restored_backup"
+
+	FunctionBackup      = "backup"
+	FunctionSetRecovery = "set_recovery"
+)
+
+var BackupSettings = []model.Setting{
+	{Name: SettingBackupDir, Type: model.TypeString, Right: model.RightAdminister, Local: true,
+		Description: "Directory of the host in which the node keeps backups of itself; empty for none. On another disk than the node's it is worth more."},
+	{Name: SettingBackupEvery, Type: model.TypeDuration, Right: model.RightAdminister, Local: true, Default: model.Duration(24 * time.Hour),
+		Description: "How often a backup is made there, 1m at least; 0 for only when somebody calls backup."},
+	{Name: SettingBackupKeep, Type: model.TypeInt64, Right: model.RightAdminister, Local: true, Default: model.Int64(7),
+		Description: "How many of them are kept, the newest, 1 to 1000."},
+}
+
+var BackupVariables = []model.Variable{
+	{Name: VariableBackupTime, Type: model.TypeTime, Description: "When the newest backup was made that succeeded."},
+	{Name: VariableBackupState, Type: model.TypeString, Description: "none, making, ok, or failed: how the newest try ended."},
+	{Name: variableBackupSize, Type: model.TypeInt64, Unit: "B", Description: "Of the newest backup that succeeded."},
+	{Name: VariableBackupDetail, Type: model.TypeString, Description: "How far one is that is being made, or why the newest one failed."},
+	{Name: VariableRecipient, Type: model.TypeString, Description: "Public half of the recovery key, by which backups are sealed. The node never has the other half."},
+	{Name: variableRestored, Type: model.TypeTime, Description: "When this node was restored from a backup; no value where it never was."},
+	{Name: variableRestoredBackup, Type: model.TypeTime, Description: "When the backup was made that it was restored from."},
+}
+
+var BackupFunctions = []model.Function{{
+	Name: FunctionBackup, Right: model.RightAdminister, Local: true, Description: "Makes a backup in backup_dir now.",
+	Results: []model.Field{
+		{Name: "file", Type: model.TypeString, Description: "Where it is."},
+		{Name: "size", Type: model.TypeInt64, Unit: "B"},
+		{Name: "time", Type: model.TypeTime, Description: "When it was made: everything that was confirmed before is in it."},
+		{Name: "revision", Type: model.TypeString, Description: "The last one in it."},
+		{Name: "recipient", Type: model.TypeString, Description: "Whose key opens it."},
+	},
+}, {
+	Name: FunctionSetRecovery, Right: model.RightAdminister, Local: true, Idempotent: true,
+	Description: "Lets backups be sealed to another recovery key from now on; `banyan recovery renew` draws one and calls this.",
+	Parameters:  []model.Field{{Name: "recipient", Type: model.TypeString, Description: "Public half of the key; it begins with age1."}},
+}}
+
+// Backups makes backups of the node: those that are due, and those that somebody asks for. One is made at a time.
+type Backups struct {
+	Config Config
+	Log    hclog.Logger
+	turn   chan struct{} // capacity 1: full while one is made
+	Wake   chan struct{} // capacity 1: settings changed
+	began  time.Time     // when the node did; setting the clock does not move it
+
+	mu     sync.Mutex // guards all below
+	state  string
+	detail string
+	last   time.Time // when the newest was made that succeeded
+	size   int64
+	doing  string // how far one is that is being made; empty while none is
+}
+
+// purpose is what a backup is made for: whether it counts as the newest one. Where the node has a directory for backups only those there do, so that
+// nothing else hides that they fail.
+type purpose int
+
+const (
+	forDirectory purpose = iota
+	ForDownload
+	ForDownloadWithEvents
+	ForConsumers
+)
+
+// States of the newest backup.
+const (
+	backupNone   = "none"
+	backupMaking = "making"
+	backupOK     = "ok"
+	backupFailed = "failed"
+)
+
+// SetRecovery is the function set_recovery of /system. Whoever has the key reads all that a backup holds, so that no part of the node is enough: else
+// administer on /system would be the way to everybody's secrets.
+func (b *Backups) SetRecovery(_ context.Context, who access.Principal, g controller.Arguments) ([]model.Argument, error) {
+	everything := []access.Rule{{Pattern: model.Everything, Right: model.RightAdminister}}
+	if err := b.Config.Policies.Decider().CanGrant(who, everything); err != nil {
+		return nil, err
+	}
+	err := backup.SetRecipient(b.Config.Dir, g.Text("recipient", ""))
+	b.Config.Changed()
+	return nil, err
+}
+
+// source is the node as a backup sees it.
+func (b *Backups) source(recipient string, why purpose) backup.Source {
+	n := b.Config
+	s := backup.Source{
+		Node: n.ID, Name: n.Name, Dir: n.Dir, Config: n.File, Program: n.Version, Recipient: recipient,
+		Copy: n.Store.CopyTo, Now: func() model.Time { return model.TimeOf(n.Now()) },
+		LeftOut: func(name string, why error) { b.Log.Warn("a profile is not in the backup", "file", name, "error", why) },
+	}
+	if why == ForDownloadWithEvents {
+		s.Events = func(ctx context.Context, dir string) error {
+			for _, log := range n.Logs.All {
+				if err := log.Kept.LinkTo(ctx, filepath.Join(dir, log.Of.String()+"s")); err != nil {
+					return err
+				}
+			}
+			return nil
+		}
+	}
+	return s
+}
+
+// Make makes a backup in a file, when it is its turn.
+func (b *Backups) Make(ctx context.Context, file string, why purpose) (backup.Manifest, int64, error) {
+	select {
+	case b.turn <- struct{}{}:
+		defer func() { <-b.turn }()
+	case <-ctx.Done():
+		return backup.Manifest{}, 0, ctx.Err()
+	}
+	m, size, err := b.produce(ctx, file, why)
+	counts := why == forDirectory || (why == ForDownload || why == ForDownloadWithEvents) && b.Config.SystemSetting(SettingBackupDir).Text() == ""
+	b.tell(func() {
+		b.doing = ""
+		switch {
+		case !counts:
+		case err != nil:
+			b.state, b.detail = backupFailed, err.Error()
+		default:
+			b.state, b.detail, b.last, b.size = backupOK, m.AuditProblem, m.Made.Std(), size
+		}
+	})
+	if err != nil {
+		b.Log.Error("a backup failed", "error", err)
+		return m, 0, err
+	}
+	if m.AuditProblem != "" {
+		b.Log.Error("the audit log is not whole, and so it is in the backup", "problem", m.AuditProblem)
+	}
+	b.Log.Info("backup made", "revision", m.Revision, "contexts", m.Contexts, "bytes", size)
+	return m, size, nil
+}
+
+// produce makes a backup, and tells how far it is where people wait for it.
+func (b *Backups) produce(ctx context.Context, file string, why purpose) (backup.Manifest, int64, error) {
+	recipient, err := backup.Recipient(b.Config.Dir)
+	if err != nil {
+		return backup.Manifest{}, 0, err
+	}
+	said := b.Config.Now()
+	m, err := backup.Make(ctx, b.source(recipient, why), file, func(p backup.Progress) {
+		if now := b.Config.Now(); why != ForConsumers && now.Sub(said) >= backupTellEvery {
+			said = now
+			b.tell(func() { b.doing = progressText(p) })
+		}
+	})
+	if err != nil {
+		return m, 0, err
+	}
+	info, err := os.Stat(file)
+	if err != nil {
+		return m, 0, err
+	}
+	return m, info.Size(), nil
+}
+
+// backupTellEvery is how often it is told how far a backup is.
+const backupTellEvery = 250 * time.Millisecond
+
+func progressText(p backup.Progress) string {
+	if p.Total <= 0 {
+		return p.Doing
+	}
+	return p.Doing + " " + model.Int64(100*p.Done/p.Total).String() + " %"
+}
+
+// tell changes what is shown, and shows it.
+func (b *Backups) tell(change func()) {
+	b.mu.Lock()
+	change()
+	b.mu.Unlock()
+	b.Config.Changed()
+}
+
+// Values are the variables of /system that tell of backups.
+func (b *Backups) Values() map[string]model.Value {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	none := model.Value{} // that there is none is known, and nothing to worry about
+	values := map[string]model.Value{
+		VariableBackupState: model.String(b.state), VariableBackupDetail: model.String(b.detail),
+		VariableBackupTime: none, variableBackupSize: none, variableRestored: none, variableRestoredBackup: none,
+	}
+	if b.doing != "" {
+		values[VariableBackupState], values[VariableBackupDetail] = model.String(backupMaking), model.String(b.doing)
+	}
+	if !b.last.IsZero() {
+		values[VariableBackupTime], values[variableBackupSize] = model.Instant(model.TimeOf(b.last)), model.Int64(b.size)
+	}
+	recipient, _ := backup.Recipient(b.Config.Dir) // a damaged one is told when it is needed
+	values[VariableRecipient] = model.String(recipient)
+	if restores := b.Config.Store.Restores(); len(restores) > 0 {
+		newest := restores[len(restores)-1]
+		values[variableRestored], values[variableRestoredBackup] = model.Instant(newest.Time), model.Instant(newest.Backup)
+	}
+	return values
+}
+
+// observe wakes the schedule when its settings may have changed.
+func (b *Backups) observe(changed []tree.Context, _ []tree.Tombstone) {
+	for i := range changed {
+		if changed[i].Path == controller.SystemPath {
+			controller.Signal(b.Wake)
+		}
+	}
+}
+
+// CheckBackupSettings refuses settings that cannot be meant.
+func CheckBackupSettings(p *controller.Proposal) error {
+	if v, given := p.Given(SettingBackupDir); given && v.Text() != "" && !filepath.IsAbs(v.Text()) {
+		return model.Errorf(model.KindInvalid, "%s is a whole path, which begins with /", SettingBackupDir)
+	}
+	if v, given := p.Given(SettingBackupDir); given && v.Text() != "" {
+		if at, err := os.Stat(v.Text()); err != nil || !at.IsDir() {
+			return &model.Error{
+				Kind: model.KindInvalid, Detail: SettingBackupDir + ": there is no directory " + v.Text() + " on this node's host, or the node may not see it",
+				Remedy: "make it, as the user that the node runs as, and set it again",
+			}
+		}
+	}
+	if v, given := p.Given(SettingBackupEvery); given && !v.IsNone() && v.Duration() != 0 && v.Duration() < time.Minute {
+		return model.Errorf(model.KindInvalid, "%s is 1m at least, or 0 for never", SettingBackupEvery)
+	}
+	if v, given := p.Given(SettingSendEvery); given && !v.IsNone() && v.Duration() < time.Second {
+		return model.Errorf(model.KindInvalid, "%s is 1s at least", SettingSendEvery)
+	}
+	if v, given := p.Given(SettingBackupKeep); given && !v.IsNone() && (v.Int64() < 1 || v.Int64() > 1000) {
+		return model.Errorf(model.KindInvalid, "%s is 1 to 1000", SettingBackupKeep)
+	}
+	return nil
+}
+
+// SettingSendEvery is how often backups are made for those who keep them.
+const SettingSendEvery = "backup_up_every"
+
+var SendSettings = []model.Setting{{
+	Name: SettingSendEvery, Type: model.TypeDuration, Right: model.RightAdminister, Default: model.Duration(10 * time.Minute),
+	Description: "The least time between two backups that are made for consumers to keep, 1s at least. One is made when settings have changed, and once a day.",
+}}

@@ -1,0 +1,69 @@
+package backups
+
+import (
+	"encoding/base64"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"crypto/sha256"
+
+	"banyan/backup"
+	"banyan/model"
+	"banyan/rest"
+)
+
+// serveBackup makes a backup and sends it, sealed as it is: GET /backup, for whoever may administer /system; /backup?events with the event logs. The length and the digest are told
+// before the first byte, so that who takes it knows when it is whole.
+func (b *Backups) serveBackup(w http.ResponseWriter, r *http.Request) {
+	dir, err := os.MkdirTemp(b.Config.Dir, backup.ScratchPrefix+"*")
+	if err != nil {
+		b.refuse(w, model.Errorf(model.KindInternal, "a place for the backup cannot be made: %w", err))
+		return
+	}
+	defer os.RemoveAll(dir)
+	file := filepath.Join(dir, b.Config.Name+BackupSuffix)
+	why := ForDownload
+	if r.URL.Query().Has("events") {
+		why = ForDownloadWithEvents
+	}
+	m, size, err := b.Make(r.Context(), file, why)
+	if err != nil {
+		b.refuse(w, err)
+		return
+	}
+	made, err := os.Open(file)
+	if err != nil {
+		b.refuse(w, err)
+		return
+	}
+	defer made.Close()
+	sum := sha256.New()
+	if _, err := io.Copy(sum, made); err != nil {
+		b.refuse(w, err)
+		return
+	}
+	if _, err := made.Seek(0, io.SeekStart); err != nil {
+		b.refuse(w, err)
+		return
+	}
+	header := w.Header()
+	header.Set("Content-Type", "application/octet-stream")
+	header.Set("Content-Length", strconv.FormatInt(size, 10))
+	header.Set("Content-Disposition", `attachment; filename="`+b.Config.Name+"-"+m.Made.Std().Format("20060102T150405Z")+BackupSuffix+`"`)
+	header.Set("Cache-Control", "no-store")
+	header.Set("Repr-Digest", "sha-256=:"+base64.StdEncoding.EncodeToString(sum.Sum(nil))+":") // RFC 9530
+	if _, err := io.Copy(w, made); err != nil {
+		b.Log.Warn("a backup was not taken to its end", "error", err)
+	}
+}
+
+func (b *Backups) refuse(w http.ResponseWriter, err error) {
+	if model.KindOf(err) == model.KindInternal {
+		b.Log.Error("a backup cannot be handed out", "error", err)
+		err = model.Errorf(model.KindInternal, "an internal error; the log of %s has the detail", b.Config.Name)
+	}
+	rest.Refuse(w, err)
+}

@@ -1,0 +1,45 @@
+package backups
+
+import (
+	"net/http"
+
+	"banyan/access"
+	"banyan/backup"
+	"banyan/model"
+	"banyan/pki"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/eventlog"
+)
+
+// Config is what backups are made of.
+type Config struct {
+	controller.Env
+	File      []byte // the text of the configuration file
+	Authority *pki.Authority
+	Policies  *auth.Policies
+	Logs      *eventlog.Logs
+	// Changed is called when the variables that describe backups have changed.
+	Changed func()
+}
+
+// New makes the module, and removes what an interrupted backup left behind.
+func New(cfg Config) *Backups {
+	backup.Tidy(cfg.Dir)
+	return &Backups{
+		Config: cfg, Log: cfg.Log.Named("backup"), turn: make(chan struct{}, 1), Wake: make(chan struct{}, 1), began: cfg.Now(), state: backupNone,
+	}
+}
+
+// Module registers scheduled backups and their download with a node.
+func (b *Backups) Module() controller.Module {
+	return controller.Module{
+		Name:    "backups",
+		Observe: b.observe,
+		Tasks:   []controller.Task{{Name: "backups", Run: b.run}},
+		Routes: []controller.Route{{
+			Pattern: "GET /backup", Handler: http.HandlerFunc(b.serveBackup),
+			Requirement: access.Requirement{Who: access.Entitled, Right: model.RightAdminister, Field: "/system"},
+		}},
+	}
+}

@@ -1,0 +1,89 @@
+package config
+
+import (
+	"errors"
+	"net"
+	"syscall"
+
+	"banyan/doorstep"
+	"banyan/model"
+	"banyan/pki"
+)
+
+// Door is one way into a node from the network. What a node listens on stands in Doors and nowhere else: a test reads the source for listeners that do not,
+// and the matrix of certificates has its columns from here.
+type Door struct {
+	Name    string // label of its metrics; listeners.NAME is its setting
+	For     string // for whom it is, for people
+	Address func(*Listeners) string
+	// Protocols are those that are taken in the handshake of TLS.
+	Protocols []string
+	// Class is that of the certificates that callers have to show; ClassNone where they are asked for none and show a token inside.
+	Class pki.Class
+}
+
+// Names of the doors.
+const (
+	DoorAPI   = "api"
+	DoorLinks = "links"
+)
+
+// Doors are all ways into a node.
+var Doors = []Door{
+	{Name: DoorAPI, For: "the API", Address: func(l *Listeners) string { return l.API }, Protocols: pki.APIProtocols, Class: pki.ClassNone},
+	{
+		Name: DoorLinks, For: "links", Address: func(l *Listeners) string { return l.Links },
+		Protocols: []string{pki.ProtocolConsumer, pki.ProtocolProvider, pki.ProtocolJoin}, Class: pki.ClassLink,
+	},
+}
+
+// OpenDoors are those of a node, by name.
+type OpenDoors map[string]*doorstep.Listener
+
+// listenTCP is how a node listens, where a test gives it no network of its own.
+func listenTCP(address string) (net.Listener, error) { return net.Listen("tcp", address) }
+
+// Open listens on all of them.
+func (all OpenDoors) Open(cfg *Config) error {
+	bench := doorstep.NewBench()
+	for _, d := range Doors {
+		address := d.Address(&cfg.Listeners)
+		l, err := cfg.Listen(address)
+		if err != nil {
+			return CannotListen(d.For, "listeners."+d.Name, address, err)
+		}
+		limits := doorstep.Config{Bench: bench}
+		switch d.Name {
+		case DoorAPI:
+			limits.Most = cfg.Ceilings.Connections
+		case DoorLinks:
+			// Package pki says at the end of its own time why, which is the same: so it is to come first.
+			limits.Within = pki.HandshakeTimeout + pki.HandshakeTimeout/20
+		}
+		all[d.Name] = doorstep.New(l, limits)
+	}
+	return nil
+}
+
+// Close closes all of them.
+func (all OpenDoors) Close() error {
+	var problems []error
+	for _, l := range all {
+		if err := l.Close(); err != nil && !errors.Is(err, net.ErrClosed) {
+			problems = append(problems, err)
+		}
+	}
+	return errors.Join(problems...)
+}
+
+// Address is where a door is, HOST:PORT.
+func (all OpenDoors) Address(name string) string { return all[name].Addr().String() }
+
+func CannotListen(what, setting, address string, err error) error {
+	cannot := model.Error{Kind: model.KindUnavailable, Detail: "cannot listen for " + what + " on " + address, Err: err}
+	if errors.Is(err, syscall.EADDRINUSE) {
+		cannot.Detail += ", which another program uses"
+		cannot.Remedy = "end that program, or give " + setting + " another port in the node's configuration file"
+	}
+	return &cannot
+}

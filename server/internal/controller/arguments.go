@@ -1,0 +1,60 @@
+package controller
+
+import (
+	"context"
+	"strings"
+
+	"banyan/access"
+	"banyan/doctor"
+	"banyan/model"
+)
+
+// Arguments are the arguments of a call by name, text ones without the space around them.
+type Arguments map[string]model.Value
+
+func (g Arguments) Text(name, otherwise string) string {
+	if text := strings.TrimSpace(g[name].Text()); text != "" {
+		return text
+	}
+	return otherwise
+}
+
+func ArgumentsOf(arguments []model.Argument) Arguments {
+	g := make(Arguments, len(arguments))
+	for _, a := range arguments {
+		g[a.Name] = a.Value
+	}
+	return g
+}
+
+// SplitList splits text at commas.
+func SplitList(text string) []string {
+	var names []string
+	for name := range strings.SplitSeq(text, ",") {
+		if name = strings.TrimSpace(name); name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func InstantOrNone(t model.Time) model.Value {
+	if t == 0 {
+		return model.Value{}
+	}
+	return model.Instant(t)
+}
+
+func FindingsTable(found []doctor.Finding) model.Value {
+	t := &model.Table{Columns: []model.Column{
+		{Name: "check", Type: model.TypeString}, {Name: "state", Type: model.TypeString}, {Name: "detail", Type: model.TypeString}, {Name: "remedy", Type: model.TypeString},
+	}}
+	for _, f := range found {
+		t.Rows = append(t.Rows, []model.Value{model.String(f.Check), model.String(string(f.State)), model.String(f.Detail), model.String(f.Remedy)})
+	}
+	return model.TableValue(t)
+}
+
+// SystemCall does what a function of the node's own context is declared to do. The declaration stands with its concept, in a list that nodeSchema takes
+// in; Node.systemCalls says which call belongs to which name.
+type SystemCall func(ctx context.Context, by access.Principal, given Arguments) ([]model.Argument, error)

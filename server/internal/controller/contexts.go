@@ -1,0 +1,68 @@
+package controller
+
+import (
+	"banyan/access"
+	"banyan/model"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// Own reports whether a context is this node's: only then does its kind mean anything here.
+func Own(c *tree.Context) bool { return len(c.Route) == 0 }
+
+// DirectlyBelow are the own contexts one level below a path.
+func DirectlyBelow(t View, path model.Path) []tree.Context {
+	var found []tree.Context
+	t.Walk(path, func(at model.Path) bool { return at == path }, func(c *tree.Context) bool {
+		if c.Path != path && Own(c) {
+			found = append(found, *c)
+		}
+		return true
+	})
+	return found
+}
+
+// Target names a context by its ID, with its path for messages.
+func Target(c *tree.Context) store.Target { return store.Target{ID: c.ID, Path: c.Path} }
+
+// Sees reports whether a context may be seen.
+func Sees(d *access.Decider, who access.Principal, c *tree.Context) bool {
+	entity := access.Entity{Path: c.Path, Kind: c.Schema.Kind}
+	return d.Decide(access.Question{Principal: who, Entity: entity, Need: model.RightView}).Allowed
+}
+
+func Misplaced(kind string, where model.Path) error {
+	return model.Errorf(model.KindInvalid, "a %s is directly below %s", kind, where)
+}
+
+// Variable is the latest value of a variable of an own context.
+func (e *Env) Variable(path model.Path, name string) model.Value {
+	r, _ := e.Tree.Read(model.Address{Path: path, Name: name})
+	return r.Sample.Value
+}
+
+// SystemSetting is a setting of the node's own context.
+func (e *Env) SystemSetting(name string) model.Value {
+	c, there := e.Tree.Lookup(SystemPath)
+	if !there {
+		return model.Value{}
+	}
+	return c.SettingNamed(name)
+}
+
+// OwnWhere are the own contexts that are wanted. It goes through the whole tree, which wanted must not call.
+func OwnWhere(t *tree.Tree, wanted func(*tree.Context) bool) []tree.Context {
+	var found []tree.Context
+	t.Walk(model.Root, nil, func(c *tree.Context) bool {
+		if Own(c) && wanted(c) {
+			found = append(found, *c)
+		}
+		return true
+	})
+	return found
+}
+
+// variableState is by what devices and links say how they are.
+const VariableStateName = "state"
+
+const VariableDetail = "detail"

@@ -1,0 +1,86 @@
+package controller
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"banyan/access"
+	"banyan/doctor"
+	"banyan/model"
+	"banyan/store"
+	"banyan/tree"
+
+	"connectrpc.com/connect"
+	"github.com/hashicorp/go-hclog"
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// Env is what every module gets from the node that it is part of.
+type Env struct {
+	Name    string // of the node
+	ID      model.NodeID
+	Dir     string // the data directory
+	Version string // of the program
+	Started time.Time
+	Now     func() time.Time
+	Log     hclog.Logger
+	Tree    *tree.Tree
+	Store   *store.Store
+	Commits *Commits
+	Kinds   Kinds // of all modules; complete before the tree is loaded
+}
+
+// Module is everything that one feature adds to a node. All fields but Name are optional.
+type Module struct {
+	Name  string
+	Kinds []Declaration
+	Roots []Root
+	// Observe is called with all own contexts when the tree is loaded, and after each commit with
+	// those that changed.
+	Observe Observer
+	// Start runs once, after stored contexts were upgraded and before any task. It may commit.
+	Start func(ctx context.Context) error
+	Tasks []Task
+	// Metrics are served at /metrics.
+	Metrics []prometheus.Collector
+	// Checks adds findings to `banyan doctor`. It names only what the caller may see.
+	Checks   func(ctx context.Context, by access.Principal) []doctor.Finding
+	Routes   []Route
+	Services []Service
+}
+
+// Declaration is a kind of context with its schema. Stored contexts refer to the schema by its
+// hash, so any change, even of a description, rebinds them at the next start.
+type Declaration struct {
+	Schema model.Schema
+	Kind   Kind
+}
+
+// Root is an ordinary top-level folder that the node creates at start where the path is free.
+// Whatever a user already has there, or has mounted there, stays as it is.
+type Root struct {
+	Path  model.Path
+	Label string
+}
+
+// Task is a goroutine of a module. Run blocks until ctx ends; if it returns earlier, the node stops.
+type Task struct {
+	Name string
+	Run  func(ctx context.Context) error
+}
+
+// Route is a plain HTTP route on the API listener. The handler runs only for callers who meet the
+// requirement.
+type Route struct {
+	Pattern     string // with its method, such as "GET /metrics"
+	Requirement access.Requirement
+	Handler     http.Handler
+}
+
+// Service is a gRPC service on the API listener. A method that Methods does not list is refused.
+type Service struct {
+	Name    string // in full, for reflection
+	Methods access.Methods
+	Handler func(options ...connect.HandlerOption) (path string, handler http.Handler)
+}

@@ -1,0 +1,25 @@
+package controller
+
+import "strconv"
+
+// Op is what is asked for.
+type Op uint8
+
+// The operations.
+const (
+	OpSet Op = iota + 1
+	OpCall
+	OpCreate
+	OpRemove
+	OpApply
+)
+
+var opNames = [...]string{"", "set", "call", "create", "remove", "apply"}
+
+// String is the operation's name in messages.
+func (o Op) String() string {
+	if int(o) < len(opNames) {
+		return opNames[o]
+	}
+	return "operation-" + strconv.Itoa(int(o))
+}

@@ -1,0 +1,117 @@
+package correlation
+
+import (
+	"context"
+	"strings"
+
+	"banyan/condition"
+	"banyan/events/processing"
+	"banyan/model"
+	"banyan/server/internal/controller"
+)
+
+// FunctionTryProcessor shows what a processor makes of what is stored.
+const FunctionTryProcessor = "test_processor"
+
+// mostProcessed is how many events are shown; the others are counted.
+const mostProcessed = 100
+
+var tryProcessorFunction = model.Function{
+	Name: FunctionTryProcessor, Right: model.RightAdminister, Idempotent: true,
+	Description: "Applies a processor to the events of this node that are stored, the newest first, and shows what it makes of them. They stay as they are. It ends before the caller's deadline, with what it has by then.",
+	Parameters:  tryParameters(KindProcessor, processorSchema.Settings),
+	Results: []model.Field{
+		{Name: "changes", Type: model.TypeTable,
+			Description: "The newest hundred: whether the event is changed, unchanged, dropped, or unread, since its text does not have the form; what it says, what would be new, and the fields that are found, as JSON."},
+		{Name: "applied", Type: model.TypeInt64, Description: "For how many events the processor is."},
+		{Name: "unread", Type: model.TypeInt64, Description: "How many of them do not have the form that `parse` says."},
+		{Name: "events", Type: model.TypeInt64, Description: "How many were looked at."},
+		{Name: "until", Type: model.TypeTime, Description: "Where there was no time for all of them: when the last one was kept that was looked at."},
+	},
+}
+
+var processedTable = []model.Column{
+	{Name: "time", Type: model.TypeTime}, {Name: "result", Type: model.TypeString}, {Name: "severity", Type: model.TypeString}, {Name: "new_severity", Type: model.TypeString},
+	{Name: "source", Type: model.TypeString}, {Name: "new_source", Type: model.TypeString}, {Name: "message", Type: model.TypeString}, {Name: "found", Type: model.TypeString},
+}
+
+func (n *Correlation) tryProcessor(ctx context.Context, given controller.Arguments) ([]model.Argument, error) {
+	_, setting, err := n.triedSettings(given, &processorSchema)
+	if err != nil {
+		return nil, err
+	}
+	made, err := processorOf(n.Tree, setting)
+	if err != nil {
+		return nil, err
+	}
+	processor, err := processing.New(made, n.processors.names.of)
+	if err != nil {
+		return nil, err
+	}
+	table, applied, unread := &model.Table{Columns: processedTable}, int64(0), int64(0)
+	room := model.MaxValueBytes / 2 // a table takes no more than twice as much
+	q := n.TriedOn(given)
+	q.Newest = true
+	q.Wanted = func(e *model.KeptEvent) bool { return e.Origin == n.ID } // others are as their nodes have made them
+	looked, err := n.TryOn(ctx, q, func(s *condition.Subject) {
+		trial, applies := processor.Try(s)
+		if !applies || strings.HasPrefix(s.Path, controller.RulesPath.String()+"/") { // what rules find is kept as it is
+			return
+		}
+		if trial.Unread {
+			unread++
+		}
+		if applied++; applied > mostProcessed {
+			return
+		}
+		row := processedRow(s, &trial, made.Drop)
+		if room -= model.TableValue(&model.Table{Rows: [][]model.Value{row}}).Size(); room > 0 {
+			table.Rows = append(table.Rows, row)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return []model.Argument{
+		{Name: "changes", Value: model.TableValue(table)}, {Name: "applied", Value: model.Int64(applied)}, {Name: "unread", Value: model.Int64(unread)},
+		{Name: "events", Value: model.Int64(int64(looked.count))}, {Name: "until", Value: controller.InstantOrNone(looked.until)},
+	}, nil
+}
+
+// processedRow is an event before and after.
+func processedRow(s *condition.Subject, t *processing.Trial, dropped bool) []model.Value {
+	var severity, source, found model.Value // what is new
+	if t.After.Severity != s.Severity {
+		severity = model.String(t.After.Severity.String())
+	}
+	if t.After.Source != s.Source {
+		source = model.String(t.After.Source)
+	}
+	if len(t.Found) > 0 {
+		found = model.String(fieldsJSON(t.Found))
+	}
+	result := "changed"
+	switch {
+	case dropped:
+		result, severity, source, found = "dropped", model.Value{}, model.Value{}, model.Value{}
+	case t.Unread:
+		result = "unread"
+	case severity.IsNone() && source.IsNone() && found.IsNone():
+		result = "unchanged"
+	}
+	return []model.Value{
+		model.Instant(s.Committed), model.String(result), model.String(s.Severity.String()), severity, model.String(s.Source), source, model.String(s.Message), found,
+	}
+}
+
+func fieldsJSON(fields []model.Argument) string {
+	text := []byte{'{'}
+	for i, f := range fields {
+		if i > 0 {
+			text = append(text, ',')
+		}
+		text = append(model.String(f.Name).AppendJSON(text), ':')
+		text = f.Value.AppendJSON(text)
+	}
+	return string(append(text, '}'))
+}

@@ -1,0 +1,151 @@
+package correlation
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"banyan/access"
+	"banyan/condition"
+	"banyan/events/rules"
+	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/eventlog"
+	"banyan/server/internal/search"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// FunctionBehind shows the events that a finding came from. It is answered by the node that has the rule, whose log has them, also those that went nowhere else.
+const FunctionBehind = "behind"
+
+const usuallyBehind = 100
+
+// mostBehind is how many bytes of events are shown at once: a table of them is one value.
+const mostBehind = model.MaxValueBytes / 2
+
+var behindFunction = model.Function{
+	Name: FunctionBehind, Right: model.RightView, Idempotent: true, Description: "Shows the events that something the rule has found came from, the oldest first, as far as you may see them.",
+	Parameters: []model.Field{
+		{Name: "position", Type: model.TypeString, Description: "Of the finding, as its event tells it."},
+		{Name: "limit", Type: model.TypeInt64, Optional: true, Description: "How many at most, 1 to 1000, by default 100."},
+		{Name: "after", Type: model.TypeInt64, Optional: true, Description: "The key of the last one that was shown before."},
+	},
+	Results: []model.Field{
+		{Name: "events", Type: model.TypeTable, Description: "Key, time, severity, source, path, name, message, node and position of each."},
+		{Name: "more", Type: model.TypeBool, Description: "Whether there may be more than are shown: ask again with the key of the last one as after."},
+		{Name: "changed", Type: model.TypeBool, Description: "Whether the rule was set anew since: the events are those that belong together by what it says now."},
+	},
+}
+
+var behindTable = []model.Column{
+	{Name: "key", Type: model.TypeInt64}, {Name: "time", Type: model.TypeTime}, {Name: "severity", Type: model.TypeString}, {Name: "source", Type: model.TypeString},
+	{Name: "path", Type: model.TypeRef}, {Name: "name", Type: model.TypeString}, {Name: "message", Type: model.TypeString}, {Name: "node", Type: model.TypeString},
+	{Name: "position", Type: model.TypeString},
+}
+
+func (n *Correlation) behind(ctx context.Context, at *tree.Context, given controller.Arguments, by access.Principal) ([]model.Argument, error) {
+	limit := int(given["limit"].Int64())
+	if limit == 0 {
+		limit = usuallyBehind
+	}
+	if limit < 1 || limit > eventlog.MostRead {
+		return nil, model.Errorf(model.KindInvalid, "a limit of %d: 1 to %d are allowed", limit, eventlog.MostRead)
+	}
+	rule, to, err := RuleOf(at.ID, at.SettingNamed)
+	if err != nil {
+		return nil, err
+	}
+	filter := &search.Filter{Node: n.Searcher, Who: by}
+	wanted := filter.Wanted
+	if by.Link != "" { // of what a neighbour may see, the exports say which events are told
+		tells := n.Coverage.Tells(by.Link)
+		wanted = func(e *model.KeptEvent) bool { return filter.Wanted(e) && tells(e) }
+	}
+	turns := n.Searcher.TurnsOf(by)
+	if err := turns.Enter(ctx); err != nil {
+		return nil, model.Errorf(model.KindOf(err), "others were searching all the time: %w", err)
+	}
+	defer turns.Leave()
+	finding, err := n.finding(ctx, to, at.ID, given["position"].Text())
+	if err != nil {
+		return nil, err
+	}
+	if finding, err = n.whole(ctx, to, finding); err != nil {
+		return nil, err
+	}
+	belongs, err := rule.Behind(&finding.Event)
+	if err != nil {
+		return nil, err
+	}
+	q := behindQuery(filter, finding, to, belongs)
+	q.After, q.Limit, q.Wanted = max(q.After, model.EventKey(given["after"].Int64())), limit, wanted
+	page, err := n.Logs.All[model.LogEvent].Kept.Read(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	more := page.Full && len(page.Events) > 0
+	changed := rules.VersionOf(&finding.Event) != at.Version.String()
+	return []model.Argument{{Name: "events", Value: model.TableValue(behindRows(filter, page.Events))}, {Name: "more", Value: model.Bool(more)}, {Name: "changed", Value: model.Bool(changed)}}, nil
+}
+
+// behindQuery looks for the events that belong to a finding, which is in a log itself, where they may be.
+func behindQuery(f *search.Filter, finding *model.KeptEvent, in model.Log, belongs func(*condition.Subject) bool) store.EventQuery {
+	q := store.EventQuery{After: model.EventKeyAt(finding.First) - 1, Bytes: mostBehind, Where: func(e *model.KeptEvent) bool {
+		return belongs(&condition.Subject{KeptEvent: e, Path: f.PathOf(e.Context)})
+	}}
+	if !slices.ContainsFunc(finding.Fields, func(f model.Argument) bool { return f.Name == rules.FieldLate }) { // what came later does not belong to it
+		q.Before = model.EventKeyAt(finding.Last + model.Time(rules.Slack+time.Second))
+	}
+	if in == model.LogEvent {
+		q.Before = min(cmp.Or(q.Before, finding.Key), finding.Key)
+	}
+	return q
+}
+
+func behindRows(f *search.Filter, events []model.KeptEvent) *model.Table {
+	table := &model.Table{Columns: behindTable}
+	for i := range events {
+		e := &events[i]
+		path, _ := model.ParsePath(f.PathOf(e.Context))
+		table.Rows = append(table.Rows, []model.Value{
+			model.Int64(int64(e.Key)), model.Instant(e.Committed), model.String(e.Severity.String()), model.String(e.Source), model.Ref(model.Address{Path: path}),
+			model.String(e.Name), model.String(e.Message), model.String(e.Origin.String()), model.String(e.Position.String()),
+		})
+	}
+	return table
+}
+
+// finding is the event of this node with which a rule told something.
+func (n *Correlation) finding(ctx context.Context, in model.Log, of model.ContextID, position string) (*model.KeptEvent, error) {
+	at, err := model.ParsePosition(position)
+	if err != nil {
+		return nil, err
+	}
+	piece, err := n.Logs.All[in].Kept.Range(ctx, model.EventRange{EventSource: model.EventSource{Origin: n.ID, Epoch: at.Epoch}, First: at.Number, Last: at.Number}, model.MaxEventBytes)
+	if err != nil {
+		return nil, err
+	}
+	if piece == nil || len(piece.Events) == 0 || piece.Events[0].Context != of {
+		return nil, &model.Error{
+			Kind: model.KindNotFound, Detail: "the rule has told nothing at " + at.String() + " that is still kept", Remedy: "`banyan events show KEY --json` tells the position of an event",
+		}
+	}
+	return &piece.Events[0], nil
+}
+
+// whole is the last that a rule has told of a finding: how many there were when nothing belonged to it any more, or what is so with late events; else the finding itself.
+func (n *Correlation) whole(ctx context.Context, in model.Log, finding *model.KeptEvent) (*model.KeptEvent, error) {
+	page, err := n.Logs.All[in].Kept.Read(ctx, store.EventQuery{
+		After: finding.Key, Least: finding.Severity, Newest: true, Limit: 1, Wanted: func(e *model.KeptEvent) bool {
+			return e.Name == rules.EventEnded && e.Context == finding.Context && (rules.Corrects(&e.Event, finding.Position) || e.First == finding.First && sameGroup(&e.Event, &finding.Event))
+		},
+	})
+	if err != nil || len(page.Events) == 0 {
+		return finding, err
+	}
+	return &page.Events[0], nil
+}
+
+func sameField(a, b model.Argument) bool { return a.Name == b.Name && a.Value.Equal(b.Value) }

@@ -1,0 +1,73 @@
+package correlation
+
+import (
+	"context"
+	"fmt"
+	"hash/fnv"
+	"time"
+
+	"banyan/events/rules"
+	"banyan/model"
+	"banyan/store"
+)
+
+// toldFindings are findings that stand in the logs behind a place. After a start rules find them again, and they are known by what they say: their numbers are others where rules see some events
+// otherwise than before, as those of a device that is gone.
+type toldFindings struct {
+	last map[model.ContextID]uint64 // the greatest number, by rule
+	said map[uint64]bool            // what each says, as a hash
+}
+
+// hashOf stands for which finding it is: of which rule, about which group, and since when.
+func hashOf(f *model.Event) uint64 {
+	sum := fnv.New64a()
+	fmt.Fprintf(sum, "%s %s %d", f.Context, f.Name, f.First)
+	for i := range f.Fields {
+		if name := f.Fields[i].Name; name != FieldProvisional && !rules.IsAbout(name) {
+			fmt.Fprintf(sum, " %q %q", name, f.Fields[i].Value.Text())
+		}
+	}
+	return sum.Sum64()
+}
+
+func (t *toldFindings) has(f *model.Event) bool { return len(t.said) > 0 && t.said[hashOf(f)] }
+
+// number numbers a finding that was not told yet on behind those that were, where its number is taken. It reports whether that was so.
+func (t *toldFindings) number(f *model.Event) bool {
+	last := t.last[f.Context]
+	if NumberOf(f) > last {
+		return false
+	}
+	t.last[f.Context] = last + 1
+	for i := range f.Fields {
+		if f.Fields[i].Name == rules.FieldFinding {
+			f.Fields[i].Value = model.Int64(int64(last + 1))
+		}
+	}
+	return true
+}
+
+// toldSince has the findings that stand in the logs behind a place in the event log. Its keys say of another log only about when.
+func (r *RuleRunner) toldSince(ctx context.Context, at model.EventKey) (toldFindings, error) {
+	told := toldFindings{map[model.ContextID]uint64{}, map[uint64]bool{}}
+	if len(r.Rules) == 0 {
+		return told, nil
+	}
+	for of, log := range r.logs {
+		after := at
+		if model.Log(of) != model.LogEvent {
+			after = model.EventKeyAt(at.Time()-model.Time(time.Minute)) - 1
+		}
+		q := store.EventQuery{After: after, Wanted: func(e *model.KeptEvent) bool {
+			if number := NumberOf(&e.Event); r.Rules[e.Context] != nil && number > 0 {
+				told.last[e.Context] = max(told.last[e.Context], number)
+				told.said[hashOf(&e.Event)] = true
+			}
+			return false
+		}}
+		if _, err := log.Kept.Read(ctx, q); err != nil {
+			return told, err
+		}
+	}
+	return told, nil
+}

@@ -1,0 +1,30 @@
+package devicehub
+
+import (
+	"context"
+
+	"banyan/model"
+)
+
+// eventLog is what a device needs of the node's event log.
+type eventLog interface {
+	// Record keeps events with a mark of the context's, as devices.EventRecorder says.
+	Record(ctx context.Context, of model.ContextID, events []model.Event, mark []byte) error
+	Mark(ctx context.Context, of model.ContextID) ([]byte, error)
+}
+
+// Record keeps events of the context.
+func (p *place) Record(ctx context.Context, events []model.Event, mark []byte) error {
+	if p.hub.events == nil {
+		return model.Errorf(model.KindUnsupported, "this node keeps no events")
+	}
+	return p.hub.events.Record(ctx, p.id, events, mark)
+}
+
+// Mark is how far the device had read.
+func (p *place) Mark(ctx context.Context) ([]byte, error) {
+	if p.hub.events == nil {
+		return nil, model.Errorf(model.KindUnsupported, "this node keeps no events")
+	}
+	return p.hub.events.Mark(ctx, p.id)
+}

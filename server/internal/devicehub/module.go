@@ -1,0 +1,34 @@
+package devicehub
+
+import (
+	"context"
+
+	"banyan/server/internal/controller"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// Module registers the folder of devices, and a kind for each driver, with a node.
+func (h *Hub) Module() controller.Module {
+	keeper := &devicesKeeper{hub: h, discovery: &h.discovery}
+	m := controller.Module{
+		Name:    "devices",
+		Kinds:   []controller.Declaration{{Schema: DevicesSchema, Kind: controller.Kind{Controller: keeper, Fixed: true, Confidential: true}}},
+		Observe: h.observe,
+		Tasks: []controller.Task{
+			{Name: "devices", Run: h.Run},
+			{Name: "profiles", Run: func(ctx context.Context) error { return h.profiles.Run(ctx, h.ProfilesChanged) }},
+		},
+		Metrics: []prometheus.Collector{&deviceMetrics{h}},
+	}
+	for _, schema := range h.Manager.Schemas() {
+		m.Kinds = append(m.Kinds, controller.Declaration{Schema: *schema, Kind: controller.Kind{Controller: h, Whole: true}})
+	}
+	return m
+}
+
+// IsDevice reports whether a kind is that of a driver.
+func (h *Hub) IsDevice(kind string) bool { return h.kinds[kind] }
+
+// Count returns how many devices the node has.
+func (h *Hub) Count() int { return h.Manager.Stats().Devices }

@@ -1,0 +1,464 @@
+package enrolment
+
+import (
+	"context"
+	"crypto/sha256"
+	"crypto/subtle"
+	"strconv"
+	"strings"
+	"time"
+
+	"banyan/fault"
+	"banyan/model"
+	"banyan/pki"
+	"banyan/proto/linkv1"
+	"banyan/proto/modelv1"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// expiresOf is until when an invitation holds, zero where nothing is said of it.
+func expiresOf(g controller.Arguments, now time.Time) (time.Time, error) {
+	holds, there := g["expires"]
+	if !there {
+		return time.Time{}, nil
+	}
+	if holds.Duration() <= 0 {
+		return time.Time{}, &model.Error{
+			Kind: model.KindInvalid, Detail: "an invitation that holds for " + holds.Duration().String() + " is over before anybody has it",
+			Remedy: "give a length of time above zero, like 15m, or none for 15 minutes",
+		}
+	}
+	return now.Add(holds.Duration()), nil
+}
+
+// Invite makes a link that nobody has joined yet, with what this node gives, and the token by which another node joins it.
+func (l *Enrolment) Invite(ctx context.Context, arguments []model.Argument, by string) ([]model.Argument, error) {
+	g := controller.ArgumentsOf(arguments)
+	name := g.Text("name", "")
+	path, err := controller.LinksPath.Child(name)
+	if err != nil {
+		return nil, model.Errorf(model.KindInvalid, "name of the link: %w", err)
+	}
+	role, dials := g.Text("role", ""), g.Text("dials", "joiner")
+	if role != links.RoleConsumer && role != links.RoleProvider {
+		return nil, model.Errorf(model.KindInvalid, "role %q: this node is consumer or provider", role)
+	}
+	if dials != "joiner" && dials != "inviter" {
+		return nil, model.Errorf(model.KindInvalid, "dials %q: joiner or inviter opens the connections", dials)
+	}
+	addresses := g.Text("addresses", l.ReachedAt())
+	if err := links.CheckAddresses(addresses); err != nil {
+		return nil, err
+	}
+	now := l.Config.Now()
+	token := pki.Token{Addresses: controller.SplitList(addresses), Node: l.Self.Node, JoinDials: dials == "joiner", Inviter: pki.RoleProvider}
+	if role == links.RoleConsumer {
+		token.Inviter = pki.RoleConsumer
+	}
+	if token.Expires, err = expiresOf(g, now); err != nil {
+		return nil, err
+	}
+	if token, err = pki.NewToken(token, now); err != nil {
+		return nil, err
+	}
+	_, proxy, err := links.ProxyGiven(g)
+	if err != nil {
+		return nil, err
+	}
+	if len(proxy) > 0 && token.JoinDials {
+		return nil, &model.Error{Kind: model.KindInvalid, Detail: "a proxy is for the node that dials, which is the joining one here", Remedy: "give it to `banyan join`, or let this node dial"}
+	}
+	hash := token.Secret.Hash()
+	commit := l.linkCommit(path, append(proxy,
+		store.Setting{Name: links.SettingRole, Value: model.String(role)}, store.Setting{Name: links.SettingDials, Value: model.Bool(dials == "inviter")},
+		store.Setting{Name: links.SettingInvitation, Value: model.Bytes(hash[:])},
+		store.Setting{Name: links.SettingInvitedTill, Value: model.Instant(model.TimeOf(token.Expires))},
+		store.Setting{Name: links.SettingInvitedBy, Value: model.String(by)},
+	))
+	if err := l.addSide(&commit, role, name, g); err != nil {
+		return nil, err
+	}
+	if _, err := l.Commits.Do(ctx, commit); err != nil {
+		return nil, err
+	}
+	return []model.Argument{
+		{Name: "token", Value: model.String(token.Reveal())}, {Name: "expires", Value: model.Instant(model.TimeOf(token.Expires))},
+	}, nil
+}
+
+// linkCommit makes a link.
+func (l *Enrolment) linkCommit(path model.Path, settings []store.Setting) store.Commit {
+	schema := l.Kinds[controller.KindLink].Schema
+	return store.Commit{Changes: []store.Change{
+		store.PutSchema{Schema: schema},
+		store.Create{ID: l.Commits.NewID(), Path: path, Schema: schema.Hash, Settings: settings},
+	}}
+}
+
+// checkSide refuses what is the other side's to say. Passed over, a right that was given would be believed to be granted.
+func checkSide(role string, g controller.Arguments) error {
+	others := []string{"mount"}
+	if role == links.RoleConsumer {
+		others = []string{"paths", "right"}
+	}
+	for _, other := range others {
+		if g.Text(other, "") != "" {
+			return &model.Error{Kind: model.KindInvalid, Detail: other + " is not this node's to give: on this link it is the " + role, Remedy: "leave it out; the other node says it"}
+		}
+	}
+	return nil
+}
+
+// addSide adds what this node gives or takes over the link: an export or a mount.
+func (l *Enrolment) addSide(commit *store.Commit, role, name string, g controller.Arguments) error {
+	if err := checkSide(role, g); err != nil {
+		return err
+	}
+	if err := l.checkLeft(role, name); err != nil {
+		return err
+	}
+	if role == links.RoleConsumer {
+		point := g.Text("mount", "")
+		if point == "" {
+			return &model.Error{Kind: model.KindInvalid, Detail: "a consumer needs a mount point", Remedy: "give mount, like /sites/" + name}
+		}
+		path, _ := controller.MountsPath.Child(name)
+		if err := links.CheckMount(l.Tree, point, path); err != nil {
+			return err
+		}
+		hangs, err := model.ParsePath(point)
+		if err != nil {
+			return err
+		}
+		if err := l.CheckEnrol(hangs); err != nil {
+			return err
+		}
+		l.addContext(commit, controller.KindMount, path, []store.Setting{
+			{Name: controller.SettingLink, Value: model.String(name)}, {Name: controller.SettingPath, Value: model.String(point)},
+		})
+		return nil
+	}
+	settings := map[string]model.Value{
+		controller.SettingLinks: model.String(name), links.SettingPaths: model.String(g.Text("paths", "/**")), links.SettingRight: model.String(g.Text("right", "view")),
+	}
+	schema := l.Kinds[controller.KindExport].Schema
+	_, _, err := links.ReadExport(name, func(setting string) model.Value {
+		if v, set := settings[setting]; set {
+			return v
+		}
+		return schema.Settings[schema.SettingIndex(setting)].Default
+	})
+	if err != nil {
+		return err
+	}
+	var list []store.Setting
+	for setting, v := range settings {
+		list = append(list, store.Setting{Name: setting, Value: v})
+	}
+	path, _ := controller.ExportsPath.Child(name)
+	l.addContext(commit, controller.KindExport, path, list)
+	return nil
+}
+
+// checkLeft refuses a name for which an earlier link left its export or its mount: that would hold for the new link as well.
+func (l *Enrolment) checkLeft(role, name string) error {
+	left := links.ExportsOf(l.Tree, name)
+	if role == links.RoleConsumer {
+		left = links.MountsOf(l.Tree, name)
+	}
+	if len(left) > 0 {
+		return &model.Error{
+			Kind: model.KindExists, Detail: left[0].Path.String() + " is of a link called " + name + " already",
+			Remedy: "remove it first, or give another name",
+		}
+	}
+	return nil
+}
+
+// checkSecond refuses a second link of one role with one node: by its certificate alone nobody could tell which of the two it speaks over, and what
+// is granted for one would be used for the other. except is the link that is asked for.
+func (l *Enrolment) checkSecond(peer model.NodeID, role string, except model.Path) error {
+	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
+		of := c.SettingNamed(links.SettingPeer).Text() == peer.String() && c.SettingNamed(links.SettingRole).Text() == role
+		if of && c.Path != except && !c.SettingNamed(links.SettingRevoked).Bool() {
+			return &model.Error{
+				Kind: model.KindExists, Node: l.Self.Name, Detail: l.Self.Name + " is linked with that node already, by its link " + c.Path.Base(),
+				Remedy: "change what it shows or where it is mounted, or remove it first",
+			}
+		}
+	}
+	return nil
+}
+
+func (l *Enrolment) addContext(commit *store.Commit, kind string, path model.Path, settings []store.Setting) {
+	schema := l.Kinds[kind].Schema
+	commit.Changes = append(commit.Changes,
+		store.PutSchema{Schema: schema}, store.Create{ID: l.Commits.NewID(), Path: path, Schema: schema.Hash, Settings: settings})
+}
+
+// Joining says whether anybody may join: nobody is heard where nobody was ever invited.
+func (l *Enrolment) Joining() error {
+	if l.recoveries.any(l.Config.Now()) {
+		return nil
+	}
+	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
+		if c.SettingNamed(links.SettingInvitedTill).Time() != 0 {
+			return nil
+		}
+	}
+	return pki.Refuse(pki.InvitationForeign, "nobody is invited")
+}
+
+// redeemTries is how often a redemption looks again after somebody else changed the link meanwhile.
+const redeemTries = 3
+
+// Redeem lets a node join by an invitation, and notes who was refused and why.
+func (l *Enrolment) Redeem(ctx context.Context, candidate pki.Peer, request *linkv1.RedeemRequest) (*linkv1.RedeemResponse, error) {
+	response, err := l.redeemOnce(ctx, candidate, request)
+	if err != nil {
+		l.Log.Warn("an invitation was not redeemed", "node", candidate.Node.Short(), "address", candidate.Address, "error", err)
+		l.Config.Audit.Refused(ctx, joinRow(candidate, request, audit.FailedText(err)))
+	}
+	return response, err
+}
+
+// redeemOnce takes an invitation: once, and again for the same node and the same attempt, whose answer may have been lost.
+func (l *Enrolment) redeemOnce(ctx context.Context, candidate pki.Peer, request *linkv1.RedeemRequest) (*linkv1.RedeemResponse, error) {
+	if err := model.CheckSegment(request.GetName()); err != nil {
+		return nil, model.Errorf(model.KindInvalid, "name of the joining node: %w", err)
+	}
+	if len(request.GetAttempt()) != sha256.Size {
+		return nil, model.Errorf(model.KindInvalid, "an attempt has %d bytes", sha256.Size)
+	}
+	if err := links.CheckAddresses(strings.Join(request.GetAddresses(), ",")); err != nil {
+		return nil, err
+	}
+	for range redeemTries {
+		c, err := l.invited(ctx, request.GetSecret())
+		if err != nil {
+			return nil, err
+		}
+		peer := c.SettingNamed(links.SettingPeer).Text()
+		used, err := l.used(ctx, &c)
+		if err != nil {
+			return nil, err
+		}
+		if used && !fault.Planted(fault.InvitationTwice) {
+			return l.redeemedBefore(ctx, &c, peer, candidate, request)
+		}
+		if l.Config.Now().After(c.SettingNamed(links.SettingInvitedTill).Time().Std()) {
+			return nil, pki.Refuse(pki.InvitationExpired, "the invitation expired at "+c.SettingNamed(links.SettingInvitedTill).Time().String())
+		}
+		if peer != "" && !used {
+			err = l.redeemAgain(ctx, &c, candidate, request)
+		} else {
+			err = l.redeemLink(ctx, &c, candidate, request)
+		}
+		if model.KindOf(err) == model.KindConflict {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		l.Settle(ctx)
+		l.Log.Info("a node joined", "link", c.Path.Base(), "node", candidate.Node.Short(), "name", request.GetName(), "address", candidate.Address)
+		return l.redeemed(&c), nil
+	}
+	return nil, pki.Refuse(pki.InvitationUsed, "the invitation was used already")
+}
+
+// redeemLink is one redemption at a time, so that one node that comes with two invitations gets one link.
+func (l *Enrolment) redeemLink(ctx context.Context, c *tree.Context, candidate pki.Peer, request *linkv1.RedeemRequest) error {
+	l.Redeeming.Lock()
+	defer l.Redeeming.Unlock()
+	if err := l.checkSecond(candidate.Node, c.SettingNamed(links.SettingRole).Text(), c.Path); err != nil {
+		return err
+	}
+	if err := l.checkKnown(candidate); err != nil {
+		return err
+	}
+	if links.RoleOf(c) == pki.RoleConsumer {
+		if err := l.CheckRevoked(candidate.Node); err != nil {
+			return err
+		}
+	}
+	return l.commitRedeemed(ctx, c, candidate, request)
+}
+
+func (l *Enrolment) commitRedeemed(ctx context.Context, c *tree.Context, candidate pki.Peer, request *linkv1.RedeemRequest) error {
+	settings := []store.Setting{
+		{Name: links.SettingPeer, Value: model.String(candidate.Node.String())}, {Name: links.SettingPeerName, Value: model.String(request.GetName())},
+		{Name: links.SettingRoots, Value: model.Bytes(candidate.Root.Raw)}, {Name: links.SettingAttempt, Value: model.Bytes(request.GetAttempt())},
+		{Name: links.SettingAddresses, Value: model.String(strings.Join(request.GetAddresses(), ","))},
+	}
+	set := store.Set{Target: store.ByID(c.ID), Settings: settings, Expected: c.Version}
+	if fault.Planted(fault.InvitationTwice) {
+		set.Expected = model.Revision{}
+	}
+	row := joinRow(candidate, request, audit.OutcomeDone)
+	row.Path = c.Path.String()
+	_, err := l.Commits.Do(ctx, store.Commit{Changes: []store.Change{row, set}})
+	return err
+}
+
+// joinRow tells of a node that presents an invitation. What it calls itself is its word.
+func joinRow(candidate pki.Peer, request *linkv1.RedeemRequest, outcome string) store.Audit {
+	return store.Audit{
+		Who: audit.Text("node " + candidate.Node.Short()), From: audit.Text(candidate.Address), Operation: "join",
+		What: audit.Text("calls itself " + controller.Clip(request.GetName(), audit.MostShown)), Outcome: audit.Text(outcome),
+	}
+}
+
+// redeemedBefore answers again whoever redeemed by this attempt, and refuses everybody else.
+func (l *Enrolment) redeemedBefore(ctx context.Context, c *tree.Context, used string, candidate pki.Peer, request *linkv1.RedeemRequest) (*linkv1.RedeemResponse, error) {
+	attempt, err := l.Store.Secret(ctx, c.ID, links.SettingAttempt)
+	if err != nil {
+		return nil, err
+	}
+	if used == candidate.Node.String() && subtle.ConstantTimeCompare(attempt.Bytes(), request.GetAttempt()) == 1 {
+		return l.redeemed(c), nil
+	}
+	return nil, pki.Refuse(pki.InvitationUsed, "the invitation was used already")
+}
+
+func (l *Enrolment) redeemed(c *tree.Context) *linkv1.RedeemResponse {
+	response := &linkv1.RedeemResponse{Link: c.Path.Base(), Name: l.Self.Name, Roots: [][]byte{l.Config.Authority.Root().Raw}}
+	if e, there := links.ExportFor(l.Tree, c.Path.Base(), ""); there {
+		if export, root, err := links.ReadExport(e.Path.Base(), e.SettingNamed); err == nil {
+			response.Terms = &linkv1.ExportTerms{Right: modelv1.Right(export.Right), Root: root.String()}
+			for _, p := range export.Paths {
+				response.Terms.Patterns = append(response.Terms.Patterns, p.String())
+			}
+		}
+	}
+	return response
+}
+
+// Join redeems an invitation of another node and makes this node's side of the link.
+func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]model.Argument, error) {
+	g := controller.ArgumentsOf(arguments)
+	token, err := pki.ParseToken(g["token"].Text())
+	if err != nil {
+		return nil, err
+	}
+	if token.Recovery {
+		return nil, &model.Error{Kind: model.KindInvalid, Detail: "this is a recovery token, not an invitation", Remedy: "use it with `banyan restore`, on the new machine"}
+	}
+	if err := token.CheckExpiry(l.Config.Now()); err != nil {
+		return nil, err
+	}
+	if token.Again {
+		return l.joinAgain(ctx, token, g)
+	}
+	if token.Node == l.Self.Node {
+		return nil, &model.Error{Kind: model.KindInvalid, Node: l.Self.Name, Detail: "this invitation was made here, for another node", Remedy: "run `banyan join` at the other node"}
+	}
+	role := links.RoleConsumer
+	if token.Inviter == pki.RoleConsumer {
+		role = links.RoleProvider
+	}
+	addresses := ""
+	if !token.JoinDials {
+		addresses = g.Text("addresses", l.ReachedAt())
+	}
+	secret := token.Secret.Reveal()
+	attempt := sha256.Sum256(append(append([]byte("attempt"), l.Self.Node[:]...), secret...))
+	switch c, there, err := l.joinedBefore(ctx, attempt[:]); {
+	case err != nil:
+		return nil, err
+	case there:
+		return []model.Argument{{Name: "link", Value: model.String(c.Path.Base())}, {Name: "peer", Value: c.SettingNamed(links.SettingPeerName)}}, nil
+	}
+	// What can be refused here is refused before the invitation is used.
+	if err := l.checkSecond(token.Node, role, model.Root); err != nil {
+		return nil, err
+	}
+	if err := l.checkJoin(role, g); err != nil {
+		return nil, err
+	}
+	proxy, settings, err := links.ProxyGiven(g)
+	if err != nil {
+		return nil, err
+	}
+	request := &linkv1.RedeemRequest{
+		Secret: secret, Name: l.Self.Name, Roots: [][]byte{l.Config.Authority.Root().Raw}, Attempt: attempt[:], Addresses: controller.SplitList(addresses),
+	}
+	response, who, _, err := l.Hub.Join(ctx, token, proxy, request)
+	if err != nil {
+		return nil, err
+	}
+	if err := model.CheckSegment(response.GetName()); err != nil {
+		return nil, err
+	}
+	name := l.freeName(g.Text("name", response.GetName()))
+	path, err := controller.LinksPath.Child(name)
+	if err != nil {
+		return nil, err
+	}
+	commit := l.linkCommit(path, append(settings,
+		store.Setting{Name: links.SettingRole, Value: model.String(role)}, store.Setting{Name: links.SettingDials, Value: model.Bool(token.JoinDials)},
+		store.Setting{Name: links.SettingAddresses, Value: model.String(strings.Join(token.Addresses, ","))},
+		store.Setting{Name: links.SettingPeer, Value: model.String(who.Node.String())}, store.Setting{Name: links.SettingPeerName, Value: model.String(response.GetName())},
+		store.Setting{Name: links.SettingRoots, Value: model.Bytes(who.Root.Raw)}, store.Setting{Name: links.SettingAttempt, Value: model.Bytes(attempt[:])},
+	))
+	if err := l.addSide(&commit, role, name, g); err != nil {
+		return nil, err
+	}
+	if _, err := l.Commits.Do(ctx, commit); err != nil {
+		return nil, err
+	}
+	return []model.Argument{{Name: "link", Value: model.String(name)}, {Name: "peer", Value: model.String(response.GetName())}}, nil
+}
+
+// joinedBefore finds the link that this node made by the same invitation, where the answer was lost or somebody pastes it twice.
+func (l *Enrolment) joinedBefore(ctx context.Context, attempt []byte) (tree.Context, bool, error) {
+	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
+		if c.Schema.Kind != controller.KindLink || c.SettingNamed(links.SettingInvitedTill).Time() != 0 {
+			continue
+		}
+		kept, err := l.Store.Secret(ctx, c.ID, links.SettingAttempt)
+		if err != nil {
+			return tree.Context{}, false, err
+		}
+		if subtle.ConstantTimeCompare(kept.Bytes(), attempt) == 1 {
+			return c, true, nil
+		}
+	}
+	return tree.Context{}, false, nil
+}
+
+func (l *Enrolment) checkJoin(role string, g controller.Arguments) error {
+	trial := store.Commit{}
+	name := g.Text("name", "trial")
+	path, err := controller.LinksPath.Child(name)
+	if err != nil {
+		return err
+	}
+	if _, there := l.Tree.Lookup(path); there && g.Text("name", "") != "" {
+		return &model.Error{Kind: model.KindExists, Detail: "there is a link called " + name + " already", Remedy: "give another name"}
+	}
+	return l.addSide(&trial, role, name, g)
+}
+
+// freeName is name, or name with a number behind it where it is taken.
+func (l *Enrolment) freeName(name string) string {
+	free := name
+	for n := 2; ; n++ {
+		taken := false
+		for _, folder := range []model.Path{controller.LinksPath, controller.ExportsPath, controller.MountsPath} {
+			if path, err := folder.Child(free); err == nil {
+				_, there := l.Tree.Lookup(path)
+				taken = taken || there
+			}
+		}
+		taken = taken || l.checkLeft(links.RoleConsumer, free) != nil || l.checkLeft(links.RoleProvider, free) != nil
+		if !taken {
+			return free
+		}
+		free = name + "-" + strconv.Itoa(n)
+	}
+}

@@ -1,0 +1,24 @@
+package enrolment
+
+import (
+	"context"
+
+	"banyan/server/internal/links"
+	"banyan/server/internal/offsite"
+)
+
+// Enrolment makes links: by invitation, by joining, and by recovery.
+type Enrolment struct {
+	*links.Links
+	shelf       *offsite.KeptShelf
+	succeedRoot func(ctx context.Context, who, why string) error
+	recoveries  recoveries
+	hashes      invitedHashes
+}
+
+// New makes the part. rotateRoot replaces the node's root CA.
+func New(l *links.Links, shelf *offsite.KeptShelf, rotateRoot func(ctx context.Context, who, why string) error) *Enrolment {
+	e := &Enrolment{Links: l, shelf: shelf, succeedRoot: rotateRoot}
+	e.recoveries.open = make(map[string]*openRecovery)
+	return e
+}

@@ -1,0 +1,219 @@
+package eventlog
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/store"
+	"banyan/tree"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+// eventKeeper makes events durable; failover.Committer is one.
+type eventKeeper interface {
+	Record(ctx context.Context, recording store.Recording) (model.Position, error)
+}
+
+// Log is one of the node's logs as the node uses it.
+type Log struct {
+	Of   model.Log
+	node model.NodeID
+	Log  hclog.Logger
+	Kept *store.EventLog
+	To   eventKeeper
+	tree *tree.Tree
+	Now  func() time.Time
+	dir  string // of the node
+
+	alerts *Log // where is told that nothing is taken
+	// Process makes more of events before they are kept, and leaves some out; nil keeps them as they are.
+	Process func(of model.ContextID, happened []model.Event) []model.Event
+
+	Arriving arriving
+	Before   model.EventKey // of the newest event when the node started
+
+	retention    atomic.Pointer[store.Retention]
+	refusedSince atomic.Int64 // since when there is no room but for alerts; a model.Time, 0 while there is
+
+	Came controller.Bell  // something was kept
+	any  *controller.Bell // the same of any log
+
+	counted, at uint64 // events, and when they were counted, nanoseconds: for the rate
+}
+
+// observeLogs takes over what is set for the logs.
+func (l *Logs) observeLogs(changed []tree.Context, _ []tree.Tombstone) {
+	for i := range changed {
+		for _, log := range l.All {
+			if changed[i].Path == log.Path() {
+				log.set(&changed[i])
+			}
+		}
+	}
+}
+
+func (e *Log) Path() model.Path { return LogPaths[e.Of] }
+
+// added is what was kept of some events: the position of the first one, and how many. A processor may leave out some, or all.
+type added struct {
+	First model.Position
+	Count int
+}
+
+// Add keeps events of a context.
+func (e *Log) Add(ctx context.Context, of model.ContextID, happened []model.Event, mark []byte) (added, error) {
+	for i := range happened {
+		happened[i].Context = of
+	}
+	if e.Process != nil {
+		if happened = e.Process(of, happened); len(happened) == 0 && mark == nil {
+			return added{}, nil
+		}
+	}
+	first, err := e.Store(ctx, store.Recording{Events: happened, MarkOf: of, Mark: mark})
+	return added{first, len(happened)}, err
+}
+
+// Store keeps what came just now, where there is room, and wakes who follows the log.
+func (e *Log) Store(ctx context.Context, r store.Recording) (model.Position, error) {
+	if err := e.CheckRoom(); err != nil {
+		return model.Position{}, err
+	}
+	return e.write(ctx, r)
+}
+
+// write keeps what came just now, whether there is room or not.
+func (e *Log) write(ctx context.Context, r store.Recording) (model.Position, error) {
+	r.Log, r.Arrived = e.Of, e.Arriving.begin(e.Now)
+	first, err := e.To.Record(ctx, r)
+	e.Arriving.end(r.Arrived)
+	if err == nil && len(r.Events)+len(r.Pieces) > 0 {
+		e.ring()
+	}
+	return first, err
+}
+
+// Record keeps events of a device.
+func (e *Log) Record(ctx context.Context, of model.ContextID, happened []model.Event, mark []byte) error {
+	_, err := e.Add(ctx, of, happened, mark)
+	return err
+}
+
+// Copy keeps pieces of what other nodes have, together with what this node has to say about them.
+func (e *Log) Copy(ctx context.Context, pieces []store.Piece, about ...model.Event) error {
+	_, err := e.Store(ctx, store.Recording{Pieces: pieces, Events: about})
+	return err
+}
+
+func (e *Log) ring() {
+	e.Came.Ring()
+	e.any.Ring()
+}
+
+// Mark is how far a device had read.
+func (e *Log) Mark(_ context.Context, of model.ContextID) ([]byte, error) {
+	return e.Kept.Mark(of), nil
+}
+
+func (e *Log) set(c *tree.Context) {
+	keep := store.Retention{Age: c.SettingNamed(SettingKeepFor).Duration(), Bytes: c.SettingNamed(settingMaxBytes).Int64()}
+	if keep.Bytes == 0 {
+		_, size, _ := DiskRoom(e.dir)
+		keep.Bytes = size / 4
+	}
+	e.retention.Store(&keep)
+}
+
+// keep is how long events are kept; before anything is known of that, for ever.
+func (e *Log) keep() store.Retention {
+	if keep := e.retention.Load(); keep != nil {
+		return *keep
+	}
+	return store.Retention{}
+}
+
+// measureEvents is how often the log is measured while events come.
+const measureEvents = time.Second
+
+// Run publishes how the log is, until ctx ends.
+func (e *Log) Run(ctx context.Context) error {
+	ticker := time.NewTicker(measureEvents)
+	defer ticker.Stop()
+	last, idle, refused := model.EventKey(-1), 0, false
+	for {
+		if now := e.tellRoom(ctx, refused); now != refused {
+			refused, idle = now, 0
+		}
+		// One more after the last event, for the rate, and one now and then for what goes by itself.
+		if now := e.Kept.Last(); now != last || idle == 1 || idle%30 == 0 {
+			if now != last {
+				idle = 0
+			}
+			last = now
+			e.publish(ctx)
+		}
+		idle++
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// publish publishes how the log is.
+func (e *Log) publish(ctx context.Context) {
+	c, there := e.tree.Lookup(e.Path())
+	if !there || len(c.Schema.Variables) != len(EventsSchema.Variables) {
+		return
+	}
+	stats, err := e.Kept.Stats(ctx)
+	if err != nil {
+		e.Log.Warn("the log cannot be measured", "error", err)
+		return
+	}
+	now := model.TimeOf(e.Now())
+	var dropped, numbered uint64
+	var batch tree.Batch
+	add := func(variable int, v model.Value) {
+		batch.Add(c.Slots.First+tree.Slot(variable), model.Sample{Value: v, Source: now})
+	}
+	for severity := model.SeverityDebug; severity <= model.SeverityCritical; severity++ {
+		dropped, numbered = dropped+stats.Dropped[severity], numbered+stats.Numbered[severity]
+		add(variableEventsDebug+int(severity-model.SeverityDebug), model.Int64(int64(stats.Numbered[severity])))
+	}
+	rate := 0.0
+	if span := uint64(now) - e.at; e.at != 0 && span > 0 {
+		rate = float64(numbered-e.counted) / time.Duration(span).Seconds()
+	}
+	e.counted, e.at = numbered, uint64(now)
+	add(variableEventsDropped, model.Int64(int64(dropped)))
+	add(variableEventsRate, model.Float64(rate))
+	add(variableEventsOldest, instantOf(stats.Oldest, numbered > dropped))
+	add(variableEventsNewest, instantOf(stats.Newest, numbered > 0))
+	add(variableEventsBytes, model.Int64(stats.Bytes))
+	add(variableEventsLost, model.Int64(int64(e.Kept.Lost(nil))))
+	add(variableEventsRefused, controller.InstantOrNone(model.Time(e.refusedSince.Load())))
+	add(variableEventsUnindexed, model.Duration(time.Duration(e.Kept.Unindexed(now))))
+	e.tree.Publish(&batch)
+}
+
+func instantOf(key model.EventKey, there bool) model.Value {
+	if !there {
+		return model.Value{}
+	}
+	return model.Instant(key.Time())
+}
+
+// LogNamed is the log that somebody names, the event log where that is none.
+func (l *Logs) LogNamed(text string) (*Log, error) {
+	if text == "" {
+		return l.All[model.LogEvent], nil
+	}
+	of, err := model.ParseLog(text)
+	return l.All[of], err
+}

@@ -1,0 +1,53 @@
+package eventlog
+
+import (
+	"context"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/controller"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// eventMetrics collects what the logs of events count.
+type eventMetrics struct{ logs *Logs }
+
+var _ prometheus.Collector = (*eventMetrics)(nil)
+
+var (
+	metricEvents        = controller.Describe("events_total", "Events that were kept since the node was made, those of other nodes included.", "log", "severity")
+	metricEventsDropped = controller.Describe("events_dropped_total", "Events that are gone since they were too old or took too much room.", "log")
+	metricEventsLost    = controller.Describe("events_lost_total", "Events of other nodes that will never come, since those had dropped them before.", "log")
+	metricEventBytes    = controller.Describe("event_log_bytes", "Room that a log takes, with the index of its words.", "log")
+	metricUnindexed     = controller.Describe("events_unindexed_seconds", "How old the oldest event is that the index of words has not reached.", "log")
+)
+
+// Describe names the metrics.
+func (*eventMetrics) Describe(to chan<- *prometheus.Desc) {
+	for _, d := range []*prometheus.Desc{metricEvents, metricEventsDropped, metricEventsLost, metricEventBytes, metricUnindexed} {
+		to <- d
+	}
+}
+
+// Collect reads them.
+func (m *eventMetrics) Collect(to chan<- prometheus.Metric) {
+	for _, log := range m.logs.All {
+		stats, err := log.Kept.Stats(context.Background())
+		if err != nil {
+			continue // the node stops
+		}
+		tell := func(d *prometheus.Desc, sort prometheus.ValueType, v float64, labels ...string) {
+			to <- prometheus.MustNewConstMetric(d, sort, v, append([]string{log.Of.String()}, labels...)...)
+		}
+		var dropped uint64
+		for severity := model.SeverityDebug; severity <= model.SeverityCritical; severity++ {
+			tell(metricEvents, prometheus.CounterValue, float64(stats.Numbered[severity]), severity.String())
+			dropped += stats.Dropped[severity]
+		}
+		tell(metricEventsDropped, prometheus.CounterValue, float64(dropped))
+		tell(metricEventsLost, prometheus.CounterValue, float64(log.Kept.Lost(nil)))
+		tell(metricEventBytes, prometheus.GaugeValue, float64(stats.Bytes))
+		tell(metricUnindexed, prometheus.GaugeValue, time.Duration(log.Kept.Unindexed(model.TimeOf(log.Now()))).Seconds())
+	}
+}

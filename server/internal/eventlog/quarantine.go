@@ -1,0 +1,144 @@
+package eventlog
+
+import (
+	"context"
+	"strconv"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto"
+	"banyan/server/internal/router"
+	"banyan/store"
+)
+
+// Functions of a log about events that came over a link and cannot be read here: each has an event in its place, with its bytes.
+const (
+	FunctionQuarantine = "quarantine"
+	FunctionRetry      = "retry_quarantined"
+	FunctionDrop       = "drop_quarantined"
+)
+
+// eventSettled says what became of an event in quarantine, which its field quarantined names by its key.
+const eventSettled = "quarantine_settled"
+
+const mostQuarantined = 1000 // that are told at once
+
+var quarantineFunctions = []model.Function{
+	{
+		Name: FunctionQuarantine, Right: model.RightAdminister, Local: true, Idempotent: true, Description: "Events of other nodes that cannot be read here, the newest first.",
+		Results: []model.Field{{Name: "events", Type: model.TypeTable, Description: "The newest thousand."}},
+	},
+	{
+		Name: FunctionRetry, Right: model.RightAdminister, Local: true, Idempotent: true, Description: "Reads an event in quarantine again, as after an upgrade of this node, and keeps what it is.",
+		Parameters: quarantined, Results: []model.Field{{Name: "position", Type: model.TypeString, Description: "Where the event stands now, among those of this node."}},
+	},
+	{
+		Name: FunctionDrop, Right: model.RightAdminister, Local: true, Idempotent: true, Description: "Takes an event out of quarantine without reading it. Its bytes stay in the log for as long as that keeps events.",
+		Parameters: quarantined,
+	},
+}
+
+var quarantined = []model.Field{{Name: "key", Type: model.TypeInt64, Description: "Of the event, as the list tells it."}}
+
+var quarantineTable = []model.Column{
+	{Name: "key", Type: model.TypeInt64}, {Name: "came", Type: model.TypeTime}, {Name: "node", Type: model.TypeString}, {Name: "position", Type: model.TypeString},
+	{Name: "bytes", Type: model.TypeInt64}, {Name: "problem", Type: model.TypeString},
+}
+
+// InQuarantine are the newest events that nobody has settled.
+func (e *Log) InQuarantine(ctx context.Context) ([]model.KeptEvent, error) {
+	settled := map[int64]bool{}
+	page, err := e.Kept.Read(ctx, store.EventQuery{Newest: true, Least: model.SeverityWarning, Limit: mostQuarantined, Wanted: func(k *model.KeptEvent) bool {
+		if k.Name == eventSettled && k.Origin == e.node && len(k.Fields) > 0 {
+			settled[k.Fields[0].Value.Int64()] = true // it stands behind the event that it settles, so it is read before it
+		}
+		return k.Name == proto.EventQuarantined && !settled[int64(k.Key)]
+	}})
+	if err != nil {
+		return nil, err
+	}
+	return page.Events, nil
+}
+
+// quarantine answers the function of that name.
+func (e *Log) quarantine(ctx context.Context) ([]model.Argument, error) {
+	found, err := e.InQuarantine(ctx)
+	if err != nil {
+		return nil, err
+	}
+	table := &model.Table{Columns: quarantineTable}
+	for i := range found {
+		k := &found[i]
+		table.Rows = append(table.Rows, []model.Value{
+			model.Int64(int64(k.Key)), model.Instant(k.Key.Time()), model.String(k.Origin.String()), model.String(k.Position.String()), model.Int64(int64(len(k.Raw))),
+			model.String(k.Message),
+		})
+	}
+	return []model.Argument{{Name: "events", Value: model.TableValue(table)}}, nil
+}
+
+// Retry reads an event in quarantine once more. What it is becomes an event of this node, since its number is taken by the one that stood for it.
+func (e *Log) Retry(ctx context.Context, at model.ContextID, key model.EventKey, by access.Principal) ([]model.Argument, error) {
+	stands, err := e.quarantinedAt(ctx, key)
+	if err != nil {
+		return nil, err
+	}
+	read, err := proto.ReadQuarantined(&stands.Event)
+	if err != nil {
+		return nil, model.Errorf(model.KindInvalid, "event %d can still not be read: %w", key, err)
+	}
+	if len(read.Fields) < model.MaxEventFields {
+		read.Fields = append(read.Fields, model.Argument{Name: "quarantined_as", Value: model.String(stands.Origin.String() + " " + stands.Position.String())})
+	}
+	if !e.speaksFor(stands.Origin, read.Context) {
+		read.Context = model.ContextID{}
+	}
+	for i := range read.Fields { // over which mount it came is not known any more, nor what is called how here
+		read.Fields[i].Value = router.Unreferred(read.Fields[i].Value)
+	}
+	first, err := e.settle(ctx, at, key, by, "retried", read.Event)
+	return []model.Argument{{Name: "position", Value: model.String(first.String())}}, err
+}
+
+// speaksFor reports whether a context is, or was, one of the node that numbered an event of it. A node says nothing of what is here or of others.
+func (e *Log) speaksFor(origin model.NodeID, of model.ContextID) bool {
+	paths := e.tree.ByID(of)
+	for _, path := range paths {
+		if c, there := e.tree.Lookup(path); !there || len(c.Route) == 0 || c.Route[len(c.Route)-1].Node != origin {
+			return false
+		}
+	}
+	return len(paths) > 0 || of.Node == origin && of.Node != e.node
+}
+
+// drop takes an event out of quarantine.
+func (e *Log) drop(ctx context.Context, at model.ContextID, key model.EventKey, by access.Principal) error {
+	if _, err := e.quarantinedAt(ctx, key); err != nil {
+		return err
+	}
+	_, err := e.settle(ctx, at, key, by, "dropped")
+	return err
+}
+
+// settle records what became of an event in quarantine, together with what it has become.
+func (e *Log) settle(ctx context.Context, at model.ContextID, key model.EventKey, by access.Principal, what string, became ...model.Event) (model.Position, error) {
+	settled := model.Event{
+		Time: model.TimeOf(e.Now()), Context: at, Name: eventSettled, Severity: model.SeverityWarning, Source: by.Chain.String(),
+		Message: "an event in quarantine was " + what + " by " + by.Chain.String(),
+		Fields:  []model.Argument{{Name: "quarantined", Value: model.Int64(int64(key))}},
+	}
+	return e.write(ctx, store.Recording{Events: append(became, settled)})
+}
+
+func (e *Log) quarantinedAt(ctx context.Context, key model.EventKey) (*model.KeptEvent, error) {
+	found, err := e.InQuarantine(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i := range found {
+		if found[i].Key == key {
+			return &found[i], nil
+		}
+	}
+	return nil, &model.Error{Kind: model.KindNotFound, Detail: "no event " + strconv.FormatInt(int64(key), 10) + " is in quarantine", Remedy: "`banyan quarantine` lists those that are"}
+}

@@ -1,0 +1,204 @@
+package federation
+
+import (
+	"context"
+
+	"banyan/access"
+	"banyan/condition"
+	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/enrolment"
+	"banyan/server/internal/links"
+	"banyan/server/internal/offsite"
+	"banyan/server/internal/replication"
+	"banyan/tree"
+)
+
+// linkMaker is the controller of /links.
+type linkMaker struct{ *Federation }
+
+// Check reads which nodes are revoked.
+func (linkMaker) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op != controller.OpSet {
+		return nil
+	}
+	return links.CheckRevokedIDs(p.After(links.SettingRevokedIDs).Text())
+}
+
+// Write has nothing to write.
+func (linkMaker) Write(ctx context.Context, at *tree.Context, name string, v model.Value) error {
+	return controller.Passive{}.Write(ctx, at, name, v)
+}
+
+// Call invites and joins.
+func (m linkMaker) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
+	switch function {
+	case links.FunctionInvite:
+		return m.Invite(ctx, arguments, by.Chain.String())
+	case links.FunctionJoin:
+		return m.Join(ctx, arguments)
+	case enrolment.FunctionInvitations:
+		return m.ListInvitations(ctx)
+	case enrolment.FunctionWithdraw:
+		return nil, m.Withdraw(ctx, controller.ArgumentsOf(arguments))
+	case links.FunctionNodes:
+		return m.ListNodes(), nil
+	case links.FunctionRevokeNode:
+		return m.RevokeNode(ctx, controller.ArgumentsOf(arguments))
+	case links.FunctionAdmitNode:
+		return m.AdmitNode(ctx, controller.ArgumentsOf(arguments))
+	}
+	return nil, model.Errorf(model.KindInternal, "/links has no function %s", function)
+}
+
+// linkKeeper is the controller of links.
+type linkKeeper struct{ *Federation }
+
+// Check lets invitations and joins make links, and people switch and remove them.
+func (k linkKeeper) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpCreate {
+		return &model.Error{Kind: model.KindUnsupported, Detail: "a link is made by inviting another node or by joining it", Remedy: "call /links:invite or /links:join"}
+	}
+	if p.Op == controller.OpRemove {
+		return k.MayForget(p.At)
+	}
+	if p.Op == controller.OpSet {
+		for _, fixed := range []string{links.SettingPeer, links.SettingRole, links.SettingRoots, links.SettingInvitation, links.SettingInvitedTill, links.SettingInvitedBy, links.SettingAttempt} {
+			if _, given := p.Given(fixed); given {
+				return model.Errorf(model.KindUnsupported, "%s is agreed when the link is made", fixed)
+			}
+		}
+		for _, noted := range []string{links.SettingPeerEpoch, links.SettingPeerRestores, links.SettingPeerLeft} {
+			if _, given := p.Given(noted); given {
+				return &model.Error{Kind: model.KindUnsupported, Detail: noted + " is noted by the node", Remedy: "call " + links.FunctionReadmit + " of the link"}
+			}
+		}
+		if err := offsite.CheckKeep(p); err != nil {
+			return err
+		}
+		if err := links.CheckBeatSetting(p); err != nil {
+			return err
+		}
+		if !p.After(links.SettingRevoked).Bool() && p.At.SettingNamed(links.SettingRevoked).Bool() {
+			return &model.Error{Kind: model.KindUnsupported, Detail: "a link that was revoked stays so", Remedy: "remove it and invite the other node again"}
+		}
+		if v, given := p.Given(links.SettingPeerName); given {
+			if err := model.CheckName(v.Text()); err != nil {
+				return err
+			}
+		}
+		if v, given := p.Given(links.SettingAddresses); given {
+			if err := links.CheckAddresses(v.Text()); err != nil {
+				return err
+			}
+		}
+		return links.CheckProxy(p.After(links.SettingProxy).Text(), p.After(links.SettingProxyUser).Text())
+	}
+	return nil
+}
+
+// Write has nothing to write.
+func (linkKeeper) Write(ctx context.Context, at *tree.Context, name string, v model.Value) error {
+	return controller.Passive{}.Write(ctx, at, name, v)
+}
+
+// Call does what a link can do.
+func (k linkKeeper) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
+	switch function {
+	case links.FunctionRevoke:
+		return nil, k.Revoke(ctx, at)
+	case FunctionExplainLink:
+		return k.explainLink(ctx, at), nil
+	case links.FunctionRehearse:
+		return k.Rehearsed.Start(at, controller.ArgumentsOf(arguments), by)
+	case links.FunctionKeepRehearsing:
+		return k.Rehearsed.Extend(at.Path.Base(), controller.ArgumentsOf(arguments).Text("id", ""))
+	case links.FunctionEndRehearsal:
+		k.Rehearsed.End(ctx, at.Path.Base(), links.ErrEndedEarly)
+		return nil, nil
+	case enrolment.FunctionRecover:
+		return k.RecoverToken(at, controller.ArgumentsOf(arguments))
+	case enrolment.FunctionInviteAgain:
+		return k.InviteAgain(ctx, at, controller.ArgumentsOf(arguments), by.Chain.String())
+	case links.FunctionReadmit:
+		return nil, k.Readmit(ctx, at)
+	}
+	return nil, model.Errorf(model.KindInternal, "a link has no function %s", function)
+}
+
+// exportKeeper is the controller of exports.
+type exportKeeper struct{ *Federation }
+
+// Check refuses what could not be compiled, or shown over the links that it is for.
+func (exportKeeper) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpRemove {
+		return nil
+	}
+	if err := links.CheckExported(p); err != nil {
+		return err
+	}
+	_, _, err := links.ReadExport(p.Path.Base(), p.After)
+	return err
+}
+
+// Write has nothing to write.
+func (exportKeeper) Write(ctx context.Context, at *tree.Context, name string, v model.Value) error {
+	return controller.Passive{}.Write(ctx, at, name, v)
+}
+
+// Call previews.
+func (k exportKeeper) Call(ctx context.Context, at *tree.Context, f string, a []model.Argument, by access.Principal) ([]model.Argument, error) {
+	if f == links.FunctionPreview {
+		return k.Preview(at, controller.ArgumentsOf(a), by)
+	}
+	return controller.Passive{}.Call(ctx, at, f, a, by)
+}
+
+// mountKeeper is the controller of mounts.
+type mountKeeper struct{ *Federation }
+
+// Check keeps mounts apart from each other and from this node's own contexts.
+func (k mountKeeper) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpRemove {
+		return nil
+	}
+	if err := links.CheckMounted(p); err != nil {
+		return err
+	}
+	if err := links.CheckPaceSettings(p); err != nil {
+		return err
+	}
+	if err := links.CheckPermit(p.After); err != nil {
+		return err
+	}
+	if err := links.CheckMountMemory(p.After(links.SettingMemory)); err != nil {
+		return err
+	}
+	if _, _, err := replication.CopiedFrom(p.After(replication.SettingCopyEvents)); err != nil {
+		return err
+	}
+	if _, err := condition.Optional(p.After(replication.SettingCopyWhere).Text()); err != nil {
+		return err
+	}
+	if _, given := p.Given(controller.SettingPath); !given && p.Op == controller.OpSet {
+		return nil
+	}
+	if err := links.CheckMount(p.Tree, p.After(controller.SettingPath).Text(), p.Path); err != nil {
+		return err
+	}
+	path, err := model.ParsePath(p.After(controller.SettingPath).Text())
+	if err != nil {
+		return err
+	}
+	return k.CheckEnrol(path)
+}
+
+// Write has nothing to write.
+func (mountKeeper) Write(ctx context.Context, at *tree.Context, name string, v model.Value) error {
+	return controller.Passive{}.Write(ctx, at, name, v)
+}
+
+// Call has nothing to call.
+func (mountKeeper) Call(ctx context.Context, at *tree.Context, f string, a []model.Argument, by access.Principal) ([]model.Argument, error) {
+	return controller.Passive{}.Call(ctx, at, f, a, by)
+}

@@ -1,0 +1,96 @@
+package federation
+
+import (
+	"context"
+	"maps"
+
+	"banyan/model"
+	"banyan/peering"
+	"banyan/server/internal/backups"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/enrolment"
+	"banyan/server/internal/eventlog"
+	"banyan/server/internal/links"
+	"banyan/server/internal/offsite"
+	"banyan/server/internal/replication"
+	"banyan/server/internal/search"
+	"banyan/tree"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// Federation is the links of a node with everything that builds on them.
+type Federation struct {
+	*links.Links
+	*replication.Replication
+	*enrolment.Enrolment
+	Shelf *offsite.KeptShelf // backups of providers
+	sent  *offsite.Sent      // backups for consumers
+}
+
+var _ Peers = (*Federation)(nil)
+
+// Config is what a Federation is made of.
+type Config struct {
+	Links    links.Config
+	Logs     *eventlog.Logs
+	Searcher *search.Searcher
+	Backups  *backups.Backups
+	// RotateRoot replaces the node's root CA.
+	RotateRoot func(ctx context.Context, who, why string) error
+}
+
+// New makes the module, and connects the router and the searcher to it.
+func New(cfg Config) (*Federation, error) {
+	l, err := links.New(cfg.Links)
+	if err != nil {
+		return nil, err
+	}
+	f := &Federation{Links: l, Replication: replication.New(l, cfg.Logs, cfg.Searcher), Shelf: offsite.NewKeptShelf(l), sent: offsite.NewSent(cfg.Backups, l)}
+	f.Enrolment = enrolment.New(l, f.Shelf, cfg.RotateRoot)
+	events := f.ExportsOfEvents
+	l.Connect(peering.HubConfig{
+		OfferEvents: events.Offer, FetchEvents: events.Fetch, Search: events.Search, Count: events.Count,
+		Redeem: f.Redeem, Joining: f.Joining, Recover: f.HandOut,
+		Shelf: f.Shelf, Backups: f.sent, Inspect: f.Inspect,
+	}, links.Hooks{
+		Run: f.sent.Run, Reconciled: f.reconciled, Values: f.backupValues, Lost: cfg.Searcher.LinkLost,
+		Provider: f.Copies.Hear, Mount: f.Listed.Hear, Stopping: f.Copies.Close,
+	})
+	cfg.Links.Router.Connect(l, l)
+	cfg.Searcher.Connect(f.Replication)
+	return f, nil
+}
+
+func (f *Federation) reconciled(ctx context.Context, rows []tree.Context) {
+	f.Copies.Settle(ctx)
+	f.SweepInvitations(ctx, rows)
+}
+
+func (f *Federation) backupValues(link *tree.Context) map[string]model.Value {
+	values := f.sent.Values(link.Path.Base())
+	maps.Copy(values, f.Shelf.Values(link))
+	return values
+}
+
+// Module registers links, exports and mounts with a node.
+func (f *Federation) Module() controller.Module {
+	return controller.Module{
+		Name: "links",
+		Kinds: []controller.Declaration{
+			{Schema: LinksSchema, Kind: controller.Kind{Controller: linkMaker{f}, Fixed: true, Confidential: true, Shows: map[string]bool{enrolment.FunctionInvitations: true, links.FunctionNodes: true}}},
+			{Schema: linkSchema, Kind: controller.Kind{Controller: linkKeeper{f}, Confidential: true, Shows: map[string]bool{links.FunctionKeepRehearsing: true, FunctionExplainLink: true}}},
+			{Schema: ExportSchema, Kind: controller.Kind{Controller: exportKeeper{f}, Shows: map[string]bool{links.FunctionPreview: true}}},
+			{Schema: mountSchema, Kind: controller.Kind{Controller: mountKeeper{f}}},
+		},
+		Observe: func(changed []tree.Context, removed []tree.Tombstone) {
+			f.sent.Observe(changed, removed)
+			f.Observe(changed, removed)
+		},
+		Tasks:   []controller.Task{{Name: "links", Run: f.Run}},
+		Metrics: []prometheus.Collector{&linkMetrics{f}},
+	}
+}
+
+// AddKinds adds the kinds of links.
+func (f *Federation) AddKinds(kinds controller.Kinds) error { return kinds.Declare(f.Module().Kinds) }

@@ -1,0 +1,248 @@
+package links
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/model"
+	"banyan/peering"
+	"banyan/pki"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/controller"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// Names of what a link knows of the lives of the other node.
+const (
+	SettingPeerEpoch    = "peer_epoch"
+	SettingPeerRestores = "peer_restores"
+	SettingPeerLeft     = "peer_left"
+	VariableClone       = "clone"
+	VariableRolledBack  = "rolled_back"
+	FunctionReadmit     = "readmit"
+)
+
+var LifeSettings = []model.Setting{
+	{Name: SettingPeerEpoch, Type: model.TypeString, Right: model.RightAdminister, Local: true,
+		Description: "Of a provider: the life of the other node that was last taken. Noted by the node; readmit forgets it."},
+	{Name: SettingPeerRestores, Type: model.TypeString, Right: model.RightAdminister, Local: true,
+		Description: "The restores that the other node had gone through when it was last taken. One that lacks them is one that was replaced. Noted by the node; readmit forgets it."},
+	{Name: SettingPeerLeft, Type: model.TypeString, Right: model.RightAdminister, Local: true,
+		Description: "Lives of the other node that were given up for another branch, and are not taken again. Noted by the node; readmit forgets it."},
+}
+
+var LifeVariables = []model.Variable{{
+	Name: VariableClone, Type: model.TypeString, Description: "The newest of several nodes with the other one's ID: from where it came, when, and why it was refused.",
+}, {
+	Name: VariableRolledBack, Type: model.TypeString, Description: "When the other node last came back with an older history, and what became of it.",
+}}
+
+var ReadmitFunction = model.Function{
+	Name: FunctionReadmit, Right: model.RightAdminister, Local: true, Idempotent: true,
+	Description: "Forgets which lives of the other node were given up; the one that connects next is taken.",
+}
+
+const (
+	// ForkPatience is how long a life must not have been heard of before one that forks off from it is taken without a restore: a snapshot of a
+	// machine that was put back comes after the machine, a copy beside it.
+	ForkPatience = 30 * time.Second
+	mostLeft     = 16
+	// ReadmitFor is how long after readmit any life is taken.
+	ReadmitFor = 15 * time.Minute
+)
+
+// verdict is what is to become of a life that answers.
+type lifeVerdict struct {
+	refused string        // why it is not taken; empty where it is
+	left    []model.Epoch // lives that are given up for it
+	note    bool          // the restores that it went through are to be remembered
+}
+
+// judgeLife decides on a life that is there on a new connection. restores are those that the other node had gone through when it was last taken, left the
+// lives that were given up.
+//
+// A life that goes on from the known one is taken: a start after a start. So is one that was restored from the known one, or from one before it, when
+// the known one is not linked any more. One that the known one was restored from is not; and of two that forked without a restore the known
+// one stays while it is heard of, and the one that was given up does not come back.
+func judgeLife(m *peering.Meeting, restores []peering.RestoreID, left []model.Epoch, now time.Time) lifeVerdict {
+	told := m.Told.Restores
+	for _, begin := range m.Told.Chain {
+		if slices.Contains(left, begin.Epoch) {
+			return lifeVerdict{refused: fmt.Sprintf("another life of it was taken after epoch %s", begin.Epoch)}
+		}
+	}
+	newer := len(told) > len(restores) && slices.Equal(told[:len(restores)], restores)
+	known := m.Known.Last().Epoch
+	onward := known.IsZero() || m.Told.Chain.Index(known) >= 0
+	switch {
+	case !newer && !slices.Equal(told, restores):
+		if len(restores) > 0 && len(told) < len(restores) {
+			return lifeVerdict{refused: "it was replaced by one that was restored from a backup"}
+		}
+		return lifeVerdict{refused: "it was restored from a backup apart from the one that was taken"}
+	case newer && m.Live && m.Told.Chain.Last().Epoch != known:
+		return lifeVerdict{refused: "it was restored from a backup, and the node that it is to replace is still linked"}
+	case newer && !onward:
+		return lifeVerdict{note: true, left: []model.Epoch{known}}
+	case newer || onward:
+		return lifeVerdict{note: newer}
+	case m.Live || now.Sub(m.Heard.Std()) < ForkPatience:
+		return lifeVerdict{refused: "it forks off from one that is linked, or was a moment ago"}
+	}
+	return lifeVerdict{left: []model.Epoch{known}}
+}
+
+// Meet judges the life of the other node of a link, and notes what follows.
+func (l *Links) Meet(ctx context.Context, m peering.Meeting) error {
+	c, ok := l.LinkNamed(m.Link)
+	if !ok {
+		return model.Errorf(model.KindUnavailable, "the link is gone")
+	}
+	now := l.Config.Now()
+	l.Mu.RLock()
+	readmitted := now.Before(l.Readmitted[m.Link])
+	l.Mu.RUnlock()
+	restores, left := readLives(&c)
+	verdict := judgeLife(&m, restores, left, now)
+	if verdict.refused != "" && readmitted {
+		verdict = lifeVerdict{note: true}
+		if known := m.Known.Last().Epoch; !known.IsZero() && m.Told.Chain.Index(known) < 0 {
+			verdict.left = []model.Epoch{known}
+		}
+	}
+	if verdict.refused != "" {
+		return l.refuseClone(&c, &m, verdict.refused, now)
+	}
+	if readmitted {
+		l.Mu.Lock()
+		delete(l.Readmitted, m.Link)
+		l.Mu.Unlock()
+	}
+	if !verdict.note && len(verdict.left) == 0 {
+		if m.Told.Chain.Last().Epoch == m.Known.Last().Epoch || RoleOf(&c) == pki.RoleConsumer {
+			return nil // what is mirrored says which life it is of
+		}
+		l.noteEpoch(ctx, &c, m.Told.Chain.Last().Epoch)
+		return nil
+	}
+	l.Log.Warn("the other node of a link comes back with another history: what it does not know any more is compared",
+		"link", m.Link, "address", m.Address, "epoch", m.Told.Chain.Last().Epoch, "before", m.Known.Last().Epoch, "restores", len(m.Told.Restores))
+	if len(verdict.left) > 0 {
+		l.PublishValues(&c, map[string]model.Value{VariableRolledBack: model.String(rolledBack(&c, &m, now))})
+	}
+	return l.noteLife(ctx, &c, &m, append(left, verdict.left...))
+}
+
+// rolledBack says of a life that does not know the one before what is done with what that one told.
+func rolledBack(c *tree.Context, m *peering.Meeting, now time.Time) string {
+	became := "what it tells is compared with what is mounted here"
+	if RoleOf(c) == pki.RoleProvider {
+		became = "it compares what it has of this node"
+	}
+	return fmt.Sprintf("%s at %s came back at %s with an older history: it does not know its epoch %s any more; %s",
+		c.SettingNamed(SettingPeerName).Text(), m.Address, model.TimeOf(now.Truncate(time.Second)), m.Known.Last().Epoch, became)
+}
+
+// noteEpoch remembers which life of a consumer was taken. That of a provider stands with what is mirrored of it. Where the disk is full the life is taken all
+// the same: it goes on from the one that is noted, and after a start of this node it is judged by that one.
+func (l *Links) noteEpoch(ctx context.Context, c *tree.Context, epoch model.Epoch) {
+	_, err := l.Commits.Do(ctx, store.Commit{Changes: []store.Change{store.Set{
+		Target: store.ByID(c.ID), Settings: []store.Setting{{Name: SettingPeerEpoch, Value: model.String(epoch.String())}},
+	}}})
+	if err != nil {
+		l.Log.Warn("which life of the other node was taken is not noted", "link", c.Path.Base(), "epoch", epoch, "error", err)
+	}
+}
+
+// knownLife is the life of a consumer that was last taken, as far as it is noted.
+func knownLife(c *tree.Context) model.Chain {
+	text := c.SettingNamed(SettingPeerEpoch).Text()
+	if text == "" || RoleOf(c) != pki.RoleProvider {
+		return nil
+	}
+	epoch, err := model.ParseEpoch(text)
+	if err != nil || epoch.IsZero() {
+		return nil
+	}
+	return model.Chain{{Epoch: epoch, First: 1}}
+}
+
+// twins shows that two nodes with one ID take turns at a link.
+func (l *Links) twins(link, address, other string) {
+	c, ok := l.LinkNamed(link)
+	if !ok {
+		return
+	}
+	l.Log.Warn("two nodes with one ID take turns at a link", "link", link, "address", address, "other", other)
+	l.PublishValues(&c, map[string]model.Value{VariableClone: model.String(fmt.Sprintf("clone: two nodes with the ID of %s take turns, last at %s from %s and %s: stop one of them",
+		c.SettingNamed(SettingPeerName).Text(), model.TimeOf(l.Config.Now().Truncate(time.Second)), address, other))})
+}
+
+// LinkNamed is the link of a name.
+func (l *Links) LinkNamed(name string) (tree.Context, bool) {
+	path, err := controller.LinksPath.Child(name)
+	if err != nil {
+		return tree.Context{}, false
+	}
+	c, there := l.Tree.Lookup(path)
+	return c, there && c.Schema.Kind == controller.KindLink
+}
+
+// refuseClone refuses a life and shows it on the link.
+func (l *Links) refuseClone(c *tree.Context, m *peering.Meeting, why string, now time.Time) error {
+	text := fmt.Sprintf("clone: a node with the ID of %s at %s was refused at %s: %s", c.SettingNamed(SettingPeerName).Text(), m.Address, model.TimeOf(now.Truncate(time.Second)), why)
+	l.PublishValues(c, map[string]model.Value{VariableClone: model.String(text)})
+	return pki.Refuse(pki.Cloned, "clone: "+why)
+}
+
+// noteLife remembers how the life that is taken came to be.
+func (l *Links) noteLife(ctx context.Context, c *tree.Context, m *peering.Meeting, left []model.Epoch) error {
+	var ids, epochs []string
+	for _, id := range m.Told.Restores {
+		ids = append(ids, store.RestoreID(id).String())
+	}
+	for _, e := range left[max(0, len(left)-mostLeft):] {
+		epochs = append(epochs, e.String())
+	}
+	_, err := l.Commits.Do(ctx, store.Commit{Changes: []store.Change{
+		store.Audit{Who: audit.Text("node " + c.SettingNamed(SettingPeer).Text()[:12]), From: audit.Text(m.Address), Operation: "take", Path: c.Path.String(),
+			What: "another life: epoch " + m.Told.Chain.Last().Epoch.String(), Outcome: audit.OutcomeDone},
+		store.Set{Target: store.ByID(c.ID), Settings: []store.Setting{
+			{Name: SettingPeerRestores, Value: model.String(strings.Join(ids, ","))}, {Name: SettingPeerLeft, Value: model.String(strings.Join(epochs, ","))},
+			{Name: SettingPeerEpoch, Value: model.String(m.Told.Chain.Last().Epoch.String())},
+		}},
+	}})
+	return err
+}
+
+// readLives reads what a link remembers of its provider's lives.
+func readLives(c *tree.Context) (restores []peering.RestoreID, left []model.Epoch) {
+	for _, text := range controller.SplitList(c.SettingNamed(SettingPeerRestores).Text()) {
+		var id store.RestoreID
+		if id.UnmarshalText([]byte(text)) == nil {
+			restores = append(restores, peering.RestoreID(id))
+		}
+	}
+	for _, text := range controller.SplitList(c.SettingNamed(SettingPeerLeft).Text()) {
+		if e, err := model.ParseEpoch(text); err == nil {
+			left = append(left, e)
+		}
+	}
+	return restores, left
+}
+
+// Readmit forgets which lives of the other node were given up.
+func (l *Links) Readmit(ctx context.Context, at *tree.Context) error {
+	l.Mu.Lock()
+	l.Readmitted[at.Path.Base()] = l.Config.Now().Add(ReadmitFor)
+	l.Mu.Unlock()
+	l.PublishValues(at, map[string]model.Value{VariableClone: model.String("")})
+	_, err := l.Commits.Do(ctx, store.Commit{Changes: []store.Change{store.Set{Target: store.ByID(at.ID), Settings: []store.Setting{
+		{Name: SettingPeerRestores, Value: model.Value{}}, {Name: SettingPeerLeft, Value: model.Value{}}, {Name: SettingPeerEpoch, Value: model.Value{}},
+	}}}})
+	return err
+}

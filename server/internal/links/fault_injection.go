@@ -1,0 +1,267 @@
+package links
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/peering/rehearsal"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/controller"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// Functions and the variable of a link about outages that are rehearsed on it.
+const (
+	FunctionRehearse       = "rehearse"
+	FunctionKeepRehearsing = "extend_rehearsal"
+	FunctionEndRehearsal   = "end_rehearsal"
+	variableRehearsal      = "rehearsal"
+)
+
+// RehearsalLease is how long a rehearsal goes on after who controls it was last heard of. With the time until that is noticed it stays below the 15 s that
+// are promised; a controller has a few tries within it.
+const RehearsalLease = 8 * time.Second
+
+var RehearsalVariables = []model.Variable{{
+	Name: variableRehearsal, Type: model.TypeString, Description: "Which outage is rehearsed on it now, by whom and until when; empty for none.",
+}}
+
+// The functions are local: otherwise a request that came over a link could change that link.
+var RehearsalFunctions = []model.Function{
+	{
+		Name: FunctionRehearse, Right: model.RightAdminister, Local: true,
+		Description: "Makes the line of the link worse on purpose, all connections that stand and that come: what is done to it all the time, a schedule, or both. " +
+			"It ends after for, with end_rehearsal, and 8 s after extend_rehearsal was last called, whichever comes first; nothing of it outlives the node's program.",
+		Parameters: []model.Field{
+			{Name: "what", Type: model.TypeString, Optional: true,
+				Description: "Words of: delay=300ms jitter=50ms (each way), rate=20k (bytes a second), loss=2%, block=in|out|both (silence), cut (connections break), refuse (no new ones)."},
+			{Name: "schedule", Type: model.TypeString, Optional: true,
+				Description: "Steps, one a line or apart by semicolons, each over what: after=10s for=5s cut repeat=3."},
+			{Name: "for", Type: model.TypeDuration, Description: "How long at most, 1s to 1h."},
+		},
+		Results: []model.Field{
+			{Name: "id", Type: model.TypeString, Description: "Names it for extend_rehearsal."},
+			{Name: "plan", Type: model.TypeString, Description: "What is done, as it was understood."},
+			{Name: "until", Type: model.TypeTime, Description: "When it ends at the latest."},
+		},
+	},
+	{
+		Name: FunctionKeepRehearsing, Right: model.RightAdminister, Local: true, Idempotent: true,
+		Description: "Says that whoever controls a rehearsal is still there.",
+		Parameters:  []model.Field{{Name: "id", Type: model.TypeString, Description: "Which."}},
+		Results: []model.Field{
+			{Name: "now", Type: model.TypeString, Description: "What is done to the line now."},
+			{Name: "until", Type: model.TypeTime, Description: "When it ends at the latest."},
+		},
+	},
+	{
+		Name: FunctionEndRehearsal, Right: model.RightAdminister, Local: true, Idempotent: true,
+		Description: "Ends the outage that is rehearsed on the link, if there is one.",
+	},
+}
+
+// Rehearsals are the outages that are rehearsed on the links of a node. They live in memory only.
+type Rehearsals struct {
+	links *Links
+	lines rehearsal.Lines
+	Lease time.Duration
+	work  sync.WaitGroup
+
+	mu      sync.Mutex // guards all below
+	running map[string]*rehearsing
+	over    bool
+}
+
+// rehearsing is one of them. What changes in it is guarded by the mutex of all.
+type rehearsing struct {
+	id     string
+	by     string
+	plan   rehearsal.Plan
+	until  model.Time
+	now    string
+	lease  *time.Timer
+	cancel context.CancelCauseFunc
+	done   chan struct{}
+}
+
+// Why a rehearsal ended, in the audit log.
+var (
+	errAbandoned  = model.Errorf(model.KindTimeout, "who controlled it was not heard of any more")
+	ErrEndedEarly = model.Errorf(model.KindCanceled, "somebody ended it")
+	errLinkGone   = model.Errorf(model.KindNotFound, "the link is not in use any more")
+	errNodeStops  = model.Errorf(model.KindUnavailable, "the node stops")
+)
+
+// Start begins one.
+func (r *Rehearsals) Start(at *tree.Context, g controller.Arguments, who access.Principal) ([]model.Argument, error) {
+	plan, err := rehearsal.ParsePlan(g.Text("what", ""), g.Text("schedule", ""), g["for"].Duration())
+	if err != nil {
+		return nil, err
+	}
+	link := at.Path.Base()
+	status, there := r.links.Hub.Status(link)
+	if !there || status.State == "disabled" {
+		return nil, &model.Error{Kind: model.KindUnsupported, Detail: "link " + link + " is not in use", Remedy: "enable it, or let the other node join first"}
+	}
+	var random [8]byte
+	_, _ = rand.Read(random[:])
+	for _, b := range random {
+		plan.Seed = plan.Seed<<8 | uint64(b)
+	}
+	one := &rehearsing{
+		id: hex.EncodeToString(random[:]), by: who.Chain.String(), plan: plan, until: model.TimeOf(r.links.Config.Now().Add(plan.For).Truncate(time.Second)), done: make(chan struct{}),
+	}
+	if err := r.begin(at.Path, one); err != nil {
+		return nil, err
+	}
+	r.publish(at.Path) // whoever is answered finds it there
+	return []model.Argument{
+		{Name: "id", Value: model.String(one.id)}, {Name: "plan", Value: model.String(plan.String())}, {Name: "until", Value: model.Instant(one.until)},
+	}, nil
+}
+
+// begin has one run, unless there is another.
+func (r *Rehearsals) begin(path model.Path, one *rehearsing) error {
+	link := path.Base()
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch other := r.running[link]; {
+	case r.over:
+		return errNodeStops
+	case other != nil:
+		return &model.Error{
+			Kind: model.KindExists, Detail: fmt.Sprintf("an outage is rehearsed on link %s already, by %s until %s", link, other.by, other.until), Remedy: "wait for its end, or call " + FunctionEndRehearsal,
+		}
+	}
+	ctx, cancel := context.WithCancelCause(context.Background())
+	one.cancel = cancel
+	one.lease = time.AfterFunc(r.Lease, func() { cancel(errAbandoned) })
+	begins, _ := one.plan.At(0)
+	one.now = begins.String()
+	r.running[link] = one
+	r.work.Go(func() { r.run(ctx, path, one) })
+	return nil
+}
+
+// run carries one out, and tells of its end.
+func (r *Rehearsals) run(ctx context.Context, path model.Path, one *rehearsing) {
+	defer close(one.done)
+	link := path.Base()
+	r.links.Log.Warn("an outage is rehearsed", "link", link, "by", one.by, "plan", one.plan.String(), "until", one.until)
+	err := r.lines.Line(link).Run(ctx, one.plan, func(e rehearsal.Effects) {
+		r.mu.Lock()
+		one.now = e.String()
+		r.mu.Unlock()
+		r.publish(path)
+	})
+	why := "its time was over"
+	if err != nil {
+		why = context.Cause(ctx).Error()
+	}
+	one.lease.Stop()
+	one.cancel(nil)
+	r.mu.Lock()
+	delete(r.running, link)
+	r.mu.Unlock()
+	r.publish(path)
+	r.links.Log.Warn("the rehearsal of an outage ended", "link", link, "by", one.by, "reason", why)
+	row := store.Audit{Who: audit.Text(one.by), Operation: FunctionRehearse, Path: path.String(), What: audit.Text("ended: " + why), Outcome: audit.OutcomeDone}
+	wait, cancel := context.WithTimeout(context.Background(), audit.RecordWait)
+	defer cancel()
+	if _, err := r.links.Commits.Do(wait, store.Commit{Changes: audit.AuditChanges(row)}); err != nil {
+		r.links.Log.Warn("the end of a rehearsal was not recorded", "link", link, "error", err)
+	}
+}
+
+// Extend lets one go on.
+func (r *Rehearsals) Extend(link, id string) ([]model.Argument, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	one := r.running[link]
+	if one == nil || one.id != id || !one.lease.Reset(r.Lease) {
+		return nil, &model.Error{Kind: model.KindNotFound, Detail: "this rehearsal is over", Remedy: "start another one"}
+	}
+	return []model.Argument{{Name: "now", Value: model.String(one.now)}, {Name: "until", Value: model.Instant(one.until)}}, nil
+}
+
+// End ends the one of a link and waits until nothing is done to its line any more.
+func (r *Rehearsals) End(ctx context.Context, link string, why error) {
+	r.mu.Lock()
+	one := r.running[link]
+	r.mu.Unlock()
+	if one == nil {
+		return
+	}
+	one.cancel(why)
+	select {
+	case <-one.done:
+	case <-ctx.Done():
+	}
+}
+
+// settle ends those of links that are not in use any more.
+func (r *Rehearsals) settle(used func(link string) bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for link, one := range r.running {
+		if !used(link) {
+			one.cancel(errLinkGone)
+		}
+	}
+}
+
+// stop ends all, and lets none begin.
+func (r *Rehearsals) stop() {
+	r.mu.Lock()
+	r.over = true
+	for _, one := range r.running {
+		one.cancel(errNodeStops)
+	}
+	r.mu.Unlock()
+	r.work.Wait()
+}
+
+// Text is what the link shows.
+func (r *Rehearsals) Text(link string) string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	one := r.running[link]
+	if one == nil {
+		return ""
+	}
+	text := fmt.Sprintf("%s, by %s until %s", one.plan.String(), one.by, one.until)
+	if len(one.plan.Steps) > 0 {
+		text += ", now " + one.now
+	}
+	return text
+}
+
+// names are the links on which an outage is rehearsed now.
+func (r *Rehearsals) names() []string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	var names []string
+	for name := range r.running {
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	return names
+}
+
+func (r *Rehearsals) publish(path model.Path) {
+	r.links.Hub.Tell(path.Base())
+	if c, there := r.links.Tree.Lookup(path); there && c.Schema.Kind == controller.KindLink {
+		r.links.PublishValues(&c, map[string]model.Value{variableRehearsal: model.String(r.Text(path.Base()))})
+	}
+}
+
+// Rehearsals counts the outages that are rehearsed now.
+func (l *Links) Rehearsals() int { return len(l.Rehearsed.names()) }

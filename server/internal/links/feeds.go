@@ -1,0 +1,116 @@
+package links
+
+import (
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/peering"
+	"banyan/server/internal/controller"
+	"banyan/tree"
+)
+
+// ExportsOf are the exports that are shown over a link.
+func ExportsOf(in controller.View, link string) (found []tree.Context) {
+	for _, c := range controller.DirectlyBelow(in, controller.ExportsPath) {
+		if c.Schema.Kind == controller.KindExport && slices.Contains(controller.ExportedTo(c.SettingNamed), link) {
+			found = append(found, c)
+		}
+	}
+	return found
+}
+
+// ExportFor is which of the exports of a link the other node means by a name.
+func ExportFor(in controller.View, link, name string) (tree.Context, bool) {
+	exports := ExportsOf(in, link)
+	names := make([]string, len(exports))
+	for i := range exports {
+		names[i] = exports[i].Path.Base()
+	}
+	at, found := peering.ExportFor(link, name, names)
+	if !found {
+		return tree.Context{}, false
+	}
+	return exports[at], true
+}
+
+// MountsOf are the mounts of a link.
+func MountsOf(in controller.View, link string) (found []tree.Context) {
+	for _, c := range controller.DirectlyBelow(in, controller.MountsPath) {
+		if c.Schema.Kind == controller.KindMount && c.SettingNamed(controller.SettingLink).Text() == link {
+			found = append(found, c)
+		}
+	}
+	return found
+}
+
+// mountsByLink are all mounts, by the name of their link.
+func mountsByLink(in controller.View) map[string][]tree.Context {
+	found := make(map[string][]tree.Context)
+	for _, c := range controller.DirectlyBelow(in, controller.MountsPath) {
+		if c.Schema.Kind == controller.KindMount {
+			link := c.SettingNamed(controller.SettingLink).Text()
+			found[link] = append(found[link], c)
+		}
+	}
+	return found
+}
+
+// CheckExported refuses an export to a link that is not there or is agreed the other way round, or has as many as it may.
+func CheckExported(p *controller.Proposal) error {
+	if _, given := p.Given(controller.SettingLinks); !given && p.Op == controller.OpSet {
+		return nil
+	}
+	for _, name := range controller.ExportedTo(p.After) {
+		if err := checkLink(p.Tree, controller.SettingLinks, name, RoleProvider); err != nil {
+			return err
+		}
+		others := slices.DeleteFunc(ExportsOf(p.Tree, name), func(c tree.Context) bool { return c.Path == p.Path })
+		if len(others) >= access.MaxExports {
+			return model.Errorf(model.KindExhausted, "link %s has %d exports already, which is as many as there may be", name, len(others))
+		}
+	}
+	return nil
+}
+
+// CheckMounted refuses a mount of a link that is not there or is agreed the other way round, and of what is mounted already.
+func CheckMounted(p *controller.Proposal) error {
+	name, export := p.After(controller.SettingLink).Text(), p.After(SettingExport).Text()
+	if err := checkLink(p.Tree, controller.SettingLink, name, RoleConsumer); err != nil {
+		return err
+	}
+	if export != "" {
+		if err := model.CheckSegment(export); err != nil {
+			return model.Errorf(model.KindInvalid, "setting export: %w", err)
+		}
+	}
+	others := slices.DeleteFunc(MountsOf(p.Tree, name), func(c tree.Context) bool { return c.Path == p.Path })
+	if len(others) >= access.MaxExports {
+		return model.Errorf(model.KindExhausted, "link %s has %d mounts already, which is as many as there may be", name, len(others))
+	}
+	for _, other := range others {
+		if other.SettingNamed(SettingExport).Text() == export {
+			return &model.Error{
+				Kind: model.KindExists, Detail: "that is mounted by " + other.Path.String() + " already",
+				Remedy: "name another export of the other node, or change that mount",
+			}
+		}
+	}
+	return nil
+}
+
+// checkLink refuses the name of a link that is not there, or where this node has not that part.
+func checkLink(in controller.View, setting, name, role string) error {
+	at, err := controller.LinksPath.Child(name)
+	if err != nil {
+		return model.Errorf(model.KindInvalid, "setting %s: %w", setting, err)
+	}
+	c, there := in.Lookup(at)
+	if !there || c.Schema.Kind != controller.KindLink {
+		return &model.Error{Kind: model.KindInvalid, Name: setting, Detail: "there is no link called " + name, Remedy: "invite the other node or join it first"}
+	}
+	if c.SettingNamed(SettingRole).Text() != role {
+		return model.Errorf(model.KindInvalid, "on link %s this node is the %s", name, c.SettingNamed(SettingRole).Text())
+	}
+	return nil
+}

@@ -1,0 +1,235 @@
+package links
+
+import (
+	"bytes"
+	"context"
+	"crypto/x509"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"banyan/follow"
+	"banyan/model"
+	"banyan/peering"
+	"banyan/pki"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
+	"banyan/store"
+	"banyan/tree"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+// Links makes what the tree says of links, exports and mounts true: it keeps peering.Hub's links, the views that are exported, and the mirrors that
+// are mounted.
+type Links struct {
+	Config  Config
+	hooks   Hooks
+	Self    tree.Hop
+	Tree    *tree.Tree
+	Store   *store.Store
+	Commits *controller.Commits
+	Log     hclog.Logger
+	Kinds   controller.Kinds
+	Hub     *peering.Hub
+	Leaf    *pki.Leaf
+	wake    chan struct{}      // capacity 1: links, exports or mounts changed
+	settled chan chan struct{} // somebody waits until what is set runs
+
+	// kept are the rows of mirrors that were loaded, until their mounts are made. For Mounts and the first reconcile.
+	kept map[model.ContextID][]peering.Row
+
+	Interests *interests
+	carried   *carried
+	reaches   map[uint64][]model.Path // where what a view shows lies; guarded by mu
+
+	forgot atomic.Bool // a mirror was purged, and its removals are forgotten with it
+
+	// published is the change number as of which what links say of themselves was published; 0 for never. For reconcile.
+	published uint64
+
+	Rehearsed *Rehearsals
+
+	Redeeming sync.Mutex // held while an invitation is looked at and taken
+	Pinning   sync.Mutex // held while a root takes the place of another
+
+	Mu          sync.RWMutex // guards all below
+	Running     map[model.ContextID]*Mount
+	points      []router.MountPoint
+	below       map[string][]model.Path // mounts by their link
+	PinnedRoots map[model.NodeID][]*x509.Certificate
+	views       map[uint64]*follow.View
+
+	Permits map[string]peering.Permitted // by link and export: what consumers let this node enrol, as far as they told since its start
+
+	Readmitted map[string]time.Time // by link: until when any life of the provider is taken
+}
+
+// Observe wakes the reconciling when something of links changed.
+func (l *Links) Observe(changed []tree.Context, removed []tree.Tombstone) {
+	concerned := false
+	for i := range changed {
+		concerned = concerned || ofLinks(changed[i].Path)
+	}
+	for i := range removed {
+		concerned = concerned || ofLinks(removed[i].Path)
+	}
+	if concerned {
+		l.Config.Policies.Changed()
+		controller.Signal(l.wake)
+	}
+}
+
+func ofLinks(path model.Path) bool {
+	return controller.LinksPath.Contains(path) || controller.ExportsPath.Contains(path) || controller.MountsPath.Contains(path)
+}
+
+// Reconcile makes what runs what is set. Rights were told before; here connections follow.
+func (l *Links) Reconcile(ctx context.Context) {
+	if l.forgot.Swap(false) {
+		l.trim(ctx)
+	}
+	var wanted []peering.LinkConfig
+	roots := make(map[model.NodeID][]*x509.Certificate)
+	used := make(map[model.ContextID]bool)
+	views := make(map[uint64]*follow.View)
+	l.Pinning.Lock() // else what is read here may take the place of what is pinned meanwhile
+	head, rows, mounts := l.Tree.ChangeHead(), controller.DirectlyBelow(l.Tree, controller.LinksPath), mountsByLink(l.Tree)
+	l.Mu.Lock()
+	l.below = make(map[string][]model.Path, len(mounts))
+	for link, list := range mounts {
+		for i := range list {
+			l.below[link] = append(l.below[link], list[i].Path)
+		}
+	}
+	l.Mu.Unlock()
+	for i := range rows {
+		c := &rows[i]
+		cfg, ok := l.configOf(ctx, c, roots)
+		if !ok {
+			continue
+		}
+		if cfg.Role == pki.RoleConsumer {
+			cfg.Mounts = l.mountsFor(ctx, &cfg, mounts[cfg.Name], c.SettingNamed(SettingPeerName).Text(), used)
+		} else {
+			cfg.Exports = l.exportsFor(cfg.Name, views)
+		}
+		wanted = append(wanted, cfg)
+	}
+	l.Mu.Lock()
+	maps.DeleteFunc(l.reaches, func(id uint64, _ []model.Path) bool { return views[id] == nil })
+	l.PinnedRoots, l.views = roots, views // a view that is in use no more is forgotten
+	l.Mu.Unlock()
+	l.Pinning.Unlock()
+	l.allow(rows, mounts) // before sessions begin, which say it first of all
+	l.Hub.Reconcile(wanted)
+	l.Rehearsed.settle(func(link string) bool {
+		return slices.ContainsFunc(wanted, func(c peering.LinkConfig) bool { return c.Name == link && !c.Refused })
+	})
+	l.dropMounts(ctx, used)
+	controller.Signal(l.Interests.wake)
+	l.hooks.Reconciled(ctx, rows)
+	l.PublishChanged(rows, mounts)
+	l.published = head
+}
+
+// configOf reads a link. One that nobody has joined is not run.
+func (l *Links) configOf(ctx context.Context, c *tree.Context, roots map[model.NodeID][]*x509.Certificate) (peering.LinkConfig, bool) {
+	cfg := peering.LinkConfig{Name: c.Path.Base(), Dials: c.SettingNamed(SettingDials).Bool(), Addresses: controller.SplitList(c.SettingNamed(SettingAddresses).Text())}
+	peer, err := model.ParseNodeID(c.SettingNamed(SettingPeer).Text())
+	if c.Schema.Kind != controller.KindLink || err != nil {
+		return cfg, false
+	}
+	root, err := l.rootOf(peer, c.SettingNamed(SettingRoots).Bytes())
+	if err != nil {
+		l.Log.Error("the root that is pinned for a link cannot be read", "link", cfg.Name, "error", err)
+		return cfg, false
+	}
+	roots[peer] = append(roots[peer], root)
+	cfg.Known = knownLife(c)
+	cfg.Peer, cfg.Role, cfg.Proxy, cfg.Beat = peer, RoleOf(c), l.ProxyOf(ctx, c), c.SettingNamed(SettingBeat).Duration()
+	switch {
+	case c.SettingNamed(SettingRevoked).Bool():
+		cfg.Refused, cfg.Refusal = true, pki.Revoked
+	case !c.SettingNamed(auth.SettingEnabled).Bool():
+		cfg.Refused, cfg.Refusal = true, pki.Disabled
+	}
+	return cfg, true
+}
+
+// rootOf is a root that is pinned for a node. One that was read before is not read again: with a thousand links that would be most of a reconcile.
+func (l *Links) rootOf(node model.NodeID, raw []byte) (*x509.Certificate, error) {
+	known, _ := l.Roots(node)
+	for _, root := range known {
+		if bytes.Equal(root.Raw, raw) {
+			return root, nil
+		}
+	}
+	return x509.ParseCertificate(raw)
+}
+
+func RoleOf(c *tree.Context) pki.Role {
+	if c.SettingNamed(SettingRole).Text() == RoleConsumer {
+		return pki.RoleConsumer
+	}
+	return pki.RoleProvider
+}
+
+// Roots are the roots pinned for a node.
+func (l *Links) Roots(node model.NodeID) ([]*x509.Certificate, error) {
+	l.Mu.RLock()
+	defer l.Mu.RUnlock()
+	return l.PinnedRoots[node], nil
+}
+
+// MayForget refuses to remove the link of a consumer that is away and was not revoked: what it has is withdrawn by telling it, and a node that has
+// forgotten the link can tell it nothing but that it is a stranger. A link that was revoked goes at any time, told or not: that takes a word more.
+func (l *Links) MayForget(c *tree.Context) error {
+	if RoleOf(c) == pki.RoleConsumer || c.SettingNamed(SettingRevoked).Bool() || c.SettingNamed(SettingPeer).Text() == "" {
+		return nil
+	}
+	r, _ := l.Tree.Read(model.Address{Path: c.Path, Name: VariableState})
+	switch peering.State(r.Sample.Value.Text()) {
+	case peering.StateUp, peering.StatePartial, peering.StateIdle, peering.StateStalled:
+		if r.Sample.Quality.Level == model.Good {
+			return nil // it is told
+		}
+	}
+	return &model.Error{
+		Kind: model.KindConflict, Detail: "the other node is not there to hear of it, and would keep what it was shown, as stale",
+		Remedy: "`banyan call " + c.Path.String() + ":revoke` is told at its next contact, and what it has goes then; after that the link can be removed",
+	}
+}
+
+// Revoke ends a link for good. When it returns the other node is let in no more.
+func (l *Links) Revoke(ctx context.Context, at *tree.Context) error {
+	_, err := l.Commits.Do(ctx, store.Commit{Changes: []store.Change{store.Set{
+		Target: store.ByID(at.ID), Settings: []store.Setting{{Name: SettingRevoked, Value: model.Bool(true)}},
+	}}})
+	if err == nil {
+		l.Settle(ctx)
+	}
+	return err
+}
+
+// Provider is the provider of a link, and the link.
+func (l *Links) Provider(name string) (tree.Context, model.NodeID, bool) {
+	path, err := controller.LinksPath.Child(name)
+	if err != nil {
+		return tree.Context{}, model.NodeID{}, false
+	}
+	c, there := l.Tree.Lookup(path)
+	if !there || c.Schema.Kind != controller.KindLink || RoleOf(&c) != pki.RoleConsumer {
+		return c, model.NodeID{}, false
+	}
+	peer, err := model.ParseNodeID(c.SettingNamed(SettingPeer).Text())
+	return c, peer, err == nil
+}
+
+// Freshness is how fresh what is mounted at a path is.
+func (l *Links) Freshness(path model.Path, route tree.Route) ([]peering.HopFreshness, model.Time) {
+	return l.Hub.FreshnessOf(path, route)
+}

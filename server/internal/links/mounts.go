@@ -1,0 +1,258 @@
+package links
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync/atomic"
+
+	"banyan/model"
+	"banyan/peering"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
+	"banyan/server/internal/search"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// Mount is a mirror in use.
+type Mount struct {
+	router.MountPoint
+	peer   model.NodeID
+	mirror *peering.Mirror
+	Owners search.Owners // of what it mirrors
+	store  *store.Mirror
+	cancel context.CancelFunc
+	done   chan struct{}
+
+	permission *peering.Permission // that the mirror has; of reconcile alone
+}
+
+// Mounts are the mirrors to load.
+func (l *Links) Mounts(puts []tree.Put) []store.Mount {
+	var mounts []store.Mount
+	for i := range puts {
+		put := &puts[i]
+		if put.Schema.Kind != controller.KindMount {
+			continue
+		}
+		c := tree.Context{Schema: put.Schema, Settings: put.Settings}
+		path, err := model.ParsePath(c.SettingNamed(controller.SettingPath).Text())
+		if err != nil {
+			continue
+		}
+		mounts = append(mounts, store.Mount{ID: put.ID, Path: path, Each: func(row *store.MirrorRow, count int) {
+			if l.kept[put.ID] == nil {
+				l.kept[put.ID] = make([]peering.Row, 0, count)
+			}
+			l.kept[put.ID] = append(l.kept[put.ID], peering.Row{
+				ID: row.ID, Path: row.Path, Label: row.Label, Schema: row.Schema, Settings: row.Settings, Version: row.Version,
+				Change: row.ProviderChange, Local: row.Change, Route: row.Route, Extra: row.Extra,
+			})
+		}})
+	}
+	return mounts
+}
+
+// mountsFor are the mounts of a consumer's link with their mirrors, made where there are none. One that was moved is left out until the mirror
+// that it had is gone.
+func (l *Links) mountsFor(ctx context.Context, cfg *peering.LinkConfig, set []tree.Context, peerName string, used map[model.ContextID]bool) []peering.Mount {
+	var mounts []peering.Mount
+	for _, c := range set {
+		path, err := model.ParsePath(c.SettingNamed(controller.SettingPath).Text())
+		if err != nil {
+			continue
+		}
+		export := c.SettingNamed(SettingExport).Text()
+		l.Mu.RLock()
+		m := l.Running[c.ID]
+		l.Mu.RUnlock()
+		switch {
+		case m != nil && !m.is(path, cfg.Name, export, cfg.Peer):
+			controller.Signal(l.wake)
+			continue
+		case m == nil:
+			if m, err = l.newMount(ctx, c.ID, router.MountPoint{Path: path, Link: cfg.Name, Export: export}, cfg.Peer, peerName); err != nil {
+				l.Log.Error("a mount cannot be kept", "mount", c.Path, "error", err)
+				continue
+			}
+		}
+		m.mirror.Bound(mountMemory(c.SettingNamed(SettingMemory)))
+		used[c.ID] = true
+		mounts = append(mounts, peering.Mount{Name: c.Path.Base(), Export: export, Mirror: m.mirror})
+	}
+	return mounts
+}
+
+// is reports whether a mount is still what is set. What is asked for as the only export may have been another one.
+func (m *Mount) is(path model.Path, link, export string, peer model.NodeID) bool {
+	return m.Path == path && m.Link == link && m.Export == export && m.peer == peer
+}
+
+func (l *Links) newMount(ctx context.Context, id model.ContextID, at router.MountPoint, peer model.NodeID, peerName string) (*Mount, error) {
+	kept, err := l.Store.Mirror(ctx, id, at.Path)
+	if err != nil {
+		return nil, err
+	}
+	runCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	m := &Mount{MountPoint: at, peer: peer, store: kept, cancel: cancel, done: make(chan struct{})}
+	m.Owners = search.Owners{Tree: l.Tree, Below: at.Path, Self: peer, Sets: new(atomic.Uint64)}
+	state := kept.State()
+	place := peering.Place{View: state.View, Epoch: state.Epoch, Chain: state.Chain, Changes: state.Position, Heard: state.Heard}
+	rows := l.kept[id]
+	delete(l.kept, id)
+	if len(rows) == 0 {
+		place = peering.Place{Heard: state.Heard}
+	}
+	m.mirror = peering.NewMirror(peering.MirrorConfig{
+		Tree: l.Tree, Mount: at.Path, Self: l.Self, Peer: tree.Hop{Node: peer, Name: peerName}, Keeper: keeper{kept, l},
+		Room: l.contextsLeft,
+	}, rows, place)
+	go func() {
+		defer close(m.done)
+		if err := kept.Run(runCtx); err != nil {
+			l.Log.Warn("a mirror is not kept any more", "mount", at.Path, "error", err)
+		}
+	}()
+	l.Mu.Lock()
+	defer l.Mu.Unlock()
+	l.Running[id] = m
+	l.points = append(l.points, at)
+	return m, nil
+}
+
+// dropMounts purges mirrors that are used no more. Whoever comes back after that compares, since their removals are forgotten with the file.
+func (l *Links) dropMounts(ctx context.Context, used map[model.ContextID]bool) {
+	dropped := make(map[model.ContextID]*Mount)
+	l.Mu.Lock()
+	for id, m := range l.Running {
+		if !used[id] && !l.rests(id, m) {
+			dropped[id] = m
+			delete(l.Running, id)
+		}
+	}
+	l.points = nil
+	for _, m := range l.Running {
+		l.points = append(l.points, m.MountPoint)
+	}
+	l.Mu.Unlock()
+	if len(dropped) == 0 {
+		return
+	}
+	for id, m := range dropped {
+		m.mirror.Purge()
+		m.cancel()
+		<-m.done
+		if err := l.Store.DropMirror(id); err != nil {
+			l.Log.Warn("a mirror was not deleted", "error", err)
+		}
+	}
+	l.trim(ctx)
+}
+
+// trim says that removals were forgotten with what was mounted: whoever comes back compares.
+func (l *Links) trim(ctx context.Context) {
+	trim := store.Commit{Class: store.ClassSettings, Changes: []store.Change{store.Trim{Horizon: l.Tree.ChangeHead() + 1}}}
+	if _, err := l.Commits.Do(ctx, trim); err != nil {
+		l.Log.Warn("what was forgotten with a mount was not noted", "error", err)
+	}
+}
+
+// rests reports whether a mount is as it is set, and only its link is not in use now: what it mirrors stays, stale.
+func (l *Links) rests(id model.ContextID, m *Mount) bool {
+	c := l.contextOf(id)
+	return c != nil && c.SettingNamed(controller.SettingLink).Text() == m.Link && c.SettingNamed(SettingExport).Text() == m.Export &&
+		c.SettingNamed(controller.SettingPath).Text() == m.Path.String() && l.hasLink(m.Link)
+}
+
+func (l *Links) contextOf(id model.ContextID) *tree.Context {
+	for _, path := range l.Tree.ByID(id) {
+		if c, there := l.Tree.Lookup(path); there && controller.Own(&c) {
+			return &c
+		}
+	}
+	return nil
+}
+
+func (l *Links) hasLink(name string) bool {
+	path, err := controller.LinksPath.Child(name)
+	if err != nil {
+		return false
+	}
+	_, there := l.Tree.Lookup(path)
+	return there
+}
+
+// keeper hands what a mirror learns to the store.
+type keeper struct {
+	to    *store.Mirror
+	links *Links
+}
+
+// Forget gives up what is kept, and the removals that were kept with it.
+func (k keeper) Forget() {
+	k.to.Forget()
+	k.links.forgot.Store(true)
+	controller.Signal(k.links.wake)
+}
+
+// Keep hands over.
+func (k keeper) Keep(gone []peering.Gone, rows []peering.Row, at peering.Place) {
+	removals := make([]store.MirrorRemoval, len(gone))
+	for i, g := range gone {
+		removals[i] = store.MirrorRemoval{ID: g.ID, Path: g.Path, Version: g.Version, Change: g.Local, Withdrawn: g.Withdrawn}
+	}
+	kept := make([]store.MirrorRow, len(rows))
+	for i, r := range rows {
+		kept[i] = store.MirrorRow{
+			ID: r.ID, Path: r.Path, Label: r.Label, Schema: r.Schema, Settings: r.Settings, Version: r.Version,
+			ProviderChange: r.Change, Change: r.Local, Route: r.Route, Extra: r.Extra,
+		}
+	}
+	k.to.Keep(removals, kept, store.MirrorState{Chain: at.Chain, Position: at.Changes, View: at.View, Epoch: at.Epoch, Heard: at.Heard})
+}
+
+// CheckMount refuses a mount point that is not free in a tree. except is the mount that is asked for.
+func CheckMount(in controller.View, text string, except model.Path) error {
+	path, err := model.ParsePath(text)
+	if err != nil {
+		return err
+	}
+	if path.IsRoot() {
+		return &model.Error{Kind: model.KindInvalid, Detail: "the root cannot be a mount point", Remedy: "use a path like /sites/berlin"}
+	}
+	for _, other := range controller.DirectlyBelow(in, controller.MountsPath) {
+		taken, err := model.ParsePath(other.SettingNamed(controller.SettingPath).Text())
+		if err == nil && other.Path != except && (taken.Contains(path) || path.Contains(taken)) {
+			return model.Errorf(model.KindExists, "%s overlaps with %s, the mount point of %s", path, taken, other.Path.Base())
+		}
+	}
+	for _, place := range controller.OwnPlaces {
+		if place.Path.Contains(path) || path.Contains(place.Path) {
+			return model.Errorf(model.KindInvalid, "%s is a place of this node's own", path)
+		}
+	}
+	blocked := model.Path{}
+	in.Walk(path, nil, func(c *tree.Context) bool {
+		if controller.Own(c) {
+			blocked = c.Path
+		}
+		return blocked.IsRoot()
+	})
+	for up := path; blocked.IsRoot() && !up.IsRoot(); up = up.Parent() {
+		if c, there := in.Lookup(up); there && controller.Own(&c) && c.Schema.Kind != controller.KindFolder {
+			blocked = up
+		}
+	}
+	if !blocked.IsRoot() {
+		return model.Errorf(model.KindExists, "%s is this node's own: a mount point must be free", blocked)
+	}
+	return nil
+}
+
+// AllMounts returns the mounts that exist now.
+func (l *Links) AllMounts() []*Mount {
+	l.Mu.RLock()
+	defer l.Mu.RUnlock()
+	return slices.Collect(maps.Values(l.Running))
+}

@@ -1,0 +1,172 @@
+package links
+
+import (
+	"context"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto"
+	"banyan/proto/linkv1"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
+)
+
+// PointOf is the mount point that a path lies at or below.
+func (l *Links) PointOf(path model.Path) (router.MountPoint, bool) {
+	l.Mu.RLock()
+	defer l.Mu.RUnlock()
+	for _, p := range l.points {
+		if p.Path.Contains(path) {
+			return p, true
+		}
+	}
+	return router.MountPoint{}, false
+}
+
+// Mounted reports whether a path is a mount point or lies below one.
+func (l *Links) Mounted(path model.Path) bool {
+	_, mounted := l.PointOf(path)
+	return mounted
+}
+
+// MountPoint is the mount point that a path is, or lies below.
+func (l *Links) MountPoint(path model.Path) (model.Path, bool) {
+	p, mounted := l.PointOf(path)
+	return p.Path, mounted
+}
+
+// Forward hands a request to the neighbour through which its path came.
+func (l *Links) Forward(ctx context.Context, who access.Principal, q router.Request) (router.Response, error) {
+	p, mounted := l.PointOf(q.Path)
+	if !mounted {
+		return router.Response{}, model.Errorf(model.KindUnavailable, "there is no link to the owner")
+	}
+	outward := func(v model.Value) model.Value {
+		return router.Relocate(v, func(path model.Path) (model.Path, bool) { return p.Path.Below(path) })
+	}
+	request, err := router.RequestWire(&q, p.Path, outward)
+	if err != nil {
+		return router.Response{}, err
+	}
+	request.Principal, request.Export = l.PrincipalOf(who), p.Export
+	if q.Until != 0 {
+		return l.forwardKept(ctx, p, &q, request)
+	}
+	answer, err := l.Hub.Ask(ctx, p.Link, request)
+	if err != nil {
+		return router.Response{}, err
+	}
+	return answered(&p, answer)
+}
+
+// answered is what came back over a link.
+func answered(p *router.MountPoint, answer *linkv1.ExecuteResponse) (router.Response, error) {
+	if err := proto.ToError(answer.GetError()); err != nil {
+		return router.Response{}, err
+	}
+	results, err := proto.ToArguments(answer.GetResults())
+	if err != nil {
+		return router.Response{}, err
+	}
+	created, err := router.ToCreated(answer.GetCreated())
+	if err != nil {
+		return router.Response{}, err
+	}
+	return router.Response{
+		Revision: proto.ToPosition(answer.GetRevision()), ID: created, Results: router.RelocateAll(results, p.Inward), Via: answer.GetVia(),
+		Extra: answer.ProtoReflect().GetUnknown(),
+	}, nil
+}
+
+// PrincipalOf is who asks as the next node is told: the person, the node where they logged in, and the nodes that handed the request on before this one.
+func (l *Links) PrincipalOf(who access.Principal) *linkv1.Principal {
+	p := &linkv1.Principal{Person: who.Chain.Person.Name, Node: who.Chain.Person.Node}
+	if who.Link == "" {
+		p.Node = l.Self.Name
+		return p
+	}
+	for _, hop := range who.Chain.Hops {
+		p.Relays = append(p.Relays, hop.Node)
+	}
+	return p
+}
+
+// Serve does what a neighbour asks for over a link.
+func (l *Links) Serve(ctx context.Context, link string, request *linkv1.ExecuteRequest) (*linkv1.ExecuteResponse, error) {
+	return l.served(ctx, link, request, false)
+}
+
+func (l *Links) served(ctx context.Context, link string, request *linkv1.ExecuteRequest, look bool) (*linkv1.ExecuteResponse, error) {
+	who, root, err := l.ConsumerOf(link, request.GetExport(), request.GetPrincipal())
+	if err != nil {
+		return nil, err
+	}
+	inward := func(v model.Value) model.Value {
+		return router.Relocate(v, func(path model.Path) (model.Path, bool) {
+			joined, err := root.Join(path)
+			return joined, err == nil
+		})
+	}
+	q, err := router.ReadRequest(request, root, inward)
+	if err != nil {
+		return nil, err
+	}
+	q.Until, q.Owner, q.Attempt, q.Look = model.Time(request.GetUntil()), proto.ToPosition(request.GetOwner()), request.GetAttempt(), look
+	if look && q.Until == 0 {
+		return nil, model.Errorf(model.KindInvalid, "only requests with a time until which they are sent are looked for")
+	}
+	response, err := l.Config.Router.Execute(ctx, who, q)
+	if err != nil && (q.Until == 0 || response.Old) {
+		return nil, err
+	}
+	outward := func(v model.Value) model.Value { return router.Relocate(l.Config.Router.Shown(who, v), root.Below) }
+	answer := &linkv1.ExecuteResponse{
+		Revision: proto.FromPosition(response.Revision), Results: proto.FromArguments(router.RelocateAll(response.Results, outward)),
+		Via: append([]string{l.Self.Name}, response.Via...), Change: response.Change, Created: router.FromCreated(response.ID),
+	}
+	if q.Until != 0 {
+		answer.Error, answer.Fate, answer.Owner = proto.FromError(err), linkv1.Fate(response.Fate), proto.FromPosition(response.Owner)
+	}
+	answer.ProtoReflect().SetUnknown(response.Extra)
+	return answer, nil
+}
+
+// ConsumerOf is who asks over a provider's link, and which path here is the root that they know of an export.
+// What they may do there is decided by all that is granted over the link.
+func (l *Links) ConsumerOf(link, name string, p *linkv1.Principal) (access.Principal, model.Path, error) {
+	at, err := controller.LinksPath.Child(link)
+	if err != nil {
+		return access.Principal{}, model.Root, err
+	}
+	c, there := l.Tree.Lookup(at)
+	export, exported := ExportFor(l.Tree, link, name)
+	if !there || !exported {
+		return access.Principal{}, model.Root, model.Errorf(model.KindDenied, "nothing is provided over this link")
+	}
+	_, root, err := ReadExport(export.Path.Base(), export.SettingNamed)
+	if err != nil {
+		return access.Principal{}, model.Root, err
+	}
+	who, err := neighbour(link, c.SettingNamed(SettingPeerName).Text(), c.SettingNamed(SettingPeer).Text(), p)
+	return who, root, err
+}
+
+// neighbour is the principal of a request that came over a link: only the neighbour itself is proved, the names before it are its word.
+func neighbour(link, name, id string, p *linkv1.Principal) (access.Principal, error) {
+	node, err := model.ParseNodeID(id)
+	if err != nil {
+		return access.Principal{}, err
+	}
+	if len(p.GetRelays()) >= access.MaxHops {
+		return access.Principal{}, model.Errorf(model.KindExhausted, "the request has passed %d nodes, at most %d are allowed", len(p.GetRelays()), access.MaxHops)
+	}
+	who := access.Principal{Link: link, Chain: access.Chain{Person: access.Person{Name: p.GetPerson(), Node: p.GetNode()}}}
+	for _, relay := range p.GetRelays() {
+		if err := model.CheckSegment(relay); err != nil {
+			return access.Principal{}, err
+		}
+		who.Chain.Hops = append(who.Chain.Hops, access.Hop{Node: relay})
+	}
+	who.Chain.Hops = append(who.Chain.Hops, access.Hop{Node: name, ID: node})
+	return who, nil
+}

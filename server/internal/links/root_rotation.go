@@ -1,0 +1,98 @@
+package links
+
+import (
+	"context"
+	"crypto/x509"
+	"time"
+
+	"banyan/model"
+	"banyan/peering"
+	"banyan/pki"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/controller"
+	"banyan/store"
+)
+
+// ClockTolerance is how far another node's clock may be from this one's to vouch for it: as far as certificates reach back.
+const ClockTolerance = 5 * time.Minute
+
+// succeed pins the root of a peer in place of the one that it succeeds. The older root is taken no more then, at no link with that node.
+func (l *Links) succeed(ctx context.Context, who pki.Peer) error {
+	l.Pinning.Lock()
+	defer l.Pinning.Unlock()
+	if l.Pinned(who.Node, who.Root) && !l.Pinned(who.Node, who.Succeeds) {
+		return nil // another connection was earlier
+	}
+	if !l.Pinned(who.Node, who.Succeeds) {
+		return pki.Refuse(pki.WrongFingerprint, "the root that it succeeds is not pinned any more")
+	}
+	row := store.Audit{
+		Who: audit.Text("node " + who.Node.Short()), From: audit.Text(who.Address), Operation: "succeed",
+		What:    "its root " + pki.Fingerprint(who.Root).Short() + " in place of " + pki.Fingerprint(who.Succeeds).Short() + ", which signed for it",
+		Outcome: audit.OutcomeDone,
+	}
+	if err := l.Pin(ctx, row, who.Node, who.Root); err != nil {
+		return err
+	}
+	l.Log.Info("the root of a node was succeeded", "node", who.Node.Short(), "root", pki.Fingerprint(who.Root).Short(), "before", pki.Fingerprint(who.Succeeds).Short())
+	return nil
+}
+
+// Pin makes a root the only one that is pinned for a node, at all links with it, those included that may not be used: what is pinned at one counts for
+// the node.
+func (l *Links) Pin(ctx context.Context, row store.Audit, node model.NodeID, root *x509.Certificate, more ...store.Change) error {
+	commit := store.Commit{Changes: append([]store.Change{row}, more...)}
+	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
+		if c.Schema.Kind != controller.KindLink || c.SettingNamed(SettingPeer).Text() != node.String() {
+			continue
+		}
+		if row.Path == "" {
+			row.Path = c.Path.String()
+			commit.Changes[0] = row
+		}
+		commit.Changes = append(commit.Changes, store.Set{
+			Target: store.ByID(c.ID), Settings: []store.Setting{{Name: SettingRoots, Value: model.Bytes(root.Raw)}},
+		})
+	}
+	if _, err := l.Commits.Do(ctx, commit); err != nil {
+		return err
+	}
+	l.Mu.Lock()
+	defer l.Mu.Unlock()
+	l.PinnedRoots[node] = []*x509.Certificate{root} // the next connection may come before links are looked at again
+	return nil
+}
+
+func (l *Links) Pinned(node model.NodeID, root *x509.Certificate) bool {
+	l.Mu.RLock()
+	defer l.Mu.RUnlock()
+	for _, known := range l.PinnedRoots[node] {
+		if known.Equal(root) {
+			return true
+		}
+	}
+	return false
+}
+
+// Renewed lets links show certificates of the node's present root, and lets their peers see them at once.
+func (l *Links) Renewed() error {
+	err := l.Leaf.Renew()
+	l.Hub.Reconnect()
+	return err
+}
+
+// ClocksAgree reports whether the node has links, and whether on one of them the clock at the other end agrees with this one's.
+func (l *Links) ClocksAgree() (linked, agree bool) {
+	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
+		if c.Schema.Kind != controller.KindLink || c.SettingNamed(SettingPeer).Text() == "" || c.SettingNamed(SettingRevoked).Bool() {
+			continue
+		}
+		linked = true
+		status, there := l.Hub.Status(c.Path.Base())
+		agree = agree || there && status.State == peering.StateUp && status.Skew.Abs() < ClockTolerance
+	}
+	return linked, agree
+}
+
+// LeafUntil is when the certificate for links ends.
+func (l *Links) LeafUntil() time.Time { return l.Leaf.Current().Leaf.NotAfter }

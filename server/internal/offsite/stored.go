@@ -1,0 +1,152 @@
+package offsite
+
+import (
+	"path/filepath"
+	"sync"
+
+	"banyan/backup"
+	"banyan/model"
+	"banyan/peering"
+	"banyan/pki"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/tree"
+)
+
+// Names of what links have for backups.
+const (
+	SettingKeepBackups = "keep_backups"
+	SettingBackupUp    = "backup_up"
+
+	variableKeptBackup   = "kept_backup"
+	variableKeptSize     = "kept_backup_size"
+	variableKeptRevision = "kept_backup_revision"
+	VariableSentBackup   = "sent_backup"
+	VariableSentProblem  = "sent_backup_problem"
+)
+
+const (
+	defaultKeepBackups = 64 << 20
+	mostKeepBackups    = 1 << 40
+	KeptOfEach         = 2
+)
+
+var KeepSettings = []model.Setting{
+	{Name: SettingBackupUp, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
+		Description: "Of a provider with a recovery key: whether the consumer is sent sealed backups of this node, which it cannot open, so that this node can be replaced from there."},
+	{Name: SettingKeepBackups, Type: model.TypeInt64, Unit: "B", Default: model.Int64(defaultKeepBackups), Right: model.RightAdminister,
+		Description: "Of a consumer: how large a sealed backup of the other node is kept here, 0 for none. The newest two are."},
+}
+
+var KeepVariables = []model.Variable{
+	{Name: variableKeptBackup, Type: model.TypeTime, Description: "Of a consumer: when the newest backup of the other node was made that is kept here."},
+	{Name: variableKeptSize, Type: model.TypeInt64, Unit: "B", Description: "Its size."},
+	{Name: variableKeptRevision, Type: model.TypeString, Description: "The last revision in it."},
+	{Name: VariableSentBackup, Type: model.TypeTime, Description: "Of a provider: when the newest backup of this node was made that the other node keeps."},
+	{Name: VariableSentProblem, Type: model.TypeString, Description: "Why the other node does not keep the newest one."},
+}
+
+// KeptShelf is where this node keeps backups of its providers, as links see it.
+type KeptShelf struct {
+	links *links.Links
+	Shelf *backup.Shelf
+
+	mu     sync.Mutex // guards newest
+	newest map[model.NodeID]backup.Kept
+}
+
+var _ peering.Shelf = (*KeptShelf)(nil)
+
+func NewKeptShelf(l *links.Links) *KeptShelf {
+	return &KeptShelf{links: l, Shelf: backup.NewShelf(filepath.Join(l.Config.Dir, "kept"), KeptOfEach), newest: map[model.NodeID]backup.Kept{}}
+}
+
+// Keeps says how large a backup is kept for a link's provider, and which the newest is.
+func (s *KeptShelf) Keeps(link string) (int64, []byte) {
+	c, peer, ok := s.links.Provider(link)
+	if !ok {
+		return 0, nil
+	}
+	kept, there := s.Of(peer)
+	if !there {
+		return c.SettingNamed(SettingKeepBackups).Int64(), nil
+	}
+	return c.SettingNamed(SettingKeepBackups).Int64(), kept.Sum[:]
+}
+
+// Of is the newest backup of a node. Where nobody can say now whether there is one, that is looked for again.
+func (s *KeptShelf) Of(node model.NodeID) (backup.Kept, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	kept, known := s.newest[node]
+	if !known {
+		var err error
+		if kept, err = s.Shelf.Newest(node); err != nil {
+			s.links.Config.Log.Warn("kept backups cannot be read", "node", node.Short(), "error", err)
+			return kept, false
+		}
+		s.newest[node] = kept
+	}
+	return kept, !kept.Node.IsZero()
+}
+
+// Take begins to take a backup of a link's provider.
+func (s *KeptShelf) Take(link string, sum []byte, size int64) (peering.Taking, error) {
+	c, peer, ok := s.links.Provider(link)
+	offer := backup.Offer{Size: size}
+	if !ok || copy(offer.Sum[:], sum) != len(offer.Sum) || len(sum) != len(offer.Sum) {
+		return nil, model.Errorf(model.KindInvalid, "what is offered is no backup")
+	}
+	incoming, err := s.Shelf.Take(peer, offer, c.SettingNamed(SettingKeepBackups).Int64())
+	if err != nil {
+		return nil, err
+	}
+	return &keptTaking{incoming, s, link, peer}, nil
+}
+
+// keptTaking shows on its link what came.
+type keptTaking struct {
+	*backup.Incoming
+	shelf *KeptShelf
+	link  string
+	peer  model.NodeID
+}
+
+// Finish keeps the backup.
+func (t *keptTaking) Finish() error {
+	kept, err := t.Incoming.Finish()
+	if err != nil {
+		return err
+	}
+	t.shelf.mu.Lock()
+	t.shelf.newest[t.peer] = kept
+	t.shelf.mu.Unlock()
+	t.shelf.links.Log.Info("a backup of a provider is kept", "link", t.link, "made", kept.Made, "bytes", kept.Size)
+	if c, _, ok := t.shelf.links.Provider(t.link); ok {
+		t.shelf.links.PublishValues(&c, t.shelf.Values(&c))
+	}
+	return nil
+}
+
+// Values are the variables of a link that tell of the backup that is kept.
+func (s *KeptShelf) Values(c *tree.Context) map[string]model.Value {
+	peer, err := model.ParseNodeID(c.SettingNamed(links.SettingPeer).Text())
+	if err != nil || links.RoleOf(c) != pki.RoleConsumer {
+		return nil
+	}
+	kept, there := s.Of(peer)
+	if !there {
+		return nil
+	}
+	return map[string]model.Value{
+		variableKeptBackup: model.Instant(kept.Made), variableKeptSize: model.Int64(kept.Size), variableKeptRevision: model.String(kept.Revision.String()),
+	}
+}
+
+// CheckKeep refuses settings of a link that cannot be meant.
+func CheckKeep(p *controller.Proposal) error {
+	if v, given := p.Given(SettingKeepBackups); given && !v.IsNone() && (v.Int64() < 0 || v.Int64() > mostKeepBackups) {
+		return model.Errorf(model.KindInvalid, "%s is 0 to %d bytes", SettingKeepBackups, int64(mostKeepBackups))
+	}
+	return nil
+}

@@ -1,0 +1,44 @@
+package replication
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"banyan/model"
+)
+
+// boundOffers forgets the oldest starts of nodes that have more than is kept of one.
+func boundOffers(offers map[model.EventSource][]model.CountedRange) error {
+	ofNode, all := map[model.NodeID]int{}, 0
+	for source, ranges := range offers {
+		ofNode[source.Origin] += len(ranges)
+		all += len(ranges)
+	}
+	for node, sum := range ofNode {
+		if sum <= mostOfNode {
+			continue
+		}
+		var starts []model.EventSource
+		for source := range offers {
+			if source.Origin == node {
+				starts = append(starts, source)
+			}
+		}
+		slices.SortFunc(starts, func(a, b model.EventSource) int { return cmp.Compare(a.Epoch.Ordinal, b.Epoch.Ordinal) })
+		for _, oldest := range starts {
+			if sum <= mostOfNode {
+				break
+			}
+			sum, all = sum-len(offers[oldest]), all-len(offers[oldest])
+			delete(offers, oldest)
+		}
+	}
+	if all > mostOffers {
+		return &model.Error{
+			Kind: model.KindExhausted, Detail: fmt.Sprintf("the provider has events in %d pieces, at most %d are followed", all, mostOffers),
+			Remedy: "mount fewer nodes by one mount",
+		}
+	}
+	return nil
+}

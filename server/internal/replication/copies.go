@@ -1,0 +1,129 @@
+package replication
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"banyan/model"
+	"banyan/peering"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
+	"banyan/store"
+)
+
+// SettingCopyEvents is from which severity on events of a mount are kept here, too.
+const SettingCopyEvents = "copy_events"
+
+var CopySetting = model.Setting{
+	Name: SettingCopyEvents, Type: model.TypeString, Default: model.String(model.SeverityWarning.String()), Right: model.RightConfigure,
+	Description: "From which severity up the other node's events are kept here, too: debug, info, notice, warning, error, critical, or none. Those of before come as well, as far as they are there.",
+}
+
+// SettingCopyWhere is the condition that events fulfil which a mount brings here.
+const SettingCopyWhere = "copy_where"
+
+var CopyWhereSetting = model.Setting{
+	Name: SettingCopyWhere, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+	Description: "A condition that events have to fulfil besides, like name == \"trap\" && fields.level < 0.2; path is the one below the mount. It can be changed at any time: what it left out before comes then.",
+}
+
+// CheckCopied refuses what the setting copy_events of a mount cannot be.
+func CheckCopied(text string) error {
+	_, _, err := CopiedFrom(model.String(text))
+	return err
+}
+
+// CopiedFrom reads the setting; on is false for none.
+func CopiedFrom(v model.Value) (least model.Severity, on bool, err error) {
+	if v.Text() == links.NothingShown {
+		return 0, false, nil
+	}
+	least, err = model.ParseSeverity(v.Text())
+	return least, true, err
+}
+
+// copies keeps events of mounted nodes here, for each mount that wants them.
+type copies struct {
+	links *Replication
+
+	mu      sync.Mutex // guards running; held while one of them ends, which may take a while
+	Running map[model.ContextID]*Copying
+	Shown   atomic.Pointer[[]*Copying] // the same, for who does not wait
+	sets    atomic.Uint64              // see owners
+
+	linked controller.Bell // a link has come up
+	ups    sync.Map        // since when each link is up, by name
+}
+
+// Hear hears how a link is. When it has come up, what waits for that goes on at once.
+func (c *copies) Hear(link string, status *peering.Status) {
+	if status.State != peering.StateUp && status.State != peering.StatePartial {
+		c.ups.Delete(link)
+	} else if before, _ := c.ups.Swap(link, status.Since); before != status.Since {
+		c.linked.Ring()
+	}
+}
+
+// all are the running copies.
+func (c *copies) all() []*Copying {
+	if shown := c.Shown.Load(); shown != nil {
+		return *shown
+	}
+	return nil
+}
+
+// show lets others see the running copies. mu is held.
+func (c *copies) show() {
+	shown := slices.Collect(maps.Values(c.Running))
+	c.Shown.Store(&shown)
+}
+
+// Settle makes the running copies those that are wanted.
+func (c *copies) Settle(ctx context.Context) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	defer c.show()
+	wanted := map[model.ContextID]bool{}
+	for _, at := range controller.DirectlyBelow(c.links.Tree, controller.MountsPath) {
+		least, on, err := CopiedFrom(at.SettingNamed(SettingCopyEvents))
+		wish := store.Wish{Least: least, Where: at.SettingNamed(SettingCopyWhere).Text()}
+		path, bad := model.ParsePath(at.SettingNamed(controller.SettingPath).Text())
+		link, there := c.links.LinkNamed(at.SettingNamed(controller.SettingLink).Text())
+		if !on || err != nil || bad != nil || !there || at.Schema.Kind != controller.KindMount {
+			continue
+		}
+		peer, err := model.ParseNodeID(link.SettingNamed(links.SettingPeer).Text())
+		if err != nil {
+			continue // nobody has joined
+		}
+		point := router.MountPoint{Path: path, Link: link.Path.Base(), Export: at.SettingNamed(links.SettingExport).Text()}
+		wanted[at.ID] = true
+		if r := c.Running[at.ID]; r != nil {
+			if r.Point == point && r.peer == peer && r.wish == wish {
+				continue
+			}
+			r.end()
+		}
+		c.Running[at.ID] = c.start(ctx, at.ID, point, peer, wish)
+	}
+	for id, r := range c.Running {
+		if !wanted[id] {
+			r.end()
+			delete(c.Running, id)
+		}
+	}
+}
+
+// Close ends all of them.
+func (c *copies) Close() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for id, r := range c.Running {
+		r.end()
+		delete(c.Running, id)
+	}
+}

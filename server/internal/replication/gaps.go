@@ -1,0 +1,170 @@
+package replication
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/model"
+	"banyan/proto/linkv1"
+	"banyan/server/internal/eventlog"
+	"banyan/store"
+)
+
+// EventGap says that events of another node are lost.
+const EventGap = "gap"
+
+// gap are events that say what of a mount is lost, one for each node.
+func (l *CopiedLog) gap(lost []store.Piece) (told []model.Event) {
+	known, counts, severities := eventlog.NodesBelow(l.Links.Tree), map[model.NodeID]uint64{}, map[model.NodeID]model.SeverityCounts{}
+	for i := range lost {
+		p := &lost[i]
+		counts[p.Origin] += p.Last - p.First + 1
+		sum := severities[p.Origin]
+		for severity, n := range l.To.Kept.Severities(&p.CountedRange) {
+			sum[severity] += n
+		}
+		severities[p.Origin] = sum
+	}
+	for of, count := range counts {
+		name := of.Short()
+		if n := known[of]; n != nil {
+			name = n.Hop.Name
+		}
+		gap := model.Event{
+			Time: model.TimeOf(l.To.Now()), Context: l.mount, Name: EventGap, Severity: model.SeverityWarning, Source: strings.ToValidUTF8(name, "?"),
+			Message: fmt.Sprintf("%d %ss of %s are lost: it had them no more when they were to be copied", count, l.To.Of, name),
+			Fields:  []model.Argument{{Name: "events", Value: model.Int64(int64(count))}, {Name: "node", Value: model.String(of.String())}},
+		}
+		for severity, n := range severities[of] {
+			if n > 0 {
+				gap.Fields = append(gap.Fields, model.Argument{Name: model.Severity(severity).String(), Value: model.Int64(int64(n))})
+			}
+		}
+		told = append(told, gap)
+	}
+	return told
+}
+
+// lost is how many events of the provider and of those behind it are lost here, with those of which it has just been told.
+func (l *CopiedLog) lost() uint64 {
+	behind, _ := l.owners.Now()
+	lost := l.To.Kept.Lost(func(of model.NodeID) bool { return behind[of] })
+	gone := slices.DeleteFunc(l.To.Kept.Missing(l.Offered(), l.Wish, nil), func(m model.CountedRange) bool { return !m.Lost || !behind[m.Origin] })
+	for _, m := range l.Nowhere(gone) {
+		lost += m.Last - m.First + 1
+	}
+	return lost
+}
+
+// noteLost notes what the provider has lost, and tells of it.
+func (l *CopiedLog) noteLost(ctx context.Context, gone []model.CountedRange) error {
+	gone = l.Nowhere(gone)
+	if len(gone) > lostAtOnce {
+		gone = gone[:lostAtOnce]
+		l.Mu.Lock()
+		l.changed = true // the others are noted when it is looked again
+		l.Mu.Unlock()
+	}
+	if len(gone) == 0 {
+		return nil
+	}
+	var lost []store.Piece
+	for _, m := range gone {
+		lost = append(lost, store.Piece{CountedRange: m})
+	}
+	return l.To.Copy(ctx, lost, l.gap(lost)...)
+}
+
+// Nowhere is what remains of ranges that the provider has lost without what another mount still brings.
+func (l *CopiedLog) Nowhere(gone []model.CountedRange) []model.CountedRange {
+	if len(gone) == 0 {
+		return nil
+	}
+	about := map[model.EventSource]bool{}
+	for i := range gone {
+		about[gone[i].EventSource] = true
+	}
+	var elsewhere []store.Piece
+	for _, other := range l.Links.Copies.all() {
+		log := other.Logs[l.To.Of]
+		if log == l || log.Wish.Where != "" || log.Wish.Least > l.Wish.Least {
+			continue
+		}
+		for _, m := range log.Offered() {
+			if about[m.EventSource] && !m.Lost && m.Choice == 0 && m.Least <= max(l.Wish.Least, model.SeverityDebug) {
+				elsewhere = append(elsewhere, store.Piece{CountedRange: m})
+			}
+		}
+	}
+	return l.To.Kept.Missing(gone, l.Wish, elsewhere)
+}
+
+// lostThere is how many events of a log a consumer had lost when this node heard of it last.
+type lostThere struct {
+	heard bool
+	count uint64
+	told  time.Time // when it was recorded last that they have become more
+}
+
+// tellLostAgain is how soon it is recorded again that a consumer has lost more.
+const tellLostAgain = 10 * time.Second
+
+// more is how many more a consumer has lost, once that is to be recorded. What it had lost before this node heard of it for the first time is no news.
+func (there *lostThere) more(lost uint64) (more uint64) {
+	if !there.heard {
+		there.heard, there.count = true, lost
+	}
+	if lost <= there.count || time.Since(there.told) < tellLostAgain {
+		return 0
+	}
+	more = lost - there.count
+	there.count, there.told = lost, time.Now()
+	return more
+}
+
+// moreLost is the same for the consumer at a link.
+func (e *EventExport) moreLost(link string, of model.Log, lost uint64) uint64 {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	there := e.lost[link]
+	if there == nil {
+		if e.lost == nil {
+			e.lost = map[string]*[model.Logs]lostThere{}
+		}
+		there = &[model.Logs]lostThere{}
+		e.lost[link] = there
+	}
+	return there[of].more(lost)
+}
+
+// notRecorded lets what was lost be told again.
+func (e *EventExport) notRecorded(link string, of model.Log, count uint64) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.lost[link][of].count -= count
+}
+
+// hearLost records that a consumer has lost events: this node let them go before it came for them.
+func (x *eventExports) hearLost(ctx context.Context, e *EventExport, link string, q *linkv1.OfferEventsRequest) {
+	for _, wish := range q.GetLogs() {
+		if wish.GetLog() < 0 || int(wish.GetLog()) >= int(model.Logs) {
+			continue
+		}
+		of, to := model.Log(wish.GetLog()), x.links.logs.All[model.LogEvent]
+		count := e.moreLost(link, of, wish.GetLost())
+		at, there := x.links.LinkNamed(link)
+		if count == 0 || !there {
+			continue
+		}
+		if _, err := to.Add(ctx, at.ID, []model.Event{{
+			Time: model.TimeOf(to.Now()), Name: EventGap, Severity: model.SeverityWarning, Source: link, Fields: []model.Argument{{Name: "events", Value: model.Int64(int64(count))}},
+			Message: fmt.Sprintf("%s will never have %d %ss that were dropped before it came for them: see how long %s keeps them", link, count, of, eventlog.LogPaths[of]),
+		}}, nil); err != nil {
+			to.Log.Warn("it is not recorded yet that another node has lost events", "link", link, "count", count, "error", err)
+			e.notRecorded(link, of, count)
+		}
+	}
+}

@@ -1,0 +1,186 @@
+package replication
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"time"
+
+	"banyan/model"
+	"banyan/proto"
+	"banyan/proto/linkv1"
+	"banyan/server/internal/search"
+	"banyan/store"
+)
+
+// offeredTo is who was told of a log. One export may be there for several links, and be mounted twice over one of them.
+type offeredTo struct {
+	link  string
+	log   linkv1.EventLog
+	least model.Severity
+}
+
+// offered is what a consumer was told last of a log.
+type offered struct {
+	at    uint64                              // the position that it was given
+	key   model.EventKey                      // up to which there is nothing more for it, besides
+	waits map[model.ContextID]model.KeptEvent // the first event of each context that has not come yet
+}
+
+// mostWaits is of how many contexts events are passed over. One of another context holds up the rest.
+const mostWaits = 1000
+
+// undecidedAgain is how soon it is looked again at events whose contexts have not come yet.
+const undecidedAgain = 500 * time.Millisecond
+
+// Offer answers which events there are for the consumer of a link.
+func (x *eventExports) Offer(ctx context.Context, link string, q *linkv1.OfferEventsRequest) (*linkv1.OfferEventsResponse, error) {
+	if len(q.GetLogs()) > int(model.Logs) {
+		return nil, model.Errorf(model.KindInvalid, "there are not so many logs")
+	}
+	epoch := x.links.Store.Epoch()
+	anew := proto.ToEpoch(q.GetEpoch()) != epoch
+	over := time.NewTimer(min(time.Duration(max(q.GetWaitNanoseconds(), 0)), mostOfferWait))
+	defer over.Stop()
+	for settle := false; ; {
+		came := x.links.logs.Happened.Next()
+		e, err := x.Of(link, q.GetExport())
+		if err != nil {
+			return nil, err
+		}
+		x.hearLost(ctx, e, link, q)
+		answer := &linkv1.OfferEventsResponse{Epoch: proto.FromEpoch(epoch)}
+		found, again := false, search.KnownOwners // by then trees of other nodes may have come, whose events are here already
+		for _, wish := range q.GetLogs() {
+			offer, undecided, err := x.OfferOf(ctx, e, link, wish, anew, settle)
+			if err != nil {
+				return nil, err
+			}
+			found = found || len(offer.GetRanges()) > 0
+			if undecided {
+				again = undecidedAgain
+			}
+			answer.Logs = append(answer.Logs, offer)
+		}
+		if found || settle {
+			return answer, nil
+		}
+		select {
+		case <-time.After(again):
+		case <-came:
+			select {
+			case <-time.After(gatherEvents):
+			case <-ctx.Done():
+			}
+		case <-over.C:
+			settle = true
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// OfferOf is what there is in one log, once there is something that the consumer may know of: what is hidden from it moves nothing. Of nodes of which the export
+// shows nothing it is not told that they have events. With settle the consumer is told of all numbers, as it is whenever its question has waited for as long as it may:
+// what it never heard of would be lost to it once that is dropped, though nothing of it was meant to come.
+func (x *eventExports) OfferOf(ctx context.Context, e *EventExport, link string, wish *linkv1.LogWish, anew, settle bool) (offer *linkv1.LogOffer, undecided bool, err error) {
+	if wish.GetLog() < 0 || int(wish.GetLog()) >= int(model.Logs) {
+		return nil, false, model.Errorf(model.KindUnsupported, "this node has no such log")
+	}
+	leave, err := e.EnterLog(ctx, LogReader{Link: link, Log: wish.GetLog()})
+	if err != nil {
+		return nil, false, err
+	}
+	defer leave()
+	log, least := x.links.logs.All[wish.GetLog()].Kept, model.Severity(min(wish.GetSeverity(), uint32(model.SeverityCritical)))
+	// A position holds for one set of owners: to another one all is told again.
+	shown, set := e.Owners.Now()
+	since := wish.GetAt() & (1<<setBits - 1)
+	if anew || wish.GetAt()>>setBits != set {
+		since = 0
+	}
+	newest, to := log.Last(), offeredTo{link, wish.GetLog(), least}
+	if since > 0 && !settle && log.LostAt() <= since {
+		var more bool
+		if more, undecided, err = x.more(ctx, e, to, wish.GetAt(), log); err != nil || !more {
+			return &linkv1.LogOffer{Log: wish.GetLog(), At: wish.GetAt()}, undecided, err
+		}
+	}
+	offer = &linkv1.LogOffer{Log: wish.GetLog()}
+	rest := true
+	for rest && len(offer.GetRanges()) == 0 { // what is hidden may be a whole answer, behind which there is another one
+		var ranges []model.CountedRange
+		if ranges, since, err = log.Offers(ctx, least, since); err != nil {
+			return nil, false, err
+		}
+		for _, r := range ranges {
+			if shown[r.Origin] {
+				r.Choice = e.choice(r.Choice)
+				offer.Ranges = append(offer.Ranges, proto.FromCountedRange(&r))
+			}
+		}
+		rest = len(ranges) >= store.MostOffered
+	}
+	offer.At = set<<setBits | since
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.offered[to] = (offered{at: offer.GetAt(), key: newest}); rest {
+		delete(e.offered, to) // so that the next question is answered at once
+	}
+	return offer, undecided, nil
+}
+
+// choice stands for what an export shows of events that were chosen before. The numbers of the others are settled for who has this export, and for nobody who gets the same
+// node's events over another one as well.
+func (e *EventExport) choice(before uint64) uint64 {
+	if e.view.Root.IsRoot() && e.selected.ShowsAllEvents() {
+		return before
+	}
+	sum := sha256.Sum256(binary.BigEndian.AppendUint64([]byte(e.selected.Key()+e.view.Root.String()), before))
+	return binary.BigEndian.Uint64(sum[:])>>2 | 1
+}
+
+// more reports whether anything has come since a consumer was told last that it may know of, or that nobody can decide yet, but soon.
+func (x *eventExports) more(ctx context.Context, e *EventExport, to offeredTo, at uint64, log *store.EventLog) (more, undecided bool, err error) {
+	e.mu.Lock()
+	told, known := e.offered[to]
+	e.mu.Unlock()
+	if !known || told.at != at {
+		return true, false, nil // the answer may have been lost on the way
+	}
+	telling := x.Telling(e)
+	telling.copied = true
+	waits, soon := map[model.ContextID]model.KeptEvent{}, false
+	for id, first := range told.waits {
+		if telling.Undecided(&first) {
+			waits[id], soon = first, soon || cameLately(&first)
+		} else {
+			told.key = min(told.key, first.Key-1) // now it can be said who may know of it, and of those behind it
+		}
+	}
+	var held model.EventKey
+	page, err := log.Read(ctx, store.EventQuery{After: told.key, Least: to.least, Limit: 1, Wanted: func(k *model.KeptEvent) bool {
+		if !telling.Undecided(k) {
+			return telling.tells(k)
+		}
+		soon = soon || cameLately(k)
+		if _, waiting := waits[k.Context]; !waiting && len(waits) < mostWaits {
+			waits[k.Context] = model.KeptEvent{Event: model.Event{Context: k.Context}, Key: k.Key, Origin: k.Origin}
+		} else if !waiting && held == 0 {
+			held = k.Key
+		}
+		return false
+	}})
+	if err != nil || len(page.Events) > 0 {
+		return true, false, err
+	}
+	if told.key, told.waits = page.Reached, waits; held > 0 {
+		told.key = held - 1
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.offered[to].at == told.at {
+		e.offered[to] = told
+	}
+	return false, soon, nil
+}

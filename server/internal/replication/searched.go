@@ -1,0 +1,130 @@
+package replication
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"banyan/condition"
+	"banyan/model"
+	"banyan/proto"
+	"banyan/proto/linkv1"
+	"banyan/server/internal/eventlog"
+	"banyan/server/internal/router"
+	"banyan/server/internal/search"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// Search looks for events for the consumer of a link: here, and at the nodes behind this one. It finds what the export shows.
+func (x *eventExports) Search(ctx context.Context, link string, q *linkv1.SearchRequest) (*linkv1.SearchResponse, error) {
+	e, err := x.Of(link, q.GetExport())
+	if err != nil {
+		return nil, err
+	}
+	leave, err := e.SearchesOf(link).Asked.enter(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
+	s, err := x.question(link, e, q)
+	if err != nil {
+		return nil, err
+	}
+	found := s.Run(ctx, timeoutOf(q))
+	return &linkv1.SearchResponse{
+		Found: proto.FromFound(found.Events), Through: proto.FromEventPlace(found.Through), Nodes: e.searchedNodes(s.Node.ID, &found.Responses, found.Missing),
+		MoreMissing: found.More,
+	}, nil
+}
+
+// searchedNodes are the nodes that have answered and those that are missing, as far as the export shows something of them.
+func (e *EventExport) searchedNodes(self model.NodeID, r *search.Responses, missing []search.MissingNode) (wire []*linkv1.SearchedNode) {
+	shown, _ := e.Owners.Now()
+	answered := r.Answered((*search.Mount).Owns)
+	answered[self] = r.Here == search.SearchAnswered
+	for id, has := range answered {
+		if has && shown[id] {
+			wire = append(wire, &linkv1.SearchedNode{Node: id[:], Outcome: search.SearchAnswered})
+		}
+	}
+	for i := range missing {
+		m := &missing[i]
+		wire = append(wire, &linkv1.SearchedNode{Node: m.Node[:], Outcome: m.Outcome})
+	}
+	return wire
+}
+
+// timeoutOf is how long whoever asks waits.
+func timeoutOf(q *linkv1.SearchRequest) time.Duration {
+	return min(time.Duration(max(q.GetTimeoutNanoseconds(), 0)), search.LongestSearch)
+}
+
+// question reads what a consumer looks for.
+func (x *eventExports) question(link string, e *EventExport, q *linkv1.SearchRequest) (*search.Query, error) {
+	who, root, err := x.links.ConsumerOf(link, q.GetExport(), q.GetPrincipal())
+	if err != nil {
+		return nil, err
+	}
+	if q.GetLog() < 0 || int(q.GetLog()) >= int(model.Logs) {
+		return nil, model.Errorf(model.KindUnsupported, "this node has no such log")
+	}
+	others := e.SearchesOf(link)
+	s := &search.Query{
+		Node: x.links.searcher, Log: x.links.logs.All[q.GetLog()], Source: q.GetSource(), Name: q.GetName(), Text: q.GetText(), Where: q.GetWhere(), Principal: x.links.PrincipalOf(who),
+		Reading: others.Reading, Gathered: &others.Gathered,
+		Shows:   func(c *tree.Context) bool { return root.Contains(c.Path) && e.selected.Selects(c.Path, c.Schema.Kind) },
+		Reaches: e.selected.MayMatchBelow,
+	}
+	s.EventSearch = store.EventSearch{
+		From: model.Time(q.GetFrom()), Until: model.Time(q.GetUntil()), Newest: q.GetNewest(), Least: model.Severity(min(q.GetSeverity(), uint32(model.SeverityCritical))),
+		Limit: int(min(max(q.GetLimit(), 1), eventlog.MostRead)),
+	}
+	s.Most = int(min(q.GetBytes(), eventlog.MostFetched))
+	where, err := condition.Optional(q.GetWhere())
+	if err != nil {
+		return nil, err
+	}
+	s.Sight = func(below model.Path) search.EventSight {
+		telling := x.Telling(e)
+		telling.within = below
+		return &consumerSight{s, telling, where, map[model.ContextID][]string{}}
+	}
+	s.NamesPath = where.NamesPath()
+	return s, s.Take(q, root)
+}
+
+// consumerSight is what the consumer of an export may know of events, and means.
+type consumerSight struct {
+	*search.Query
+	telling *eventTelling
+	where   *condition.Condition
+	called  map[model.ContextID][]string // what contexts are called by who asked first
+}
+
+func (c *consumerSight) Knows(e *model.KeptEvent) bool { return c.telling.tells(e) }
+
+func (c *consumerSight) Wanted(e *model.KeptEvent) bool {
+	return (c.Source == "" || c.Source == e.Source) && (c.Name == "" || c.Name == e.Name) && c.telling.tells(e)
+}
+
+// Holds lets those through that refer to something: what whoever asked may know of that, only the node can say where they asked.
+func (c *consumerSight) Holds(e *model.KeptEvent) bool {
+	for i := range e.Fields {
+		if t := e.Fields[i].Value.Type(); !c.Blind && (t == model.TypeRef || t == model.TypeTable) {
+			return true
+		}
+	}
+	called, known := c.called[e.Context]
+	if !known {
+		for _, at := range c.telling.shownContexts(e.Context) {
+			called = append(called, c.Calls(at.Path).String())
+		}
+		c.called[e.Context] = called
+	}
+	subject := &condition.Subject{KeptEvent: e, Shown: router.Unreferred}
+	return slices.ContainsFunc(called, func(path string) bool {
+		subject.Path = path
+		return c.where.Holds(subject)
+	})
+}

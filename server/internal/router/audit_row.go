@@ -1,0 +1,152 @@
+package router
+
+import (
+	"context"
+	"strconv"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/store"
+)
+
+// whereFrom is from where a request came: the link that handed it over, or the address and the session of who asks here.
+func whereFrom(ctx context.Context, who access.Principal) string {
+	if who.Link != "" {
+		return "link " + who.Link
+	}
+	return auth.CallerOf(ctx).From
+}
+
+// auditRow is the row of a request, with all that a row may say of it.
+func (r *Router) auditRow(ctx context.Context, who access.Principal, q *Request, outcome string) store.Audit {
+	return store.Audit{
+		Who: audit.Text(who.Chain.String()), From: audit.Text(whereFrom(ctx, who)), Operation: q.Op.String(), Path: q.Path.String(), Name: audit.Text(q.Name),
+		What: audit.Text(r.auditWhat(q)), Decision: audit.Text(r.auditDecision(who, q)), Outcome: audit.Text(outcome), Request: q.ID,
+	}
+}
+
+// auditDecision is what the request was decided by. What is hidden from who asks is told here: the log is for whoever administers the node.
+func (r *Router) auditDecision(who access.Principal, q *Request) string {
+	if q.Op == controller.OpApply {
+		return ""
+	}
+	entity, need := access.Entity{Path: q.Path, Kind: q.Kind, Name: q.Name}, model.RightConfigure
+	c, there := r.tree.Lookup(q.Path)
+	if there {
+		entity.Kind = c.Schema.Kind
+	} else if q.Op != controller.OpCreate {
+		return "nothing is there"
+	}
+	if q.Op == controller.OpSet && q.Name == "" { // an edit, which is of several settings or of the label
+		for _, a := range q.Arguments {
+			if i := c.Schema.SettingIndex(a.Name); i >= 0 {
+				need = max(need, c.Schema.Settings[i].Right)
+			}
+		}
+		return r.Decide(who, entity, need, true).Explain()
+	}
+	switch q.Op {
+	case controller.OpSet:
+		e, known := Settable(c.Schema, q.Name)
+		if !known {
+			return "nothing is there"
+		}
+		entity.Sort, entity.Secret, entity.Local, need = e.sort, e.Secret, e.Local, e.Right
+	case controller.OpCall:
+		at := c.Schema.FunctionIndex(q.Name)
+		if at < 0 {
+			return "nothing is there"
+		}
+		entity.Sort, entity.Local, need = model.EntryFunction, c.Schema.Functions[at].Local, c.Schema.Functions[at].Right
+	}
+	return r.Decide(who, entity, need, true).Explain()
+}
+
+// auditWhat is what was to become, in short. A value is told only where it is known to be no secret.
+func (r *Router) auditWhat(q *Request) string {
+	var schema *model.Schema
+	if c, there := r.tree.Lookup(q.Path); there {
+		schema = c.Schema
+	}
+	switch q.Op {
+	case controller.OpApply:
+		return strconv.Itoa(len(q.Edits)) + " edits"
+	case controller.OpSet:
+		if q.Name == "" {
+			return strings.TrimSpace(shownSettings(schema, q.Arguments))
+		}
+		return shownSetting(schema, q.Name, q.Value)
+	case controller.OpCall:
+		return shownArguments(schema, q)
+	case controller.OpCreate:
+		what := "kind " + q.Kind
+		schema = nil
+		if k, known := r.Kinds[q.Kind]; known {
+			schema = k.Schema
+		}
+		return what + shownSettings(schema, q.Arguments)
+	case controller.OpRemove:
+		if q.Below {
+			return "with everything below it"
+		}
+	}
+	return ""
+}
+
+func shownSettings(schema *model.Schema, settings []model.Argument) string {
+	text := ""
+	for _, a := range settings {
+		text += " " + a.Name + "=" + shownSetting(schema, a.Name, a.Value)
+	}
+	return text
+}
+
+// shownSetting is a value that is to be set, or only that it was.
+func shownSetting(schema *model.Schema, name string, v model.Value) string {
+	if v.IsNone() {
+		return "default"
+	}
+	if schema == nil {
+		return "set"
+	}
+	if i := schema.SettingIndex(name); i >= 0 && !schema.Settings[i].Secret || schema.VariableIndex(name) >= 0 {
+		return shownValue(v)
+	}
+	return "set"
+}
+
+func shownArguments(schema *model.Schema, q *Request) string {
+	var parts []string
+	for _, a := range q.Arguments {
+		if a.Value.IsNone() {
+			continue
+		}
+		shown := "set"
+		if schema != nil {
+			if at := schema.FunctionIndex(q.Name); at >= 0 {
+				for _, f := range schema.Functions[at].Parameters {
+					if f.Name == a.Name && !f.Secret {
+						shown = shownValue(a.Value)
+					}
+				}
+			}
+		}
+		parts = append(parts, a.Name+"="+shown)
+	}
+	return strings.Join(parts, " ")
+}
+
+// shownValue is a value in short. What looks like a secret of ours is none that a row may have, wherever somebody put it.
+func shownValue(v model.Value) string {
+	text := controller.Clip(v.String(), audit.MostShown)
+	for _, prefix := range auth.SecretPrefixes {
+		if strings.Contains(strings.ToLower(text), prefix) {
+			return "set"
+		}
+	}
+	return text
+}

@@ -1,0 +1,58 @@
+package router
+
+import (
+	"context"
+	"slices"
+
+	"banyan/model"
+	"banyan/store"
+)
+
+// Sweep ends what passed here, or is done here, and whose time is over, and forgets what ended long ago.
+func (l *ledger) Sweep(ctx context.Context) {
+	now := model.TimeOf(l.now())
+	var over []store.Ledger
+	l.mu.Lock()
+	for id, k := range l.rows {
+		if k.Role != store.RoleMade && k.Until+model.Time(AttemptTime) < now && !l.doing[id] {
+			over = append(over, k.Ledger)
+		}
+	}
+	l.mu.Unlock()
+	for i := range over {
+		row := over[i]
+		fate := model.FateUnknown
+		if row.Fate == model.FatePending {
+			fate = model.FateExpired
+		}
+		row.Fate, row.Since, row.Problem = fate, now, problemBytes(endError(fate))
+		if err := l.Put(ctx, row); err != nil && ctx.Err() == nil {
+			l.log.Warn("the end of a request could not be kept", "request", IdText(row.ID), "error", err)
+		}
+	}
+	if err := l.forget(ctx, now); err != nil && ctx.Err() == nil {
+		l.log.Warn("old requests could not be forgotten", "error", err)
+	}
+}
+
+// forget drops what ended long ago, and the oldest of what is too much.
+func (l *ledger) forget(ctx context.Context, now model.Time) error {
+	gone, err := l.store.LedgerSurplus(ctx, store.LedgerBounds{Since: now - model.Time(ledgerMemory), Most: MostLedger, MostOfLink: MostLedgerOf})
+	if err != nil {
+		return err
+	}
+	changes := []store.Change{}
+	for ids := range slices.Chunk(gone, store.MaxLedgerForget) {
+		changes = append(changes, store.ForgetLedger{IDs: ids})
+	}
+	if known, err := l.store.ExpiredRequests(ctx, now); err == nil && known >= leastExpired || len(gone) > 0 {
+		changes = append(changes, store.Trim{RequestsBefore: now})
+	}
+	if len(changes) > 0 {
+		_, err = l.router.Commits.Do(ctx, store.Commit{Class: store.ClassEvents, Changes: changes})
+	}
+	return err
+}
+
+// leastExpired is how many outcomes that nobody may ask for any more are trimmed at least.
+const leastExpired = 100

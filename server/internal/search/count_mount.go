@@ -1,0 +1,42 @@
+package search
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"banyan/model"
+	"banyan/proto"
+	"banyan/proto/linkv1"
+)
+
+// count asks the node behind the mount to count, which has less time than this one. Of what it tells counts what whoever asked may know of here.
+func (m *Mount) count(ctx context.Context, c *Census) (p CountedPart) {
+	request := &linkv1.CountRequest{Search: m.Request(), By: c.By, EveryNanoseconds: int64(c.Every), Of: c.Of}
+	deadline, _ := ctx.Deadline()
+	request.Search.TimeoutNanoseconds = int64(time.Until(deadline) * 4 / 5)
+	answer, err := patiently(ctx, m, request, m.Hub.AskCount)
+	var counts map[model.EventClass]uint64
+	if err == nil {
+		counts, err = proto.ToCounts(answer)
+	}
+	if err != nil {
+		m.Outcome = outcomeOfSearch(err)
+		return p
+	}
+	p.Cut, p.least = answer.GetCut(), model.Severity(min(answer.GetLeast(), math.MaxUint8))
+	for class, count := range counts {
+		alike := &model.KeptEvent{Event: model.Event{Context: class.Context, Name: class.Name, Severity: class.Severity}}
+		if !m.ownerOf(class.Context).IsZero() && class.Severity >= m.search.Least && (m.search.Name == "" || m.search.Name == class.Name) && m.sight.Knows(alike) {
+			p.add(class, min(count, mostOfClass))
+		}
+	}
+	p.Sources = map[model.EventSource]uint64{}
+	for _, s := range answer.GetSources() {
+		if node, err := proto.ToNodeID(s.GetSource().GetNode()); err == nil {
+			p.Sources[model.EventSource{Origin: node, Epoch: proto.ToEpoch(s.GetSource().GetEpoch())}] = s.GetFrom()
+		}
+	}
+	m.Outcome, m.Nodes, m.More = SearchAnswered, toSearchedNodes(answer.GetNodes()), answer.GetMoreMissing()
+	return p
+}

@@ -1,0 +1,121 @@
+package search
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+)
+
+// leastPeriod is the shortest time that is counted apart. Longer ones have some of it.
+const leastPeriod = time.Second
+
+// countedBy is what events can be counted by besides their fields.
+var countedBy = []string{"severity", "source", "name", "path", "node"}
+
+// Check refuses what cannot be counted.
+func (c *Census) Check() error {
+	isField := func(name string) bool { return strings.HasPrefix(name, fieldPrefix) && len(name) > len(fieldPrefix) }
+	switch {
+	case c.By != "" && !isField(c.By) && !slices.Contains(countedBy, c.By):
+		return model.Errorf(model.KindInvalid, "events are not counted by %.40q: use %s, or a field like fields.level", c.By, strings.Join(countedBy, ", "))
+	case c.Of != "" && !isField(c.Of):
+		return model.Errorf(model.KindInvalid, "%.40q has no size: use a field like fields.level", c.Of)
+	case c.Every != 0 && (c.Every < leastPeriod || c.Every%leastPeriod != 0):
+		return model.Errorf(model.KindInvalid, "events are not counted every %s: whole seconds are", c.Every)
+	}
+	return nil
+}
+
+// alike is what events have of one value within one time.
+type alike struct {
+	count uint64
+	sizes map[int32]uint64
+}
+
+// Summary puts together what was counted apart for the sake of rights only.
+func (c *Census) Summary(t *Tally, filter *Filter, limit int) *apiv1.CountResponse {
+	out := &apiv1.CountResponse{Approximate: t.Cut}
+	values, totals := map[string]map[int64]*alike{}, map[string]uint64{}
+	for class, count := range t.Counts {
+		out.Total += count
+		if class.Others {
+			out.Approximate = true
+			continue
+		}
+		value := c.valueOf(&class, filter)
+		if values[value] == nil {
+			values[value] = map[int64]*alike{}
+		}
+		at := values[value][class.Period]
+		if at == nil {
+			at = &alike{sizes: map[int32]uint64{}}
+			values[value][class.Period] = at
+		}
+		at.count += count
+		at.sizes[class.Size] += count
+		totals[value] += count
+	}
+	out.Values = uint64(len(totals))
+	order := slices.SortedFunc(maps.Keys(totals), func(a, b string) int { return cmp.Or(cmp.Compare(totals[b], totals[a]), strings.Compare(a, b)) })
+	for _, value := range order[:min(len(order), limit)] {
+		for _, period := range slices.Sorted(maps.Keys(values[value])) {
+			at := values[value][period]
+			one := &apiv1.EventCount{Value: value, Count: at.count}
+			if c.Every > 0 {
+				one.Time = model.Time(period * int64(c.Every)).String()
+			}
+			if c.Of != "" {
+				one.Sizes = sizesOf(at)
+			}
+			out.Counts = append(out.Counts, one)
+		}
+	}
+	return out
+}
+
+// valueOf is by which value events of a class are counted.
+func (c *Census) valueOf(class *model.EventClass, filter *Filter) string {
+	switch c.By {
+	case "severity":
+		return class.Severity.String()
+	case "name":
+		return class.Name
+	case "path":
+		return filter.PathOf(class.Context)
+	case "node":
+		return c.ownerOf(class.Context)
+	}
+	return class.Value
+}
+
+// ownerOf is what the node is called whose a context is.
+func (c *Census) ownerOf(of model.ContextID) string {
+	paths := c.Node.Tree.ByID(of)
+	if len(paths) == 0 {
+		return GoneContext
+	}
+	if at, there := c.Node.Tree.Lookup(paths[0]); there && len(at.Route) > 0 {
+		return at.Route[len(at.Route)-1].Name
+	}
+	return c.Node.Name
+}
+
+// sizesOf says how large numbers are by how many there are of each class.
+func sizesOf(of *alike) *apiv1.Sizes {
+	classes := slices.Sorted(maps.Keys(of.sizes))
+	at := func(share float64) float64 {
+		passed := uint64(0)
+		for _, class := range classes {
+			if passed += of.sizes[class]; float64(passed) >= share*float64(of.count) {
+				return sizeOfClass(class)
+			}
+		}
+		return sizeOfClass(classes[len(classes)-1])
+	}
+	return &apiv1.Sizes{Least: sizeOfClass(classes[0]), Median: at(0.5), MostOfTen: at(0.9), MostOfHundred: at(0.99), Most: sizeOfClass(classes[len(classes)-1])}
+}

@@ -1,0 +1,120 @@
+package search
+
+import (
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/condition"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/eventlog"
+	"banyan/server/internal/router"
+	"banyan/store"
+)
+
+// Filter is what somebody wants to have of the log, and may see.
+type Filter struct {
+	Node         *Searcher
+	Who          access.Principal
+	Least        model.Severity
+	Below        model.Path
+	Source, Name string
+	Words        store.Words
+	Where        *condition.Condition         // nil where there is none
+	Blind        bool                         // the condition knows nothing of what events refer to
+	Seen         map[model.ContextID][]string // paths by context; none for those that may not be seen, or are not meant
+}
+
+// ParseFilter reads what is wanted, whoever asks.
+func ParseFilter(q *apiv1.EventFilter) (f *Filter, err error) {
+	f = &Filter{Source: q.GetSource(), Name: q.GetName()}
+	if q.GetPath() != "" {
+		if f.Below, err = model.ParsePath(q.GetPath()); err != nil {
+			return nil, err
+		}
+	}
+	if q.GetSeverity() != "" {
+		if f.Least, err = model.ParseSeverity(q.GetSeverity()); err != nil {
+			return nil, err
+		}
+	}
+	if f.Where, err = condition.Optional(q.GetWhere()); err != nil {
+		return nil, err
+	}
+	f.Words, err = store.ParseWords(q.GetText())
+	return f, err
+}
+
+var _ EventSight = (*Filter)(nil)
+
+// Knows reports whether the caller may see an event.
+func (f *Filter) Knows(e *model.KeptEvent) bool { return f.PathOf(e.Context) != "" }
+
+// Wanted reports whether an event is meant and may be seen.
+func (f *Filter) Wanted(e *model.KeptEvent) bool { return f.Names(e) && f.PathOf(e.Context) != "" }
+
+// Names reports whether an event has the source and the name that are meant.
+func (f *Filter) Names(e *model.KeptEvent) bool {
+	return (f.Source == "" || f.Source == e.Source) && (f.Name == "" || f.Name == e.Name)
+}
+
+// Holds reports whether the condition holds for a wanted event, by what the caller may know of it. Where its context is mounted more than once, one of its paths is enough.
+func (f *Filter) Holds(e *model.KeptEvent) bool {
+	shown := func(v model.Value) model.Value { return f.Node.Router.Shown(f.Who, v) }
+	if f.Blind {
+		shown = router.Unreferred
+	}
+	subject := &condition.Subject{KeptEvent: e, Shown: shown}
+	return slices.ContainsFunc(f.pathsOf(e.Context), func(path string) bool {
+		subject.Path = strings.TrimPrefix(path, GoneContext)
+		return f.Where.Holds(subject)
+	})
+}
+
+// Query is how the log is asked for what is meant.
+func (f *Filter) Query() store.EventQuery {
+	q := store.EventQuery{Least: f.Least, Words: f.Words, Wanted: f.Wanted, Bytes: eventlog.MostFetched}
+	if f.Where != nil {
+		q.Where = f.Holds
+	}
+	return q
+}
+
+// PathOf is where a context is that the caller may see, and that is meant; empty for others.
+func (f *Filter) PathOf(id model.ContextID) string {
+	if paths := f.pathsOf(id); len(paths) > 0 {
+		return paths[0]
+	}
+	return ""
+}
+
+// pathsOf is all of that: a context can be mounted more than once. Of one that is gone nobody can tell any more who might have seen it:
+// its events are for who may administer the log.
+func (f *Filter) pathsOf(id model.ContextID) (found []string) {
+	if found, known := f.Seen[id]; known {
+		return found
+	}
+	tree, decider := f.Node.Tree, f.Node.Router.Decider()
+	paths := tree.ByID(id)
+	for _, path := range paths {
+		if c, there := tree.Lookup(path); there && f.Below.Contains(path) && controller.Sees(decider, f.Who, &c) {
+			found = append(found, path.String())
+		}
+	}
+	if len(paths) == 0 && f.Below.IsRoot() {
+		entity := access.Entity{Path: controller.EventsPath, Kind: controller.KindEvents}
+		if decider.Decide(access.Question{Principal: f.Who, Entity: entity, Need: model.RightAdminister}).Allowed {
+			found = []string{GoneContext}
+		}
+	}
+	if f.Seen == nil {
+		f.Seen = map[model.ContextID][]string{}
+	}
+	f.Seen[id] = found
+	return found
+}
+
+// GoneContext stands in the place of the path of a context that is gone.
+const GoneContext = "-"

@@ -1,0 +1,80 @@
+package search
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/eventlog"
+)
+
+// enough is how many events make a page: as many as were asked for, or fewer where one answer has no room for them.
+func (s *Query) enough(all []model.KeptEvent) int {
+	size, most := 0, cmp.Or(s.Most, eventlog.MostFetched)
+	for i := range all[:min(len(all), s.Limit)] {
+		if size += all[i].Size(); size > most && i > 0 {
+			return i
+		}
+	}
+	return s.Limit
+}
+
+// page is the part of what has come that is whole: up to where somebody may have more.
+func (s *Query) page(all []model.KeptEvent, enough int, end model.EventPlace, branches []*branch) (found []model.KeptEvent, through model.EventPlace) {
+	if !end.IsZero() {
+		at := slices.IndexFunc(all, func(e model.KeptEvent) bool { return s.Before(end, e.Place()) })
+		if at >= 0 {
+			all = all[:at]
+		}
+		return all, end
+	}
+	more := len(all) > enough || slices.ContainsFunc(branches, func(b *branch) bool { return !b.through.IsZero() })
+	all = all[:min(len(all), enough)]
+	if more && len(all) > 0 {
+		through = all[len(all)-1].Place()
+	}
+	return all, through
+}
+
+// merge puts what came in order, each event once. The first branch is this node's own log: what is there has a key.
+func (s *Query) merge(branches []*branch) (all []model.KeptEvent) {
+	known := map[eventIdentity]bool{}
+	for _, b := range branches {
+		for i := range b.Events {
+			e := &b.Events[i]
+			if id := identityOf(e); !known[id] {
+				known[id] = true
+				all = append(all, *e)
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b model.KeptEvent) int {
+		if s.Before(a.Place(), b.Place()) {
+			return -1
+		}
+		return 1
+	})
+	return all
+}
+
+// cursor is where the next page begins: behind the last event that is told. Where none is, since all that came until the time was over is not for whoever asks, it begins about
+// when that was committed: where exactly, and at which node, is not for them either. It never lies before the place at which this page began.
+func (s *Query) cursor(events []model.KeptEvent, through model.EventPlace) model.EventPlace {
+	if through.IsZero() {
+		return through
+	}
+	if n := len(events); n > 0 {
+		return events[n-1].Place()
+	}
+	const about = model.Time(time.Millisecond)
+	at := through.Committed / about * about
+	if s.Newest {
+		at += about
+	}
+	next := model.EventPlace{Committed: max(at, 1)}
+	if !s.After.IsZero() && s.Before(next, s.After) {
+		return s.After
+	}
+	return next
+}

@@ -1,0 +1,45 @@
+package search
+
+import (
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto"
+	"banyan/proto/linkv1"
+	"banyan/store"
+)
+
+// Take takes over what has to be read first. root is that of the export.
+func (s *Query) Take(q *linkv1.SearchRequest, root model.Path) (err error) {
+	if s.Asked, err = askedNodes(q.GetAsked()); err != nil {
+		return err
+	}
+	if s.Words, err = store.ParseWords(q.GetText()); err != nil {
+		return err
+	}
+	if s.After, err = proto.ToEventPlace(q.GetAfter()); err != nil {
+		return err
+	}
+	if s.Called, err = model.ParsePath(q.GetCalled()); err != nil {
+		return err
+	}
+	below, err := model.ParsePath(q.GetPath())
+	if err == nil {
+		s.Below, err = root.Join(below)
+	}
+	return err
+}
+
+// askedNodes are the nodes that a question has come through.
+func askedNodes(wire [][]byte) (asked []model.NodeID, err error) {
+	if len(wire) > access.MaxHops {
+		return nil, model.Errorf(model.KindExhausted, "the search has passed %d nodes, at most %d are allowed", len(wire), access.MaxHops)
+	}
+	for _, raw := range wire {
+		id, err := proto.ToNodeID(raw)
+		if err != nil {
+			return nil, err
+		}
+		asked = append(asked, id)
+	}
+	return asked, nil
+}

@@ -1,0 +1,76 @@
+package search
+
+import (
+	"context"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/controller"
+)
+
+// KindSearch is the kind of a search that is kept under a name.
+const KindSearch = "search"
+
+// What is set for a search, besides path.
+const (
+	SettingSeverity = "severity"
+	SettingSource   = "source"
+	SettingLog      = "log"
+	settingCalled   = "name"
+	SettingText     = "text"
+	SettingWhere    = "where"
+	SettingSince    = "since"
+)
+
+// SearchSchema has what a request can say of events, by the same names. In which order they come is not there: a request always says it.
+var SearchSchema = model.Schema{
+	Kind: KindSearch, Description: "A search for events, kept under a name. Whoever may see it may use it, and finds what they may see themselves.",
+	Settings: []model.Setting{
+		{Name: controller.SettingPath, Type: model.TypeString, Right: model.RightConfigure, Description: "Only events of contexts at and below it."},
+		{Name: SettingSeverity, Type: model.TypeString, Right: model.RightConfigure, Description: "Only of this one and above: debug, info, notice, warning, error, critical."},
+		{Name: SettingSource, Type: model.TypeString, Right: model.RightConfigure, Description: "Only of this source: a host, an address."},
+		{Name: settingCalled, Type: model.TypeString, Right: model.RightConfigure, Description: "Only this sort of event: message, trap, link."},
+		{Name: SettingText, Type: model.TypeString, Right: model.RightConfigure, Description: "Only with all these words in the message; link* stands for all words that begin so."},
+		{Name: SettingWhere, Type: model.TypeString, Right: model.RightConfigure, Description: "Only those for which this condition in CEL holds, like fields.level < 0.2."},
+		{Name: SettingSince, Type: model.TypeDuration, Default: model.Duration(0), Right: model.RightConfigure, Description: "Only of the last so long before it is used, like 24h; 0s is all."},
+		{Name: SettingLog, Type: model.TypeString, Default: model.String(model.LogEvent.String()), Right: model.RightConfigure, Description: "Which log: event, or alert for what somebody must look at."},
+	},
+}
+
+// SearchOf is what settings of a search ask for, but for since when.
+func SearchOf(setting func(string) model.Value) *apiv1.SearchRequest {
+	text := func(name string) string { return setting(name).Text() }
+	return &apiv1.SearchRequest{
+		Filter: &apiv1.EventFilter{
+			Path: text(controller.SettingPath), Severity: text(SettingSeverity), Source: text(SettingSource), Name: text(settingCalled), Text: text(SettingText), Where: text(SettingWhere),
+		},
+		Log: text(SettingLog),
+	}
+}
+
+// CheckSearch says what is wrong with a search that is to be kept.
+func CheckSearch(setting func(string) model.Value) error {
+	q := SearchOf(setting)
+	if _, err := ParseFilter(q.GetFilter()); err != nil {
+		return err
+	}
+	if since := setting(SettingSince).Duration(); since < 0 {
+		return &model.Error{Kind: model.KindInvalid, Detail: "since is " + since.String() + ", which has not come yet", Remedy: "write how long ago, like 24h"}
+	}
+	_, err := model.ParseLog(q.GetLog())
+	return err
+}
+
+// searchControl is the controller of searches that are kept.
+type searchControl struct{ controller.Passive }
+
+// Check refuses a search that cannot be done.
+func (searchControl) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpRemove {
+		return nil
+	}
+	if p.Op == controller.OpCreate && p.Path.Parent() != controller.SearchesPath {
+		return controller.Misplaced(KindSearch, controller.SearchesPath)
+	}
+	return CheckSearch(p.After)
+}

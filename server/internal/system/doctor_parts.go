@@ -1,0 +1,162 @@
+package system
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/access"
+	"banyan/devices"
+	"banyan/doctor"
+	"banyan/peering"
+	"banyan/server/internal/backups"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/offsite"
+)
+
+// backedUp judges the backups and the key by which they are sealed, as the node's own context tells of them.
+func (n *System) backedUp(now time.Time) []doctor.Finding {
+	c, there := n.Tree.Lookup(controller.SystemPath)
+	if !there {
+		return nil
+	}
+	const drawKey = "draw a recovery key with `banyan recovery renew` and keep it apart from the node"
+	if n.Variable(controller.SystemPath, backups.VariableRecipient).Text() == "" {
+		return []doctor.Finding{doctor.Found("backup", doctor.Warning, drawKey, "there is no recovery key, so that nothing can be backed up")}
+	}
+	if c.SettingNamed(backups.SettingBackupDir).Text() == "" {
+		return []doctor.Finding{doctor.Found("backup", doctor.Warning, "set /system:backup_dir, best to another disk; or have a consumer keep backups", "this node keeps no backups of itself")}
+	}
+	made := n.Variable(controller.SystemPath, backups.VariableBackupTime).Time()
+	every := c.SettingNamed(backups.SettingBackupEvery).Duration()
+	switch {
+	case n.Variable(controller.SystemPath, backups.VariableBackupState).Text() == "failed":
+		return []doctor.Finding{doctor.Found("backup", doctor.Failed, "look at /system:backup_detail", "the newest one failed: %s", n.Variable(controller.SystemPath, backups.VariableBackupDetail).Text())}
+	case made == 0:
+		return []doctor.Finding{doctor.Found("backup", doctor.Warning, "wait for the first one, or call /system:backup", "none was made yet")}
+	case every > 0 && now.Sub(made.Std()) > 2*every+time.Minute:
+		return []doctor.Finding{doctor.Found("backup", doctor.Warning, "call /system:backup and see what it says", "the newest one is %s old", now.Sub(made.Std()).Round(time.Minute))}
+	}
+	return []doctor.Finding{doctor.Good("backup", "the newest one is of %s", made)}
+}
+
+// SentFound tells which consumers do not keep the newest backup of this node, though they are to.
+func (n *System) SentFound(by access.Principal) []doctor.Finding {
+	var found []doctor.Finding
+	for _, c := range controller.DirectlyBelow(n.Tree, controller.LinksPath) {
+		if c.Schema.Kind != controller.KindLink || !c.SettingNamed(offsite.SettingBackupUp).Bool() {
+			continue
+		}
+		problem := n.Variable(c.Path, offsite.VariableSentProblem).Text()
+		if problem == "" {
+			continue
+		}
+		name := c.Path.Base()
+		if !n.Router.Sees(by, &c) {
+			name, problem = "a node that you may not see", "look at the log"
+		}
+		badness, kept := doctor.Failed, "no backup of this node"
+		if at := n.Variable(c.Path, offsite.VariableSentBackup).Time(); at != 0 {
+			badness, kept = doctor.Warning, "only the backup of "+at.String()
+		}
+		found = append(found, doctor.Found("backup", badness, "mend that; it is tried again by itself", "%s keeps %s: %s", name, kept, problem))
+	}
+	return found
+}
+
+// LogsFound tells which files of the logs cannot be read.
+func (n *System) LogsFound() []doctor.Finding {
+	var found []doctor.Finding
+	for _, log := range n.Logs.All {
+		if files := log.Kept.Unreadable(); len(files) > 0 {
+			found = append(found, doctor.Found("events", doctor.Failed, "look at the disk; stop the node and put the file of a backup in its place, or let it go in time",
+				"damaged, so that nothing in them is found: %s", strings.Join(files, ", ")))
+		}
+		if ahead := log.Ahead(); ahead > 0 {
+			found = append(found, doctor.Found("clock", doctor.Warning, "keep the clock right; rules go on by themselves then",
+				"it was ahead: the newest %s was kept at %s, and for rules no time goes by until then", log.Of, ahead))
+		}
+	}
+	return found
+}
+
+// linksFound tells which links are not up, and whose clock is wrong.
+func (n *System) linksFound(by access.Principal) []doctor.Finding {
+	var found []doctor.Finding
+	up, all := 0, 0
+	for _, c := range controller.DirectlyBelow(n.Tree, controller.LinksPath) {
+		if c.Schema.Kind != controller.KindLink {
+			continue
+		}
+		name := c.Path.Base()
+		if !n.Router.Sees(by, &c) {
+			name = "one that you may not see"
+		}
+		state := n.Variable(c.Path, links.VariableState).Text()
+		switch state {
+		case string(peering.StateUp):
+			up++
+			all++
+			if f, off := doctor.Skew("link "+name, n.Variable(c.Path, links.VariableSkew).Duration()); off {
+				found = append(found, f)
+			}
+		case string(peering.StateDisabled), "revoked", "invited":
+		default:
+			all++
+			badness := doctor.Warning
+			if state == string(peering.StateRefused) {
+				badness = doctor.Failed
+			}
+			detail := n.Variable(c.Path, controller.VariableDetail).Text()
+			if !n.Router.Sees(by, &c) {
+				detail = ""
+			}
+			found = append(found, doctor.Found("links", badness, "look at `banyan links` at both nodes", "%s is %s since %s", name, state,
+				strings.TrimSuffix(fmt.Sprint(n.Variable(c.Path, links.VariableSince).Time(), ": ", detail), ": ")))
+		}
+	}
+	if all == up {
+		found = append(found, doctor.Good("links", "%d of %d are up", up, all))
+	}
+	return found
+}
+
+// devicesFound tells which devices do not work.
+func (n *System) devicesFound(by access.Principal) []doctor.Finding {
+	named := map[string][]string{}
+	counts := map[string]int{}
+	contexts, _ := n.Tree.Snapshot(controller.DevicesPath) // whoever walks through the tree may not read in it
+	for i := range contexts {
+		c := &contexts[i]
+		if !controller.Own(c) || c.Schema.SettingIndex(devices.SettingEnabled) < 0 {
+			continue
+		}
+		state := n.Variable(c.Path, "state").Text()
+		counts[state]++
+		if len(named[state]) < mostNamed && n.Router.Sees(by, c) {
+			named[state] = append(named[state], c.Path.String())
+		}
+	}
+	var found []doctor.Finding
+	all := 0
+	for _, state := range slices.Sorted(maps.Keys(counts)) {
+		count := counts[state]
+		all += count
+		switch state {
+		case "ok", "disabled", "starting", "":
+			continue
+		}
+		names := strings.Join(named[state], ", ")
+		if count > len(named[state]) {
+			names = strings.TrimPrefix(names+" ...", " ")
+		}
+		found = append(found, doctor.Found("devices", doctor.Warning, "look at last_error of each", "%d of them: %s (%s)", count, state, names))
+	}
+	if len(found) == 0 {
+		found = append(found, doctor.Good("devices", "%d of %d are ok", counts["ok"], all))
+	}
+	return found
+}

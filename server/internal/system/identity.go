@@ -1,0 +1,182 @@
+package system
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/pki"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/config"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/store"
+)
+
+const (
+	functionIdentity   = "identity"
+	FunctionRotateRoot = "rotate_root"
+)
+
+var identityFunctions = []model.Function{{
+	Name: functionIdentity, Right: model.RightAdminister, Idempotent: true,
+	Description: "Tells how the node proves who it is: its ID, its root and its certificates.",
+	Results: []model.Field{
+		{Name: "id", Type: model.TypeString, Description: "For life: the fingerprint of its first root."},
+		{Name: "root", Type: model.TypeString, Description: "Fingerprint of the root in use."},
+		{Name: "from", Type: model.TypeTime, Description: "When that root began."},
+		{Name: "until", Type: model.TypeTime, Description: "When it ends."},
+		{Name: "due", Type: model.TypeTime, Description: "From when on the node makes the next one by itself."},
+		{Name: "successions", Type: model.TypeInt64, Description: "How many roots it had before, as far as they are known."},
+		{Name: "links_until", Type: model.TypeTime, Description: "When its certificate for links ends; it is renewed at two thirds of its life."},
+		{Name: "problem", Type: model.TypeString, Description: "What is wrong with it, empty where nothing is."},
+	},
+}, {
+	Name: FunctionRotateRoot, Right: model.RightAdminister, Local: true,
+	Description: "Makes a new root, for which the present one signs, and lets the peers take it. The ID stays. Not for a key that was stolen: that needs new invitations.",
+	Results: []model.Field{
+		{Name: "root", Type: model.TypeString, Description: "Fingerprint of the new root."},
+		{Name: "until", Type: model.TypeTime, Description: "When it ends."},
+	},
+}}
+
+// rootCheck is how often it is looked whether the root is due, where its life is long.
+const rootCheck = time.Minute
+
+// IdentityKept is what the node knows of its clock: it makes a new root by itself only while another node vouched for the time, and nothing has set the
+// clock since. A root from the future would be refused by all peers, and the one before is gone.
+type IdentityKept struct {
+	Agreed    time.Time // when a linked node's clock last agreed, by the node's clock
+	AgreedRun time.Time // the same moment by the clock that only ever runs
+}
+
+// keepRoot succeeds the root when it is due, until ctx ends.
+func (n *System) keepRoot(ctx context.Context) error {
+	var kept IdentityKept
+	ticker := time.NewTicker(max(100*time.Millisecond, min(rootCheck, n.Options.Certificates.Root/20)))
+	defer ticker.Stop()
+	for {
+		if err := n.LookAtRoot(ctx, &kept); err != nil {
+			n.Log.Error("the node's root is not succeeded", "valid_until", n.Authority.Root().NotAfter, "error", err)
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-ticker.C:
+		}
+	}
+}
+
+func (n *System) LookAtRoot(ctx context.Context, kept *IdentityKept) error {
+	now := n.Now()
+	linked, agree := n.Peers.ClocksAgree()
+	if agree {
+		kept.Agreed, kept.AgreedRun = now, time.Now()
+	}
+	switch {
+	case now.Before(n.Authority.DueAt(n.Options.Certificates.Root)) || n.Authority.IsProvisional():
+		return nil
+	case !linked || kept.holds(now):
+		return n.SucceedRoot(ctx, "banyan", "the node itself, since it was due")
+	case now.After(n.Authority.Root().NotAfter):
+		if err := RescueRoot(n.Authority, n.Options, now); err != nil {
+			return err
+		}
+		return n.showCertificates()
+	}
+	return nil
+}
+
+// holds reports whether the clock goes on as it did when another node's agreed with it.
+func (k *IdentityKept) holds(now time.Time) bool {
+	return !k.Agreed.IsZero() && (now.Sub(k.Agreed)-time.Since(k.AgreedRun)).Abs() < links.ClockTolerance
+}
+
+// RescueRoot lets a node whose root has expired by its clock be reached by people, who can repair it. Its peers take none of its certificates.
+func RescueRoot(authority *pki.Authority, cfg *config.Config, now time.Time) error {
+	cfg.Logger.Error("this node's root has expired, or its clock is wrong: other nodes do not take it", "valid_until", authority.Root().NotAfter,
+		"remedy", "look at the clock; `banyan invite --again LINK` at each other node, and `banyan join TOKEN` here")
+	return authority.Provisional(now, cfg.Certificates.Root)
+}
+
+// SucceedRoot makes the next root, and lets everybody see it. The API shows a certificate of the old one for as long as one lives, so that people have
+// time for the new ca.pem.
+func (n *System) SucceedRoot(ctx context.Context, who, why string) error {
+	row := store.Audit{
+		Who: audit.Text(who), From: audit.Text(why), Operation: "succeed", Path: controller.SystemPath.String(), What: "the node's root " + pki.Fingerprint(n.Authority.Root()).Short(), Outcome: "begun",
+	}
+	if err := n.Audit.Write(ctx, row); err != nil {
+		return err
+	}
+	now := n.Now()
+	if api := n.API.OwnLeaf(); api != nil && now.Before(n.Authority.Root().NotAfter) && !n.Authority.IsProvisional() {
+		if err := api.Renew(); err != nil {
+			n.Log.Warn("the API's certificate could not be renewed before the root is succeeded", "error", err)
+		}
+	}
+	var err error
+	if n.Authority.IsProvisional() {
+		err = n.Authority.Confirm()
+	} else {
+		err = n.Authority.Rotate(now, n.Options.Certificates.Root)
+	}
+	if err != nil {
+		return err
+	}
+	n.Log.Info("this node's root was succeeded", "root", pki.Fingerprint(n.Authority.Root()).Short(), "valid_until", n.Authority.Root().NotAfter, "by", who)
+	return n.Peers.Renewed()
+}
+
+// showCertificates lets people and peers see certificates of the present root.
+func (n *System) showCertificates() error {
+	if api := n.API.OwnLeaf(); api != nil {
+		if err := api.Renew(); err != nil {
+			return err
+		}
+	}
+	return n.Peers.Renewed()
+}
+
+// rotateRoot is the function rotate_root of /system. Whoever has the root's key speaks for the node to all its peers.
+func (n *System) rotateRoot(ctx context.Context, by access.Principal, _ controller.Arguments) ([]model.Argument, error) {
+	everything := []access.Rule{{Pattern: model.Everything, Right: model.RightAdminister}}
+	if err := n.Auth.Policies.Decider().CanGrant(by, everything); err != nil {
+		return nil, err
+	}
+	if n.Authority.Successions() >= pki.MostSuccessions {
+		return nil, &model.Error{
+			Kind: model.KindExhausted, Detail: fmt.Sprintf("the root was succeeded %d times, and a node that is linked anew could not follow another time", pki.MostSuccessions),
+			Remedy: "go on with this root, or set the node up anew: `banyan init`",
+		}
+	}
+	if err := n.SucceedRoot(ctx, by.Chain.String(), "somebody asked for it"); err != nil {
+		return nil, err
+	}
+	root := n.Authority.Root()
+	return []model.Argument{
+		{Name: "root", Value: model.String(pki.Fingerprint(root).String())}, {Name: "until", Value: model.Instant(model.TimeOf(root.NotAfter))},
+	}, nil
+}
+
+// identity is the function identity of /system.
+func (n *System) identity(context.Context, access.Principal, controller.Arguments) ([]model.Argument, error) {
+	root, now := n.Authority.Root(), n.Now()
+	problem := ""
+	switch {
+	case n.Authority.IsProvisional():
+		problem = "its root has expired, or its clock is wrong: what is shown is a provisional one, which no other node takes"
+	case now.After(root.NotAfter), now.Before(root.NotBefore):
+		problem = "its root is not valid by this machine's clock"
+	case now.After(n.Authority.DueAt(n.Options.Certificates.Root)):
+		problem = "its root is due to be succeeded, and no linked node vouches for this one's clock"
+	}
+	return []model.Argument{
+		{Name: "id", Value: model.String(n.ID.String())}, {Name: "root", Value: model.String(pki.Fingerprint(root).String())},
+		{Name: "from", Value: model.Instant(model.TimeOf(root.NotBefore))}, {Name: "until", Value: model.Instant(model.TimeOf(root.NotAfter))},
+		{Name: "due", Value: model.Instant(model.TimeOf(n.Authority.DueAt(n.Options.Certificates.Root)))},
+		{Name: "successions", Value: model.Int64(int64(n.Authority.Successions()))},
+		{Name: "links_until", Value: model.Instant(model.TimeOf(n.Peers.LeafUntil()))}, {Name: "problem", Value: model.String(problem)},
+	}, nil
+}

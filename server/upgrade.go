@@ -1,0 +1,67 @@
+package server
+
+import (
+	"context"
+
+	"banyan/server/internal/controller"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// hasOtherSchema reports whether a context is of a kind that this version knows, with another schema than that kind has.
+func (n *Node) hasOtherSchema(c *tree.Context) bool {
+	_, known := n.kinds[c.Schema.Kind]
+	return known && c.Schema.Hash != n.kinds[kindNow(c)].Schema.Hash
+}
+
+// kindNow is the kind that an own context has in this version: what was a folder for what every node has may have got a kind of its own.
+func kindNow(c *tree.Context) string {
+	for _, place := range controller.OwnPlaces {
+		if c.Path == place.Path {
+			return place.Kind
+		}
+	}
+	return c.Schema.Kind
+}
+
+// missingPlaces makes the places that this version has and the one that made the node had not.
+func (n *Node) missingPlaces() []store.Change {
+	var changes []store.Change
+	for _, place := range controller.OwnPlaces {
+		if _, there := n.tree.Lookup(place.Path); !there {
+			schema := n.kinds[place.Kind].Schema
+			changes = append(changes, store.PutSchema{Schema: schema},
+				store.Create{ID: n.store.NewID(), Path: place.Path, Label: place.Label, Schema: schema.Hash})
+		}
+	}
+	return changes
+}
+
+// upgrade gives own contexts the schemas of this version, where another version made them.
+func (n *Node) upgrade(ctx context.Context) error {
+	changes := n.missingPlaces()
+	put := map[string]bool{}
+	for _, c := range controller.OwnWhere(n.tree, n.hasOtherSchema) {
+		now := kindNow(&c)
+		schema := n.kinds[now].Schema
+		if n.devices.Fits(&c, schema) {
+			continue
+		}
+		if !put[now] {
+			changes = append(changes, store.PutSchema{Schema: schema})
+			put[now] = true
+		}
+		changes = append(changes, store.Rebind{Target: controller.Target(&c), Schema: schema.Hash})
+		if one := c.SettingNamed(controller.SettingLink); now == controller.KindExport && one.Text() != "" {
+			changes = append(changes, store.Set{Target: controller.Target(&c), Settings: []store.Setting{{Name: controller.SettingLinks, Value: one}}})
+		}
+	}
+	for len(changes) > 0 {
+		some := changes[:min(len(changes), 5000)]
+		if _, err := n.commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: some}); err != nil {
+			return err
+		}
+		changes = changes[len(some):]
+	}
+	return nil
+}
