@@ -13,6 +13,7 @@ func (p *parser) check() {
 	names := p.topology.Names()
 	for i := range p.topology.Nodes {
 		p.checkDevices(&p.topology.Nodes[i])
+		p.checkContexts(&p.topology.Nodes[i])
 	}
 	p.checkListeners()
 	known := true

@@ -3,6 +3,7 @@ package topologies
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -42,6 +43,12 @@ func (c *configurer) run(ctx context.Context) error {
 		l := &c.topology.Links[i]
 		if err := c.link(ctx, l); err != nil {
 			return fmt.Errorf("link from %s to %s: %w", l.Provider, l.Consumer, err)
+		}
+	}
+	// After the links, so that a context can name an export or a mount.
+	for i := range c.topology.Nodes {
+		if err := c.contexts(ctx, &c.topology.Nodes[i]); err != nil {
+			return err
 		}
 	}
 	return c.sweep(ctx)
@@ -146,7 +153,8 @@ func (c *configurer) user(ctx context.Context, at *configured, u *User) error {
 func (c *configurer) sweep(ctx context.Context) error {
 	wanted := c.wanted()
 	for name, at := range c.nodes {
-		for path := range at.made {
+		// Backwards: children go before their parents, and routes before their channels.
+		for _, path := range slices.Backward(slices.Sorted(maps.Keys(at.made))) {
 			if wanted[name][path] {
 				continue
 			}
@@ -174,7 +182,7 @@ func (c *configurer) wanted() map[string]map[string]bool {
 	wanted := map[string]map[string]bool{}
 	for _, n := range c.topology.Nodes {
 		wanted[n.Name] = map[string]bool{}
-		for _, d := range slices.Concat(n.Devices, n.Rules) {
+		for _, d := range slices.Concat(n.Devices, n.Rules, n.Contexts) {
 			wanted[n.Name][d.Path.String()] = true
 		}
 	}

@@ -119,7 +119,7 @@ func (p *parser) nodes(n *yaml.Node) {
 
 func (p *parser) node(e yamlfile.Entry) Node {
 	node := Node{Name: e.Name, at: yamlfile.MarkOf(e.Key)}
-	p.Fields(e.Value, "a node", []string{"devices", "rules", "searches", "listeners"}, func(e yamlfile.Entry) {
+	p.Fields(e.Value, "a node", []string{"devices", "rules", "searches", "contexts", "listeners"}, func(e yamlfile.Entry) {
 		switch e.Name {
 		case "devices":
 			devices, _ := p.Mapping(e.Value, "devices")
@@ -134,6 +134,13 @@ func (p *parser) node(e yamlfile.Entry) Node {
 			for _, r := range all {
 				if rule, ok := p.ruled(r, as); ok {
 					node.Rules = append(node.Rules, rule)
+				}
+			}
+		case "contexts":
+			all, _ := p.Mapping(e.Value, "contexts")
+			for _, c := range all {
+				if declared, ok := p.context(c); ok {
+					node.Contexts = append(node.Contexts, declared)
 				}
 			}
 		case "listeners":

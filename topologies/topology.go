@@ -27,6 +27,9 @@ type Node struct {
 	Listeners Listeners
 	Devices   []Device
 	Rules     []Device // and searches, which are written, made and changed as devices are
+	// Contexts are of any other kind. Those without a Kind exist already and only get settings.
+	// Their settings have a Text and no Value: the node parses them.
+	Contexts []Device
 
 	at yamlfile.Mark
 }
