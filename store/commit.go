@@ -48,7 +48,8 @@ type Condition struct {
 	Revision model.Revision
 }
 
-// Change is one thing that a commit does: PutSchema, Create, Set, Move, Rebind, Remove, OpenEpoch, Trim, Audit, TrimAudit, Ledger or ForgetLedger.
+// Change is one thing that a commit does: PutSchema, Create, Set, Move, Rebind, Remove, OpenEpoch, Trim, Audit, TrimAudit, Ledger, ForgetLedger,
+// PutRecord or DeleteRecord.
 type Change interface{ change() }
 
 // PutSchema keeps a schema. One that is there already is left as it is.
@@ -233,6 +234,10 @@ func checkChange(change Change) (size int, err error) {
 		return c.check()
 	case ForgetLedger:
 		return c.check()
+	case PutRecord:
+		return checkRecord(c.Space, c.Key, c.Value)
+	case DeleteRecord:
+		return checkRecord(c.Space, c.Key, nil)
 	case Rebind, Remove, Trim, TrimAudit:
 	default:
 		return 0, model.Errorf(model.KindInvalid, "a commit cannot do %T", change)

@@ -38,6 +38,7 @@ func everyChange(t testing.TB) *Commit {
 				Problem: []byte("p"), Body: []byte("q"), Result: []byte("r"),
 			},
 			Ledger{ID: RequestID{9}, Role: RoleOwner, Fate: model.FateUnknown}, ForgetLedger{IDs: []RequestID{{8}, {9}}},
+			PutRecord{Space: "notify", Key: "a/1", Value: []byte("v")}, DeleteRecord{Space: "notify", Key: "a/2"},
 		},
 		Start: &RequestStart{ID: RequestID{1}, Digest: []byte("d"), Expiry: 11}, Done: &RequestDone{ID: RequestID{1}, Result: []byte("r")},
 	}

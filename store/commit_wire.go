@@ -102,6 +102,10 @@ func fromChange(change Change) *storev1.Change {
 			m.Ids = append(m.Ids, id[:])
 		}
 		return &storev1.Change{Kind: &storev1.Change_ForgetLedger{ForgetLedger: m}}
+	case PutRecord:
+		return &storev1.Change{Kind: &storev1.Change_PutRecord{PutRecord: &storev1.PutRecord{Space: c.Space, Key: c.Key, Value: c.Value}}}
+	case DeleteRecord:
+		return &storev1.Change{Kind: &storev1.Change_DeleteRecord{DeleteRecord: &storev1.DeleteRecord{Space: c.Space, Key: c.Key}}}
 	}
 	return &storev1.Change{}
 }
@@ -235,6 +239,10 @@ func toChange(m *storev1.Change) (Change, error) {
 		return toLedger(kind.Ledger)
 	case *storev1.Change_ForgetLedger:
 		return toForgetLedger(kind.ForgetLedger)
+	case *storev1.Change_PutRecord:
+		return PutRecord{kind.PutRecord.GetSpace(), kind.PutRecord.GetKey(), kind.PutRecord.GetValue()}, nil
+	case *storev1.Change_DeleteRecord:
+		return DeleteRecord{kind.DeleteRecord.GetSpace(), kind.DeleteRecord.GetKey()}, nil
 	default:
 		return nil, model.Errorf(model.KindUnsupported, "a commit does something that this version does not know")
 	}

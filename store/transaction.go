@@ -175,6 +175,10 @@ func (t *Transaction) do(change Change) error {
 		return t.writeLedger(&c)
 	case ForgetLedger:
 		return t.forgetLedger(&c)
+	case PutRecord:
+		return t.putRecord(&c)
+	case DeleteRecord:
+		return t.deleteRecord(c)
 	case OpenEpoch:
 		return nil // done before
 	}

@@ -240,6 +240,8 @@ type Change struct {
 	//	*Change_TrimAudit
 	//	*Change_Ledger
 	//	*Change_ForgetLedger
+	//	*Change_PutRecord
+	//	*Change_DeleteRecord
 	Kind          isChange_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -390,6 +392,24 @@ func (x *Change) GetForgetLedger() *ForgetLedger {
 	return nil
 }
 
+func (x *Change) GetPutRecord() *PutRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Change_PutRecord); ok {
+			return x.PutRecord
+		}
+	}
+	return nil
+}
+
+func (x *Change) GetDeleteRecord() *DeleteRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Change_DeleteRecord); ok {
+			return x.DeleteRecord
+		}
+	}
+	return nil
+}
+
 type isChange_Kind interface {
 	isChange_Kind()
 }
@@ -442,6 +462,14 @@ type Change_ForgetLedger struct {
 	ForgetLedger *ForgetLedger `protobuf:"bytes,12,opt,name=forget_ledger,json=forgetLedger,proto3,oneof"`
 }
 
+type Change_PutRecord struct {
+	PutRecord *PutRecord `protobuf:"bytes,13,opt,name=put_record,json=putRecord,proto3,oneof"`
+}
+
+type Change_DeleteRecord struct {
+	DeleteRecord *DeleteRecord `protobuf:"bytes,14,opt,name=delete_record,json=deleteRecord,proto3,oneof"`
+}
+
 func (*Change_PutSchema) isChange_Kind() {}
 
 func (*Change_Create) isChange_Kind() {}
@@ -465,6 +493,10 @@ func (*Change_TrimAudit) isChange_Kind() {}
 func (*Change_Ledger) isChange_Kind() {}
 
 func (*Change_ForgetLedger) isChange_Kind() {}
+
+func (*Change_PutRecord) isChange_Kind() {}
+
+func (*Change_DeleteRecord) isChange_Kind() {}
 
 type PutSchema struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1724,6 +1756,119 @@ func (x *ForgetLedger) GetIds() [][]byte {
 	return nil
 }
 
+// Stores a value of a module under a key, replacing the one that was there.
+type PutRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Space         string                 `protobuf:"bytes,1,opt,name=space,proto3" json:"space,omitempty"`
+	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Value         []byte                 `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutRecord) Reset() {
+	*x = PutRecord{}
+	mi := &file_banyan_store_v1_store_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutRecord) ProtoMessage() {}
+
+func (x *PutRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_store_v1_store_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutRecord.ProtoReflect.Descriptor instead.
+func (*PutRecord) Descriptor() ([]byte, []int) {
+	return file_banyan_store_v1_store_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *PutRecord) GetSpace() string {
+	if x != nil {
+		return x.Space
+	}
+	return ""
+}
+
+func (x *PutRecord) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *PutRecord) GetValue() []byte {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
+type DeleteRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Space         string                 `protobuf:"bytes,1,opt,name=space,proto3" json:"space,omitempty"`
+	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteRecord) Reset() {
+	*x = DeleteRecord{}
+	mi := &file_banyan_store_v1_store_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteRecord) ProtoMessage() {}
+
+func (x *DeleteRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_store_v1_store_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteRecord.ProtoReflect.Descriptor instead.
+func (*DeleteRecord) Descriptor() ([]byte, []int) {
+	return file_banyan_store_v1_store_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *DeleteRecord) GetSpace() string {
+	if x != nil {
+		return x.Space
+	}
+	return ""
+}
+
+func (x *DeleteRecord) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
 var File_banyan_store_v1_store_proto protoreflect.FileDescriptor
 
 const file_banyan_store_v1_store_proto_rawDesc = "" +
@@ -1744,7 +1889,7 @@ const file_banyan_store_v1_store_proto_rawDesc = "" +
 	"\tCondition\x12/\n" +
 	"\x06target\x18\x01 \x01(\v2\x17.banyan.store.v1.TargetR\x06target\x12\x16\n" +
 	"\x06absent\x18\x02 \x01(\bR\x06absent\x125\n" +
-	"\brevision\x18\x03 \x01(\v2\x19.banyan.model.v1.PositionR\brevision\"\xb1\x05\n" +
+	"\brevision\x18\x03 \x01(\v2\x19.banyan.model.v1.PositionR\brevision\"\xb4\x06\n" +
 	"\x06Change\x12;\n" +
 	"\n" +
 	"put_schema\x18\x01 \x01(\v2\x1a.banyan.store.v1.PutSchemaH\x00R\tputSchema\x128\n" +
@@ -1761,7 +1906,10 @@ const file_banyan_store_v1_store_proto_rawDesc = "" +
 	"trim_audit\x18\n" +
 	" \x01(\v2\x1a.banyan.store.v1.TrimAuditH\x00R\ttrimAudit\x121\n" +
 	"\x06ledger\x18\v \x01(\v2\x17.banyan.store.v1.LedgerH\x00R\x06ledger\x12D\n" +
-	"\rforget_ledger\x18\f \x01(\v2\x1d.banyan.store.v1.ForgetLedgerH\x00R\fforgetLedgerB\x06\n" +
+	"\rforget_ledger\x18\f \x01(\v2\x1d.banyan.store.v1.ForgetLedgerH\x00R\fforgetLedger\x12;\n" +
+	"\n" +
+	"put_record\x18\r \x01(\v2\x1a.banyan.store.v1.PutRecordH\x00R\tputRecord\x12D\n" +
+	"\rdelete_record\x18\x0e \x01(\v2\x1d.banyan.store.v1.DeleteRecordH\x00R\fdeleteRecordB\x06\n" +
 	"\x04kind\"\x1f\n" +
 	"\tPutSchema\x12\x12\n" +
 	"\x04body\x18\x01 \x01(\fR\x04body\"\xb3\x01\n" +
@@ -1857,7 +2005,14 @@ const file_banyan_store_v1_store_proto_rawDesc = "" +
 	"\x06result\x18\x14 \x01(\fR\x06result\x12\x16\n" +
 	"\x06digest\x18\x15 \x01(\fR\x06digest\" \n" +
 	"\fForgetLedger\x12\x10\n" +
-	"\x03ids\x18\x01 \x03(\fR\x03idsB\x1eZ\x1cbanyan/proto/storev1;storev1b\x06proto3"
+	"\x03ids\x18\x01 \x03(\fR\x03ids\"I\n" +
+	"\tPutRecord\x12\x14\n" +
+	"\x05space\x18\x01 \x01(\tR\x05space\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x03 \x01(\fR\x05value\"6\n" +
+	"\fDeleteRecord\x12\x14\n" +
+	"\x05space\x18\x01 \x01(\tR\x05space\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03keyB\x1eZ\x1cbanyan/proto/storev1;storev1b\x06proto3"
 
 var (
 	file_banyan_store_v1_store_proto_rawDescOnce sync.Once
@@ -1871,7 +2026,7 @@ func file_banyan_store_v1_store_proto_rawDescGZIP() []byte {
 	return file_banyan_store_v1_store_proto_rawDescData
 }
 
-var file_banyan_store_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_banyan_store_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_banyan_store_v1_store_proto_goTypes = []any{
 	(*Commit)(nil),            // 0: banyan.store.v1.Commit
 	(*Target)(nil),            // 1: banyan.store.v1.Target
@@ -1896,19 +2051,21 @@ var file_banyan_store_v1_store_proto_goTypes = []any{
 	(*Hop)(nil),               // 20: banyan.store.v1.Hop
 	(*Ledger)(nil),            // 21: banyan.store.v1.Ledger
 	(*ForgetLedger)(nil),      // 22: banyan.store.v1.ForgetLedger
-	(*modelv1.ContextId)(nil), // 23: banyan.model.v1.ContextId
-	(*modelv1.Position)(nil),  // 24: banyan.model.v1.Position
-	(*modelv1.Value)(nil),     // 25: banyan.model.v1.Value
-	(*modelv1.Epoch)(nil),     // 26: banyan.model.v1.Epoch
+	(*PutRecord)(nil),         // 23: banyan.store.v1.PutRecord
+	(*DeleteRecord)(nil),      // 24: banyan.store.v1.DeleteRecord
+	(*modelv1.ContextId)(nil), // 25: banyan.model.v1.ContextId
+	(*modelv1.Position)(nil),  // 26: banyan.model.v1.Position
+	(*modelv1.Value)(nil),     // 27: banyan.model.v1.Value
+	(*modelv1.Epoch)(nil),     // 28: banyan.model.v1.Epoch
 }
 var file_banyan_store_v1_store_proto_depIdxs = []int32{
 	2,  // 0: banyan.store.v1.Commit.conditions:type_name -> banyan.store.v1.Condition
 	3,  // 1: banyan.store.v1.Commit.changes:type_name -> banyan.store.v1.Change
 	15, // 2: banyan.store.v1.Commit.start:type_name -> banyan.store.v1.RequestStart
 	16, // 3: banyan.store.v1.Commit.done:type_name -> banyan.store.v1.RequestDone
-	23, // 4: banyan.store.v1.Target.id:type_name -> banyan.model.v1.ContextId
+	25, // 4: banyan.store.v1.Target.id:type_name -> banyan.model.v1.ContextId
 	1,  // 5: banyan.store.v1.Condition.target:type_name -> banyan.store.v1.Target
-	24, // 6: banyan.store.v1.Condition.revision:type_name -> banyan.model.v1.Position
+	26, // 6: banyan.store.v1.Condition.revision:type_name -> banyan.model.v1.Position
 	4,  // 7: banyan.store.v1.Change.put_schema:type_name -> banyan.store.v1.PutSchema
 	5,  // 8: banyan.store.v1.Change.create:type_name -> banyan.store.v1.CreateContext
 	7,  // 9: banyan.store.v1.Change.set:type_name -> banyan.store.v1.SetSettings
@@ -1921,28 +2078,30 @@ var file_banyan_store_v1_store_proto_depIdxs = []int32{
 	14, // 16: banyan.store.v1.Change.trim_audit:type_name -> banyan.store.v1.TrimAudit
 	21, // 17: banyan.store.v1.Change.ledger:type_name -> banyan.store.v1.Ledger
 	22, // 18: banyan.store.v1.Change.forget_ledger:type_name -> banyan.store.v1.ForgetLedger
-	23, // 19: banyan.store.v1.CreateContext.id:type_name -> banyan.model.v1.ContextId
-	6,  // 20: banyan.store.v1.CreateContext.settings:type_name -> banyan.store.v1.Setting
-	25, // 21: banyan.store.v1.Setting.value:type_name -> banyan.model.v1.Value
-	1,  // 22: banyan.store.v1.SetSettings.target:type_name -> banyan.store.v1.Target
-	6,  // 23: banyan.store.v1.SetSettings.settings:type_name -> banyan.store.v1.Setting
-	24, // 24: banyan.store.v1.SetSettings.expected:type_name -> banyan.model.v1.Position
-	1,  // 25: banyan.store.v1.MoveContext.target:type_name -> banyan.store.v1.Target
-	24, // 26: banyan.store.v1.MoveContext.expected:type_name -> banyan.model.v1.Position
-	1,  // 27: banyan.store.v1.RebindContext.target:type_name -> banyan.store.v1.Target
-	24, // 28: banyan.store.v1.RebindContext.expected:type_name -> banyan.model.v1.Position
-	1,  // 29: banyan.store.v1.RemoveContext.target:type_name -> banyan.store.v1.Target
-	24, // 30: banyan.store.v1.RemoveContext.expected:type_name -> banyan.model.v1.Position
-	26, // 31: banyan.store.v1.OpenEpoch.epoch:type_name -> banyan.model.v1.Epoch
-	18, // 32: banyan.store.v1.Settings.values:type_name -> banyan.store.v1.IndexedValue
-	25, // 33: banyan.store.v1.IndexedValue.value:type_name -> banyan.model.v1.Value
-	20, // 34: banyan.store.v1.Route.hops:type_name -> banyan.store.v1.Hop
-	24, // 35: banyan.store.v1.Ledger.owner:type_name -> banyan.model.v1.Position
-	36, // [36:36] is the sub-list for method output_type
-	36, // [36:36] is the sub-list for method input_type
-	36, // [36:36] is the sub-list for extension type_name
-	36, // [36:36] is the sub-list for extension extendee
-	0,  // [0:36] is the sub-list for field type_name
+	23, // 19: banyan.store.v1.Change.put_record:type_name -> banyan.store.v1.PutRecord
+	24, // 20: banyan.store.v1.Change.delete_record:type_name -> banyan.store.v1.DeleteRecord
+	25, // 21: banyan.store.v1.CreateContext.id:type_name -> banyan.model.v1.ContextId
+	6,  // 22: banyan.store.v1.CreateContext.settings:type_name -> banyan.store.v1.Setting
+	27, // 23: banyan.store.v1.Setting.value:type_name -> banyan.model.v1.Value
+	1,  // 24: banyan.store.v1.SetSettings.target:type_name -> banyan.store.v1.Target
+	6,  // 25: banyan.store.v1.SetSettings.settings:type_name -> banyan.store.v1.Setting
+	26, // 26: banyan.store.v1.SetSettings.expected:type_name -> banyan.model.v1.Position
+	1,  // 27: banyan.store.v1.MoveContext.target:type_name -> banyan.store.v1.Target
+	26, // 28: banyan.store.v1.MoveContext.expected:type_name -> banyan.model.v1.Position
+	1,  // 29: banyan.store.v1.RebindContext.target:type_name -> banyan.store.v1.Target
+	26, // 30: banyan.store.v1.RebindContext.expected:type_name -> banyan.model.v1.Position
+	1,  // 31: banyan.store.v1.RemoveContext.target:type_name -> banyan.store.v1.Target
+	26, // 32: banyan.store.v1.RemoveContext.expected:type_name -> banyan.model.v1.Position
+	28, // 33: banyan.store.v1.OpenEpoch.epoch:type_name -> banyan.model.v1.Epoch
+	18, // 34: banyan.store.v1.Settings.values:type_name -> banyan.store.v1.IndexedValue
+	27, // 35: banyan.store.v1.IndexedValue.value:type_name -> banyan.model.v1.Value
+	20, // 36: banyan.store.v1.Route.hops:type_name -> banyan.store.v1.Hop
+	26, // 37: banyan.store.v1.Ledger.owner:type_name -> banyan.model.v1.Position
+	38, // [38:38] is the sub-list for method output_type
+	38, // [38:38] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_banyan_store_v1_store_proto_init() }
@@ -1963,6 +2122,8 @@ func file_banyan_store_v1_store_proto_init() {
 		(*Change_TrimAudit)(nil),
 		(*Change_Ledger)(nil),
 		(*Change_ForgetLedger)(nil),
+		(*Change_PutRecord)(nil),
+		(*Change_DeleteRecord)(nil),
 	}
 	file_banyan_store_v1_store_proto_msgTypes[8].OneofWrappers = []any{}
 	file_banyan_store_v1_store_proto_msgTypes[12].OneofWrappers = []any{}
@@ -1972,7 +2133,7 @@ func file_banyan_store_v1_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_store_v1_store_proto_rawDesc), len(file_banyan_store_v1_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   23,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
