@@ -169,6 +169,12 @@ type Child struct {
 	Quality Quality  `json:"quality,omitempty" doc:"The worst of its variables."`
 	Reason  string   `json:"reason,omitempty" doc:"Why that is not good."`
 	State   string   `json:"state,omitempty" example:"ok" doc:"Of a device or a link."`
+
+	Status      string `json:"status,omitempty" example:"ok" doc:"The worst status at or below the path. From best to worst: ok, warning, unknown, error, critical, down."`
+	StatusCause string `json:"status_cause,omitempty" doc:"The path of a context with that status; absent for ok."`
+	Down        int32  `json:"down,omitempty" doc:"Devices and links at or below the path that are down."`
+	Unknown     int32  `json:"unknown,omitempty" doc:"Devices and links at or below the path whose status is unknown."`
+	Alerts      int32  `json:"alerts,omitempty" doc:"Active alerts at or below the path."`
 }
 
 // Children is a page of what lies directly below a path.
@@ -183,6 +189,7 @@ func childrenOf(l *apiv1.ListResponse) Children {
 		out.Children = append(out.Children, Child{
 			Path: e.GetPath(), Kind: e.GetKind(), Label: e.GetLabel(), Parent: e.GetParent(), Via: e.GetVia(), Stale: e.GetStale(),
 			Newest: e.GetNewest(), Quality: Quality(e.GetQuality()), Reason: e.GetReason(), State: e.GetState(),
+			Status: e.GetStatus(), StatusCause: e.GetStatusCause(), Down: e.GetDown(), Unknown: e.GetUnknown(), Alerts: e.GetAlerts(),
 		})
 	}
 	if l.GetMore() && len(out.Children) > 0 {

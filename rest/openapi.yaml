@@ -19,6 +19,14 @@ components:
       type: object
     Child:
       properties:
+        alerts:
+          description: Active alerts at or below the path.
+          format: int32
+          type: integer
+        down:
+          description: Devices and links at or below the path that are down.
+          format: int32
+          type: integer
         kind:
           description: Absent where the path is only a place on the way to what may be seen.
           examples:
@@ -54,6 +62,18 @@ components:
           examples:
             - ok
           type: string
+        status:
+          description: "The worst status at or below the path. From best to worst: ok, warning, unknown, error, critical, down."
+          examples:
+            - ok
+          type: string
+        status_cause:
+          description: The path of a context with that status; absent for ok.
+          type: string
+        unknown:
+          description: Devices and links at or below the path whose status is unknown.
+          format: int32
+          type: integer
         via:
           description: The nodes between this one and the owner, the owner last.
           items:

@@ -474,6 +474,12 @@ type Arguments struct {
 
 // Child defines model for Child.
 type Child struct {
+	// Alerts Active alerts at or below the path.
+	Alerts *int32 `json:"alerts,omitempty"`
+
+	// Down Devices and links at or below the path that are down.
+	Down *int32 `json:"down,omitempty"`
+
 	// Kind Absent where the path is only a place on the way to what may be seen.
 	//
 	// Examples: host
@@ -506,6 +512,17 @@ type Child struct {
 	//
 	// Examples: ok
 	State *string `json:"state,omitempty"`
+
+	// Status The worst status at or below the path. From best to worst: ok, warning, unknown, error, critical, down.
+	//
+	// Examples: ok
+	Status *string `json:"status,omitempty"`
+
+	// StatusCause The path of a context with that status; absent for ok.
+	StatusCause *string `json:"status_cause,omitempty"`
+
+	// Unknown Devices and links at or below the path whose status is unknown.
+	Unknown *int32 `json:"unknown,omitempty"`
 
 	// Via The nodes between this one and the owner, the owner last.
 	Via *[]string `json:"via,omitempty"`

@@ -415,6 +415,16 @@ export interface components {
         };
         Child: {
             /**
+             * Format: int32
+             * @description Active alerts at or below the path.
+             */
+            alerts?: number;
+            /**
+             * Format: int32
+             * @description Devices and links at or below the path that are down.
+             */
+            down?: number;
+            /**
              * @description Absent where the path is only a place on the way to what may be seen.
              * @example host
              */
@@ -447,6 +457,18 @@ export interface components {
              * @example ok
              */
             state?: string;
+            /**
+             * @description The worst status at or below the path. From best to worst: ok, warning, unknown, error, critical, down.
+             * @example ok
+             */
+            status?: string;
+            /** @description The path of a context with that status; absent for ok. */
+            status_cause?: string;
+            /**
+             * Format: int32
+             * @description Devices and links at or below the path whose status is unknown.
+             */
+            unknown?: number;
             /** @description The nodes between this one and the owner, the owner last. */
             via?: string[];
         };

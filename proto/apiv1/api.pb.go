@@ -1006,17 +1006,23 @@ func (x *ListResponse) GetMore() bool {
 }
 
 type Entry struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
-	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"` // empty where the path is only a place on the way
-	Label         string                 `protobuf:"bytes,3,opt,name=label,proto3" json:"label,omitempty"`
-	Parent        bool                   `protobuf:"varint,4,opt,name=parent,proto3" json:"parent,omitempty"` // something lies below it
-	Via           []string               `protobuf:"bytes,5,rep,name=via,proto3" json:"via,omitempty"`
-	Stale         string                 `protobuf:"bytes,6,opt,name=stale,proto3" json:"stale,omitempty"`     // since when it is stale; empty when it is not
-	Newest        string                 `protobuf:"bytes,7,opt,name=newest,proto3" json:"newest,omitempty"`   // source time of the newest sample of its variables
-	Quality       string                 `protobuf:"bytes,8,opt,name=quality,proto3" json:"quality,omitempty"` // the worst of its variables
-	Reason        string                 `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
-	State         string                 `protobuf:"bytes,10,opt,name=state,proto3" json:"state,omitempty"` // of a device or a link
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Path    string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	Kind    string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"` // empty where the path is only a place on the way
+	Label   string                 `protobuf:"bytes,3,opt,name=label,proto3" json:"label,omitempty"`
+	Parent  bool                   `protobuf:"varint,4,opt,name=parent,proto3" json:"parent,omitempty"` // something lies below it
+	Via     []string               `protobuf:"bytes,5,rep,name=via,proto3" json:"via,omitempty"`
+	Stale   string                 `protobuf:"bytes,6,opt,name=stale,proto3" json:"stale,omitempty"`     // since when it is stale; empty when it is not
+	Newest  string                 `protobuf:"bytes,7,opt,name=newest,proto3" json:"newest,omitempty"`   // source time of the newest sample of its variables
+	Quality string                 `protobuf:"bytes,8,opt,name=quality,proto3" json:"quality,omitempty"` // the worst of its variables
+	Reason  string                 `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
+	State   string                 `protobuf:"bytes,10,opt,name=state,proto3" json:"state,omitempty"` // of a device or a link
+	// The worst status at or below the path. From best to worst: ok, warning, unknown, error, critical, down.
+	Status        string `protobuf:"bytes,11,opt,name=status,proto3" json:"status,omitempty"`
+	StatusCause   string `protobuf:"bytes,12,opt,name=status_cause,json=statusCause,proto3" json:"status_cause,omitempty"` // path of a context with that status; empty for ok
+	Down          int32  `protobuf:"varint,13,opt,name=down,proto3" json:"down,omitempty"`                                 // devices and links at or below the path that are down
+	Unknown       int32  `protobuf:"varint,14,opt,name=unknown,proto3" json:"unknown,omitempty"`                           // devices and links whose status is unknown
+	Alerts        int32  `protobuf:"varint,15,opt,name=alerts,proto3" json:"alerts,omitempty"`                             // active alerts
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1119,6 +1125,41 @@ func (x *Entry) GetState() string {
 		return x.State
 	}
 	return ""
+}
+
+func (x *Entry) GetStatus() string {
+	if x != nil {
+		return x.Status
+	}
+	return ""
+}
+
+func (x *Entry) GetStatusCause() string {
+	if x != nil {
+		return x.StatusCause
+	}
+	return ""
+}
+
+func (x *Entry) GetDown() int32 {
+	if x != nil {
+		return x.Down
+	}
+	return 0
+}
+
+func (x *Entry) GetUnknown() int32 {
+	if x != nil {
+		return x.Unknown
+	}
+	return 0
+}
+
+func (x *Entry) GetAlerts() int32 {
+	if x != nil {
+		return x.Alerts
+	}
+	return 0
 }
 
 type SetRequest struct {
@@ -5767,7 +5808,7 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x05limit\x18\x03 \x01(\x05R\x05limit\"R\n" +
 	"\fListResponse\x12.\n" +
 	"\aentries\x18\x01 \x03(\v2\x14.banyan.api.v1.EntryR\aentries\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xe5\x01\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xe6\x02\n" +
 	"\x05Entry\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x14\n" +
@@ -5779,7 +5820,12 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\aquality\x18\b \x01(\tR\aquality\x12\x16\n" +
 	"\x06reason\x18\t \x01(\tR\x06reason\x12\x14\n" +
 	"\x05state\x18\n" +
-	" \x01(\tR\x05state\"\xc0\x01\n" +
+	" \x01(\tR\x05state\x12\x16\n" +
+	"\x06status\x18\v \x01(\tR\x06status\x12!\n" +
+	"\fstatus_cause\x18\f \x01(\tR\vstatusCause\x12\x12\n" +
+	"\x04down\x18\r \x01(\x05R\x04down\x12\x18\n" +
+	"\aunknown\x18\x0e \x01(\x05R\aunknown\x12\x16\n" +
+	"\x06alerts\x18\x0f \x01(\x05R\x06alerts\"\xc0\x01\n" +
 	"\n" +
 	"SetRequest\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12,\n" +
