@@ -1,12 +1,9 @@
-// Package server is one node, composed: it opens what is stored, loads the live tree, hands the packages below to each other, listens, serves
-// the API for people and programs, and stops within ten seconds.
-//
-// It owns the wiring, the kinds of contexts that every node has, who is logged in, the one way that every set, call, creation and removal takes
-// (Router), and the handlers that turn messages of the API into the model's words and back. It does not own what a commit does (store), when
-// it counts (failover), who may do what (access), how a device is polled (devices), or what a link says (peering).
+// Package server is one node: it opens the store, loads the live tree, wires the modules in
+// server/internal to each other, runs their tasks, and stops within ten seconds. It owns that wiring
+// and the life cycle of a data directory, and does not own any feature.
 //
 // # What callers may rely on
 //
-// What was answered as done is on disk, and the tree of the node that owns it shows it. What is absent and what is hidden from who asks are
-// the same bytes. A secret is never in an answer.
+// A change that was confirmed is on disk, and the tree of its owner shows it. A caller cannot tell
+// what is hidden from what is absent. A secret is never part of an answer.
 package server
