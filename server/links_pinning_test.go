@@ -69,7 +69,7 @@ func TestPinnedRootStays(t *testing.T) {
 		defer close(done)
 		l.Reconcile(t.Context())
 	}()
-	berlin.until("links are looked at", func() bool { return waitsForLock("(*links).reconcile") })
+	berlin.until("links are looked at", func() bool { return waitsForLock("(*Links).Reconcile") })
 	err := l.Pin(t.Context(), store.Audit{Who: "hq", Operation: "succeed", Outcome: audit.OutcomeDone}, peer, after.Root())
 	l.Pinning.Unlock()
 	<-done
