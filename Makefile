@@ -100,20 +100,13 @@ soak: ## soak for DURATION (10m) with SEED (drawn): ONLY=network, or tests like 
 	done <<<"$$tests"
 
 .PHONY: bench-data
-bench-data: ## make 50 million events in bench-data, once, to be searched by make bench ONLY=P6; EVENTS=N makes others
+bench-data: ## make 50 million events in bench-data, once, to be searched by make bench ONLY=SEARCH; EVENTS=N makes others
 	go run ./topologies/bench -make -data bench-data -events $(or $(EVENTS),50000000)
 
-# The bars (P1, P2, ...) are measured by the program in topologies/bench, through
-# real processes. Without it there are the benchmarks of single packages.
+# The program in topologies/bench measures through real processes. The first release is the baseline.
 .PHONY: bench
-bench: ## measure speed; ONLY=P1,P2 chooses bars
-ifneq ($(wildcard topologies/bench),)
-	go run ./topologies/bench $(if $(ONLY),-only '$(ONLY)') $(if $(wildcard bench-data/made.json),-data bench-data)
-else ifneq ($(ONLY),)
-	@echo 'bench: nothing measures $(ONLY) yet; see docs/performance.md' >&2; exit 1
-else
-	go test -run '^$$' -bench . -benchmem ./...
-endif
+bench: ## measure speed against the targets; ONLY=P1,P2 chooses some, ARGS=-list lists them
+	go run ./topologies/bench -release $(firstword $(RELEASES)) $(if $(ONLY),-only '$(ONLY)') $(if $(wildcard bench-data/made.json),-data bench-data) $(ARGS)
 
 # ---- checking -------------------------------------------------------------
 

@@ -5,13 +5,11 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
 	"os"
-	"strings"
 	"time"
 
 	"banyan/topologies"
@@ -30,6 +28,10 @@ type options struct {
 	lasts     time.Duration
 	profile   string
 	variables int
+	release   string // the commit that is the baseline of P6 and P10
+	compare   string
+	program   string // runs the nodes of a chain in place of this one
+	logs      string
 
 	dir, name, path string
 	address, links  string
@@ -64,7 +66,11 @@ var roles = map[string]func(*options) error{
 
 func run() error {
 	var o options
-	flag.StringVar(&o.only, "only", "", "bars to measure, separated by commas, like P1,P3; all when empty")
+	flag.StringVar(&o.only, "only", "", "targets to measure, separated by commas, like P1,P3; all when empty")
+	list := flag.Bool("list", false, "list the targets, and measure nothing")
+	flag.StringVar(&o.release, "release", "", "released commit that P6 and P10 compare with")
+	flag.StringVar(&o.compare, "compare", "", "banyan programs, separated by commas: measure only P1 to P3 of each, over one hop and without peers")
+	flag.StringVar(&o.logs, "logs", "", "pattern of log files whose lines P6 stores, in place of built-in samples")
 	flag.DurationVar(&o.lasts, "for", 3*time.Second, "how long each rate is held")
 	flag.StringVar(&o.profile, "profile", "", "directory for a processor profile of each process, and a flame graph of it")
 	flag.IntVar(&o.variables, "variables", 100_000, "how many variables there are")
@@ -79,13 +85,17 @@ func run() error {
 	flag.BoolVar(&o.latency, "latency", false, "measure latency, of a role")
 	flag.IntVar(&o.consumers, "consumers", 1, "how many there are, of a role")
 	flag.IntVar(&o.contexts, "contexts", 0, "how many contexts each has, of a role")
-	flag.IntVar(&o.events, "events", 0, "how many there are, of P6 and of a role")
-	flag.StringVar(&o.data, "data", "", "directory of the nodes that P6 searches, where they were made before with -make and -events")
+	flag.IntVar(&o.events, "events", 0, "how many there are, of P6, SEARCH and a role")
+	flag.StringVar(&o.data, "data", "", "directory of the nodes that SEARCH searches, where they were made before with -make and -events")
 	making := flag.Bool("make", false, "make what -data says, and measure nothing")
 	role := flag.String("role", "", "what this process does for the one that measures")
 	cpu := flag.Int("cpu", -1, "processor to run on, of a role")
 	real := flag.Bool("real", false, "real-time priority, of a role")
 	flag.Parse()
+	if *list {
+		listTargets()
+		return nil
+	}
 	if err := (place{*cpu, *real}).take(); err != nil {
 		return err
 	}
@@ -98,7 +108,7 @@ func run() error {
 		if *making {
 			return makeEvents(context.Background(), &o)
 		}
-		if err = measure(context.Background(), wanted(o.only), &o); o.profile != "" {
+		if err = measure(context.Background(), &o); o.profile != "" {
 			err = errors.Join(err, drawFlames(o.profile))
 		}
 		return err
@@ -108,84 +118,4 @@ func run() error {
 		return errors.New("no such role: " + *role)
 	}
 	return do(&o)
-}
-
-// bars are what is measured, by their IDs.
-var bars = []string{"P1", "P2", "P3", "P4", "P5", "P6", "P7", "P10", "E12", "R3", "R8", "X50"}
-
-func wanted(only string) map[string]bool {
-	want := make(map[string]bool)
-	for _, bar := range bars {
-		if only == "" || strings.Contains(","+only+",", ","+bar+",") {
-			want[bar] = true
-		}
-	}
-	return want
-}
-
-// reporter is what was measured. It is printed when all has been, so that the lines of a run stand together.
-type reporter interface{ report() }
-
-// measurements are those of all bars but P1 to P3, which share theirs.
-var measurements = []struct {
-	bar, of string
-	measure func(context.Context, *options) (reporter, error)
-}{
-	{"P4", "events that pour in", func(ctx context.Context, o *options) (reporter, error) {
-		return measureEvents(ctx, 20*o.lasts, o.profile)
-	}},
-	{"P6", "searches", func(ctx context.Context, o *options) (reporter, error) { return measureSearch(ctx, o) }},
-	{"P6", "rules", func(ctx context.Context, _ *options) (reporter, error) { return measureRules(ctx) }},
-	{"P5", "a million contexts at one consumer", func(ctx context.Context, o *options) (reporter, error) {
-		return measureMillion(ctx, cmp.Or(o.contexts, millionContexts), o.profile)
-	}},
-	{"P7", "a thousand linked probes", func(ctx context.Context, o *options) (reporter, error) {
-		if o.consumers > 1 {
-			return measureLinked(ctx, o.consumers, o.profile)
-		}
-		return measureLinked(ctx, linkedProbes, o.profile)
-	}},
-	{"P10", "the start of a node", func(ctx context.Context, o *options) (reporter, error) {
-		return measureStart(ctx, o.contexts, o.profile)
-	}},
-	{"E12", "updates beside a flood of events", func(ctx context.Context, o *options) (reporter, error) { return measureFlood(ctx, o) }},
-	{"R3", "what a neighbour feels of a noisy one", func(ctx context.Context, o *options) (reporter, error) { return measureNoise(ctx, o) }},
-	{"R8", "a monitoring server behind a reporting one", func(ctx context.Context, o *options) (reporter, error) { return measureRoles(ctx, o.lasts, o.profile) }},
-	{"X50", "one export shown to one consumer, and to fifty", func(_ context.Context, o *options) (reporter, error) { return measureFifty(o.profile) }},
-}
-
-func measure(ctx context.Context, want map[string]bool, o *options) error {
-	if len(want) == 0 {
-		return fmt.Errorf("none of these bars is measured yet; there are %s", strings.Join(bars, ", "))
-	}
-	for _, m := range measurements {
-		if !want[m.bar] {
-			continue
-		}
-		fmt.Fprintf(os.Stderr, "measuring %s ...\n", m.of)
-		measured, err := m.measure(ctx, o)
-		if err != nil {
-			return fmt.Errorf("%s: %w", m.of, err)
-		}
-		defer measured.report()
-	}
-	if !want["P1"] && !want["P2"] && !want["P3"] {
-		return nil
-	}
-	if o.rate > 0 {
-		return measureAt(ctx, o)
-	}
-	forms, err := measureRates(ctx, want, o)
-	if err != nil {
-		return err
-	}
-	forms.report(want)
-	return nil
-}
-
-func verdictOf(holds bool) string {
-	if holds {
-		return "met"
-	}
-	return "not met"
 }

@@ -34,12 +34,23 @@ func (c *chain) stop() {
 
 // startChain starts nodes over so many hops, with a device of so many variables at the edge.
 func startChain(ctx context.Context, dir string, hops, variables, group int, profile string) (*chain, error) {
+	return startChainOf(ctx, "", dir, hops, variables, group, profile)
+}
+
+// startChainOf is startChain with nodes that a banyan program runs, if one is named.
+func startChainOf(ctx context.Context, program, dir string, hops, variables, group int, profile string) (*chain, error) {
 	c := &chain{profile: profile}
+	begin := func(name string) (*node, error) {
+		if program != "" {
+			return startProduct(ctx, dir, name, program)
+		}
+		return startNode(ctx, dir, name, profile)
+	}
 	for _, name := range []string{"edge", "region", "centre"} {
 		if name == "region" && hops == 1 {
 			continue
 		}
-		n, err := startNode(ctx, dir, name, profile)
+		n, err := begin(name)
 		if err != nil {
 			c.stop()
 			return nil, err
@@ -138,7 +149,7 @@ func (c *chain) trial(ctx context.Context, rate int, lasts time.Duration, latenc
 // measureChain measures nodes over so many hops. from is the rate that is tried first.
 func measureChain(ctx context.Context, want map[string]bool, o *options, hops, variables int, from float64) (r result, err error) {
 	err = inDirectory(func(dir string) error {
-		c, err := startChain(ctx, dir, hops, variables, loadGroup, o.profile)
+		c, err := startChainOf(ctx, o.program, dir, hops, variables, loadGroup, o.profile)
 		if err != nil {
 			return err
 		}

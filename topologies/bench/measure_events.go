@@ -18,7 +18,7 @@ const (
 	eventsAtOnce  = 1000 // of a request
 	eventsSenders = 4    // requests at a time
 	eventsArrive  = 10 * time.Minute
-	wantedEvents  = 150_000 // a second
+	minEventRatio = 2 // times the rate of JetStream
 )
 
 // kept is what was measured of one server, or of two with the way between them.
@@ -156,8 +156,11 @@ func eventText(number uint64) string {
 }
 
 func (r *eventsResult) report() {
-	fmt.Printf("P4  durable events at one node: %.0f/s, %.0f/s until their words were indexed, %.1f us of processor time each (bar: %d/s); JetStream %.0f/s, %.1f us, without fsync: %s\n",
-		r.one.stored, r.one.found, micros(r.one.cpu), wantedEvents, r.jetStream.stored, micros(r.jetStream.cpu), verdictOf(r.one.stored >= wantedEvents))
-	fmt.Printf("P4  stored at one node and then at the one above: %.0f/s, %.1f us; JetStream %.0f/s, %.1f us (bar: its rate): %s\n",
-		r.two.above, micros(r.two.cpu), r.jetStreams.above, micros(r.jetStreams.cpu), verdictOf(r.two.above >= r.jetStreams.above))
+	compare := func(what string, ours, peer float64, ourCPU, peerCPU time.Duration) {
+		fmt.Printf("P4  %s: %.0f/s at %.1f us of CPU time each, JetStream without fsync %.0f/s at %.1f us, %.1f times (target: at least %d): %s\n",
+			what, ours, micros(ourCPU), peer, micros(peerCPU), ours/peer, minEventRatio, verdictOf(ours/peer >= minEventRatio))
+	}
+	compare("durable events at one node", r.one.stored, r.jetStream.stored, r.one.cpu, r.jetStream.cpu)
+	compare("durable events over a link", r.two.above, r.jetStreams.above, r.two.cpu, r.jetStreams.cpu)
+	fmt.Printf("P4  at one node, until the full-text index has caught up: %.0f/s\n", r.one.found)
 }

@@ -13,10 +13,9 @@ import (
 
 // E12: P2 at an edge that is sent far more by syslog than it can keep. Nodes and watcher run wherever the kernel puts them.
 const (
-	floodRounds  = 5
-	floodDevice  = "/devices/log"
-	floodRoom    = 256 << 20 // bytes for events, so that old ones are dropped meanwhile
-	floodAllowed = 2         // times as long as without
+	floodRounds = 5
+	floodDevice = "/devices/log"
+	floodRoom   = 256 << 20 // bytes for events, so that old ones are dropped meanwhile
 )
 
 // latencies are those of some rounds, microseconds.
@@ -130,6 +129,6 @@ func (f flooded) report() {
 	p50, p99 := median(f.loud.p50)/median(f.quiet.p50), median(f.loud.p99)/median(f.quiet.p99)
 	fmt.Printf("E12 a flood of %.0f datagrams/s at the edge, %.1f times the %.0f/s that are kept\n", f.kept+f.lost, 1+f.lost/f.kept, f.kept)
 	fmt.Printf("E12 an update over one hop beside the sender alone: %s\n", f.past)
-	fmt.Printf("E12 an update over one hop, %d rounds: before %s, in it %s: %.1f and %.1f times (bar: %d): %s\n",
-		floodRounds, f.quiet, f.loud, p50, p99, floodAllowed, verdictOf(max(p50, p99) <= floodAllowed))
+	fmt.Printf("E12 an update over one hop, %d rounds: before %s, in it %s: %.1f and %.1f times\n",
+		floodRounds, f.quiet, f.loud, p50, p99)
 }

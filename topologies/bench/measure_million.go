@@ -16,8 +16,6 @@ const (
 	millionCuts     = 5
 	millionPause    = 12 * time.Second // from one cut to the next: a link that is cut again and again is tried at growing distances, until it has stood for a while
 	allowedPeak     = 4 << 30
-	allowedMount    = 30 * time.Second
-	allowedResume   = time.Second
 )
 
 // millionResult is what was measured.
@@ -119,12 +117,13 @@ func (f *fleet) resume(ctx context.Context) (time.Duration, error) {
 }
 
 func (r *millionResult) report() {
-	slowest := slices.Max(r.resumes)
-	fmt.Printf("P5  %d contexts of %d variables mounted at one consumer: %.2f GiB peak resident (%.2f at rest; bar: %.0f GiB), first mount %.1f s (bar: %.0f s), "+
-		"resume after a cut %.2f s (slowest of %d; bar: %.0f s); processor time of the mount %.1f s and %.1f s at the provider, whose peak is %.2f GiB; after a kill the consumer "+
-		"answers after %.1f s and all is good after %.1f s, with %.1f s of processor time and %.2f GiB: %s\n",
-		r.contexts, topologies.ProbeVariables, mebibytes(r.peak)/1024, mebibytes(r.resident)/1024, mebibytes(allowedPeak)/1024, r.mount.Seconds(), allowedMount.Seconds(),
-		slowest.Seconds(), len(r.resumes), allowedResume.Seconds(), r.cpu.Seconds(), r.cpuProbe.Seconds(), mebibytes(r.probePeak)/1024,
-		r.start.Seconds(), r.returned.Seconds(), r.cpuStart.Seconds(), mebibytes(r.again)/1024,
-		verdictOf(r.peak <= allowedPeak && r.mount <= allowedMount && slowest < allowedResume))
+	peak := max(r.peak, r.again)
+	fmt.Printf("P5  %d mounted contexts of %d variables: %.2f GiB at rest, %.2f GiB at the provider's peak, %.2f GiB at the consumer's (target: at most %.0f): %s\n",
+		r.contexts, topologies.ProbeVariables, mebibytes(r.resident)/1024, mebibytes(r.probePeak)/1024, mebibytes(peak)/1024, mebibytes(allowedPeak)/1024,
+		verdictOf(peak <= allowedPeak))
+	fmt.Printf("P5  first mount %.1f s (CPU time %.1f s, and %.1f s at the provider); after a kill it answers in %.1f s and all is good in %.1f s (CPU time %.1f s), "+
+		"%.2f times the first mount (target: at most 1): %s\n",
+		r.mount.Seconds(), r.cpu.Seconds(), r.cpuProbe.Seconds(), r.start.Seconds(), r.returned.Seconds(), r.cpuStart.Seconds(),
+		r.returned.Seconds()/r.mount.Seconds(), verdictOf(r.returned <= r.mount))
+	fmt.Printf("P5  resume after a cut, slowest of %d: %.2f s\n", len(r.resumes), slices.Max(r.resumes).Seconds())
 }

@@ -21,8 +21,8 @@ const (
 	noiseRate     = 1000 // updates a second
 	noiseWindow   = time.Second
 	noiseSettle   = 200 * time.Millisecond
-	noiseLoad     = 1000 // variables
-	allowedLoss   = 0.10
+	noiseLoad     = 1000   // variables
+	allowedP99    = 10_000 // microseconds
 	ownProcessor  = 0
 	victimsPlace  = 1
 	consumersView = "/**"
@@ -117,7 +117,7 @@ func measureNoise(ctx context.Context, o *options) (all allFelt, err error) {
 				return fmt.Errorf("%s: %w", f.name(), err)
 			}
 			all = append(all, f)
-			fmt.Fprintf(os.Stderr, "  %s\n", f.line(silence.spread()))
+			fmt.Fprintf(os.Stderr, "  %s\n", f.line())
 		}
 		if len(all) == 1 {
 			return fmt.Errorf("there is no noise whose name has %q in it", o.name)
@@ -302,18 +302,20 @@ func (s *noiseScene) invite(ctx context.Context, f *felt) error {
 	return err
 }
 
-// line is a noise for people, beside the spread of equal rounds.
-func (f *felt) line(spread float64) string {
-	bar := max(allowedLoss, spread)
-	text := fmt.Sprintf("%-48s p99 %6.0f us without, %6.0f us with: %+6.1f %% (bar: %.1f %%); victim %.2f processors, %d times, %d of %d updates not seen",
-		f.name(), median(f.without), median(f.with), 100*f.loss(), 100*bar, f.cores, f.times, f.missed, noiseRounds*noiseRate)
+// holds reports whether the quiet link lost nothing and stayed fast enough during the noise.
+func (f *felt) holds() bool { return f.missed == 0 && median(f.with) <= allowedP99 }
+
+// line describes the effect of one noise.
+func (f *felt) line() string {
+	text := fmt.Sprintf("%-48s p99 %6.0f us without, %6.0f us with: %+6.1f %%; victim %.2f processors, %d times, %d of %d updates not seen",
+		f.name(), median(f.without), median(f.with), 100*f.loss(), f.cores, f.times, f.missed, noiseRounds*noiseRate)
 	if f.said != "" {
 		text += fmt.Sprintf("; it says %.60q", f.said)
 	}
 	if f.control {
 		return text
 	}
-	return text + ": " + verdictOf(f.loss() <= bar)
+	return text + ": " + verdictOf(f.holds())
 }
 
 // allFelt is silence beside silence, and then each noise.
@@ -326,8 +328,8 @@ func (all allFelt) report() {
 		noiseRounds, median(silence.without), median(silence.with), 100*silence.spread(), slices.Min(rounds), slices.Max(rounds))
 	met := true
 	for _, f := range all[1:] {
-		fmt.Printf("R3  %s\n", f.line(silence.spread()))
-		met = met && (f.control || f.loss() <= max(allowedLoss, silence.spread()))
+		fmt.Printf("R3  %s\n", f.line())
+		met = met && (f.control || f.holds())
 	}
-	fmt.Printf("R3  all of them: %s\n", verdictOf(met))
+	fmt.Printf("R3  all of them (target: no update lost, p99 at most %d ms): %s\n", allowedP99/1000, verdictOf(met))
 }

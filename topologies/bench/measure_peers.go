@@ -140,12 +140,14 @@ func startNATS(dir string, hops int) (*peer, error) {
 	})
 }
 
+var errNoMosquitto = errors.New("mosquitto is not installed; `make peers` installs it")
+
 // startMosquitto starts a mosquitto broker with bridges up to it. Bridges are secured as NATS's leaf nodes are, by certificates of both ends.
 func startMosquitto(dir string, hops int) (*peer, error) {
 	program, err := exec.LookPath("mosquitto")
 	if err != nil {
 		if program, err = exec.LookPath("/usr/sbin/mosquitto"); err != nil {
-			return nil, errors.New("mosquitto is not there: `make peers` installs it")
+			return nil, errNoMosquitto
 		}
 	}
 	if _, _, err := natsTLS(dir); err != nil {

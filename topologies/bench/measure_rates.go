@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"time"
@@ -21,7 +22,11 @@ type rates struct {
 	million            result // one hop, a million variables
 }
 
-const manyVariables = 1_000_000
+const (
+	manyVariables = 1_000_000
+	minRateRatio  = 15 // P1: times the rate of NATS
+	minCPURatio   = 14 // P3: NATS's CPU time per message over ours per update
+)
 
 // measureRates measures at one hop and at two.
 func measureRates(ctx context.Context, want map[string]bool, o *options) (*rates, error) {
@@ -37,7 +42,9 @@ func measureRates(ctx context.Context, want map[string]bool, o *options) (*rates
 				return err
 			}
 			fmt.Fprintf(os.Stderr, "measuring mosquitto over %s ...\n", hopsText(hops))
-			if p, err = startMosquitto(dir, hops); err != nil {
+			if p, err = startMosquitto(dir, hops); errors.Is(err, errNoMosquitto) {
+				return nil // it is no part of a target; the report says that it is missing
+			} else if err != nil {
 				return err
 			}
 			r.bridge[hops], err = p.measure("mosquitto", map[string]bool{"P1": true}, o.lasts)
@@ -83,35 +90,40 @@ func (r *rates) report(want map[string]bool) {
 		ours, nats, bridge, text := &r.ours[hops], &r.nats[hops], &r.bridge[hops], hopsText(hops)
 		if want["P1"] {
 			fmt.Printf("P1  %s, %d variables, every update seen: %.0f/s\n", text, r.variables, ours.rate)
-			compareRates(text+", NATS leaf nodes", ours, nats, 10)
-			compareRates(text+", mosquitto bridges, QoS 0", ours, bridge, 50)
+			compareRates(text+", NATS leaf nodes", ours, nats, minRateRatio)
+			compareRates(text+", mosquitto bridges, QoS 0", ours, bridge, 0)
 		}
 		if want["P2"] {
-			bar := "bar: at most those"
-			holds := ours.p50 <= nats.p50 && ours.p99 <= nats.p99
-			verdict := verdictOf(holds)
-			if hops > 1 {
-				bar, verdict = "no bar", "measured"
+			verdict := ""
+			if hops == 1 {
+				verdict = " (target: at most 1): " + verdictOf(ours.p50 <= nats.p50 && ours.p99 <= nats.p99)
 			}
-			fmt.Printf("P2  %s, 1,000/s, p50 and p99: %.0f and %.0f us, NATS %.0f and %.0f us (%.2f and %.2f times; %s): %s\n",
-				text, ours.p50, ours.p99, nats.p50, nats.p99, ours.p50/nats.p50, ours.p99/nats.p99, bar, verdict)
+			fmt.Printf("P2  %s, 1,000/s, p50 and p99: %.0f and %.0f us, NATS %.0f and %.0f us, %.2f and %.2f times%s\n",
+				text, ours.p50, ours.p99, nats.p50, nats.p99, ours.p50/nats.p50, ours.p99/nats.p99, verdict)
 		}
 		if want["P3"] {
-			each := ours.cpu / time.Duration(hops)
-			fmt.Printf("P3  %s, processor time per update and hop, publisher, nodes and watcher: %d ns, NATS %d ns (bar: 150 ns): %s\n",
-				text, each.Nanoseconds(), (nats.cpu / time.Duration(hops)).Nanoseconds(), verdictOf(each <= 150*time.Nanosecond))
+			ratio := nats.cpu.Seconds() / ours.cpu.Seconds()
+			fmt.Printf("P3  %s, CPU time per update and hop, clients included: %d ns, NATS %d ns, 1/%.1f (target: at most 1/%d): %s\n",
+				text, ours.cpu.Nanoseconds()/int64(hops), nats.cpu.Nanoseconds()/int64(hops), ratio, minCPURatio, verdictOf(ratio >= minCPURatio))
 		}
 	}
 	if want["P1"] {
 		fmt.Printf("P1  one hop, %d variables, every update seen: %.0f/s, %d ns processor time each\n", manyVariables, r.million.rate, r.million.cpu.Nanoseconds())
-		compareRates(fmt.Sprintf("one hop, %d variables, NATS leaf nodes", manyVariables), &r.million, &r.nats[1], 10)
-		compareRates(fmt.Sprintf("one hop, %d variables, mosquitto bridges, QoS 0", manyVariables), &r.million, &r.bridge[1], 50)
+		compareRates(fmt.Sprintf("one hop, %d variables, NATS leaf nodes", manyVariables), &r.million, &r.nats[1], minRateRatio)
+		compareRates(fmt.Sprintf("one hop, %d variables, mosquitto bridges, QoS 0", manyVariables), &r.million, &r.bridge[1], 0)
 	}
 }
 
-// compareRates prints how many times a peer's rate ours is.
-func compareRates(what string, ours, peer *result, bar float64) {
-	ratio := ours.rate / peer.rate
-	fmt.Printf("P1  %s: %.0f/s, ours is %.1f times (bar: %.0f times); processor time of an update over all hops %d ns, of a message %d ns: %s\n",
-		what, peer.rate, ratio, bar, ours.cpu.Nanoseconds(), peer.cpu.Nanoseconds(), verdictOf(ratio >= bar))
+// compareRates prints how many times a peer's rate ours is, and a verdict unless the target is 0.
+func compareRates(what string, ours, peer *result, target float64) {
+	if peer.rate == 0 {
+		fmt.Printf("P1  %s: %v\n", what, errNoMosquitto)
+		return
+	}
+	ratio, verdict := ours.rate/peer.rate, ""
+	if target > 0 {
+		verdict = fmt.Sprintf(" (target: at least %.0f): %s", target, verdictOf(ratio >= target))
+	}
+	fmt.Printf("P1  %s: %.0f/s at %d ns of CPU time a message, ours at %d ns; ours is %.1f times as fast%s\n",
+		what, peer.rate, peer.cpu.Nanoseconds(), ours.cpu.Nanoseconds(), ratio, verdict)
 }

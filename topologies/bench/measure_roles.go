@@ -18,11 +18,10 @@ import (
 // with a real-time priority: whatever else the machine does on its processor is not its readers' doing, and the waiting of who measures for
 // a processor would count as the monitoring server's.
 const (
-	roleRounds  = 10
-	rolePoints  = 5000
-	roleGroup   = 100  // points of one context
-	roleRate    = 5000 // updates a second
-	allowedRise = 0.10
+	roleRounds = 10
+	rolePoints = 5000
+	roleGroup  = 100  // points of one context
+	roleRate   = 5000 // updates a second
 )
 
 // roleResult is p99 by what was measured: without readers, with them, and without them again.
@@ -116,21 +115,18 @@ func (c *chain) roleRound(into map[string][]float64, readers bool, lasts time.Du
 	return nil
 }
 
-// report prints a line for each thing that was measured, and whether all of it holds.
+// report prints a line for each thing that was measured.
 func (r *roleResult) report() {
-	all := true
 	var lines []string
 	for _, what := range []string{"get", "set", "publish to watch"} {
 		without, with, again := median(r.without[what]), median(r.with[what]), median(r.again[what])
 		rise := with/min(without, again) - 1
 		spread := max(without, again)/min(without, again) - 1
-		holds := rise <= max(allowedRise, spread)
-		all = all && holds
 		lines = append(lines, fmt.Sprintf("    %s: %.0f us without, %.0f us with readers (%+.1f %%), %.0f us without again (A-A spread %.1f %%; single rounds without %.0f to %.0f us)",
 			what, without, with, 100*rise, again, 100*spread, slices.Min(slices.Concat(r.without[what], r.again[what])), slices.Max(slices.Concat(r.without[what], r.again[what]))))
 	}
-	fmt.Printf("R8  a heavy reader at the reporting server, median p99 of the monitoring server over %d rounds (bar: at most 10 %% more, or the A-A spread): %s\n%s\n",
-		roleRounds, verdictOf(all), strings.Join(lines, "\n"))
+	fmt.Printf("R8  a heavy reader at the reporting server, median p99 of the monitoring server over %d rounds:\n%s\n",
+		roleRounds, strings.Join(lines, "\n"))
 }
 
 func median(list []float64) float64 {

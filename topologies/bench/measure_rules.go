@@ -40,6 +40,6 @@ func measureRules(ctx context.Context) (r *rulesResult, err error) {
 }
 
 func (r *rulesResult) report() {
-	fmt.Printf("P6  a thousand rules with 100,000 keys, on one processor: %.0f events/s; without their index %.0f/s (bar: %d/s): %s\n", r.indexed, r.tried, wantedRuled,
+	fmt.Printf("RULES  a thousand rules with 100,000 keys, on one processor: %.0f events/s; without their index %.0f/s (bar: %d/s): %s\n", r.indexed, r.tried, wantedRuled,
 		verdictOf(r.indexed >= wantedRuled))
 }

@@ -14,7 +14,7 @@ import (
 	"banyan/proto/apiv1"
 )
 
-// P6: how long somebody at the centre waits for what they look for in the events of four nodes, of which the centre is one. The others hand up warnings only.
+// SEARCH: how long somebody at the centre waits for what they look for in the events of four nodes, of which the centre is one. The others hand up warnings only.
 const (
 	usualSearched = 5_000_000  // events, of all nodes
 	barSearched   = 50_000_000 // for so many the bars are
@@ -200,11 +200,11 @@ func (r *searchResult) verdict(inTime bool) string {
 func (r *searchResult) report() {
 	for i, waited := range r.waited {
 		p99 := waited[len(waited)*99/100]
-		fmt.Printf("P6  %s of %d events on 4 nodes, asked at the centre: %.1f ms at the median, p99 %.1f ms, %d answers missed (bar: %d ms at 50 million): %s\n",
+		fmt.Printf("SEARCH  %s of %d events on 4 nodes, asked at the centre: %.1f ms at the median, p99 %.1f ms, %d answers missed (bar: %d ms at 50 million): %s\n",
 			searches[i].what, r.Events, micros(waited[len(waited)/2])/1e3, micros(p99)/1e3, r.missing, searches[i].bar.Milliseconds(), r.verdict(p99 <= searches[i].bar))
 	}
 	p99 := r.counts[len(r.counts)*99/100]
-	fmt.Printf("P6  %d of them counted by source: %.1f ms at the median, p99 %.1f ms (bar: %d ms for 400,000 of 50 million): %s\n", r.counted, micros(r.counts[len(r.counts)/2])/1e3, micros(p99)/1e3,
+	fmt.Printf("SEARCH  %d of them counted by source: %.1f ms at the median, p99 %.1f ms (bar: %d ms for 400,000 of 50 million): %s\n", r.counted, micros(r.counts[len(r.counts)/2])/1e3, micros(p99)/1e3,
 		countBar.Milliseconds(), r.verdict(p99 <= countBar))
-	fmt.Printf("P6  until the words of the last event were indexed: %s after it was kept\n", r.Index.Round(100*time.Millisecond))
+	fmt.Printf("SEARCH  until the words of the last event were indexed: %s after it was kept\n", r.Index.Round(100*time.Millisecond))
 }

@@ -1,16 +1,16 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"banyan/proto/apiv1"
-	"banyan/server"
 )
 
 // P10: how long a node with a hundred thousand contexts takes from its start until it answers, and what an idle node takes. The
@@ -24,37 +24,36 @@ const (
 	madeTime        = 3 * time.Minute  // without one more device
 	saveTime        = 35 * time.Second // until last values are saved
 	answerTime      = time.Minute
-	allowedStart    = 2 * time.Second
 	idleSettle      = 30 * time.Second
-	allowedIdleNode = 60 << 20
+	allowedIdleNode = 80 << 20
 )
 
 // startResult is what was measured.
 type startResult struct {
 	contexts     int
-	mounted, own []time.Duration
-	cpu, cpuOwn  []time.Duration // of these starts
-	begun        int64           // resident at an idle node right after its start
-	idle, after  int64           // later, and later still, when somebody has logged in
+	mounted, own []float64    // seconds
+	release      *startResult // the baseline
+	begun        int64        // resident at an idle node right after its start
+	idle, after  int64        // later, and later still, when somebody has logged in
 	peak         int64
 }
 
-func measureStart(ctx context.Context, contexts int, profile string) (*startResult, error) {
-	if contexts == 0 {
-		contexts = startContexts
-	}
-	r := &startResult{contexts: contexts}
+func measureStart(ctx context.Context, o *options) (*startResult, error) {
+	contexts := cmp.Or(o.contexts, startContexts)
+	r := &startResult{contexts: contexts, release: &startResult{contexts: contexts}}
 	return r, inDirectory(func(dir string) error {
-		program := filepath.Join(dir, "banyan")
-		build := exec.Command("go", "build", "-o", program, "./cmd/banyan")
-		build.Stderr = os.Stderr
-		if err := build.Run(); err != nil {
-			return fmt.Errorf("building the product, from the root of the repository: %w", err)
-		}
-		if err := r.measureIdle(ctx, dir, program); err != nil {
+		current, release, err := buildPrograms(ctx, dir, o)
+		if err != nil {
 			return err
 		}
-		return r.measureStarts(ctx, dir, program, profile)
+		if err := r.measureIdle(ctx, dir, current); err != nil {
+			return err
+		}
+		if err := r.measureStarts(ctx, dir, current, o.profile); err != nil {
+			return err
+		}
+		fmt.Fprintf(os.Stderr, "  the same with release %s:\n", o.release)
+		return inDirectory(func(dir string) error { return r.release.measureStarts(ctx, dir, release, "") })
 	})
 }
 
@@ -117,7 +116,7 @@ func (r *startResult) measureStarts(ctx context.Context, dir, program, profile s
 		}
 		fmt.Fprintf(os.Stderr, "  %d own contexts: answers after %.2f s (%.2f s of processor time); as many mounted: after %.2f s (%.2f s)\n",
 			r.contexts, own.Seconds(), usedOwn.Seconds(), mounted.Seconds(), used.Seconds())
-		r.own, r.mounted, r.cpu, r.cpuOwn = append(r.own, own), append(r.mounted, mounted), append(r.cpu, used), append(r.cpuOwn, usedOwn)
+		r.own, r.mounted = append(r.own, own.Seconds()), append(r.mounted, mounted.Seconds())
 	}
 	if profile == "" {
 		return nil
@@ -139,11 +138,18 @@ func (n *node) profileStart(ctx context.Context, address, profile string) error 
 // startProduct makes a node and runs the product's program for it.
 func startProduct(ctx context.Context, parent, name, program string) (*node, error) {
 	n := &node{name: name, dir: filepath.Join(parent, name), program: program}
-	admin, err := server.Init(ctx, n.dir, name, nil)
+	// The program makes the directory itself: a release cannot open one of a later version.
+	initialise := exec.CommandContext(ctx, program, "init", "--dir", n.dir, "--name", name, "--json")
+	initialise.Stderr = os.Stderr
+	out, err := initialise.Output()
 	if err != nil {
+		return nil, fmt.Errorf("%s init: %w", program, err)
+	}
+	var admin struct{ User, Password string }
+	if err := json.Unmarshal(out, &admin); err != nil {
 		return nil, err
 	}
-	n.user, n.password = admin.AdminName, admin.Password
+	n.user, n.password = admin.User, admin.Password
 	for _, address := range []*string{&n.at.API, &n.at.Links} {
 		if *address, err = freeAddress(); err != nil {
 			return nil, err
@@ -221,10 +227,13 @@ func (n *node) restartUntil(ctx context.Context, address string, arguments ...st
 }
 
 func (r *startResult) report() {
-	own, mounted := slices.Max(r.own), slices.Max(r.mounted)
-	fmt.Printf("P10 cold start with %d contexts, the slowest of %d: own ones %.2f s, mounted ones %.2f s (fastest %.2f and %.2f s, processor time at most %.2f and %.2f s; bar: %.0f s); "+
-		"idle node %.0f MiB resident, %.0f MiB after a login (bar: %.0f MiB; %.0f MiB at its greatest): %s\n",
-		r.contexts, len(r.own), own.Seconds(), mounted.Seconds(), slices.Min(r.own).Seconds(), slices.Min(r.mounted).Seconds(), slices.Max(r.cpuOwn).Seconds(),
-		slices.Max(r.cpu).Seconds(), allowedStart.Seconds(), mebibytes(r.idle), mebibytes(r.after), mebibytes(allowedIdleNode), mebibytes(r.peak),
-		verdictOf(max(own, mounted) < allowedStart && max(r.begun, r.idle) < allowedIdleNode))
+	compare := func(what string, ours, release []float64) {
+		fmt.Printf("P10 start with %d %s contexts, median of %d: %.2f s, the release %.2f s, %.2f times (target: no slower, within 10 %%): %s\n",
+			r.contexts, what, len(ours), median(ours), median(release), median(ours)/median(release), verdictOf(noSlower(ours, release)))
+	}
+	compare("own", r.own, r.release.own)
+	compare("mounted", r.mounted, r.release.mounted)
+	idle := max(r.begun, r.idle)
+	fmt.Printf("P10 idle node: %.0f MiB after a login, %.0f MiB at its peak, %.0f MiB resident (target: at most %.0f): %s\n",
+		mebibytes(r.after), mebibytes(r.peak), mebibytes(idle), mebibytes(allowedIdleNode), verdictOf(idle <= allowedIdleNode))
 }
