@@ -23,8 +23,8 @@ var sampleMessages = []string{
 	"Interface GigabitEthernet1/1/10 changed state to down; last input 10:10:10, 100000 packets, 100 input errors, 10 CRC",
 }
 
-// readMessages returns the lines of the files that a pattern matches.
-func readMessages(pattern string) (messages []string, err error) {
+// messagesIn returns the lines of the files that a pattern matches.
+func messagesIn(pattern string) (messages []string, err error) {
 	if pattern == "" {
 		return sampleMessages, nil
 	}

@@ -50,7 +50,7 @@ type loadedLogs struct {
 
 func measureLogs(ctx context.Context, o *options) (*logsResult, error) {
 	r := &logsResult{lines: cmp.Or(o.events, logLines)}
-	messages, err := readMessages(o.logs)
+	messages, err := messagesIn(o.logs)
 	if err != nil {
 		return nil, err
 	}
