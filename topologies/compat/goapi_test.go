@@ -158,8 +158,8 @@ func (a goAPI) format(typ types.Type) string {
 		case name != "":
 		case typ.Obj().Pkg() == nil:
 			name = typ.Obj().Name()
-		case !typ.Obj().Exported():
-			name = "(unexported)"
+		case !typ.Obj().Exported() || strings.Contains(typ.Obj().Pkg().Path(), "/internal/"):
+			name = "(private)" // importers cannot name it
 		default:
 			name = typ.Obj().Pkg().Path() + "." + typ.Obj().Name()
 		}
