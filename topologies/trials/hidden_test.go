@@ -222,10 +222,16 @@ func around(raw []byte, word string) (found []string) {
 	return found
 }
 
-// nothingOf reports where a node still has one of the words: in its answers, its directory with its log, its memory.
-func (h *hiding) nothingOf(node string, words ...string) {
+// reachable is the part of a node's memory that the program can still read as strings and slices.
+func (h *hiding) reachable(node string) []byte {
 	h.Helper()
-	told, heap := []byte(h.told(node)), h.heap(node)
+	return parseHeapDump(h.T, h.heap(node)).reachable()
+}
+
+// nothingOf reports where a node still has one of the words: in its answers, its directory with its log, its memory.
+func (h *hiding) nothingOf(node string, memory func(node string) []byte, words ...string) {
+	h.Helper()
+	told, heap := []byte(h.told(node)), memory(node)
 	for _, word := range words {
 		if found := around(told, word); len(found) > 0 {
 			h.Errorf("%s tells %s: %v", node, word, found)
@@ -273,6 +279,9 @@ func (h *hiding) lostAtHQ(word string) {
 // TestNothingHiddenArrives: three tiers full of words that a tier above is not shown, and of words that it was shown for a while. Of the first no other
 // node ever has any, and of the second none a minute after they were taken back, linked, cut off or whole: in what they tell, in their
 // metrics and logs, in all files of their directories and in their memory, once connections were made anew. What somebody did there stays in the audit log and among the events of where that was.
+//
+// For withdrawn words, memory means reachable data, because Go does not clear dead bytes (see
+// heapDump.reachable). Words that were never exported must be absent from the whole heap dump.
 func TestNothingHiddenArrives(t *testing.T) {
 	started := time.Now()
 	phase := func(what string) { t.Logf("%s after %s", what, time.Since(started).Round(time.Millisecond)) }
@@ -295,15 +304,15 @@ func TestNothingHiddenArrives(t *testing.T) {
 	for _, node := range []string{"region", "hq"} { // the test must be able to find something
 		word := words[1] + "site"
 		h.until(word+" is in the files of "+node, 10*time.Second, func() bool { return len(h.files(node, word)) > 0 })
-		if len(around([]byte(h.told(node)), word)) == 0 || len(around(h.heap(node), word)) == 0 {
+		if len(around([]byte(h.told(node)), word)) == 0 || len(around(h.reachable(node), word)) == 0 {
 			t.Fatalf("%s is nowhere at %s: the test cannot find anything", word, node)
 		}
 	}
 	h.converse()
 	h.refusedAlike("hq", "/regions/region/sites/site")
 	h.refusedAlike("region", "/sites/site")
-	h.nothingOf("region", hiddenWord+"site")
-	h.nothingOf("hq", hiddenWord+"site", hiddenWord+"region")
+	h.nothingOf("region", h.heap, hiddenWord+"site")
+	h.nothingOf("hq", h.heap, hiddenWord+"site", hiddenWord+"region")
 	h.crossed(actedWord + "site")
 	h.movesNothing()
 	phase("searched for what is hidden")
@@ -342,12 +351,13 @@ func TestNothingHiddenArrives(t *testing.T) {
 	for _, node := range []string{"region", "hq"} {
 		withdrawn := []string{words[1] + "site", words[2] + "site", words[3] + "site"}
 		for time.Since(began) < goneWithin { // and where it is not gone by then, it is said where it is
-			heap := h.heap(node)
+			time.Sleep(time.Second) // each dump stops the node
+			heap := h.reachable(node)
 			if !slices.ContainsFunc(withdrawn, func(word string) bool { return bytes.Contains(heap, []byte(word)) }) {
 				break
 			}
 		}
-		h.nothingOf(node, withdrawn...)
+		h.nothingOf(node, h.reachable, withdrawn...)
 		for _, file := range h.files(node, actedWord+"site") {
 			if !strings.HasPrefix(file, "node.db") && (node != "hq" || !strings.HasPrefix(file, "00000001.")) {
 				t.Errorf("%s has what was acted on in %s, and only what tells of acts there may", node, file)
