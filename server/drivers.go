@@ -16,6 +16,7 @@ import (
 	"banyan/devices/modbus"
 	"banyan/devices/mqtt"
 	"banyan/devices/ping"
+	"banyan/devices/plant"
 	"banyan/devices/prometheus"
 	"banyan/devices/simulator"
 	"banyan/devices/snmp"
@@ -56,6 +57,7 @@ func Drivers(env DriverEnv) []devices.Driver {
 		modbus.Driver{Profiles: env.Profiles},
 		mqtt.Driver{Profiles: env.Profiles},
 		ping.New(),
+		plant.Driver{},
 		prometheus.Driver{Profiles: env.Profiles},
 		snmp.Driver{Profiles: env.Profiles},
 		snmptrap.Driver{Dir: env.Dir},

@@ -1,0 +1,164 @@
+// Package plant is the driver of simulated equipment with plausible values: pumps, meters, chillers
+// and doors, for the demo and for trying out alerts. It does not reach outside of the process.
+package plant
+
+import (
+	"context"
+	"math"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+)
+
+// Kind is the driver's kind.
+const Kind = "plant"
+
+const (
+	// faultRamp is how long a fault takes to develop fully, and to fade.
+	faultRamp = 8 * time.Second
+	maxFault  = 24 * time.Hour
+)
+
+// The functions, by their index in the schema.
+const (
+	functionFault = iota
+	functionDisconnect
+)
+
+var duration = []model.Field{{Name: "for", Type: model.TypeDuration, Description: "How long, up to 24h; 0s ends it."}}
+
+var schema = &model.Schema{
+	Kind:        Kind,
+	Description: "Simulated equipment with plausible values, for demos and for trying out alerts.",
+	Settings: []model.Setting{
+		{Name: "type", Type: model.TypeString, Default: model.String("pump"), Right: model.RightConfigure, Description: "pump, meter, chiller or door."},
+		{Name: "seed", Type: model.TypeInt64, Default: model.Int64(1), Right: model.RightConfigure, Description: "Devices with different seeds move differently."},
+	},
+	Functions: []model.Function{
+		functionFault:      {Name: "fault", Right: model.RightOperate, Idempotent: true, Parameters: duration, Description: "Makes the equipment run outside its normal range."},
+		functionDisconnect: {Name: "disconnect", Right: model.RightOperate, Idempotent: true, Parameters: duration, Description: "Makes the device stop answering polls."},
+	},
+}
+
+// Driver is the driver.
+type Driver struct{}
+
+var _ devices.Driver = Driver{}
+
+// Kind is "plant".
+func (Driver) Kind() string { return Kind }
+
+// Schema declares the settings and functions. The variables depend on the type.
+func (Driver) Schema() *model.Schema { return schema }
+
+// Open makes a device.
+func (Driver) Open(settings devices.Settings) (devices.Device, error) {
+	of := types[settings["type"].Text()]
+	if of == nil {
+		return nil, devices.BadSetting("type", "%q is not a type: use chiller, door, meter or pump", settings["type"].Text())
+	}
+	shape := *schema
+	shape.Variables = of.variables
+	random := rand.New(rand.NewPCG(uint64(settings["seed"].Int64()), 1))
+	return &device{
+		equipment: of, shape: &shape, phase: 2 * math.Pi * random.Float64(),
+		state: state{control: of.control, noise: func(amplitude float64) float64 { return amplitude * (2*random.Float64() - 1) }},
+	}, nil
+}
+
+type device struct {
+	equipment *equipment
+	shape     *model.Schema
+	phase     float64
+
+	mu           sync.Mutex // guards the rest
+	state        state
+	polled       time.Time
+	faultUntil   time.Time
+	offlineUntil time.Time
+}
+
+var _ devices.Shaper = (*device)(nil)
+
+// Shape has the variables of the type.
+func (d *device) Shape() *model.Schema { return d.shape }
+
+// Poll advances the simulation to the present and publishes it.
+func (d *device) Poll(_ context.Context, publish devices.Publisher) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	now := time.Now()
+	if now.Before(d.offlineUntil) {
+		return errOffline
+	}
+	d.advance(now)
+	values := d.equipment.read(&d.state)
+	if !d.state.control.IsNone() {
+		values = append(values, d.state.control)
+	}
+	updates := make([]devices.Update, len(values))
+	for i, v := range values {
+		updates[i] = devices.Update{Variable: i, Value: v, Source: model.TimeOf(now)}
+	}
+	publish.Publish(updates)
+	return nil
+}
+
+var errOffline = model.Errorf(model.KindUnavailable, "no answer (simulated)")
+
+func (d *device) advance(now time.Time) {
+	var elapsed time.Duration
+	if !d.polled.IsZero() {
+		elapsed = now.Sub(d.polled)
+	}
+	d.polled = now
+	wave := func(period time.Duration) float64 {
+		return math.Sin(d.phase + 2*math.Pi*float64(now.UnixNano()%int64(period))/float64(period))
+	}
+	s := &d.state
+	s.load = 0.5 + 0.35*wave(10*time.Minute) + 0.15*wave(47*time.Second)
+	s.total += (0.75 + s.load/2) * elapsed.Hours()
+	step := float64(elapsed) / float64(faultRamp)
+	if !now.Before(d.faultUntil) {
+		step = -step
+	}
+	s.fault = min(max(s.fault+step, 0), 1)
+}
+
+// Call starts or ends a fault or an outage.
+func (d *device) Call(_ context.Context, function int, arguments []model.Argument, _ devices.Publisher) ([]model.Argument, error) {
+	length := devices.Argument(arguments, "for").Duration()
+	if length < 0 || length > maxFault {
+		return nil, model.Errorf(model.KindInvalid, "for is %s, but must be between 0s and 24h", length)
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if function == functionFault {
+		d.faultUntil = time.Now().Add(length)
+	} else {
+		d.offlineUntil = time.Now().Add(length)
+	}
+	return nil, nil
+}
+
+// Write sets the equipment's control.
+func (d *device) Write(_ context.Context, variable int, value model.Value, publish devices.Publisher) error {
+	of := d.equipment
+	if value.Type() == model.TypeFloat64 && !(value.Float64() >= of.minimum && value.Float64() <= of.maximum) {
+		return model.Errorf(model.KindInvalid, "%s is outside of %v to %v", value, of.minimum, of.maximum)
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if time.Now().Before(d.offlineUntil) {
+		return errOffline
+	}
+	d.state.control = value
+	publish.Publish([]devices.Update{{Variable: variable, Value: value, Source: model.TimeOf(time.Now())}})
+	return nil
+}
+
+// Close does nothing.
+func (d *device) Close() error { return nil }

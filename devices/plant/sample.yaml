@@ -1,0 +1,4 @@
+kind: plant
+poll_interval: 1s
+type: pump
+seed: 1

@@ -1,0 +1,2 @@
+kind: plant
+type: turbine
