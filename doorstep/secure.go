@@ -61,8 +61,12 @@ func looksLikeHTTP(header [5]byte) bool {
 	return false
 }
 
-// ConnOf is the connection below TLS of one that Secure accepted, nil for another.
+// ConnOf is the connection below TLS of one that Secure accepted, or one that a Listener accepted
+// without TLS; nil for another.
 func ConnOf(conn net.Conn) *Conn {
+	if plain, is := conn.(*Conn); is {
+		return plain
+	}
 	if above, is := conn.(interface{ NetConn() net.Conn }); is {
 		gathered, _ := above.NetConn().(*Gathered)
 		if gathered == nil {

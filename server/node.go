@@ -237,6 +237,14 @@ func (n *Node) ID() model.NodeID { return n.authority.ID() }
 // APIAddress is where people and programs find the node, HOST:PORT.
 func (n *Node) APIAddress() string { return n.doors.Address(config.DoorAPI) }
 
+// HTTPAddress is where the API is served without TLS; empty where it is not.
+func (n *Node) HTTPAddress() string {
+	if n.doors[config.DoorHTTP] == nil {
+		return ""
+	}
+	return n.doors.Address(config.DoorHTTP)
+}
+
 // LinksAddress is where other nodes find it.
 func (n *Node) LinksAddress() string { return n.doors.Address(config.DoorLinks) }
 

@@ -285,7 +285,7 @@ func (n *Network) Listening(node string) (Listeners, error) {
 	if at == nil {
 		return Listeners{}, &model.Error{Kind: model.KindNotFound, Detail: "the network has no node " + node, Remedy: yamlfile.DidYouMean(node, s.names())}
 	}
-	return Listeners{Links: at.Links, API: at.API}, nil
+	return Listeners{Links: at.Links, API: at.API, HTTP: at.HTTP}, nil
 }
 
 // client logs in, with the session that is kept where it still holds.

@@ -144,11 +144,16 @@ func (p *parser) node(e yamlfile.Entry) Node {
 				}
 			}
 		case "listeners":
-			p.Fields(e.Value, "listeners", []string{"links", "api"}, func(e yamlfile.Entry) {
-				if e.Name == "links" {
+			p.Fields(e.Value, "listeners", []string{"links", "api", "http"}, func(e yamlfile.Entry) {
+				switch {
+				case e.Name == "links":
 					node.Listeners.Links = p.address(e.Value)
-				} else {
+				case e.Name == "api":
 					node.Listeners.API = p.address(e.Value)
+				case e.Value.Value == AutoPort:
+					node.Listeners.HTTP = AutoPort
+				default:
+					node.Listeners.HTTP = p.address(e.Value)
 				}
 			})
 		}

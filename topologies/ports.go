@@ -48,10 +48,13 @@ func settleAddresses(n *Node, s *nodeState, say func(format string, args ...any)
 	for _, listener := range []struct {
 		what, fixed string
 		to          *string
-	}{{"links", n.Listeners.Links, &s.Links}, {"the API", n.Listeners.API, &s.API}} {
+	}{{"links", n.Listeners.Links, &s.Links}, {"the API", n.Listeners.API, &s.API}, {"plain HTTP", n.Listeners.HTTP, &s.HTTP}} {
 		had := *listener.to
 		switch {
-		case listener.fixed != "":
+		case listener.to == &s.HTTP && listener.fixed == "":
+			s.HTTP = ""
+			continue
+		case listener.fixed != "" && listener.fixed != AutoPort:
 			if taken(listener.fixed) {
 				return &model.Error{
 					Kind: model.KindUnavailable, Detail: n.Name + ": the port of " + listener.fixed + ", for " + listener.what + ", is taken by another program",

@@ -35,6 +35,7 @@ type state struct {
 type nodeState struct {
 	API   string `json:"api"` // HOST:PORT
 	Links string `json:"links"`
+	HTTP  string `json:"http,omitempty"`
 	// Ready says that the node's directory and its administrator's password are there.
 	Ready bool `json:"ready,omitempty"`
 	processID

@@ -23,8 +23,9 @@ type Row struct {
 	Node string `json:"node"`
 	// PID is 0 when the node does not run.
 	PID      int    `json:"pid,omitempty"`
-	API      string `json:"api"`   // URL
-	Links    string `json:"links"` // HOST:PORT
+	API      string `json:"api"`            // URL
+	Links    string `json:"links"`          // HOST:PORT
+	HTTP     string `json:"http,omitempty"` // URL of the plain-HTTP listener
 	Password string `json:"password"`
 	// Link is "-> PEER" where the node shows itself to the peer and "<- PEER" where it sees the peer.
 	Link string `json:"link,omitempty"`
@@ -80,6 +81,9 @@ func (n *Network) Status(ctx context.Context) (Status, error) {
 // rows are a node's: one for each of its links.
 func (n *Network) rows(ctx context.Context, name string, at *nodeState) []Row {
 	base := Row{Node: name, API: "https://" + at.API, Links: at.Links, Password: n.secret(name, server.AdminName), State: StateStopped}
+	if at.HTTP != "" {
+		base.HTTP = "http://" + at.HTTP
+	}
 	var client *Client
 	if at.alive() {
 		base.PID, base.Since, base.State = at.PID, at.Since, StateRunning

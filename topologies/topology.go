@@ -35,7 +35,14 @@ type Node struct {
 }
 
 // Listeners are the addresses of a node.
-type Listeners struct{ Links, API string }
+type Listeners struct {
+	Links, API string
+	// HTTP is the plain-HTTP listener: none when empty, a free port when AutoPort.
+	HTTP string
+}
+
+// AutoPort asks for a free port on 127.0.0.1.
+const AutoPort = "auto"
 
 // Device is a device of a node.
 type Device struct {

@@ -152,7 +152,7 @@ func (n *Network) stopMoved(s *state) error {
 		node := &n.topology.Nodes[i]
 		at := s.Nodes[node.Name]
 		l := node.Listeners
-		if at.alive() && (l.Links != "" && l.Links != at.Links || l.API != "" && l.API != at.API) {
+		if at.alive() && (l.Links != "" && l.Links != at.Links || l.API != "" && l.API != at.API || httpMoved(l.HTTP, at.HTTP)) {
 			moved = append(moved, node.Name)
 		}
 	}
@@ -232,7 +232,11 @@ func (n *Network) startOnce(ctx context.Context, name string, at *nodeState) err
 
 // nodeConfig is the configuration file of a node.
 func nodeConfig(name string, at *nodeState) []byte {
-	return fmt.Appendf(nil, "# Written by `banyan topology`; it is written anew at each start.\nname: %q\ndata: .\nlisteners:\n  links: %q\n  api: %q\n", name, at.Links, at.API)
+	config := fmt.Appendf(nil, "# Written by `banyan topology`; it is written anew at each start.\nname: %q\ndata: .\nlisteners:\n  links: %q\n  api: %q\n", name, at.Links, at.API)
+	if at.HTTP != "" {
+		config = fmt.Appendf(config, "  http: %q\n", at.HTTP)
+	}
+	return config
 }
 
 // serving waits until a node that was started answers.
@@ -369,4 +373,12 @@ func (n *Network) readdress(ctx context.Context, s *state, started []string) err
 		}
 	}
 	return nil
+}
+
+// httpMoved reports whether a node must restart to get the plain-HTTP listener that the file asks for.
+func httpMoved(wanted, has string) bool {
+	if wanted == AutoPort {
+		return has == ""
+	}
+	return wanted != has
 }

@@ -43,20 +43,28 @@ func (a *API) serveAPI(ctx context.Context) error {
 	server := a.httpServer(requests)
 	listener := a.node.Doors[config.DoorAPI].Secure(pki.APIConfig(certificate), a.node.Frames)
 	parts.Start(partsCtx, "certificate", certificate.Run)
-	parts.Start(partsCtx, "requests", func(context.Context) error {
-		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
-			return err
-		}
-		return nil
-	})
+	servers := map[*http.Server]net.Listener{server: listener}
+	if plain := a.node.Doors[config.DoorHTTP]; plain != nil {
+		servers[a.plainServer(server)] = plain
+	}
+	for server, listener := range servers {
+		parts.Start(partsCtx, "requests", func(context.Context) error {
+			if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+				return err
+			}
+			return nil
+		})
+	}
 	<-partsCtx.Done()
 	stop(errStopping())
 	// Streams have ended with the context that is theirs, too; what does not end is cut off.
 	grace, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownGrace)
 	defer cancel()
-	if server.Shutdown(grace) != nil {
-		if err := server.Close(); err != nil {
-			a.node.Log.Debug("some connections were not closed cleanly", "error", err)
+	for server := range servers {
+		if server.Shutdown(grace) != nil {
+			if err := server.Close(); err != nil {
+				a.node.Log.Debug("some connections were not closed cleanly", "error", err)
+			}
 		}
 	}
 	<-parts.Ended()

@@ -34,6 +34,9 @@ type File struct {
 type Listeners struct {
 	Links string // for other nodes; default 127.0.0.1:7443
 	API   string // for people and programs; default 127.0.0.1:8443
+	// HTTP serves the API without TLS, for a browser or a reverse proxy on this machine. It must be a
+	// loopback address; empty, the default, opens no listener.
+	HTTP string
 }
 
 // APIFiles are PEM files of the administrator's own certificate; both or none. Without them the node's root signs one.
@@ -85,6 +88,9 @@ func (f *File) validate() error {
 		if _, _, err := net.SplitHostPort(address); err != nil {
 			return model.Errorf(model.KindInvalid, "listener %q is not HOST:PORT: %w", address, err)
 		}
+	}
+	if err := CheckLoopback(f.Listeners.HTTP); err != nil {
+		return err
 	}
 	if (f.API.Certificate == "") != (f.API.Key == "") {
 		return model.Errorf(model.KindInvalid, "the API's certificate and key are given both or not at all")

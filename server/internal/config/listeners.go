@@ -2,7 +2,9 @@ package config
 
 import (
 	"errors"
+	"fmt"
 	"net"
+	"net/netip"
 	"syscall"
 
 	"banyan/doorstep"
@@ -27,6 +29,22 @@ const (
 	DoorAPI   = "api"
 	DoorLinks = "links"
 )
+
+// DoorHTTP names the optional plain-HTTP listener. It is not in Doors: it cannot be reached from the
+// network and has no certificates.
+const DoorHTTP = "http"
+
+// CheckLoopback refuses an address for plain HTTP that other machines could reach. A name, even
+// localhost, is refused too, because it could resolve to anything.
+func CheckLoopback(address string) error {
+	if at, err := netip.ParseAddrPort(address); address != "" && (err != nil || !at.Addr().IsLoopback()) {
+		return &model.Error{
+			Kind: model.KindInvalid, Detail: fmt.Sprintf("listeners.http is %q, but plain HTTP is served on a loopback address only", address),
+			Remedy: "use an address like 127.0.0.1:8080; other machines connect to listeners.api, or to a reverse proxy on this one",
+		}
+	}
+	return nil
+}
 
 // Doors are all ways into a node.
 var Doors = []Door{
@@ -61,6 +79,13 @@ func (all OpenDoors) Open(cfg *Config) error {
 			limits.Within = pki.HandshakeTimeout + pki.HandshakeTimeout/20
 		}
 		all[d.Name] = doorstep.New(l, limits)
+	}
+	if address := cfg.Listeners.HTTP; address != "" {
+		l, err := cfg.Listen(address)
+		if err != nil {
+			return CannotListen("plain HTTP", "listeners."+DoorHTTP, address, err)
+		}
+		all[DoorHTTP] = doorstep.New(l, doorstep.Config{Bench: bench, Most: cfg.Ceilings.Connections})
 	}
 	return nil
 }
