@@ -8,7 +8,7 @@ import (
 
 // TestSystemFunctions: what the node's own context declares is done by something, and nothing is done that is not declared.
 func TestSystemFunctions(t *testing.T) {
-	calls := (&Node{}).system.SystemCalls()
+	calls := startNode(t).system.SystemCalls()
 	for _, f := range system.NodeSchema.Functions {
 		if calls[f.Name] == nil {
 			t.Errorf("%s is declared, and nothing does it", f.Name)
