@@ -1,0 +1,99 @@
+# The city that `make demo` shows: a control centre, two districts and four buildings. Each node dials
+# the one above it. `banyan topology up` starts it too, without the demo's incidents and syslog traffic.
+network: city
+nodes:
+  hq:                                 # 48.2082, 16.3738
+    listeners: {http: auto}
+    contexts:
+      /system: {label: Control centre}
+  region-north:                       # 48.2570, 16.4000
+    contexts:
+      /system: {label: North district}
+  region-south:                       # 48.1580, 16.3820
+    contexts:
+      /system: {label: South district}
+  berlin:                             # 48.2700, 16.3700
+    devices:
+      /devices/local: &server {kind: host, label: Site server, poll_interval: 1s}
+      /devices/sim: &signals {kind: simulator, label: Test signal generator, points: 100}
+      /devices/pump-1: {kind: plant, type: pump, label: Intake pump 1, seed: 11, poll_interval: 1s}
+      /devices/pump-2: {kind: plant, type: pump, label: Intake pump 2, seed: 12, poll_interval: 1s}
+      /devices/pump-3: {kind: plant, type: pump, label: Booster pump, seed: 13, poll_interval: 1s}
+      /devices/meter: {kind: plant, type: meter, label: Main meter, seed: 14, poll_interval: 1s}
+      /devices/door: {kind: plant, type: door, label: Pump hall door, seed: 15, poll_interval: 1s}
+    contexts:
+      /system: {label: Berlin Street waterworks}
+      /alerts/bearing-hot: &bearing
+        kind: alert
+        label: Pump bearing too hot
+        watch: "/devices/*:bearing_temperature"
+        when: value > 85
+        clear: value < 75
+        severity: critical
+        message: "{label}: bearing at {value} {unit}"
+        close_after: 5m
+      /alerts/door-forced: &door
+        kind: alert
+        label: Door forced open
+        watch: "/devices/*:open"
+        when: value && vars.locked
+        severity: warning
+        message: "{label} is open while locked"
+        close_after: 5m
+  hamburg:                            # 48.2480, 16.4450
+    devices:
+      /devices/local: *server
+      /devices/sim: *signals
+      /devices/feeder-a: {kind: plant, type: meter, label: Feeder A, seed: 21, poll_interval: 1s}
+      /devices/feeder-b: {kind: plant, type: meter, label: Feeder B, seed: 22, poll_interval: 1s}
+      /devices/door: {kind: plant, type: door, label: Switch room door, seed: 23, poll_interval: 1s}
+    contexts:
+      /system: {label: Hamburg Road substation}
+      /alerts/overload:
+        kind: alert
+        label: Feeder overloaded
+        watch: "/devices/*:power"
+        when: value > 400
+        clear: value < 350
+        severity: error
+        message: "{label} carries {value} {unit}, rated 400"
+        close_after: 5m
+      /alerts/door-forced: *door
+  lisbon:                             # 48.1720, 16.3500
+    devices:
+      /devices/local: *server
+      /devices/chiller-1: {kind: plant, type: chiller, label: Chiller 1, seed: 31, poll_interval: 1s}
+      /devices/chiller-2: {kind: plant, type: chiller, label: Chiller 2, seed: 32, poll_interval: 1s}
+      /devices/meter: {kind: plant, type: meter, label: Main meter, seed: 33, poll_interval: 1s}
+      /devices/door: {kind: plant, type: door, label: Pharmacy door, seed: 34, poll_interval: 1s}
+    contexts:
+      /system: {label: Lisbon Square hospital}
+      /alerts/water-warm:
+        kind: alert
+        label: Chilled water too warm
+        watch: "/devices/*:supply_temperature"
+        when: value > vars.supply_setpoint + 5.0
+        clear: value < vars.supply_setpoint + 2.0
+        severity: error
+        message: "{label} supplies {value} {unit}"
+        close_after: 5m
+      /alerts/door-forced: *door
+  oslo:                               # 48.1500, 16.4300
+    devices:
+      /devices/local: *server
+      /devices/pump-1: {kind: plant, type: pump, label: Drainage pump, seed: 41, poll_interval: 1s}
+      /devices/meter: {kind: plant, type: meter, label: Traction meter, seed: 42, poll_interval: 1s}
+      /devices/door: {kind: plant, type: door, label: Depot gate, seed: 43, poll_interval: 1s}
+    contexts:
+      /system: {label: Oslo Lane tram depot}
+      /alerts/bearing-hot: *bearing
+      /alerts/door-forced: *door
+links:
+  - {provider: region-north, consumer: hq, dials: provider, export: &all {paths: ["/**"], right: configure, secrets: true}, mount: /regions/north, events: info}
+  - {provider: region-south, consumer: hq, dials: provider, export: *all, mount: /regions/south, events: info}
+  - {provider: berlin, consumer: region-north, dials: provider, export: *all, mount: /sites/berlin, events: info}
+  - {provider: hamburg, consumer: region-north, dials: provider, export: *all, mount: /sites/hamburg, events: info}
+  - {provider: lisbon, consumer: region-south, dials: provider, export: *all, mount: /sites/lisbon, events: info}
+  - {provider: oslo, consumer: region-south, dials: provider, export: *all, mount: /sites/oslo, events: info}
+users:
+  hq: {alice: [{pattern: "/**", right: configure}]}
