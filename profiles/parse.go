@@ -28,7 +28,7 @@ type Check func(p *Profile)
 
 // Keys that mean the same in all protocols.
 var (
-	profileKeys = []string{"kind", "title", "description", "match", "options", "points", "tables"}
+	profileKeys = []string{"kind", "title", "description", "match", "options", "points", "tables", "health"}
 	pointKeys   = []string{"type", "unit", "description", "scale", "offset", "values", "writable", "right", "min", "max", "rate"}
 	tableKeys   = []string{"title", "description", "label", "columns"}
 	typeNames   = []string{"bool", "int64", "float64", "string", "bytes", "time", "duration"}
@@ -77,6 +77,8 @@ func (p *parser) file(root *yaml.Node) {
 			p.profile.Match = p.section(e, "match")
 		case "options":
 			p.profile.Options = p.section(e, "options")
+		case "health":
+			p.profile.Health = p.section(e, "health")
 		case "points":
 			p.profile.Points = p.points(e.Value, "points", MaxPoints)
 		case "tables":
@@ -92,6 +94,9 @@ func (p *parser) file(root *yaml.Node) {
 		p.Add(p.kind, yamlfile.DidYouMean(p.profile.Kind, p.kinds()), "devices of the kind %q have no profiles", p.profile.Kind)
 	default:
 		check(p.profile)
+		if health := &p.profile.Health; !health.Empty() && !health.decoded {
+			health.Fault("", "leave it out", "devices of the kind %s have no health variables", p.profile.Kind)
+		}
 		p.settle()
 	}
 }

@@ -12,6 +12,7 @@ type Profile struct {
 	Description string
 	Match       Source // by what the driver finds that a device is of this type
 	Options     Source // of the whole device
+	Health      Source // how the common health variables follow from points and tables; snmp only
 	Points      []Point
 	Tables      []Table
 	Shipped     bool // it came with the program

@@ -238,6 +238,34 @@ func TestRegistry(t *testing.T) {
 }
 
 // FuzzParse: whatever a file holds, the answer is a profile that makes a valid schema, or problems.
+// TestExtensions: .yml is read like .yaml, and two files of one name are reported.
+func TestExtensions(t *testing.T) {
+	dir := t.TempDir()
+	for file, title := range map[string]string{"short.yml": "Short", "upper.YAML": "Upper", "both.yml": "Second", "both.yaml": "First"} {
+		if err := os.WriteFile(filepath.Join(dir, file), []byte(strings.Replace(good, "A meter", title, 1)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	r, err := NewRegistry(Config{Dir: dir, Checks: checks, Shipped: fstest.MapFS{}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, title := range map[string]string{"short": "Short", "upper": "Upper", "both": "First"} {
+		if p, err := r.Profile("bus", name); err != nil || p.Title != title {
+			t.Errorf("%s: %v, %v, want %s", name, p, err, title)
+		}
+	}
+	if problems := r.Problems(); len(problems) != 1 || problems["both"] == nil || !strings.Contains(problems["both"].Error(), "both.yml is ignored") {
+		t.Errorf("problems: %v", problems)
+	}
+}
+
+func TestHealthOfAnotherKind(t *testing.T) {
+	if _, err := Parse("p.yaml", "p", []byte(good+"\nhealth: {temperature: {value: x}}\n"), checks); err == nil || !strings.Contains(err.Error(), "no health variables") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func FuzzParse(f *testing.F) {
 	f.Add([]byte(good))
 	files, _ := filepath.Glob("testdata/broken/*.yaml")

@@ -50,10 +50,12 @@ type Registry struct {
 	own      map[string]*file
 	shipped  map[string]*Profile
 	problems map[string]error // of own files, by name
+	twice    map[string]error // names that two files have
 }
 
 // file is an own file as it was last read.
 type file struct {
+	name     string // with its extension
 	modified time.Time
 	size     int64
 	profile  *Profile // nil where it never was good
@@ -120,7 +122,13 @@ func (r *Registry) All(kind string) []*Profile {
 func (r *Registry) Problems() map[string]error {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	return maps.Clone(r.problems)
+	problems := maps.Clone(r.problems)
+	for name, err := range r.twice {
+		if problems[name] == nil {
+			problems[name] = err
+		}
+	}
+	return problems
 }
 
 // named is the profile of a name; the mutex is held.
@@ -172,16 +180,17 @@ func (r *Registry) look() (changed []string) {
 	if r.config.Dir == "" {
 		return nil
 	}
-	found, err := listed(r.config.Dir)
+	found, twice, err := listed(r.config.Dir)
 	if err != nil {
 		r.config.Log.Error("the folder of profiles cannot be read", "error", err)
 		return nil
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.twice = twice
 	for _, name := range slices.Sorted(maps.Keys(found)) {
 		info, before := found[name], r.own[name]
-		if before != nil && before.modified.Equal(info.ModTime()) && before.size == info.Size() {
+		if before != nil && before.name == info.Name() && before.modified.Equal(info.ModTime()) && before.size == info.Size() {
 			continue
 		}
 		if r.read(name, info) {
@@ -202,12 +211,12 @@ func (r *Registry) look() (changed []string) {
 
 // read takes in one file, and reports whether the profile is another one now; the mutex is held.
 func (r *Registry) read(name string, info fs.FileInfo) bool {
-	f := &file{modified: info.ModTime(), size: info.Size()}
+	f := &file{name: info.Name(), modified: info.ModTime(), size: info.Size()}
 	if before := r.own[name]; before != nil {
 		f.profile = before.profile
 	}
 	r.own[name] = f
-	path := filepath.Join(r.config.Dir, name+".yaml")
+	path := filepath.Join(r.config.Dir, info.Name())
 	p, err := readFile(path, name, info.Size(), r.config.Checks)
 	if err != nil {
 		r.problems[name] = err
@@ -231,25 +240,42 @@ func readFile(path, name string, size int64, checks map[string]Check) (*Profile,
 }
 
 // listed are the files of the folder by the name of the profile.
-func listed(dir string) (map[string]fs.FileInfo, error) {
+func listed(dir string) (found map[string]fs.FileInfo, twice map[string]error, err error) {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
+		return nil, nil, nil
 	}
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return cmp.Compare(a.Name(), b.Name()) })
-	found := map[string]fs.FileInfo{}
+	found, twice = map[string]fs.FileInfo{}, map[string]error{}
 	for _, e := range entries {
-		name, yes := strings.CutSuffix(e.Name(), ".yaml")
+		name, yes := NameOf(e.Name())
 		if !yes || strings.HasPrefix(name, ".") || len(found) >= maxFiles {
 			continue
 		}
 		info, err := os.Stat(filepath.Join(dir, e.Name())) // follows links: a folder of configuration is often made of them
-		if err == nil && info.Mode().IsRegular() {
-			found[name] = info
+		if err != nil || !info.Mode().IsRegular() {
+			continue
 		}
+		if other, there := found[name]; there {
+			if filepath.Ext(e.Name()) != ".yaml" {
+				info, other = other, info
+			}
+			twice[name] = model.Errorf(model.KindInvalid, "%s is ignored because %s has the same name; remove one of them", other.Name(), info.Name())
+		}
+		found[name] = info
 	}
-	return found, nil
+	return found, twice, nil
+}
+
+// NameOf is the name of the profile in a file, and whether the file's extension is .yaml or .yml, in any case.
+func NameOf(file string) (name string, ok bool) {
+	name = filepath.Base(file)
+	extension := filepath.Ext(name)
+	if !strings.EqualFold(extension, ".yaml") && !strings.EqualFold(extension, ".yml") {
+		return name, false
+	}
+	return strings.TrimSuffix(name, extension), true
 }

@@ -22,6 +22,8 @@ type Source struct {
 	common []string
 	list   []yamlfile.Entry // that are the protocol's
 	all    []yamlfile.Entry
+
+	decoded bool
 }
 
 // Empty reports whether the file gives nothing.
@@ -42,9 +44,10 @@ func (s *Source) Fault(key, remedy, format string, args ...any) {
 }
 
 // Decode fills a struct from the keys: each field tagged `profile:"key"` or `profile:"key,required"`, of type string, bool, int, int64, uint64, float64,
-// time.Duration, a slice of strings (one alone may stand without brackets), or a map from string to string. Keys that no field has and values of the
+// time.Duration, a slice of strings (one alone may stand without brackets), a map from string to string, or a slice of Sources. Keys that no field has and values of the
 // wrong form are problems of the file. It reports whether all was well. It is for a Check only.
 func (s *Source) Decode(into any) bool {
+	s.decoded = true
 	v := reflect.ValueOf(into).Elem()
 	fields, required := map[string]reflect.Value{}, []string{}
 	for i := range v.NumField() {
@@ -93,6 +96,8 @@ func (s *Source) field(field reflect.Value, e yamlfile.Entry) bool {
 			ok = ok && one
 		}
 		return ok
+	case []Source:
+		return s.sources(field, e, what)
 	case map[string]string:
 		entries, ok := s.reader.Mapping(e.Value, what)
 		named := map[string]string{}
@@ -113,6 +118,21 @@ func (s *Source) field(field reflect.Value, e yamlfile.Entry) bool {
 		return false
 	}
 	return true
+}
+
+// sources reads a list of mappings; one alone may stand without brackets.
+func (s *Source) sources(field reflect.Value, e yamlfile.Entry, what string) bool {
+	nodes, ok := []*yaml.Node{e.Value}, true
+	if n := s.reader.Resolve(e.Value); n != nil && n.Kind == yaml.SequenceNode {
+		nodes, ok = s.reader.List(e.Value, what)
+	}
+	for _, n := range nodes {
+		entries, one := s.reader.Mapping(n, what)
+		if ok = ok && one; one {
+			field.Set(reflect.Append(field, reflect.ValueOf(Source{reader: s.reader, at: yamlfile.MarkOf(n), what: what, list: entries, all: entries})))
+		}
+	}
+	return ok
 }
 
 // scalar parses a text into a field. The error is what to do about a wrong one.

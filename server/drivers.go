@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"path/filepath"
-	"strings"
 
 	"banyan/devices"
 	"banyan/devices/dns"
@@ -87,7 +86,8 @@ func CheckingDrivers() ([]devices.Driver, error) {
 
 // CheckProfile reads a device profile as a node does; its name is that of the file.
 func CheckProfile(file string, source []byte) (*profiles.Profile, error) {
-	return profiles.Parse(file, strings.TrimSuffix(filepath.Base(file), ".yaml"), source, profileChecks())
+	name, _ := profiles.NameOf(file)
+	return profiles.Parse(file, name, source, profileChecks())
 }
 
 // programsFolder is where an administrator puts the programs that devices of the kind exec run, in the node's directory.
