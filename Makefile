@@ -70,7 +70,7 @@ test: peers clients/typescript/node_modules/.package-lock.json ## run the everyd
 test-long: peers-long clients/typescript/node_modules/.package-lock.json faults ## run the long tests: power cuts, kills, attacks, browsers, injected bugs
 	@tools/run-tests long
 
-# DATA is a folder with recordings of real devices, in snmpsim's format, below snmp.
+# DATA is a folder with recordings of real devices, in snmpsim's format, below snmp and snmp-vendors.
 .PHONY: realdata
 realdata: ## read the recordings of real devices in DATA and compare
 	@[ -n "$(DATA)" ] || { echo 'realdata: say where the recordings are: make realdata DATA=folder' >&2; exit 1; }

@@ -186,7 +186,7 @@ func TestBrokenAgents(t *testing.T) {
 		"fails at a column": {func(a *agent) {
 			a.mangle = func(q, r *gosnmp.SnmpPacket) bool {
 				for i, v := range q.Variables {
-					if bulk(q) && strings.HasPrefix(v.Name, "."+ifInOctets) {
+					if strings.HasPrefix(v.Name, "."+ifInOctets) {
 						r.Error, r.ErrorIndex, r.Variables = gosnmp.GenErr, uint8(i+1), q.Variables
 						break
 					}
@@ -230,7 +230,7 @@ func TestBrokenAgents(t *testing.T) {
 				r.Error, r.ErrorIndex = 77, 200
 				return true
 			}
-		}, 0, "", true},
+		}, model.KindCorrupt, "an unknown error status", false},
 		"another community": {func(a *agent) { a.community = "other" }, model.KindTimeout, "wrong community", false},
 	} {
 		t.Run(name, func(t *testing.T) {

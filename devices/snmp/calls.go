@@ -3,6 +3,7 @@ package snmp
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"banyan/devices"
@@ -85,7 +86,7 @@ func (l *listing) add(o oid, r reading) {
 	const most = 4096 // of one value
 	text := latin(r.plain())
 	if len(text) > most {
-		text = text[:most]
+		text = strings.ToValidUTF8(text[:most], "") + "..."
 	}
 	cells := []model.Value{model.String(o.String()), model.String(r.typeName()), model.String(text)}
 	for _, c := range cells {

@@ -34,12 +34,20 @@ type pointKeys struct {
 
 	Times     string `profile:"times"`      // of columns: multiplied by this column of the row
 	PercentOf string `profile:"percent_of"` // of columns: in percent of this column of the row
+
+	Decimals string            `profile:"decimals"` // of columns: this column has the number of decimal places
+	SIScale  string            `profile:"si_scale"` // of columns: this column has an EntitySensorDataScale
+	Where    map[string]string `profile:"where"`    // of columns: there is a value only in such rows
+	Unless   map[string]string `profile:"unless"`   // of columns: and none in such
 }
 
 // tableKeys are those of a table.
 type tableKeys struct {
 	Index []string `profile:"index"`
 	Rows  string   `profile:"rows"` // the column that every row has
+
+	Where  map[string]string `profile:"where"`  // only such rows are shown
+	Unless map[string]string `profile:"unless"` // and no such
 }
 
 // match is what a device must be for a profile, as the file says it.
@@ -55,6 +63,7 @@ type extras struct {
 	match      match
 	interfaces bool // show the table of interfaces
 	with       []string
+	health     []*source
 }
 
 // object is what the driver keeps of a point: where to find it, and how its octets are shown.
@@ -66,7 +75,9 @@ type object struct {
 	part int // place in the table's index; -1 for none
 	by   int // place in the table's index by which to look up, -1 for none; behind the parts come the columns
 
-	times, percentOf int // columns of the table; -1 for none
+	times, percentOf  int // columns of the table; -1 for none
+	decimals, siScale int // likewise
+	guard             guard
 }
 
 // table is what the driver keeps of a table.
@@ -74,6 +85,7 @@ type table struct {
 	index  []indexPart
 	rows   int // column that makes a row; -1 for any
 	schema *model.Schema
+	guard  guard
 }
 
 // setForms are the forms in which a value can be sent.
@@ -90,8 +102,8 @@ func Check(p *profiles.Profile) {
 	}
 	var options optionKeys
 	if p.Options.Decode(&options); options.Interfaces != "" {
-		kept.interfaces = options.Interfaces == "true"
-		if options.Interfaces != "true" && options.Interfaces != "false" {
+		kept.interfaces = strings.EqualFold(options.Interfaces, "true")
+		if !kept.interfaces && !strings.EqualFold(options.Interfaces, "false") {
 			p.Options.Fault("interfaces", "write true or false", "interfaces is %.20q", options.Interfaces)
 		}
 	}
@@ -106,6 +118,7 @@ func Check(p *profiles.Profile) {
 			t.Source.Fault("", "give it another name, or set options: interfaces: false", "every device has a table of this name already")
 		}
 	}
+	kept.health = checkHealth(p)
 	p.Driver = kept
 }
 
@@ -141,15 +154,16 @@ func checkOIDs(s *profiles.Source, key string, texts []string) []oid {
 func checkPoint(p *profiles.Point, t *profiles.Table, kept *table) {
 	keys := pointKeys{On: 1}
 	p.Source.Decode(&keys)
-	o := &object{as: keys.As, set: keys.Set, on: keys.On, part: -1, by: -1, times: -1, percentOf: -1, oids: checkOIDs(&p.Source, "oid", keys.OIDs)}
+	o := &object{as: keys.As, set: keys.Set, on: keys.On, part: -1, by: -1, times: -1, percentOf: -1, decimals: -1, siScale: -1, oids: checkOIDs(&p.Source, "oid", keys.OIDs)}
 	p.Driver = o
-	if t == nil && keys.Index+keys.By+keys.Times+keys.PercentOf != "" {
-		p.Source.Fault("", "leave index, by, times and percent_of out", "only a column of a table can have one of these")
+	if t == nil && keys.Index+keys.By+keys.Times+keys.PercentOf+keys.Decimals+keys.SIScale != "" || t == nil && len(keys.Where)+len(keys.Unless) > 0 {
+		p.Source.Fault("", "leave index, by, times, percent_of, decimals, si_scale, where and unless out", "only a column of a table can have one of these")
 		return
 	}
 	if t != nil {
 		o.times = columnOf(&p.Source, "times", keys.Times, t)
 		o.percentOf = columnOf(&p.Source, "percent_of", keys.PercentOf, t)
+		checkScaling(p, o, &keys, t)
 	}
 	if keys.Index != "" {
 		if o.part = slices.IndexFunc(kept.index, func(part indexPart) bool { return part.name == keys.Index }); o.part < 0 {
@@ -171,6 +185,22 @@ func checkPoint(p *profiles.Point, t *profiles.Table, kept *table) {
 		p.Source.Fault("writable", "leave it out", "an index, or a column of another table, cannot be written here")
 	}
 	checkForm(p, o)
+}
+
+// checkScaling reads the keys with which a sensor's value depends on other columns.
+func checkScaling(p *profiles.Point, o *object, keys *pointKeys, t *profiles.Table) {
+	o.decimals, o.siScale = columnOf(&p.Source, "decimals", keys.Decimals, t), columnOf(&p.Source, "si_scale", keys.SIScale, t)
+	o.guard = scope{table: t}.guard(&p.Source, keys.Where, keys.Unless)
+	scaled := o.decimals >= 0 || o.siScale >= 0
+	if scaled && p.Type == model.TypeNone {
+		p.Type = model.TypeFloat64
+	}
+	switch {
+	case scaled && (p.Type != model.TypeFloat64 || p.Rate || p.Writable || keys.Times+keys.PercentOf+keys.Index+keys.By != ""):
+		p.Source.Fault("", "make it a read-only float64 with an oid and no other relation", "decimals and si_scale do not fit its other keys")
+	case p.Rate && !o.guard.empty():
+		p.Source.Fault("rate", "put where and unless on the table", "a rate has no conditions of its own")
+	}
 }
 
 // columnOf is where the column that a key names stands; -1 where it names none.
@@ -242,5 +272,6 @@ func checkTable(t *profiles.Table) {
 			t.Source.Fault("rows", "name one of its columns", "there is no column %.80q", keys.Rows)
 		}
 	}
+	kept.guard = scope{table: t}.guard(&t.Source, keys.Where, keys.Unless)
 	kept.schema = t.Schema(Kind)
 }

@@ -29,7 +29,7 @@ const oidName oid = ".1.3.6.1.2.1.1.5.0"
 // identify asks a device who it is.
 func identify(ctx context.Context, s *session) (identity, error) {
 	answers := make([]reading, 4)
-	if err := s.get(ctx, []oid{oidDescr, oidObject, oidName, oidUptime + ".0"}, answers); err != nil {
+	if err := s.getAny(ctx, []oid{oidDescr, oidObject, oidName, oidUptime + ".0"}, answers); err != nil {
 		return identity{}, err
 	}
 	text := func(r reading) string {
@@ -59,9 +59,9 @@ func (p presence) take(column int, _ string, _ reading) bool {
 	return false
 }
 
-// choose finds the profile that fits a device best: of those whose conditions all hold, the one with the highest priority, then the one that names
-// the most of the device's object identifier, then the one with the most conditions, then the first by name. Nil means that there is none.
-func choose(ctx context.Context, s *session, id identity, all []*profiles.Profile) (*profiles.Profile, error) {
+// choose finds the profiles whose conditions all hold for a device, or the fallback. Sure is false
+// if the device failed to say whether it has one of the subtrees.
+func choose(ctx context.Context, s *session, id identity, all []*profiles.Profile) (fitting []*profiles.Profile, sure bool, err error) {
 	var subtrees []oid
 	for _, p := range all {
 		for _, o := range p.Driver.(*extras).match.has {
@@ -69,26 +69,31 @@ func choose(ctx context.Context, s *session, id identity, all []*profiles.Profil
 		}
 	}
 	has := make(presence, len(subtrees))
-	if _, err := s.walkColumns(ctx, subtrees, "", has); err != nil {
-		return nil, err
+	errs, err := s.walkColumns(ctx, subtrees, "", has)
+	if err != nil {
+		return nil, false, err
 	}
-	var best, fallback *profiles.Profile
-	var bestScore score
 	for _, p := range all {
-		if p.Name == fallbackProfile {
-			fallback = p
-		}
 		m := &p.Driver.(*extras).match
-		there := !slices.ContainsFunc(m.has, func(o oid) bool { return !has[slices.Index(subtrees, o)] })
-		got, fits := m.fits(id)
-		if fits && there && (best == nil || got.compare(bestScore) > 0) {
-			best, bestScore = p, got
+		if _, fits := m.fits(id); fits && !slices.ContainsFunc(m.has, func(o oid) bool { return !has[slices.Index(subtrees, o)] }) {
+			fitting = append(fitting, p)
 		}
 	}
-	if best == nil {
-		best = fallback
+	if at := slices.IndexFunc(all, func(p *profiles.Profile) bool { return p.Name == fallbackProfile }); at >= 0 && len(fitting) == 0 {
+		fitting = append(fitting, all[at])
 	}
-	return best, nil
+	rank(fitting, id)
+	return fitting, errs == nil, nil
+}
+
+// rank sorts profiles, the best fit first: by priority, then by how much of the device's object
+// identifier they name, then by the number of conditions, then by name.
+func rank(list []*profiles.Profile, id identity) {
+	slices.SortFunc(list, func(a, b *profiles.Profile) int {
+		x, _ := a.Driver.(*extras).match.fits(id)
+		y, _ := b.Driver.(*extras).match.fits(id)
+		return cmp.Or(y.compare(x), cmp.Compare(a.Name, b.Name))
+	})
 }
 
 // score says how well a profile fits: the first difference decides.
@@ -121,67 +126,61 @@ func (m *match) fits(id identity) (score, bool) {
 	return got, named
 }
 
-// learn asks the device which profile fits it.
+// catalog is all profiles from which to choose.
+func (dr Driver) catalog() []*profiles.Profile {
+	if dr.Profiles == nil {
+		return nil
+	}
+	return dr.Profiles.All(Kind)
+}
+
+// askUnsure is after how many polls a device is asked again that failed to say what it has.
+const askUnsure = 3
+
+// dueToLearn reports whether to ask again which profiles fit: after a restart, since another device
+// may be there now, once more when all parts of the device are there, and when profile files changed.
+func (d *device) dueToLearn() bool {
+	return !d.fixed && (d.restarted || d.early && tickDuration(d.clock.ticks) >= settledAfter ||
+		d.unsure && d.polls%askUnsure == 0 || !slices.Equal(d.catalog, d.driver.catalog()))
+}
+
+// learn asks the device which profiles fit it, and returns ErrReshaped if they are other ones now.
 func (d *device) learn(ctx context.Context) error {
 	id, err := identify(ctx, d.session)
 	if err != nil {
 		return err
 	}
-	p, err := d.driver.choose(ctx, d.session, id)
+	catalog, before := d.driver.catalog(), d.planned()
+	chosen, sure, err := choose(ctx, d.session, id, catalog)
 	if err != nil {
 		return err
 	}
-	made, err := newPlan(p, d.driver.named)
+	if before != nil && id.objectID == d.objectID {
+		chosen = keepFitting(chosen, before.chosen, catalog, id)
+	}
+	made, err := newPlan(chosen, d.driver.named)
 	if err != nil {
 		return err
 	}
-	d.objectID, d.early = id.objectID, id.uptime > 0 && id.uptime < settledAfter
+	uptime := max(id.uptime, tickDuration(d.clock.ticks)) // the second has its wraps counted
+	d.objectID, d.catalog, d.unsure = id.objectID, catalog, !sure
+	d.restarted, d.early = false, uptime > 0 && uptime < settledAfter
+	if before != nil && slices.Equal(made.parts, before.parts) && slices.Equal(made.problems, before.problems) {
+		return nil
+	}
 	d.use(made)
 	return devices.ErrReshaped
 }
 
-func (dr Driver) choose(ctx context.Context, s *session, id identity) (*profiles.Profile, error) {
-	if dr.Profiles == nil {
-		return nil, nil
+// keepFitting adds the profiles that a device had, as far as their files are unchanged. What the
+// device lacks of them does not count: after a restart a part of it may be late, or down, and its
+// variables would be gone with it.
+func keepFitting(chosen, had, catalog []*profiles.Profile, id identity) []*profiles.Profile {
+	for _, p := range had {
+		if _, fits := p.Driver.(*extras).match.fits(id); fits && slices.Contains(catalog, p) && !slices.Contains(chosen, p) {
+			chosen = append(slices.DeleteFunc(chosen, func(other *profiles.Profile) bool { return other.Name == fallbackProfile }), p)
+		}
 	}
-	return choose(ctx, s, id, dr.Profiles.All(Kind))
-}
-
-// relearn asks again after a restart, since another device may be there now, and once more when all parts of the device are there.
-func (d *device) relearn(ctx context.Context) (reshaped bool, err error) {
-	settled := tickDuration(d.clock.ticks) >= settledAfter
-	if d.fixed || !d.restarted && !(d.early && settled) {
-		return false, nil
-	}
-	before := d.planned()
-	id, err := identify(ctx, d.session)
-	if err != nil {
-		return false, err
-	}
-	p, err := d.driver.choose(ctx, d.session, id)
-	if err != nil {
-		return false, err
-	}
-	same := id.objectID == d.objectID
-	d.objectID, d.restarted, d.early = id.objectID, false, !settled
-	if p == before.profile || same && !outranks(p, before.profile, id) {
-		return false, nil
-	}
-	made, err := newPlan(p, d.driver.named)
-	if err != nil {
-		return false, err
-	}
-	d.use(made)
-	return true, devices.ErrReshaped
-}
-
-// outranks reports whether a profile fits a device better than the one that it has. What the device lacks of that one does not count: after a restart a
-// part of it may be late, or down, and its profile would be gone with it.
-func outranks(p, had *profiles.Profile, id identity) bool {
-	if had == nil || p == nil {
-		return true
-	}
-	old, fitted := had.Driver.(*extras).match.fits(id)
-	got, fits := p.Driver.(*extras).match.fits(id)
-	return !fitted || fits && got.compare(old) > 0
+	rank(chosen, id)
+	return chosen
 }

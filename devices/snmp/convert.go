@@ -2,14 +2,13 @@ package snmp
 
 import (
 	"math"
-	"strconv"
-	"strings"
 	"time"
 
 	"banyan/model"
 )
 
-// first is the first of several answers that says something: an empty text is passed over where there is another one.
+// first is the first of several answers that says something. An empty text is passed over where
+// there is another one, and so is a counter of 0: some agents have 64-bit counters that never count.
 func (p *point) first(answers []reading) (r reading, which int) {
 	which = -1
 	for i, at := range p.from {
@@ -18,14 +17,18 @@ func (p *point) first(answers []reading) (r reading, which int) {
 			if which < 0 && a.form > r.form {
 				r = a // why there is none
 			}
-		case which < 0 || r.form == octets && r.text == "":
+		case !a.blank():
+			return a, i
+		case which < 0:
 			r, which = a, i
-		}
-		if which >= 0 && !(r.form == octets && r.text == "") {
-			break
 		}
 	}
 	return r, which
+}
+
+// blank reports whether a reading is one that agents send when they have nothing to say.
+func (r reading) blank() bool {
+	return r.form == octets && r.text == "" || (r.form == counter64 || r.form == counter32) && r.number == 0
 }
 
 // convert makes the variable's value of an answer.
@@ -77,8 +80,12 @@ func (p *point) number(r reading) (model.Value, model.Quality, bool) {
 	case float:
 		f = math.Float64frombits(r.number)
 	case octets:
-		var err error
-		if f, err = strconv.ParseFloat(strings.TrimSpace(strings.TrimRight(r.text, "\x00")), 64); err != nil {
+		unit := p.declared.Unit
+		if p.declared.Scale != 1 || p.declared.Offset != 0 {
+			unit = "" // the profile converts it
+		}
+		var ok bool
+		if f, ok = parseQuantity(r.text, unit); !ok {
 			return model.Value{}, model.Quality{}, false
 		}
 	default:

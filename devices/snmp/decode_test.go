@@ -2,6 +2,7 @@ package snmp
 
 import (
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -166,10 +167,11 @@ func FuzzOctets(f *testing.F) {
 // FuzzConvert: each answer becomes a value of the declared type, or none with a reason.
 func FuzzConvert(f *testing.F) {
 	f.Add(byte(4), uint64(5), "text", byte(2))
+	f.Add(byte(octets), uint64(1), "41 C/105 F", byte(2))
 	f.Add(byte(6), uint64(math.MaxUint64), " 1e400 ", byte(3))
 	f.Fuzz(func(t *testing.T, kind byte, n uint64, raw string, typ byte) {
 		r := reading{form: form(kind) % (broken + 1), number: n, text: raw}
-		declared := &profiles.Point{Name: "x", Type: model.Type(typ%7 + 1), Scale: 1}
+		declared := &profiles.Point{Name: "x", Type: model.Type(typ%7 + 1), Scale: 1, Unit: []string{"", "°C", "W"}[typ%3]}
 		if n%3 == 0 {
 			declared.Scale, declared.Offset = 0.1, -3
 		}
@@ -194,9 +196,16 @@ func FuzzAnswer(f *testing.F) {
 	}
 	f.Add(raw)
 	f.Add(raw[:40])
+	f.Add(append(slices.Clone(raw), 0))
+	f.Add(response("\x02\x00"))
+	f.Add(response("\x44\x05\x9f\x76\x02\x01\x00"))
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		decoder := &gosnmp.GoSNMP{Version: gosnmp.Version2c}
-		answer, err := decoder.SnmpDecodePacket(raw)
+		raw = slices.Clone(raw)
+		_, _ = reportedCounter(raw), opaque(raw)
+		e := openEnvelope(raw)
+		isolateBadValues(e.varbinds)
+		answer, err := decoder.SnmpDecodePacket(raw[:e.length])
 		if err != nil {
 			return
 		}

@@ -51,6 +51,9 @@ func (dr Driver) Open(settings devices.Settings) (devices.Device, error) {
 	if d.filter, err = parseFilter(settings["interfaces"].Text()); err != nil {
 		return nil, err
 	}
+	if d.charset, err = parseCharset(settings["encoding"].Text()); err != nil {
+		return nil, err
+	}
 	for _, n := range []struct {
 		name        string
 		least, most int64
@@ -68,17 +71,25 @@ func (dr Driver) Open(settings devices.Settings) (devices.Device, error) {
 	if dr.Profiles == nil {
 		return nil, devices.BadSetting("profile", "there are no profiles")
 	}
-	p, err := dr.named(name)
-	if err != nil {
-		return nil, &model.Error{Kind: model.KindInvalid, Name: "profile", Err: err}
-	}
-	made, err := newPlan(p, dr.named)
+	made, err := dr.planOf(strings.Split(name, ","))
 	if err != nil {
 		return nil, &model.Error{Kind: model.KindInvalid, Name: "profile", Err: err}
 	}
 	d.fixed = true
 	d.use(made)
 	return d, nil
+}
+
+// planOf makes the plan of profiles that the settings name.
+func (dr Driver) planOf(list []string) (*plan, error) {
+	chosen := make([]*profiles.Profile, len(list))
+	for i, name := range list {
+		var err error
+		if chosen[i], err = dr.named(strings.TrimSpace(name)); err != nil {
+			return nil, err
+		}
+	}
+	return newPlan(chosen, dr.named)
 }
 
 func (dr Driver) named(name string) (*profiles.Profile, error) {
@@ -90,6 +101,7 @@ type device struct {
 	driver  Driver
 	session *session
 	filter  filter
+	charset charset
 	maxRows int
 	fixed   bool // the settings name the profile
 
@@ -97,13 +109,17 @@ type device struct {
 	polls    int64
 	clock    clock
 	answers  []reading
-	counters []counter // of points, by variable
+	counters []counter        // of points, as in the plan
+	current  []devices.Update // of points, as in the plan
+	tallies  []tally          // of the plan's health sources
 	tables   []*tableState
 	lookups  map[oid]map[string]reading // columns of other tables, for the poll that is under way
 
-	objectID  string // by which the profile was chosen
-	restarted bool   // since then
-	early     bool   // the device had just started then
+	objectID  string              // by which the profile was chosen
+	restarted bool                // since then
+	early     bool                // the device had just started then
+	unsure    bool                // it failed to say what it has
+	catalog   []*profiles.Profile // from which was chosen
 
 	mu     sync.Mutex // guards what is below
 	plan   *plan      // nil until it is known
@@ -138,6 +154,7 @@ func (d *device) use(p *plan) {
 	d.mu.Unlock()
 	d.answers = make([]reading, len(p.objects))
 	d.counters = make([]counter, len(p.points))
+	d.current, d.tallies = make([]devices.Update, len(p.points)), make([]tally, len(p.sources))
 	d.tables = nil
 	for _, t := range p.tables {
 		if !t.usage || !d.filter.none() {
@@ -149,36 +166,43 @@ func (d *device) use(p *plan) {
 // Poll reads the objects and then the tables. What the device does not have, or fails at, is published as bad and named in problems; the poll
 // fails when the device does not answer.
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
+	if err := d.session.beginPoll(ctx); err != nil {
+		return err
+	}
 	p := d.planned()
 	if p == nil {
 		return d.learn(ctx)
 	}
-	if d.polls++; d.polls%askAgain == 0 && p.outdated(d.driver.named) {
-		return d.replan(p.profile.Name)
+	if d.polls++; d.fixed && p.outdated(d.driver.named) {
+		return d.replan(p)
 	}
-	if err := d.session.get(ctx, p.objects, d.answers); err != nil {
+	if err := d.session.getAny(ctx, p.objects, d.answers); err != nil {
 		return err
 	}
 	now := d.observe()
-	if reshaped, err := d.relearn(ctx); reshaped || err != nil {
-		return err
+	if d.dueToLearn() {
+		if err := d.learn(ctx); err != nil {
+			return err
+		}
 	}
 	publish.Publish(d.values(p, now))
+	for i, s := range p.sources {
+		d.tallies[i] = tally{source: s}
+	}
+	d.tallyRow(nil, nil)
 	problems, err := d.pollTables(ctx, publish)
 	if err != nil {
 		return err
 	}
-	publish.Publish([]devices.Update{{Variable: variableProblems, Value: model.String(problems), Source: model.TimeOf(now.wall)}})
+	at := model.TimeOf(now.wall)
+	told := devices.Update{Variable: variableProblems, Value: model.String(joinProblems(append(d.pointProblems(p), problems...))), Source: at}
+	publish.Publish(d.health([]devices.Update{told}, p, at))
 	return nil
 }
 
-// replan follows a change in the files of the profile.
-func (d *device) replan(name string) error {
-	p, err := d.driver.named(name)
-	if err != nil {
-		return err
-	}
-	made, err := newPlan(p, d.driver.named)
+// replan follows a change in the files of the profiles.
+func (d *device) replan(p *plan) error {
+	made, err := d.driver.planOf(names(p.chosen))
 	if err != nil {
 		return err
 	}
@@ -222,50 +246,42 @@ func (d *device) values(p *plan, now *moment) []devices.Update {
 	add(variableBootTime, model.Instant(model.TimeOf(d.clock.boot)), clocked)
 	add(variableRestarts, model.Int64(d.clock.restarts), model.QualityGood)
 	name := ""
-	if p.profile != nil {
-		name = p.profile.Name
+	if len(p.chosen) > 0 {
+		name = p.chosen[0].Name
 	}
 	add(variableProfile, model.String(name), model.QualityGood)
+	add(variableProfiles, model.String(strings.Join(names(p.parts), ",")), model.QualityGood)
 	for i := range p.points {
 		pt := &p.points[i]
-		r, which := pt.first(d.answers)
-		if pt.declared.Rate && r.numeric() {
-			v, q := pt.rate(&d.counters[i], r, which, now, 0)
-			batch = append(batch, devices.Update{Variable: pt.variable, Value: v, Quality: q, Source: at})
-			continue
+		u := devices.Update{Variable: pt.variable, Source: at}
+		if r, which := pt.first(d.answers); pt.declared.Rate && r.numeric() {
+			u.Value, u.Quality = pt.rate(&d.counters[i], r, which, now, 0)
+		} else {
+			u.Value, u.Quality = pt.convert(d.charset.decode(pt, r))
 		}
-		v, q := pt.convert(r)
-		batch = append(batch, devices.Update{Variable: pt.variable, Value: v, Quality: q, Source: at})
+		if d.current[i] = u; pt.variable >= 0 {
+			batch = append(batch, u)
+		}
 	}
 	return batch
 }
 
-// Limits of what problems says.
-const (
-	maxProblems     = 8
-	maxProblemBytes = 200
-)
-
 // pollTables reads and publishes one table after the other.
-func (d *device) pollTables(ctx context.Context, publish devices.Publisher) (problems string, err error) {
+func (d *device) pollTables(ctx context.Context, publish devices.Publisher) (problems []string, err error) {
 	clear(d.lookups)
-	var told, keep []string
+	var keep []string
 	for _, t := range d.tables {
 		some, err := d.pollTable(ctx, t, publish)
 		if err != nil {
-			return "", err
+			return nil, err
 		}
-		told = append(told, some...)
+		problems = append(problems, some...)
 		if t.shown {
 			keep = append(keep, t.declared.Name)
 		}
 	}
 	publish.Keep(keep)
-	told = told[:min(len(told), maxProblems)]
-	for i, text := range told {
-		told[i] = strings.ToValidUTF8(text[:min(len(text), maxProblemBytes)], "")
-	}
-	return strings.Join(told, "; "), nil
+	return problems, nil
 }
 
 func (d *device) pollTable(ctx context.Context, t *tableState, publish devices.Publisher) (problems []string, err error) {
@@ -284,6 +300,9 @@ func (d *device) pollTable(ctx context.Context, t *tableState, publish devices.P
 		return nil, err
 	}
 	d.remember(t)
+	if t.partial {
+		d.tallyRow(t, nil)
+	}
 	return problems, nil
 }
 
@@ -313,8 +332,12 @@ func (d *device) lookUp(ctx context.Context, t *tableState) error {
 			continue
 		}
 		found := &lookup{values: map[string]reading{}, most: mostMaxRows}
-		if _, err := d.session.walkColumns(ctx, []oid{column}, "", found); err != nil {
+		errs, err := d.session.walkColumns(ctx, []oid{column}, "", found)
+		if err != nil {
 			return err
+		}
+		if errs != nil {
+			found.values[""] = reading{form: broken} // stands for all that is missing
 		}
 		d.lookups[column] = found.values
 	}

@@ -5,12 +5,14 @@ import (
 	"maps"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"banyan/devices"
 	"banyan/model"
+	"banyan/profiles"
 )
 
 // discoverTry is how long Discover waits for one answer.
@@ -49,13 +51,14 @@ func (dr Driver) Discover(ctx context.Context, at netip.Addr, hints devices.Sett
 			return devices.Found{}, false, err
 		}
 		to.retries = 0
-		if found, ok := dr.look(ctx, to); ok {
+		if found, chosen, ok := dr.look(ctx, to); ok {
 			found.Settings = devices.Settings{"address": given["address"], "version": given["version"]}
 			if port == defaultPort {
 				found.Settings["address"] = model.String(at.String())
 			}
-			if found.Profile != "" {
-				found.Settings["profile"] = model.String(found.Profile)
+			if len(chosen) > 0 {
+				found.Profile = chosen[0].Name
+				found.Settings["profile"] = model.String(strings.Join(names(dr.essential(chosen)), ","))
 			}
 			return found, true, nil
 		}
@@ -67,14 +70,14 @@ func (dr Driver) Discover(ctx context.Context, at netip.Addr, hints devices.Sett
 }
 
 // look asks one target.
-func (dr Driver) look(ctx context.Context, to target) (devices.Found, bool) {
+func (dr Driver) look(ctx context.Context, to target) (devices.Found, []*profiles.Profile, bool) {
 	try, cancel := context.WithTimeout(ctx, discoverTry)
 	defer cancel()
 	s := newSession(to, defaultOIDs, defaultRepetitions)
 	defer s.close()
 	id, err := identify(try, s)
 	if err != nil {
-		return devices.Found{}, false
+		return devices.Found{}, nil, false
 	}
 	found := devices.Found{Kind: Kind, Name: strings.TrimSpace(id.name), Description: oneLine(id.description)}
 	if found.Name == "" {
@@ -82,10 +85,24 @@ func (dr Driver) look(ctx context.Context, to target) (devices.Found, bool) {
 	}
 	more, cancelMore := context.WithTimeout(ctx, 3*discoverTry)
 	defer cancelMore()
-	if p, err := dr.choose(more, s, id); err == nil && p != nil {
-		found.Profile = p.Name
+	// After a failure no profile is set, so that the device chooses when it is polled.
+	chosen, sure, _ := choose(more, s, id, dr.catalog())
+	if !sure {
+		chosen = nil
 	}
-	return found, true
+	return found, chosen, true
+}
+
+// essential leaves out the profiles that an earlier one is made with.
+func (dr Driver) essential(chosen []*profiles.Profile) (list []*profiles.Profile) {
+	var covered []*profiles.Profile
+	for _, p := range chosen {
+		if !slices.Contains(covered, p) {
+			parts, _ := gather(p, dr.named, nil) // opening the device reports what is wrong with it
+			list, covered = append(list, p), append(covered, parts...)
+		}
+	}
+	return list
 }
 
 // oneLine makes one line of a description, which can have several.

@@ -3,9 +3,11 @@ package snmp
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/gosnmp/gosnmp"
 
@@ -17,6 +19,7 @@ var errNotAnswer = errors.New("what came is not an answer")
 // failure says what it means that a request could not be done, and what to do. Nothing secret is in gosnmp's errors but for the stack of a panic, which is left out.
 func (s *session) failure(ctx context.Context, err error) error {
 	var lookup *net.DNSError
+	var errno syscall.Errno
 	switch {
 	case errors.Is(ctx.Err(), context.Canceled):
 		return model.Errorf(model.KindCanceled, "the request was given up")
@@ -26,9 +29,16 @@ func (s *session) failure(ctx context.Context, err error) error {
 		return &model.Error{Kind: model.KindUnavailable, Detail: "nothing listens at " + s.target.String(), Remedy: "check that the agent runs and listens on this address"}
 	case errors.Is(err, syscall.ENETUNREACH), errors.Is(err, syscall.EHOSTUNREACH):
 		return &model.Error{Kind: model.KindUnavailable, Detail: "there is no way to " + s.target.String()}
+	case errors.As(err, &errno):
+		return &model.Error{Kind: model.KindUnavailable, Detail: s.target.String() + " cannot be reached: " + errno.Error()}
 	}
-	if silent(err) {
+	// gosnmp words silence after it has resynchronized with an engine as a failure to do so.
+	resynchronized := errors.Is(err, gosnmp.ErrNotInTimeWindow) || errors.Is(err, gosnmp.ErrUnknownEngineID)
+	if silent(err) || resynchronized && s.wire.answers == 0 {
 		return s.silence()
+	}
+	if s.wire != nil && reported[s.wire.report] != nil {
+		err = reported[s.wire.report]
 	}
 	if refused := refusal(err); refused != "" {
 		return &model.Error{Kind: model.KindUnauthenticated, Detail: refused, Remedy: "compare user, protocols and passwords with those that the device has"}
@@ -47,18 +57,55 @@ func silent(err error) bool {
 		strings.Contains(err.Error(), "timeout")
 }
 
+// reported are the errors that usmStats counters stand for. gosnmp discards unauthenticated reports
+// once it knows the engine, and then only says that the answer is not authentic.
+var reported = map[byte]error{
+	1: gosnmp.ErrUnknownSecurityLevel, 3: gosnmp.ErrUnknownUsername, 5: gosnmp.ErrWrongDigest, 6: gosnmp.ErrDecryption,
+}
+
+// reportUnknownEngine is the usmStats counter in the answer to an engine discovery.
+const reportUnknownEngine = 4
+
 func (s *session) silence() error {
-	if s.wire != nil && s.wire.heard() {
-		return model.Errorf(model.KindTimeout, "the device sends answers, but none to what it was asked: request IDs do not match")
-	}
 	e := &model.Error{Kind: model.KindTimeout, Detail: "no answer from " + s.target.String()}
+	v3 := s.target.version == gosnmp.Version3
 	switch {
-	case s.target.version != gosnmp.Version3:
-		e.Remedy = "a wrong community looks the same: devices do not answer to it"
-	case s.target.priv != gosnmp.NoPriv:
-		e.Remedy = "a wrong priv_password or priv_protocol can look the same: some devices do not answer to it"
+	case s.wire != nil && s.wire.answers > 0 && s.wire.report != reportUnknownEngine:
+		e.Detail = "the device sends answers, but none to what it was asked: request IDs do not match"
+	case s.answered > 0:
+		e.Detail = fmt.Sprintf("%s stopped answering after %d requests of this poll", s.target.String(), s.answered)
+		e.Remedy = "if the device is slow, raise the setting timeout"
+	case v3 && s.wire != nil && s.wire.total > 0:
+		e.Detail = s.target.String() + " answers the engine discovery and ignores the request"
+		e.Remedy = "check context_name and the user's access rights"
+		if s.target.priv != gosnmp.NoPriv {
+			e.Remedy = "check priv_password, priv_protocol and context_name"
+		}
+	case !v3:
+		e.Remedy = "a wrong community or version looks the same: devices do not answer to it"
 	}
 	return e
+}
+
+// outOfTime is the error of a poll that needs more time than it has, although the device answers.
+func (s *session) outOfTime() error {
+	return &model.Error{
+		Kind:   model.KindTimeout,
+		Detail: fmt.Sprintf("the device answers, but the poll did not finish in time (%d requests, the slowest took %s)", s.answered, s.slowest.Round(time.Millisecond)),
+		Remedy: "raise the setting timeout, or read less with the settings profile and interfaces",
+	}
+}
+
+// refusedRead is the error of a device that answers every read with an error status.
+func (s *session) refusedRead(e gosnmp.SNMPError) error {
+	if e != gosnmp.AuthorizationError && e != gosnmp.NoAccess {
+		return model.Errorf(model.KindCorrupt, "the device answers every request with %s", status(e))
+	}
+	refused := &model.Error{Kind: model.KindUnauthenticated, Detail: "the device does not allow reading: " + status(e), Remedy: "check the community's access rights on the device"}
+	if s.target.version == gosnmp.Version3 {
+		refused.Remedy = "check the user's access rights, and the security level that the device requires (auth_protocol, priv_protocol)"
+	}
+	return refused
 }
 
 // refusal is what a device that speaks version 3 has against us.

@@ -2,81 +2,104 @@ package snmp
 
 import (
 	"context"
+	"slices"
 
 	"github.com/gosnmp/gosnmp"
 
 	"banyan/model"
 )
 
-// get asks for objects and puts each answer at the same place of to. What the device has not is absent, what it cannot answer is broken; an
-// error means that it did not answer at all.
+// get asks for objects and puts each answer at the same place of to. What the device has not is
+// absent, what it cannot answer is broken; an error means that it did not answer at all.
 func (s *session) get(ctx context.Context, list []oid, to []reading) error {
+	_, err := s.getNoting(ctx, list, to)
+	return err
+}
+
+// getAny is get, and fails with the cause if objects are broken and not a single one could be read.
+func (s *session) getAny(ctx context.Context, list []oid, to []reading) error {
+	damage, err := s.getNoting(ctx, list, to)
+	if err != nil || slices.ContainsFunc(to, reading.there) {
+		return err
+	}
+	return damage
+}
+
+// getNoting is get, and also returns why the last broken object is broken.
+func (s *session) getNoting(ctx context.Context, list []oid, to []reading) (damage, err error) {
 	for len(list) > 0 {
+		if err := s.take(ctx); err != nil {
+			return nil, err
+		}
+		s.damage = damage
 		n, err := s.getFirst(ctx, list, to)
+		damage = s.damage
+		s.release()
 		if err != nil {
-			return err
+			return nil, err
 		}
 		list, to = list[n:], to[n:]
 	}
-	return nil
+	return damage, nil
 }
 
-// getFirst asks for the first of the list, as many as the device bears.
+// getFirst asks for the first objects of the list, as many as the device answers at once.
 func (s *session) getFirst(ctx context.Context, list []oid, to []reading) (n int, err error) {
-	if err := s.take(ctx); err != nil {
-		return 0, err
-	}
-	defer s.release()
-	n = min(s.oids, len(list))
-	s.damage = nil
-	if err := s.getSome(ctx, list[:n], to[:n]); err != nil {
-		return 0, err
-	}
-	for _, r := range to[:n] {
-		if r.form != broken {
+	before := s.size
+	for {
+		n = min(s.size.oids(), len(list))
+		switch err := s.getSome(ctx, list[:n], to[:n]); {
+		case err == errTrySmaller: //nolint:errorlint // never wrapped
+			s.size.unanswered(n, false)
+		case err != nil:
+			s.size = before // a device that is down says nothing about sizes
+			return 0, err
+		default:
 			return n, nil
 		}
 	}
-	return n, s.damage
 }
 
-// getSome asks for as many objects as go into a request, and for fewer when the device finds that too many. An object that makes the
-// device fail is left out and the others are asked again, so it takes at most two requests for each object.
+// getSome asks for objects in one request, and in several when the device finds that too many. An
+// object that makes the device fail is left out and the others are asked again, so it takes at most
+// two requests for each object.
 func (s *session) getSome(ctx context.Context, list []oid, to []reading) error {
 	answer, err := s.request(ctx, gosnmp.GetRequest, list, 0, 0)
-	damaged := model.KindOf(err) == model.KindCorrupt && ctx.Err() == nil
-	switch {
-	case err != nil && !damaged:
-		return err
-	case err == nil && answer.Error == gosnmp.NoError:
-		return assign(list, answer.Variables, to)
-	case len(list) == 1:
-		to[0] = reading{form: broken}
-		if err == nil && answer.Error == gosnmp.NoSuchName {
-			to[0].form = absent
+	if err == nil && answer.Error == gosnmp.NoError {
+		if err = assign(list, answer.Variables, to); err == nil {
+			return nil
 		}
-		if err != nil {
-			s.damage = err
-		}
-		return nil
 	}
-	if at := 0; err == nil && answer.Error != gosnmp.TooBig {
-		if at = int(answer.ErrorIndex) - 1; at >= 0 && at < len(list) {
-			to[at] = reading{form: broken}
-			if answer.Error == gosnmp.NoSuchName {
-				to[at].form = absent
-			}
-			return s.getAround(ctx, list, to, at)
-		}
+	switch {
+	case err != nil && (model.KindOf(err) != model.KindCorrupt || ctx.Err() != nil):
+		return err
+	case err != nil && len(list) == 1:
+		to[0], s.damage = reading{form: broken}, err
+		return nil
+	case len(list) == 1:
+		to[0] = s.failedAt(answer.Error)
+		return nil
+	case err != nil:
+	case answer.Error == gosnmp.TooBig:
+		s.size.tooBig(len(list), false)
+	case answer.ErrorIndex >= 1 && int(answer.ErrorIndex) <= len(list):
+		to[answer.ErrorIndex-1] = s.failedAt(answer.Error)
+		return s.getAround(ctx, list, to, int(answer.ErrorIndex)-1)
 	}
 	half := len(list) / 2
-	if err == nil && answer.Error == gosnmp.TooBig {
-		s.oids = min(s.oids, max(half, 1))
-	}
 	if err := s.getSome(ctx, list[:half], to[:half]); err != nil {
 		return err
 	}
 	return s.getSome(ctx, list[half:], to[half:])
+}
+
+// failedAt is the reading of an object for which the device answered with an error status.
+func (s *session) failedAt(e gosnmp.SNMPError) reading {
+	if e == gosnmp.NoSuchName {
+		return reading{form: absent}
+	}
+	s.damage = s.refusedRead(e)
+	return reading{form: broken, text: status(e)}
 }
 
 // getAround asks for all but one. The others stay together: devices of version 1 refuse one missing object after the other.

@@ -7,21 +7,27 @@ import (
 	"banyan/profiles"
 )
 
-// plan is what to ask a device for, made of the built-in profile and its own. It is made once and shared by all devices that have it.
+// plan is what to ask a device for, made of the built-in profile and its own.
 type plan struct {
-	profile *profiles.Profile   // nil where the device has none
-	parts   []*profiles.Profile // itself and those that it is made with
-	schema  *model.Schema
-	objects []oid // each once
-	points  []point
-	tables  []*tablePlan
+	chosen   []*profiles.Profile // the best fit first; empty where the device has none
+	parts    []*profiles.Profile // those, and the ones that they are made with
+	problems []string            // why a chosen profile is left out
+	schema   *model.Schema
+	objects  []oid // each once
+	points   []point
+	pointAt  map[*profiles.Point]int
+	tables   []*tablePlan
+
+	sources     []*source
+	health      []int // the healthVariables that the schema has,
+	firstHealth int   // from this place on
 }
 
 // point is a variable and where its value comes from.
 type point struct {
 	*object
 	declared *profiles.Point
-	variable int
+	variable int   // -1 for a point that only feeds health variables
 	from     []int // places in the plan's objects, or in the table's columns; the first that the device has counts
 	lookup   int   // place in the table's lookups, -1 for none
 }
@@ -55,42 +61,31 @@ const (
 // maxWith bounds how many profiles one is made of.
 const maxWith = 16
 
-// newPlan makes a plan for devices with a profile, or without one. The profiles that it is made of come first, and what it has itself goes before what
-// they call the same.
-func newPlan(p *profiles.Profile, named func(name string) (*profiles.Profile, error)) (*plan, error) {
-	made := &plan{profile: p, schema: driverSchema, objects: []oid{
+// newPlan makes a plan for a device with these profiles, the best fit first.
+func newPlan(chosen []*profiles.Profile, named func(name string) (*profiles.Profile, error)) (*plan, error) {
+	made := &plan{chosen: chosen, schema: driverSchema, objects: []oid{
 		objectUptime: oidUptime + ".0", objectEngineTime: ".1.3.6.1.6.3.10.2.1.3.0", objectEngineBoots: ".1.3.6.1.6.3.10.2.1.2.0",
 	}}
 	made.points = made.newPoints(builtin.Points, ownVariables)
-	if p == nil || p.Driver.(*extras).interfaces {
+	if !slices.ContainsFunc(chosen, func(p *profiles.Profile) bool { return !p.Driver.(*extras).interfaces }) {
 		made.tables = append(made.tables, newTablePlan(&builtin.Tables[0], true))
 	}
-	if p == nil {
-		return made, nil
-	}
-	all, err := gather(p, named, nil)
-	if err != nil {
-		return nil, err
-	}
-	made.parts = all
-	merged := *p
-	merged.Points, merged.Tables = nil, nil
-	for _, one := range all {
-		for i := range one.Points {
-			if _, twice := merged.Point(one.Points[i].Name); !twice {
-				merged.Points = append(merged.Points, one.Points[i])
-			}
+	for i, p := range chosen {
+		parts, err := gather(p, named, nil)
+		if err != nil && i == 0 {
+			return nil, err
 		}
-		for i := range one.Tables {
-			if !slices.ContainsFunc(merged.Tables, func(t profiles.Table) bool { return t.Name == one.Tables[i].Name }) {
-				merged.Tables = append(merged.Tables, one.Tables[i])
+		if err != nil {
+			made.problems = append(made.problems, err.Error())
+		}
+		for _, part := range parts {
+			if !slices.Contains(made.parts, part) {
+				made.parts = append(made.parts, part)
 			}
 		}
 	}
-	made.schema = merged.Schema(driverSchema)
-	made.points = append(made.points, made.newPoints(merged.Points, len(driverSchema.Variables))...)
-	for i := range merged.Tables {
-		made.tables = append(made.tables, newTablePlan(&merged.Tables[i], false))
+	if len(chosen) > 0 {
+		made.merge()
 	}
 	return made, nil
 }

@@ -1,6 +1,7 @@
 package snmp
 
 import (
+	"cmp"
 	"math"
 	"net"
 	"strconv"
@@ -31,7 +32,7 @@ const (
 type reading struct {
 	form   form
 	number uint64 // of integers the two's complement, of floats their bits
-	text   string // octets, object, address
+	text   string // octets, object, address; of a broken one the error status, if there was one
 }
 
 func (r reading) there() bool { return r.form > nothing && r.form < absent }
@@ -76,7 +77,7 @@ func read(v *gosnmp.SnmpPDU) reading {
 		}
 	case gosnmp.Opaque:
 		if b, ok := v.Value.([]byte); ok {
-			return reading{form: octets, text: string(b)}
+			return opaque(b)
 		}
 	case gosnmp.NoSuchObject, gosnmp.NoSuchInstance, gosnmp.Null:
 		return reading{form: absent}
@@ -85,6 +86,25 @@ func read(v *gosnmp.SnmpPDU) reading {
 	}
 	return reading{form: broken}
 }
+
+// opaque unwraps the 64-bit integers that net-snmp hides in an Opaque; anything else stays octets.
+func opaque(b []byte) reading {
+	forms := map[byte]form{0x76: counter64, 0x7a: integer, 0x7b: unsigned}
+	if len(b) < 4 || b[0] != 0x9f || forms[b[1]] == nothing || int(b[2]) != len(b)-3 || !decodable(tagCounter64, b[3:]) {
+		return reading{form: octets, text: string(b)}
+	}
+	r := reading{form: forms[b[1]]}
+	if r.form == integer && b[3] >= 0x80 {
+		r.number = math.MaxUint64
+	}
+	for _, octet := range b[3:] {
+		r.number = r.number<<8 | uint64(octet)
+	}
+	return r
+}
+
+// cause says why a broken reading is broken.
+func (r reading) cause() string { return cmp.Or(r.text, "the value cannot be decoded") }
 
 func whole(s form, value any) reading {
 	switch n := value.(type) {

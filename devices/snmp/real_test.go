@@ -341,7 +341,7 @@ func TestDiscover(t *testing.T) {
 	}
 	host, _ := exec.Command("uname", "-n").Output()
 	if found.Kind != Kind || found.Profile != "linux-host" || found.Name != strings.TrimSpace(string(host)) || !strings.HasPrefix(found.Description, "Linux ") ||
-		found.Settings["address"].Text() != s.address || found.Settings["version"].Text() != "2c" || found.Settings["profile"].Text() != "linux-host" {
+		found.Settings["address"].Text() != s.address || found.Settings["version"].Text() != "2c" || found.Settings["profile"].Text() != "linux-host,generic-ip" {
 		t.Errorf("found %+v", found)
 	}
 	for name := range found.Settings {

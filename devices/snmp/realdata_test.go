@@ -23,10 +23,15 @@ func TestRealData(t *testing.T) {
 	if data == "" {
 		t.Skip("it is run by make realdata DATA=folder")
 	}
-	if below := filepath.Join(data, "snmp"); isFolder(below) {
-		data = below
+	folders, _ := filepath.Glob(filepath.Join(data, "snmp*")) // snmp and snmp-vendors
+	if folders = slices.DeleteFunc(folders, func(path string) bool { return !isFolder(path) }); len(folders) == 0 {
+		folders = []string{data}
 	}
-	readRecordings(t, data)
+	for _, folder := range folders {
+		for _, r := range readRecordings(t, folder) {
+			checkRecordedHealth(t, &r)
+		}
+	}
 }
 
 // TestRecording does the same with recordings of a few lines, and looks at values by hand.
@@ -202,6 +207,9 @@ func (r *result) comparePoints(d *device) {
 	answers := r.expect(d.plan.objects, "")
 	for i := range d.plan.points {
 		p := &d.plan.points[i]
+		if p.variable < 0 {
+			continue // it only feeds a health variable
+		}
 		want, which := p.first(answers)
 		u, published := r.record.Last(p.variable)
 		if which >= 0 && !seen[p.oids[which]] {
@@ -262,6 +270,9 @@ func (r *result) compareTable(d *device, t *tableState) {
 	r.countBeside(t)
 	for _, index := range slices.Sorted(maps.Keys(indexes)) {
 		row := t.rows[index]
+		if row != nil && row.hidden && !t.guard.empty() {
+			continue
+		}
 		var child *devicetest.Recorder
 		if row != nil && t.children != nil {
 			child = r.record.At(t.declared.Name, t.children.SegmentOf(row.label))
@@ -326,6 +337,10 @@ func (r *result) compareCell(d *device, t *tableState, index string, p *point, c
 	}
 	switch {
 	case p.declared.Rate, which >= 0 && r.varies[p.oids[which]+oid("."+index)]:
+	case !p.guard.empty() && u.Quality == qualityUnsupported:
+	case p.decimals >= 0 || p.siScale >= 0:
+		value, quality := p.sensor(want, cells, t.points)
+		r.equal(name, u, value, quality)
 	case p.times >= 0 || p.percentOf >= 0:
 		value, quality := p.related(want, cells, t.points)
 		r.equal(name, u, value, quality)

@@ -81,6 +81,13 @@ func (t *tableState) name(d *device) {
 			label = t.labelOf(d, w)
 		}
 		hidden := t.usage && !d.filter.shows(label)
+		if !t.guard.empty() {
+			if hidden = t.excludes(d, w); hidden {
+				t.moved = t.moved || !w.hidden
+				w.hidden = true
+				continue
+			}
+		}
 		if taken[label] {
 			label += " (" + w.index + ")"
 		}
@@ -89,6 +96,17 @@ func (t *tableState) name(d *device) {
 			w.label, w.hidden, t.moved = label, hidden, true
 		}
 	}
+}
+
+// excludes reports whether the table's conditions hide a row. Where that cannot be told, a row stays as it was, and a new one hidden.
+func (t *tableState) excludes(d *device, w *row) bool {
+	if w.seen == t.polls {
+		if admitted, known := t.guard.admits(t.getter(d, w)); known {
+			return !admitted
+		}
+	}
+	t.partial = true
+	return w.hidden || w.label == ""
 }
 
 func (t *tableState) labelOf(d *device, w *row) string {

@@ -14,3 +14,4 @@ max_rows: 1000
 max_oids: 32
 max_repetitions: 24
 retries: 2
+encoding: auto

@@ -2,6 +2,7 @@ package snmp
 
 import (
 	"context"
+	"errors"
 	"net"
 	"sync"
 	"time"
@@ -22,7 +23,7 @@ const (
 	bulkValuesPerObject = 2 // of a bulk answer, for each object that a request may have: about what fits into one datagram
 )
 
-// session is the conversation with one device: one request at a time. It learns what the device can bear, and keeps that for its life.
+// session is the conversation with one device: one request at a time. It adapts their size and timeout to the device.
 type session struct {
 	target target
 	now    func() time.Time
@@ -31,26 +32,53 @@ type session struct {
 	client *gosnmp.GoSNMP // that of version 3, which knows the device's engine; else the one that is borrowed for a request
 	wire   *wire          // nil while there is no socket
 	names  []string       // reused
-	damage error          // why the last single object could not be decoded
+	damage error          // why the last single object could not be read
 
-	oids        int  // objects in a request; halved when the device finds answers too big
-	repetitions int  // rows in a bulk request
-	noBulk      bool // version 1, or a device that does not know GETBULK
+	size     sizing
+	answered int           // requests in this poll
+	slowest  time.Duration // of those
+	patient  bool          // wait for a large request instead of trying a smaller one; see request
 }
 
 func newSession(t target, oids, repetitions int) *session {
-	return &session{
-		target: t, now: time.Now, turn: make(chan struct{}, 1), oids: oids, repetitions: repetitions, noBulk: t.version == gosnmp.Version1 || repetitions == 0,
+	if t.version == gosnmp.Version1 {
+		repetitions = 0
 	}
+	return &session{target: t, now: time.Now, turn: make(chan struct{}, 1), size: newSizing(oids, repetitions)}
 }
 
+// beginPoll resets the statistics of a poll and lets requests grow when that is due.
+func (s *session) beginPoll(ctx context.Context) error {
+	if err := s.take(ctx); err != nil {
+		return err
+	}
+	defer s.release()
+	s.answered, s.slowest = 0, 0
+	s.size.nextPoll()
+	return nil
+}
+
+// errTrySmaller says that a request went unanswered, and that there is time left for a smaller one.
+var errTrySmaller = errors.New("no answer to a request of this size")
+
 // request sends one request and returns what the device answered to it, which may be an error status. The caller holds the turn.
+//
+// Some agents and firewalls drop what is too large, so a request that could be smaller gets only a
+// third of the remaining time. That starves an agent that is merely slow, so each poll that ends in
+// silence switches between this strategy and waiting for the whole time.
 func (s *session) request(ctx context.Context, kind gosnmp.PDUType, list []oid, nonRepeaters, repetitions int) (*gosnmp.SnmpPacket, error) {
 	s.names = s.names[:0]
 	for _, o := range list {
 		s.names = append(s.names, string(o))
 	}
-	return s.send(ctx, func() (*gosnmp.SnmpPacket, error) {
+	began, left := time.Now(), s.timeLeft(ctx)
+	needed := max(4*s.slowest, least) // by a device that answers as it did so far
+	brief := !s.patient && left/3 > needed && (len(list) > 1 || kind == gosnmp.GetBulkRequest)
+	answer, err := s.send(ctx, func() (*gosnmp.SnmpPacket, error) {
+		if brief {
+			s.client.Retries = min(s.target.retries, 1)
+			s.client.Timeout = left / 3 / time.Duration(s.client.Retries+1)
+		}
 		switch kind {
 		case gosnmp.GetBulkRequest:
 			return s.client.GetBulk(s.names, uint8(nonRepeaters), uint32(repetitions))
@@ -59,6 +87,19 @@ func (s *session) request(ctx context.Context, kind gosnmp.PDUType, list []oid, 
 		}
 		return s.client.Get(s.names)
 	})
+	switch {
+	case err == nil:
+		s.answered++
+		s.slowest = max(s.slowest, time.Since(began))
+	case model.KindOf(err) != model.KindTimeout:
+	case brief && ctx.Err() == nil:
+		return nil, errTrySmaller
+	case s.answered > 0 && left <= needed:
+		return nil, s.outOfTime()
+	default:
+		s.patient = !s.patient
+	}
+	return answer, err
 }
 
 // send runs one exchange with the socket open and the context watched. After a failure the socket is closed: the next request begins
@@ -74,6 +115,7 @@ func (s *session) send(ctx context.Context, exchange func() (*gosnmp.SnmpPacket,
 		return nil, s.failure(ctx, err)
 	}
 	s.client.Conn, s.client.Context, s.client.Timeout = s.wire, ctx, s.patience(ctx)
+	s.client.Retries = s.target.retries
 	s.wire.begin()
 	unwatch := context.AfterFunc(ctx, s.wire.cancel)
 	answer, err := exchange()
@@ -92,11 +134,14 @@ func (s *session) send(ctx context.Context, exchange func() (*gosnmp.SnmpPacket,
 
 // patience is how long one try may take, so that all of them fit into what is left.
 func (s *session) patience(ctx context.Context) time.Duration {
-	deadline, ok := ctx.Deadline()
-	if !ok {
-		return defaultTry
+	return max(s.timeLeft(ctx)/time.Duration(s.target.retries+1), least)
+}
+
+func (s *session) timeLeft(ctx context.Context) time.Duration {
+	if deadline, ok := ctx.Deadline(); ok {
+		return time.Until(deadline)
 	}
-	return max(time.Until(deadline)/time.Duration(s.target.retries+1), least)
+	return defaultTry * time.Duration(s.target.retries+1)
 }
 
 // connect opens the socket. Nothing is sent.
@@ -109,16 +154,17 @@ func (s *session) connect(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s.wire = &wire{Conn: conn}
-		return nil
+		s.wire, err = newWire(conn)
+		return err
 	}
 	c := s.target.client()
 	c.Context, c.Timeout = ctx, s.patience(ctx)
 	if err := c.Connect(); err != nil {
 		return err
 	}
-	s.client, s.wire = c, &wire{Conn: c.Conn}
-	return nil
+	w, err := newWire(c.Conn)
+	s.client, s.wire = c, w
+	return err
 }
 
 func (s *session) disconnect() {
@@ -148,7 +194,7 @@ func (s *session) borrow() error {
 			return err
 		}
 	}
-	c.Version, c.Community, c.Retries = s.target.version, s.target.community, s.target.retries
+	c.Version, c.Community = s.target.version, s.target.community
 	s.client = c
 	return nil
 }
@@ -180,21 +226,4 @@ func (s *session) close() {
 	s.turn <- struct{}{}
 	s.disconnect()
 	s.release()
-}
-
-// lower makes requests smaller for as long as the session lives. It returns false when they are as small as can be.
-func (s *session) lower() bool {
-	switch {
-	case s.repetitions > 1 && s.repetitions*2 > s.oids:
-		s.repetitions /= 2
-	case s.oids > 1:
-		s.oids /= 2
-	case s.repetitions > 1:
-		s.repetitions /= 2
-	case !s.noBulk:
-		s.noBulk = true
-	default:
-		return false
-	}
-	return true
 }

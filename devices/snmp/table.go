@@ -30,6 +30,9 @@ type tableState struct {
 	now     *moment
 	maxRows int
 	cut     bool // there are more rows than allowed
+	partial bool // rows may be missing
+	bad     int  // values that could not be decoded
+	badAt   oid  // the first of them
 	only    bool // rows that are not here yet do not count
 	origin  []int
 }
@@ -51,7 +54,7 @@ func newTable(p *tablePlan, clock *clock, maxRows int) *tableState {
 // read walks the table. What the device fails at is in problems; an error means that it does not answer.
 func (t *tableState) read(ctx context.Context, s *session) (problems []string, err error) {
 	t.polls++
-	t.cut, t.moved = false, false
+	t.cut, t.moved, t.bad = false, false, 0
 	t.scratch.lines = 0
 	var first, rest []int
 	for i := range t.columns {
@@ -71,6 +74,9 @@ func (t *tableState) read(ctx context.Context, s *session) (problems []string, e
 			if e != nil {
 				failed = true
 				problems = append(problems, t.declared.Name+": "+e.Error())
+				if err == nil {
+					err = t.fillIn(ctx, s, columns[i])
+				}
 				t.mark(columns[i])
 			}
 		}
@@ -92,6 +98,10 @@ func (t *tableState) read(ctx context.Context, s *session) (problems []string, e
 	if t.cut {
 		problems = append(problems, fmt.Sprintf("%s: there are more than %d rows; see the setting max_rows", t.declared.Name, t.maxRows))
 	}
+	if t.bad > 0 {
+		problems = append(problems, fmt.Sprintf("%s: undecodable values: %d, the first at %s", t.declared.Name, t.bad, t.badAt))
+	}
+	t.partial = t.cut || failed && !sure
 	t.forget(sure || !failed)
 	t.settle(failed)
 	return problems, nil
@@ -135,6 +145,11 @@ func (t *tableState) take(column int, index string, r reading) bool {
 	at := w.line*len(t.columns) + t.origin[column]
 	t.scratch.cells[at], t.scratch.when[at] = r, t.now
 	w.at = t.now
+	if r.form == broken {
+		if t.bad++; t.bad == 1 {
+			t.badAt = t.columns[t.origin[column]] + oid("."+index)
+		}
+	}
 	return true
 }
 
@@ -154,6 +169,37 @@ func (s *scratch) line(width int) int {
 func (t *tableState) cells(w *row) []reading {
 	n := len(t.columns)
 	return t.scratch.cells[w.line*n : (w.line+1)*n]
+}
+
+// fillIn gets, by their indexes, the cells that a failed walk of a column did not reach, so that one
+// bad value does not spoil the rows after it. It gives up when a whole batch fails.
+func (t *tableState) fillIn(ctx context.Context, s *session, column int) error {
+	const batch = 8
+	var missing []*row
+	for _, w := range t.rows {
+		if w.seen == t.polls && t.cells(w)[column].form == nothing {
+			missing = append(missing, w)
+		}
+	}
+	slices.SortFunc(missing, func(a, b *row) int { return a.line - b.line })
+	for rows := range slices.Chunk(missing, batch) {
+		list, answers := make([]oid, len(rows)), make([]reading, len(rows))
+		for i, w := range rows {
+			list[i] = t.columns[column] + oid("."+w.index)
+		}
+		if err := s.get(ctx, list, answers); err != nil {
+			return err
+		}
+		now := t.clock.at(reading{}, s.now())
+		for i, w := range rows {
+			at := w.line*len(t.columns) + column
+			t.scratch.cells[at], t.scratch.when[at] = answers[i], now
+		}
+		if !slices.ContainsFunc(answers, func(r reading) bool { return r.form != broken }) {
+			break
+		}
+	}
+	return nil
 }
 
 // mark notes that a column could not be read to its end: what is missing in it failed.
@@ -183,7 +229,7 @@ func (t *tableState) rest() {
 		for _, p := range t.points {
 			for _, at := range p.from {
 				needed[at] = true
-				if c := cells[at]; c.there() && !(c.form == octets && c.text == "") {
+				if c := cells[at]; c.there() && !c.blank() {
 					break
 				}
 			}
@@ -216,8 +262,11 @@ func (t *tableState) publish(d *device, to devices.Publisher) error {
 		case w.hidden:
 			continue
 		case w.seen == t.polls:
-			children[i].Publish(t.batch(d, w))
+			batch := t.batch(d, w)
+			children[i].Publish(batch)
+			d.tallyRow(t, batch)
 		default:
+			t.partial = true
 			children[i].Publish(t.failedBatch())
 		}
 		i++

@@ -57,28 +57,52 @@ func (t *tableState) notice(w *row, cells []reading) {
 	}
 }
 
-// value is that of a variable of a row: of its own column, of its index, or of a column of another table.
+// value is that of a variable of a row, unless the column's conditions say that this row has none.
 func (t *tableState) value(d *device, w *row, p *point) (model.Value, model.Quality) {
+	if !p.guard.empty() {
+		if admitted, known := p.guard.admits(t.getter(d, w)); !known {
+			return model.Value{}, qualityFailed
+		} else if !admitted {
+			return model.Value{}, qualityUnsupported
+		}
+	}
+	return t.unguarded(d, w, p)
+}
+
+// getter gives conditions the values of a row, before any condition is applied to them.
+func (t *tableState) getter(d *device, w *row) getter {
+	return func(r ref) (model.Value, model.Quality) { return t.unguarded(d, w, &t.points[r.column]) }
+}
+
+// unguarded is the value of a row's own column, of its index, or of a column of another table.
+func (t *tableState) unguarded(d *device, w *row, p *point) (model.Value, model.Quality) {
 	switch {
 	case p.part >= 0:
 		parts, err := decodeIndex(t.index, w.index)
 		if err != nil {
 			return model.Value{}, qualityFailed
 		}
-		return p.convert(parts[p.part].value)
+		return p.convert(d.charset.decode(p, parts[p.part].value))
 	case p.lookup >= 0:
 		key, ok := t.key(w, p)
 		if !ok {
 			return model.Value{}, qualityUnsupported
 		}
-		return p.convert(d.lookups[p.oids[0]][key])
+		r, found := d.lookups[p.oids[0]][key]
+		if !found {
+			r = d.lookups[p.oids[0]][""]
+		}
+		return p.convert(d.charset.decode(p, r))
 	}
 	cells := t.cells(w)
 	r, _ := p.first(cells)
 	if p.times >= 0 || p.percentOf >= 0 {
 		return p.related(r, cells, t.points)
 	}
-	return p.convert(r)
+	if p.decimals >= 0 || p.siScale >= 0 {
+		return p.sensor(r, cells, t.points)
+	}
+	return p.convert(d.charset.decode(p, r))
 }
 
 // key is the index by which a row finds its entry in another table.

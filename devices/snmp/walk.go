@@ -25,6 +25,19 @@ type cursor struct {
 	root   oid
 	last   oid // found last; the root before that
 	err    error
+
+	visited []oid        // while the device keeps to ascending order
+	seen    map[oid]bool // once it has not
+}
+
+// walk is one pass over several columns. When a request fails and the device does not say at which
+// object, the walk narrows its own requests until it finds the column. That says nothing about the
+// sizes that the device accepts, so the session does not remember it.
+type walk struct {
+	clock  oid
+	take   taker
+	noBulk bool
+	width  int // at most this many columns in a request; 0 for no limit
 }
 
 // walkColumns walks several columns side by side, as many of them in a request as fit, and stops each where it ends. A column that the device walks in
@@ -35,20 +48,20 @@ func (s *session) walkColumns(ctx context.Context, columns []oid, clock oid, tak
 	for i, root := range columns {
 		open = append(open, cursor{column: i, root: root, last: root})
 	}
+	w := &walk{clock: clock, take: take}
 	for len(open) > 0 {
-		width, err := s.step(ctx, open, clock, take)
-		if err != nil {
+		if err := s.step(ctx, w, open); err != nil {
 			return errs, err
 		}
 		kept := open[:0]
-		for i, c := range open {
+		for _, c := range open {
 			switch {
 			case c.err != nil:
 				if errs == nil {
 					errs = make([]error, len(columns))
 				}
 				errs[c.column] = c.err
-			case i >= width || c.last != "":
+			case c.last != "":
 				kept = append(kept, c)
 			}
 		}
@@ -57,85 +70,133 @@ func (s *session) walkColumns(ctx context.Context, columns []oid, clock oid, tak
 	return errs, nil
 }
 
-// step does one request for the first open columns, as many as fit, and says how many that were. The last of a column that has ended is empty.
-func (s *session) step(ctx context.Context, open []cursor, clock oid, take taker) (width int, err error) {
+// query is one request of a walk.
+type query struct {
+	columns []cursor
+	fixed   int // 1 if the clock is asked for as well
+	rows    int // 0 for GETNEXT
+}
+
+func (q *query) values() int { return q.fixed + len(q.columns)*max(q.rows, 1) }
+
+// query is the largest request for the first open columns that the device is expected to answer.
+func (w *walk) query(size *sizing, open []cursor) query {
+	var q query
+	if w.clock != "" && size.oids() > 1 && w.width != 1 {
+		q.fixed = 1
+	}
+	width := min(len(open), size.oids()-q.fixed)
+	if w.width > 0 {
+		width = min(width, w.width)
+	}
+	q.columns = open[:width]
+	if size.bulk && !w.noBulk {
+		q.rows = size.rows(width, q.fixed)
+	}
+	return q
+}
+
+// step advances the first open columns by one answer, or ends one of them. The last of a column that has ended is empty.
+func (s *session) step(ctx context.Context, w *walk, open []cursor) error {
 	if err := s.take(ctx); err != nil {
-		return 0, err
+		return err
 	}
 	defer s.release()
+	before := s.size
 	for {
-		fixed := 0
-		var list []oid
-		if clock != "" && s.oids > 1 {
-			fixed, list = 1, append(list, clock)
-		}
-		width = min(len(open), max(1, s.oids-fixed))
-		for _, c := range open[:width] {
-			list = append(list, c.last)
-		}
-		answer, err := s.ask(ctx, list, fixed, width)
-		if err != nil {
-			if model.KindOf(err) == model.KindTimeout && ctx.Err() == nil || model.KindOf(err) == model.KindCorrupt {
-				s.lower() // for the next time: there are devices that are silent when they are asked for too much
-			}
-			return width, err
-		}
-		switch again, err := s.complains(answer, open[:width], fixed); {
+		q := w.query(&s.size, open)
+		answer, err := s.ask(ctx, w.clock, &q)
+		switch {
+		case err == errTrySmaller: //nolint:errorlint // never wrapped
+			s.size.unanswered(q.values(), q.rows > 0)
+		case err != nil && (model.KindOf(err) != model.KindCorrupt || ctx.Err() != nil):
+			s.size = before // a device that is down says nothing about sizes
+			return err
 		case err != nil:
-			return width, err
-		case again:
-			continue
+			if !w.narrow(&q) {
+				w.blame(&open[0], "the answer cannot be decoded")
+				return nil
+			}
 		case answer.Error != gosnmp.NoError:
-			return width, nil
-		case len(answer.Variables) <= fixed && s.lower():
-			continue
-		case len(answer.Variables) <= fixed:
-			return width, model.Errorf(model.KindCorrupt, "the device answers with nothing to a request for what comes next")
+			if s.complains(w, &q, answer) {
+				return nil
+			}
+		case len(answer.Variables) > q.fixed:
+			s.accept(w, &q, answer.Variables)
+			return nil
+		case !w.narrow(&q):
+			w.blame(&open[0], "the answer is empty")
+			return nil
 		}
-		now := reading{}
-		if fixed > 0 {
-			now = clockOf(&answer.Variables[0], clock)
-		}
-		take.stamp(now, s.now())
-		advance(open[:width], answer.Variables[fixed:], take)
-		return width, nil
 	}
 }
 
-// ask sends the request that fits the device.
-func (s *session) ask(ctx context.Context, list []oid, fixed, width int) (*gosnmp.SnmpPacket, error) {
-	if s.noBulk {
+func (s *session) ask(ctx context.Context, clock oid, q *query) (*gosnmp.SnmpPacket, error) {
+	list := make([]oid, 0, q.fixed+len(q.columns))
+	if q.fixed > 0 {
+		list = append(list, clock)
+	}
+	for i := range q.columns {
+		list = append(list, q.columns[i].last)
+	}
+	if q.rows == 0 {
 		return s.request(ctx, gosnmp.GetNextRequest, list, 0, 0)
 	}
-	rows := min(s.repetitions, max(1, s.oids*bulkValuesPerObject/width))
-	return s.request(ctx, gosnmp.GetBulkRequest, list, fixed, rows)
+	return s.request(ctx, gosnmp.GetBulkRequest, list, q.fixed, q.rows)
 }
 
-// complains handles an error status: it asks for less, or ends the column that the device complains about.
-func (s *session) complains(answer *gosnmp.SnmpPacket, open []cursor, fixed int) (again bool, err error) {
-	switch answer.Error {
-	case gosnmp.NoError:
-		return false, nil
-	case gosnmp.TooBig:
-		if !s.lower() {
-			return false, model.Errorf(model.KindCorrupt, "the device finds an answer with a single object too big")
+func (s *session) accept(w *walk, q *query, answers []gosnmp.SnmpPDU) {
+	if q.rows > 0 {
+		s.size.bulkSeen = true
+	} else if w.noBulk && w.width == 0 && s.size.bulk {
+		s.size.bulkRefused()
+	}
+	now := reading{}
+	if q.fixed > 0 {
+		now = clockOf(&answers[0], w.clock)
+	}
+	w.take.stamp(now, s.now())
+	advance(q.columns, answers[q.fixed:], w.take)
+}
+
+// complains handles an error status. It reports whether a column has ended; otherwise the next request is another one.
+func (s *session) complains(w *walk, q *query, answer *gosnmp.SnmpPacket) (ended bool) {
+	at := int(answer.ErrorIndex) - 1 - q.fixed
+	switch {
+	case answer.Error == gosnmp.TooBig:
+		if at = 0; s.size.tooBig(q.values(), q.rows > 0) {
+			return false
 		}
-		return true, nil
-	}
-	at := int(answer.ErrorIndex) - 1 - fixed
-	if at < 0 || at >= len(open) {
-		if len(open) > 1 || !s.noBulk {
-			if s.lower() {
-				return true, nil
-			}
+	case at < 0 || at >= len(q.columns) || q.rows > 0 && !s.size.bulkSeen:
+		if at = 0; w.narrow(q) {
+			return false
 		}
-		at = 0
 	}
-	open[at].last = ""
-	if answer.Error != gosnmp.NoSuchName { // in version 1 that is the end of all that the device has
-		open[at].err = model.Errorf(model.KindCorrupt, "the device fails at %s: %s", open[at].root, status(answer.Error))
+	if answer.Error == gosnmp.NoSuchName { // in version 1 that is the end of all that the device has
+		q.columns[at].last = ""
+		return true
 	}
-	return false, nil
+	w.blame(&q.columns[at], status(answer.Error))
+	return true
+}
+
+// narrow makes the next request simpler than one that failed. It reports false if there is none.
+func (w *walk) narrow(q *query) bool {
+	switch {
+	case q.rows > 0:
+		w.noBulk = true
+	case q.values() > 1:
+		w.width = max(len(q.columns)/2, 1)
+	default:
+		return false
+	}
+	return true
+}
+
+// blame ends the column that caused a failure; the others go on at full size.
+func (w *walk) blame(c *cursor, cause string) {
+	c.err = model.Errorf(model.KindCorrupt, "the device fails at %s: %s", c.last, cause)
+	w.noBulk, w.width = false, 0
 }
 
 // advance takes over an answer: the columns in turns, as many as the device sent. What did not fit is asked for again.
@@ -165,7 +226,7 @@ func (c *cursor) take(v *gosnmp.SnmpPDU, take taker) {
 	switch {
 	case !inside || r.form == ended:
 		c.last = ""
-	case c.last != c.root && oid(v.Name).compare(c.last) <= 0:
+	case c.revisits(oid(v.Name)):
 		c.err = model.Errorf(model.KindCorrupt, "the device walks in circles: %s comes after %s", oid(v.Name), c.last)
 	default:
 		c.last = oid(v.Name)
@@ -173,4 +234,22 @@ func (c *cursor) take(v *gosnmp.SnmpPDU, take taker) {
 			c.last = ""
 		}
 	}
+}
+
+// revisits reports whether the walk has been at an object before. Agents that return rows out of
+// order, but each of them once, are read to the end.
+func (c *cursor) revisits(o oid) bool {
+	if c.seen == nil {
+		if o.compare(c.last) > 0 {
+			c.visited = append(c.visited, o)
+			return false
+		}
+		c.seen = make(map[oid]bool, len(c.visited))
+		for _, earlier := range c.visited {
+			c.seen[earlier] = true
+		}
+	}
+	again := c.seen[o]
+	c.seen[o] = true
+	return again
 }

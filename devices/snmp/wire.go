@@ -1,27 +1,56 @@
 package snmp
 
 import (
+	"bytes"
 	"net"
+	"net/netip"
+	"slices"
 	"sync"
 	"time"
 )
 
-// wire is the socket below gosnmp. It ends a read when the request's context is cancelled, which gosnmp by itself notices only at its next
-// sending, and counts what came in, so that silence and answers to something else can be told apart.
+// wire is the socket below gosnmp. It ends a read when the request's context is cancelled, which
+// gosnmp by itself notices only at its next sending, and counts what came in, so that silence and
+// answers to something else can be told apart.
+//
+// The socket is not connected, because routers and clusters answer from another address than the
+// one that was asked. Such an answer must repeat the ID and community of a pending request.
 type wire struct {
-	net.Conn
+	net.Conn // the socket; gosnmp must not see it as a PacketConn
+	socket   *net.UDPConn
+	peer     netip.AddrPort
 
-	mu      sync.Mutex // guards what is below, and the order of deadlines
-	over    bool       // the request is cancelled: deadlines do not count any more
-	answers int        // datagrams since begin
+	// Used by the request that is under way only.
+	community []byte
+	pending   []string // IDs of its tries
+	answers   int      // datagrams since its last try
+	total     int      // datagrams since begin
+	report    byte     // see reportedCounter; of the last datagram
+
+	mu   sync.Mutex // guards over, and the order of deadlines
+	over bool       // the request is cancelled: deadlines do not count any more
 }
 
 var past = time.Unix(1, 0)
 
+// newWire replaces a dialled socket, which has found the peer and the route to it, and closes it.
+func newWire(dialled net.Conn) (*wire, error) {
+	local, peer := *dialled.LocalAddr().(*net.UDPAddr), dialled.RemoteAddr().(*net.UDPAddr).AddrPort()
+	_ = dialled.Close() // nothing was sent
+	local.Port = 0
+	socket, err := net.ListenUDP("udp", &local)
+	if err != nil {
+		return nil, err
+	}
+	reportICMPErrors(socket, local.IP.To4() != nil)
+	return &wire{Conn: socket, socket: socket, peer: netip.AddrPortFrom(peer.Addr().Unmap(), peer.Port())}, nil
+}
+
 // begin prepares for the next request.
 func (w *wire) begin() {
+	w.pending, w.answers, w.total, w.report = w.pending[:0], 0, 0, 0
 	w.mu.Lock()
-	w.over, w.answers = false, 0
+	w.over = false
 	w.mu.Unlock()
 }
 
@@ -43,19 +72,32 @@ func (w *wire) SetDeadline(t time.Time) error {
 	return w.Conn.SetDeadline(t)
 }
 
-// Read is the socket's.
-func (w *wire) Read(to []byte) (int, error) {
-	n, err := w.Conn.Read(to)
-	if err == nil {
-		w.mu.Lock()
-		w.answers++
-		w.mu.Unlock()
-	}
-	return n, err
+// Write sends a request to the device.
+func (w *wire) Write(request []byte) (int, error) {
+	e := openEnvelope(request)
+	w.community, w.pending, w.answers = append(w.community[:0], e.community...), append(w.pending, string(e.id)), 0
+	return w.socket.WriteToUDPAddrPort(request, w.peer)
 }
 
-func (w *wire) heard() bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.answers > 0
+// Read returns the next answer, without padding and with undecodable values isolated.
+func (w *wire) Read(to []byte) (int, error) {
+	for {
+		n, from, err := w.socket.ReadFromUDPAddrPort(to)
+		if err != nil {
+			return 0, err
+		}
+		e := openEnvelope(to[:n])
+		if from.Addr().Unmap() != w.peer.Addr() || from.Port() != w.peer.Port() {
+			if !slices.Contains(w.pending, string(e.id)) || !bytes.Equal(e.community, w.community) {
+				continue
+			}
+		}
+		w.answers++
+		w.total++
+		if e.community == nil {
+			w.report = reportedCounter(to[:n])
+		}
+		isolateBadValues(e.varbinds)
+		return e.length, nil
+	}
 }

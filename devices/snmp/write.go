@@ -73,6 +73,10 @@ func (d *device) write(ctx context.Context, p *point, suffix string, value model
 	if p.set != "" {
 		as = setForms[p.set]
 	}
+	value, err := d.charset.encode(p, value)
+	if err != nil {
+		return err
+	}
 	v, err := p.encode(list[at], as, value)
 	if err != nil {
 		return err
@@ -83,7 +87,7 @@ func (d *device) write(ctx context.Context, p *point, suffix string, value model
 	if err := d.session.get(ctx, list[at:at+1], answers[at:at+1]); err != nil {
 		return model.Errorf(model.KindUnknownFate, "it was sent, and the device does not answer what came of it: %w", err)
 	}
-	shown, quality := p.convert(answers[at])
+	shown, quality := p.convert(d.charset.decode(p, answers[at]))
 	publish.Publish([]devices.Update{{Variable: p.variable, Value: shown, Quality: quality, Source: model.TimeOf(time.Now())}})
 	return nil
 }
@@ -97,11 +101,8 @@ func (s *session) set(ctx context.Context, v gosnmp.SnmpPDU) error {
 	sent := false
 	answer, err := s.send(ctx, func() (*gosnmp.SnmpPacket, error) {
 		sent = true
-		retries := s.client.Retries
 		s.client.Retries = 0
-		answer, err := s.client.Set([]gosnmp.SnmpPDU{v})
-		s.client.Retries = retries
-		return answer, err
+		return s.client.Set([]gosnmp.SnmpPDU{v})
 	})
 	switch kind := model.KindOf(err); {
 	case err != nil && sent && (kind == model.KindTimeout || kind == model.KindCanceled || kind == model.KindCorrupt):

@@ -85,3 +85,6 @@ tables:
       status: {oid: 1.3.6.1.4.1.318.1.1.26.10.2.2.1.6, values: {1: notInstalled, 2: commsOK, 3: commsLost}, description: Whether it answers (rPDU2SensorTempHumidityStatusCommStatus).}
       temperature: {oid: 1.3.6.1.4.1.318.1.1.26.10.2.2.1.8, type: float64, scale: 0.1, unit: °C, min: 0, description: What it measures (rPDU2SensorTempHumidityStatusTempC).}
       humidity: {oid: 1.3.6.1.4.1.318.1.1.26.10.2.2.1.10, type: float64, unit: "%", min: 0, max: 100, description: What it measures (rPDU2SensorTempHumidityStatusRelativeHumidity).}
+health:
+  temperature: {table: climate, value: temperature, where: {status: commsOK}}
+  power_supply_status: [{value: supply1, ok: ok, failed: failed}, {value: supply2, ignore: notPresent, ok: ok, failed: failed}]

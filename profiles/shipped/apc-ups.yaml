@@ -1,6 +1,6 @@
 kind: snmp
 title: Uninterruptible power supply by APC
-description: By PowerNet-MIB, which says more than the common one.
+description: By PowerNet-MIB, which says more than the common one. Not tried against a recording of a real device.
 match: {has: [1.3.6.1.4.1.318.1.1.1.2], priority: 30}
 points:
   model: {oid: 1.3.6.1.4.1.318.1.1.1.1.1.1.0, as: text, description: Its model (upsBasicIdentModel).}
@@ -25,3 +25,11 @@ points:
   output_current: {oid: 1.3.6.1.4.1.318.1.1.1.4.2.4.0, type: float64, unit: A, description: What it gives (upsAdvOutputCurrent).}
   test_result: {oid: 1.3.6.1.4.1.318.1.1.1.7.2.3.0, values: {1: ok, 2: failed, 3: invalidTest, 4: testInProgress}, description: What came of the last test (upsAdvTestDiagnosticsResults).}
   test_date: {oid: 1.3.6.1.4.1.318.1.1.1.7.2.4.0, as: text, description: When that was (upsAdvTestLastDiagnosticsDate).}
+health:
+  temperature: {value: battery_temperature, ignore: 0}
+  battery_charge: {value: battery_charge}
+  battery_runtime: {value: time_left}
+  battery_health:
+    - {value: battery_status, ignore: unknown, ok: normal, warning: low, failed: inFaultCondition|5}
+    - {value: replace_battery, ok: "no", warning: "yes"}
+  on_battery: {value: output_status, ignore: unknown, "true": onBattery|15, "false": .*}

@@ -2,6 +2,9 @@ kind: snmp
 title: Switch or router by Cisco
 match: {sys_object_id: [1.3.6.1.4.1.9.1], sys_descr: ["^Cisco (IOS|NX-OS|Internetwork)"], priority: 30}
 options: {with: [generic-switch]}
+points:
+  supervisor_cpu: {oid: 1.3.6.1.4.1.9.9.305.1.1.1.0, type: float64, unit: "%", min: 0, max: 100, description: "NX-OS: CPU utilization of the active supervisor (cseSysCPUUtilization)."}
+  supervisor_memory: {oid: 1.3.6.1.4.1.9.9.305.1.1.2.0, type: float64, unit: "%", min: 0, max: 100, description: "NX-OS: its memory in use (cseSysMemoryUtilization)."}
 tables:
   processors:
     title: Processors
@@ -29,7 +32,7 @@ tables:
     label: name
     columns:
       name: {oid: 1.3.6.1.4.1.9.9.13.1.3.1.2, as: text, description: Where it is (ciscoEnvMonTemperatureStatusDescr).}
-      temperature: {oid: 1.3.6.1.4.1.9.9.13.1.3.1.3, type: float64, unit: °C, description: What it measures (ciscoEnvMonTemperatureStatusValue).}
+      temperature: {oid: 1.3.6.1.4.1.9.9.13.1.3.1.3, type: float64, unit: °C, unless: {state: notPresent|notFunctioning}, description: What it measures (ciscoEnvMonTemperatureStatusValue).}
       threshold: {oid: 1.3.6.1.4.1.9.9.13.1.3.1.4, type: float64, unit: °C, description: Where it becomes too hot (ciscoEnvMonTemperatureThreshold).}
       last_shutdown: {oid: 1.3.6.1.4.1.9.9.13.1.3.1.5, type: float64, unit: °C, description: What it measured when the device last switched itself off (ciscoEnvMonTemperatureLastShutdown).}
       state: {oid: 1.3.6.1.4.1.9.9.13.1.3.1.6, values: {1: normal, 2: warning, 3: critical, 4: shutdown, 5: notPresent, 6: notFunctioning}, description: How that is (ciscoEnvMonTemperatureState).}
@@ -50,3 +53,54 @@ tables:
       name: {oid: 1.3.6.1.4.1.9.9.13.1.5.1.2, as: text, description: Where it is (ciscoEnvMonSupplyStatusDescr).}
       state: {oid: 1.3.6.1.4.1.9.9.13.1.5.1.3, values: {1: normal, 2: warning, 3: critical, 4: shutdown, 5: notPresent, 6: notFunctioning}, description: How it is (ciscoEnvMonSupplyState).}
       source: {oid: 1.3.6.1.4.1.9.9.13.1.5.1.4, values: {1: unknown, 2: ac, 3: dc, 4: externalPowerSupply, 5: internalRedundant}, description: Where it has its power from (ciscoEnvMonSupplySource).}
+  memory_pools:
+    title: Memory pools
+    index: [physical, pool]
+    label: name
+    columns:
+      name: {oid: 1.3.6.1.4.1.9.9.221.1.1.1.1.3, as: text, description: Name (cempMemPoolName).}
+      kind: {oid: 1.3.6.1.4.1.9.9.221.1.1.1.1.2, type: int64, description: "Kind; 2 is processor memory (cempMemPoolType)."}
+      used: {oid: [1.3.6.1.4.1.9.9.221.1.1.1.1.18, 1.3.6.1.4.1.9.9.221.1.1.1.1.7], type: int64, unit: B, description: In use (cempMemPoolHCUsed or cempMemPoolUsed).}
+      free: {oid: [1.3.6.1.4.1.9.9.221.1.1.1.1.20, 1.3.6.1.4.1.9.9.221.1.1.1.1.8], type: int64, unit: B, description: Free (cempMemPoolHCFree or cempMemPoolFree).}
+  entity_sensors:
+    title: Sensors
+    label: name
+    rows: reading
+    columns:
+      name: {oid: [1.3.6.1.2.1.47.1.1.1.1.7, 1.3.6.1.2.1.47.1.1.1.1.2], as: text, description: Name (entPhysicalName or entPhysicalDescr).}
+      kind: {oid: 1.3.6.1.4.1.9.9.91.1.1.1.1.1, values: {1: other, 2: unknown, 3: voltsAC, 4: voltsDC, 5: amperes, 6: watts, 7: hertz, 8: celsius, 9: percentRH, 10: rpm, 11: cmm, 12: truthvalue, 13: specialEnum}, description: What it measures (entSensorType).}
+      scale: {oid: 1.3.6.1.4.1.9.9.91.1.1.1.1.2, values: {1: yocto, 2: zepto, 3: atto, 4: femto, 5: pico, 6: nano, 7: micro, 8: milli, 9: units, 10: kilo, 11: mega, 12: giga, 13: tera, 14: exa, 15: peta, 16: zetta, 17: yotta}, description: SI prefix in which the device sends it (entSensorScale).}
+      precision: {oid: 1.3.6.1.4.1.9.9.91.1.1.1.1.3, type: int64, description: Decimal places that the device sends (entSensorPrecision).}
+      status: {oid: 1.3.6.1.4.1.9.9.91.1.1.1.1.5, values: {1: ok, 2: unavailable, 3: nonoperational}, description: Whether it works (entSensorStatus).}
+      reading: {oid: 1.3.6.1.4.1.9.9.91.1.1.1.1.4, type: float64, decimals: precision, si_scale: scale, where: {status: "ok|"}, description: Reading in the unit that kind names (entSensorValue).}
+  fan_trays:
+    title: Fan trays
+    label: name
+    rows: state
+    columns:
+      name: {oid: [1.3.6.1.2.1.47.1.1.1.1.7, 1.3.6.1.2.1.47.1.1.1.1.2], as: text, description: Name (entPhysicalName or entPhysicalDescr).}
+      state: {oid: 1.3.6.1.4.1.9.9.117.1.4.1.1.1, values: {1: unknown, 2: up, 3: down, 4: warning}, description: State (cefcFanTrayOperStatus).}
+  power_modules:
+    title: Power modules
+    label: name
+    rows: state
+    where: {class: powerSupply}
+    columns:
+      name: {oid: [1.3.6.1.2.1.47.1.1.1.1.7, 1.3.6.1.2.1.47.1.1.1.1.2], as: text, description: Name (entPhysicalName or entPhysicalDescr).}
+      class: {oid: 1.3.6.1.2.1.47.1.1.1.1.5, values: {6: powerSupply}, description: Kind (entPhysicalClass).}
+      state: {oid: 1.3.6.1.4.1.9.9.117.1.1.2.1.2, values: {1: offEnvOther, 2: "on", 3: offAdmin, 4: offDenied, 5: offEnvPower, 6: offEnvTemp, 7: offEnvFan, 8: failed, 9: onButFanFail, 10: offCooling, 11: offConnectorRating, 12: onButInlinePowerFail}, description: State (cefcFRUPowerOperStatus).}
+health:
+  cpu_percent: [{table: processors, value: load_1m}, {value: supervisor_cpu}]
+  memory_used_percent:
+    - {value: supervisor_memory}
+    - {table: memory_pools, used: used, free: free, where: {kind: 2}}
+    - {table: memory, used: used, free: free, where: {name: Processor|System memory}}
+  temperature:
+    - {table: temperatures, value: temperature, ignore: 0}
+    - {table: entity_sensors, value: reading, where: {kind: celsius}}
+  fan_status:
+    - {table: fans, value: state, ignore: notPresent, ok: normal, warning: warning, failed: critical|shutdown|notFunctioning}
+    - {table: fan_trays, value: state, ignore: unknown, ok: up, warning: warning, failed: down}
+  power_supply_status:
+    - {table: power_supplies, value: state, ignore: notPresent, ok: normal, warning: warning, failed: critical|shutdown|notFunctioning}
+    - {table: power_modules, value: state, ignore: offAdmin, ok: "on", warning: onBut.*, failed: off.*|failed}

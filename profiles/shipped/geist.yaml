@@ -20,7 +20,7 @@ tables:
       serial_number: {oid: 1.3.6.1.4.1.21239.5.1.2.1.2, as: text, description: Its serial number (internalSerial).}
       name: {oid: 1.3.6.1.4.1.21239.5.1.2.1.3, as: text, description: What it is called (internalName).}
       available: {oid: 1.3.6.1.4.1.21239.5.1.2.1.4, values: {0: "no", 1: "yes", 2: partly}, description: Whether it measures (internalAvail).}
-      temperature: {oid: 1.3.6.1.4.1.21239.5.1.2.1.5, type: float64, scale: 0.1, description: What it measures (internalTemp).}
+      temperature: {oid: 1.3.6.1.4.1.21239.5.1.2.1.5, type: float64, scale: 0.1, unless: {available: "no"}, description: What it measures (internalTemp).}
       humidity: {oid: 1.3.6.1.4.1.21239.5.1.2.1.6, type: float64, unit: "%", min: 0, max: 100, description: What it measures (internalHumidity).}
       dew_point: {oid: 1.3.6.1.4.1.21239.5.1.2.1.7, type: float64, scale: 0.1, description: What follows from that (internalDewPoint).}
   temperatures:
@@ -32,4 +32,8 @@ tables:
       serial_number: {oid: 1.3.6.1.4.1.21239.5.1.4.1.2, as: text, description: Its serial number (tempSensorSerial).}
       name: {oid: 1.3.6.1.4.1.21239.5.1.4.1.3, as: text, description: What it is called (tempSensorName).}
       available: {oid: 1.3.6.1.4.1.21239.5.1.4.1.4, values: {0: "no", 1: "yes", 2: partly}, description: Whether it measures (tempSensorAvail).}
-      temperature: {oid: 1.3.6.1.4.1.21239.5.1.4.1.5, type: float64, scale: 0.1, description: What it measures (tempSensorTemp).}
+      temperature: {oid: 1.3.6.1.4.1.21239.5.1.4.1.5, type: float64, scale: 0.1, unless: {available: "no"}, description: What it measures (tempSensorTemp).}
+health:
+  temperature:
+    - {table: internal, value: temperature, fahrenheit_if: {temperature_unit: fahrenheit}}
+    - {table: temperatures, value: temperature, fahrenheit_if: {temperature_unit: fahrenheit}}

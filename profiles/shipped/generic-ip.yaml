@@ -1,6 +1,6 @@
 kind: snmp
 title: Device with a network stack
-description: Counters of IP, TCP and UDP, for devices about which nothing else is known.
+description: Counters of IP, TCP and UDP, for any vendor.
 match: {has: [1.3.6.1.2.1.4, 1.3.6.1.2.1.11], priority: 1}
 points:
   ip_forwarding: {oid: 1.3.6.1.2.1.4.1.0, values: {1: forwarding, 2: notForwarding}, description: Whether it is a router (ipForwarding).}

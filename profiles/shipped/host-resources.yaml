@@ -1,7 +1,7 @@
 kind: snmp
 title: Computer
 description: A computer with any system, by HOST-RESOURCES-MIB.
-match: {has: [1.3.6.1.2.1.25.1], priority: 8}
+match: {has: [1.3.6.1.2.1.25], priority: 8}
 points:
   system_uptime: {oid: 1.3.6.1.2.1.25.1.1.0, type: duration, description: "How long the system has been running, which its agent need not have (hrSystemUptime)."}
   system_time: {oid: 1.3.6.1.2.1.25.1.2.0, type: time, as: time, description: What its clock says (hrSystemDate).}
@@ -43,3 +43,8 @@ tables:
       kind: {oid: 1.3.6.1.2.1.25.3.2.1.2, type: string, description: "Of which kind: 1.3.6.1.2.1.25.3.1.N (hrDeviceType)."}
       status: {oid: 1.3.6.1.2.1.25.3.2.1.5, values: {1: unknown, 2: running, 3: warning, 4: testing, 5: down}, description: How it is (hrDeviceStatus).}
       errors: {oid: 1.3.6.1.2.1.25.3.2.1.6, type: int64, description: Errors that it had (hrDeviceErrors).}
+health:
+  cpu_percent: {table: processors, value: load, average: true}
+  memory_used_percent:
+    - {table: storage, used: used, total: size, where: {kind: 1.3.6.1.2.1.25.2.1.2}, reclaimable: {name: 'Memory buffers|Cached memory|RAM \((Buffers|Cache)\)'}}
+    - {table: storage, used: used, total: size, where: {name: main memory}}

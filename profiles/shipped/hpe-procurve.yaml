@@ -23,3 +23,16 @@ tables:
       status: {oid: 1.3.6.1.4.1.11.2.14.11.1.2.6.1.4, values: {1: unknown, 2: bad, 3: warning, 4: good, 5: notPresent}, description: How that is (hpicfSensorStatus).}
       warnings: {oid: 1.3.6.1.4.1.11.2.14.11.1.2.6.1.5, type: int64, description: How often it was in warning (hpicfSensorWarnings).}
       failures: {oid: 1.3.6.1.4.1.11.2.14.11.1.2.6.1.6, type: int64, description: How often it was bad (hpicfSensorFailures).}
+      kind: {oid: 1.3.6.1.4.1.11.2.14.11.1.2.6.1.2, type: string, description: "Kind: 1.3.6.1.4.1.11.2.3.7.8.3.N, where N is 1 for a power supply, 2 for a fan, 3 for temperature (hpicfSensorObjectId)."}
+  air:
+    title: Air temperature
+    label: name
+    columns:
+      name: {oid: 1.3.6.1.4.1.11.2.14.11.1.2.8.1.1.2, as: text, description: Name (hpSystemAirName).}
+      temperature: {oid: 1.3.6.1.4.1.11.2.14.11.1.2.8.1.1.3, type: float64, unit: °C, description: Temperature (hpSystemAirCurrentTemp).}
+health:
+  cpu_percent: {value: cpu_percent}
+  memory_used_percent: {table: memory, used: used, total: total}
+  temperature: {table: air, value: temperature}
+  fan_status: {table: chassis, value: status, where: {kind: 1.3.6.1.4.1.11.2.3.7.8.3.2}, ignore: notPresent, ok: good, warning: warning, failed: bad}
+  power_supply_status: {table: chassis, value: status, where: {kind: 1.3.6.1.4.1.11.2.3.7.8.3.1}, ignore: notPresent, ok: good, warning: warning, failed: bad}

@@ -47,3 +47,6 @@ tables:
     columns:
       name: {oid: 1.3.6.1.4.1.2021.13.16.2.1.2, as: text, description: Its name (lmTempSensorsDevice).}
       temperature: {oid: 1.3.6.1.4.1.2021.13.16.2.1.3, type: float64, scale: 0.001, unit: °C, description: What it measures (lmTempSensorsValue).}
+health:
+  memory_used_percent: {total: memory_total, free: [memory_free, memory_buffers, memory_cached]}
+  temperature: {table: temperatures, value: temperature, ignore: 0}

@@ -1,6 +1,6 @@
 kind: snmp
 title: Printer
-description: A printer of any maker that follows RFC 3805 (Printer-MIB).
+description: A printer of any maker that follows RFC 3805 (Printer-MIB). Not tried against a recording of a real device.
 match: {has: [1.3.6.1.2.1.43.5.1], priority: 20}
 points:
   printer_name: {oid: 1.3.6.1.2.1.43.5.1.1.16.1, as: text, description: What it is called (prtGeneralPrinterName).}

@@ -1,6 +1,6 @@
 kind: snmp
 title: Uninterruptible power supply
-description: One of any maker that follows RFC 1628 (UPS-MIB).
+description: One of any maker that follows RFC 1628 (UPS-MIB). Not tried against a recording of a real device.
 match: {has: [1.3.6.1.2.1.33.1.2], priority: 20}
 points:
   manufacturer: {oid: 1.3.6.1.2.1.33.1.1.1.0, as: text, description: Who made it (upsIdentManufacturer).}
@@ -63,3 +63,9 @@ tables:
     columns:
       kind: {oid: 1.3.6.1.2.1.33.1.6.2.1.2, type: string, description: "Which: 1.3.6.1.2.1.33.1.6.3.N, where N is 1 for a bad battery, 2 on battery, 3 low battery, 4 depleted, 5 bad temperature, 6 bad input, 7 bad output, 8 overload (upsAlarmDescr)."}
       since: {oid: 1.3.6.1.2.1.33.1.6.2.1.3, type: duration, description: The device's uptime when it began (upsAlarmTime).}
+health:
+  temperature: {value: battery_temperature, ignore: 0}
+  battery_charge: {value: battery_charge}
+  battery_runtime: {value: time_left}
+  battery_health: {value: battery_status, ignore: unknown, ok: normal, warning: low, failed: depleted}
+  on_battery: {value: output_source, ignore: other, "true": battery, "false": .*}

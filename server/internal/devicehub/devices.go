@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -320,14 +321,19 @@ func (h *Hub) Write(ctx context.Context, at *tree.Context, variable string, valu
 	return h.Manager.Write(ctx, at.ID, variable, value)
 }
 
-// ProfilesChanged starts the devices anew that have one of these profiles, and those that choose one by themselves.
+// ProfilesChanged restarts the devices whose settings name one of these profiles. A driver that
+// chooses profiles by itself notices changes at its next poll.
 func (h *Hub) ProfilesChanged(names []string) {
 	h.log.Info("profiles were changed", "profiles", names)
 	h.Manager.Renew(func(kind string, settings devices.Settings) bool {
 		if h.all[kind].Schema.SettingIndex(devices.SettingProfile) < 0 {
 			return false
 		}
-		profile := settings[devices.SettingProfile].Text()
-		return profile == "" || slices.Contains(names, profile)
+		return namesProfile(settings[devices.SettingProfile].Text(), names)
 	})
+}
+
+// namesProfile reports whether a profile setting, a list separated by commas, has one of the names.
+func namesProfile(setting string, names []string) bool {
+	return slices.ContainsFunc(strings.Split(setting, ","), func(name string) bool { return slices.Contains(names, strings.TrimSpace(name)) })
 }

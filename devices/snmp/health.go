@@ -1,0 +1,247 @@
+package snmp
+
+import (
+	"math"
+	"regexp"
+	"slices"
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+)
+
+// Places in healthVariables.
+const (
+	healthCPU = iota
+	healthMemory
+	healthTemperature
+)
+
+// healthVariable is a variable that has the same name and unit on the devices of all vendors.
+type healthVariable struct {
+	model.Variable
+	low, high float64 // what lies outside is a vendor's marker for "no value", not a measurement
+	all       bool    // all sources count, not only the first that has a value
+	lowest    bool    // of several values the lowest is the worst
+}
+
+var healthVariables = [...]healthVariable{
+	{high: 100, Variable: model.Variable{Name: "cpu_percent", Type: model.TypeFloat64, Unit: "%", Description: "CPU utilization: the average of all cores, or that of the busiest module."}},
+	{high: 100, Variable: model.Variable{Name: "memory_used_percent", Type: model.TypeFloat64, Unit: "%", Description: "Memory in use on the fullest module, without buffers and caches where the device reports them."}},
+	{low: -100, high: 200, all: true, Variable: model.Variable{Name: "temperature", Type: model.TypeFloat64, Unit: "°C", Description: "The highest temperature of any working sensor."}},
+	{high: 2, all: true, Variable: model.Variable{Name: "fan_status", Type: model.TypeString, Description: "The worst state of any installed fan: ok, warning or failed."}},
+	{high: 2, all: true, Variable: model.Variable{Name: "power_supply_status", Type: model.TypeString, Description: "The worst state of any installed power supply: ok, warning or failed."}},
+	{high: 100, lowest: true, Variable: model.Variable{Name: "battery_charge", Type: model.TypeFloat64, Unit: "%", Description: "Remaining battery charge."}},
+	{high: 1e9, lowest: true, Variable: model.Variable{Name: "battery_runtime", Type: model.TypeDuration, Description: "How long the battery will last at the present load."}},
+	{high: 2, all: true, Variable: model.Variable{Name: "battery_health", Type: model.TypeString, Description: "The state of the battery: ok, warning (low, or to be replaced) or failed."}},
+	{high: 1, all: true, Variable: model.Variable{Name: "on_battery", Type: model.TypeBool, Description: "Whether the load runs on battery."}},
+}
+
+var statusNames = [...]string{"ok", "warning", "failed"}
+
+// tally collects what one source yields in one poll. States are counted as their level.
+type tally struct {
+	*source
+	count       int
+	sum, worst  float64
+	used, total float64 // of the fullest row, and
+	cache       float64 // what reclaimable rows hold
+	incomplete  bool    // something that could change the result was unreadable
+	invalid     bool    // a value was out of range, or an unknown state
+}
+
+// add takes in one row, or the device's points.
+func (t *tally) add(get getter) {
+	cached, known := t.reclaimable.holds(get)
+	admitted, sure := t.guard.admits(get)
+	switch {
+	case !known || !sure:
+		t.incomplete = true
+	case cached:
+		amount, _ := t.number(get, *t.source.used)
+		t.cache += amount
+	case !admitted:
+	case t.levels != nil:
+		t.addState(get)
+	case t.value == nil:
+		t.addMemory(get)
+	default:
+		t.addNumber(get)
+	}
+}
+
+// read returns a value if it is good and not to be ignored, and notes why it is not.
+func (t *tally) read(get getter, r ref) (model.Value, bool) {
+	v, q := get(r)
+	switch {
+	case !v.IsNone() && t.ignore != nil && t.ignore.MatchString(v.String()), q == qualityUnsupported:
+	case q == model.QualityGood:
+		return v, true
+	case q.Reason == model.ReasonRange:
+		t.invalid = true
+	default:
+		t.incomplete = true
+	}
+	return v, false
+}
+
+func (t *tally) number(get getter, r ref) (float64, bool) {
+	switch v, ok := t.read(get, r); {
+	case !ok:
+		return 0, false
+	case v.Type() == model.TypeInt64:
+		return float64(v.Int64()), true
+	case v.Type() == model.TypeDuration:
+		return v.Duration().Seconds(), true
+	default:
+		return v.Float64(), true
+	}
+}
+
+func (t *tally) addNumber(get getter) {
+	n, ok := t.number(get, *t.value)
+	if !ok {
+		return
+	}
+	fahrenheit, known := t.fahrenheit.holds(get)
+	if !known {
+		t.incomplete = true
+		return
+	}
+	if fahrenheit {
+		n = celsius(n)
+	}
+	t.note(n)
+}
+
+func (t *tally) addState(get getter) {
+	if v, ok := t.read(get, *t.value); ok {
+		level := slices.IndexFunc(t.levels, func(p *regexp.Regexp) bool { return p != nil && p.MatchString(v.String()) })
+		if len(t.levels) == 2 && t.levels[1] != nil && t.levels[1].MatchString(v.String()) {
+			level = 1 // true goes before false, which may then be ".*"
+		}
+		t.incomplete = t.incomplete || level < 0 // a part in an unknown state may be a failed one
+		t.note(float64(level))
+	}
+}
+
+func (t *tally) addMemory(get getter) {
+	complete := true
+	amount := func(r *ref) float64 {
+		if r == nil {
+			return 0
+		}
+		n, ok := t.number(get, *r)
+		complete = complete && ok
+		return n
+	}
+	used, total, free := amount(t.source.used), amount(t.source.total), 0.0
+	for i, r := range t.free {
+		if _, q := get(r); i == 0 || q != qualityUnsupported { // not every system has buffers and caches
+			free += amount(&r)
+		}
+	}
+	switch {
+	case t.source.total == nil:
+		total = used + free
+	case t.source.used == nil:
+		used = total - free
+	}
+	if complete && total > 0 && t.note(100*used/total) {
+		t.used, t.total = used, total
+	}
+}
+
+// note counts a number, and reports whether it is the worst so far.
+func (t *tally) note(n float64) bool {
+	h := &healthVariables[t.variable]
+	if !(n >= h.low && n <= h.high) {
+		t.invalid = true
+		return false
+	}
+	t.count++
+	t.sum += n
+	if t.count > 1 && !h.worse(n, t.worst) {
+		return false
+	}
+	t.worst = n
+	return true
+}
+
+func (h *healthVariable) worse(a, b float64) bool { return a != b && a < b == h.lowest }
+
+func (t *tally) result() float64 {
+	switch {
+	case t.average:
+		return t.sum / float64(t.count)
+	case t.cache > 0 && t.cache <= t.used: // if it is more, the agent has subtracted it already
+		return 100 * (t.used - t.cache) / t.total
+	}
+	return t.worst
+}
+
+// summarize is the value of a health variable. A result from incomplete readings is uncertain,
+// unless nothing that is missing could make it worse.
+func summarize(variable int, tallies []tally) (model.Value, model.Quality) {
+	h := &healthVariables[variable]
+	n, found, incomplete, invalid := 0.0, false, false, false
+	for i := range tallies {
+		t := &tallies[i]
+		if t.variable != variable || found && !h.all {
+			continue
+		}
+		incomplete, invalid = incomplete || t.incomplete, invalid || t.invalid
+		if t.count > 0 && (!found || h.worse(t.result(), n)) {
+			n, found = t.result(), true
+		}
+	}
+	quality := model.QualityGood
+	switch {
+	case !found && invalid:
+		return model.Value{}, model.Quality{Level: model.Bad, Reason: model.ReasonRange}
+	case !found && incomplete:
+		return model.Value{}, qualityFailed
+	case !found:
+		return model.Value{}, qualityUnsupported
+	case incomplete && (n < h.high || h.lowest):
+		quality = model.Quality{Level: model.Uncertain, Reason: model.ReasonFailed}
+	}
+	switch h.Type {
+	case model.TypeString:
+		return model.String(statusNames[int(n)]), quality
+	case model.TypeBool:
+		return model.Bool(n == 1), quality
+	case model.TypeDuration:
+		return model.Duration(time.Duration(n * float64(time.Second))), quality
+	}
+	return model.Float64(math.Round(n*100) / 100), quality
+}
+
+// tallyRow feeds a row of a table, or with a nil table the device's points, to the sources that read it.
+// A nil row of a table stands for rows that could not be read.
+func (d *device) tallyRow(t *tableState, row []devices.Update) {
+	get := func(r ref) (model.Value, model.Quality) {
+		if r.point == nil {
+			return row[r.column].Value, row[r.column].Quality
+		}
+		u := &d.current[d.plan.pointAt[r.point]]
+		return u.Value, u.Quality
+	}
+	for i := range d.tallies {
+		switch one := &d.tallies[i]; {
+		case t == nil && one.table == nil, t != nil && one.table == t.declared && row != nil:
+			one.add(get)
+		case t != nil && one.table == t.declared:
+			one.incomplete = true
+		}
+	}
+}
+
+// health appends the health variables, once all tables have been read.
+func (d *device) health(batch []devices.Update, p *plan, at model.Time) []devices.Update {
+	for i, variable := range p.health {
+		v, q := summarize(variable, d.tallies)
+		batch = append(batch, devices.Update{Variable: p.firstHealth + i, Value: v, Quality: q, Source: at})
+	}
+	return batch
+}

@@ -1,0 +1,166 @@
+package snmp
+
+import (
+	"regexp"
+	"slices"
+
+	"banyan/model"
+	"banyan/profiles"
+)
+
+// healthKeys are the keys of a profile's health section, in the order of healthVariables.
+type healthKeys struct {
+	CPU            []profiles.Source `profile:"cpu_percent"`
+	Memory         []profiles.Source `profile:"memory_used_percent"`
+	Temperature    []profiles.Source `profile:"temperature"`
+	Fans           []profiles.Source `profile:"fan_status"`
+	PowerSupplies  []profiles.Source `profile:"power_supply_status"`
+	BatteryCharge  []profiles.Source `profile:"battery_charge"`
+	BatteryRuntime []profiles.Source `profile:"battery_runtime"`
+	BatteryHealth  []profiles.Source `profile:"battery_health"`
+	OnBattery      []profiles.Source `profile:"on_battery"`
+}
+
+// sourceKeys are the keys of one source of a health variable.
+type sourceKeys struct {
+	Table  string            `profile:"table"`
+	Value  string            `profile:"value"`
+	Where  map[string]string `profile:"where"`
+	Unless map[string]string `profile:"unless"`
+
+	Average      bool              `profile:"average"`
+	FahrenheitIf map[string]string `profile:"fahrenheit_if"`
+
+	Used        string            `profile:"used"`
+	Total       string            `profile:"total"`
+	Free        []string          `profile:"free"`
+	Reclaimable map[string]string `profile:"reclaimable"`
+
+	OK      string `profile:"ok"`
+	Warning string `profile:"warning"`
+	Failed  string `profile:"failed"`
+	Ignore  string `profile:"ignore"`
+	Yes     string `profile:"true"`
+	No      string `profile:"false"`
+}
+
+// source says how one health variable follows from points, or from the rows of a table.
+type source struct {
+	variable int             // in healthVariables
+	table    *profiles.Table // nil for points
+	guard    guard
+
+	value, used, total *ref
+	free               []ref
+	reclaimable        condition // rows whose used memory is cache, and counted in another row as well
+	fahrenheit         condition
+	average            bool
+
+	ignore *regexp.Regexp
+	levels []*regexp.Regexp // ok, warning, failed; or false, true. Nil for one that cannot occur.
+}
+
+func checkHealth(p *profiles.Profile) []*source {
+	var k healthKeys
+	p.Health.Decode(&k)
+	var sources []*source
+	for variable, list := range [len(healthVariables)][]profiles.Source{
+		k.CPU, k.Memory, k.Temperature, k.Fans, k.PowerSupplies, k.BatteryCharge, k.BatteryRuntime, k.BatteryHealth, k.OnBattery,
+	} {
+		for i := range list {
+			sources = append(sources, checkSource(p, variable, &list[i]))
+		}
+	}
+	return sources
+}
+
+func checkSource(p *profiles.Profile, variable int, s *profiles.Source) *source {
+	var keys sourceKeys
+	s.Decode(&keys)
+	made := &source{variable: variable, average: keys.Average}
+	if keys.Table != "" {
+		at := slices.IndexFunc(p.Tables, func(t profiles.Table) bool { return t.Name == keys.Table })
+		if at < 0 {
+			s.Fault("table", "name a table of this profile", "there is no table %.80q", keys.Table)
+			return made
+		}
+		made.table = &p.Tables[at]
+	}
+	sc, want := scope{made.table, p}, healthVariables[variable].Type
+	operand := func(key, name string) *ref {
+		if name == "" {
+			return nil
+		}
+		r, declared := sc.resolve(s, key, name)
+		if declared != nil && !suits(declared.Type, want) {
+			s.Fault(key, "give it the type "+want.String(), "%s is a %s", name, declared.Type)
+		}
+		return &r
+	}
+	made.value, made.used, made.total = operand("value", keys.Value), operand("used", keys.Used), operand("total", keys.Total)
+	for _, name := range keys.Free {
+		if r := operand("free", name); r != nil {
+			made.free = append(made.free, *r)
+		}
+	}
+	made.guard = sc.guard(s, keys.Where, keys.Unless)
+	made.reclaimable, made.fahrenheit = sc.condition(s, "reclaimable", keys.Reclaimable), sc.condition(s, "fahrenheit_if", keys.FahrenheitIf)
+	made.checkOperands(s)
+	made.checkLevels(s, &keys, want)
+	return made
+}
+
+// suits reports whether a point of one type can feed a health variable of another.
+func suits(have, want model.Type) bool {
+	switch want {
+	case model.TypeFloat64:
+		return have == model.TypeFloat64 || have == model.TypeInt64
+	case model.TypeDuration:
+		return have == model.TypeDuration
+	}
+	return true // a state is matched as text
+}
+
+func (src *source) checkOperands(s *profiles.Source) {
+	amounts := 0
+	for _, given := range []bool{src.used != nil, src.total != nil, len(src.free) > 0} {
+		if given {
+			amounts++
+		}
+	}
+	switch {
+	case src.variable != healthMemory && (src.value == nil || amounts > 0):
+		s.Fault("", "give value, and leave used, total and free out", "it does not name one value")
+	case (src.value == nil || amounts > 0) && (src.value != nil || amounts != 2):
+		s.Fault("", "give value, or two of used, total and free", "the share of memory in use does not follow from it")
+	case len(src.reclaimable) > 0 && (src.used == nil || src.total == nil):
+		s.Fault("reclaimable", "give used and total", "there is nothing to subtract the reclaimable rows from")
+	case len(src.fahrenheit) > 0 && src.variable != healthTemperature:
+		s.Fault("fahrenheit_if", "leave it out", "it is no temperature")
+	case src.average && src.variable != healthCPU:
+		s.Fault("average", "leave it out", "only cpu_percent can be averaged")
+	}
+}
+
+func (src *source) checkLevels(s *profiles.Source, keys *sourceKeys, want model.Type) {
+	optional := func(key, text string) *regexp.Regexp {
+		if text == "" {
+			return nil
+		}
+		return pattern(s, key, text)
+	}
+	status, truth := keys.OK+keys.Warning+keys.Failed != "", keys.Yes+keys.No != ""
+	src.ignore = optional("ignore", keys.Ignore)
+	switch {
+	case want == model.TypeString && status && !truth:
+		src.levels = []*regexp.Regexp{optional("ok", keys.OK), optional("warning", keys.Warning), optional("failed", keys.Failed)}
+	case want == model.TypeBool && truth && !status:
+		src.levels = []*regexp.Regexp{optional("false", keys.No), optional("true", keys.Yes)}
+	case want == model.TypeString:
+		s.Fault("", "add ok, warning or failed, each with the values that mean it", "the device's states are not mapped")
+	case want == model.TypeBool:
+		s.Fault("", "add true and false, each with the values that mean it", "the device's states are not mapped")
+	case status || truth:
+		s.Fault("", "leave ok, warning, failed, true and false out", "a number has no states")
+	}
+}

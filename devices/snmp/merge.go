@@ -1,0 +1,57 @@
+package snmp
+
+import (
+	"slices"
+
+	"banyan/profiles"
+)
+
+// merge adds the points, tables and health sources of the plan's parts. Of two points or tables
+// with one name, that of the earlier part is shown.
+func (pl *plan) merge() {
+	merged := &profiles.Profile{Title: pl.chosen[0].Title}
+	pl.pointAt = map[*profiles.Point]int{}
+	for _, part := range pl.parts {
+		sources := part.Driver.(*extras).health
+		for i := range part.Points {
+			declared, variable := &part.Points[i], -1
+			_, taken := merged.Point(declared.Name)
+			// A point that is named like a health variable which its profile maps only feeds that.
+			feeds := slices.ContainsFunc(sources, func(s *source) bool { return healthVariables[s.variable].Name == declared.Name })
+			if !taken && !feeds {
+				variable = len(driverSchema.Variables) + len(merged.Points)
+				merged.Points = append(merged.Points, *declared)
+			} else if len(sources) == 0 {
+				continue
+			}
+			pl.pointAt[declared] = len(pl.points)
+			pl.points = append(pl.points, newPoint(declared, variable, &pl.objects, nil))
+		}
+		for i := range part.Tables {
+			if !slices.ContainsFunc(pl.tables, func(t *tablePlan) bool { return t.declared.Name == part.Tables[i].Name }) {
+				pl.tables = append(pl.tables, newTablePlan(&part.Tables[i], false))
+			}
+		}
+		pl.sources = append(pl.sources, sources...)
+	}
+	pl.sources = slices.DeleteFunc(pl.sources, func(s *source) bool {
+		return s.table != nil && !slices.ContainsFunc(pl.tables, func(t *tablePlan) bool { return t.declared == s.table })
+	})
+	pl.schema = merged.Schema(driverSchema)
+	pl.firstHealth = len(pl.schema.Variables)
+	for variable := range healthVariables {
+		h := healthVariables[variable].Variable
+		_, taken := merged.Point(h.Name) // by a profile that has a point of this name and no mapping
+		if !taken && slices.ContainsFunc(pl.sources, func(s *source) bool { return s.variable == variable }) {
+			pl.health, pl.schema.Variables = append(pl.health, variable), append(pl.schema.Variables, h)
+		}
+	}
+}
+
+func names(list []*profiles.Profile) []string {
+	all := make([]string, len(list))
+	for i, p := range list {
+		all[i] = p.Name
+	}
+	return all
+}

@@ -1,0 +1,19 @@
+kind: snmp
+title: Eaton or MGE UPS
+description: From MG-SNMP-UPS-MIB.
+match: {has: [1.3.6.1.4.1.705.1.5], priority: 13}
+points:
+  battery_charge: {oid: 1.3.6.1.4.1.705.1.5.2.0, type: float64, unit: "%", min: 0, max: 100, description: Remaining charge (upsmgBatteryLevel).}
+  battery_runtime: {oid: 1.3.6.1.4.1.705.1.5.1.0, type: duration, description: Remaining run time (upsmgBatteryRemainingTime).}
+  battery_fault: {oid: 1.3.6.1.4.1.705.1.5.9.0, values: {1: "yes", 2: "no"}, description: Whether the battery is faulty (upsmgBatteryFaultBattery).}
+  battery_low: {oid: 1.3.6.1.4.1.705.1.5.14.0, values: {1: "yes", 2: "no"}, description: Whether it is low (upsmgBatteryLowBattery).}
+  replace_battery: {oid: 1.3.6.1.4.1.705.1.5.11.0, values: {1: "yes", 2: "no"}, description: Whether it has to be replaced (upsmgBatteryReplacement).}
+  on_battery: {oid: 1.3.6.1.4.1.705.1.7.3.0, values: {1: "yes", 2: "no"}, description: Whether the load runs on battery (upsmgOutputOnBattery).}
+health:
+  battery_charge: {value: battery_charge}
+  battery_runtime: {value: battery_runtime}
+  battery_health:
+    - {value: battery_fault, ok: "no", failed: "yes"}
+    - {value: battery_low, ok: "no", warning: "yes"}
+    - {value: replace_battery, ok: "no", warning: "yes"}
+  on_battery: {value: on_battery, "true": "yes", "false": "no"}

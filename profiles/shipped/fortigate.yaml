@@ -1,0 +1,23 @@
+kind: snmp
+title: Fortinet FortiGate firewall
+description: From FORTINET-FORTIGATE-MIB.
+match: {has: [1.3.6.1.4.1.12356.101.4], priority: 13}
+points:
+  software_version: {oid: 1.3.6.1.4.1.12356.101.4.1.1.0, as: text, description: FortiOS version (fgSysVersion).}
+  cpu_percent: {oid: 1.3.6.1.4.1.12356.101.4.1.3.0, type: float64, unit: "%", min: 0, max: 100, description: CPU utilization (fgSysCpuUsage).}
+  memory_used_percent: {oid: 1.3.6.1.4.1.12356.101.4.1.4.0, type: float64, unit: "%", min: 0, max: 100, description: Memory in use (fgSysMemUsage).}
+  sessions: {oid: 1.3.6.1.4.1.12356.101.4.1.8.0, type: int64, description: Active sessions (fgSysSesCount).}
+tables:
+  hardware_sensors:
+    title: Sensors
+    label: name
+    columns:
+      name: {oid: 1.3.6.1.4.1.12356.101.4.3.2.1.2, as: text, description: "Name, which is all that tells what it measures (fgHwSensorEntName)."}
+      value: {oid: 1.3.6.1.4.1.12356.101.4.3.2.1.3, type: float64, description: "Reading in °C, V or rpm (fgHwSensorEntValue)."}
+      alarm: {oid: 1.3.6.1.4.1.12356.101.4.3.2.1.4, values: {0: "false", 1: "true"}, description: Whether it is beyond its threshold (fgHwSensorEntAlarmStatus).}
+health:
+  cpu_percent: {value: cpu_percent}
+  memory_used_percent: {value: memory_used_percent}
+  temperature: {table: hardware_sensors, value: value, where: {name: '.*temp.*|DTS .*|T[DS]\d+|CPU ?\d+ Core ?\d+'}}
+  fan_status: {table: hardware_sensors, value: alarm, where: {name: .*fan.*}, ok: "false", failed: "true"}
+  power_supply_status: {table: hardware_sensors, value: alarm, where: {name: 'PSU? ?\d.*(status|vin|vout).*'}, ok: "false", failed: "true"}
