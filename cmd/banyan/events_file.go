@@ -1,7 +1,9 @@
 package main
 
 import (
+	"encoding/base64"
 	"encoding/csv"
+	"encoding/hex"
 	"fmt"
 	"io"
 	"maps"
@@ -71,6 +73,9 @@ func eventRows(events []*apiv1.Event) [][]string {
 			if f.GetType() == model.TypeTime.String() {
 				text = sheetTime(text)
 			}
+			if f.GetType() == model.TypeBytes.String() {
+				text = sheetBytes(text)
+			}
 			row[column[f.GetName()]] = text
 		}
 		rows = append(rows, row)
@@ -128,6 +133,16 @@ func sheetCell(text string) string {
 
 // laterFormula is what begins as a formula where a spreadsheet may take another cell to begin: some tell columns apart by semicolons.
 var laterFormula = regexp.MustCompile(`([;\n])(\s*[=+@-])`)
+
+// sheetBytes turns base64 into hexadecimal, in which an address can be recognized. The prefix keeps
+// a spreadsheet from reading it as a number.
+func sheetBytes(encoded string) string {
+	raw, err := base64.StdEncoding.DecodeString(encoded)
+	if err != nil || len(raw) == 0 {
+		return encoded
+	}
+	return "0x" + hex.EncodeToString(raw)
+}
 
 // sheetTime is an instant in UTC as spreadsheets read one, in whole seconds: they show a time with parts of a second without its date.
 func sheetTime(instant string) string {

@@ -44,7 +44,7 @@ func TestEventsAsSheet(t *testing.T) {
 	var out bytes.Buffer
 	c := &cli{out: &out}
 	if err := c.saveEvents([]*apiv1.Event{
-		{Committed: "2026-01-02T03:04:05.678Z", Severity: "error", Message: "says \"no\",\nand stops", Fields: []*apiv1.EventField{field("level", "float64", -0.5)}, Key: "7"},
+		{Committed: "2026-01-02T03:04:05.678Z", Severity: "error", Message: "says \"no\",\nand stops", Fields: []*apiv1.EventField{field("level", "float64", -0.5), field("mac", "bytes", "ABEiM0RV")}, Key: "7"},
 		{Time: "2026-01-02T03:04:06Z", Name: "log", Message: "=1+1", Count: 3, Fields: []*apiv1.EventField{field("at", "time", "2026-01-01T00:00:00.5Z"), field("level", "float64", 2)}},
 	}, formatCSV); err != nil {
 		t.Fatal(err)
@@ -57,7 +57,7 @@ func TestEventsAsSheet(t *testing.T) {
 		column, first, second string
 	}{
 		{"time", "2026-01-02 03:04:05", "2026-01-02 03:04:06"}, {"severity", "error", ""}, {"message", "says \"no\",\nand stops", "'=1+1"}, {"count", "1", "3"}, {"key", "7", ""},
-		{"fields.at", "", "2026-01-01 00:00:00"}, {"fields.level", "-0.5", "2"},
+		{"fields.at", "", "2026-01-01 00:00:00"}, {"fields.level", "-0.5", "2"}, {"fields.mac", "0x001122334455", ""},
 	} {
 		at := slices.Index(rows[0], want.column)
 		if at < 0 || rows[1][at] != want.first || rows[2][at] != want.second {

@@ -55,6 +55,9 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if r.severities, err = severitiesOf(s["severity"].Text()); err != nil {
 		return nil, err
 	}
+	if r.charset, err = charsetOf(s["encoding"].Text()); err != nil {
+		return nil, err
+	}
 	id, err := hex.DecodeString(strings.TrimPrefix(s["engine_id"].Text(), "0x"))
 	if err != nil || len(id) != 0 && (len(id) < 5 || len(id) > 32) {
 		return nil, devices.BadSetting("engine_id", "it is not 5 to 32 octets as hexadecimal digits")
@@ -84,9 +87,9 @@ func checkListen(text string) error {
 	return devices.CheckHost("listen", host)
 }
 
-// usersOf reads the users of version 3 by name.
-func usersOf(s devices.Settings) (map[string]*user, error) {
-	users := map[string]*user{}
+// usersOf reads the users of version 3 by name. Several may have one name, since each agent has its own passwords.
+func usersOf(s devices.Settings) (map[string][]*user, error) {
+	users := map[string][]*user{}
 	name := s["user"].Text()
 	auth, priv := s["auth_protocol"].Text(), s["priv_protocol"].Text()
 	if name != "" {
@@ -94,11 +97,11 @@ func usersOf(s devices.Settings) (map[string]*user, error) {
 		if wrong != "" {
 			return nil, devices.BadSetting(setting, "%s", wrong)
 		}
-		users[name] = u
+		users[name] = []*user{u}
 	} else if auth != "none" || priv != "none" {
 		return nil, devices.BadSetting("user", "the protocols need a user")
 	}
-	line := 0
+	line, count := 0, len(users)
 	for text := range strings.Lines(s["users"].Text()) {
 		line++
 		words := strings.Fields(text)
@@ -112,12 +115,13 @@ func usersOf(s devices.Settings) (map[string]*user, error) {
 			return nil, devices.BadSetting("users", "line %d has more than five words", line)
 		case wrong != "":
 			return nil, devices.BadSetting("users", "line %d, %s: %s", line, setting, wrong)
-		case users[u.name] != nil:
-			return nil, devices.BadSetting("users", "line %d: there is a user of this name already", line)
-		case len(users) == maxUsers:
+		case users[u.name] != nil && users[u.name][0].level() != u.level(): // the weaker one could pass as the other
+			return nil, devices.BadSetting("users", "line %d: there is a user of this name with another security level", line)
+		case count == maxUsers:
 			return nil, devices.BadSetting("users", "there are more than %d", maxUsers)
 		}
-		users[u.name] = u
+		users[u.name] = append(users[u.name], u)
+		count++
 	}
 	return users, nil
 }

@@ -12,7 +12,7 @@ import (
 // used by one goroutine at a time.
 type engine struct {
 	id    []byte
-	users map[string]*user
+	users map[string][]*user
 	peers map[peerKey]*peer
 	began time.Time
 	now   func() time.Time
@@ -43,7 +43,7 @@ var refusals = [statistics]string{
 	undecipherable:   "it cannot be decrypted: the password or the protocol is another one",
 }
 
-func newEngine(id []byte, users map[string]*user) *engine {
+func newEngine(id []byte, users map[string][]*user) *engine {
 	e := &engine{id: id, users: users, peers: map[peerKey]*peer{}, began: time.Now(), now: time.Now}
 	var seed [8]byte
 	_, _ = rand.Read(seed[:]) // it never fails
@@ -73,17 +73,38 @@ type opened struct {
 
 // open checks a message and decrypts it, as RFC 3414, section 3.2, says. Where it is refused, problem says by which counter.
 func (e *engine) open(datagram []byte, s *secured) (o opened, problem int) {
-	ours := string(s.engine) == string(e.id)
 	if len(s.engine) < 5 || len(s.engine) > 32 {
 		return o, unknownEngine
 	}
-	u := e.users[string(s.user)]
-	if u == nil {
+	users := e.users[string(s.user)]
+	if users == nil {
 		return o, unknownUser
 	}
-	if s.flags&(flagAuth|flagPriv) != u.level() {
+	if s.flags&(flagAuth|flagPriv) != users[0].level() {
 		return o, unsupportedLevel
 	}
+	// Of users with one name, those go first whose keys for this engine are known.
+	problem = wrongDigest
+	for _, known := range [...]bool{true, false} {
+		for _, u := range users {
+			if len(users) > 1 && (e.peers[peerKey{u, string(s.engine)}] != nil) != known || len(users) == 1 && !known {
+				continue
+			}
+			switch tried, why := e.openAs(u, datagram, s); why {
+			case wrongDigest:
+			case undecipherable:
+				problem = why
+			default:
+				return tried, why
+			}
+		}
+	}
+	return o, problem
+}
+
+// openAs is open with the passwords of one user.
+func (e *engine) openAs(u *user, datagram []byte, s *secured) (o opened, problem int) {
+	ours := string(s.engine) == string(e.id)
 	o.peer = e.peerOf(u, s.engine)
 	if u.auth != nil {
 		if !o.peer.authentic(datagram, s.mac) {

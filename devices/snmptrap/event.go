@@ -71,6 +71,9 @@ func (r *receiver) addVariable(e *model.Event, v *varbind, at int) bool {
 	if !ok || at >= maxVariables {
 		return ok
 	}
+	if v.tag == tagOctets {
+		v = &varbind{oid: v.oid, tag: v.tag, octets: asText(v.octets, l.object, r.charset)}
+	}
 	field := l.field
 	for i := range e.Fields {
 		if e.Fields[i].Name == field {

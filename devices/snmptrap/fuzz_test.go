@@ -30,7 +30,9 @@ func FuzzDatagram(f *testing.F) {
 		}
 		f.Add(b)
 	}
-	r := receiverWith(f, "testdata", "any_community", true, "users", "anyone\ntraps sha a-password aes a-secret")
+	r := receiverWith(f, "testdata", "any_community", true, "users", "anyone\ntraps sha a-password aes a-secret\ntraps sha256 a-password aes a-secret")
+	f.Add(securedTrap(f, "traps"))
+	f.Add(trapWith("1.3.6.1.2.1.2.2.1.2.3", "K\xfcche\x00"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		got := r.take(from("198.51.100.1", b))
 		if got.outcome == outcomeEvent || got.outcome == outcomeUndecoded {

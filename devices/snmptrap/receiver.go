@@ -3,6 +3,8 @@ package snmptrap
 import (
 	"net/netip"
 
+	"golang.org/x/text/encoding"
+
 	"banyan/model"
 )
 
@@ -31,6 +33,7 @@ type receiver struct {
 	engine      *engine
 	severities  severities
 	names       *names
+	charset     encoding.Encoding // of texts; nil for auto
 	repeated    repeated
 
 	notification notification // reused

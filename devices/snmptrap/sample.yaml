@@ -12,3 +12,4 @@ users: |
 engine_id: ""
 mibs: mibs
 severity: "notice, upsTrapOnBattery=error"
+encoding: auto

@@ -41,11 +41,14 @@ type peer struct {
 	at               time.Time // when it did
 }
 
-type peerKey struct{ user, engine string }
+type peerKey struct {
+	user   *user
+	engine string
+}
 
 // peerOf is the user at an engine. It is kept only once a message was authentic: foreigners can make up engines without end.
 func (e *engine) peerOf(u *user, engine []byte) *peer {
-	if p := e.peers[peerKey{u.name, string(engine)}]; p != nil {
+	if p := e.peers[peerKey{u, string(engine)}]; p != nil {
 		return p
 	}
 	p := &peer{user: u}
@@ -59,7 +62,7 @@ func (e *engine) peerOf(u *user, engine []byte) *peer {
 }
 
 func (e *engine) keep(p *peer, engine []byte) {
-	key := peerKey{p.user.name, string(engine)}
+	key := peerKey{p.user, string(engine)}
 	if _, there := e.peers[key]; !there && len(e.peers) >= maxPeers {
 		for some := range e.peers {
 			delete(e.peers, some)
