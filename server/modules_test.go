@@ -55,8 +55,8 @@ func TestCounter(t *testing.T) {
 }
 `
 
-// TestSlowAddingAFeature follows docs/adding-a-feature.md literally, in an overlay of the checkout.
-func TestSlowAddingAFeature(t *testing.T) {
+// TestHeavyAddingAFeature follows docs/adding-a-feature.md literally, in an overlay of the checkout.
+func TestHeavyAddingAFeature(t *testing.T) {
 	page, err := os.ReadFile("../docs/adding-a-feature.md")
 	if err != nil {
 		t.Fatal(err)
