@@ -3,6 +3,7 @@ package logfile
 import (
 	"strings"
 
+	"banyan/logging/dialect"
 	"banyan/model"
 )
 
@@ -11,13 +12,18 @@ func (c *clock) auto(line string, e *model.Event, add *fields) bool {
 	if line == "" {
 		return false
 	}
+	return c.container(line, e, add) || c.content(line, e, add)
+}
+
+// content is auto for a line that is not wrapped by a container runtime.
+func (c *clock) content(line string, e *model.Event, add *fields) bool {
 	before := *e
 	for _, parse := range [...]parser{c.json, c.apache, c.syslogAlone, c.logfmt, c.preamble} {
 		if parse(line, e, add) {
 			return true
 		}
 		add.drop()
-		*e = before
+		*e, c.unknownTime = before, false
 	}
 	return false
 }
@@ -27,6 +33,15 @@ func (c *clock) syslogAlone(line string, e *model.Event, add *fields) bool {
 	if !c.syslog(line, e, add) {
 		return false
 	}
-	level := len(e.Source) > 2 && e.Source == strings.ToUpper(e.Source) && severityOf(e.Source) != 0
-	return line[0] > '9' || len(add.all()) > 0 && !level && e.Source[0] != '['
+	level := len(e.Source) > 2 && e.Source == strings.ToUpper(e.Source) && severityOf(strings.Trim(e.Source, "[]:")) != 0
+	if line[0] <= '9' && (len(add.all()) == 0 || e.Source[0] == '[') || level || dialect.IsZone(e.Source) && line[0] <= '9' {
+		return false
+	}
+	if line[0] > '9' && (dialect.IsZone(e.Source) && len(add.all()) == 0 || len(e.Source) == 4 && number(e.Source) >= 1970) {
+		return false // the time goes on
+	}
+	if s := markedSeverity(e.Message); s != 0 {
+		e.Severity = s
+	}
+	return true
 }

@@ -24,6 +24,7 @@ var _ devices.Streamer = (*device)(nil)
 // counts is what a poll publishes of the stream.
 type counts struct {
 	received, kept, unparsed, files, waiting, truncated, lost atomic.Int64
+	unknownTime, unknownEncoding                              atomic.Int64
 
 	trouble atomic.Pointer[error] // why events are not kept just now; nil while they are
 }
@@ -33,6 +34,7 @@ func (c *counts) publish(to devices.Publisher) {
 		variableReceived: uint64(c.received.Load()), variableKept: uint64(c.kept.Load()), variableUnparsed: uint64(c.unparsed.Load()),
 		variableFiles: uint64(c.files.Load()), variableWaiting: uint64(c.waiting.Load()),
 		variableTruncated: uint64(c.truncated.Load()), variableLost: uint64(c.lost.Load()),
+		variableUnknownTime: uint64(c.unknownTime.Load()), variableUnknownEncoding: uint64(c.unknownEncoding.Load()),
 	})
 }
 

@@ -202,30 +202,23 @@ func (f *follower) cut(t *trail, p *file, data []byte, how patience) (used int) 
 	if f.options.several() {
 		of.path = filepath.Join(f.options.folder, t.name)
 	}
+	frame := f.options.framing(p, data)
+	of.charset = frame.charset
 	for !f.full() {
-		if p.part == 0 {
-			for used < len(data) && data[used] == 0 {
-				used++ // a hole, which a writer leaves that does not know that its file was cut off
-			}
-		}
-		size, whole := nextUnit(data[used:], f.options.begins, how)
+		used += frame.padding(data[used:], p.offset+int64(used), p.part == 0)
+		size, whole := frame.next(data[used:], how)
 		if size == 0 {
 			return used
-		}
-		end := used + size
-		if whole && data[end-1] == '\n' {
-			end--
 		}
 		if of.part = 0; !whole || p.part > 0 {
 			of.part = int(p.part) + 1
 		}
-		if end > used && (of.part > 0 || text[used:end] != "\r") { // an empty line is no event
-			f.batch = append(f.batch, model.Event{})
-			e := &f.batch[len(f.batch)-1]
-			f.bytes += f.maker.event(e, data[used:end:end], text[used:end], of)
-			if of.part == 1 {
-				p.first = model.Event{Time: e.Time, Source: strings.Clone(e.Source), Severity: e.Severity}
+		if units := frame.separate(data[used : used+size]); units != nil {
+			for _, unit := range units {
+				f.emit(p, &frame, unit, string(unit), of)
 			}
+		} else {
+			f.emit(p, &frame, data[used:used+size], text[used:used+size], of)
 		}
 		if p.part = int64(of.part); whole {
 			p.part = 0
@@ -233,4 +226,18 @@ func (f *follower) cut(t *trail, p *file, data []byte, how patience) (used int) 
 		used += size
 	}
 	return used
+}
+
+// emit adds the event of one unit, given as bytes and as a string, to the batch.
+func (f *follower) emit(p *file, frame *framing, data []byte, text string, of piece) {
+	end := len(data) - frame.lineEnd(data)
+	if end == 0 || of.part == 0 && frame.blank(text[:end]) { // an empty line is no event
+		return
+	}
+	f.batch = append(f.batch, model.Event{})
+	e := &f.batch[len(f.batch)-1]
+	f.bytes += f.maker.event(e, data[:end:end], text[:end], of)
+	if of.part == 1 {
+		p.first = model.Event{Time: e.Time, Source: strings.Clone(e.Source), Severity: e.Severity}
+	}
 }

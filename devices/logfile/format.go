@@ -2,8 +2,8 @@ package logfile
 
 import (
 	"strings"
-	"unicode/utf8"
 
+	"banyan/logging/dialect"
 	"banyan/model"
 )
 
@@ -41,15 +41,18 @@ func (o *options) parser(c *clock) parser {
 
 // maker makes events of texts. Events share memory, which is never written again.
 type maker struct {
-	clock    clock
-	parse    parser
-	source   string
-	fields   fields
-	unparsed int64
+	clock      clock
+	parse      parser
+	source     string
+	containers bool // lines may be wrapped by a container runtime
+	pattern    bool // the format is the user's own
+	fields     fields
+
+	unparsed, unknownTime, unknownEncoding int64
 }
 
 func newMaker(o *options) *maker {
-	m := &maker{clock: clock{zone: o.zone}, source: o.source}
+	m := &maker{clock: clock{zone: o.zone, order: o.order}, source: o.source, containers: o.format == formatAuto, pattern: o.format == formatPattern}
 	m.parse = o.parser(&m.clock)
 	return m
 }
@@ -59,27 +62,46 @@ type piece struct {
 	path  string       // of the file, where several are followed; else empty
 	part  int          // of a text that was too long, from 1; 0 for a whole one
 	first *model.Event // what the first part told
+
+	charset dialect.Charset // of the file
 }
 
 // event makes an event of a text, given as bytes and as a string, without the end of its line, and returns how big it is. It never breaks a limit of events.
 func (m *maker) event(e *model.Event, raw []byte, text string, of piece) (size int) {
-	line := strings.TrimSuffix(text, "\r")
-	if !utf8.ValidString(line) {
-		line = strings.ToValidUTF8(line, "\uFFFD")
+	written, sure := of.charset.Decode(text)
+	if !sure {
+		m.unknownEncoding++
 	}
+	written = strings.TrimSuffix(strings.TrimPrefix(written, byteOrderMark), "\r")
+	line := dialect.Plain(written)
 	m.plain(e, line)
 	m.fields.begin()
 	if of.part > 1 {
 		if of.first.Severity != 0 {
 			e.Time, e.Source, e.Severity = of.first.Time, of.first.Source, of.first.Severity
 		}
+		if m.containers {
+			if content, _, wrapped := unwrap(line); wrapped {
+				e.Message = content
+			}
+		}
 		return m.finish(e, raw, text, of)
 	}
-	if m.parse(line, e, &m.fields) {
+	parsed := m.try(line, e)
+	if !parsed && m.pattern && len(line) != len(written) {
+		parsed = m.try(written, e) // the pattern may spell out the colours
+	}
+	if parsed {
 		if len(e.Source) > model.MaxEventSource || e.Source == "" {
 			e.Source = m.source
 		}
+		if len(e.Message) != len(line) {
+			e.Message = dialect.Plain(e.Message) // JSON has colours as \u001b
+		}
 		if size = m.finish(e, raw, text, of); e.Validate() == nil {
+			if m.clock.unknownTime && e.Time == 0 {
+				m.unknownTime++
+			}
 			return size // else it is too large, as where a few bytes of JSON mean many; one event that is refused would stop the whole file
 		}
 	}
@@ -87,6 +109,16 @@ func (m *maker) event(e *model.Event, raw []byte, text string, of piece) (size i
 	m.fields.drop()
 	m.plain(e, line)
 	return m.finish(e, raw, text, of)
+}
+
+const byteOrderMark = "\uFEFF"
+
+// try parses a line from a clean start.
+func (m *maker) try(line string, e *model.Event) bool {
+	m.fields.drop()
+	m.plain(e, line)
+	m.clock.unknownTime = false
+	return m.parse(line, e, &m.fields)
 }
 
 // plain is an event of which nothing is known.
@@ -145,18 +177,16 @@ func (f *fields) add(name string, value model.Value) {
 }
 
 // set adds a field whose name or number the line decides. What breaks a limit stays in the line only; of two with one name the last is taken, as most readers of JSON do.
-// It returns which of the event's fields it is, -1 for none.
-func (f *fields) set(name string, value model.Value) int {
+func (f *fields) set(name string, value model.Value) {
 	all := f.all()
 	for i := range all {
 		if all[i].Name == name {
 			all[i].Value = value
-			return i
+			return
 		}
 	}
 	if len(all) == mostFields || name == "" || len(name) > model.MaxEventSource || name == "part" || name == "log.file.path" {
-		return -1
+		return
 	}
 	f.add(name, value)
-	return len(all)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/logging/dialect"
 	"banyan/model"
 )
 
@@ -40,6 +41,19 @@ func fuzzed(t *testing.T, m *maker, line string) model.Event {
 	return e
 }
 
+func FuzzAuto(f *testing.F) {
+	seeds(f, formatAuto)
+	seeds(f, formatJSON)
+	for _, c := range dialectLines {
+		f.Add(c.line)
+	}
+	f.Fuzz(func(t *testing.T, line string) {
+		if len(line) <= maxText {
+			fuzzed(t, makerOf(formatAuto), line)
+		}
+	})
+}
+
 func FuzzSyslog(f *testing.F) {
 	seeds(f, formatSyslog)
 	f.Fuzz(func(t *testing.T, line string) { fuzzed(t, makerOf(formatSyslog), line) })
@@ -57,7 +71,8 @@ func FuzzJSON(f *testing.F) {
 	f.Fuzz(func(t *testing.T, line string) {
 		m := makerOf(formatJSON)
 		e := fuzzed(t, m, line)
-		text := strings.ToValidUTF8(strings.TrimSuffix(line, "\r"), "\uFFFD")
+		text, _ := dialect.Charset{}.Decode(line)
+		text = dialect.Plain(strings.TrimSuffix(strings.TrimPrefix(text, byteOrderMark), "\r"))
 		var want map[string]any
 		valid := json.Unmarshal([]byte(text), &want) == nil && want != nil
 		if !valid && json.Valid([]byte(text)) && strings.HasPrefix(strings.TrimLeft(text, " \t\r\n"), "{") {
@@ -91,7 +106,7 @@ func FuzzJSON(f *testing.F) {
 func FuzzPattern(f *testing.F) {
 	seeds(f, formatPattern)
 	f.Fuzz(func(t *testing.T, line string) {
-		for _, layout := range []string{"", "Jan 2 15:04"} {
+		for _, layout := range []string{"", "Jan 2 15:04", "2006/01/02 MST"} {
 			o := options{format: formatPattern, pattern: regexp.MustCompile(`(?s)(?P<time>[\d. :,/TZ+-]+)(?P<severity>\w*)(?P<a>(?P<b>(?P<source>\S*)(?P<message>.*)))`), layout: layout, zone: makerOf(formatLine).clock.zone}
 			fuzzed(t, newMaker(&o), line)
 		}
@@ -102,19 +117,25 @@ func FuzzPattern(f *testing.F) {
 func FuzzUnits(f *testing.F) {
 	f.Add([]byte("1\n at\n2\nhalf"), 0, uint8(0))
 	f.Add([]byte("1\n\n"), maxText, uint8(2))
+	f.Add([]byte("\xff\xfe1\x00\n\x00\n\x01"), 0, uint8(2))
+	f.Add([]byte(criTime+"stdout P a\n"+criTime+"stderr F b\n"+criTime+"stdout F c\n"), 0, uint8(1))
 	f.Fuzz(func(t *testing.T, data []byte, more int, how uint8) {
 		data = append(bytes.Repeat([]byte("x"), min(max(more, 0), 2*maxText)), data...)
 		for _, begins := range []*regexp.Regexp{nil, regexp.MustCompile(`^\d`)} {
+			frame := (&options{format: formatAuto, begins: begins}).framing(&file{}, data)
 			for rest := data; ; {
-				size, whole := nextUnit(rest, begins, patience(how%3))
+				size, whole := frame.next(rest, patience(how%3))
 				if size == 0 {
 					if how%3 == uint8(finished) && len(rest) > 0 {
 						t.Fatalf("%d bytes are left of a finished file", len(rest))
 					}
 					break
 				}
-				if size > maxText+1 || !whole && size < maxText-3 {
+				if size > maxText+2 || !whole && size < maxText-3 && rest[size-1] != '\n' {
 					t.Fatalf("a unit has %d bytes", size)
+				}
+				if units := frame.separate(rest[:size]); units != nil && len(bytes.Join(units, nil)) != size {
+					t.Fatalf("%q was separated into %q", rest[:size], units)
 				}
 				rest = rest[size:]
 			}

@@ -18,27 +18,56 @@ const (
 	roles
 )
 
-// roleOf is what common loggers mean by a key. The lowest rank counts where a line has several keys for one role.
+// roleOf is what common loggers mean by a key, in any case. The lowest rank counts where a line has
+// several keys for one role. A key that matches only when case is ignored has a rank of folded or more.
 func roleOf(key string) (what role, rank int) {
+	if what, rank = roleOfExact(key); what != roleNone || len(key) < 2 {
+		return what, rank
+	}
+	var lower [24]byte
+	upper := false
+	for i := range min(len(key), len(lower)) {
+		if lower[i] = key[i]; key[i] >= 'A' && key[i] <= 'Z' {
+			lower[i], upper = key[i]|0x20, true
+		}
+	}
+	if !upper || len(key) > len(lower) {
+		return roleNone, 0
+	}
+	what, rank = roleOfExact(string(lower[:len(key)]))
+	return what, rank + folded
+}
+
+const folded = 5
+
+func roleOfExact(key string) (what role, rank int) {
 	switch key {
 	case "time", "@timestamp":
 		return roleTime, 0
-	case "timestamp", "ts":
+	case "timestamp", "ts", "@t":
 		return roleTime, 1
-	case "t", "datetime", "asctime", "t.$date", "__REALTIME_TIMESTAMP":
+	case "t", "T", "datetime", "asctime", "t.$date", "__REALTIME_TIMESTAMP", "timemillis", "timecreated", "eventtime":
 		return roleTime, 2
+	case "instant.epochsecond", "record.time.timestamp", "time_iso8601", "time_local", "log_time":
+		return roleTime, 3
 	case "level", "severity":
 		return roleSeverity, 0
 	case "@level", "log.level", "levelname", "lvl", "loglevel", "severity_text", "s", "PRIORITY":
 		return roleSeverity, 1
+	case "@l", "L", "level_name", "log_level", "error_severity", "severitytext", "leveldisplayname", "record.level.name", "levelno":
+		return roleSeverity, 2
 	case "host", "hostname", "host.name", "_HOSTNAME":
 		return roleSource, 0
+	case "machinename":
+		return roleSource, 1
 	case "message", "msg":
 		return roleMessage, 0
-	case "short_message", "MESSAGE", "@message":
+	case "short_message", "MESSAGE", "@message", "@m", "renderedmessage", "record.message", "fields.message":
 		return roleMessage, 1
 	case "log", "body", "event", "text":
 		return roleMessage, 2
+	case "@mt", "messagetemplate", "M":
+		return roleMessage, 3
 	}
 	return roleNone, 0
 }
@@ -55,12 +84,39 @@ func (c *clock) json(line string, e *model.Event, add *fields) bool {
 	return true
 }
 
-// assign gives the event what the keys with a role say, and leaves the others as fields.
+// assign gives the event what the keys with a role say, and leaves the others as fields. For each role
+// the best key counts whose value makes sense. A level's name beats its number, whose scale varies.
 func (c *clock) assign(r *jsonReader, e *model.Event) {
 	all := r.add.all()
+	var best [roles]struct{ field, rank int } // field counts from 1
+	var timed, compact bool
+	for i := range all {
+		f := &all[i]
+		what, rank := roleOf(f.Name)
+		if what == roleNone {
+			continue
+		}
+		timed, compact = timed || what == roleTime && len(f.Name) > 1, compact || f.Name == "@t"
+		value := f.Value
+		if what == roleSeverity && value.Type() == model.TypeInt64 {
+			if rank >= folded {
+				continue // Windows and .NET count their levels in other ways
+			}
+			if rank += 2 * folded; f.Name == "levelno" {
+				value = model.Int64(value.Int64() + 10) // Python's levels are Bunyan's, less 10
+			}
+		}
+		if b := &best[what]; (b.field == 0 || rank < b.rank) && c.fill(e, what, value) {
+			b.field, b.rank = i+1, rank
+		}
+	}
+	c.unknownTime = timed && e.Time == 0
+	if compact && best[roleSeverity].field == 0 {
+		e.Severity = model.SeverityInfo // Serilog's compact format leaves that level out
+	}
 	kept := all[:0]
 	for i := range all {
-		if what, _ := roleOf(all[i].Name); what == roleNone || r.found[what].field != i || !c.fill(e, what, all[i].Value) {
+		if at := i + 1; at != best[roleTime].field && at != best[roleSeverity].field && at != best[roleSource].field && at != best[roleMessage].field {
 			kept = append(kept, all[i])
 		}
 	}
@@ -86,7 +142,7 @@ func (c *clock) fill(e *model.Event, what role, v model.Value) (ok bool) {
 	case roleSeverity:
 		var s model.Severity
 		if text := v.Text(); v.Type() == model.TypeString {
-			if s = severityOf(text); s == 0 && len(text) == 1 {
+			if s = severityOfLevel(text); s == 0 && len(text) == 1 {
 				s = severityOfNumber(int64(number(text)))
 			}
 		} else if v.Type() == model.TypeInt64 {

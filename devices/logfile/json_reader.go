@@ -18,16 +18,10 @@ type jsonReader struct {
 	at    int
 	add   *fields
 	quiet int // above 0 within an array: it is checked, and nothing is taken of it
-
-	found [roles]struct{ field, rank int } // the best key so far for each role; -1 for none
 }
 
 func newJSONReader(text string, add *fields) jsonReader {
-	r := jsonReader{text: text, add: add}
-	for i := range r.found {
-		r.found[i].field = -1
-	}
-	return r
+	return jsonReader{text: text, add: add}
 }
 
 // space skips white space and returns what is behind it, 0 at the end.
@@ -146,14 +140,8 @@ func (r *jsonReader) word(word string) bool {
 
 // field takes a value. It is always true, so that it can end a condition.
 func (r *jsonReader) field(key string, v model.Value) bool {
-	if r.quiet > 0 {
-		return true
-	}
-	at := r.add.set(key, v)
-	if what, rank := roleOf(key); what != roleNone && at >= 0 {
-		if best := &r.found[what]; best.field < 0 || rank < best.rank {
-			best.field, best.rank = at, rank
-		}
+	if r.quiet == 0 {
+		r.add.set(key, v)
 	}
 	return true
 }

@@ -39,16 +39,20 @@ func (c *clock) logfmt(line string, e *model.Event, add *fields) bool {
 	}
 	c.assign(&r, e)
 	if e.Time == 0 {
-		day, clock := "", ""
+		day, clock, zone := "", "", ""
 		for _, f := range add.all() {
 			switch f.Name {
 			case "date":
 				day = f.Value.Text()
 			case "time":
 				clock = f.Value.Text()
+			case "tz", "timezone":
+				zone = " " + f.Value.Text()
 			}
 		}
-		e.Time = c.find(day + " " + clock).at
+		if t, ok := c.stamp(day + " " + clock + zone); ok {
+			e.Time, c.unknownTime = t, false
+		}
 	}
 	return true
 }

@@ -31,9 +31,11 @@ func (p *pattern) parse(line string, e *model.Event, add *fields) bool {
 		known := true
 		switch name {
 		case "time":
-			e.Time, known = p.time(text)
+			if e.Time, known = p.time(text); !known {
+				e.Time, p.clock.unknownTime = 0, true
+			}
 		case "severity":
-			severity := severityOf(text)
+			severity := severityOfLevel(text)
 			if severity == 0 && (len(text) == 1 || len(text) == 2) {
 				severity = severityOfNumber(int64(number(text)))
 			}

@@ -21,6 +21,7 @@ type preamble struct {
 	text  string
 	at    int // behind what was looked at
 	end   int // where the message begins, as far as is certain
+	marks int // behind the time, where a program's own mark of a level may stand
 
 	time, weak, severity, logger bool             // what was found; a weak time needs a severity
 	closed                       bool             // a colon or a dash is behind what was certain last: where time and severity are known, it is before the message
@@ -34,6 +35,13 @@ func (c *clock) preamble(line string, e *model.Event, add *fields) bool {
 	p := preamble{clock: c, event: e, add: add, text: line}
 	p.kubernetes()
 	for p.next() {
+	}
+	if !p.severity {
+		if s := markedSeverity(line[p.marks:]); s != 0 {
+			e.Severity, p.severity = s, true
+		} else if s := markedSeverity(line[p.end:]); s != 0 {
+			e.Severity, p.severity = s, true
+		}
 	}
 	if !p.severity && (!p.time || p.weak) {
 		return false
@@ -62,7 +70,9 @@ func (p *preamble) next() bool {
 	}
 	if f := p.clock.find(rest); f.length > 0 && !p.time {
 		p.event.Time, p.time, p.weak = f.at, true, f.weak
-		return p.certain(f.length)
+		p.certain(f.length)
+		p.marks = p.end
+		return true
 	}
 	if opening := strings.IndexByte("[(<", rest[0]); opening >= 0 {
 		return p.brackets(rest, rest[0], "])>"[opening])
@@ -128,6 +138,13 @@ func (p *preamble) brackets(rest string, opening, closing byte) bool {
 	}
 	if f := p.clock.find(inner); f.length > 0 && !p.time {
 		p.event.Time, p.time, p.weak = f.at, true, f.weak
+		p.beside(strings.TrimLeft(inner[f.length:], " :,-|"))
+		p.certain(end)
+		p.marks = p.end
+		return true
+	}
+	if level, name := shoutedSeverity(inner); !p.severity && p.judge(level) {
+		p.add.set("logger", model.String(name))
 		return p.certain(end)
 	}
 	if (len(inner) > 1 || inner < "a") && p.judge(inner) {
@@ -145,6 +162,18 @@ func (p *preamble) brackets(rest string, opening, closing byte) bool {
 		p.maybe("thread", model.String(inner), end)
 	}
 	return !sure || p.certain(0)
+}
+
+// beside reads what shares its brackets with the time: "ERROR/MainProcess", "ERR" or "ERROR shop::till".
+func (p *preamble) beside(text string) {
+	word, name, _ := strings.Cut(text, " ")
+	if level, joined := shoutedSeverity(word); level != "" {
+		word, name = level, joined
+	}
+	if name = strings.TrimSpace(name); len(word) > 1 && p.judge(word) && name != "" {
+		p.logger = true
+		p.add.set("logger", model.String(name))
+	}
 }
 
 // isName tells the name of a class, a module or a file, which has a point in it.
@@ -172,9 +201,17 @@ func (p *preamble) word(rest string) bool {
 	}
 	named := strings.HasSuffix(said, ":") || len(word) < len(said) && said[len(word)] == ']' || strings.HasPrefix(strings.TrimLeft(behind, " "), ": ") || strings.HasPrefix(behind, "|")
 	apart := named || len(word) < len(said) || strings.HasPrefix(behind, " - ") || strings.HasPrefix(behind, "  ") || strings.HasPrefix(behind, "\t")
+	waited := len(p.waiting)
 	if name, process, found := strings.Cut(strings.TrimSuffix(word, "]"), "["); found && named && number(process) > 0 && len(process) < 10 {
 		p.waiting = append(p.waiting, model.Argument{Name: "pid", Value: model.Int64(int64(number(process)))})
 		word = name
+	}
+	if level, name := shoutedSeverity(strings.TrimSuffix(said, ":")); !p.severity && len(p.waiting) == waited && (named || strings.HasSuffix(said, "]")) && p.judge(level) {
+		if said[len(level)] != '[' {
+			p.logger = true
+			p.add.set("logger", model.String(name))
+		}
+		return p.certain(len(said))
 	}
 	first, _, _ := strings.Cut(word, ":") // WARNING:root:text
 	switch shouted := first == strings.ToUpper(first); {

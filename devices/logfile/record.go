@@ -78,7 +78,9 @@ func (f *follower) record(ctx context.Context) error {
 	}
 	f.counts.received.Add(int64(len(f.batch)))
 	f.counts.unparsed.Add(f.maker.unparsed)
-	f.maker.unparsed = 0
+	f.counts.unknownTime.Add(f.maker.unknownTime)
+	f.counts.unknownEncoding.Add(f.maker.unknownEncoding)
+	f.maker.unparsed, f.maker.unknownTime, f.maker.unknownEncoding = 0, 0, 0
 	mark := f.mark().encode()
 	for pause := firstPause; ; pause = min(2*pause, lastPause) {
 		err := f.events.Record(ctx, f.batch, mark)

@@ -7,3 +7,5 @@ multiline: '^\d{4}-\d\d-\d\d '
 from_beginning: false
 timezone: Europe/Berlin
 source: app.example.org
+encoding: auto
+date_order: ymd

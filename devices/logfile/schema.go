@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/logging/dialect"
 	"banyan/model"
 )
 
@@ -55,6 +56,8 @@ const (
 	variableWaiting
 	variableTruncated
 	variableLost
+	variableUnknownTime
+	variableUnknownEncoding
 )
 
 var schema = &model.Schema{
@@ -70,6 +73,8 @@ var schema = &model.Schema{
 		configure("from_beginning", model.Bool(false), "Whether a file that is there at the very first start is read from its beginning, not from its end."),
 		configure("timezone", model.String(""), "Time zone of times that do not name one, like Europe/Berlin; empty for that of the node."),
 		configure("source", model.String(""), "What the events are about where a line names no host."),
+		configure("encoding", model.String("auto"), "Character encoding, like utf-8, utf-16le, windows-1251 or shift_jis. auto detects UTF-8, UTF-16 and Windows-1252."),
+		configure("date_order", model.String(""), "Order of day, month and year in dates like 01/02/2026: dmy, mdy or ymd. If empty, ambiguous dates are not used."),
 	},
 	Variables: []model.Variable{
 		variableReceived:  {Name: "received", Type: model.TypeInt64, Description: "Events that were read since the device was started."},
@@ -79,6 +84,9 @@ var schema = &model.Schema{
 		variableWaiting:   {Name: "waiting", Type: model.TypeInt64, Unit: "B", Description: "Bytes in those files that were not read yet."},
 		variableTruncated: {Name: "truncated", Type: model.TypeInt64, Description: "How often a file ended before its end was seen: cut off, compressed or deleted, with no copy left to read."},
 		variableLost:      {Name: "lost", Type: model.TypeInt64, Unit: "B", Description: "Bytes that are known to have been lost by that."},
+
+		variableUnknownTime:     {Name: "unknown_time", Type: model.TypeInt64, Description: "Events stored without their own time because its zone, date order or form is unclear."},
+		variableUnknownEncoding: {Name: "unknown_encoding", Type: model.TypeInt64, Description: "Events that are not valid in the expected encoding; their raw bytes are stored as well."},
 	},
 }
 
@@ -96,6 +104,8 @@ type options struct {
 	fromBeginning bool
 	zone          *time.Location
 	source        string
+	charset       dialect.Charset
+	order         string // of day, month and year; empty where it is not known
 	pace          pace
 }
 
@@ -140,6 +150,12 @@ func parseOptions(s devices.Settings) (options, error) {
 	}
 	if o.begins, err = expression("multiline", s); err != nil {
 		return o, err
+	}
+	if o.charset, err = dialect.CharsetNamed(s["encoding"].Text()); err != nil {
+		return o, devices.BadSetting("encoding", "%v", err)
+	}
+	if o.order = s["date_order"].Text(); !slices.Contains([]string{"", "dmy", "mdy", "ymd"}, o.order) {
+		return o, devices.BadSetting("date_order", "%.20q is not an order: use dmy, mdy or ymd", o.order)
 	}
 	o.zone = time.Local
 	if name := s["timezone"].Text(); name != "" {

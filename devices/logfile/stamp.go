@@ -1,15 +1,16 @@
 package logfile
 
 import (
+	"strconv"
 	"strings"
-	"time"
 
+	"banyan/logging/dialect"
 	"banyan/model"
 )
 
 // found is a time that stands somewhere in a line.
 type found struct {
-	at     model.Time // 0 where it names no day
+	at     model.Time // 0 where it names no day, or is ambiguous
 	length int        // bytes; 0 where there is none
 	weak   bool       // these digits can be something else
 }
@@ -20,7 +21,7 @@ func (c *clock) find(text string) found {
 		return found{}
 	}
 	r := stampReader{text: text}
-	if !r.date() {
+	if !r.date(c) {
 		return c.findOther(text)
 	}
 	behind := r.at
@@ -30,19 +31,26 @@ func (c *clock) find(text string) found {
 	if r.day.year == 0 && r.worded {
 		r.yearBehind()
 	}
-	ahead, told := r.zone()
+	z := r.zone(c.zone)
+	if r.day.year == 0 && r.worded && z != (zone{}) { // date(1) and Java put the year last
+		r.yearBehind()
+	}
 	if r.at < len(text) && isWordByte(text[r.at]) {
 		return found{}
 	}
 	weak := r.day.year == 0 && !r.worded || r.short
+	if r.ambiguous {
+		c.unknownTime = true
+		return found{length: r.at}
+	}
 	if r.day.year == 0 {
 		r.day.year = c.yearOf(r.day.month, r.day.day)
 	}
-	t, ok := c.at(r.day, r.second, r.nanoseconds, told)
+	t, ok := c.in(r.day, r.second, r.nanoseconds, z)
 	if !ok {
 		return found{}
 	}
-	return found{at: t - model.Time(ahead)*model.Time(time.Second), length: r.at, weak: weak}
+	return found{at: t, length: r.at, weak: weak}
 }
 
 // findOther reads seconds since 1970, or a clock without a day, of which nobody knows when it was.
@@ -61,7 +69,8 @@ func (c *clock) findOther(text string) found {
 	if end < len(text) && isWordByte(text[end]) {
 		return found{}
 	}
-	t, ok := c.stamp(text[:end])
+	n, _ := strconv.ParseFloat(strings.Replace(text[:end], ",", ".", 1), 64) // digits only
+	t, ok := sinceEpoch(n)
 	if !ok {
 		return found{}
 	}
@@ -82,6 +91,7 @@ type stampReader struct {
 	worded      bool // the month is a word
 	compact     bool // the date is digits only
 	short       bool // six of them
+	ambiguous   bool // day, month and year can be read in several orders
 }
 
 // digits takes a number of so many digits, and no more.
@@ -111,7 +121,8 @@ func (r *stampReader) month() bool {
 	if r.at+3 > len(r.text) {
 		return false
 	}
-	if r.day.month = monthOf(r.text[r.at : r.at+3]); r.day.month == 0 {
+	name := r.text[r.at : r.at+3]
+	if r.day.month = monthOf(string([]byte{name[0] &^ 0x20, name[1] | 0x20, name[2] | 0x20})); r.day.month == 0 {
 		return false
 	}
 	r.at += 3
@@ -119,9 +130,9 @@ func (r *stampReader) month() bool {
 	return true
 }
 
-func (r *stampReader) date() (ok bool) {
-	if c := r.text[0]; c > '9' || c < '0' {
-		return r.datedByWords()
+func (r *stampReader) date(c *clock) (ok bool) {
+	if first := r.text[0]; first > '9' || first < '0' {
+		return r.datedByWords(c)
 	}
 	if n, is := r.digits(8, 8); is { // 20260110
 		r.day.year, r.day.month, r.day.day, r.compact = n/10000, n/100%100, n%100, true
@@ -134,16 +145,16 @@ func (r *stampReader) date() (ok bool) {
 	if r.day.year, ok = r.digits(4, 4); ok { // 2026-01-10
 		between := r.sign("-/.")
 		var is [2]bool
-		r.day.month, is[0] = r.digits(2, 2)
+		r.day.month, is[0] = r.digits(1, 2)
 		again := r.sign("-/.")
-		r.day.day, is[1] = r.digits(2, 2)
+		r.day.day, is[1] = r.digits(1, 2)
 		return between != 0 && again == between && is[0] && is[1]
 	}
-	return r.shortDate()
+	return r.shortDate(c)
 }
 
-// shortDate begins with one or two digits: 10.01.2026, 10-Jan-2026, 10 Jan 2026, 26/01/10, 01-10.
-func (r *stampReader) shortDate() bool {
+// shortDate begins with one or two digits: 10.01.2026, 10-Jan-2026, 10 Jan 2026, 1/10/2026, 26/01/10, 01-10.
+func (r *stampReader) shortDate(c *clock) bool {
 	first, ok := r.digits(1, 2)
 	between := r.sign("-/. ")
 	if !ok || between == 0 {
@@ -157,33 +168,56 @@ func (r *stampReader) shortDate() bool {
 		r.day.year, ok = r.digits(4, 4)
 		return ok
 	}
-	second, ok := r.digits(2, 2)
+	start := r.at
+	second, ok := r.digits(1, 2)
 	if !ok || between == ' ' {
 		return false
 	}
-	again := r.sign("/.")
-	switch {
-	case again == 0 && between == '-':
+	if again := r.sign("-/."); again == 0 && between == '-' && r.at == start+2 {
 		r.day.month, r.day.day = first, second
 		return true
-	case again != between:
+	} else if again != between {
 		return false
-	case between == '/':
-		r.day.year, r.day.month = 2000+first, second
-		r.day.day, ok = r.digits(2, 2)
-		return ok
 	}
-	r.day.day, r.day.month = first, second
-	r.day.year, ok = r.digits(4, 4)
-	return ok
+	third, ok := r.digits(4, 4)
+	if !ok {
+		third, ok = r.digits(2, 2)
+	}
+	return ok && r.order(c, first, second, third, between)
+}
+
+// order decides which number of a date is the day, the month and the year.
+func (r *stampReader) order(c *clock, first, second, third int, between byte) bool {
+	var ymd dialect.Date
+	if third < 100 {
+		ymd, third = dialect.Date{Year: 2000 + first, Month: second, Day: third}, 2000+third
+	}
+	dmy, mdy := dialect.Date{Year: third, Month: second, Day: first}, dialect.Date{Year: third, Month: first, Day: second}
+	var date dialect.Date
+	switch {
+	case c.order == "ymd" && ymd.Valid():
+		date = ymd
+	case c.order == "mdy":
+		date = mdy
+	case c.order == "dmy", between == '.' && !ymd.Valid() && dmy.Valid():
+		date = dmy
+	case between == '.' && dmy.Valid():
+		date, _ = dialect.Choose(c.now, dmy, ymd)
+	default:
+		date, _ = dialect.Choose(c.now, dmy, mdy, ymd)
+	}
+	r.day.year, r.day.month, r.day.day, r.ambiguous = date.Year, date.Month, date.Day, !date.Valid()
+	return dmy.Valid() || mdy.Valid() || ymd.Valid()
 }
 
 // datedByWords reads "Sat Jan 10" and "Jan 10, 2026", whose year may also come behind the clock.
-func (r *stampReader) datedByWords() (ok bool) {
+func (r *stampReader) datedByWords(c *clock) (ok bool) {
 	if !r.month() {
 		if at := strings.IndexByte(r.text[:min(len(r.text), 5)], ' '); at < 3 || !strings.Contains("Mon Tue Wed Thu Fri Sat Sun ", r.text[:3]+" ") {
 			return false
-		} else if r.at = at + 1; !r.month() {
+		} else if r.at = at + 1; r.at < len(r.text) && r.text[r.at]-'0' <= 9 {
+			return r.shortDate(c) // Sat, 10 Jan 2026
+		} else if !r.month() {
 			return false
 		}
 	}
@@ -230,8 +264,10 @@ func (r *stampReader) clock() (ok bool) {
 			r.at = start
 		}
 	}
-	if half := r.text[r.at:min(len(r.text), r.at+3)]; r.day.hour <= 12 && (half == " AM" || half == " PM") {
-		r.day.hour = r.day.hour%12 + map[byte]int{'A': 0, 'P': 12}[half[1]]
+	if half := r.text[r.at:min(len(r.text), r.at+3)]; r.day.hour <= 12 && (strings.EqualFold(half, " AM") || strings.EqualFold(half, " PM")) && r.wordEnds(r.at+3) {
+		if r.day.hour %= 12; half[1]|0x20 == 'p' {
+			r.day.hour += 12
+		}
 		r.at += 3
 	}
 	return r.day.hour < 24 && r.day.minute < 60 && r.second <= 60
@@ -247,35 +283,3 @@ func (r *stampReader) yearBehind() {
 	}
 	r.at = start
 }
-
-// zone takes Z, +01:00 and the like, with a blank before it or not, or UTC. A zone with another name is passed over where it is one of the usual ones: which it is depends
-// on the country.
-func (r *stampReader) zone() (ahead int, told bool) {
-	start := r.at
-	r.sign(" ")
-	rest := r.text[r.at:]
-	for _, length := range [...]int{6, 5, 3, 1} {
-		if len(rest) < length || length < 5 && r.at > start {
-			continue
-		}
-		if seconds, ok := offset(rest[:length]); ok && (len(rest) == length || !isWordByte(rest[length]) && rest[length] != ':') {
-			r.at += length
-			return seconds, true
-		}
-	}
-	end := len(rest) - len(strings.TrimLeft(rest, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"))
-	if hours, known := zones[rest[:end]]; known && (end == len(rest) || !isWordByte(rest[end])) {
-		r.at += end
-		return hours * 3600, hours != nobodyKnows
-	}
-	r.at = start
-	return 0, false
-}
-
-// zones are the usual names, in hours east of Greenwich. Those that mean several zones are passed over, and the zone is that of the setting.
-var zones = map[string]int{
-	"UTC": 0, "GMT": 0, "WET": 0, "WEST": 1, "CET": 1, "CEST": 2, "EET": 2, "EEST": 3, "MSK": 3, "JST": 9, "KST": 9, "AEST": 10, "AEDT": 11, "NZST": 12, "NZDT": 13,
-	"EDT": -4, "CDT": -5, "MDT": -6, "PDT": -7, "PST": -8, "EST": nobodyKnows, "CST": nobodyKnows, "MST": nobodyKnows, "IST": nobodyKnows, "BST": nobodyKnows,
-}
-
-const nobodyKnows = 99

@@ -2,6 +2,7 @@ package logfile
 
 import (
 	"strconv"
+	"strings"
 	"time"
 
 	"banyan/model"
@@ -14,6 +15,12 @@ type clock struct {
 
 	minutes [2]minute // the last in UTC, and in zone
 	day     minute    // the last without a year, with the one that it got
+
+	order       string // the setting date_order
+	unknownTime bool   // the current line has a time that could not be interpreted
+
+	layoutOf     string // the last layout, and whether it names a day
+	layoutHasDay bool
 }
 
 func (c *clock) writtenBy(t time.Time) { c.now, c.day = t, minute{} }
@@ -193,22 +200,13 @@ func sinceEpoch(n float64) (model.Time, bool) {
 	for limit := 1e11; n >= limit; limit *= 1e3 {
 		microseconds /= 1e3
 	}
+	if n*microseconds >= 9e15 { // after 2255: 20260115131001 is a date, not milliseconds
+		return 0, false
+	}
 	return model.Time(n*microseconds+0.5) * 1000, true // a float64 has no nanoseconds of our days
 }
 
-// layout reads a time by a layout of Go.
-func (c *clock) layout(layout, text string) (model.Time, bool) {
-	t, err := time.ParseInLocation(layout, text, c.zone)
-	if err != nil {
-		return 0, false
-	}
-	if t.Year() == 0 {
-		t = time.Date(c.yearOf(int(t.Month()), t.Day()), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), t.Location())
-	}
-	return model.TimeOf(t), true
-}
-
-// stamp reads a time that may be written in several ways: ISO 8601, that of RFC 3164, or a number since 1970.
+// stamp reads a time that may be written in several ways: ISO 8601, a number since 1970, or any that find knows.
 func (c *clock) stamp(text string) (model.Time, bool) {
 	if t, ok := c.iso(text); ok {
 		return t, true
@@ -216,12 +214,14 @@ func (c *clock) stamp(text string) (model.Time, bool) {
 	if t, ok := c.traditional(text); ok {
 		return t, true
 	}
-	if text == "" || text[0]-'0' > 9 {
-		return 0, false
+	if inner, is := strings.CutPrefix(text, "/Date("); is { // .NET: milliseconds in UTC, whatever offset follows
+		text = inner[:max(strings.IndexAny(inner, "+-)"), 0)]
 	}
-	n, err := strconv.ParseFloat(text, 64)
-	if err != nil {
-		return 0, false
+	if text != "" && text[0]-'0' <= 9 {
+		if n, err := strconv.ParseFloat(text, 64); err == nil {
+			return sinceEpoch(n)
+		}
 	}
-	return sinceEpoch(n)
+	f := c.find(text)
+	return f.at, f.at != 0 && f.length == len(text)
 }

@@ -2,8 +2,12 @@ package logfile
 
 import (
 	"bytes"
+	"cmp"
 	"regexp"
+	"strings"
 	"unicode/utf8"
+
+	"banyan/logging/dialect"
 )
 
 // patience says what is taken of the end of a file.
@@ -15,37 +19,164 @@ const (
 	finished                 // a last line without an end is one, as the file was rotated away
 )
 
-// nextUnit is how many bytes of data the next event has, the end of its line included; 0 where its end is not there yet. One longer than maxText is cut: whole is
-// false for every piece but the last. Lines that do not match begins, which may be nil, belong to the event before them.
-func nextUnit(data []byte, begins *regexp.Regexp, p patience) (size int, whole bool) {
+// framing says how the bytes of one file divide into units, each of which becomes an event.
+type framing struct {
+	begins     *regexp.Regexp // the first line of an event; nil where each line is one
+	charset    dialect.Charset
+	newline    string // two bytes in UTF-16; empty in all other encodings
+	containers bool   // lines that a container runtime has split are joined
+}
+
+// framing is that of a file, of which data comes next.
+func (o *options) framing(p *file, data []byte) framing {
+	f := framing{begins: o.begins, charset: o.charset}
+	start := p.start
+	if p.offset == 0 {
+		start = data
+	}
+	if name := wideEncoding(start, o.charset.Name() == ""); name != "" {
+		f.charset, _ = dialect.CharsetNamed(name) // the name is known
+	} else if bytes.HasPrefix(start, []byte(byteOrderMark)) {
+		f.charset, _ = dialect.CharsetNamed(dialect.UTF8)
+	}
+	switch f.charset.Name() {
+	case dialect.UTF16LE:
+		f.newline = "\n\x00"
+	case dialect.UTF16BE:
+		f.newline = "\x00\n"
+	default:
+		f.containers = o.format == formatAuto
+	}
+	return f
+}
+
+// wideEncoding recognises UTF-16 by its byte order mark or, with sniff, by four ASCII characters.
+func wideEncoding(start []byte, sniff bool) string {
+	switch {
+	case bytes.HasPrefix(start, []byte("\xff\xfe")):
+		return dialect.UTF16LE
+	case bytes.HasPrefix(start, []byte("\xfe\xff")):
+		return dialect.UTF16BE
+	case !sniff || len(start) < 8:
+		return ""
+	}
+	for low, name := range [...]string{dialect.UTF16LE, dialect.UTF16BE} {
+		is := true
+		for i := 0; i < 8; i += 2 {
+			is = is && start[i+low] != 0 && start[i+low] < utf8.RuneSelf && start[i+1-low] == 0
+		}
+		if is {
+			return name
+		}
+	}
+	return ""
+}
+
+// padding is how many bytes to skip at an offset: the second half of a UTF-16 line end, and between
+// events the hole that a writer leaves who does not know that its file was truncated.
+func (f *framing) padding(data []byte, offset int64, between bool) (n int) {
+	if f.newline == "" {
+		for between && n < len(data) && data[n] == 0 {
+			n++
+		}
+		return n
+	}
+	n = min(int(offset%2), len(data))
+	for between && n+1 < len(data) && data[n] == 0 && data[n+1] == 0 {
+		n += 2
+	}
+	return n
+}
+
+// line is the length of the first line of data with its end; 0 where it has none.
+func (f *framing) line(data []byte) int {
+	if f.newline == "" {
+		return bytes.IndexByte(data, '\n') + 1
+	}
+	for i := 0; i+1 < len(data); i += 2 {
+		if string(data[i:i+2]) == f.newline {
+			return i + 2
+		}
+	}
+	return 0
+}
+
+// lineEnd is the length of the line end that data ends with; 0 where it has none.
+func (f *framing) lineEnd(data []byte) int {
+	if end := cmp.Or(f.newline, "\n"); len(data) >= len(end) && string(data[len(data)-len(end):]) == end {
+		return len(end)
+	}
+	return 0
+}
+
+// blank reports whether a line has nothing but a byte order mark and a carriage return.
+func (f *framing) blank(text string) bool {
+	if len(text) > 4 {
+		return false
+	}
+	text, _ = f.charset.Decode(text)
+	return strings.TrimSuffix(strings.TrimPrefix(text, byteOrderMark), "\r") == ""
+}
+
+// starts reports whether a line begins an event. The pattern sees it decoded, without colours and
+// without a container runtime's header; one that spells those out works as well.
+func (f *framing) starts(line []byte) bool {
+	if f.begins == nil {
+		return true
+	}
+	text, _ := f.charset.Decode(string(line[:len(line)-f.lineEnd(line)]))
+	text = strings.TrimPrefix(text, byteOrderMark)
+	if f.containers {
+		if w, is := wrapping(text); is {
+			at := f.begins.FindStringIndex(text)
+			return at != nil && at[0] == 0 && at[1] > w.header || f.begins.MatchString(dialect.Plain(w.content))
+		}
+	}
+	plain := dialect.Plain(text)
+	return f.begins.MatchString(plain) || len(plain) != len(text) && f.begins.MatchString(text)
+}
+
+// next is how many bytes of data the next unit has, the end of its line included; 0 where its end is
+// not there yet. One longer than maxText is cut: whole is false for every piece but the last.
+func (f *framing) next(data []byte, p patience) (size int, whole bool) {
+	var open openStreams
+	limit := maxText + max(len(f.newline), 1)
 	for lines := 0; ; {
-		end := bytes.IndexByte(data[size:min(len(data), maxText+1)], '\n')
+		end := size + f.line(data[size:min(len(data), limit)])
 		switch {
-		case end >= 0:
-			end += size + 1
-		case len(data) > maxText && size > 0:
-			return size, true // with the next line it would be too long
-		case len(data) > maxText:
-			return cut(data), false
-		case p == finished && len(data) > size && (size == 0 || !begins.Match(data[size:])):
+		case end > size:
+		case len(data) >= limit && size > 0:
+			return size, !open.any() // with the next line it would be too long
+		case len(data) >= limit:
+			return f.cut(data), false
+		case p == finished && len(data) > size && (size == 0 || open.any() || !f.starts(data[size:])):
 			return len(data), true
-		case p != patient:
+		case p == finished, p == settled && !open.any():
 			return size, size > 0
 		default:
 			return 0, false
 		}
-		if size > 0 && begins.Match(data[size:end-1]) {
+		if size > 0 && !open.any() && f.starts(data[size:end]) {
 			return size, true
 		}
+		if f.containers {
+			open.note(data[size:end])
+		}
 		size = end
-		if lines++; begins == nil || lines == maxLines {
+		if lines++; !open.any() && (f.begins == nil || lines >= maxLines) {
 			return size, true
 		}
 	}
 }
 
-// cut is where a text that is too long is cut: not within a character.
-func cut(data []byte) int {
+// cut is where a text that is too long is cut: not within a character of UTF-8 or UTF-16.
+func (f *framing) cut(data []byte) int {
+	if f.newline != "" {
+		if high := data[maxText-2+strings.IndexByte(f.newline, 0)]; high&0xfc == 0xd8 {
+			return maxText - 2 // before a surrogate pair
+		}
+		return maxText
+	}
 	for at := maxText; at > maxText-utf8.UTFMax; at-- {
 		if utf8.RuneStart(data[at]) {
 			return at

@@ -30,6 +30,7 @@ var _ devices.Streamer = (*device)(nil)
 // counts are since the device was opened.
 type counts struct {
 	received, kept, unparsed, split, lost, refused atomic.Int64
+	unknownTime, unknownEncoding                   atomic.Int64
 
 	deaf    atomic.Pointer[error] // why it cannot listen; nil, or to nil, while it can
 	refusal atomic.Pointer[error] // why the last events were not kept; the same
@@ -50,14 +51,16 @@ func (d *device) Poll(_ context.Context, publish devices.Publisher) error {
 func (d *device) report(publish devices.Publisher) {
 	now := model.TimeOf(time.Now())
 	values := [...]int64{
-		variableReceived:     d.counts.received.Load(),
-		variableKept:         d.counts.kept.Load(),
-		variableUnparsed:     d.counts.unparsed.Load(),
-		variableSplit:        d.counts.split.Load(),
-		variableLost:         d.counts.lost.Load(),
-		variableLostByKernel: d.kernel.now(),
-		variableConnections:  int64(d.places.taken()),
-		variableRefused:      d.counts.refused.Load(),
+		variableReceived:        d.counts.received.Load(),
+		variableKept:            d.counts.kept.Load(),
+		variableUnparsed:        d.counts.unparsed.Load(),
+		variableSplit:           d.counts.split.Load(),
+		variableLost:            d.counts.lost.Load(),
+		variableLostByKernel:    d.kernel.now(),
+		variableConnections:     int64(d.places.taken()),
+		variableRefused:         d.counts.refused.Load(),
+		variableUnknownTime:     d.counts.unknownTime.Load(),
+		variableUnknownEncoding: d.counts.unknownEncoding.Load(),
 	}
 	var updates [len(values)]devices.Update
 	for i, v := range values {
@@ -125,7 +128,7 @@ func (d *device) run(ctx context.Context, open sockets, publish devices.Publishe
 		inputs.Wait()
 		close(ended)
 	}()
-	r := recording{parser: Parser{Zone: d.options.zone}, counts: &d.counts, publish: publish, report: d.report}
+	r := recording{parser: Parser{Zone: d.options.zone, charset: d.options.charset, counts: &d.counts}, counts: &d.counts, publish: publish, report: d.report}
 	r.run(keeping, datagrams, streams, ended)
 	d.report(publish) // what was lost at the end, too
 	close(failures)

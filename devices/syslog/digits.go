@@ -1,72 +1,14 @@
 package syslog
 
 import (
-	"strconv"
-	"time"
-
 	"banyan/model"
 )
 
-// isoTime is a time of RFC 3339, section 5.6, with what devices make of it: a blank for the T, a comma before the fraction, any number of
-// digits in it, a zone without its colon, or none. n is how many bytes it has, 0 where there is none.
-func isoTime(text string, zone *time.Location) (at model.Time, n int) {
-	if len(text) < 19 || text[4] != '-' || text[7] != '-' || text[10] != 'T' && text[10] != 't' && text[10] != ' ' {
-		return 0, 0
-	}
-	year, a := digits(text[:4])
-	month, b := digits(text[5:7])
-	day, c := digits(text[8:10])
-	hour, minute, second, d := clock(text[11:])
-	if !a || !b || !c || !d || year < 1970 || year > 2200 || month < 1 || month > 12 || day < 1 || day > 31 {
-		return 0, 0
-	}
-	nanosecond, n := fraction(text[19:])
-	n += 19
-	offset, told, length := offsetOf(text[n:])
-	if told {
-		zone = time.UTC
-	}
-	at = model.Time(time.Date(year, time.Month(month), day, hour, minute, second-offset, nanosecond, zone).UnixNano())
-	return at, n + length
-}
-
-// offsetOf is Z, +01:00, +0100, +01 or +1, in seconds.
-func offsetOf(text string) (seconds int, told bool, n int) {
-	if text == "" {
-		return 0, false, 0
-	}
-	if text[0] == 'Z' || text[0] == 'z' {
-		return 0, true, 1
-	}
-	if text[0] != '+' && text[0] != '-' {
-		return 0, false, 0
-	}
-	for n = 1; n < len(text) && n < 3 && text[n] >= '0' && text[n] <= '9'; n++ {
-		seconds = 10*seconds + 3600*int(text[n]-'0')
-	}
-	if n == 1 {
-		return 0, false, 0
-	}
-	at := n
-	if at < len(text) && text[at] == ':' {
-		at++
-	}
-	if n == 3 && len(text) >= at+2 {
-		if minutes, ok := digits(text[at : at+2]); ok {
-			seconds += 60 * minutes
-			n = at + 2
-		}
-	}
-	if text[0] == '-' {
-		seconds = -seconds
-	}
-	return seconds, true, n
-}
-
 // epochTime is seconds since 1970, as they are from 2001 to 2286, with or without a fraction.
 func epochTime(text string) (at model.Time, n int) {
-	seconds, err := strconv.ParseInt(text[:10], 10, 64)
-	if err != nil || seconds < 1e9 || seconds > 9e9 {
+	number, ok := digits(text[:10])
+	seconds := int64(number)
+	if !ok || seconds < 1e9 || seconds > 9e9 {
 		return 0, 0
 	}
 	nanosecond, n := fraction(text[10:])

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/logging/dialect"
 	"banyan/model"
 )
 
@@ -42,6 +43,8 @@ const (
 	variableLostByKernel
 	variableConnections
 	variableRefused
+	variableUnknownTime
+	variableUnknownEncoding
 )
 
 var schema = &model.Schema{
@@ -56,6 +59,7 @@ var schema = &model.Schema{
 		configure("client_ca", model.String(""), "PEM text of authorities: who sends over TLS then has to show a certificate of one of them."),
 		configure("max_message", model.Int64(8192), "Bytes that one event takes of a message, 480 to 65536; what is longer becomes several events."),
 		configure("timezone", model.String(""), "Time zone of senders that do not tell theirs, like Europe/Berlin or UTC; empty for that of the machine."),
+		configure("encoding", model.String("auto"), "Character encoding of messages that are not UTF-8, like windows-1251, shift_jis or gbk. auto detects Windows-1252."),
 	},
 	Variables: []model.Variable{
 		variableReceived:     counter("received", "Messages that were taken in since the device was started; each piece of one that was split counts."),
@@ -66,6 +70,9 @@ var schema = &model.Schema{
 		variableLostByKernel: counter("lost_by_kernel", "Datagrams that the kernel dropped since they came faster than they could be kept."),
 		variableConnections:  counter("connections", "Connections over TCP and TLS that are open."),
 		variableRefused:      counter("refused", "Connections that were not let in: too many, no TLS, or no certificate that client_ca asks for."),
+
+		variableUnknownTime:     counter("unknown_time", "Messages whose time zone or date could not be interpreted for certain."),
+		variableUnknownEncoding: counter("unknown_encoding", "Messages that are not valid in the expected encoding; their raw bytes are stored as well."),
 	},
 }
 
@@ -83,6 +90,7 @@ type options struct {
 	secure        *tls.Config
 	most          int // bytes of a message that one event takes
 	zone          *time.Location
+	charset       dialect.Charset
 }
 
 // Open makes a device.
@@ -114,6 +122,12 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	var err error
 	if o.zone, err = zoneOf(s["timezone"].Text()); err != nil {
 		return nil, err
+	}
+	if o.charset, err = dialect.CharsetNamed(s["encoding"].Text()); err != nil {
+		return nil, devices.BadSetting("encoding", "%v", err)
+	}
+	if name := o.charset.Name(); name == dialect.UTF16LE || name == dialect.UTF16BE {
+		return nil, devices.BadSetting("encoding", "syslog cannot be sent in UTF-16")
 	}
 	if o.secure, err = d.secureOf(s); err != nil {
 		return nil, err

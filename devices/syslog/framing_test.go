@@ -97,6 +97,9 @@ func FuzzParse(f *testing.F) {
 		f.Add([]byte(m.sent))
 	}
 	f.Add([]byte(`<14>1 - - - - - [a b="\"\]\\\x" b="` + "\xff" + `"][` + strings.Repeat("c", 300) + ` d="e"]`))
+	for _, m := range dialectMessages {
+		f.Add([]byte(m.sent))
+	}
 	f.Add([]byte("<13>Feb 29 23:59:60 \xff\xfe: x"))
 	p := Parser{Zone: time.UTC}
 	f.Fuzz(func(t *testing.T, sent []byte) {
@@ -113,7 +116,7 @@ func FuzzParse(f *testing.F) {
 		if !understood && len(e.Fields) > 1 {
 			t.Errorf("%q is not understood, and has fields: %v", sent, e.Fields)
 		}
-		later := goOn(&e, sent)
+		later := p.goOn(&e, sent)
 		if err := later.Validate(); err != nil {
 			t.Fatal(err)
 		}

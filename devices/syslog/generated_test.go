@@ -107,7 +107,7 @@ func (g generator) say(r *record, i int) {
 		return
 	}
 	r.odd = true
-	r.message = g.one("", "(", "<", "%", "{", "=") + r.message + g.one("T\xfcr \xff\xfe auf\xc3", "\xed\xa0\x80\xf4\x90\x80\x80", "\tat Main\n\tat Other\r\n", "\x00\x01\x1b[31m",
+	r.message = g.one("", "(", "<", "%", "{", "=") + r.message + g.one("T\xfcr \xff\xfe auf\xc3", "\xed\xa0\x80\xf4\x90\x80\x80", "\tat Main\n\tat Other\r\n", "\x00\x01\x1b",
 		"<13>1 2026-01-10T12:00:00Z h a - - - x", ` [a b="c"]`, " at x 12:00:00: %A-1-B: ", strings.Repeat(g.of(text, 900, 900), 1+g.IntN(7)), "\uFEFF\u2028\u00a0", "%s%n%d") + "."
 }
 

@@ -20,6 +20,7 @@ type header struct {
 	severity model.Severity
 	facility int // 1 more than its number; 0 where none was told
 	time     model.Time
+	unclear  bool // the message has a time that could not be interpreted for certain
 	host     string
 	app      string
 	process  string
@@ -44,12 +45,16 @@ func (h *header) priority(text string) string {
 }
 
 // current reads the header of RFC 5424 from its version on. Without a priority before it, only a time tells that it is one.
-func (h *header) current(text string, zone *time.Location, prioritized bool) (structured, message string, ok bool) {
+func (h *header) current(text string, zone *time.Location, now time.Time, prioritized bool) (structured, message string, ok bool) {
 	rest, versioned := strings.CutPrefix(text, "1 ")
 	if !versioned {
 		return "", "", false
 	}
-	at, n := isoTime(rest, zone)
+	var r reading
+	if d := (date{text: rest, strict: true}); len(rest) >= 19 && rest[4] == '-' && d.takeNumeric(now) {
+		r = d.in(zone, now)
+	}
+	n := r.n
 	if n == 0 && prioritized && strings.HasPrefix(rest, "-") {
 		n = 1
 	}
@@ -72,7 +77,7 @@ func (h *header) current(text string, zone *time.Location, prioritized bool) (st
 		}
 		rest = rest[end:]
 	}
-	h.time = at
+	h.time, h.unclear = r.at, r.unclear
 	if utf8.ValidString(words[0]) {
 		h.host = words[0]
 	}
@@ -84,16 +89,16 @@ func (h *header) current(text string, zone *time.Location, prioritized bool) (st
 // seen something else.
 func (h *header) legacy(text string, zone *time.Location, now time.Time, prioritized bool) (message string, ok bool) {
 	rest := strings.TrimLeft(text, " ")
-	at, n := stamp(rest, zone, now)
-	if n == 0 && strings.HasPrefix(rest, "1 ") { // a version, and no more of RFC 5424
-		if at, n = stamp(rest[2:], zone, now); n > 0 {
-			n += 2
+	r := stamp(rest, zone, now, false)
+	if r.n == 0 && strings.HasPrefix(rest, "1 ") { // a version, and no more of RFC 5424
+		if r = stamp(rest[2:], zone, now, false); r.n > 0 {
+			r.n += 2
 		}
 	}
 	switch {
-	case n > 0:
-		h.time = at
-		rest = h.origin(rest[n:])
+	case r.n > 0:
+		h.time, h.unclear = r.at, r.unclear
+		rest = h.origin(rest[r.n:])
 		if strings.Contains(rest, " %") {
 			if after, found := h.cisco(rest, zone, now, true); found {
 				rest = after
@@ -106,7 +111,7 @@ func (h *header) legacy(text string, zone *time.Location, now time.Time, priorit
 	default:
 		after, found := h.cisco(rest, zone, now, false)
 		if !found {
-			return "", false
+			return text, h.pairs(rest, zone, now)
 		}
 		rest = after
 	}
@@ -162,12 +167,14 @@ func (h *header) cisco(text string, zone *time.Location, now time.Time, relayed 
 			h.host = host
 			return rest, true
 		}
-		if at, n := stamp(rest, zone, now); n > 0 && strings.HasPrefix(rest[n:], ":") {
-			message = strings.TrimLeft(rest[n+1:], " ")
+		if r := stamp(rest, zone, now, true); r.n > 0 && strings.HasPrefix(rest[r.n:], ":") {
+			message = strings.TrimLeft(rest[r.n+1:], " ")
 			if _, _, behind := cutTag(message); relayed && codeOf(behind) == "" {
 				return "", false
 			}
-			h.time = at
+			if h.unclear = r.unclear; r.at != 0 {
+				h.time = r.at
+			}
 			if host != "" {
 				h.host = host
 			}
@@ -193,16 +200,29 @@ func isCard(word string) bool { return strings.Count(word, "/") >= 2 }
 
 // isOrigin tells a host from numbers, and from times like 1w2d and 00:00:46.
 func isOrigin(word string) bool {
-	if _, err := netip.ParseAddr(word); err == nil {
+	if isHost(word) && !isCard(word) && (word[0] > '9' || strings.Trim(word, "0123456789:.ywdhms") != "") {
 		return true
 	}
-	return isHost(word) && !isCard(word) && (word[0] > '9' || strings.Trim(word, "0123456789:.ywdhms") != "")
+	if !strings.ContainsAny(word, ".:") || strings.Contains(word, "=") {
+		return false // the error of ParseAddr would be allocated
+	}
+	_, err := netip.ParseAddr(word)
+	return err == nil
 }
 
 // tag reads NAME: or NAME[PROCESS]: where a message begins with it, and the %CODE of Cisco's, which stays in the message as well: everybody knows
 // them by it.
 func (h *header) tag(text string) string {
+	if h.id = huaweiCodeOf(text); h.id != "" {
+		return text
+	}
 	name, process, rest := cutTag(text)
+	switch level, program, _ := strings.Cut(name, " "); level {
+	case "emerg", "alert", "crit", "err", "warning", "notice", "info", "debug":
+		if program != "" { // BIG-IP repeats the severity before the program
+			name = program
+		}
+	}
 	h.app, h.process = name, process
 	h.id = codeOf(rest)
 	return rest
@@ -272,4 +292,17 @@ func codeOf(text string) string {
 		return ""
 	}
 	return code
+}
+
+// huaweiCodeOf is MODULE/SEVERITY/NAME at the beginning of a message of Huawei or H3C, like
+// %%01IFNET/4/LINK_STATE(l)[0]:, and empty where there is none.
+func huaweiCodeOf(text string) string {
+	if len(text) < 8 || text[:2] != "%%" {
+		return ""
+	}
+	end := strings.IndexAny(text, "([: ")
+	if _, versioned := digits(text[2:4]); !versioned || end < 4 || end > maxWord || strings.Count(text[:end], "/") != 2 || !isHost(text[4:end]) {
+		return ""
+	}
+	return text[4:end]
 }

@@ -6,7 +6,7 @@ var legacyMessages = []real{
 		"2025-10-11T22:14:15Z", "mymachine", critical, "facility=auth; app_name=su", "'su root' failed for lonvick on /dev/pts/8"},
 	{"<13>Feb  5 17:32:18 10.0.0.99 Use the BFG!", "2026-02-05T17:32:18Z", "10.0.0.99", notice, "facility=user", "Use the BFG!"},
 	{"<165>Aug 24 05:34:00 CST 1987 mymachine myproc[10]: %% It's time to make the do-nuts.",
-		"1987-08-24T05:34:00Z", "mymachine", notice, "facility=local4; app_name=myproc; proc_id=10", "%% It's time to make the do-nuts."},
+		"", "mymachine", notice, "facility=local4; app_name=myproc; proc_id=10", "%% It's time to make the do-nuts."},
 	// Linux: rsyslog, logger, kernels, programs that log to their own machine
 	{"<38>Jan 10 11:59:01 combo sshd(pam_unix)[19939]: authentication failure; uid=0 tty=NODEVssh rhost=218.188.2.4 ",
 		"2026-01-10T11:59:01Z", "combo", info, "facility=auth; app_name=sshd(pam_unix); proc_id=19939", "authentication failure; uid=0 tty=NODEVssh rhost=218.188.2.4 "},
@@ -73,11 +73,11 @@ var legacyMessages = []real{
 	{"<189>Jan 10 11:59:22 leaf1 Ebra: %LINEPROTO-5-UPDOWN: Line protocol on Interface Ethernet3 changed state to down",
 		"2026-01-10T11:59:22Z", "leaf1", notice, "facility=local7; app_name=Ebra; msg_id=LINEPROTO-5-UPDOWN", "%LINEPROTO-5-UPDOWN: Line protocol on Interface Ethernet3 changed state to down"},
 	// Firewalls and appliances with formats of their own behind the header, or in place of it
-	{"<189>date=2026-01-10 time=11:59:23 devname=\"FG100\" type=\"traffic\"", "", sender, notice, "facility=local7", "date=2026-01-10 time=11:59:23 devname=\"FG100\" type=\"traffic\""},
+	{"<189>date=2026-01-10 time=11:59:23 devname=\"FG100\" type=\"traffic\"", "2026-01-10T11:59:23Z", "FG100", notice, "facility=local7", "date=2026-01-10 time=11:59:23 devname=\"FG100\" type=\"traffic\""},
 	{"<14>Jan 10 11:59:24 PA-220 1,2026/01/10 11:59:24,012801096514,TRAFFIC,end,2305", "2026-01-10T11:59:24Z", "PA-220", info, "facility=user", "1,2026/01/10 11:59:24,012801096514,TRAFFIC,end,2305"},
 	{"<134>Jan 10 11:59:25 sensor1 CEF:0|Security|threatmanager|1.0|100|worm stopped|10|src=10.0.0.1 dst=2.1.2.2",
 		"2026-01-10T11:59:25Z", "sensor1", info, "facility=local0", "CEF:0|Security|threatmanager|1.0|100|worm stopped|10|src=10.0.0.1 dst=2.1.2.2"},
-	{"<134>id=firewall sn=0017C5 time=\"2026-01-10 11:59:26\" pri=6 msg=\"Connection Closed\"", "", sender, info, "facility=local0", "id=firewall sn=0017C5 time=\"2026-01-10 11:59:26\" pri=6 msg=\"Connection Closed\""},
+	{"<134>id=firewall sn=0017C5 time=\"2026-01-10 11:59:26\" pri=6 msg=\"Connection Closed\"", "2026-01-10T11:59:26Z", sender, info, "facility=local0", "id=firewall sn=0017C5 time=\"2026-01-10 11:59:26\" pri=6 msg=\"Connection Closed\""},
 	{"<166>2026-01-10T11:59:27.123Z esx01.example.org Hostd: info hostd[2100] [Originator@6876 sub=Hostsvc] Updated",
 		"2026-01-10T11:59:27.123Z", "esx01.example.org", info, "facility=local4; app_name=Hostd", "info hostd[2100] [Originator@6876 sub=Hostsvc] Updated"},
 	{"<14>Jan 10 11:59:28 WIN-DC1 MSWinEventLog\t1\tSecurity\t4624", "2026-01-10T11:59:28Z", "WIN-DC1", info, "facility=user", "MSWinEventLog\t1\tSecurity\t4624"},

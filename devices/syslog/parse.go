@@ -6,6 +6,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"banyan/logging/dialect"
 	"banyan/model"
 )
 
@@ -35,6 +36,9 @@ var facilities = func() (values []model.Value) {
 // Parser makes events of syslog messages: of RFC 5424, and of whatever devices send and call RFC 3164.
 type Parser struct {
 	Zone *time.Location // of times that do not say theirs
+
+	charset dialect.Charset // of messages; the zero one detects it
+	counts  *counts         // of what could not be interpreted; may be nil
 }
 
 // Parse makes an event of one message, and keeps nothing of its bytes. Who sent it is what the event is about where the message names no host. A time without a
@@ -54,12 +58,17 @@ func (p Parser) parse(message []byte, from string, now time.Time, memory *scratc
 	rest := h.priority(text)
 	prioritized := len(rest) < len(text)
 
-	structured, body, understood := h.current(rest, p.Zone, prioritized)
+	structured, body, understood := h.current(rest, p.Zone, now, prioritized)
 	if !understood {
 		body, understood = h.legacy(rest, p.Zone, now, prioritized)
 	}
 	if !understood {
 		body = text
+	} else if h.time == 0 && structured == "" {
+		h.pairs(body, p.Zone, now)
+	}
+	if h.unclear && p.counts != nil {
+		p.counts.unknownTime.Add(1)
 	}
 	e := model.Event{Time: h.time, Name: EventName, Severity: h.severity, Source: h.host}
 	if e.Source == "" {
@@ -69,23 +78,30 @@ func (p Parser) parse(message []byte, from string, now time.Time, memory *scratc
 	if structured != "" {
 		e.Fields, body = memory.appendStructured(e.Fields, structured)
 	}
-	e.Message = body
-	valid := utf8.ValidString(body)
-	if !valid {
-		e.Message = strings.ToValidUTF8(body, "\uFFFD")
-	}
-	if !valid || len(body) != len(message) {
+	if e.Message = p.readable(body); e.Message != whole {
 		e.Raw = message
 	}
 	return e, understood
 }
 
+// readable is a text in UTF-8, without a byte order mark or colours. One that is so already is not copied.
+func (p Parser) readable(text string) string {
+	charset := p.charset
+	if charset.Name() != "" && utf8.ValidString(text) {
+		charset = dialect.Charset{} // one listener serves many senders, and other encodings are rarely valid UTF-8
+	}
+	text, sure := charset.Decode(strings.TrimPrefix(text, byteOrderMark))
+	if !sure && p.counts != nil {
+		p.counts.unknownEncoding.Add(1)
+	}
+	return dialect.Plain(text)
+}
+
 // goOn is the event of a later piece of a message that was split: it says of itself what the first one says, without structured data.
-func goOn(first *model.Event, piece []byte) model.Event {
+func (p Parser) goOn(first *model.Event, piece []byte) model.Event {
 	e := *first
-	e.Message, e.Raw = string(piece), nil
-	if !utf8.Valid(piece) {
-		e.Message, e.Raw = strings.ToValidUTF8(e.Message, "\uFFFD"), bytes.Clone(piece)
+	if e.Message, e.Raw = p.readable(string(piece)), nil; e.Message != string(piece) {
+		e.Raw = bytes.Clone(piece)
 	}
 	for i, f := range e.Fields {
 		if strings.IndexByte(f.Name, '.') >= 0 {

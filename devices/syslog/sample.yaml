@@ -7,3 +7,4 @@ key: ""
 client_ca: ""
 max_message: 8192
 timezone: UTC
+encoding: auto

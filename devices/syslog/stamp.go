@@ -4,61 +4,103 @@ import (
 	"strings"
 	"time"
 
+	"banyan/logging/dialect"
 	"banyan/model"
 )
 
-// stamp reads a time at the beginning of a text, and says how many bytes it has: 0 where there is none.
+// reading is a time as a message has it.
+type reading struct {
+	at      model.Time // 0 if it could not be interpreted
+	n       int        // its length in bytes; 0 if there is no time
+	unclear bool       // its zone or its date could not be interpreted
+}
+
+// stamp reads a time at the beginning of a text. cisco says that it follows a sequence number or an
+// origin, where the operator may have given the zone any name.
 //
 //	Oct 11 22:14:15          RFC 3164; the day has one digit or two
 //	Oct 11 2026 22:14:15     Cisco, with a year; also before the month, and behind the time
 //	*Mar  1 00:00:00.123 CET Cisco, whose * and . say that the clock is not set by anybody
 //	Sun Oct 11 22:14:15 2026
 //	2026-10-11T22:14:15.123+02:00, and with a blank, a comma, or no zone
+//	2026-1-5 22:14:15+08:00  Huawei
+//	2026:10:11-22:14:15      Sophos UTM
+//	10/11/2026:22:14:15 GMT  NetScaler, which also writes the day first
 //	1563249630.774247467     seconds since 1970
-func stamp(text string, zone *time.Location, now time.Time) (at model.Time, n int) {
+func stamp(text string, zone *time.Location, now time.Time, cisco bool) (r reading) {
 	if len(text) < 10 {
-		return 0, 0
+		return reading{}
 	}
-	if text[0] >= '0' && text[0] <= '9' && text[4] != ' ' {
-		if text[4] == '-' {
-			at, n = isoTime(text, zone)
-		} else {
-			at, n = epochTime(text)
-		}
-	} else {
-		at, n = wordedTime(text, zone, now)
+	d := date{text: text, cisco: cisco}
+	switch numeric := text[0] >= '0' && text[0] <= '9' && text[4] != ' '; {
+	case numeric && d.takeNumeric(now), !numeric && d.takeWorded():
+		r = d.in(zone, now)
+	case numeric:
+		r.at, r.n = epochTime(text)
 	}
-	if n < len(text) && text[n] != ' ' && text[n] != ':' && text[n] != '\t' {
-		return 0, 0
+	if r.n < len(text) && text[r.n] != ' ' && text[r.n] != ':' && text[r.n] != '\t' {
+		return reading{}
 	}
-	return at, n
+	return r
 }
 
-func wordedTime(text string, zone *time.Location, now time.Time) (at model.Time, n int) {
-	d := date{text: text}
-	if text[0] == '*' || text[0] == '.' {
-		d.n = 1
-	}
-	if !d.take() {
-		return 0, 0
-	}
-	if d.zone != nil {
-		zone = d.zone
-	}
-	return d.in(zone, now), d.n
-}
-
-// date is a time in words, as far as it was read.
+// date is a time, as far as it was read.
 type date struct {
 	text                                   string
 	n                                      int
 	year, month, day, hour, minute, second int
 	nanosecond                             int
-	yearFirst                              bool
-	zone                                   *time.Location
+	yearFirst, cisco                       bool
+	strict                                 bool // of RFC 5424, where a blank ends the time
+
+	zone      string // its name, if any
+	ahead     int    // seconds east of UTC, if numeric
+	numeric   bool
+	ambiguous bool // day and month can be swapped
 }
 
-func (d *date) take() bool {
+// takeNumeric reads a date of three numbers, a clock and a zone.
+func (d *date) takeNumeric(now time.Time) bool {
+	first, _ := d.number(4)
+	if d.n != 4 && d.n != 2 || strings.IndexByte("-/:", d.text[d.n]) < 0 {
+		return false
+	}
+	between, yearFirst := d.text[d.n:d.n+1], d.n == 4
+	d.n++
+	second, a := d.number(2)
+	b := d.skip(between)
+	third, c := d.number(4)
+	if !a || !b || !c || !d.skip("Tt :-") || !d.takeClock() {
+		return false
+	}
+	if d.year, d.month, d.day = first, second, third; !yearFirst {
+		// Messages are fresh, so only the last two days are candidates when both orders are valid.
+		mdy, dmy := dialect.Date{Year: third, Month: first, Day: second}, dialect.Date{Year: third, Month: second, Day: first}
+		if !mdy.Valid() || dmy.Valid() && isRecent(dmy, now) {
+			mdy, dmy = dmy, mdy
+		}
+		d.year, d.month, d.day, d.ambiguous = mdy.Year, mdy.Month, mdy.Day, dmy.Valid() && dmy != mdy && !isRecent(mdy, now)
+	}
+	d.takeZone()
+	return d.year >= 1970 && d.year <= 2200 && d.month >= 1 && d.month <= 12 && d.day >= 1 && d.day <= 31
+}
+
+func isRecent(d dialect.Date, now time.Time) bool {
+	return now.Sub(time.Date(d.Year, time.Month(d.Month), d.Day, 12, 0, 0, 0, time.UTC)).Abs() < 48*time.Hour
+}
+
+// skip takes one of these bytes.
+func (d *date) skip(one string) bool {
+	if d.n >= len(d.text) || strings.IndexByte(one, d.text[d.n]) < 0 {
+		return false
+	}
+	d.n++
+	return true
+}
+
+// takeWorded reads a date whose month is a word, a clock and a zone.
+func (d *date) takeWorded() bool {
+	d.cisco = d.skip("*.") || d.cisco
 	d.takeYear(0)
 	d.yearFirst = d.year != 0
 	if d.month = monthOf(d.text[d.n:]); d.month == 0 {
@@ -82,8 +124,16 @@ func (d *date) take() bool {
 	if !d.takeClock() {
 		return false
 	}
+	if rest := d.text[d.n:]; len(rest) > 4 && rest[0] == ':' && rest[4] == ' ' { // H3C's milliseconds
+		if milliseconds, ok := digits(rest[1:4]); ok {
+			d.nanosecond, d.n = milliseconds*1e6, d.n+4
+		}
+	}
 	d.takeZone()
-	d.takeYear(1)
+	before := d.n
+	if d.takeYear(1); d.n > before && d.zone == "" && !d.numeric {
+		d.takeZone()
+	}
 	return true
 }
 
@@ -121,52 +171,16 @@ func (d *date) takeClock() bool {
 	return true
 }
 
-// takeZone reads the name of a zone, which may say how far it is off: UTC+1. It is one only where a colon or a year follows: else it is a host. Whoever writes the
-// year first, as Nexus does, has names of his own.
-func (d *date) takeZone() {
-	rest := d.text[d.n:]
-	if len(rest) < 3 || rest[0] != ' ' {
-		return
-	}
-	end := 1
-	for end < len(rest) && (rest[end]|0x20 >= 'a' && rest[end]|0x20 <= 'z') {
-		end++
-	}
-	if end < 3 || end >= len(rest) {
-		return
-	}
-	name := strings.ToUpper(rest[1:end])
-	hours, known := zones[name]
-	seconds, told, n := 0, false, 0
-	if known && hours == 0 {
-		seconds, told, n = offsetOf(rest[end:])
-	}
-	end += n
-	if end >= len(rest) || rest[end] != ':' && !yearFollows(rest[end:]) || !known && !d.yearFirst && name != rest[1:end] {
-		return
-	}
-	d.n += end
-	if known || told {
-		d.zone = time.FixedZone(name, int(hours*3600)+seconds)
-	}
-}
-
 func yearFollows(text string) bool {
-	if len(text) < 6 || text[0] != ' ' || text[5] != ' ' {
+	if len(text) < 6 || text[0] != ' ' || text[5] != ' ' && !strings.HasPrefix(text[5:], ": ") {
 		return false
 	}
 	_, ok := digits(text[1:5])
 	return ok
 }
 
-// zones are the usual names, in hours east of Greenwich. Names that mean several zones, like CST and IST, are those of the setting.
-var zones = map[string]float64{
-	"UTC": 0, "GMT": 0, "WET": 0, "WEST": 1, "CET": 1, "CEST": 2, "EET": 2, "EEST": 3, "MSK": 3, "JST": 9, "KST": 9, "AWST": 8, "ACST": 9.5, "ACDT": 10.5, "AEST": 10, "AEDT": 11,
-	"NZST": 12, "NZDT": 13, "EST": -5, "EDT": -4, "CDT": -5, "MST": -7, "MDT": -6, "PST": -8, "PDT": -7,
-}
-
-// in is the instant. Without a year it is the one that is nearest to now: in January a message of December is of last year.
-func (d *date) in(zone *time.Location, now time.Time) model.Time {
+// instant is 0 for a day that the calendar does not have. Without a year it is the one that is nearest to now: in January a message of December is of last year.
+func (d *date) instant(zone *time.Location, now time.Time) model.Time {
 	if d.year != 0 {
 		return d.of(d.year, zone)
 	}
@@ -205,6 +219,9 @@ func (d *date) nearest(years []int, zone *time.Location, now time.Time) model.Ti
 }
 
 func (d *date) of(year int, zone *time.Location) model.Time {
+	if !(dialect.Date{Year: year, Month: d.month, Day: d.day}).Valid() {
+		return 0
+	}
 	return model.Time(time.Date(year, time.Month(d.month), d.day, d.hour, d.minute, d.second, d.nanosecond, zone).UnixNano())
 }
 
@@ -233,7 +250,8 @@ func monthOf(text string) int {
 	if len(text) < 4 || text[3] != ' ' {
 		return 0
 	}
-	return (strings.Index("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec ", text[:4]) + 4) / 4
+	name := [4]byte{text[0] &^ 0x20, text[1] | 0x20, text[2] | 0x20, ' '} // Dell and Netgear write JAN
+	return (strings.Index("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec ", string(name[:])) + 4) / 4
 }
 
 func isWeekday(text string) bool {

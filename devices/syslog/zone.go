@@ -1,0 +1,126 @@
+package syslog
+
+import (
+	"strings"
+	"time"
+
+	"banyan/logging/dialect"
+	"banyan/model"
+)
+
+// takeZone reads what follows the clock, if it is a zone: Z, an offset, a name, or UTC+1.
+func (d *date) takeZone() {
+	rest := d.text[d.n:]
+	if rest == "" || d.strict && rest[0] == ' ' {
+		return
+	}
+	if rest[0] != ' ' || strings.HasPrefix(rest, " +") || strings.HasPrefix(rest, " -") {
+		d.takeOffset()
+		return
+	}
+	end := 1
+	for end < len(rest) && (rest[end]|0x20 >= 'a' && rest[end]|0x20 <= 'z') {
+		end++
+	}
+	if end < 3 {
+		return
+	}
+	name := rest[1:end]
+	if strings.EqualFold(name, "UTC") || strings.EqualFold(name, "GMT") {
+		ahead, n := dialect.CutOffset(rest[end:])
+		if d.isZone("UTC", rest[end+n:]) {
+			d.n, d.ahead, d.numeric = d.n+end+n, ahead, true
+			return
+		}
+	}
+	for d.cisco && end < len(rest) && rest[end] != ' ' && rest[end] != ':' { // EST5EDT, Europe/Berlin
+		end++
+	}
+	if name = rest[1:end]; d.isZone(name, rest[end:]) {
+		d.n, d.zone = d.n+end, name
+	}
+}
+
+func (d *date) takeOffset() {
+	if d.skip("Zz") {
+		d.numeric = true
+		return
+	}
+	rest := strings.TrimPrefix(d.text[d.n:], " ")
+	spaced := len(d.text) - d.n - len(rest)
+	ahead, n := dialect.CutOffset(rest)
+	if n == 0 || spaced > 0 && (n < 5 || n < len(rest) && rest[n] != ' ' && rest[n] != ':') {
+		return
+	}
+	d.n, d.ahead, d.numeric = d.n+spaced+n, ahead, true
+	if strings.HasPrefix(d.text[d.n:], " DST ") { // Huawei
+		d.n += len(" DST")
+	}
+}
+
+// isZone decides by what follows a word whether it names a zone, and not a host or a program.
+func (d *date) isZone(name, behind string) bool {
+	known := dialect.IsZone(name)
+	switch {
+	case behind == "":
+		return known
+	case behind[0] == ':':
+		if known || d.cisco || d.yearFirst {
+			return true
+		}
+		// Without a sequence number, only capitals before a %CODE are one: CRON: and CEF: are not.
+		return isCapitals(name) && codeOf(strings.TrimLeft(behind[1:], " ")) != ""
+	case behind[0] != ' ':
+		return false
+	case yearFollows(behind):
+		return known || d.yearFirst || isCapitals(name)
+	case !known && d.year == 0:
+		return false
+	}
+	host, rest, _ := strings.Cut(behind[1:], " ")
+	if known && strings.HasPrefix(behind, " : ") && (name == "UTC" || d.year != 0) {
+		return true // a firewall without a device ID
+	}
+	if !isHost(host) {
+		return name == "UTC" // no host is called that
+	}
+	if strings.HasPrefix(rest, ": %") { // ZONE HOST : %ASA-6-302013
+		return true
+	}
+	if !known {
+		return false
+	}
+	tag, _, _ := cutTag(rest)
+	return tag != "" || name == "UTC" || d.year != 0 || strings.HasPrefix(rest, "%")
+}
+
+func isCapitals(name string) bool {
+	return !strings.ContainsFunc(name, func(r rune) bool { return r < 'A' || r > 'Z' })
+}
+
+// in is the instant. local is the zone of senders that name none. A name that the operator made up is
+// read in local too, and counted unless it is local's own. An ambiguous abbreviation gives no time.
+func (d *date) in(local *time.Location, now time.Time) reading {
+	r := reading{n: d.n}
+	if d.zone == "" && !d.numeric {
+		r.at = d.instant(local, now)
+	} else {
+		r.at = d.instant(time.UTC, now)
+	}
+	if d.zone != "" && r.at != 0 {
+		var ok bool
+		name := strings.ToUpper(d.zone) // does not allocate for capitals
+		switch d.ahead, ok = dialect.Offset(name, int64(r.at)/1e9, local); {
+		case ok:
+		case dialect.IsZone(name):
+			r.at = 0
+		default:
+			r.at, r.unclear = d.instant(local, now), !dialect.Names(d.zone, local)
+		}
+	}
+	if r.at == 0 || d.ambiguous {
+		return reading{n: d.n, unclear: true}
+	}
+	r.at -= model.Time(d.ahead) * 1e9
+	return r
+}
