@@ -48,6 +48,15 @@ func (s *Subject) Part(name string) TermValue {
 
 // Text is a part of an event as a text, for whoever tells events apart by it. An event may not have it.
 func (s *Subject) Text(name string) (string, bool) {
+	text, there := s.WholeText(name)
+	return cut(text), there
+}
+
+// WholeText is Text without the limit of MostText bytes.
+func (s *Subject) WholeText(name string) (string, bool) {
+	if name == "message" {
+		return s.Message, true
+	}
 	var v model.Value
 	if field, is := strings.CutPrefix(name, fieldPart); is {
 		v, _ = s.field(field)
@@ -58,9 +67,9 @@ func (s *Subject) Text(name string) (string, bool) {
 	case model.TypeNone:
 		return "", false
 	case model.TypeString:
-		return cut(v.Text()), true
+		return v.Text(), true
 	}
-	return cut(v.String()), true
+	return v.String(), true
 }
 
 func termValue(v model.Value) TermValue {

@@ -13,16 +13,20 @@ var cefHead = []string{"cef_version", "device_vendor", "device_product", "device
 // cefName is the name of an extension with its equals sign: a word behind a blank, or at the beginning.
 var cefName = regexp.MustCompile(`(?:^|[ \t])([A-Za-z0-9_.\[\]-]+)=`)
 
+// cefStart finds the version. rsyslog puts a blank behind "CEF:", and syslog parsers then take that for
+// the program's name, so the message may begin with the version.
+var cefStart = regexp.MustCompile(`(?:CEF: *|^ *)(\d(?:\.\d+)?)\|`)
+
 // parseCEF reads CEF:0|vendor|product|version|signature|name|severity|name=value name=value, wherever that begins in a text.
 func parseCEF(text string) (found []model.Argument, ok bool) {
-	text = looked(text)
-	_, rest, is := strings.Cut(text, "CEF:")
-	if !is {
+	at := cefStart.FindStringSubmatchIndex(text)
+	if at == nil {
 		return nil, false
 	}
+	rest := text[at[2]:]
 	for _, name := range cefHead {
 		part, after, closed := cutUnescaped(rest, '|')
-		if !closed {
+		if !closed && (name != "cef_severity" || part == "") { // without extensions the last bar may be missing
 			return nil, false
 		}
 		found, rest = append(found, model.Argument{Name: name, Value: textValue(unescape(part))}), after

@@ -1,14 +1,16 @@
 package processing
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"banyan/model"
 
-	"github.com/elastic/go-grok"
 	"github.com/elastic/go-grok/patterns"
 )
 
@@ -24,10 +26,9 @@ var grokNames = func() map[string]string {
 	return all
 }()
 
-// Limits of what a pattern stands for, and of the text that it is matched with: what that takes is their product.
+// Limits of what a pattern stands for.
 const (
 	maxExpanded = 24 << 10
-	maxGrokText = 2 << 10
 	maxNested   = 16
 )
 
@@ -45,7 +46,31 @@ func expanded(pattern string, depth int) int {
 	return size
 }
 
-// grokParser reads patterns like %{IP:client} %{NUMBER:bytes:int}.
+// grokReference is %{PATTERN}, %{PATTERN:field} or %{PATTERN:field:type}; grokGroup is (?<field>.
+var (
+	grokReference = regexp.MustCompile(`%\{(\w+)(?::([^:{}]*)(?::([^{}]*))?)?\}`)
+	grokGroup     = regexp.MustCompile(`\(\?P?<([\w@\[][\w@.\[\]-]*)>`)
+)
+
+// capture is what a group of the regular expression is for.
+type capture struct {
+	field   string // empty if it is only checked
+	kind    string // int, float, bool, or empty for text
+	numeric bool   // it must not begin or end in the middle of a number
+}
+
+// grok is a compiled pattern.
+type grok struct {
+	*regexp.Regexp
+	captures []capture // its groups are named by their index in this
+	strict   bool      // numbers and addresses lie between word boundaries
+}
+
+// grokParser reads patterns like %{IP:client} %{NUMBER:bytes:int}. The library supplies the patterns
+// only: its own expansion takes a field name that it cannot read for literal text.
+//
+// Logstash keeps numbers and addresses whole with lookaround, which RE2 lacks. So a match is checked
+// afterwards, and one that splits a number is repeated with word boundaries.
 func grokParser(pattern string) (parser, error) {
 	if err := checkPattern(pattern); err != nil {
 		return nil, err
@@ -53,24 +78,126 @@ func grokParser(pattern string) (parser, error) {
 	if expanded(pattern, 0) > maxExpanded {
 		return nil, invalid("the pattern is too long: what it names stands for more than %d bytes", maxExpanded)
 	}
-	g, err := grok.NewComplete()
-	if err != nil {
-		return nil, model.Errorf(model.KindInternal, "the patterns of grok: %w", err)
-	}
-	if err := g.Compile(pattern, true); err != nil {
-		return nil, invalid("the pattern cannot be read: %w", err)
-	}
-	return func(text string) (found []model.Argument, ok bool) {
-		groups, err := g.ParseTypedString(text[:min(len(text), maxGrokText)])
-		if err != nil || len(groups) == 0 {
-			return nil, false
+	attempts := [...]grok{{}, {strict: true}}
+	for i := range attempts {
+		g := &attempts[i]
+		expression, err := g.expand(pattern)
+		if err == nil {
+			g.Regexp, err = regexp.Compile(expression)
 		}
-		for name, v := range groups {
-			if value := valueOf(v); !value.IsNone() {
-				found = append(found, model.Argument{Name: name, Value: value})
+		if err != nil {
+			return nil, invalid("the pattern cannot be read: %w", err)
+		}
+	}
+	longest := longestText(attempts[0].String())
+	return func(text string) ([]model.Argument, bool) {
+		for i := 0; i < len(attempts) && len(text) <= longest; i++ {
+			groups := attempts[i].FindStringSubmatchIndex(text)
+			if groups == nil {
+				break
+			}
+			if !attempts[i].splitsNumber(text, groups) {
+				return attempts[i].fields(text, groups)
 			}
 		}
-		slices.SortFunc(found, func(a, b model.Argument) int { return strings.Compare(a.Name, b.Name) })
-		return found, true
+		return nil, false
 	}, nil
+}
+
+// group opens a group for a capture.
+func (g *grok) group(c capture) string {
+	// Logstash's [source][ip] is source.ip, the name that nested JSON gets.
+	c.field = strings.ReplaceAll(strings.Trim(c.field, "[]"), "][", ".")
+	g.captures = append(g.captures, c)
+	return "(?P<" + strconv.Itoa(len(g.captures)-1) + ">"
+}
+
+// expand turns a pattern into a regular expression.
+func (g *grok) expand(pattern string) (expression string, err error) {
+	if rest := grokReference.ReplaceAllString(pattern, ""); grokName.MatchString(rest) && !grokRepeat.MatchString(rest) {
+		return "", fmt.Errorf("%s is not closed: write %%{PATTERN}, %%{PATTERN:field} or %%{PATTERN:field:type}", grokName.FindString(rest))
+	}
+	pattern = grokGroup.ReplaceAllStringFunc(pattern, func(found string) string {
+		return g.group(capture{field: grokGroup.FindStringSubmatch(found)[1]})
+	})
+	return grokReference.ReplaceAllStringFunc(pattern, func(found string) string {
+		parts := grokReference.FindStringSubmatch(found)
+		definition, known := grokDefinition(parts[1], g.strict)
+		kind, typed := grokTypes[parts[3]]
+		inner, problem := g.expand(definition)
+		switch {
+		case !known:
+			problem = fmt.Errorf("there is no pattern %s", parts[1])
+		case !typed:
+			problem = fmt.Errorf("%s: there is no type %q: use int, float, bool or string", found, parts[3])
+		}
+		err = cmp.Or(err, problem)
+		if c := (capture{parts[2], kind, grokNumbers[parts[1]] != ""}); c.field != "" || c.numeric {
+			return g.group(c) + inner + ")"
+		}
+		return "(?:" + inner + ")"
+	}), err
+}
+
+// grokRepeat is a repeated percent sign, like %{1,2}.
+var grokRepeat = regexp.MustCompile(`%\{\d+,\d*\}`)
+
+var grokTypes = map[string]string{
+	"": "", "string": "", "int": "int", "long": "int", "integer": "int", "float": "float", "double": "float", "bool": "bool", "boolean": "bool",
+}
+
+// each calls visit for each group that took part in a match.
+func (g *grok) each(groups []int, visit func(c *capture, from, to int)) {
+	for i, name := range g.SubexpNames() {
+		if name == "" || groups[2*i] >= groups[2*i+1] {
+			continue
+		}
+		if n, err := strconv.Atoi(name); err == nil && n < len(g.captures) {
+			visit(&g.captures[n], groups[2*i], groups[2*i+1])
+		}
+	}
+}
+
+// splitsNumber reports whether a number or an address was matched in part only.
+func (g *grok) splitsNumber(text string, groups []int) (splits bool) {
+	digit := func(at int) bool { return at >= 0 && at < len(text) && text[at]-'0' <= 9 }
+	g.each(groups, func(c *capture, from, to int) {
+		splits = splits || c.numeric && (digit(from-1) && digit(from) || digit(to-1) && digit(to) ||
+			g.strict && digit(from-2) && text[from-1] == '.')
+	})
+	return splits
+}
+
+// fields are the captures that have a name, sorted. Of two with one name the last counts.
+func (g *grok) fields(text string, groups []int) (found []model.Argument, ok bool) {
+	ok = true
+	g.each(groups, func(c *capture, from, to int) {
+		if c.field == "" {
+			return
+		}
+		value, err := convert(text[from:to], c.kind)
+		ok = ok && err == nil
+		found = slices.DeleteFunc(found, func(f model.Argument) bool { return f.Name == c.field })
+		found = append(found, model.Argument{Name: c.field, Value: value})
+	})
+	if !ok {
+		return nil, false
+	}
+	slices.SortFunc(found, func(a, b model.Argument) int { return strings.Compare(a.Name, b.Name) })
+	return found, true
+}
+
+func convert(text, kind string) (model.Value, error) {
+	switch kind {
+	case "int":
+		n, err := strconv.ParseInt(text, 10, 64)
+		return model.Int64(n), err
+	case "float":
+		f, err := strconv.ParseFloat(text, 64)
+		return model.Float64(f), err
+	case "bool":
+		b, err := strconv.ParseBool(text)
+		return model.Bool(b), err
+	}
+	return textValue(text), nil
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/condition"
 	"banyan/model"
 
 	"github.com/go-logfmt/logfmt"
@@ -65,6 +64,21 @@ func checkSteps(expression string) error {
 	return nil
 }
 
+// maxWork bounds the product of a pattern's steps and a text's bytes, which is what a match can cost.
+const maxWork = 100 << 20
+
+// longestText is how long a text may be for a valid expression. A longer one is not matched and
+// counts as unread. It is never cut: a number at the cut would come out as another number.
+func longestText(expression string) int {
+	steps := maxWork
+	if parsed, err := syntax.Parse(expression, syntax.Perl); err == nil {
+		if program, err := syntax.Compile(parsed.Simplify()); err == nil {
+			steps = len(program.Inst)
+		}
+	}
+	return max(maxWork/steps, 2<<10)
+}
+
 func regexpParser(pattern string) (parser, error) {
 	if err := checkPattern(pattern); err != nil {
 		return nil, err
@@ -74,8 +88,12 @@ func regexpParser(pattern string) (parser, error) {
 	}
 	compiled := regexp.MustCompile(pattern)
 	names := compiled.SubexpNames()
+	longest := longestText(pattern)
 	return func(text string) (found []model.Argument, ok bool) {
-		groups := compiled.FindStringSubmatchIndex(looked(text))
+		if len(text) > longest {
+			return nil, false
+		}
+		groups := compiled.FindStringSubmatchIndex(text)
 		for i, name := range names {
 			if groups != nil && name != "" && groups[2*i] >= 0 {
 				found = append(found, model.Argument{Name: name, Value: textValue(text[groups[2*i]:groups[2*i+1]])})
@@ -87,7 +105,7 @@ func regexpParser(pattern string) (parser, error) {
 
 // parseLogfmt reads name=value and name="a value" anywhere in a text.
 func parseLogfmt(text string) (found []model.Argument, ok bool) {
-	decoder := logfmt.NewDecoder(strings.NewReader(looked(text)))
+	decoder := logfmt.NewDecoderSize(strings.NewReader(text), len(text)+1)
 	for decoder.ScanRecord() {
 		for decoder.ScanKeyval() {
 			if decoder.Value() != nil { // a word by itself says nothing
@@ -95,12 +113,12 @@ func parseLogfmt(text string) (found []model.Argument, ok bool) {
 			}
 		}
 	}
-	return found, len(found) > 0
+	return found, len(found) > 0 && decoder.Err() == nil // after an error the rest of the text is not read
 }
 
 // parseJSON reads an object. What lies in it has the names on the way joined by dots, and lists are texts.
 func parseJSON(text string) (found []model.Argument, ok bool) {
-	decoder := json.NewDecoder(strings.NewReader(text))
+	decoder := json.NewDecoder(strings.NewReader(strings.TrimPrefix(strings.TrimSpace(text), "@cee:")))
 	decoder.UseNumber()
 	var object map[string]any
 	if len(text) > model.MaxEventBytes || decoder.Decode(&object) != nil {
@@ -126,7 +144,7 @@ func flatten(outer string, object map[string]any, into *[]model.Argument) {
 	}
 }
 
-// valueOf is what JSON or grok has read as a value of ours.
+// valueOf is what JSON has read as a value of ours.
 func valueOf(v any) model.Value {
 	switch v := v.(type) {
 	case nil:
@@ -135,10 +153,6 @@ func valueOf(v any) model.Value {
 		return textValue(v)
 	case bool:
 		return model.Bool(v)
-	case int:
-		return model.Int64(int64(v))
-	case float64:
-		return model.Float64(v)
 	case json.Number:
 		if whole, err := v.Int64(); err == nil {
 			return model.Int64(whole)
@@ -162,6 +176,3 @@ func textValue(text string) model.Value { return model.String(valid(text)) }
 func valid(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
 
 func cut(text string, most int) string { return strings.ToValidUTF8(text[:min(len(text), most)], "") }
-
-// looked is as much of a text as is looked at.
-func looked(text string) string { return text[:min(len(text), condition.MostText)] }

@@ -112,6 +112,7 @@ func FuzzProcess(f *testing.F) {
 	var chains []Chain
 	for _, p := range []Processor{
 		{Parse: "json"}, {Parse: "logfmt"}, {Parse: "cef"}, {Parse: "regexp", Pattern: `(?P<a>.*?)=(?P<b>.*)`}, {Parse: "grok", Pattern: `%{WORD:a}%{GREEDYDATA:b} %{NUMBER:c:int}`},
+		{Parse: "grok", Pattern: `%{DATA:[a][b]}%{IP:ip}(?<x-y>.*)`},
 	} {
 		p.When, p.Source = "true", "a"
 		r, err := New(p, func(address string) string { return map[string]string{"10.0.0.7": "db-1.example"}[address] })
@@ -120,7 +121,7 @@ func FuzzProcess(f *testing.F) {
 		}
 		chains = append(chains, Chain{r})
 	}
-	for _, text := range []string{`{"a":{"b":[1]}}`, `a=b c="d e" f`, `CEF:0|a|b|c|d|e|5|x=y z=\=`, "x\xff=\x00 99999999999999999999"} {
+	for _, text := range []string{`{"a":{"b":[1]}}`, `a=b c="d e" f`, "0|a|b|c|d|e|5", "from ::ffff:1.2.3.456", `CEF:0|a|b|c|d|e|5|x=y z=\=`, "x\xff=\x00 99999999999999999999"} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

@@ -2,6 +2,7 @@ package processing
 
 import (
 	"slices"
+	"strings"
 	"sync/atomic"
 
 	"banyan/condition"
@@ -91,6 +92,11 @@ func (r *Ready) index() error {
 		}
 		r.rows[key] = row
 	}
+	for _, row := range r.Table.Rows { // nobody sees a space around a key
+		if key := strings.TrimSpace(row[0].String()); r.rows[key] == nil {
+			r.rows[key] = row
+		}
+	}
 	return nil
 }
 
@@ -139,10 +145,10 @@ func partOf(s *condition.Subject, name string) (string, bool) {
 	if name == "" {
 		return s.Message, true
 	}
-	if text, there := s.Text(name); there {
+	if text, there := s.WholeText(name); there {
 		return text, true
 	}
-	return s.Text("fields." + name)
+	return s.WholeText("fields." + name)
 }
 
 // add adds fields that the event does not have yet, as many as there is room for.
