@@ -1,45 +1,39 @@
 package model
 
 import (
-	"encoding/csv"
-	"errors"
-	"io"
 	"strings"
+	"unicode"
 )
 
 // maxTableCells is how many cells a table can have: each takes 8 bytes.
 const maxTableCells = MaxValueBytes / 8
 
-// parseTable reads a table from CSV (RFC 4180), also as spreadsheets write it: behind a byte order mark, or with semicolons. The first row names the columns, which
-// are texts unless a type is named, like floor:int64. An empty cell is no value.
+// parseTable reads a table from CSV, as ParseSheet takes it. The header names the columns, which are
+// texts unless a type is named, like floor:int64. An empty cell is no value.
 func parseTable(text string) (Value, error) {
-	text = strings.TrimPrefix(text, "\uFEFF")
-	header, _, _ := strings.Cut(text, "\n")
-	separator := ','
-	if strings.Contains(header, ";") && !strings.Contains(header, ",") {
-		separator = ';'
+	tooLong := len(text) > MaxValueBytes
+	for _, separator := range []string{",", ";", "\t"} {
+		header, _, _ := strings.Cut(text, "\n")
+		tooLong = tooLong || strings.Contains(header, separator) && strings.Count(text, separator) > maxTableCells
 	}
-	if len(text) > MaxValueBytes || strings.Count(text, string(separator)) > maxTableCells {
+	if tooLong {
 		return Value{}, invalidf("the table is too long: at most %d bytes are allowed, and %d cells", MaxValueBytes, maxTableCells)
 	}
-	r := csv.NewReader(strings.NewReader(text))
-	r.Comma, r.FieldsPerRecord, r.ReuseRecord = separator, -1, true
-	table := &Table{}
-	for {
-		record, err := r.Read()
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			return Value{}, invalidf("this is no CSV: %w", err) // which says in which line
-		}
-		line, _ := r.FieldPos(0)
-		if err := table.addRecord(record, separator); err != nil {
-			return Value{}, invalidf("line %d: %w", line, err)
-		}
+	sheet, err := ParseSheet(text, nil)
+	if err != nil {
+		return Value{}, invalidf("this is no CSV: %w", err) // which says in which line
 	}
-	if len(table.Rows) == 0 {
+	if len(sheet.Rows) == 0 {
 		return Value{}, invalidf("the table has no rows: its first line names the columns, and each other one is a row")
+	}
+	table := &Table{}
+	if err := table.addColumns(sheet.Header); err != nil {
+		return Value{}, invalidf("line %d: %w", sheet.Header[0].Line, err)
+	}
+	for _, row := range sheet.Rows {
+		if err := table.addRow(sheet, row); err != nil {
+			return Value{}, invalidf("line %d: %w", row[0].Line, err)
+		}
 	}
 	if err := table.Validate(); err != nil {
 		return Value{}, err
@@ -47,37 +41,51 @@ func parseTable(text string) (Value, error) {
 	return TableValue(table), nil
 }
 
-// addRecord adds a row as CSV has it; the first one are the columns.
-func (t *Table) addRecord(record []string, separator rune) error {
-	if len(t.Columns) == 0 {
-		for _, text := range record {
-			name, typ, typed := strings.Cut(text, ":")
-			c := Column{Name: name, Type: TypeString}
-			if typed {
-				var err error
-				if c.Type, err = ParseType(typ); err != nil {
-					return err
-				}
-			}
-			t.Columns = append(t.Columns, c)
+// addColumns adds a column for each cell of the header that is not empty. Spaces and punctuation that
+// a name cannot have become _: "Weight (kg)" is Weight_kg.
+func (t *Table) addColumns(header []Cell) error {
+	for _, cell := range header {
+		if cell.Text == "" {
+			continue
 		}
-		return t.Validate()
+		name, typ, _ := strings.Cut(cell.Text, ":")
+		words := strings.FieldsFunc(name, func(r rune) bool {
+			return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("_.-", r)
+		})
+		c := Column{Name: strings.Join(words, "_"), Type: TypeString}
+		if typ = strings.TrimSpace(typ); typ != "" {
+			var err error
+			if c.Type, err = ParseType(strings.ToLower(typ)); err != nil {
+				return err
+			}
+		}
+		t.Columns = append(t.Columns, c)
 	}
+	return t.Validate()
+}
+
+func (t *Table) addRow(sheet *Sheet, cells []Cell) error {
 	switch {
-	case len(record) != len(t.Columns):
-		return invalidf("the row has %d cells, and there are %d columns: text with %q in it stands in quotes", len(record), len(t.Columns), separator)
+	case !sheet.Fit(cells):
+		return invalidf("the row has %d cells, and there are %d columns: text with %q in it stands in quotes", len(cells), len(sheet.Header), sheet.Separator)
 	case len(t.Rows) == MaxTableRows:
 		return invalidf("a table has at most %d rows", MaxTableRows)
 	}
-	row := make([]Value, len(record))
-	for i, text := range record {
-		if text == "" {
+	row := make([]Value, 0, len(t.Columns))
+	for i, name := range sheet.Header {
+		var v Value
+		switch text := cells[i].Text; {
+		case name.Text == "" && text == "":
 			continue
+		case name.Text == "":
+			return invalidf("column %d has a value and no name: name it in the header, or remove it", i+1)
+		case text != "":
+			var err error
+			if v, err = sheet.Value(t.Columns[len(row)].Type, i, text); err != nil {
+				return invalidf("column %s: %w", t.Columns[len(row)].Name, err)
+			}
 		}
-		var err error
-		if row[i], err = ParseText(t.Columns[i].Type, text); err != nil {
-			return invalidf("column %s: %w", t.Columns[i].Name, err)
-		}
+		row = append(row, v)
 	}
 	t.Rows = append(t.Rows, row)
 	return nil

@@ -7,7 +7,6 @@ import (
 	"math"
 	"strconv"
 	"strings"
-	"time"
 	"unicode/utf8"
 )
 
@@ -154,7 +153,7 @@ func decodeString(t Type, s string) (Value, error) {
 		}
 		return Instant(at), nil
 	case TypeDuration:
-		d, err := time.ParseDuration(s)
+		d, err := ParseDuration(s)
 		if err != nil {
 			return Value{}, wrongForm(t, []byte(s), "a duration like 1.5s, 2m or 1h30m")
 		}

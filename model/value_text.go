@@ -32,6 +32,10 @@ func ParseText(t Type, text string) (Value, error) {
 	switch t {
 	case TypeString, TypeBytes, TypeTime, TypeDuration, TypeRef, TypeInt64:
 		return decodeString(t, text)
+	case TypeBool:
+		if value, ok := ParseBool(text); ok {
+			return Bool(value), nil
+		}
 	case TypeTable:
 		if !strings.HasPrefix(strings.TrimSpace(text), "{") {
 			return parseTable(text)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"banyan/model"
 	"banyan/yamlfile"
 
 	"go.yaml.in/yaml/v4"
@@ -141,7 +142,7 @@ func scalar(field reflect.Value, text string, n *yaml.Node) error {
 	switch field.Interface().(type) {
 	case time.Duration:
 		var d time.Duration
-		if d, err = time.ParseDuration(text); err != nil {
+		if d, err = model.ParseDuration(text); err != nil {
 			return fmt.Errorf("write a duration, like 5s or 1m30s")
 		}
 		field.SetInt(int64(d))
@@ -151,10 +152,11 @@ func scalar(field reflect.Value, text string, n *yaml.Node) error {
 	case reflect.String:
 		field.SetString(text)
 	case reflect.Bool:
-		if text != "true" && text != "false" {
+		value, known := model.ParseBool(text)
+		if !known {
 			return fmt.Errorf("write true or false")
 		}
-		field.SetBool(text == "true")
+		field.SetBool(value)
 	case reflect.Int, reflect.Int64:
 		var i int64
 		if i, err = strconv.ParseInt(text, 0, 64); err != nil {

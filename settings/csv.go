@@ -1,63 +1,61 @@
 package settings
 
 import (
-	"bytes"
-	"encoding/csv"
 	"errors"
-	"io"
 	"slices"
-	"strconv"
+	"strings"
 
+	"banyan/model"
 	"banyan/yamlfile"
+	"banyan/yamlfile/sheet"
+
+	"go.yaml.in/yaml/v4"
 )
 
-// csv reads instances from a CSV file (RFC 4180) whose first row names the variables.
-func (f *File) csv(from text, open Open) *rows {
-	source, err := open(from.value)
-	if err != nil {
-		f.problems.add(from.at, "name a CSV file, relative to the settings file", "%s cannot be read: %v", from.value, err)
+// csv reads instances from a CSV file or a workbook whose header names the variables. Only the columns
+// in options.Columns are looked at.
+func (f *File) csv(from text, options sheet.Options, open Open) *rows {
+	table, workbook := f.table(from, options, open)
+	if table == nil {
 		return nil
 	}
-	if len(source) > MaxFileBytes {
-		f.problems.add(from.at, "split it into several files", "%s has %d bytes, at most %d are read", from.value, len(source), MaxFileBytes)
-		return nil
-	}
-	r := csv.NewReader(bytes.NewReader(bytes.TrimPrefix(source, []byte("\xEF\xBB\xBF"))))
-	r.FieldsPerRecord = -1
-	at := func(column int) place {
-		line, where := r.FieldPos(column)
-		return place{from.value, yamlfile.Mark{Line: line, Column: where}}
-	}
-	header, err := r.Read()
-	if err != nil {
-		f.damagedCSV(from, err, "the first row names the variables")
-		return nil
-	}
-	all := &rows{columns: header, what: from.value}
-	good := f.checkHeader(header, at)
-	for {
-		record, err := r.Read()
-		if errors.Is(err, io.EOF) {
-			break
+	at := func(row []model.Cell, column int) place {
+		if workbook {
+			return place{from.value, yamlfile.Mark{Line: row[column].Record, Column: column + 1}}
 		}
-		if err != nil {
-			f.damagedCSV(from, err, "each row has the columns of the first one")
-			return nil
-		}
-		if len(record) != len(header) {
+		return place{from.value, yamlfile.Mark{Line: row[column].Line, Column: row[column].Column}}
+	}
+	all, good := &rows{what: from.value}, true
+	for _, c := range table.Header {
+		all.columns = append(all.columns, c.Text)
+	}
+	used := map[string]int{}
+	for _, name := range options.Columns {
+		switch found := table.Find(name); len(found) {
+		case 0: // make says so
+		case 1:
+			used[name], all.columns = found[0], append(all.columns, name)
+		default:
 			good = false
-			f.problems.add(at(0), "give each row the columns of the first one, separated by commas; put text that holds a comma in quotes",
-				"the row has %d columns, the first row %d", len(record), len(header))
+			f.problems.add(at(table.Header, found[1]), "name each column once", "there are two columns %s", name)
+		}
+	}
+	for _, row := range table.Rows {
+		if !table.Fit(row) {
+			good = false
+			f.problems.add(at(row, 0), "give each row the columns of the header; put text that holds the separator in quotes",
+				"the row has %d columns, the header %d", len(row), len(table.Header))
 			continue
 		}
-		i := &instance{values: make(map[string]cell, len(header)), at: at(0)}
-		for column, text := range record {
-			i.values[header[column]] = cell{text, at(column)}
+		i := &instance{values: make(map[string]cell, len(used)), at: at(row, 0), sheet: table}
+		for name, column := range used {
+			i.values[name] = cell{text: row[column].Text, at: at(row, column), column: column}
+			if slices.Contains(formulaErrors, row[column].Text) {
+				good = false
+				f.problems.add(at(row, column), "correct the formula, or empty the cell", "%s is the error %s", name, row[column].Text)
+			}
 		}
-		if all.instances = append(all.instances, i); len(all.instances) > MaxContexts {
-			f.problems.add(from.at, "split it into several files", "%s has more than %d rows", from.value, MaxContexts)
-			return nil
-		}
+		all.instances = append(all.instances, i)
 	}
 	if !good {
 		return nil
@@ -65,31 +63,89 @@ func (f *File) csv(from text, open Open) *rows {
 	return all
 }
 
-func (f *File) checkHeader(header []string, at func(int) place) bool {
-	good := true
-	for column, name := range header {
-		switch {
-		case !variableName.MatchString(name):
-			good = false
-			f.problems.add(at(column), "name the columns in the first row: letters, digits, - and _, and no digit first", "%s is no name of a column", strconv.Quote(name))
-		case slices.Contains(header[:column], name):
-			good = false
-			f.problems.add(at(column), "name each column once", "there are two columns %s", name)
-		}
-	}
-	return good
-}
+// formulaErrors are what spreadsheets save in place of a value that they could not compute.
+var formulaErrors = []string{"#N/A", "#REF!", "#VALUE!", "#NAME?", "#DIV/0!", "#NUM!", "#NV", "#BEZUG!", "#WERT!"}
 
-// damagedCSV tells of a file that is not CSV.
-func (f *File) damagedCSV(from text, err error, form string) {
-	var damaged *csv.ParseError
+// table opens and splits a file; nil after a problem.
+func (f *File) table(from text, options sheet.Options, open Open) (table *model.Sheet, workbook bool) {
+	source, err := open(from.value)
+	if err != nil {
+		f.problems.add(from.at, "name a CSV file, relative to the settings file", "%s cannot be read: %v", from.value, err)
+		return nil, false
+	}
+	if len(source) > MaxFileBytes {
+		f.problems.add(from.at, "split it into several files", "%s has %d bytes, at most %d are read", from.value, len(source), MaxFileBytes)
+		return nil, false
+	}
+	remedy := "`encoding:` and `sheet:` beside `from:` say how to read it"
+	text, err := sheet.Read(source, options)
+	if err == nil {
+		remedy = "put text that holds the separator, a quote or a line break in quotes, and write a quote in it twice"
+		table, err = model.ParseSheet(text, options.Columns)
+	}
+	var damaged *model.SheetError
 	switch {
 	case errors.As(err, &damaged):
-		at := place{from.value, yamlfile.Mark{Line: damaged.Line, Column: max(damaged.Column, 1)}}
-		f.problems.add(at, "put text that holds a comma, a quote or a line break in quotes, and write a quote in it twice", "this is not CSV: %v", damaged.Err)
-	case errors.Is(err, io.EOF):
-		f.problems.add(place{from.value, yamlfile.Start}, form, "the file is empty")
+		f.problems.add(place{from.value, yamlfile.Mark{Line: damaged.Line, Column: damaged.Column}}, remedy, "%s", damaged.Detail)
+	case err != nil:
+		f.problems.add(from.at, remedy, "%s cannot be read: %v", from.value, err)
+	case len(table.Rows) > MaxContexts:
+		f.problems.add(from.at, "split it into several files", "%s has more than %d rows", from.value, MaxContexts)
+	case table.Truncated:
+		f.problems.add(from.at, "remove unused columns, or split it into several files", "%s has too many cells", from.value)
+	case len(table.Header) == 0:
+		f.problems.add(place{from.value, yamlfile.Start}, "the first row names the variables", "the file is empty")
 	default:
-		f.problems.add(from.at, form, "%s cannot be read: %v", from.value, err)
+		return table, sheet.IsWorkbook(source)
 	}
+	return nil, false
+}
+
+// parse reads text that was made with the instance's values. at is its place, which is that of a cell
+// where it is that cell alone.
+func (i *instance) parse(t model.Type, text string, at place) (model.Value, error) {
+	if i == nil || i.sheet == nil {
+		return parse(t, text)
+	}
+	column := -1
+	for _, c := range i.values {
+		if c.at == at {
+			column = c.column
+		}
+	}
+	v, err := parse(t, text)
+	if err == nil && (column < 0 || t != model.TypeFloat64 || !strings.ContainsAny(text, "123456789")) {
+		return v, nil // only a number from a cell can be valid as typed and mean something else
+	}
+	return i.sheet.Value(t, column, text)
+}
+
+// placeOf is where to look when the node refuses a value: the cell that it was made of, the row if it
+// was made of several, and else its own place.
+func (i *instance) placeOf(n *yaml.Node, own place) place {
+	if n != nil && n.Kind == yaml.AliasNode {
+		n = n.Alias
+	}
+	if i == nil || n == nil {
+		return own
+	}
+	var cells []cell
+	var collect func(n *yaml.Node, depth int)
+	collect = func(n *yaml.Node, depth int) {
+		for _, found := range variablePattern.FindAllString(n.Value, -1) {
+			if c, given := i.values[found[2:len(found)-1]]; given {
+				cells = append(cells, c)
+			}
+		}
+		for j := 0; j < len(n.Content) && depth < maxDepth; j++ {
+			collect(n.Content[j], depth+1)
+		}
+	}
+	switch collect(n, 0); len(cells) {
+	case 0:
+		return own
+	case 1:
+		return cells[0].at
+	}
+	return i.at
 }

@@ -210,7 +210,7 @@ func (p *planner) settings(w *wanted, present *Context, kind *Kind, e *Edit) {
 		if kind.setting(s.name) == nil {
 			p.problems.add(s.at, yamlfile.DidYouMean(s.name, kind.names()), "the kind %s has no setting %q", kind.Name, s.name)
 		}
-		given[s.name], e.places[s.name] = s, s.at
+		given[s.name], e.places[s.name] = s, w.with.placeOf(s.value, s.at)
 	}
 	for _, name := range slices.Sorted(maps.Keys(settingsOf(kind))) {
 		s := kind.setting(name)

@@ -8,6 +8,7 @@ import (
 
 	"banyan/model"
 	"banyan/yamlfile"
+	"banyan/yamlfile/sheet"
 
 	"go.yaml.in/yaml/v4"
 )
@@ -29,12 +30,14 @@ type variable struct {
 type instance struct {
 	values map[string]cell
 	at     place
+	sheet  *model.Sheet // that it is a row of; nil for an item of a list
 }
 
 // cell is the value of a variable and where it stands.
 type cell struct {
-	text string
-	at   place
+	text   string
+	at     place
+	column int // of a sheet
 }
 
 // rows are the values for a list of instances.
@@ -116,7 +119,8 @@ func (f *File) instances(n *yaml.Node, templates map[string]*template, open Open
 func (f *File) group(n *yaml.Node, templates map[string]*template, open Open) {
 	var name, path, from text
 	var with *yaml.Node
-	f.reader.Fields(n, "an instance", []string{"template", "path", "from", "with"}, func(e yamlfile.Entry) {
+	var options sheet.Options
+	f.reader.Fields(n, "an instance", []string{"template", "path", "from", "with", "sheet", "encoding"}, func(e yamlfile.Entry) {
 		switch e.Name {
 		case "template":
 			name = f.text(e.Value, "template")
@@ -126,6 +130,10 @@ func (f *File) group(n *yaml.Node, templates map[string]*template, open Open) {
 			from = f.text(e.Value, "from")
 		case "with":
 			with = e.Value
+		case "sheet":
+			options.Sheet = f.text(e.Value, "sheet").value
+		case "encoding":
+			options.Encoding = f.text(e.Value, "encoding").value
 		}
 	})
 	t := templates[name.value]
@@ -139,14 +147,22 @@ func (f *File) group(n *yaml.Node, templates map[string]*template, open Open) {
 	case (with == nil) == !from.given:
 		f.problems.add(f.here(n), "write `from: FILE.csv`, or `with:` and a list of {name: value}", "the instances come from one of a file and a list")
 	default:
+		here := &template{}
+		here.uses(f, path.value, path.at)
+		used := append(here.variables, t.variables...)
 		var values *rows
 		if from.given {
-			values = f.csv(from, open)
+			for _, v := range used {
+				if !slices.Contains(options.Columns, v.name) {
+					options.Columns = append(options.Columns, v.name)
+				}
+			}
+			values = f.csv(from, options, open)
 		} else {
 			values = f.list(with)
 		}
 		if values != nil {
-			f.make(t, path, values)
+			f.make(t, path, used, values)
 		}
 	}
 }
@@ -175,7 +191,7 @@ func (f *File) list(n *yaml.Node) *rows {
 			if n := f.reader.Resolve(e.Value); n == nil || n.Tag != "!!null" {
 				value, good = f.reader.Text(e.Value, e.Name)
 			}
-			i.values[e.Name] = cell{value, f.here(e.Value)}
+			i.values[e.Name] = cell{text: value, at: f.here(e.Value)}
 			if !slices.Contains(all.columns, e.Name) {
 				all.columns = append(all.columns, e.Name)
 			}
@@ -190,11 +206,9 @@ func (f *File) list(n *yaml.Node) *rows {
 }
 
 // make makes the contexts of a list of instances.
-func (f *File) make(t *template, path text, values *rows) {
-	here := &template{}
-	here.uses(f, path.value, path.at)
+func (f *File) make(t *template, path text, used []variable, values *rows) {
 	good := true
-	for _, v := range append(slices.Clone(here.variables), t.variables...) {
+	for _, v := range used {
 		if !slices.Contains(values.columns, v.name) {
 			good = false
 			f.problems.add(v.at, yamlfile.DidYouMean(v.name, values.columns), "${%s} is not known: %s has no such column", v.name, values.what)

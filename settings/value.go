@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -51,11 +52,11 @@ func (r reading) scalar(n *yaml.Node, t model.Type, what string) (model.Value, b
 	if !ok {
 		return model.Value{}, false
 	}
-	v, err := parse(t, written)
+	v, err := r.with.parse(t, written, at)
 	switch {
 	case err == nil:
 		return v, true
-	case t == model.TypeRef:
+	case t == model.TypeRef, errors.Is(err, model.ErrAmbiguousNumber):
 		r.problems.add(at, remedies[t], "%s: %s", what, bare(err))
 	default:
 		r.problems.add(at, remedies[t], "%s: %.64q is no %s%s", what, written, t, r.of(at))

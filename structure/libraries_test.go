@@ -27,6 +27,8 @@ var confined = []struct {
 		"it is set up by variables of its own that hold for the whole program, so that one package alone may use it"},
 	{"filippo.io/age", []string{"backup"},
 		"what is sealed to a recovery key has one form, and whatever opens it is checked in one place"},
+	{"github.com/xuri/excelize", []string{"yamlfile"},
+		"workbooks become CSV text in one place, so that all tables are read by the same rules"},
 	{"github.com/hanwen/go-fuse", []string{"fault/disk"},
 		"a file system of our own is for tests"},
 	{module + "/fault/disk", nil,

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"banyan/model"
+
 	"go.yaml.in/yaml/v4"
 )
 
@@ -236,13 +238,14 @@ func (r *Reader) Text(n *yaml.Node, what string) (string, bool) {
 	return n.Value, true
 }
 
-// Truth is true or false.
+// Truth is true or false, as model.ParseBool reads them.
 func (r *Reader) Truth(n *yaml.Node, what string) bool {
 	text, ok := r.Text(n, what)
-	if ok && text != "true" && text != "false" {
+	value, known := model.ParseBool(text)
+	if ok && !known {
 		r.Add(MarkOf(n), "write true or false", "%s is %q", what, text)
 	}
-	return text == "true"
+	return value
 }
 
 // Form says what a node is, in words.

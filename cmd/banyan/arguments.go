@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"banyan/model"
+	"banyan/yamlfile/sheet"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/structpb"
@@ -109,6 +110,14 @@ func (c *cli) readInput() (string, error) {
 	}
 	if len(raw) > maxTypedBytes {
 		return "", model.Errorf(model.KindInvalid, "standard input holds more than %d bytes", maxTypedBytes)
+	}
+	// A table may come as a spreadsheet saved it. A single line may be a password, whose encoding is not guessed.
+	if sheet.IsWorkbook(raw) || sheet.IsUTF16(raw) || !utf8.Valid(raw) && bytes.ContainsAny(bytes.TrimSpace(raw), "\r\n") {
+		text, err := sheet.Read(raw, sheet.Options{})
+		if err != nil {
+			return "", model.Errorf(model.KindInvalid, "standard input: %w", err)
+		}
+		raw = []byte(strings.TrimPrefix(text, "\uFEFF"))
 	}
 	line := 0
 	for part := range bytes.Lines(raw) {

@@ -84,7 +84,11 @@ func TestAPIURL(t *testing.T) {
 
 func TestInputIsText(t *testing.T) {
 	c := &cli{in: strings.NewReader("address,owner\n10.0.0.7,M\xFCller\n")} // as a spreadsheet may save it
-	if _, err := c.readInput(); err == nil || !strings.Contains(err.Error(), "line 2 of standard input is not UTF-8") {
+	if text, err := c.readInput(); err != nil || text != "address,owner\n10.0.0.7,Müller" {
+		t.Error(text, err)
+	}
+	c.in = strings.NewReader("M\xFCller\n") // a password
+	if _, err := c.readInput(); err == nil || !strings.Contains(err.Error(), "line 1 of standard input is not UTF-8") {
 		t.Error(err)
 	}
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
@@ -175,11 +174,4 @@ func tokenTerms(name, expires string, scope, from []string) (named, error) {
 }
 
 // parseDays reads a length of time, days included.
-func parseDays(text string) (time.Duration, error) {
-	if days, is := strings.CutSuffix(text, "d"); is {
-		if n, err := strconv.ParseUint(days, 10, 16); err == nil {
-			return time.Duration(n) * 24 * time.Hour, nil
-		}
-	}
-	return time.ParseDuration(text)
-}
+func parseDays(text string) (time.Duration, error) { return model.ParseDuration(text) }

@@ -1,4 +1,4 @@
 kind: bus
 points:
   a: {register: 1, rate: true, writable: true}
-  b: {register: 1, rate: yes}
+  b: {register: 1, rate: often}

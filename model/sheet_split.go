@@ -1,0 +1,99 @@
+package model
+
+import (
+	"strings"
+	"unicode"
+)
+
+// splitter reads the records of RFC 4180. encoding/csv will not do: it takes a quote within a field
+// (19" rack) only together with unclosed quotes that swallow the rest of the file, and it takes
+// neither spaces behind a closing quote nor carriage returns as line ends.
+type splitter struct {
+	text      string
+	separator byte
+	at        int
+	line      int // from 1
+	lineStart int
+}
+
+// splitRecords returns the records that are not empty, until they have more than limit cells.
+func splitRecords(text string, separator byte, limit int) (records [][]Cell, truncated bool, err error) {
+	s := splitter{text: text, separator: separator, line: 1}
+	var row []Cell
+	for record := 1; s.at < len(text); record++ {
+		row = row[:0]
+		for more := true; more; {
+			if len(row) >= limit {
+				return records, true, nil
+			}
+			cell := Cell{Line: s.line, Column: s.at - s.lineStart + 1, Record: record}
+			if cell.Text, err = s.field(); err != nil {
+				return records, false, err
+			}
+			row = append(row, cell)
+			if more = s.at < len(text) && text[s.at] == separator; more {
+				s.at++
+			}
+		}
+		s.lineEnd()
+		if filledWidth(row) > 0 {
+			records, limit = append(records, append([]Cell(nil), row...)), limit-len(row)
+		}
+	}
+	return records, false, nil
+}
+
+// lineEnd takes \n, \r\n or \r, and reports whether there was one.
+func (s *splitter) lineEnd() bool {
+	switch rest := s.text[s.at:]; {
+	case strings.HasPrefix(rest, "\r\n"):
+		s.at += 2
+	case strings.HasPrefix(rest, "\r\r\n"): // what Python's csv module writes on Windows by mistake
+		s.at += 3
+	case rest != "" && (rest[0] == '\r' || rest[0] == '\n'):
+		s.at++
+	default:
+		return false
+	}
+	s.line, s.lineStart = s.line+1, s.at
+	return true
+}
+
+// bare takes all up to the next separator or line end, without the spaces around it.
+func (s *splitter) bare() string {
+	start := s.at
+	for s.at < len(s.text) && s.text[s.at] != s.separator && s.text[s.at] != '\n' && s.text[s.at] != '\r' {
+		s.at++
+	}
+	return strings.TrimFunc(s.text[start:s.at], func(r rune) bool { return unicode.IsSpace(r) || r == '\u200b' || r == '\uFEFF' })
+}
+
+func (s *splitter) field() (string, error) {
+	for s.at < len(s.text) && s.text[s.at] == ' ' {
+		s.at++
+	}
+	if s.at == len(s.text) || s.text[s.at] != '"' {
+		return s.bare(), nil
+	}
+	problem := &SheetError{Line: s.line, Column: s.at - s.lineStart + 1, Detail: "the quote that opens this cell is not closed"}
+	var text strings.Builder
+	for s.at++; s.at < len(s.text); {
+		switch {
+		case s.lineEnd():
+			text.WriteByte('\n')
+		case strings.HasPrefix(s.text[s.at:], `""`):
+			text.WriteByte('"')
+			s.at += 2
+		case s.text[s.at] == '"':
+			if s.at++; s.bare() != "" {
+				problem.Detail = "text follows the closing quote of this cell"
+				return "", problem
+			}
+			return text.String(), nil
+		default:
+			text.WriteByte(s.text[s.at])
+			s.at++
+		}
+	}
+	return "", problem
+}

@@ -1,0 +1,128 @@
+package model
+
+import (
+	"errors"
+	"regexp"
+	"strings"
+)
+
+// ErrAmbiguousNumber is within the error for a number like 1.234 whose mark can be a decimal mark
+// or separate thousands.
+var ErrAmbiguousNumber = errors.New("its mark can be a decimal mark or separate thousands")
+
+// spreadsheetBooleans are TRUE and FALSE as localised spreadsheets save them.
+var spreadsheetBooleans = map[string]bool{
+	"1": true, "y": true, "wahr": true, "vrai": true, "verdadero": true, "verdadeiro": true, "vero": true,
+	"waar": true, "prawda": true, "pravda": true, "sant": true, "sand": true, "sann": true, "tosi": true, "истина": true,
+	"0": false, "n": false, "falsch": false, "faux": false, "falso": false,
+	"onwaar": false, "fałsz": false, "nepravda": false, "falskt": false, "falsk": false, "usann": false, "epätosi": false, "ложь": false,
+}
+
+// Value is ParseText for text from a column, or from several if column is -1. It also takes what
+// spreadsheets save: localised booleans, decimal commas, and separators of thousands.
+func (s *Sheet) Value(t Type, column int, text string) (Value, error) {
+	if t != TypeString {
+		text = strings.TrimSpace(text)
+	}
+	switch t {
+	case TypeBool:
+		if value, known := spreadsheetBooleans[strings.ToLower(text)]; known {
+			return Bool(value), nil
+		}
+	case TypeDuration:
+		if whole, rest, found := strings.Cut(text, ","); found && (s.Separator == ';' || len(rest)-len(strings.TrimLeft(rest, "0123456789")) != 3) {
+			text = whole + "." + rest
+		}
+	case TypeTime:
+		text = strings.Replace(text, " ", "T", 1)
+	case TypeInt64, TypeFloat64:
+		return s.number(t, column, text)
+	}
+	return ParseText(t, text)
+}
+
+var (
+	// spelledNumber has the groups sign, digits with their marks, and exponent.
+	spelledNumber = regexp.MustCompile(`^([-+]?)([.,]?\d[\d.,' ]*)([eE][-+]?\d+)?$`)
+	groupedDigits = regexp.MustCompile(`^\d*$|^[1-9]\d{0,2}(?:(?:,\d{3})+|(?:\.\d{3})+|(?:'\d{3})+|(?: \d{3})+)$`)
+	eitherMark    = regexp.MustCompile(`^[1-9]\d{0,2}[.,]\d{3}$`)
+	numberSigns   = strings.NewReplacer("\u2212", "-", "\u00a0", " ", "\u202f", " ", "\u2019", "'")
+)
+
+// decimalMark is the mark that digits show to be the decimal one, or 0 if they do not show it.
+func decimalMark(digits string) byte {
+	at := strings.LastIndexAny(digits, ".,")
+	if at < 0 || eitherMark.MatchString(digits) {
+		return 0
+	}
+	if strings.IndexByte(digits, digits[at]) < at { // it stands twice, so it separates thousands
+		return '.' + ',' - digits[at]
+	}
+	return digits[at]
+}
+
+// columnMark is the decimal mark that the numbers of a column show: 0 for none, '?' for both.
+func (s *Sheet) columnMark(column int) byte {
+	mark, known := s.marks[column]
+	if known || column < 0 {
+		return mark
+	}
+	for _, row := range s.Rows {
+		if column >= len(row) {
+			continue
+		}
+		if parts := spelledNumber.FindStringSubmatch(numberSigns.Replace(row[column].Text)); parts != nil {
+			if own := decimalMark(parts[2]); own != 0 && mark == 0 {
+				mark = own
+			} else if own != 0 && own != mark {
+				mark = '?'
+			}
+		}
+	}
+	if s.marks == nil {
+		s.marks = map[int]byte{}
+	}
+	s.marks[column] = mark
+	return mark
+}
+
+func (s *Sheet) number(t Type, column int, text string) (Value, error) {
+	parts := spelledNumber.FindStringSubmatch(numberSigns.Replace(text))
+	if parts == nil {
+		return ParseText(t, text)
+	}
+	sign, digits, exponent := strings.TrimPrefix(parts[1], "+"), parts[2], parts[3]
+	mark := decimalMark(digits)
+	if eitherMark.MatchString(digits) {
+		// The other numbers of the column decide. Without any, the separator tells the locale, but that
+		// is not trusted to multiply a fraction by a thousand.
+		usual := byte('.')
+		if s.Separator == ';' {
+			usual = ','
+		}
+		own := digits[len(digits)-4]
+		if mark = s.columnMark(column); exponent != "" {
+			mark = own
+		} else if mark == 0 && (own == usual || t == TypeInt64 && s.Separator != '\t') {
+			mark = usual
+		}
+		if mark == 0 || mark == '?' {
+			return Value{}, invalidf("%s is ambiguous: %w; write it without a separator of thousands, or with a fourth decimal", quoted(text), ErrAmbiguousNumber)
+		}
+	}
+	whole, fraction := digits, ""
+	if mark != 0 {
+		whole, fraction, _ = strings.Cut(digits, string(mark))
+	}
+	if !groupedDigits.MatchString(whole) || strings.ContainsAny(fraction, ".,' ") {
+		return Value{}, invalidf("%s is not a number: its separators are misplaced", quoted(text))
+	}
+	whole = strings.TrimLeft(strings.NewReplacer(".", "", ",", "", "'", "", " ", "").Replace(whole), "0")
+	if whole == "" {
+		whole = "0"
+	}
+	if fraction = strings.TrimRight(fraction, "0"); fraction != "" {
+		whole += "." + fraction
+	}
+	return ParseText(t, sign+whole+exponent)
+}

@@ -1,0 +1,89 @@
+package sheet
+
+import (
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	"github.com/xuri/excelize/v2"
+)
+
+func TestEncodings(t *testing.T) {
+	for _, c := range []struct{ source, encoding, want string }{
+		{"a\nK\xf6ln \x96 20 \xb0C", "", "a\nKöln – 20 °C"},
+		{"\xff\xfea\x00\n\x00\xf6\x00", "", "\uFEFFa\nö"},
+		{"\x00a\x00\n\x00\xf6", "", "a\nö"},
+		{"a\nWroc\xb3aw", "windows-1250", "a\nWrocław"},
+		{"a\nWroc\xb3aw", "", "line 2: this line is not UTF-8"},
+		{"a\nK\x9aln", "", "line 2: this line is not UTF-8"},
+		{"a\n\xcc\xee\xf1\xea\xe2\xe0", "", "line 2: this line is not UTF-8"},
+		{"Köln\n\nK\xf6ln", "", "line 3: this line is not UTF-8"},
+		{"\xd0\xcf\x11\xe0\xa1", "", "it is an .xls"},
+		{"PK\x03\x04cut off", "", "it is not an .xlsx"},
+	} {
+		got, err := Read([]byte(c.source), Options{Encoding: c.encoding})
+		if err != nil && !strings.HasPrefix(err.Error(), c.want) || err == nil && got != c.want {
+			t.Errorf("%q: %q, %v", c.source, got, err)
+		}
+	}
+}
+
+func inventory(t testing.TB, secondTable bool) []byte {
+	t.Helper()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	f := excelize.NewFile()
+	must(f.SetCellValue("Sheet1", "A1", "Read me first"))
+	_, err := f.NewSheet("Devices")
+	must(err)
+	must(f.SetSheetRow("Devices", "A2", &[]any{"name", "room", "on", "weight", "since"}))
+	must(f.SetSheetRow("Devices", "A3", &[]any{"sw1 ", `19" rack`, true, 1234.5678, time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC)}))
+	must(f.SetSheetRow("Devices", "A4", &[]any{"sw2", nil, false, 0.1 + float64(0.2)}))
+	must(f.MergeCell("Devices", "B3", "B4"))
+	rounded, err := f.NewStyle(&excelize.Style{NumFmt: 3})
+	must(err)
+	must(f.SetCellStyle("Devices", "D3", "D3", rounded))
+	if secondTable {
+		must(f.SetSheetRow("Sheet1", "A2", &[]any{"name", "room"}))
+		must(f.SetSheetRow("Sheet1", "A3", &[]any{"sw3", "Gate"}))
+	}
+	buffer, err := f.WriteToBuffer()
+	must(err)
+	return buffer.Bytes()
+}
+
+func TestWorkbook(t *testing.T) {
+	const want = `"","","","",""
+"name","room","on","weight","since"
+"sw1","19"" rack","TRUE","1234.5678","2026-01-02"
+"sw2","19"" rack","FALSE","0.3",""
+`
+	if got, err := Read(inventory(t, false), Options{}); err != nil || got != want {
+		t.Errorf("%s, %v", got, err)
+	}
+	two := inventory(t, true)
+	for _, o := range []Options{{Sheet: "Devices"}, {Columns: []string{"Weight"}}} {
+		if got, err := Read(two, o); err != nil || got != want {
+			t.Errorf("%+v: %s, %v", o, got, err)
+		}
+	}
+	if _, err := Read(two, Options{Columns: []string{"name"}}); err == nil || !strings.Contains(err.Error(), `["Sheet1" "Devices"]`) {
+		t.Errorf("one of two tables was chosen: %v", err)
+	}
+}
+
+func FuzzRead(f *testing.F) {
+	f.Add(inventory(f, false))
+	f.Add([]byte("a\nK\xf6ln"))
+	f.Add([]byte("\xff\xfea\x00"))
+	f.Fuzz(func(t *testing.T, source []byte) {
+		if text, err := Read(source, Options{}); err == nil && !utf8.ValidString(text) {
+			t.Fatalf("%q is not UTF-8", text)
+		}
+	})
+}

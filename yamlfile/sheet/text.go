@@ -1,0 +1,106 @@
+package sheet
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"banyan/model"
+
+	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/htmlindex"
+)
+
+// Options say what a file does not tell by itself. The zero value is good.
+type Options struct {
+	Encoding string   // of a text file without a byte order mark; empty to detect it
+	Sheet    string   // of a workbook; empty for the one that holds a table
+	Columns  []string // that the table is expected to have; they tell its sheet from others
+}
+
+// IsWorkbook reports whether a file is a ZIP archive, as .xlsx files are.
+func IsWorkbook(source []byte) bool { return bytes.HasPrefix(source, []byte("PK\x03\x04")) }
+
+// IsUTF16 reports whether a file begins with a byte order mark of UTF-16.
+func IsUTF16(source []byte) bool {
+	return bytes.HasPrefix(source, []byte("\xff\xfe")) || bytes.HasPrefix(source, []byte("\xfe\xff"))
+}
+
+// Read returns a file as CSV text. An error about one line is a *model.SheetError.
+func Read(source []byte, o Options) (string, error) {
+	switch name := o.Encoding; {
+	case IsWorkbook(source):
+		return readWorkbook(source, o)
+	case bytes.HasPrefix(source, []byte("\xd0\xcf\x11\xe0")):
+		return "", errors.New("it is an .xls or password-protected workbook: save it as .xlsx without a password, or as CSV")
+	case o.Sheet != "":
+		return "", errors.New("a sheet is named, and the file is not a workbook")
+	case bytes.HasPrefix(source, []byte("\xff\xfe\x00\x00")), bytes.HasPrefix(source, []byte("\x00\x00\xfe\xff")):
+		return "", errors.New("it is in UTF-32: save it as UTF-8")
+	case bytes.HasPrefix(source, []byte("\xff\xfe")), len(source) >= 4 && source[0] != 0 && source[1] == 0 && source[3] == 0:
+		return decode(source, "utf-16le")
+	case bytes.HasPrefix(source, []byte("\xfe\xff")), len(source) >= 4 && source[1] != 0 && source[0] == 0 && source[2] == 0:
+		return decode(source, "utf-16be")
+	case name != "" && !bytes.HasPrefix(source, []byte("\uFEFF")):
+		return decode(source, name)
+	case utf8.Valid(source):
+		return string(source), nil
+	}
+	if at := notWestern(source); at >= 0 {
+		return "", errorAt(string(source), at, "this line is not UTF-8, and the file does not look like Windows-1252: save it as CSV UTF-8")
+	}
+	return decode(source, "windows-1252")
+}
+
+func errorAt(text string, at int, detail string) error {
+	return &model.SheetError{Line: 1 + strings.Count(text[:at], "\n"), Column: 1, Detail: detail}
+}
+
+func decode(source []byte, name string) (string, error) {
+	from, err := htmlindex.Get(name)
+	if err != nil {
+		return "", fmt.Errorf("%.40q is not a known encoding: use a name like windows-1250, macintosh or shift_jis", name)
+	}
+	text, err := from.NewDecoder().String(string(source))
+	if err != nil {
+		return "", fmt.Errorf("it is not in %s: %w", name, err)
+	}
+	if at := strings.IndexRune(text, utf8.RuneError); at >= 0 {
+		return "", errorAt(text, at, "this line is not valid "+strings.ToUpper(name)+": save the file as CSV UTF-8")
+	}
+	return text, nil
+}
+
+// notWestern returns the first place that speaks against Windows-1252, or -1. Nearly any bytes are
+// valid in it, so it looks for what other encodings turn into: long runs of accented letters, rare
+// symbols, signs in the middle of words, and characters of UTF-8 beside the damage.
+func notWestern(source []byte) int {
+	letter := func(at int) bool {
+		return at >= 0 && at < len(source) && unicode.IsLetter(charmap.Windows1252.DecodeByte(source[at]))
+	}
+	run := 0
+	for i := 0; i < len(source); i++ {
+		if source[i] < utf8.RuneSelf {
+			run = 0
+			continue
+		}
+		if _, size := utf8.DecodeRune(source[i:]); size > 1 && source[i] != 0xdf { // ß and a sign form one by chance
+			for at := 0; ; at += size { // the damage is what to show
+				var r rune
+				if r, size = utf8.DecodeRune(source[at:]); r == utf8.RuneError && size <= 1 {
+					return at
+				}
+			}
+		}
+		r := charmap.Windows1252.DecodeByte(source[i])
+		usual := r >= 'À' && r <= 'ÿ' && r != '÷' || strings.ContainsRune("’–´·œ°µºª\u00a0", r) ||
+			strings.ContainsRune("€£§©®™±²³½«»„“”‘—…•¿¡", r) && (!letter(i-1) || !letter(i+1))
+		if run++; run > 3 || !usual {
+			return i
+		}
+	}
+	return -1
+}

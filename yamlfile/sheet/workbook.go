@@ -1,0 +1,206 @@
+package sheet
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"banyan/model"
+
+	"github.com/xuri/excelize/v2"
+)
+
+// Limits of a workbook, which is compressed and may leave out any number of rows and cells.
+const (
+	maxUnpacked = 64 << 20
+	maxCells    = 2 << 20
+)
+
+// workbook is an open .xlsx file.
+type workbook struct {
+	*excelize.File
+	from1904 bool // its dates count from 1904
+}
+
+// readWorkbook returns the table of a workbook as CSV, with one record for each row of its sheet.
+func readWorkbook(source []byte, o Options) (text string, err error) {
+	defer func() {
+		if damage := recover(); damage != nil { // the library trusts the indexes that a file holds
+			text, err = "", fmt.Errorf("the workbook is damaged: %v", damage)
+		}
+	}()
+	file, err := excelize.OpenReader(bytes.NewReader(source), excelize.Options{UnzipSizeLimit: maxUnpacked, UnzipXMLSizeLimit: maxUnpacked})
+	if err != nil {
+		return "", fmt.Errorf("it is not an .xlsx workbook of at most %d MiB unpacked: %w", maxUnpacked>>20, err)
+	}
+	defer file.Close()
+	w, names := workbook{File: file}, file.GetSheetList()
+	if properties, err := file.GetWorkbookProps(); err == nil && properties.Date1904 != nil {
+		w.from1904 = *properties.Date1904
+	}
+	switch {
+	case len(names) == 0:
+		return "", errors.New("it is not an .xlsx workbook: save it as one, or as CSV")
+	case o.Sheet != "" && !slices.Contains(names, o.Sheet):
+		return "", fmt.Errorf("it has no sheet %q, only %q", o.Sheet, names)
+	case o.Sheet != "":
+		return w.csv(o.Sheet)
+	}
+	return w.onlyTable(names, o.Columns)
+}
+
+// onlyTable is the one visible sheet that holds a table with the columns. It refuses to choose between
+// several, since the rows of the others would be left out unnoticed.
+func (w workbook) onlyTable(names, columns []string) (string, error) {
+	var first, chosen string
+	var tables []string
+	for _, name := range names {
+		if visible, err := w.GetSheetVisible(name); err != nil || !visible {
+			continue
+		}
+		text, err := w.csv(name)
+		if err != nil {
+			return "", err
+		}
+		if first == "" {
+			first = text
+		}
+		table, err := model.ParseSheet(text, columns)
+		if err == nil && len(table.Rows) > 0 && (len(columns) > 0 || len(table.Header) > 1) &&
+			!slices.ContainsFunc(columns, func(c string) bool { return table.Find(c) == nil }) {
+			chosen, tables = text, append(tables, name)
+		}
+	}
+	switch len(tables) {
+	case 0:
+		return first, nil // its reader says what it lacks
+	case 1:
+		return chosen, nil
+	}
+	return "", fmt.Errorf("the sheets %q all hold such a table: name one, or save it by itself", tables)
+}
+
+// cells are the rows of a sheet, as stored or as displayed.
+func (w workbook) cells(sheet string, stored bool) (all [][]string, width int, err error) {
+	rows, err := w.Rows(sheet)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		row, err := rows.Columns(excelize.Options{RawCellValue: stored})
+		if err != nil {
+			return nil, 0, err
+		}
+		if all, width = append(all, row), max(width, len(row)); len(row) > 0 && len(all)*width > maxCells || len(all) > excelize.TotalRows {
+			return nil, 0, fmt.Errorf("the sheet %q has more than %d cells", sheet, maxCells)
+		}
+	}
+	for len(all) > 0 && len(all[len(all)-1]) == 0 {
+		all = all[:len(all)-1]
+	}
+	return all, width, rows.Error()
+}
+
+func (w workbook) csv(sheet string) (string, error) {
+	stored, width, err := w.cells(sheet, true)
+	if err != nil {
+		return "", err
+	}
+	shown, _, err := w.cells(sheet, false)
+	if err != nil {
+		return "", err
+	}
+	for y, row := range stored {
+		for x := range row {
+			if y < len(shown) && x < len(shown[y]) && shown[y][x] != row[x] {
+				row[x] = w.value(sheet, x, y, row[x], shown[y][x])
+			}
+		}
+		stored[y] = append(row, make([]string, width-len(row))...)
+	}
+	if err := w.fillMerged(sheet, stored); err != nil {
+		return "", err
+	}
+	var text strings.Builder
+	for _, row := range stored {
+		for x, cell := range row {
+			if x > 0 {
+				text.WriteByte(',')
+			}
+			text.WriteString(`"` + strings.ReplaceAll(strings.TrimSpace(cell), `"`, `""`) + `"`)
+		}
+		if text.WriteByte('\n'); text.Len() > maxUnpacked {
+			return "", fmt.Errorf("the sheet %q has more than %d MiB of text", sheet, maxUnpacked>>20)
+		}
+	}
+	return text.String(), nil
+}
+
+// fillMerged gives each row the value of a cell that is merged downwards, as a reader of the sheet would.
+func (w workbook) fillMerged(sheet string, rows [][]string) error {
+	merged, err := w.GetMergeCells(sheet, true)
+	for _, m := range merged {
+		x, top, a := excelize.CellNameToCoordinates(m.GetStartAxis())
+		right, bottom, b := excelize.CellNameToCoordinates(m.GetEndAxis())
+		for y := top; a == nil && b == nil && x == right && y < min(bottom, len(rows)) && x <= len(rows[y]); y++ {
+			rows[y][x-1] = rows[top-1][x-1]
+		}
+	}
+	return err
+}
+
+var (
+	formatLiterals = regexp.MustCompile(`"[^"]*"|\[[^\]]*\]|\\.|_.|(?i:general)`)
+	paddedNumber   = regexp.MustCompile(`^0\d+$`)
+)
+
+// value is the text of a cell that is displayed otherwise than it is stored. A number keeps the digits
+// that its format hides, and a date, which is stored as a number, is written in ISO 8601.
+func (w workbook) value(sheet string, x, y int, stored, shown string) string {
+	n, err := strconv.ParseFloat(stored, 64)
+	switch {
+	case err != nil:
+		return stored
+	case shown == "TRUE" || shown == "FALSE" || paddedNumber.MatchString(shown) && n == math.Trunc(n):
+		return shown
+	case w.isDate(sheet, x, y):
+		at, err := excelize.ExcelDateToTime(n, w.from1904)
+		switch at = at.Round(time.Second); {
+		case err != nil:
+		case n < 1:
+			return at.Format(time.TimeOnly)
+		case n == math.Trunc(n):
+			return at.Format(time.DateOnly)
+		default:
+			return at.Format(time.DateTime)
+		}
+	case strings.Trim(stored, "-0123456789") == "":
+		return stored
+	}
+	n, _ = strconv.ParseFloat(strconv.FormatFloat(n, 'g', 15, 64), 64) // spreadsheets count 15 digits
+	return strconv.FormatFloat(n, 'f', -1, 64)
+}
+
+func (w workbook) isDate(sheet string, x, y int) bool {
+	name, _ := excelize.CoordinatesToCellName(x+1, y+1) // of a cell that exists
+	index, err := w.GetCellStyle(sheet, name)
+	if err != nil {
+		return false
+	}
+	style, err := w.GetStyle(index)
+	if err != nil {
+		return false
+	}
+	if style.CustomNumFmt != nil {
+		return strings.ContainsAny(formatLiterals.ReplaceAllString(*style.CustomNumFmt, ""), "ydhsYDHS")
+	}
+	id := style.NumFmt // ECMA-376 part 1, section 18.8.30
+	return id >= 14 && id <= 22 || id >= 27 && id <= 36 || id >= 45 && id <= 47 || id >= 50 && id <= 58
+}
