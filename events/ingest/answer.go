@@ -14,6 +14,7 @@ const (
 	formatOther format = iota // is answered in JSON, which everybody can read
 	formatProtobuf
 	formatJSON
+	formatGRPC
 )
 
 func formatOf(r *http.Request) format {
@@ -22,6 +23,10 @@ func formatOf(r *http.Request) format {
 		return formatProtobuf
 	case "application/json":
 		return formatJSON
+	case "application/grpc", "application/grpc+proto":
+		if r.URL.Path == GRPCPath {
+			return formatGRPC
+		}
 	}
 	return formatOther
 }
@@ -40,7 +45,7 @@ func (f format) success(b *batch) []byte {
 		told = strconv.Itoa(b.rejected) + " of " + strconv.Itoa(b.records) + " log records were rejected; the first is record " +
 			strconv.Itoa(b.at) + ": " + b.first.Error()
 	}
-	if f != formatProtobuf {
+	if f != formatProtobuf && f != formatGRPC {
 		if told == "" {
 			return []byte("{}")
 		}
@@ -60,6 +65,29 @@ func (f format) failure(detail string) []byte {
 		return appendBytes(nil, 2, detail)
 	}
 	return append(appendText([]byte(`{"message":`), detail), '}')
+}
+
+// answer sends the answer to an OTLP request: success, unless there is a refusal.
+func (c *Config) answer(w http.ResponseWriter, in format, success []byte, refused *refusal) {
+	if in == formatGRPC {
+		answerGRPC(w, success, refused)
+		return
+	}
+	status, body := http.StatusOK, success
+	if refused != nil {
+		status, body = refused.status, in.failure(refused.detail)
+		c.prepare(w, refused)
+	}
+	w.Header().Set("Content-Type", in.mediaType())
+	w.WriteHeader(status)
+	_, _ = w.Write(body)
+}
+
+// RefuseOTLP answers an OTLP request that is refused before it reaches the handler, in the form that the
+// specification asks for: a google.rpc.Status in the request's encoding, or a gRPC status.
+func RefuseOTLP(w http.ResponseWriter, r *http.Request, err error) {
+	cfg := Config{}.validate()
+	cfg.answer(w, formatOf(r), nil, notKept(err))
 }
 
 // problem is the form in which all of the node's HTTP interfaces tell errors (RFC 9457), with the number of a record.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -35,8 +36,16 @@ var (
 
 // read returns the body of a request, unpacked. What is packed is as long as it is and not as long as it says, so that a small request cannot become a big one.
 func (c *Config) read(r *http.Request) (string, error) {
-	var from io.Reader = r.Body
-	switch encoding := strings.ToLower(r.Header.Get("Content-Encoding")); encoding {
+	return c.unpack(r.Body, r.Header.Get("Content-Encoding"), r.ContentLength)
+}
+
+func (c *Config) tooLong() *refusal {
+	return refuse(http.StatusRequestEntityTooLarge, model.KindExhausted, "the request is too long: send fewer events at once, "+strconv.Itoa(c.MaxBytes)+" bytes at most")
+}
+
+// unpack reads a body that says it has a length.
+func (c *Config) unpack(from io.Reader, encoding string, length int64) (string, error) {
+	switch strings.ToLower(encoding) {
 	case "", "identity":
 	case "gzip", "x-gzip":
 		unpacker, _ := unpackers.Get().(*gzip.Reader)
@@ -44,7 +53,7 @@ func (c *Config) read(r *http.Request) (string, error) {
 			unpacker = new(gzip.Reader)
 		}
 		defer unpackers.Put(unpacker)
-		if err := unpacker.Reset(r.Body); err != nil {
+		if err := unpacker.Reset(from); err != nil {
 			return "", unreadable(err)
 		}
 		from = unpacker
@@ -52,7 +61,7 @@ func (c *Config) read(r *http.Request) (string, error) {
 		return "", refuse(http.StatusUnsupportedMediaType, model.KindInvalid, "the body is packed in a way that is not read here: use gzip, or none")
 	}
 	var text strings.Builder
-	if length := r.ContentLength; length > 0 {
+	if length > 0 {
 		text.Grow(int(min(length, 64<<10))) // what is only promised takes no memory
 	}
 	buffer := buffers.Get().(*[32 << 10]byte)
@@ -62,7 +71,7 @@ func (c *Config) read(r *http.Request) (string, error) {
 	case err != nil:
 		return "", unreadable(err)
 	case text.Len() > c.MaxBytes:
-		return "", refuse(http.StatusRequestEntityTooLarge, model.KindExhausted, "the request is too long: send fewer events at once")
+		return "", c.tooLong()
 	}
 	return text.String(), nil
 }

@@ -95,6 +95,9 @@ func FuzzOTLPJSON(f *testing.F) {
 
 func FuzzPlain(f *testing.F) {
 	seeds(f, "testdata/plain.txtar", func(request string) { f.Add(request) })
+	for _, text := range spelledTimes {
+		f.Add(`{"Level":"warn","Timestamp":"` + text + `"}`)
+	}
 	cfg := Config{MaxBytes: 1 << 16}.validate()
 	f.Fuzz(func(t *testing.T, text string) {
 		events, err := decodePlain(text, &cfg)

@@ -11,7 +11,7 @@ import (
 	"banyan/model"
 )
 
-// OTLP takes log records as OTLP/HTTP 1 sends them to /v1/logs, in protobuf or JSON. It answers with success when all events are on disk, and tells how many
+// OTLP takes log records as OTLP/HTTP 1 sends them to /v1/logs, in protobuf or JSON, and as OTLP/gRPC sends them to GRPCPath. It answers with success when all events are on disk, and tells how many
 // records can never be events, and why. A request of more than Config.MaxEvents, or 2 MiB, is recorded in parts: where one of them fails, the sender is asked to send all again, and
 // the parts before it are there twice.
 func OTLP(record Recorder, cfg Config) http.Handler {
@@ -27,15 +27,9 @@ func OTLP(record Recorder, cfg Config) http.Handler {
 				err = notKept(err)
 			}
 		}
-		status, answer := http.StatusOK, in.success(&b)
 		var refused *refusal
-		if errors.As(err, &refused) {
-			status, answer = refused.status, in.failure(refused.detail)
-			cfg.prepare(w, refused)
-		}
-		w.Header().Set("Content-Type", in.mediaType())
-		w.WriteHeader(status)
-		_, _ = w.Write(answer)
+		errors.As(err, &refused)
+		cfg.answer(w, in, in.success(&b), refused)
 	})
 }
 
@@ -44,7 +38,11 @@ func (c *Config) logs(r *http.Request, in format, into *batch) error {
 	if err := expect(r, in != formatOther, "application/x-protobuf or application/json"); err != nil {
 		return err
 	}
-	text, err := c.read(r)
+	read := c.read
+	if in == formatGRPC {
+		read = c.readFrame
+	}
+	text, err := read(r)
 	if err != nil {
 		return err
 	}

@@ -17,9 +17,12 @@ type Recorder interface {
 	Record(ctx context.Context, events []model.Event) (kept int, err error)
 }
 
+// MaxRequest is the default of Config.MaxBytes. It is what the OpenTelemetry Collector accepts.
+const MaxRequest = 20 << 20
+
 // Config says how much one request may cost. The zero one is good.
 type Config struct {
-	// MaxBytes is how long a request may be once it is unpacked; 16 MiB if it is 0. Its events may take eight times that in memory. With too little, senders that
+	// MaxBytes is how long a request may be once it is unpacked; MaxRequest if it is 0. Its events may take eight times that in memory. With too little, senders that
 	// collect for long are refused, and throw away what they have; with too much, a few requests at once fill the memory.
 	MaxBytes int
 
@@ -43,7 +46,7 @@ type Counters struct {
 
 func (c Config) validate() Config {
 	if c.MaxBytes <= 0 {
-		c.MaxBytes = 16 << 20
+		c.MaxBytes = MaxRequest
 	}
 	if c.MaxEvents <= 0 {
 		c.MaxEvents = 10_000

@@ -18,6 +18,7 @@ type plainLogs struct {
 	size    int // of the events, as it counts for a log
 	events  []model.Event
 	scratch fields
+	top     []model.Argument // those of scratch that were not sent within "fields"
 	shelf   shelf
 }
 
@@ -80,28 +81,33 @@ func (d *plainLogs) next() error {
 func (d *plainLogs) event() (model.Event, error) {
 	e := model.Event{Name: "log", Severity: model.SeverityInfo}
 	d.scratch.reset()
+	d.top = d.top[:0]
 	var raw []byte
+	var has given
 	for d.enter('{'); d.more('}'); {
 		key := d.key()
 		if d.peek() == 'n' {
 			d.null()
 			continue
 		}
+		if d.peek() == '{' && strings.EqualFold(key, "fields") {
+			key = "fields"
+		}
 		switch key {
 		case "time":
-			e.Time = d.time()
+			e.Time, has.time = d.time(), true
 		case "severity":
-			e.Severity = d.severity()
+			e.Severity, has.severity = d.severity(), true
 		case "message":
-			if d.peek() == '"' {
+			if has.message = true; d.peek() == '"' {
 				setMessage(&e, d.text())
 			} else {
 				setMessage(&e, d.skip())
 			}
 		case "source":
-			e.Source = strings.ToValidUTF8(d.text(), "\uFFFD")
+			e.Source, has.source = strings.ToValidUTF8(d.text(), "\uFFFD"), true
 		case "name":
-			e.Name = d.text()
+			e.Name, has.name = d.text(), true
 		case "raw":
 			raw = d.bytes()
 		case "fields":
@@ -109,13 +115,16 @@ func (d *plainLogs) event() (model.Event, error) {
 				d.field(d.key())
 			}
 		default:
+			from := len(d.scratch.all)
 			d.field(key)
+			d.top = append(d.top, d.scratch.all[from:]...)
 		}
 	}
 	if len(raw) > 0 && string(raw) != e.Message {
 		e.Raw = raw
 	}
 	e.Fields = d.scratch.all
+	takeAliases(&e, d.top, has)
 	return e, d.scratch.err
 }
 
@@ -176,7 +185,7 @@ func (d *plainLogs) bytes() []byte {
 	return raw
 }
 
-// time reads a time: RFC 3339, or since 1970 in seconds, milliseconds, microseconds or nanoseconds, whichever gives a time between 1973 and 5138.
+// time reads a time: see spelledTime, or since 1970 in seconds, milliseconds, microseconds or nanoseconds, whichever gives a time between 1973 and 5138.
 func (d *plainLogs) time() model.Time {
 	text := ""
 	if d.peek() == '"' {
@@ -185,9 +194,10 @@ func (d *plainLogs) time() model.Time {
 			return 0
 		}
 		if strings.Trim(text, "0123456789.") != "" {
-			at, err := model.ParseTime(text)
-			if err != nil {
-				d.fail("%w", err)
+			at, ok := spelledTime(text)
+			if !ok {
+				_, err := model.ParseTime(text)
+				d.fail("%w; a time needs a zone that leaves no doubt", err)
 			}
 			return at
 		}

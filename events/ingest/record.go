@@ -69,7 +69,7 @@ func (r *logRecord) event(from *origin, scratch *fields) (model.Event, error) {
 	scratch.reset()
 	r.judge(&e, scratch)
 	if r.name != "" {
-		if model.CheckName(r.name) == nil {
+		if model.CheckName(r.name) == nil && !isReserved(r.name) {
 			e.Name = r.name
 		} else {
 			scratch.add("event_name", model.String(r.name))

@@ -1,0 +1,118 @@
+package ingest
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"banyan/logging/dialect"
+	"banyan/model"
+)
+
+// given says which parts of an event its own keys have set.
+type given struct{ time, severity, message, source, name bool }
+
+// takeAliases fills the parts of an event that its own keys left open from the keys that other programs
+// use, in any case: Severity, level, msg, timestamp, host. They stay fields as well, and one whose value
+// makes no sense for the part is only a field.
+func takeAliases(e *model.Event, keys []model.Argument, has given) {
+	for _, own := range [...]bool{true, false} { // Message counts before msg
+		for _, f := range keys {
+			if len(f.Name) > len("leveldisplayname") {
+				continue
+			}
+			key, text := strings.ToLower(f.Name), ""
+			if f.Value.Type() == model.TypeString {
+				text = f.Value.Text()
+			}
+			if own != (key == "time" || key == "severity" || key == "message" || key == "source" || key == "name") {
+				continue
+			}
+			switch key {
+			case "time", "timestamp", "@timestamp", "ts", "@t", "datetime", "timecreated", "timegenerated":
+				if at, ok := aliasTime(f.Value); ok && !has.time {
+					e.Time, has.time = at, true
+				}
+			case "severity", "level", "loglevel", "log_level", "log.level", "levelname", "level_name", "@l", "leveldisplayname":
+				if word, ok := severityWord(text); ok && !has.severity {
+					e.Severity, has.severity = word.severity, true
+				}
+			case "message", "msg", "@m", "renderedmessage", "short_message":
+				if text != "" && !has.message && e.Size()+len(text)+model.MaxEventSource <= model.MaxEventBytes {
+					e.Message, has.message = text, true
+				}
+			case "source", "host", "hostname", "host.name", "machinename", "computername":
+				if text != "" && !has.source && len(text) <= model.MaxEventSource {
+					e.Source, has.source = text, true
+				}
+			case "name":
+				if !has.name && model.CheckName(text) == nil && !isReserved(text) {
+					e.Name, has.name = text, true
+				}
+			}
+		}
+	}
+}
+
+// isReserved reports whether a name is that of events which the node makes itself. A logging library's
+// event name must not pass for one of them.
+func isReserved(name string) bool {
+	switch name {
+	case "incident", "incident_end", "gap", "quarantine_settled", "state", "act":
+		return true
+	}
+	return false
+}
+
+func aliasTime(v model.Value) (model.Time, bool) {
+	text := v.String()
+	if v.Type() == model.TypeString && strings.Trim(text, "0123456789.") != "" {
+		return spelledTime(text)
+	}
+	at, ok := unixTime(text)
+	return at, ok && at > 1e17 // since 1973; smaller numbers are durations or counters
+}
+
+// layouts are the spellings of a time besides RFC 3339, without their zone.
+var layouts = [...]string{
+	"2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006/01/02 15:04:05", "2006-01-02T15:04", "2006-01-02 15:04", "20060102T150405",
+	"Mon, 2 Jan 2006 15:04:05", "2 Jan 2006 15:04:05", "02/Jan/2006:15:04:05",
+}
+
+// spelledTime reads RFC 3339, its relatives in ISO 8601 and SQL, RFC 1123, Apache's form and .NET's
+// /Date(…)/. A time needs a zone that leaves no doubt, since nothing says where its sender is.
+func spelledTime(text string) (model.Time, bool) {
+	if at, err := model.ParseTime(text); err == nil {
+		return at, true
+	}
+	if inner, is := strings.CutPrefix(text, "/Date("); is { // milliseconds in UTC, whatever offset follows
+		n, err := strconv.ParseInt(inner[:max(strings.IndexAny(inner, "+-)"), 0)], 10, 64)
+		return model.Time(n) * 1e6, err == nil && n < 9e12
+	}
+	clock, ahead, ok := cutZone(strings.ToUpper(strings.TrimSpace(text)))
+	for i := 0; ok && i < len(layouts); i++ {
+		if t, err := time.Parse(layouts[i], clock); err == nil && t.Year() > 1678 && t.Year() < 2262 {
+			return model.TimeOf(t) - model.Time(ahead)*1e9, true
+		}
+	}
+	return 0, false
+}
+
+// cutZone takes the zone off the end of a time.
+func cutZone(text string) (clock string, ahead int, ok bool) {
+	text, _, _ = strings.Cut(text, "[") // Java's +01:00[Europe/Berlin]
+	name := text[strings.LastIndexByte(text, ' ')+1:]
+	if dialect.IsZone(name) {
+		text = strings.TrimSpace(strings.TrimSuffix(text, name))
+	}
+	if at := strings.LastIndexAny(text, "+-"); at >= len("20060102T1504") { // behind the date's hyphens
+		if ahead, n := dialect.CutOffset(text[at:]); at+n == len(text) {
+			return strings.TrimSpace(strings.TrimSuffix(strings.TrimSuffix(text[:at], "GMT"), "UTC")), ahead, true
+		}
+	}
+	if clock, is := strings.CutSuffix(text, "Z"); is {
+		return strings.TrimSpace(clock), 0, true
+	}
+	ahead, ok = dialect.Offset(name, 0, nil)
+	return text, ahead, ok
+}

@@ -1,0 +1,46 @@
+package ingest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestKeysInOtherSpellings(t *testing.T) {
+	cfg := Config{}.validate()
+	for text, want := range map[string]string{
+		`{"Severity":"Critical","Message":"disk failed","Source":"db1","Name":"disk","Fields":{"a":1}}`: "|critical|db1|disk|disk failed|5",
+		`{"level":"ERROR","msg":"x","hostname":"h","@timestamp":"2026-01-15T13:10:01Z"}`:                "2026-01-15T13:10:01Z|error|h|log|x|4",
+		`{"msg":"other","Message":"own","level":"error","severity":"notice","ts":1768482601000}`:        "2026-01-15T13:10:01Z|notice||log|own|4",
+		`{"level":0.2,"Severity":"high","ts":15,"Time":"2026-01-15 13:10:01","Name":"incident"}`:        "|info||log||5",
+	} {
+		events, err := decodePlain(text, &cfg)
+		if err != nil {
+			t.Fatalf("%s: %v", text, err)
+		}
+		e := events[0]
+		if got := fmt.Sprintf("%s|%s|%s|%s|%s|%d", e.Time, e.Severity, e.Source, e.Name, e.Message, len(e.Fields)); got != want {
+			t.Errorf("%s\n got %s\nwant %s", text, got, want)
+		}
+	}
+}
+
+var spelledTimes = []string{
+	"2026-01-15 13:10:01Z", "2026-01-15t13:10:01z", "2026-01-15T14:10:01+0100", "2026-01-15 08:10:01-05", "2026-01-15 13:10:01,000 UTC",
+	"2026-01-15 21:10:01 +0800 CST", "2026-01-15 05:10:01 PST", "2026-01-15T14:10:01+01:00[Europe/Berlin]", "20260115T131001Z",
+	"Thu, 15 Jan 2026 13:10:01 GMT", "15/Jan/2026:14:10:01 +0100", "/Date(1768482601000+0100)/",
+}
+
+func TestTimesInOtherSpellings(t *testing.T) {
+	cfg := Config{}.validate()
+	for _, text := range spelledTimes {
+		if events, err := decodePlain(`{"time":"`+text+`"}`, &cfg); err != nil || events[0].Time.String() != "2026-01-15T13:10:01Z" {
+			t.Errorf("%s: %v, %v", text, events, err)
+		}
+	}
+	for _, text := range []string{"2026-01-15 13:10:01", "2026-01-15 13:10:01 CST", "01/02/2026 13:10:01 UTC", "2026-01-15"} {
+		if _, err := decodePlain(`{"time":"`+text+`"}`, &cfg); err == nil || !strings.Contains(err.Error(), "zone") {
+			t.Errorf("%s: %v", text, err)
+		}
+	}
+}

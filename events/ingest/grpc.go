@@ -1,0 +1,64 @@
+package ingest
+
+import (
+	"encoding/binary"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+
+	"banyan/model"
+)
+
+// GRPCPath is the one method of OTLP/gRPC for logs. It is unary, so that its framing is a prefix of five
+// bytes and two trailers; serving it here gives it the decoder, limits and answers of OTLP/HTTP.
+const GRPCPath = "/opentelemetry.proto.collector.logs.v1.LogsService/Export"
+
+// readFrame returns the message of a gRPC request, unpacked.
+func (c *Config) readFrame(r *http.Request) (string, error) {
+	var head [5]byte
+	if _, err := io.ReadFull(r.Body, head[:]); err != nil {
+		return "", unreadable(err)
+	}
+	length, encoding := int64(binary.BigEndian.Uint32(head[1:])), ""
+	if length > int64(c.MaxBytes) {
+		return "", c.tooLong()
+	}
+	if head[0] != 0 {
+		encoding = r.Header.Get("Grpc-Encoding")
+	}
+	message := &io.LimitedReader{R: r.Body, N: length}
+	text, err := c.unpack(message, encoding, length)
+	if err != nil {
+		return "", err
+	}
+	if _, err := io.ReadFull(r.Body, head[:1]); message.N > 0 || !errors.Is(err, io.EOF) {
+		return "", refuse(http.StatusBadRequest, model.KindInvalid, "the request is not exactly one gRPC message")
+	}
+	return text, nil
+}
+
+// grpcCodes are the status codes of gRPC by those of HTTP. Exporters send again after UNAVAILABLE (14), and
+// after RESOURCE_EXHAUSTED (8) only if it has a RetryInfo; so all that may pass is the former.
+var grpcCodes = map[int]int{
+	http.StatusBadRequest: 3, http.StatusNotFound: 5, http.StatusForbidden: 7, http.StatusRequestEntityTooLarge: 8,
+	http.StatusMethodNotAllowed: 12, http.StatusUnsupportedMediaType: 12, http.StatusUnauthorized: 16,
+	http.StatusTooManyRequests: 14, http.StatusServiceUnavailable: 14,
+}
+
+// answerGRPC sends a message and the status OK or, for a refusal, headers only.
+func answerGRPC(w http.ResponseWriter, message []byte, refused *refusal) {
+	h := w.Header()
+	h.Set("Content-Type", "application/grpc")
+	h.Set("Grpc-Accept-Encoding", "gzip")
+	if refused != nil {
+		h.Set("Grpc-Status", strconv.Itoa(grpcCodes[refused.status]))
+		h.Set("Grpc-Message", strings.ReplaceAll(url.PathEscape(refused.detail), "%20", " "))
+		w.WriteHeader(http.StatusOK)
+		return
+	}
+	h.Set(http.TrailerPrefix+"Grpc-Status", "0")
+	_, _ = w.Write(append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...))
+}
