@@ -10,7 +10,9 @@ import (
 	"io/fs"
 	"net/url"
 	"path"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"banyan/fault"
@@ -177,5 +179,20 @@ func newestLayout(kind string) (int, error) {
 // isDamaged reports whether a file's bytes are wrong, rather than the disk or the request.
 func isDamaged(err error) bool {
 	var e sqlite3.Error
-	return errors.As(err, &e) && (e.Code == sqlite3.ErrCorrupt || e.Code == sqlite3.ErrNotADB || e.Code == sqlite3.ErrFormat || e.Code == sqlite3.ErrError)
+	if !errors.As(err, &e) {
+		return false
+	}
+	if e.Code == sqlite3.ErrError {
+		return slices.ContainsFunc(wrongLayout, func(text string) bool { return strings.Contains(e.Error(), text) })
+	}
+	return e.Code == sqlite3.ErrCorrupt || e.Code == sqlite3.ErrNotADB || e.Code == sqlite3.ErrFormat
+}
+
+// wrongLayout are the messages with which the general SQLITE_ERROR says that a file does not have the
+// layout that its version promises. Its other causes, such as a wrong statement, an integer overflow or
+// a transaction that is already open, say nothing about the file, which must not be given up for them.
+var wrongLayout = []string{
+	"no such table", "no such column", "no such index", "no such collation", "no such function", "unknown function", "no such tokenizer",
+	"has no column named", "already exists", "duplicate column name", "values were supplied", "foreign key mismatch", "ON CONFLICT clause does not match",
+	"unsupported file format", "invalid fts5 file format", "vtable constructor failed", "unrecognized option", "malformed",
 }

@@ -95,13 +95,20 @@ func (s *segment) rows(ctx context.Context, q *EventQuery, page *EventPage) erro
 
 // take puts the event of a row that is whole on a page, where it is wanted. words is memory for its words, which is returned.
 func (s *segment) take(ctx context.Context, q *EventQuery, page *EventPage, r *eventRow, details, words []byte) ([]byte, error) {
-	if len(q.Words) > 0 {
+	anywhere := q.Words.IsAnywhere()
+	if len(q.Words) > 0 && !anywhere {
 		var has bool
 		if has, words = q.Words.in(r.message, words); !has {
 			return words, nil
 		}
 	}
 	kept, err := s.event(ctx, r, details)
+	if err == nil && anywhere {
+		var has bool
+		if has, words = q.Words.in(q.Words.searched(&kept.Event), words); !has {
+			return words, nil
+		}
+	}
 	if err == nil && (q.Wanted == nil || q.Wanted(kept)) {
 		page.Events, page.bytes = append(page.Events, *kept), page.bytes+kept.Size()
 	}

@@ -110,7 +110,7 @@ func (l *EventLog) between(after, before model.EventKey) (found []*segment) {
 
 // read reads on until the page is full or the segment ends.
 func (s *segment) read(ctx context.Context, q EventQuery, page *EventPage) error {
-	if len(q.Words) == 0 {
+	if len(q.Words) == 0 || q.Words.IsAnywhere() {
 		return s.scan(ctx, q, page)
 	}
 	// What the index has not reached is gone through.

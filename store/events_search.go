@@ -22,7 +22,7 @@ type EventSearch struct {
 
 // Meant reports whether an event fulfils everything but Wanted and Where.
 func (q *EventSearch) Meant(e *model.KeptEvent) bool {
-	if e.Severity < q.Least || e.Committed < q.From || q.Until != 0 && e.Committed >= q.Until || len(q.Words) > 0 && !q.Words.In(e.Message) {
+	if e.Severity < q.Least || e.Committed < q.From || q.Until != 0 && e.Committed >= q.Until || len(q.Words) > 0 && !q.Words.In(q.Words.searched(&e.Event)) {
 		return false
 	}
 	return q.After.IsZero() || q.Before(q.After, e.Place())

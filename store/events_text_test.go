@@ -48,7 +48,7 @@ func TestWordsAreFound(t *testing.T) {
 	}
 	compare := func(when string) {
 		t.Helper()
-		for _, query := range []string{"link", "DOWN link", "gigabit*", "0 1", "strasse", "straße", "überlauf", "давл*", "圧力", "203 113", "bob user", "0x1f", "nothing", "sys 5 down"} {
+		for _, query := range []string{"link", "DOWN link", "gigabit*", "0 1", "strasse", "straße", "überlauf", "давл*", "圧力", "203 113", "bob user", "0x1f", "nothing", "sys 5 down", "203.0.113.7", `"link down"`, "203.113"} {
 			words, err := ParseWords(query)
 			if err != nil {
 				t.Fatal(err)

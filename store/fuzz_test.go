@@ -2,6 +2,7 @@ package store
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"testing"
 
@@ -25,7 +26,7 @@ func FuzzIDs(f *testing.F) {
 
 // FuzzParseWords: a text has all words that are read out of it, however it is written.
 func FuzzParseWords(f *testing.F) {
-	for _, seed := range []string{"link down", "GigabitEthernet0/1 *", "Stra*", "ÜBERLAUF\u0301 圧力*", "\xff\xfe", "* -- *", "İ ẞ ﬁ", strings.Repeat("a ", 40)} {
+	for _, seed := range []string{"link down", "GigabitEthernet0/1 *", "Stra*", `"link  down"* 10.0.0.1 "a`, "ÜBERLAUF\u0301 圧力*", "\xff\xfe", "* -- *", "İ ẞ ﬁ", strings.Repeat("a ", 40)} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
@@ -36,10 +37,10 @@ func FuzzParseWords(f *testing.F) {
 			}
 			return
 		}
-		if has, _ := words.in("before "+text+" behind", nil); !has {
+		if has, _ := words.in("before "+text+" behind", nil); !has || !words.Anywhere().In(text) {
 			t.Errorf("%q is said not to have %q", text, words)
 		}
-		if q := words.query(); strings.Count(q, `"`) != 2*len(words) {
+		if q := words.query(); strings.Count(q, `"`) != 2*len(slices.DeleteFunc(words, isMarked)) {
 			t.Errorf("%q asks for %s", text, q)
 		}
 	})

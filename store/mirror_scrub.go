@@ -49,10 +49,13 @@ func (m *Mirror) scrub() {
 	if !m.grows {
 		err = m.session.transaction(m.dropUnused)
 	}
+	emptied := false
 	if err == nil {
-		err = m.session.shorten(true)
+		emptied, err = m.session.truncateLog()
 	}
 	switch {
+	case err == nil && !emptied:
+		m.noteWritten() // a reader holds old pages in the log: try again later
 	case IsFull(err):
 		m.noteWritten() // another time
 		err = m.load(m.session)

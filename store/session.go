@@ -122,8 +122,20 @@ func (s *session) shorten(all bool) error {
 	if all {
 		pragma = "PRAGMA wal_checkpoint(TRUNCATE)"
 	}
+	_, err := s.checkpoint(pragma)
+	return err
+}
+
+// truncateLog is shorten(true) for callers that depend on an empty log. SQLite does not report a reader
+// that is in the way as an error, but in the result.
+func (s *session) truncateLog() (emptied bool, err error) {
+	return s.checkpoint("PRAGMA wal_checkpoint(TRUNCATE)")
+}
+
+func (s *session) checkpoint(pragma string) (complete bool, err error) {
 	var busy, frames, moved int
-	return s.conn.QueryRowContext(context.Background(), pragma).Scan(&busy, &frames, &moved)
+	err = s.conn.QueryRowContext(context.Background(), pragma).Scan(&busy, &frames, &moved)
+	return err == nil && busy == 0, err
 }
 
 // settle moves the write-ahead log into the file, and reports whether all of it is there: another program that reads the file may be in the way. It waits for

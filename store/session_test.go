@@ -1,0 +1,47 @@
+package store
+
+import (
+	"path/filepath"
+	"testing"
+)
+
+func TestBlockedCheckpointIsNotDone(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "a.db")
+	s, err := openSession(t.Context(), file, index, "text")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.close()
+	readers := index.open(file, 1, true)
+	defer readers.Close()
+	rows, err := readers.QueryContext(t.Context(), "SELECT key FROM reached")
+	if err != nil || !rows.Next() {
+		t.Fatal(err)
+	}
+	defer rows.Close()
+	if _, err := s.conn.ExecContext(t.Context(), "PRAGMA busy_timeout = 1; UPDATE reached SET key = 1"); err != nil {
+		t.Fatal(err)
+	}
+	if emptied, err := s.truncateLog(); emptied || err != nil {
+		t.Errorf("with a reader: %v, %v", emptied, err)
+	}
+	if rows.Next() || rows.Err() != nil {
+		t.Fatal(rows.Err())
+	}
+	if emptied, err := s.truncateLog(); !emptied || err != nil {
+		t.Errorf("without a reader: %v, %v", emptied, err)
+	}
+}
+
+func TestGeneralErrorIsNoDamage(t *testing.T) {
+	s, err := openSession(t.Context(), filepath.Join(t.TempDir(), "a.db"), index, "text")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.close()
+	for statement, damaged := range map[string]bool{"COMMIT": false, "SELECT abs(-9223372036854775808)": false, "SELEKT 1": false, "SELECT 1 FROM gone": true} {
+		if err := s.exec(statement); err == nil || isDamaged(err) != damaged {
+			t.Errorf("%s: %v counts as damage: %v", statement, err, isDamaged(err))
+		}
+	}
+}
