@@ -51,12 +51,13 @@ type EventQuery struct {
 	Severity string `query:"severity" enum:"debug,info,notice,warning,error,critical" doc:"Of this one and above."`
 	Source   string `query:"source" maxLength:"1024" doc:"Of this source."`
 	Name     string `query:"name" maxLength:"1024" doc:"Of this sort."`
-	Text     string `query:"text" maxLength:"1024" example:"bearing temp*" doc:"Words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so."`
+	Text     string `query:"text" maxLength:"1024" example:"bearing temp*" doc:"Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a phrase in double quotes match as written."`
+	Anywhere bool   `query:"anywhere" doc:"The terms of text may also occur in the event's host or program. This reads every event of the time range."`
 	Where    string `query:"where" maxLength:"4096" example:"fields.level < 0.2" doc:"For which this condition in CEL holds."`
 }
 
 func (q *EventQuery) filter() *apiv1.EventFilter {
-	return &apiv1.EventFilter{Path: q.Path, Severity: q.Severity, Source: q.Source, Name: q.Name, Text: q.Text, Where: q.Where}
+	return &apiv1.EventFilter{Path: q.Path, Severity: q.Severity, Source: q.Source, Name: q.Name, Text: q.Text, Anywhere: q.Anywhere, Where: q.Where}
 }
 
 type eventsQuery struct {

@@ -2,6 +2,7 @@ package rest
 
 import (
 	"context"
+	"io"
 	"net/http"
 	"runtime/debug"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"banyan/access"
 	"banyan/model"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -110,15 +112,18 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		problemOf(err).write(w)
 		return
 	}
-	if coding := r.Header.Get("Content-Encoding"); coding != "" && !strings.EqualFold(coding, "identity") {
-		p := newProblem(model.KindInvalid, http.StatusUnsupportedMediaType, "the body is encoded, and is not unpacked here", "send it as it is")
-		p.header.Set("Accept-Encoding", "identity")
-		p.write(w)
-		return
-	}
 	ctx, err := h.cfg.Enter(r, requirement)
 	if err != nil {
 		problemOf(err).write(w)
+		return
+	}
+	if coding := r.Header.Get("Content-Encoding"); coding != "" && !strings.EqualFold(coding, "identity") {
+		if requirement.Who != access.Public && r.Header.Get("Expect") == "" {
+			_, _ = io.CopyN(io.Discard, r.Body, h.cfg.MaxBody) // many clients read no answer before they have sent all
+		}
+		p := newProblem(model.KindInvalid, http.StatusUnsupportedMediaType, "the body is encoded, and is not unpacked here", "send it as it is")
+		p.header.Set("Accept-Encoding", "identity")
+		p.write(w)
 		return
 	}
 	w.Header().Set("Cache-Control", "no-store")

@@ -2329,16 +2329,23 @@ paths:
             description: Of this sort.
             maxLength: 1024
             type: string
-        - description: Words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so.
+        - description: Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a phrase in double quotes match as written.
           explode: false
           in: query
           name: text
           schema:
-            description: Words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so.
+            description: Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a phrase in double quotes match as written.
             examples:
               - bearing temp*
             maxLength: 1024
             type: string
+        - description: The terms of text may also occur in the event's host or program. This reads every event of the time range.
+          explode: false
+          in: query
+          name: anywhere
+          schema:
+            description: The terms of text may also occur in the event's host or program. This reads every event of the time range.
+            type: boolean
         - description: For which this condition in CEL holds.
           explode: false
           in: query
@@ -2687,16 +2694,23 @@ paths:
             description: Of this sort.
             maxLength: 1024
             type: string
-        - description: Words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so.
+        - description: Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a phrase in double quotes match as written.
           explode: false
           in: query
           name: text
           schema:
-            description: Words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so.
+            description: Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a phrase in double quotes match as written.
             examples:
               - bearing temp*
             maxLength: 1024
             type: string
+        - description: The terms of text may also occur in the event's host or program. This reads every event of the time range.
+          explode: false
+          in: query
+          name: anywhere
+          schema:
+            description: The terms of text may also occur in the event's host or program. This reads every event of the time range.
+            type: boolean
         - description: For which this condition in CEL holds.
           explode: false
           in: query
@@ -3312,16 +3326,23 @@ paths:
             description: Of this sort.
             maxLength: 1024
             type: string
-        - description: Words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so.
+        - description: Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a phrase in double quotes match as written.
           explode: false
           in: query
           name: text
           schema:
-            description: Words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so.
+            description: Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a phrase in double quotes match as written.
             examples:
               - bearing temp*
             maxLength: 1024
             type: string
+        - description: The terms of text may also occur in the event's host or program. This reads every event of the time range.
+          explode: false
+          in: query
+          name: anywhere
+          schema:
+            description: The terms of text may also occur in the event's host or program. This reads every event of the time range.
+            type: boolean
         - description: For which this condition in CEL holds.
           explode: false
           in: query
@@ -4084,16 +4105,23 @@ paths:
             description: Of this sort.
             maxLength: 1024
             type: string
-        - description: Words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so.
+        - description: Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a phrase in double quotes match as written.
           explode: false
           in: query
           name: text
           schema:
-            description: Words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so.
+            description: Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a phrase in double quotes match as written.
             examples:
               - bearing temp*
             maxLength: 1024
             type: string
+        - description: The terms of text may also occur in the event's host or program. This reads every event of the time range.
+          explode: false
+          in: query
+          name: anywhere
+          schema:
+            description: The terms of text may also occur in the event's host or program. This reads every event of the time range.
+            type: boolean
         - description: For which this condition in CEL holds.
           explode: false
           in: query

@@ -1904,8 +1904,11 @@ type CountEventsParams struct {
 	// Name Of this sort.
 	Name *string `form:"name,omitempty" json:"name,omitempty"`
 
-	// Text Words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so.
+	// Text Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a phrase in double quotes match as written.
 	Text *string `form:"text,omitempty" json:"text,omitempty"`
+
+	// Anywhere The terms of text may also occur in the event's host or program. This reads every event of the time range.
+	Anywhere *bool `form:"anywhere,omitempty" json:"anywhere,omitempty"`
 
 	// Where For which this condition in CEL holds.
 	Where *string `form:"where,omitempty" json:"where,omitempty"`
@@ -1970,8 +1973,11 @@ type ListEventsParams struct {
 	// Name Of this sort.
 	Name *string `form:"name,omitempty" json:"name,omitempty"`
 
-	// Text Words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so.
+	// Text Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a phrase in double quotes match as written.
 	Text *string `form:"text,omitempty" json:"text,omitempty"`
+
+	// Anywhere The terms of text may also occur in the event's host or program. This reads every event of the time range.
+	Anywhere *bool `form:"anywhere,omitempty" json:"anywhere,omitempty"`
 
 	// Where For which this condition in CEL holds.
 	Where *string `form:"where,omitempty" json:"where,omitempty"`
@@ -2045,8 +2051,11 @@ type SearchEventsParams struct {
 	// Name Of this sort.
 	Name *string `form:"name,omitempty" json:"name,omitempty"`
 
-	// Text Words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so.
+	// Text Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a phrase in double quotes match as written.
 	Text *string `form:"text,omitempty" json:"text,omitempty"`
+
+	// Anywhere The terms of text may also occur in the event's host or program. This reads every event of the time range.
+	Anywhere *bool `form:"anywhere,omitempty" json:"anywhere,omitempty"`
 
 	// Where For which this condition in CEL holds.
 	Where *string `form:"where,omitempty" json:"where,omitempty"`
@@ -2135,8 +2144,11 @@ type TailEventsParams struct {
 	// Name Of this sort.
 	Name *string `form:"name,omitempty" json:"name,omitempty"`
 
-	// Text Words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so.
+	// Text Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a phrase in double quotes match as written.
 	Text *string `form:"text,omitempty" json:"text,omitempty"`
+
+	// Anywhere The terms of text may also occur in the event's host or program. This reads every event of the time range.
+	Anywhere *bool `form:"anywhere,omitempty" json:"anywhere,omitempty"`
 
 	// Where For which this condition in CEL holds.
 	Where *string `form:"where,omitempty" json:"where,omitempty"`
@@ -3523,6 +3535,18 @@ func NewCountEventsRequest(server string, params *CountEventsParams) (*http.Requ
 
 		}
 
+		if params.Anywhere != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "anywhere", *params.Anywhere, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Where != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "where", *params.Where, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
@@ -3829,6 +3853,18 @@ func NewListEventsRequest(server string, params *ListEventsParams) (*http.Reques
 		if params.Text != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "text", *params.Text, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Anywhere != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "anywhere", *params.Anywhere, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -4349,6 +4385,18 @@ func NewSearchEventsRequest(server string, params *SearchEventsParams) (*http.Re
 		if params.Text != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "text", *params.Text, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Anywhere != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "anywhere", *params.Anywhere, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -4911,6 +4959,18 @@ func NewTailEventsRequest(server string, params *TailEventsParams) (*http.Reques
 		if params.Text != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "text", *params.Text, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Anywhere != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "anywhere", *params.Anywhere, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

@@ -2199,8 +2199,10 @@ export interface operations {
                 source?: string;
                 /** @description Of this sort. */
                 name?: string;
-                /** @description Words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so. */
+                /** @description Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a phrase in double quotes match as written. */
                 text?: string;
+                /** @description The terms of text may also occur in the event's host or program. This reads every event of the time range. */
+                anywhere?: boolean;
                 /** @description For which this condition in CEL holds. */
                 where?: string;
                 /** @description The name of a search below /searches: what it says of events holds where no parameter says it. */
@@ -2461,8 +2463,10 @@ export interface operations {
                 source?: string;
                 /** @description Of this sort. */
                 name?: string;
-                /** @description Words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so. */
+                /** @description Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a phrase in double quotes match as written. */
                 text?: string;
+                /** @description The terms of text may also occur in the event's host or program. This reads every event of the time range. */
+                anywhere?: boolean;
                 /** @description For which this condition in CEL holds. */
                 where?: string;
                 /** @description That came at or after this time. */
@@ -3063,8 +3067,10 @@ export interface operations {
                 source?: string;
                 /** @description Of this sort. */
                 name?: string;
-                /** @description Words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so. */
+                /** @description Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a phrase in double quotes match as written. */
                 text?: string;
+                /** @description The terms of text may also occur in the event's host or program. This reads every event of the time range. */
+                anywhere?: boolean;
                 /** @description For which this condition in CEL holds. */
                 where?: string;
                 /** @description The name of a search below /searches: what it says of events holds where no parameter says it. */
@@ -3805,8 +3811,10 @@ export interface operations {
                 source?: string;
                 /** @description Of this sort. */
                 name?: string;
-                /** @description Words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so. */
+                /** @description Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a phrase in double quotes match as written. */
                 text?: string;
+                /** @description The terms of text may also occur in the event's host or program. This reads every event of the time range. */
+                anywhere?: boolean;
                 /** @description For which this condition in CEL holds. */
                 where?: string;
                 /** @description So many of the newest are told first, fewer where they are long. */

@@ -20,6 +20,8 @@ var searchesPath = model.MustPath("/searches")
 
 // eventFlags choose events.
 type eventFlags struct {
+	anywhere bool
+
 	path, severity, source, name, text, where string
 	log, saved, format                        string
 	since, until                              string
@@ -83,7 +85,8 @@ func (f *eventFlags) add(cmd *cobra.Command) {
 	flags.StringVar(&f.source, "source", "", "filter by source, such as a host name or address")
 	flags.StringVar(&f.name, "name", "", "filter by event name, such as message, trap or state")
 	flags.StringVar(&f.where, "where", "", "filter by a CEL expression, such as 'fields.level < 0.2'")
-	flags.StringVar(&f.text, "text", "", "full-text filter: all words must occur in the message; 'link*' matches a prefix")
+	flags.StringVar(&f.text, "text", "", `full-text filter: all terms must occur in the message; link* is a prefix; 10.0.0.1 and "link down" match as written`)
+	flags.BoolVar(&f.anywhere, "anywhere", false, "let the terms of --text also match the host and the program")
 	completeWords(cmd, "severity", severities...)
 	addLogFlag(cmd, &f.log)
 }
@@ -129,7 +132,7 @@ func (f *eventFlags) filter() (*apiv1.EventFilter, error) {
 			return nil, fmt.Errorf("--severity: %w", err)
 		}
 	}
-	return &apiv1.EventFilter{Path: f.path, Severity: f.severity, Source: f.source, Name: f.name, Text: f.text, Where: f.where}, nil
+	return &apiv1.EventFilter{Path: f.path, Severity: f.severity, Source: f.source, Name: f.name, Text: f.text, Anywhere: f.anywhere, Where: f.where}, nil
 }
 
 // request is for the newest events.

@@ -69,7 +69,7 @@ func (l *lateSearch) ask(ctx context.Context, node *apiv1.MissingNode, take func
 	q := &apiv1.SearchRequest{
 		Filter: &apiv1.EventFilter{
 			Path: node.GetPath(), Severity: l.q.GetFilter().GetSeverity(), Source: l.q.GetFilter().GetSource(), Name: l.q.GetFilter().GetName(), Text: l.q.GetFilter().GetText(),
-			Where: l.q.GetFilter().GetWhere(),
+			Where: l.q.GetFilter().GetWhere(), Anywhere: l.q.GetFilter().GetAnywhere(),
 		},
 		From: l.q.GetFrom(), Until: l.q.GetUntil(), Newest: l.q.GetNewest(), Log: l.q.GetLog(), Timeout: l.q.GetTimeout(), Saved: l.q.GetSaved(),
 	}

@@ -5,6 +5,7 @@ import (
 	"mime"
 	"net/http"
 	"strconv"
+	"time"
 )
 
 // format is how an OTLP request is written, and so its answer.
@@ -87,6 +88,9 @@ func (c *Config) answer(w http.ResponseWriter, in format, success []byte, refuse
 // specification asks for: a google.rpc.Status in the request's encoding, or a gRPC status.
 func RefuseOTLP(w http.ResponseWriter, r *http.Request, err error) {
 	cfg := Config{}.validate()
+	if seconds, err := strconv.Atoi(w.Header().Get("Retry-After")); err == nil {
+		cfg.RetryAfter = time.Duration(seconds) * time.Second
+	}
 	cfg.answer(w, formatOf(r), nil, notKept(err))
 }
 

@@ -76,6 +76,9 @@ func (c *Config) unpack(from io.Reader, encoding string, length int64) (string, 
 	return text.String(), nil
 }
 
+// ErrBusy is the error of a body for which there is no memory now. The sender is asked to try again.
+var ErrBusy = errors.New("too many large requests are being received")
+
 func unreadable(err error) *refusal {
 	var tooLong *http.MaxBytesError
 	switch {
@@ -83,6 +86,8 @@ func unreadable(err error) *refusal {
 		return refuse(http.StatusRequestEntityTooLarge, model.KindExhausted, "the request is too long: send fewer events at once")
 	case errors.Is(err, os.ErrDeadlineExceeded): // 408 would say it better, but then exporters throw away what they have
 		return refuse(http.StatusServiceUnavailable, model.KindTimeout, "the request took too long to come: send fewer events at once")
+	case errors.Is(err, ErrBusy):
+		return refuse(http.StatusServiceUnavailable, model.KindUnavailable, err.Error())
 	case errors.Is(err, context.Canceled):
 		return refuse(http.StatusServiceUnavailable, model.KindUnavailable, "the request was not read to its end: the node is stopping")
 	}

@@ -4746,13 +4746,15 @@ func (x *AppendResponse) GetKept() uint32 {
 
 // Which events. What is left out chooses nothing.
 type EventFilter struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`         // of contexts at and below it
-	Severity      string                 `protobuf:"bytes,2,opt,name=severity,proto3" json:"severity,omitempty"` // of this one and above
-	Source        string                 `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
-	Name          string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
-	Text          string                 `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`   // words that the message has, all of them, whatever their case and order; one that ends with * stands for all that begin so
-	Where         string                 `protobuf:"bytes,6,opt,name=where,proto3" json:"where,omitempty"` // a condition in CEL, like fields.level < 0.2 && source.startsWith("core-")
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Path     string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`         // of contexts at and below it
+	Severity string                 `protobuf:"bytes,2,opt,name=severity,proto3" json:"severity,omitempty"` // of this one and above
+	Source   string                 `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
+	Name     string                 `protobuf:"bytes,4,opt,name=name,proto3" json:"name,omitempty"`
+	// Terms that must all occur in the message, in any case and order. link* is a prefix; a term with punctuation and a "quoted phrase" match as written.
+	Text          string `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`
+	Where         string `protobuf:"bytes,6,opt,name=where,proto3" json:"where,omitempty"`        // a condition in CEL, like fields.level < 0.2 && source.startsWith("core-")
+	Anywhere      bool   `protobuf:"varint,7,opt,name=anywhere,proto3" json:"anywhere,omitempty"` // the terms of text may also occur in the event's host or program
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4827,6 +4829,13 @@ func (x *EventFilter) GetWhere() string {
 		return x.Where
 	}
 	return ""
+}
+
+func (x *EventFilter) GetAnywhere() bool {
+	if x != nil {
+		return x.Anywhere
+	}
+	return false
 }
 
 type ReadRequest struct {
@@ -6136,14 +6145,15 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x03log\x18\x03 \x01(\tR\x03log\"@\n" +
 	"\x0eAppendResponse\x12\x1a\n" +
 	"\bposition\x18\x01 \x01(\tR\bposition\x12\x12\n" +
-	"\x04kept\x18\x02 \x01(\rR\x04kept\"\x93\x01\n" +
+	"\x04kept\x18\x02 \x01(\rR\x04kept\"\xaf\x01\n" +
 	"\vEventFilter\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x1a\n" +
 	"\bseverity\x18\x02 \x01(\tR\bseverity\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12\x12\n" +
 	"\x04name\x18\x04 \x01(\tR\x04name\x12\x12\n" +
 	"\x04text\x18\x05 \x01(\tR\x04text\x12\x14\n" +
-	"\x05where\x18\x06 \x01(\tR\x05where\"\xc1\x01\n" +
+	"\x05where\x18\x06 \x01(\tR\x05where\x12\x1a\n" +
+	"\banywhere\x18\a \x01(\bR\banywhere\"\xc1\x01\n" +
 	"\vReadRequest\x122\n" +
 	"\x06filter\x18\x01 \x01(\v2\x1a.banyan.api.v1.EventFilterR\x06filter\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x14\n" +

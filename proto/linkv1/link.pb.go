@@ -5755,6 +5755,7 @@ type SearchRequest struct {
 	TimeoutNanoseconds int64       `protobuf:"zigzag64,16,opt,name=timeout_nanoseconds,json=timeoutNanoseconds,proto3" json:"timeout_nanoseconds,omitempty"` // the answer comes by then, with what is there
 	Asked              [][]byte    `protobuf:"bytes,17,rep,name=asked,proto3" json:"asked,omitempty"`                                                        // nodes that the question has come through: none of them is asked again
 	Bytes              uint32      `protobuf:"varint,18,opt,name=bytes,proto3" json:"bytes,omitempty"`                                                       // about how long the events of the answer may be together; 0 for as long as they come in one
+	Anywhere           bool        `protobuf:"varint,19,opt,name=anywhere,proto3" json:"anywhere,omitempty"`                                                 // the terms of text may also occur in an event's host or program
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -5915,6 +5916,13 @@ func (x *SearchRequest) GetBytes() uint32 {
 	return 0
 }
 
+func (x *SearchRequest) GetAnywhere() bool {
+	if x != nil {
+		return x.Anywhere
+	}
+	return false
+}
+
 // Where an event stands among those of all nodes: the time counts first, then the source, then the number.
 type EventPlace struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5982,6 +5990,7 @@ type SearchResponse struct {
 	Through       *EventPlace            `protobuf:"bytes,2,opt,name=through,proto3" json:"through,omitempty"`                             // there may be more behind this place; none where there is not
 	Nodes         []*SearchedNode        `protobuf:"bytes,3,rep,name=nodes,proto3" json:"nodes,omitempty"`                                 // that answered, and that did not
 	MoreMissing   uint32                 `protobuf:"varint,4,opt,name=more_missing,json=moreMissing,proto3" json:"more_missing,omitempty"` // how many did not answer either, and are not named
+	ExactTerms    bool                   `protobuf:"varint,5,opt,name=exact_terms,json=exactTerms,proto3" json:"exact_terms,omitempty"`    // the node knows punctuation, phrases and anywhere; without this it has looked for single words in messages
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6042,6 +6051,13 @@ func (x *SearchResponse) GetMoreMissing() uint32 {
 		return x.MoreMissing
 	}
 	return 0
+}
+
+func (x *SearchResponse) GetExactTerms() bool {
+	if x != nil {
+		return x.ExactTerms
+	}
+	return false
 }
 
 // Whether a node has answered. What it is called, and where it hangs, everybody knows who is shown something of it.
@@ -6182,6 +6198,7 @@ type CountResponse struct {
 	Nodes         []*SearchedNode        `protobuf:"bytes,12,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	Least         uint32                 `protobuf:"varint,13,opt,name=least,proto3" json:"least,omitempty"`                                // events of this severity and above are counted: the export shows no others
 	MoreMissing   uint32                 `protobuf:"varint,14,opt,name=more_missing,json=moreMissing,proto3" json:"more_missing,omitempty"` // how many nodes did not answer either, and are not named
+	ExactTerms    bool                   `protobuf:"varint,15,opt,name=exact_terms,json=exactTerms,proto3" json:"exact_terms,omitempty"`    // as in SearchResponse
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6312,6 +6329,13 @@ func (x *CountResponse) GetMoreMissing() uint32 {
 		return x.MoreMissing
 	}
 	return 0
+}
+
+func (x *CountResponse) GetExactTerms() bool {
+	if x != nil {
+		return x.ExactTerms
+	}
+	return false
 }
 
 // The events of a source with this number and above are counted, as far as the nodes that answered have them: whoever has older ones adds those.
@@ -6778,7 +6802,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x04last\x18\r \x01(\x10R\x04last\"O\n" +
 	"\vCopiedField\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\rR\x04name\x12,\n" +
-	"\x05value\x18\x02 \x01(\v2\x16.banyan.model.v1.ValueR\x05value\"\x91\x04\n" +
+	"\x05value\x18\x02 \x01(\v2\x16.banyan.model.v1.ValueR\x05value\"\xad\x04\n" +
 	"\rSearchRequest\x127\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x19.banyan.link.v1.PrincipalR\tprincipal\x12\x16\n" +
 	"\x06export\x18\x02 \x01(\tR\x06export\x12*\n" +
@@ -6798,17 +6822,20 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x05limit\x18\x0f \x01(\rR\x05limit\x12/\n" +
 	"\x13timeout_nanoseconds\x18\x10 \x01(\x12R\x12timeoutNanoseconds\x12\x14\n" +
 	"\x05asked\x18\x11 \x03(\fR\x05asked\x12\x14\n" +
-	"\x05bytes\x18\x12 \x01(\rR\x05bytes\"r\n" +
+	"\x05bytes\x18\x12 \x01(\rR\x05bytes\x12\x1a\n" +
+	"\banywhere\x18\x13 \x01(\bR\banywhere\"r\n" +
 	"\n" +
 	"EventPlace\x12.\n" +
 	"\x06source\x18\x01 \x01(\v2\x16.banyan.link.v1.OriginR\x06source\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x1c\n" +
-	"\tcommitted\x18\x03 \x01(\x10R\tcommitted\"\xd8\x01\n" +
+	"\tcommitted\x18\x03 \x01(\x10R\tcommitted\"\xf9\x01\n" +
 	"\x0eSearchResponse\x129\n" +
 	"\x05found\x18\x01 \x01(\v2#.banyan.link.v1.FetchEventsResponseR\x05found\x124\n" +
 	"\athrough\x18\x02 \x01(\v2\x1a.banyan.link.v1.EventPlaceR\athrough\x122\n" +
 	"\x05nodes\x18\x03 \x03(\v2\x1c.banyan.link.v1.SearchedNodeR\x05nodes\x12!\n" +
-	"\fmore_missing\x18\x04 \x01(\rR\vmoreMissing\"[\n" +
+	"\fmore_missing\x18\x04 \x01(\rR\vmoreMissing\x12\x1f\n" +
+	"\vexact_terms\x18\x05 \x01(\bR\n" +
+	"exactTerms\"[\n" +
 	"\fSearchedNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\fR\x04node\x127\n" +
 	"\aoutcome\x18\x02 \x01(\x0e2\x1d.banyan.link.v1.SearchOutcomeR\aoutcome\"\x92\x01\n" +
@@ -6816,7 +6843,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x06search\x18\x01 \x01(\v2\x1d.banyan.link.v1.SearchRequestR\x06search\x12\x0e\n" +
 	"\x02by\x18\x02 \x01(\tR\x02by\x12+\n" +
 	"\x11every_nanoseconds\x18\x03 \x01(\x12R\x10everyNanoseconds\x12\x0e\n" +
-	"\x02of\x18\x04 \x01(\tR\x02of\"\xd3\x03\n" +
+	"\x02of\x18\x04 \x01(\tR\x02of\"\xf4\x03\n" +
 	"\rCountResponse\x126\n" +
 	"\bcontexts\x18\x01 \x03(\v2\x1a.banyan.model.v1.ContextIdR\bcontexts\x12\x14\n" +
 	"\x05words\x18\x02 \x03(\tR\x05words\x12\x1c\n" +
@@ -6832,7 +6859,9 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\asources\x18\v \x03(\v2\x1d.banyan.link.v1.CountedSourceR\asources\x122\n" +
 	"\x05nodes\x18\f \x03(\v2\x1c.banyan.link.v1.SearchedNodeR\x05nodes\x12\x14\n" +
 	"\x05least\x18\r \x01(\rR\x05least\x12!\n" +
-	"\fmore_missing\x18\x0e \x01(\rR\vmoreMissing\"S\n" +
+	"\fmore_missing\x18\x0e \x01(\rR\vmoreMissing\x12\x1f\n" +
+	"\vexact_terms\x18\x0f \x01(\bR\n" +
+	"exactTerms\"S\n" +
 	"\rCountedSource\x12.\n" +
 	"\x06source\x18\x01 \x01(\v2\x16.banyan.link.v1.OriginR\x06source\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from*F\n" +

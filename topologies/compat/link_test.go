@@ -28,6 +28,16 @@ func TestMixedLinks(t *testing.T) {
 			hq.await("valve sticks", "events", "search", "--text", "valve")
 			hq.await(`"total":1\b`, "events", "count", "--source", "valve-7", "--json")
 
+			// A released provider takes an address for four words and knows no --anywhere.
+			site.cli("events", "append", pump, "deny 192.168.1.10", "--severity", "debug", "--source", "fw1")
+			site.cli("events", "append", pump, "deny 192.168.10.1", "--severity", "debug", "--source", "fw2")
+			hq.await(`"total":1\b`, "events", "count", "--text", "192.168.1.10", "--json")
+			if name == "released provider" {
+				hq.await(`"total":1\b`, "events", "count", "--text", "deny fw2", "--anywhere", "--json")
+				hq.await(`^[^\n]*deny 192\.168\.10\.1[^\n]*\n?$`, "events", "search", "--text", "fw2", "--anywhere", "--format", "jsonl")
+				hq.await(`^[^\n]*deny 192\.168\.1\.10[^\n]*\n?$`, "events", "search", "--text", "192.168.1.10", "--format", "jsonl")
+			}
+
 			site.stop()
 			hq.await(`^4711 .*stale`, "get", mountedPump+":seed")
 			site.start(site.version)

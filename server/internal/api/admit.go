@@ -12,6 +12,9 @@ import (
 
 type stepKey struct{}
 
+// closingKey holds the header of an answer that ends its connection unless the client authenticates.
+type closingKey struct{}
+
 // withStep keeps in the context of a connection's requests where it stands.
 func withStep(ctx context.Context, conn net.Conn) context.Context {
 	return context.WithValue(ctx, stepKey{}, doorstep.ConnOf(conn))
@@ -31,6 +34,9 @@ func (a *API) letIn(ctx context.Context) error {
 			Remedy: "try again when some have ended, or raise limits: connections in the node's configuration file and start it again",
 		}
 	}
+	if header, closing := ctx.Value(closingKey{}).(http.Header); closing {
+		header.Del("Connection")
+	}
 	return nil
 }
 
@@ -40,6 +46,11 @@ func forStrangers(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if c := stepOf(r.Context()); c != nil && !c.Inside() && c.Left() < doorstep.Within/2 {
 			w.Header().Set("Connection", "close")
+		} else if c != nil && !c.Inside() && r.ProtoMajor == 1 && (r.ContentLength < 0 || r.ContentLength > StrangersBody/2) {
+			// Unless the connection ends, net/http reads the body before it sends a refusal, and an unauthenticated
+			// client may not send that much: the answer would never come. letIn takes the header back.
+			w.Header().Set("Connection", "close")
+			r = r.WithContext(context.WithValue(r.Context(), closingKey{}, w.Header()))
 		}
 		next.ServeHTTP(w, r)
 	})

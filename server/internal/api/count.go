@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"time"
 
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -19,7 +18,7 @@ func (a *API) Count(ctx context.Context, q *apiv1.CountRequest) (*apiv1.CountRes
 	filter.Blind, s.Blind = true, true
 	c := &search.Census{Query: s, By: q.GetBy(), Of: q.GetOf()}
 	if q.GetEvery() != "" {
-		if c.Every, err = time.ParseDuration(q.GetEvery()); err != nil || c.Every == 0 {
+		if c.Every, err = model.ParseDuration(q.GetEvery()); err != nil || c.Every == 0 {
 			return nil, model.Errorf(model.KindInvalid, "every %.40q: write it like 1h", q.GetEvery())
 		}
 	}

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/http"
@@ -17,19 +18,22 @@ import (
 
 // AddEventRoutes serves what programs send events to: exporters of OpenTelemetry, and whoever has JSON. They are events of the context that the parameter path
 // names, /events where it names none, in the log that the parameter log names, event or alert; the caller must have the right to operate it.
+// The headers Banyan-Path and Banyan-Log stand in for the parameters, which gRPC and some exporters cannot send.
 func (a *API) AddEventRoutes(r *routes) {
 	in := newIntake()
 	for pattern, handler := range map[string]http.Handler{
 		"POST /v1/logs":   ingest.OTLP(ingested{a}, ingest.Config{}),
 		"POST /v1/events": ingest.JSON(ingested{a}, ingest.Config{}),
+
+		"POST " + ingest.GRPCPath: ingest.OTLP(ingested{a}, ingest.Config{}),
 	} {
 		r.HandleFunc(pattern, func(w http.ResponseWriter, q *http.Request) {
-			log, err := a.node.Logs.LogNamed(q.URL.Query().Get("log"))
+			log, err := a.node.Logs.LogNamed(cmp.Or(q.URL.Query().Get("log"), q.Header.Get("Banyan-Log")))
 			if err != nil {
 				r.refused(w, q, err)
 				return
 			}
-			at, err := a.eventTarget(auth.CallerOf(q.Context()).Principal, q.URL.Query().Get("path"))
+			at, err := a.eventTarget(auth.CallerOf(q.Context()).Principal, cmp.Or(q.URL.Query().Get("path"), q.Header.Get("Banyan-Path")))
 			if err != nil {
 				r.refused(w, q, err)
 				return
@@ -39,6 +43,8 @@ func (a *API) AddEventRoutes(r *routes) {
 		})
 	}
 }
+
+func isOTLP(r *http.Request) bool { return r.URL.Path == "/v1/logs" || r.URL.Path == ingest.GRPCPath }
 
 type ingestKey struct{}
 
@@ -61,7 +67,7 @@ func (i ingested) Record(ctx context.Context, happened []model.Event) (int, erro
 	}
 	to, _ := ctx.Value(ingestKey{}).(ingestTo)
 	kept, err := to.log.Add(ctx, to.of, happened, nil)
-	if model.KindOf(err) == model.KindInternal {
+	if err != nil && model.KindOf(err) == model.KindInternal {
 		i.api.node.Log.Error("events that came by HTTP could not be kept", "error", err)
 	}
 	return kept.Count, err

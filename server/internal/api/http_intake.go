@@ -5,6 +5,8 @@ import (
 	"io"
 	"net/http"
 
+	"banyan/events/ingest"
+
 	"golang.org/x/sync/semaphore"
 )
 
@@ -35,7 +37,15 @@ func (i *intake) admit(q *http.Request) (done func()) {
 		q.Body = io.NopCloser(failing{err})
 		return func() {}
 	}
-	body, err := io.ReadAll(q.Body)
+	body, err := io.ReadAll(io.LimitReader(q.Body, MaxBodyBytes+1))
+	if err == nil && len(body) > MaxBodyBytes {
+		// Only a request that has sent so much gets room for the rest. It does not wait for that: those
+		// that hold a part each would wait for each other.
+		if err = ingest.ErrBusy; i.room.TryAcquire(ingest.MaxRequest - size) {
+			size = ingest.MaxRequest
+			body, err = io.ReadAll(io.MultiReader(bytes.NewReader(body), q.Body))
+		}
+	}
 	if err == nil {
 		select {
 		case i.turn <- struct{}{}:

@@ -24,7 +24,7 @@ func (a *API) until(text string, async bool) (model.Time, bool, error) {
 		}
 		return 0, false, nil
 	}
-	if length, err := time.ParseDuration(text); err == nil {
+	if length, err := model.ParseDuration(text); err == nil {
 		if length <= 0 || length > router.MostUntil {
 			return 0, false, model.Errorf(model.KindInvalid, "until: a request is kept for more than nothing and %s at most", router.MostUntil)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"banyan/access"
+	"banyan/events/ingest"
 	"banyan/model"
 	"banyan/server/internal/audit"
 	"banyan/server/internal/auth"
@@ -21,6 +22,8 @@ var Routes = access.Methods{
 	"GET /backup":     {Who: access.Entitled, Right: model.RightAdminister, Field: "/system"},
 	"POST /v1/logs":   {Who: access.Entitled, Right: model.RightOperate, Field: "path"},
 	"POST /v1/events": {Who: access.Entitled, Right: model.RightOperate, Field: "path"},
+
+	"POST " + ingest.GRPCPath: {Who: access.Entitled, Right: model.RightOperate, Field: "path"},
 }
 
 // routes is what the API's listener serves, each route behind its line of the table: whoever is to be known is known before the handler runs, and who
@@ -130,6 +133,10 @@ func (r *routes) refused(w http.ResponseWriter, q *http.Request, err error) {
 	}
 	if r.refuse != nil {
 		r.refuse(w, q, err)
+		return
+	}
+	if isOTLP(q) {
+		ingest.RefuseOTLP(w, q, err)
 		return
 	}
 	http.Error(w, err.Error(), status)

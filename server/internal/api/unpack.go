@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"banyan/access"
+	"banyan/events/ingest"
 	"banyan/model"
 
 	"connectrpc.com/connect"
@@ -54,6 +55,9 @@ func (u *unpacker) Close() error { return u.gzip.Close() }
 func bodyLimit(r *http.Request) int64 {
 	if requirement, known := Methods[r.URL.Path]; known && requirement.Who == access.Public {
 		return StrangersBody
+	}
+	if isOTLP(r) {
+		return ingest.MaxRequest + 1<<10
 	}
 	return MaxBodyBytes + 1<<10
 }

@@ -90,7 +90,7 @@ func size(to *int64) func(*yaml.Node) error {
 
 func span(to *time.Duration) func(*yaml.Node) error {
 	return func(n *yaml.Node) error {
-		d, err := time.ParseDuration(n.Value)
+		d, err := model.ParseDuration(n.Value)
 		if err != nil || n.Kind != yaml.ScalarNode || d <= 0 {
 			return at(n, "a duration like 24h is expected here")
 		}

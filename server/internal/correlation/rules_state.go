@@ -54,6 +54,9 @@ func (r *RuleRunner) Restore(ctx context.Context) error {
 		if r.told, err = r.toldSince(ctx, last); err != nil && model.KindOf(err) != model.KindCorrupt {
 			return err
 		}
+		if err := r.lastNumbers(ctx, r.told.last); err != nil {
+			return err
+		}
 		if !fresh {
 			r.log.Warn("what rules remembered is lost, and they begin anew", "error", lost)
 		}

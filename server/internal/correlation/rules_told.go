@@ -71,3 +71,24 @@ func (r *RuleRunner) toldSince(ctx context.Context, at model.EventKey) (toldFind
 	}
 	return told, nil
 }
+
+// lastNumbers raises each rule's entry in last to the greatest number among its findings in the logs. It
+// reads all events, and is for when the saved state is gone, as after a restore from a backup.
+func (r *RuleRunner) lastNumbers(ctx context.Context, last map[model.ContextID]uint64) error {
+	if len(r.Rules) == 0 {
+		return nil
+	}
+	for _, log := range r.logs {
+		// The newest first: damage ends the reading, and the greatest numbers are among the newest.
+		_, err := log.Kept.Read(ctx, store.EventQuery{Newest: true, Wanted: func(e *model.KeptEvent) bool {
+			if r.Rules[e.Context] != nil {
+				last[e.Context] = max(last[e.Context], NumberOf(&e.Event))
+			}
+			return false
+		}})
+		if err != nil && model.KindOf(err) != model.KindCorrupt {
+			return err
+		}
+	}
+	return nil
+}

@@ -232,7 +232,7 @@ func readInterval(text string) (time.Duration, error) {
 	case intervalNever:
 		return follow.Never.Interval, nil
 	}
-	d, err := time.ParseDuration(text)
+	d, err := model.ParseDuration(text)
 	if err != nil || d < leastInterval || d > mostInterval {
 		return 0, &model.Error{
 			Kind: model.KindInvalid, Name: SettingInterval, Detail: "the interval is neither live nor never nor a time of 100ms to 8784h",

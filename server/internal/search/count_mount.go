@@ -20,8 +20,12 @@ func (m *Mount) count(ctx context.Context, c *Census) (p CountedPart) {
 	if err == nil {
 		counts, err = proto.ToCounts(answer)
 	}
+	if err == nil && !answer.GetExactTerms() && !m.search.Words.IsPlain() {
+		m.wordsOnly, m.Nodes = true, toSearchedNodes(answer.GetNodes())
+		counts, err = m.recount(ctx, c)
+	}
 	if err != nil {
-		m.Outcome = outcomeOfSearch(err)
+		m.Outcome, m.Nodes = outcomeOfSearch(err), nil
 		return p
 	}
 	p.Cut, p.least = answer.GetCut(), model.Severity(min(answer.GetLeast(), math.MaxUint8))

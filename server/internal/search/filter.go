@@ -44,6 +44,9 @@ func ParseFilter(q *apiv1.EventFilter) (f *Filter, err error) {
 		return nil, err
 	}
 	f.Words, err = store.ParseWords(q.GetText())
+	if q.GetAnywhere() {
+		f.Words = f.Words.Anywhere()
+	}
 	return f, err
 }
 

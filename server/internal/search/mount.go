@@ -21,13 +21,14 @@ type SearchedHub interface {
 // Mount is a way to events over a mount. It speaks for what whoever asks may see below the mount, and for nothing else: over another mount more may be shown of the
 // same nodes. It is for one goroutine at a time.
 type Mount struct {
-	Hub    SearchedHub
-	search *Query
-	Point  router.MountPoint
-	owners *Owners                          // of what lies below the mount
-	sight  EventSight                       // of what lies there
-	owned  map[model.ContextID]model.NodeID // whose a context is that may be seen below the mount; zero for others
-	told   map[eventIdentity]bool           // what has counted already
+	Hub       SearchedHub
+	search    *Query
+	Point     router.MountPoint
+	owners    *Owners                          // of what lies below the mount
+	sight     EventSight                       // of what lies there
+	owned     map[model.ContextID]model.NodeID // whose a context is that may be seen below the mount; zero for others
+	told      map[eventIdentity]bool           // what has counted already
+	wordsOnly bool                             // the peer's version looks for single words in messages, and nothing else
 
 	Outcome linkv1.SearchOutcome                  // how the node behind the mount has answered
 	Nodes   map[model.NodeID]linkv1.SearchOutcome // and those behind it, by its word; there are none where it did not answer
@@ -42,6 +43,10 @@ func (m *Mount) Ask(ctx context.Context, after model.EventPlace, limit int) (a b
 	answer, err := patiently(ctx, m, request, m.Hub.AskSearch)
 	if err != nil {
 		return branchAnswer{Err: err}
+	}
+	if request.GetAnywhere() && !answer.GetExactTerms() {
+		m.wordsOnly = true
+		return m.Ask(ctx, after, limit)
 	}
 	if a.through, a.Err = proto.ToEventPlace(answer.GetThrough()); a.Err != nil {
 		return a
@@ -143,6 +148,9 @@ func (m *Mount) Request() *linkv1.SearchRequest {
 	q := &linkv1.SearchRequest{
 		Principal: s.Principal, Export: p.Export, Log: linkv1.EventLog(s.Log.Of), Severity: uint32(s.Least), Source: s.Source, Name: s.Name, Text: s.Text, Where: s.Where,
 		Called: model.Root.String(), From: int64(s.From), Until: int64(s.Until), Newest: s.Newest, Bytes: uint32(s.share),
+	}
+	if q.Anywhere = s.Words.IsAnywhere(); q.Anywhere && m.wordsOnly {
+		q.Text, q.Anywhere = "", false // it sends all events, and counts chooses among them
 	}
 	at := s.narrowed(deeper(p.Path, s.Below))
 	below, _ := p.Path.Below(at)

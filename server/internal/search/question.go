@@ -16,6 +16,9 @@ func (s *Query) Take(q *linkv1.SearchRequest, root model.Path) (err error) {
 	if s.Words, err = store.ParseWords(q.GetText()); err != nil {
 		return err
 	}
+	if q.GetAnywhere() {
+		s.Words = s.Words.Anywhere()
+	}
 	if s.After, err = proto.ToEventPlace(q.GetAfter()); err != nil {
 		return err
 	}

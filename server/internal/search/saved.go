@@ -20,6 +20,7 @@ const (
 	SettingText     = "text"
 	SettingWhere    = "where"
 	SettingSince    = "since"
+	settingAnywhere = "anywhere"
 )
 
 // SearchSchema has what a request can say of events, by the same names. In which order they come is not there: a request always says it.
@@ -30,10 +31,11 @@ var SearchSchema = model.Schema{
 		{Name: SettingSeverity, Type: model.TypeString, Right: model.RightConfigure, Description: "Only of this one and above: debug, info, notice, warning, error, critical."},
 		{Name: SettingSource, Type: model.TypeString, Right: model.RightConfigure, Description: "Only of this source: a host, an address."},
 		{Name: settingCalled, Type: model.TypeString, Right: model.RightConfigure, Description: "Only this sort of event: message, trap, link."},
-		{Name: SettingText, Type: model.TypeString, Right: model.RightConfigure, Description: "Only with all these words in the message; link* stands for all words that begin so."},
+		{Name: SettingText, Type: model.TypeString, Right: model.RightConfigure, Description: "Terms that must all occur in the message. link* is a prefix; a term with punctuation and a quoted phrase match as written."},
 		{Name: SettingWhere, Type: model.TypeString, Right: model.RightConfigure, Description: "Only those for which this condition in CEL holds, like fields.level < 0.2."},
 		{Name: SettingSince, Type: model.TypeDuration, Default: model.Duration(0), Right: model.RightConfigure, Description: "Only of the last so long before it is used, like 24h; 0s is all."},
 		{Name: SettingLog, Type: model.TypeString, Default: model.String(model.LogEvent.String()), Right: model.RightConfigure, Description: "Which log: event, or alert for what somebody must look at."},
+		{Name: settingAnywhere, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure, Description: "Whether the terms of text may also occur in an event's host or program."},
 	},
 }
 
@@ -43,6 +45,7 @@ func SearchOf(setting func(string) model.Value) *apiv1.SearchRequest {
 	return &apiv1.SearchRequest{
 		Filter: &apiv1.EventFilter{
 			Path: text(controller.SettingPath), Severity: text(SettingSeverity), Source: text(SettingSource), Name: text(settingCalled), Text: text(SettingText), Where: text(SettingWhere),
+			Anywhere: setting(settingAnywhere).Bool(),
 		},
 		Log: text(SettingLog),
 	}
