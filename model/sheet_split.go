@@ -65,7 +65,7 @@ func (s *splitter) bare() string {
 	for s.at < len(s.text) && s.text[s.at] != s.separator && s.text[s.at] != '\n' && s.text[s.at] != '\r' {
 		s.at++
 	}
-	return strings.TrimFunc(s.text[start:s.at], func(r rune) bool { return unicode.IsSpace(r) || r == '\u200b' || r == '\uFEFF' })
+	return strings.TrimFunc(s.text[start:s.at], func(r rune) bool { return unicode.IsSpace(r) || r == 0 || r == '\u200b' || r == '\uFEFF' })
 }
 
 func (s *splitter) field() (string, error) {

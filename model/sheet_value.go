@@ -29,6 +29,9 @@ func (s *Sheet) Value(t Type, column int, text string) (Value, error) {
 		if value, known := spreadsheetBooleans[strings.ToLower(text)]; known {
 			return Bool(value), nil
 		}
+		if _, known := ParseBool(text); !known && text != "null" {
+			return Value{}, wrongForm(t, []byte(text), "true or false")
+		}
 	case TypeDuration:
 		if whole, rest, found := strings.Cut(text, ","); found && (s.Separator == ';' || len(rest)-len(strings.TrimLeft(rest, "0123456789")) != 3) {
 			text = whole + "." + rest
@@ -89,7 +92,11 @@ func (s *Sheet) columnMark(column int) byte {
 func (s *Sheet) number(t Type, column int, text string) (Value, error) {
 	parts := spelledNumber.FindStringSubmatch(numberSigns.Replace(text))
 	if parts == nil {
-		return ParseText(t, text)
+		v, err := ParseText(t, text)
+		if err != nil {
+			err = invalidf("%s is not a number: write one, or leave the cell empty", quoted(text))
+		}
+		return v, err
 	}
 	sign, digits, exponent := strings.TrimPrefix(parts[1], "+"), parts[2], parts[3]
 	mark := decimalMark(digits)

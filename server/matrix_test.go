@@ -119,6 +119,8 @@ var methodAsks = map[string]ask{
 var routeAsks = map[string]ask{
 	"GET /healthz": {}, "GET /metrics": {}, "GET /backup": {},
 	"POST /v1/logs": {body: `{"resourceLogs":[]}`}, "POST /v1/events": {body: `{"message":"x"}`},
+	"POST /opentelemetry.proto.collector.logs.v1.LogsService/Export": {body: `{"resourceLogs":[]}`},
+
 	"GET /api/v1/export/{path}":   {hides: true},
 	"GET /api/v1/contexts/{path}": {}, "GET /api/v1/children/{path}": {hides: true}, "GET /api/v1/settings/{path}": {},
 	"PUT /api/v1/settings/{path}":      {body: `{"kind":"simulator","settings":{"step":1}}`, need: model.RightConfigure},

@@ -39,7 +39,7 @@ func takeAliases(e *model.Event, keys []model.Argument, has given) {
 				}
 			case "message", "msg", "@m", "renderedmessage", "short_message":
 				if text != "" && !has.message && e.Size()+len(text)+model.MaxEventSource <= model.MaxEventBytes {
-					e.Message, has.message = text, true
+					e.Message, has.message = dialect.Plain(text), true
 				}
 			case "source", "host", "hostname", "host.name", "machinename", "computername":
 				if text != "" && !has.source && len(text) <= model.MaxEventSource {

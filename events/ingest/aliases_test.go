@@ -12,6 +12,7 @@ func TestKeysInOtherSpellings(t *testing.T) {
 		`{"Severity":"Critical","Message":"disk failed","Source":"db1","Name":"disk","Fields":{"a":1}}`: "|critical|db1|disk|disk failed|5",
 		`{"level":"ERROR","msg":"x","hostname":"h","@timestamp":"2026-01-15T13:10:01Z"}`:                "2026-01-15T13:10:01Z|error|h|log|x|4",
 		`{"msg":"other","Message":"own","level":"error","severity":"notice","ts":1768482601000}`:        "2026-01-15T13:10:01Z|notice||log|own|4",
+		`{"severity":" Error ","message":"\u001b[31mred\u001b[0m"}`:                                     "|error||log|red|0",
 		`{"level":0.2,"Severity":"high","ts":15,"Time":"2026-01-15 13:10:01","Name":"incident"}`:        "|info||log||5",
 	} {
 		events, err := decodePlain(text, &cfg)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"banyan/logging/dialect"
 	"banyan/model"
 )
 
@@ -120,6 +121,9 @@ func setMessage(e *model.Event, text string) {
 	e.Message, e.Raw = text, nil
 	if !utf8.ValidString(text) {
 		e.Message, e.Raw = strings.ToValidUTF8(text, "\uFFFD"), []byte(text)
+	}
+	if plain := dialect.Plain(e.Message); len(plain) < len(e.Message) && len(text) < model.MaxEventBytes/4 { // both must fit
+		e.Message, e.Raw = plain, []byte(text) // a coloured word could not be searched for
 	}
 }
 

@@ -2,6 +2,7 @@ package ingest
 
 import (
 	"bytes"
+	"strings"
 
 	"banyan/model"
 )
@@ -27,6 +28,7 @@ var words = map[string]meaning{
 
 // severityWord looks a word up, however it is written; OpenTelemetry numbers finer steps, like WARN2.
 func severityWord(text string) (meaning, bool) {
+	text = strings.TrimSpace(text)
 	var room [16]byte // longer than any of them
 	if len(text) > len(room) {
 		return meaning{}, false
