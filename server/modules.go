@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/audit"
 	"banyan/server/internal/auth"
 	"banyan/server/internal/backups"
+	"banyan/server/internal/browser"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/correlation"
 	"banyan/server/internal/devicehub"
@@ -39,6 +40,7 @@ func (n *Node) list() []controller.Module {
 		n.correlation.Module(),
 		n.peers.Module(),
 		n.backups.Module(),
+		browser.New(browser.Config{ID: n.ID(), Now: n.cfg.Now, Log: n.log.Named("browser"), API: n.api, Console: n.cfg.Console}).Module(),
 
 		n.system.Module(),
 		n.api.Module(),

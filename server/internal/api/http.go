@@ -81,7 +81,7 @@ func (a *API) httpServer(ctx context.Context) *http.Server {
 	protocols.SetHTTP1(true)
 	protocols.SetUnencryptedHTTP2(true) // TLS is below, on the doorstep
 	return &http.Server{
-		Handler: forStrangers(limitBody(a.counts.counted(a.Routes()))), Protocols: protocols, MaxHeaderBytes: MaxHeaderBytes, ReadHeaderTimeout: headerWithin, IdleTimeout: idleConnection,
+		Handler: a.wrapped(forStrangers(limitBody(a.counts.counted(a.Routes())))), Protocols: protocols, MaxHeaderBytes: MaxHeaderBytes, ReadHeaderTimeout: headerWithin, IdleTimeout: idleConnection,
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: streamsOfOne, SendPingTimeout: pingIdle, PingTimeout: pingTimeout, WriteByteTimeout: writeStallLimit,
 			MaxReceiveBufferPerConnection: 1 << 20, MaxReceiveBufferPerStream: 256 << 10,

@@ -2,6 +2,7 @@ package api
 
 import (
 	"maps"
+	"net/http"
 
 	"banyan/doorstep"
 	"banyan/model"
@@ -70,4 +71,14 @@ func (a *API) Module() controller.Module {
 		Tasks:   []controller.Task{{Name: "api", Run: a.serveAPI}},
 		Metrics: append(a.counts.collectors(), &doorMetrics{a}),
 	}
+}
+
+// wrapped puts the middleware of modules around a handler.
+func (a *API) wrapped(handler http.Handler) http.Handler {
+	for _, m := range a.modules {
+		if m.Wrap != nil {
+			handler = m.Wrap(handler)
+		}
+	}
+	return handler
 }

@@ -41,6 +41,11 @@ func (a *API) enterStream(ctx context.Context) (within context.Context, leave fu
 	}, nil
 }
 
+// EnterStream is enterStream for the services of other modules.
+func (a *API) EnterStream(ctx context.Context) (within context.Context, leave func(), err error) {
+	return a.enterStream(ctx)
+}
+
 // guardStream ends a stream once its caller may no longer have it.
 func guardStream(ctx context.Context, caller *auth.Caller, end context.CancelCauseFunc) {
 	if caller.Alive == nil {

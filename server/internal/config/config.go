@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"time"
@@ -163,6 +164,8 @@ type Config struct {
 	Dialling dialing.Config
 	// Drivers are the kinds of devices that the node can run; those that come with the program when nil.
 	Drivers []devices.Driver
+	// Console serves the browser application's files. When nil the node has no routes for browsers.
+	Console http.Handler
 	// StopWithin bounds how long services get for ending, default 6 s; what is left of ten seconds is for closing files.
 	StopWithin time.Duration
 }

@@ -48,6 +48,8 @@ type Module struct {
 	Checks   func(ctx context.Context, by access.Principal) []doctor.Finding
 	Routes   []Route
 	Services []Service
+	// Wrap is middleware around everything that the API listener serves.
+	Wrap func(next http.Handler) http.Handler
 }
 
 // Declaration is a kind of context with its schema. Stored contexts refer to the schema by its

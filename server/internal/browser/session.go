@@ -1,0 +1,155 @@
+package browser
+
+import (
+	"context"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"time"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/auth"
+)
+
+// maxSignInBody bounds what an unauthenticated client may send.
+const maxSignInBody = 8 << 10
+
+// origin is what the middleware knows about a request.
+type origin struct {
+	api      http.Handler // the API behind the middleware
+	byCookie bool
+}
+
+type originKey struct{}
+
+func originOf(r *http.Request) origin {
+	o, _ := r.Context().Value(originKey{}).(origin)
+	return o
+}
+
+// acceptCookie turns the session cookie into a bearer token, for requests from the console's own
+// origin only. SameSite is not enough: another port of the host, or a sibling domain, is the same
+// site. Any other request reaches the API unauthenticated, and so changes nothing.
+func (b *Browser) acceptCookie(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		token := b.cookieToken(r)
+		r = r.WithContext(context.WithValue(r.Context(), originKey{}, origin{api: next, byCookie: token != ""}))
+		if token != "" {
+			r.Header = r.Header.Clone()
+			r.Header.Set("Authorization", "Bearer "+token)
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+func (b *Browser) cookieToken(r *http.Request) string {
+	if r.Header.Get("Authorization") != "" || !sameOrigin(r) {
+		return ""
+	}
+	if cookie, err := r.Cookie(b.cookieName(true)); err == nil {
+		return cookie.Value
+	}
+	// Any page of the domain could have set a cookie without the __Host- prefix.
+	if cookie, err := r.Cookie(b.cookieName(false)); err == nil && isLoopback((&url.URL{Host: r.Host}).Hostname()) {
+		return cookie.Value
+	}
+	return ""
+}
+
+// sameOrigin reports whether a page of this origin made the request. Sec-Fetch-Site also holds
+// behind a reverse proxy that rewrites Host. Origin is the fallback where it is absent.
+func sameOrigin(r *http.Request) bool {
+	if site := r.Header.Get("Sec-Fetch-Site"); site != "" {
+		return site == "same-origin"
+	}
+	from, err := url.Parse(r.Header.Get("Origin"))
+	return err == nil && from.Host != "" && from.Host == r.Host
+}
+
+func isLoopback(host string) bool {
+	address, err := netip.ParseAddr(host)
+	return host == "localhost" || err == nil && address.IsLoopback()
+}
+
+// cookieName contains the node's ID because cookies ignore ports, and one host may run many nodes.
+func (b *Browser) cookieName(secure bool) string {
+	name := "banyan-" + b.cfg.ID.String()[:12]
+	if secure {
+		return "__Host-" + name
+	}
+	return name
+}
+
+// cookieFor returns an empty session cookie for the page that asks, or refuses that page.
+func (b *Browser) cookieFor(r *http.Request) (*http.Cookie, error) {
+	from, err := url.Parse(r.Header.Get("Origin"))
+	if err != nil || !sameOrigin(r) {
+		return nil, &model.Error{
+			Kind: model.KindDenied, Detail: "the request does not come from this node's console",
+			Remedy: "programs sign in with POST /api/v1/session",
+		}
+	}
+	secure := from.Scheme != "http"
+	if !secure && !isLoopback(from.Hostname()) {
+		return nil, &model.Error{Kind: model.KindDenied, Detail: "the console needs HTTPS", Remedy: "open it with https://"}
+	}
+	//nolint:gosec // Secure is off on plain-HTTP loopback only, where some browsers would drop the cookie
+	return &http.Cookie{Name: b.cookieName(secure), Path: "/", Secure: secure, HttpOnly: true, SameSite: http.SameSiteStrictMode}, nil
+}
+
+// signIn opens a session with a password, or takes over a ticket's. The page never sees the token.
+func (b *Browser) signIn(w http.ResponseWriter, r *http.Request) error {
+	cookie, err := b.cookieFor(r)
+	if err != nil {
+		return err
+	}
+	var body struct {
+		Name     string `json:"name"`
+		Password string `json:"password"`
+		Ticket   string `json:"ticket"`
+	}
+	if err := jsonBody(w, r, maxSignInBody, &body); err != nil {
+		return err
+	}
+	var session grant
+	if body.Ticket != "" {
+		session, err = b.tickets.redeem(body.Ticket, b.cfg.Now())
+	} else {
+		session, err = b.login(r.Context(), body.Name, body.Password)
+	}
+	if err != nil {
+		return err
+	}
+	// Max-Age, unlike Expires, does not depend on the browser's clock.
+	cookie.Value, cookie.MaxAge = session.token, max(1, int(session.ends.Sub(b.cfg.Now()).Seconds()))
+	http.SetCookie(w, cookie)
+	w.WriteHeader(http.StatusNoContent)
+	return nil
+}
+
+func (b *Browser) login(ctx context.Context, name, password string) (grant, error) {
+	opened, err := b.cfg.API.Login(ctx, &apiv1.LoginRequest{Name: name, Password: password})
+	if err != nil {
+		return grant{}, err
+	}
+	ends, err := time.Parse(time.RFC3339Nano, opened.GetExpires())
+	return grant{token: opened.GetToken(), ends: ends}, err
+}
+
+// signOut ends the session, if it has not ended already, and removes the cookie.
+func (b *Browser) signOut(w http.ResponseWriter, r *http.Request) error {
+	cookie, err := b.cookieFor(r)
+	if err != nil {
+		return err
+	}
+	if auth.CallerOf(r.Context()).Session != nil {
+		if _, err := b.cfg.API.Logout(r.Context(), &apiv1.LogoutRequest{}); err != nil {
+			return err
+		}
+	}
+	cookie.MaxAge = -1
+	http.SetCookie(w, cookie)
+	w.WriteHeader(http.StatusNoContent)
+	return nil
+}
