@@ -108,6 +108,33 @@ bench-data: ## make 50 million events in bench-data, once, to be searched by mak
 bench: ## measure speed against the targets; ONLY=P1,P2 chooses some, ARGS=-list lists them
 	go run ./topologies/bench -release $(firstword $(RELEASES)) $(if $(ONLY),-only '$(ONLY)') $(if $(wildcard bench-data/made.json),-data bench-data) $(ARGS)
 
+# ---- console --------------------------------------------------------------
+
+CONSOLE_TOOLS := console/node_modules/.package-lock.json
+
+$(CONSOLE_TOOLS): console/package.json console/package-lock.json
+	cd console && npm ci && touch node_modules/.package-lock.json
+
+.PHONY: console
+console: $(CONSOLE_TOOLS) ## rebuild console/dist from console/src; commit the result
+	cd console && npm run --silent format && npm run --silent build
+
+.PHONY: console-lint
+console-lint: $(CONSOLE_TOOLS)
+	cd console && npm run --silent lint && npm run --silent check
+
+.PHONY: console-check
+console-check: $(CONSOLE_TOOLS)
+	cd console && npm run --silent build -- --check
+
+.PHONY: screenshots
+screenshots: peers-long console ## capture every view of the console into bin/screenshots
+	$(MAKE) build
+	cd console && npx playwright test --project screenshots
+
+lint: console-lint
+gen-check: console-check
+
 # ---- checking -------------------------------------------------------------
 
 .PHONY: faults

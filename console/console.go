@@ -1,0 +1,84 @@
+// Package console serves the browser application. Its sources are in src; its build is committed in
+// dist, already compressed, so that building the program needs no Node.js. The application uses the
+// node's HTTP API like any other client, and this package knows nothing of the node.
+package console
+
+import (
+	"bytes"
+	"compress/gzip"
+	"embed"
+	"io"
+	"io/fs"
+	"net/http"
+	"path"
+	"strconv"
+	"strings"
+)
+
+//go:embed dist
+var dist embed.FS
+
+// policy allows the page its own files and its own node, and nothing else: no inline script or
+// style, no framing, and no markup from strings except Svelte's compiled templates.
+const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; font-src 'self'; " +
+	"connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; " +
+	"require-trusted-types-for 'script'; trusted-types svelte-trusted-html"
+
+// contentTypes does not depend on the host's mime.types, as package mime does.
+var contentTypes = map[string]string{
+	".css":   "text/css; charset=utf-8",
+	".html":  "text/html; charset=utf-8",
+	".js":    "text/javascript; charset=utf-8",
+	".json":  "application/json",
+	".svg":   "image/svg+xml",
+	".txt":   "text/plain; charset=utf-8",
+	".woff2": "font/woff2",
+}
+
+// Handler serves the page at / and its files below /console/assets/.
+func Handler() http.Handler { return http.HandlerFunc(serve) }
+
+func serve(w http.ResponseWriter, r *http.Request) {
+	// An asset's name contains a hash of its content, so a browser may keep it forever.
+	name, caching := r.URL.Path, "public, max-age=31536000, immutable"
+	if name == "/" {
+		name = "/index.html"
+	}
+	if ext := path.Ext(name); ext == ".html" || ext == ".txt" {
+		caching = "no-cache"
+	}
+	contentType, known := contentTypes[path.Ext(name)]
+	packed, err := fs.ReadFile(dist, "dist"+name+".gz")
+	if err != nil || !known {
+		http.NotFound(w, r)
+		return
+	}
+	header := w.Header()
+	header.Set("Content-Type", contentType)
+	header.Set("Cache-Control", caching)
+	header.Set("Vary", "Accept-Encoding")
+	header.Set("Content-Security-Policy", policy)
+	header.Set("Cross-Origin-Opener-Policy", "same-origin")
+	header.Set("Cross-Origin-Resource-Policy", "same-origin")
+	header.Set("Referrer-Policy", "same-origin")
+	header.Set("X-Content-Type-Options", "nosniff")
+
+	// A write fails only when the client has gone.
+	if acceptsGzip(r.Header.Get("Accept-Encoding")) {
+		header.Set("Content-Encoding", "gzip")
+		header.Set("Content-Length", strconv.Itoa(len(packed)))
+		_, _ = w.Write(packed)
+	} else if plain, err := gzip.NewReader(bytes.NewReader(packed)); err == nil {
+		_, _ = io.Copy(w, plain) //nolint:gosec // the input is embedded in the program
+	}
+}
+
+func acceptsGzip(header string) bool {
+	for offer := range strings.SplitSeq(strings.ToLower(header), ",") {
+		coding, weight, weighted := strings.Cut(strings.ReplaceAll(offer, " ", ""), ";q=")
+		if coding == "gzip" {
+			return !weighted || strings.Trim(weight, "0.") != ""
+		}
+	}
+	return false
+}

@@ -1,0 +1,16 @@
+import { defineConfig } from '@playwright/test';
+import { launchOptions } from './tests/network';
+
+export default defineConfig({
+  testDir: 'tests',
+  workers: 1,
+  forbidOnly: true,
+  reporter: 'list',
+  timeout: 180_000,
+  expect: { timeout: 30_000 },
+  use: { launchOptions: launchOptions(), actionTimeout: 30_000 },
+  projects: [
+    { name: 'stories', testMatch: '*.spec.ts' },
+    { name: 'screenshots', testMatch: 'screenshots.ts' },
+  ],
+});

@@ -1,0 +1,10 @@
+<script lang="ts">
+  import Frame from './frame/Frame.svelte';
+  import SignIn from './frame/SignIn.svelte';
+  import './state/preferences.svelte';
+  import { session } from './state/session.svelte';
+
+  void session.start();
+</script>
+
+{#if session.who}<Frame />{:else if session.who === null}<SignIn />{/if}

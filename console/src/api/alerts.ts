@@ -1,0 +1,37 @@
+import { api } from './http';
+import { changing } from './resource.svelte';
+import type { Alert } from './types';
+
+export interface AlertAction {
+  action: 'acknowledge' | 'unacknowledge' | 'shelve' | 'unshelve' | 'assign' | 'comment' | 'clear';
+  comment?: string;
+  until?: string;
+  assignee?: string;
+}
+
+const PARALLEL = 8;
+
+/** Acts on each alert. One that fails does not stop the others. */
+export async function act(alerts: Alert[], body: AlertAction) {
+  const outcome = { done: 0, pending: 0, failures: [] as unknown[] };
+  const queue = [...alerts];
+  const work = async () => {
+    for (let alert = queue.shift(); alert; alert = queue.shift()) {
+      await api<{ pending?: boolean }>('POST', `alerts/${encodeURIComponent(alert.id)}/actions`, { body }).then(
+        (answer) => (answer.pending ? outcome.pending++ : outcome.done++),
+        (error) => outcome.failures.push(error),
+      );
+    }
+  };
+  await changing(Promise.all(Array.from({ length: PARALLEL }, work)));
+  return outcome;
+}
+
+export const isPending = (alert: Alert, action: string) => alert.pending?.some((p) => p.action === action) ?? false;
+
+/** Shelved, in maintenance, or explained by another alert. */
+export const isSuppressed = (alert: Alert) => Boolean(alert.suppressed) || isPending(alert, 'shelve');
+
+export const isAcknowledged = (alert: Alert) => alert.acknowledged || isPending(alert, 'acknowledge');
+
+export const needsAttention = (alert: Alert) => !isAcknowledged(alert) && !isSuppressed(alert);

@@ -1,0 +1,82 @@
+import type { ProblemBody } from './types';
+
+/** A failed request: the node's problem document, or kind `offline` when no answer came. */
+export class Problem extends Error {
+  readonly kind: string;
+  readonly status: number;
+  readonly remedy: string | undefined;
+  /** The setting or parameter that the problem is about. */
+  readonly field: string | undefined;
+  readonly path: string | undefined;
+
+  constructor(body: Partial<Omit<ProblemBody, 'kind'>> & { kind?: string }) {
+    const parts = body.errors?.map((e) => `${e.location ?? ''} ${e.message}`.trim()).join('; ');
+    super([body.detail ?? body.title ?? 'The request failed', parts].filter(Boolean).join(': '));
+    this.kind = body.kind ?? 'internal';
+    this.status = body.status ?? 0;
+    this.remedy = body.remedy;
+    this.field = body.name;
+    this.path = body.path;
+  }
+}
+
+export function asProblem(error: unknown): Problem {
+  return error instanceof Problem
+    ? error
+    : new Problem({ detail: error instanceof Error ? error.message : String(error) });
+}
+
+export type Query = Record<string, string | number | boolean | string[] | undefined>;
+
+/** Adds query parameters to a URL, leaving out empty ones. */
+export function withQuery(url: string, query: Query = {}): string {
+  const params = new URLSearchParams();
+  for (const [name, value] of Object.entries(query)) {
+    if (value === undefined || value === '' || value === false) continue;
+    for (const one of [value].flat()) params.append(name, String(one));
+  }
+  return params.size ? `${url}?${params}` : url;
+}
+
+export interface Options {
+  query?: Query;
+  body?: unknown;
+  headers?: Record<string, string>;
+  signal?: AbortSignal;
+}
+
+let onSignedOut = () => {};
+
+/** Registers what happens when the node no longer accepts the session. */
+export function whenSignedOut(handler: () => void): void {
+  onSignedOut = handler;
+}
+
+/** Sends a request to a URL relative to the page, and throws a Problem unless it succeeds. */
+export async function send(method: string, url: string, { query, body, headers, signal }: Options = {}) {
+  let response: Response;
+  try {
+    response = await fetch(withQuery(url, query), {
+      method,
+      signal,
+      headers: body === undefined ? headers : { 'Content-Type': 'application/json', ...headers },
+      body: body === undefined ? undefined : JSON.stringify(body),
+    });
+  } catch {
+    const remedy = method === 'GET' ? undefined : 'It may have been done: check the outcome before retrying.';
+    throw new Problem({ kind: 'offline', detail: 'The node did not answer', remedy });
+  }
+  if (response.ok) return response;
+  if (response.status === 401 && url !== 'console/session') onSignedOut();
+  const fallback = { kind: 'unavailable', status: response.status, detail: `HTTP status ${response.status}` };
+  throw new Problem(await response.json().catch(() => fallback));
+}
+
+/** Calls an operation of the REST API. */
+export async function api<T>(method: string, url: string, options?: Options): Promise<T> {
+  const text = await (await send(method, `api/v1/${url}`, options)).text();
+  return (text ? JSON.parse(text) : undefined) as T;
+}
+
+/** A path or an address as the last segment of a URL. */
+export const at = (resource: string, address: string) => `${resource}/${encodeURIComponent(address)}`;

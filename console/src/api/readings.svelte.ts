@@ -1,0 +1,71 @@
+import type { Problem } from './http';
+import { live } from './live.svelte';
+import type { Reading } from './types';
+
+/** Changes reach the page at most this often, however fast they arrive. */
+const PAINT = 200;
+/** How many samples of a number are remembered for its sparkline. */
+const TRAIL = 60;
+
+/** The live settings and variables of some contexts, for as long as the component exists. */
+export class Readings {
+  problem = $state.raw<Problem>();
+  #painted = $state(0);
+  #latest = new Map<string, Reading>();
+  #trails = new Map<string, number[]>();
+
+  constructor(paths: () => string[]) {
+    const joined = $derived(paths().join(' '));
+    $effect(() => {
+      if (!joined) return;
+      let timer: ReturnType<typeof setTimeout> | undefined;
+      const paint = () => {
+        timer = undefined;
+        this.#painted++;
+      };
+      const unsubscribe = live.subscribe(
+        'watch',
+        { address: joined.split(' ') },
+        {
+          event: (name, data) => {
+            for (const reading of (data as { readings: Reading[] }).readings) this.#take(reading);
+            this.problem = undefined;
+            timer ??= setTimeout(paint, name === 'snapshot' ? 0 : PAINT);
+          },
+          problem: (problem) => {
+            // Without the stream the values would freeze and still look current.
+            this.#latest.clear();
+            this.problem = problem;
+            paint();
+          },
+        },
+      );
+      return () => {
+        unsubscribe();
+        clearTimeout(timer);
+        this.#latest.clear();
+        this.#trails.clear();
+      };
+    });
+  }
+
+  #take(reading: Reading): void {
+    const address = `${reading.path}:${reading.name}`;
+    this.#latest.set(address, reading);
+    const number = Number(reading.value ?? NaN);
+    if (reading.quality === 'good' && ['float64', 'int64'].includes(reading.type) && Number.isFinite(number)) {
+      this.#trails.set(address, [...(this.#trails.get(address) ?? []).slice(1 - TRAIL), number]);
+    }
+  }
+
+  get(path: string, name: string): Reading | undefined {
+    void this.#painted;
+    return this.#latest.get(`${path}:${name}`);
+  }
+
+  /** The good samples of a number that arrived since the subscription began. */
+  trail(path: string, name: string): number[] | undefined {
+    void this.#painted;
+    return this.#trails.get(`${path}:${name}`);
+  }
+}

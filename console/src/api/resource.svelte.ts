@@ -1,0 +1,80 @@
+import { untrack } from 'svelte';
+import { asProblem, type Problem } from './http';
+
+const refreshers = new Set<() => void>();
+
+/** Reloads every resource on the page. */
+export function refreshAll(): void {
+  for (const refresh of refreshers) refresh();
+}
+
+/** Wraps a request that may change something. A failed one may have, too. */
+export const changing = <T>(request: Promise<T>) => request.finally(refreshAll);
+
+export interface Loading<T> {
+  readonly value: T | undefined;
+  readonly problem: Problem | undefined;
+}
+
+/**
+ * Data that a component loads. It starts over when state that `load` reads before its first await
+ * changes. It refreshes in place after changes, after a reconnect, and every `every` milliseconds.
+ * A failed refresh keeps the value and sets `problem`, unless the value may no longer be seen.
+ */
+export class Resource<T> implements Loading<T> {
+  value = $state.raw<T>();
+  problem = $state.raw<Problem>();
+  refresh = () => {};
+
+  constructor(load: (signal: AbortSignal) => Promise<T>, every = 0) {
+    $effect(() => {
+      const ended = new AbortController();
+      let running = false;
+      let again = false;
+      const run = async () => {
+        again = running;
+        if (running) return;
+        running = true;
+        try {
+          const value = await load(ended.signal);
+          if (ended.signal.aborted) return;
+          [this.value, this.problem] = [value, undefined];
+        } catch (error) {
+          if (ended.signal.aborted) return;
+          this.problem = asProblem(error);
+          if (['not-found', 'denied'].includes(this.problem.kind)) this.value = undefined;
+        }
+        running = false;
+        if (again) void run();
+      };
+      const refresh = (this.refresh = () => untrack(() => void run()));
+      this.value = this.problem = undefined;
+      void run();
+      refreshers.add(refresh);
+      const timer = every ? setInterval(() => document.hidden || running || refresh(), every) : undefined;
+      return () => {
+        ended.abort();
+        clearInterval(timer);
+        refreshers.delete(refresh);
+      };
+    });
+  }
+}
+
+/** A request that a user starts: whether it is under way, and why it failed. */
+export class Action {
+  busy = $state(false);
+  problem = $state.raw<Problem>();
+
+  async run(work: () => Promise<unknown>): Promise<void> {
+    if (this.busy) return;
+    [this.busy, this.problem] = [true, undefined];
+    try {
+      await work();
+    } catch (error) {
+      this.problem = asProblem(error);
+    } finally {
+      this.busy = false;
+    }
+  }
+}

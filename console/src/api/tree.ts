@@ -1,0 +1,70 @@
+// Operations on contexts. Each change makes every loaded resource refresh.
+import { api, at, type Query } from './http';
+import { changing } from './resource.svelte';
+import type { Context, Done, Edit, KeptRequest, Kind, Page, Result, Table, Value } from './types';
+
+/** Values in their JSON form, and texts that the node parses as the command line would. */
+export interface Input {
+  values: Record<string, Value>;
+  texts: Record<string, string>;
+}
+
+export const describe = (path: string, signal?: AbortSignal) => api<Context>('GET', at('contexts', path), { signal });
+
+export const children = (path: string, query: Query = {}, signal?: AbortSignal) =>
+  api<Page>('GET', at('children', path), { query: { limit: 1000, ...query }, signal });
+
+export const find = (query: Query, signal?: AbortSignal) => api<Page>('GET', 'find', { query, signal });
+
+export const kinds = async (path: string, signal?: AbortSignal) =>
+  (await api<{ kinds: Kind[] }>('GET', 'kinds', { query: { path }, signal })).kinds;
+
+export const create = (path: string, kind: string, label: string, input: Input) =>
+  changing(api<Done>('POST', 'contexts', { body: { path, kind, label, settings: input.values, texts: input.texts } }));
+
+export const remove = (path: string) => changing(api<Done>('DELETE', at('contexts', path), { query: { below: true } }));
+
+export const move = (path: string, to: string) => changing(api<Done>('POST', 'moves', { body: { path, to } }));
+
+export const apply = (edits: Edit[], dryRun = false) =>
+  changing(api<Done>('POST', 'edits', { body: { edits, dry_run: dryRun } }));
+
+/** Changes a context, provided that it still has the given revision. */
+export const change = (path: string, revision: string, body: object, until?: string) =>
+  changing(
+    api<Done>('PATCH', at('settings', path), { body, query: { until }, headers: { 'If-Match': `"${revision}"` } }),
+  );
+
+export const write = (address: string, body: { value: Value } | { text: string }, until?: string) =>
+  changing(api<Done>('PUT', at('values', address), { body, query: { until } }));
+
+export interface Answer {
+  results: Result[];
+  via?: string[];
+  request?: KeptRequest;
+}
+
+export const call = (address: string, input: Partial<Input> = {}, until?: string) =>
+  changing(
+    api<Answer>('POST', at('functions', address), {
+      body: { arguments: input.values, texts: input.texts },
+      query: { until },
+    }),
+  );
+
+/** Calls a function that changes nothing, and returns its results by name. */
+export async function ask(address: string, texts: Record<string, string> = {}, signal?: AbortSignal) {
+  return byName((await api<Answer>('POST', at('functions', address), { body: { texts }, signal })).results);
+}
+
+export const byName = (results: Result[]): Record<string, Value> =>
+  Object.fromEntries(results.map((r) => [r.name, r.value as Value]));
+
+export const isTable = (value: unknown): value is Table =>
+  typeof value === 'object' && value !== null && 'columns' in value;
+
+/** The rows of a table as objects of texts, by column name. */
+export function records(value: unknown): Record<string, string>[] {
+  if (!isTable(value)) return [];
+  return value.rows.map((row) => Object.fromEntries(value.columns.map((c, i) => [c.name, String(row[i] ?? '')])));
+}

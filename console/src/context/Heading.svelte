@@ -1,0 +1,144 @@
+<script lang="ts">
+  import { remove } from '../api/tree';
+  import type { Context } from '../api/types';
+  import { base, lineage, parent, title } from '../format/paths';
+  import CallDialog from '../forms/CallDialog.svelte';
+  import CreateDialog from '../forms/CreateDialog.svelte';
+  import RenameDialog from '../forms/RenameDialog.svelte';
+  import { openDialog, toast, toastFailure } from '../state/overlays.svelte';
+  import { useSites } from '../state/overview.svelte';
+  import { route } from '../state/route.svelte';
+  import { session } from '../state/session.svelte';
+  import Confirm from '../ui/Confirm.svelte';
+  import Icon from '../ui/Icon.svelte';
+  import Menu, { type MenuItem } from '../ui/Menu.svelte';
+  import Status from '../ui/Status.svelte';
+  import Time from '../ui/Time.svelte';
+
+  let { path, context, link }: { path: string; context: Context | undefined; link: (path: string) => string } =
+    $props();
+
+  /** Functions that only look, and so get a button that runs them at once. */
+  const CHECKS = new Map([
+    ['poll_now', 'Test'],
+    ['test', 'Send a test'],
+    ['explain', 'Explain'],
+    ['preview', 'Preview'],
+    ['doctor', 'Check health'],
+  ]);
+  const FIXED = ['node', 'devices', 'events', 'links', 'rules', 'channels'];
+
+  const sites = useSites();
+  const site = $derived(sites.of(path));
+  const name = $derived(site?.path === path && !context?.label ? sites.title(site) : title(context ?? { path }));
+  const text = (variable: string) => String(context?.variables.find((v) => v.name === variable)?.value ?? '');
+  const stale = $derived(context?.stale ?? site?.stale);
+  const trouble = $derived(text('last_error') || text('problem'));
+  const checks = $derived(
+    context?.functions.filter(
+      (f) => CHECKS.has(f.name) && session.can(path, f.right) && !(f.local && context.via?.length),
+    ) ?? [],
+  );
+
+  async function removeIt() {
+    await remove(path);
+    toast(`Removed ${name}`);
+    route.replace(route.params.context ? route.panel() : link(parent(path)));
+  }
+
+  function addBelow() {
+    const root = site?.path ?? '/';
+    const folder = root === '/' ? path : path.slice(root.length) || '/';
+    const top = `/${folder.split('/')[1]}`;
+    openDialog(CreateDialog, {
+      noun: 'context',
+      site: root,
+      folder,
+      accepts: (k) => k.name === 'folder' || (k.device ? top === '/devices' : k.folder === top),
+    });
+  }
+
+  const items = $derived.by(() => {
+    const list: MenuItem[] = [
+      {
+        label: 'Copy path',
+        icon: 'copy',
+        run: () => navigator.clipboard.writeText(path).then(() => toast('Copied'), toastFailure),
+      },
+    ];
+    if (route.params.context)
+      list.unshift({ label: 'Show in Tree', icon: 'tree', run: () => route.go(route.to('tree', { path })) });
+    if (!context || !session.can(path, 'configure')) return list;
+    list.push({ label: 'Rename or move…', icon: 'edit', run: () => openDialog(RenameDialog, { context }) });
+    if (['folder', 'devices', 'rules', 'channels'].includes(context.kind))
+      list.push({ label: 'Add below…', icon: 'add', run: addBelow });
+    if (FIXED.includes(context.kind)) return list;
+    const warning = `${path} and everything below it will be removed at ${site?.name ?? session.nodeName}. This cannot be undone.`;
+    return [
+      ...list,
+      {
+        label: 'Remove…',
+        icon: 'remove',
+        run: () => openDialog(Confirm, { title: `Remove ${name}?`, text: warning, submit: 'Remove', run: removeIt }),
+      } satisfies MenuItem,
+    ];
+  });
+</script>
+
+<header>
+  <div class="row">
+    <h2 class="clip" title={name}>{name}</h2>
+    {#if context}<span class="badge wide-only" title={context.description}>{context.kind}</span>{/if}
+    {#if stale}<Status word="stale" badge />{:else if text('state')}<Status word={text('state')} badge />{/if}
+    <span class="grow"></span>
+    {#each checks as fn (fn.name)}
+      <button class="button" onclick={() => context && openDialog(CallDialog, { context, fn, atOnce: true })}>
+        {CHECKS.get(fn.name)}
+      </button>
+    {/each}
+    <Menu label="Actions" {items} />
+  </div>
+  <nav class="muted small" aria-label="Path">
+    {#each lineage(path) as step (step)}<span aria-hidden="true">/</span><a href={link(step)}>{base(step)}</a>{/each}
+  </nav>
+</header>
+{#if stale}
+  <div class="notice stale" data-tone="unknown" role="status">
+    <Icon name="offline" />
+    <p class="toned">
+      <strong>Stale for <Time at={stale} bare />.</strong>
+      {site?.name ?? 'Its node'} cannot be reached, so these are the last known values.
+    </p>
+  </div>
+{:else if trouble}
+  <div class="notice" data-tone="error" role="status">
+    <Icon name="warning" />
+    <p>{trouble}</p>
+  </div>
+{/if}
+
+<style>
+  header {
+    flex: none;
+    padding: 14px var(--header-inset, 16px) 6px 16px;
+  }
+  h2 {
+    font-size: 16px;
+    letter-spacing: -0.01em;
+  }
+  nav {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 0 3px;
+  }
+  nav a {
+    padding-block: 4px;
+  }
+  nav a:hover {
+    color: var(--accent);
+  }
+  .notice {
+    flex: none;
+    margin: 4px 16px;
+  }
+</style>

@@ -1,0 +1,167 @@
+<script lang="ts">
+  import { Readings } from '../api/readings.svelte';
+  import { isTable } from '../api/tree';
+  import type { Context, Reading } from '../api/types';
+  import { caption, plural } from '../format/words';
+  import WriteDialog from '../forms/WriteDialog.svelte';
+  import { alerts } from '../state/alerts.svelte';
+  import { openDialog } from '../state/overlays.svelte';
+  import { useSites } from '../state/overview.svelte';
+  import { session } from '../state/session.svelte';
+  import { toneOf } from '../format/tones';
+  import DataTable from '../ui/DataTable.svelte';
+  import Icon from '../ui/Icon.svelte';
+  import Mark from '../ui/Mark.svelte';
+  import Sparkline from '../ui/Sparkline.svelte';
+  import Status from '../ui/Status.svelte';
+  import Time from '../ui/Time.svelte';
+  import Value from '../ui/Value.svelte';
+  import { defineAlert } from '../views/admin/sections';
+
+  let { context }: { context: Context } = $props();
+
+  const PAGE = 200;
+  const sites = useSites();
+  const readings = new Readings(() => [context.path]);
+  let filter = $state('');
+  let limit = $state(PAGE);
+
+  const matching = $derived(
+    context.variables.filter((v) => `${v.name} ${caption(v.name)}`.toLowerCase().includes(filter.toLowerCase())),
+  );
+  const raised = $derived(alerts.value?.filter((a) => a.active && a.path === context.path) ?? []);
+  const unread = (reading: Reading) => reading.value === null && reading.reason === 'not-yet-read';
+
+  /** Alerts are defined at the owner, where they keep working while the link is down. */
+  function alertOn(name: string) {
+    const site = sites.of(context.path)?.path ?? '/';
+    defineAlert(site, `${site === '/' ? context.path : context.path.slice(site.length)}:${name}`);
+  }
+</script>
+
+{#if context.variables.length > 30}
+  <div class="bar">
+    <label class="search grow">
+      <Icon name="search" /><input
+        class="input"
+        aria-label="Filter values"
+        placeholder="Filter {context.variables.length} values"
+        bind:value={filter}
+      />
+    </label>
+  </div>
+{/if}
+<!-- svelte-ignore a11y_no_noninteractive_tabindex (a scrolling region must be reachable by keyboard) -->
+<div class="scroll" role="region" aria-label="Values" tabindex="0">
+  <table class="table">
+    <thead>
+      <tr>
+        <th>Name</th><th class="right">Value</th><th>Trend and quality</th><th class="right wide-only">Age</th><th>
+          <span class="unseen">Actions</span>
+        </th>
+      </tr>
+    </thead>
+    <tbody>
+      {#each matching.slice(0, limit) as variable (variable.name)}
+        {const reading = $derived(readings.get(context.path, variable.name) ?? variable)}
+        {const doubtful = $derived(reading.quality !== 'good' && !unread(reading))}
+        {const alert = $derived(raised.find((a) => a.variable === variable.name))}
+        <tr class={{ stale: doubtful }}>
+          <th scope="row" title="{variable.name}: {variable.description ?? ''}">{caption(variable.name)}</th>
+          <td class={['right value', { toned: alert }]} data-tone={alert && toneOf(alert.severity)}>
+            {#if alert}<Mark tone={toneOf(alert.severity)} label={alert.severity} size={10} />{/if}
+            <Value {...reading} name={doubtful ? '' : reading.name} />
+          </td>
+          <td class="trend">
+            {#if doubtful}<Status word={reading.reason ?? reading.quality} tone={toneOf(reading.quality)} />
+            {:else if unread(reading)}<span class="muted">No value yet</span>
+            {:else}<Sparkline numbers={readings.trail(context.path, variable.name)} />{/if}
+          </td>
+          <td class="right muted wide-only"><Time at={reading.time} bare /></td>
+          <td class="right actions">
+            {#if variable.writable && session.can(context.path, variable.right ?? 'operate')}
+              <button
+                class="button compact"
+                aria-label="Write {caption(variable.name)}"
+                onclick={() => openDialog(WriteDialog, { context, variable: { ...variable, value: reading.value } })}
+              >
+                Write
+              </button>
+            {/if}
+            {#if session.can(context.path, 'configure')}
+              <button
+                class="button compact quiet on-hover wide-only"
+                aria-label="Define an alert on {caption(variable.name)}"
+                title="Define an alert"
+                onclick={() => alertOn(variable.name)}
+              >
+                <Icon name="alerts" size={13} />
+              </button>
+            {/if}
+          </td>
+        </tr>
+        {#if isTable(reading.value) && reading.value.rows.length}
+          <tr class={{ stale: doubtful }}>
+            <td class="nested" colspan="5"><DataTable table={reading.value} label={caption(variable.name)} boxed /></td>
+          </tr>
+        {/if}
+      {/each}
+    </tbody>
+  </table>
+  {#if matching.length > limit}
+    <div class="pad">
+      <button class="button" onclick={() => (limit += PAGE)}>
+        Show more ({plural(matching.length - limit, 'value')} left)
+      </button>
+    </div>
+  {/if}
+</div>
+
+<style>
+  .table {
+    table-layout: fixed;
+  }
+  .table tbody th {
+    overflow: hidden;
+    color: var(--text-2);
+    font-weight: 400;
+    text-overflow: ellipsis;
+  }
+  thead th:nth-child(3) {
+    width: 27%;
+    padding-left: 20px;
+  }
+  thead th:nth-child(4) {
+    width: 68px;
+  }
+  thead th:nth-child(5) {
+    width: 96px;
+  }
+  .value {
+    font-weight: 500;
+  }
+  .table .trend {
+    padding-left: 20px;
+  }
+  .table .actions {
+    padding: 0 8px 0 0;
+    text-overflow: clip;
+  }
+  .actions > * {
+    vertical-align: middle;
+  }
+  tr:not(:hover) .on-hover:not(:focus) {
+    opacity: 0;
+  }
+  .table .nested {
+    padding-block: 8px;
+  }
+  @media (max-width: 760px) {
+    thead th:nth-child(3) {
+      font-size: 0;
+    }
+    thead th:nth-child(5) {
+      width: 60px;
+    }
+  }
+</style>

@@ -1,0 +1,139 @@
+<!-- Adds a context of any kind. The form is generated from what the node says of the kind. -->
+<script lang="ts">
+  import { untrack } from 'svelte';
+  import { Action, Resource } from '../api/resource.svelte';
+  import { create, kinds } from '../api/tree';
+  import type { FieldSpec, Kind } from '../api/types';
+  import { join, slug } from '../format/paths';
+  import { lead, plural } from '../format/words';
+  import { toast } from '../state/overlays.svelte';
+  import { useSites } from '../state/overview.svelte';
+  import { route } from '../state/route.svelte';
+  import Dialog from '../ui/Dialog.svelte';
+  import Loaded from '../ui/Loaded.svelte';
+  import { given, toDraft, toInput, type Draft } from './draft';
+  import Field from './Field.svelte';
+  import { arrange } from './hints';
+  import SitePicker from './SitePicker.svelte';
+
+  interface Props {
+    noun: string;
+    /** The path of the node, and the folder in that node's own tree. */
+    site: string;
+    folder: string;
+    accepts: (kind: Kind) => boolean;
+    /** Whether the user may choose another node. */
+    anywhere?: boolean;
+    preset?: Record<string, Draft>;
+    close: () => void;
+  }
+  let { noun, site, folder, accepts, anywhere = false, preset = {}, close }: Props = $props();
+
+  const sites = useSites();
+  const action = new Action();
+  const offered = new Resource(async (signal) =>
+    (await kinds(join(site, folder), signal).catch(() => kinds('', signal))).filter((k) => k.creatable && accepts(k)),
+  );
+
+  let chosen = $state('');
+  let label = $state('');
+  let typedName = $state<string>();
+  let drafts = $state(untrack(() => ({ ...preset })));
+
+  const kind = $derived(offered.value?.length === 1 ? offered.value[0] : offered.value?.find((k) => k.name === chosen));
+  const name = $derived(typedName ?? slug(label));
+  const path = $derived(join(site, folder, name));
+  const fields = $derived(arrange(kind?.settings ?? []));
+
+  async function add() {
+    if (!kind) return;
+    const { via } = await create(path, kind.name, label, toInput(kind.settings, given(kind.settings, drafts)));
+    toast(`Added ${label || name}${via?.length ? ` at ${via.at(-1)}` : ''}`);
+    close();
+    route.go(route.view === 'tree' ? route.to('tree', { path }) : route.panel({ context: path }));
+  }
+</script>
+
+{#snippet field(spec: FieldSpec)}
+  <Field
+    {spec}
+    value={drafts[spec.name] ?? toDraft(spec, spec.default)}
+    kind={kind?.name}
+    {site}
+    invalid={action.problem?.field === spec.name}
+    onchange={(draft) => (drafts[spec.name] = draft)}
+  />
+{/snippet}
+
+<Dialog
+  title="Add {noun}"
+  submit="Add {noun}"
+  onsubmit={add}
+  disabled={!kind}
+  wide={!kind && Number(offered.value?.length) > 6}
+  {action}
+  {close}
+>
+  {#if anywhere && sites.remote.length}<SitePicker bind:site label="At node" />{/if}
+  <Loaded from={offered}>
+    {#snippet children(all)}
+      {#if !kind}
+        <div class="kinds" role="group" aria-label="Kind">
+          {#each all as one (one.name)}
+            <button type="button" class="choice" onclick={() => (chosen = one.name)}>
+              <span><strong>{one.name}</strong> <span class="hint">{lead(one.description)}</span></span>
+            </button>
+          {:else}
+            <p class="muted">This node has no such kind.</p>
+          {/each}
+        </div>
+      {:else}
+        <div class="row">
+          <p class="grow soft">
+            {#if all.length > 1}<strong>{kind.name}:</strong>{/if}
+            {kind.description}
+          </p>
+          {#if all.length > 1}<button type="button" class="button compact" onclick={() => (chosen = '')}>
+              Change kind
+            </button>{/if}
+        </div>
+        <div class="columns">
+          <label class="field">
+            <span>Label</span><input class="input" bind:value={label} {@attach (input) => input.focus()} />
+          </label>
+          <label class="field">
+            <span>Name</span><input
+              class="input mono"
+              required
+              autocapitalize="off"
+              spellcheck="false"
+              value={name}
+              oninput={(e) => (typedName = e.currentTarget.value)}
+            />
+          </label>
+        </div>
+        <p class="hint path">Its path will be <code>{name ? path : `${join(site, folder)}/…`}</code></p>
+        {#each fields.first as spec (spec.name)}{@render field(spec)}{/each}
+        {#if fields.rest.length}
+          <details open={fields.rest.some((s) => s.name === action.problem?.field) || undefined}>
+            <summary>{plural(fields.rest.length, 'more setting')}</summary>
+            <div class="stack">
+              {#each fields.rest as spec (spec.name)}{@render field(spec)}{/each}
+            </div>
+          </details>
+        {/if}
+      {/if}
+    {/snippet}
+  </Loaded>
+</Dialog>
+
+<style>
+  .kinds {
+    display: grid;
+    grid-template-columns: repeat(auto-fit, minmax(220px, 1fr));
+    gap: 8px;
+  }
+  .path {
+    margin-top: -12px;
+  }
+</style>

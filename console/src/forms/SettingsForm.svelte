@@ -1,0 +1,113 @@
+<!-- Edits the settings of a context. Saving never overwrites another user's change unnoticed. -->
+<script lang="ts">
+  import { Action } from '../api/resource.svelte';
+  import { change } from '../api/tree';
+  import type { Context, FieldSpec } from '../api/types';
+  import { display } from '../format/values';
+  import { caption, plural } from '../format/words';
+  import { toast } from '../state/overlays.svelte';
+  import { useSites } from '../state/overview.svelte';
+  import { session } from '../state/session.svelte';
+  import Failure from '../ui/Failure.svelte';
+  import Icon from '../ui/Icon.svelte';
+  import { same, toDraft, toInput, type Draft } from './draft';
+  import Field from './Field.svelte';
+  import { arrange } from './hints';
+
+  type Setting = Context['settings'][number];
+
+  let { context, only }: { context: Context; only?: (name: string) => boolean } = $props();
+
+  const sites = useSites();
+  const action = new Action();
+  let drafts = $state<Record<string, Draft>>({});
+  /** What each edited setting was when the user began to edit it. */
+  let originals = $state<Record<string, unknown>>({});
+
+  const settings = $derived(Object.values(arrange(context.settings.filter((s) => only?.(s.name) ?? true))).flat());
+  const edited = $derived(settings.filter((s) => Object.hasOwn(drafts, s.name)));
+  const conflicts = $derived(action.busy ? [] : edited.filter((s) => !same(s.value, originals[s.name])));
+  const owner = $derived(context.via?.at(-1));
+
+  function locked(setting: Setting): string | undefined {
+    if (setting.local && owner) return `Only at ${owner}`;
+    if (!session.can(context.path, setting.right)) return `Needs ${setting.right}`;
+  }
+
+  function edit(setting: Setting & FieldSpec, draft: Draft) {
+    if (!Object.hasOwn(drafts, setting.name)) originals[setting.name] = setting.value;
+    drafts[setting.name] = draft;
+    if (same(draft, toDraft(setting, setting.value))) Reflect.deleteProperty(drafts, setting.name);
+  }
+
+  function discard() {
+    [drafts, action.problem] = [{}, undefined];
+  }
+
+  async function save() {
+    const { values, texts } = toInput(edited, drafts);
+    const queued = Boolean(context.stale);
+    await change(context.path, context.revision, { settings: values, texts }, queued ? '1h' : undefined);
+    toast(queued ? `Queued until ${owner} is back, for an hour at most` : 'Settings saved');
+    discard();
+  }
+</script>
+
+<form
+  onsubmit={(event) => {
+    event.preventDefault();
+    void action.run(save);
+  }}
+>
+  <div class="stack pad fields">
+    {#each settings as setting (setting.name)}
+      {const changed = $derived(edited.includes(setting))}
+      <Field
+        spec={setting}
+        value={(changed ? drafts[setting.name] : undefined) ?? toDraft(setting, setting.value)}
+        kind={context.kind}
+        site={sites.of(context.path)?.path}
+        disabled={Boolean(locked(setting))}
+        remark={locked(setting) ?? (changed ? 'Changed' : undefined)}
+        invalid={action.problem?.field === setting.name}
+        onchange={(draft) => edit(setting, draft)}
+      />
+    {/each}
+  </div>
+  {#if edited.length}
+    <footer class="stack tight">
+      {#if conflicts.length}
+        <div class="notice" data-tone="warning" role="alert">
+          <Icon name="warning" />
+          <div>
+            <strong>Someone else changed this while you were editing</strong>
+            {#each conflicts as c (c.name)}<p>{caption(c.name)} is now {display(c.value, c.type, c.unit)}.</p>{/each}
+          </div>
+        </div>
+      {:else}
+        <Failure problem={action.problem} />
+      {/if}
+      <div class="row">
+        <span class="grow soft">{plural(edited.length, 'unsaved change')}</span>
+        <button type="button" class="button" onclick={discard}>{conflicts.length ? 'Keep theirs' : 'Discard'}</button>
+        <button class="button primary" disabled={action.busy}>
+          {conflicts.length ? 'Overwrite' : context.stale ? 'Queue change' : 'Save'}
+        </button>
+      </div>
+    </footer>
+  {/if}
+</form>
+
+<style>
+  .fields {
+    max-width: 640px;
+    gap: 20px;
+  }
+  footer {
+    position: sticky;
+    bottom: 0;
+    padding: 12px 16px;
+    border-top: 1px solid var(--line);
+    background: var(--sunken);
+  }
+</style>

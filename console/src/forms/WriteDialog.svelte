@@ -1,0 +1,45 @@
+<!-- Writes a variable, which is a command to its device. -->
+<script lang="ts">
+  import { write } from '../api/tree';
+  import type { Context } from '../api/types';
+  import { title } from '../format/paths';
+  import { display } from '../format/values';
+  import { caption } from '../format/words';
+  import { toast } from '../state/overlays.svelte';
+  import Dialog from '../ui/Dialog.svelte';
+  import { toDraft } from './draft';
+  import Field from './Field.svelte';
+  import Owner from './Owner.svelte';
+
+  let { context, variable, close }: { context: Context; variable: Context['variables'][number]; close: () => void } =
+    $props();
+
+  let draft = $derived(toDraft(variable, variable.value));
+
+  async function send() {
+    const body = typeof draft === 'string' && variable.type !== 'string' ? { text: draft } : { value: draft };
+    const { request } = await write(`${context.path}:${variable.name}`, body, context.stale ? '10m' : undefined);
+    toast(
+      request && request.fate !== 'done'
+        ? 'Queued, not written yet'
+        : `${caption(variable.name)} written to ${title(context)}`,
+    );
+    close();
+  }
+</script>
+
+<Dialog
+  title="Write to {title(context)}"
+  submit={context.stale ? 'Queue for 10 minutes' : 'Write'}
+  onsubmit={send}
+  {close}
+>
+  <Field
+    spec={variable}
+    value={draft}
+    required
+    remark="Was {display(variable.value, variable.type, variable.unit)}"
+    onchange={(value) => (draft = value)}
+  />
+  <Owner {context} />
+</Dialog>

@@ -1,0 +1,45 @@
+// Conversions between the API's values and what form controls hold.
+import { isTable, type Input } from '../api/tree';
+import type { FieldSpec, Table } from '../api/types';
+
+export type Draft = string | boolean | Table;
+
+const RULES = ['pattern', 'right'];
+/** Columns of tables that the API declares without a default. */
+const COLUMNS = new Map([
+  ['scope', RULES],
+  ['rules', RULES],
+  ['hints', ['name', 'value']],
+]);
+
+export function toDraft(spec: FieldSpec, value: unknown): Draft {
+  if (spec.type === 'bool') return value === true;
+  if (isTable(value)) return value;
+  const columns = spec.type === 'table' && COLUMNS.get(spec.name);
+  if (columns) return { columns: columns.map((name) => ({ name, type: 'string' })), rows: [] };
+  const text = String(value ?? '');
+  return spec.type === 'duration' ? text.replace(/(?<=[hm])0s$/, '').replace(/(?<=h)0m$/, '') : text;
+}
+
+export const same = (a: unknown, b: unknown) => JSON.stringify(a) === JSON.stringify(b);
+
+/** The request for some drafts. The node parses typed text, as it does for the command line. */
+export function toInput(specs: FieldSpec[], drafts: Record<string, Draft>): Input {
+  const input: Input = { values: {}, texts: {} };
+  for (const { name, type } of specs) {
+    const draft = Object.hasOwn(drafts, name) ? drafts[name] : undefined;
+    if (draft === undefined) continue;
+    if (typeof draft !== 'string' || type === 'string') input.values[name] = draft;
+    else if (draft.trim() === '') input.values[name] = null;
+    else input.texts[name] = draft.trim();
+  }
+  return input;
+}
+
+/** The drafts that differ from their defaults: the others are left to the node. */
+export function given(specs: FieldSpec[], drafts: Record<string, Draft>): Record<string, Draft> {
+  const differs = (s: FieldSpec) => drafts[s.name] !== '' && !same(drafts[s.name], toDraft(s, s.default));
+  return Object.fromEntries(
+    Object.entries(drafts).filter(([name]) => specs.some((s) => s.name === name && differs(s))),
+  );
+}

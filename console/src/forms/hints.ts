@@ -1,0 +1,65 @@
+// Optional polish for generated forms. A kind that is not mentioned here still gets a full form.
+import { ask, children, records } from '../api/tree';
+import type { FieldSpec } from '../api/types';
+import { base, join } from '../format/paths';
+import { SEVERITIES } from '../format/tones';
+import { RIGHTS } from '../state/rights';
+
+const words = (text: string) => text.split(' ');
+
+/** Settings that are shown first, in this order. The others are folded away when adding. */
+const ESSENTIAL = words(
+  'address host url broker server listen path program profile preset version community watch when clear channel severity ' +
+    'message paths from until to tls username password roles rules links link right count window points poll_interval',
+);
+
+/** Settings that the node writes itself. */
+const INTERNAL = words(
+  'author principal builtin roots hash invitation invitation_attempt peer_epoch peer_restores peer_left',
+);
+
+export const MULTILINE = words('ca certificate key template text body headers script points_yaml');
+export const CODE = words('when clear unless where watch paths definitions template on_raise on_clear on_escalate');
+
+const EXAMPLES = new Map([
+  ['watch', '/devices/*:temperature'],
+  ['clear', 'value < 75'],
+  ['subnet', '10.0.4.0/24'],
+  ['server', 'mail.example.org:587'],
+  ['schedule', 'mon-fri 08:00-18:00'],
+  ['escalate', '15m /channels/on-call'],
+]);
+
+export function placeholder(spec: FieldSpec, kind: string): string {
+  if (kind === 'alert' && spec.name === 'when') return 'e.g. value > 80';
+  const example = EXAMPLES.get(spec.name) ?? { duration: '30s, 5m, 2h', time: '2030-01-31T18:00:00Z' }[spec.type];
+  return example ? `e.g. ${example}` : '';
+}
+
+export function arrange<T extends FieldSpec>(specs: T[]): { first: T[]; rest: T[] } {
+  const shown = specs.filter((s) => !INTERNAL.includes(s.name));
+  const first = ESSENTIAL.flatMap((name) => shown.filter((s) => s.name === name));
+  const rest = shown.filter((s) => !first.includes(s));
+  return rest.length <= 1 || first.length === 0 ? { first: [...first, ...rest], rest: [] } : { first, rest };
+}
+
+/** The values of a setting that has a closed set of them. */
+export function choices(spec: Pick<FieldSpec, 'name' | 'choices'>, kind = ''): string[] | undefined {
+  if (spec.choices) return spec.choices;
+  if (spec.name === 'right') return RIGHTS;
+  if (spec.name === 'severity') return kind === 'alert' ? [...SEVERITIES, 'event'] : SEVERITIES;
+  if (kind === 'email' && spec.name === 'tls') return words('starttls tls none');
+  if (kind === 'webhook' && spec.name === 'preset') return words('banyan slack teams telegram ntfy pagerduty');
+}
+
+/** Likely values of a setting that names something else at the same node. */
+export async function suggestions(name: string, kind: string, site: string): Promise<string[]> {
+  const names = async (folder: string) => (await children(join(site, folder))).children.map((c) => base(c.path));
+  if (name === 'channel' || name === 'fallback') return (await names('channels')).map((n) => `/channels/${n}`);
+  if (name === 'roles') return names('roles');
+  if (name === 'link' || name === 'links') return names('links');
+  if (name === 'timezone') return Intl.supportedValuesOf('timeZone');
+  if (name !== 'profile') return [];
+  const profiles = records((await ask(`${join(site, 'devices')}:profiles`)).profiles);
+  return profiles.filter((p) => p.kind === kind).map((p) => p.name ?? '');
+}

@@ -1,0 +1,156 @@
+<!-- What surrounds every view once a user has signed in. -->
+<script lang="ts">
+  import { onDestroy, onMount } from 'svelte';
+  import { api } from '../api/http';
+  import { live } from '../api/live.svelte';
+  import type { Who } from '../api/types';
+  import ContextDetail from '../context/ContextDetail.svelte';
+  import { timeOfDay } from '../format/time';
+  import { alerts } from '../state/alerts.svelte';
+  import { overlays } from '../state/overlays.svelte';
+  import { provideSites, Sites } from '../state/overview.svelte';
+  import { route } from '../state/route.svelte';
+  import { session } from '../state/session.svelte';
+  import Empty from '../ui/Empty.svelte';
+  import Icon from '../ui/Icon.svelte';
+  import Panel from '../ui/Panel.svelte';
+  import Time from '../ui/Time.svelte';
+  import AlertDetail from '../views/alerts/AlertDetail.svelte';
+  import { onShortcut } from './shortcuts';
+  import Sidebar from './Sidebar.svelte';
+  import Toasts from './Toasts.svelte';
+  import TopBar from './TopBar.svelte';
+  import { VIEWS } from './views';
+  import { holdWall } from './wall';
+
+  provideSites(new Sites());
+  onMount(() => live.start());
+  onMount(() => alerts.start());
+  onMount(() => {
+    // An administrator may change this user's rights at any time.
+    const timer = setInterval(
+      () =>
+        api<Who>('GET', 'session').then(
+          (who) => session.who && (session.who = who),
+          () => {},
+        ),
+      30_000,
+    );
+    return () => clearInterval(timer);
+  });
+  onDestroy(() => (overlays.dialogs = []));
+
+  const view = $derived(VIEWS.find((v) => v.id === route.view));
+  const wall = $derived(Boolean(route.params.wall));
+  const context = $derived(route.params.context);
+  const alert = $derived(route.params.alert);
+  const prefix = $derived(
+    live.lostSince ? 'Disconnected · ' : alerts.unacknowledged.length ? `(${alerts.unacknowledged.length}) ` : '',
+  );
+  $effect(() => (wall ? holdWall() : undefined));
+</script>
+
+<svelte:head><title>{prefix}{view?.title ?? 'Not found'} · {session.nodeName}</title></svelte:head>
+<svelte:window onkeydowncapture={onShortcut} />
+
+<div class={['frame', { wall, lost: live.lostSince }]}>
+  {#if !wall}<Sidebar />{/if}
+  <div class="column">
+    <TopBar {wall} />
+    {#if live.lostSince}
+      <div class="banner row" role="alert">
+        <Icon name="offline" size={18} />
+        <p>
+          <strong>Connection to {session.nodeName} lost.</strong> Everything shown is from {timeOfDay(live.lostSince)}
+          <span aria-hidden="true">(<Time at={live.lostSince} />)</span>. Reconnecting…
+        </p>
+      </div>
+    {/if}
+    <main>
+      <svelte:boundary onerror={(error) => reportError(error)}>
+        {#if view}<view.component />{:else}<Empty icon="search" title="There is no such page">
+            <a class="button" href={route.to('situation')}>Go to Situation</a>
+          </Empty>{/if}
+        {#if context}
+          <Panel label="Context">
+            {#key context}<ContextDetail path={context} link={(path) => route.panel({ context: path })} />{/key}
+          </Panel>
+        {:else if alert}
+          <Panel label="Alert">
+            {#key alert}<AlertDetail id={alert} />{/key}
+          </Panel>
+        {/if}
+        {#snippet failed(error)}
+          <Empty icon="warning" title="This view has stopped working" text={String(error)}>
+            <button class="button" onclick={() => location.reload()}>Reload</button>
+          </Empty>
+        {/snippet}
+      </svelte:boundary>
+    </main>
+  </div>
+</div>
+{#each overlays.dialogs as open (open)}<open.component {...open.props} />{/each}
+<Toasts />
+
+<style>
+  .frame {
+    position: fixed;
+    inset: 0;
+    display: flex;
+  }
+  .column {
+    display: flex;
+    flex: 1;
+    flex-direction: column;
+    min-width: 0;
+    min-height: 0;
+  }
+  main {
+    position: relative;
+    display: flex;
+    flex: 1;
+    min-height: 0;
+    overflow: hidden;
+  }
+  .banner {
+    flex: none;
+    justify-content: center;
+    gap: 12px;
+    padding: 12px 16px;
+    background: #b81f31;
+    color: #fff;
+    font-size: 14px;
+  }
+  /* Nothing on a disconnected page may look current. */
+  .lost main {
+    filter: grayscale(1);
+  }
+  .lost main::after {
+    position: absolute;
+    inset: 0;
+    z-index: 9;
+    background: repeating-linear-gradient(135deg, transparent 0 10px, #8883 10px 13px);
+    content: '';
+    pointer-events: none;
+  }
+  @media (min-width: 1400px) and (min-height: 850px) {
+    .wall {
+      zoom: 1.15;
+    }
+  }
+  @media (min-width: 1900px) and (min-height: 1000px) {
+    .wall {
+      zoom: 1.4;
+    }
+  }
+  @media (min-width: 3000px) and (min-height: 1900px) {
+    .wall {
+      zoom: 2.6;
+    }
+  }
+  @media (max-width: 760px) {
+    .frame {
+      flex-direction: column-reverse;
+    }
+  }
+</style>

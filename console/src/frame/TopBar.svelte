@@ -1,0 +1,155 @@
+<script lang="ts">
+  import { live } from '../api/live.svelte';
+  import { timeOfDay } from '../format/time';
+  import { alerts } from '../state/alerts.svelte';
+  import { clock } from '../state/clock.svelte';
+  import { openDialog, toastFailure } from '../state/overlays.svelte';
+  import { useSites } from '../state/overview.svelte';
+  import { toggleTheme } from '../state/preferences.svelte';
+  import { route } from '../state/route.svelte';
+  import { session } from '../state/session.svelte';
+  import Icon from '../ui/Icon.svelte';
+  import Mark from '../ui/Mark.svelte';
+  import Menu, { type MenuItem } from '../ui/Menu.svelte';
+  import PasswordDialog from '../views/admin/PasswordDialog.svelte';
+  import Palette from './Palette.svelte';
+  import { enterWall } from './wall';
+
+  let { wall }: { wall: boolean } = $props();
+
+  const sites = useSites();
+  const counts = $derived([
+    ...(['critical', 'error', 'warning'] as const).map((tone) => ({
+      tone,
+      word: tone,
+      count: alerts.count(tone),
+      link: route.to('alerts', { severity: tone }),
+    })),
+    { tone: 'unknown' as const, word: 'unreachable', count: sites.unreachable.length, link: route.to('network') },
+  ]);
+  const account: MenuItem[] = [
+    { label: 'Your account', icon: 'user', run: () => route.go(route.to('admin', { section: 'account' })) },
+    { label: 'Change password…', icon: 'key', run: () => openDialog(PasswordDialog, {}) },
+    { label: 'Switch theme', icon: 'theme', run: toggleTheme },
+    { label: 'Sign out', icon: 'signOut', run: () => session.signOut().catch(toastFailure) },
+  ];
+</script>
+
+<header class="row">
+  <span class="row node" title="The node that you are signed in to">
+    <span class="muted row"><Icon name="node" /></span><strong class="clip">{session.nodeName}</strong>
+  </span>
+  {#if !wall}
+    <button
+      class="find row"
+      aria-label="Search or run a command"
+      aria-keyshortcuts="Control+K Meta+K"
+      onclick={() => openDialog(Palette, {})}
+    >
+      <Icon name="search" /><span class="grow clip wide-only">Search or run a command</span><kbd class="wide-only">
+        {navigator.userAgent.includes('Mac') ? '⌘' : 'Ctrl'} K
+      </kbd>
+    </button>
+  {/if}
+  <span class="grow"></span>
+  <div class={['row counts', { lost: live.lostSince }]}>
+    {#each counts.filter((c) => c.count) as { tone, word, count, link } (word)}
+      <a class="badge number" data-tone={tone} href={link} aria-label="{count} {word}">
+        <Mark {tone} size={10} />{count}<span class="wide-only">{word}</span>
+      </a>
+    {/each}
+  </div>
+  {#if wall}
+    <strong class="clock number">{timeOfDay(clock.now)}</strong>
+    <a
+      class="button quiet icon"
+      href={route.with({ wall: undefined })}
+      aria-label="Leave wall mode"
+      title="Leave wall mode (Esc)"
+    >
+      <Icon name="close" />
+    </a>
+  {:else}
+    <button class="button quiet icon wide-only" aria-label="Wall mode" title="Wall mode" onclick={enterWall}>
+      <Icon name="wall" />
+    </button>
+    <Menu label="Account" trigger="button quiet account" items={account}>
+      <span class="avatar" aria-hidden="true">{session.who?.name.charAt(0).toUpperCase()}</span><span class="wide-only">
+        {session.who?.name}
+      </span>
+    </Menu>
+  {/if}
+</header>
+
+<style>
+  header {
+    flex: none;
+    height: 48px;
+    padding: 0 8px 0 16px;
+    border-bottom: 1px solid var(--line);
+  }
+  .node {
+    margin-right: 12px;
+    font-size: 14px;
+  }
+  .find {
+    flex: 0 1 360px;
+    height: 30px;
+    padding: 0 6px 0 10px;
+    border: 1px solid var(--line);
+    border-radius: var(--radius);
+    background: var(--surface);
+    color: var(--text-3);
+  }
+  .find:hover {
+    border-color: var(--line-strong);
+  }
+  .counts {
+    flex: none;
+    gap: 6px;
+    margin-right: 4px;
+  }
+  .counts .badge {
+    height: 24px;
+    padding: 0 8px;
+  }
+  .lost {
+    filter: grayscale(1);
+  }
+  .clock {
+    margin-left: 12px;
+    font-size: 18px;
+  }
+  header :global(.account) {
+    padding: 0 6px;
+  }
+  .avatar {
+    display: grid;
+    place-items: center;
+    width: 22px;
+    height: 22px;
+    border-radius: 50%;
+    background: var(--line-strong);
+    color: var(--text);
+    font-size: 11px;
+    font-weight: 600;
+  }
+  @media (max-width: 760px) {
+    header {
+      gap: 4px;
+    }
+    .find {
+      flex: none;
+      order: 1;
+      justify-content: center;
+      width: 38px;
+      height: 38px;
+      padding: 0;
+      border: 0;
+      background: none;
+    }
+    header :global(.account) {
+      order: 2;
+    }
+  }
+</style>

@@ -1,0 +1,21 @@
+// Rights decide only what the console offers. The node decides what is allowed.
+import { segments } from '../format/paths';
+
+export const RIGHTS = ['none', 'view', 'operate', 'configure', 'administer'];
+
+function matches(pattern: string[], path: string[]): boolean {
+  const [first, ...rest] = pattern;
+  if (first === undefined) return path.length === 0;
+  if (first === '**') return matches(rest, path) || (path.length > 0 && matches(pattern, path.slice(1)));
+  return path.length > 0 && (first === '*' || first === path[0]) && matches(rest, path.slice(1));
+}
+
+const grants = (rule: string, right: string) => RIGHTS.indexOf(rule.split(' ')[1] ?? '') >= RIGHTS.indexOf(right);
+
+/** Whether rules such as "/sites/** operate" give a right on a path. The first match decides. */
+export function allows(rules: string[], path: string, right: string): boolean {
+  const rule = rules.find((r) => matches(segments(r.split(' ')[0] ?? ''), segments(path)));
+  return rule !== undefined && grants(rule, right);
+}
+
+export const allowsAnywhere = (rules: string[], right: string) => rules.some((rule) => grants(rule, right));

@@ -1,0 +1,58 @@
+import { api, asProblem, send, whenSignedOut } from '../api/http';
+import type { NodeInfo, Who } from '../api/types';
+import { allows, allowsAnywhere } from './rights';
+import { route } from './route.svelte';
+
+class Session {
+  /** Undefined until the node has answered, null when nobody is signed in. */
+  who = $state.raw<Who | null>();
+  node = $state.raw<NodeInfo>();
+  /** Why the sign-in page is shown, where that is not obvious. */
+  notice = $state('');
+  nodeName = $derived(this.node?.name ?? '');
+
+  constructor() {
+    whenSignedOut(() => {
+      if (this.who) this.notice = 'Your session has ended. Sign in to continue where you were.';
+      this.who = null;
+    });
+  }
+
+  /** Resumes the cookie's session, or redeems the one-time ticket of a sign-in link. */
+  async start(): Promise<void> {
+    const ticket = /^#ticket=(.+)$/.exec(location.hash)?.[1];
+    if (ticket) {
+      route.replace(route.to('situation'));
+      await send('POST', 'console/session', { body: { ticket } }).catch((e) => (this.notice = asProblem(e).message));
+    }
+    await this.load().catch(() => (this.who = null));
+  }
+
+  async load(): Promise<void> {
+    this.node = await api<NodeInfo>('GET', 'node');
+    this.who = await api<Who>('GET', 'session');
+    this.notice = '';
+  }
+
+  async signIn(name: string, password: string): Promise<void> {
+    await send('POST', 'console/session', { body: { name, password } });
+    await this.load();
+  }
+
+  async signOut(): Promise<void> {
+    await send('DELETE', 'console/session');
+    this.who = null;
+    route.replace(route.to('situation'));
+    location.reload(); // nothing of this user stays in memory
+  }
+
+  can(path: string, right: string): boolean {
+    return allows(this.who?.rules ?? [], path, right);
+  }
+
+  canAnywhere(right: string): boolean {
+    return allowsAnywhere(this.who?.rules ?? [], right);
+  }
+}
+
+export const session = new Session();

@@ -1,0 +1,85 @@
+<script lang="ts">
+  import { api } from '../../api/http';
+  import { changing, Resource } from '../../api/resource.svelte';
+  import type { Who } from '../../api/types';
+  import { openDialog, toastFailure } from '../../state/overlays.svelte';
+  import { preferences } from '../../state/preferences.svelte';
+  import { capital } from '../../format/words';
+  import Loaded from '../../ui/Loaded.svelte';
+  import Time from '../../ui/Time.svelte';
+  import PasswordDialog from './PasswordDialog.svelte';
+
+  const who = new Resource((signal) => api<Who>('GET', 'session', { signal }), 5000);
+  const end = (id: string) => changing(api('DELETE', 'session', { query: { session: id } })).catch(toastFailure);
+</script>
+
+<Loaded from={who}>
+  {#snippet children({ name, node, rules, sessions })}
+    <div class="scroll stack pad">
+      <dl class="facts">
+        <dt>User</dt>
+        <dd>{name} at {node}</dd>
+        <dt>Rights</dt>
+        <dd>
+          {#each rules as rule, i (i)}<p class="mono">{rule}</p>{:else}None{/each}
+        </dd>
+        <dt>Password</dt>
+        <dd><button class="button" onclick={() => openDialog(PasswordDialog, {})}>Change password</button></dd>
+        <dt>Theme</dt>
+        <dd>
+          <div class="segments" role="group" aria-label="Theme">
+            {#each ['system', 'dark', 'light'] as const as theme (theme)}<button
+                aria-pressed={preferences.theme === theme}
+                onclick={() => (preferences.theme = theme)}
+              >
+                {capital(theme)}
+              </button>{/each}
+          </div>
+        </dd>
+      </dl>
+      <h2>Your sessions</h2>
+      <div class="boxed">
+        <table class="table">
+          <thead>
+            <tr>
+              <th>From</th><th>Signed in</th><th>Last used</th><th>Expires</th><th>
+                <span class="unseen">Actions</span>
+              </th>
+            </tr>
+          </thead>
+          <tbody>
+            {#each sessions.filter((s) => s.kind === 'session') as one (one.id)}
+              <tr>
+                <td>{one.from?.replace(/:\d+$/, '')}</td><td><Time at={one.since} /></td><td>
+                  <Time at={one.used} />
+                </td><td><Time at={one.expires} /></td>
+                <td class="right">
+                  {#if one.current}<span class="muted">This browser</span>{:else}<button
+                      class="button compact"
+                      onclick={() => end(one.id)}
+                    >
+                      End
+                    </button>{/if}
+                </td>
+              </tr>
+            {/each}
+          </tbody>
+        </table>
+      </div>
+    </div>
+  {/snippet}
+</Loaded>
+
+<style>
+  .facts {
+    align-items: baseline;
+    row-gap: 16px;
+  }
+  h2 {
+    margin-top: 16px;
+  }
+  .boxed {
+    flex: none;
+    max-width: 760px;
+  }
+</style>

@@ -1,0 +1,86 @@
+<script lang="ts">
+  import { Resource } from '../../api/resource.svelte';
+  import { ask, records } from '../../api/tree';
+  import { toneOf } from '../../format/tones';
+  import { toast, toastFailure } from '../../state/overlays.svelte';
+  import Empty from '../../ui/Empty.svelte';
+  import Loaded from '../../ui/Loaded.svelte';
+  import Status from '../../ui/Status.svelte';
+  import Time from '../../ui/Time.svelte';
+
+  /** With a path it is the short form for one context. */
+  let { path }: { path?: string } = $props();
+
+  let who = $state('');
+  let outcome = $state('');
+  let pages = $state(['']);
+
+  const log = new Resource(async (signal) => {
+    const texts = Object.entries({ path, who, outcome, before: pages.at(-1), limit: '200' }).filter(
+      ([, value]) => value,
+    );
+    const { rows, more } = await ask('/system:audit', Object.fromEntries(texts) as Record<string, string>, signal);
+    return { rows: records(rows).sort((a, b) => Number(b.seq) - Number(a.seq)), more };
+  });
+
+  async function verify() {
+    const { whole, broken, problem } = await ask('/system:verify_audit');
+    if (whole) toast('The audit log’s hash chain is intact');
+    else toastFailure(`The audit log is broken at row ${broken}: ${problem}`);
+  }
+</script>
+
+{#if !path}
+  <div class="bar">
+    <input
+      class="input fit"
+      type="search"
+      aria-label="User"
+      placeholder="User"
+      value={who}
+      onchange={(e) => ([who, pages] = [e.currentTarget.value, ['']])}
+    />
+    <select class="input fit" aria-label="Outcome" bind:value={outcome} onchange={() => (pages = [''])}>
+      <option value="">Any outcome</option>{#each ['done', 'forwarded', 'refused', 'failed'] as one (one)}<option>
+          {one}
+        </option>{/each}
+    </select>
+    <span class="grow"></span>
+    <button class="button" onclick={() => verify().catch(toastFailure)}>Verify integrity</button>
+  </div>
+{/if}
+<Loaded from={log}>
+  {#snippet children({ rows, more })}
+    {#if rows.length === 0}
+      <Empty icon="audit" title="No entries" text="This log has what was done at or through this node." />
+    {:else}
+      <!-- svelte-ignore a11y_no_noninteractive_tabindex (a scrolling region must be reachable by keyboard) -->
+      <div class="scroll" role="region" aria-label="Audit log" tabindex="0">
+        <table class="table">
+          <thead><tr><th>When</th><th>Who</th><th>Outcome</th><th>What</th></tr></thead>
+          <tbody>
+            {#each rows as row (row.seq)}
+              {const word = $derived(/^\w*/.exec(row.outcome ?? '')?.[0] ?? '')}
+              <tr>
+                <td class="muted"><Time at={row.time} /></td>
+                <td title={row.from}>{row.who}</td>
+                <td title={row.outcome}><Status {word} tone={word === 'refused' ? 'warning' : toneOf(word)} /></td>
+                <td class="prose fill">
+                  {row.operation}
+                  <code>{path === row.path ? row.name : [row.path, row.name].filter(Boolean).join(':')}</code>
+                  <span class="muted">{row.what}</span>
+                </td>
+              </tr>
+            {/each}
+          </tbody>
+        </table>
+        {#if more || pages.length > 1}
+          <div class="row pad">
+            <button class="button" disabled={pages.length === 1} onclick={() => pages.pop()}>Newer</button>
+            <button class="button" disabled={!more} onclick={() => pages.push(rows.at(-1)?.seq ?? '')}>Older</button>
+          </div>
+        {/if}
+      </div>
+    {/if}
+  {/snippet}
+</Loaded>

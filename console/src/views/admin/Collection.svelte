@@ -1,0 +1,115 @@
+<!-- The contexts of a folder as a live table. -->
+<script lang="ts">
+  import type { Snippet } from 'svelte';
+  import { Problem } from '../../api/http';
+  import { Readings } from '../../api/readings.svelte';
+  import { Resource } from '../../api/resource.svelte';
+  import { children as list, find, isTable } from '../../api/tree';
+  import type { Page } from '../../api/types';
+  import { base, title } from '../../format/paths';
+  import { isNumeric } from '../../format/values';
+  import { caption } from '../../format/words';
+  import { CODE } from '../../forms/hints';
+  import { route } from '../../state/route.svelte';
+  import Empty from '../../ui/Empty.svelte';
+  import Loaded from '../../ui/Loaded.svelte';
+  import Value from '../../ui/Value.svelte';
+  import type { CollectionSpec } from './sections';
+
+  /** With `kind`, contexts of that kind at any depth are listed instead of the folder's children. */
+  let {
+    spec,
+    folder,
+    kind,
+    children: actions,
+  }: { spec: CollectionSpec; folder: string; kind?: string; children?: Snippet } = $props();
+
+  const CAPTIONS = new Map([
+    ['lag', 'Round trip'],
+    ['skew', 'Clock offset'],
+    ['bytes_per_day', 'Traffic a day'],
+    ['when', 'Condition'],
+  ]);
+  let pages = $state(['']);
+
+  const page = new Resource(async (signal): Promise<Page> => {
+    const query = { limit: 100, after: pages.at(-1) };
+    const absent = (error: unknown) =>
+      error instanceof Problem && error.kind === 'not-found' ? { children: [] } : Promise.reject(error);
+    return (kind ? find({ ...query, path: folder, kind }, signal) : list(folder, query, signal)).catch(absent);
+  }, 5000);
+  const readings = new Readings(() => page.value?.children.filter((c) => c.kind).map((c) => c.path) ?? []);
+  const numeric = (name: string) => page.value?.children.some((c) => isNumeric(readings.get(c.path, name)?.type ?? ''));
+</script>
+
+<Loaded from={page}>
+  {#snippet children({ children: rows, next })}
+    {#if rows.length === 0}
+      <Empty icon={spec.icon} title="No {spec.noun}s here" text={spec.empty} children={actions} />
+    {:else}
+      <div class="scroll">
+        <table class="table">
+          <thead>
+            <tr>
+              <th>Name</th>{#each spec.columns as name (name)}<th class={{ right: numeric(name) }}>
+                  {CAPTIONS.get(name) ?? caption(name)}
+                </th>{/each}
+            </tr>
+          </thead>
+          <tbody>
+            {#each rows as child (child.path)}
+              {const link = $derived(route.panel({ context: child.path }))}
+              <tr
+                class={['opens', { stale: child.stale, selected: child.path === route.params.context }]}
+                onclick={() => route.go(link)}
+              >
+                <th scope="row">
+                  <a href={link}>{title(child)}</a>
+                  <span class="muted also">
+                    {kind
+                      ? child.path.split('/')[2]
+                      : Number(spec.kinds?.length) > 1
+                        ? child.kind
+                        : spec.noun === 'user' && child.label
+                          ? base(child.path)
+                          : ''}
+                  </span>
+                </th>
+                {#each spec.columns as name, i (name)}
+                  {const reading = $derived(readings.get(child.path, name))}
+                  <td
+                    class={{
+                      right: numeric(name),
+                      fill: i === spec.columns.length - 1,
+                      mono: CODE.includes(name) || name === 'rules',
+                    }}
+                  >
+                    {#if reading && isTable(reading.value)}{reading.value.rows.map((row) => row.join(' ')).join(', ') ||
+                        '–'}
+                    {:else if reading}<Value {...reading} name={child.stale ? '' : name} />{/if}
+                  </td>
+                {/each}
+              </tr>
+            {/each}
+          </tbody>
+        </table>
+        {#if next || pages.length > 1}
+          <div class="row pad">
+            <button class="button" disabled={pages.length === 1} onclick={() => pages.pop()}>Previous</button>
+            <button class="button" disabled={!next} onclick={() => next && pages.push(next)}>Next</button>
+          </div>
+        {/if}
+      </div>
+    {/if}
+  {/snippet}
+</Loaded>
+
+<style>
+  .also {
+    margin-left: 4px;
+    font-weight: 400;
+  }
+  .table :is(th, td):not(:last-child) {
+    padding-right: 20px;
+  }
+</style>

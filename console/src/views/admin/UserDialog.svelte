@@ -1,0 +1,97 @@
+<script lang="ts">
+  import { create } from '../../api/tree';
+  import { slug } from '../../format/paths';
+  import Field from '../../forms/Field.svelte';
+  import SitePicker from '../../forms/SitePicker.svelte';
+  import Copy from '../../ui/Copy.svelte';
+  import Dialog from '../../ui/Dialog.svelte';
+
+  let { close }: { close: () => void } = $props();
+
+  const LEVELS = {
+    view: ['Viewer', 'Sees values, events and alerts.'],
+    operate: ['Operator', 'Also handles alerts and sends commands.'],
+    configure: ['Engineer', 'Also adds devices and defines alerts.'],
+    administer: ['Administrator', 'Also manages users, links and backups.'],
+    '': ['By roles', 'Has the rights of existing roles only.'],
+  };
+  const ALPHABET = 'abcdefghijkmnpqrstuvwxyz23456789'; // 32 characters, so each byte maps evenly
+  const password = [...crypto.getRandomValues(new Uint8Array(20))]
+    .map((byte) => ALPHABET[byte % 32])
+    .join('')
+    .replace(/(.{5})(?!$)/g, '$1-');
+
+  let label = $state('');
+  let typedName = $state<string>();
+  let right = $state('operate');
+  let site = $state('/');
+  let roles = $state('');
+  let created = $state(false);
+  const name = $derived(typedName ?? slug(label.trim().split(' ')[0] ?? ''));
+
+  async function add() {
+    const columns = ['pattern', 'right'].map((column) => ({ name: column, type: 'string' }));
+    const rules = { columns, rows: right ? [[site === '/' ? '/**' : `${site}/**`, right]] : [] };
+    await create(`/users/${name}`, 'user', label, {
+      values: { password, rules, roles: right ? '' : roles },
+      texts: {},
+    });
+    created = true;
+  }
+</script>
+
+<Dialog
+  title={created ? `${label || name} can sign in now` : 'Add user'}
+  submit="Add user"
+  onsubmit={created ? undefined : add}
+  {close}
+>
+  {#if created}
+    <dl class="facts">
+      <dt>Address</dt>
+      <dd>{location.origin}{location.pathname}</dd>
+      <dt>User name</dt>
+      <dd>{name}</dd>
+    </dl>
+    <div class="field">
+      <span>First password</span><Copy label="password" text={password} />
+      <p class="hint">It is not shown again. They can change it under “Your account”.</p>
+    </div>
+  {:else}
+    <div class="columns">
+      <label class="field"><span>Full name</span><input class="input" bind:value={label} /></label>
+      <label class="field">
+        <span>User name</span><input
+          class="input mono"
+          required
+          autocapitalize="off"
+          value={name}
+          oninput={(e) => (typedName = e.currentTarget.value)}
+        />
+      </label>
+    </div>
+    <div class="field" role="radiogroup" aria-labelledby="user-level">
+      <span id="user-level">Access</span>
+      {#each Object.entries(LEVELS) as [value, [title, hint]] (value)}
+        <label class="choice">
+          <input type="radio" name="level" {value} bind:group={right} /><span>
+            <strong>{title}</strong> <span class="muted">{hint}</span>
+          </span>
+        </label>
+      {/each}
+    </div>
+    {#if right}<SitePicker bind:site label="Where" root="Everywhere" />
+    {:else}<Field
+        spec={{ name: 'roles', type: 'string', description: 'Names of roles, separated by commas.' }}
+        value={roles}
+        required
+        onchange={(text) => (roles = String(text))}
+      />{/if}
+  {/if}
+</Dialog>
+
+<style>
+  .choice {
+    padding-block: 6px;
+  }
+</style>

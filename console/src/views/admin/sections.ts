@@ -1,0 +1,216 @@
+// The Admin view's sections. Most are a folder of contexts, described here and drawn by Collection.
+import CreateDialog from '../../forms/CreateDialog.svelte';
+import type { Draft } from '../../forms/draft';
+import { openDialog } from '../../state/overlays.svelte';
+import { session } from '../../state/session.svelte';
+import type { IconName } from '../../ui/icons';
+
+export interface CollectionSpec {
+  folder: string;
+  noun: string;
+  icon: IconName;
+  /** The kinds that "Add" offers, besides those that the node says belong into the folder. */
+  kinds?: string[];
+  /** Settings and variables to show for each context. */
+  columns: string[];
+  empty: string;
+}
+
+export interface Section {
+  id: string;
+  group: string;
+  title: string;
+  icon: IconName;
+  about: string;
+  /** The path and the right that it takes to see the section. */
+  needs?: [string, string];
+  /** Whether it can show another node. */
+  remote?: boolean;
+  collection?: CollectionSpec;
+}
+
+function folder(
+  group: string,
+  title: string,
+  right: string,
+  about: string,
+  spec: Omit<CollectionSpec, 'empty'>,
+): Section {
+  const remote = group !== 'Access';
+  return {
+    id: spec.folder.slice(1),
+    group,
+    title,
+    icon: spec.icon,
+    about,
+    needs: [spec.folder, right],
+    remote,
+    collection: { ...spec, empty: about },
+  };
+}
+
+export const SECTIONS: Section[] = [
+  {
+    id: 'devices',
+    group: 'Monitoring',
+    title: 'Devices',
+    icon: 'device',
+    about: 'What is polled or listened to, at every site.',
+    needs: ['/devices', 'configure'],
+    remote: true,
+  },
+  folder('Monitoring', 'Alert definitions', 'configure', 'Conditions on values or events that raise an alert.', {
+    folder: '/alerts',
+    noun: 'alert definition',
+    icon: 'alerts',
+    kinds: ['alert'],
+    columns: ['severity', 'enabled', 'watch', 'when'],
+  }),
+  folder(
+    'Monitoring',
+    'Event rules',
+    'configure',
+    'Rules find incidents in many events. Processors parse and enrich single events.',
+    {
+      folder: '/rules',
+      noun: 'rule',
+      icon: 'rule',
+      kinds: ['rule', 'processor'],
+      columns: ['state', 'matched', 'found', 'when'],
+    },
+  ),
+  folder('Monitoring', 'Maintenance', 'configure', 'One-off or recurring windows in which alerts notify nobody.', {
+    folder: '/maintenance',
+    noun: 'maintenance window',
+    icon: 'maintenance',
+    kinds: ['maintenance'],
+    columns: ['enabled', 'from', 'until', 'days', 'at', 'paths'],
+  }),
+  folder(
+    'Notifications',
+    'Channels',
+    'configure',
+    'Where notifications go: mail, chat, a pager or any webhook. A route decides which alerts use a channel.',
+    {
+      folder: '/channels',
+      noun: 'channel',
+      icon: 'channel',
+      kinds: ['email', 'webhook', 'alertmanager'],
+      columns: ['state', 'delivered', 'failed', 'queued', 'last_delivery', 'detail'],
+    },
+  ),
+  folder('Notifications', 'Routes', 'configure', 'Which alerts go to which channel, when, and whom to escalate to.', {
+    folder: '/routes',
+    noun: 'route',
+    icon: 'route',
+    kinds: ['route'],
+    columns: ['channel', 'severity', 'enabled', 'notifications', 'schedule', 'paths'],
+  }),
+  {
+    id: 'deliveries',
+    group: 'Notifications',
+    title: 'Deliveries',
+    icon: 'events',
+    about: 'The newest notifications and their outcome.',
+    needs: ['/channels', 'configure'],
+    remote: true,
+  },
+  folder('Access', 'Users', 'administer', 'Who can sign in to this node.', {
+    folder: '/users',
+    noun: 'user',
+    icon: 'users',
+    kinds: ['user'],
+    columns: ['enabled', 'roles', 'rules'],
+  }),
+  folder('Access', 'Roles', 'administer', 'Rules that several users share.', {
+    folder: '/roles',
+    noun: 'role',
+    icon: 'role',
+    kinds: ['role'],
+    columns: ['rules'],
+  }),
+  {
+    id: 'tokens',
+    group: 'Access',
+    title: 'API tokens',
+    icon: 'key',
+    about: 'Credentials for programs. A token acts as its user, or with less.',
+    needs: ['/users', 'administer'],
+  },
+  {
+    id: 'sessions',
+    group: 'Access',
+    title: 'Sessions',
+    icon: 'wall',
+    about: 'Who is signed in to this node.',
+    needs: ['/system', 'administer'],
+  },
+  {
+    id: 'audit',
+    group: 'Access',
+    title: 'Audit log',
+    icon: 'audit',
+    about: 'Who changed what, and what was refused.',
+    needs: ['/system', 'administer'],
+  },
+  {
+    id: 'health',
+    group: 'Node',
+    title: 'Health',
+    icon: 'health',
+    about: 'Checks of disk, clock, limits and certificates.',
+    needs: ['/system', 'administer'],
+    remote: true,
+  },
+  {
+    id: 'backup',
+    group: 'Node',
+    title: 'Backup',
+    icon: 'backup',
+    about: 'Encrypted copies of this node. Only the recovery key opens them.',
+    needs: ['/system', 'administer'],
+  },
+  {
+    id: 'requests',
+    group: 'Node',
+    title: 'Queued requests',
+    icon: 'shelve',
+    about: 'Changes and commands that wait for an unreachable node.',
+  },
+  {
+    id: 'account',
+    group: 'Personal',
+    title: 'Your account',
+    icon: 'user',
+    about: 'Your password, rights and sessions.',
+  },
+];
+
+/** The sections that the user has a use for, at this node or at one of the given sites. */
+export function offeredSections(sites: string[]): Section[] {
+  const allowed = ({ needs, remote }: Section) =>
+    !needs || ['', ...(remote ? sites : [])].some((site) => session.can(site + needs[0], needs[1]));
+  return SECTIONS.filter(allowed);
+}
+
+export function add(spec: CollectionSpec, site = '/', preset?: Record<string, Draft>): void {
+  const anywhere = ['/alerts', '/rules', '/maintenance'].includes(spec.folder) && !preset;
+  const accepts = (kind: { name: string; folder?: string }) =>
+    Boolean(spec.kinds?.includes(kind.name)) || (kind.folder === spec.folder && spec.folder === '/channels');
+  openDialog(CreateDialog, { noun: spec.noun, site, folder: spec.folder, anywhere, preset, accepts });
+}
+
+export function addDevice(site = '/'): void {
+  openDialog(CreateDialog, {
+    noun: 'device',
+    site,
+    folder: '/devices',
+    anywhere: true,
+    accepts: (kind) => Boolean(kind.device),
+  });
+}
+
+export function defineAlert(site = '/', watch?: string): void {
+  const spec = SECTIONS.find((section) => section.id === 'alerts')?.collection;
+  if (spec) add(spec, site, watch ? { watch } : undefined);
+}

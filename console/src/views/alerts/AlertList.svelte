@@ -1,0 +1,255 @@
+<!-- Alerts, grouped by root cause. With `checked` it is the full table with bulk selection. -->
+<script lang="ts">
+  import { MediaQuery, SvelteSet } from 'svelte/reactivity';
+  import { needsAttention } from '../../api/alerts';
+  import type { Alert } from '../../api/types';
+  import { toneOf } from '../../format/tones';
+  import { plural } from '../../format/words';
+  import { alerts } from '../../state/alerts.svelte';
+  import { labelOf } from '../../state/labels.svelte';
+  import { openDialog } from '../../state/overlays.svelte';
+  import { useSites } from '../../state/overview.svelte';
+  import { route } from '../../state/route.svelte';
+  import { Held } from '../../ui/held.svelte';
+  import Icon from '../../ui/Icon.svelte';
+  import Status from '../../ui/Status.svelte';
+  import Time from '../../ui/Time.svelte';
+  import VirtualList from '../../ui/VirtualList.svelte';
+  import ActionDialog from './ActionDialog.svelte';
+  import { acknowledge, mayAct } from './actions';
+  import Handling from './Handling.svelte';
+
+  let { items, checked }: { items: Alert[]; checked?: SvelteSet<string> } = $props();
+
+  const sites = useSites();
+  const narrow = new MediaQuery('max-width: 1000px');
+  const expanded = new SvelteSet<string>();
+  let pointed = $state(false);
+
+  const table = $derived(checked !== undefined && !narrow.current);
+  const listed = $derived(new Set(items.map((alert) => alert.id)));
+  const isNested = (alert: Alert) => listed.has(alert.cause ?? '');
+  const withConsequences = (alert: Alert): Alert[] => [
+    alert,
+    ...(expanded.has(alert.id) ? (alerts.consequences.get(alert.id) ?? []).flatMap(withConsequences) : []),
+  ];
+  const held = new Held(
+    () => items.filter((alert) => !isNested(alert)).flatMap(withConsequences),
+    (alert) => alert.id,
+    () => pointed && !route.params.wall,
+  );
+
+  const flip = (set: SvelteSet<string>, id: string) => void (set.delete(id) || set.add(id));
+  const open = (alert: Alert) => route.go(route.panel({ alert: alert.id }));
+
+  function unfold(alert: Alert) {
+    pointed = false;
+    flip(expanded, alert.id);
+  }
+
+  function onkey(key: string, alert: Alert): boolean {
+    const targets = (checked?.size ? (alerts.value ?? []).filter((a) => checked.has(a.id)) : [alert]).filter(mayAct);
+    const action = ({ s: 'shelve', i: 'assign', c: 'comment' } as const)[key];
+    if (checked && (key === 'x' || key === ' ')) flip(checked, alert.id);
+    else if (key === 'ArrowRight' || key === 'ArrowLeft') unfold(alert);
+    else if (key === 'a') void acknowledge(targets).then(() => checked?.clear());
+    else if (action && targets.length) openDialog(ActionDialog, { alerts: targets, action });
+    else return false;
+    return true;
+  }
+
+  function checkAll(on: boolean) {
+    checked?.clear();
+    if (on) for (const alert of items) checked?.add(alert.id);
+  }
+</script>
+
+<div class={['alerts', { table }]}>
+  {#if table && checked}
+    <div class="grid-row head">
+      <input
+        type="checkbox"
+        aria-label="Select all"
+        checked={checked.size > 0 && checked.size >= items.length}
+        onchange={(e) => checkAll(e.currentTarget.checked)}
+      />
+      <span>Severity</span><span>Alert</span><span>Where</span><span class="right">Age</span><span class="handling">
+        Handled by
+      </span>
+    </div>
+  {/if}
+  <VirtualList
+    items={held.rows}
+    key={(alert) => alert.id}
+    label="Alerts"
+    height={table ? 32 : 56}
+    bind:pointed
+    {onkey}
+    onopen={open}
+    onmove={(alert) => route.params.alert && route.replace(route.panel({ alert: alert.id }))}
+    selected={(alert) => alert.id === route.params.alert || Boolean(checked?.has(alert.id))}
+  >
+    {#snippet row(shown)}
+      {const alert = $derived(alerts.byId.get(shown.id) ?? shown)}
+      {const closed = $derived(!alerts.byId.has(alert.id))}
+      {const urgent = $derived(!closed && needsAttention(alert))}
+      {const related = $derived(alerts.consequences.get(alert.id)?.length)}
+      <div
+        class={[
+          'grid-row alert',
+          {
+            urgent,
+            over: closed || !alert.active,
+            stale: alert.unknown,
+            blinks: urgent && alert.active && alert.severity === 'critical' && route.params.wall,
+          },
+        ]}
+        data-tone={toneOf(alert.severity)}
+      >
+        {#if table && checked}
+          <span role="gridcell" class="row">
+            <input
+              type="checkbox"
+              tabindex="-1"
+              aria-label="Select"
+              checked={checked.has(alert.id)}
+              onchange={() => flip(checked, alert.id)}
+            />
+          </span>
+        {/if}
+        <span role="gridcell" class="severity">
+          <Status word={alert.severity} tone={closed || !alert.active ? 'off' : toneOf(alert.severity)} />
+        </span>
+        <span role="gridcell" class={['message row', { nested: isNested(alert) }]}>
+          <span class="clip text" title={alert.message}>{alert.message}</span>
+          {#if closed || !alert.active}<span class="badge plain">{closed ? 'Closed' : 'Cleared'}</span>{/if}
+          {#if alert.unknown}<span class="badge" data-tone="unknown" title={alert.unknown_reason}>Unknown</span>{/if}
+          {#if alert.flapping}<span class="badge plain wide-only">Flapping</span>{/if}
+          {#if alert.affected}<span class="badge plain wide-only">{alert.affected} affected</span>{/if}
+          {#if related}
+            <button
+              class="badge plain"
+              tabindex="-1"
+              aria-expanded={expanded.has(alert.id)}
+              onclick={() => unfold(alert)}
+            >
+              {related} related<Icon name={expanded.has(alert.id) ? 'up' : 'down'} size={12} />
+            </button>
+          {/if}
+        </span>
+        <span role="gridcell" class="where clip muted" title={alert.path}>
+          <span class="soft">{sites.titleOf(alert.node)}</span> · {labelOf(alert.path)}
+        </span>
+        <span role="gridcell" class="age right muted"><Time at={alert.since} bare /></span>
+        <span role="gridcell" class="handling row">
+          {#if urgent && mayAct(alert) && !route.params.wall}
+            <button class="button compact" tabindex="-1" onclick={() => acknowledge([alert])}>Acknowledge</button>
+          {/if}
+          <Handling {alert} />
+        </span>
+      </div>
+    {/snippet}
+  </VirtualList>
+  {#if held.added}
+    <button class="button primary compact new" onclick={() => (pointed = false)}>
+      {plural(held.added, 'new alert')} at the end: sort now
+    </button>
+  {/if}
+</div>
+
+<style>
+  .alerts {
+    --columns: 76px minmax(0, 1fr) auto;
+    position: relative;
+    display: flex;
+    flex: 1;
+    flex-direction: column;
+    min-height: 0;
+  }
+  .alerts.table {
+    --columns: 14px 80px minmax(0, 5fr) minmax(0, 2fr) 56px 188px;
+  }
+  .alert.urgent {
+    box-shadow: inset 3px 0 var(--tone-mark);
+  }
+  .urgent .text {
+    font-weight: 600;
+  }
+  .over .text {
+    color: var(--text-3);
+    font-weight: 400;
+  }
+  .nested {
+    padding-left: 16px;
+  }
+  .plain {
+    border: 1px solid var(--line);
+    background: var(--sunken);
+    color: var(--text-2);
+  }
+  .table .handling {
+    padding-left: 12px;
+  }
+  .new {
+    position: absolute;
+    top: 4px;
+    left: 50%;
+    translate: -50%;
+    box-shadow: var(--shadow);
+  }
+
+  .alerts:not(.table) {
+    .alert {
+      grid-template: 20px 22px / var(--columns);
+      grid-template-areas: 'severity message handling' 'age where handling';
+      align-content: center;
+    }
+    .severity {
+      grid-area: severity;
+    }
+    .message {
+      grid-area: message;
+    }
+    .where {
+      grid-area: where;
+      font-size: 12px;
+    }
+    .age {
+      grid-area: age;
+      padding-left: 18px;
+      font-size: 12px;
+      text-align: left;
+    }
+    .handling {
+      grid-area: handling;
+      max-width: 200px;
+    }
+  }
+  @media (max-width: 760px) {
+    .alerts:not(.table) {
+      .alert {
+        grid-template: 20px 24px / auto minmax(0, 1fr) auto auto;
+        grid-template-areas: 'message message message age' 'severity where handling handling';
+        column-gap: 8px;
+      }
+      .severity {
+        font-size: 12px;
+      }
+      .age {
+        padding: 0;
+        text-align: right;
+      }
+      .handling .button {
+        height: 24px;
+      }
+    }
+  }
+  .blinks .severity {
+    animation: blink 1s steps(1) infinite;
+  }
+  @keyframes blink {
+    60% {
+      opacity: 0.2;
+    }
+  }
+</style>

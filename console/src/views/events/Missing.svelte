@@ -1,0 +1,32 @@
+<!-- Says that an answer is incomplete, and why. -->
+<script lang="ts">
+  import type { MissingNode } from '../../api/types';
+  import { plural } from '../../format/words';
+  import Icon from '../../ui/Icon.svelte';
+
+  let { of: answer }: { of: { missing: MissingNode[]; more_missing?: number; damaged?: number } | undefined } =
+    $props();
+
+  const names = $derived(answer?.missing.map((node) => `${node.name} (${node.reason})`) ?? []);
+</script>
+
+{#if names.length || answer?.damaged}
+  <p class="row small" data-tone="unknown" role="status">
+    <Icon name="offline" size={13} />
+    <span>
+      {#if names.length}No answer from {names.join(', ')}{answer?.more_missing
+          ? ` and ${answer.more_missing} more`
+          : ''}: only events copied here earlier are included.{/if}
+      {#if answer?.damaged}{plural(answer.damaged, 'damaged event')} left out.{/if}
+    </span>
+  </p>
+{/if}
+
+<style>
+  p {
+    flex: none;
+    padding: 6px 16px;
+    background: var(--tone-soft);
+    color: var(--tone);
+  }
+</style>

@@ -1,0 +1,109 @@
+<script lang="ts">
+  import { Readings } from '../../api/readings.svelte';
+  import { Resource } from '../../api/resource.svelte';
+  import { find } from '../../api/tree';
+  import type { Site } from '../../api/types';
+  import { base, join } from '../../format/paths';
+  import { useSites } from '../../state/overview.svelte';
+  import { route } from '../../state/route.svelte';
+  import Loaded from '../../ui/Loaded.svelte';
+  import Status from '../../ui/Status.svelte';
+  import Time from '../../ui/Time.svelte';
+  import Value from '../../ui/Value.svelte';
+  import Tiers from './Tiers.svelte';
+
+  const sites = useSites();
+  // An export need not show a node's /system or its links, so only what is there is watched.
+  const visible = new Resource((signal) => find({ kind: 'node,link', limit: 1000 }, signal), 10_000);
+  const paths = $derived(visible.value?.children.map((c) => c.path) ?? []);
+  const WATCHED = { node: ['version', 'uptime', 'disk_free'], link: ['peer_name', 'role', 'lag', 'bytes_in'] };
+  const readings = new Readings(() =>
+    (visible.value?.children ?? [])
+      .flatMap((c) => WATCHED[c.kind === 'node' ? 'node' : 'link'].map((name) => `${c.path}:${name}`))
+      .slice(0, 1000),
+  );
+
+  /** The link to a site, at the node above it. */
+  function uplink(site: Site): string | undefined {
+    const above = sites.all.find((s) => (s.via ?? []).join() === site.via?.slice(0, -1).join());
+    const folder = above && join(above.path, 'links');
+    return paths.find(
+      (p) =>
+        folder &&
+        p === join(folder, base(p)) &&
+        readings.get(p, 'peer_name')?.value === site.name &&
+        readings.get(p, 'role')?.value === 'consumer',
+    );
+  }
+</script>
+
+{#snippet cell(path: string | undefined, name: string)}
+  {const reading = $derived(path ? readings.get(path, name) : undefined)}
+  <td class="right wide-only">
+    {#if reading}<Value {...reading} />{:else}<span class="muted">–</span>{/if}
+  </td>
+{/snippet}
+
+<Loaded from={sites}>
+  <div class="graph"><Tiers /></div>
+  <div class="scroll">
+    <table class="table">
+      <thead>
+        <tr>
+          <th>Node</th><th>Connection</th><th class="right">Devices</th><th class="right">Alerts</th>
+          {#each ['Round trip', 'Received today', 'Uptime', 'Free disk', 'Version'] as title (title)}<th
+              class="right wide-only"
+            >
+              {title}
+            </th>{/each}
+        </tr>
+      </thead>
+      <tbody>
+        {#each sites.all.toSorted((a, b) => (a.via ?? [])
+            .join(' ')
+            .localeCompare((b.via ?? []).join(' '))) as site (site.path)}
+          {const link = $derived(uplink(site))}
+          {const system = $derived(join(site.path, 'system'))}
+          <tr class={{ stale: site.stale }}>
+            <th scope="row">
+              <a
+                class="name"
+                style:margin-left="{(site.via?.length ?? 0) * 16}px"
+                href={route.panel({ context: paths.includes(system) ? system : site.path })}
+              >
+                {sites.title(site)}
+              </a>
+            </th>
+            <td>
+              <span class="row">
+                {#if site.stale}<Status word="unreachable" /><span class="muted">
+                    for <Time at={site.stale} bare />
+                  </span>
+                {:else if site.via?.length}<Status word="up" />{:else}<span class="muted">This node</span>{/if}
+                {#if link}<a class="link small" href={route.panel({ context: link })} aria-label="Link to {site.name}">
+                    Link
+                  </a>{/if}
+              </span>
+            </td>
+            <td class="right number">{site.devices ?? 0}</td>
+            <td class={['right number', { muted: !site.alerts }]}>{site.alerts ?? 0}</td>
+            {@render cell(site.stale ? undefined : link, 'lag')}{@render cell(link, 'bytes_in')}
+            {@render cell(system, 'uptime')}{@render cell(system, 'disk_free')}{@render cell(system, 'version')}
+          </tr>
+        {/each}
+      </tbody>
+    </table>
+  </div>
+</Loaded>
+
+<style>
+  .graph {
+    display: flex;
+    flex: 0 0 48%;
+    min-height: 0;
+    border-bottom: 1px solid var(--line);
+  }
+  .name:hover {
+    color: var(--accent);
+  }
+</style>

@@ -1,0 +1,164 @@
+<!-- The nodes as an organisation chart. Nodes with nothing below them are stacked, which keeps
+     hundreds of sites readable. -->
+<script lang="ts">
+  import type { Site } from '../../api/types';
+  import { isAbnormal, toneOf } from '../../format/tones';
+  import { plural } from '../../format/words';
+  import { useSites } from '../../state/overview.svelte';
+  import { route } from '../../state/route.svelte';
+  import Mark from '../../ui/Mark.svelte';
+  import Time from '../../ui/Time.svelte';
+
+  const sites = useSites();
+  let [width, height, chartWidth, chartHeight] = $state([0, 0, 0, 0]);
+
+  /** A user who sees one site may not see the tiers between: it then hangs from the root. */
+  const below = $derived.by(() => {
+    const paths = new Map(sites.all.map((site) => [site.via?.join(' ') ?? '', site.path]));
+    return Map.groupBy(sites.remote, (site) => paths.get(site.via?.slice(0, -1).join(' ') ?? '') ?? '/');
+  });
+  const scale = $derived(Math.max(0.75, Math.min(1, (width - 24) / chartWidth, (height - 24) / chartHeight)) || 1);
+
+  function stacks(leaves: Site[], isTop: boolean): Site[][] {
+    const size = Math.max(isTop ? Math.ceil(leaves.length / 3) : 5, Math.ceil(Math.sqrt(leaves.length)));
+    return Array.from({ length: Math.ceil(leaves.length / size) }, (_, i) => leaves.slice(i * size, (i + 1) * size));
+  }
+</script>
+
+{#snippet card(site: Site)}
+  {const tone = $derived(site.stale ? 'unknown' : toneOf(site.status))}
+  <a
+    class={['site', { abnormal: isAbnormal(tone), stale: site.stale }]}
+    data-tone={tone}
+    href={route.panel({ context: site.path })}
+  >
+    <Mark {tone} label={site.stale ? 'unreachable' : site.status} />
+    <strong class="clip" title={site.name}>{sites.title(site)}</strong>
+    <span class={['small clip', { toned: isAbnormal(tone) }]}>
+      {#if site.stale}Unreachable for <Time at={site.stale} bare />
+      {:else}{[
+          site.down && `${site.down} down`,
+          site.unknown && `${site.unknown} unknown`,
+          site.alerts && plural(site.alerts, 'alert'),
+        ]
+          .filter(Boolean)
+          .join(' · ') || plural(site.devices ?? 0, 'device')}{/if}
+    </span>
+  </a>
+{/snippet}
+
+{#snippet tier(site: Site)}
+  {const children = $derived(below.get(site.path) ?? [])}
+  {const branches = $derived(children.filter((child) => below.has(child.path)))}
+  {@render card(site)}
+  {#if children.length}
+    <ul class="branches">
+      {#each branches as child (child.path)}<li>{@render tier(child)}</li>{/each}
+      {#each stacks( children.filter((child) => !below.has(child.path)), site.path === '/' && branches.length === 0 ) as stack (stack[0]?.path)}
+        <li>
+          <div class={{ group: stack.length > 1 }}>
+            {#each stack as leaf (leaf.path)}{@render card(leaf)}{/each}
+          </div>
+        </li>
+      {/each}
+    </ul>
+  {/if}
+{/snippet}
+
+<div class="frame scroll" bind:clientWidth={width} bind:clientHeight={height}>
+  <div class="fit" style:width="{chartWidth * scale}px" style:height="{chartHeight * scale}px">
+    <div class="chart" style:scale bind:offsetWidth={chartWidth} bind:offsetHeight={chartHeight}>
+      {#if sites.all[0]}{@render tier(sites.all[0])}{/if}
+    </div>
+  </div>
+</div>
+
+<style>
+  .frame {
+    display: flex;
+    padding: 11px;
+    background: radial-gradient(var(--line) 1px, transparent 1px) 0 0 / 16px 16px;
+  }
+  .fit {
+    flex: none;
+    margin: auto;
+    overflow: clip;
+  }
+  .chart {
+    width: max-content;
+    transform-origin: 0 0;
+  }
+  .chart,
+  li {
+    display: flex;
+    flex-direction: column;
+    align-items: center;
+  }
+  .site {
+    display: grid;
+    grid-template-columns: 12px minmax(0, 1fr);
+    align-items: center;
+    column-gap: 8px;
+    width: 212px;
+    padding: 5px 10px 7px;
+    border: 1px solid var(--line-strong);
+    border-radius: 8px;
+    background-color: var(--raised);
+  }
+  .site:hover {
+    border-color: var(--accent);
+  }
+  .site.abnormal {
+    border-color: color-mix(in srgb, var(--tone-mark) 60%, transparent);
+    background-color: var(--tone-soft);
+  }
+  .site.stale {
+    border-style: dashed;
+  }
+  .site span {
+    grid-column: 2;
+  }
+  .site span:not(.toned) {
+    color: var(--text-3);
+  }
+  .group {
+    display: grid;
+    gap: 6px;
+    padding: 6px;
+    border: 1px solid var(--line);
+    border-radius: 12px;
+    background: var(--sunken);
+  }
+
+  /* The connectors: down from the parent, along its children, and down to each. */
+  .branches {
+    position: relative;
+    display: flex;
+    padding-top: 14px;
+  }
+  li {
+    position: relative;
+    padding: 14px 8px 0;
+  }
+  .branches::before,
+  li::before {
+    position: absolute;
+    top: 0;
+    left: 50%;
+    height: 14px;
+    border-left: 1px solid var(--neutral);
+    content: '';
+  }
+  li::after {
+    position: absolute;
+    inset: 0 0 auto;
+    border-top: 1px solid var(--neutral);
+    content: '';
+  }
+  li:first-child::after {
+    left: 50%;
+  }
+  li:last-child::after {
+    right: 50%;
+  }
+</style>

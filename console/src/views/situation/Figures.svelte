@@ -1,0 +1,162 @@
+<!-- The counts at the top of Situation. What is unknown is counted as unknown, never as OK. -->
+<script lang="ts">
+  import type { Site } from '../../api/types';
+  import { toneOf, type Tone } from '../../format/tones';
+  import { alerts } from '../../state/alerts.svelte';
+  import { useSites } from '../../state/overview.svelte';
+  import { route } from '../../state/route.svelte';
+  import Mark from '../../ui/Mark.svelte';
+  import Time from '../../ui/Time.svelte';
+
+  interface Part {
+    tone: Tone;
+    count: number;
+    word: string;
+  }
+
+  const sites = useSites();
+  const total = (pick: (site: Site) => number | undefined) =>
+    sites.all.reduce((sum, site) => sum + (pick(site) ?? 0), 0);
+  const devices = $derived(total((s) => s.devices));
+  const down = $derived(total((s) => Math.min(s.down ?? 0, s.devices ?? 0)));
+  const unknown = $derived(total((s) => (s.stale ? s.devices : Math.min(s.unknown ?? 0, s.devices ?? 0))));
+  const ok = $derived(Math.max(0, devices - down - unknown));
+  const reachable = $derived(sites.all.length - sites.unreachable.length);
+  const severities = $derived(
+    ['critical', 'error', 'warning'].map((word): Part => ({ tone: toneOf(word), count: alerts.count(word), word })),
+  );
+  const lesser = $derived(alerts.active.length - severities.reduce((sum, part) => sum + part.count, 0));
+  const oldest = $derived(alerts.unacknowledged.map((alert) => alert.since).sort()[0]);
+  const known = (loaded: unknown, count: number) => (loaded ? count.toLocaleString('en') : '–');
+</script>
+
+{#snippet breakdown(parts: Part[], calm: string)}
+  {const abnormal = $derived(parts.filter((part) => part.count && part.word))}
+  <span class="parts small">
+    {#each abnormal as { tone, count, word } (word)}<span class="row toned" data-tone={tone}>
+        <Mark {tone} size={10} />{count}
+        {word}
+      </span>{:else}<span class="muted">{calm}</span>{/each}
+  </span>
+  <span class="meter" aria-hidden="true">
+    {#each parts.filter((part) => part.count) as part, i (i)}<i data-tone={part.tone} style:flex-grow={part.count}
+      ></i>{:else}<i class="blank"></i>{/each}
+  </span>
+{/snippet}
+
+<div class="figures">
+  <a class="card" href={route.to('alerts')}>
+    <span class="soft">Active alerts</span>
+    <span class="big number">{known(alerts.value, alerts.active.length)}</span>
+    {@render breakdown([...severities, { tone: 'notice', count: lesser, word: 'other' }], alerts.value ? 'None' : '')}
+  </a>
+  <a class="card" href={route.to('alerts', { show: 'unacknowledged' })}>
+    <span class="soft">Unacknowledged</span>
+    <span class="big number">{known(alerts.value, alerts.unacknowledged.length)}</span>
+    <span class="parts small muted">
+      {#if oldest}<span>Oldest waiting <Time at={oldest} bare /></span>{:else if alerts.value}Nothing is waiting{/if}
+    </span>
+    <span class="meter" aria-hidden="true">
+      {#each alerts.unacknowledged.slice(0, 24) as alert (alert.id)}<i class="unit" data-tone={toneOf(alert.severity)}
+        ></i>{/each}<i class="blank"></i>
+    </span>
+  </a>
+  <a class="card" href={route.to('network')}>
+    <span class="soft">Nodes reachable</span>
+    <span class="big number">
+      {known(sites.value, reachable)} <small>of {known(sites.value, sites.all.length)}</small>
+    </span>
+    {@render breakdown(
+      [
+        { tone: 'normal', count: reachable, word: '' },
+        { tone: 'unknown', count: sites.unreachable.length, word: 'unreachable' },
+      ],
+      sites.value ? 'All reachable' : '',
+    )}
+  </a>
+  <a class="card" href={route.to('tree', { abnormal: ok < devices ? '1' : '' })}>
+    <span class="soft">Devices responding</span>
+    <span class="big number">{known(sites.value, ok)} <small>of {known(sites.value, devices)}</small></span>
+    {@render breakdown(
+      [
+        { tone: 'normal', count: ok, word: '' },
+        { tone: 'error', count: down, word: 'down' },
+        { tone: 'unknown', count: unknown, word: 'unknown' },
+      ],
+      devices ? 'None down' : sites.value ? 'None added yet' : '',
+    )}
+  </a>
+</div>
+
+<style>
+  .figures {
+    display: grid;
+    flex: none;
+    grid-column: 1 / -1;
+    grid-template-columns: repeat(4, minmax(0, 1fr));
+    gap: 12px;
+  }
+  .card {
+    padding: 12px 16px 16px;
+  }
+  .card:hover {
+    border-color: var(--line-strong);
+  }
+  .big {
+    font-size: 28px;
+    font-weight: 600;
+    line-height: 36px;
+    letter-spacing: -0.02em;
+  }
+  small {
+    color: var(--text-3);
+    font-size: 14px;
+    font-weight: 400;
+    letter-spacing: 0;
+  }
+  .parts {
+    display: flex;
+    flex: 1;
+    flex-wrap: wrap;
+    align-content: flex-start;
+    gap: 0 12px;
+    min-height: 16px;
+  }
+  .parts .row {
+    gap: 5px;
+  }
+  .meter {
+    display: flex;
+    gap: 2px;
+    height: 4px;
+    margin-top: 10px;
+  }
+  i {
+    min-width: 4px;
+    border-radius: 2px;
+    background: var(--tone-mark);
+  }
+  i[data-tone='normal'] {
+    background: var(--line-strong);
+  }
+  .unit {
+    flex: 0 1 20px;
+  }
+  .blank {
+    flex: 1;
+    background: var(--line);
+  }
+  @media (max-width: 760px) {
+    .figures {
+      grid-template-columns: repeat(2, minmax(0, 1fr));
+      gap: 8px;
+    }
+    .card {
+      padding: 10px 12px 12px;
+    }
+    .big {
+      font-size: 24px;
+      line-height: 30px;
+    }
+  }
+</style>

@@ -1,0 +1,177 @@
+<!-- Contexts that have a position, on bundled outlines. No tiles are fetched from anywhere. -->
+<script lang="ts">
+  import { Resource } from '../../api/resource.svelte';
+  import { find } from '../../api/tree';
+  import { title } from '../../format/paths';
+  import { isAbnormal, toneOf } from '../../format/tones';
+  import { useSites } from '../../state/overview.svelte';
+  import { route } from '../../state/route.svelte';
+  import Empty from '../../ui/Empty.svelte';
+  import Icon from '../../ui/Icon.svelte';
+  import Loaded from '../../ui/Loaded.svelte';
+  import Mark from '../../ui/Mark.svelte';
+  import { bounds, countries, metresPerUnit, project, type Point } from './geography';
+
+  const sites = useSites();
+  const placed = new Resource((signal) => find({ positioned: true, limit: 1000 }, signal), 3000);
+  const land = new Resource(countries);
+  let width = $state(0);
+  let height = $state(0);
+  /** Where the user has moved the map. Until then it fits the pins. */
+  let moved = $state<{ x: number; y: number; scale: number }>();
+
+  const pins = $derived(
+    (placed.value?.children ?? []).flatMap((child) => {
+      if (!child.position) return [];
+      // A position on a node's own folders stands for the whole site.
+      const site = ['devices', 'node'].includes(child.kind ?? '') ? sites.of(child.path) : undefined;
+      const status = child.stale ? 'stale' : (site?.status ?? child.status ?? 'unknown');
+      return [
+        {
+          path: site?.path ?? child.path,
+          key: child.path,
+          name: sites.title(site) || title(child),
+          status,
+          at: project(child.position.longitude, child.position.latitude),
+        },
+      ];
+    }),
+  );
+  const fitted = $derived.by(() => {
+    const [left, top, right, bottom] = bounds(pins.map((pin) => pin.at));
+    const scale = Math.min((width - 200) / (right - left), (height - 96) / (bottom - top));
+    return {
+      x: (left + right) / 2,
+      y: (top + bottom) / 2,
+      scale: Number.isFinite(scale) ? Math.max(scale, 300) : 20_000,
+    };
+  });
+  const [x, y, scale] = $derived([(moved ?? fitted).x, (moved ?? fitted).y, (moved ?? fitted).scale]);
+  const screen = ([px, py]: Point): Point => [
+    Math.round((px - x) * scale + width / 2),
+    Math.round((py - y) * scale + height / 2),
+  ];
+
+  const outline = $derived.by(() => {
+    const [dx, dy] = [width / 2 / scale, height / 2 / scale];
+    const visible =
+      land.value?.filter(({ box }) => box[2] > x - dx && box[0] < x + dx && box[3] > y - dy && box[1] < y + dy) ?? [];
+    return visible
+      .map(
+        (ring) =>
+          `M${ring.points
+            .map((p) => screen(p).join(' '))
+            .filter((p, i, all) => p !== all[i - 1])
+            .join('L')}Z`,
+      )
+      .join('');
+  });
+  const ruler = $derived.by(() => {
+    const perPixel = metresPerUnit(y) / scale;
+    const power = 10 ** Math.floor(Math.log10(perPixel * 100));
+    const metres = ([5, 2, 1].find((n) => n * power <= perPixel * 100) ?? 1) * power;
+    return { width: metres / perPixel, text: metres >= 1000 ? `${metres / 1000} km` : `${metres} m` };
+  });
+
+  const zoom = (factor: number) => (moved = { x, y, scale: Math.max(300, Math.min(2e8, scale * factor)) });
+  const drag = (event: PointerEvent) =>
+    event.buttons && (moved = { x: x - event.movementX / scale, y: y - event.movementY / scale, scale });
+</script>
+
+<Loaded from={placed}>
+  {#if pins.length === 0}
+    <Empty
+      icon="map"
+      title="Nothing has a position yet"
+      text="Open a site or a device in the Tree, choose “Rename or move”, and enter its latitude and longitude."
+    />
+  {:else}
+    <div class="map" bind:clientWidth={width} bind:clientHeight={height}>
+      <svg {width} {height} aria-hidden="true" onpointermove={drag} ondblclick={() => zoom(2)}>
+        <pattern
+          id="map-grid"
+          width={ruler.width}
+          height={ruler.width}
+          x={screen([0, 0])[0] % ruler.width}
+          y={screen([0, 0])[1] % ruler.width}
+          patternUnits="userSpaceOnUse"
+        >
+          <path class="grid" d="M0 {ruler.width}V0H{ruler.width}" />
+        </pattern>
+        <path class="land" d={outline} />
+        {#if scale > 200_000}<rect {width} {height} fill="url(#map-grid)" />{/if}
+      </svg>
+      {#each pins as pin (pin.key)}
+        {const [left, top] = $derived(screen(pin.at))}
+        {const tone = $derived(toneOf(pin.status))}
+        <a
+          class={['pin badge', { abnormal: isAbnormal(tone) }]}
+          data-tone={tone}
+          style:left="{left}px"
+          style:top="{top}px"
+          title="{pin.name}: {pin.status}"
+          href={route.panel({ context: pin.path })}
+        >
+          <Mark {tone} label={pin.status} />{pin.name}
+        </a>
+      {/each}
+      <div class="zoom stack">
+        <button class="button icon" aria-label="Zoom in" onclick={() => zoom(2)}><Icon name="add" /></button>
+        <button class="button icon" aria-label="Zoom out" onclick={() => zoom(0.5)}><Icon name="minus" /></button>
+        {#if moved}<button class="button icon" aria-label="Fit all sites" onclick={() => (moved = undefined)}>
+            <Icon name="fit" />
+          </button>{/if}
+      </div>
+      <span class="ruler small muted" style:width="{ruler.width}px">{ruler.text}</span>
+    </div>
+  {/if}
+</Loaded>
+
+<style>
+  .map {
+    position: relative;
+    flex: 1;
+    overflow: hidden;
+    background: var(--canvas);
+  }
+  .map > * {
+    position: absolute;
+  }
+  svg {
+    cursor: grab;
+  }
+  .land {
+    fill: var(--raised);
+    stroke: var(--line-strong);
+    stroke-linejoin: round;
+  }
+  .grid {
+    fill: none;
+    stroke: var(--line);
+  }
+  .pin {
+    height: 24px;
+    border: 1px solid var(--line-strong);
+    border-radius: 12px;
+    translate: -14px -50%;
+  }
+  .pin.abnormal {
+    z-index: 1;
+    border-color: var(--tone-mark);
+  }
+  .pin:hover {
+    z-index: 2;
+  }
+  .zoom {
+    top: 12px;
+    right: 12px;
+    z-index: 3;
+    gap: 4px;
+  }
+  .ruler {
+    bottom: 12px;
+    left: 16px;
+    border-bottom: 1px solid var(--text-3);
+    white-space: nowrap;
+  }
+</style>

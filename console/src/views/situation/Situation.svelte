@@ -1,0 +1,132 @@
+<script lang="ts">
+  import { isSuppressed } from '../../api/alerts';
+  import { Resource } from '../../api/resource.svelte';
+  import { HOUR, MINUTE } from '../../format/time';
+  import { plural } from '../../format/words';
+  import { alerts } from '../../state/alerts.svelte';
+  import { clock } from '../../state/clock.svelte';
+  import { useSites } from '../../state/overview.svelte';
+  import { route } from '../../state/route.svelte';
+  import Icon from '../../ui/Icon.svelte';
+  import Loaded from '../../ui/Loaded.svelte';
+  import AlertList from '../alerts/AlertList.svelte';
+  import { histogram, iso } from '../events/counts';
+  import Histogram from '../events/Histogram.svelte';
+  import RecentEvents from '../events/RecentEvents.svelte';
+  import Tiers from '../network/Tiers.svelte';
+  import Calm from './Calm.svelte';
+  import Figures from './Figures.svelte';
+  import SiteMap from './SiteMap.svelte';
+
+  const sites = useSites();
+  const open = $derived(
+    alerts.value?.filter((alert) => !isSuppressed(alert) || alert.suppressed === 'root-cause') ?? [],
+  );
+  const parked = $derived((alerts.value?.length ?? 0) - open.length);
+  const map = $derived(route.params.show === 'map');
+
+  /** A node that has just started has no hour to show yet. */
+  const chart = new Resource(async (signal) => {
+    const until = clock.read() + 1000;
+    const hour = await histogram({}, { from: until - HOUR, until }, 61, signal);
+    const young = hour.counts.counts.every((c) => Date.parse(c.time ?? '') > until - 9 * MINUTE);
+    return young ? histogram({}, { from: until - 10 * MINUTE, until }, 61, signal) : hour;
+  }, 10_000);
+</script>
+
+<div class="situation">
+  <h1 class="unseen">Situation</h1>
+  <Figures />
+  <section class="card alerts" aria-labelledby="open-alerts" style:--rows={Math.min(open.length || 5, 6)}>
+    <header>
+      <h2 id="open-alerts">Open alerts</h2>
+      <span class="muted grow clip">by root cause{parked ? ` · ${parked} shelved` : ''}</span>
+      <a class="link small" href={route.to('alerts')}>All alerts</a>
+    </header>
+    <Loaded from={alerts}>
+      {#if open.length}<AlertList items={open} />{:else}<Calm />{/if}
+    </Loaded>
+  </section>
+  <section class="card sites" aria-labelledby="sites">
+    <header>
+      <h2 id="sites" class="grow">Sites</h2>
+      <div class="segments" role="group" aria-label="Show sites as">
+        <button aria-pressed={!map} onclick={() => route.replace(route.with({ show: undefined }))}>
+          <Icon name="network" size={13} />Tiers
+        </button>
+        <button aria-pressed={map} onclick={() => route.replace(route.with({ show: 'map' }))}>
+          <Icon name="map" size={13} />Map
+        </button>
+      </div>
+    </header>
+    {#if map}<SiteMap />{:else}<Loaded from={sites}><Tiers /></Loaded>{/if}
+  </section>
+  <section class="card" aria-labelledby="event-rate">
+    <header>
+      <h2 id="event-rate">Events</h2>
+      {#if chart.value}
+        {const { step, counts } = $derived(chart.value)}
+        <span class="muted grow clip">
+          {plural(counts.total, 'event')} in the last {step < MINUTE ? '10 minutes' : 'hour'}
+        </span>
+        {#if counts.missing.length}<span
+            class="badge"
+            data-tone="unknown"
+            title={counts.missing.map((m) => m.name).join(', ')}
+          >
+            {plural(counts.missing.length, 'node')} not answering
+          </span>{/if}
+      {/if}
+    </header>
+    <Loaded from={chart}>
+      {#snippet children(data)}
+        <div class="plot">
+          <Histogram
+            {data}
+            onzoom={({ from, until }) => route.go(route.to('events', { from: iso(from), until: iso(until) }))}
+          />
+        </div>
+      {/snippet}
+    </Loaded>
+  </section>
+  <section class="card" aria-labelledby="latest-events">
+    <header>
+      <h2 id="latest-events" class="grow">Latest warnings and errors</h2>
+      <a class="link small" href={route.to('events', { q: 'severity:warning' })}>All events</a>
+    </header>
+    <RecentEvents severity="warning" />
+  </section>
+</div>
+
+<style>
+  .situation {
+    display: grid;
+    flex: 1;
+    grid-template: auto minmax(280px, 1fr) 238px / minmax(0, 1fr) minmax(0, 1fr);
+    gap: 12px;
+    min-width: 0;
+    overflow: auto;
+    padding: 12px;
+  }
+  .plot {
+    display: flex;
+    flex: 1;
+    padding: 12px 16px 8px 8px;
+  }
+  @media (max-width: 1000px) {
+    .situation {
+      display: flex;
+      flex-direction: column;
+    }
+    .card {
+      flex: none;
+      height: 238px;
+    }
+    .alerts {
+      height: calc(47px + var(--rows) * 56px);
+    }
+    .sites {
+      height: 400px;
+    }
+  }
+</style>

@@ -1,0 +1,124 @@
+// `make screenshots`: every view of the demo's city, in both themes, into bin/screenshots.
+import { expect, test, type Page } from '@playwright/test';
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { Network } from './network';
+
+const root = resolve(import.meta.dirname, '../..');
+const BERLIN = '/regions/north/sites/berlin';
+
+interface Shot {
+  url: string;
+  then?: (page: Page) => Promise<unknown>;
+}
+
+const press = (name: string) => (page: Page) => page.getByRole('button', { name }).first().click();
+const firstRow = (page: Page) =>
+  page
+    .getByRole('row')
+    .first()
+    .click({ position: { x: 200, y: 12 } });
+
+const DESKTOP: Record<string, Shot> = {
+  situation: { url: 'situation' },
+  map: { url: 'situation?show=map' },
+  wall: { url: 'situation?wall=1' },
+  alerts: { url: 'alerts' },
+  alert: { url: 'alerts', then: firstRow },
+  tree: { url: `tree?path=${BERLIN}/devices/pump-1`, then: (page) => page.waitForTimeout(6000) },
+  settings: { url: `tree?path=${BERLIN}/devices/local&tab=settings` },
+  stale: { url: 'tree?path=/regions/south/sites/oslo/devices/meter' },
+  events: { url: 'events?last=15m' },
+  event: { url: 'events?last=15m&q=severity:warning', then: firstRow },
+  network: { url: 'network' },
+  links: { url: 'network?section=links&site=/regions/south' },
+  probe: { url: 'network', then: press('Add a probe') },
+  devices: { url: 'admin?section=devices' },
+  'add-device': { url: 'admin?section=devices', then: press('Add device') },
+  definitions: { url: `admin?section=alerts&site=${BERLIN}` },
+  'add-alert': { url: 'admin?section=alerts', then: press('Add alert definition') },
+  'add-user': { url: 'admin?section=users', then: press('Add user') },
+  audit: { url: 'admin?section=audit' },
+  health: { url: 'admin?section=health' },
+  palette: {
+    url: 'situation',
+    then: (page) => page.keyboard.press('Control+k').then(() => page.getByRole('combobox').fill('pump')),
+  },
+};
+
+const PHONE: Record<string, Shot> = {
+  'phone-situation': { url: 'situation' },
+  'phone-alerts': { url: 'alerts' },
+  'phone-alert': { url: 'alerts', then: firstRow },
+};
+
+async function save(page: Page, name: string) {
+  await page.mouse.move(0, 0);
+  for (const colorScheme of ['dark', 'light'] as const) {
+    await page.emulateMedia({ colorScheme });
+    await page.screenshot({ path: `${root}/bin/screenshots/${name}-${colorScheme}.png`, animations: 'disabled' });
+  }
+}
+
+async function capture(page: Page, shots: Record<string, Shot>) {
+  for (const [name, { url, then }] of Object.entries(shots)) {
+    if (!name.match(process.env.ONLY ?? '')) continue;
+    await page.goto(`${page.url().split('#')[0]}#/${url}`);
+    await page.reload();
+    await page.getByRole('main').waitFor();
+    await expect(page.getByLabel('Loading')).toHaveCount(0);
+    await then?.(page);
+    await page.waitForTimeout(1200); // for labels and live values: nothing is asserted about them
+    await save(page, name);
+  }
+}
+
+/** Makes several things go wrong, and has an operator deal with some of them. */
+async function incidents(city: Network) {
+  const faults = { berlin: ['pump-1', 'door'], hamburg: ['feeder-b'], lisbon: ['chiller-2'] };
+  for (const [node, devices] of Object.entries(faults)) {
+    for (const device of devices) await city.at(node, 'call', `/devices/${device}:fault`, 'for=1h');
+  }
+  await city.at('lisbon', 'call', '/devices/meter:disconnect', 'for=1h');
+  await city.topology('stop', 'oslo');
+  const open = async () =>
+    (await city.at('hq', 'alerts', '--json'))
+      .split('\n')
+      .filter(Boolean)
+      .map((line) => JSON.parse(line));
+  await expect
+    .poll(async () => (await open()).length, { timeout: 120_000, intervals: [2000] })
+    .toBeGreaterThanOrEqual(6);
+  for (const { id, path } of await open()) {
+    if (/feeder|door/.test(path))
+      await city.at('hq', '--user', 'alice', 'alerts', 'ack', id, '--comment', 'Crew is on the way');
+  }
+}
+
+test('screenshots', async ({ browser }) => {
+  test.setTimeout(900_000);
+  const city = await Network.up(readFileSync(`${root}/topologies/demo-city.yaml`, 'utf8'));
+  try {
+    await incidents(city);
+    const page = await city.signIn(browser, 'hq');
+    await capture(page, DESKTOP);
+    await capture(
+      await city.signIn(browser, 'hq', 'admin', { viewport: { width: 390, height: 844 }, deviceScaleFactor: 2 }),
+      PHONE,
+    );
+
+    await page.goto(city.url('hq'));
+    await page.getByRole('row').first().waitFor();
+    const visitor = await (
+      await browser.newContext({ ignoreHTTPSErrors: true, viewport: page.viewportSize() })
+    ).newPage();
+    await visitor.goto(city.url('hq'));
+    await visitor.getByLabel('User name').waitFor();
+    await save(visitor, 'sign-in');
+    await city.topology('stop', 'hq');
+    await page.getByText('Connection to hq lost').waitFor();
+    await save(page, 'disconnected');
+  } finally {
+    await city.down();
+  }
+});
