@@ -69,7 +69,8 @@ type Sink interface {
 
 	// Fail marks every variable of the context and of all its children with a quality that is not good, since a time. Values
 	// and source times stay and can be read; publishing a variable ends the mark for that one. To mark what is marked in
-	// the same way already changes nothing and is told to nobody.
+	// the same way already changes nothing and is told to nobody. A node leaves out the variables from
+	// state to polls, which are published again right afterwards.
 	Fail(quality model.Quality, since model.Time)
 }
 

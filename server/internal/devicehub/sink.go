@@ -311,7 +311,7 @@ func (p *place) Fail(quality model.Quality, _ model.Time) {
 	var ids []model.ContextID
 	p.hub.tree.Walk(s.path, nil, func(c *tree.Context) bool {
 		if controller.Own(c) {
-			runs, ids = append(runs, c.Slots), append(ids, c.ID)
+			runs, ids = append(runs, failing(c, c.ID == p.id)...), append(ids, c.ID)
 		}
 		return true
 	})
@@ -324,6 +324,19 @@ func (p *place) Fail(quality model.Quality, _ model.Time) {
 	mark(p.hub.tree, runs, quality, &batch)
 	if len(batch.Slots) > 0 {
 		p.hub.tree.Publish(&batch)
+	}
+}
+
+// failing is the slots that a failure marks. What a device reports about its own polling stays
+// good: marking it until the next report would look like a change of state after every failed poll.
+func failing(c *tree.Context, device bool) []tree.SlotRun {
+	first, last := c.Schema.VariableIndex(devices.VariableState), c.Schema.VariableIndex(devices.VariablePolls)
+	if !device || first < 0 || last < first {
+		return []tree.SlotRun{c.Slots}
+	}
+	return []tree.SlotRun{
+		{First: c.Slots.First, Count: uint32(first)},
+		{First: c.Slots.First + tree.Slot(last+1), Count: c.Slots.Count - uint32(last+1)},
 	}
 }
 
