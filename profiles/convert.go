@@ -1,7 +1,10 @@
 package profiles
 
 import (
+	"maps"
 	"math"
+	"math/big"
+	"slices"
 	"strconv"
 
 	"banyan/model"
@@ -11,6 +14,9 @@ import (
 // for a number that is none. An error says that the number cannot be of the point's type at all.
 func (p *Point) Convert(raw float64) (model.Value, model.Quality, error) {
 	if p.Values != nil && p.Type == model.TypeString {
+		if raw != math.Trunc(raw) || raw < -1<<63 || raw >= 1<<63 {
+			return model.String(strconv.FormatFloat(raw, 'g', -1, 64)), outOfRange, nil
+		}
 		return model.String(p.nameOf(int64(raw))), model.QualityGood, nil
 	}
 	scaled := p.scaled(raw) + p.Offset
@@ -25,6 +31,9 @@ func (p *Point) Convert(raw float64) (model.Value, model.Quality, error) {
 		}
 		return model.Int64(int64(rounded)), quality, nil
 	case model.TypeBool:
+		if math.IsNaN(scaled) {
+			return model.Value{}, quality, model.Errorf(model.KindInvalid, "NaN is neither true nor false")
+		}
 		return model.Bool(scaled != 0), model.QualityGood, nil
 	case model.TypeString:
 		return model.String(strconv.FormatFloat(scaled, 'g', -1, 64)), quality, nil
@@ -38,7 +47,7 @@ func (p *Point) Convert(raw float64) (model.Value, model.Quality, error) {
 	return model.Value{}, quality, model.Errorf(model.KindInvalid, "a number is no %s", p.Type)
 }
 
-// ConvertInt is Convert for whole numbers, exact also beyond 2^53 where nothing is scaled.
+// ConvertInt is Convert for whole numbers, exact also beyond 2^53 for points of the type int64.
 func (p *Point) ConvertInt(raw int64) (model.Value, model.Quality, error) {
 	if p.Type == model.TypeInt64 && p.scale() == 1 && p.Offset == 0 {
 		return model.Int64(raw), p.judge(float64(raw)), nil
@@ -46,7 +55,49 @@ func (p *Point) ConvertInt(raw int64) (model.Value, model.Quality, error) {
 	if p.Values != nil && p.Type == model.TypeString {
 		return model.String(p.nameOf(raw)), model.QualityGood, nil
 	}
+	if p.Type == model.TypeInt64 && (beyondFloat(float64(raw)) || beyondFloat(p.scaled(float64(raw))+p.Offset)) {
+		exact := new(big.Rat).SetInt64(raw)
+		whole, err := rounded(exact.Add(exact.Mul(exact, decimal(p.scale())), decimal(p.Offset)))
+		return model.Int64(whole), p.judge(float64(whole)), err
+	}
 	return p.Convert(float64(raw))
+}
+
+// RawInt is Raw for a device that takes whole numbers. It is exact beyond 2^53 for int64 and named values.
+func (p *Point) RawInt(v model.Value) (int64, error) {
+	if v.Type() == model.TypeString {
+		return p.rawOf(v.Text())
+	}
+	raw, err := p.Raw(v)
+	switch {
+	case err != nil:
+		return 0, err
+	case v.Type() == model.TypeInt64:
+		exact := new(big.Rat).SetInt64(v.Int64())
+		return rounded(exact.Quo(exact.Sub(exact, decimal(p.Offset)), decimal(p.scale())))
+	case math.IsInf(raw, 0):
+		return 0, model.Errorf(model.KindInvalid, "%v is too large", v)
+	}
+	return rounded(new(big.Rat).SetFloat64(raw))
+}
+
+// beyondFloat reports whether a number is so large that a float64 cannot hold all its neighbours.
+func beyondFloat(v float64) bool { return math.Abs(v) >= 1<<53 }
+
+// decimal is a finite number as the profile's author wrote it: 0.1 is exactly one tenth.
+func decimal(v float64) *big.Rat {
+	r, _ := new(big.Rat).SetString(strconv.FormatFloat(v, 'g', -1, 64))
+	return r
+}
+
+// rounded is the nearest whole number, with halves rounded away from zero.
+func rounded(r *big.Rat) (int64, error) {
+	text := r.FloatString(0)
+	whole, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		return 0, model.Errorf(model.KindInvalid, "%.40s does not fit an int64", text)
+	}
+	return whole, nil
 }
 
 // Raw is the raw number of a value that somebody wants to set: the way back of Convert. What is outside of Min and Max, or no name, is refused.
@@ -64,14 +115,19 @@ func (p *Point) Raw(v model.Value) (float64, error) {
 	case model.TypeDuration:
 		number = v.Duration().Seconds()
 	case model.TypeString:
-		return p.rawOf(v.Text())
+		raw, err := p.rawOf(v.Text())
+		return float64(raw), err
 	default:
 		return 0, model.Errorf(model.KindInvalid, "a %s cannot be written as a number", v.Type())
 	}
 	if math.IsNaN(number) || p.judge(number) != model.QualityGood {
 		return 0, model.Errorf(model.KindInvalid, "%v is outside of %s", number, p.limits())
 	}
-	return p.unscaled(number - p.Offset), nil
+	raw := p.unscaled(number - p.Offset)
+	if whole := math.Round(raw); raw != number && math.Abs(raw-whole) <= 1e-14*math.Abs(whole) {
+		return whole, nil // 4.35 at a scale of 0.01 is 435, not 434.99999999999994
+	}
+	return raw, nil
 }
 
 func (p *Point) scale() float64 {
@@ -105,9 +161,11 @@ func (p *Point) unscaled(v float64) float64 {
 	return v / p.scale()
 }
 
+var outOfRange = model.Quality{Level: model.Uncertain, Reason: model.ReasonRange}
+
 func (p *Point) judge(v float64) model.Quality {
-	if math.IsNaN(v) || p.Min != nil && v < *p.Min || p.Max != nil && v > *p.Max {
-		return model.Quality{Level: model.Uncertain, Reason: model.ReasonRange}
+	if math.IsNaN(v) || math.IsInf(v, 0) || p.Min != nil && v < *p.Min || p.Max != nil && v > *p.Max {
+		return outOfRange
 	}
 	return model.QualityGood
 }
@@ -130,10 +188,10 @@ func (p *Point) nameOf(raw int64) string {
 	return strconv.FormatInt(raw, 10)
 }
 
-func (p *Point) rawOf(name string) (float64, error) {
-	for raw, known := range p.Values {
-		if known == name {
-			return float64(raw), nil
+func (p *Point) rawOf(name string) (int64, error) {
+	for _, raw := range slices.Sorted(maps.Keys(p.Values)) { // of two numbers with one name, always the lower
+		if p.Values[raw] == name {
+			return raw, nil
 		}
 	}
 	if p.Values == nil {

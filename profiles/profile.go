@@ -1,7 +1,10 @@
 package profiles
 
 import (
+	"slices"
+
 	"banyan/model"
+	"banyan/yamlfile"
 )
 
 // Profile is one type of device. It is not changed once it was read.
@@ -15,8 +18,9 @@ type Profile struct {
 	Health      Source // how the common health variables follow from points and tables; snmp only
 	Points      []Point
 	Tables      []Table
-	Shipped     bool // it came with the program
-	Driver      any  // what the driver's Check made of it, for Open
+	Hints       yamlfile.Problems // what is valid but probably not meant; the driver's Check adds them
+	Shipped     bool              // it came with the program
+	Driver      any               // what the driver's Check made of it, for Open
 }
 
 // Point is one value that a device has.
@@ -90,4 +94,16 @@ func variables(points []Point) []model.Variable {
 		list[i] = model.Variable{Name: p.Name, Type: p.Type, Unit: p.Unit, Description: p.Description, Writable: p.Writable, Right: p.Right}
 	}
 	return list
+}
+
+// Hint notes that something in a source is valid but probably a mistake. It is for a Check only.
+func (p *Profile) Hint(s *Source, remedy, text string) {
+	if s.reader != nil {
+		p.Hints = append(p.Hints, yamlfile.Problem{File: s.reader.File, Line: s.at.Line, Column: s.at.Column, Text: s.what + ": " + text, Remedy: remedy})
+	}
+}
+
+// Has reports whether the source gives a key, even if its value is an empty list.
+func (s *Source) Has(key string) bool {
+	return slices.ContainsFunc(s.all, func(e yamlfile.Entry) bool { return e.Name == key })
 }

@@ -56,6 +56,7 @@ type checkedJSON struct {
 	Title  string   `json:"title,omitempty"`
 	Points int      `json:"points"`
 	Tables []string `json:"tables,omitempty"`
+	Hints  []string `json:"hints,omitempty"`
 }
 
 func newProfileCheck(c *cli) *cobra.Command {
@@ -79,8 +80,16 @@ running node is needed.`,
 			for i := range p.Tables {
 				form.Tables = append(form.Tables, p.Tables[i].Name)
 			}
+			for _, hint := range p.Hints {
+				form.Hints = append(form.Hints, hint.String())
+			}
 			if c.json {
 				return c.printJSON(form)
+			}
+			for _, hint := range form.Hints {
+				if err := c.printf("hint: %s\n", hint); err != nil {
+					return err
+				}
 			}
 			return c.printf("%s is a profile for devices of the kind %s: %d points, %d tables\n", form.Name, form.Kind, form.Points, len(form.Tables))
 		},
