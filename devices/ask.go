@@ -157,6 +157,7 @@ func (l *life) do(ctx context.Context, what string, idempotent bool, work func(c
 		return l.failure("", model.KindOf(ctx.Err()), "the device hangs: the call did not end when it was told to")
 	case !returned:
 		return l.failure("", model.KindUnavailable, "the device was stopped")
+	case e.err != nil && model.KindOf(e.err) == model.KindUnknownFate: // the driver knows that it was sent
 	case e.err != nil && ctx.Err() != nil:
 		return l.failure("", model.KindOf(ctx.Err()), "the device had not answered when the time given was over")
 	case e.err != nil && callCtx.Err() != nil:

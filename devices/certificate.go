@@ -16,6 +16,7 @@ const (
 	SettingCA                 = "ca"
 	SettingServerName         = "server_name"
 	SettingInsecureSkipVerify = "insecure_skip_verify"
+	SettingLegacyTLS          = "legacy_tls"
 )
 
 // CertificateSettings are those settings, for the schema of a driver that speaks TLS.
@@ -27,6 +28,7 @@ func CertificateSettings() []model.Setting {
 			Description: "Name that is sent as SNI and that the certificate has to bear; empty for the host that is connected to."},
 		{Name: SettingInsecureSkipVerify, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
 			Description: "True takes any certificate, so that anybody on the way can pretend to be the server; certificate_check shows it."},
+		LegacyTLSSetting(),
 	}
 }
 
@@ -52,14 +54,15 @@ const (
 
 // Verification judges the certificates of one device's server. The zero Verification uses the authorities of the system.
 type Verification struct {
-	roots *x509.CertPool // nil for those of the system
-	name  string
-	skip  bool
+	roots  *x509.CertPool // nil for those of the system
+	name   string
+	skip   bool
+	legacy bool
 }
 
 // NewVerification reads the settings of CertificateSettings.
 func NewVerification(s Settings) (Verification, error) {
-	v := Verification{name: s[SettingServerName].Text(), skip: s[SettingInsecureSkipVerify].Bool()}
+	v := Verification{name: s[SettingServerName].Text(), skip: s[SettingInsecureSkipVerify].Bool(), legacy: s[SettingLegacyTLS].Bool()}
 	if ca := strings.TrimSpace(s[SettingCA].Text()); ca != "" {
 		v.roots = x509.NewCertPool()
 		if !v.roots.AppendCertsFromPEM([]byte(ca)) {
@@ -82,7 +85,7 @@ func (v Verification) Config(host string, seen func(Certificate)) *tls.Config {
 	if name == "" {
 		name = host
 	}
-	return &tls.Config{
+	config := &tls.Config{
 		ServerName:             name,
 		SessionTicketsDisabled: true,
 		InsecureSkipVerify:     true, // VerifyConnection does it, after it has told what there is
@@ -103,6 +106,10 @@ func (v Verification) Config(host string, seen func(Certificate)) *tls.Config {
 			return nil
 		},
 	}
+	if v.legacy {
+		allowLegacyTLS(config)
+	}
+	return config
 }
 
 func (v Verification) judge(name string, chain []*x509.Certificate) error {

@@ -71,7 +71,7 @@ func Complete(own *model.Schema) *model.Schema {
 		{Name: SettingEnabled, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 			Description: "False switches the device off: no polls, no calls; its last values can still be read."},
 		{Name: SettingParent, Type: model.TypeRef, Right: model.RightConfigure,
-			Description: "A device of this node through which this one is reached: while that does not respond, this one is suspended."},
+			Description: "A device of this node through which this one is reached: while that does not respond or has failed, this one is suspended."},
 	})
 	s.Variables = slices.Concat(own.Variables, commonVariables)
 	s.Functions = slices.Concat(own.Functions, []model.Function{{

@@ -66,6 +66,15 @@ type Streamer interface {
 	Stream(ctx context.Context, publish Publisher) error
 }
 
+// Subscriber is a Streamer whose values change only when its source sends new ones. No poll refreshes
+// what a former life has left behind, so that is marked stale when the device is started anew.
+type Subscriber interface {
+	Streamer
+
+	// Subscribes does nothing.
+	Subscribes()
+}
+
 // Argument is the value called name, or no value.
 func Argument(arguments []model.Argument, name string) model.Value {
 	for _, a := range arguments {

@@ -111,8 +111,11 @@ func (f *family) arrange(lives map[model.ContextID]*life, parents map[model.Cont
 	}
 }
 
-// silent are the states in which nothing behind a device can be reached.
-func silent(state string) bool { return state == StateNoResponse || state == StateSuspended }
+// silent reports whether a device in this state suspends its children. A parent that is disabled or
+// misconfigured says nothing about the way to them, so it does not.
+func silent(state string) bool {
+	return state == StateNoResponse || state == StateFailed || state == StateSuspended
+}
 
 // tell says what a device's state is now. One that was silent and is started anew stays silent for its children until it was polled.
 func (f *family) tell(id model.ContextID, state string, since model.Time) {

@@ -304,3 +304,27 @@ func TestNewSettingsOfTheParentDoNotWakeItsChildren(t *testing.T) {
 		}
 	})
 }
+
+// TestFailedParentSuspendsItsChildren: a gateway that answers with an error is as unusable as a silent one.
+func TestFailedParentSuspendsItsChildren(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := run(t, devices.Config{Random: devicesRandom()})
+		gateway := n.driver.device("gw")
+		gateway.does(func(context.Context, devices.Publisher) error {
+			return model.Errorf(model.KindInvalid, "the status is 502")
+		})
+		n.want(spec(1, "gw", 10*time.Second), under(2, "pc", "gw", 10*time.Second))
+		pass(15 * time.Second)
+		if n.state(1) != devices.StateFailed || n.state(2) != devices.StateSuspended {
+			t.Errorf("the parent is %s, its child %s", n.state(1), n.state(2))
+		}
+		gateway.does(nil)
+		pass(15 * time.Second)
+		if n.state(2) != devices.StateOK {
+			t.Errorf("after the parent recovered its child is %s", n.state(2))
+		}
+		if err := n.stop(); err != nil {
+			t.Error(err)
+		}
+	})
+}

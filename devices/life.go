@@ -135,6 +135,9 @@ func (l *life) settle(ctx context.Context) Device {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.device = device
+	if _, subscribes := device.(Subscriber); subscribes && l.after != nil {
+		l.sink.Fail(model.QualityStale, model.TimeOf(time.Now()))
+	}
 	l.publishStarting()
 	return device
 }

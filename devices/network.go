@@ -13,7 +13,7 @@ import (
 )
 
 // NetworkError says what went wrong between this node and a device, in an operator's words, with the kind that gives the device the right
-// state: who is silent or cannot be reached gives an error of kind timeout or unavailable, so the state no-response; who refuses,
+// state: who is silent, cannot be reached or does not listen gives an error of kind timeout or unavailable, so the state no-response; who
 // resets, closes or speaks nonsense is there, and has failed. What says what was being done: "connecting to 192.0.2.1:80".
 // Nil stays nil, and an error of package model stays what it is.
 func NetworkError(what string, err error) error {
@@ -42,6 +42,9 @@ func NetworkError(what string, err error) error {
 		}
 		return fmt.Errorf("%s: %s", what, c.text)
 	}
+	if needsLegacyTLS(err) {
+		return fmt.Errorf("%s: %w (old equipment may need the setting %s)", what, err, SettingLegacyTLS)
+	}
 	return fmt.Errorf("%s: %w", what, err)
 }
 
@@ -51,7 +54,7 @@ var networkCauses = []struct {
 	silent bool
 	text   string
 }{
-	{syscall.ECONNREFUSED, false, "refused: nothing listens there"},
+	{syscall.ECONNREFUSED, true, "refused: nothing listens there"},
 	{syscall.ECONNRESET, false, "the other side reset the connection"},
 	{syscall.EPIPE, false, "the other side has closed the connection"},
 	{syscall.EHOSTUNREACH, true, "the host cannot be reached"},

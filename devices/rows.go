@@ -37,6 +37,7 @@ func (r *Rows) Place(publish Publisher, rows []Row) ([]Publisher, error) {
 			return nil, err
 		}
 		r.folder, r.placed = folder, map[string]placedRow{}
+		r.namer.Restore(folder)
 	}
 	segments := r.clear(rows)
 	to := make([]Publisher, len(rows))

@@ -190,6 +190,17 @@ func (r *Recorder) rebind(above *Recorder, segment string, schema *model.Schema)
 	r.schema, r.last = schema, nil
 }
 
+// StoredChildren lists the children in order.
+func (r *Recorder) StoredChildren() []devices.StoredChild {
+	defer r.lock()()
+	var list []devices.StoredChild
+	for _, segment := range slices.Sorted(maps.Keys(r.children)) {
+		child := r.children[segment]
+		list = append(list, devices.StoredChild{Segment: segment, Label: child.label, Schema: child.schema})
+	}
+	return list
+}
+
 // Keep removes children.
 func (r *Recorder) Keep(segments []string) {
 	defer r.lock()()

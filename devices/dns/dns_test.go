@@ -177,8 +177,8 @@ func TestBadServers(t *testing.T) {
 	}
 	hang := func(c net.Conn) { _, _ = io.Copy(io.Discard, c) }
 	check(t, []expectation{
-		{"refused", with(freePort(t)), "failed", "refused: nothing listens there", nil},
-		{"refused over tcp", with(freePort(t), "transport", "tcp"), "failed", "refused: nothing listens there", nil},
+		{"refused", with(freePort(t)), "no-response", "refused: nothing listens there", nil},
+		{"refused over tcp", with(freePort(t), "transport", "tcp"), "no-response", "refused: nothing listens there", nil},
 		{"silent", with(serve(t, nil, nil), "timeout", short), "no-response", "no answer in time", map[string]string{"attempts_used": `"2"`}},
 		{"silent over tcp", with(serve(t, nil, hang), "transport", "tcp", "timeout", short), "no-response", "waiting for the answer of", nil},
 		{"silent over tls", with(serve(t, nil, hang), "transport", "tls", "timeout", short), "no-response", "TLS with", nil},
@@ -200,7 +200,7 @@ func TestBadServers(t *testing.T) {
 		{"SERVFAIL without a question", with(serve(t, always(func(m *dns.Msg) { m.Rcode, m.Question, m.Answer = dns.RcodeServerFailure, nil, nil }), nil)), "failed", "the answer is SERVFAIL", nil},
 		{"a code that is unknown", with(serve(t, always(func(m *dns.Msg) { m.Rcode, m.Answer = 13, nil }), nil)), "failed", "the answer is RCODE13", nil},
 		{"truncated", with(serve(t, truncated, stream(func(c net.Conn, a []byte) { _, _ = c.Write(a) }))), "ok", "", map[string]string{"truncated": "true", "count": `"1"`}},
-		{"truncated, no tcp", with(serve(t, truncated, nil)), "failed", "does not fit into udp; over tcp: connecting to", nil},
+		{"truncated, no tcp", with(serve(t, truncated, nil)), "no-response", "does not fit into udp; over tcp: connecting to", nil},
 		{"in single bytes", with(serve(t, nil, stream(func(c net.Conn, a []byte) {
 			for _, b := range a {
 				_, _ = c.Write([]byte{b})

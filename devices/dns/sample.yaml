@@ -15,3 +15,4 @@ answers_exactly: true
 ca: ""
 server_name: ""
 insecure_skip_verify: false
+legacy_tls: false

@@ -96,7 +96,7 @@ func (c *conversation) connect(ctx context.Context) (net.Conn, error) {
 	c.server = last
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return nil, fmt.Errorf("connecting to %s: %w", c.options.endpoint, errRefused)
+		return nil, model.Errorf(model.KindUnavailable, "connecting to %s: %w", c.options.endpoint, errRefused)
 	case err != nil:
 		return nil, devices.NetworkError("connecting to "+c.options.endpoint.String(), err)
 	}

@@ -11,3 +11,4 @@ read_banner: false
 ca: ""
 server_name: ""
 insecure_skip_verify: false
+legacy_tls: false

@@ -128,7 +128,7 @@ func TestConversations(t *testing.T) {
 		shows    map[string]string
 	}{
 		{"open", with(serve(t, nil, hang)), "ok", "", map[string]string{"open": "true", "certificate_check": `"none"`}},
-		{"refused", with(refused(t)), "failed", "refused: nothing listens there", map[string]string{"open": "false"}},
+		{"refused", with(refused(t)), "no-response", "refused: nothing listens there", map[string]string{"open": "false"}},
 		{"refused as it should", with(refused(t), "wanted", "closed"), "ok", "", map[string]string{"open": "false"}},
 		{"open and should not", with(serve(t, nil, hang), "wanted", "closed"), "failed", "has to be closed", map[string]string{"open": "true"}},
 		{"no such name", with("no-such-host.invalid:1"), "*", "no-such-host.invalid", nil},

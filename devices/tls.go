@@ -1,0 +1,83 @@
+package devices
+
+import (
+	"crypto/tls"
+	"slices"
+	"strings"
+
+	"banyan/model"
+)
+
+// Names of the settings that hold a device's client certificate.
+const (
+	SettingClientCertificate = "client_certificate"
+	SettingClientKey         = "client_key"
+)
+
+// LegacyTLSSetting declares the setting that allows obsolete TLS versions and cipher suites.
+func LegacyTLSSetting() model.Setting {
+	return model.Setting{
+		Name: SettingLegacyTLS, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
+		Description: "True also offers TLS 1.0 and 1.1, RSA key exchange and 3DES, which are weak but all that some old equipment has.",
+	}
+}
+
+// ClientTLSSettings are the settings that ClientTLS reads, apart from ca and server_name, which a
+// driver declares itself.
+func ClientTLSSettings() []model.Setting {
+	return []model.Setting{
+		{Name: SettingClientCertificate, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+			Description: "PEM text of the certificate, with its chain, that is presented to a server that asks for one."},
+		{Name: SettingClientKey, Type: model.TypeString, Secret: true, Right: model.RightConfigure,
+			Description: "PEM text of the client certificate's private key, not encrypted."},
+		{Name: SettingInsecureSkipVerify, Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
+			Description: "True accepts any server certificate, so that anybody on the path can impersonate the server."},
+		LegacyTLSSetting(),
+	}
+}
+
+// ClientTLS is the TLS configuration of a device that connects to host and does not monitor the
+// server's certificate.
+func ClientTLS(s Settings, host string) (*tls.Config, error) {
+	v, err := NewVerification(s)
+	if err != nil {
+		return nil, err
+	}
+	config := v.Config(host, func(Certificate) {})
+	certificate, key := s[SettingClientCertificate].Text(), s[SettingClientKey].Text()
+	switch {
+	case certificate == "" && key == "":
+		return config, nil
+	case certificate == "":
+		return nil, BadSetting(SettingClientCertificate, "it is missing, and %s is set", SettingClientKey)
+	case key == "":
+		return nil, BadSetting(SettingClientKey, "it is missing, and %s is set", SettingClientCertificate)
+	}
+	pair, err := tls.X509KeyPair([]byte(certificate), []byte(key))
+	if err != nil {
+		return nil, BadSetting(SettingClientCertificate, "it and %s must be the PEM text of a certificate and its key: %v", SettingClientKey, err)
+	}
+	// Config.Certificates would withhold it from a server that advertises other authorities.
+	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
+	return config, nil
+}
+
+// allowLegacyTLS enables everything that crypto/tls implements. It still prefers the strongest.
+func allowLegacyTLS(config *tls.Config) {
+	config.MinVersion = tls.VersionTLS10
+	config.Renegotiation = tls.RenegotiateOnceAsClient
+	for _, suite := range slices.Concat(tls.CipherSuites(), tls.InsecureCipherSuites()) {
+		if !strings.Contains(suite.Name, "RC4") {
+			config.CipherSuites = append(config.CipherSuites, suite.ID)
+		}
+	}
+}
+
+// needsLegacyTLS reports whether a handshake failed in a way that old servers cause. crypto/tls has
+// no exported types for these errors.
+func needsLegacyTLS(err error) bool {
+	return slices.ContainsFunc([]string{
+		"tls: handshake failure", "tls: protocol version not supported", "tls: server selected unsupported protocol version",
+		"tls: insufficient security", "tls: no renegotiation",
+	}, func(text string) bool { return strings.Contains(err.Error(), text) })
+}
