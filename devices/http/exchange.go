@@ -2,12 +2,14 @@ package http
 
 import (
 	"bytes"
+	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"net/http/cookiejar"
 	"net/http/httptrace"
 	"net/url"
 	"strings"
@@ -19,7 +21,9 @@ import (
 
 // exchange is what one poll asks and gets, redirects included.
 type exchange struct {
-	device *device
+	device        *device
+	cookies       *cookiejar.Jar // of this poll only, so that every poll is a first visit
+	authorization string         // answer to a digest challenge, for the next request
 
 	phases    phases
 	latency   time.Duration
@@ -41,9 +45,10 @@ func (x *exchange) run(ctx context.Context) error {
 	o := &x.device.options
 	began := time.Now()
 	defer func() { x.latency = time.Since(began) }()
+	x.cookies, _ = cookiejar.New(nil) // it never fails
 	to, method, body := o.url, o.method, o.body
 	for {
-		answer, done, err := x.ask(ctx, to, method, body)
+		answer, done, err := x.askAuthenticated(ctx, to, method, body)
 		if err != nil {
 			return x.problem(err)
 		}
@@ -81,6 +86,7 @@ func (x *exchange) ask(ctx context.Context, to *url.URL, method, body string) (a
 		request.Body, request.ContentLength, request.GetBody = http.NoBody, 0, nil
 	}
 	request.Header.Set("User-Agent", "banyan")
+	request.Header.Set("Accept", "*/*") // some servers and firewalls refuse a request without one
 	for name, values := range o.headers {
 		request.Header[name] = values
 	}
@@ -96,6 +102,13 @@ func (x *exchange) ask(ctx context.Context, to *url.URL, method, body string) (a
 		}
 	}
 	request.Header.Del("Host")
+	for _, cookie := range x.cookies.Cookies(to) {
+		request.AddCookie(cookie)
+	}
+	if x.authorization != "" {
+		request.Header.Set("Authorization", x.authorization)
+		x.authorization = ""
+	}
 	transport, done := x.device.transport(to, &x.phases)
 	x.answered = false
 	x.phases.see(devices.Certificate{})
@@ -106,6 +119,7 @@ func (x *exchange) ask(ctx context.Context, to *url.URL, method, body string) (a
 	}
 	x.answered, x.status, x.protocol, x.final = true, answer.StatusCode, answer.Proto, shown(to)
 	x.secured = answer.TLS != nil
+	x.cookies.SetCookies(to, answer.Cookies())
 	if o.keepAlive && sameOrigin(to, o.url) {
 		if shown := x.phases.seen(); shown.Leaf != nil {
 			x.device.kept = shown
@@ -177,7 +191,9 @@ func (x *exchange) finish(answer *http.Response) error {
 	x.read = true
 	if o.judges() {
 		x.judged = true
-		x.matches = bytes.Contains(body.Bytes(), []byte(o.contains)) && (o.pattern == nil || o.pattern.Match(body.Bytes()))
+		text, whole := unpacked(answer, body.Bytes(), o.maxBody)
+		x.complete = x.complete && whole
+		x.matches = bytes.Contains(text, []byte(o.contains)) && (o.pattern == nil || o.pattern.Match(text))
 	}
 	switch {
 	case !o.isExpected(x.status):
@@ -188,6 +204,19 @@ func (x *exchange) finish(answer *http.Response) error {
 		return fmt.Errorf("what is expected is not in the body of %d bytes", size)
 	}
 	return nil
+}
+
+// unpacked is up to limit bytes of a body that the server compressed, as some do without being asked.
+func unpacked(answer *http.Response, body []byte, limit int64) (text []byte, whole bool) {
+	if !strings.EqualFold(answer.Header.Get("Content-Encoding"), "gzip") {
+		return body, true
+	}
+	reader, err := gzip.NewReader(bytes.NewReader(body))
+	if err != nil {
+		return body, true
+	}
+	text, err = io.ReadAll(io.LimitReader(reader, limit))
+	return text, err == nil && int64(len(text)) < limit
 }
 
 // problem says what was being done when an exchange broke off.

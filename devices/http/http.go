@@ -35,7 +35,7 @@ func (Driver) Schema() *model.Schema { return schema }
 
 // SecretsGoBy names the settings by which secrets find their way.
 func (Driver) SecretsGoBy() []string {
-	return []string{"url", "headers", "proxy", devices.SettingCA, devices.SettingServerName, devices.SettingInsecureSkipVerify}
+	return []string{"url", "headers", "proxy", devices.SettingCA, devices.SettingServerName, devices.SettingInsecureSkipVerify, devices.SettingLegacyTLS}
 }
 
 // Open makes the device. Nothing is connected before the first poll.

@@ -215,7 +215,7 @@ func TestBadServers(t *testing.T) {
 	}
 	defer silent.Close()
 	check(t, []expectation{
-		{"refused", with("http://" + closed), "failed", "connecting to " + closed + ": refused: nothing listens there", nil},
+		{"refused", with("http://" + closed), "no-response", "connecting to " + closed + ": refused: nothing listens there", nil},
 		{"silent", with("http://"+raw(t, nil, hang), "timeout", short), "no-response", "waiting for the answer of 127.0.0.1", nil},
 		{"never accepted", with("https://"+silent.Addr().String(), "timeout", short), "no-response", "TLS with 127.0.0.1", nil},
 		{"slow-loris", with("http://"+raw(t, nil, func(c net.Conn) {
@@ -265,7 +265,7 @@ func TestBadServers(t *testing.T) {
 		{"cut in a chunk", with("http://" + raw(t, nil, say("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\na\r\nhalf"))), "failed", "cut after", nil},
 		{"broken chunks", with("http://" + raw(t, nil, say("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\nhalf"))), "failed", "reading the answer", nil},
 		{"half closed", with("http://" + raw(t, nil, func(c net.Conn) { _ = c.(*net.TCPConn).CloseWrite(); hang(c) })), "failed", "closed the connection", nil},
-		{"redirects to where nobody is", with("http://" + raw(t, nil, say("HTTP/1.1 302 Found\r\nLocation: http://"+closed+"/x?secret=swordfish\r\n\r\n"))), "failed", "refused", nil},
+		{"redirects to where nobody is", with("http://" + raw(t, nil, say("HTTP/1.1 302 Found\r\nLocation: http://"+closed+"/x?secret=swordfish\r\n\r\n"))), "no-response", "refused", nil},
 		{"expired", with("https://"+raw(t, ca.Server(now.Add(-48*time.Hour), now.Add(-24*time.Hour), "127.0.0.1"), hang), "ca", ca.PEM), "failed", "the certificate expired on",
 			map[string]string{"certificate_check": `"failed"`}},
 		{"wrong name", with("https://"+raw(t, ca.Server(now.Add(-time.Hour), now.Add(time.Hour), "other.example.org"), hang), "ca", ca.PEM), "failed", "not for 127.0.0.1 but for other.example.org", nil},

@@ -23,3 +23,4 @@ proxy_password: ""
 ca: ""
 server_name: ""
 insecure_skip_verify: false
+legacy_tls: false

@@ -45,7 +45,7 @@ var schema = &model.Schema{
 		configure("body", model.String(""), "", "What is sent along, 64 KiB at most."),
 		configure("headers", model.String(""), "", "Header fields to send, one \"Name: value\" in each line; those with secrets belong into secret_headers."),
 		secret("secret_headers", "Header fields with secrets, such as \"Authorization: Bearer ...\", one in each line."),
-		configure("username", model.String(""), "", "User name for basic authentication; empty for none."),
+		configure("username", model.String(""), "", "User name for basic or digest authentication; empty for none."),
 		secret("password", "Password for it."),
 		configure("expected_status", model.String("200-399"), "", "Statuses that are right: numbers and ranges with commas between them, like 200,204,300-399."),
 		configure("body_contains", model.String(""), "", "Text that has to be in the body."),
