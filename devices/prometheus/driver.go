@@ -1,11 +1,10 @@
 package prometheus
 
 import (
-	"crypto/tls"
-	"crypto/x509"
 	"net/http"
 	"net/url"
 	"path"
+	"slices"
 	"strings"
 
 	"banyan/devices"
@@ -43,7 +42,9 @@ func (Driver) Kind() string { return Kind }
 func (Driver) Schema() *model.Schema { return schema }
 
 // SecretsGoBy names the settings by which secrets find their way.
-func (Driver) SecretsGoBy() []string { return []string{"url", "ca", "server_name"} }
+func (Driver) SecretsGoBy() []string {
+	return []string{"url", "ca", "server_name", devices.SettingInsecureSkipVerify, devices.SettingLegacyTLS}
+}
 
 // The driver's variables.
 const (
@@ -57,7 +58,7 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "Something that tells its metrics in the text format of Prometheus.",
-	Settings: []model.Setting{
+	Settings: slices.Concat([]model.Setting{
 		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "Where the metrics are, like http://host:9100/metrics."},
 		{Name: "profile", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "The device profile: which metrics are points. Without one each series is a context."},
@@ -72,10 +73,12 @@ var schema = &model.Schema{
 			Description: "PEM certificates that the server's is verified with, in place of those of the system."},
 		{Name: "server_name", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "The name that the server's certificate is for, where it is not that of the url."},
-	},
+		{Name: "honor_timestamps", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
+			Description: "Whether a sample's own timestamp is its source time; false uses the time of the scrape, for targets with a wrong clock."},
+	}, devices.ClientTLSSettings()),
 	Variables: []model.Variable{
 		variableSeries:   {Name: "series", Type: model.TypeInt64, Description: "How many series the last scrape had."},
-		variableLeftOut:  {Name: "left_out", Type: model.TypeInt64, Description: "How many of them are not shown since max_series is reached."},
+		variableLeftOut:  {Name: "left_out", Type: model.TypeInt64, Description: "Series that are not shown because max_series is reached, and samples that were duplicates or did not fit their type."},
 		variableBytes:    {Name: "scrape_bytes", Type: model.TypeInt64, Unit: "B", Description: "Size of the last scrape, unpacked."},
 		variableDuration: {Name: "scrape_duration", Type: model.TypeDuration, Description: "How long the last scrape took."},
 	},
@@ -90,19 +93,16 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if target.User != nil {
 		return nil, devices.BadSetting("url", "user and password have settings of their own")
 	}
-	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: s["server_name"].Text()}
-	if pem := s["ca"].Text(); pem != "" {
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM([]byte(pem)) {
-			return nil, devices.BadSetting("ca", "it holds no certificate in PEM")
-		}
+	config, err := devices.ClientTLS(s, target.Hostname())
+	if err != nil {
+		return nil, err
 	}
 	made := &device{
 		url: target.String(), token: s["token"].Text(), user: s["user"].Text(), password: s["password"].Text(), shape: schema,
+		accept: acceptText, honorTimestamps: s["honor_timestamps"].Bool(),
 		client: &http.Client{
-			Transport: &http.Transport{TLSClientConfig: config, MaxIdleConnsPerHost: 1, MaxResponseHeaderBytes: 64 << 10, ForceAttemptHTTP2: true},
-			// A token or a password goes to whom it was set for, and to nobody else.
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+			Transport:     &http.Transport{TLSClientConfig: config, MaxIdleConnsPerHost: 1, MaxResponseHeaderBytes: 64 << 10, ForceAttemptHTTP2: true},
+			CheckRedirect: followRedirect,
 		},
 	}
 	if name := s["profile"].Text(); name != "" {
@@ -124,6 +124,9 @@ func (d Driver) profiled(made *device, name string) error {
 		return devices.BadSetting("profile", "the profile %s was not made for this driver", name)
 	}
 	made.shape, made.view = p.Schema(schema), newProfiled(plan)
+	if plan.utf8 {
+		made.accept = acceptUTF8
+	}
 	return nil
 }
 
@@ -136,9 +139,18 @@ func (d *device) unprofiled(s devices.Settings) error {
 	if err != nil {
 		return err
 	}
+	if slices.ContainsFunc(f.take, func(p string) bool { return needsUTF8(wildcards.Replace(p)) }) {
+		d.accept = acceptUTF8
+	}
 	d.view = newEverything(f, int(most))
 	return nil
 }
+
+// wildcards turns a pattern of the filter into a name of the same character set.
+var wildcards = strings.NewReplacer("*", "_", "?", "_", "[", "_", "]", "_", "^", "_", "-", "_")
+
+// needsUTF8 reports whether a target sends a name only to scrapers that accept UTF-8 names.
+func needsUTF8(name string) bool { return escaped(name) != name }
 
 // filter chooses metrics by name.
 type filter struct{ take, leave []string }
@@ -170,8 +182,9 @@ func parseFilter(text string) (filter, error) {
 func (f *filter) takes(name string) bool { return matches(f.take, name) && !matches(f.leave, name) }
 
 func matches(patterns []string, name string) bool {
+	name = strings.ReplaceAll(name, "/", "\x00") // path.Match's * stops at a slash
 	for _, p := range patterns {
-		if ok, _ := path.Match(p, name); ok { // patterns were checked
+		if ok, _ := path.Match(strings.ReplaceAll(p, "/", "\x00"), name); ok { // patterns were checked
 			return true
 		}
 	}

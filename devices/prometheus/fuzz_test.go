@@ -1,6 +1,10 @@
 package prometheus
 
-import "testing"
+import (
+	"testing"
+
+	"banyan/devices/devicetest"
+)
 
 // FuzzFilter: a filter that is taken matches without error whatever it is asked for.
 func FuzzFilter(f *testing.F) {
@@ -13,5 +17,25 @@ func FuzzFilter(f *testing.F) {
 			t.Errorf("%q takes nothing", text)
 		}
 		_ = parsed.takes(name)
+	})
+}
+
+// FuzzScrape: whatever a target sends in whatever format is refused, or shown within the contract of a publisher.
+func FuzzScrape(f *testing.F) {
+	f.Add("# TYPE h histogram\nh_bucket{le=\"1\"} 1 5\nh_sum 2\n# HELP c é\n# TYPE c counter\nc{a=\"b\"} 1\n{\"a.b\"} NaN\n", uint8(0))
+	f.Add("# TYPE s summary\ns{quantile=\"0.5\"} 1 # {a=\"b\"} 1\n# TYPE i info\ni_info 1\n# EOF\n", uint8(1))
+	f.Add("\x12\x0a\x01a\x18\x01\x22\x0b\x12\x09\x09\x00\x00\x00\x00\x00\x00\xf0\x3f", uint8(2))
+	f.Fuzz(func(t *testing.T, body string, format uint8) {
+		e, err := parse([]byte(body), []string{textFormat, openMetricsFormat, protobufFormat}[format%3])
+		if err != nil {
+			return
+		}
+		record := devicetest.NewRecorder(schema)
+		if _, _, err := newEverything(filter{take: []string{"*"}}, 100).take(t.Context(), record, e.group(), 1e18); err != nil {
+			t.Error(err)
+		}
+		for _, complaint := range record.Complaints() {
+			t.Error(complaint)
+		}
 	})
 }

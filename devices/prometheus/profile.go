@@ -10,8 +10,6 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/profiles"
-
-	dto "github.com/prometheus/client_model/go"
 )
 
 // Keys that this driver adds to profiles.
@@ -20,7 +18,7 @@ type (
 		Metric   string            `profile:"metric,required"`
 		Labels   map[string]string `profile:"labels"`   // that a series must have
 		Label    string            `profile:"label"`    // the value of this label is wanted, rather than the number
-		Quantile float64           `profile:"quantile"` // of a histogram or a summary
+		Quantile float64           `profile:"quantile"` // of a histogram or a summary; NaN for none
 		Field    string            `profile:"field"`    // sum or count of a histogram or a summary
 		Sum      bool              `profile:"sum"`      // the sum of all series that fit; else there must be one
 	}
@@ -33,6 +31,7 @@ type (
 type plan struct {
 	points []*point
 	tables []tablePlan
+	utf8   bool // it uses names outside the classic character set
 }
 
 type tablePlan struct {
@@ -66,7 +65,9 @@ func Check(p *profiles.Profile) {
 			made.columns = append(made.columns, checkPoint(&t.Columns[j]))
 		}
 		l.tables = append(l.tables, made)
+		l.utf8 = l.utf8 || slices.ContainsFunc(k.By, needsUTF8) || slices.ContainsFunc(made.columns, (*point).needsUTF8)
 	}
+	l.utf8 = l.utf8 || slices.ContainsFunc(l.points, (*point).needsUTF8)
 	for i := range p.Tables {
 		l.tables[i].schema = p.Tables[i].Schema(Kind)
 	}
@@ -74,7 +75,7 @@ func Check(p *profiles.Profile) {
 }
 
 func checkPoint(p *profiles.Point) *point {
-	made := &point{Point: p}
+	made := &point{Point: p, keys: pointKeys{Quantile: math.NaN()}}
 	if !p.Source.Decode(&made.keys) {
 		return made
 	}
@@ -98,6 +99,10 @@ func checkPoint(p *profiles.Point) *point {
 	return made
 }
 
+func (p *point) needsUTF8() bool {
+	return slices.ContainsFunc(append(slices.Collect(maps.Keys(p.keys.Labels)), p.keys.Metric, p.keys.Label), needsUTF8)
+}
+
 // profiled is the view of a profile.
 type profiled struct {
 	plan   *plan
@@ -113,41 +118,54 @@ func newProfiled(p *plan) *profiled {
 	return v
 }
 
-func (v *profiled) take(
-	ctx context.Context, publish devices.Publisher, families map[string]*dto.MetricFamily, now model.Time,
-) ([]devices.Update, int, error) {
-	after := counterReadings{}
+func (v *profiled) take(ctx context.Context, publish devices.Publisher, all *scraped, now model.Time) ([]devices.Update, int, error) {
+	r := round{all: all, before: v.before, after: counterReadings{}, now: now}
 	var own []devices.Update
 	for i, p := range v.plan.points {
-		found := fitting(families[p.keys.Metric], p.keys.Labels)
-		own = append(own, v.reading(p, found, variablesOwn+i, p.Name, after, now))
+		own = append(own, r.reading(p, p.fitting(all), variablesOwn+i, p.Name))
 	}
 	var keep []string
 	for i := range v.plan.tables {
 		if err := ctx.Err(); err != nil {
 			return nil, 0, err
 		}
-		if err := v.table(publish, i, families, after, now); err != nil {
+		if err := r.table(publish, &v.plan.tables[i], v.rows[i]); err != nil {
 			return nil, 0, err
 		}
 		keep = append(keep, v.plan.tables[i].name)
 	}
 	publish.Keep(keep)
-	v.before = after
-	return own, 0, nil
+	v.before = r.after
+	return own, r.leftOut, nil
 }
 
-// fitting are the series of a metric that have all the labels.
-func fitting(f *dto.MetricFamily, labels map[string]string) []*dto.Metric {
-	var found []*dto.Metric
-	for _, m := range f.GetMetric() {
+// round is one scrape while it is turned into a profile's readings.
+type round struct {
+	all           *scraped
+	before, after counterReadings
+	now           model.Time
+	leftOut       int
+}
+
+// match is a series that fits a point.
+type match struct {
+	*series
+	shape shapeOf
+}
+
+// fitting are the series of the point's metric that have all its labels. As in PromQL, a missing label
+// equals an empty one.
+func (p *point) fitting(all *scraped) []match {
+	var found []match
+	f := all.find(p.keys.Metric)
+	for _, s := range f.series {
 		fits := true
-		for name, want := range labels {
-			got, there := labelOf(m, name)
-			fits = fits && there && got == want
+		for name, want := range p.keys.Labels {
+			got, _ := s.label(name)
+			fits = fits && got == want
 		}
 		if fits {
-			found = append(found, m)
+			found = append(found, match{s, f.shape})
 		}
 	}
 	return found
@@ -155,69 +173,62 @@ func fitting(f *dto.MetricFamily, labels map[string]string) []*dto.Metric {
 
 var qualityMissing = model.Quality{Level: model.Bad, Reason: model.ReasonNotRead}
 
-// reading is a point's value out of the series that fit it. A point that is not told, or that several series fit, has none.
-func (v *profiled) reading(p *point, found []*dto.Metric, variable int, name string, after counterReadings, now model.Time) devices.Update {
-	u := devices.Update{Variable: variable, Source: now, Quality: qualityMissing}
+// reading is a point's value out of the series that fit it. A point that is missing, or that several
+// series fit, has none. A sum is as old as its oldest part.
+func (r *round) reading(p *point, found []match, variable int, name string) devices.Update {
+	u := devices.Update{Variable: variable, Source: r.now, Quality: qualityMissing}
 	if len(found) == 0 || len(found) > 1 && !p.keys.Sum {
 		return u
 	}
-	if p.keys.Label != "" {
-		if text, there := labelOf(found[0], p.keys.Label); there {
-			u.Value, u.Quality = model.String(text), model.QualityGood
-		}
-		return u
-	}
-	number := 0.0
+	number, at := 0.0, found[0].time(r.now)
 	for _, m := range found {
-		number += p.number(m)
-	}
-	if p.Rate {
-		number = after.rate(v.before, name, number, now)
-	}
-	if math.IsNaN(number) {
-		u.Quality = model.QualityNotRead
-		return u
+		part := p.number(m)
+		if p.Rate { // of each series by itself: one that appears or is reset would make the sum jump
+			part = r.after.rate(r.before, name+"\x00"+m.name, part, m.time(r.now))
+		}
+		number, at = number+part, min(at, m.time(r.now))
 	}
 	var err error
-	if u.Value, u.Quality, err = p.Convert(number); err != nil {
-		u.Value, u.Quality = model.Value{}, model.Quality{Level: model.Bad, Reason: model.ReasonRange}
+	switch text, labelled := found[0].label(p.keys.Label); {
+	case labelled:
+		u.Value, u.Quality = model.String(text), model.QualityGood
+	case p.keys.Label != "":
+	case math.IsNaN(number):
+		u.Quality = model.QualityNotRead
+	default:
+		if u.Value, u.Quality, err = p.Convert(number); err != nil {
+			u.Value, u.Quality = model.Value{}, model.Quality{Level: model.Bad, Reason: model.ReasonRange}
+		}
 	}
-	return u
+	return dated(u, at, r.now)
 }
 
 // number is what a point wants of a series.
-func (p *point) number(m *dto.Metric) float64 {
-	h, s := m.GetHistogram(), m.GetSummary()
+func (p *point) number(m match) float64 {
 	switch {
-	case p.keys.Quantile > 0 && h != nil:
-		return quantile(h, p.keys.Quantile)
-	case p.keys.Quantile > 0 && s != nil:
-		for _, q := range s.GetQuantile() {
-			if q.GetQuantile() == p.keys.Quantile {
-				return q.GetValue()
-			}
-		}
-		return math.NaN()
-	case p.keys.Field == "sum" && h != nil:
-		return h.GetSampleSum()
-	case p.keys.Field == "sum" && s != nil:
-		return s.GetSampleSum()
+	case !math.IsNaN(p.keys.Quantile):
+		return m.quantile(m.shape, p.keys.Quantile)
+	case p.keys.Field == "sum" && m.shape >= shapeHistogram:
+		return m.sum
 	}
-	return valueOf(m)
+	return m.value
 }
 
 // table makes rows of the series of all its columns: those with the same values of the labels are one.
-func (v *profiled) table(publish devices.Publisher, at int, families map[string]*dto.MetricFamily, after counterReadings, now model.Time) error {
-	t := &v.plan.tables[at]
-	cells := map[string][][]*dto.Metric{}
+func (r *round) table(publish devices.Publisher, t *tablePlan, placed *devices.Rows) error {
+	cells := map[string][][]match{}
 	for c, p := range t.columns {
-		for _, m := range fitting(families[p.keys.Metric], p.keys.Labels) {
-			name, ok := t.rowOf(m)
-			if !ok || cells[name] == nil && len(cells) >= maxSeries {
+		for _, m := range p.fitting(r.all) {
+			name, ok := t.rowOf(m.series)
+			if !ok {
 				continue
 			}
 			if cells[name] == nil {
-				cells[name] = make([][]*dto.Metric, len(t.columns))
+				if len(cells) >= maxSeries {
+					r.leftOut++
+					continue
+				}
+				cells[name] = make([][]match, len(t.columns))
 			}
 			cells[name][c] = append(cells[name][c], m)
 		}
@@ -228,14 +239,14 @@ func (v *profiled) table(publish devices.Publisher, at int, families map[string]
 		row := devices.Row{Name: name, Schema: t.schema}
 		list := make([]devices.Update, len(t.columns))
 		for c, p := range t.columns {
-			list[c] = v.reading(p, cells[name][c], c, t.name+"\x00"+name+"\x00"+p.Name, after, now)
+			list[c] = r.reading(p, cells[name][c], c, t.name+"\x00"+name+"\x00"+p.Name)
 			if p.Name == t.label && list[c].Value.Type() == model.TypeString {
 				row.Label = list[c].Value.Text()
 			}
 		}
 		rows, readings = append(rows, row), append(readings, list)
 	}
-	to, err := v.rows[at].Place(publish, rows)
+	to, err := placed.Place(publish, rows)
 	if err != nil {
 		return err
 	}
@@ -246,10 +257,10 @@ func (v *profiled) table(publish devices.Publisher, at int, families map[string]
 }
 
 // rowOf is the name of the row that a series belongs to.
-func (t *tablePlan) rowOf(m *dto.Metric) (string, bool) {
+func (t *tablePlan) rowOf(s *series) (string, bool) {
 	values := make([]string, len(t.by))
 	for i, label := range t.by {
-		value, there := labelOf(m, label)
+		value, there := s.label(label)
 		if !there {
 			return "", false
 		}

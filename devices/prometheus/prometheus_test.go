@@ -23,9 +23,6 @@ import (
 	"banyan/devices/devicetest"
 	"banyan/model"
 	"banyan/profiles"
-
-	"github.com/prometheus/common/expfmt"
-	names "github.com/prometheus/common/model"
 )
 
 func registry(t testing.TB) *profiles.Registry {
@@ -245,21 +242,6 @@ func TestRates(t *testing.T) {
 	}
 }
 
-func TestQuantile(t *testing.T) {
-	parser := expfmt.NewTextParser(names.UTF8Validation)
-	families, err := parser.TextToMetricFamilies(strings.NewReader(
-		"# TYPE h histogram\nh_bucket{le=\"1\"} 10\nh_bucket{le=\"2\"} 30\nh_bucket{le=\"+Inf\"} 40\nh_sum 60\nh_count 40\n"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	h := families["h"].GetMetric()[0].GetHistogram()
-	for q, want := range map[float64]float64{0.25: 1, 0.5: 1.5, 0.75: 2, 0.99: 2, 0.125: 0.5} {
-		if got := quantile(h, q); got != want {
-			t.Errorf("quantile %v is %v, want %v", q, got, want)
-		}
-	}
-}
-
 // TestSecrets: a token is sent to the target, and not on to where that sends us.
 func TestSecrets(t *testing.T) {
 	leaked := ""
@@ -312,7 +294,7 @@ func TestMisbehaviour(t *testing.T) {
 		"cut": {func(w http.ResponseWriter) {
 			w.Header().Set("Content-Length", "100")
 			_, _ = io.WriteString(w, "up 1\n")
-		}, model.KindUnavailable},
+		}, model.KindInternal},
 		"bomb":    {bomb("#"+strings.Repeat(" ", 1000)+"\n", maxBody/1000), model.KindExhausted},
 		"lines":   {bomb("a 1\n", maxParts), model.KindExhausted},
 		"labels":  {bomb("a{b=\"\",c=\"\",d=\"\",e=\"\"} 1\n", maxParts/4), model.KindExhausted},

@@ -8,3 +8,8 @@ user: ""
 password: ""
 ca: ""
 server_name: ""
+honor_timestamps: true
+client_certificate: ""
+client_key: ""
+insecure_skip_verify: false
+legacy_tls: false

@@ -1,14 +1,19 @@
 package prometheus
 
 import (
+	"cmp"
 	"math"
-	"sort"
+	"slices"
+	"strconv"
 	"strings"
 
-	dto "github.com/prometheus/client_model/go"
+	"banyan/model"
+
+	names "github.com/prometheus/common/model"
+	"github.com/prometheus/prometheus/model/labels"
 )
 
-// shape is what sort of numbers a metric has.
+// shapeOf is what sort of numbers a metric has.
 type shapeOf uint8
 
 const (
@@ -18,76 +23,212 @@ const (
 	shapeSummary                  // quantiles
 )
 
-func shapeOfFamily(f *dto.MetricFamily) shapeOf {
-	switch f.GetType() {
-	case dto.MetricType_COUNTER:
+// scraped is one scrape, grouped into metrics.
+type scraped struct {
+	families map[string]*family
+	samples  []sample
+	dropped  int // samples that repeat another, or that do not fit their metric's type
+}
+
+// family is one metric. A counter has the name of its samples, so that it is called the same in the
+// text format and in OpenMetrics.
+type family struct {
+	name, help string
+	shape      shapeOf
+	series     []*series // ordered by name
+	byLabels   map[string]*series
+}
+
+// series is the samples of a metric that share their labels, apart from le and quantile.
+type series struct {
+	name   string // its labels as text, unique within the family
+	labels labels.Labels
+	at     model.Time // 0 where it has no timestamp
+	value  float64    // of histograms and summaries the count; NaN where it is missing
+	sum    float64
+	steps  []step
+}
+
+// step is a bucket's upper bound with its cumulative count, or a summary's quantile with its value.
+type step struct{ bound, value float64 }
+
+// group sorts samples into families. Of two samples of one series the first counts, as in Prometheus.
+func (e *exposition) group() *scraped {
+	all := &scraped{families: map[string]*family{}, samples: e.samples}
+	type identity struct{ name, labels string }
+	seen := make(map[identity]bool, len(e.samples))
+	for i := range e.samples {
+		s := &e.samples[i]
+		name, declared, shape := e.classify(s.name)
+		f := all.families[name]
+		if f == nil {
+			f = &family{name: name, help: cmp.Or(e.helps[declared], e.helps[name]), shape: shape, byLabels: map[string]*series{}}
+			all.families[name] = f
+		}
+		id := identity{s.name, string(s.labels.Bytes(nil))}
+		if seen[id] || !f.add(s, s.name[len(name):]) {
+			all.dropped++
+		}
+		seen[id] = true
+	}
+	for _, f := range all.families {
+		f.finish()
+	}
+	return all
+}
+
+// classify finds the family of a sample, and the name under which its metadata was declared.
+func (e *exposition) classify(sample string) (name, declared string, shape shapeOf) {
+	if typ, known := e.types[sample]; known {
+		return sample, sample, shapeOfType(typ)
+	}
+	at := strings.LastIndexByte(sample, '_')
+	if at < 0 {
+		return sample, sample, shapeValue
+	}
+	base, suffix := sample[:at], sample[at:]
+	switch shape := shapeOfType(e.types[base]); {
+	case shape == shapeCounter && suffix == "_total", e.types[base] == names.MetricTypeInfo:
+		return sample, base, shape
+	case shape >= shapeHistogram && slices.Contains([]string{"_sum", "_count", "_gsum", "_gcount"}, suffix), shape == shapeHistogram && suffix == "_bucket":
+		return base, base, shape
+	}
+	return sample, sample, shapeValue
+}
+
+func shapeOfType(typ names.MetricType) shapeOf {
+	switch typ {
+	case names.MetricTypeCounter:
 		return shapeCounter
-	case dto.MetricType_HISTOGRAM, dto.MetricType_GAUGE_HISTOGRAM:
+	case names.MetricTypeHistogram, names.MetricTypeGaugeHistogram:
 		return shapeHistogram
-	case dto.MetricType_SUMMARY:
+	case names.MetricTypeSummary:
 		return shapeSummary
 	}
 	return shapeValue
 }
 
-// valueOf is the number of a metric that has one: of histograms and summaries how often something happened.
-func valueOf(m *dto.Metric) float64 {
+// add takes a sample whose name is the family's plus suffix; false if it has no place there.
+func (f *family) add(s *sample, suffix string) bool {
 	switch {
-	case m.Gauge != nil:
-		return m.Gauge.GetValue()
-	case m.Counter != nil:
-		return m.Counter.GetValue()
-	case m.Untyped != nil:
-		return m.Untyped.GetValue()
-	case m.Histogram != nil:
-		return float64(m.Histogram.GetSampleCount())
-	case m.Summary != nil:
-		return float64(m.Summary.GetSampleCount())
+	case f.shape < shapeHistogram, suffix == "_count", suffix == "_gcount":
+		f.seriesOf(s.labels, s.at).value = s.value
+		return true
+	case suffix == "_sum", suffix == "_gsum":
+		f.seriesOf(s.labels, s.at).sum = s.value
+		return true
 	}
-	return math.NaN()
+	label := names.QuantileLabel
+	if f.shape == shapeHistogram {
+		label = names.BucketLabel
+	}
+	bound, err := strconv.ParseFloat(s.labels.Get(label), 64)
+	if err != nil || math.IsNaN(bound) {
+		return false
+	}
+	to := f.seriesOf(without(s.labels, label), s.at)
+	to.steps = append(to.steps, step{bound, s.value})
+	return true
 }
 
-// nameOf writes labels as Prometheus does, in order of their names.
-func nameOf(m *dto.Metric) string {
-	labels := m.GetLabel()
-	parts := make([]string, len(labels))
-	for i, l := range labels {
-		parts[i] = l.GetName() + "=" + l.GetValue()
+func (f *family) seriesOf(l labels.Labels, at model.Time) *series {
+	key := string(l.Bytes(nil))
+	s := f.byLabels[key]
+	if s == nil {
+		s = &series{name: nameOf(l), labels: l, at: at, value: math.NaN(), sum: math.NaN()}
+		f.byLabels[key], f.series = s, append(f.series, s)
 	}
-	sort.Strings(parts)
+	return s
+}
+
+// finish orders series and buckets, so that nothing depends on the order of an exporter's lines.
+func (f *family) finish() {
+	count := make(map[string]int, len(f.series))
+	for _, s := range f.series {
+		count[s.name]++
+	}
+	for _, s := range f.series {
+		if count[s.name] > 1 {
+			s.name = s.labels.String() // a="1,b=2" reads like a="1",b="2" without the quotes
+		}
+		slices.SortStableFunc(s.steps, func(a, b step) int { return cmp.Compare(a.bound, b.bound) })
+		if f.shape != shapeHistogram || len(s.steps) == 0 {
+			continue
+		}
+		if last := s.steps[len(s.steps)-1]; !math.IsInf(last.bound, 1) {
+			s.steps = append(s.steps, step{math.Inf(1), s.value})
+		} else if math.IsNaN(s.value) {
+			s.value = last.value
+		}
+	}
+	slices.SortFunc(f.series, func(a, b *series) int { return cmp.Compare(a.name, b.name) })
+}
+
+// nameOf writes labels as name=value, separated by commas.
+func nameOf(l labels.Labels) string {
+	parts := make([]string, 0, l.Len())
+	l.Range(func(l labels.Label) { parts = append(parts, l.Name+"="+l.Value) })
+	slices.Sort(parts)
 	return strings.Join(parts, ",")
 }
 
-func labelOf(m *dto.Metric, name string) (string, bool) {
-	for _, l := range m.GetLabel() {
-		if l.GetName() == name {
-			return l.GetValue(), true
-		}
+// label is the value of a label, also where the target has escaped its name.
+func (s *series) label(name string) (string, bool) {
+	if !s.labels.Has(name) {
+		name = escaped(name)
 	}
-	return "", false
+	return s.labels.Get(name), s.labels.Has(name)
 }
 
-// quantile estimates a quantile of a histogram as Prometheus' histogram_quantile does: linear within the bucket in which it lies. NaN where
-// nothing was counted.
-func quantile(h *dto.Histogram, q float64) float64 {
-	buckets := h.GetBucket()
-	total := float64(h.GetSampleCount())
-	if len(buckets) == 0 || total == 0 {
+// escaped is a name as a target sends it that does not speak UTF-8 names.
+func escaped(name string) string { return names.EscapeName(name, names.UnderscoreEscaping) }
+
+// find is the family that a profile means by a name. That may also be the name of samples within a
+// histogram or a summary, such as request_seconds_count. It is empty where there is none.
+func (all *scraped) find(name string) *family {
+	if f := cmp.Or(all.families[name], all.families[escaped(name)]); f != nil {
+		return f
+	}
+	f := &family{name: name, byLabels: map[string]*series{}}
+	for i := range all.samples {
+		if s := &all.samples[i]; s.name == name || escaped(s.name) == name {
+			f.add(s, "")
+		}
+	}
+	f.finish()
+	return f
+}
+
+// quantile is that of a summary as it was sent, or that of a histogram estimated as PromQL's
+// histogram_quantile does it. It is NaN where there is none.
+func (s *series) quantile(shape shapeOf, q float64) float64 {
+	if shape == shapeSummary {
+		if at := slices.IndexFunc(s.steps, func(t step) bool { return t.bound == q }); at >= 0 {
+			return s.steps[at].value
+		}
+	}
+	if shape != shapeHistogram || len(s.steps) < 2 {
 		return math.NaN()
 	}
-	rank, low, below := q*total, 0.0, 0.0
-	for _, b := range buckets {
-		high, count := b.GetUpperBound(), float64(b.GetCumulativeCount())
-		if count >= rank {
-			if math.IsInf(high, 1) {
-				return low
-			}
-			if count == below {
-				return high
-			}
-			return low + (high-low)*(rank-below)/(count-below)
-		}
-		low, below = high, count
+	total := 0.0
+	for _, bucket := range s.steps {
+		total = max(total, bucket.value) // counts that decrease are raised, which Prometheus does too
 	}
-	return low
+	if total == 0 || math.IsNaN(total) {
+		return math.NaN()
+	}
+	rank, below := q*total, step{}
+	for i, bucket := range s.steps {
+		switch {
+		case bucket.value < rank:
+			below = step{bucket.bound, max(below.value, bucket.value)}
+		case math.IsInf(bucket.bound, 1):
+			return below.bound
+		case i == 0 && bucket.bound <= 0:
+			return bucket.bound
+		default:
+			return below.bound + (bucket.bound-below.bound)*(rank-below.value)/(bucket.value-below.value)
+		}
+	}
+	return math.NaN()
 }

@@ -1,0 +1,151 @@
+package prometheus
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"math"
+	"mime"
+	"slices"
+	"strings"
+
+	"banyan/model"
+
+	names "github.com/prometheus/common/model"
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/prometheus/model/textparse"
+)
+
+const (
+	textFormat        = "text/plain"
+	openMetricsFormat = "application/openmetrics-text"
+	protobufFormat    = "application/vnd.google.protobuf"
+	maxErrorBytes     = 300
+)
+
+// sample is one line of a scrape.
+type sample struct {
+	name   string
+	labels labels.Labels // without the name
+	value  float64
+	at     model.Time // 0 where the sample has no timestamp
+}
+
+// exposition is a parsed scrape before its samples are grouped. Metadata may stand anywhere, and twice.
+type exposition struct {
+	samples []sample
+	types   map[string]names.MetricType
+	helps   map[string]string
+}
+
+// parse reads a scrape with Prometheus's parser for its content type. An unknown type is read as text.
+func parse(body []byte, contentType string) (*exposition, error) {
+	var e *exposition
+	var err error
+	switch format, _, _ := mime.ParseMediaType(contentType); format {
+	case openMetricsFormat, protobufFormat:
+		e, err = parseAs(body, contentType)
+	default:
+		e, err = parseAs(tidy(body), textFormat)
+		if err != nil && bytes.HasSuffix(bytes.TrimSpace(body), []byte("# EOF")) {
+			e, err = parseAs(body, openMetricsFormat) // served under the wrong content type
+		}
+	}
+	if err != nil {
+		text := err.Error() // it quotes a line of any length
+		return nil, model.Errorf(model.KindInvalid, "the response is not valid metrics: %s", strings.ToValidUTF8(text[:min(len(text), maxErrorBytes)], ""))
+	}
+	return e, nil
+}
+
+func parseAs(body []byte, contentType string) (*exposition, error) {
+	parser, err := textparse.New(body, contentType, nil, textparse.ParserOptions{IgnoreNativeHistograms: true, EnableOpenMetrics2: true})
+	if parser == nil {
+		return nil, err
+	}
+	e := &exposition{types: map[string]names.MetricType{}, helps: map[string]string{}}
+	for {
+		entry, err := parser.Next()
+		switch {
+		case errors.Is(err, io.EOF):
+			return e, nil
+		case err != nil:
+			return nil, err
+		case len(e.samples) > maxParts:
+			return nil, errors.New("it has more than a million samples")
+		case entry == textparse.EntryType:
+			name, typ := parser.Type()
+			e.types[string(name)] = typ
+		case entry == textparse.EntryHelp:
+			name, help := parser.Help()
+			e.helps[string(name)] = strings.ToValidUTF8(string(help), "?")
+		case entry == textparse.EntrySeries:
+			if err := e.add(parser); err != nil {
+				return nil, err
+			}
+		}
+	}
+}
+
+func (e *exposition) add(parser textparse.Parser) error {
+	var all labels.Labels
+	parser.Labels(&all)
+	_, milliseconds, value := parser.Series()
+	s := sample{name: all.Get(names.MetricNameLabel), value: value}
+	if name, twice := all.HasDuplicateLabelNames(); twice {
+		return errors.New("a sample of " + s.name + " has the label " + name + " twice")
+	}
+	if s.name == "" {
+		return errors.New("a sample has no metric name")
+	}
+	s.labels = without(all, names.MetricNameLabel)
+	if milliseconds != nil {
+		s.at = model.Time(min(max(*milliseconds, 1), math.MaxInt64/1_000_000) * 1_000_000)
+	}
+	e.samples = append(e.samples, s)
+	return nil
+}
+
+// without drops one label. Unlike labels.Builder it keeps labels whose value is empty, which are part
+// of a context's name.
+func without(all labels.Labels, name string) labels.Labels {
+	rest := labels.NewScratchBuilder(all.Len())
+	all.Range(func(l labels.Label) {
+		if l.Name != name {
+			rest.Add(l.Name, l.Value)
+		}
+	})
+	return rest.Labels()
+}
+
+// tidy repairs what hand-written exporters get wrong in the text format and what changes no value: a
+// byte order mark, CRLF, indentation, and metadata that the parser would refuse the whole scrape for.
+func tidy(body []byte) []byte {
+	clean := make([]byte, 0, len(body)+1)
+	for line := range bytes.Lines(bytes.TrimPrefix(body, []byte("\xef\xbb\xbf"))) {
+		if line = bytes.Trim(line, " \t\r\n"); len(line) > 0 && line[0] == '#' {
+			line = []byte(metadata(string(line[1:])))
+		}
+		clean = append(append(clean, line...), '\n')
+	}
+	return clean
+}
+
+// metadata is a comment as a well-formed HELP or TYPE line, or empty.
+func metadata(comment string) string {
+	words := strings.Fields(strings.ToValidUTF8(comment, "?"))
+	if len(words) < 3 || !strings.HasPrefix(words[1], `"`) && !names.LegacyValidation.IsValidMetricName(words[1]) {
+		return ""
+	}
+	last := len(words) - 1
+	switch typ := strings.ToLower(words[last]); {
+	case words[0] == "HELP":
+		return "# " + strings.Join(words, " ")
+	case words[0] != "TYPE":
+	case slices.Contains([]string{"counter", "gauge", "histogram", "summary"}, typ):
+		return "# " + strings.Join(words[:last], " ") + " " + typ
+	case typ == "gaugehistogram" || typ == "gauge_histogram":
+		return "# " + strings.Join(words[:last], " ") + " histogram"
+	}
+	return ""
+}

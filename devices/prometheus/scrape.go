@@ -1,0 +1,103 @@
+package prometheus
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+)
+
+// What the driver accepts. Client libraries switch to OpenMetrics or to UTF-8 names as soon as those
+// are mentioned, which renames metrics, so each is asked for only when it is needed.
+const (
+	acceptText = "text/plain;version=0.0.4,*/*;q=0.1"
+	acceptUTF8 = "text/plain;version=1.0.0;escaping=allow-utf-8,text/plain;version=0.0.4;q=0.5,*/*;q=0.1"
+	acceptRest = openMetricsFormat + ";version=1.0.0;escaping=allow-utf-8," +
+		protobufFormat + ";proto=io.prometheus.client.MetricFamily;encoding=delimited;q=0.5"
+
+	maxRedirects = 5
+)
+
+// scrape fetches and parses the metrics, and returns their size in bytes.
+func (d *device) scrape(ctx context.Context) (*scraped, int64, error) {
+	response, err := d.get(ctx, d.accept)
+	if err == nil && response.StatusCode == http.StatusNotAcceptable {
+		_ = response.Body.Close()
+		response, err = d.get(ctx, acceptRest)
+	}
+	if err != nil {
+		return nil, 0, err
+	}
+	defer func() { _ = response.Body.Close() }()
+	switch {
+	case response.StatusCode/100 == 3:
+		return nil, 0, model.Errorf(model.KindInvalid, "the server answers %s and points to another server, or in a circle; set url to the final address", response.Status)
+	case response.StatusCode != http.StatusOK:
+		return nil, 0, model.Errorf(model.KindInvalid, "the server answers %s", response.Status)
+	}
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxBody+1))
+	switch {
+	case err != nil:
+		return nil, 0, devices.NetworkError("reading the metrics", err)
+	case len(body) > maxBody:
+		return nil, 0, model.Errorf(model.KindExhausted, "the metrics are longer than %d bytes; have the server send fewer", maxBody)
+	case bytes.Count(body, []byte{'\n'})+bytes.Count(body, []byte{'='}) > maxParts:
+		return nil, 0, model.Errorf(model.KindExhausted, "the metrics have more than %d lines and labels; have the server send fewer", maxParts)
+	}
+	e, err := parse(body, response.Header.Get("Content-Type"))
+	if err != nil {
+		return nil, 0, err
+	}
+	if !d.honorTimestamps {
+		for i := range e.samples {
+			e.samples[i].at = 0
+		}
+	}
+	return e.group(), int64(len(body)), nil
+}
+
+func (d *device) get(ctx context.Context, accept string) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, d.url, nil)
+	if err != nil {
+		return nil, err
+	}
+	request.Header.Set("Accept", accept)
+	if deadline, limited := ctx.Deadline(); limited {
+		// Exporters that probe something give up by then. The margin is for their response to arrive.
+		left := time.Until(deadline)
+		left = max(left-min(left/10, 250*time.Millisecond), time.Millisecond)
+		request.Header.Set("X-Prometheus-Scrape-Timeout-Seconds", strconv.FormatFloat(left.Seconds(), 'f', 3, 64))
+	}
+	switch {
+	case d.token != "":
+		request.Header.Set("Authorization", "Bearer "+d.token)
+	case d.user != "":
+		request.SetBasicAuth(d.user, d.password)
+	}
+	response, err := d.client.Do(request)
+	var failed *url.Error
+	if errors.As(err, &failed) {
+		err = failed.Err // without the URL, whose query may hold a token
+	}
+	return response, devices.NetworkError("scraping "+request.URL.Host, err)
+}
+
+// followRedirect follows a redirect within the target, or from HTTP to HTTPS on its host's standard
+// port. Credentials therefore reach no other server.
+func followRedirect(next *http.Request, via []*http.Request) error {
+	from, to := via[len(via)-1].URL, next.URL
+	same := to.Scheme == from.Scheme && strings.EqualFold(to.Host, from.Host)
+	upgrade := from.Scheme == "http" && to.Scheme == "https" && strings.EqualFold(to.Host, from.Hostname())
+	if len(via) > maxRedirects || !same && !upgrade {
+		return http.ErrUseLastResponse
+	}
+	return nil
+}
