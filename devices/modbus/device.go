@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"banyan/devices"
@@ -23,7 +23,8 @@ type device struct {
 	shape  *model.Schema
 	layout *layout
 
-	requests, exceptions atomic.Int64
+	mu      sync.Mutex   // guards written, and orders what polls and writes publish
+	written map[int]bool // variables that were written since the last poll began
 
 	spans []span
 	rows  [][]devices.Publisher // of each table
@@ -35,6 +36,9 @@ func (d *device) Shape() *model.Schema { return d.shape }
 
 // Poll reads everything that the profile names. What the device refuses is bad; where it refuses everything, the poll has failed.
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
+	d.mu.Lock()
+	clear(d.written)
+	d.mu.Unlock()
 	found := make([][]devices.Update, 1+d.rowCount())
 	refused, last := 0, error(nil)
 	for i := 0; i < len(d.spans); i++ {
@@ -67,7 +71,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 		if whole := d.layout.plan(false); len(whole) < refused {
 			d.spans = whole // a device that has nothing now, as while it starts, may have all of it later
 		}
-		return model.Errorf(model.KindInvalid, "the device refuses every register of the profile: %w", last)
+		return model.Errorf(model.KindInvalid, "the device refuses every register of the profile: %w%s", last, d.layout.hint)
 	}
 	return d.publish(publish, found)
 }
@@ -84,17 +88,7 @@ func (d *device) split(at int) {
 }
 
 func (d *device) read(ctx context.Context, a area, first, count int) ([]byte, error) {
-	d.requests.Add(1)
-	data, err := d.client.read(ctx, a, uint16(first), uint16(count))
-	return data, d.counted(err)
-}
-
-func (d *device) counted(err error) error {
-	var exception *Exception
-	if errors.As(err, &exception) {
-		d.exceptions.Add(1)
-	}
-	return err
+	return d.client.read(ctx, a, uint16(first), uint16(count))
 }
 
 func (d *device) rowCount() int {
@@ -142,6 +136,9 @@ func (p *place) value(s *span, data []byte) (model.Value, model.Quality, error) 
 		return p.Convert(float64(data[at/8] >> (at % 8) & 1))
 	}
 	raw := data[2*at : 2*(at+p.count)]
+	if p.isMarker(arrange(raw, p.order)) {
+		return model.Value{}, qualityNoValue, nil
+	}
 	switch p.format.name {
 	case "string":
 		return model.String(text(arrange(raw, bytesOnly(p.order)))), model.QualityGood, nil
@@ -167,9 +164,9 @@ func bytesOnly(order string) string {
 // publish hands over what was read, rows into children of their own.
 func (d *device) publish(publish devices.Publisher, found [][]devices.Update) error {
 	now := model.TimeOf(time.Now())
-	publish.Publish(append(found[0],
-		devices.Update{Variable: variableRequests, Value: model.Int64(d.requests.Load()), Source: now},
-		devices.Update{Variable: variableExceptions, Value: model.Int64(d.exceptions.Load()), Source: now}))
+	d.publishPolled(publish, append(found[0],
+		devices.Update{Variable: variableRequests, Value: model.Int64(d.client.requests.Load()), Source: now},
+		devices.Update{Variable: variableExceptions, Value: model.Int64(d.client.exceptions.Load()), Source: now}))
 	rest := found[1:]
 	var keep []string
 	for t := range d.layout.tables {
@@ -263,47 +260,6 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 	return []model.Argument{{Name: "values", Value: model.TableValue(&values)}}, nil
 }
 
-// Write sets a point, reads it back, and publishes what the device has then.
-func (d *device) Write(ctx context.Context, variable int, value model.Value, publish devices.Publisher) error {
-	at := variable - variablesOwn
-	if at < 0 || at >= len(d.layout.points) || !d.layout.points[at].Writable {
-		return model.Errorf(model.KindUnsupported, "this cannot be written")
-	}
-	p := d.layout.points[at]
-	raw, err := p.Raw(value)
-	if err != nil {
-		return err
-	}
-	d.requests.Add(2)
-	if p.area.bits {
-		err = d.client.writeCoil(ctx, uint16(p.first), raw != 0)
-	} else {
-		var registers []byte
-		if registers, err = p.format.encode(raw); err != nil {
-			return err
-		}
-		err = d.client.writeRegisters(ctx, uint16(p.first), arrange(registers, p.order))
-	}
-	if err != nil {
-		return kinded(d.counted(err))
-	}
-	return d.readBack(ctx, at, publish)
-}
-
-// readBack publishes what the device made of a write.
-func (d *device) readBack(ctx context.Context, at int, publish devices.Publisher) error {
-	p := d.layout.points[at]
-	data, err := d.client.read(ctx, p.area, uint16(p.first), uint16(p.count))
-	if err != nil {
-		return kinded(d.counted(err))
-	}
-	one := span{area: p.area, first: p.first, count: p.count, places: []place{{point: p, column: at, first: p.first}}}
-	found := make([][]devices.Update, 1)
-	d.take(&one, data, model.TimeOf(time.Now()), found)
-	publish.Publish(found[0])
-	return nil
-}
-
 // kinded gives an exception the kind of what it means.
 func kinded(err error) error {
 	var exception *Exception
@@ -313,7 +269,7 @@ func kinded(err error) error {
 	return err
 }
 
-// Close ends the connection.
+// Close gives the line back, which closes with its last user.
 func (d *device) Close() error {
 	d.client.close()
 	return nil

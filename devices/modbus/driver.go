@@ -35,13 +35,13 @@ func (Driver) Schema() *model.Schema { return schema }
 
 // Open makes a device. The first poll connects.
 func (d Driver) Open(settings devices.Settings) (devices.Device, error) {
-	address, err := target(settings["address"].Text())
+	settings, err := devices.Resolve(devices.Complete(schema), settings)
 	if err != nil {
 		return nil, err
 	}
-	unit := settings["unit"].Int64()
-	if unit < 0 || unit > 255 {
-		return nil, devices.BadSetting("unit", "%d is outside of 0 to 255", unit)
+	o, err := parseOptions(settings)
+	if err != nil {
+		return nil, err
 	}
 	if d.Profiles == nil {
 		return nil, devices.BadSetting("profile", "this node has no profiles")
@@ -54,7 +54,7 @@ func (d Driver) Open(settings devices.Settings) (devices.Device, error) {
 	if !ok {
 		return nil, devices.BadSetting("profile", "the profile %s was not made for this driver", p.Name)
 	}
-	return &device{client: newClient(address, byte(unit)), shape: p.Schema(schema), layout: l, spans: l.plan(false)}, nil
+	return &device{client: newClient(o), written: map[int]bool{}, shape: p.Schema(schema), layout: l, spans: l.plan(false)}, nil
 }
 
 // target completes HOST or HOST:PORT.
@@ -86,13 +86,13 @@ const functionRead = 0
 
 var schema = &model.Schema{
 	Kind:        Kind,
-	Description: "A device that speaks Modbus TCP, or one behind a gateway that does.",
-	Settings: []model.Setting{
+	Description: "A device that speaks Modbus TCP or RTU, directly or behind a gateway.",
+	Settings: append([]model.Setting{
 		{Name: "address", Type: model.TypeString, Right: model.RightConfigure, Description: "HOST or HOST:PORT; the port is 502 where none is given."},
 		{Name: "unit", Type: model.TypeInt64, Default: model.Int64(1), Right: model.RightConfigure,
 			Description: "The unit identifier, 0 to 255: which device behind a gateway; others mostly ignore it."},
 		{Name: "profile", Type: model.TypeString, Right: model.RightConfigure, Description: "The device profile: which registers there are and what they mean."},
-	},
+	}, lineSettings...),
 	Variables: []model.Variable{
 		variableRequests:   {Name: "requests", Type: model.TypeInt64, Description: "Requests that were sent since the device was started."},
 		variableExceptions: {Name: "exceptions", Type: model.TypeInt64, Description: "How many of them the device refused."},

@@ -106,6 +106,15 @@ func (f format) encode(v float64) ([]byte, error) {
 	return b, nil
 }
 
+// encodeInt is encode for whole numbers, exact in all 64 bits.
+func (f format) encodeInt(v int64) ([]byte, error) {
+	low, high := f.limits()
+	if float64(v) < low || f.registers < 4 && float64(v) > high {
+		return nil, model.Errorf(model.KindInvalid, "%d does not fit an %s", v, f.name)
+	}
+	return binary.BigEndian.AppendUint64(nil, uint64(v))[8-2*f.registers:], nil
+}
+
 // limits are the least and the greatest number of a whole format. Beyond 2^53 they are the nearest that a float64 can be and that still fit.
 func (f format) limits() (low, high float64) {
 	switch f.name {

@@ -16,6 +16,7 @@ const (
 	readInputRegisters     = 0x04
 	writeSingleCoil        = 0x05
 	writeSingleRegister    = 0x06
+	writeMultipleCoils     = 0x0f
 	writeMultipleRegisters = 0x10
 	exceptionBit           = 0x80
 )
@@ -27,6 +28,13 @@ const (
 	mostWritten   = 123
 	mostPDU       = 253
 	headerBytes   = 7 // MBAP: transaction, protocol, length, unit
+)
+
+// Exception codes, from chapter 7, that change what happens to a write.
+const (
+	illegalFunction = 1
+	acknowledge     = 5
+	targetSilent    = 11
 )
 
 // Exception is a device's refusal of a request.

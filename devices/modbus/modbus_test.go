@@ -101,6 +101,10 @@ func peer(t *testing.T) string {
 	return ""
 }
 
+func clientAt(address string) *client {
+	return newClient(options{endpoint: endpoint{address: address}, unit: 7})
+}
+
 func at(address string) devices.Settings {
 	return devices.Settings{"address": model.String(address), "unit": model.Int64(7), "profile": model.String("meter")}
 }
@@ -484,14 +488,14 @@ func TestIdleConnection(t *testing.T) {
 		}
 		return append(registers(transaction, unit, pdu), "CUT"...)
 	})
-	c := newClient(address, 7)
+	c := clientAt(address)
 	defer c.close()
 	for range 3 {
 		if _, err := c.read(t.Context(), areas["holding"], 1, 1); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := c.writeRegisters(t.Context(), 1, []byte{0, 1}); model.KindOf(err) != model.KindUnavailable {
+	if err := c.writeRegisters(t.Context(), 1, []byte{0, 1}); model.KindOf(err) != model.KindUnknownFate {
 		t.Errorf("a write whose answer was cut off: %v", err)
 	}
 	if n := written.Load(); n > 1 {
@@ -502,31 +506,31 @@ func TestIdleConnection(t *testing.T) {
 // TestWriteAfterAPause: a write does not go over a connection that the device may have closed by then, and is sent once.
 func TestWriteAfterAPause(t *testing.T) {
 	var written atomic.Int64
-	c := newClient(fake(t, func(transaction uint16, unit byte, pdu []byte) []byte {
+	c := clientAt(fake(t, func(transaction uint16, unit byte, pdu []byte) []byte {
 		if pdu[0] == writeSingleRegister {
 			written.Add(1)
 			return appendRequest(nil, transaction, unit, pdu)
 		}
 		return append(registers(transaction, unit, pdu), "CUT"...)
-	}), 7)
+	}))
 	defer c.close()
 	if _, err := c.read(t.Context(), areas["holding"], 1, 1); err != nil {
 		t.Fatal(err)
 	}
-	c.answeredAt = time.Now().Add(-2 * freshFor)
+	c.line.idleSince = time.Now().Add(-2 * freshFor)
 	if err := c.writeRegisters(t.Context(), 1, []byte{0, 1}); err != nil || written.Load() != 1 {
 		t.Errorf("the write: %v; it came %d times", err, written.Load())
 	}
-	before := c.conn
-	if err := c.writeRegisters(t.Context(), 1, []byte{0, 2}); err != nil || c.conn != before {
-		t.Errorf("a write right after it: %v; it took another connection: %v", err, c.conn != before)
+	before := c.line.port
+	if err := c.writeRegisters(t.Context(), 1, []byte{0, 2}); err != nil || c.line.port != before {
+		t.Errorf("a write right after it: %v; it took another connection: %v", err, c.line.port != before)
 	}
 }
 
 // TestRequestsBesideEachOther: calls and writes come while a poll runs. What one has read stays as it is while the next one is answered, and an answer
 // that makes no sense costs nobody else the connection.
 func TestRequestsBesideEachOther(t *testing.T) {
-	c := newClient(fake(t, func(transaction uint16, unit byte, pdu []byte) []byte {
+	c := clientAt(fake(t, func(transaction uint16, unit byte, pdu []byte) []byte {
 		switch {
 		case pdu[0] == writeSingleRegister:
 			return appendRequest(nil, transaction, unit, pdu)
@@ -534,7 +538,7 @@ func TestRequestsBesideEachOther(t *testing.T) {
 			return appendRequest(nil, transaction, unit, []byte{pdu[0], 1, 0}) // too short
 		}
 		return registers(transaction, unit, pdu)
-	}), 7)
+	}))
 	defer c.close()
 	before, err := c.read(t.Context(), areas["holding"], 5, 1)
 	if err != nil {
@@ -562,19 +566,19 @@ func TestRequestsBesideEachOther(t *testing.T) {
 
 // TestDeadlineOfTheRequestBefore: a write without a limit of its own is not cut off by that of the poll before it, on whose connection it goes.
 func TestDeadlineOfTheRequestBefore(t *testing.T) {
-	c := newClient(fake(t, func(transaction uint16, unit byte, pdu []byte) []byte {
+	c := clientAt(fake(t, func(transaction uint16, unit byte, pdu []byte) []byte {
 		if pdu[0] == writeSingleRegister {
 			return appendRequest(nil, transaction, unit, pdu)
 		}
 		return registers(transaction, unit, pdu)
-	}), 7)
+	}))
 	defer c.close()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	if _, err := c.read(ctx, areas["holding"], 1, 1); err != nil {
 		t.Fatal(err)
 	}
-	_ = c.conn.SetDeadline(time.Unix(1, 0)) // as if the poll's time were over by now
+	_ = c.line.port.SetDeadline(time.Unix(1, 0)) // as if the poll's time were over by now
 	if err := c.writeRegisters(context.WithoutCancel(t.Context()), 1, []byte{0, 1}); err != nil {
 		t.Errorf("the write: %v", err)
 	}
@@ -625,7 +629,11 @@ func TestProfileFaults(t *testing.T) {
 func FuzzResponse(f *testing.F) {
 	f.Add(registers(1, 7, []byte{3, 0, 1, 0, 2}))
 	f.Add([]byte{0, 1, 0, 0, 0, 3, 7, 0x83, 2})
+	f.Add(appendRTU([]byte{0, 7}, 7, []byte{3, 2, 0, 1}))
 	f.Fuzz(func(t *testing.T, raw []byte) {
+		if pdu, end := findRTU(raw, []byte{7, readHoldingRegisters}, false); pdu != nil && !bytes.HasSuffix(raw[:end], appendRTU(nil, 7, pdu)) {
+			t.Errorf("%x is not a frame in %x", pdu, raw)
+		}
 		var buffer [headerBytes + mostPDU]byte
 		_, _, pdu, err := readResponse(bytes.NewReader(raw), &buffer)
 		if err != nil {

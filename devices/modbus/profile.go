@@ -1,8 +1,10 @@
 package modbus
 
 import (
+	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"banyan/model"
@@ -14,20 +16,22 @@ import (
 type (
 	// optionKeys are those of the whole device.
 	optionKeys struct {
-		Order        string `profile:"order"`         // of points that give none
-		Area         string `profile:"area"`          // of points that give none
-		Base         int64  `profile:"base"`          // 1 where the maker's table counts from 1
-		MaxRegisters int64  `profile:"max_registers"` // in one request
-		Gap          int64  `profile:"gap"`           // unused registers that are read along rather than asked around
+		Order        string            `profile:"order"`         // of points that give none
+		Area         string            `profile:"area"`          // of points that give none
+		Base         int64             `profile:"base"`          // 1 where the maker's table counts from 1
+		MaxRegisters int64             `profile:"max_registers"` // in one request
+		Gap          int64             `profile:"gap"`           // unused registers that are read along rather than asked around
+		NoValue      map[string]string `profile:"no_value"`      // marker by format, for points that give none
 	}
 	// pointKeys are those of a point.
 	pointKeys struct {
-		Register int64  `profile:"register,required"`
-		Area     string `profile:"area"`
-		Format   string `profile:"format"`
-		Order    string `profile:"order"`
-		Length   int64  `profile:"length"` // of a string, in registers
-		Bit      int64  `profile:"bit"`    // of a bit, 0 the least significant
+		Register string   `profile:"register,required"`
+		NoValue  []string `profile:"no_value"` // raw values that mean "no value"
+		Area     string   `profile:"area"`
+		Format   string   `profile:"format"`
+		Order    string   `profile:"order"`
+		Length   int64    `profile:"length"` // of a string, in registers
+		Bit      int64    `profile:"bit"`    // of a bit, 0 the least significant
 	}
 	// tableKeys are those of blocks of registers that repeat: channels, phases, inverters.
 	tableKeys struct {
@@ -40,6 +44,7 @@ type (
 // layout is what a profile means to this driver. It hangs in Profile.Driver.
 type layout struct {
 	maxRegisters, gap int
+	hint              string // appended to the error of a device that refuses every register
 	points            []*point
 	tables            []tableLayout
 	schemas           []*model.Schema // of rows, one for each table
@@ -55,12 +60,13 @@ type tableLayout struct {
 // point is where a value stands.
 type point struct {
 	*profiles.Point
-	area   area
-	first  int
-	count  int // registers, or 1 bit
-	format format
-	order  string
-	bit    int
+	area    area
+	first   int
+	count   int // registers, or 1 bit
+	format  format
+	order   string
+	bit     int
+	markers [][]byte // registers, in the big order, that mean "no value"
 }
 
 const mostRows = 1000
@@ -80,6 +86,11 @@ func Check(p *profiles.Profile) {
 	if o.Gap < 0 || o.Gap > mostRegisters {
 		p.Options.Fault("gap", "write 0 to 125", "a gap has 0 to 125 registers")
 	}
+	for name, text := range o.NoValue {
+		if _, ok := formats[name].marker(text); !ok {
+			p.Options.Fault("no_value", "write FORMAT: MARKER, like int32: 0x80000000", "%.40q is not a value of a format %.40q", text, name)
+		}
+	}
 	l := &layout{maxRegisters: int(o.MaxRegisters), gap: int(o.Gap)}
 	for i := range p.Points {
 		l.points = append(l.points, checkPoint(&p.Points[i], &o, 0))
@@ -91,7 +102,50 @@ func Check(p *profiles.Profile) {
 	for i := range p.Tables {
 		l.schemas[i] = p.Tables[i].Schema(Kind)
 	}
+	l.hintAtReferences(p, &o)
 	p.Driver = l
+}
+
+// hintAtReferences warns of registers that look like the reference numbers of many manuals, where 40001
+// is holding register 0. They stay valid: SunSpec, for one, really starts at address 40000.
+func (l *layout) hintAtReferences(p *profiles.Profile, o *optionKeys) {
+	points := slices.Clone(l.points)
+	for i := range l.tables {
+		points = append(points, l.tables[i].columns...)
+	}
+	for _, point := range points {
+		number := point.first + int(o.Base)
+		area, looksLike := map[int]string{1: "discrete", 3: "input", 4: "holding"}[number/10000]
+		if !looksLike || number%10000 == 0 || number/10000 == 1 && !point.area.bits {
+			continue
+		}
+		remedy := fmt.Sprintf("if the manual uses reference numbers, write register: %d with area: %s", number%10000-1+int(o.Base), area)
+		p.Hint(&point.Source, remedy, fmt.Sprintf("register %d is sent as address %d", number, point.first))
+		if l.hint == "" {
+			l.hint = fmt.Sprintf("; for %d, %s", number, remedy)
+		}
+	}
+}
+
+// parseRegister reads a decimal or hexadecimal register. Manuals pad with zeros, and never mean octal.
+func parseRegister(text string) (int64, error) {
+	if number, err := strconv.ParseInt(text, 10, 32); err == nil {
+		return number, nil
+	}
+	return strconv.ParseInt(text, 0, 32)
+}
+
+func (p *point) checkMarkers(texts []string, o *optionKeys) {
+	if standard, given := o.NoValue[p.format.name]; given && !p.Source.Has("no_value") {
+		texts = []string{standard}
+	}
+	for _, text := range texts {
+		marker, ok := p.format.marker(text)
+		if !ok || p.area.bits {
+			p.Source.Fault("no_value", "write a raw number that the format can hold, like 0x8000 or -32768", "%.40q is not a value of the format %s", text, p.format.name)
+		}
+		p.markers = append(p.markers, marker)
+	}
 }
 
 func checkTable(t *profiles.Table, o *optionKeys) tableLayout {
@@ -128,14 +182,20 @@ func checkPoint(p *profiles.Point, o *optionKeys, reach int) *point {
 	if !known {
 		p.Source.Fault("area", "write coil, discrete, holding or input", "there is no area %.40q", k.Area)
 	}
+	register, err := parseRegister(k.Register)
+	if err != nil {
+		p.Source.Fault("register", "write a whole number", "register is %.80q", k.Register)
+	}
 	f := checkFormat(p, &k, a)
-	l := &point{Point: p, area: a, first: int(k.Register - o.Base), count: max(1, f.registers), format: f, order: k.Order, bit: int(k.Bit)}
+	l := &point{Point: p, area: a, first: int(register - o.Base), count: max(1, f.registers), format: f, order: k.Order, bit: int(k.Bit)}
 	if f.name == "string" {
 		l.count = int(k.Length)
 	}
-	if k.Register-o.Base < 0 || l.first+reach+l.count-1 > math.MaxUint16 {
-		p.Source.Fault("register", "write 0 to 65535, and begin with 1 where options say base: 1", "register %d is outside of what there is", k.Register)
+	if register-o.Base < 0 || l.first+reach+l.count-1 > math.MaxUint16 {
+		p.Source.Fault("register", "write 0 to 65535, and begin with 1 where options say base: 1; the reference number 400001 is holding register 0",
+			"register %d is outside of what there is", register)
 	}
+	l.checkMarkers(k.NoValue, o)
 	if !slices.Contains(orders, k.Order) {
 		p.Source.Fault("order", yamlfile.DidYouMean(k.Order, orders), "there is no order %.40q", k.Order)
 	}

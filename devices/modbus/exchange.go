@@ -1,0 +1,254 @@
+package modbus
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"banyan/model"
+)
+
+const (
+	// freshFor is how long after an exchange a write trusts a TCP connection. Devices and firewalls
+	// drop idle ones, which a write would find out by being lost.
+	freshFor = time.Second
+
+	// defaultWait is how long a request without a deadline waits for its response.
+	defaultWait = 30 * time.Second
+
+	// How long a silent unit may keep others waiting: any unit, and one that was silent last time too.
+	maxTurn     = 3 * time.Second
+	suspectTurn = time.Second
+
+	// An RTU response does not say which request it answers. After a timeout the unit is therefore not
+	// asked for lateWindow, and of the responses to the next read that follow each other within
+	// lateFollower, the last one counts.
+	lateWindow   = time.Second
+	lateFollower = 250 * time.Millisecond
+
+	maxForeign = 16 // responses to other requests that are skipped
+)
+
+var errSilent = errors.New("no response")
+
+// do sends a request and returns what check makes of the response. A write is sent at most once; if
+// its outcome is not known, the error is of the kind unknown-fate.
+func (c *client) do(ctx context.Context, pdu []byte, check func(answer []byte) ([]byte, error)) ([]byte, error) {
+	write := isWrite(pdu[0])
+	if silent := c.silentAt.Load(); silent != nil && c.rtu {
+		if err := sleep(ctx, time.Until(silent.Add(lateWindow))); err != nil {
+			return nil, err
+		}
+	}
+	release, err := c.line.take(ctx, !write && c.silentAt.Load() != nil)
+	if err != nil {
+		return nil, model.Errorf(model.KindTimeout, "other requests keep %s busy: %w", c.address, err)
+	}
+	defer release()
+	if write && !c.isSerial() && time.Since(c.line.idleSince) > freshFor+c.pause {
+		c.line.drop()
+	}
+	for retried := false; ; retried = true {
+		fresh, err := c.line.open(ctx, c.endpoint)
+		if err != nil {
+			return nil, err
+		}
+		var answer []byte
+		err = c.prepare(ctx, write)
+		sent := err == nil
+		if sent {
+			answer, err = c.exchange(ctx, pdu)
+		}
+		switch {
+		case err == nil:
+			return c.answered(pdu, answer, check)
+		case !sent && ctx.Err() != nil: // the connection stays, and is ready for the next poll
+			return nil, model.Errorf(model.KindTimeout, "the request could not be sent in time; timeout must cover connect_delay and request_pause: %w", err)
+		case !c.isSerial() || broken(err):
+			c.line.drop()
+		}
+		if fresh || retried || !broken(err) || sent && write { // else the device had closed an idle connection
+			return nil, c.explain(err, sent && write)
+		}
+	}
+}
+
+// prepare waits out the delays that the devices need, and discards input that could be mistaken for
+// the response. For a write that also finds out whether the device has closed the connection.
+func (c *client) prepare(ctx context.Context, write bool) error {
+	l := c.line
+	ready := l.idleSince.Add(max(c.pause, l.pause, c.serial.frameGap()))
+	if connected := l.openedAt.Add(c.connectDelay); connected.After(ready) {
+		ready = connected
+	}
+	if c.rtu || write || c.anyTransaction {
+		return l.drain(ctx, ready)
+	}
+	return sleep(ctx, time.Until(ready))
+}
+
+// exchange sends one request and waits for its response.
+func (c *client) exchange(ctx context.Context, pdu []byte) ([]byte, error) {
+	l := c.line
+	defer func() { l.idleSince, l.pause = time.Now(), c.pause }()
+	l.transaction++
+	request := appendRequest(nil, l.transaction, c.unit, pdu)
+	if c.rtu {
+		request = appendRTU(nil, c.unit, pdu)
+	}
+	c.requests.Add(1)
+	if err := l.send(request); err != nil {
+		return nil, err
+	}
+	next := c.mbapReader()
+	if c.rtu {
+		next = c.rtuReader(request)
+	}
+	answer, err := c.await(ctx, next)
+	switch now := time.Now(); {
+	case errors.Is(err, errSilent):
+		c.silentAt.Store(&now)
+	case err == nil && c.silentAt.Swap(nil) != nil && c.rtu && !isWrite(pdu[0]):
+		more, cancel := context.WithTimeout(ctx, lateFollower)
+		defer cancel()
+		if later, err := c.await(more, next); err == nil {
+			answer = later
+		}
+	}
+	return answer, err
+}
+
+// await reads until next finds a response. While other units wait for the line it gives
+// up after half of its time, so that a dead unit does not use up theirs.
+func (c *client) await(ctx context.Context, next func() ([]byte, error)) ([]byte, error) {
+	began, limit := time.Now(), defaultWait
+	if deadline, set := ctx.Deadline(); set {
+		limit = time.Until(deadline)
+	}
+	contended := limit / 2
+	switch {
+	case c.responseTimeout > 0:
+		limit, contended = c.responseTimeout, c.responseTimeout
+	case !c.line.isShared():
+		contended = limit
+	case c.silentAt.Load() != nil:
+		contended = min(contended, suspectTurn)
+	default:
+		contended = min(contended, maxTurn)
+	}
+	for {
+		if answer, err := next(); answer != nil || err != nil {
+			return answer, err
+		}
+		if waited := time.Since(began); ctx.Err() != nil || waited > limit || waited > contended && c.line.waiting.Load() > 0 {
+			if c.rtu && len(c.line.received) > 0 {
+				return nil, fmt.Errorf("%w: %d bytes arrived but no valid frame from it; check the unit, baud rate, parity and wiring", errSilent, len(c.line.received))
+			}
+			return nil, errSilent
+		}
+		if _, err := c.line.fill(readSlice); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// mbapReader returns a function that takes the current transaction's response out of what was
+// received; it answers nil while that is incomplete.
+func (c *client) mbapReader() func() ([]byte, error) {
+	l, foreign := c.line, 0
+	return func() ([]byte, error) {
+		for ; foreign < maxForeign; foreign++ {
+			var buffer [headerBytes + mostPDU]byte
+			rest := bytes.NewReader(l.received)
+			transaction, unit, answer, err := readResponse(rest, &buffer)
+			if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+				return nil, nil
+			}
+			l.received = l.received[len(l.received)-rest.Len():]
+			switch {
+			case err != nil:
+				return nil, err
+			case transaction != l.transaction && !c.anyTransaction:
+			case unit != c.unit && !c.anyUnit:
+				return nil, malformed("unit %d was asked and %d answered; if the device is not behind a gateway, set check_unit=false", c.unit, unit)
+			default:
+				return answer, nil
+			}
+		}
+		return nil, malformed("%d answers to other requests came", maxForeign)
+	}
+}
+
+// rtuReader is mbapReader for RTU.
+func (c *client) rtuReader(request []byte) func() ([]byte, error) {
+	l, write := c.line, isWrite(request[1])
+	skipEcho := l.echoes || !write // the response to a write may equal the request; that to a read does not
+	return func() ([]byte, error) {
+		if rest, echoed := bytes.CutPrefix(l.received, request); echoed && skipEcho {
+			l.received, l.echoes, skipEcho = rest, true, false
+		}
+		answer, end := findRTU(l.received, request, c.anyUnit)
+		l.received = l.received[max(end, len(l.received)-4*mostPDU):]
+		if answer != nil && skipEcho && !write {
+			l.echoes = false
+		}
+		return answer, nil
+	}
+}
+
+// answered checks a response, and gives up a TCP connection after one that makes no sense.
+func (c *client) answered(pdu, answer []byte, check func([]byte) ([]byte, error)) ([]byte, error) {
+	answer, err := payload(pdu, answer)
+	if err == nil {
+		answer, err = check(answer)
+	}
+	var refused *Exception
+	if errors.As(err, &refused) {
+		c.exceptions.Add(1)
+	} else if err != nil && !c.isSerial() {
+		c.line.drop()
+	}
+	return answer, err
+}
+
+// broken reports whether a port is gone, rather than slow or confused.
+func broken(err error) bool {
+	var wrong *malformedError
+	return !errors.Is(err, errSilent) && !errors.As(err, &wrong)
+}
+
+// explain gives an exchange's error its kind.
+func (c *client) explain(err error, written bool) error {
+	switch {
+	case errors.Is(err, errSilent) && !c.rtu:
+		err = model.Errorf(model.KindTimeout, "unit %d at %s: %w; a serial server may need framing=rtu, a slow device connect_delay or request_pause", c.unit, c.address, err)
+	case errors.Is(err, errSilent):
+		err = model.Errorf(model.KindTimeout, "unit %d at %s: %w", c.unit, c.address, err)
+	case broken(err):
+		err = model.Errorf(model.KindUnavailable, "the connection to %s broke: %w", c.address, err)
+	}
+	if written {
+		return unconfirmed(err)
+	}
+	return err
+}
+
+// unconfirmed is the error of a write that was sent and neither confirmed nor refused.
+func unconfirmed(cause error) error {
+	return &model.Error{
+		Kind: model.KindUnknownFate, Detail: "the value was sent and may have been written: " + cause.Error(), Remedy: "check the value before retrying",
+	}
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	if d > 0 {
+		select {
+		case <-time.After(d):
+		case <-ctx.Done():
+		}
+	}
+	return ctx.Err()
+}

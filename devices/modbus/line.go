@@ -1,0 +1,188 @@
+package modbus
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+)
+
+// port is a TCP connection or a serial device.
+type port interface {
+	io.ReadWriteCloser
+	SetDeadline(time.Time) error
+}
+
+// endpoint is where and how units are reached.
+type endpoint struct {
+	address string     // HOST:PORT, or the path of a serial device
+	rtu     bool       // frames have a CRC instead of an MBAP header
+	serial  serialMode // zero for TCP
+}
+
+func (e endpoint) isSerial() bool { return e.serial.baud != 0 }
+
+// line is the one connection to a gateway or a serial port, shared by all devices behind it. Gateways
+// accept few connections and a bus carries one request at a time, so devices take turns in the order in
+// which they ask.
+type line struct {
+	users int // guarded by lines.mu
+
+	turn     chan struct{} // capacity 1: held for one request and its response
+	suspects chan struct{} // capacity 1: held by the one unit that was silent last time and may queue
+	waiting  atomic.Int32  // requests that wait for the turn
+
+	// Guarded by turn.
+	port        port // nil while closed
+	openedFor   endpoint
+	openedAt    time.Time
+	idleSince   time.Time     // when the last exchange ended
+	pause       time.Duration // that the unit of the last exchange needs after it
+	received    []byte        // read and not yet parsed
+	transaction uint16
+	echoes      bool // the adapter repeats what is sent, as some for RS-485 do
+}
+
+// lines are the lines in use, by address. They belong to the process because the ports do.
+var lines = struct {
+	mu        sync.Mutex
+	byAddress map[string]*line
+}{byAddress: map[string]*line{}}
+
+func newLine() *line {
+	return &line{turn: make(chan struct{}, 1), suspects: make(chan struct{}, 1)}
+}
+
+// acquireLine returns the line of an address, and the function that gives it back. It opens nothing.
+func acquireLine(address string, shared bool) (l *line, release func()) {
+	lines.mu.Lock()
+	defer lines.mu.Unlock()
+	if l = lines.byAddress[address]; l == nil || !shared {
+		l = newLine()
+	}
+	if shared {
+		lines.byAddress[address] = l
+	}
+	l.users++
+	return l, sync.OnceFunc(func() {
+		lines.mu.Lock()
+		defer lines.mu.Unlock()
+		if l.users--; l.users > 0 {
+			return
+		}
+		l.drop() // no user is left who could hold the turn
+		if shared {
+			delete(lines.byAddress, address)
+		}
+	})
+}
+
+func (l *line) isShared() bool {
+	lines.mu.Lock()
+	defer lines.mu.Unlock()
+	return l.users > 1
+}
+
+// take waits for the turn. Units that were silent last time queue one at a time, so that several dead
+// ones delay a healthy one no more than a single one does.
+func (l *line) take(ctx context.Context, suspect bool) (release func(), err error) {
+	if suspect {
+		select {
+		case l.suspects <- struct{}{}:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+	l.waiting.Add(1)
+	defer l.waiting.Add(-1)
+	select {
+	case l.turn <- struct{}{}:
+	case <-ctx.Done():
+		if suspect {
+			<-l.suspects
+		}
+		return nil, ctx.Err()
+	}
+	began := time.Now()
+	return func() {
+		delayedOthers := l.waiting.Load() > 0
+		<-l.turn
+		switch {
+		case suspect && delayedOthers: // they get as much time as it took from them
+			time.AfterFunc(min(time.Since(began), suspectTurn), func() { <-l.suspects })
+		case suspect:
+			<-l.suspects
+		}
+	}, nil
+}
+
+// open opens the port unless it is open with these parameters.
+func (l *line) open(ctx context.Context, e endpoint) (fresh bool, err error) {
+	if l.port != nil && l.openedFor.serial == e.serial {
+		return false, nil
+	}
+	l.drop()
+	var opened port
+	if e.isSerial() {
+		if opened, err = openSerial(e.address, e.serial); err != nil {
+			return true, model.Errorf(model.KindUnavailable, "the serial port cannot be opened: %w", err)
+		}
+	} else if opened, err = new(net.Dialer).DialContext(ctx, "tcp", e.address); err != nil {
+		return true, devices.NetworkError("connecting to "+e.address, err)
+	}
+	l.port, l.openedFor, l.openedAt = opened, e, time.Now()
+	return true, nil
+}
+
+// drop closes the port; the next request opens it again.
+func (l *line) drop() {
+	if l.port != nil {
+		_ = l.port.Close() // it is of no more use
+	}
+	l.port, l.received = nil, nil
+}
+
+// readSlice bounds one read, and so how late an ended context or a waiting request is noticed.
+const readSlice = 25 * time.Millisecond
+
+// fill appends what arrives within wait to received, and reports whether anything did.
+func (l *line) fill(wait time.Duration) (bool, error) {
+	if err := l.port.SetDeadline(time.Now().Add(wait)); err != nil {
+		return false, err
+	}
+	var buffer [2 * (headerBytes + mostPDU)]byte
+	n, err := l.port.Read(buffer[:])
+	l.received = append(l.received, buffer[:n]...)
+	if n > 0 || errors.Is(err, os.ErrDeadlineExceeded) {
+		err = nil
+	}
+	return n > 0, err
+}
+
+// drain discards input until the given time has come and the line is silent.
+func (l *line) drain(ctx context.Context, until time.Time) error {
+	for ctx.Err() == nil {
+		some, err := l.fill(min(max(time.Until(until), time.Millisecond), readSlice))
+		l.received = nil
+		if err != nil || !some && !time.Now().Before(until) {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+func (l *line) send(frame []byte) error {
+	const sendTimeout = 5 * time.Second // a frame fits any buffer, so this never passes on a working port
+	if err := l.port.SetDeadline(time.Now().Add(sendTimeout)); err != nil {
+		return err
+	}
+	_, err := l.port.Write(frame)
+	return err
+}

@@ -1,0 +1,100 @@
+package modbus
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+)
+
+// readBackTimeout bounds the read after a write, not counting the device's configured delays.
+const readBackTimeout = 3 * time.Second
+
+// Write sets a point, reads it back, and publishes what the device has then. The device's confirmation
+// decides the result: a command register may be unreadable, and a device may restart on a write.
+func (d *device) Write(ctx context.Context, variable int, value model.Value, publish devices.Publisher) error {
+	at := variable - variablesOwn
+	if at < 0 || at >= len(d.layout.points) || !d.layout.points[at].Writable {
+		return model.Errorf(model.KindUnsupported, "this cannot be written")
+	}
+	p := d.layout.points[at]
+	sent, err := p.encode(value)
+	if err != nil {
+		return err
+	}
+	if p.area.bits {
+		err = d.client.writeCoil(ctx, uint16(p.first), sent[0] != 0)
+	} else {
+		err = d.client.writeRegisters(ctx, uint16(p.first), sent)
+	}
+	if err != nil && !errors.Is(err, errOtherEcho) {
+		return kinded(err)
+	}
+	data := d.readBack(ctx, p)
+	update := devices.Update{Variable: variable, Value: value, Quality: model.QualityStale, Source: model.TimeOf(time.Now())}
+	if data != nil {
+		found := make([][]devices.Update, 1)
+		d.take(&span{area: p.area, first: p.first, count: p.count, places: []place{{point: p, column: at, first: p.first}}}, data, update.Source, found)
+		update = found[0][0]
+	}
+	if data != nil || err == nil {
+		d.publishWritten(publish, update)
+	}
+	if err != nil && !bytes.Equal(data, sent) {
+		return unconfirmed(err)
+	}
+	return nil
+}
+
+// encode is a value as the device takes it: its registers, or one byte for a coil.
+func (p *point) encode(value model.Value) ([]byte, error) {
+	if p.area.bits {
+		raw, err := p.Raw(value)
+		if raw != 0 {
+			return []byte{1}, err
+		}
+		return []byte{0}, err
+	}
+	var registers []byte
+	raw, err := p.Raw(value)
+	if err == nil {
+		registers, err = p.format.encode(raw)
+	}
+	if whole, inexact := p.RawInt(value); inexact == nil && p.format.typ == model.TypeInt64 {
+		registers, err = p.format.encodeInt(whole)
+	}
+	return arrange(registers, p.order), err
+}
+
+// readBack reads a point; nil if that fails. It ends before ctx does, so that the caller hears of the write.
+func (d *device) readBack(ctx context.Context, p *point) []byte {
+	limit := readBackTimeout + d.client.pause + d.client.connectDelay
+	if deadline, set := ctx.Deadline(); set {
+		limit = min(limit, time.Until(deadline)/2)
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	data, err := d.client.read(ctx, p.area, uint16(p.first), uint16(p.count))
+	if err != nil {
+		return nil
+	}
+	return data
+}
+
+func (d *device) publishWritten(publish devices.Publisher, u devices.Update) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.written[u.Variable] = true
+	publish.Publish([]devices.Update{u})
+}
+
+// publishPolled leaves out what was written during the poll, which may have read the value before.
+func (d *device) publishPolled(publish devices.Publisher, batch []devices.Update) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	publish.Publish(slices.DeleteFunc(batch, func(u devices.Update) bool { return d.written[u.Variable] }))
+}
