@@ -1,52 +1,90 @@
 package mqtt
 
 import (
+	"bufio"
+	"crypto/rand"
+	"encoding/binary"
+	"io"
 	"net"
+	"slices"
 
 	"banyan/model"
 )
 
-// mostPacket is what a broker is told to send at most, in bytes.
-const mostPacket = maxPayload + 64<<10
+// packetOverhead is what a packet may take beyond its payload, in bytes.
+const packetOverhead = 64 << 10
 
-// bounded is a connection that breaks where a packet is announced that is longer than mostPacket. The library makes room for all that is announced, up to
-// 256 MiB, before any of it comes. One goroutine reads at a time.
+// oversized stands in for the payload of a message that was too large. No publisher can guess it.
+var oversized = rand.Text()
+
+func (m *message) tooLarge() bool { return string(m.payload) == oversized }
+
+// bounded is a connection whose packets have a maximum size; the libraries would allocate whatever is
+// announced, up to 256 MiB. A larger PUBLISH arrives with the payload oversized, so that its topic can be
+// marked. MQTT 5's Maximum Packet Size is not used, since the broker then drops such messages silently.
+// One goroutine reads at a time.
 type bounded struct {
 	net.Conn
+	from    *bufio.Reader
+	limit   uint64
+	version byte
 
-	header int // bytes of the packet's header that were read: its type, and its length in 1 to 4 bytes
-	length int // of what follows the header, as far as it was read
-	left   int // of what follows the header
+	head []byte // to be delivered before anything else is read
+	left int    // bytes of the current packet that are yet to be read
 }
 
-// Read reads on, and follows where packets begin.
+func newBounded(conn net.Conn, maxPayload int, version byte) *bounded {
+	return &bounded{Conn: conn, from: bufio.NewReader(conn), limit: uint64(maxPayload + packetOverhead), version: version}
+}
+
+// Read delivers at most the rest of the current packet.
 func (b *bounded) Read(p []byte) (int, error) {
-	n, err := b.Conn.Read(p)
-	for rest := p[:n]; len(rest) > 0; {
-		if b.left > 0 {
-			passed := min(b.left, len(rest))
-			b.left, rest = b.left-passed, rest[passed:]
-			continue
+	if len(b.head) == 0 && b.left == 0 {
+		if err := b.nextPacket(); err != nil {
+			return 0, err
 		}
-		if !b.take(rest[0]) {
-			return 0, model.Errorf(model.KindInvalid, "the broker sends a packet that is longer than the %d bytes it was told to send at most", mostPacket)
-		}
-		rest = rest[1:]
 	}
+	if len(b.head) > 0 {
+		n := copy(p, b.head)
+		b.head = b.head[n:]
+		return n, nil
+	}
+	n, err := b.from.Read(p[:min(len(p), b.left)])
+	b.left -= n
 	return n, err
 }
 
-// take takes a byte of a header; false where the packet is too long.
-func (b *bounded) take(digit byte) bool {
-	if b.header++; b.header == 1 {
-		return true
+func (b *bounded) nextPacket() error {
+	const publish, maxLength = 3, 1<<28 - 1
+	first, err := b.from.ReadByte()
+	if err != nil {
+		return err
 	}
-	b.length |= int(digit&0x7f) << (7 * (b.header - 2))
-	switch more := digit&0x80 != 0; {
-	case b.length > mostPacket || more && b.header == 5:
-		return false
-	case !more:
-		b.header, b.length, b.left = 0, 0, b.length
+	length, err := binary.ReadUvarint(b.from)
+	switch {
+	case err != nil:
+		return err
+	case length <= b.limit:
+		b.head, b.left = binary.AppendUvarint([]byte{first}, length), int(length)
+		return nil
+	case first>>4 != publish || length > maxLength:
+		return model.Errorf(model.KindInvalid, "the broker sends a packet that is longer than %d bytes", b.limit)
 	}
-	return true
+	size, err := b.from.Peek(2)
+	if err != nil {
+		return err
+	}
+	kept := make([]byte, 2+int(binary.BigEndian.Uint16(size))+2*min(int(first>>1&3), 1)) // topic, and packet identifier above QoS 0
+	if _, err := io.ReadFull(b.from, kept); err != nil {
+		return err
+	}
+	if _, err := b.from.Discard(int(length) - len(kept)); err != nil {
+		return err
+	}
+	if b.version == version5 {
+		kept = append(kept, 0) // no properties
+	}
+	kept = append(kept, oversized...)
+	b.head = slices.Concat(binary.AppendUvarint([]byte{first}, uint64(len(kept))), kept)
+	return nil
 }

@@ -23,25 +23,24 @@ type from struct {
 
 func (f from) Read(p []byte) (int, error) { return f.Reader.Read(p) }
 
-// TestBounded: packets up to what was agreed pass, however they are cut, and a longer one does not.
+// TestBounded: packets pass however they are cut, a PUBLISH that is too long is replaced, and any other ends the connection.
 func TestBounded(t *testing.T) {
-	longest := append([]byte{0x30, 0x80, 0x80, 0x44}, bytes.Repeat([]byte{0xff}, mostPacket)...)
+	longest := append([]byte{0x30, 0x80, 0x80, 0x04}, bytes.Repeat([]byte{0xff}, packetOverhead)...)
 	passes := slices.Concat([]byte{0xd0, 0}, longest, []byte{0x40, 2, 0xff, 0xff}, longest, []byte{0xd0, 0})
-	for name, c := range map[string]struct {
-		bytes []byte
-		fails bool
-	}{
-		"longest":        {passes, false},
-		"one more":       {slices.Concat(passes, []byte{0x30, 0x81, 0x80, 0x44}), true},
-		"256 MiB":        {slices.Concat(passes, []byte{0x20, 0xff, 0xff, 0xff, 0x7f}), true},
-		"endless length": {slices.Concat(passes, []byte{0x30, 0x80, 0x80, 0x80, 0x80}), true},
+	head := []byte{0, 1, 'a', 0, 9}
+	tooLong := slices.Concat([]byte{0x32, 0x85, 0x80, 0x04}, head, make([]byte, packetOverhead))
+	for name, c := range map[string]struct{ in, out []byte }{
+		"longest":        {passes, passes},
+		"too long":       {slices.Concat(tooLong, passes), slices.Concat([]byte{0x32, byte(len(head) + len(oversized))}, head, []byte(oversized), passes)},
+		"256 MiB":        {slices.Concat(passes, []byte{0x20, 0xff, 0xff, 0xff, 0x7f}), nil},
+		"endless length": {slices.Concat(passes, []byte{0x30, 0x80, 0x80, 0x80, 0x80}), nil},
 	} {
 		for cut, reader := range map[string]func(io.Reader) io.Reader{
 			"whole": func(r io.Reader) io.Reader { return r }, "half": iotest.HalfReader, "bytes": iotest.OneByteReader,
 		} {
-			got, err := io.ReadAll(&bounded{Conn: from{Reader: reader(bytes.NewReader(c.bytes))}})
-			if (err != nil) != c.fails || !c.fails && !bytes.Equal(got, passes) {
-				t.Errorf("%s, %s: %d of %d bytes and %v", name, cut, len(got), len(c.bytes), err)
+			got, err := io.ReadAll(newBounded(from{Reader: reader(bytes.NewReader(c.in))}, 0, version311))
+			if (err != nil) != (c.out == nil) || c.out != nil && !bytes.Equal(got, c.out) {
+				t.Errorf("%s, %s: %d of %d bytes and %v", name, cut, len(got), len(c.out), err)
 			}
 		}
 	}
@@ -63,7 +62,7 @@ func TestHugePacket(t *testing.T) {
 		_, _ = io.Copy(io.Discard, conn) // until it is left
 		_ = conn.Close()
 	}()
-	d := open(t, nil, devices.Settings{"topics": model.String("#"), "url": model.String("mqtt://" + listener.Addr().String())})
+	d := open(t, nil, devices.Settings{"topics": model.String("#"), "mqtt_version": model.String("5"), "url": model.String("mqtt://" + listener.Addr().String())})
 	began := time.Now()
 	err = d.Poll(t.Context(), devicetest.NewRecorder(d.shape))
 	if took := time.Since(began); err == nil || !strings.Contains(err.Error(), "longer than") || took > packetTimeout/2 {

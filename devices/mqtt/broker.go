@@ -4,38 +4,58 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"net"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"banyan/model"
-
-	"github.com/eclipse/paho.golang/packets"
-	"github.com/eclipse/paho.golang/paho"
 )
 
 const (
 	keepAlive     = 15 // seconds
 	packetTimeout = 10 * time.Second
 	goodbyeWithin = 200 * time.Millisecond
+	tickInterval  = time.Second
+
+	filtersAtOnce = 8    // AWS IoT Core closes the connection on more in one SUBSCRIBE
+	firstFailure  = 0x80 // reason codes from here on are refusals
 )
+
+// Protocol levels, as CONNECT carries them.
+const (
+	version31  byte = 3
+	version311 byte = 4
+	version5   byte = 5
+)
+
+// session is one connection in one version of the protocol.
+type session interface {
+	// subscribe returns the broker's reason code for each filter.
+	subscribe(ctx context.Context, filters []string) ([]byte, error)
+	// publish returns when the message is sent, with QoS 1 when the broker has acknowledged it.
+	publish(ctx context.Context, m send) error
+	// ended delivers why the connection has ended.
+	ended() <-chan error
+	// close disconnects, which discards the will. No message is delivered after it has returned.
+	close()
+}
 
 // broker is the connection to a broker. One is open at a time, since a broker throws out the first of two clients with one ID.
 type broker struct {
+	url                               *url.URL
 	address, clientID, user, password string
-	tls                               *tls.Config
-	state                             *lastWill // announced while connected; nil for none
+	tls                               *tls.Config // nil without TLS
+	maxPayload                        int
+	hostID                            string // of the Sparkplug host that is announced; may be empty
 
-	room chan struct{} // capacity 1: held while a connection is open or being made
+	room     chan struct{} // capacity 1: held while a connection is open or being made
+	versions []byte        // to try, the most promising first; guarded by room
 
 	mu     sync.Mutex // guards client
-	client *paho.Client
-}
-
-// lastWill is what is published when the connection is there, and what the broker publishes when it breaks.
-type lastWill struct {
-	topic   string
-	payload func(online bool, since time.Time) []byte
+	client session
 }
 
 // message is one that came.
@@ -46,7 +66,15 @@ type message struct {
 	at       model.Time
 }
 
-// probe connects and says goodbye, to see whether the broker is there. It answers at once while a connection is open.
+// handlers are what run calls. take may run at the same time as the others.
+type handlers struct {
+	begun     func()                 // before the first message
+	connected func(refused []string) // when messages can be sent; refused are the filters that the broker denied
+	take      func(message)          // one at a time, in the order of arrival
+	tick      func(time.Time)        // every tickInterval once connected
+}
+
+// probe connects and disconnects, to see whether the broker is there. It answers at once while a connection is open.
 func (b *broker) probe(ctx context.Context) error {
 	select {
 	case b.room <- struct{}{}:
@@ -54,160 +82,163 @@ func (b *broker) probe(ctx context.Context) error {
 	default:
 		return b.waitOpen(ctx)
 	}
-	since := time.Now()
-	client, _, err := b.connect(ctx, since, nil)
+	client, err := b.connect(ctx, nil, func(message) {})
 	if err == nil {
-		b.goodbye(client, since)
+		client.close()
 	}
 	return err
 }
 
-// waitOpen waits for the connection that is being made.
+// waitOpen waits for the connection that is being made. If that fails it tries itself, to learn why.
 func (b *broker) waitOpen(ctx context.Context) error {
 	ticker := time.NewTicker(10 * time.Millisecond)
 	defer ticker.Stop()
-	for {
-		if b.open() != nil {
-			return nil
-		}
+	for b.open() == nil {
 		select {
-		case b.room <- struct{}{}: // it was given up
+		case b.room <- struct{}{}:
 			<-b.room
-			return model.Errorf(model.KindUnavailable, "the broker at %s is not there", b.address)
+			return b.probe(ctx)
 		case <-ticker.C:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
+	return nil
 }
 
 // open is the open connection, nil where there is none.
-func (b *broker) open() *paho.Client {
+func (b *broker) open() session {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.client
 }
 
-func (b *broker) set(client *paho.Client) {
+func (b *broker) set(client session) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.client = client
 }
 
-// run connects, subscribes to filters and hands each message to take, one at a time in the order in which they come, until ctx or the connection ends.
-// begun is called before the first message, connected when one can publish, too.
-func (b *broker) run(ctx context.Context, filters []string, begun, connected func(), take func(message)) error {
+// run connects, subscribes to filters and delivers messages until ctx or the connection ends. It fails
+// if the broker denies every filter, or any of them where needsAll is set.
+func (b *broker) run(ctx context.Context, filters []string, needsAll bool, h handlers) error {
 	select {
 	case b.room <- struct{}{}:
 		defer func() { <-b.room }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	since := time.Now()
-	client, failed, err := b.connect(ctx, since, take)
+	host := joinHost(b.address, b.hostID)
+	defer host.leave()
+	client, err := b.connect(ctx, host.will(), func(m message) {
+		if !host.hear(m) {
+			h.take(m)
+		}
+	})
 	if err != nil {
 		return err
 	}
-	defer b.goodbye(client, since)
-	subscribe := &paho.Subscribe{}
-	for _, f := range filters {
-		subscribe.Subscriptions = append(subscribe.Subscriptions, paho.SubscribeOptions{Topic: f, QoS: 1})
-	}
-	begun()
-	if _, err := client.Subscribe(ctx, subscribe); err != nil {
-		return b.explain(ctx, "subscribe", err)
-	}
-	if err := b.announce(ctx, client, since); err != nil {
+	defer client.close()
+	defer host.withdraw(client)
+	h.begun()
+	refused, err := subscribe(ctx, client, slices.Concat(filters, host.filters()))
+	if err != nil {
 		return err
+	}
+	missing := slices.DeleteFunc(slices.Clone(refused), func(f string) bool { return !slices.Contains(filters, f) })
+	if len(missing) > 0 && (needsAll || len(missing) == len(filters)) {
+		return model.Errorf(model.KindInvalid, "the broker refuses the subscription to %.500s; check its access rules", strings.Join(missing, ", "))
+	}
+	if err := host.announce(ctx, client); err != nil {
+		return explain(ctx, "announcing the host", err)
 	}
 	b.set(client)
 	defer b.set(nil)
-	connected()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case err := <-failed:
-		return b.explain(ctx, "connection", err)
-	case <-client.Done():
-		return model.Errorf(model.KindUnavailable, "the connection to the broker ended")
-	}
+	h.connected(refused)
+	return serve(ctx, client, host, h.tick)
 }
 
-// connect opens a connection. The first error of it comes from failed.
-func (b *broker) connect(ctx context.Context, since time.Time, take func(message)) (client *paho.Client, failed <-chan error, err error) {
-	conn, err := b.dial(ctx)
-	if err != nil {
-		return nil, nil, model.Errorf(model.KindUnavailable, "the broker is not there: %w", err)
-	}
-	errs := make(chan error, 1)
-	fail := func(err error) {
+func serve(ctx context.Context, client session, host *hostMember, tick func(time.Time)) error {
+	ticker := time.NewTicker(tickInterval)
+	defer ticker.Stop()
+	for {
 		select {
-		case errs <- err:
-		default:
+		case <-ctx.Done():
+			return ctx.Err()
+		case err := <-client.ended():
+			return explain(ctx, "the connection to the broker ended", err)
+		case now := <-ticker.C:
+			tick(now)
+			if err := host.announce(ctx, client); err != nil {
+				return explain(ctx, "announcing the host", err)
+			}
 		}
 	}
-	client = paho.NewClient(paho.ClientConfig{
-		ClientID: b.clientID, Conn: conn, PacketTimeout: packetTimeout, OnClientError: fail,
-		OnServerDisconnect: func(d *paho.Disconnect) { fail(&dismissed{d.ReasonCode}) },
-		OnPublishReceived: []func(paho.PublishReceived) (bool, error){func(p paho.PublishReceived) (bool, error) {
-			if take != nil {
-				take(message{p.Packet.Topic, p.Packet.Payload, p.Packet.Retain, model.TimeOf(time.Now())})
+}
+
+func subscribe(ctx context.Context, client session, filters []string) (refused []string, err error) {
+	for some := range slices.Chunk(filters, filtersAtOnce) {
+		codes, err := client.subscribe(ctx, some)
+		if err != nil {
+			return nil, explain(ctx, "subscribe", err)
+		}
+		for i, filter := range some {
+			if i >= len(codes) || codes[i] >= firstFailure {
+				refused = append(refused, filter)
 			}
-			return true, nil
-		}},
-	})
-	if err := b.greet(ctx, client, since); err != nil {
+		}
+	}
+	return refused, nil
+}
+
+// refusal is a CONNACK that denies the connection.
+type refusal struct {
+	text      string
+	temporary bool // the broker cannot, rather than will not
+	ofVersion bool
+}
+
+func (r *refusal) Error() string { return "the broker refuses: " + r.text }
+
+// connect opens a session in the first version that the broker speaks. An older broker refuses a newer
+// CONNECT, closes the connection or stays silent, so any failed handshake but a clear refusal leads to
+// the next version, also across calls. The error is that of the first attempt, unless a later one is clearer.
+func (b *broker) connect(ctx context.Context, will *send, take func(message)) (session, error) {
+	var first error
+	for range b.versions {
+		version := b.versions[0]
+		conn, err := b.dial(ctx, version)
+		if err != nil {
+			return nil, err
+		}
+		handshake := b.connect3
+		if version == version5 {
+			handshake = b.connect5
+		}
+		client, err := handshake(ctx, conn, will, take)
+		if err == nil {
+			return client, nil
+		}
 		_ = conn.Close() // it is of no more use
-		return nil, nil, err
+		var refused *refusal
+		switch {
+		case errors.As(err, &refused) && refused.temporary:
+			return nil, model.Errorf(model.KindUnavailable, "%w", err)
+		case refused != nil && (!refused.ofVersion || len(b.versions) == 1):
+			return nil, model.Errorf(model.KindInvalid, "%w", err)
+		case first == nil:
+			first = explain(ctx, fmt.Sprintf("MQTT %s handshake", versionNames[version]), err)
+		}
+		if b.versions = append(b.versions[1:], version); ctx.Err() != nil {
+			break
+		}
 	}
-	return client, errs, nil
+	return nil, first
 }
 
-// greet is the handshake of MQTT.
-func (b *broker) greet(ctx context.Context, client *paho.Client, since time.Time) error {
-	most := uint32(mostPacket)
-	connect := &paho.Connect{
-		ClientID: b.clientID, KeepAlive: keepAlive, CleanStart: true, Username: b.user, UsernameFlag: b.user != "",
-		Password: []byte(b.password), PasswordFlag: b.password != "", Properties: &paho.ConnectProperties{MaximumPacketSize: &most},
-	}
-	if b.state != nil {
-		connect.WillMessage = &paho.WillMessage{Topic: b.state.topic, Payload: b.state.payload(false, since), QoS: 1, Retain: true}
-	}
-	answer, err := client.Connect(ctx, connect)
-	switch {
-	case answer != nil && answer.ReasonCode >= 0x80:
-		return model.Errorf(refusalKind(answer.ReasonCode), "the broker refuses: %s", refusalText(answer))
-	case err != nil:
-		return b.explain(ctx, "handshake", err)
-	}
-	return nil
-}
+var versionNames = map[byte]string{version31: "3.1", version311: "3.1.1", version5: "5"}
 
-// refusalKind tells a broker that cannot from one that will not.
-func refusalKind(code byte) model.ErrorKind {
-	switch code {
-	case packets.ConnackServerUnavailable, packets.ConnackServerBusy, packets.ConnackUseAnotherServer, packets.ConnackServerMoved, packets.ConnackConnectionRateExceeded:
-		return model.KindUnavailable
-	}
-	return model.KindInvalid
-}
-
-func refusalText(answer *paho.Connack) string {
-	code := (&packets.Connack{ReasonCode: answer.ReasonCode}).Reason()
-	if answer.Properties != nil && answer.Properties.ReasonString != "" {
-		return code + ": " + answer.Properties.ReasonString
-	}
-	return code
-}
-
-// dismissed is a broker that ended the connection by itself.
-type dismissed struct{ code byte }
-
-func (d *dismissed) Error() string {
-	return "the broker ended the connection: " + (&packets.Disconnect{ReasonCode: d.code}).Reason()
-}
-
-func (b *broker) explain(ctx context.Context, what string, err error) error {
+func explain(ctx context.Context, what string, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -217,54 +248,14 @@ func (b *broker) explain(ctx context.Context, what string, err error) error {
 	return model.Errorf(model.KindUnavailable, "%s: %w", what, err)
 }
 
-func (b *broker) dial(ctx context.Context) (net.Conn, error) {
-	var dialer net.Dialer
-	conn, err := dialer.DialContext(ctx, "tcp", b.address)
-	if err != nil {
-		return nil, err
-	}
-	if b.tls != nil {
-		secured := tls.Client(conn, b.tls)
-		if err := secured.HandshakeContext(ctx); err != nil {
-			_ = conn.Close()
-			return nil, err
-		}
-		conn = secured
-	}
-	return packets.NewThreadSafeConn(&bounded{Conn: conn}), nil
-}
-
-// announce says that this client is there, to those who wait for it.
-func (b *broker) announce(ctx context.Context, client *paho.Client, since time.Time) error {
-	if b.state == nil {
-		return nil
-	}
-	_, err := client.Publish(ctx, &paho.Publish{Topic: b.state.topic, Payload: b.state.payload(true, since), QoS: 1, Retain: true})
-	if err != nil {
-		return b.explain(ctx, "announcement", err)
-	}
-	return nil
-}
-
-// goodbye ends a connection in good order, or at once where that takes long.
-func (b *broker) goodbye(client *paho.Client, since time.Time) {
-	if b.state != nil {
-		ctx, cancel := context.WithTimeout(context.Background(), goodbyeWithin)
-		_, _ = client.Publish(ctx, &paho.Publish{Topic: b.state.topic, Payload: b.state.payload(false, since), Retain: true}) // the broker says it where we cannot
-		cancel()
-	}
-	_ = client.Disconnect(&paho.Disconnect{}) // whether it is heard does not matter
-	<-client.Done()
-}
-
 // publish sends a message and waits until the broker has it.
-func (b *broker) publish(ctx context.Context, topic string, payload []byte, qos byte, retain bool) error {
+func (b *broker) publish(ctx context.Context, m send) error {
 	client := b.open()
 	if client == nil {
 		return model.Errorf(model.KindUnavailable, "the broker is not connected")
 	}
-	if _, err := client.Publish(ctx, &paho.Publish{Topic: topic, Payload: payload, QoS: qos, Retain: retain}); err != nil {
-		return b.explain(ctx, "publish", err)
+	if err := client.publish(ctx, m); err != nil {
+		return explain(ctx, "publish", err)
 	}
 	return nil
 }

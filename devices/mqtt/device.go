@@ -2,6 +2,8 @@ package mqtt
 
 import (
 	"context"
+	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,12 +19,14 @@ type device struct {
 
 	messages, refused, leftOut atomic.Int64
 
-	mu   sync.Mutex // one at a time uses the view
-	view view
+	mu                          sync.Mutex // one at a time uses the view
+	view                        view
+	lastRefused, refusedFilters string
 }
 
 var (
 	_ devices.Streamer    = (*device)(nil)
+	_ devices.Subscriber  = (*device)(nil)
 	_ devices.Shaper      = (*device)(nil)
 	_ devices.ChildWriter = (*device)(nil)
 )
@@ -38,6 +42,8 @@ type view interface {
 	take(publish devices.Publisher, m message, tell func(send)) outcome
 	// connected is called when messages can be sent, too.
 	connected(tell func(send))
+	// tick is called every second while connected.
+	tick(now time.Time, tell func(send))
 	// write is the message that sets a variable: of the device itself where at is empty, else of a child.
 	write(at []string, variable string, index int, value model.Value) (send, error)
 	// forget removes children that were not heard of.
@@ -70,42 +76,68 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 		return err
 	}
 	now := model.TimeOf(time.Now())
-	if v, ok := d.view.(*profiled); ok {
-		d.mu.Lock()
-		v.expired(publish, now)
-		d.mu.Unlock()
-	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	publish.Publish([]devices.Update{
 		{Variable: variableConnected, Value: model.Bool(d.broker.open() != nil), Source: now},
 		{Variable: variableMessages, Value: model.Int64(d.messages.Load()), Source: now},
 		{Variable: variableRefused, Value: model.Int64(d.refused.Load()), Source: now},
 		{Variable: variableLeftOut, Value: model.Int64(d.leftOut.Load()), Source: now},
+		{Variable: variableLastRefused, Value: model.String(d.lastRefused), Source: now},
+		{Variable: variableRefusedFilters, Value: model.String(d.refusedFilters), Source: now},
 	})
 	return nil
 }
 
-// Stream publishes what is told, until the connection or ctx ends.
+// Subscribes marks the device as one whose polls do not refresh its values.
+func (d *device) Subscribes() {}
+
+// Stream publishes what arrives, until the connection or ctx ends.
 func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
-	return d.broker.run(ctx, d.view.filters(), func() {
+	_, needsAll := d.view.(*sparkplug)
+	begin := sync.OnceFunc(func() { // a broker may send before it has been asked to
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		d.view.begin(publish)
-		publish.Publish([]devices.Update{{Variable: variableConnected, Value: model.Bool(true), Source: model.TimeOf(time.Now())}})
-	}, func() {
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		d.view.connected(d.tell)
-	}, func(m message) {
-		d.messages.Add(1)
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		switch d.view.take(publish, m, d.tell) {
-		case refused:
-			d.refused.Add(1)
-		case leftOut:
-			d.leftOut.Add(1)
-		}
 	})
+	return d.broker.run(ctx, d.view.filters(), needsAll, handlers{
+		begun: begin,
+		connected: func(refused []string) {
+			d.mu.Lock()
+			defer d.mu.Unlock()
+			d.refusedFilters = shown([]byte(strings.Join(refused, ", ")))
+			now := model.TimeOf(time.Now())
+			publish.Publish([]devices.Update{
+				{Variable: variableConnected, Value: model.Bool(true), Source: now},
+				{Variable: variableRefusedFilters, Value: model.String(d.refusedFilters), Source: now},
+			})
+			d.view.connected(d.tell)
+		},
+		take: func(m message) {
+			begin()
+			d.take(publish, m)
+		},
+		tick: func(now time.Time) {
+			d.mu.Lock()
+			defer d.mu.Unlock()
+			d.view.tick(now, d.tell)
+		},
+	})
+}
+
+func (d *device) take(publish devices.Publisher, m message) {
+	d.messages.Add(1)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch d.view.take(publish, m, d.tell) {
+	case refused:
+		d.refused.Add(1)
+		if d.lastRefused = fmt.Sprintf("%.300q: not understood", m.topic); m.tooLarge() {
+			d.lastRefused = fmt.Sprintf("%.300q: larger than %d bytes", m.topic, d.broker.maxPayload)
+		}
+	case leftOut:
+		d.leftOut.Add(1)
+	}
 }
 
 // Call publishes a message or removes what was not heard of.
@@ -116,7 +148,7 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 		if err := checkTopic(topic); err != nil {
 			return nil, err
 		}
-		return nil, d.broker.publish(ctx, topic, []byte(payload), 1, devices.Argument(arguments, "retain").Bool())
+		return nil, d.broker.publish(ctx, send{topic, []byte(payload), 1, devices.Argument(arguments, "retain").Bool()})
 	case functionForget:
 		d.mu.Lock()
 		defer d.mu.Unlock()
@@ -142,14 +174,14 @@ func (d *device) send(ctx context.Context, at []string, variable string, index i
 	if err != nil {
 		return err
 	}
-	return d.broker.publish(ctx, m.topic, m.payload, m.qos, m.retain)
+	return d.broker.publish(ctx, m)
 }
 
 // tell sends a message that nobody waits for.
 func (d *device) tell(m send) {
 	ctx, cancel := context.WithTimeout(context.Background(), goodbyeWithin)
 	defer cancel()
-	_ = d.broker.publish(ctx, m.topic, m.payload, 0, false) // what was to come of it is asked for again
+	_ = d.broker.publish(ctx, m) // what was to come of it is asked for again
 }
 
 // Close does nothing: the connection ended with the stream.

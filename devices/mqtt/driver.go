@@ -3,12 +3,8 @@ package mqtt
 import (
 	"crypto/rand"
 	"crypto/sha256"
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/hex"
-	"net"
-	"net/url"
-	"strings"
+	"slices"
 
 	"banyan/devices"
 	"banyan/model"
@@ -20,10 +16,11 @@ const Kind = "mqtt"
 
 // Limits of one device.
 const (
-	maxTopics    = 20_000
-	maxFilters   = 100
-	maxPayload   = 1 << 20
-	maxTextBytes = 16 << 10 // of a payload that is shown as it is
+	maxTopics           = 20_000
+	maxFilters          = 100
+	maxPayload          = 1 << 20
+	maxSparkplugPayload = 16 << 20
+	maxTextBytes        = 16 << 10 // of a payload that is shown as it is
 )
 
 // Profiles is where the driver finds device profiles.
@@ -45,7 +42,9 @@ func (Driver) Kind() string { return Kind }
 func (Driver) Schema() *model.Schema { return schema }
 
 // SecretsGoBy names the settings by which secrets find their way.
-func (Driver) SecretsGoBy() []string { return []string{"url", "ca"} }
+func (Driver) SecretsGoBy() []string {
+	return []string{"url", "ca", devices.SettingInsecureSkipVerify, devices.SettingLegacyTLS}
+}
 
 // The driver's variables.
 const (
@@ -53,6 +52,8 @@ const (
 	variableMessages
 	variableRefused
 	variableLeftOut
+	variableLastRefused
+	variableRefusedFilters
 	variablesOwn
 )
 
@@ -64,8 +65,8 @@ const (
 var schema = &model.Schema{
 	Kind:        Kind,
 	Description: "What is told over an MQTT broker.",
-	Settings: []model.Setting{
-		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "The broker: mqtt://HOST:PORT, or mqtts:// for TLS; the ports are 1883 and 8883 where none is given."},
+	Settings: slices.Concat([]model.Setting{
+		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "The broker: mqtt://HOST:PORT, mqtts:// for TLS, ws:// or wss:// for WebSocket; the default ports are 1883, 8883, 80 and 443."},
 		{Name: "client_id", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "By which the broker knows this device; one is drawn where none is given."},
 		{Name: "user", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: "Name at the broker, where one is needed."},
@@ -80,12 +81,16 @@ var schema = &model.Schema{
 			Description: "GROUP/EDGE-NODE of a Sparkplug B edge node, in place of a profile and topics."},
 		{Name: "host_id", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "Sparkplug host application ID that this device is to announce, where edge nodes wait for one."},
-	},
+		{Name: "mqtt_version", Type: model.TypeString, Default: model.String("auto"), Right: model.RightConfigure,
+			Description: "5, 3.1.1 or 3.1; auto tries 5 and then 3.1.1."},
+	}, devices.ClientTLSSettings()),
 	Variables: []model.Variable{
-		variableConnected: {Name: "connected", Type: model.TypeBool, Description: "Whether the broker is there and messages come as they are told."},
-		variableMessages:  {Name: "messages", Type: model.TypeInt64, Description: "Messages that came since the device was started."},
-		variableRefused:   {Name: "refused", Type: model.TypeInt64, Description: "How many of them could not be understood."},
-		variableLeftOut:   {Name: "left_out", Type: model.TypeInt64, Description: "How many were left out since max_topics is reached."},
+		variableConnected:      {Name: "connected", Type: model.TypeBool, Description: "Whether the broker is there and messages come as they are told."},
+		variableMessages:       {Name: "messages", Type: model.TypeInt64, Description: "Messages that came since the device was started."},
+		variableRefused:        {Name: "refused", Type: model.TypeInt64, Description: "How many of them could not be understood."},
+		variableLeftOut:        {Name: "left_out", Type: model.TypeInt64, Description: "How many were not shown in full, because max_topics is reached or a birth has metrics that cannot be shown."},
+		variableLastRefused:    {Name: "last_refused_message", Type: model.TypeString, Description: "The topic of the last message that was refused, and why."},
+		variableRefusedFilters: {Name: "refused_filters", Type: model.TypeString, Description: "Topic filters that the broker does not allow this device to subscribe to."},
 	},
 	Functions: []model.Function{
 		functionPublish: {
@@ -113,8 +118,8 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 		return nil, devices.BadSetting("max_topics", "%d is outside of 1 to %d", most, maxTopics)
 	}
 	made.view, made.shape, err = d.viewOf(s, int(most))
-	if sparkplug, ok := made.view.(*sparkplug); ok && err == nil {
-		b.state = sparkplug.state()
+	if _, ok := made.view.(*sparkplug); ok {
+		b.hostID, b.maxPayload = s["host_id"].Text(), maxSparkplugPayload
 	}
 	return made, err
 }
@@ -152,48 +157,6 @@ func (d Driver) viewOf(s devices.Settings, most int) (view, *model.Schema, error
 		return nil, nil, devices.BadSetting("profile", "the profile %s was not made for this driver", profile)
 	}
 	return newProfiled(l, most), p.Schema(schema), nil
-}
-
-// brokerOf reads where the broker is.
-func brokerOf(s devices.Settings) (*broker, error) {
-	u, err := url.Parse(s["url"].Text())
-	if err != nil || u.Hostname() == "" || u.Scheme != "mqtt" && u.Scheme != "mqtts" || strings.Trim(u.Path, "/") != "" {
-		return nil, devices.BadSetting("url", "write mqtt://HOST:PORT or mqtts://HOST:PORT")
-	}
-	if u.User != nil {
-		return nil, devices.BadSetting("url", "user and password have settings of their own")
-	}
-	b := &broker{
-		clientID: s["client_id"].Text(), user: s["user"].Text(), password: s["password"].Text(), room: make(chan struct{}, 1),
-		address: net.JoinHostPort(u.Hostname(), portOf(u)),
-	}
-	if b.clientID == "" {
-		b.clientID = drawClientID()
-	}
-	if u.Scheme == "mqtts" {
-		b.tls = &tls.Config{MinVersion: tls.VersionTLS12, ServerName: u.Hostname()}
-	}
-	if pem := s["ca"].Text(); pem != "" {
-		pool := x509.NewCertPool()
-		if !pool.AppendCertsFromPEM([]byte(pem)) {
-			return nil, devices.BadSetting("ca", "it holds no certificate in PEM")
-		}
-		if b.tls == nil {
-			return nil, devices.BadSetting("ca", "certificates are for mqtts:// only")
-		}
-		b.tls.RootCAs = pool
-	}
-	return b, nil
-}
-
-func portOf(u *url.URL) string {
-	switch {
-	case u.Port() != "":
-		return u.Port()
-	case u.Scheme == "mqtts":
-		return "8883"
-	}
-	return "1883"
 }
 
 func drawClientID() string {

@@ -1,14 +1,21 @@
 package mqtt
 
 import (
+	"bytes"
+	"compress/flate"
+	"compress/gzip"
+	"compress/zlib"
 	"errors"
+	"io"
 	"math"
+
+	"banyan/model"
 
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// The payload of Sparkplug B (specification 3.0.0, chapter 6.4), as far as it is used here. It is read and written by hand since six fields of two
-// messages are needed of it.
+// The payload of Sparkplug B (specification 3.0.0, chapter 6.4), as far as it is used here. It is read and written by hand since few of its
+// fields are needed.
 
 // payload is a message of an edge node.
 type payload struct {
@@ -16,6 +23,8 @@ type payload struct {
 	seq       uint64
 	hasSeq    bool
 	metrics   []metric
+	uuid      string
+	body      []byte
 }
 
 // metric is one value in it.
@@ -29,7 +38,11 @@ type metric struct {
 	null       bool
 	kind       valueKind
 	bits       uint64 // int, long, float, double, bool
-	text       string // string, bytes
+	text       string // string, bytes; an encoded data set or template
+
+	hasProperties, hasQuality bool
+	quality                   model.Quality
+	unit                      string
 }
 
 type valueKind uint8
@@ -43,7 +56,9 @@ const (
 	kindBool
 	kindString
 	kindBytes
-	kindOther // data sets and templates
+	kindDataSet
+	kindTemplate
+	kindOther // extensions
 )
 
 // Numbers of fields.
@@ -51,6 +66,8 @@ const (
 	payloadTimestamp = 1
 	payloadMetrics   = 2
 	payloadSeq       = 3
+	payloadUUID      = 4
+	payloadBody      = 5
 
 	metricName       = 1
 	metricAlias      = 2
@@ -58,11 +75,13 @@ const (
 	metricDatatype   = 4
 	metricHistorical = 5
 	metricNull       = 7
+	metricProperties = 9
 	metricFirstValue = 10 // int, long, float, double, bool, string, bytes, data set, template, extension
 	metricLastValue  = 19
 )
 
-const maxMetrics = 10_000
+// maxMetrics bounds the metrics of one payload or template.
+const maxMetrics = 200_000
 
 var errPayload = errors.New("this is no Sparkplug B payload")
 
@@ -108,25 +127,58 @@ func fields(raw []byte, each func(f field) error) error {
 	return nil
 }
 
+// decodePayload reads a payload, which may be wrapped in another as Eclipse Tahu compresses them.
 func decodePayload(raw []byte) (payload, error) {
+	p, err := decodePlain(raw)
+	if err != nil || p.uuid != "SPBV1.0_COMPRESSED" {
+		return p, err
+	}
+	var from io.Reader
+	if from, err = gzip.NewReader(bytes.NewReader(p.body)); err != nil {
+		if from, err = zlib.NewReader(bytes.NewReader(p.body)); err != nil {
+			from = flate.NewReader(bytes.NewReader(p.body))
+		}
+	}
+	if raw, err = io.ReadAll(io.LimitReader(from, maxSparkplugPayload+1)); err != nil || len(raw) > maxSparkplugPayload {
+		return payload{}, errPayload
+	}
+	return decodePlain(raw)
+}
+
+// bdSeq is the number that pairs a birth with its death; nil where there is none.
+func (p *payload) bdSeq() *uint64 {
+	for _, m := range p.metrics {
+		if m.name == metricBirth {
+			return &m.bits
+		}
+	}
+	return nil
+}
+
+func appendMetric(to []metric, raw []byte) ([]metric, error) {
+	m, err := decodeMetric(raw)
+	if err != nil || len(to) >= maxMetrics {
+		return nil, errPayload
+	}
+	return append(to, m), nil
+}
+
+func decodePlain(raw []byte) (payload, error) {
 	var p payload
-	err := fields(raw, func(f field) error {
+	err := fields(raw, func(f field) (err error) {
 		switch {
 		case f.number == payloadTimestamp && f.typ == protowire.VarintType:
 			p.timestamp = f.value
 		case f.number == payloadSeq && f.typ == protowire.VarintType:
 			p.seq, p.hasSeq = f.value, true
 		case f.number == payloadMetrics && f.typ == protowire.BytesType:
-			if len(p.metrics) >= maxMetrics {
-				return errPayload
-			}
-			m, err := decodeMetric(f.bytes)
-			if err != nil {
-				return err
-			}
-			p.metrics = append(p.metrics, m)
+			p.metrics, err = appendMetric(p.metrics, f.bytes)
+		case f.number == payloadUUID:
+			p.uuid = string(f.bytes)
+		case f.number == payloadBody:
+			p.body = f.bytes
 		}
-		return nil
+		return err
 	})
 	return p, err
 }
@@ -139,6 +191,9 @@ func decodeMetric(raw []byte) (metric, error) {
 		}
 		if f.number == metricName && f.typ == protowire.BytesType {
 			m.name = string(f.bytes)
+		}
+		if f.number == metricProperties {
+			return m.takeProperties(f.bytes)
 		}
 		if f.typ != protowire.VarintType {
 			return nil
@@ -168,6 +223,7 @@ func (m *metric) take(f field) error {
 	}{
 		{kindInt, protowire.VarintType}, {kindLong, protowire.VarintType}, {kindFloat, protowire.Fixed32Type}, {kindDouble, protowire.Fixed64Type},
 		{kindBool, protowire.VarintType}, {kindString, protowire.BytesType}, {kindBytes, protowire.BytesType},
+		{kindDataSet, protowire.BytesType}, {kindTemplate, protowire.BytesType},
 	}
 	at := int(f.number) - metricFirstValue
 	if at >= len(forms) {
@@ -205,7 +261,9 @@ func (m *metric) encode() []byte {
 	if m.hasAlias {
 		number(metricAlias, m.alias)
 	}
-	number(metricTimestamp, m.timestamp)
+	if m.timestamp != 0 {
+		number(metricTimestamp, m.timestamp)
+	}
 	number(metricDatatype, uint64(m.datatype))
 	if m.null {
 		number(metricNull, 1)
@@ -218,10 +276,9 @@ func (m *metric) encode() []byte {
 		to = protowire.AppendFixed32(protowire.AppendTag(to, 12, protowire.Fixed32Type), uint32(m.bits))
 	case kindDouble:
 		to = protowire.AppendFixed64(protowire.AppendTag(to, 13, protowire.Fixed64Type), m.bits)
-	case kindString:
-		to = protowire.AppendString(protowire.AppendTag(to, 15, protowire.BytesType), m.text)
-	case kindBytes:
-		to = protowire.AppendString(protowire.AppendTag(to, 16, protowire.BytesType), m.text)
+	case kindString, kindBytes, kindDataSet, kindTemplate:
+		at := metricFirstValue + protowire.Number(m.kind-kindInt)
+		to = protowire.AppendString(protowire.AppendTag(to, at, protowire.BytesType), m.text)
 	}
 	return to
 }
@@ -233,6 +290,8 @@ func (m *metric) number() float64 {
 		return float64(math.Float32frombits(uint32(m.bits)))
 	case kindDouble:
 		return math.Float64frombits(m.bits)
+	case kindInt:
+		return float64(int32(m.bits))
 	}
-	return float64(m.bits)
+	return float64(int64(m.bits))
 }

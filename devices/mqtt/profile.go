@@ -15,16 +15,20 @@ import (
 // Keys that this driver adds to profiles.
 type (
 	optionKeys struct {
-		Prefix string `profile:"prefix"` // before all topics
+		Prefix   string `profile:"prefix"`   // before all topics
+		Timezone string `profile:"timezone"` // of times that come without an offset
+
+		zone *time.Location
 	}
 	pointKeys struct {
-		Topic  string        `profile:"topic,required"`
-		Path   string        `profile:"path"`    // JSONPath (RFC 9535) into the payload; without one the payload is the value
-		Expire time.Duration `profile:"expire"`  // how long a value holds when nothing new is told
-		Set    string        `profile:"set"`     // topic that sets it
-		Write  string        `profile:"payload"` // what is sent: ${value} as text, ${json} as JSON
-		QoS    int64         `profile:"qos"`
-		Retain bool          `profile:"retain"`
+		Topic   string        `profile:"topic,required"`
+		Path    string        `profile:"path"`    // JSONPath (RFC 9535) into the payload; without one the payload is the value
+		Expire  time.Duration `profile:"expire"`  // how long a value holds when nothing new is told
+		Set     string        `profile:"set"`     // topic that sets it
+		Write   string        `profile:"payload"` // what is sent: ${value} as text, ${json} as JSON
+		QoS     int64         `profile:"qos"`
+		Retain  bool          `profile:"retain"`
+		NoValue []string      `profile:"no_value"` // texts or numbers that mean "no value"
 	}
 )
 
@@ -50,12 +54,19 @@ type point struct {
 	keys  pointKeys
 	topic pattern
 	path  *jsonpath.Path
+	zone  *time.Location // nil where none is given
 }
 
 // Check reads the keys of MQTT in a profile.
 func Check(p *profiles.Profile) {
 	var o optionKeys
 	p.Options.Decode(&o)
+	if o.Timezone != "" {
+		var err error
+		if o.zone, err = time.LoadLocation(o.Timezone); err != nil {
+			p.Options.Fault("timezone", "write a zone like Europe/Berlin or UTC", "there is no time zone %.80q", o.Timezone)
+		}
+	}
 	l := &layout{}
 	for i := range p.Points {
 		made := checkPoint(&p.Points[i], &o)
@@ -102,13 +113,13 @@ func openLevels(topic string) []string {
 }
 
 func checkPoint(p *profiles.Point, o *optionKeys) *point {
-	made := &point{Point: p, keys: pointKeys{QoS: 1, Write: textPlace}}
+	made := &point{Point: p, zone: o.zone, keys: pointKeys{QoS: 1, Write: textPlace}}
 	if !p.Source.Decode(&made.keys) {
 		return made
 	}
 	k := &made.keys
 	var err error
-	if made.topic, err = parsePattern(o.Prefix + k.Topic); err != nil || strings.ContainsAny(k.Topic, "+#") {
+	if made.topic, err = parsePattern(o.Prefix + k.Topic); err != nil || strings.ContainsAny(o.Prefix+k.Topic, "+#") {
 		p.Source.Fault("topic", "write a topic, like plant/press/temperature", "%.80q is no topic", o.Prefix+k.Topic)
 	}
 	if k.Path != "" {
@@ -122,8 +133,8 @@ func checkPoint(p *profiles.Point, o *optionKeys) *point {
 	switch {
 	case p.Rate:
 		p.Source.Fault("rate", "leave it out", "this driver makes no rates")
-	case p.Type == model.TypeBytes && k.Path != "", p.Type == model.TypeTime && k.Path == "":
-		p.Source.Fault("type", "leave path out for bytes, and give one for times", "this cannot be read as %s", p.Type)
+	case p.Type == model.TypeBytes && k.Path != "":
+		p.Source.Fault("type", "leave path out for bytes", "this cannot be read as %s", p.Type)
 	case k.QoS < 0 || k.QoS > 1:
 		p.Source.Fault("qos", "write 0 or 1", "quality of service is %d", k.QoS)
 	case k.Expire < 0:

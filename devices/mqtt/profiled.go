@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"banyan/devices"
 	"banyan/model"
@@ -18,6 +19,8 @@ type profiled struct {
 	last []devices.Update // of points, by index; without a source time where nothing was told
 	rows map[string]*row  // by table and name
 	to   devices.Publisher
+
+	namers map[int]*devices.Namer // of rows, by table
 }
 
 // row is a row of a table, made when something is told of it.
@@ -31,7 +34,7 @@ type row struct {
 }
 
 func newProfiled(l *layout, most int) *profiled {
-	return &profiled{layout: l, most: most, last: make([]devices.Update, len(l.points)), rows: map[string]*row{}}
+	return &profiled{layout: l, most: most, last: make([]devices.Update, len(l.points)), rows: map[string]*row{}, namers: map[int]*devices.Namer{}}
 }
 
 // filters are the topics of all points, each once.
@@ -82,7 +85,7 @@ func (r *row) publish(readings []devices.Update) {
 }
 
 func (v *profiled) take(publish devices.Publisher, m message, _ func(send)) outcome {
-	content := &content{payload: m.payload}
+	content := &content{message: m}
 	result := taken
 	var own []devices.Update
 	for i, p := range v.layout.points {
@@ -148,15 +151,11 @@ func (v *profiled) place(r *row) error {
 	if err != nil {
 		return err
 	}
-	if r.segment == "" {
-		var namer devices.Namer
-		for _, other := range v.rows { // those of the table keep theirs
-			if other != r && other.table == r.table && other.segment != "" {
-				namer.Segment(other.name)
-			}
-		}
-		r.segment = namer.Segment(r.name)
+	if v.namers[r.table] == nil {
+		v.namers[r.table] = &devices.Namer{}
+		v.namers[r.table].Restore(folder)
 	}
+	r.segment = v.namers[r.table].Segment(r.name)
 	label := r.label
 	if label == "" {
 		label = r.segment
@@ -193,16 +192,14 @@ func (p *point) write(value model.Value, row string) (send, error) {
 	if err != nil {
 		return send{}, err
 	}
-	payload := strings.ReplaceAll(strings.ReplaceAll(p.keys.Write, jsonPlace, encoded), textPlace, text)
-	topic := p.keys.Set
-	if row != "" {
-		names := strings.Split(row, "/")
-		for i, open := range openLevels(topic) {
-			if i < len(names) {
-				topic = strings.Replace(topic, open, names[i], 1)
-			}
+	payload := strings.NewReplacer(jsonPlace, encoded, textPlace, text).Replace(p.keys.Write)
+	levels, names := strings.Split(p.keys.Set, "/"), strings.Split(row, "/")
+	for i, level := range levels {
+		if p.topic.open > 0 && len(openLevels(level)) > 0 && len(names) > 0 {
+			levels[i], names = names[0], names[1:]
 		}
 	}
+	topic := strings.Join(levels, "/")
 	return send{topic: topic, payload: []byte(payload), qos: byte(p.keys.QoS), retain: p.keys.Retain}, nil
 }
 
@@ -215,12 +212,10 @@ func (p *point) texts(value model.Value) (text, encoded string, err error) {
 	case value.Type() == model.TypeString && p.Values == nil:
 		quoted, err := json.Marshal(value.Text())
 		return value.Text(), string(quoted), err
-	case value.Type() == model.TypeInt64 && p.Scale == 1 && p.Offset == 0:
-		if _, err := p.Raw(value); err != nil {
-			return "", "", err
-		}
-		text = strconv.FormatInt(value.Int64(), 10)
-		return text, text, nil
+	case value.Type() == model.TypeString, value.Type() == model.TypeInt64 && p.Scale == 1 && p.Offset == 0:
+		raw, err := p.RawInt(value)
+		text = strconv.FormatInt(raw, 10)
+		return text, text, err
 	}
 	raw, err := p.Raw(value)
 	if err != nil {
@@ -272,3 +267,5 @@ func (v *profiled) expired(publish devices.Publisher, now model.Time) {
 }
 
 func (v *profiled) connected(func(send)) {}
+
+func (v *profiled) tick(now time.Time, _ func(send)) { v.expired(v.to, model.TimeOf(now)) }

@@ -1,9 +1,10 @@
 package mqtt
 
 import (
-	"bytes"
 	"encoding/json"
+	"errors"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -13,17 +14,18 @@ import (
 
 // content is a payload, parsed as JSON once at most.
 type content struct {
-	payload []byte
-	parsed  bool
-	value   any
-	err     error
+	message
+	parsed bool
+	value  any
+	err    error
 }
 
 func (c *content) json() (any, error) {
-	if !c.parsed {
-		decoder := json.NewDecoder(bytes.NewReader(c.payload))
-		decoder.UseNumber()
-		c.err = decoder.Decode(&c.value)
+	switch {
+	case c.tooLarge():
+		return nil, errors.New("the payload is too large")
+	case !c.parsed:
+		c.value, c.err = parseJSON(textOf(c.payload))
 		c.parsed = true
 	}
 	return c.value, c.err
@@ -42,8 +44,12 @@ func (p *point) silent(c *content) bool {
 func (p *point) reading(c *content, variable int, m message, before devices.Update) (devices.Update, bool) {
 	u := devices.Update{Variable: variable, Source: m.at, Quality: model.Quality{Level: model.Bad, Reason: model.ReasonFailed}}
 	text, found := p.find(c)
-	if !found {
+	if !found || m.tooLarge() || max(len(text), len(c.payload)) > model.MaxValueBytes {
 		return u, false
+	}
+	if p.isMarker(text) {
+		u.Quality = model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}
+		return u, true
 	}
 	value, quality, err := p.parse(text, c.payload)
 	if err != nil {
@@ -63,7 +69,7 @@ func (p *point) reading(c *content, variable int, m message, before devices.Upda
 // find is the text of a point: the payload, or what the path selects in it.
 func (p *point) find(c *content) (string, bool) {
 	if p.path == nil {
-		return strings.TrimSpace(shown(c.payload)), true
+		return textOf(c.payload), true
 	}
 	parsed, err := c.json()
 	if err != nil {
@@ -84,7 +90,7 @@ func (p *point) find(c *content) (string, bool) {
 		return "", false
 	}
 	encoded, err := json.Marshal(nodes[0])
-	return string(encoded[:min(len(encoded), maxTextBytes)]), err == nil
+	return string(encoded), err == nil
 }
 
 var truths = map[string]bool{
@@ -98,7 +104,7 @@ func (p *point) parse(text string, payload []byte) (model.Value, model.Quality, 
 	case model.TypeBytes:
 		return model.Bytes(payload), model.QualityGood, nil
 	case model.TypeBool:
-		if truth, known := truths[strings.ToLower(text)]; known {
+		if truth, known := truths[strings.ToLower(unquoted(text))]; known {
 			return model.Bool(truth), model.QualityGood, nil
 		}
 	case model.TypeString:
@@ -106,9 +112,9 @@ func (p *point) parse(text string, payload []byte) (model.Value, model.Quality, 
 			return model.String(text), model.QualityGood, nil
 		}
 	case model.TypeTime:
-		v, err := model.ParseText(model.TypeTime, text)
-		return v, model.QualityGood, err
+		return parseTime(text, p.zone)
 	}
+	text = p.number(text)
 	if whole, err := strconv.ParseInt(text, 10, 64); err == nil {
 		return p.ConvertInt(whole)
 	}
@@ -117,6 +123,35 @@ func (p *point) parse(text string, payload []byte) (model.Value, model.Quality, 
 		return model.Value{}, model.QualityGood, model.Errorf(model.KindInvalid, "%.80q is no number", text)
 	}
 	return p.Convert(number)
+}
+
+// number rewrites a text for strconv. It may be one of the point's named values, a switch position, or
+// followed by the point's unit.
+func (p *point) number(text string) string {
+	text = unquoted(text)
+	if p.Unit != "" && p.Scale == 1 && p.Offset == 0 {
+		text = strings.TrimSuffix(text, p.Unit)
+	}
+	plain := plainNumber(text)
+	if _, err := strconv.ParseFloat(plain, 64); err == nil {
+		return plain
+	}
+	if p.Values != nil {
+		if raw, err := p.RawInt(model.String(text)); err == nil {
+			return strconv.FormatInt(raw, 10)
+		}
+		return text
+	}
+	return map[string]string{"true": "1", "on": "1", "false": "0", "off": "0"}[strings.ToLower(text)]
+}
+
+// isMarker reports whether a text is one of the point's "no value" markers, as text or as a number.
+func (p *point) isMarker(text string) bool {
+	return slices.ContainsFunc(p.keys.NoValue, func(marker string) bool {
+		a, errA := strconv.ParseFloat(plainNumber(marker), 64)
+		b, errB := strconv.ParseFloat(p.number(text), 64)
+		return marker == unquoted(text) || errA == nil && errB == nil && a == b
+	})
 }
 
 func (p *point) expires(u *devices.Update, now model.Time) bool {

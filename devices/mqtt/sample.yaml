@@ -9,3 +9,8 @@ topics: "plant/#, weather/+/temperature"
 max_topics: 1000
 sparkplug: ""
 host_id: ""
+mqtt_version: auto
+client_certificate: ""
+client_key: ""
+insecure_skip_verify: false
+legacy_tls: false

@@ -1,7 +1,7 @@
 package mqtt
 
 import (
-	"encoding/json"
+	"hash/maphash"
 	"strings"
 	"time"
 
@@ -9,21 +9,26 @@ import (
 	"banyan/model"
 )
 
-// sparkplug is the view of one Sparkplug B edge node: its own metrics, and those of its devices, as it tells them by births and data.
-// Specification 3.0.0, chapters 5 and 6.
+// sparkplug is the view of one Sparkplug B edge node and its devices (specification 3.0.0, chapters 5
+// and 6). Edge nodes report by exception, so a value is good only while every message since the birth
+// has arrived.
 type sparkplug struct {
-	group, edge, host string
-	most              int
+	group, edge string
+	most        int
 
 	to      devices.Publisher // of this connection
 	node    *unit
 	devices map[string]*unit
 	namer   devices.Namer
+	stored  map[string]*model.Schema // of devices from before a restart, by segment; nil until needed
 
-	birth   uint64 // the number of the node's birth (bdSeq)
-	seq     uint64 // of the last message
-	asked   time.Time
-	waiting bool // for a birth
+	synced   bool   // no message is missing since the node's birth
+	seq      uint64 // of the last message
+	lastHash uint64 // of the last message, to recognise a redelivery
+	bdSeq    *uint64
+	doubted  time.Time // when a death came that is not of the current birth; zero once a message follows
+
+	rebirth rebirth
 }
 
 const (
@@ -32,8 +37,12 @@ const (
 	devicesFolder    = "devices"
 	metricBirth      = "bdSeq"
 	metricRebirth    = "Node Control/Rebirth"
-	rebirthPause     = 10 * time.Second // between two questions for a birth
+
+	// birthGrace is how long a device's birth may follow its node's, and a message a doubtful death.
+	birthGrace = 10 * time.Second
 )
+
+var hashSeed = maphash.MakeSeed()
 
 func newSparkplug(text, host string, most int) (*sparkplug, error) {
 	group, edge, both := strings.Cut(text, "/")
@@ -43,18 +52,7 @@ func newSparkplug(text, host string, most int) (*sparkplug, error) {
 	if host != "" && (checkTopic(host) != nil || strings.Contains(host, "/")) {
 		return nil, devices.BadSetting("host_id", "%.80q cannot be a host application ID", host)
 	}
-	return &sparkplug{group: group, edge: edge, host: host, most: most, node: &unit{name: edge}, devices: map[string]*unit{}, waiting: true}, nil
-}
-
-// state is the announcement of a primary host, for which edge nodes may wait.
-func (s *sparkplug) state() *lastWill {
-	if s.host == "" {
-		return nil
-	}
-	return &lastWill{topic: sparkplugVersion + "/STATE/" + s.host, payload: func(online bool, since time.Time) []byte {
-		encoded, _ := json.Marshal(map[string]any{"online": online, "timestamp": since.UnixMilli()}) // it always encodes
-		return encoded
-	}}
+	return &sparkplug{group: group, edge: edge, most: most, node: &unit{name: edge, segment: nodeSegment}, devices: map[string]*unit{}}, nil
 }
 
 func (s *sparkplug) topic(verb, device string) string {
@@ -70,13 +68,13 @@ func (s *sparkplug) filters() []string {
 	return []string{own("NBIRTH"), own("NDATA"), own("NDEATH"), own("DBIRTH") + "/+", own("DDATA") + "/+", own("DDEATH") + "/+"}
 }
 
-// begin publishes what was told before as stale: data may have been missed. A birth ends that.
+// begin publishes what is known as stale: messages may have been missed. A birth ends that.
 func (s *sparkplug) begin(publish devices.Publisher) {
-	s.to, s.waiting = publish, true
+	s.to, s.synced, s.lastHash, s.rebirth = publish, false, 0, rebirth{wanted: true}
 	s.each(func(u *unit) {
-		u.to = nil
-		if u.schema != nil && s.place(u) == nil {
-			u.to.Publish(marked(u.last, model.QualityStale))
+		u.detach()
+		if u.metrics != nil && s.place(u) == nil {
+			u.mark(model.QualityStale)
 		}
 	})
 }
@@ -88,191 +86,205 @@ func (s *sparkplug) each(do func(*unit)) {
 	}
 }
 
-// connected asks for a birth: births are told once, and not kept by the broker. What was asked before went nowhere: a message can come before one can
-// be sent.
+// connected asks for a birth: births are sent once, and not retained.
 func (s *sparkplug) connected(tell func(send)) {
-	s.asked = time.Time{}
-	s.askBirth(tell)
+	s.rebirth.possible = true
+	s.askBirth(time.Now(), tell)
 }
 
-func (s *sparkplug) askBirth(tell func(send)) {
-	now := time.Now()
-	if now.Sub(s.asked) < rebirthPause {
+func (s *sparkplug) tick(now time.Time, tell func(send)) {
+	if !s.doubted.IsZero() && now.Sub(s.doubted) > birthGrace {
+		s.loseSync()
+	}
+	for _, u := range s.devices {
+		if !u.awaited.IsZero() && now.Sub(u.awaited) > birthGrace {
+			u.die(model.TimeOf(now))
+		}
+	}
+	s.askBirth(now, tell)
+}
+
+func (s *sparkplug) askBirth(now time.Time, tell func(send)) {
+	if !s.rebirth.due(now) {
 		return
 	}
-	s.asked = now
-	p := payload{timestamp: uint64(now.UnixMilli()), metrics: []metric{{
-		name: metricRebirth, timestamp: uint64(now.UnixMilli()), datatype: typeBoolean, kind: kindBool, bits: 1,
-	}}}
+	at := uint64(now.UnixMilli())
+	p := payload{timestamp: at, metrics: []metric{{name: metricRebirth, timestamp: at, datatype: typeBoolean, kind: kindBool, bits: 1}}}
 	tell(send{topic: s.topic("NCMD", ""), payload: p.encode()})
 }
 
-func (s *sparkplug) take(_ devices.Publisher, m message, tell func(send)) outcome {
-	parts := strings.Split(m.topic, "/")
-	p, err := decodePayload(m.payload)
-	if err != nil || len(parts) < 4 {
-		return refused
+// loseSync marks everything stale until the next birth: a missing message may have changed any value.
+func (s *sparkplug) loseSync() {
+	if s.synced {
+		s.each(func(u *unit) { u.mark(model.QualityStale) })
 	}
-	device := ""
-	if len(parts) == 5 {
-		device = parts[4]
-	}
-	switch parts[2] {
-	case "NBIRTH":
-		return s.bear(&p, m.at)
-	case "NDEATH":
-		return s.die(&p, m.at)
-	}
-	if s.waiting || !s.follows(&p) {
-		// Without its birth nothing is known of a node, and where a message is missing, something of it is not.
-		s.waiting = true
-		s.askBirth(tell)
-		if parts[2] != "DBIRTH" {
-			return refused
-		}
-	}
-	return s.message(parts[2], device, &p, m.at, tell)
+	s.synced, s.doubted, s.rebirth.wanted = false, time.Time{}, true
 }
 
-func (s *sparkplug) message(verb, device string, p *payload, at model.Time, tell func(send)) outcome {
+func (s *sparkplug) take(_ devices.Publisher, m message, tell func(send)) outcome {
+	parts := append(strings.Split(m.topic, "/"), "", "", "", "")
+	verb, device := parts[2], parts[4]
+	defer s.askBirth(m.at.Std(), tell)
+	hash := maphash.Bytes(hashSeed, m.payload) ^ maphash.String(hashSeed, m.topic)
+	if hash == s.lastHash && verb != "NBIRTH" {
+		return taken
+	}
+	s.lastHash = hash
+	p, err := decodePayload(m.payload)
+	switch {
+	case verb == "NDEATH": // whatever its payload is
+		s.die(&p, m.at)
+		return taken
+	case err != nil || m.tooLarge() || strings.HasPrefix(verb, "D") == (device == ""):
+		s.loseSync()
+		if strings.HasSuffix(verb, "BIRTH") {
+			s.rebirth.postpone(m.at.Std())
+		}
+		return refused
+	case verb == "NBIRTH":
+		return s.bear(&p, m)
+	}
+	// Numbers run from 0 to 255, though some nodes count on. A missing one is 0, which proto3 leaves out.
+	if !s.synced || m.retained || p.seq != (s.seq+1)%256 && p.seq != s.seq+1 {
+		s.loseSync()
+	}
+	s.seq, s.doubted = p.seq, time.Time{}
+	return s.message(verb, device, &p, m.at)
+}
+
+func (s *sparkplug) message(verb, device string, p *payload, at model.Time) outcome {
 	u := s.node
 	if device != "" {
-		if u = s.devices[device]; u == nil {
-			if verb != "DBIRTH" {
-				s.askBirth(tell)
-				return refused
-			}
-			if len(s.devices) >= s.most {
-				return leftOut
-			}
-			u = &unit{name: device, segment: s.namer.Segment(device)}
+		u = s.devices[device]
+	}
+	switch {
+	case u == nil && len(s.devices) >= s.most:
+		return leftOut
+	case verb == "DDEATH":
+		if u != nil {
+			u.die(at)
+		}
+		return taken
+	case verb == "DBIRTH":
+		if u == nil {
+			u = &unit{name: device}
 			s.devices[device] = u
 		}
-	}
-	switch verb {
-	case "DBIRTH":
+		s.rebirth.forget(device)
 		return s.born(u, p, at)
-	case "DDEATH":
-		s.dead(u, at)
-		return taken
-	case "NDATA", "DDATA":
-		if !u.data(p, at) {
-			s.askBirth(tell)
-			return refused
-		}
-		return taken
-	}
-	return refused
-}
-
-// follows reports whether a message comes right behind the one before: numbers go from 0 to 255 and begin anew.
-func (s *sparkplug) follows(p *payload) bool {
-	if !p.hasSeq || p.seq != (s.seq+1)%256 {
-		return false
-	}
-	s.seq = p.seq
-	return true
-}
-
-// bear takes the birth of the node. Its devices are told after it, each by its own birth.
-func (s *sparkplug) bear(p *payload, at model.Time) outcome {
-	if !p.hasSeq {
+	case u == nil || !u.online || !u.awaited.IsZero():
+		s.rebirth.miss(device)
 		return refused
 	}
-	s.seq, s.waiting, s.birth = p.seq, false, 0
-	for i := range p.metrics {
-		if p.metrics[i].name == metricBirth {
-			s.birth = p.metrics[i].bits
-		}
+	unknown := u.data(p, at, s.synced)
+	for _, name := range unknown {
+		s.rebirth.miss(device + "/" + name)
 	}
-	for _, u := range s.devices {
-		s.dead(u, at)
+	if len(unknown) > 0 {
+		return refused
 	}
-	return s.born(s.node, p, at)
-}
-
-// die takes the death of the node, which the broker tells for it. One of a birth before this one came late and means nothing.
-func (s *sparkplug) die(p *payload, at model.Time) outcome {
-	for i := range p.metrics {
-		if p.metrics[i].name == metricBirth && p.metrics[i].bits != s.birth {
-			return taken
-		}
-	}
-	s.waiting = true
-	s.each(func(u *unit) { s.dead(u, at) })
 	return taken
 }
 
+// bear takes the birth of the node. Its devices are stale until their own births follow. A retained
+// birth may be months old, and its node long dead.
+func (s *sparkplug) bear(p *payload, m message) outcome {
+	s.seq, s.bdSeq, s.doubted = p.seq, p.bdSeq(), time.Time{}
+	s.synced, s.rebirth.wanted = !m.retained, m.retained
+	for _, u := range s.devices {
+		if u.online && u.awaited.IsZero() {
+			u.awaited = m.at.Std()
+			u.mark(model.QualityStale)
+		}
+	}
+	return s.born(s.node, p, m.at)
+}
+
+// die takes the death of the node, which is its will. One with another bdSeq belongs to an earlier
+// connection, unless the node numbers them wrongly: then no message follows it, and tick notices that.
+func (s *sparkplug) die(p *payload, at model.Time) {
+	if bdSeq := p.bdSeq(); bdSeq != nil && s.bdSeq != nil && *bdSeq != *s.bdSeq {
+		s.doubted = at.Std()
+		return
+	}
+	s.synced, s.doubted, s.rebirth.wanted = false, time.Time{}, false
+	s.each(func(u *unit) { u.die(at) })
+}
+
 func (s *sparkplug) born(u *unit, p *payload, at model.Time) outcome {
-	left := u.born(p)
-	if s.place(u) != nil {
+	if u.metrics == nil && s.restore(u) != nil {
 		return refused
 	}
-	u.tell(true, p, at)
+	left := u.declare(p)
+	if s.place(u) != nil {
+		u.online = false // so that its data asks for another birth
+		return refused
+	}
+	u.born(p, at, s.synced)
 	if left > 0 {
 		return leftOut
 	}
 	return taken
 }
 
-// dead marks everything of a unit: it is not there any more.
-func (s *sparkplug) dead(u *unit, at model.Time) {
-	if u.to == nil {
-		return
+// above is the publisher that a unit's context is a child of.
+func (s *sparkplug) above(u *unit) (devices.Publisher, error) {
+	if u == s.node {
+		return s.to, nil
 	}
-	u.last = marked(u.last, model.QualityNoReply)
-	u.last[unitOnline] = devices.Update{Variable: unitOnline, Value: model.Bool(false), Source: at}
-	u.to.Publish(u.last)
+	return s.to.Child(devicesFolder, "Devices", devices.FolderSchema)
 }
 
-// place makes the context of a unit.
-func (s *sparkplug) place(u *unit) error {
-	if u.to != nil && u.placed == u.schema {
-		return nil
-	}
-	var err error
-	if u == s.node {
-		u.to, err = s.to.Child(nodeSegment, u.name, u.schema)
-	} else {
-		var folder devices.Publisher
-		if folder, err = s.to.Child(devicesFolder, "Devices", devices.FolderSchema); err == nil {
-			u.to, err = folder.Child(u.segment, u.name, u.schema)
-		}
-	}
-	u.placed = u.schema
+// restore gives a unit the segment and the variable names that it had before a restart.
+func (s *sparkplug) restore(u *unit) error {
+	above, err := s.above(u)
 	if err != nil {
-		u.to = nil
+		return err
 	}
-	return err
+	if u == s.node {
+		return u.restore(above, storedSchemas(above)[nodeSegment])
+	}
+	if s.stored == nil {
+		s.stored = storedSchemas(above)
+		s.namer.Restore(above)
+	}
+	u.segment = s.namer.Segment(u.name)
+	return u.restore(above, s.stored[u.segment])
+}
+
+func (s *sparkplug) place(u *unit) error {
+	above, err := s.above(u)
+	if err != nil {
+		return err
+	}
+	return u.place(above)
 }
 
 // write is the command that sets a metric.
 func (s *sparkplug) write(at []string, variable string, _ int, value model.Value) (send, error) {
-	u, verb, device := s.node, "NCMD", ""
-	if len(at) == 2 && at[0] == devicesFolder {
-		u = nil
+	var u *unit
+	topic := s.topic("NCMD", "")
+	if len(at) > 0 && at[0] == nodeSegment {
+		u, at = s.node, at[1:]
+	} else if len(at) > 1 && at[0] == devicesFolder {
 		for _, d := range s.devices {
 			if d.segment == at[1] {
-				u, verb, device = d, "DCMD", d.name
+				u, topic = d, s.topic("DCMD", d.name)
 			}
 		}
-	} else if len(at) != 1 || at[0] != nodeSegment {
-		u = nil
+		at = at[2:]
 	}
-	if u == nil || u.schema == nil {
+	if u == nil {
 		return send{}, model.Errorf(model.KindNotFound, "there is nothing to be written")
 	}
-	m, err := u.command(variable, value)
-	if err != nil {
-		return send{}, err
-	}
 	now := uint64(time.Now().UnixMilli())
+	m, err := u.command(at, variable, value, s.synced && u.awaited.IsZero())
 	m.timestamp = now
 	p := payload{timestamp: now, metrics: []metric{m}}
-	return send{topic: s.topic(verb, device), payload: p.encode()}, nil
+	return send{topic: topic, payload: p.encode()}, err
 }
 
-// forget keeps the devices that were told.
+// forget keeps the devices that were born.
 func (s *sparkplug) forget(publish devices.Publisher) error {
 	folder, err := publish.Child(devicesFolder, "Devices", devices.FolderSchema)
 	if err != nil {

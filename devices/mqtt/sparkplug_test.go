@@ -2,6 +2,7 @@ package mqtt
 
 import (
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -103,7 +104,7 @@ metrics { name: "Uptime" alias: 2 datatype: 8 long_value: 12 timestamp: 17000000
 
 const pressBirth = `timestamp: 1700000000000 seq: 1
 metrics { name: "Line 1/Speed" alias: 10 datatype: 10 double_value: 2.5 }
-metrics { name: "Line_1.Speed" alias: 11 datatype: 3 int_value: 4294967291 }
+metrics { name: "Line 1/Speed 2" alias: 11 datatype: 3 int_value: 4294967291 }
 metrics { name: "Small" alias: 12 datatype: 1 int_value: 4294967288 }
 metrics { name: "Running" alias: 13 datatype: 11 boolean_value: true }
 metrics { name: "Since" alias: 14 datatype: 13 long_value: 1700000000000 }
@@ -163,14 +164,15 @@ func TestSparkplugGap(t *testing.T) {
 	e.tell("NBIRTH", "", nodeBirth)
 	said(t, record, "Uptime", "12", good, "node")
 	d.mu.Lock()
-	d.view.(*sparkplug).asked = time.Time{} // long ago
+	d.view.(*sparkplug).rebirth.next = time.Time{} // long ago
 	d.mu.Unlock()
 	heard := e.broker.subscribe(t, "spBv1.0/plant/NCMD/edge", 1)
 	e.tell("NDATA", "", `seq: 2 metrics { name: "Uptime" long_value: 99 }`)
 	if got := heard(); !strings.Contains(got[0], metricRebirth) {
 		t.Errorf("told was %q", got)
 	}
-	said(t, record, "Uptime", "12", good, "node")
+	said(t, record, "Uptime", "99", model.QualityStale, "node")
+	said(t, record, "Firmware", "2.1", model.QualityStale, "node")
 	e.tell("NBIRTH", "", strings.Replace(nodeBirth, "long_value: 12", "long_value: 100", 1))
 	said(t, record, "Uptime", "100", good, "node")
 }
@@ -207,7 +209,7 @@ func TestSparkplugCommand(t *testing.T) {
 		topic string
 		wants []string
 	}{
-		{[]string{"devices", "press"}, "Line_1.Speed", model.Float64(9.25), "spBv1.0/plant/DCMD/edge/press", []string{`name:"Line 1/Speed"`, "double_value:9.25"}},
+		{[]string{"devices", "press"}, "Line_1.Speed", model.Float64(9.25), "spBv1.0/plant/DCMD/edge/press", []string{"alias:10", "double_value:9.25"}},
 		{[]string{"devices", "press"}, "Small", model.Int64(-8), "spBv1.0/plant/DCMD/edge/press", []string{"int_value:4294967288"}},
 		{[]string{"devices", "press"}, "Ratio", model.Float64(0.25), "spBv1.0/plant/DCMD/edge/press", []string{"float_value:0.25"}},
 		{[]string{"node"}, "Firmware", model.String("3"), "spBv1.0/plant/NCMD/edge", []string{`string_value:"3"`, "alias:1"}},
@@ -269,9 +271,10 @@ func FuzzPayload(f *testing.F) {
 	}}
 	f.Add(p.encode())
 	f.Add([]byte{0x12, 0x80})
+	f.Add(slices.Concat(complexMetrics()...))
 	schema := schemaOfPayload(f)
 	f.Fuzz(func(t *testing.T, raw []byte) {
-		p, err := decodePayload(raw)
+		p, err := decodePlain(raw)
 		if err != nil {
 			return
 		}
@@ -289,10 +292,9 @@ func FuzzPayload(f *testing.F) {
 				t.Fatalf("metric %d is called %q, protobuf reads %q", i, p.metrics[i].name, got)
 			}
 		}
-		u := &unit{name: "x"}
-		u.born(&p)
-		if err := u.schema.Validate(); err != nil {
-			t.Errorf("a birth made a schema that is not valid: %v", err)
+		r := newRig(t)
+		for _, verb := range []string{"NBIRTH", "NDATA", "NBIRTH", "NDEATH"} {
+			r.take(r.record, message{topic: r.topic(verb, ""), payload: raw, at: 1}, func(send) {})
 		}
 	})
 }

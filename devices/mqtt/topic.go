@@ -35,7 +35,7 @@ func checkFilter(filter string) error {
 
 // pattern is a topic in which levels can be open: {name} stands for one. It says which topic belongs to which row.
 type pattern struct {
-	levels []string // "" where it is open
+	levels []string // "+" where it is open
 	open   int
 }
 
@@ -43,7 +43,7 @@ func parsePattern(text string) (pattern, error) {
 	p := pattern{}
 	for level := range strings.SplitSeq(text, "/") {
 		if strings.HasPrefix(level, "{") && strings.HasSuffix(level, "}") {
-			p.levels, p.open = append(p.levels, ""), p.open+1
+			p.levels, p.open = append(p.levels, "+"), p.open+1
 			continue
 		}
 		p.levels = append(p.levels, level)
@@ -52,17 +52,9 @@ func parsePattern(text string) (pattern, error) {
 }
 
 // filter is what is subscribed to.
-func (p *pattern) filter() string {
-	levels := make([]string, len(p.levels))
-	for i, level := range p.levels {
-		if levels[i] = level; p.isOpen(i) {
-			levels[i] = "+"
-		}
-	}
-	return strings.Join(levels, "/")
-}
+func (p *pattern) filter() string { return strings.Join(p.levels, "/") }
 
-func (p *pattern) isOpen(i int) bool { return p.levels[i] == "" && p.open > 0 }
+func (p *pattern) isOpen(i int) bool { return p.levels[i] == "+" }
 
 // match is the name of the row that a topic belongs to: what stands in the open levels.
 func (p *pattern) match(topic string) (row string, ok bool) {

@@ -1,9 +1,11 @@
 package mqtt
 
 import (
+	"cmp"
 	"math"
 	"strconv"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"banyan/devices"
@@ -43,7 +45,8 @@ type level struct {
 	told    bool
 	to      devices.Publisher // of this connection
 	below   map[string]*level
-	namer   devices.Namer
+	namer   devices.Namer // of the levels below
+	namedBy *devices.Namer
 	last    []devices.Update
 }
 
@@ -86,6 +89,7 @@ func (t *topics) begin(publish devices.Publisher) {
 		l.renew()
 	}
 	if to, err := t.place(publish); err == nil {
+		t.rootNamer.Restore(to)
 		for _, l := range t.roots {
 			l.stale(to)
 		}
@@ -158,7 +162,9 @@ func (t *topics) take(publish devices.Publisher, m message, _ func(send)) outcom
 		}
 	}
 	last.last = readings(m)
-	at.Publish(last.last)
+	if at.Publish(last.last); m.tooLarge() {
+		return refused
+	}
 	return taken
 }
 
@@ -171,7 +177,7 @@ func (t *topics) find(names []string) (way []*level, ok bool) {
 			if t.told >= t.most {
 				return nil, false
 			}
-			next = &level{name: name, segment: namer.Segment(name), below: map[string]*level{}}
+			next = &level{name: name, namedBy: namer, below: map[string]*level{}}
 			below[name] = next
 		}
 		way = append(way, next)
@@ -184,27 +190,37 @@ func (l *level) place(above devices.Publisher) (devices.Publisher, error) {
 	if l.to != nil {
 		return l.to, nil
 	}
-	schema, label := devices.FolderSchema, l.name
+	first := l.segment == ""
+	l.segment = l.namedBy.Segment(l.name)
+	to, err := l.child(above)
+	if l.to = to; err == nil && first {
+		l.namer.Restore(to)
+	}
+	return to, err
+}
+
+func (l *level) child(above devices.Publisher) (devices.Publisher, error) {
+	schema := devices.FolderSchema
 	if l.told {
 		schema = topicSchema
 	}
-	if label == "" {
-		label = "(empty)"
-	}
-	var err error
-	l.to, err = above.Child(l.segment, label, schema)
-	return l.to, err
+	return above.Child(l.segment, cmp.Or(l.name, "(empty)"), schema)
 }
 
 func readings(m message) []devices.Update {
-	text := shown(m.payload)
+	text := devices.Update{Variable: topicText, Source: m.at, Value: model.String(shown(m.payload))}
 	number := devices.Update{Variable: topicNumber, Source: m.at, Quality: model.QualityNotRead}
-	if f, err := strconv.ParseFloat(strings.TrimSpace(text), 64); err == nil && !math.IsInf(f, 0) && !math.IsNaN(f) {
-		number.Value, number.Quality = model.Float64(f), model.QualityGood
+	switch {
+	case m.tooLarge():
+		text.Value, text.Quality = model.Value{}, qualityUnreadable
+	case len(m.payload) > maxTextBytes:
+		text.Quality = model.Quality{Level: model.Uncertain, Reason: model.ReasonRange}
+	default:
+		if f, err := strconv.ParseFloat(plainNumber(textOf(m.payload)), 64); err == nil && !math.IsInf(f, 0) && !math.IsNaN(f) {
+			number.Value, number.Quality = model.Float64(f), model.QualityGood
+		}
 	}
-	return []devices.Update{
-		{Variable: topicText, Value: model.String(text), Source: m.at}, number, {Variable: topicRetained, Value: model.Bool(m.retained), Source: m.at},
-	}
+	return []devices.Update{text, number, {Variable: topicRetained, Value: model.Bool(m.retained), Source: m.at}}
 }
 
 // shown is a payload as text, of a long one the beginning.
@@ -244,12 +260,11 @@ func (t *topics) reach(publish devices.Publisher) (devices.Publisher, error) {
 func keep(at devices.Publisher, levels map[string]*level) {
 	var segments []string
 	for _, l := range levels {
-		segments = append(segments, l.segment)
-		schema := devices.FolderSchema
-		if l.told {
-			schema = topicSchema
+		if l.segment == "" {
+			continue
 		}
-		if below, err := at.Child(l.segment, l.name, schema); err == nil {
+		segments = append(segments, l.segment)
+		if below, err := l.child(at); err == nil {
 			keep(below, l.below)
 		}
 	}
@@ -257,3 +272,5 @@ func keep(at devices.Publisher, levels map[string]*level) {
 }
 
 func (t *topics) connected(func(send)) {}
+
+func (t *topics) tick(time.Time, func(send)) {}

@@ -1,9 +1,10 @@
 package mqtt
 
 import (
+	"cmp"
 	"math"
-	"slices"
-	"strings"
+	"strconv"
+	"time"
 
 	"banyan/devices"
 	"banyan/model"
@@ -13,280 +14,250 @@ import (
 type unit struct {
 	name, segment string
 
-	schema  *model.Schema // nil before the first birth
-	metrics []birthMetric
-	byName  map[string]int
-	byAlias map[uint64]int
-	last    []devices.Update // by variable
+	online  bool
+	awaited time.Time // since when its birth is expected after its node's; zero if it is not
 
-	to     devices.Publisher // of this connection
-	placed *model.Schema     // that its context was made with
+	metrics map[string]*birthMetric // by full name; nil before the first birth
+	root    *birthMetric            // has the birth's metrics as its members
+	pages   []*page
+	slots   map[string]slot // by description; also of metrics that the last birth did not have
 }
 
-// birthMetric is a metric as a birth declared it; its variable is its index + 1.
+// birthMetric is a metric, or a member of a template, as a birth declared it.
 type birthMetric struct {
-	name     string
-	alias    uint64
-	hasAlias bool
-	datatype uint32
+	name, local string // with and without the names of the templates around it
+	alias       uint64
+	hasAlias    bool
+	datatype    uint32
+	kind        valueKind // the field that the birth had its value in
+	unit        string
+
+	parent   *birthMetric
+	members  []*birthMetric
+	byAlias  map[uint64]*birthMetric // of the members; nil for an alias that several have
+	template template                // without its metrics
+
+	page     *page // nil if it is not shown
+	variable int
 }
 
 const (
-	unitOnline     = 0
-	mostOfUnit     = 500
-	maxDescription = 200
+	unitOnline    = 0
+	maxOfUnit     = 100_000 // metrics, including members of templates
+	maxTemplating = 8       // templates within each other
 )
 
-// Data types of metrics.
-const (
-	typeInt8     = 1
-	typeInt64    = 4
-	typeUInt8    = 5
-	typeUInt64   = 8
-	typeFloat    = 9
-	typeDouble   = 10
-	typeBoolean  = 11
-	typeString   = 12
-	typeDateTime = 13
-	typeText     = 14
-	typeUUID     = 15
-	typeBytes    = 17
-)
-
-// valueType is the type of a variable for a data type; TypeNone for those that are not shown: data sets, templates, arrays.
-func valueType(datatype uint32) model.Type {
-	switch {
-	case datatype >= typeInt8 && datatype <= typeUInt64:
-		return model.TypeInt64
-	case datatype == typeFloat || datatype == typeDouble:
-		return model.TypeFloat64
-	case datatype == typeBoolean:
-		return model.TypeBool
-	case datatype == typeString || datatype == typeText || datatype == typeUUID:
-		return model.TypeString
-	case datatype == typeDateTime:
-		return model.TypeTime
-	case datatype == typeBytes:
-		return model.TypeBytes
-	}
-	return model.TypeNone
-}
-
-// born takes in which metrics there are, and answers how many of them are left out.
-func (u *unit) born(p *payload) (left int) {
-	var declared []birthMetric
-	u.byName, u.byAlias = map[string]int{}, map[uint64]int{}
-	for i := range p.metrics {
-		m := &p.metrics[i]
-		if m.name == "" || m.name == metricBirth || valueType(m.datatype) == model.TypeNone {
-			continue
-		}
-		if _, twice := u.byName[m.name]; twice || len(declared) >= mostOfUnit {
-			left++
-			continue
-		}
-		declared = append(declared, birthMetric{m.name, m.alias, m.hasAlias, m.datatype})
-		u.byName[m.name] = len(declared) - 1
-		if m.hasAlias {
-			u.byAlias[m.alias] = len(declared) - 1
+// declare takes in which metrics a birth has, and returns how many of them cannot be shown.
+func (u *unit) declare(p *payload) (left int) {
+	u.metrics, u.root = map[string]*birthMetric{}, &birthMetric{}
+	var shown []*birthMetric
+	var walk func(parent *birthMetric, metrics []metric, depth int)
+	walk = func(parent *birthMetric, metrics []metric, depth int) {
+		for i := range metrics {
+			m := &metrics[i]
+			name := parent.nameOf(m.name)
+			if u.metrics[name] != nil {
+				continue // the same metric again, with another timestamp
+			}
+			if m.name == "" || len(u.metrics) >= maxOfUnit {
+				left++
+				continue
+			}
+			b := parent.add(name, m)
+			u.metrics[name] = b
+			switch t, err := m.template(); {
+			case name == metricBirth || t.definition:
+			case b.datatype == typeTemplate && err == nil && depth < maxTemplating:
+				b.template = template{reference: t.reference, version: t.version}
+				walk(b, t.metrics, depth+1)
+			case valueType(b.datatype) == model.TypeNone:
+				left++
+			default:
+				shown = append(shown, b)
+			}
 		}
 	}
-	same := u.schema != nil && slices.EqualFunc(declared, u.metrics, func(a, b birthMetric) bool { return a.name == b.name && a.datatype == b.datatype })
-	u.metrics = declared
-	if !same {
-		u.declare()
-	}
+	walk(u.root, p.metrics, 0)
+	u.layOut(shown)
 	return left
 }
 
-// declare makes the schema of the metrics. Their names become names of variables; the true one is the description.
-func (u *unit) declare() {
-	s := &model.Schema{Kind: Kind + ".sparkplug", Description: "A Sparkplug B edge node, or a device of one, as its birth declared it.", Variables: []model.Variable{
-		{Name: "online", Type: model.TypeBool, Description: "Whether it is there: false since its death was told."},
-	}}
-	taken := map[string]bool{"online": true}
-	for i := range u.metrics {
-		m := &u.metrics[i]
-		description := m.name[:min(len(m.name), maxDescription)]
-		s.Variables = append(s.Variables, model.Variable{
-			Name: variableName(m.name, taken), Type: valueType(m.datatype), Description: strings.ToValidUTF8(description, "?"), Writable: true, Right: model.RightConfigure,
-		})
+func (b *birthMetric) nameOf(member string) string {
+	if b.name == "" {
+		return member
 	}
-	u.schema = s
-	u.last = make([]devices.Update, len(s.Variables))
-	for i := range u.last {
-		u.last[i] = devices.Update{Variable: i, Quality: model.QualityNotRead, Source: 1}
+	return b.name + "/" + member
+}
+
+func (b *birthMetric) add(name string, m *metric) *birthMetric {
+	member := &birthMetric{
+		name: name, local: m.name, alias: m.alias, hasAlias: m.hasAlias, datatype: cmp.Or(m.datatype, typeOfKind[m.kind]), kind: m.kind, unit: m.unit, parent: b,
+	}
+	b.members = append(b.members, member)
+	if !m.hasAlias {
+		return member
+	}
+	if b.byAlias == nil {
+		b.byAlias = map[uint64]*birthMetric{}
+	}
+	if _, twice := b.byAlias[m.alias]; twice {
+		b.byAlias[m.alias] = nil
+	} else {
+		b.byAlias[m.alias] = member
+	}
+	return member
+}
+
+// born publishes a birth's values.
+func (u *unit) born(p *payload, at model.Time, synced bool) {
+	u.online, u.awaited = true, time.Time{}
+	r := u.newReport(p, at, synced)
+	for _, page := range u.pages {
+		page.last = make([]devices.Update, len(page.schema.Variables))
+		for i := range page.last {
+			page.last[i] = devices.Update{Variable: i, Quality: model.QualityNotRead, Source: at}
+		}
+		page.last[unitOnline] = devices.Update{Variable: unitOnline, Value: model.Bool(true), Quality: r.floor, Source: at}
+	}
+	r.walk(u.root, p.metrics, r.outer)
+	for _, page := range u.pages {
+		page.to.Publish(page.last)
 	}
 }
 
-// variableName makes a name of a variable of that of a metric, "Line 1/Speed" becomes Line_1.Speed.
-func variableName(metric string, taken map[string]bool) string {
-	name := strings.Map(func(r rune) rune {
+// data publishes what changed, and returns the metrics that the birth did not declare.
+func (u *unit) data(p *payload, at model.Time, synced bool) (unknown []string) {
+	r := u.newReport(p, at, synced)
+	r.walk(u.root, p.metrics, r.outer)
+	batches := map[*page][]devices.Update{}
+	for _, b := range r.changed {
+		batches[b.page] = append(batches[b.page], b.page.last[b.variable])
+	}
+	for page, batch := range batches {
+		if page.to != nil {
+			page.to.Publish(batch)
+		}
+	}
+	return r.unknown
+}
+
+// report is one payload while it is applied to a unit.
+type report struct {
+	unit    *unit
+	outer   stamp
+	floor   model.Quality // no value is better than this
+	seen    map[*birthMetric]bool
+	changed []*birthMetric
+	unknown []string
+}
+
+// stamp is what a metric inherits from the payload or the template around it.
+type stamp struct {
+	at      model.Time
+	quality model.Quality
+}
+
+func (s stamp) within(milliseconds uint64, quality model.Quality) stamp {
+	if milliseconds > 0 && milliseconds < math.MaxInt64/1_000_000 {
+		s.at = model.Time(milliseconds * 1_000_000)
+	}
+	return stamp{s.at, s.quality.Worse(quality)}
+}
+
+func (u *unit) newReport(p *payload, at model.Time, synced bool) *report {
+	r := &report{unit: u, seen: map[*birthMetric]bool{}}
+	if !synced {
+		r.floor = model.QualityStale
+	}
+	r.outer = stamp{at: at}.within(p.timestamp, r.floor)
+	return r
+}
+
+func (r *report) walk(parent *birthMetric, metrics []metric, outer stamp) {
+	for i := range metrics {
+		m := &metrics[i]
+		b := r.unit.metrics[parent.nameOf(m.name)]
+		if m.name == "" {
+			// After a gap an alias cannot be trusted: the missing message may have been a birth.
+			if b = parent.byAlias[m.alias]; !m.hasAlias || r.floor != model.QualityGood {
+				b = nil
+			}
+		}
 		switch {
-		case r == '/':
-			return '.'
-		case r < 0x80 && model.CheckSegment("x"+string(r)) == nil:
-			return r
-		}
-		return '_'
-	}, metric)
-	const most = 100
-	name = strings.Trim(name[:min(len(name), most)], ".")
-	if name == "" {
-		name = "metric"
-	}
-	unique := name
-	for n := 2; taken[unique]; n++ {
-		unique = name + "_" + string(rune('0'+n%10))
-		if n >= 10 {
-			unique = name + strings.Repeat("_", n)
+		case m.historical || m.name == metricBirth:
+		case b == nil:
+			r.unknown = append(r.unknown, parent.nameOf(cmp.Or(m.name, "#"+strconv.FormatUint(m.alias, 10))))
+		default:
+			r.apply(b, m, outer.within(m.timestamp, m.quality))
 		}
 	}
-	taken[unique] = true
-	return unique
 }
 
-// tell publishes what a birth says of every metric.
-func (u *unit) tell(online bool, p *payload, at model.Time) {
-	u.last[unitOnline] = devices.Update{Variable: unitOnline, Value: model.Bool(online), Source: at}
-	for i := range p.metrics {
-		if index, known := u.byName[p.metrics[i].name]; known {
-			u.last[index+1] = u.update(index, &p.metrics[i], p, at)
+func (r *report) apply(b *birthMetric, m *metric, s stamp) {
+	if b.page != nil {
+		r.update(b, m, s)
+		return
+	}
+	if len(b.members) == 0 {
+		return
+	}
+	// What is said of a template as a whole holds for the members that are not mentioned, too.
+	t, err := m.template()
+	if err != nil {
+		s.quality = qualityUnreadable
+	}
+	if m.null || err != nil || m.quality != model.QualityGood {
+		for _, member := range b.members {
+			r.apply(member, &metric{null: m.null, quality: s.quality, hasQuality: true, hasProperties: true}, s)
 		}
 	}
-	u.to.Publish(u.last)
+	r.walk(b, t.metrics, s)
 }
 
-// data publishes what changed; false where a metric is not one of the birth.
-func (u *unit) data(p *payload, at model.Time) bool {
-	if u.to == nil {
-		return false
+func (r *report) update(b *birthMetric, m *metric, s stamp) {
+	last := &b.page.last[b.variable]
+	if r.seen[b] && s.at < last.Source {
+		return // a payload may hold several values of a metric, in any order
 	}
-	known := true
-	var batch []devices.Update
-	for i := range p.metrics {
-		m := &p.metrics[i]
-		if m.historical {
-			continue // it is not the latest value
+	next := devices.Update{Variable: b.variable, Quality: s.quality, Source: s.at}
+	switch value, ok := b.value(m); {
+	case m.null:
+		next.Quality = s.quality.Worse(model.QualityNotRead)
+	case ok:
+		next.Value = value
+	case m.kind == kindNone && m.hasProperties && !m.hasQuality:
+		return // only other properties have changed
+	case m.kind == kindNone && m.hasQuality && !last.Value.IsNone():
+		next.Value = last.Value
+	case m.kind == kindNone:
+		next.Quality = s.quality.Worse(model.QualityNotRead)
+	default:
+		next.Quality = qualityUnreadable
+	}
+	if *last = next; !r.seen[b] {
+		r.seen[b], r.changed = true, append(r.changed, b)
+	}
+}
+
+// mark lowers the quality of all values.
+func (u *unit) mark(q model.Quality) {
+	for _, page := range u.pages {
+		if page.last = marked(page.last, q); page.to != nil {
+			page.to.Publish(page.last)
 		}
-		index, ok := u.find(m)
-		if !ok {
-			known = known && m.name == metricBirth
+	}
+}
+
+// die marks the unit as offline.
+func (u *unit) die(at model.Time) {
+	u.online, u.awaited = false, time.Time{}
+	for _, page := range u.pages {
+		if len(page.last) == 0 {
 			continue
 		}
-		u.last[index+1] = u.update(index, m, p, at)
-		batch = append(batch, u.last[index+1])
-	}
-	if len(batch) > 0 {
-		u.to.Publish(batch)
-	}
-	return known
-}
-
-func (u *unit) find(m *metric) (int, bool) {
-	if m.name != "" {
-		index, ok := u.byName[m.name]
-		return index, ok
-	}
-	index, ok := u.byAlias[m.alias]
-	return index, ok && m.hasAlias
-}
-
-// update is the reading of a metric; its source time is what the device says.
-func (u *unit) update(index int, m *metric, p *payload, at model.Time) devices.Update {
-	update := devices.Update{Variable: index + 1, Source: at}
-	for _, milliseconds := range []uint64{p.timestamp, m.timestamp} {
-		if milliseconds > 0 && milliseconds < math.MaxInt64/1_000_000 {
-			update.Source = model.Time(milliseconds * 1_000_000)
+		page.last = marked(page.last, model.QualityNoReply)
+		if page.last[unitOnline] = (devices.Update{Variable: unitOnline, Value: model.Bool(false), Source: at}); page.to != nil {
+			page.to.Publish(page.last)
 		}
 	}
-	if m.null {
-		update.Quality = model.QualityNotRead
-		return update
-	}
-	value, ok := u.metrics[index].value(m)
-	if !ok {
-		update.Quality = model.Quality{Level: model.Bad, Reason: model.ReasonRange}
-		return update
-	}
-	update.Value = value
-	return update
-}
-
-// value is what a metric says, by the data type of its birth.
-func (b *birthMetric) value(m *metric) (model.Value, bool) {
-	whole := m.kind == kindInt || m.kind == kindLong
-	switch t := valueType(b.datatype); {
-	case t == model.TypeInt64 && whole && b.datatype < typeInt64: // signed, two's complement: of the type's own width, or extended to 32 bits
-		unused := 64 - 8<<(b.datatype-typeInt8)
-		return model.Int64(int64(m.bits<<unused) >> unused), true
-	case t == model.TypeInt64 && whole:
-		return model.Int64(int64(m.bits)), b.datatype == typeInt64 || m.bits <= math.MaxInt64
-	case t == model.TypeFloat64 && (m.kind == kindFloat || m.kind == kindDouble || whole):
-		v := m.number()
-		return model.Float64(v), !math.IsNaN(v)
-	case t == model.TypeBool && m.kind == kindBool:
-		return model.Bool(m.bits != 0), true
-	case t == model.TypeString && m.kind == kindString && len(m.text) <= maxTextBytes:
-		return model.String(strings.ToValidUTF8(m.text, "\uFFFD")), true
-	case t == model.TypeTime && whole && m.bits < math.MaxInt64/1_000_000:
-		return model.Instant(model.Time(m.bits * 1_000_000)), true
-	case t == model.TypeBytes && m.kind == kindBytes && len(m.text) <= maxTextBytes:
-		return model.Bytes([]byte(m.text)), true
-	}
-	return model.Value{}, false
-}
-
-// command is the metric that sets a variable.
-func (u *unit) command(variable string, value model.Value) (metric, error) {
-	at := u.schema.VariableIndex(variable) - 1
-	if at < 0 || at >= len(u.metrics) {
-		return metric{}, model.Errorf(model.KindNotFound, "there is no metric %.80q", variable)
-	}
-	b := &u.metrics[at]
-	m := metric{name: b.name, alias: b.alias, hasAlias: b.hasAlias, datatype: b.datatype}
-	switch value.Type() {
-	case model.TypeBool:
-		m.kind = kindBool
-		if value.Bool() {
-			m.bits = 1
-		}
-	case model.TypeInt64:
-		low, high := limitsOf(b.datatype)
-		if i := value.Int64(); i < low || i > high {
-			return m, model.Errorf(model.KindInvalid, "%d is outside of %d to %d", i, low, high)
-		}
-		m.kind, m.bits = kindInt, uint64(uint32(value.Int64()))
-		if b.datatype == typeInt64 || b.datatype == typeUInt64 || b.datatype == typeUInt64-1 {
-			m.kind, m.bits = kindLong, uint64(value.Int64())
-		}
-	case model.TypeFloat64:
-		m.kind, m.bits = kindDouble, math.Float64bits(value.Float64())
-		if b.datatype == typeFloat {
-			m.kind, m.bits = kindFloat, uint64(math.Float32bits(float32(value.Float64())))
-		}
-	case model.TypeString:
-		m.kind, m.text = kindString, value.Text()
-	case model.TypeTime:
-		m.kind, m.bits = kindLong, uint64(max(0, int64(value.Time()))/1_000_000)
-	case model.TypeBytes:
-		m.kind, m.text = kindBytes, string(value.Bytes())
-	default:
-		return m, model.Errorf(model.KindUnsupported, "a %s cannot be written", value.Type())
-	}
-	return m, nil
-}
-
-// limitsOf are the least and the greatest number of a whole data type.
-func limitsOf(datatype uint32) (low, high int64) {
-	switch {
-	case datatype < typeInt64:
-		bits := 8 << (datatype - typeInt8)
-		return -1 << (bits - 1), 1<<(bits-1) - 1
-	case datatype == typeInt64:
-		return math.MinInt64, math.MaxInt64
-	case datatype < typeUInt64:
-		return 0, 1<<(8<<(datatype-typeUInt8)) - 1
-	}
-	return 0, math.MaxInt64
 }

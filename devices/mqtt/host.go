@@ -1,0 +1,122 @@
+package mqtt
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// hosts are the Sparkplug host applications that this process announces. An edge node waits for one
+// host ID, and a node has a device for each edge node, so several connections stand for one host: it is
+// online while any of them is. They share one timestamp, since edge nodes ignore a STATE that is older
+// than the last one they saw.
+var hosts = struct {
+	mu   sync.Mutex // also guards the counts in each host
+	byID map[hostKey]*host
+}{byID: map[hostKey]*host{}}
+
+type hostKey struct{ broker, id string }
+
+type host struct {
+	since           int64 // milliseconds since 1970
+	members, online int
+}
+
+// hostMember is one connection's part in a host. All methods accept nil, which announces nothing.
+type hostMember struct {
+	key    hostKey
+	host   *host
+	online bool        // it is counted in host.online
+	owed   atomic.Bool // the broker's last word may not be "online"
+}
+
+func joinHost(broker, id string) *hostMember {
+	if id == "" {
+		return nil
+	}
+	hosts.mu.Lock()
+	defer hosts.mu.Unlock()
+	m := &hostMember{key: hostKey{broker, id}}
+	if hosts.byID[m.key] == nil {
+		hosts.byID[m.key] = &host{since: time.Now().UnixMilli()}
+	}
+	m.host = hosts.byID[m.key]
+	m.host.members++
+	return m
+}
+
+func (m *hostMember) leave() {
+	if m == nil {
+		return
+	}
+	hosts.mu.Lock()
+	defer hosts.mu.Unlock()
+	if m.host.members--; m.host.members == 0 {
+		delete(hosts.byID, m.key)
+	}
+}
+
+func (m *hostMember) topic() string { return sparkplugVersion + "/STATE/" + m.key.id }
+
+func (m *hostMember) state(online bool) send {
+	return send{topic: m.topic(), payload: fmt.Appendf(nil, `{"online":%t,"timestamp":%d}`, online, m.host.since), qos: 1, retain: true}
+}
+
+func (m *hostMember) will() *send {
+	if m == nil {
+		return nil
+	}
+	will := m.state(false)
+	return &will
+}
+
+func (m *hostMember) filters() []string {
+	if m == nil {
+		return nil
+	}
+	return []string{m.topic()}
+}
+
+// hear takes a message if it is the host's STATE. "Offline", such as another member's will, is answered
+// by whichever member calls announce first.
+func (m *hostMember) hear(heard message) bool {
+	if m == nil || heard.topic != m.topic() {
+		return false
+	}
+	var state struct{ Online bool }
+	m.owed.Store(json.Unmarshal(heard.payload, &state) != nil || !state.Online)
+	return true
+}
+
+// announce publishes "online" the first time, and again after "offline" was heard.
+func (m *hostMember) announce(ctx context.Context, client session) error {
+	if m == nil || !m.owed.Swap(false) && m.online {
+		return nil
+	}
+	if !m.online {
+		hosts.mu.Lock()
+		m.online = true
+		m.host.online++
+		hosts.mu.Unlock()
+	}
+	return client.publish(ctx, m.state(true))
+}
+
+// withdraw publishes "offline" if this is the last member that is online.
+func (m *hostMember) withdraw(client session) {
+	if m == nil || !m.online {
+		return
+	}
+	hosts.mu.Lock()
+	m.host.online--
+	last := m.host.online == 0
+	hosts.mu.Unlock()
+	if last {
+		ctx, cancel := context.WithTimeout(context.Background(), goodbyeWithin)
+		defer cancel()
+		_ = client.publish(ctx, m.state(false)) // if the connection is broken, the will says it
+	}
+}

@@ -1,0 +1,50 @@
+package mqtt
+
+import "time"
+
+const (
+	minRebirthPause = 5 * time.Second
+	maxRebirthPause = time.Minute
+	unreadablePause = 10 * time.Minute // after a birth that cannot be read; the next will be the same
+	maxMissed       = 1000
+)
+
+// rebirth decides when an edge node is asked to repeat its births. A request is repeated with
+// exponential backoff until a birth comes, since it may be lost and the node may then stay silent.
+type rebirth struct {
+	wanted   bool
+	possible bool // messages can be sent
+
+	next   time.Time // no request before then
+	pause  time.Duration
+	missed map[string]bool // devices and metrics that sent data without having been born
+}
+
+// due reports whether a request is to be sent now, and counts it as sent.
+func (r *rebirth) due(now time.Time) bool {
+	if !r.wanted || !r.possible || now.Before(r.next) {
+		return false
+	}
+	if now.Sub(r.next) > maxRebirthPause {
+		r.pause = 0
+	}
+	r.pause = min(max(2*r.pause, minRebirthPause), maxRebirthPause)
+	r.next = now.Add(r.pause)
+	return true
+}
+
+func (r *rebirth) postpone(now time.Time) { r.next = now.Add(unreadablePause) }
+
+// miss wants a birth for something unknown, once: if that birth does not declare it, no other will.
+func (r *rebirth) miss(name string) {
+	if r.missed[name] || len(r.missed) >= maxMissed {
+		return
+	}
+	if r.missed == nil {
+		r.missed = map[string]bool{}
+	}
+	r.missed[name], r.wanted = true, true
+}
+
+// forget notes that a device was born after all.
+func (r *rebirth) forget(device string) { delete(r.missed, device) }

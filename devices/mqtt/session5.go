@@ -1,0 +1,97 @@
+package mqtt
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"banyan/model"
+
+	"github.com/eclipse/paho.golang/packets"
+	"github.com/eclipse/paho.golang/paho"
+)
+
+// session5 is a connection in MQTT 5.
+type session5 struct {
+	client *paho.Client
+	failed chan error // capacity 1: the first error
+	maxQoS byte
+}
+
+func (b *broker) connect5(ctx context.Context, conn *bounded, will *send, take func(message)) (session, error) {
+	s := &session5{failed: make(chan error, 1), maxQoS: 1}
+	fail := func(err error) {
+		select {
+		case s.failed <- err:
+		default:
+		}
+	}
+	s.client = paho.NewClient(paho.ClientConfig{
+		ClientID: b.clientID, Conn: packets.NewThreadSafeConn(conn), PacketTimeout: packetTimeout, OnClientError: fail,
+		OnServerDisconnect: func(d *paho.Disconnect) {
+			fail(errors.New("the broker disconnected: " + (&packets.Disconnect{ReasonCode: d.ReasonCode}).Reason()))
+		},
+		OnPublishReceived: []func(paho.PublishReceived) (bool, error){func(p paho.PublishReceived) (bool, error) {
+			take(message{p.Packet.Topic, p.Packet.Payload, p.Packet.Retain, model.TimeOf(time.Now())})
+			return true, nil
+		}},
+	})
+	connect := &paho.Connect{
+		ClientID: b.clientID, KeepAlive: keepAlive, CleanStart: true, Username: b.user, UsernameFlag: b.user != "",
+		Password: []byte(b.password), PasswordFlag: b.password != "",
+	}
+	if will != nil {
+		connect.WillMessage = &paho.WillMessage{Topic: will.topic, Payload: will.payload, QoS: will.qos, Retain: will.retain}
+	}
+	answer, err := s.client.Connect(ctx, connect)
+	switch {
+	case answer != nil && answer.ReasonCode != packets.ConnackSuccess:
+		if err == nil { // a return code of MQTT 3, which the library takes for success
+			s.close()
+		}
+		return nil, refusal5(answer)
+	case err != nil:
+		return nil, err
+	case answer.Properties != nil && answer.Properties.MaximumQoS != nil:
+		s.maxQoS = *answer.Properties.MaximumQoS
+	}
+	return s, nil
+}
+
+func refusal5(answer *paho.Connack) *refusal {
+	r := &refusal{text: (&packets.Connack{ReasonCode: answer.ReasonCode}).Reason(), ofVersion: answer.ReasonCode < firstFailure}
+	if answer.Properties != nil && answer.Properties.ReasonString != "" {
+		r.text += ": " + answer.Properties.ReasonString
+	}
+	switch answer.ReasonCode {
+	case packets.ConnackServerUnavailable, packets.ConnackServerBusy, packets.ConnackUseAnotherServer, packets.ConnackServerMoved, packets.ConnackConnectionRateExceeded:
+		r.temporary = true
+	case packets.ConnackUnsupportedProtocolVersion, packets.ConnackMalformedPacket, packets.ConnackProtocolError:
+		r.ofVersion = true
+	}
+	return r
+}
+
+func (s *session5) subscribe(ctx context.Context, filters []string) ([]byte, error) {
+	request := &paho.Subscribe{}
+	for _, f := range filters {
+		request.Subscriptions = append(request.Subscriptions, paho.SubscribeOptions{Topic: f, QoS: 1})
+	}
+	answer, err := s.client.Subscribe(ctx, request)
+	if answer != nil {
+		return answer.Reasons, nil
+	}
+	return nil, err
+}
+
+func (s *session5) publish(ctx context.Context, m send) error {
+	_, err := s.client.Publish(ctx, &paho.Publish{Topic: m.topic, Payload: m.payload, QoS: min(m.qos, s.maxQoS), Retain: m.retain})
+	return err
+}
+
+func (s *session5) ended() <-chan error { return s.failed }
+
+func (s *session5) close() {
+	_ = s.client.Disconnect(&paho.Disconnect{}) // whether it is heard does not matter
+	<-s.client.Done()
+}

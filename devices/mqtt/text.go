@@ -1,0 +1,151 @@
+package mqtt
+
+import (
+	"encoding/json"
+	"errors"
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"banyan/model"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+// Payloads as firmware writes them. Whatever could mean two things is refused, never guessed.
+
+// textOf is a payload as UTF-8, without a byte order mark, padding and the terminator of a C string.
+func textOf(payload []byte) string {
+	if decoded, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), payload); err == nil {
+		payload = decoded
+	}
+	return strings.TrimSpace(strings.TrimRight(strings.ToValidUTF8(string(payload), "\uFFFD"), "\x00"))
+}
+
+// unquoted is a text without the quotes of a JSON string around it.
+func unquoted(text string) string {
+	var inner string
+	if strings.HasPrefix(text, `"`) && json.Unmarshal([]byte(text), &inner) == nil {
+		text = inner
+	}
+	return strings.TrimSpace(text)
+}
+
+var (
+	decimalComma = regexp.MustCompile(`^[-+]?\d+,\d+$`)
+	thousands    = regexp.MustCompile(`^[-+]?[1-9]\d{0,2},\d{3}$`)
+)
+
+// plainNumber rewrites a number for strconv: without quotes, with a decimal point, in base 10. It
+// leaves 1,234 alone, which may be a thousand times 1.234.
+func plainNumber(text string) string {
+	text = unquoted(text)
+	if digits, hex := strings.CutPrefix(strings.ToLower(text), "0x"); hex {
+		if whole, err := strconv.ParseUint(digits, 16, 64); err == nil {
+			return strconv.FormatUint(whole, 10)
+		}
+	}
+	if strings.Contains(text, ",") && decimalComma.MatchString(text) && !thousands.MatchString(text) {
+		return strings.Replace(text, ",", ".", 1)
+	}
+	return text
+}
+
+// parseJSON decodes JSON, or failing that what repairJSON makes of it.
+func parseJSON(text string) (any, error) {
+	value, err := decodeJSON(text)
+	if err != nil {
+		return decodeJSON(repairJSON(text))
+	}
+	return value, nil
+}
+
+func decodeJSON(text string) (value any, err error) {
+	decoder := json.NewDecoder(strings.NewReader(text))
+	decoder.UseNumber()
+	if err := decoder.Decode(&value); err != nil {
+		return nil, err
+	}
+	// What follows an object is harmless, but 21,5 is not the number 21.
+	if text[0] != '{' && text[0] != '[' && strings.TrimSpace(text[decoder.InputOffset():]) != "" {
+		return nil, errors.New("text follows the JSON value")
+	}
+	return value, nil
+}
+
+var (
+	jsonToken = regexp.MustCompile(`(?s)"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|,\s*[}\]]|[^\s"'{}\[\]:,]+`)
+
+	// bareWords are what printf, Arduino and Python write where JSON has null, true and false.
+	bareWords = map[string]string{
+		"nan": "null", "inf": "null", "infinity": "null", "ovf": "null", "none": "null", "null": "null", "undefined": "null", "true": "true", "false": "false",
+	}
+	controlEscaper = strings.NewReplacer("\n", `\n`, "\r", `\r`, "\t", `\t`)
+	requoter       = strings.NewReplacer(`\\`, `\\`, `\'`, `'`, `\"`, `\"`, `"`, `\"`)
+)
+
+// repairJSON rewrites nan and its kin, single quotes, raw line breaks in strings and trailing commas, so
+// that one broken sensor does not spoil the values beside it. Other bare words, such as keys without
+// quotes and numbers like +5 or 007, become strings.
+func repairJSON(text string) string {
+	return jsonToken.ReplaceAllStringFunc(text, func(token string) string {
+		switch word, known := bareWords[strings.ToLower(strings.TrimLeft(token, "+-"))]; {
+		case token[0] == '"':
+			return controlEscaper.Replace(token)
+		case token[0] == '\'':
+			return `"` + controlEscaper.Replace(requoter.Replace(token[1:len(token)-1])) + `"`
+		case token[0] == ',':
+			return token[1:]
+		case known:
+			return word
+		case json.Valid([]byte(token)):
+			return token
+		}
+		quoted, _ := json.Marshal(token) // a string always encodes
+		return string(quoted)
+	})
+}
+
+// parseTime reads ISO 8601, or a number since 1970 whose unit follows from its size. A time without an
+// offset needs a zone. One before 2000 is uncertain: the device's clock is not set, or it is an uptime.
+func parseTime(text string, zone *time.Location) (model.Value, model.Quality, error) {
+	t, ok := epoch(plainNumber(text))
+	text = strings.Replace(unquoted(text), " ", "T", 1)
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05 Z07:00", "2006-01-02T15:04:05 Z0700"} {
+		if parsed, err := time.Parse(layout, text); err == nil {
+			t, ok = parsed, true
+		}
+	}
+	if !ok && zone != nil {
+		parsed, err := time.ParseInLocation("2006-01-02T15:04:05", text, zone)
+		t, ok = parsed, err == nil
+	}
+	switch {
+	case !ok || !time.Unix(0, t.UnixNano()).Equal(t):
+		return model.Value{}, model.QualityGood, model.Errorf(model.KindInvalid, "%.80q is no time", text)
+	case t.Year() < 2000 && !strings.Contains(text, "T"):
+		return model.Instant(model.TimeOf(t)), model.Quality{Level: model.Uncertain, Reason: model.ReasonRange}, nil
+	}
+	return model.Instant(model.TimeOf(t)), model.QualityGood, nil
+}
+
+func epoch(text string) (time.Time, bool) {
+	number, err := strconv.ParseFloat(text, 64)
+	if err != nil || !(number >= 0) {
+		return time.Time{}, false
+	}
+	unit := int64(time.Second)
+	for limit := 1e11; number >= limit && unit > 1; limit *= 1000 {
+		unit /= 1000
+	}
+	if number*float64(unit) >= math.MaxInt64 {
+		return time.Time{}, false
+	}
+	if whole, err := strconv.ParseInt(text, 10, 64); err == nil {
+		return time.Unix(0, whole*unit), true
+	}
+	return time.UnixMicro(int64(math.Round(number * float64(unit) / 1000))), true
+}

@@ -1,0 +1,238 @@
+package mqtt
+
+import (
+	"math"
+	"strings"
+
+	"banyan/model"
+)
+
+// Data types of metrics (specification 3.0.0, 6.4.16).
+const (
+	typeInt8     = 1
+	typeInt32    = 3
+	typeInt64    = 4
+	typeUInt8    = 5
+	typeUInt64   = 8
+	typeFloat    = 9
+	typeDouble   = 10
+	typeBoolean  = 11
+	typeString   = 12
+	typeDateTime = 13
+	typeText     = 14
+	typeUUID     = 15
+	typeDataSet  = 16
+	typeBytes    = 17
+	typeFile     = 18
+	typeTemplate = 19
+
+	typeFirstArray = 22 // arrays of the types from Int8 to DateTime, in their order
+	typeLastArray  = 34
+)
+
+var qualityUnreadable = model.Quality{Level: model.Bad, Reason: model.ReasonRange}
+
+// typeOfKind is the data type of a metric whose birth names none.
+var typeOfKind = map[valueKind]uint32{
+	kindInt: typeInt32, kindLong: typeInt64, kindFloat: typeFloat, kindDouble: typeDouble, kindBool: typeBoolean,
+	kindString: typeString, kindBytes: typeBytes, kindDataSet: typeDataSet, kindTemplate: typeTemplate,
+}
+
+// valueType is the type of a variable for a data type; TypeNone for those that are no variable.
+func valueType(datatype uint32) model.Type {
+	switch {
+	case datatype >= typeInt8 && datatype <= typeUInt64:
+		return model.TypeInt64
+	case datatype == typeFloat || datatype == typeDouble:
+		return model.TypeFloat64
+	case datatype == typeBoolean:
+		return model.TypeBool
+	case datatype == typeString || datatype == typeText || datatype == typeUUID:
+		return model.TypeString
+	case datatype == typeDateTime:
+		return model.TypeTime
+	case datatype == typeBytes || datatype == typeFile:
+		return model.TypeBytes
+	case datatype == typeDataSet || datatype >= typeFirstArray && datatype <= typeLastArray:
+		return model.TypeTable
+	}
+	return model.TypeNone
+}
+
+// value is what a metric says, as the type of its birth; false if it cannot be that. A data type in the
+// metric itself says how its bits are meant.
+func (b *birthMetric) value(m *metric) (model.Value, bool) {
+	datatype := b.datatype
+	if m.datatype != 0 {
+		datatype = m.datatype
+	}
+	v, ok := valueAs(datatype, m)
+	switch want := valueType(b.datatype); {
+	case !ok || v.Type() == want:
+		return v, ok
+	case want == model.TypeFloat64 && v.Type() == model.TypeInt64:
+		return model.Float64(float64(v.Int64())), true
+	case want == model.TypeInt64 && v.Type() == model.TypeFloat64:
+		return wholeValue(v.Float64())
+	}
+	return model.Value{}, false
+}
+
+func valueAs(datatype uint32, m *metric) (model.Value, bool) {
+	whole, fraction := m.kind == kindInt || m.kind == kindLong, m.kind == kindFloat || m.kind == kindDouble
+	switch t := valueType(datatype); {
+	case t == model.TypeInt64 && whole:
+		return integer(datatype, m)
+	case t == model.TypeInt64 && fraction:
+		return wholeValue(m.number())
+	case t == model.TypeFloat64 && (fraction || whole):
+		v := m.number()
+		return model.Float64(v), !math.IsNaN(v) && !math.IsInf(v, 0)
+	case t == model.TypeBool && (m.kind == kindBool || whole && m.bits <= 1):
+		return model.Bool(m.bits != 0), true
+	case t == model.TypeString && m.kind == kindString:
+		text := strings.ToValidUTF8(m.text, "\uFFFD")
+		return model.String(text), len(text) <= model.MaxValueBytes
+	case t == model.TypeTime && m.kind == kindLong && m.bits < math.MaxInt64/1_000_000:
+		return model.Instant(model.Time(m.bits * 1_000_000)), true
+	case t == model.TypeBytes && m.kind == kindBytes && len(m.text) <= model.MaxValueBytes:
+		return model.Bytes([]byte(m.text)), true
+	case datatype == typeDataSet && m.kind == kindDataSet:
+		return dataSet([]byte(m.text))
+	case t == model.TypeTable && datatype != typeDataSet && m.kind == kindBytes:
+		return array(datatype-typeFirstArray+typeInt8, m.text)
+	}
+	return model.Value{}, false
+}
+
+// integer decodes a whole number. Its top bit may be extended to the field's width or not, whether the
+// type is signed or not; a number that fits the type in neither way is out of range.
+func integer(datatype uint32, m *metric) (model.Value, bool) {
+	bits, width := m.bits, 8<<((datatype-typeInt8)%4)
+	if m.kind == kindInt && bits <= math.MaxUint32 && (width < 32 || datatype == typeInt64) {
+		bits = uint64(int32(bits))
+	}
+	unused := 64 - width
+	signed, unsigned := int64(bits<<unused)>>unused, bits<<unused>>unused
+	fits := unsigned == bits || uint64(signed) == bits
+	if datatype <= typeInt64 {
+		return model.Int64(signed), fits
+	}
+	return model.Int64(int64(unsigned)), fits && unsigned <= math.MaxInt64
+}
+
+func wholeValue(v float64) (model.Value, bool) {
+	return model.Int64(int64(v)), v == math.Trunc(v) && math.Abs(v) < 1<<53
+}
+
+// qualityOf reads the property Quality. The specification has 0 (bad), 192 (good) and 500 (stale). Edge
+// nodes also pass on the ranges of OPC DA, the severity bits of OPC UA and Ignition, and words.
+func qualityOf(property *metric) model.Quality {
+	code := uint32(property.bits)
+	switch property.kind {
+	case kindString:
+		code = map[string]uint32{"good": 192, "192": 192, "stale": 500, "500": 500, "uncertain": 64}[strings.ToLower(property.text)]
+	case kindFloat, kindDouble:
+		code = uint32(property.number())
+	}
+	switch {
+	case code >= 192 && code <= 255:
+		return model.QualityGood
+	case code == 500:
+		return model.QualityStale
+	case code >= 64 && code <= 127, code>>30 == 1:
+		return model.Quality{Level: model.Uncertain, Reason: model.ReasonFailed}
+	}
+	return model.Quality{Level: model.Bad, Reason: model.ReasonFailed}
+}
+
+// command is the metric that sets a variable on the page at these segments below the unit. It is
+// addressed by alias only while aliases are known to be current.
+func (u *unit) command(at []string, variable string, value model.Value, synced bool) (metric, error) {
+	var b *birthMetric
+	for number, p := range u.pages {
+		if number == 0 && len(at) == 0 || number > 0 && len(at) == 1 && at[0] == pageSegment(number) {
+			index := p.schema.VariableIndex(variable)
+			for _, candidate := range u.metrics {
+				if candidate.page == p && candidate.variable == index {
+					b = candidate
+				}
+			}
+		}
+	}
+	switch {
+	case b == nil:
+		return metric{}, model.Errorf(model.KindNotFound, "there is no metric %.80q", variable)
+	case !u.online && b.name != metricRebirth:
+		return metric{}, model.Errorf(model.KindUnavailable, "%.80s is offline, so a command would be lost", u.name)
+	}
+	m, err := b.encode(value)
+	for ; b.parent != u.root; b = b.parent {
+		m.name = b.local
+		t := b.parent.template
+		t.metrics = []metric{m}
+		m = metric{datatype: typeTemplate, kind: kindTemplate, text: string(t.encode())}
+	}
+	if m.name = b.local; synced && b.hasAlias && u.root.byAlias[b.alias] == b && b.name != metricRebirth {
+		m.name, m.alias, m.hasAlias = "", b.alias, true
+	}
+	return m, err
+}
+
+// encode puts a value into the field that the birth used, since implementations disagree: a UInt32 is an
+// int_value in the specification and a long_value in Ignition.
+func (b *birthMetric) encode(value model.Value) (metric, error) {
+	m := metric{datatype: b.datatype}
+	if value.Type() != valueType(b.datatype) {
+		return m, model.Errorf(model.KindInvalid, "the metric is a %s, not a %s", valueType(b.datatype), value.Type())
+	}
+	switch value.Type() {
+	case model.TypeBool:
+		if m.kind = kindBool; b.kind == kindInt || b.kind == kindLong {
+			m.kind = b.kind
+		}
+		if value.Bool() {
+			m.bits = 1
+		}
+	case model.TypeInt64:
+		low, high := limitsOf(b.datatype)
+		if i := value.Int64(); i < low || i > high {
+			return m, model.Errorf(model.KindInvalid, "%d is outside of %d to %d", i, low, high)
+		}
+		m.kind, m.bits = kindInt, uint64(uint32(value.Int64()))
+		if b.datatype == typeInt64 || b.datatype == typeUInt64 || b.kind == kindLong {
+			m.kind, m.bits = kindLong, uint64(value.Int64())
+		}
+	case model.TypeFloat64:
+		m.kind, m.bits = kindDouble, math.Float64bits(value.Float64())
+		if b.kind == kindFloat || b.datatype == typeFloat && b.kind != kindDouble {
+			m.kind, m.bits = kindFloat, uint64(math.Float32bits(float32(value.Float64())))
+		}
+		if sent := m.number(); math.IsInf(sent, 0) || math.IsNaN(sent) {
+			return m, model.Errorf(model.KindInvalid, "%v does not fit the metric's type", value)
+		}
+	case model.TypeString:
+		m.kind, m.text = kindString, value.Text()
+	case model.TypeTime:
+		m.kind, m.bits = kindLong, uint64(max(0, int64(value.Time()))/1_000_000)
+	case model.TypeBytes:
+		m.kind, m.text = kindBytes, string(value.Bytes())
+	default:
+		return m, model.Errorf(model.KindUnsupported, "a %s cannot be written", value.Type())
+	}
+	return m, nil
+}
+
+// limitsOf are the least and the greatest number of a whole data type.
+func limitsOf(datatype uint32) (low, high int64) {
+	switch {
+	case datatype < typeInt64:
+		bits := 8 << (datatype - typeInt8)
+		return -1 << (bits - 1), 1<<(bits-1) - 1
+	case datatype == typeInt64:
+		return math.MinInt64, math.MaxInt64
+	case datatype < typeUInt64:
+		return 0, 1<<(8<<(datatype-typeUInt8)) - 1
+	}
+	return 0, math.MaxInt64
+}
