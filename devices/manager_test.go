@@ -54,6 +54,9 @@ func (f *fake) Open(s devices.Settings) (devices.Device, error) {
 		panic("two lives of one device at once")
 	}
 	d.opened.Add(1)
+	if d.subscribes {
+		return subscriber{streamer{d}}, nil
+	}
 	if d.onStream != nil {
 		return streamer{d}, nil
 	}
@@ -76,6 +79,8 @@ type fakeDevice struct {
 	onPoll   func(ctx context.Context, p devices.Publisher) error
 	onCall   func(ctx context.Context) error
 	onStream func(ctx context.Context, p devices.Publisher) error
+
+	subscribes bool
 
 	live, opened, closed, polling atomic.Int32
 

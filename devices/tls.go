@@ -46,12 +46,10 @@ func ClientTLS(s Settings, host string) (*tls.Config, error) {
 	config := v.Config(host, func(Certificate) {})
 	certificate, key := s[SettingClientCertificate].Text(), s[SettingClientKey].Text()
 	switch {
-	case certificate == "" && key == "":
+	case certificate == "": // a key alone is unused, so that the two can be set one after the other
 		return config, nil
-	case certificate == "":
-		return nil, BadSetting(SettingClientCertificate, "it is missing, and %s is set", SettingClientKey)
 	case key == "":
-		return nil, BadSetting(SettingClientKey, "it is missing, and %s is set", SettingClientCertificate)
+		return nil, BadSetting(SettingClientCertificate, "set %s first, or together with it", SettingClientKey)
 	}
 	pair, err := tls.X509KeyPair([]byte(certificate), []byte(key))
 	if err != nil {

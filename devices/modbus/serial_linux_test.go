@@ -39,7 +39,8 @@ func TestSerialLine(t *testing.T) {
 			return nil
 		}
 		if request[0] == 3 {
-			response, late = append(late, response...), []byte{}
+			_, _ = far.Write(append(late, response...)) // at once, so that no delay comes between the two
+			response, late = nil, []byte{}
 		}
 		return response
 	})

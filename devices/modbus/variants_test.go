@@ -322,3 +322,21 @@ func TestRTUOverTCP(t *testing.T) {
 		t.Errorf("a corrupted frame was read as %v", p.record.Named("a"))
 	}
 }
+
+// FuzzSettings: what is accepted as a register, a marker or a serial mode is usable.
+func FuzzSettings(f *testing.F) {
+	for _, seed := range []string{"0010", "0x8000", "-32768", "9600 8N1", "nan"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		_, _ = parseRegister(text)
+		if mode, ok := parseSerialMode(text); ok && mode.frameGap() <= 0 {
+			t.Errorf("%q is %+v", text, mode)
+		}
+		for _, form := range formats {
+			if marker, ok := form.marker(text); ok && len(marker) != 2*form.registers {
+				t.Errorf("%q as a %s is %x", text, form.name, marker)
+			}
+		}
+	})
+}

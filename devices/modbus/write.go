@@ -59,14 +59,19 @@ func (p *point) encode(value model.Value) ([]byte, error) {
 		}
 		return []byte{0}, err
 	}
-	var registers []byte
+	if p.format.typ == model.TypeInt64 && value.Type() != model.TypeFloat64 {
+		whole, err := p.RawInt(value)
+		if err != nil {
+			return nil, err
+		}
+		registers, err := p.format.encodeInt(whole)
+		return arrange(registers, p.order), err
+	}
 	raw, err := p.Raw(value)
-	if err == nil {
-		registers, err = p.format.encode(raw)
+	if err != nil {
+		return nil, err
 	}
-	if whole, inexact := p.RawInt(value); inexact == nil && p.format.typ == model.TypeInt64 {
-		registers, err = p.format.encodeInt(whole)
-	}
+	registers, err := p.format.encode(raw)
 	return arrange(registers, p.order), err
 }
 

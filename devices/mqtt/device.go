@@ -19,9 +19,11 @@ type device struct {
 
 	messages, refused, leftOut atomic.Int64
 
-	mu                          sync.Mutex // one at a time uses the view
-	view                        view
-	lastRefused, refusedFilters string
+	// Not under mu, so that a poll does not wait for a large birth to be stored.
+	lastRefused, refusedFilters atomic.Value // strings
+
+	mu   sync.Mutex // one at a time uses the view
+	view view
 }
 
 var (
@@ -76,15 +78,15 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 		return err
 	}
 	now := model.TimeOf(time.Now())
-	d.mu.Lock()
-	defer d.mu.Unlock()
+	lastRefused, _ := d.lastRefused.Load().(string)
+	refusedFilters, _ := d.refusedFilters.Load().(string)
 	publish.Publish([]devices.Update{
 		{Variable: variableConnected, Value: model.Bool(d.broker.open() != nil), Source: now},
 		{Variable: variableMessages, Value: model.Int64(d.messages.Load()), Source: now},
 		{Variable: variableRefused, Value: model.Int64(d.refused.Load()), Source: now},
 		{Variable: variableLeftOut, Value: model.Int64(d.leftOut.Load()), Source: now},
-		{Variable: variableLastRefused, Value: model.String(d.lastRefused), Source: now},
-		{Variable: variableRefusedFilters, Value: model.String(d.refusedFilters), Source: now},
+		{Variable: variableLastRefused, Value: model.String(lastRefused), Source: now},
+		{Variable: variableRefusedFilters, Value: model.String(refusedFilters), Source: now},
 	})
 	return nil
 }
@@ -105,11 +107,12 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 		connected: func(refused []string) {
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			d.refusedFilters = shown([]byte(strings.Join(refused, ", ")))
+			refusedFilters := shown([]byte(strings.Join(refused, ", ")))
+			d.refusedFilters.Store(refusedFilters)
 			now := model.TimeOf(time.Now())
 			publish.Publish([]devices.Update{
 				{Variable: variableConnected, Value: model.Bool(true), Source: now},
-				{Variable: variableRefusedFilters, Value: model.String(d.refusedFilters), Source: now},
+				{Variable: variableRefusedFilters, Value: model.String(refusedFilters), Source: now},
 			})
 			d.view.connected(d.tell)
 		},
@@ -132,9 +135,11 @@ func (d *device) take(publish devices.Publisher, m message) {
 	switch d.view.take(publish, m, d.tell) {
 	case refused:
 		d.refused.Add(1)
-		if d.lastRefused = fmt.Sprintf("%.300q: not understood", m.topic); m.tooLarge() {
-			d.lastRefused = fmt.Sprintf("%.300q: larger than %d bytes", m.topic, d.broker.maxPayload)
+		why := "not understood"
+		if m.tooLarge() {
+			why = fmt.Sprintf("larger than %d bytes", d.broker.maxPayload)
 		}
+		d.lastRefused.Store(fmt.Sprintf("%.300q: %s", m.topic, why))
 	case leftOut:
 		d.leftOut.Add(1)
 	}

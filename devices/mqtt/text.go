@@ -57,10 +57,10 @@ func plainNumber(text string) string {
 // parseJSON decodes JSON, or failing that what repairJSON makes of it.
 func parseJSON(text string) (any, error) {
 	value, err := decodeJSON(text)
-	if err != nil {
+	if err != nil && strings.IndexAny(text, "{[") == 0 { // a bare word, like "offline", is not a message without fields
 		return decodeJSON(repairJSON(text))
 	}
-	return value, nil
+	return value, err
 }
 
 func decodeJSON(text string) (value any, err error) {

@@ -20,7 +20,7 @@ func TestFirmwarePayloads(t *testing.T) {
 		{"type: bool", `"OFF"`, "false good"}, {"type: bool", "nan", refusedValue},
 		{"values: {1: heat}", "heat", "heat good"},
 		{"no_value: [-127, unavailable]", "-127.00", "- bad/not-supported"}, {"no_value: [-127, unavailable]", "unavailable", "- bad/not-supported"},
-		{"path: $", "21,5", refusedValue},
+		{"path: $", "21,5", refusedValue}, {"path: $.v", "offline", refusedValue},
 		{"path: $.v", "\ufeff{\"v\":\"21,5\"}\x00", "21.5 good"}, {"path: $.v", `{"a":nan,"b":-Infinity,"v":42}`, "42 good"}, {"path: $.v", `{"v":nan}`, refusedValue},
 		{"path: $.v", `{'a': None, 'b': 'it\'s "x"', 'v': True,}`, "1 good"}, {"path: $.v", `{v: +07.5}`, "7.5 good"}, {"path: $.v", `{"v":21,5}`, refusedValue},
 		{"path: $.v, type: string", `{"v":"nan, }","a":NaN}`, "nan, } good"},

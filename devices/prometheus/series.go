@@ -27,7 +27,8 @@ const (
 type scraped struct {
 	families map[string]*family
 	samples  []sample
-	dropped  int // samples that repeat another, or that do not fit their metric's type
+	byName   map[string][]*sample // by escaped name; made when find needs it
+	dropped  int                  // samples that repeat another, or that do not fit their metric's type
 }
 
 // family is one metric. A counter has the name of its samples, so that it is called the same in the
@@ -189,9 +190,16 @@ func (all *scraped) find(name string) *family {
 	if f := cmp.Or(all.families[name], all.families[escaped(name)]); f != nil {
 		return f
 	}
+	if all.byName == nil {
+		all.byName = map[string][]*sample{}
+		for i := range all.samples {
+			key := escaped(all.samples[i].name)
+			all.byName[key] = append(all.byName[key], &all.samples[i])
+		}
+	}
 	f := &family{name: name, byLabels: map[string]*series{}}
-	for i := range all.samples {
-		if s := &all.samples[i]; s.name == name || escaped(s.name) == name {
+	for _, s := range all.byName[escaped(name)] {
+		if s.name == name || !needsUTF8(name) || !needsUTF8(s.name) {
 			f.add(s, "")
 		}
 	}

@@ -32,7 +32,10 @@ type placeSlots struct {
 	slots []tree.Slot
 }
 
-var _ devices.Sink = (*place)(nil)
+var (
+	_ devices.Sink        = (*place)(nil)
+	_ devices.ChildLister = (*place)(nil)
+)
 
 // Sink is the place of a device.
 func (h *Hub) Sink(id model.ContextID) devices.Sink { return h.place(id) }
@@ -272,6 +275,19 @@ func (h *Hub) encoded(schema *model.Schema) (*model.Schema, error) {
 	}
 	h.schemas[schema] = encoded
 	return encoded, nil
+}
+
+// StoredChildren lists the contexts directly below this one. One that is not made yet has none.
+func (p *place) StoredChildren() []devices.StoredChild {
+	s := p.slots.Load()
+	if s == nil {
+		return nil
+	}
+	var list []devices.StoredChild
+	for _, c := range controller.DirectlyBelow(p.hub.tree, s.path) {
+		list = append(list, devices.StoredChild{Segment: c.Path.Base(), Label: c.Label, Schema: c.Schema})
+	}
+	return list
 }
 
 // Keep removes the children that are not named.
