@@ -32,8 +32,11 @@ func WholeTree(name string, right model.Right) Export {
 	return Export{Name: name, Paths: []model.Pattern{model.Everything}, Right: right}
 }
 
-// KindAlert is the kind of an alert's context.
+// KindAlert is the kind of an alert definition.
 const KindAlert = "alert"
+
+// KindOpenAlert is the kind of an alert that was raised. An export treats it like KindAlert.
+const KindOpenAlert = "open-alert"
 
 // AlertsOnly is the preset for alerts, wherever they are, and nothing else.
 func AlertsOnly(name string, right model.Right) Export {

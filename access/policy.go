@@ -68,6 +68,9 @@ func (p *Policy) Match(path model.Path) (right model.Right, rule int) {
 	text := textOf(path)
 	for i := range p.rules {
 		if r := &p.rules[i]; r.matches(text) {
+			if rule, hidden := p.hidesSubject(text, i); hidden {
+				return model.RightNone, rule
+			}
 			return r.right, r.number
 		}
 	}

@@ -40,6 +40,11 @@ func NewSelection(e Export, areas Areas) (*Selection, error) {
 	for _, sort := range e.Without {
 		p.without[sort], p.without[model.EntryUnknown] = true, true
 	}
+	for _, kinds := range []map[string]bool{p.kinds, p.except} {
+		if kinds[KindAlert] { // alerts go with their definitions
+			kinds[KindOpenAlert] = true
+		}
+	}
 	paths := minimal(e.Paths)
 	for _, pattern := range paths {
 		p.matchers = append(p.matchers, compile(pattern))

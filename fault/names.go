@@ -76,6 +76,10 @@ const (
 	RequestsAllAtOnce Name = "requests-all-at-once"
 	// RequestsUnpaced: the largest requests of a neighbour are unpacked one after the other without a pause.
 	RequestsUnpaced Name = "requests-unpaced"
+	// AckAnyOccurrence: an action applies to whichever occurrence is open, so that a late acknowledgement silences a new alert.
+	AckAnyOccurrence Name = "ack-any-occurrence"
+	// StaleClearsAlert: stale or bad input counts as a value that is in order, so that an outage clears alerts.
+	StaleClearsAlert Name = "stale-clears-alert"
 )
 
 // Names are all faults, for whoever tries each of them.
@@ -86,5 +90,6 @@ func Names() []Name {
 		InvitationTwice, RevokedStaysOpen, LeafNotRenewed, BackupWithoutLog, SynchronousNormal, NamesNotKept, RenameWithoutFsync,
 		FsyncTriedAgain, FailedWriteGoesOn, StrangersStay, StrangersInFront, FramesUnpaced, FieldsNotCounted,
 		MountsNotCounted, GoneCountsForever, RingOfAnyBytes, RingOfOneNeighbour, RequestsAllAtOnce, RequestsUnpaced,
+		AckAnyOccurrence, StaleClearsAlert,
 	}
 }

@@ -43,6 +43,7 @@ func configuration() huma.Config {
 		{Name: "functions", Description: "What contexts can do."},
 		{Name: "requests", Description: "Requests that are sent until they are answered."},
 		{Name: "events", Description: "What happened."},
+		{Name: "alerts", Description: "What needs attention, on all tiers."},
 		{Name: "session", Description: "Who asks."},
 		{Name: "node", Description: "The node itself, and this document."},
 	}

@@ -22,6 +22,8 @@ import (
 type Config struct {
 	Core  Core
 	Enter Enter
+	// Alerts answers the operations on alerts.
+	Alerts Alerts
 	// Logger gets what went wrong in here; nothing is logged when nil.
 	Logger hclog.Logger
 	// MaxBody bounds the body of a request in bytes, default 4 MiB; what answers strangers takes 64 KiB.
@@ -73,6 +75,7 @@ func New(cfg Config) *Handler {
 	h.addSearch()
 	h.addCount()
 	h.addWatch()
+	h.addAlerts()
 	h.addSession()
 	h.addNode()
 	h.serveDocument()

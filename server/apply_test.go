@@ -342,6 +342,9 @@ func TestExport(t *testing.T) {
 		kinds, contexts := exported(t, n, who)
 		var paths []string
 		for _, c := range contexts {
+			if strings.HasPrefix(c.Path, "/alerts") && c.Fixed && len(c.Settings) == 0 {
+				continue // the built-in alerts add nothing to a settings file
+			}
 			paths = append(paths, c.Path)
 		}
 		slices.Sort(paths)

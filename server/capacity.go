@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"banyan/model"
+	"banyan/server/internal/alerts"
 	"banyan/store"
 )
 
@@ -11,7 +12,7 @@ import (
 func (n *Node) room(changes []store.Change) error {
 	contexts, machines := 0, 0
 	for _, change := range changes {
-		if create, is := change.(store.Create); is {
+		if create, is := change.(store.Create); is && create.Schema != n.kinds[alerts.KindOpen].Schema.Hash { // alerts are never refused
 			contexts++
 			if n.deviceSchemas[create.Schema] {
 				machines++

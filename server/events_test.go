@@ -39,7 +39,7 @@ func (r *running) readEvents(token string, q *apiv1.ReadRequest) []*apiv1.Event 
 		all = append(all, page.GetEvents()...)
 		if q.After = page.GetCursor(); q.GetAfter() == "" {
 			return slices.DeleteFunc(all, func(e *apiv1.Event) bool {
-				return e.GetName() == eventlog.EventState || e.GetName() == eventlog.EventAct
+				return e.GetName() == eventlog.EventState || e.GetName() == eventlog.EventAct || strings.HasPrefix(e.GetName(), "alert_")
 			})
 		}
 	}

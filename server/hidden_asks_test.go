@@ -67,8 +67,9 @@ var hiddenRoutes = map[string]struct{ query, body string }{
 	"GET /api/v1/tail":                 {query: "?path=/devices/hall/sim"},
 }
 
-// hiddenNot are the routes that have no place in them, or that give nothing to who may not see the node.
-var hiddenNot = []string{"POST /api/v1/session", "GET /api/v1/session", "DELETE /api/v1/session", "GET /api/v1/openapi.json", "GET /api/v1/openapi.yaml", "GET /healthz"}
+// hiddenNot are the routes that have no place in them, or that give nothing to who may not see the node. The stream and the
+// statistics of alerts never end or tell the time; topologies.TestHiddenDevicesHaveHiddenAlerts asks those.
+var hiddenNot = []string{"GET /api/v1/alert-stream", "GET /api/v1/alert-stats", "POST /api/v1/session", "GET /api/v1/session", "DELETE /api/v1/session", "GET /api/v1/openapi.json", "GET /api/v1/openapi.yaml", "GET /healthz"}
 
 // wholeAnswer is all of an answer that somebody gets: status, headers, body and trailers, as they came, but for what tells the time.
 func (r *running) wholeAnswer(method, path, token, contentType string, body []byte) string {

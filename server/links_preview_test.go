@@ -129,7 +129,7 @@ func TestPreviewSaysWhatIsLeftOut(t *testing.T) {
 	for _, row := range results["left_out"].Table().Rows {
 		why[row[0].Text()] = fmt.Sprint(row[1].Int64() > 0, " ", row[2].Text())
 	}
-	for reason, want := range map[string]string{links.OmittedLoop: "true /up/", string(access.OmittedPeople): "true /users/admin", string(access.OmittedExcept): "true /exports"} {
+	for reason, want := range map[string]string{links.OmittedLoop: "true /up/", string(access.OmittedPeople): "true /users/admin", string(access.OmittedExcept): "true /alerts"} {
 		if !strings.HasPrefix(why[reason], want) {
 			t.Errorf("left out: %v, want %s: %s", why, reason, want)
 		}

@@ -135,8 +135,11 @@ var routeAsks = map[string]ask{
 	"GET /api/v1/events":               {},
 	"GET /api/v1/tail":                 {},
 	"GET /api/v1/search":               {},
-	"GET /api/v1/count":                {},
-	"GET /api/v1/requests":             {}, "GET /api/v1/requests/{id}": {}, "DELETE /api/v1/requests/{id}": {},
+	"GET /api/v1/alerts":               {}, "GET /api/v1/alert-stream": {}, "GET /api/v1/alert-stats": {}, "GET /api/v1/alerts/{id}": {hides: true},
+	"POST /api/v1/alerts/{id}/actions": {body: `{"action":"comment","comment":"x"}`, need: model.RightOperate},
+
+	"GET /api/v1/count":    {},
+	"GET /api/v1/requests": {}, "GET /api/v1/requests/{id}": {}, "DELETE /api/v1/requests/{id}": {},
 	"POST /api/v1/session": {body: `{"name":"may-view","password":"correct horse"}`},
 	"GET /api/v1/session":  {}, "DELETE /api/v1/session": {}, "GET /api/v1/node": {}, "GET /api/v1/openapi.json": {}, "GET /api/v1/openapi.yaml": {},
 }
@@ -146,6 +149,10 @@ var routeAsks = map[string]ask{
 func TestEveryWayInByEveryRole(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/sim")
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/alerts/always"), Kind: access.KindAlert, Arguments: []model.Argument{
+		textArgument("watch", "/devices/sim:state"), textArgument("when", "true"),
+	}})
+	waitUntil(t, "an alert is open", func() bool { return len(n.alerts.Open()) > 0 })
 	asked := 0
 	try := func(what string, requirement access.Requirement, of ask, a asker, do func(body string, number int) string) {
 		t.Helper()
@@ -278,6 +285,9 @@ func (r *running) callRoute(pattern, token, body string, number int) string {
 		address = "/devices/sim:setpoint"
 	}
 	path = strings.ReplaceAll(strings.ReplaceAll(path, "/{path}", at), "/{address}", address)
+	if strings.Contains(path, "/alerts/{id}") {
+		path = strings.Replace(path, "{id}", r.alerts.Open()[0].ID, 1)
+	}
 	if strings.HasSuffix(path, "/watch") {
 		path += "?address=/devices/sim:step"
 	}

@@ -8,6 +8,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/alerts"
 	"banyan/server/internal/api"
 	"banyan/server/internal/audit"
 	"banyan/server/internal/auth"
@@ -40,6 +41,7 @@ func (n *Node) list() []controller.Module {
 		n.correlation.Module(),
 		n.peers.Module(),
 		n.backups.Module(),
+		n.alerts.Module(),
 		browser.New(browser.Config{ID: n.ID(), Now: n.cfg.Now, Log: n.log.Named("browser"), API: n.api, Console: n.cfg.Console}).Module(),
 
 		n.system.Module(),
@@ -80,9 +82,10 @@ func (n *Node) compose(context.Context) error {
 		return err
 	}
 	n.correlation = correlation.New(correlation.Config{Env: env, Router: n.router, Logs: n.logs, Searcher: n.searcher, Coverage: n.peers})
+	n.alerts = alerts.New(alerts.Config{Env: env, Router: n.router, Logs: n.logs, API: func() alerts.API { return n.api }})
 	n.api = api.New(api.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Health: n.committer,
-		Audit: n.audit, Auth: n.auth, Router: n.router, Logs: n.logs, Searcher: n.searcher, Peers: n.peers,
+		Audit: n.audit, Auth: n.auth, Router: n.router, Logs: n.logs, Searcher: n.searcher, Peers: n.peers, Alerts: n.alerts,
 	})
 	n.system = system.New(system.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Authority: n.authority, Disk: n.committer, Audit: n.audit, Auth: n.auth,

@@ -11,6 +11,7 @@ import (
 	"banyan/model"
 	"banyan/pki"
 	"banyan/profiles"
+	"banyan/server/internal/alerts"
 	"banyan/server/internal/api"
 	"banyan/server/internal/audit"
 	"banyan/server/internal/auth"
@@ -59,6 +60,7 @@ type Node struct {
 	backups     *backups.Backups
 	peers       *federation.Federation
 	correlation *correlation.Correlation
+	alerts      *alerts.Service
 	api         *api.API
 	system      *system.System
 

@@ -362,6 +362,28 @@ func (o *outsider) happened() {
 	}
 }
 
+// handlesAlert defines an alert on a mounted variable, and acknowledges it.
+func (o *outsider) handlesAlert() {
+	o.t.Helper()
+	told, stop := o.events("watchAlerts", outsiderGiven{"path": "/alerts/always"})
+	defer stop()
+	if event, data := told(); event != "alerts" || data["synced"] != true {
+		o.t.Errorf("the stream begins with %s %v", event, data)
+	}
+	settings := map[string]any{"watch": "/sites/berlin/system:name", "when": "true"}
+	if status, _, answer := o.do("createContext", outsiderGiven{"body": map[string]any{"path": "/alerts/always", "kind": "alert", "settings": settings}}); status != http.StatusCreated {
+		o.t.Fatalf("%d %v", status, answer)
+	}
+	_, data := told()
+	id := member(data["alerts"].([]any)[0], "id")
+	done := o.good("actOnAlert", outsiderGiven{"id": id, "body": map[string]any{"action": "acknowledge"}})
+	listed, shown := o.good("listAlerts", outsiderGiven{"path": "/alerts/always"}), o.good("getAlert", outsiderGiven{"id": id})
+	stats := o.good("getAlertStats", outsiderGiven{"path": "/alerts/always"})
+	if member(done, "alert", "acknowledged_by") != "admin@hq" || listed["total"] != 1.0 || len(shown["timeline"].([]any)) < 2 || stats["open"] != 1.0 {
+		o.t.Errorf("%v, %v, %v, %v", done, listed, shown, stats)
+	}
+}
+
 // TestOutsiderDoesEveryTask of the README, from the served document alone, and uses every operation that it has.
 func TestOutsiderDoesEveryTask(t *testing.T) {
 	hq, berlin := startNamed(t, "hq"), startNamed(t, "berlin")
@@ -394,6 +416,7 @@ func TestOutsiderDoesEveryTask(t *testing.T) {
 	o.watches(local)
 	o.administers(local)
 	o.happened()
+	o.handlesAlert()
 	if err := berlin.stop(); err != nil {
 		t.Fatal(err)
 	}

@@ -28,6 +28,7 @@ const answerWithin = 10 * time.Second
 type Client struct {
 	Tree    apiv1connect.TreeServiceClient
 	Events  apiv1connect.EventServiceClient
+	Alerts  apiv1connect.AlertServiceClient
 	Session apiv1connect.SessionServiceClient
 	Node    apiv1connect.NodeServiceClient
 
@@ -52,6 +53,7 @@ func newClient(name, address string, ca []byte, dial dialer) (*Client, error) {
 	limit := connect.WithReadMaxBytes(64 << 20)
 	c.Tree = apiv1connect.NewTreeServiceClient(c.http, c.url, limit)
 	c.Events = apiv1connect.NewEventServiceClient(c.http, c.url, limit)
+	c.Alerts = apiv1connect.NewAlertServiceClient(c.http, c.url, limit)
 	c.Session = apiv1connect.NewSessionServiceClient(c.http, c.url, limit)
 	c.Node = apiv1connect.NewNodeServiceClient(c.http, c.url, limit)
 	return c, nil

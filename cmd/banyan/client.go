@@ -54,6 +54,7 @@ type client struct {
 	over    *http.Client
 	trees   apiv1connect.TreeServiceClient
 	events  apiv1connect.EventServiceClient
+	alerts  apiv1connect.AlertServiceClient
 	session apiv1connect.SessionServiceClient
 	nodes   apiv1connect.NodeServiceClient
 	until   time.Time // when the node is to have answered; zero: whenever
@@ -96,6 +97,7 @@ func (c *cli) dial(to *target) (*client, error) {
 	at := &client{
 		target: to, over: over, trees: apiv1connect.NewTreeServiceClient(over, to.url, limit),
 		events:  apiv1connect.NewEventServiceClient(over, to.url, limit),
+		alerts:  apiv1connect.NewAlertServiceClient(over, to.url, limit),
 		session: apiv1connect.NewSessionServiceClient(over, to.url, limit), nodes: apiv1connect.NewNodeServiceClient(over, to.url, limit),
 	}
 	if c.timeout > 0 {

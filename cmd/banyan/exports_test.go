@@ -1,8 +1,6 @@
 package main
 
 import (
-	"slices"
-	"strings"
 	"testing"
 
 	"banyan/model"
@@ -34,20 +32,5 @@ func TestShownText(t *testing.T) {
 		if got := shownText(info); got != test.want {
 			t.Errorf("%v is %q, want %q", test.given, got, test.want)
 		}
-	}
-}
-
-// Nobody is led to a preset that shows nothing yet.
-func TestNoPresetOfNothingIsOffered(t *testing.T) {
-	cmd := newExportAdd(&cli{})
-	complete, there := cmd.GetFlagCompletionFunc("preset")
-	if !there {
-		t.Fatal("presets are not completed")
-	}
-	if offered, _ := complete(cmd, nil, ""); slices.Contains(offered, "alerts-only") || strings.Contains(cmd.Example, "alerts-only") {
-		t.Errorf("offered are %q, and the examples are\n%s", offered, cmd.Example)
-	}
-	if usage := cmd.Flag("preset").Usage; strings.Contains(usage, "alerts-only") && !strings.Contains(usage, "nothing yet") {
-		t.Errorf("the flag says: %s", usage)
 	}
 }

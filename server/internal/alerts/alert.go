@@ -53,6 +53,8 @@ type Alert struct {
 
 	Pending  []Pending // actions taken on this node that have not reached the owner
 	Timeline []Entry   // the latest transitions of this occurrence, oldest first
+
+	record *stored
 }
 
 // Pending is an action that waits in this node's durable request queue.

@@ -138,9 +138,11 @@ func (e *exporter) tell(c *tree.Context) error {
 		Path: c.Path.String(), Kind: e.kindOf(c), Label: c.Label, Revision: c.Version.String(), Via: c.Route.Names(),
 		Fixed: known && kind.Fixed, Found: !known || e.partOf(c.Path),
 	}
-	if place, is := e.placeAt(c.Path); is {
+	if place, is := e.placeAt(c.Path, c.Label); is {
 		out.Fixed, out.UsualLabel = true, place.Label
 	}
+	implied := func(setting string) bool { return kind.Implied != nil && kind.Implied(c, setting) }
+	out.Fixed = out.Fixed || implied("")
 	e.bytes += 128 + len(out.Path) + len(c.Label)
 	for i := range c.Schema.Settings {
 		d := &c.Schema.Settings[i]
@@ -153,7 +155,7 @@ func (e *exporter) tell(c *tree.Context) error {
 			}
 			continue
 		}
-		if i >= len(c.Settings) || c.Settings[i].IsNone() {
+		if i >= len(c.Settings) || c.Settings[i].IsNone() || implied(d.Name) {
 			continue
 		}
 		if out.Settings == nil {
@@ -180,12 +182,19 @@ func (e *exporter) maySet(c *tree.Context, d *model.Setting) bool {
 }
 
 // placeAt finds what every node has at a path: this one, or one that is mounted whole.
-func (e *exporter) placeAt(path model.Path) (controller.OwnPlace, bool) {
+func (e *exporter) placeAt(path model.Path, label string) (controller.OwnPlace, bool) {
 	if point, mounted := e.api.Router.Forward.MountPoint(path); mounted {
 		path, _ = point.Below(path)
 	}
 	i := slices.IndexFunc(controller.OwnPlaces, func(p controller.OwnPlace) bool { return p.Path == path })
 	if i < 0 {
+		for _, m := range e.api.modules {
+			for _, root := range m.Roots {
+				if root.Path == path && root.Label == label {
+					return controller.OwnPlace{Path: path, Kind: controller.KindFolder, Label: label}, true
+				}
+			}
+		}
 		return controller.OwnPlace{}, false
 	}
 	return controller.OwnPlaces[i], true

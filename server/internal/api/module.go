@@ -8,6 +8,7 @@ import (
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"
+	"banyan/rest"
 	"banyan/server/internal/audit"
 	"banyan/server/internal/auth"
 	"banyan/server/internal/config"
@@ -32,6 +33,7 @@ type Config struct {
 	Logs      *eventlog.Logs
 	Searcher  *search.Searcher
 	Peers     Mounted
+	Alerts    rest.Alerts
 }
 
 // Health says whether the node can commit; failover.Committer is one.

@@ -12,7 +12,7 @@ import (
 // restHandler serves the tree as resources, by the handlers that answer the RPCs.
 func (a *API) restHandler() http.Handler {
 	return rest.New(rest.Config{
-		Core: RestCore{a}, Logger: a.node.Log.Named("rest"), MaxBody: MaxBodyBytes,
+		Core: RestCore{a}, Alerts: a.node.Alerts, Logger: a.node.Log.Named("rest"), MaxBody: MaxBodyBytes,
 		Enter: func(r *http.Request, requirement access.Requirement) (context.Context, error) {
 			return a.enter(r.Context(), requirement, r.Header, r.RemoteAddr)
 		},

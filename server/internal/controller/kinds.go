@@ -112,6 +112,9 @@ type Kind struct {
 	Shows map[string]bool
 	// Confidential says that what its functions answer is told once and kept nowhere.
 	Confidential bool
+	// Implied reports whether the node supplies a setting's present value, so that settings files
+	// leave it out. The empty name asks about the context itself. It may be nil.
+	Implied func(c *tree.Context, setting string) bool
 }
 
 // Kinds are the sorts of contexts that this node can own, by name. It is complete before the node runs, and not changed any more then.

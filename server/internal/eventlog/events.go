@@ -86,6 +86,12 @@ func (e *Log) Store(ctx context.Context, r store.Recording) (model.Position, err
 	return e.write(ctx, r)
 }
 
+// Append stores events even in the part of the disk that is reserved for alerts and settings.
+// Processors do not see them.
+func (e *Log) Append(ctx context.Context, r store.Recording) (model.Position, error) {
+	return e.write(ctx, r)
+}
+
 // write keeps what came just now, whether there is room or not.
 func (e *Log) write(ctx context.Context, r store.Recording) (model.Position, error) {
 	r.Log, r.Arrived = e.Of, e.Arriving.begin(e.Now)

@@ -35,7 +35,7 @@ const EverySort = "settings,variables,functions"
 
 var EntitySettings = []model.Setting{
 	{Name: settingPreset, Type: model.TypeString, Default: model.String(presetCustom), Right: model.RightAdminister,
-		Description: "whole-tree: everything but secrets and people; custom: what the other settings say; alerts-only is for a later version, and shows nothing yet."},
+		Description: "whole-tree: everything but secrets and people; custom: what the other settings say; alerts-only: alerts and their definitions, and nothing else."},
 	{Name: SettingShows, Type: model.TypeString, Default: model.String(EverySort), Right: model.RightAdminister,
 		Description: "What of each context is shown: settings, variables, functions, separated by commas, or none."},
 	{Name: SettingEvents, Type: model.TypeString, Default: model.String(model.SeverityDebug.String()), Right: model.RightAdminister,
@@ -97,7 +97,7 @@ func applyPreset(e *access.Export, setting func(string) model.Value) error {
 	preset := setting(settingPreset).Text()
 	fixed, known := fixedBy[preset]
 	if !known && preset != presetCustom {
-		return wrongSetting(settingPreset, fmt.Sprintf("%.64q", preset)+" is not a preset", "use whole-tree or custom")
+		return wrongSetting(settingPreset, fmt.Sprintf("%.64q", preset)+" is not a preset", "use whole-tree, alerts-only or custom")
 	}
 	for _, name := range []string{SettingPaths, SettingKinds, SettingExceptKinds, SettingShows, SettingEvents, SettingHide} {
 		if standard, decided := fixed[name]; decided && setting(name).Text() != standard {
@@ -106,6 +106,12 @@ func applyPreset(e *access.Export, setting func(string) model.Value) error {
 	}
 	if preset == presetAlertsOnly {
 		e.Kinds = []string{access.KindAlert}
+	}
+	// An alert repeats the path and the values of its subject, so an export that withholds kinds or
+	// variables has alerts only if it names their kind.
+	withholds := len(e.ExceptKinds)+len(e.Hide) > 0 || slices.Contains(e.Without, model.EntryVariable)
+	if withholds && len(e.Kinds) == 0 && !slices.Contains(e.ExceptKinds, access.KindAlert) {
+		e.ExceptKinds = append(e.ExceptKinds, access.KindAlert)
 	}
 	return nil
 }

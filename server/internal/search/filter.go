@@ -102,7 +102,8 @@ func (f *Filter) pathsOf(id model.ContextID) (found []string) {
 	tree, decider := f.Node.Tree, f.Node.Router.Decider()
 	paths := tree.ByID(id)
 	for _, path := range paths {
-		if c, there := tree.Lookup(path); there && f.Below.Contains(path) && controller.Sees(decider, f.Who, &c) {
+		if c, there := tree.Lookup(path); there && f.Below.Contains(path) && controller.Sees(decider, f.Who, &c) &&
+			(c.Schema.Kind != access.KindAlert || decider.SeesAllAlerts(f.Who, path)) {
 			found = append(found, path.String())
 		}
 	}

@@ -40,7 +40,7 @@ var NodeSchema = model.Schema{
 		variableMemory:     {Name: "memory", Type: model.TypeInt64, Unit: "B", Description: "What the program holds in memory, without SQLite."},
 		variableAuditHead: {Name: "audit_head", Type: model.TypeString,
 			Description: "The last row of the audit log, NUMBER:HASH. Whoever remembers it can tell later whether the log still says what it said."},
-	}, backups.BackupVariables),
+	}, backups.BackupVariables, []model.Variable{certificateVariable}),
 }
 
 // The variables of a node.
@@ -107,5 +107,6 @@ func (n *System) PublishSelf(c *tree.Context) {
 	for name, v := range n.Backups.Values() {
 		batch.Add(c.Slots.First+tree.Slot(c.Schema.VariableIndex(name)), model.Sample{Value: v, Source: model.TimeOf(now)})
 	}
+	batch.Add(c.Slots.First+tree.Slot(c.Schema.VariableIndex(certificateVariable.Name)), model.Sample{Value: n.certificateExpiry(), Source: model.TimeOf(now)})
 	n.Tree.Publish(&batch)
 }

@@ -1,0 +1,289 @@
+package alerts
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/alerts/lifecycle"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
+
+	"connectrpc.com/connect"
+)
+
+// Limits of the API.
+const (
+	defaultPage = 1000
+	maxPage     = 10_000
+	pageBytes   = 2 << 20
+	streamPart  = 500
+	streamRest  = 100 * time.Millisecond
+	// retryFor is how long an action is retried: a little less than the queue's maximum.
+	retryFor = 7*24*time.Hour - time.Minute
+	// mirrorWait is how long an answer waits for this node to show what the owner did.
+	mirrorWait = time.Second
+)
+
+var _ apiv1connect.AlertServiceHandler = (*Service)(nil)
+
+// filter selects the alerts that a caller asks for and may see.
+type filter struct {
+	who     access.Principal
+	decider *access.Decider
+	below   model.Path
+	minimum model.Severity
+}
+
+func (s *Service) filter(ctx context.Context, path, severity string) (f filter, err error) {
+	f = filter{who: auth.CallerOf(ctx).Principal, decider: s.Router.Decider()}
+	if path != "" {
+		f.below, err = model.ParsePath(path)
+	}
+	if severity != "" && err == nil {
+		f.minimum, err = model.ParseSeverity(severity)
+	}
+	return f, err
+}
+
+func (f *filter) selects(a *Alert) bool {
+	return a.Severity >= f.minimum && (f.below.Contains(a.Path) || f.below.Contains(a.Context)) && Visible(f.decider, f.who, a)
+}
+
+// Visible reports whether somebody may see an alert.
+func Visible(d *access.Decider, who access.Principal, a *Alert) bool {
+	return d.Decide(access.Question{Principal: who, Entity: access.Entity{Path: a.Context, Kind: KindOpen}, Need: model.RightView}).Allowed
+}
+
+func (a *Alert) message() *apiv1.Alert {
+	m := &apiv1.Alert{
+		Id: a.ID, Path: a.Path.String(), Node: a.Node, Severity: a.Severity.String(), Message: a.Message, Since: a.Since.String(), Active: a.Active,
+		Acknowledged: a.AcknowledgedBy != "", AcknowledgedBy: a.AcknowledgedBy, Unknown: a.Unknown, Definition: a.Definition.String(),
+		Context: a.Context.String(), Updated: a.Updated.String(), Count: int64(a.Count), Variable: a.Variable, Value: a.Value, Via: a.Via,
+		Labels: a.Labels, Affected: int64(a.Affected), ClearedAt: a.ClearedAt.String(), AcknowledgedAt: a.AcknowledgedAt.String(),
+		AssignedTo: a.AssignedTo, ShelvedUntil: a.ShelvedUntil.String(), Flapping: a.Flapping, Escalated: a.Escalated,
+		UnknownReason: a.UnknownReason, Suppressed: a.Suppressed, Cause: a.Cause,
+	}
+	for _, p := range a.Pending {
+		m.Pending = append(m.Pending, &apiv1.PendingAlertAction{Action: p.Action, By: p.By, Time: p.Time.String(), Request: p.Request})
+	}
+	return m
+}
+
+// size estimates the bytes of an alert in an answer.
+func (a *Alert) size() int {
+	size := 512 + len(a.Message) + len(a.Value) + 3*len(a.Context.String())
+	for name, value := range a.Labels {
+		size += len(name) + len(value)
+	}
+	return size
+}
+
+// ListAlerts returns a page of open alerts.
+func (s *Service) ListAlerts(ctx context.Context, q *apiv1.ListAlertsRequest) (*apiv1.ListAlertsResponse, error) {
+	f, err := s.filter(ctx, q.GetPath(), q.GetSeverity())
+	if err != nil {
+		return nil, err
+	}
+	limit := int(q.GetLimit())
+	if limit == 0 {
+		limit = defaultPage
+	} else if limit > maxPage {
+		return nil, model.Errorf(model.KindInvalid, "a page has at most %d alerts", maxPage)
+	}
+	// The cursor is a position in the order, so it stays valid when its alert closes.
+	const cursorForm = "%d_%d_%s"
+	var after Alert
+	if _, err := fmt.Sscanf(q.GetAfter(), cursorForm, &after.Severity, &after.Since, &after.ID); err != nil && q.GetAfter() != "" {
+		return nil, &model.Error{Kind: model.KindInvalid, Detail: "after is not a cursor", Remedy: "pass the field next of the previous page"}
+	}
+	page, size := &apiv1.ListAlertsResponse{}, 0
+	var last *Alert
+	for _, a := range s.index.list(ctx) {
+		if !f.selects(a) {
+			continue
+		}
+		switch page.Total++; {
+		case after.ID != "" && compareAlerts(a, &after) <= 0:
+		case len(page.Alerts) < limit && size < pageBytes:
+			page.Alerts, last, size = append(page.Alerts, a.message()), a, size+a.size()
+		case page.Next == "":
+			page.Next = fmt.Sprintf(cursorForm, last.Severity, last.Since, last.ID)
+		}
+	}
+	return page, nil
+}
+
+func noAlert(id string) error {
+	return &model.Error{
+		Kind: model.KindNotFound, Detail: fmt.Sprintf("there is no open alert %.64q", id), Remedy: "list the open alerts: each occurrence has a new ID",
+	}
+}
+
+// find returns the open alert that the caller means by an ID or a prefix of one.
+func (s *Service) find(ctx context.Context, id string) (*Alert, error) {
+	f, _ := s.filter(ctx, "", "")
+	if a, open := s.index.lookup(ctx, id); open && f.selects(a) {
+		return a, nil
+	}
+	var found *Alert
+	for _, a := range s.index.list(ctx) {
+		switch {
+		case len(id) < minPrefix || len(id) >= idLength || !strings.HasPrefix(a.ID, id) || !f.selects(a):
+		case found != nil:
+			return nil, &model.Error{Kind: model.KindInvalid, Detail: "several alerts have IDs that begin with " + id, Remedy: "give more characters"}
+		default:
+			found = a
+		}
+	}
+	if found == nil {
+		return nil, noAlert(id)
+	}
+	return found, nil
+}
+
+// instant reads a time, or a duration from now in the given direction.
+func instant(name, text string, now time.Time, direction time.Duration) (model.Time, error) {
+	if d, err := time.ParseDuration(text); err == nil {
+		return model.TimeOf(now.Add(direction * d)), nil
+	}
+	t, err := model.ParseTime(text)
+	if err != nil {
+		return 0, invalid("", fmt.Sprintf("%s is neither a duration nor a time: %.64q", name, text), "write it like 2h or 2030-01-02T08:00:00Z")
+	}
+	return t, nil
+}
+
+func requestOf(a *Alert, action *lifecycle.Action) router.Request {
+	q := router.Request{Op: controller.OpCall, Path: a.Context, Name: action.Name}
+	q.Arguments = textFields(parameterID, action.Alert, parameterToken, action.Token, parameterComment, action.Comment)
+	switch action.Name {
+	case lifecycle.Shelve:
+		q.Arguments = append(q.Arguments, model.Argument{Name: parameterUntil, Value: model.Instant(action.Until)})
+	case lifecycle.Assign:
+		q.Arguments = append(q.Arguments, textFields(parameterAssignee, action.Assignee)...)
+	}
+	return q
+}
+
+// ActOnAlert sends an action to the alert's owner, through the durable queue if that is another node.
+func (s *Service) ActOnAlert(ctx context.Context, q *apiv1.ActOnAlertRequest) (*apiv1.ActOnAlertResponse, error) {
+	now := s.Now()
+	action := lifecycle.Action{Name: q.GetAction(), Token: rand.Text(), Comment: q.GetComment(), Assignee: q.GetAssignee()}
+	var err error
+	if q.GetUntil() != "" {
+		action.Until, err = instant("until", q.GetUntil(), now, 1)
+	}
+	if err == nil {
+		err = action.Validate(model.TimeOf(now))
+	}
+	if err != nil {
+		return nil, err
+	}
+	a, err := s.find(ctx, q.GetId())
+	if err != nil {
+		return nil, err
+	}
+	action.Alert = a.record.ID
+	request := requestOf(a, &action)
+	if len(a.Via) > 0 {
+		overlay, stale := s.Tree.Staleness(a.Context)
+		request.Until, request.Async = model.TimeOf(now.Add(retryFor)), stale && overlay.Before == 0
+	}
+	done, err := s.Router.Execute(ctx, auth.CallerOf(ctx).Principal, request)
+	if model.KindOf(err) == model.KindNotFound {
+		return nil, noAlert(q.GetId())
+	} else if err != nil {
+		return nil, err
+	}
+	pending := request.Until != 0 && done.Fate != model.FateDone
+	wait, cancel := context.WithTimeout(ctx, mirrorWait)
+	defer cancel()
+	s.Commits.Pulse.Until(wait, func() bool {
+		a = s.index.latest(ctx, a)
+		return pending || len(a.Via) == 0 || a.record.shows(action.Token) || a.record.satisfies(action.Name)
+	})
+	return &apiv1.ActOnAlertResponse{Alert: a.message(), Pending: pending}, nil
+}
+
+// latest returns the current state of an alert, which may have just been closed.
+func (x *index) latest(ctx context.Context, a *Alert) *Alert {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.refresh(ctx)
+	if open := x.open[a.ID]; open != nil {
+		return open
+	}
+	if c, there := x.Tree.Lookup(a.Context); there {
+		if s := x.load(&c); s != nil && s.ID == a.ID {
+			return x.derive(s, model.TimeOf(x.Now()))
+		}
+	}
+	return a
+}
+
+// WatchAlerts is StreamAlerts for gRPC.
+func (s *Service) WatchAlerts(ctx context.Context, q *apiv1.WatchAlertsRequest, to *connect.ServerStream[apiv1.WatchAlertsResponse]) error {
+	return s.StreamAlerts(ctx, q, to.Send)
+}
+
+// StreamAlerts sends all open alerts and then their changes, until ctx ends.
+func (s *Service) StreamAlerts(ctx context.Context, q *apiv1.WatchAlertsRequest, send func(*apiv1.WatchAlertsResponse) error) error {
+	f, err := s.filter(ctx, q.GetPath(), q.GetSeverity())
+	if err != nil {
+		return err
+	}
+	ctx, leave, err := s.API().EnterStream(ctx)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	changes := s.index.subscribe(ctx)
+	defer changes.Close()
+	shown := map[string]bool{}
+	for synced := false; ctx.Err() == nil; synced = true {
+		rights := s.Commits.Pulse.Next()
+		batch := changes.Next()
+		if d := s.Router.Decider(); d != f.decider { // other alerts may be visible now
+			f.decider, batch = d, slices.DeleteFunc(batch, func(c Change) bool { return !c.Closed })
+			for _, a := range s.index.list(ctx) {
+				batch = append(batch, Change{After: a})
+			}
+		}
+		part, size := &apiv1.WatchAlertsResponse{Synced: synced}, 0
+		for _, c := range batch {
+			if size >= pageBytes || len(part.Alerts)+len(part.Closed) >= streamPart {
+				if err := send(part); err != nil {
+					return err
+				}
+				part, size = &apiv1.WatchAlertsResponse{Synced: synced}, 0
+			}
+			if a := c.After; !c.Closed && f.selects(a) {
+				part.Alerts, shown[a.ID], size = append(part.Alerts, a.message()), true, size+a.size()
+			} else if shown[a.ID] {
+				part.Closed = append(part.Closed, a.ID)
+				delete(shown, a.ID)
+			}
+		}
+		if part.Synced = true; !synced || len(part.Alerts)+len(part.Closed) > 0 {
+			if err := send(part); err != nil {
+				return err
+			}
+			sleep(ctx, streamRest)
+		}
+		select {
+		case <-changes.Wake():
+		case <-rights:
+		case <-ctx.Done():
+		}
+	}
+	return context.Cause(ctx)
+}

@@ -1,0 +1,333 @@
+package alerts
+
+import (
+	"math"
+	"slices"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/server/internal/alerts/lifecycle"
+	"banyan/server/internal/controller"
+	"banyan/tree"
+)
+
+// maxWatched limits the pairs of definition and variable on a node. Each takes about 400 bytes.
+const maxWatched = 1_000_000
+
+// maxCachedSchemas keeps schemas that come and go from filling the cache of candidates.
+const maxCachedSchemas = 10_000
+
+// bindings maps variables to the instances that watch them. Patterns and rights are evaluated when
+// a context or a definition changes, never for a sample.
+type bindings struct {
+	seen     uint64 // the change number up to which the tree is known
+	overlays uint64 // the generation of staleness markers
+
+	bySlot     []*instance // heads of lists linked by input.sibling
+	byPath     map[model.Path][]*instance
+	candidates map[*model.Schema][]candidate
+	unbound    []*instance // lost their variable during this pass
+	watched    int
+	parents    *parents // nil after the tree changed
+}
+
+// candidate is a watch that names variables of a schema.
+type candidate struct {
+	def   *definition
+	watch *watch
+}
+
+// sync catches up with changes of contexts, rights and staleness.
+func (e *engine) sync() {
+	all := false
+	if d := e.Router.Decider(); d != e.decider {
+		e.decider, all = d, true
+	}
+	if e.Tree.ChangeHead() != e.seen || all {
+		e.applyChanges(all)
+	}
+	if generation := e.Tree.OverlayGeneration(); generation != e.overlays {
+		e.overlays = generation
+		for _, list := range e.byPath {
+			for _, in := range list {
+				if in.mounted {
+					e.read(in)
+				}
+			}
+		}
+	}
+}
+
+func (e *engine) applyChanges(rightsChanged bool) {
+	delta := e.Tree.ChangesOf(e.seen, math.MaxInt32,
+		func(c *tree.Context) bool { return c.Schema.Kind != KindOpen }, func(t *tree.Tombstone) bool { return t.Kind != KindOpen })
+	missed := e.seen+1 < delta.Horizon
+	e.seen = delta.Through
+	if len(delta.Contexts)+len(delta.Tombstones) == 0 && !missed && !rightsChanged {
+		return
+	}
+	e.parents = nil
+	for i := range delta.Tombstones {
+		e.forget(delta.Tombstones[i].Path)
+	}
+	redo := map[*definition]bool{}
+	for i := range delta.Contexts {
+		if d := e.configure(&delta.Contexts[i]); d != nil {
+			redo[d] = true
+		}
+	}
+	for _, d := range e.definitions {
+		if missed || rightsChanged && d.author != nil {
+			redo[d] = true
+		}
+	}
+	if missed {
+		e.forgetMissing()
+	}
+	e.updateWindows(rightsChanged) // before anything is raised
+	for d := range redo {
+		e.check(d)
+		e.candidates = nil
+	}
+	for i := range delta.Contexts {
+		e.rebindContext(&delta.Contexts[i], redo)
+	}
+	for d := range redo {
+		e.rebindDefinition(d)
+	}
+	e.releaseUnbound()
+	e.publish()
+	controller.Signal(e.reschedule)
+}
+
+// forgetMissing handles removals of which the tree no longer has tombstones.
+func (e *engine) forgetMissing() {
+	for path := range e.definitions {
+		e.forget(path)
+	}
+	for path := range e.windows {
+		e.forget(path)
+	}
+}
+
+// forget drops what was at a path, unless it is still there.
+func (e *engine) forget(path model.Path) {
+	c, there := e.Tree.Lookup(path)
+	if !there {
+		e.unbindPath(path, nil)
+	}
+	if !there || c.Schema.Kind != KindMaintenance {
+		delete(e.windows, path)
+	}
+	if d := e.definitions[path]; d != nil && (!there || c.ID != d.id) {
+		e.remove(d)
+	}
+}
+
+func (e *engine) remove(d *definition) {
+	d.removed, e.candidates = true, nil
+	delete(e.definitions, d.path)
+	for _, in := range d.instances {
+		e.unbind(in)
+		in.Retire(e.step(in, nil), "its definition was removed")
+		if in.Record != nil {
+			delete(e.records, in.context())
+		}
+	}
+	clear(d.instances)
+}
+
+// configure reads an own definition or window. It returns a definition that changed.
+func (e *engine) configure(c *tree.Context) *definition {
+	if !controller.Own(c) {
+		return nil
+	}
+	if c.Schema.Kind == KindMaintenance {
+		delete(e.windows, c.Path)
+		if w, err := parseWindow(c.Path, c.SettingNamed); err != nil {
+			e.Log.Error("a maintenance window cannot be used", "path", c.Path, "error", err)
+		} else {
+			e.windows[c.Path] = w
+		}
+	}
+	if c.Schema.Kind != KindDefinition {
+		return nil
+	}
+	d := e.definitions[c.Path]
+	if d != nil && d.id != c.ID {
+		e.remove(d)
+		d = nil
+	}
+	if d == nil {
+		d = &definition{id: c.ID, path: c.Path, instances: map[string]*instance{}}
+		e.definitions[c.Path] = d
+	}
+	var err error
+	d.invalid, d.reported = "", nil
+	if d.spec, err = parseSpec(c.SettingNamed); err != nil { // another version may have accepted it
+		d.spec, d.invalid = &spec{enabled: c.SettingNamed(settingEnabled).Bool()}, err.Error()
+	}
+	return d
+}
+
+// check finds out whether a definition can run.
+func (e *engine) check(d *definition) {
+	d.broken, d.failing, d.limited = d.invalid, nil, false
+	if !d.author.present(e.Tree, e.decider, d.path, KindDefinition) {
+		d.broken = "its author no longer has access; set its condition again to take it over"
+	}
+}
+
+// rebindContext binds the variables of a context anew, for all definitions but those to skip.
+func (e *engine) rebindContext(c *tree.Context, skip map[*definition]bool) {
+	e.unbindPath(c.Path, skip)
+	if e.candidates == nil || len(e.candidates) > maxCachedSchemas {
+		e.candidates = map[*model.Schema][]candidate{}
+	}
+	list, known := e.candidates[c.Schema]
+	if !known {
+		for _, d := range e.definitions {
+			for i := range d.watches {
+				w := &d.watches[i]
+				if d.running() && slices.ContainsFunc(c.Schema.Variables, func(v model.Variable) bool { return w.names(v.Name) }) {
+					list = append(list, candidate{d, w})
+				}
+			}
+		}
+		e.candidates[c.Schema] = list
+	}
+	for _, candidate := range list {
+		if !skip[candidate.def] && candidate.watch.pattern.Matches(c.Path) {
+			e.bind(candidate.def, candidate.watch, c)
+		}
+	}
+}
+
+func (e *engine) rebindDefinition(d *definition) {
+	for _, in := range d.instances {
+		if e.unbind(in); in.Record != nil {
+			e.unbound = append(e.unbound, in)
+		}
+	}
+	for i := 0; i < len(d.watches) && d.running(); i++ {
+		w := &d.watches[i]
+		var found []tree.Context
+		e.Tree.Walk(w.pattern.Prefix(), w.pattern.MayMatchBelow, func(c *tree.Context) bool {
+			if len(c.Schema.Variables) > 0 && w.pattern.Matches(c.Path) {
+				found = append(found, *c)
+			}
+			return true
+		})
+		for j := range found {
+			e.bind(d, w, &found[j])
+		}
+	}
+}
+
+// bind attaches the variables of a context that a watch names, and evaluates their latest samples.
+func (e *engine) bind(d *definition, w *watch, c *tree.Context) {
+	if !d.mounted && !controller.Own(c) {
+		return
+	}
+	for i := range c.Schema.Variables {
+		v := &c.Schema.Variables[i]
+		if !w.names(v.Name) || !d.author.sees(e.decider, c.Path, c.Schema.Kind, model.EntryVariable, v.Name) {
+			continue
+		}
+		key := model.Address{Path: c.Path, Name: v.Name}.String()
+		in := d.instances[key]
+		switch {
+		case in != nil && in.bound:
+			continue
+		case e.watched >= maxWatched:
+			d.limited = true
+			return
+		case in == nil:
+			in = &instance{def: d, key: key, path: c.Path, variable: v.Name}
+			d.instances[key] = in
+		}
+		in.bound, in.slot, in.typ, in.kind = true, c.Slots.First+tree.Slot(i), v.Type, c.Schema.Kind
+		in.mounted, in.device = !controller.Own(c), isDevice(c.Schema)
+		if grow := int(in.slot) + 1 - len(e.bySlot); grow > 0 {
+			e.bySlot = append(e.bySlot, make([]*instance, grow)...)
+		}
+		in.sibling, e.bySlot[in.slot] = e.bySlot[in.slot], in
+		in.index, e.byPath[c.Path] = len(e.byPath[c.Path]), append(e.byPath[c.Path], in)
+		e.watched++
+		d.watched++
+		e.read(in)
+		e.schedule(in) // the delays may have changed
+	}
+}
+
+func isDevice(s *model.Schema) bool {
+	return s.VariableIndex(devices.VariableLastPollDuration) >= 0 && s.VariableIndex(devices.VariableStateSince) >= 0
+}
+
+func (e *engine) unbindPath(path model.Path, skip map[*definition]bool) {
+	for _, in := range slices.Clone(e.byPath[path]) {
+		if !skip[in.def] {
+			e.unbind(in)
+		}
+	}
+}
+
+func (e *engine) unbind(in *instance) {
+	if !in.bound {
+		return
+	}
+	link := &e.bySlot[in.slot]
+	for *link != in {
+		link = &(*link).sibling
+	}
+	*link, in.sibling, in.bound = in.sibling, nil, false
+	list := e.byPath[in.path]
+	last := len(list) - 1
+	list[in.index], list[last].index = list[last], in.index
+	if e.byPath[in.path] = slices.Delete(list, last, last+1); last == 0 {
+		delete(e.byPath, in.path)
+	}
+	e.watched--
+	in.def.watched--
+	e.unbound = append(e.unbound, in)
+}
+
+// releaseUnbound deals with the instances that were not bound again.
+func (e *engine) releaseUnbound() {
+	for _, in := range e.unbound {
+		if !in.bound && !in.def.removed {
+			e.release(in)
+		}
+	}
+	e.unbound = nil
+}
+
+// release closes the alert of an instance that has no variable any more. If the variable may only
+// be out of sight, the alert becomes unknown instead.
+func (e *engine) release(in *instance) {
+	d, step := in.def, e.step(in, nil)
+	if d.failing == in {
+		d.failing = nil
+	}
+	_, stale := e.Tree.Staleness(in.path)
+	switch {
+	case in.Record == nil:
+		delete(d.instances, in.key)
+		return
+	case !d.enabled:
+		in.Retire(step, "its definition was disabled")
+	case d.broken != "":
+		in.Observe(step, lifecycle.Unknown, "its definition cannot be evaluated")
+	case in.variable == "" && len(d.watches) == 0:
+		in.Observe(step, 0, "") // on events: the definition works again
+	case stale && in.variable != "" && d.selects(in):
+		in.Observe(step, lifecycle.Unknown, "its variable is behind a link that is down")
+	default:
+		in.Retire(step, "it is no longer watched")
+	}
+	e.schedule(in)
+}
+
+func (d *definition) selects(in *instance) bool {
+	return slices.ContainsFunc(d.watches, func(w watch) bool { return w.pattern.Matches(in.path) && w.names(in.variable) })
+}

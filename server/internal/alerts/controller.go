@@ -1,0 +1,104 @@
+package alerts
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/alerts/lifecycle"
+	"banyan/server/internal/controller"
+	"banyan/tree"
+)
+
+// definitions is the controller of alert definitions.
+type definitions struct{ controller.Passive }
+
+// Check refuses a definition that cannot be evaluated, and records its author.
+func (definitions) Check(_ context.Context, p *controller.Proposal) error {
+	builtin := ""
+	if p.At != nil {
+		builtin = p.At.SettingNamed(settingBuiltin).Text()
+	}
+	if p.Op == controller.OpRemove {
+		if builtin != "" {
+			return &model.Error{Kind: model.KindUnsupported, Detail: "a built-in definition cannot be removed", Remedy: "set enabled to false"}
+		}
+		return nil
+	}
+	if err := cmp.Or(checkPlace(p), refuseWritten(p)); err != nil {
+		return err
+	}
+	for i, s := range p.Settings {
+		if v, given := builtinValue(builtin, s.Name); given && s.Value.IsNone() {
+			p.Settings[i].Value = v
+		}
+	}
+	if _, err := parseSpec(p.After); err != nil {
+		return err
+	}
+	if p.Op == controller.OpCreate || changesAuthor(p.Settings, p.After) {
+		return sign(p)
+	}
+	return nil
+}
+
+// checkPlace refuses the folders that other modules interpret, and paths with no room below them.
+func checkPlace(p *controller.Proposal) error {
+	_, tooLong := p.Path.Child(digest(""))
+	if tooLong != nil || slices.ContainsFunc(controller.OwnPlaces, func(place controller.OwnPlace) bool { return place.Path.Contains(p.Path) }) {
+		return invalid("", "a context of the kind "+p.Schema.Kind+" cannot be at this path", "choose one like /alerts/NAME")
+	}
+	return nil
+}
+
+// windows is the controller of maintenance windows.
+type windows struct{ controller.Passive }
+
+// Check refuses a window that has no clear schedule, and records its author.
+func (windows) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpRemove {
+		return nil
+	}
+	if err := cmp.Or(checkPlace(p), refuseWritten(p)); err != nil {
+		return err
+	}
+	if _, err := parseWindow(p.Path, p.After); err != nil {
+		return err
+	}
+	return sign(p)
+}
+
+// openAlerts is the controller of the alerts that this node owns.
+type openAlerts struct {
+	controller.Passive
+	engine *engine
+}
+
+// Check refuses every change but the removal that comes with that of the definition.
+func (openAlerts) Check(_ context.Context, p *controller.Proposal) error {
+	if p.Op == controller.OpRemove {
+		return nil
+	}
+	return &model.Error{Kind: model.KindUnsupported, Detail: "the state of an alert is written by the node", Remedy: "use banyan alerts ack, shelve, assign or comment"}
+}
+
+// Call applies a user's action, and returns when it is committed.
+func (o openAlerts) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
+	given := controller.ArgumentsOf(arguments)
+	action := lifecycle.Action{
+		Name: function, Alert: given[parameterID].Text(), Token: given[parameterToken].Text(), Comment: given[parameterComment].Text(),
+		Assignee: given[parameterAssignee].Text(), Until: given[parameterUntil].Time(),
+	}
+	person := by.Chain.Person
+	if by.Link == "" {
+		person.Node = o.engine.Name
+	}
+	action.By = person.String()
+	for _, hop := range by.Chain.Hops {
+		action.Via = append(action.Via, shorten(hop.Node, lifecycle.MaxNameBytes))
+	}
+	action.Via = append(action.Via, o.engine.Name)
+	return nil, o.engine.act(ctx, at.Path, action)
+}

@@ -1,0 +1,230 @@
+package alerts
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/condition"
+	"banyan/model"
+	"banyan/server/internal/alerts/lifecycle"
+	"banyan/server/internal/controller"
+)
+
+// Limits of a definition.
+const (
+	maxWatches   = 64
+	maxDuration  = 366 * 24 * time.Hour
+	maxFlapCount = 100
+	maxActions   = 10_000
+)
+
+// spec is the parsed settings of a definition. It is immutable.
+type spec struct {
+	enabled, mounted, local, rootCause bool
+	builtin                            string
+	author                             *author // nil for a built-in definition that nobody has changed
+	policy                             lifecycle.Policy
+	severity                           model.Severity // zero takes that of the event
+	message                            template
+
+	watches     []watch
+	when, clear *condition.OnValue
+	missingFor  time.Duration
+	// everySample means that an unchanged value can change the verdict, and periodic that the
+	// verdict can change without a sample.
+	everySample, periodic bool
+
+	onEvents              bool
+	log                   model.Log
+	whenEvent, clearEvent *condition.Condition
+	by                    []string
+
+	actions      map[string]*corrective // by kind of transition
+	actionLimit  int
+	actionWindow time.Duration
+}
+
+// watch selects variables.
+type watch struct {
+	pattern  model.Pattern
+	variable string // may contain *
+}
+
+func (w *watch) names(variable string) bool {
+	matches, _ := path.Match(w.variable, variable) // the pattern was checked
+	return matches
+}
+
+func invalid(setting, detail, hint string) error {
+	return &model.Error{Kind: model.KindInvalid, Name: setting, Detail: detail, Remedy: hint}
+}
+
+// inSetting names the setting that an error is about.
+func inSetting(setting string, err error) error {
+	if err == nil {
+		return nil
+	}
+	var known *model.Error
+	if !errors.As(err, &known) {
+		return invalid(setting, err.Error(), "")
+	}
+	named := *known
+	named.Name = setting
+	return &named
+}
+
+// parseSpec reads and checks the settings of a definition.
+func parseSpec(get func(string) model.Value) (*spec, error) {
+	for i := range definitionSchema.Settings {
+		name := definitionSchema.Settings[i].Name
+		if d := get(name).Duration(); d < 0 || d > maxDuration {
+			return nil, invalid(name, "the duration is out of range", "use 0 to 8784h")
+		}
+	}
+	s := &spec{
+		enabled: get(settingEnabled).Bool(), mounted: get("mounted").Bool(), local: get("local").Bool(), rootCause: get("root_cause").Bool(),
+		builtin: get(settingBuiltin).Text(), missingFor: get("missing_for").Duration(),
+		policy: lifecycle.Policy{
+			Delay: get("delay").Duration(), ClearDelay: get("clear_delay").Duration(), ClearAfter: get("clear_after").Duration(),
+			CloseAfter: get("close_after").Duration(), EscalateAfter: get("escalate_after").Duration(),
+			FlapWindow: get("flap_window").Duration(), FlapCount: int(get("flap_count").Int64()),
+		},
+	}
+	if n := s.policy.FlapCount; n != 0 && (n < 2 || n > maxFlapCount) {
+		return nil, invalid("flap_count", "the count is out of range", "use 2 to 100, or 0 to turn flap detection off")
+	}
+	var err error
+	switch onVariables, onEvents := get(settingWatch).Text() != "", get(settingLog).Text() != ""; {
+	case onVariables && onEvents:
+		err = invalid(settingLog, "a definition is either on variables or on events", "set only one of watch and log")
+	case onVariables:
+		err = s.parseVariables(get)
+	case onEvents:
+		err = s.parseEvents(get)
+	case s.builtin != builtinExternal:
+		err = invalid(settingWatch, "the definition watches nothing", "set it like watch='/devices/*:temperature', or set log=event for events")
+	}
+	if err != nil {
+		return nil, err
+	}
+	if name := get(settingSeverity).Text(); name != severityOfEvent || !s.onEvents {
+		if s.severity, err = model.ParseSeverity(name); err != nil {
+			return nil, inSetting(settingSeverity, err)
+		}
+	}
+	if s.author, err = parseAuthor(get(settingPrincipal).Text()); err != nil {
+		return nil, err
+	}
+	return s, s.parseActions(get)
+}
+
+func (s *spec) parseVariables(get func(string) model.Value) (err error) {
+	const hint = "write it like /devices/*:temperature; * is one segment and ** is any number"
+	for i, item := range controller.SplitList(get(settingWatch).Text()) {
+		text, variable, found := strings.Cut(item, ":")
+		pattern, err := model.ParsePattern(text)
+		switch {
+		case err != nil:
+			return invalid(settingWatch, fmt.Sprintf("item %d: %v", i+1, err), hint)
+		case !found || model.CheckName(strings.ReplaceAll(variable, "*", "x")) != nil:
+			return invalid(settingWatch, fmt.Sprintf("item %d names no variable after %s", i+1, pattern), hint)
+		}
+		s.watches = append(s.watches, watch{pattern, variable})
+	}
+	if n := len(s.watches); n == 0 || n > maxWatches {
+		return invalid(settingWatch, fmt.Sprintf("it has %d items, and needs 1 to %d", n, maxWatches), hint)
+	}
+	when, usual := get(settingWhen).Text(), "{path}:{variable} is {value} {unit}"
+	if when == "" && s.missingFor == 0 {
+		return invalid(settingWhen, "the definition has no condition", "set it like when='value > 80', or set missing_for")
+	}
+	if when == "" {
+		when, usual = "false", "no data from {path}:{variable}"
+	}
+	if s.when, err = condition.ParseOnValue(when); err != nil {
+		return inSetting(settingWhen, err)
+	}
+	if text := get(settingClear).Text(); text != "" {
+		if s.clear, err = condition.ParseOnValue(text); err != nil {
+			return inSetting(settingClear, err)
+		}
+	}
+	for _, c := range []*condition.OnValue{s.when, s.clear} {
+		if c != nil {
+			s.everySample, s.periodic = s.everySample || c.Previous, s.periodic || c.Clock || len(c.Vars) > 0
+		}
+	}
+	s.message, err = parseTemplate(cmp.Or(get(settingMessage).Text(), usual), variableNames)
+	return inSetting(settingMessage, err)
+}
+
+func (s *spec) parseEvents(get func(string) model.Value) (err error) {
+	s.onEvents = true
+	if s.log, err = model.ParseLog(get(settingLog).Text()); err != nil {
+		return inSetting(settingLog, err)
+	}
+	for _, name := range []string{"delay", "clear_delay", "missing_for", "flap_count"} {
+		if get(name).Bits() != 0 {
+			return invalid(name, "this setting applies to variables only", "to count events or to notice missing ones, use a rule with log=alert")
+		}
+	}
+	if get(settingWhen).Text() == "" {
+		return invalid(settingWhen, "the definition has no condition", `set it like when='name == "incident"'`)
+	}
+	if s.whenEvent, err = condition.Parse(get(settingWhen).Text()); err != nil {
+		return inSetting(settingWhen, err)
+	}
+	if s.clearEvent, err = condition.Optional(get(settingClear).Text()); err != nil {
+		return inSetting(settingClear, err)
+	}
+	s.by = controller.SplitList(get("by").Text())
+	for i, part := range s.by {
+		if !knownName(part, eventNames) {
+			return invalid("by", fmt.Sprintf("item %d, %.64q, is not a part of an event", i+1, part), "use path, source, name, message, node or fields.NAME")
+		}
+	}
+	s.message, err = parseTemplate(cmp.Or(get(settingMessage).Text(), "{message}"), eventNames)
+	return inSetting(settingMessage, err)
+}
+
+// actionSettings maps the settings for corrective actions to the transitions that trigger them.
+var actionSettings = [][2]string{{"on_raise", lifecycle.Raised}, {"on_clear", lifecycle.Cleared}, {"on_escalate", lifecycle.Escalated}}
+
+func (s *spec) parseActions(get func(string) model.Value) error {
+	s.actionLimit, s.actionWindow = int(get("action_limit").Int64()), get("action_window").Duration()
+	if s.actionLimit < 1 || s.actionLimit > maxActions {
+		return invalid("action_limit", "the limit is out of range", "use 1 to 10000")
+	}
+	if s.actionWindow < time.Second {
+		return invalid("action_window", "the period is too short", "use at least 1s")
+	}
+	s.actions = map[string]*corrective{}
+	for _, pair := range actionSettings {
+		if text := get(pair[0]).Text(); text != "" {
+			action, err := parseCorrective(text)
+			if err != nil {
+				return inSetting(pair[0], err)
+			}
+			s.actions[pair[1]] = action
+		}
+	}
+	return nil
+}
+
+// readsAnew lists the settings that decide what a definition reads or does. Whoever changes one
+// becomes its author.
+var readsAnew = []string{settingWatch, settingLog, settingWhen, settingClear, settingMessage, "by", "mounted", "on_raise", "on_clear", "on_escalate"}
+
+// changesAuthor reports whether setting these values makes a user the author. With corrective
+// actions, anything but disabling does: any setting could make an action run.
+func changesAuthor(changed []model.Argument, get func(string) model.Value) bool {
+	acts := slices.ContainsFunc(actionSettings, func(pair [2]string) bool { return get(pair[0]).Text() != "" })
+	return slices.ContainsFunc(changed, func(a model.Argument) bool {
+		return slices.Contains(readsAnew, a.Name) || acts && (a.Name != settingEnabled || get(settingEnabled).Bool())
+	})
+}

@@ -1,0 +1,280 @@
+package alerts
+
+import (
+	"container/heap"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"sync"
+	"sync/atomic"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/alerts/lifecycle"
+	"banyan/server/internal/controller"
+	"banyan/tree"
+)
+
+// engine holds the definitions and the alerts that this node owns. Inputs change its memory under
+// one lock and mark what they changed; the writer commits all marked alerts together. Evaluation
+// therefore never waits for the disk, and a storm becomes a few large commits.
+type engine struct {
+	*Config
+	changed     func() // tells the index to look again
+	openWindows atomic.Pointer[[]*window]
+	write       chan struct{} // capacity 1: there is something to commit
+	reschedule  chan struct{} // capacity 1: a timer was added from outside the evaluation loop
+	correct     chan struct{} // capacity 1: a corrective action is due
+	start       uint64        // the position in the ring of samples when the alerts were loaded
+
+	mu      sync.Mutex // guards everything below
+	now     model.Time
+	decider *access.Decider
+
+	definitions map[model.Path]*definition
+	windows     map[model.Path]*window
+	records     map[model.Path]*instance // by the path of their contexts
+	timers      timers
+	bindings
+
+	dirty     []*instance
+	journal   []transition // not yet in the event log
+	serial    uint64       // of the latest transition
+	committed uint64       // of the latest one whose state is committed
+	logged    uint64       // of the latest one in the event log
+	cursors   [model.Logs]model.EventKey
+	marked    bool // the cursors are to be stored
+	next      *flush
+	due       []dueAction
+}
+
+// definition is a definition while the node runs.
+type definition struct {
+	*spec
+	id        model.ContextID
+	path      model.Path
+	instances map[string]*instance // by key
+	removed   bool
+
+	invalid  string    // what is wrong with its settings
+	broken   string    // why it cannot be evaluated at all
+	failing  *instance // whose latest evaluation failed, with failure
+	failure  string
+	watched  int
+	limited  bool // there were more variables than may be watched
+	reported *report
+	actedAt  []model.Time // when corrective actions ran
+}
+
+func (d *definition) running() bool { return d.enabled && d.broken == "" && !d.removed }
+
+// instance is one alert of a definition: for a variable, or for a group of events.
+type instance struct {
+	lifecycle.Machine
+	def      *definition
+	key      string
+	path     model.Path // of the subject
+	variable string
+	deadline model.Time // for which it is in the timers
+	dirty    bool
+	input
+}
+
+// context is the path of the alert's context. It repeats the subject's path below the definition,
+// so that access rules can select alerts by what they are about.
+func (in *instance) context() model.Path { return contextPath(in.def.path, in.path, in.key) }
+
+func contextPath(definition, subject model.Path, key string) model.Path {
+	leaf := digest(key)
+	folder, err := definition.Join(subject)
+	if err == nil {
+		if path, err := folder.Child(leaf); err == nil {
+			return path
+		}
+	}
+	path, _ := definition.Child(leaf) // too deep otherwise; definitions leave room for this
+	return path
+}
+
+func digest(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:8])
+}
+
+// transition is an entry together with the state that the event log needs.
+type transition struct {
+	lifecycle.Entry
+	of     model.ContextID // the definition
+	record lifecycle.Record
+}
+
+// lock begins a series of inputs.
+func (e *engine) lock() {
+	e.mu.Lock()
+	e.now = model.TimeOf(e.Now())
+}
+
+// host connects the state machine of one instance to the engine.
+type host struct {
+	e        *engine
+	in       *instance
+	describe func(*lifecycle.Record) // nil for an alert on a variable
+}
+
+func (e *engine) step(in *instance, describe func(*lifecycle.Record)) lifecycle.Step {
+	return lifecycle.Step{Now: e.now, Policy: &in.def.policy, Host: host{e, in, describe}}
+}
+
+// Describe fills in a new occurrence.
+func (h host) Describe(r *lifecycle.Record) {
+	e, in := h.e, h.in
+	r.ID, r.Definition, r.Path, r.Variable, r.Key = newID(e.now), in.def.path, in.path, in.variable, in.key
+	r.Severity, r.Local = in.def.severity, in.def.local
+	if h.describe != nil {
+		h.describe(r)
+	} else {
+		e.describeVariable(in, r)
+	}
+	at := in.context()
+	r.Maintenance = coveringWindow(*e.openWindows.Load(), e.decider, at, in.path, r.Covers)
+	e.records[at] = in
+}
+
+// Transition queues a transition for the event log, and its corrective action.
+func (h host) Transition(r *lifecycle.Record, entry lifecycle.Entry) (serial, logged uint64) {
+	e := h.e
+	e.serial++
+	entry.Serial = e.serial
+	e.journal = append(e.journal, transition{entry, h.in.def.id, *r})
+	e.touch(h.in)
+	e.planAction(h.in, entry.Kind)
+	return e.serial, e.logged
+}
+
+// touch has an instance committed at once.
+func (e *engine) touch(in *instance) {
+	e.touchLater(in)
+	controller.Signal(e.write)
+}
+
+// touchLater has an instance committed with the next one, or by the next sweep.
+func (e *engine) touchLater(in *instance) {
+	if !in.dirty {
+		in.dirty, e.dirty = true, append(e.dirty, in)
+	}
+}
+
+func (e *engine) setMaintenance(in *instance, window model.Path) {
+	text := "ended"
+	if !window.IsRoot() {
+		text = "began: " + window.String()
+	}
+	in.Record.Maintenance = window
+	in.Record.Note(e.step(in, nil), lifecycle.Entry{Kind: lifecycle.Maintenance, Text: text})
+	e.settle(in)
+}
+
+// act applies an action to the alert whose context is at, and waits for its commit.
+func (e *engine) act(ctx context.Context, at model.Path, action lifecycle.Action) error {
+	e.lock()
+	in, err := e.records[at], lifecycle.ErrOver()
+	if in != nil {
+		err = in.Act(e.step(in, nil), action)
+		e.settle(in)
+	}
+	if err != nil {
+		e.mu.Unlock()
+		return err
+	}
+	return e.unlockAndFlush(ctx)
+}
+
+// settle runs the timers of an instance after an input from outside the evaluation loop.
+func (e *engine) settle(in *instance) {
+	in.Tick(e.step(in, nil))
+	e.schedule(in)
+	controller.Signal(e.reschedule)
+}
+
+// schedule makes sure that an instance is woken for its next timer. An entry that turns out to be
+// too early or outdated is harmless, so none is ever removed.
+func (e *engine) schedule(in *instance) {
+	if at := in.Deadline(&in.def.policy); at != 0 && (in.deadline == 0 || at < in.deadline) {
+		in.deadline = at
+		heap.Push(&e.timers, timer{at, in})
+	}
+}
+
+// runTimers wakes the instances whose time has come.
+func (e *engine) runTimers() {
+	for len(e.timers) > 0 && e.timers[0].at <= e.now {
+		t, _ := heap.Pop(&e.timers).(timer)
+		if t.in.deadline != t.at || t.in.def.instances[t.in.key] != t.in {
+			continue
+		}
+		t.in.deadline = 0
+		t.in.Tick(e.step(t.in, nil))
+		e.schedule(t.in)
+	}
+}
+
+type timer struct {
+	at model.Time
+	in *instance
+}
+
+// timers is a heap with the earliest timer first.
+type timers []timer
+
+func (t timers) Len() int           { return len(t) }
+func (t timers) Less(i, j int) bool { return t[i].at < t[j].at }
+func (t timers) Swap(i, j int)      { t[i], t[j] = t[j], t[i] }
+func (t *timers) Push(x any)        { *t = append(*t, x.(timer)) } //nolint:errcheck // only timers are pushed
+
+func (t *timers) Pop() any {
+	n := len(*t) - 1
+	last := (*t)[n]
+	(*t)[n], *t = timer{}, (*t)[:n]
+	return last
+}
+
+// report is what a definition's variables say.
+type report struct {
+	watched int
+	problem string
+}
+
+// publish updates the variables of the definitions, where they changed.
+func (e *engine) publish() {
+	var batch tree.Batch
+	for _, d := range e.definitions {
+		now := report{watched: d.watched, problem: d.problem()}
+		if d.reported != nil && now.watched == d.reported.watched && now.problem == d.reported.problem {
+			continue
+		}
+		c, there := e.Tree.Lookup(d.path)
+		if !there || c.ID != d.id || c.Slots.Count <= variableProblem {
+			continue
+		}
+		d.reported = &now
+		batch.Add(c.Slots.First+variableWatched, model.Sample{Value: model.Int64(int64(now.watched)), Source: e.now})
+		batch.Add(c.Slots.First+variableProblem, model.Sample{Value: model.String(now.problem), Source: e.now})
+	}
+	if len(batch.Slots) > 0 {
+		e.Tree.Publish(&batch)
+	}
+}
+
+func (d *definition) problem() string {
+	switch {
+	case !d.enabled:
+		return ""
+	case d.broken != "":
+		return d.broken
+	case d.limited:
+		return "some variables are not watched: a node watches at most 1,000,000"
+	case d.failing != nil:
+		return d.failure
+	}
+	return ""
+}

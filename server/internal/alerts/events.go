@@ -1,0 +1,260 @@
+package alerts
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/condition"
+	"banyan/model"
+	"banyan/server/internal/alerts/lifecycle"
+	"banyan/server/internal/controller"
+	"banyan/store"
+)
+
+const (
+	eventsRest = 20 * time.Millisecond
+	// markEvery is how often the position in a log is stored while no event matches.
+	markEvery = 30 * time.Second
+	// maxGroups limits the alerts of one definition on events or from other systems. Further ones
+	// are counted in a single alert with overflowKey.
+	maxGroups   = 10_000
+	overflowKey = "overflow"
+
+	maxLabels     = 64
+	maxLabelBytes = 1024
+)
+
+// readEvents applies the definitions on events to one log, until ctx ends. Its position is stored
+// after the alerts, so that a crash replays events rather than losing them.
+func (e *engine) readEvents(ctx context.Context, log model.Log) error {
+	for marked := time.Now(); ctx.Err() == nil; {
+		appended := e.Logs.All[log].Came.Next()
+		more, used, err := e.readPage(ctx, log)
+		if err != nil && ctx.Err() == nil {
+			e.Log.Warn("events cannot be read for alerts now", "log", log, "error", err)
+			sleep(ctx, retryPause)
+			continue
+		}
+		if used && time.Since(marked) > markEvery {
+			marked = time.Now()
+			e.lock()
+			e.marked = true
+			e.mu.Unlock()
+			controller.Signal(e.write)
+		}
+		if !more {
+			sleep(ctx, eventsRest)
+			select {
+			case <-appended:
+			case <-ctx.Done():
+			}
+		}
+	}
+	return nil
+}
+
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+}
+
+// match is an event that raises or clears an alert.
+type match struct {
+	def     *definition
+	subject *condition.Subject
+	node    string
+	raises  bool
+}
+
+// readPage handles the next events. used is false if no definition reads the log.
+func (e *engine) readPage(ctx context.Context, log model.Log) (more, used bool, err error) {
+	last := e.Logs.All[log].Kept.Last() // before the definitions are looked at: none may miss a later event
+	e.lock()
+	e.sync()
+	specs := map[*definition]*spec{}
+	for _, d := range e.definitions {
+		if d.running() && d.onEvents && d.log == log {
+			specs[d] = d.spec
+		}
+	}
+	if len(specs) == 0 {
+		e.cursors[log] = last
+	}
+	after, decider, blocked := e.cursors[log], e.decider, e.backlog() >= maxBacklog
+	e.mu.Unlock()
+	if blocked {
+		sleep(ctx, eventsRest)
+		return true, true, nil
+	}
+	if after >= last {
+		return false, false, nil
+	}
+	page, err := e.Logs.All[log].Kept.Read(ctx, store.EventQuery{After: after, Wanted: func(event *model.KeptEvent) bool { return !isTransition(event.Name) }})
+	if err != nil {
+		return false, true, err
+	}
+	var matches []match
+	for i := range page.Events {
+		event := &page.Events[i]
+		c, there := e.Tree.Lookup(cmp.Or(e.Tree.ByID(event.Context)...))
+		subject, kind := &condition.Subject{KeptEvent: event, Shown: opaque}, ""
+		if there {
+			subject.Path, kind = c.Path.String(), c.Schema.Kind
+		}
+		for d, s := range specs {
+			if !s.mounted && event.Origin != e.ID {
+				continue
+			}
+			clears := s.clearEvent != nil && s.clearEvent.Holds(subject)
+			if (clears || s.whenEvent.Holds(subject)) && s.author.seesEvent(decider, c.Path, kind, event) {
+				matches = append(matches, match{d, subject, ownerName(&c, e.Name), !clears})
+			}
+		}
+	}
+	e.lock()
+	defer e.mu.Unlock()
+	for _, m := range matches {
+		if m.def.running() && m.def.onEvents {
+			e.applyEvent(m)
+		}
+	}
+	e.cursors[log] = max(after, page.Reached)
+	return page.Full || page.Reached > after && page.Reached < last, true, nil
+}
+
+func (m *match) part(name string) string {
+	switch group, member, _ := strings.Cut(name, "."); group {
+	case "path":
+		return m.subject.Path
+	case "name":
+		return m.subject.Name
+	case "source":
+		return m.subject.Source
+	case "message":
+		return m.subject.Message
+	case "severity":
+		return m.subject.Severity.String()
+	case "node":
+		return m.node
+	default:
+		if i := slices.IndexFunc(m.subject.Fields, func(f model.Argument) bool { return f.Name == member }); i >= 0 {
+			return valueText(m.subject.Fields[i].Value)
+		}
+		return ""
+	}
+}
+
+func (e *engine) applyEvent(m match) {
+	d, event := m.def, m.subject.KeptEvent
+	parts := make([]string, len(d.by))
+	for i, name := range d.by {
+		parts[i] = m.part(name)
+	}
+	path, err := model.ParsePath(m.subject.Path)
+	if err != nil || !slices.Contains(d.by, "path") {
+		path = controller.EventsPath
+	}
+	in := d.group(digest(fmt.Sprintf("%q", parts)), path, m.raises)
+	if in == nil || in.Record != nil && event.Key <= in.Record.Event && d.log == in.Record.Log {
+		return
+	}
+	step := e.step(in, func(r *lifecycle.Record) {
+		r.Severity, r.Message, r.Clearable = cmp.Or(d.severity, event.Severity, model.SeverityWarning), d.message.render(m.part), true
+		if in.key == overflowKey {
+			r.Message = overflowMessage(d)
+		}
+	})
+	if m.raises {
+		count := int(min(max(event.Count, 1), 1<<30))
+		if !in.Occur(step) {
+			count += in.Record.Count
+			in.Record.Severity = cmp.Or(d.severity, max(event.Severity, in.Record.Severity))
+		}
+		in.Record.Count = count
+		if d.policy.ClearAfter > 0 {
+			in.Record.Expires = e.now + model.Time(d.policy.ClearAfter)
+		}
+	} else {
+		in.Resolve(step, shorten(event.Message, maxValueBytes))
+	}
+	in.Record.Event, in.Record.Log = event.Key, d.log
+	e.touchLater(in) // a repetition only counts, and is replayed after a crash
+	e.settle(in)
+}
+
+func overflowMessage(d *definition) string {
+	return fmt.Sprintf("%s has %d alerts, which is the limit; further ones are counted here", d.path, maxGroups)
+}
+
+// group returns the instance with a key, and creates it if asked to.
+func (d *definition) group(key string, path model.Path, create bool) *instance {
+	if in := d.instances[key]; in != nil || !create {
+		return in
+	}
+	if len(d.instances) >= maxGroups {
+		key, path = overflowKey, controller.EventsPath
+	}
+	if d.instances[key] == nil {
+		d.instances[key] = &instance{def: d, key: key, path: path}
+	}
+	return d.instances[key]
+}
+
+// Receive raises, updates and clears alerts that another system owns.
+func (s *Service) Receive(ctx context.Context, source model.Path, alerts []External) error {
+	for i := range alerts {
+		if n := len(alerts[i].Labels); n > maxLabels {
+			return model.Errorf(model.KindInvalid, "alert %d has %d labels; the limit is %d", i+1, n, maxLabels)
+		}
+	}
+	e := s.engine
+	path, _ := Root.Child(builtinExternal)
+	e.lock()
+	e.sync()
+	d := e.definitions[path]
+	if d == nil || d.builtin != builtinExternal || !d.running() {
+		e.mu.Unlock()
+		return &model.Error{Kind: model.KindUnavailable, Detail: "alerts from other systems are not accepted", Remedy: "enable " + path.String()}
+	}
+	for i := range alerts {
+		if in := d.group(digest(source.String()+" "+alerts[i].Key), source, alerts[i].Active); in != nil {
+			e.applyExternal(in, &alerts[i])
+		}
+	}
+	return e.unlockAndFlush(ctx)
+}
+
+func (e *engine) applyExternal(in *instance, a *External) {
+	describe := func(r *lifecycle.Record) {
+		r.Severity, r.Message, r.Clearable = cmp.Or(a.Severity, in.def.severity), shorten(strings.ToValidUTF8(a.Message, "?"), maxMessageBytes), true
+		r.Expires, r.Labels = a.Expires, make(map[string]string, len(a.Labels))
+		for name, value := range a.Labels {
+			r.Labels[shorten(name, maxLabelBytes)] = shorten(value, maxLabelBytes)
+		}
+		if a.Since != 0 {
+			r.Since = min(a.Since, r.Since)
+		}
+		if in.key == overflowKey {
+			r.Message, r.Labels = overflowMessage(in.def), nil
+		}
+	}
+	switch step := e.step(in, describe); {
+	case !a.Active:
+		in.Resolve(step, "")
+	case !in.Occur(step):
+		before := *in.Record
+		describe(in.Record)
+		r := in.Record
+		if r.Severity != before.Severity || r.Message != before.Message || r.Expires != before.Expires || !maps.Equal(r.Labels, before.Labels) {
+			e.touch(in)
+		}
+	}
+	e.settle(in)
+}

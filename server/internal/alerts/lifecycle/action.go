@@ -1,0 +1,131 @@
+package lifecycle
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/fault"
+	"banyan/model"
+)
+
+// What users can do to an alert.
+const (
+	Acknowledge   = "acknowledge"
+	Unacknowledge = "unacknowledge"
+	Shelve        = "shelve"
+	Unshelve      = "unshelve"
+	Assign        = "assign"
+	Comment       = "comment"
+	ClearByHand   = "clear"
+	Escalate      = "escalate"
+)
+
+// Actions lists what users can do to an alert.
+var Actions = []string{Acknowledge, Unacknowledge, Shelve, Unshelve, Assign, Comment, ClearByHand, Escalate}
+
+// Limits of an action.
+const (
+	MaxCommentBytes = 2000
+	MaxNameBytes    = 255
+	MaxShelving     = 366 * 24 * time.Hour
+)
+
+// Action is a user's request concerning one occurrence.
+type Action struct {
+	Name     string
+	Alert    string // the ID of the occurrence that the user saw
+	Token    string // the same for each attempt to deliver the request
+	By       string
+	Via      []string
+	Comment  string
+	Assignee string     // for Assign; empty removes the assignment
+	Until    model.Time // for Shelve
+}
+
+// Validate checks what can be checked without the alert.
+func (a *Action) Validate(now model.Time) error {
+	invalid := func(detail, hint string) error {
+		return &model.Error{Kind: model.KindInvalid, Detail: detail, Remedy: hint}
+	}
+	switch {
+	case !slices.Contains(Actions, a.Name):
+		return invalid("unknown action", "use one of "+strings.Join(Actions, ", "))
+	case len(a.Comment) > MaxCommentBytes:
+		return model.Errorf(model.KindInvalid, "the comment has %d bytes; the limit is %d", len(a.Comment), MaxCommentBytes)
+	case max(len(a.Assignee), len(a.Token), len(a.Alert)) > MaxNameBytes:
+		return model.Errorf(model.KindInvalid, "an assignee, a token and an ID are limited to %d bytes", MaxNameBytes)
+	case a.Name == Comment && strings.TrimSpace(a.Comment) == "":
+		return invalid("the comment is empty", "")
+	case a.Name == Shelve && a.Until <= now:
+		return invalid("shelving needs an end in the future", "give a duration such as 2h, or a time")
+	case a.Name == Shelve && a.Until > after(now, MaxShelving):
+		return invalid("an alert can be shelved for at most 366 days", "disable its definition instead")
+	}
+	return nil
+}
+
+// ErrOver is the answer to an action on an occurrence that was closed or replaced.
+func ErrOver() error {
+	return &model.Error{Kind: model.KindNotFound, Detail: "this occurrence of the alert is over", Remedy: "list the open alerts: a new occurrence has a new ID"}
+}
+
+// Act applies an action. Applying the same action again changes nothing.
+func (m *Machine) Act(s Step, a Action) error {
+	r := m.Record
+	if r != nil && a.Token != "" && slices.ContainsFunc(r.Timeline, func(e Entry) bool { return e.Token == a.Token }) {
+		return nil
+	}
+	if err := a.Validate(s.Now); err != nil {
+		return err
+	}
+	if !r.Open() || r.ID != a.Alert && !fault.Planted(fault.AckAnyOccurrence) {
+		return ErrOver()
+	}
+	e := Entry{Kind: Commented, By: a.By, Via: a.Via, Text: a.Comment, Token: a.Token}
+	switch {
+	case a.Name == ClearByHand && !r.Clearable:
+		return &model.Error{Kind: model.KindUnsupported, Detail: "this alert clears when its condition ends", Remedy: "acknowledge or shelve it"}
+	case a.Name == ClearByHand && r.Active:
+		m.clear(s, e)
+		return nil
+	case !r.apply(s.Now, &a, &e) && (a.Comment == "" || a.Name == Escalate):
+		return nil
+	}
+	r.Note(s, e)
+	if !r.Active && r.AcknowledgedBy != "" {
+		m.close(s, "")
+	}
+	return nil
+}
+
+// apply changes the record and completes the entry. It reports false if the action changes
+// nothing: the first acknowledgement stands, and only the comment of a later one is recorded.
+func (r *Record) apply(now model.Time, a *Action, e *Entry) bool {
+	describe := func(what string) {
+		if e.Text = what; a.Comment != "" {
+			e.Text += ": " + a.Comment
+		}
+	}
+	switch {
+	case a.Name == Acknowledge && r.AcknowledgedBy == "":
+		e.Kind, r.AcknowledgedBy, r.AcknowledgedAt = Acknowledged, a.By, now
+	case a.Name == Unacknowledge && r.AcknowledgedBy != "":
+		e.Kind, r.AcknowledgedBy, r.AcknowledgedAt = Unacknowledged, "", 0
+	case a.Name == Shelve:
+		e.Kind, r.ShelvedUntil = Shelved, a.Until
+		describe("until " + a.Until.Std().Format(time.RFC3339))
+	case a.Name == Unshelve && r.ShelvedUntil != 0:
+		e.Kind, r.ShelvedUntil = Unshelved, 0
+	case a.Name == Assign && r.AssignedTo != a.Assignee:
+		e.Kind, r.AssignedTo = Assigned, a.Assignee
+		if describe("to " + a.Assignee); a.Assignee == "" {
+			describe("to nobody")
+		}
+	case a.Name == Escalate && !r.Escalated:
+		e.Kind, r.Escalated = Escalated, true
+	default:
+		return false
+	}
+	return true
+}

@@ -1,0 +1,220 @@
+package lifecycle
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"banyan/fault"
+	"banyan/model"
+)
+
+// Verdict is what a definition's conditions say about the current input.
+type Verdict uint8
+
+// The verdicts. The zero value means that nothing was evaluated since the node started.
+const (
+	Raise   Verdict = iota + 1
+	Clear           // the clear condition holds
+	Hold            // neither condition holds: the value is within the hysteresis band
+	Unknown         // the input is stale or bad
+)
+
+// linger is how long a closed record is retained. Other tiers get time to see its final state,
+// and an alert that comes back soon reuses the record.
+const linger = time.Minute
+
+// Machine is an alert together with the timers that run for it. Timers are not durable: after a
+// restart a delay starts again, because nothing is known about the time in between.
+type Machine struct {
+	Record *Record // nil until the alert is raised for the first time
+
+	verdict Verdict
+	since   model.Time // when the verdict last changed
+}
+
+// Verdict is the latest verdict.
+func (m *Machine) Verdict() Verdict { return m.verdict }
+
+// Active reports whether there is an active occurrence.
+func (m *Machine) Active() bool { return m.Record.Open() && m.Record.Active }
+
+// Observe applies a verdict. The reason explains Unknown, which never clears an alert.
+func (m *Machine) Observe(s Step, v Verdict, reason string) {
+	if v == Unknown && fault.Planted(fault.StaleClearsAlert) {
+		v = Clear
+	}
+	if v != m.verdict {
+		m.verdict, m.since = v, s.Now
+	}
+	if r := m.Record; m.Active() {
+		switch {
+		case v == Unknown && r.Unknown == "":
+			r.Unknown = reason
+			r.Note(s, Entry{Kind: BecameUnknown, Text: reason})
+		case v != Unknown && r.Unknown != "":
+			r.Unknown = ""
+			r.Note(s, Entry{Kind: BecameKnown})
+		}
+	}
+	m.Tick(s)
+}
+
+// Occur raises the alert at once, for an event. It reports false if the alert was active already.
+func (m *Machine) Occur(s Step) bool {
+	if m.Active() {
+		return false
+	}
+	m.raise(s)
+	return true
+}
+
+// Resolve clears the alert at once, if it is active.
+func (m *Machine) Resolve(s Step, why string) {
+	if m.Active() {
+		m.clear(s, Entry{Text: why})
+	}
+}
+
+// Retire clears and closes an alert that its definition no longer watches.
+func (m *Machine) Retire(s Step, why string) {
+	m.verdict = 0
+	m.Resolve(s, why)
+	if m.Record.Open() {
+		m.close(s, why)
+	}
+}
+
+// timer names something that happens by itself.
+type timer uint8
+
+const (
+	noTimer timer = iota
+	raiseTimer
+	clearTimer
+	expiryTimer
+	stableTimer
+	escalateTimer
+	unshelveTimer
+	closeTimer
+)
+
+// next returns the timer that ends first.
+func (m *Machine) next(p *Policy) (first timer, at model.Time) {
+	consider := func(running bool, t timer, from model.Time, d time.Duration) {
+		if !running {
+			return
+		}
+		if end := after(from, d); first == noTimer || end < at {
+			first, at = t, end
+		}
+	}
+	r, active := m.Record, m.Active()
+	consider(!active && m.verdict == Raise, raiseTimer, m.since, p.Delay)
+	if !r.Open() {
+		return first, at
+	}
+	trusted := m.verdict != 0 && m.verdict != Unknown
+	consider(r.Flapping && trusted, stableTimer, m.since, p.FlapWindow)
+	consider(active && m.verdict == Clear && !r.Flapping, clearTimer, m.since, p.ClearDelay)
+	consider(active && m.verdict == Hold && p.ClearAfter > 0, expiryTimer, m.since, p.ClearAfter)
+	consider(active && r.Expires != 0, expiryTimer, r.Expires, 0)
+	unattended := r.AcknowledgedBy == "" && r.ShelvedUntil == 0 && r.Maintenance.IsRoot()
+	consider(active && unattended && !r.Escalated && p.EscalateAfter > 0, escalateTimer, r.Since, p.EscalateAfter)
+	consider(r.ShelvedUntil != 0, unshelveTimer, r.ShelvedUntil, 0)
+	consider(!active, closeTimer, r.ClearedAt, p.CloseAfter)
+	return first, at
+}
+
+// Deadline is when Tick has to be called next, zero if no timer runs.
+func (m *Machine) Deadline(p *Policy) model.Time {
+	_, at := m.next(p)
+	return at
+}
+
+// Tick makes the transitions whose time has come.
+func (m *Machine) Tick(s Step) {
+	for {
+		t, at := m.next(s.Policy)
+		if t == noTimer || at > s.Now {
+			return
+		}
+		switch r := m.Record; t {
+		case raiseTimer:
+			m.raise(s)
+		case clearTimer:
+			m.clear(s, Entry{})
+		case expiryTimer:
+			m.clear(s, Entry{Text: "it did not recur in time"})
+		case stableTimer:
+			r.Flapping, r.Raises = false, nil
+			r.Note(s, Entry{Kind: Stable})
+		case escalateTimer:
+			r.Escalated = true
+			r.Note(s, Entry{Kind: Escalated, Text: "not acknowledged within " + s.Policy.EscalateAfter.String()})
+		case unshelveTimer:
+			r.ShelvedUntil = 0
+			r.Note(s, Entry{Kind: Unshelved, Text: "the time is up"})
+		case closeTimer:
+			m.close(s, "")
+		case noTimer:
+		}
+	}
+}
+
+// raise begins a new occurrence. Shelving and the flap history carry over; an acknowledgement
+// never does.
+func (m *Machine) raise(s Step) {
+	r := &Record{Active: true, Since: s.Now, Count: 1}
+	if old := m.Record; old != nil {
+		if old.Open() {
+			r.AssignedTo = old.AssignedTo
+			m.close(s, "raised again")
+		}
+		if old.ShelvedUntil > s.Now {
+			r.ShelvedUntil = old.ShelvedUntil
+		}
+		r.Raises, r.Event, r.Log, r.Due, r.Timeline = old.Raises, old.Event, old.Log, old.Due, old.Timeline
+	}
+	m.Record = r
+	s.Host.Describe(r)
+	r.Note(s, Entry{Kind: Raised})
+	if p := s.Policy; p.FlapCount > 0 && m.verdict == Raise {
+		r.Raises = slices.DeleteFunc(append(slices.Clone(r.Raises), s.Now), func(t model.Time) bool {
+			return after(t, p.FlapWindow) < s.Now
+		})
+		if len(r.Raises) >= p.FlapCount {
+			r.Flapping = true
+			r.Note(s, Entry{Kind: Flapping, Text: fmt.Sprintf("raised %d times within %s", len(r.Raises), p.FlapWindow)})
+		}
+	}
+}
+
+func (m *Machine) clear(s Step, e Entry) {
+	r := m.Record
+	r.Active, r.ClearedAt, r.Expires, r.Flapping = false, s.Now, 0, false
+	r.Unknown, r.Behind = "", model.Root
+	e.Kind = Cleared
+	r.Note(s, e)
+	if r.AcknowledgedBy != "" {
+		m.close(s, "")
+	}
+}
+
+func (m *Machine) close(s Step, why string) {
+	m.Record.ClosedAt = s.Now
+	m.Record.Note(s, Entry{Kind: Closed, Text: why})
+}
+
+// Disposable reports whether the record is closed and holds nothing that a later occurrence or
+// the event log still needs.
+func (m *Machine) Disposable(s Step, logged uint64) bool {
+	r := m.Record
+	if r == nil || r.Open() || len(r.Due) > 0 || s.Now < max(after(r.ClosedAt, linger), r.ShelvedUntil) {
+		return false
+	}
+	if n := len(r.Raises); n > 0 && s.Now < after(r.Raises[n-1], s.Policy.FlapWindow) {
+		return false
+	}
+	return len(r.Timeline) == 0 || r.Timeline[len(r.Timeline)-1].Serial <= logged
+}

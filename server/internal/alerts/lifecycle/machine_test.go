@@ -1,0 +1,121 @@
+package lifecycle
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"banyan/model"
+)
+
+// rig is a machine with a clock, and a host that remembers all transitions.
+type rig struct {
+	Machine
+	policy  Policy
+	now     model.Time
+	log     []Entry
+	lagging int // how many of the latest transitions count as not logged yet
+}
+
+func newRig(p Policy) *rig { return &rig{policy: p, now: model.Time(time.Hour)} }
+
+func (r *rig) Describe(record *Record) { record.ID = fmt.Sprint("alert-", len(r.log)) }
+
+func (r *rig) Transition(_ *Record, e Entry) (serial, logged uint64) {
+	r.log = append(r.log, e)
+	return uint64(len(r.log)), uint64(max(len(r.log)-1-r.lagging, 0))
+}
+
+func (r *rig) step() Step { return Step{r.now, &r.policy, r} }
+
+// wait lets time pass, waking the machine only when it asked to be.
+func (r *rig) wait(d time.Duration) {
+	end := after(r.now, d)
+	for at := r.Deadline(&r.policy); at != 0 && at <= end; at = r.Deadline(&r.policy) {
+		r.now = max(r.now, at)
+		r.Tick(r.step())
+	}
+	r.now = end
+}
+
+// play runs a script of verdicts, durations and actions, and returns the kinds of the transitions.
+func (r *rig) play(t *testing.T, script string) string {
+	t.Helper()
+	verdicts := map[string]Verdict{"high": Raise, "low": Clear, "between": Hold, "stale": Unknown}
+	for word := range strings.FieldsSeq(script) {
+		if d, err := time.ParseDuration(word); err == nil {
+			r.wait(d)
+		} else if v, known := verdicts[word]; known {
+			r.Observe(r.step(), v, "stale")
+		} else if err := r.Act(r.step(), Action{Name: word, Alert: r.Record.ID, By: "alice@hq", Until: after(r.now, time.Hour)}); err != nil {
+			t.Fatalf("%s: %v", word, err)
+		}
+	}
+	var kinds []string
+	for _, e := range r.log {
+		kinds = append(kinds, e.Kind)
+	}
+	return strings.Join(kinds, " ")
+}
+
+func TestTransitions(t *testing.T) {
+	const day = 24 * time.Hour
+	usual := Policy{CloseAfter: day}
+	for _, c := range []struct {
+		name         string
+		policy       Policy
+		script, want string
+	}{
+		{"acknowledged, then cleared", usual, "high acknowledge low", "raised acknowledged cleared closed"},
+		{"cleared, then acknowledged", usual, "high low acknowledge", "raised cleared acknowledged closed"},
+		{"cleared stays open", usual, "high low 23h", "raised cleared"},
+		{"and closes in the end", usual, "high low 24h", "raised cleared closed"},
+		{"hysteresis", usual, "between high between high between", "raised"},
+		{"a second acknowledgement", usual, "high acknowledge acknowledge", "raised acknowledged"},
+		{"withdrawn", usual, "high acknowledge unacknowledge low", "raised acknowledged unacknowledged cleared"},
+		{"a new occurrence", usual, "high low high", "raised cleared closed raised"},
+		{"stale never clears", Policy{ClearAfter: time.Minute}, "high stale 48h high", "raised unknown known"},
+		{"delay not reached", Policy{Delay: time.Minute}, "high 59s between high 59s stale high 59s", ""},
+		{"delay reached", Policy{Delay: time.Minute}, "high 30s high 30s", "raised"},
+		{"clear delay", Policy{ClearDelay: time.Minute}, "high low 59s high low 59s", "raised"},
+		{"clear delay reached", Policy{ClearDelay: time.Minute}, "high low 1m", "raised cleared closed"},
+		{"cleared by time", Policy{ClearAfter: time.Minute}, "high 1h between 1m", "raised cleared closed"},
+		{"flapping", Policy{FlapCount: 2, FlapWindow: time.Minute}, "high low high low 59s high low 59s", "raised cleared closed raised flapping"},
+		{"stable again", Policy{FlapCount: 2, FlapWindow: time.Minute}, "high low high low 1m", "raised cleared closed raised flapping stable cleared closed"},
+		{"too slow to flap", Policy{FlapCount: 2, FlapWindow: time.Minute}, "high low 2m high", "raised cleared closed raised"},
+		{"escalated once", Policy{EscalateAfter: time.Minute}, "high 1h escalate", "raised escalated"},
+		{"acknowledged in time", Policy{EscalateAfter: time.Minute}, "high 59s acknowledge 1h", "raised acknowledged"},
+		{"shelving outlasts an occurrence", Policy{EscalateAfter: time.Minute}, "high shelve low high 1h", "raised shelved cleared closed raised unshelved escalated"},
+	} {
+		if got := newRig(c.policy).play(t, c.script); got != c.want {
+			t.Errorf("%s: %q gives %q, want %q", c.name, c.script, got, c.want)
+		}
+	}
+}
+
+func TestRecordIsDisposedOfOnlyWhenNothingNeedsIt(t *testing.T) {
+	r := newRig(Policy{})
+	r.play(t, "high shelve low 59m")
+	if r.Disposable(r.step(), 100) {
+		t.Error("a shelved record is disposable")
+	}
+	if r.wait(time.Minute); !r.Disposable(r.step(), 100) || r.Disposable(r.step(), 1) {
+		t.Error("a closed record must be disposable exactly when its transitions are logged")
+	}
+}
+
+func TestBadActionsAreRefused(t *testing.T) {
+	r := newRig(Policy{})
+	r.play(t, "high")
+	for want, a := range map[string]Action{
+		"unknown action": {Name: "mute"}, "is empty": {Name: Comment, Comment: " "}, "in the future": {Name: Shelve, Until: r.now},
+		"366 days": {Name: Shelve, Until: after(r.now, 2*MaxShelving)}, "condition ends": {Name: ClearByHand},
+		"limit is 2000": {Name: Acknowledge, Comment: strings.Repeat("x", 2001)},
+	} {
+		a.Alert = r.Record.ID
+		if err := r.Act(r.step(), a); err == nil || !strings.Contains(err.Error(), want) || len(r.log) != 1 {
+			t.Errorf("%s gives %v, want an error with %q and no transition", a.Name, err, want)
+		}
+	}
+}

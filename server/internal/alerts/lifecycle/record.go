@@ -1,0 +1,161 @@
+// Package lifecycle is the state machine of one alert, after the alarm model of ISA-18.2: whether
+// an alert is active and whether it is acknowledged are independent.
+//
+// It is pure. Time, IDs and the destination of transitions are handed in, and the caller stores
+// the Record. It does not evaluate conditions and knows nothing of links.
+package lifecycle
+
+import (
+	"time"
+
+	"banyan/model"
+)
+
+// Kinds of transitions.
+const (
+	Raised         = "raised"
+	Cleared        = "cleared"
+	Acknowledged   = "acknowledged"
+	Unacknowledged = "unacknowledged"
+	Shelved        = "shelved"
+	Unshelved      = "unshelved"
+	Assigned       = "assigned"
+	Commented      = "commented"
+	BecameUnknown  = "unknown"
+	BecameKnown    = "known"
+	Flapping       = "flapping"
+	Stable         = "stable"
+	Escalated      = "escalated"
+	ActionRun      = "action"
+	Maintenance    = "maintenance"
+	Closed         = "closed"
+)
+
+// Kinds lists all kinds of transitions.
+var Kinds = []string{
+	Raised, Cleared, Acknowledged, Unacknowledged, Shelved, Unshelved, Assigned, Commented,
+	BecameUnknown, BecameKnown, Flapping, Stable, Escalated, ActionRun, Maintenance, Closed,
+}
+
+// Record is the durable state of the latest occurrence of an alert. Its JSON form is stored and
+// sent to other nodes, so fields may be added but never renamed. Paths are in the owner's tree.
+// Slices and maps are replaced rather than modified, so a shallow copy is a snapshot.
+type Record struct {
+	ID         string     `json:"id"`
+	Definition model.Path `json:"definition"`
+	Path       model.Path `json:"path"`
+	Variable   string     `json:"variable,omitempty"`
+	Key        string     `json:"key"` // identifies the alert within its definition
+
+	Severity  model.Severity    `json:"severity"`
+	Message   string            `json:"message"`
+	Value     string            `json:"value,omitempty"`
+	Labels    map[string]string `json:"labels,omitempty"`
+	Since     model.Time        `json:"since"`
+	Updated   model.Time        `json:"updated"`
+	Count     int               `json:"count,omitempty"`
+	Affected  int               `json:"affected,omitempty"`
+	Covers    []model.Path      `json:"covers,omitempty"`    // it is the root cause for these subtrees
+	Behind    model.Path        `json:"behind,omitzero"`     // the device or mount that hides its input
+	Local     bool              `json:"local,omitempty"`     // listed only at its owner
+	Clearable bool              `json:"clearable,omitempty"` // users may clear it
+
+	Active    bool       `json:"active"`
+	ClearedAt model.Time `json:"cleared_at,omitempty"`
+	ClosedAt  model.Time `json:"closed_at,omitempty"`
+	Expires   model.Time `json:"expires,omitempty"`
+	Unknown   string     `json:"unknown,omitempty"` // why the input cannot be trusted
+	Missing   bool       `json:"missing,omitempty"` // raised because no data arrived
+	Flapping  bool       `json:"flapping,omitempty"`
+	Escalated bool       `json:"escalated,omitempty"`
+
+	AcknowledgedBy string     `json:"acknowledged_by,omitempty"`
+	AcknowledgedAt model.Time `json:"acknowledged_at,omitempty"`
+	AssignedTo     string     `json:"assigned_to,omitempty"`
+	ShelvedUntil   model.Time `json:"shelved_until,omitempty"`
+	Maintenance    model.Path `json:"maintenance,omitzero"`
+
+	Raises   []model.Time   `json:"raises,omitempty"` // within the flap window
+	Event    model.EventKey `json:"event,omitempty"`  // the last event applied, so that a replay is harmless
+	Log      model.Log      `json:"log,omitempty"`    // of that event
+	Due      []Due          `json:"due,omitempty"`
+	Timeline []Entry        `json:"timeline"`
+}
+
+// Open reports whether there is an occurrence that is not closed.
+func (r *Record) Open() bool { return r != nil && r.ID != "" && r.ClosedAt == 0 }
+
+// Due is a corrective action whose outcome is not recorded yet.
+type Due struct {
+	Alert   string `json:"alert"`
+	Trigger string `json:"trigger"` // a kind of transition
+}
+
+// Entry is one transition.
+type Entry struct {
+	Serial uint64     `json:"n"` // counts all transitions of the owner
+	Alert  string     `json:"alert"`
+	Time   model.Time `json:"time"`
+	Kind   string     `json:"kind"`
+	By     string     `json:"by,omitempty"`
+	Via    []string   `json:"via,omitempty"`
+	Text   string     `json:"text,omitempty"`
+	Token  string     `json:"token,omitempty"` // of the action, so that a repeated request is ignored
+}
+
+// Policy is the timing that a definition prescribes. Zero turns a feature off, except that a zero
+// CloseAfter closes an alert as soon as it clears.
+type Policy struct {
+	Delay, ClearDelay time.Duration
+	ClearAfter        time.Duration
+	CloseAfter        time.Duration
+	EscalateAfter     time.Duration
+	FlapWindow        time.Duration
+	FlapCount         int
+}
+
+// Host is what surrounds a machine.
+type Host interface {
+	// Describe fills in the ID, the subject, the severity and the message of a new occurrence.
+	Describe(r *Record)
+	// Transition is told of each transition after the record was changed. It returns the serial
+	// number of the transition, and the highest one that is safely in the event log.
+	Transition(r *Record, e Entry) (serial, logged uint64)
+}
+
+// Step is the context of one input.
+type Step struct {
+	Now    model.Time
+	Policy *Policy
+	Host   Host
+}
+
+// Limits of the timeline within a record. The event log has the whole history.
+const (
+	timelineLength = 20
+	maxUnlogged    = 200
+)
+
+// Note adds a transition to the timeline. Entries that are not in the event log yet stay in the
+// record, even those of an earlier occurrence, so that they can be logged after a crash.
+func (r *Record) Note(s Step, e Entry) {
+	if e.Alert == "" {
+		e.Alert = r.ID
+	}
+	e.Time, r.Updated = s.Now, s.Now
+	var logged uint64
+	e.Serial, logged = s.Host.Transition(r, e)
+	timeline := make([]Entry, 0, len(r.Timeline)+1)
+	for i, old := range r.Timeline {
+		newer := len(r.Timeline) - i
+		if old.Alert == r.ID && newer < timelineLength || old.Serial > logged && newer < maxUnlogged {
+			timeline = append(timeline, old)
+		}
+	}
+	timeline = append(timeline, e)
+	r.Timeline = timeline
+}
+
+func after(t model.Time, d time.Duration) model.Time {
+	return model.TimeOf(t.Std().Add(d))
+}

@@ -1,0 +1,128 @@
+package alerts
+
+import (
+	"context"
+	"net/http"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/alerts/lifecycle"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/eventlog"
+	"banyan/server/internal/router"
+	"banyan/store"
+
+	"connectrpc.com/connect"
+)
+
+// Config is what the module needs of a node.
+type Config struct {
+	controller.Env
+	Router *router.Router
+	Logs   *eventlog.Logs
+	// API returns the node's API, which is made after this module.
+	API func() API
+}
+
+// API is what the alerts service shares with the other services of a node.
+type API interface {
+	// Search searches the event logs of all tiers with the rights of the caller in ctx.
+	Search(ctx context.Context, q *apiv1.SearchRequest) (*apiv1.SearchResponse, error)
+	// EnterStream counts a stream against the limits, and ends its context with the caller's session.
+	EnterStream(ctx context.Context) (within context.Context, leave func(), err error)
+}
+
+// Service is the alerts module.
+type Service struct {
+	Config
+	engine *engine
+	index  *index
+}
+
+var _ Feed = (*Service)(nil)
+
+// New makes the module.
+func New(cfg Config) *Service {
+	cfg.Log = cfg.Log.Named("alerts")
+	s := &Service{Config: cfg}
+	s.engine = &engine{
+		Config: &s.Config, changed: func() { controller.Signal(s.index.wake) },
+		write: make(chan struct{}, 1), reschedule: make(chan struct{}, 1), correct: make(chan struct{}, 1),
+		definitions: map[model.Path]*definition{}, windows: map[model.Path]*window{}, records: map[model.Path]*instance{},
+		bindings: bindings{byPath: map[model.Path][]*instance{}}, next: &flush{done: make(chan struct{})},
+	}
+	s.engine.openWindows.Store(new([]*window))
+	s.index = &index{
+		Config: &s.Config, windows: &s.engine.openWindows, wake: make(chan struct{}, 1),
+		entries: map[model.Path]*stored{}, byID: map[string][]*stored{}, covering: map[model.Path][]*stored{},
+		open: map[string]*Alert{}, subscribers: map[*subscription]bool{},
+		queued: queuedActions{map[store.RequestID]*queuedAction{}, map[string][]*queuedAction{}},
+	}
+	return s
+}
+
+// Module is what alerts add to a node.
+func (s *Service) Module() controller.Module {
+	e := s.engine
+	filtered := access.Requirement{Who: access.Filtered, Right: model.RightView}
+	return controller.Module{
+		Name: "alerts", Roots: []controller.Root{{Path: Root, Label: "Alert definitions"}},
+		Kinds: []controller.Declaration{
+			{Schema: definitionSchema, Kind: controller.Kind{Controller: definitions{}, Whole: true, Implied: implied}},
+			{Schema: openSchema, Kind: controller.Kind{Controller: openAlerts{engine: e}, Fixed: true}},
+			{Schema: maintenanceSchema, Kind: controller.Kind{Controller: windows{}, Implied: implied}},
+		},
+		Start: func(ctx context.Context) error {
+			if err := s.createBuiltins(ctx); err != nil {
+				return err
+			}
+			return e.load(ctx)
+		},
+		Tasks: []controller.Task{
+			{Name: "alert evaluation", Run: e.evaluate}, {Name: "alert commits", Run: e.runWriter},
+			{Name: "alert index", Run: s.index.run}, {Name: "corrective actions", Run: e.runActions},
+			{Name: "alerts on events", Run: func(ctx context.Context) error { return e.readEvents(ctx, model.LogEvent) }},
+			{Name: "alerts on the alert log", Run: func(ctx context.Context) error { return e.readEvents(ctx, model.LogAlert) }},
+		},
+		Services: []controller.Service{{
+			Name: apiv1connect.AlertServiceName,
+			Methods: access.Methods{
+				apiv1connect.AlertServiceListAlertsProcedure: filtered, apiv1connect.AlertServiceGetAlertProcedure: filtered,
+				apiv1connect.AlertServiceWatchAlertsProcedure: filtered, apiv1connect.AlertServiceGetAlertStatsProcedure: filtered,
+				apiv1connect.AlertServiceActOnAlertProcedure: {Who: access.Declared, Right: model.RightView, Field: "id"},
+			},
+			Handler: func(options ...connect.HandlerOption) (string, http.Handler) {
+				return apiv1connect.NewAlertServiceHandler(s, options...)
+			},
+		}},
+	}
+}
+
+// Open returns the open alerts of all tiers, most severe first.
+func (s *Service) Open() []*Alert { return slices.Clone(s.index.list(context.Background())) }
+
+// Lookup returns the open alert with exactly this ID.
+func (s *Service) Lookup(id string) (*Alert, bool) { return s.index.lookup(context.Background(), id) }
+
+// Subscribe returns a subscription whose first changes are all open alerts.
+func (s *Service) Subscribe() Subscription { return s.index.subscribe(context.Background()) }
+
+// Escalate marks an alert as escalated, and runs its definition's action for that.
+func (s *Service) Escalate(ctx context.Context, who access.Principal, id, reason string) error {
+	a, open := s.index.lookup(ctx, id)
+	if !open {
+		return lifecycle.ErrOver()
+	}
+	action := lifecycle.Action{Name: lifecycle.Escalate, Alert: a.record.ID, Comment: shorten(reason, lifecycle.MaxCommentBytes)}
+	switch {
+	case who.Chain.Person.Name != "":
+		_, err := s.Router.Execute(ctx, who, requestOf(a, &action))
+		return err
+	case len(a.Via) == 0:
+		return s.engine.act(ctx, a.Context, action)
+	}
+	return nil
+}
