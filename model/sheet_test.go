@@ -53,6 +53,7 @@ func TestSheetValues(t *testing.T) {
 		{",", TypeFloat64, []string{"1,2,3"}, refused},
 		{",", TypeFloat64, []string{"10.0.0.7"}, refused},
 		{",", TypeInt64, []string{"1,000"}, "1000"},
+		{",", TypeInt64, []string{"1.000"}, ambiguous},
 		{",", TypeInt64, []string{"161.0"}, "161"},
 		{";", TypeInt64, []string{"1,5"}, refused},
 		{",", TypeInt64, []string{"1.23457E+11"}, refused},

@@ -102,7 +102,7 @@ func (s *Sheet) number(t Type, column int, text string) (Value, error) {
 	mark := decimalMark(digits)
 	if eitherMark.MatchString(digits) {
 		// The other numbers of the column decide. Without any, the separator tells the locale, but that
-		// is not trusted to multiply a fraction by a thousand.
+		// is not trusted to multiply a fraction by a thousand, nor to read 1.000 as the integer 1.
 		usual := byte('.')
 		if s.Separator == ';' {
 			usual = ','
@@ -110,11 +110,11 @@ func (s *Sheet) number(t Type, column int, text string) (Value, error) {
 		own := digits[len(digits)-4]
 		if mark = s.columnMark(column); exponent != "" {
 			mark = own
-		} else if mark == 0 && (own == usual || t == TypeInt64 && s.Separator != '\t') {
+		} else if mark == 0 && (t == TypeFloat64 && own == usual || t == TypeInt64 && own != usual && s.Separator != '\t') {
 			mark = usual
 		}
 		if mark == 0 || mark == '?' {
-			return Value{}, invalidf("%s is ambiguous: %w; write it without a separator of thousands, or with a fourth decimal", quoted(text), ErrAmbiguousNumber)
+			return Value{}, invalidf("%s is ambiguous: %w; write a whole number without it, and a fraction with a fourth decimal", quoted(text), ErrAmbiguousNumber)
 		}
 	}
 	whole, fraction := digits, ""

@@ -1,6 +1,7 @@
 package logfile
 
 import (
+	"cmp"
 	"strings"
 
 	"banyan/logging/dialect"
@@ -40,7 +41,7 @@ func (c *clock) syslogAlone(line string, e *model.Event, add *fields) bool {
 	if line[0] > '9' && (dialect.IsZone(e.Source) && len(add.all()) == 0 || len(e.Source) == 4 && number(e.Source) >= 1970) {
 		return false // the time goes on
 	}
-	if s := markedSeverity(e.Message); s != 0 {
+	if s := cmp.Or(markedSeverity(e.Message), leadingSeverity(e.Message)); s != 0 {
 		e.Severity = s
 	}
 	return true

@@ -48,13 +48,13 @@ func roleOfExact(key string) (what role, rank int) {
 		return roleTime, 1
 	case "t", "T", "datetime", "asctime", "t.$date", "__REALTIME_TIMESTAMP", "timemillis", "timecreated", "eventtime":
 		return roleTime, 2
-	case "instant.epochsecond", "record.time.timestamp", "time_iso8601", "time_local", "log_time":
+	case "instant.epochsecond", "timestamp.seconds", "record.time.timestamp", "time_iso8601", "time_local", "log_time":
 		return roleTime, 3
 	case "level", "severity":
 		return roleSeverity, 0
 	case "@level", "log.level", "levelname", "lvl", "loglevel", "severity_text", "s", "PRIORITY":
 		return roleSeverity, 1
-	case "@l", "L", "level_name", "log_level", "error_severity", "severitytext", "leveldisplayname", "record.level.name", "levelno":
+	case "@l", "L", "level_name", "log_level", "error_severity", "severitytext", "leveldisplayname", "record.level.name", "levelno", "severity_number":
 		return roleSeverity, 2
 	case "host", "hostname", "host.name", "_HOSTNAME":
 		return roleSource, 0
@@ -104,6 +104,8 @@ func (c *clock) assign(r *jsonReader, e *model.Event) {
 			}
 			if rank += 2 * folded; f.Name == "levelno" {
 				value = model.Int64(value.Int64() + 10) // Python's levels are Bunyan's, less 10
+			} else if f.Name == "severity_number" {
+				value = model.String(model.SeverityOfTelemetry(int(value.Int64())).String())
 			}
 		}
 		if b := &best[what]; (b.field == 0 || rank < b.rank) && c.fill(e, what, value) {

@@ -1,6 +1,7 @@
 package logfile
 
 import (
+	"cmp"
 	"strings"
 
 	"banyan/model"
@@ -37,9 +38,7 @@ func (c *clock) preamble(line string, e *model.Event, add *fields) bool {
 	for p.next() {
 	}
 	if !p.severity {
-		if s := markedSeverity(line[p.marks:]); s != 0 {
-			e.Severity, p.severity = s, true
-		} else if s := markedSeverity(line[p.end:]); s != 0 {
+		if s := cmp.Or(markedSeverity(line[p.marks:]), markedSeverity(line[p.end:]), leadingSeverity(line[p.marks:])); s != 0 {
 			e.Severity, p.severity = s, true
 		}
 	}

@@ -151,3 +151,31 @@ func shoutedSeverity(word string) (level, name string) {
 	}
 	return level, name
 }
+
+// leadingSeverity finds a level in capitals among the first words of a text, if none before it is prose:
+// "1:10PM ERR" (zerolog), "[Nest] 12 - 01/15/2026, 1:10:01 PM ERROR". It also reads the <3> of systemd and
+// SQL Server's "Error: 18456, Severity: 14".
+func leadingSeverity(text string) model.Severity {
+	if len(text) > 3 && text[0] == '<' && text[2] == '>' {
+		return model.SeverityOfSyslog(int(text[1] - '0'))
+	}
+	text = text[:min(len(text), 100)]
+	if _, rest, is := strings.Cut(text, "  Error: "); is {
+		if _, class, is := strings.Cut(rest, ", Severity: "); is && len(class) >= 2 && number(class[:2]) > 10 {
+			return model.SeverityError
+		}
+	}
+	if end := strings.LastIndexByte(text, ' '); len(text) == 100 {
+		text = text[:end+1] // not half a word
+	}
+	for word := range strings.FieldsSeq(text) {
+		level := strings.Trim(word, "[]:")
+		if s := severityOf(level); s != 0 && len(level) > 2 && level != "LOG" && level == strings.ToUpper(level) {
+			return s
+		}
+		if word[0] != '[' && word != "-" && word != "AM" && word != "PM" && !strings.ContainsAny(word, "0123456789") {
+			break
+		}
+	}
+	return 0
+}
