@@ -82,6 +82,12 @@ type Entity struct {
 	Local  bool            // as the schema says
 }
 
+// healthChecks reports whether the entity is a node's function doctor. It changes nothing, and is
+// the one function of a node that peers may call.
+func (e *Entity) healthChecks() bool {
+	return e.Sort == model.EntryFunction && e.Kind == "node" && e.Name == "doctor"
+}
+
 // Question asks whether somebody may do something. What concerns many contexts (a removal with everything below, a move) is asked
 // for each of them.
 type Question struct {
@@ -150,6 +156,8 @@ func (d *Decider) decideLink(q *Question, out *Decision) {
 	case e.Local:
 		out.Cause = CauseLocal
 		return
+	case e.healthChecks():
+		out.Need = model.RightConfigure // the highest right that a link gives outside users and roles
 	case d.links.contains(e.Path, e.Kind) || d.own.contains(e.Path, e.Kind):
 		out.Cause = CauseProtected
 		return

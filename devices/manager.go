@@ -71,6 +71,8 @@ type Spec struct {
 	Path     model.Path // for messages
 	Kind     string
 	Settings Settings // as they are set; what is not there has its default
+	// Generation restarts the device with a new Sink when it changes, even if all else is the same.
+	Generation uint64
 }
 
 // Manager runs the devices of one node. All methods may be called at any time from any goroutine.

@@ -136,7 +136,7 @@ func (m *Manager) end(l *life) {
 func (l *life) same(spec Spec) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.spec.Path == spec.Path && l.spec.Kind == spec.Kind && equalSettings(l.spec.Settings, spec.Settings)
+	return l.spec.Path == spec.Path && l.spec.Generation == spec.Generation && l.spec.Kind == spec.Kind && equalSettings(l.spec.Settings, spec.Settings)
 }
 
 // takes reports whether the life can go on with spec: it differs in path and timing at most, and the life is not refused.
@@ -149,5 +149,6 @@ func (l *life) takes(spec Spec) bool {
 		delete(s, SettingTimeout)
 		return s
 	}
-	return l.refused == nil && l.spec.Kind == spec.Kind && equalSettings(without(l.spec.Settings), without(spec.Settings))
+	return l.refused == nil && l.spec.Kind == spec.Kind && l.spec.Generation == spec.Generation &&
+		equalSettings(without(l.spec.Settings), without(spec.Settings))
 }

@@ -51,6 +51,7 @@ type Context struct {
 	Stale       string     `json:"stale,omitempty" format:"date-time" doc:"Since when it is not known how it is, because a link is cut."`
 	Hop         string     `json:"hop,omitempty" doc:"Where the way to its owner is cut."`
 	Freshness   *Freshness `json:"freshness,omitempty" doc:"How fresh it is, of another node's."`
+	Position    *Position  `json:"position,omitempty" doc:"Its own geographic position, or an inherited one."`
 }
 
 // Freshness says how fresh what another node owns is here.
@@ -127,7 +128,7 @@ type Field struct {
 func contextOf(c *apiv1.ContextInfo) Context {
 	out := Context{
 		Path: c.GetPath(), ID: c.GetId(), Kind: c.GetKind(), Label: c.GetLabel(), Description: c.GetDescription(), Revision: c.GetRevision(),
-		Via: c.GetVia(), Stale: c.GetStale(), Hop: c.GetHop(), Freshness: freshnessOf(c.GetFreshness()),
+		Via: c.GetVia(), Stale: c.GetStale(), Hop: c.GetHop(), Freshness: freshnessOf(c.GetFreshness()), Position: PositionOf(c.GetPosition()),
 		Settings: []Setting{}, Variables: []Variable{}, Functions: []Function{},
 	}
 	for _, s := range c.GetSettings() {
@@ -175,6 +176,8 @@ type Child struct {
 	Down        int32  `json:"down,omitempty" doc:"Devices and links at or below the path that are down."`
 	Unknown     int32  `json:"unknown,omitempty" doc:"Devices and links at or below the path whose status is unknown."`
 	Alerts      int32  `json:"alerts,omitempty" doc:"Active alerts at or below the path."`
+
+	Position *Position `json:"position,omitempty" doc:"Its own geographic position, or an inherited one."`
 }
 
 // Children is a page of what lies directly below a path.
@@ -190,6 +193,7 @@ func childrenOf(l *apiv1.ListResponse) Children {
 			Path: e.GetPath(), Kind: e.GetKind(), Label: e.GetLabel(), Parent: e.GetParent(), Via: e.GetVia(), Stale: e.GetStale(),
 			Newest: e.GetNewest(), Quality: Quality(e.GetQuality()), Reason: e.GetReason(), State: e.GetState(),
 			Status: e.GetStatus(), StatusCause: e.GetStatusCause(), Down: e.GetDown(), Unknown: e.GetUnknown(), Alerts: e.GetAlerts(),
+			Position: PositionOf(e.GetPosition()),
 		})
 	}
 	if l.GetMore() && len(out.Children) > 0 {

@@ -79,7 +79,7 @@ func (e *Edit) wire() (*apiv1.Edit, error) {
 	}
 	if c := e.Change; c != nil {
 		operations++
-		out.Operation = &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Settings: values(c.Settings), Texts: c.Texts, Label: c.Label}}
+		out.Operation = &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Settings: values(c.Settings), Texts: c.Texts, Label: c.Label, Position: c.Position.wire()}}
 	}
 	if e.Remove != nil {
 		operations++

@@ -103,17 +103,7 @@ func exportPartOf(m *apiv1.ExportResponse) ExportPart {
 	out := ExportPart{Node: m.GetNode(), Change: m.GetChange(), Complete: m.GetComplete()}
 	for _, k := range m.GetKinds() {
 		kind := ExportKind{
-			Key: k.GetKey(), Name: k.GetName(), Description: k.GetDescription(), Creatable: k.GetCreatable(), Whole: k.GetWhole(), Settings: []ExportSetting{},
-		}
-		for _, s := range k.GetSettings() {
-			setting := ExportSetting{
-				Name: s.GetName(), Type: TypeName(s.GetType()), Unit: s.GetUnit(), Description: s.GetDescription(), Right: RightName(s.GetRight()),
-				Secret: s.GetSecret(), Local: s.GetLocal(),
-			}
-			if s.GetDefault() != nil {
-				setting.Default = &Value{s.GetDefault()}
-			}
-			kind.Settings = append(kind.Settings, setting)
+			Key: k.GetKey(), Name: k.GetName(), Description: k.GetDescription(), Creatable: k.GetCreatable(), Whole: k.GetWhole(), Settings: exportSettingsOf(k.GetSettings()),
 		}
 		out.Kinds = append(out.Kinds, kind)
 	}
@@ -133,6 +123,20 @@ func valuesOf(wire map[string]*structpb.Value) map[string]Value {
 	out := make(map[string]Value, len(wire))
 	for name, v := range wire {
 		out[name] = Value{v}
+	}
+	return out
+}
+
+func exportSettingsOf(list []*apiv1.ExportSetting) []ExportSetting {
+	out := make([]ExportSetting, len(list))
+	for i, s := range list {
+		out[i] = ExportSetting{
+			Name: s.GetName(), Type: TypeName(s.GetType()), Unit: s.GetUnit(), Description: s.GetDescription(), Right: RightName(s.GetRight()),
+			Secret: s.GetSecret(), Local: s.GetLocal(),
+		}
+		if s.GetDefault() != nil {
+			out[i].Default = &Value{s.GetDefault()}
+		}
 	}
 	return out
 }

@@ -24,6 +24,9 @@ type Config struct {
 	Enter Enter
 	// Alerts answers the operations on alerts.
 	Alerts Alerts
+	// Catalog answers /find, /kinds, /moves and /spreadsheets, and Account /session/password.
+	Catalog Catalog
+	Account Account
 	// Logger gets what went wrong in here; nothing is logged when nil.
 	Logger hclog.Logger
 	// MaxBody bounds the body of a request in bytes, default 4 MiB; what answers strangers takes 64 KiB.
@@ -67,6 +70,8 @@ func New(cfg Config) *Handler {
 	h.addChanges()
 	h.addEdits()
 	h.addExport()
+	h.addCatalog()
+	h.addPassword()
 	h.addValues()
 	h.addFunctions()
 	h.addRequests()

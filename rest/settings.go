@@ -25,6 +25,7 @@ type SettingsChange struct {
 	Label    *string           `json:"label,omitempty" example:"The gateway itself" doc:"The new label; what is left out stays."`
 	Settings map[string]Value  `json:"settings,omitempty" example:"{\"poll_interval\":\"10s\",\"timeout\":null}" doc:"By name, each in the JSON form of its type; null puts the default back. What is left out stays."`
 	Texts    map[string]string `json:"texts,omitempty" doc:"Settings by name as a person types them, in place of settings."`
+	Position *PositionChange   `json:"position,omitempty" doc:"The new geographic position; {} clears it."`
 }
 
 type settingsAnswer struct {
@@ -83,7 +84,7 @@ func (h *Handler) addSettings() {
 			return nil, err
 		}
 		return h.change(ctx, in.path(), expected, in.id(), nil, &apiv1.ChangeEdit{
-			Settings: values(in.Body.Settings), Texts: in.Body.Texts, Label: in.Body.Label,
+			Settings: values(in.Body.Settings), Texts: in.Body.Texts, Label: in.Body.Label, Position: in.Body.Position.wire(),
 		})
 	})
 }

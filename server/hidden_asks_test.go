@@ -63,6 +63,9 @@ var hiddenRoutes = map[string]struct{ query, body string }{
 	"POST /api/v1/contexts":            {body: `{"path":"/devices/hall/sim","kind":"simulator"}`},
 	"PUT /api/v1/values/{address}":     {body: `{"value":1}`},
 	"POST /api/v1/functions/{address}": {body: `{}`},
+	"GET /api/v1/find":                 {query: "?text=sim"},
+	"GET /api/v1/kinds":                {query: "?path=/devices/hall/sim"},
+	"POST /api/v1/moves":               {body: `{"path":"/devices/open","to":"/devices/hall/sim"}`},
 	"GET /api/v1/watch":                {query: "?address=/devices/hall/sim:step"},
 	"GET /api/v1/tail":                 {query: "?path=/devices/hall/sim"},
 }

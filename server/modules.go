@@ -8,12 +8,14 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/proto/apiv1"
 	"banyan/server/internal/alerts"
 	"banyan/server/internal/api"
 	"banyan/server/internal/audit"
 	"banyan/server/internal/auth"
 	"banyan/server/internal/backups"
 	"banyan/server/internal/browser"
+	"banyan/server/internal/catalog"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/correlation"
 	"banyan/server/internal/devicehub"
@@ -30,7 +32,7 @@ import (
 // tasks are started, in this order: rights first, the API last.
 func (n *Node) list() []controller.Module {
 	return []controller.Module{
-		{Name: "folders", Kinds: []controller.Declaration{{Schema: controller.FolderSchema, Kind: controller.Kind{Controller: controller.Folders{}}}}},
+		{Name: "folders", Kinds: []controller.Declaration{{Schema: controller.FolderSchema, Kind: controller.Kind{Controller: controller.Folders{}, Movable: true}}}},
 		n.commits.Module(),
 		n.auth.Module(),
 		n.audit.Module(),
@@ -43,6 +45,7 @@ func (n *Node) list() []controller.Module {
 		n.backups.Module(),
 		n.alerts.Module(),
 		browser.New(browser.Config{ID: n.ID(), Now: n.cfg.Now, Log: n.log.Named("browser"), API: n.api, Console: n.cfg.Console}).Module(),
+		n.catalog.Module(),
 
 		n.system.Module(),
 		n.api.Module(),
@@ -87,6 +90,8 @@ func (n *Node) compose(context.Context) error {
 		Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Health: n.committer,
 		Audit: n.audit, Auth: n.auth, Router: n.router, Logs: n.logs, Searcher: n.searcher, Peers: n.peers, Alerts: n.alerts,
 	})
+	n.catalog = catalog.New(catalog.Config{Env: env, Router: n.router, API: n.api, IsDevice: n.devices.IsDevice, Status: func(access.Principal, []*apiv1.Entry) {}})
+	n.api.Catalog = n.catalog
 	n.system = system.New(system.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Authority: n.authority, Disk: n.committer, Audit: n.audit, Auth: n.auth,
 		Router: n.router, Logs: n.logs, Devices: n.devices, Backups: n.backups, Peers: n.peers, API: n.api,

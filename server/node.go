@@ -16,6 +16,7 @@ import (
 	"banyan/server/internal/audit"
 	"banyan/server/internal/auth"
 	"banyan/server/internal/backups"
+	"banyan/server/internal/catalog"
 	"banyan/server/internal/config"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/correlation"
@@ -62,6 +63,7 @@ type Node struct {
 	correlation *correlation.Correlation
 	alerts      *alerts.Service
 	api         *api.API
+	catalog     *catalog.Catalog
 	system      *system.System
 
 	deviceSchemas map[model.SchemaHash]bool // with which devices are created

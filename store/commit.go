@@ -80,11 +80,12 @@ type Set struct {
 }
 
 // Move gives a context another path, and everything below it with it; or another label; or both. A zero Path leaves it where it is, and a
-// nil Label its name.
+// nil Label its name. A Location that is not nil replaces its geographic position.
 type Move struct {
 	Target   Target
 	Path     model.Path
 	Label    *string
+	Location *model.Location
 	Expected model.Revision
 }
 
@@ -222,6 +223,9 @@ func checkChange(change Change) (size int, err error) {
 	case Move:
 		if c.Label != nil {
 			err = checkLabel(*c.Label)
+		}
+		if err == nil && c.Location != nil {
+			err = c.Location.Check()
 		}
 		return 256, at(err, "move", c.Target.Path)
 	case OpenEpoch:

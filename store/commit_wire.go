@@ -70,6 +70,9 @@ func fromChange(change Change) *storev1.Change {
 		if !c.Path.IsRoot() {
 			m.Path = c.Path.String()
 		}
+		if c.Location != nil {
+			m.Locates, m.Location = true, wire.FromLocation(*c.Location)
+		}
 		return &storev1.Change{Kind: &storev1.Change_Move{Move: m}}
 	case Rebind:
 		return &storev1.Change{Kind: &storev1.Change_Rebind{Rebind: &storev1.RebindContext{
@@ -213,6 +216,10 @@ func toChange(m *storev1.Change) (Change, error) {
 			return nil, err
 		}
 		move := Move{Target: target, Label: kind.Move.Label, Expected: wire.ToPosition(kind.Move.GetExpected())}
+		if kind.Move.GetLocates() {
+			location := wire.ToLocation(kind.Move.GetLocation())
+			move.Location = &location
+		}
 		if kind.Move.GetPath() != "" {
 			move.Path, err = model.ParsePath(kind.Move.GetPath())
 		}

@@ -140,7 +140,7 @@ func (t *Transaction) read(key int64) (tree.Put, error) {
 	if err != nil {
 		return tree.Put{}, err
 	}
-	put := tree.Put{ID: row.id, Path: row.path, Label: row.label, Schema: schema, Version: row.revision, Number: row.change}
+	put := tree.Put{ID: row.id, Path: row.path, Label: row.label, Extra: row.extra, Schema: schema, Version: row.revision, Number: row.change}
 	err = t.query(func(rows *sql.Rows) error {
 		var name string
 		var value sql.RawBytes

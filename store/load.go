@@ -37,7 +37,7 @@ func (s *Store) Own(ctx context.Context) ([]tree.Put, error) {
 			return nil, err
 		}
 		at[row.key] = len(puts)
-		puts = append(puts, tree.Put{ID: row.id, Path: row.path, Label: row.label, Schema: schema, Version: row.revision, Number: row.change})
+		puts = append(puts, tree.Put{ID: row.id, Path: row.path, Label: row.label, Extra: row.extra, Schema: schema, Version: row.revision, Number: row.change})
 	}
 	if err := rows.Err(); err != nil {
 		return nil, err

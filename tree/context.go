@@ -27,7 +27,7 @@ type Context struct {
 	Change   uint64        // this node's number of the last change
 	Slots    SlotRun       // of the variables, in the schema's order
 	Route    Route         // empty for an own context
-	Extra    string        // what a later version told of it beside all this, as it came on the wire: nobody here reads it, whoever is told of the context gets it
+	Extra    string        // its geographic position and the fields of later versions, in wire form; whoever is told of the context gets it
 }
 
 // Setting is the value of the setting at index i of the schema, its default where it was not set.

@@ -17,42 +17,6 @@ import (
 	"github.com/oapi-codegen/runtime"
 )
 
-// Defines values for AlertActionAction.
-const (
-	Acknowledge   AlertActionAction = "acknowledge"
-	Assign        AlertActionAction = "assign"
-	Clear         AlertActionAction = "clear"
-	Comment       AlertActionAction = "comment"
-	Escalate      AlertActionAction = "escalate"
-	Shelve        AlertActionAction = "shelve"
-	Unacknowledge AlertActionAction = "unacknowledge"
-	Unshelve      AlertActionAction = "unshelve"
-)
-
-// Valid indicates whether the value is a known member of the AlertActionAction enum.
-func (e AlertActionAction) Valid() bool {
-	switch e {
-	case Acknowledge:
-		return true
-	case Assign:
-		return true
-	case Clear:
-		return true
-	case Comment:
-		return true
-	case Escalate:
-		return true
-	case Shelve:
-		return true
-	case Unacknowledge:
-		return true
-	case Unshelve:
-		return true
-	default:
-		return false
-	}
-}
-
 // Defines values for KeptRequestFate.
 const (
 	KeptRequestFateDone    KeptRequestFate = "done"
@@ -281,66 +245,6 @@ func (e Type) Valid() bool {
 	}
 }
 
-// Defines values for WatchAlertsParamsSeverity.
-const (
-	WatchAlertsParamsSeverityCritical WatchAlertsParamsSeverity = "critical"
-	WatchAlertsParamsSeverityDebug    WatchAlertsParamsSeverity = "debug"
-	WatchAlertsParamsSeverityError    WatchAlertsParamsSeverity = "error"
-	WatchAlertsParamsSeverityInfo     WatchAlertsParamsSeverity = "info"
-	WatchAlertsParamsSeverityNotice   WatchAlertsParamsSeverity = "notice"
-	WatchAlertsParamsSeverityWarning  WatchAlertsParamsSeverity = "warning"
-)
-
-// Valid indicates whether the value is a known member of the WatchAlertsParamsSeverity enum.
-func (e WatchAlertsParamsSeverity) Valid() bool {
-	switch e {
-	case WatchAlertsParamsSeverityCritical:
-		return true
-	case WatchAlertsParamsSeverityDebug:
-		return true
-	case WatchAlertsParamsSeverityError:
-		return true
-	case WatchAlertsParamsSeverityInfo:
-		return true
-	case WatchAlertsParamsSeverityNotice:
-		return true
-	case WatchAlertsParamsSeverityWarning:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for ListAlertsParamsSeverity.
-const (
-	ListAlertsParamsSeverityCritical ListAlertsParamsSeverity = "critical"
-	ListAlertsParamsSeverityDebug    ListAlertsParamsSeverity = "debug"
-	ListAlertsParamsSeverityError    ListAlertsParamsSeverity = "error"
-	ListAlertsParamsSeverityInfo     ListAlertsParamsSeverity = "info"
-	ListAlertsParamsSeverityNotice   ListAlertsParamsSeverity = "notice"
-	ListAlertsParamsSeverityWarning  ListAlertsParamsSeverity = "warning"
-)
-
-// Valid indicates whether the value is a known member of the ListAlertsParamsSeverity enum.
-func (e ListAlertsParamsSeverity) Valid() bool {
-	switch e {
-	case ListAlertsParamsSeverityCritical:
-		return true
-	case ListAlertsParamsSeverityDebug:
-		return true
-	case ListAlertsParamsSeverityError:
-		return true
-	case ListAlertsParamsSeverityInfo:
-		return true
-	case ListAlertsParamsSeverityNotice:
-		return true
-	case ListAlertsParamsSeverityWarning:
-		return true
-	default:
-		return false
-	}
-}
-
 // Defines values for CountEventsParamsLog.
 const (
 	CountEventsParamsLogAlert CountEventsParamsLog = "alert"
@@ -557,272 +461,6 @@ func (e TailEventsParamsSeverity) Valid() bool {
 	}
 }
 
-// Alert defines model for Alert.
-type Alert struct {
-	// Acknowledged The owner has recorded an acknowledgement.
-	Acknowledged bool `json:"acknowledged"`
-
-	// AcknowledgedAt When the owner recorded the acknowledgement.
-	AcknowledgedAt *string `json:"acknowledged_at,omitempty"`
-
-	// AcknowledgedBy Empty if it is not acknowledged.
-	//
-	// Examples: alice@hq
-	AcknowledgedBy string `json:"acknowledged_by"`
-
-	// Active The condition holds. While unknown is true, this is the last known state.
-	Active bool `json:"active"`
-
-	// Affected How many devices are behind the link or parent device that is down.
-	Affected *int64 `json:"affected,omitempty"`
-
-	// AssignedTo Who is to deal with it.
-	AssignedTo *string `json:"assigned_to,omitempty"`
-
-	// Cause The ID of the root-cause alert, or the path of the maintenance window.
-	Cause *string `json:"cause,omitempty"`
-
-	// ClearedAt When it cleared.
-	ClearedAt *string `json:"cleared_at,omitempty"`
-
-	// Context The alert's own context, on which rights are checked.
-	Context string `json:"context"`
-
-	// Count How many events it stands for; 1 for an alert on a variable.
-	Count int64 `json:"count"`
-
-	// Definition The path of its definition.
-	Definition string `json:"definition"`
-
-	// Escalated It was not acknowledged in time.
-	Escalated *bool `json:"escalated,omitempty"`
-
-	// Flapping It was raised too often, and stays active until its input is stable.
-	Flapping *bool `json:"flapping,omitempty"`
-
-	// Id The same on every tier. Each occurrence has a new one.
-	//
-	// Examples: k3v9q2xa1njd5c8
-	Id string `json:"id"`
-
-	// Labels Labels of an alert that was received from another system.
-	Labels *map[string]string `json:"labels,omitempty"`
-
-	// Message May contain text from devices.
-	Message string `json:"message"`
-
-	// Node The name of the node that owns the alert.
-	//
-	// Examples: berlin
-	Node string `json:"node"`
-
-	// Path The context that the alert is about. It may not be exported to this node.
-	//
-	// Examples: /sites/berlin/devices/oven
-	Path string `json:"path"`
-
-	// Pending Actions taken on this node that have not reached the owner.
-	Pending *[]PendingAlertAction `json:"pending,omitempty"`
-
-	// Severity debug, info, notice, warning, error or critical.
-	//
-	// Examples: critical
-	Severity string `json:"severity"`
-
-	// ShelvedUntil When shelving ends.
-	ShelvedUntil *string `json:"shelved_until,omitempty"`
-
-	// Since When it was raised.
-	Since string `json:"since"`
-
-	// Suppressed Why nobody is notified: shelved, maintenance or root-cause.
-	Suppressed *string `json:"suppressed,omitempty"`
-
-	// Unknown The input is stale or bad, or the owner is unreachable.
-	Unknown bool `json:"unknown"`
-
-	// UnknownReason Why its state is unknown.
-	UnknownReason *string `json:"unknown_reason,omitempty"`
-
-	// Updated The time of its latest transition.
-	Updated string `json:"updated"`
-
-	// Value The value that raised it, as text.
-	Value *string `json:"value,omitempty"`
-
-	// Variable The watched variable.
-	Variable *string `json:"variable,omitempty"`
-
-	// Via The route to the owner, nearest node first.
-	Via *[]string `json:"via,omitempty"`
-}
-
-// AlertAction defines model for AlertAction.
-type AlertAction struct {
-	// Action What to do. Only alerts on events can be cleared.
-	Action AlertActionAction `json:"action"`
-
-	// Assignee For assign; empty removes the assignment.
-	//
-	// Examples: bob
-	Assignee *string `json:"assignee,omitempty"`
-
-	// Comment Added to the timeline; at most 2000 bytes.
-	Comment *string `json:"comment,omitempty"`
-
-	// Until For shelve: a duration, or a time in RFC 3339.
-	//
-	// Examples: 2h
-	Until *string `json:"until,omitempty"`
-}
-
-// AlertActionAction What to do. Only alerts on events can be cleared.
-type AlertActionAction string
-
-// AlertChanges defines model for AlertChanges.
-type AlertChanges struct {
-	// Alerts New or changed alerts.
-	Alerts []Alert `json:"alerts"`
-
-	// Closed IDs of alerts that are no longer open.
-	Closed []string `json:"closed"`
-
-	// Synced All alerts that were open at the start have been sent.
-	Synced bool `json:"synced"`
-}
-
-// AlertDetail defines model for AlertDetail.
-type AlertDetail struct {
-	Alert Alert `json:"alert"`
-
-	// Closed It is no longer open.
-	Closed bool `json:"closed"`
-
-	// Missing Nodes whose event logs could not be searched.
-	Missing *[]string `json:"missing,omitempty"`
-
-	// Timeline Oldest first.
-	Timeline []AlertEntry `json:"timeline"`
-
-	// Truncated Only the 1000 newest entries are listed.
-	Truncated *bool `json:"truncated,omitempty"`
-}
-
-// AlertEntry defines model for AlertEntry.
-type AlertEntry struct {
-	// By The user; absent for what a node did.
-	By *string `json:"by,omitempty"`
-
-	// Kind raised, cleared, acknowledged, unacknowledged, shelved, unshelved, assigned, commented, unknown, known, flapping, stable, escalated, action, maintenance, closed or delivery.
-	//
-	// Examples: acknowledged
-	Kind string `json:"kind"`
-
-	// Text A comment or a detail.
-	Text *string `json:"text,omitempty"`
-
-	// Time When it happened.
-	Time string `json:"time"`
-
-	// Via The nodes that the action passed, starting where the user acted.
-	Via *[]string `json:"via,omitempty"`
-}
-
-// AlertFlood defines model for AlertFlood.
-type AlertFlood struct {
-	// From Its start.
-	From string `json:"from"`
-
-	// Raised How many alerts were raised in it.
-	Raised int64 `json:"raised"`
-
-	// Until Its end.
-	Until string `json:"until"`
-}
-
-// AlertOutcome defines model for AlertOutcome.
-type AlertOutcome struct {
-	Alert Alert `json:"alert"`
-
-	// Pending The owner has not answered yet, and the action is queued.
-	Pending bool `json:"pending"`
-}
-
-// AlertPage defines model for AlertPage.
-type AlertPage struct {
-	// Alerts Most severe first, then newest first.
-	Alerts []Alert `json:"alerts"`
-
-	// Next There are more: pass this as the parameter after.
-	Next *string `json:"next,omitempty"`
-
-	// Total How many there are on all pages.
-	Total int64 `json:"total"`
-}
-
-// AlertSource defines model for AlertSource.
-type AlertSource struct {
-	// Definition The path of its definition.
-	Definition string `json:"definition"`
-
-	// Path The context that it is about.
-	Path string `json:"path"`
-
-	// Raised How often it was raised.
-	Raised int64 `json:"raised"`
-
-	// Variable The watched variable.
-	Variable *string `json:"variable,omitempty"`
-}
-
-// AlertStats defines model for AlertStats.
-type AlertStats struct {
-	// AcknowledgeMedianSeconds The median time to acknowledge.
-	AcknowledgeMedianSeconds float64 `json:"acknowledge_median_seconds"`
-
-	// AcknowledgeP90Seconds Its 90th percentile.
-	AcknowledgeP90Seconds float64 `json:"acknowledge_p90_seconds"`
-
-	// Acknowledged How many acknowledgements there were.
-	Acknowledged int64 `json:"acknowledged"`
-
-	// Chattering Alerts that were raised three times within a minute; the 100 most frequent.
-	Chattering []AlertSource `json:"chattering"`
-
-	// Floods Periods that begin with more than 10 alerts in 10 minutes and end with fewer than 5.
-	Floods []AlertFlood `json:"floods"`
-
-	// From The start of the period.
-	From string `json:"from"`
-
-	// Missing Nodes whose event logs could not be searched.
-	Missing []string `json:"missing"`
-
-	// Open How many alerts are open now.
-	Open int64 `json:"open"`
-
-	// PeakPer10Minutes The highest number raised in a 10-minute interval.
-	PeakPer10Minutes int64 `json:"peak_per_10_minutes"`
-
-	// PerHour The average rate.
-	PerHour float64 `json:"per_hour"`
-
-	// Raised How many alerts were raised.
-	Raised int64 `json:"raised"`
-
-	// Stale Alerts that have been active for more than 24 hours; the 100 oldest.
-	Stale []Alert `json:"stale"`
-
-	// Top The ten most frequent alerts.
-	Top []AlertSource `json:"top"`
-
-	// Truncated There were too many transitions, and from is later than requested.
-	Truncated bool `json:"truncated"`
-
-	// Until Its end.
-	Until string `json:"until"`
-}
-
 // Arguments defines model for Arguments.
 type Arguments struct {
 	// Arguments By name, each in the JSON form of its type.
@@ -859,7 +497,8 @@ type Child struct {
 	// Path In this node's tree.
 	//
 	// Examples: /devices/local
-	Path string `json:"path"`
+	Path     string    `json:"path"`
+	Position *Position `json:"position,omitempty"`
 
 	// Quality How far a value can be trusted. What is behind a link that is cut is uncertain.
 	Quality *Quality `json:"quality,omitempty"`
@@ -935,7 +574,8 @@ type Context struct {
 	// Path In this node's tree.
 	//
 	// Examples: /devices/local
-	Path string `json:"path"`
+	Path     string    `json:"path"`
+	Position *Position `json:"position,omitempty"`
 
 	// Revision Of the settings, the kind and the label; send it as If-Match in order to change what was read and nothing newer. It is in the header ETag, too.
 	//
@@ -953,6 +593,40 @@ type Context struct {
 
 	// Via The nodes between this one and the owner, the owner last.
 	Via *[]string `json:"via,omitempty"`
+}
+
+// ContextKind defines model for ContextKind.
+type ContextKind struct {
+	// Creatable Users can create contexts of this kind.
+	Creatable bool `json:"creatable"`
+
+	// Description Of the kind.
+	Description *string `json:"description,omitempty"`
+
+	// Device It is a driver.
+	Device bool `json:"device"`
+
+	// Folder Where such contexts live at their owner; absent for anywhere.
+	//
+	// Examples: /devices
+	Folder *string `json:"folder,omitempty"`
+
+	// Movable They can be renamed and moved.
+	Movable bool `json:"movable"`
+
+	// Name Of the kind.
+	//
+	// Examples: snmp
+	Name string `json:"name"`
+
+	// Settings That it has.
+	Settings []ExportSetting `json:"settings"`
+}
+
+// ContextKinds defines model for ContextKinds.
+type ContextKinds struct {
+	// Kinds By name.
+	Kinds []ContextKind `json:"kinds"`
 }
 
 // CreateEdit defines model for CreateEdit.
@@ -1525,6 +1199,20 @@ type KeptRequests struct {
 	Requests []KeptRequest `json:"requests"`
 }
 
+// Matches defines model for Matches.
+type Matches struct {
+	// Children In path order.
+	Children []Child `json:"children"`
+
+	// Next There are more: give this as the parameter after.
+	//
+	// Examples: /devices/local
+	Next *string `json:"next,omitempty"`
+
+	// Total Matches on all pages.
+	Total int32 `json:"total"`
+}
+
 // MissingNode defines model for MissingNode.
 type MissingNode struct {
 	// Id Of the node.
@@ -1547,6 +1235,24 @@ type MissingNode struct {
 	//
 	// Examples: down
 	Reason string `json:"reason"`
+}
+
+// Move defines model for Move.
+type Move struct {
+	// Expected The revision that the context must have.
+	//
+	// Examples: 7-0123456789abcdef@42
+	Expected *string `json:"expected,omitempty"`
+
+	// Path Of the context.
+	//
+	// Examples: /devices/a
+	Path string `json:"path"`
+
+	// To The full new path, at the same owner.
+	//
+	// Examples: /devices/hall/b
+	To string `json:"to"`
 }
 
 // NewContext defines model for NewContext.
@@ -1638,21 +1344,44 @@ type OpenedSession struct {
 	Token string `json:"token"`
 }
 
-// PendingAlertAction defines model for PendingAlertAction.
-type PendingAlertAction struct {
-	// Action What was requested.
+// PasswordChange defines model for PasswordChange.
+type PasswordChange struct {
+	// Current A wrong one counts towards the lockout, like a failed login.
+	Current string `json:"current"`
+
+	// Password The new password.
+	Password string `json:"password"`
+}
+
+// Position defines model for Position.
+type Position struct {
+	// From The context that sets it: this one, one above it, or its owner's /system.
 	//
-	// Examples: acknowledge
-	Action string `json:"action"`
+	// Examples: /sites/berlin/system
+	From string `json:"from"`
 
-	// By The user.
-	By string `json:"by"`
+	// Latitude Degrees north (WGS 84).
+	//
+	// Examples: 52.52
+	Latitude float64 `json:"latitude"`
 
-	// Request Its ID below /requests.
-	Request string `json:"request"`
+	// Longitude Degrees east (WGS 84).
+	//
+	// Examples: 13.405
+	Longitude float64 `json:"longitude"`
+}
 
-	// Time When.
-	Time string `json:"time"`
+// PositionChange defines model for PositionChange.
+type PositionChange struct {
+	// Latitude Degrees north (WGS 84).
+	//
+	// Examples: 52.52
+	Latitude *float64 `json:"latitude,omitempty"`
+
+	// Longitude Degrees east (WGS 84).
+	//
+	// Examples: 13.405
+	Longitude *float64 `json:"longitude,omitempty"`
 }
 
 // Problem defines model for Problem.
@@ -2034,7 +1763,8 @@ type SettingsChange struct {
 	// Label The new label; what is left out stays.
 	//
 	// Examples: The gateway itself
-	Label *string `json:"label,omitempty"`
+	Label    *string         `json:"label,omitempty"`
+	Position *PositionChange `json:"position,omitempty"`
 
 	// Settings By name, each in the JSON form of its type; null puts the default back. What is left out stays.
 	//
@@ -2082,6 +1812,37 @@ type Sizes struct {
 
 	// MostOfTen Nine in ten are not greater.
 	MostOfTen float64 `json:"most_of_ten"`
+}
+
+// Spreadsheet defines model for Spreadsheet.
+type Spreadsheet struct {
+	// Columns The header row.
+	Columns []string `json:"columns"`
+
+	// Rows The other rows, without empty ones.
+	Rows []SpreadsheetRow `json:"rows"`
+}
+
+// SpreadsheetFile defines model for SpreadsheetFile.
+type SpreadsheetFile struct {
+	// Content CSV as spreadsheet programs save it, or an .xlsx workbook.
+	Content []byte `json:"content"`
+
+	// Name For messages; the format is detected from the content.
+	//
+	// Examples: pumps.xlsx
+	Name *string `json:"name,omitempty"`
+}
+
+// SpreadsheetRow defines model for SpreadsheetRow.
+type SpreadsheetRow struct {
+	// Cells One for each column.
+	Cells []string `json:"cells"`
+
+	// Line Line of a CSV file or row of a workbook, from 1.
+	//
+	// Examples: 2
+	Line int32 `json:"line"`
 }
 
 // Type The type of a value; none where there is no value.
@@ -2226,45 +1987,6 @@ type Who struct {
 	// Token The path of the token with which the caller asks.
 	Token *string `json:"token,omitempty"`
 }
-
-// GetAlertStatsParams defines parameters for GetAlertStats.
-type GetAlertStatsParams struct {
-	// Since A duration, or a time in RFC 3339; the default is 24h.
-	Since *string `form:"since,omitempty" json:"since,omitempty"`
-
-	// Path Only alerts about contexts, or of definitions, at or below this path.
-	Path *string `form:"path,omitempty" json:"path,omitempty"`
-}
-
-// WatchAlertsParams defines parameters for WatchAlerts.
-type WatchAlertsParams struct {
-	// Path Only alerts about contexts, or of definitions, at or below this path.
-	Path *string `form:"path,omitempty" json:"path,omitempty"`
-
-	// Severity The minimum severity.
-	Severity *WatchAlertsParamsSeverity `form:"severity,omitempty" json:"severity,omitempty"`
-}
-
-// WatchAlertsParamsSeverity defines parameters for WatchAlerts.
-type WatchAlertsParamsSeverity string
-
-// ListAlertsParams defines parameters for ListAlerts.
-type ListAlertsParams struct {
-	// Path Only alerts about contexts, or of definitions, at or below this path.
-	Path *string `form:"path,omitempty" json:"path,omitempty"`
-
-	// Severity The minimum severity.
-	Severity *ListAlertsParamsSeverity `form:"severity,omitempty" json:"severity,omitempty"`
-
-	// Limit The maximum number of alerts; 0 means 1000.
-	Limit *int32 `form:"limit,omitempty" json:"limit,omitempty"`
-
-	// After The field next of the previous page.
-	After *string `form:"after,omitempty" json:"after,omitempty"`
-}
-
-// ListAlertsParamsSeverity defines parameters for ListAlerts.
-type ListAlertsParamsSeverity string
 
 // ListChildrenParams defines parameters for ListChildren.
 type ListChildrenParams struct {
@@ -2422,6 +2144,30 @@ type ListEventsParamsLog string
 // ListEventsParamsSeverity defines parameters for ListEvents.
 type ListEventsParamsSeverity string
 
+// FindContextsParams defines parameters for FindContexts.
+type FindContextsParams struct {
+	// Text Words that all occur in the path or the label, in any case.
+	Text *string `form:"text,omitempty" json:"text,omitempty"`
+
+	// Kind Kinds, separated by commas; device stands for the kinds of all drivers.
+	Kind *string `form:"kind,omitempty" json:"kind,omitempty"`
+
+	// Status Statuses, separated by commas: ok, warning, unknown, error, critical, down.
+	Status *string `form:"status,omitempty" json:"status,omitempty"`
+
+	// Path Only what is at or below it.
+	Path *string `form:"path,omitempty" json:"path,omitempty"`
+
+	// Positioned Only contexts that set a position themselves.
+	Positioned *bool `form:"positioned,omitempty" json:"positioned,omitempty"`
+
+	// After next of the previous page.
+	After *string `form:"after,omitempty" json:"after,omitempty"`
+
+	// Limit The size of the page.
+	Limit *int32 `form:"limit,omitempty" json:"limit,omitempty"`
+}
+
 // CallFunctionParams defines parameters for CallFunction.
 type CallFunctionParams struct {
 	// Until Like 10m, or an instant, 7 days ahead at most: the node keeps the request, and sends it until its owner has answered, or until then. Where it has not ended within 2 s, the answer is 202 with its place in Location.
@@ -2432,6 +2178,18 @@ type CallFunctionParams struct {
 
 	// Prefer respond-async has a request with until answered as soon as it is kept.
 	Prefer *string `json:"Prefer,omitempty"`
+}
+
+// ListKindsParams defines parameters for ListKinds.
+type ListKindsParams struct {
+	// Path List the kinds of the node that owns this path, not of this node.
+	Path *string `form:"path,omitempty" json:"path,omitempty"`
+}
+
+// MoveContextParams defines parameters for MoveContext.
+type MoveContextParams struct {
+	// IdempotencyKey 32 hexadecimal digits that the client draws: sent again with the same digits within a day, by the same caller and with the same content, the request is not done twice, and is answered with what became of it.
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 }
 
 // ListRequestsParams defines parameters for ListRequests.
@@ -2605,9 +2363,6 @@ type WatchParams struct {
 	Address []string `form:"address" json:"address"`
 }
 
-// ActOnAlertJSONRequestBody defines body for ActOnAlert for application/json ContentType.
-type ActOnAlertJSONRequestBody = AlertAction
-
 // CreateContextJSONRequestBody defines body for CreateContext for application/json ContentType.
 type CreateContextJSONRequestBody = NewContext
 
@@ -2617,14 +2372,23 @@ type ApplyEditsJSONRequestBody = Edits
 // CallFunctionJSONRequestBody defines body for CallFunction for application/json ContentType.
 type CallFunctionJSONRequestBody = Arguments
 
+// MoveContextJSONRequestBody defines body for MoveContext for application/json ContentType.
+type MoveContextJSONRequestBody = Move
+
 // OpenSessionJSONRequestBody defines body for OpenSession for application/json ContentType.
 type OpenSessionJSONRequestBody = Credentials
+
+// ChangePasswordJSONRequestBody defines body for ChangePassword for application/json ContentType.
+type ChangePasswordJSONRequestBody = PasswordChange
 
 // ChangeSettingsJSONRequestBody defines body for ChangeSettings for application/json ContentType.
 type ChangeSettingsJSONRequestBody = SettingsChange
 
 // ReplaceSettingsJSONRequestBody defines body for ReplaceSettings for application/json ContentType.
 type ReplaceSettingsJSONRequestBody = SettingsDocument
+
+// ConvertSpreadsheetJSONRequestBody defines body for ConvertSpreadsheet for application/json ContentType.
+type ConvertSpreadsheetJSONRequestBody = SpreadsheetFile
 
 // SetValueJSONRequestBody defines body for SetValue for application/json ContentType.
 type SetValueJSONRequestBody = NewValue
@@ -2702,60 +2466,6 @@ func WithRequestEditorFn(fn RequestEditorFn) ClientOption {
 
 // The interface specification for the client above.
 type ClientInterface interface {
-
-	// GetAlertStats Read alarm management figures
-	//
-	// Alarm rate, floods, the most frequent, chattering and stale alerts, and the time to acknowledge.
-	//
-	// Corresponds with GET /alert-stats (the `GetAlertStats` operationId).
-	GetAlertStats(ctx context.Context, params *GetAlertStatsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// WatchAlerts Subscribe to open alerts
-	//
-	// Open alerts and their changes as server-sent events (text/event-stream).
-	//
-	// | event | data | meaning |
-	// | --- | --- | --- |
-	// | alerts | AlertChanges | add or replace the alerts, and remove those that are closed |
-	// | problem | Problem | why the stream ends |
-	//
-	// The stream begins with all open alerts, in parts; synced is true from the last part on. After a reconnect, start from an empty list. A slow
-	// reader gets the latest state of each alert.
-	//
-	// Corresponds with GET /alert-stream (the `WatchAlerts` operationId).
-	WatchAlerts(ctx context.Context, params *WatchAlertsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// ListAlerts List the open alerts of all tiers
-	//
-	// Most severe first, then newest first. An alert is open until it is both cleared and acknowledged.
-	//
-	// Corresponds with GET /alerts (the `ListAlerts` operationId).
-	ListAlerts(ctx context.Context, params *ListAlertsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// GetAlert Read an alert and its timeline
-	//
-	// A closed alert is reconstructed from the event logs.
-	//
-	// Corresponds with GET /alerts/{id} (the `GetAlert` operationId).
-	GetAlert(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// ActOnAlertWithBody Acknowledge, shelve, assign or comment on an alert
-	//
-	// The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
-	//
-	// Takes any type of body and a specified content type.
-	//
-	// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
-	ActOnAlertWithBody(ctx context.Context, id string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
-
-	// ActOnAlert Acknowledge, shelve, assign or comment on an alert
-	//
-	// The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
-	//
-	// Takes a body of the `application/json` content type.
-	//
-	// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
-	ActOnAlert(ctx context.Context, id string, body ActOnAlertJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListChildren List what lies directly below a path
 	//
@@ -2835,6 +2545,13 @@ type ClientInterface interface {
 	// Corresponds with GET /export/{path} (the `ExportTree` operationId).
 	ExportTree(ctx context.Context, path string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// FindContexts Find contexts by name, label, kind and status
+	//
+	// Searches everything that the caller may see, mounted nodes included. A context must match every parameter that is given.
+	//
+	// Corresponds with GET /find (the `FindContexts` operationId).
+	FindContexts(ctx context.Context, params *FindContextsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// CallFunctionWithBody Call a function
 	//
 	// At the owner of the context, with the right that is declared for the function. The context says which functions it has and what they take (getContext). The answer comes when the function has ended.
@@ -2852,6 +2569,31 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /functions/{address} (the `CallFunction` operationId).
 	CallFunction(ctx context.Context, address string, params *CallFunctionParams, body CallFunctionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListKinds List the kinds of contexts with their settings
+	//
+	// For a mounted path, a kind that its owner does not use yet is described as this node knows it.
+	//
+	// Corresponds with GET /kinds (the `ListKinds` operationId).
+	ListKinds(ctx context.Context, params *ListKindsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MoveContextWithBody Rename or move a context
+	//
+	// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /moves (the `MoveContext` operationId).
+	MoveContextWithBody(ctx context.Context, params *MoveContextParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// MoveContext Rename or move a context
+	//
+	// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /moves (the `MoveContext` operationId).
+	MoveContext(ctx context.Context, params *MoveContextParams, body MoveContextJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetNode Find out which node this is
 	//
@@ -2920,6 +2662,24 @@ type ClientInterface interface {
 	// Corresponds with POST /session (the `OpenSession` operationId).
 	OpenSession(ctx context.Context, body OpenSessionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ChangePasswordWithBody Change one's own password
+	//
+	// Needs no rights. The caller's other sessions end; this one and API tokens stay valid.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PUT /session/password (the `ChangePassword` operationId).
+	ChangePasswordWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ChangePassword Change one's own password
+	//
+	// Needs no rights. The caller's other sessions end; this one and API tokens stay valid.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with PUT /session/password (the `ChangePassword` operationId).
+	ChangePassword(ctx context.Context, body ChangePasswordJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetSettings Read the settings of a context as one document
 	//
 	// Every setting that the caller may see with the value that it has, whether it was set or is the default.
@@ -2962,6 +2722,24 @@ type ClientInterface interface {
 	//
 	// Corresponds with PUT /settings/{path} (the `ReplaceSettings` operationId).
 	ReplaceSettings(ctx context.Context, path string, params *ReplaceSettingsParams, body ReplaceSettingsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ConvertSpreadsheetWithBody Read a spreadsheet for an import
+	//
+	// Returns the cells of a CSV or .xlsx file as text. Nothing is stored.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /spreadsheets (the `ConvertSpreadsheet` operationId).
+	ConvertSpreadsheetWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ConvertSpreadsheet Read a spreadsheet for an import
+	//
+	// Returns the cells of a CSV or .xlsx file as text. Nothing is stored.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /spreadsheets (the `ConvertSpreadsheet` operationId).
+	ConvertSpreadsheet(ctx context.Context, body ConvertSpreadsheetJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// TailEvents Follow what happens
 	//
@@ -3022,120 +2800,6 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /watch (the `Watch` operationId).
 	Watch(ctx context.Context, params *WatchParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-}
-
-// GetAlertStats Read alarm management figures
-//
-// Alarm rate, floods, the most frequent, chattering and stale alerts, and the time to acknowledge.
-//
-// Corresponds with GET /alert-stats (the `GetAlertStats` operationId).
-func (c *Client) GetAlertStats(ctx context.Context, params *GetAlertStatsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetAlertStatsRequest(c.Server, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// WatchAlerts Subscribe to open alerts
-//
-// Open alerts and their changes as server-sent events (text/event-stream).
-//
-// | event | data | meaning |
-// | --- | --- | --- |
-// | alerts | AlertChanges | add or replace the alerts, and remove those that are closed |
-// | problem | Problem | why the stream ends |
-//
-// The stream begins with all open alerts, in parts; synced is true from the last part on. After a reconnect, start from an empty list. A slow
-// reader gets the latest state of each alert.
-//
-// Corresponds with GET /alert-stream (the `WatchAlerts` operationId).
-func (c *Client) WatchAlerts(ctx context.Context, params *WatchAlertsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewWatchAlertsRequest(c.Server, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// ListAlerts List the open alerts of all tiers
-//
-// Most severe first, then newest first. An alert is open until it is both cleared and acknowledged.
-//
-// Corresponds with GET /alerts (the `ListAlerts` operationId).
-func (c *Client) ListAlerts(ctx context.Context, params *ListAlertsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewListAlertsRequest(c.Server, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// GetAlert Read an alert and its timeline
-//
-// A closed alert is reconstructed from the event logs.
-//
-// Corresponds with GET /alerts/{id} (the `GetAlert` operationId).
-func (c *Client) GetAlert(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetAlertRequest(c.Server, id)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// ActOnAlertWithBody Acknowledge, shelve, assign or comment on an alert
-//
-// The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
-//
-// Takes any type of body and a specified content type.
-//
-// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
-func (c *Client) ActOnAlertWithBody(ctx context.Context, id string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewActOnAlertRequestWithBody(c.Server, id, contentType, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// ActOnAlert Acknowledge, shelve, assign or comment on an alert
-//
-// The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
-//
-// Takes a body of the `application/json` content type.
-//
-// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
-func (c *Client) ActOnAlert(ctx context.Context, id string, body ActOnAlertJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewActOnAlertRequest(c.Server, id, body)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
 }
 
 // ListChildren List what lies directly below a path
@@ -3316,6 +2980,23 @@ func (c *Client) ExportTree(ctx context.Context, path string, reqEditors ...Requ
 	return c.Client.Do(req)
 }
 
+// FindContexts Find contexts by name, label, kind and status
+//
+// Searches everything that the caller may see, mounted nodes included. A context must match every parameter that is given.
+//
+// Corresponds with GET /find (the `FindContexts` operationId).
+func (c *Client) FindContexts(ctx context.Context, params *FindContextsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewFindContextsRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // CallFunctionWithBody Call a function
 //
 // At the owner of the context, with the right that is declared for the function. The context says which functions it has and what they take (getContext). The answer comes when the function has ended.
@@ -3344,6 +3025,61 @@ func (c *Client) CallFunctionWithBody(ctx context.Context, address string, param
 // Corresponds with POST /functions/{address} (the `CallFunction` operationId).
 func (c *Client) CallFunction(ctx context.Context, address string, params *CallFunctionParams, body CallFunctionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewCallFunctionRequest(c.Server, address, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListKinds List the kinds of contexts with their settings
+//
+// For a mounted path, a kind that its owner does not use yet is described as this node knows it.
+//
+// Corresponds with GET /kinds (the `ListKinds` operationId).
+func (c *Client) ListKinds(ctx context.Context, params *ListKindsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListKindsRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MoveContextWithBody Rename or move a context
+//
+// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /moves (the `MoveContext` operationId).
+func (c *Client) MoveContextWithBody(ctx context.Context, params *MoveContextParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMoveContextRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// MoveContext Rename or move a context
+//
+// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /moves (the `MoveContext` operationId).
+func (c *Client) MoveContext(ctx context.Context, params *MoveContextParams, body MoveContextJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewMoveContextRequest(c.Server, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -3511,6 +3247,44 @@ func (c *Client) OpenSession(ctx context.Context, body OpenSessionJSONRequestBod
 	return c.Client.Do(req)
 }
 
+// ChangePasswordWithBody Change one's own password
+//
+// Needs no rights. The caller's other sessions end; this one and API tokens stay valid.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PUT /session/password (the `ChangePassword` operationId).
+func (c *Client) ChangePasswordWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewChangePasswordRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ChangePassword Change one's own password
+//
+// Needs no rights. The caller's other sessions end; this one and API tokens stay valid.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with PUT /session/password (the `ChangePassword` operationId).
+func (c *Client) ChangePassword(ctx context.Context, body ChangePasswordJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewChangePasswordRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // GetSettings Read the settings of a context as one document
 //
 // Every setting that the caller may see with the value that it has, whether it was set or is the default.
@@ -3594,6 +3368,44 @@ func (c *Client) ReplaceSettingsWithBody(ctx context.Context, path string, param
 // Corresponds with PUT /settings/{path} (the `ReplaceSettings` operationId).
 func (c *Client) ReplaceSettings(ctx context.Context, path string, params *ReplaceSettingsParams, body ReplaceSettingsJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewReplaceSettingsRequest(c.Server, path, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ConvertSpreadsheetWithBody Read a spreadsheet for an import
+//
+// Returns the cells of a CSV or .xlsx file as text. Nothing is stored.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /spreadsheets (the `ConvertSpreadsheet` operationId).
+func (c *Client) ConvertSpreadsheetWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewConvertSpreadsheetRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ConvertSpreadsheet Read a spreadsheet for an import
+//
+// Returns the cells of a CSV or .xlsx file as text. Nothing is stored.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /spreadsheets (the `ConvertSpreadsheet` operationId).
+func (c *Client) ConvertSpreadsheet(ctx context.Context, body ConvertSpreadsheetJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewConvertSpreadsheetRequest(c.Server, body)
 	if err != nil {
 		return nil, err
 	}
@@ -3712,309 +3524,6 @@ func (c *Client) Watch(ctx context.Context, params *WatchParams, reqEditors ...R
 		return nil, err
 	}
 	return c.Client.Do(req)
-}
-
-// NewGetAlertStatsRequest constructs an http.Request for the GetAlertStats method
-func NewGetAlertStatsRequest(server string, params *GetAlertStatsParams) (*http.Request, error) {
-	var err error
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/alert-stats")
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.Since != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "since", *params.Since, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Path != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "path", *params.Path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewWatchAlertsRequest constructs an http.Request for the WatchAlerts method
-func NewWatchAlertsRequest(server string, params *WatchAlertsParams) (*http.Request, error) {
-	var err error
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/alert-stream")
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.Path != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "path", *params.Path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Severity != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "severity", *params.Severity, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewListAlertsRequest constructs an http.Request for the ListAlerts method
-func NewListAlertsRequest(server string, params *ListAlertsParams) (*http.Request, error) {
-	var err error
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/alerts")
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.Path != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "path", *params.Path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Severity != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "severity", *params.Severity, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Limit != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int32"}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.After != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "after", *params.After, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewGetAlertRequest constructs an http.Request for the GetAlert method
-func NewGetAlertRequest(server string, id string) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/alerts/%s", pathParam0)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewActOnAlertRequest calls the generic ActOnAlert builder with application/json body
-func NewActOnAlertRequest(server string, id string, body ActOnAlertJSONRequestBody) (*http.Request, error) {
-	var bodyReader io.Reader
-	buf, err := json.Marshal(body)
-	if err != nil {
-		return nil, err
-	}
-	bodyReader = bytes.NewReader(buf)
-	return NewActOnAlertRequestWithBody(server, id, "application/json", bodyReader)
-}
-
-// NewActOnAlertRequestWithBody constructs an http.Request for the ActOnAlert method, with any body, and a specified content type
-func NewActOnAlertRequestWithBody(server string, id string, contentType string, body io.Reader) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := fmt.Sprintf("/alerts/%s/actions", pathParam0)
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
-	if err != nil {
-		return nil, err
-	}
-
-	req.Header.Add("Content-Type", contentType)
-
-	return req, nil
 }
 
 // NewListChildrenRequest constructs an http.Request for the ListChildren method
@@ -4886,6 +4395,132 @@ func NewExportTreeRequest(server string, path string) (*http.Request, error) {
 	return req, nil
 }
 
+// NewFindContextsRequest constructs an http.Request for the FindContexts method
+func NewFindContextsRequest(server string, params *FindContextsParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/find")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Text != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "text", *params.Text, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Kind != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "kind", *params.Kind, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Status != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "status", *params.Status, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Path != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "path", *params.Path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Positioned != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "positioned", *params.Positioned, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.After != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "after", *params.After, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int32"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewCallFunctionRequest calls the generic CallFunction builder with application/json body
 func NewCallFunctionRequest(server string, address string, params *CallFunctionParams, body CallFunctionJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -4979,6 +4614,115 @@ func NewCallFunctionRequestWithBody(server string, address string, params *CallF
 			}
 
 			req.Header.Set("Prefer", headerParam1)
+		}
+
+	}
+
+	return req, nil
+}
+
+// NewListKindsRequest constructs an http.Request for the ListKinds method
+func NewListKindsRequest(server string, params *ListKindsParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/kinds")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Path != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "path", *params.Path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewMoveContextRequest calls the generic MoveContext builder with application/json body
+func NewMoveContextRequest(server string, params *MoveContextParams, body MoveContextJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewMoveContextRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewMoveContextRequestWithBody constructs an http.Request for the MoveContext method, with any body, and a specified content type
+func NewMoveContextRequestWithBody(server string, params *MoveContextParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/moves")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam0)
 		}
 
 	}
@@ -5580,6 +5324,46 @@ func NewOpenSessionRequestWithBody(server string, contentType string, body io.Re
 	return req, nil
 }
 
+// NewChangePasswordRequest calls the generic ChangePassword builder with application/json body
+func NewChangePasswordRequest(server string, body ChangePasswordJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewChangePasswordRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewChangePasswordRequestWithBody constructs an http.Request for the ChangePassword method, with any body, and a specified content type
+func NewChangePasswordRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/session/password")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewGetSettingsRequest constructs an http.Request for the GetSettings method
 func NewGetSettingsRequest(server string, path string) (*http.Request, error) {
 	var err error
@@ -5756,6 +5540,46 @@ func NewReplaceSettingsRequestWithBody(server string, path string, params *Repla
 		}
 
 	}
+
+	return req, nil
+}
+
+// NewConvertSpreadsheetRequest calls the generic ConvertSpreadsheet builder with application/json body
+func NewConvertSpreadsheetRequest(server string, body ConvertSpreadsheetJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewConvertSpreadsheetRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewConvertSpreadsheetRequestWithBody constructs an http.Request for the ConvertSpreadsheet method, with any body, and a specified content type
+func NewConvertSpreadsheetRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/spreadsheets")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
 
 	return req, nil
 }
@@ -6168,68 +5992,6 @@ func WithBaseURL(baseURL string) ClientOption {
 // ClientWithResponsesInterface is the interface specification for the client with responses above.
 type ClientWithResponsesInterface interface {
 
-	// GetAlertStatsWithResponse Read alarm management figures
-	//
-	// Alarm rate, floods, the most frequent, chattering and stale alerts, and the time to acknowledge.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /alert-stats (the `GetAlertStats` operationId).
-	GetAlertStatsWithResponse(ctx context.Context, params *GetAlertStatsParams, reqEditors ...RequestEditorFn) (*GetAlertStatsResponse, error)
-
-	// WatchAlertsWithResponse Subscribe to open alerts
-	//
-	// Open alerts and their changes as server-sent events (text/event-stream).
-	//
-	// | event | data | meaning |
-	// | --- | --- | --- |
-	// | alerts | AlertChanges | add or replace the alerts, and remove those that are closed |
-	// | problem | Problem | why the stream ends |
-	//
-	// The stream begins with all open alerts, in parts; synced is true from the last part on. After a reconnect, start from an empty list. A slow
-	// reader gets the latest state of each alert.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /alert-stream (the `WatchAlerts` operationId).
-	WatchAlertsWithResponse(ctx context.Context, params *WatchAlertsParams, reqEditors ...RequestEditorFn) (*WatchAlertsResponse, error)
-
-	// ListAlertsWithResponse List the open alerts of all tiers
-	//
-	// Most severe first, then newest first. An alert is open until it is both cleared and acknowledged.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /alerts (the `ListAlerts` operationId).
-	ListAlertsWithResponse(ctx context.Context, params *ListAlertsParams, reqEditors ...RequestEditorFn) (*ListAlertsResponse, error)
-
-	// GetAlertWithResponse Read an alert and its timeline
-	//
-	// A closed alert is reconstructed from the event logs.
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /alerts/{id} (the `GetAlert` operationId).
-	GetAlertWithResponse(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*GetAlertResponse, error)
-
-	// ActOnAlertWithBodyWithResponse Acknowledge, shelve, assign or comment on an alert
-	//
-	// The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
-	//
-	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
-	ActOnAlertWithBodyWithResponse(ctx context.Context, id string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ActOnAlertResponse, error)
-
-	// ActOnAlertWithResponse Acknowledge, shelve, assign or comment on an alert
-	//
-	// The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
-	//
-	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
-	ActOnAlertWithResponse(ctx context.Context, id string, body ActOnAlertJSONRequestBody, reqEditors ...RequestEditorFn) (*ActOnAlertResponse, error)
-
 	// ListChildrenWithResponse List what lies directly below a path
 	//
 	// Page by page, in the order of names. The root can always be listed; any other path must be one that may be seen, or lie on the way to one.
@@ -6320,6 +6082,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /export/{path} (the `ExportTree` operationId).
 	ExportTreeWithResponse(ctx context.Context, path string, reqEditors ...RequestEditorFn) (*ExportTreeResponse, error)
 
+	// FindContextsWithResponse Find contexts by name, label, kind and status
+	//
+	// Searches everything that the caller may see, mounted nodes included. A context must match every parameter that is given.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /find (the `FindContexts` operationId).
+	FindContextsWithResponse(ctx context.Context, params *FindContextsParams, reqEditors ...RequestEditorFn) (*FindContextsResponse, error)
+
 	// CallFunctionWithBodyWithResponse Call a function
 	//
 	// At the owner of the context, with the right that is declared for the function. The context says which functions it has and what they take (getContext). The answer comes when the function has ended.
@@ -6337,6 +6108,33 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /functions/{address} (the `CallFunction` operationId).
 	CallFunctionWithResponse(ctx context.Context, address string, params *CallFunctionParams, body CallFunctionJSONRequestBody, reqEditors ...RequestEditorFn) (*CallFunctionResponse, error)
+
+	// ListKindsWithResponse List the kinds of contexts with their settings
+	//
+	// For a mounted path, a kind that its owner does not use yet is described as this node knows it.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /kinds (the `ListKinds` operationId).
+	ListKindsWithResponse(ctx context.Context, params *ListKindsParams, reqEditors ...RequestEditorFn) (*ListKindsResponse, error)
+
+	// MoveContextWithBodyWithResponse Rename or move a context
+	//
+	// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /moves (the `MoveContext` operationId).
+	MoveContextWithBodyWithResponse(ctx context.Context, params *MoveContextParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveContextResponse, error)
+
+	// MoveContextWithResponse Rename or move a context
+	//
+	// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /moves (the `MoveContext` operationId).
+	MoveContextWithResponse(ctx context.Context, params *MoveContextParams, body MoveContextJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveContextResponse, error)
 
 	// GetNodeWithResponse Find out which node this is
 	//
@@ -6419,6 +6217,24 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /session (the `OpenSession` operationId).
 	OpenSessionWithResponse(ctx context.Context, body OpenSessionJSONRequestBody, reqEditors ...RequestEditorFn) (*OpenSessionResponse, error)
 
+	// ChangePasswordWithBodyWithResponse Change one's own password
+	//
+	// Needs no rights. The caller's other sessions end; this one and API tokens stay valid.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /session/password (the `ChangePassword` operationId).
+	ChangePasswordWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ChangePasswordResponse, error)
+
+	// ChangePasswordWithResponse Change one's own password
+	//
+	// Needs no rights. The caller's other sessions end; this one and API tokens stay valid.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /session/password (the `ChangePassword` operationId).
+	ChangePasswordWithResponse(ctx context.Context, body ChangePasswordJSONRequestBody, reqEditors ...RequestEditorFn) (*ChangePasswordResponse, error)
+
 	// GetSettingsWithResponse Read the settings of a context as one document
 	//
 	// Every setting that the caller may see with the value that it has, whether it was set or is the default.
@@ -6463,6 +6279,24 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with PUT /settings/{path} (the `ReplaceSettings` operationId).
 	ReplaceSettingsWithResponse(ctx context.Context, path string, params *ReplaceSettingsParams, body ReplaceSettingsJSONRequestBody, reqEditors ...RequestEditorFn) (*ReplaceSettingsResponse, error)
+
+	// ConvertSpreadsheetWithBodyWithResponse Read a spreadsheet for an import
+	//
+	// Returns the cells of a CSV or .xlsx file as text. Nothing is stored.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /spreadsheets (the `ConvertSpreadsheet` operationId).
+	ConvertSpreadsheetWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ConvertSpreadsheetResponse, error)
+
+	// ConvertSpreadsheetWithResponse Read a spreadsheet for an import
+	//
+	// Returns the cells of a CSV or .xlsx file as text. Nothing is stored.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /spreadsheets (the `ConvertSpreadsheet` operationId).
+	ConvertSpreadsheetWithResponse(ctx context.Context, body ConvertSpreadsheetJSONRequestBody, reqEditors ...RequestEditorFn) (*ConvertSpreadsheetResponse, error)
 
 	// TailEventsWithResponse Follow what happens
 	//
@@ -6529,239 +6363,6 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /watch (the `Watch` operationId).
 	WatchWithResponse(ctx context.Context, params *WatchParams, reqEditors ...RequestEditorFn) (*WatchResponse, error)
-}
-
-type GetAlertStatsResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *AlertStats
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r GetAlertStatsResponse) GetJSON200() *AlertStats {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r GetAlertStatsResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r GetAlertStatsResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r GetAlertStatsResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetAlertStatsResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r GetAlertStatsResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type WatchAlertsResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r WatchAlertsResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r WatchAlertsResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r WatchAlertsResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r WatchAlertsResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r WatchAlertsResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type ListAlertsResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *AlertPage
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r ListAlertsResponse) GetJSON200() *AlertPage {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r ListAlertsResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r ListAlertsResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r ListAlertsResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r ListAlertsResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r ListAlertsResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type GetAlertResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *AlertDetail
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r GetAlertResponse) GetJSON200() *AlertDetail {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r GetAlertResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r GetAlertResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r GetAlertResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetAlertResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r GetAlertResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
-}
-
-type ActOnAlertResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *AlertOutcome
-	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationproblemJSONDefault *Problem
-}
-
-// GetJSON200 returns the response for an HTTP 200 `application/json` response
-func (r ActOnAlertResponse) GetJSON200() *AlertOutcome {
-	return r.JSON200
-}
-
-// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
-func (r ActOnAlertResponse) GetApplicationproblemJSONDefault() *Problem {
-	return r.ApplicationproblemJSONDefault
-}
-
-// GetBody returns the raw response body bytes
-func (r ActOnAlertResponse) GetBody() []byte {
-	return r.Body
-}
-
-// Status returns HTTPResponse.Status
-func (r ActOnAlertResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r ActOnAlertResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
-func (r ActOnAlertResponse) ContentType() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Header.Get("Content-Type")
-	}
-	return ""
 }
 
 type ListChildrenResponse struct {
@@ -7217,6 +6818,54 @@ func (r ExportTreeResponse) ContentType() string {
 	return ""
 }
 
+type FindContextsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Matches
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r FindContextsResponse) GetJSON200() *Matches {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r FindContextsResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r FindContextsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r FindContextsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r FindContextsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r FindContextsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // CallFunctionResponse200Headers the declared response headers of an HTTP 200 response for CallFunction
 type CallFunctionResponse200Headers struct {
 	Location *string
@@ -7280,6 +6929,110 @@ func (r CallFunctionResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r CallFunctionResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListKindsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ContextKinds
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListKindsResponse) GetJSON200() *ContextKinds {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListKindsResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListKindsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListKindsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListKindsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListKindsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// MoveContextResponse200Headers the declared response headers of an HTTP 200 response for MoveContext
+type MoveContextResponse200Headers struct {
+	ETag     *string
+	Location *string
+}
+
+type MoveContextResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Done
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *MoveContextResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r MoveContextResponse) GetJSON200() *Done {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r MoveContextResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r MoveContextResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r MoveContextResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r MoveContextResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r MoveContextResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -7670,6 +7423,54 @@ func (r OpenSessionResponse) ContentType() string {
 	return ""
 }
 
+type ChangePasswordResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Closed
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ChangePasswordResponse) GetJSON200() *Closed {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ChangePasswordResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ChangePasswordResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ChangePasswordResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ChangePasswordResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ChangePasswordResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // GetSettingsResponse200Headers the declared response headers of an HTTP 200 response for GetSettings
 type GetSettingsResponse200Headers struct {
 	ETag *string
@@ -7831,6 +7632,54 @@ func (r ReplaceSettingsResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ReplaceSettingsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ConvertSpreadsheetResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Spreadsheet
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ConvertSpreadsheetResponse) GetJSON200() *Spreadsheet {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ConvertSpreadsheetResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ConvertSpreadsheetResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ConvertSpreadsheetResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ConvertSpreadsheetResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ConvertSpreadsheetResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -8045,104 +7894,6 @@ func (r WatchResponse) ContentType() string {
 	return ""
 }
 
-// GetAlertStatsWithResponse Read alarm management figures
-//
-// Alarm rate, floods, the most frequent, chattering and stale alerts, and the time to acknowledge.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /alert-stats (the `GetAlertStats` operationId).
-func (c *ClientWithResponses) GetAlertStatsWithResponse(ctx context.Context, params *GetAlertStatsParams, reqEditors ...RequestEditorFn) (*GetAlertStatsResponse, error) {
-	rsp, err := c.GetAlertStats(ctx, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetAlertStatsResponse(rsp)
-}
-
-// WatchAlertsWithResponse Subscribe to open alerts
-//
-// Open alerts and their changes as server-sent events (text/event-stream).
-//
-// | event | data | meaning |
-// | --- | --- | --- |
-// | alerts | AlertChanges | add or replace the alerts, and remove those that are closed |
-// | problem | Problem | why the stream ends |
-//
-// The stream begins with all open alerts, in parts; synced is true from the last part on. After a reconnect, start from an empty list. A slow
-// reader gets the latest state of each alert.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /alert-stream (the `WatchAlerts` operationId).
-func (c *ClientWithResponses) WatchAlertsWithResponse(ctx context.Context, params *WatchAlertsParams, reqEditors ...RequestEditorFn) (*WatchAlertsResponse, error) {
-	rsp, err := c.WatchAlerts(ctx, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseWatchAlertsResponse(rsp)
-}
-
-// ListAlertsWithResponse List the open alerts of all tiers
-//
-// Most severe first, then newest first. An alert is open until it is both cleared and acknowledged.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /alerts (the `ListAlerts` operationId).
-func (c *ClientWithResponses) ListAlertsWithResponse(ctx context.Context, params *ListAlertsParams, reqEditors ...RequestEditorFn) (*ListAlertsResponse, error) {
-	rsp, err := c.ListAlerts(ctx, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseListAlertsResponse(rsp)
-}
-
-// GetAlertWithResponse Read an alert and its timeline
-//
-// A closed alert is reconstructed from the event logs.
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /alerts/{id} (the `GetAlert` operationId).
-func (c *ClientWithResponses) GetAlertWithResponse(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*GetAlertResponse, error) {
-	rsp, err := c.GetAlert(ctx, id, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetAlertResponse(rsp)
-}
-
-// ActOnAlertWithBodyWithResponse Acknowledge, shelve, assign or comment on an alert
-//
-// The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
-//
-// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
-func (c *ClientWithResponses) ActOnAlertWithBodyWithResponse(ctx context.Context, id string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ActOnAlertResponse, error) {
-	rsp, err := c.ActOnAlertWithBody(ctx, id, contentType, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseActOnAlertResponse(rsp)
-}
-
-// ActOnAlertWithResponse Acknowledge, shelve, assign or comment on an alert
-//
-// The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
-//
-// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
-//
-// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
-func (c *ClientWithResponses) ActOnAlertWithResponse(ctx context.Context, id string, body ActOnAlertJSONRequestBody, reqEditors ...RequestEditorFn) (*ActOnAlertResponse, error) {
-	rsp, err := c.ActOnAlert(ctx, id, body, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseActOnAlertResponse(rsp)
-}
-
 // ListChildrenWithResponse List what lies directly below a path
 //
 // Page by page, in the order of names. The root can always be listed; any other path must be one that may be seen, or lie on the way to one.
@@ -8293,6 +8044,21 @@ func (c *ClientWithResponses) ExportTreeWithResponse(ctx context.Context, path s
 	return ParseExportTreeResponse(rsp)
 }
 
+// FindContextsWithResponse Find contexts by name, label, kind and status
+//
+// Searches everything that the caller may see, mounted nodes included. A context must match every parameter that is given.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /find (the `FindContexts` operationId).
+func (c *ClientWithResponses) FindContextsWithResponse(ctx context.Context, params *FindContextsParams, reqEditors ...RequestEditorFn) (*FindContextsResponse, error) {
+	rsp, err := c.FindContexts(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseFindContextsResponse(rsp)
+}
+
 // CallFunctionWithBodyWithResponse Call a function
 //
 // At the owner of the context, with the right that is declared for the function. The context says which functions it has and what they take (getContext). The answer comes when the function has ended.
@@ -8321,6 +8087,51 @@ func (c *ClientWithResponses) CallFunctionWithResponse(ctx context.Context, addr
 		return nil, err
 	}
 	return ParseCallFunctionResponse(rsp)
+}
+
+// ListKindsWithResponse List the kinds of contexts with their settings
+//
+// For a mounted path, a kind that its owner does not use yet is described as this node knows it.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /kinds (the `ListKinds` operationId).
+func (c *ClientWithResponses) ListKindsWithResponse(ctx context.Context, params *ListKindsParams, reqEditors ...RequestEditorFn) (*ListKindsResponse, error) {
+	rsp, err := c.ListKinds(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListKindsResponse(rsp)
+}
+
+// MoveContextWithBodyWithResponse Rename or move a context
+//
+// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /moves (the `MoveContext` operationId).
+func (c *ClientWithResponses) MoveContextWithBodyWithResponse(ctx context.Context, params *MoveContextParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveContextResponse, error) {
+	rsp, err := c.MoveContextWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMoveContextResponse(rsp)
+}
+
+// MoveContextWithResponse Rename or move a context
+//
+// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /moves (the `MoveContext` operationId).
+func (c *ClientWithResponses) MoveContextWithResponse(ctx context.Context, params *MoveContextParams, body MoveContextJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveContextResponse, error) {
+	rsp, err := c.MoveContext(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseMoveContextResponse(rsp)
 }
 
 // GetNodeWithResponse Find out which node this is
@@ -8458,6 +8269,36 @@ func (c *ClientWithResponses) OpenSessionWithResponse(ctx context.Context, body 
 	return ParseOpenSessionResponse(rsp)
 }
 
+// ChangePasswordWithBodyWithResponse Change one's own password
+//
+// Needs no rights. The caller's other sessions end; this one and API tokens stay valid.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /session/password (the `ChangePassword` operationId).
+func (c *ClientWithResponses) ChangePasswordWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ChangePasswordResponse, error) {
+	rsp, err := c.ChangePasswordWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseChangePasswordResponse(rsp)
+}
+
+// ChangePasswordWithResponse Change one's own password
+//
+// Needs no rights. The caller's other sessions end; this one and API tokens stay valid.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /session/password (the `ChangePassword` operationId).
+func (c *ClientWithResponses) ChangePasswordWithResponse(ctx context.Context, body ChangePasswordJSONRequestBody, reqEditors ...RequestEditorFn) (*ChangePasswordResponse, error) {
+	rsp, err := c.ChangePassword(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseChangePasswordResponse(rsp)
+}
+
 // GetSettingsWithResponse Read the settings of a context as one document
 //
 // Every setting that the caller may see with the value that it has, whether it was set or is the default.
@@ -8531,6 +8372,36 @@ func (c *ClientWithResponses) ReplaceSettingsWithResponse(ctx context.Context, p
 		return nil, err
 	}
 	return ParseReplaceSettingsResponse(rsp)
+}
+
+// ConvertSpreadsheetWithBodyWithResponse Read a spreadsheet for an import
+//
+// Returns the cells of a CSV or .xlsx file as text. Nothing is stored.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /spreadsheets (the `ConvertSpreadsheet` operationId).
+func (c *ClientWithResponses) ConvertSpreadsheetWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ConvertSpreadsheetResponse, error) {
+	rsp, err := c.ConvertSpreadsheetWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseConvertSpreadsheetResponse(rsp)
+}
+
+// ConvertSpreadsheetWithResponse Read a spreadsheet for an import
+//
+// Returns the cells of a CSV or .xlsx file as text. Nothing is stored.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /spreadsheets (the `ConvertSpreadsheet` operationId).
+func (c *ClientWithResponses) ConvertSpreadsheetWithResponse(ctx context.Context, body ConvertSpreadsheetJSONRequestBody, reqEditors ...RequestEditorFn) (*ConvertSpreadsheetResponse, error) {
+	rsp, err := c.ConvertSpreadsheet(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseConvertSpreadsheetResponse(rsp)
 }
 
 // TailEventsWithResponse Follow what happens
@@ -8627,164 +8498,6 @@ func (c *ClientWithResponses) WatchWithResponse(ctx context.Context, params *Wat
 		return nil, err
 	}
 	return ParseWatchResponse(rsp)
-}
-
-// ParseGetAlertStatsResponse parses an HTTP response from a GetAlertStatsWithResponse call
-func ParseGetAlertStatsResponse(rsp *http.Response) (*GetAlertStatsResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetAlertStatsResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest AlertStats
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseWatchAlertsResponse parses an HTTP response from a WatchAlertsWithResponse call
-func ParseWatchAlertsResponse(rsp *http.Response) (*WatchAlertsResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &WatchAlertsResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseListAlertsResponse parses an HTTP response from a ListAlertsWithResponse call
-func ParseListAlertsResponse(rsp *http.Response) (*ListAlertsResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &ListAlertsResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest AlertPage
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseGetAlertResponse parses an HTTP response from a GetAlertWithResponse call
-func ParseGetAlertResponse(rsp *http.Response) (*GetAlertResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetAlertResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest AlertDetail
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
-}
-
-// ParseActOnAlertResponse parses an HTTP response from a ActOnAlertWithResponse call
-func ParseActOnAlertResponse(rsp *http.Response) (*ActOnAlertResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &ActOnAlertResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest AlertOutcome
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationproblemJSONDefault = &dest
-
-	}
-
-	return response, nil
 }
 
 // ParseListChildrenResponse parses an HTTP response from a ListChildrenWithResponse call
@@ -9189,6 +8902,39 @@ func ParseExportTreeResponse(rsp *http.Response) (*ExportTreeResponse, error) {
 	return response, nil
 }
 
+// ParseFindContextsResponse parses an HTTP response from a FindContextsWithResponse call
+func ParseFindContextsResponse(rsp *http.Response) (*FindContextsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &FindContextsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Matches
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseCallFunctionResponse parses an HTTP response from a CallFunctionWithResponse call
 func ParseCallFunctionResponse(rsp *http.Response) (*CallFunctionResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -9247,6 +8993,92 @@ func ParseCallFunctionResponse(rsp *http.Response) (*CallFunctionResponse, error
 			headers.Location = &value
 		}
 		response.Headers202 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseListKindsResponse parses an HTTP response from a ListKindsWithResponse call
+func ParseListKindsResponse(rsp *http.Response) (*ListKindsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListKindsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ContextKinds
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseMoveContextResponse parses an HTTP response from a MoveContextWithResponse call
+func ParseMoveContextResponse(rsp *http.Response) (*MoveContextResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &MoveContextResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Done
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers MoveContextResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		response.Headers200 = &headers
 	}
 
 	return response, nil
@@ -9516,6 +9348,39 @@ func ParseOpenSessionResponse(rsp *http.Response) (*OpenSessionResponse, error) 
 	return response, nil
 }
 
+// ParseChangePasswordResponse parses an HTTP response from a ChangePasswordWithResponse call
+func ParseChangePasswordResponse(rsp *http.Response) (*ChangePasswordResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ChangePasswordResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Closed
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseGetSettingsResponse parses an HTTP response from a GetSettingsWithResponse call
 func ParseGetSettingsResponse(rsp *http.Response) (*GetSettingsResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -9663,6 +9528,39 @@ func ParseReplaceSettingsResponse(rsp *http.Response) (*ReplaceSettingsResponse,
 			headers.Location = &value
 		}
 		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseConvertSpreadsheetResponse parses an HTTP response from a ConvertSpreadsheetWithResponse call
+func ParseConvertSpreadsheetResponse(rsp *http.Response) (*ConvertSpreadsheetResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ConvertSpreadsheetResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Spreadsheet
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
 	}
 
 	return response, nil

@@ -278,6 +278,7 @@ type ContextInfo struct {
 	Stale         string                 `protobuf:"bytes,11,opt,name=stale,proto3" json:"stale,omitempty"`         // since when it is stale; empty when it is not
 	Hop           string                 `protobuf:"bytes,12,opt,name=hop,proto3" json:"hop,omitempty"`             // where the way to its owner is cut
 	Freshness     *Freshness             `protobuf:"bytes,13,opt,name=freshness,proto3" json:"freshness,omitempty"` // of another node's
+	Position      *GeoPosition           `protobuf:"bytes,14,opt,name=position,proto3" json:"position,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -403,6 +404,127 @@ func (x *ContextInfo) GetFreshness() *Freshness {
 	return nil
 }
 
+func (x *ContextInfo) GetPosition() *GeoPosition {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
+// Where a context is, in degrees (WGS 84).
+type GeoPosition struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Latitude      float64                `protobuf:"fixed64,1,opt,name=latitude,proto3" json:"latitude,omitempty"`
+	Longitude     float64                `protobuf:"fixed64,2,opt,name=longitude,proto3" json:"longitude,omitempty"`
+	From          string                 `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"` // path of the context that sets it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GeoPosition) Reset() {
+	*x = GeoPosition{}
+	mi := &file_banyan_api_v1_api_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GeoPosition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GeoPosition) ProtoMessage() {}
+
+func (x *GeoPosition) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_api_v1_api_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GeoPosition.ProtoReflect.Descriptor instead.
+func (*GeoPosition) Descriptor() ([]byte, []int) {
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *GeoPosition) GetLatitude() float64 {
+	if x != nil {
+		return x.Latitude
+	}
+	return 0
+}
+
+func (x *GeoPosition) GetLongitude() float64 {
+	if x != nil {
+		return x.Longitude
+	}
+	return 0
+}
+
+func (x *GeoPosition) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+// Both coordinates set a position; neither clears it.
+type PositionChange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Latitude      *float64               `protobuf:"fixed64,1,opt,name=latitude,proto3,oneof" json:"latitude,omitempty"`
+	Longitude     *float64               `protobuf:"fixed64,2,opt,name=longitude,proto3,oneof" json:"longitude,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PositionChange) Reset() {
+	*x = PositionChange{}
+	mi := &file_banyan_api_v1_api_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PositionChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PositionChange) ProtoMessage() {}
+
+func (x *PositionChange) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_api_v1_api_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PositionChange.ProtoReflect.Descriptor instead.
+func (*PositionChange) Descriptor() ([]byte, []int) {
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *PositionChange) GetLatitude() float64 {
+	if x != nil && x.Latitude != nil {
+		return *x.Latitude
+	}
+	return 0
+}
+
+func (x *PositionChange) GetLongitude() float64 {
+	if x != nil && x.Longitude != nil {
+		return *x.Longitude
+	}
+	return 0
+}
+
 // How fresh what another node owns is here. Times are by this node's clock, as far as it is known how the others differ from it.
 type Freshness struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -414,7 +536,7 @@ type Freshness struct {
 
 func (x *Freshness) Reset() {
 	*x = Freshness{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[4]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -426,7 +548,7 @@ func (x *Freshness) String() string {
 func (*Freshness) ProtoMessage() {}
 
 func (x *Freshness) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[4]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -439,7 +561,7 @@ func (x *Freshness) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Freshness.ProtoReflect.Descriptor instead.
 func (*Freshness) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{4}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Freshness) GetAsOf() string {
@@ -476,7 +598,7 @@ type FreshnessHop struct {
 
 func (x *FreshnessHop) Reset() {
 	*x = FreshnessHop{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[5]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -488,7 +610,7 @@ func (x *FreshnessHop) String() string {
 func (*FreshnessHop) ProtoMessage() {}
 
 func (x *FreshnessHop) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[5]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -501,7 +623,7 @@ func (x *FreshnessHop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreshnessHop.ProtoReflect.Descriptor instead.
 func (*FreshnessHop) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{5}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FreshnessHop) GetPath() string {
@@ -594,7 +716,7 @@ type SettingInfo struct {
 
 func (x *SettingInfo) Reset() {
 	*x = SettingInfo{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[6]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -606,7 +728,7 @@ func (x *SettingInfo) String() string {
 func (*SettingInfo) ProtoMessage() {}
 
 func (x *SettingInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[6]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -619,7 +741,7 @@ func (x *SettingInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettingInfo.ProtoReflect.Descriptor instead.
 func (*SettingInfo) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{6}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SettingInfo) GetReading() *Reading {
@@ -669,7 +791,7 @@ type VariableInfo struct {
 
 func (x *VariableInfo) Reset() {
 	*x = VariableInfo{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[7]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -681,7 +803,7 @@ func (x *VariableInfo) String() string {
 func (*VariableInfo) ProtoMessage() {}
 
 func (x *VariableInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[7]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -694,7 +816,7 @@ func (x *VariableInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VariableInfo.ProtoReflect.Descriptor instead.
 func (*VariableInfo) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{7}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *VariableInfo) GetReading() *Reading {
@@ -740,7 +862,7 @@ type FunctionInfo struct {
 
 func (x *FunctionInfo) Reset() {
 	*x = FunctionInfo{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[8]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -752,7 +874,7 @@ func (x *FunctionInfo) String() string {
 func (*FunctionInfo) ProtoMessage() {}
 
 func (x *FunctionInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[8]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -765,7 +887,7 @@ func (x *FunctionInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FunctionInfo.ProtoReflect.Descriptor instead.
 func (*FunctionInfo) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{8}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FunctionInfo) GetName() string {
@@ -830,7 +952,7 @@ type FieldInfo struct {
 
 func (x *FieldInfo) Reset() {
 	*x = FieldInfo{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[9]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -842,7 +964,7 @@ func (x *FieldInfo) String() string {
 func (*FieldInfo) ProtoMessage() {}
 
 func (x *FieldInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[9]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -855,7 +977,7 @@ func (x *FieldInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FieldInfo.ProtoReflect.Descriptor instead.
 func (*FieldInfo) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{9}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FieldInfo) GetName() string {
@@ -904,7 +1026,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[10]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -916,7 +1038,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[10]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -929,7 +1051,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{10}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ListRequest) GetPath() string {
@@ -963,7 +1085,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[11]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -975,7 +1097,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[11]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -988,7 +1110,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{11}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ListResponse) GetEntries() []*Entry {
@@ -1018,18 +1140,19 @@ type Entry struct {
 	Reason  string                 `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
 	State   string                 `protobuf:"bytes,10,opt,name=state,proto3" json:"state,omitempty"` // of a device or a link
 	// The worst status at or below the path. From best to worst: ok, warning, unknown, error, critical, down.
-	Status        string `protobuf:"bytes,11,opt,name=status,proto3" json:"status,omitempty"`
-	StatusCause   string `protobuf:"bytes,12,opt,name=status_cause,json=statusCause,proto3" json:"status_cause,omitempty"` // path of a context with that status; empty for ok
-	Down          int32  `protobuf:"varint,13,opt,name=down,proto3" json:"down,omitempty"`                                 // devices and links at or below the path that are down
-	Unknown       int32  `protobuf:"varint,14,opt,name=unknown,proto3" json:"unknown,omitempty"`                           // devices and links whose status is unknown
-	Alerts        int32  `protobuf:"varint,15,opt,name=alerts,proto3" json:"alerts,omitempty"`                             // active alerts
+	Status        string       `protobuf:"bytes,11,opt,name=status,proto3" json:"status,omitempty"`
+	StatusCause   string       `protobuf:"bytes,12,opt,name=status_cause,json=statusCause,proto3" json:"status_cause,omitempty"` // path of a context with that status; empty for ok
+	Down          int32        `protobuf:"varint,13,opt,name=down,proto3" json:"down,omitempty"`                                 // devices and links at or below the path that are down
+	Unknown       int32        `protobuf:"varint,14,opt,name=unknown,proto3" json:"unknown,omitempty"`                           // devices and links whose status is unknown
+	Alerts        int32        `protobuf:"varint,15,opt,name=alerts,proto3" json:"alerts,omitempty"`                             // active alerts
+	Position      *GeoPosition `protobuf:"bytes,16,opt,name=position,proto3" json:"position,omitempty"`                          // its own, or an inherited one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Entry) Reset() {
 	*x = Entry{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[12]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1041,7 +1164,7 @@ func (x *Entry) String() string {
 func (*Entry) ProtoMessage() {}
 
 func (x *Entry) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[12]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1054,7 +1177,7 @@ func (x *Entry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Entry.ProtoReflect.Descriptor instead.
 func (*Entry) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{12}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Entry) GetPath() string {
@@ -1162,6 +1285,13 @@ func (x *Entry) GetAlerts() int32 {
 	return 0
 }
 
+func (x *Entry) GetPosition() *GeoPosition {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
 type SetRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Address       string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`   // PATH:NAME
@@ -1177,7 +1307,7 @@ type SetRequest struct {
 
 func (x *SetRequest) Reset() {
 	*x = SetRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[13]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1189,7 +1319,7 @@ func (x *SetRequest) String() string {
 func (*SetRequest) ProtoMessage() {}
 
 func (x *SetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[13]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1202,7 +1332,7 @@ func (x *SetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRequest.ProtoReflect.Descriptor instead.
 func (*SetRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{13}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SetRequest) GetAddress() string {
@@ -1266,7 +1396,7 @@ type SetResponse struct {
 
 func (x *SetResponse) Reset() {
 	*x = SetResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[14]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1278,7 +1408,7 @@ func (x *SetResponse) String() string {
 func (*SetResponse) ProtoMessage() {}
 
 func (x *SetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[14]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1291,7 +1421,7 @@ func (x *SetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetResponse.ProtoReflect.Descriptor instead.
 func (*SetResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{14}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SetResponse) GetRevision() string {
@@ -1337,7 +1467,7 @@ type CallRequest struct {
 
 func (x *CallRequest) Reset() {
 	*x = CallRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[15]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1349,7 +1479,7 @@ func (x *CallRequest) String() string {
 func (*CallRequest) ProtoMessage() {}
 
 func (x *CallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[15]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1362,7 +1492,7 @@ func (x *CallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRequest.ProtoReflect.Descriptor instead.
 func (*CallRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{15}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CallRequest) GetPath() string {
@@ -1425,7 +1555,7 @@ type CallResponse struct {
 
 func (x *CallResponse) Reset() {
 	*x = CallResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[16]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1437,7 +1567,7 @@ func (x *CallResponse) String() string {
 func (*CallResponse) ProtoMessage() {}
 
 func (x *CallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[16]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1450,7 +1580,7 @@ func (x *CallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResponse.ProtoReflect.Descriptor instead.
 func (*CallResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{16}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CallResponse) GetResults() []*Result {
@@ -1486,7 +1616,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[17]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1498,7 +1628,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[17]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1511,7 +1641,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{17}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Result) GetName() string {
@@ -1558,7 +1688,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[18]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1570,7 +1700,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[18]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1583,7 +1713,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{18}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CreateRequest) GetPath() string {
@@ -1655,7 +1785,7 @@ type CreateResponse struct {
 
 func (x *CreateResponse) Reset() {
 	*x = CreateResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[19]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1667,7 +1797,7 @@ func (x *CreateResponse) String() string {
 func (*CreateResponse) ProtoMessage() {}
 
 func (x *CreateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[19]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1680,7 +1810,7 @@ func (x *CreateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateResponse.ProtoReflect.Descriptor instead.
 func (*CreateResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{19}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CreateResponse) GetId() string {
@@ -1732,7 +1862,7 @@ type RemoveRequest struct {
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[20]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1744,7 +1874,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[20]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1757,7 +1887,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{20}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RemoveRequest) GetPath() string {
@@ -1813,7 +1943,7 @@ type RemoveResponse struct {
 
 func (x *RemoveResponse) Reset() {
 	*x = RemoveResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[21]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1825,7 +1955,7 @@ func (x *RemoveResponse) String() string {
 func (*RemoveResponse) ProtoMessage() {}
 
 func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[21]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1838,7 +1968,7 @@ func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveResponse.ProtoReflect.Descriptor instead.
 func (*RemoveResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{21}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RemoveResponse) GetMirrored() bool {
@@ -1879,7 +2009,7 @@ type ApplyRequest struct {
 
 func (x *ApplyRequest) Reset() {
 	*x = ApplyRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[22]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1891,7 +2021,7 @@ func (x *ApplyRequest) String() string {
 func (*ApplyRequest) ProtoMessage() {}
 
 func (x *ApplyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[22]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1904,7 +2034,7 @@ func (x *ApplyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRequest.ProtoReflect.Descriptor instead.
 func (*ApplyRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{22}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ApplyRequest) GetEdits() []*Edit {
@@ -1966,7 +2096,7 @@ type Edit struct {
 
 func (x *Edit) Reset() {
 	*x = Edit{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[23]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1978,7 +2108,7 @@ func (x *Edit) String() string {
 func (*Edit) ProtoMessage() {}
 
 func (x *Edit) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[23]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1991,7 +2121,7 @@ func (x *Edit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Edit.ProtoReflect.Descriptor instead.
 func (*Edit) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{23}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Edit) GetPath() string {
@@ -2076,7 +2206,7 @@ type CreateEdit struct {
 
 func (x *CreateEdit) Reset() {
 	*x = CreateEdit{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[24]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2088,7 +2218,7 @@ func (x *CreateEdit) String() string {
 func (*CreateEdit) ProtoMessage() {}
 
 func (x *CreateEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[24]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2101,7 +2231,7 @@ func (x *CreateEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateEdit.ProtoReflect.Descriptor instead.
 func (*CreateEdit) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{24}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CreateEdit) GetKind() string {
@@ -2138,13 +2268,14 @@ type ChangeEdit struct {
 	Settings      map[string]*structpb.Value `protobuf:"bytes,1,rep,name=settings,proto3" json:"settings,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // null puts the default back
 	Texts         map[string]string          `protobuf:"bytes,2,rep,name=texts,proto3" json:"texts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`       // settings as a person types them
 	Label         *string                    `protobuf:"bytes,3,opt,name=label,proto3,oneof" json:"label,omitempty"`
+	Position      *PositionChange            `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ChangeEdit) Reset() {
 	*x = ChangeEdit{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[25]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2156,7 +2287,7 @@ func (x *ChangeEdit) String() string {
 func (*ChangeEdit) ProtoMessage() {}
 
 func (x *ChangeEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[25]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2169,7 +2300,7 @@ func (x *ChangeEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeEdit.ProtoReflect.Descriptor instead.
 func (*ChangeEdit) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{25}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ChangeEdit) GetSettings() map[string]*structpb.Value {
@@ -2193,6 +2324,13 @@ func (x *ChangeEdit) GetLabel() string {
 	return ""
 }
 
+func (x *ChangeEdit) GetPosition() *PositionChange {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
 type RemoveEdit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Below         bool                   `protobuf:"varint,1,opt,name=below,proto3" json:"below,omitempty"` // everything below it too
@@ -2202,7 +2340,7 @@ type RemoveEdit struct {
 
 func (x *RemoveEdit) Reset() {
 	*x = RemoveEdit{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[26]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2214,7 +2352,7 @@ func (x *RemoveEdit) String() string {
 func (*RemoveEdit) ProtoMessage() {}
 
 func (x *RemoveEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[26]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2227,7 +2365,7 @@ func (x *RemoveEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveEdit.ProtoReflect.Descriptor instead.
 func (*RemoveEdit) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{26}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RemoveEdit) GetBelow() bool {
@@ -2249,7 +2387,7 @@ type ApplyResponse struct {
 
 func (x *ApplyResponse) Reset() {
 	*x = ApplyResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[27]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2261,7 +2399,7 @@ func (x *ApplyResponse) String() string {
 func (*ApplyResponse) ProtoMessage() {}
 
 func (x *ApplyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[27]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2274,7 +2412,7 @@ func (x *ApplyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyResponse.ProtoReflect.Descriptor instead.
 func (*ApplyResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{27}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ApplyResponse) GetRevision() string {
@@ -2318,7 +2456,7 @@ type RequestsRequest struct {
 
 func (x *RequestsRequest) Reset() {
 	*x = RequestsRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[28]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2330,7 +2468,7 @@ func (x *RequestsRequest) String() string {
 func (*RequestsRequest) ProtoMessage() {}
 
 func (x *RequestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[28]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2343,7 +2481,7 @@ func (x *RequestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestsRequest.ProtoReflect.Descriptor instead.
 func (*RequestsRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{28}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RequestsRequest) GetId() string {
@@ -2391,7 +2529,7 @@ type RequestsResponse struct {
 
 func (x *RequestsResponse) Reset() {
 	*x = RequestsResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[29]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2403,7 +2541,7 @@ func (x *RequestsResponse) String() string {
 func (*RequestsResponse) ProtoMessage() {}
 
 func (x *RequestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[29]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2416,7 +2554,7 @@ func (x *RequestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestsResponse.ProtoReflect.Descriptor instead.
 func (*RequestsResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{29}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RequestsResponse) GetRequests() []*RequestInfo {
@@ -2442,7 +2580,7 @@ type CancelRequestRequest struct {
 
 func (x *CancelRequestRequest) Reset() {
 	*x = CancelRequestRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[30]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2454,7 +2592,7 @@ func (x *CancelRequestRequest) String() string {
 func (*CancelRequestRequest) ProtoMessage() {}
 
 func (x *CancelRequestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[30]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2467,7 +2605,7 @@ func (x *CancelRequestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRequestRequest.ProtoReflect.Descriptor instead.
 func (*CancelRequestRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{30}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *CancelRequestRequest) GetId() string {
@@ -2502,7 +2640,7 @@ type RequestInfo struct {
 
 func (x *RequestInfo) Reset() {
 	*x = RequestInfo{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[31]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2514,7 +2652,7 @@ func (x *RequestInfo) String() string {
 func (*RequestInfo) ProtoMessage() {}
 
 func (x *RequestInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[31]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2527,7 +2665,7 @@ func (x *RequestInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestInfo.ProtoReflect.Descriptor instead.
 func (*RequestInfo) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{31}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RequestInfo) GetId() string {
@@ -2651,7 +2789,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[32]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2663,7 +2801,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[32]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2676,7 +2814,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{32}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ExportRequest) GetPath() string {
@@ -2700,7 +2838,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[33]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2712,7 +2850,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[33]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2725,7 +2863,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{33}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ExportResponse) GetKinds() []*ExportKind {
@@ -2778,7 +2916,7 @@ type ExportKind struct {
 
 func (x *ExportKind) Reset() {
 	*x = ExportKind{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[34]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2790,7 +2928,7 @@ func (x *ExportKind) String() string {
 func (*ExportKind) ProtoMessage() {}
 
 func (x *ExportKind) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[34]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2803,7 +2941,7 @@ func (x *ExportKind) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportKind.ProtoReflect.Descriptor instead.
 func (*ExportKind) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{34}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ExportKind) GetKey() uint32 {
@@ -2864,7 +3002,7 @@ type ExportSetting struct {
 
 func (x *ExportSetting) Reset() {
 	*x = ExportSetting{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[35]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2876,7 +3014,7 @@ func (x *ExportSetting) String() string {
 func (*ExportSetting) ProtoMessage() {}
 
 func (x *ExportSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[35]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2889,7 +3027,7 @@ func (x *ExportSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportSetting.ProtoReflect.Descriptor instead.
 func (*ExportSetting) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{35}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ExportSetting) GetName() string {
@@ -2966,7 +3104,7 @@ type ExportContext struct {
 
 func (x *ExportContext) Reset() {
 	*x = ExportContext{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[36]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2978,7 +3116,7 @@ func (x *ExportContext) String() string {
 func (*ExportContext) ProtoMessage() {}
 
 func (x *ExportContext) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[36]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2991,7 +3129,7 @@ func (x *ExportContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportContext.ProtoReflect.Descriptor instead.
 func (*ExportContext) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{36}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ExportContext) GetPath() string {
@@ -3073,7 +3211,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[37]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3085,7 +3223,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[37]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3098,7 +3236,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{37}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *WatchRequest) GetAddresses() []string {
@@ -3118,7 +3256,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[38]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3130,7 +3268,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[38]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3143,7 +3281,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{38}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *WatchResponse) GetReadings() []*Reading {
@@ -3169,7 +3307,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[39]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3181,7 +3319,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[39]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3194,7 +3332,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{39}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *FollowRequest) GetPath() string {
@@ -3218,7 +3356,7 @@ type FollowResponse struct {
 
 func (x *FollowResponse) Reset() {
 	*x = FollowResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[40]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3230,7 +3368,7 @@ func (x *FollowResponse) String() string {
 func (*FollowResponse) ProtoMessage() {}
 
 func (x *FollowResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[40]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3243,7 +3381,7 @@ func (x *FollowResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowResponse.ProtoReflect.Descriptor instead.
 func (*FollowResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{40}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *FollowResponse) GetBody() isFollowResponse_Body {
@@ -3313,7 +3451,7 @@ type Definitions struct {
 
 func (x *Definitions) Reset() {
 	*x = Definitions{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[41]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3325,7 +3463,7 @@ func (x *Definitions) String() string {
 func (*Definitions) ProtoMessage() {}
 
 func (x *Definitions) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[41]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3338,7 +3476,7 @@ func (x *Definitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Definitions.ProtoReflect.Descriptor instead.
 func (*Definitions) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{41}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Definitions) GetContexts() []*FollowContext {
@@ -3375,7 +3513,7 @@ type FollowContext struct {
 
 func (x *FollowContext) Reset() {
 	*x = FollowContext{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[42]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3387,7 +3525,7 @@ func (x *FollowContext) String() string {
 func (*FollowContext) ProtoMessage() {}
 
 func (x *FollowContext) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[42]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3400,7 +3538,7 @@ func (x *FollowContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowContext.ProtoReflect.Descriptor instead.
 func (*FollowContext) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{42}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *FollowContext) GetPath() string {
@@ -3449,7 +3587,7 @@ type FollowVariable struct {
 
 func (x *FollowVariable) Reset() {
 	*x = FollowVariable{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[43]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3461,7 +3599,7 @@ func (x *FollowVariable) String() string {
 func (*FollowVariable) ProtoMessage() {}
 
 func (x *FollowVariable) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[43]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3474,7 +3612,7 @@ func (x *FollowVariable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowVariable.ProtoReflect.Descriptor instead.
 func (*FollowVariable) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{43}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *FollowVariable) GetName() string {
@@ -3510,7 +3648,7 @@ type FollowSamples struct {
 
 func (x *FollowSamples) Reset() {
 	*x = FollowSamples{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[44]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3522,7 +3660,7 @@ func (x *FollowSamples) String() string {
 func (*FollowSamples) ProtoMessage() {}
 
 func (x *FollowSamples) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[44]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3535,7 +3673,7 @@ func (x *FollowSamples) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowSamples.ProtoReflect.Descriptor instead.
 func (*FollowSamples) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{44}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *FollowSamples) GetSamples() *modelv1.Samples {
@@ -3561,7 +3699,7 @@ type Staleness struct {
 
 func (x *Staleness) Reset() {
 	*x = Staleness{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[45]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3573,7 +3711,7 @@ func (x *Staleness) String() string {
 func (*Staleness) ProtoMessage() {}
 
 func (x *Staleness) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[45]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3586,7 +3724,7 @@ func (x *Staleness) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Staleness.ProtoReflect.Descriptor instead.
 func (*Staleness) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{45}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Staleness) GetStale() []*StalePath {
@@ -3607,7 +3745,7 @@ type StalePath struct {
 
 func (x *StalePath) Reset() {
 	*x = StalePath{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[46]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3619,7 +3757,7 @@ func (x *StalePath) String() string {
 func (*StalePath) ProtoMessage() {}
 
 func (x *StalePath) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[46]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3632,7 +3770,7 @@ func (x *StalePath) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StalePath.ProtoReflect.Descriptor instead.
 func (*StalePath) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{46}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *StalePath) GetPath() string {
@@ -3666,7 +3804,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[47]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3678,7 +3816,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[47]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3691,7 +3829,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{47}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *LoginRequest) GetName() string {
@@ -3718,7 +3856,7 @@ type LoginResponse struct {
 
 func (x *LoginResponse) Reset() {
 	*x = LoginResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[48]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3730,7 +3868,7 @@ func (x *LoginResponse) String() string {
 func (*LoginResponse) ProtoMessage() {}
 
 func (x *LoginResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[48]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3743,7 +3881,7 @@ func (x *LoginResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginResponse.ProtoReflect.Descriptor instead.
 func (*LoginResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{48}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *LoginResponse) GetToken() string {
@@ -3770,7 +3908,7 @@ type LogoutRequest struct {
 
 func (x *LogoutRequest) Reset() {
 	*x = LogoutRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[49]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3782,7 +3920,7 @@ func (x *LogoutRequest) String() string {
 func (*LogoutRequest) ProtoMessage() {}
 
 func (x *LogoutRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[49]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3795,7 +3933,7 @@ func (x *LogoutRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogoutRequest.ProtoReflect.Descriptor instead.
 func (*LogoutRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{49}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *LogoutRequest) GetSession() string {
@@ -3821,7 +3959,7 @@ type LogoutResponse struct {
 
 func (x *LogoutResponse) Reset() {
 	*x = LogoutResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[50]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3833,7 +3971,7 @@ func (x *LogoutResponse) String() string {
 func (*LogoutResponse) ProtoMessage() {}
 
 func (x *LogoutResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[50]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3846,7 +3984,7 @@ func (x *LogoutResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogoutResponse.ProtoReflect.Descriptor instead.
 func (*LogoutResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{50}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *LogoutResponse) GetEnded() int64 {
@@ -3866,7 +4004,7 @@ type WhoRequest struct {
 
 func (x *WhoRequest) Reset() {
 	*x = WhoRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[51]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3878,7 +4016,7 @@ func (x *WhoRequest) String() string {
 func (*WhoRequest) ProtoMessage() {}
 
 func (x *WhoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[51]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3891,7 +4029,7 @@ func (x *WhoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoRequest.ProtoReflect.Descriptor instead.
 func (*WhoRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{51}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *WhoRequest) GetAddress() string {
@@ -3924,7 +4062,7 @@ type WhoResponse struct {
 
 func (x *WhoResponse) Reset() {
 	*x = WhoResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[52]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3936,7 +4074,7 @@ func (x *WhoResponse) String() string {
 func (*WhoResponse) ProtoMessage() {}
 
 func (x *WhoResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[52]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3949,7 +4087,7 @@ func (x *WhoResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoResponse.ProtoReflect.Descriptor instead.
 func (*WhoResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{52}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *WhoResponse) GetName() string {
@@ -4026,7 +4164,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[53]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4038,7 +4176,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[53]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4051,7 +4189,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{53}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Session) GetId() string {
@@ -4130,7 +4268,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[54]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4142,7 +4280,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[54]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4155,7 +4293,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{54}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Explanation) GetAllowed() bool {
@@ -4203,7 +4341,7 @@ type ExplainedHop struct {
 
 func (x *ExplainedHop) Reset() {
 	*x = ExplainedHop{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[55]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4215,7 +4353,7 @@ func (x *ExplainedHop) String() string {
 func (*ExplainedHop) ProtoMessage() {}
 
 func (x *ExplainedHop) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[55]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4228,7 +4366,7 @@ func (x *ExplainedHop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainedHop.ProtoReflect.Descriptor instead.
 func (*ExplainedHop) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{55}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ExplainedHop) GetNode() string {
@@ -4295,7 +4433,7 @@ type InfoRequest struct {
 
 func (x *InfoRequest) Reset() {
 	*x = InfoRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[56]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4307,7 +4445,7 @@ func (x *InfoRequest) String() string {
 func (*InfoRequest) ProtoMessage() {}
 
 func (x *InfoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[56]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4320,7 +4458,7 @@ func (x *InfoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InfoRequest.ProtoReflect.Descriptor instead.
 func (*InfoRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{56}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{58}
 }
 
 type InfoResponse struct {
@@ -4338,7 +4476,7 @@ type InfoResponse struct {
 
 func (x *InfoResponse) Reset() {
 	*x = InfoResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[57]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4350,7 +4488,7 @@ func (x *InfoResponse) String() string {
 func (*InfoResponse) ProtoMessage() {}
 
 func (x *InfoResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[57]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4363,7 +4501,7 @@ func (x *InfoResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InfoResponse.ProtoReflect.Descriptor instead.
 func (*InfoResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{57}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *InfoResponse) GetName() string {
@@ -4439,7 +4577,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[58]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4451,7 +4589,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[58]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4464,7 +4602,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{58}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Event) GetKey() string {
@@ -4583,7 +4721,7 @@ type EventField struct {
 
 func (x *EventField) Reset() {
 	*x = EventField{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[59]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4595,7 +4733,7 @@ func (x *EventField) String() string {
 func (*EventField) ProtoMessage() {}
 
 func (x *EventField) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[59]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4608,7 +4746,7 @@ func (x *EventField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventField.ProtoReflect.Descriptor instead.
 func (*EventField) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{59}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *EventField) GetName() string {
@@ -4643,7 +4781,7 @@ type AppendRequest struct {
 
 func (x *AppendRequest) Reset() {
 	*x = AppendRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[60]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4655,7 +4793,7 @@ func (x *AppendRequest) String() string {
 func (*AppendRequest) ProtoMessage() {}
 
 func (x *AppendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[60]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4668,7 +4806,7 @@ func (x *AppendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendRequest.ProtoReflect.Descriptor instead.
 func (*AppendRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{60}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *AppendRequest) GetPath() string {
@@ -4702,7 +4840,7 @@ type AppendResponse struct {
 
 func (x *AppendResponse) Reset() {
 	*x = AppendResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[61]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4714,7 +4852,7 @@ func (x *AppendResponse) String() string {
 func (*AppendResponse) ProtoMessage() {}
 
 func (x *AppendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[61]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4727,7 +4865,7 @@ func (x *AppendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendResponse.ProtoReflect.Descriptor instead.
 func (*AppendResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{61}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *AppendResponse) GetPosition() string {
@@ -4761,7 +4899,7 @@ type EventFilter struct {
 
 func (x *EventFilter) Reset() {
 	*x = EventFilter{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[62]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4773,7 +4911,7 @@ func (x *EventFilter) String() string {
 func (*EventFilter) ProtoMessage() {}
 
 func (x *EventFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[62]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4786,7 +4924,7 @@ func (x *EventFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventFilter.ProtoReflect.Descriptor instead.
 func (*EventFilter) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{62}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *EventFilter) GetPath() string {
@@ -4853,7 +4991,7 @@ type ReadRequest struct {
 
 func (x *ReadRequest) Reset() {
 	*x = ReadRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[63]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4865,7 +5003,7 @@ func (x *ReadRequest) String() string {
 func (*ReadRequest) ProtoMessage() {}
 
 func (x *ReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[63]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4878,7 +5016,7 @@ func (x *ReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRequest.ProtoReflect.Descriptor instead.
 func (*ReadRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{63}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ReadRequest) GetFilter() *EventFilter {
@@ -4941,7 +5079,7 @@ type ReadResponse struct {
 
 func (x *ReadResponse) Reset() {
 	*x = ReadResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[64]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4953,7 +5091,7 @@ func (x *ReadResponse) String() string {
 func (*ReadResponse) ProtoMessage() {}
 
 func (x *ReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[64]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4966,7 +5104,7 @@ func (x *ReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadResponse.ProtoReflect.Descriptor instead.
 func (*ReadResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{64}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ReadResponse) GetEvents() []*Event {
@@ -5007,7 +5145,7 @@ type SearchRequest struct {
 
 func (x *SearchRequest) Reset() {
 	*x = SearchRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[65]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5019,7 +5157,7 @@ func (x *SearchRequest) String() string {
 func (*SearchRequest) ProtoMessage() {}
 
 func (x *SearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[65]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5032,7 +5170,7 @@ func (x *SearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchRequest.ProtoReflect.Descriptor instead.
 func (*SearchRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{65}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SearchRequest) GetFilter() *EventFilter {
@@ -5111,7 +5249,7 @@ type SearchResponse struct {
 
 func (x *SearchResponse) Reset() {
 	*x = SearchResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[66]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5123,7 +5261,7 @@ func (x *SearchResponse) String() string {
 func (*SearchResponse) ProtoMessage() {}
 
 func (x *SearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[66]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5136,7 +5274,7 @@ func (x *SearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchResponse.ProtoReflect.Descriptor instead.
 func (*SearchResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{66}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SearchResponse) GetEvents() []*Event {
@@ -5192,7 +5330,7 @@ type CountRequest struct {
 
 func (x *CountRequest) Reset() {
 	*x = CountRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[67]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5204,7 +5342,7 @@ func (x *CountRequest) String() string {
 func (*CountRequest) ProtoMessage() {}
 
 func (x *CountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[67]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5217,7 +5355,7 @@ func (x *CountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountRequest.ProtoReflect.Descriptor instead.
 func (*CountRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{67}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *CountRequest) GetFilter() *EventFilter {
@@ -5306,7 +5444,7 @@ type CountResponse struct {
 
 func (x *CountResponse) Reset() {
 	*x = CountResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[68]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5318,7 +5456,7 @@ func (x *CountResponse) String() string {
 func (*CountResponse) ProtoMessage() {}
 
 func (x *CountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[68]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5331,7 +5469,7 @@ func (x *CountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountResponse.ProtoReflect.Descriptor instead.
 func (*CountResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{68}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *CountResponse) GetTotal() uint64 {
@@ -5395,7 +5533,7 @@ type EventCount struct {
 
 func (x *EventCount) Reset() {
 	*x = EventCount{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[69]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5407,7 +5545,7 @@ func (x *EventCount) String() string {
 func (*EventCount) ProtoMessage() {}
 
 func (x *EventCount) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[69]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5420,7 +5558,7 @@ func (x *EventCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventCount.ProtoReflect.Descriptor instead.
 func (*EventCount) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{69}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *EventCount) GetValue() string {
@@ -5465,7 +5603,7 @@ type Sizes struct {
 
 func (x *Sizes) Reset() {
 	*x = Sizes{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[70]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5477,7 +5615,7 @@ func (x *Sizes) String() string {
 func (*Sizes) ProtoMessage() {}
 
 func (x *Sizes) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[70]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5490,7 +5628,7 @@ func (x *Sizes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sizes.ProtoReflect.Descriptor instead.
 func (*Sizes) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{70}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Sizes) GetLeast() float64 {
@@ -5542,7 +5680,7 @@ type MissingNode struct {
 
 func (x *MissingNode) Reset() {
 	*x = MissingNode{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[71]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5554,7 +5692,7 @@ func (x *MissingNode) String() string {
 func (*MissingNode) ProtoMessage() {}
 
 func (x *MissingNode) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[71]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5567,7 +5705,7 @@ func (x *MissingNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingNode.ProtoReflect.Descriptor instead.
 func (*MissingNode) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{71}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *MissingNode) GetId() string {
@@ -5617,7 +5755,7 @@ type TailRequest struct {
 
 func (x *TailRequest) Reset() {
 	*x = TailRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[72]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5629,7 +5767,7 @@ func (x *TailRequest) String() string {
 func (*TailRequest) ProtoMessage() {}
 
 func (x *TailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[72]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5642,7 +5780,7 @@ func (x *TailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TailRequest.ProtoReflect.Descriptor instead.
 func (*TailRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{72}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *TailRequest) GetFilter() *EventFilter {
@@ -5683,7 +5821,7 @@ type TailResponse struct {
 
 func (x *TailResponse) Reset() {
 	*x = TailResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[73]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5695,7 +5833,7 @@ func (x *TailResponse) String() string {
 func (*TailResponse) ProtoMessage() {}
 
 func (x *TailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[73]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5708,7 +5846,7 @@ func (x *TailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TailResponse.ProtoReflect.Descriptor instead.
 func (*TailResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{73}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *TailResponse) GetEvents() []*Event {
@@ -5750,7 +5888,7 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"GetRequest\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\"%\n" +
 	"\x0fDescribeRequest\x12\x12\n" +
-	"\x04path\x18\x01 \x01(\tR\x04path\"\xb9\x03\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\"\xf1\x03\n" +
 	"\vContextInfo\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
@@ -5765,7 +5903,18 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	" \x03(\v2\x1b.banyan.api.v1.FunctionInfoR\tfunctions\x12\x14\n" +
 	"\x05stale\x18\v \x01(\tR\x05stale\x12\x10\n" +
 	"\x03hop\x18\f \x01(\tR\x03hop\x126\n" +
-	"\tfreshness\x18\r \x01(\v2\x18.banyan.api.v1.FreshnessR\tfreshness\"Q\n" +
+	"\tfreshness\x18\r \x01(\v2\x18.banyan.api.v1.FreshnessR\tfreshness\x126\n" +
+	"\bposition\x18\x0e \x01(\v2\x1a.banyan.api.v1.GeoPositionR\bposition\"[\n" +
+	"\vGeoPosition\x12\x1a\n" +
+	"\blatitude\x18\x01 \x01(\x01R\blatitude\x12\x1c\n" +
+	"\tlongitude\x18\x02 \x01(\x01R\tlongitude\x12\x12\n" +
+	"\x04from\x18\x03 \x01(\tR\x04from\"o\n" +
+	"\x0ePositionChange\x12\x1f\n" +
+	"\blatitude\x18\x01 \x01(\x01H\x00R\blatitude\x88\x01\x01\x12!\n" +
+	"\tlongitude\x18\x02 \x01(\x01H\x01R\tlongitude\x88\x01\x01B\v\n" +
+	"\t_latitudeB\f\n" +
+	"\n" +
+	"_longitude\"Q\n" +
 	"\tFreshness\x12\x13\n" +
 	"\x05as_of\x18\x01 \x01(\tR\x04asOf\x12/\n" +
 	"\x04hops\x18\x02 \x03(\v2\x1b.banyan.api.v1.FreshnessHopR\x04hops\"\x97\x02\n" +
@@ -5817,7 +5966,7 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x05limit\x18\x03 \x01(\x05R\x05limit\"R\n" +
 	"\fListResponse\x12.\n" +
 	"\aentries\x18\x01 \x03(\v2\x14.banyan.api.v1.EntryR\aentries\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xe6\x02\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\x9e\x03\n" +
 	"\x05Entry\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x14\n" +
@@ -5834,7 +5983,8 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\fstatus_cause\x18\f \x01(\tR\vstatusCause\x12\x12\n" +
 	"\x04down\x18\r \x01(\x05R\x04down\x12\x18\n" +
 	"\aunknown\x18\x0e \x01(\x05R\aunknown\x12\x16\n" +
-	"\x06alerts\x18\x0f \x01(\x05R\x06alerts\"\xc0\x01\n" +
+	"\x06alerts\x18\x0f \x01(\x05R\x06alerts\x126\n" +
+	"\bposition\x18\x10 \x01(\v2\x1a.banyan.api.v1.GeoPositionR\bposition\"\xc0\x01\n" +
 	"\n" +
 	"SetRequest\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12,\n" +
@@ -5932,12 +6082,13 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\n" +
 	"TextsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc1\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfc\x02\n" +
 	"\n" +
 	"ChangeEdit\x12C\n" +
 	"\bsettings\x18\x01 \x03(\v2'.banyan.api.v1.ChangeEdit.SettingsEntryR\bsettings\x12:\n" +
 	"\x05texts\x18\x02 \x03(\v2$.banyan.api.v1.ChangeEdit.TextsEntryR\x05texts\x12\x19\n" +
-	"\x05label\x18\x03 \x01(\tH\x00R\x05label\x88\x01\x01\x1aS\n" +
+	"\x05label\x18\x03 \x01(\tH\x00R\x05label\x88\x01\x01\x129\n" +
+	"\bposition\x18\x04 \x01(\v2\x1d.banyan.api.v1.PositionChangeR\bposition\x1aS\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12,\n" +
 	"\x05value\x18\x02 \x01(\v2\x16.google.protobuf.ValueR\x05value:\x028\x01\x1a8\n" +
@@ -6267,214 +6418,219 @@ func file_banyan_api_v1_api_proto_rawDescGZIP() []byte {
 	return file_banyan_api_v1_api_proto_rawDescData
 }
 
-var file_banyan_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 83)
+var file_banyan_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 85)
 var file_banyan_api_v1_api_proto_goTypes = []any{
 	(*Reading)(nil),              // 0: banyan.api.v1.Reading
 	(*GetRequest)(nil),           // 1: banyan.api.v1.GetRequest
 	(*DescribeRequest)(nil),      // 2: banyan.api.v1.DescribeRequest
 	(*ContextInfo)(nil),          // 3: banyan.api.v1.ContextInfo
-	(*Freshness)(nil),            // 4: banyan.api.v1.Freshness
-	(*FreshnessHop)(nil),         // 5: banyan.api.v1.FreshnessHop
-	(*SettingInfo)(nil),          // 6: banyan.api.v1.SettingInfo
-	(*VariableInfo)(nil),         // 7: banyan.api.v1.VariableInfo
-	(*FunctionInfo)(nil),         // 8: banyan.api.v1.FunctionInfo
-	(*FieldInfo)(nil),            // 9: banyan.api.v1.FieldInfo
-	(*ListRequest)(nil),          // 10: banyan.api.v1.ListRequest
-	(*ListResponse)(nil),         // 11: banyan.api.v1.ListResponse
-	(*Entry)(nil),                // 12: banyan.api.v1.Entry
-	(*SetRequest)(nil),           // 13: banyan.api.v1.SetRequest
-	(*SetResponse)(nil),          // 14: banyan.api.v1.SetResponse
-	(*CallRequest)(nil),          // 15: banyan.api.v1.CallRequest
-	(*CallResponse)(nil),         // 16: banyan.api.v1.CallResponse
-	(*Result)(nil),               // 17: banyan.api.v1.Result
-	(*CreateRequest)(nil),        // 18: banyan.api.v1.CreateRequest
-	(*CreateResponse)(nil),       // 19: banyan.api.v1.CreateResponse
-	(*RemoveRequest)(nil),        // 20: banyan.api.v1.RemoveRequest
-	(*RemoveResponse)(nil),       // 21: banyan.api.v1.RemoveResponse
-	(*ApplyRequest)(nil),         // 22: banyan.api.v1.ApplyRequest
-	(*Edit)(nil),                 // 23: banyan.api.v1.Edit
-	(*CreateEdit)(nil),           // 24: banyan.api.v1.CreateEdit
-	(*ChangeEdit)(nil),           // 25: banyan.api.v1.ChangeEdit
-	(*RemoveEdit)(nil),           // 26: banyan.api.v1.RemoveEdit
-	(*ApplyResponse)(nil),        // 27: banyan.api.v1.ApplyResponse
-	(*RequestsRequest)(nil),      // 28: banyan.api.v1.RequestsRequest
-	(*RequestsResponse)(nil),     // 29: banyan.api.v1.RequestsResponse
-	(*CancelRequestRequest)(nil), // 30: banyan.api.v1.CancelRequestRequest
-	(*RequestInfo)(nil),          // 31: banyan.api.v1.RequestInfo
-	(*ExportRequest)(nil),        // 32: banyan.api.v1.ExportRequest
-	(*ExportResponse)(nil),       // 33: banyan.api.v1.ExportResponse
-	(*ExportKind)(nil),           // 34: banyan.api.v1.ExportKind
-	(*ExportSetting)(nil),        // 35: banyan.api.v1.ExportSetting
-	(*ExportContext)(nil),        // 36: banyan.api.v1.ExportContext
-	(*WatchRequest)(nil),         // 37: banyan.api.v1.WatchRequest
-	(*WatchResponse)(nil),        // 38: banyan.api.v1.WatchResponse
-	(*FollowRequest)(nil),        // 39: banyan.api.v1.FollowRequest
-	(*FollowResponse)(nil),       // 40: banyan.api.v1.FollowResponse
-	(*Definitions)(nil),          // 41: banyan.api.v1.Definitions
-	(*FollowContext)(nil),        // 42: banyan.api.v1.FollowContext
-	(*FollowVariable)(nil),       // 43: banyan.api.v1.FollowVariable
-	(*FollowSamples)(nil),        // 44: banyan.api.v1.FollowSamples
-	(*Staleness)(nil),            // 45: banyan.api.v1.Staleness
-	(*StalePath)(nil),            // 46: banyan.api.v1.StalePath
-	(*LoginRequest)(nil),         // 47: banyan.api.v1.LoginRequest
-	(*LoginResponse)(nil),        // 48: banyan.api.v1.LoginResponse
-	(*LogoutRequest)(nil),        // 49: banyan.api.v1.LogoutRequest
-	(*LogoutResponse)(nil),       // 50: banyan.api.v1.LogoutResponse
-	(*WhoRequest)(nil),           // 51: banyan.api.v1.WhoRequest
-	(*WhoResponse)(nil),          // 52: banyan.api.v1.WhoResponse
-	(*Session)(nil),              // 53: banyan.api.v1.Session
-	(*Explanation)(nil),          // 54: banyan.api.v1.Explanation
-	(*ExplainedHop)(nil),         // 55: banyan.api.v1.ExplainedHop
-	(*InfoRequest)(nil),          // 56: banyan.api.v1.InfoRequest
-	(*InfoResponse)(nil),         // 57: banyan.api.v1.InfoResponse
-	(*Event)(nil),                // 58: banyan.api.v1.Event
-	(*EventField)(nil),           // 59: banyan.api.v1.EventField
-	(*AppendRequest)(nil),        // 60: banyan.api.v1.AppendRequest
-	(*AppendResponse)(nil),       // 61: banyan.api.v1.AppendResponse
-	(*EventFilter)(nil),          // 62: banyan.api.v1.EventFilter
-	(*ReadRequest)(nil),          // 63: banyan.api.v1.ReadRequest
-	(*ReadResponse)(nil),         // 64: banyan.api.v1.ReadResponse
-	(*SearchRequest)(nil),        // 65: banyan.api.v1.SearchRequest
-	(*SearchResponse)(nil),       // 66: banyan.api.v1.SearchResponse
-	(*CountRequest)(nil),         // 67: banyan.api.v1.CountRequest
-	(*CountResponse)(nil),        // 68: banyan.api.v1.CountResponse
-	(*EventCount)(nil),           // 69: banyan.api.v1.EventCount
-	(*Sizes)(nil),                // 70: banyan.api.v1.Sizes
-	(*MissingNode)(nil),          // 71: banyan.api.v1.MissingNode
-	(*TailRequest)(nil),          // 72: banyan.api.v1.TailRequest
-	(*TailResponse)(nil),         // 73: banyan.api.v1.TailResponse
-	nil,                          // 74: banyan.api.v1.CallRequest.ArgumentsEntry
-	nil,                          // 75: banyan.api.v1.CallRequest.TextsEntry
-	nil,                          // 76: banyan.api.v1.CreateRequest.SettingsEntry
-	nil,                          // 77: banyan.api.v1.CreateRequest.TextsEntry
-	nil,                          // 78: banyan.api.v1.CreateEdit.SettingsEntry
-	nil,                          // 79: banyan.api.v1.CreateEdit.TextsEntry
-	nil,                          // 80: banyan.api.v1.ChangeEdit.SettingsEntry
-	nil,                          // 81: banyan.api.v1.ChangeEdit.TextsEntry
-	nil,                          // 82: banyan.api.v1.ExportContext.SettingsEntry
-	(*structpb.Value)(nil),       // 83: google.protobuf.Value
-	(modelv1.Type)(0),            // 84: banyan.model.v1.Type
-	(*modelv1.Samples)(nil),      // 85: banyan.model.v1.Samples
+	(*GeoPosition)(nil),          // 4: banyan.api.v1.GeoPosition
+	(*PositionChange)(nil),       // 5: banyan.api.v1.PositionChange
+	(*Freshness)(nil),            // 6: banyan.api.v1.Freshness
+	(*FreshnessHop)(nil),         // 7: banyan.api.v1.FreshnessHop
+	(*SettingInfo)(nil),          // 8: banyan.api.v1.SettingInfo
+	(*VariableInfo)(nil),         // 9: banyan.api.v1.VariableInfo
+	(*FunctionInfo)(nil),         // 10: banyan.api.v1.FunctionInfo
+	(*FieldInfo)(nil),            // 11: banyan.api.v1.FieldInfo
+	(*ListRequest)(nil),          // 12: banyan.api.v1.ListRequest
+	(*ListResponse)(nil),         // 13: banyan.api.v1.ListResponse
+	(*Entry)(nil),                // 14: banyan.api.v1.Entry
+	(*SetRequest)(nil),           // 15: banyan.api.v1.SetRequest
+	(*SetResponse)(nil),          // 16: banyan.api.v1.SetResponse
+	(*CallRequest)(nil),          // 17: banyan.api.v1.CallRequest
+	(*CallResponse)(nil),         // 18: banyan.api.v1.CallResponse
+	(*Result)(nil),               // 19: banyan.api.v1.Result
+	(*CreateRequest)(nil),        // 20: banyan.api.v1.CreateRequest
+	(*CreateResponse)(nil),       // 21: banyan.api.v1.CreateResponse
+	(*RemoveRequest)(nil),        // 22: banyan.api.v1.RemoveRequest
+	(*RemoveResponse)(nil),       // 23: banyan.api.v1.RemoveResponse
+	(*ApplyRequest)(nil),         // 24: banyan.api.v1.ApplyRequest
+	(*Edit)(nil),                 // 25: banyan.api.v1.Edit
+	(*CreateEdit)(nil),           // 26: banyan.api.v1.CreateEdit
+	(*ChangeEdit)(nil),           // 27: banyan.api.v1.ChangeEdit
+	(*RemoveEdit)(nil),           // 28: banyan.api.v1.RemoveEdit
+	(*ApplyResponse)(nil),        // 29: banyan.api.v1.ApplyResponse
+	(*RequestsRequest)(nil),      // 30: banyan.api.v1.RequestsRequest
+	(*RequestsResponse)(nil),     // 31: banyan.api.v1.RequestsResponse
+	(*CancelRequestRequest)(nil), // 32: banyan.api.v1.CancelRequestRequest
+	(*RequestInfo)(nil),          // 33: banyan.api.v1.RequestInfo
+	(*ExportRequest)(nil),        // 34: banyan.api.v1.ExportRequest
+	(*ExportResponse)(nil),       // 35: banyan.api.v1.ExportResponse
+	(*ExportKind)(nil),           // 36: banyan.api.v1.ExportKind
+	(*ExportSetting)(nil),        // 37: banyan.api.v1.ExportSetting
+	(*ExportContext)(nil),        // 38: banyan.api.v1.ExportContext
+	(*WatchRequest)(nil),         // 39: banyan.api.v1.WatchRequest
+	(*WatchResponse)(nil),        // 40: banyan.api.v1.WatchResponse
+	(*FollowRequest)(nil),        // 41: banyan.api.v1.FollowRequest
+	(*FollowResponse)(nil),       // 42: banyan.api.v1.FollowResponse
+	(*Definitions)(nil),          // 43: banyan.api.v1.Definitions
+	(*FollowContext)(nil),        // 44: banyan.api.v1.FollowContext
+	(*FollowVariable)(nil),       // 45: banyan.api.v1.FollowVariable
+	(*FollowSamples)(nil),        // 46: banyan.api.v1.FollowSamples
+	(*Staleness)(nil),            // 47: banyan.api.v1.Staleness
+	(*StalePath)(nil),            // 48: banyan.api.v1.StalePath
+	(*LoginRequest)(nil),         // 49: banyan.api.v1.LoginRequest
+	(*LoginResponse)(nil),        // 50: banyan.api.v1.LoginResponse
+	(*LogoutRequest)(nil),        // 51: banyan.api.v1.LogoutRequest
+	(*LogoutResponse)(nil),       // 52: banyan.api.v1.LogoutResponse
+	(*WhoRequest)(nil),           // 53: banyan.api.v1.WhoRequest
+	(*WhoResponse)(nil),          // 54: banyan.api.v1.WhoResponse
+	(*Session)(nil),              // 55: banyan.api.v1.Session
+	(*Explanation)(nil),          // 56: banyan.api.v1.Explanation
+	(*ExplainedHop)(nil),         // 57: banyan.api.v1.ExplainedHop
+	(*InfoRequest)(nil),          // 58: banyan.api.v1.InfoRequest
+	(*InfoResponse)(nil),         // 59: banyan.api.v1.InfoResponse
+	(*Event)(nil),                // 60: banyan.api.v1.Event
+	(*EventField)(nil),           // 61: banyan.api.v1.EventField
+	(*AppendRequest)(nil),        // 62: banyan.api.v1.AppendRequest
+	(*AppendResponse)(nil),       // 63: banyan.api.v1.AppendResponse
+	(*EventFilter)(nil),          // 64: banyan.api.v1.EventFilter
+	(*ReadRequest)(nil),          // 65: banyan.api.v1.ReadRequest
+	(*ReadResponse)(nil),         // 66: banyan.api.v1.ReadResponse
+	(*SearchRequest)(nil),        // 67: banyan.api.v1.SearchRequest
+	(*SearchResponse)(nil),       // 68: banyan.api.v1.SearchResponse
+	(*CountRequest)(nil),         // 69: banyan.api.v1.CountRequest
+	(*CountResponse)(nil),        // 70: banyan.api.v1.CountResponse
+	(*EventCount)(nil),           // 71: banyan.api.v1.EventCount
+	(*Sizes)(nil),                // 72: banyan.api.v1.Sizes
+	(*MissingNode)(nil),          // 73: banyan.api.v1.MissingNode
+	(*TailRequest)(nil),          // 74: banyan.api.v1.TailRequest
+	(*TailResponse)(nil),         // 75: banyan.api.v1.TailResponse
+	nil,                          // 76: banyan.api.v1.CallRequest.ArgumentsEntry
+	nil,                          // 77: banyan.api.v1.CallRequest.TextsEntry
+	nil,                          // 78: banyan.api.v1.CreateRequest.SettingsEntry
+	nil,                          // 79: banyan.api.v1.CreateRequest.TextsEntry
+	nil,                          // 80: banyan.api.v1.CreateEdit.SettingsEntry
+	nil,                          // 81: banyan.api.v1.CreateEdit.TextsEntry
+	nil,                          // 82: banyan.api.v1.ChangeEdit.SettingsEntry
+	nil,                          // 83: banyan.api.v1.ChangeEdit.TextsEntry
+	nil,                          // 84: banyan.api.v1.ExportContext.SettingsEntry
+	(*structpb.Value)(nil),       // 85: google.protobuf.Value
+	(modelv1.Type)(0),            // 86: banyan.model.v1.Type
+	(*modelv1.Samples)(nil),      // 87: banyan.model.v1.Samples
 }
 var file_banyan_api_v1_api_proto_depIdxs = []int32{
-	83, // 0: banyan.api.v1.Reading.value:type_name -> google.protobuf.Value
-	6,  // 1: banyan.api.v1.ContextInfo.settings:type_name -> banyan.api.v1.SettingInfo
-	7,  // 2: banyan.api.v1.ContextInfo.variables:type_name -> banyan.api.v1.VariableInfo
-	8,  // 3: banyan.api.v1.ContextInfo.functions:type_name -> banyan.api.v1.FunctionInfo
-	4,  // 4: banyan.api.v1.ContextInfo.freshness:type_name -> banyan.api.v1.Freshness
-	5,  // 5: banyan.api.v1.Freshness.hops:type_name -> banyan.api.v1.FreshnessHop
-	0,  // 6: banyan.api.v1.SettingInfo.reading:type_name -> banyan.api.v1.Reading
-	0,  // 7: banyan.api.v1.VariableInfo.reading:type_name -> banyan.api.v1.Reading
-	9,  // 8: banyan.api.v1.FunctionInfo.parameters:type_name -> banyan.api.v1.FieldInfo
-	9,  // 9: banyan.api.v1.FunctionInfo.results:type_name -> banyan.api.v1.FieldInfo
-	12, // 10: banyan.api.v1.ListResponse.entries:type_name -> banyan.api.v1.Entry
-	83, // 11: banyan.api.v1.SetRequest.value:type_name -> google.protobuf.Value
-	31, // 12: banyan.api.v1.SetResponse.request:type_name -> banyan.api.v1.RequestInfo
-	74, // 13: banyan.api.v1.CallRequest.arguments:type_name -> banyan.api.v1.CallRequest.ArgumentsEntry
-	75, // 14: banyan.api.v1.CallRequest.texts:type_name -> banyan.api.v1.CallRequest.TextsEntry
-	17, // 15: banyan.api.v1.CallResponse.results:type_name -> banyan.api.v1.Result
-	31, // 16: banyan.api.v1.CallResponse.request:type_name -> banyan.api.v1.RequestInfo
-	83, // 17: banyan.api.v1.Result.value:type_name -> google.protobuf.Value
-	76, // 18: banyan.api.v1.CreateRequest.settings:type_name -> banyan.api.v1.CreateRequest.SettingsEntry
-	77, // 19: banyan.api.v1.CreateRequest.texts:type_name -> banyan.api.v1.CreateRequest.TextsEntry
-	31, // 20: banyan.api.v1.CreateResponse.request:type_name -> banyan.api.v1.RequestInfo
-	31, // 21: banyan.api.v1.RemoveResponse.request:type_name -> banyan.api.v1.RequestInfo
-	23, // 22: banyan.api.v1.ApplyRequest.edits:type_name -> banyan.api.v1.Edit
-	24, // 23: banyan.api.v1.Edit.create:type_name -> banyan.api.v1.CreateEdit
-	25, // 24: banyan.api.v1.Edit.change:type_name -> banyan.api.v1.ChangeEdit
-	26, // 25: banyan.api.v1.Edit.remove:type_name -> banyan.api.v1.RemoveEdit
-	78, // 26: banyan.api.v1.CreateEdit.settings:type_name -> banyan.api.v1.CreateEdit.SettingsEntry
-	79, // 27: banyan.api.v1.CreateEdit.texts:type_name -> banyan.api.v1.CreateEdit.TextsEntry
-	80, // 28: banyan.api.v1.ChangeEdit.settings:type_name -> banyan.api.v1.ChangeEdit.SettingsEntry
-	81, // 29: banyan.api.v1.ChangeEdit.texts:type_name -> banyan.api.v1.ChangeEdit.TextsEntry
-	31, // 30: banyan.api.v1.ApplyResponse.request:type_name -> banyan.api.v1.RequestInfo
-	31, // 31: banyan.api.v1.RequestsResponse.requests:type_name -> banyan.api.v1.RequestInfo
-	17, // 32: banyan.api.v1.RequestInfo.results:type_name -> banyan.api.v1.Result
-	34, // 33: banyan.api.v1.ExportResponse.kinds:type_name -> banyan.api.v1.ExportKind
-	36, // 34: banyan.api.v1.ExportResponse.contexts:type_name -> banyan.api.v1.ExportContext
-	35, // 35: banyan.api.v1.ExportKind.settings:type_name -> banyan.api.v1.ExportSetting
-	83, // 36: banyan.api.v1.ExportSetting.default:type_name -> google.protobuf.Value
-	82, // 37: banyan.api.v1.ExportContext.settings:type_name -> banyan.api.v1.ExportContext.SettingsEntry
-	0,  // 38: banyan.api.v1.WatchResponse.readings:type_name -> banyan.api.v1.Reading
-	41, // 39: banyan.api.v1.FollowResponse.definitions:type_name -> banyan.api.v1.Definitions
-	44, // 40: banyan.api.v1.FollowResponse.samples:type_name -> banyan.api.v1.FollowSamples
-	45, // 41: banyan.api.v1.FollowResponse.staleness:type_name -> banyan.api.v1.Staleness
-	42, // 42: banyan.api.v1.Definitions.contexts:type_name -> banyan.api.v1.FollowContext
-	43, // 43: banyan.api.v1.FollowContext.variables:type_name -> banyan.api.v1.FollowVariable
-	84, // 44: banyan.api.v1.FollowVariable.type:type_name -> banyan.model.v1.Type
-	85, // 45: banyan.api.v1.FollowSamples.samples:type_name -> banyan.model.v1.Samples
-	46, // 46: banyan.api.v1.Staleness.stale:type_name -> banyan.api.v1.StalePath
-	53, // 47: banyan.api.v1.WhoResponse.sessions:type_name -> banyan.api.v1.Session
-	54, // 48: banyan.api.v1.WhoResponse.explanation:type_name -> banyan.api.v1.Explanation
-	55, // 49: banyan.api.v1.Explanation.hops:type_name -> banyan.api.v1.ExplainedHop
-	59, // 50: banyan.api.v1.Event.fields:type_name -> banyan.api.v1.EventField
-	83, // 51: banyan.api.v1.EventField.value:type_name -> google.protobuf.Value
-	58, // 52: banyan.api.v1.AppendRequest.events:type_name -> banyan.api.v1.Event
-	62, // 53: banyan.api.v1.ReadRequest.filter:type_name -> banyan.api.v1.EventFilter
-	58, // 54: banyan.api.v1.ReadResponse.events:type_name -> banyan.api.v1.Event
-	62, // 55: banyan.api.v1.SearchRequest.filter:type_name -> banyan.api.v1.EventFilter
-	58, // 56: banyan.api.v1.SearchResponse.events:type_name -> banyan.api.v1.Event
-	71, // 57: banyan.api.v1.SearchResponse.missing:type_name -> banyan.api.v1.MissingNode
-	62, // 58: banyan.api.v1.CountRequest.filter:type_name -> banyan.api.v1.EventFilter
-	69, // 59: banyan.api.v1.CountResponse.counts:type_name -> banyan.api.v1.EventCount
-	71, // 60: banyan.api.v1.CountResponse.missing:type_name -> banyan.api.v1.MissingNode
-	70, // 61: banyan.api.v1.EventCount.sizes:type_name -> banyan.api.v1.Sizes
-	62, // 62: banyan.api.v1.TailRequest.filter:type_name -> banyan.api.v1.EventFilter
-	58, // 63: banyan.api.v1.TailResponse.events:type_name -> banyan.api.v1.Event
-	83, // 64: banyan.api.v1.CallRequest.ArgumentsEntry.value:type_name -> google.protobuf.Value
-	83, // 65: banyan.api.v1.CreateRequest.SettingsEntry.value:type_name -> google.protobuf.Value
-	83, // 66: banyan.api.v1.CreateEdit.SettingsEntry.value:type_name -> google.protobuf.Value
-	83, // 67: banyan.api.v1.ChangeEdit.SettingsEntry.value:type_name -> google.protobuf.Value
-	83, // 68: banyan.api.v1.ExportContext.SettingsEntry.value:type_name -> google.protobuf.Value
-	1,  // 69: banyan.api.v1.TreeService.Get:input_type -> banyan.api.v1.GetRequest
-	2,  // 70: banyan.api.v1.TreeService.Describe:input_type -> banyan.api.v1.DescribeRequest
-	10, // 71: banyan.api.v1.TreeService.List:input_type -> banyan.api.v1.ListRequest
-	13, // 72: banyan.api.v1.TreeService.Set:input_type -> banyan.api.v1.SetRequest
-	15, // 73: banyan.api.v1.TreeService.Call:input_type -> banyan.api.v1.CallRequest
-	18, // 74: banyan.api.v1.TreeService.Create:input_type -> banyan.api.v1.CreateRequest
-	20, // 75: banyan.api.v1.TreeService.Remove:input_type -> banyan.api.v1.RemoveRequest
-	22, // 76: banyan.api.v1.TreeService.Apply:input_type -> banyan.api.v1.ApplyRequest
-	28, // 77: banyan.api.v1.TreeService.Requests:input_type -> banyan.api.v1.RequestsRequest
-	30, // 78: banyan.api.v1.TreeService.CancelRequest:input_type -> banyan.api.v1.CancelRequestRequest
-	32, // 79: banyan.api.v1.TreeService.Export:input_type -> banyan.api.v1.ExportRequest
-	37, // 80: banyan.api.v1.TreeService.Watch:input_type -> banyan.api.v1.WatchRequest
-	39, // 81: banyan.api.v1.TreeService.Follow:input_type -> banyan.api.v1.FollowRequest
-	60, // 82: banyan.api.v1.EventService.Append:input_type -> banyan.api.v1.AppendRequest
-	63, // 83: banyan.api.v1.EventService.Read:input_type -> banyan.api.v1.ReadRequest
-	65, // 84: banyan.api.v1.EventService.Search:input_type -> banyan.api.v1.SearchRequest
-	67, // 85: banyan.api.v1.EventService.Count:input_type -> banyan.api.v1.CountRequest
-	72, // 86: banyan.api.v1.EventService.Tail:input_type -> banyan.api.v1.TailRequest
-	47, // 87: banyan.api.v1.SessionService.Login:input_type -> banyan.api.v1.LoginRequest
-	49, // 88: banyan.api.v1.SessionService.Logout:input_type -> banyan.api.v1.LogoutRequest
-	51, // 89: banyan.api.v1.SessionService.Who:input_type -> banyan.api.v1.WhoRequest
-	56, // 90: banyan.api.v1.NodeService.Info:input_type -> banyan.api.v1.InfoRequest
-	0,  // 91: banyan.api.v1.TreeService.Get:output_type -> banyan.api.v1.Reading
-	3,  // 92: banyan.api.v1.TreeService.Describe:output_type -> banyan.api.v1.ContextInfo
-	11, // 93: banyan.api.v1.TreeService.List:output_type -> banyan.api.v1.ListResponse
-	14, // 94: banyan.api.v1.TreeService.Set:output_type -> banyan.api.v1.SetResponse
-	16, // 95: banyan.api.v1.TreeService.Call:output_type -> banyan.api.v1.CallResponse
-	19, // 96: banyan.api.v1.TreeService.Create:output_type -> banyan.api.v1.CreateResponse
-	21, // 97: banyan.api.v1.TreeService.Remove:output_type -> banyan.api.v1.RemoveResponse
-	27, // 98: banyan.api.v1.TreeService.Apply:output_type -> banyan.api.v1.ApplyResponse
-	29, // 99: banyan.api.v1.TreeService.Requests:output_type -> banyan.api.v1.RequestsResponse
-	31, // 100: banyan.api.v1.TreeService.CancelRequest:output_type -> banyan.api.v1.RequestInfo
-	33, // 101: banyan.api.v1.TreeService.Export:output_type -> banyan.api.v1.ExportResponse
-	38, // 102: banyan.api.v1.TreeService.Watch:output_type -> banyan.api.v1.WatchResponse
-	40, // 103: banyan.api.v1.TreeService.Follow:output_type -> banyan.api.v1.FollowResponse
-	61, // 104: banyan.api.v1.EventService.Append:output_type -> banyan.api.v1.AppendResponse
-	64, // 105: banyan.api.v1.EventService.Read:output_type -> banyan.api.v1.ReadResponse
-	66, // 106: banyan.api.v1.EventService.Search:output_type -> banyan.api.v1.SearchResponse
-	68, // 107: banyan.api.v1.EventService.Count:output_type -> banyan.api.v1.CountResponse
-	73, // 108: banyan.api.v1.EventService.Tail:output_type -> banyan.api.v1.TailResponse
-	48, // 109: banyan.api.v1.SessionService.Login:output_type -> banyan.api.v1.LoginResponse
-	50, // 110: banyan.api.v1.SessionService.Logout:output_type -> banyan.api.v1.LogoutResponse
-	52, // 111: banyan.api.v1.SessionService.Who:output_type -> banyan.api.v1.WhoResponse
-	57, // 112: banyan.api.v1.NodeService.Info:output_type -> banyan.api.v1.InfoResponse
-	91, // [91:113] is the sub-list for method output_type
-	69, // [69:91] is the sub-list for method input_type
-	69, // [69:69] is the sub-list for extension type_name
-	69, // [69:69] is the sub-list for extension extendee
-	0,  // [0:69] is the sub-list for field type_name
+	85, // 0: banyan.api.v1.Reading.value:type_name -> google.protobuf.Value
+	8,  // 1: banyan.api.v1.ContextInfo.settings:type_name -> banyan.api.v1.SettingInfo
+	9,  // 2: banyan.api.v1.ContextInfo.variables:type_name -> banyan.api.v1.VariableInfo
+	10, // 3: banyan.api.v1.ContextInfo.functions:type_name -> banyan.api.v1.FunctionInfo
+	6,  // 4: banyan.api.v1.ContextInfo.freshness:type_name -> banyan.api.v1.Freshness
+	4,  // 5: banyan.api.v1.ContextInfo.position:type_name -> banyan.api.v1.GeoPosition
+	7,  // 6: banyan.api.v1.Freshness.hops:type_name -> banyan.api.v1.FreshnessHop
+	0,  // 7: banyan.api.v1.SettingInfo.reading:type_name -> banyan.api.v1.Reading
+	0,  // 8: banyan.api.v1.VariableInfo.reading:type_name -> banyan.api.v1.Reading
+	11, // 9: banyan.api.v1.FunctionInfo.parameters:type_name -> banyan.api.v1.FieldInfo
+	11, // 10: banyan.api.v1.FunctionInfo.results:type_name -> banyan.api.v1.FieldInfo
+	14, // 11: banyan.api.v1.ListResponse.entries:type_name -> banyan.api.v1.Entry
+	4,  // 12: banyan.api.v1.Entry.position:type_name -> banyan.api.v1.GeoPosition
+	85, // 13: banyan.api.v1.SetRequest.value:type_name -> google.protobuf.Value
+	33, // 14: banyan.api.v1.SetResponse.request:type_name -> banyan.api.v1.RequestInfo
+	76, // 15: banyan.api.v1.CallRequest.arguments:type_name -> banyan.api.v1.CallRequest.ArgumentsEntry
+	77, // 16: banyan.api.v1.CallRequest.texts:type_name -> banyan.api.v1.CallRequest.TextsEntry
+	19, // 17: banyan.api.v1.CallResponse.results:type_name -> banyan.api.v1.Result
+	33, // 18: banyan.api.v1.CallResponse.request:type_name -> banyan.api.v1.RequestInfo
+	85, // 19: banyan.api.v1.Result.value:type_name -> google.protobuf.Value
+	78, // 20: banyan.api.v1.CreateRequest.settings:type_name -> banyan.api.v1.CreateRequest.SettingsEntry
+	79, // 21: banyan.api.v1.CreateRequest.texts:type_name -> banyan.api.v1.CreateRequest.TextsEntry
+	33, // 22: banyan.api.v1.CreateResponse.request:type_name -> banyan.api.v1.RequestInfo
+	33, // 23: banyan.api.v1.RemoveResponse.request:type_name -> banyan.api.v1.RequestInfo
+	25, // 24: banyan.api.v1.ApplyRequest.edits:type_name -> banyan.api.v1.Edit
+	26, // 25: banyan.api.v1.Edit.create:type_name -> banyan.api.v1.CreateEdit
+	27, // 26: banyan.api.v1.Edit.change:type_name -> banyan.api.v1.ChangeEdit
+	28, // 27: banyan.api.v1.Edit.remove:type_name -> banyan.api.v1.RemoveEdit
+	80, // 28: banyan.api.v1.CreateEdit.settings:type_name -> banyan.api.v1.CreateEdit.SettingsEntry
+	81, // 29: banyan.api.v1.CreateEdit.texts:type_name -> banyan.api.v1.CreateEdit.TextsEntry
+	82, // 30: banyan.api.v1.ChangeEdit.settings:type_name -> banyan.api.v1.ChangeEdit.SettingsEntry
+	83, // 31: banyan.api.v1.ChangeEdit.texts:type_name -> banyan.api.v1.ChangeEdit.TextsEntry
+	5,  // 32: banyan.api.v1.ChangeEdit.position:type_name -> banyan.api.v1.PositionChange
+	33, // 33: banyan.api.v1.ApplyResponse.request:type_name -> banyan.api.v1.RequestInfo
+	33, // 34: banyan.api.v1.RequestsResponse.requests:type_name -> banyan.api.v1.RequestInfo
+	19, // 35: banyan.api.v1.RequestInfo.results:type_name -> banyan.api.v1.Result
+	36, // 36: banyan.api.v1.ExportResponse.kinds:type_name -> banyan.api.v1.ExportKind
+	38, // 37: banyan.api.v1.ExportResponse.contexts:type_name -> banyan.api.v1.ExportContext
+	37, // 38: banyan.api.v1.ExportKind.settings:type_name -> banyan.api.v1.ExportSetting
+	85, // 39: banyan.api.v1.ExportSetting.default:type_name -> google.protobuf.Value
+	84, // 40: banyan.api.v1.ExportContext.settings:type_name -> banyan.api.v1.ExportContext.SettingsEntry
+	0,  // 41: banyan.api.v1.WatchResponse.readings:type_name -> banyan.api.v1.Reading
+	43, // 42: banyan.api.v1.FollowResponse.definitions:type_name -> banyan.api.v1.Definitions
+	46, // 43: banyan.api.v1.FollowResponse.samples:type_name -> banyan.api.v1.FollowSamples
+	47, // 44: banyan.api.v1.FollowResponse.staleness:type_name -> banyan.api.v1.Staleness
+	44, // 45: banyan.api.v1.Definitions.contexts:type_name -> banyan.api.v1.FollowContext
+	45, // 46: banyan.api.v1.FollowContext.variables:type_name -> banyan.api.v1.FollowVariable
+	86, // 47: banyan.api.v1.FollowVariable.type:type_name -> banyan.model.v1.Type
+	87, // 48: banyan.api.v1.FollowSamples.samples:type_name -> banyan.model.v1.Samples
+	48, // 49: banyan.api.v1.Staleness.stale:type_name -> banyan.api.v1.StalePath
+	55, // 50: banyan.api.v1.WhoResponse.sessions:type_name -> banyan.api.v1.Session
+	56, // 51: banyan.api.v1.WhoResponse.explanation:type_name -> banyan.api.v1.Explanation
+	57, // 52: banyan.api.v1.Explanation.hops:type_name -> banyan.api.v1.ExplainedHop
+	61, // 53: banyan.api.v1.Event.fields:type_name -> banyan.api.v1.EventField
+	85, // 54: banyan.api.v1.EventField.value:type_name -> google.protobuf.Value
+	60, // 55: banyan.api.v1.AppendRequest.events:type_name -> banyan.api.v1.Event
+	64, // 56: banyan.api.v1.ReadRequest.filter:type_name -> banyan.api.v1.EventFilter
+	60, // 57: banyan.api.v1.ReadResponse.events:type_name -> banyan.api.v1.Event
+	64, // 58: banyan.api.v1.SearchRequest.filter:type_name -> banyan.api.v1.EventFilter
+	60, // 59: banyan.api.v1.SearchResponse.events:type_name -> banyan.api.v1.Event
+	73, // 60: banyan.api.v1.SearchResponse.missing:type_name -> banyan.api.v1.MissingNode
+	64, // 61: banyan.api.v1.CountRequest.filter:type_name -> banyan.api.v1.EventFilter
+	71, // 62: banyan.api.v1.CountResponse.counts:type_name -> banyan.api.v1.EventCount
+	73, // 63: banyan.api.v1.CountResponse.missing:type_name -> banyan.api.v1.MissingNode
+	72, // 64: banyan.api.v1.EventCount.sizes:type_name -> banyan.api.v1.Sizes
+	64, // 65: banyan.api.v1.TailRequest.filter:type_name -> banyan.api.v1.EventFilter
+	60, // 66: banyan.api.v1.TailResponse.events:type_name -> banyan.api.v1.Event
+	85, // 67: banyan.api.v1.CallRequest.ArgumentsEntry.value:type_name -> google.protobuf.Value
+	85, // 68: banyan.api.v1.CreateRequest.SettingsEntry.value:type_name -> google.protobuf.Value
+	85, // 69: banyan.api.v1.CreateEdit.SettingsEntry.value:type_name -> google.protobuf.Value
+	85, // 70: banyan.api.v1.ChangeEdit.SettingsEntry.value:type_name -> google.protobuf.Value
+	85, // 71: banyan.api.v1.ExportContext.SettingsEntry.value:type_name -> google.protobuf.Value
+	1,  // 72: banyan.api.v1.TreeService.Get:input_type -> banyan.api.v1.GetRequest
+	2,  // 73: banyan.api.v1.TreeService.Describe:input_type -> banyan.api.v1.DescribeRequest
+	12, // 74: banyan.api.v1.TreeService.List:input_type -> banyan.api.v1.ListRequest
+	15, // 75: banyan.api.v1.TreeService.Set:input_type -> banyan.api.v1.SetRequest
+	17, // 76: banyan.api.v1.TreeService.Call:input_type -> banyan.api.v1.CallRequest
+	20, // 77: banyan.api.v1.TreeService.Create:input_type -> banyan.api.v1.CreateRequest
+	22, // 78: banyan.api.v1.TreeService.Remove:input_type -> banyan.api.v1.RemoveRequest
+	24, // 79: banyan.api.v1.TreeService.Apply:input_type -> banyan.api.v1.ApplyRequest
+	30, // 80: banyan.api.v1.TreeService.Requests:input_type -> banyan.api.v1.RequestsRequest
+	32, // 81: banyan.api.v1.TreeService.CancelRequest:input_type -> banyan.api.v1.CancelRequestRequest
+	34, // 82: banyan.api.v1.TreeService.Export:input_type -> banyan.api.v1.ExportRequest
+	39, // 83: banyan.api.v1.TreeService.Watch:input_type -> banyan.api.v1.WatchRequest
+	41, // 84: banyan.api.v1.TreeService.Follow:input_type -> banyan.api.v1.FollowRequest
+	62, // 85: banyan.api.v1.EventService.Append:input_type -> banyan.api.v1.AppendRequest
+	65, // 86: banyan.api.v1.EventService.Read:input_type -> banyan.api.v1.ReadRequest
+	67, // 87: banyan.api.v1.EventService.Search:input_type -> banyan.api.v1.SearchRequest
+	69, // 88: banyan.api.v1.EventService.Count:input_type -> banyan.api.v1.CountRequest
+	74, // 89: banyan.api.v1.EventService.Tail:input_type -> banyan.api.v1.TailRequest
+	49, // 90: banyan.api.v1.SessionService.Login:input_type -> banyan.api.v1.LoginRequest
+	51, // 91: banyan.api.v1.SessionService.Logout:input_type -> banyan.api.v1.LogoutRequest
+	53, // 92: banyan.api.v1.SessionService.Who:input_type -> banyan.api.v1.WhoRequest
+	58, // 93: banyan.api.v1.NodeService.Info:input_type -> banyan.api.v1.InfoRequest
+	0,  // 94: banyan.api.v1.TreeService.Get:output_type -> banyan.api.v1.Reading
+	3,  // 95: banyan.api.v1.TreeService.Describe:output_type -> banyan.api.v1.ContextInfo
+	13, // 96: banyan.api.v1.TreeService.List:output_type -> banyan.api.v1.ListResponse
+	16, // 97: banyan.api.v1.TreeService.Set:output_type -> banyan.api.v1.SetResponse
+	18, // 98: banyan.api.v1.TreeService.Call:output_type -> banyan.api.v1.CallResponse
+	21, // 99: banyan.api.v1.TreeService.Create:output_type -> banyan.api.v1.CreateResponse
+	23, // 100: banyan.api.v1.TreeService.Remove:output_type -> banyan.api.v1.RemoveResponse
+	29, // 101: banyan.api.v1.TreeService.Apply:output_type -> banyan.api.v1.ApplyResponse
+	31, // 102: banyan.api.v1.TreeService.Requests:output_type -> banyan.api.v1.RequestsResponse
+	33, // 103: banyan.api.v1.TreeService.CancelRequest:output_type -> banyan.api.v1.RequestInfo
+	35, // 104: banyan.api.v1.TreeService.Export:output_type -> banyan.api.v1.ExportResponse
+	40, // 105: banyan.api.v1.TreeService.Watch:output_type -> banyan.api.v1.WatchResponse
+	42, // 106: banyan.api.v1.TreeService.Follow:output_type -> banyan.api.v1.FollowResponse
+	63, // 107: banyan.api.v1.EventService.Append:output_type -> banyan.api.v1.AppendResponse
+	66, // 108: banyan.api.v1.EventService.Read:output_type -> banyan.api.v1.ReadResponse
+	68, // 109: banyan.api.v1.EventService.Search:output_type -> banyan.api.v1.SearchResponse
+	70, // 110: banyan.api.v1.EventService.Count:output_type -> banyan.api.v1.CountResponse
+	75, // 111: banyan.api.v1.EventService.Tail:output_type -> banyan.api.v1.TailResponse
+	50, // 112: banyan.api.v1.SessionService.Login:output_type -> banyan.api.v1.LoginResponse
+	52, // 113: banyan.api.v1.SessionService.Logout:output_type -> banyan.api.v1.LogoutResponse
+	54, // 114: banyan.api.v1.SessionService.Who:output_type -> banyan.api.v1.WhoResponse
+	59, // 115: banyan.api.v1.NodeService.Info:output_type -> banyan.api.v1.InfoResponse
+	94, // [94:116] is the sub-list for method output_type
+	72, // [72:94] is the sub-list for method input_type
+	72, // [72:72] is the sub-list for extension type_name
+	72, // [72:72] is the sub-list for extension extendee
+	0,  // [0:72] is the sub-list for field type_name
 }
 
 func init() { file_banyan_api_v1_api_proto_init() }
@@ -6482,13 +6638,14 @@ func file_banyan_api_v1_api_proto_init() {
 	if File_banyan_api_v1_api_proto != nil {
 		return
 	}
-	file_banyan_api_v1_api_proto_msgTypes[23].OneofWrappers = []any{
+	file_banyan_api_v1_api_proto_msgTypes[5].OneofWrappers = []any{}
+	file_banyan_api_v1_api_proto_msgTypes[25].OneofWrappers = []any{
 		(*Edit_Create)(nil),
 		(*Edit_Change)(nil),
 		(*Edit_Remove)(nil),
 	}
-	file_banyan_api_v1_api_proto_msgTypes[25].OneofWrappers = []any{}
-	file_banyan_api_v1_api_proto_msgTypes[40].OneofWrappers = []any{
+	file_banyan_api_v1_api_proto_msgTypes[27].OneofWrappers = []any{}
+	file_banyan_api_v1_api_proto_msgTypes[42].OneofWrappers = []any{
 		(*FollowResponse_Definitions)(nil),
 		(*FollowResponse_Samples)(nil),
 		(*FollowResponse_Staleness)(nil),
@@ -6499,7 +6656,7 @@ func file_banyan_api_v1_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_api_v1_api_proto_rawDesc), len(file_banyan_api_v1_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   83,
+			NumMessages:   85,
 			NumExtensions: 0,
 			NumServices:   4,
 		},

@@ -3292,6 +3292,8 @@ type Edit struct {
 	//	*Edit_Create
 	//	*Edit_Change
 	//	*Edit_Remove
+	//	*Edit_Locate
+	//	*Edit_Move
 	Operation     isEdit_Operation `protobuf_oneof:"operation"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3368,6 +3370,24 @@ func (x *Edit) GetRemove() *RemoveOperation {
 	return nil
 }
 
+func (x *Edit) GetLocate() *LocateOperation {
+	if x != nil {
+		if x, ok := x.Operation.(*Edit_Locate); ok {
+			return x.Locate
+		}
+	}
+	return nil
+}
+
+func (x *Edit) GetMove() *MoveOperation {
+	if x != nil {
+		if x, ok := x.Operation.(*Edit_Move); ok {
+			return x.Move
+		}
+	}
+	return nil
+}
+
 type isEdit_Operation interface {
 	isEdit_Operation()
 }
@@ -3384,11 +3404,128 @@ type Edit_Remove struct {
 	Remove *RemoveOperation `protobuf:"bytes,4,opt,name=remove,proto3,oneof"`
 }
 
+type Edit_Locate struct {
+	Locate *LocateOperation `protobuf:"bytes,5,opt,name=locate,proto3,oneof"`
+}
+
+type Edit_Move struct {
+	Move *MoveOperation `protobuf:"bytes,6,opt,name=move,proto3,oneof"` // the only edit of its batch
+}
+
 func (*Edit_Create) isEdit_Operation() {}
 
 func (*Edit_Change) isEdit_Operation() {}
 
 func (*Edit_Remove) isEdit_Operation() {}
+
+func (*Edit_Locate) isEdit_Operation() {}
+
+func (*Edit_Move) isEdit_Operation() {}
+
+// A change that includes the position. It is an operation of its own so that earlier versions refuse it; a new field they would ignore.
+type LocateOperation struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Change        *ChangeOperation       `protobuf:"bytes,1,opt,name=change,proto3" json:"change,omitempty"`
+	Location      *modelv1.Location      `protobuf:"bytes,2,opt,name=location,proto3" json:"location,omitempty"` // absent clears it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LocateOperation) Reset() {
+	*x = LocateOperation{}
+	mi := &file_banyan_link_v1_link_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LocateOperation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LocateOperation) ProtoMessage() {}
+
+func (x *LocateOperation) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_link_v1_link_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LocateOperation.ProtoReflect.Descriptor instead.
+func (*LocateOperation) Descriptor() ([]byte, []int) {
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *LocateOperation) GetChange() *ChangeOperation {
+	if x != nil {
+		return x.Change
+	}
+	return nil
+}
+
+func (x *LocateOperation) GetLocation() *modelv1.Location {
+	if x != nil {
+		return x.Location
+	}
+	return nil
+}
+
+type MoveOperation struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	To            string                 `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"` // relative to the export's root
+	Expected      *modelv1.Position      `protobuf:"bytes,2,opt,name=expected,proto3" json:"expected,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MoveOperation) Reset() {
+	*x = MoveOperation{}
+	mi := &file_banyan_link_v1_link_proto_msgTypes[40]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MoveOperation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MoveOperation) ProtoMessage() {}
+
+func (x *MoveOperation) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_link_v1_link_proto_msgTypes[40]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MoveOperation.ProtoReflect.Descriptor instead.
+func (*MoveOperation) Descriptor() ([]byte, []int) {
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{40}
+}
+
+func (x *MoveOperation) GetTo() string {
+	if x != nil {
+		return x.To
+	}
+	return ""
+}
+
+func (x *MoveOperation) GetExpected() *modelv1.Position {
+	if x != nil {
+		return x.Expected
+	}
+	return nil
+}
 
 type ChangeOperation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3401,7 +3538,7 @@ type ChangeOperation struct {
 
 func (x *ChangeOperation) Reset() {
 	*x = ChangeOperation{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[39]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3413,7 +3550,7 @@ func (x *ChangeOperation) String() string {
 func (*ChangeOperation) ProtoMessage() {}
 
 func (x *ChangeOperation) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[39]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3426,7 +3563,7 @@ func (x *ChangeOperation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeOperation.ProtoReflect.Descriptor instead.
 func (*ChangeOperation) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{39}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ChangeOperation) GetSettings() []*modelv1.Argument {
@@ -3466,7 +3603,7 @@ type ExecuteResponse struct {
 
 func (x *ExecuteResponse) Reset() {
 	*x = ExecuteResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[40]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3478,7 +3615,7 @@ func (x *ExecuteResponse) String() string {
 func (*ExecuteResponse) ProtoMessage() {}
 
 func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[40]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3491,7 +3628,7 @@ func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{40}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ExecuteResponse) GetError() *modelv1.Error {
@@ -3565,7 +3702,7 @@ type RedeemRequest struct {
 
 func (x *RedeemRequest) Reset() {
 	*x = RedeemRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[41]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3577,7 +3714,7 @@ func (x *RedeemRequest) String() string {
 func (*RedeemRequest) ProtoMessage() {}
 
 func (x *RedeemRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[41]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3590,7 +3727,7 @@ func (x *RedeemRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemRequest.ProtoReflect.Descriptor instead.
 func (*RedeemRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{41}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RedeemRequest) GetSecret() []byte {
@@ -3653,7 +3790,7 @@ type ExportTerms struct {
 
 func (x *ExportTerms) Reset() {
 	*x = ExportTerms{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[42]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3665,7 +3802,7 @@ func (x *ExportTerms) String() string {
 func (*ExportTerms) ProtoMessage() {}
 
 func (x *ExportTerms) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[42]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3678,7 +3815,7 @@ func (x *ExportTerms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportTerms.ProtoReflect.Descriptor instead.
 func (*ExportTerms) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{42}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ExportTerms) GetPatterns() []string {
@@ -3715,7 +3852,7 @@ type RedeemResponse struct {
 
 func (x *RedeemResponse) Reset() {
 	*x = RedeemResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[43]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3727,7 +3864,7 @@ func (x *RedeemResponse) String() string {
 func (*RedeemResponse) ProtoMessage() {}
 
 func (x *RedeemResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[43]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3740,7 +3877,7 @@ func (x *RedeemResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemResponse.ProtoReflect.Descriptor instead.
 func (*RedeemResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{43}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RedeemResponse) GetError() *modelv1.Error {
@@ -3790,7 +3927,7 @@ type MeetRequest struct {
 
 func (x *MeetRequest) Reset() {
 	*x = MeetRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[44]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3802,7 +3939,7 @@ func (x *MeetRequest) String() string {
 func (*MeetRequest) ProtoMessage() {}
 
 func (x *MeetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[44]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3815,7 +3952,7 @@ func (x *MeetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetRequest.ProtoReflect.Descriptor instead.
 func (*MeetRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{44}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *MeetRequest) GetVersion() uint32 {
@@ -3859,7 +3996,7 @@ type MeetResponse struct {
 
 func (x *MeetResponse) Reset() {
 	*x = MeetResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[45]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3871,7 +4008,7 @@ func (x *MeetResponse) String() string {
 func (*MeetResponse) ProtoMessage() {}
 
 func (x *MeetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[45]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3884,7 +4021,7 @@ func (x *MeetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetResponse.ProtoReflect.Descriptor instead.
 func (*MeetResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{45}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *MeetResponse) GetError() *modelv1.Error {
@@ -3937,7 +4074,7 @@ type KeepRequest struct {
 
 func (x *KeepRequest) Reset() {
 	*x = KeepRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[46]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3949,7 +4086,7 @@ func (x *KeepRequest) String() string {
 func (*KeepRequest) ProtoMessage() {}
 
 func (x *KeepRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[46]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3962,7 +4099,7 @@ func (x *KeepRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepRequest.ProtoReflect.Descriptor instead.
 func (*KeepRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{46}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *KeepRequest) GetBody() isKeepRequest_Body {
@@ -4031,7 +4168,7 @@ type Keeping struct {
 
 func (x *Keeping) Reset() {
 	*x = Keeping{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[47]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4043,7 +4180,7 @@ func (x *Keeping) String() string {
 func (*Keeping) ProtoMessage() {}
 
 func (x *Keeping) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[47]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4056,7 +4193,7 @@ func (x *Keeping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Keeping.ProtoReflect.Descriptor instead.
 func (*Keeping) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{47}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Keeping) GetMost() uint64 {
@@ -4085,7 +4222,7 @@ type KeepAnswer struct {
 
 func (x *KeepAnswer) Reset() {
 	*x = KeepAnswer{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[48]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4097,7 +4234,7 @@ func (x *KeepAnswer) String() string {
 func (*KeepAnswer) ProtoMessage() {}
 
 func (x *KeepAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[48]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4110,7 +4247,7 @@ func (x *KeepAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepAnswer.ProtoReflect.Descriptor instead.
 func (*KeepAnswer) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{48}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *KeepAnswer) GetSum() []byte {
@@ -4154,7 +4291,7 @@ type KeepResponse struct {
 
 func (x *KeepResponse) Reset() {
 	*x = KeepResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[49]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4166,7 +4303,7 @@ func (x *KeepResponse) String() string {
 func (*KeepResponse) ProtoMessage() {}
 
 func (x *KeepResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[49]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4179,7 +4316,7 @@ func (x *KeepResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepResponse.ProtoReflect.Descriptor instead.
 func (*KeepResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{49}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *KeepResponse) GetBody() isKeepResponse_Body {
@@ -4233,7 +4370,7 @@ type KeepOffer struct {
 
 func (x *KeepOffer) Reset() {
 	*x = KeepOffer{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[50]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4245,7 +4382,7 @@ func (x *KeepOffer) String() string {
 func (*KeepOffer) ProtoMessage() {}
 
 func (x *KeepOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[50]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4258,7 +4395,7 @@ func (x *KeepOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepOffer.ProtoReflect.Descriptor instead.
 func (*KeepOffer) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{50}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *KeepOffer) GetSum() []byte {
@@ -4289,7 +4426,7 @@ type RecoverRequest struct {
 
 func (x *RecoverRequest) Reset() {
 	*x = RecoverRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[51]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4301,7 +4438,7 @@ func (x *RecoverRequest) String() string {
 func (*RecoverRequest) ProtoMessage() {}
 
 func (x *RecoverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[51]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4314,7 +4451,7 @@ func (x *RecoverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverRequest.ProtoReflect.Descriptor instead.
 func (*RecoverRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{51}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RecoverRequest) GetBody() isRecoverRequest_Body {
@@ -4388,7 +4525,7 @@ type RecoverResponse struct {
 
 func (x *RecoverResponse) Reset() {
 	*x = RecoverResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[52]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4400,7 +4537,7 @@ func (x *RecoverResponse) String() string {
 func (*RecoverResponse) ProtoMessage() {}
 
 func (x *RecoverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[52]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4413,7 +4550,7 @@ func (x *RecoverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverResponse.ProtoReflect.Descriptor instead.
 func (*RecoverResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{52}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RecoverResponse) GetBody() isRecoverResponse_Body {
@@ -4500,7 +4637,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[53]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4512,7 +4649,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[53]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4525,7 +4662,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{53}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ExplainRequest) GetPrincipal() *Principal {
@@ -4573,7 +4710,7 @@ type ExplainResponse struct {
 
 func (x *ExplainResponse) Reset() {
 	*x = ExplainResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[54]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4585,7 +4722,7 @@ func (x *ExplainResponse) String() string {
 func (*ExplainResponse) ProtoMessage() {}
 
 func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[54]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4598,7 +4735,7 @@ func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainResponse.ProtoReflect.Descriptor instead.
 func (*ExplainResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{54}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ExplainResponse) GetError() *modelv1.Error {
@@ -4632,7 +4769,7 @@ type ExplainedHop struct {
 
 func (x *ExplainedHop) Reset() {
 	*x = ExplainedHop{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[55]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4644,7 +4781,7 @@ func (x *ExplainedHop) String() string {
 func (*ExplainedHop) ProtoMessage() {}
 
 func (x *ExplainedHop) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[55]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4657,7 +4794,7 @@ func (x *ExplainedHop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainedHop.ProtoReflect.Descriptor instead.
 func (*ExplainedHop) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{55}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ExplainedHop) GetNode() string {
@@ -4725,7 +4862,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[56]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4737,7 +4874,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[56]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4750,7 +4887,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{56}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *InspectRequest) GetConsumer() *InspectResponse {
@@ -4782,7 +4919,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[57]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4794,7 +4931,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[57]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4807,7 +4944,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{57}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *InspectResponse) GetVersion() uint32 {
@@ -4922,7 +5059,7 @@ type InspectedExport struct {
 
 func (x *InspectedExport) Reset() {
 	*x = InspectedExport{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[58]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4934,7 +5071,7 @@ func (x *InspectedExport) String() string {
 func (*InspectedExport) ProtoMessage() {}
 
 func (x *InspectedExport) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[58]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4947,7 +5084,7 @@ func (x *InspectedExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectedExport.ProtoReflect.Descriptor instead.
 func (*InspectedExport) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{58}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *InspectedExport) GetName() string {
@@ -5004,7 +5141,7 @@ type OfferEventsRequest struct {
 
 func (x *OfferEventsRequest) Reset() {
 	*x = OfferEventsRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[59]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5016,7 +5153,7 @@ func (x *OfferEventsRequest) String() string {
 func (*OfferEventsRequest) ProtoMessage() {}
 
 func (x *OfferEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[59]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5029,7 +5166,7 @@ func (x *OfferEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OfferEventsRequest.ProtoReflect.Descriptor instead.
 func (*OfferEventsRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{59}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *OfferEventsRequest) GetExport() string {
@@ -5072,7 +5209,7 @@ type LogWish struct {
 
 func (x *LogWish) Reset() {
 	*x = LogWish{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[60]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5084,7 +5221,7 @@ func (x *LogWish) String() string {
 func (*LogWish) ProtoMessage() {}
 
 func (x *LogWish) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[60]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5097,7 +5234,7 @@ func (x *LogWish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogWish.ProtoReflect.Descriptor instead.
 func (*LogWish) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{60}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *LogWish) GetLog() EventLog {
@@ -5138,7 +5275,7 @@ type OfferEventsResponse struct {
 
 func (x *OfferEventsResponse) Reset() {
 	*x = OfferEventsResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[61]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5150,7 +5287,7 @@ func (x *OfferEventsResponse) String() string {
 func (*OfferEventsResponse) ProtoMessage() {}
 
 func (x *OfferEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[61]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5163,7 +5300,7 @@ func (x *OfferEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OfferEventsResponse.ProtoReflect.Descriptor instead.
 func (*OfferEventsResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{61}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *OfferEventsResponse) GetEpoch() *modelv1.Epoch {
@@ -5191,7 +5328,7 @@ type LogOffer struct {
 
 func (x *LogOffer) Reset() {
 	*x = LogOffer{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[62]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5203,7 +5340,7 @@ func (x *LogOffer) String() string {
 func (*LogOffer) ProtoMessage() {}
 
 func (x *LogOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[62]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5216,7 +5353,7 @@ func (x *LogOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogOffer.ProtoReflect.Descriptor instead.
 func (*LogOffer) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{62}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *LogOffer) GetLog() EventLog {
@@ -5259,7 +5396,7 @@ type EventRange struct {
 
 func (x *EventRange) Reset() {
 	*x = EventRange{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[63]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5271,7 +5408,7 @@ func (x *EventRange) String() string {
 func (*EventRange) ProtoMessage() {}
 
 func (x *EventRange) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[63]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5284,7 +5421,7 @@ func (x *EventRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventRange.ProtoReflect.Descriptor instead.
 func (*EventRange) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{63}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *EventRange) GetSource() *Origin {
@@ -5357,7 +5494,7 @@ type FetchEventsRequest struct {
 
 func (x *FetchEventsRequest) Reset() {
 	*x = FetchEventsRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[64]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5369,7 +5506,7 @@ func (x *FetchEventsRequest) String() string {
 func (*FetchEventsRequest) ProtoMessage() {}
 
 func (x *FetchEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[64]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5382,7 +5519,7 @@ func (x *FetchEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchEventsRequest.ProtoReflect.Descriptor instead.
 func (*FetchEventsRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{64}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *FetchEventsRequest) GetExport() string {
@@ -5438,7 +5575,7 @@ type FetchEventsResponse struct {
 
 func (x *FetchEventsResponse) Reset() {
 	*x = FetchEventsResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[65]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5450,7 +5587,7 @@ func (x *FetchEventsResponse) String() string {
 func (*FetchEventsResponse) ProtoMessage() {}
 
 func (x *FetchEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[65]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5463,7 +5600,7 @@ func (x *FetchEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchEventsResponse.ProtoReflect.Descriptor instead.
 func (*FetchEventsResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{65}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *FetchEventsResponse) GetPieces() []*EventPiece {
@@ -5498,7 +5635,7 @@ type EventPiece struct {
 
 func (x *EventPiece) Reset() {
 	*x = EventPiece{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[66]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5510,7 +5647,7 @@ func (x *EventPiece) String() string {
 func (*EventPiece) ProtoMessage() {}
 
 func (x *EventPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[66]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5523,7 +5660,7 @@ func (x *EventPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPiece.ProtoReflect.Descriptor instead.
 func (*EventPiece) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{66}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *EventPiece) GetRange() *EventRange {
@@ -5561,7 +5698,7 @@ type CopiedEvent struct {
 
 func (x *CopiedEvent) Reset() {
 	*x = CopiedEvent{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[67]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5573,7 +5710,7 @@ func (x *CopiedEvent) String() string {
 func (*CopiedEvent) ProtoMessage() {}
 
 func (x *CopiedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[67]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5586,7 +5723,7 @@ func (x *CopiedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedEvent.ProtoReflect.Descriptor instead.
 func (*CopiedEvent) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{67}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *CopiedEvent) GetNumber() uint64 {
@@ -5690,7 +5827,7 @@ type CopiedField struct {
 
 func (x *CopiedField) Reset() {
 	*x = CopiedField{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[68]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5702,7 +5839,7 @@ func (x *CopiedField) String() string {
 func (*CopiedField) ProtoMessage() {}
 
 func (x *CopiedField) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[68]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5715,7 +5852,7 @@ func (x *CopiedField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedField.ProtoReflect.Descriptor instead.
 func (*CopiedField) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{68}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *CopiedField) GetName() uint32 {
@@ -5762,7 +5899,7 @@ type SearchRequest struct {
 
 func (x *SearchRequest) Reset() {
 	*x = SearchRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[69]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5774,7 +5911,7 @@ func (x *SearchRequest) String() string {
 func (*SearchRequest) ProtoMessage() {}
 
 func (x *SearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[69]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5787,7 +5924,7 @@ func (x *SearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchRequest.ProtoReflect.Descriptor instead.
 func (*SearchRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{69}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SearchRequest) GetPrincipal() *Principal {
@@ -5935,7 +6072,7 @@ type EventPlace struct {
 
 func (x *EventPlace) Reset() {
 	*x = EventPlace{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[70]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5947,7 +6084,7 @@ func (x *EventPlace) String() string {
 func (*EventPlace) ProtoMessage() {}
 
 func (x *EventPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[70]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5960,7 +6097,7 @@ func (x *EventPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPlace.ProtoReflect.Descriptor instead.
 func (*EventPlace) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{70}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *EventPlace) GetSource() *Origin {
@@ -5997,7 +6134,7 @@ type SearchResponse struct {
 
 func (x *SearchResponse) Reset() {
 	*x = SearchResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[71]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6009,7 +6146,7 @@ func (x *SearchResponse) String() string {
 func (*SearchResponse) ProtoMessage() {}
 
 func (x *SearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[71]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6022,7 +6159,7 @@ func (x *SearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchResponse.ProtoReflect.Descriptor instead.
 func (*SearchResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{71}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SearchResponse) GetFound() *FetchEventsResponse {
@@ -6071,7 +6208,7 @@ type SearchedNode struct {
 
 func (x *SearchedNode) Reset() {
 	*x = SearchedNode{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[72]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6083,7 +6220,7 @@ func (x *SearchedNode) String() string {
 func (*SearchedNode) ProtoMessage() {}
 
 func (x *SearchedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[72]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6096,7 +6233,7 @@ func (x *SearchedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchedNode.ProtoReflect.Descriptor instead.
 func (*SearchedNode) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{72}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SearchedNode) GetNode() []byte {
@@ -6125,7 +6262,7 @@ type CountRequest struct {
 
 func (x *CountRequest) Reset() {
 	*x = CountRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[73]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6137,7 +6274,7 @@ func (x *CountRequest) String() string {
 func (*CountRequest) ProtoMessage() {}
 
 func (x *CountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[73]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6150,7 +6287,7 @@ func (x *CountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountRequest.ProtoReflect.Descriptor instead.
 func (*CountRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{73}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *CountRequest) GetSearch() *SearchRequest {
@@ -6205,7 +6342,7 @@ type CountResponse struct {
 
 func (x *CountResponse) Reset() {
 	*x = CountResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[74]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6217,7 +6354,7 @@ func (x *CountResponse) String() string {
 func (*CountResponse) ProtoMessage() {}
 
 func (x *CountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[74]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6230,7 +6367,7 @@ func (x *CountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountResponse.ProtoReflect.Descriptor instead.
 func (*CountResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{74}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *CountResponse) GetContexts() []*modelv1.ContextId {
@@ -6349,7 +6486,7 @@ type CountedSource struct {
 
 func (x *CountedSource) Reset() {
 	*x = CountedSource{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[75]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6361,7 +6498,7 @@ func (x *CountedSource) String() string {
 func (*CountedSource) ProtoMessage() {}
 
 func (x *CountedSource) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[75]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6374,7 +6511,7 @@ func (x *CountedSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedSource.ProtoReflect.Descriptor instead.
 func (*CountedSource) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{75}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *CountedSource) GetSource() *Origin {
@@ -6541,7 +6678,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\athrough\x18\x06 \x01(\x04R\athrough\x12\x12\n" +
 	"\x04head\x18\a \x01(\x04R\x04head\x12\x12\n" +
 	"\x04live\x18\b \x01(\bR\x04live\x12\x12\n" +
-	"\x04anew\x18\t \x01(\bR\x04anew\"\xbf\x02\n" +
+	"\x04anew\x18\t \x01(\bR\x04anew\"\xc5\x02\n" +
 	"\n" +
 	"Definition\x12\x16\n" +
 	"\x06origin\x18\x01 \x01(\rR\x06origin\x12\x16\n" +
@@ -6555,7 +6692,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x05route\x18\t \x01(\rR\x05route\x128\n" +
 	"\bsettings\x18\n" +
 	" \x03(\v2\x1c.banyan.link.v1.SettingValueR\bsettings\x12\x18\n" +
-	"\adefined\x18\v \x01(\x04R\adefined\"R\n" +
+	"\adefined\x18\v \x01(\x04R\adefinedJ\x04\bd\x10e\"R\n" +
 	"\fSettingValue\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\rR\x05index\x12,\n" +
 	"\x05value\x18\x02 \x01(\v2\x16.banyan.model.v1.ValueR\x05value\"\x83\x01\n" +
@@ -6616,13 +6753,21 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x05below\x18\x02 \x01(\bR\x05below\"U\n" +
 	"\x0eApplyOperation\x12*\n" +
 	"\x05edits\x18\x01 \x03(\v2\x14.banyan.link.v1.EditR\x05edits\x12\x17\n" +
-	"\adry_run\x18\x02 \x01(\bR\x06dryRun\"\xd8\x01\n" +
+	"\adry_run\x18\x02 \x01(\bR\x06dryRun\"\xc8\x02\n" +
 	"\x04Edit\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x129\n" +
 	"\x06create\x18\x02 \x01(\v2\x1f.banyan.link.v1.CreateOperationH\x00R\x06create\x129\n" +
 	"\x06change\x18\x03 \x01(\v2\x1f.banyan.link.v1.ChangeOperationH\x00R\x06change\x129\n" +
-	"\x06remove\x18\x04 \x01(\v2\x1f.banyan.link.v1.RemoveOperationH\x00R\x06removeB\v\n" +
-	"\toperation\"\xa4\x01\n" +
+	"\x06remove\x18\x04 \x01(\v2\x1f.banyan.link.v1.RemoveOperationH\x00R\x06remove\x129\n" +
+	"\x06locate\x18\x05 \x01(\v2\x1f.banyan.link.v1.LocateOperationH\x00R\x06locate\x123\n" +
+	"\x04move\x18\x06 \x01(\v2\x1d.banyan.link.v1.MoveOperationH\x00R\x04moveB\v\n" +
+	"\toperation\"\x81\x01\n" +
+	"\x0fLocateOperation\x127\n" +
+	"\x06change\x18\x01 \x01(\v2\x1f.banyan.link.v1.ChangeOperationR\x06change\x125\n" +
+	"\blocation\x18\x02 \x01(\v2\x19.banyan.model.v1.LocationR\blocation\"V\n" +
+	"\rMoveOperation\x12\x0e\n" +
+	"\x02to\x18\x01 \x01(\tR\x02to\x125\n" +
+	"\bexpected\x18\x02 \x01(\v2\x19.banyan.model.v1.PositionR\bexpected\"\xa4\x01\n" +
 	"\x0fChangeOperation\x125\n" +
 	"\bsettings\x18\x01 \x03(\v2\x19.banyan.model.v1.ArgumentR\bsettings\x12\x19\n" +
 	"\x05label\x18\x02 \x01(\tH\x00R\x05label\x88\x01\x01\x125\n" +
@@ -6922,7 +7067,7 @@ func file_banyan_link_v1_link_proto_rawDescGZIP() []byte {
 }
 
 var file_banyan_link_v1_link_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
+var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 78)
 var file_banyan_link_v1_link_proto_goTypes = []any{
 	(Resume)(0),                 // 0: banyan.link.v1.Resume
 	(LaneKind)(0),               // 1: banyan.link.v1.LaneKind
@@ -6968,52 +7113,55 @@ var file_banyan_link_v1_link_proto_goTypes = []any{
 	(*RemoveOperation)(nil),     // 41: banyan.link.v1.RemoveOperation
 	(*ApplyOperation)(nil),      // 42: banyan.link.v1.ApplyOperation
 	(*Edit)(nil),                // 43: banyan.link.v1.Edit
-	(*ChangeOperation)(nil),     // 44: banyan.link.v1.ChangeOperation
-	(*ExecuteResponse)(nil),     // 45: banyan.link.v1.ExecuteResponse
-	(*RedeemRequest)(nil),       // 46: banyan.link.v1.RedeemRequest
-	(*ExportTerms)(nil),         // 47: banyan.link.v1.ExportTerms
-	(*RedeemResponse)(nil),      // 48: banyan.link.v1.RedeemResponse
-	(*MeetRequest)(nil),         // 49: banyan.link.v1.MeetRequest
-	(*MeetResponse)(nil),        // 50: banyan.link.v1.MeetResponse
-	(*KeepRequest)(nil),         // 51: banyan.link.v1.KeepRequest
-	(*Keeping)(nil),             // 52: banyan.link.v1.Keeping
-	(*KeepAnswer)(nil),          // 53: banyan.link.v1.KeepAnswer
-	(*KeepResponse)(nil),        // 54: banyan.link.v1.KeepResponse
-	(*KeepOffer)(nil),           // 55: banyan.link.v1.KeepOffer
-	(*RecoverRequest)(nil),      // 56: banyan.link.v1.RecoverRequest
-	(*RecoverResponse)(nil),     // 57: banyan.link.v1.RecoverResponse
-	(*ExplainRequest)(nil),      // 58: banyan.link.v1.ExplainRequest
-	(*ExplainResponse)(nil),     // 59: banyan.link.v1.ExplainResponse
-	(*ExplainedHop)(nil),        // 60: banyan.link.v1.ExplainedHop
-	(*InspectRequest)(nil),      // 61: banyan.link.v1.InspectRequest
-	(*InspectResponse)(nil),     // 62: banyan.link.v1.InspectResponse
-	(*InspectedExport)(nil),     // 63: banyan.link.v1.InspectedExport
-	(*OfferEventsRequest)(nil),  // 64: banyan.link.v1.OfferEventsRequest
-	(*LogWish)(nil),             // 65: banyan.link.v1.LogWish
-	(*OfferEventsResponse)(nil), // 66: banyan.link.v1.OfferEventsResponse
-	(*LogOffer)(nil),            // 67: banyan.link.v1.LogOffer
-	(*EventRange)(nil),          // 68: banyan.link.v1.EventRange
-	(*FetchEventsRequest)(nil),  // 69: banyan.link.v1.FetchEventsRequest
-	(*FetchEventsResponse)(nil), // 70: banyan.link.v1.FetchEventsResponse
-	(*EventPiece)(nil),          // 71: banyan.link.v1.EventPiece
-	(*CopiedEvent)(nil),         // 72: banyan.link.v1.CopiedEvent
-	(*CopiedField)(nil),         // 73: banyan.link.v1.CopiedField
-	(*SearchRequest)(nil),       // 74: banyan.link.v1.SearchRequest
-	(*EventPlace)(nil),          // 75: banyan.link.v1.EventPlace
-	(*SearchResponse)(nil),      // 76: banyan.link.v1.SearchResponse
-	(*SearchedNode)(nil),        // 77: banyan.link.v1.SearchedNode
-	(*CountRequest)(nil),        // 78: banyan.link.v1.CountRequest
-	(*CountResponse)(nil),       // 79: banyan.link.v1.CountResponse
-	(*CountedSource)(nil),       // 80: banyan.link.v1.CountedSource
-	(*modelv1.Epoch)(nil),       // 81: banyan.model.v1.Epoch
-	(*modelv1.Chain)(nil),       // 82: banyan.model.v1.Chain
-	(*modelv1.Error)(nil),       // 83: banyan.model.v1.Error
-	(*modelv1.Value)(nil),       // 84: banyan.model.v1.Value
-	(*modelv1.Samples)(nil),     // 85: banyan.model.v1.Samples
-	(*modelv1.Position)(nil),    // 86: banyan.model.v1.Position
-	(*modelv1.ContextId)(nil),   // 87: banyan.model.v1.ContextId
-	(*modelv1.Argument)(nil),    // 88: banyan.model.v1.Argument
-	(modelv1.Right)(0),          // 89: banyan.model.v1.Right
+	(*LocateOperation)(nil),     // 44: banyan.link.v1.LocateOperation
+	(*MoveOperation)(nil),       // 45: banyan.link.v1.MoveOperation
+	(*ChangeOperation)(nil),     // 46: banyan.link.v1.ChangeOperation
+	(*ExecuteResponse)(nil),     // 47: banyan.link.v1.ExecuteResponse
+	(*RedeemRequest)(nil),       // 48: banyan.link.v1.RedeemRequest
+	(*ExportTerms)(nil),         // 49: banyan.link.v1.ExportTerms
+	(*RedeemResponse)(nil),      // 50: banyan.link.v1.RedeemResponse
+	(*MeetRequest)(nil),         // 51: banyan.link.v1.MeetRequest
+	(*MeetResponse)(nil),        // 52: banyan.link.v1.MeetResponse
+	(*KeepRequest)(nil),         // 53: banyan.link.v1.KeepRequest
+	(*Keeping)(nil),             // 54: banyan.link.v1.Keeping
+	(*KeepAnswer)(nil),          // 55: banyan.link.v1.KeepAnswer
+	(*KeepResponse)(nil),        // 56: banyan.link.v1.KeepResponse
+	(*KeepOffer)(nil),           // 57: banyan.link.v1.KeepOffer
+	(*RecoverRequest)(nil),      // 58: banyan.link.v1.RecoverRequest
+	(*RecoverResponse)(nil),     // 59: banyan.link.v1.RecoverResponse
+	(*ExplainRequest)(nil),      // 60: banyan.link.v1.ExplainRequest
+	(*ExplainResponse)(nil),     // 61: banyan.link.v1.ExplainResponse
+	(*ExplainedHop)(nil),        // 62: banyan.link.v1.ExplainedHop
+	(*InspectRequest)(nil),      // 63: banyan.link.v1.InspectRequest
+	(*InspectResponse)(nil),     // 64: banyan.link.v1.InspectResponse
+	(*InspectedExport)(nil),     // 65: banyan.link.v1.InspectedExport
+	(*OfferEventsRequest)(nil),  // 66: banyan.link.v1.OfferEventsRequest
+	(*LogWish)(nil),             // 67: banyan.link.v1.LogWish
+	(*OfferEventsResponse)(nil), // 68: banyan.link.v1.OfferEventsResponse
+	(*LogOffer)(nil),            // 69: banyan.link.v1.LogOffer
+	(*EventRange)(nil),          // 70: banyan.link.v1.EventRange
+	(*FetchEventsRequest)(nil),  // 71: banyan.link.v1.FetchEventsRequest
+	(*FetchEventsResponse)(nil), // 72: banyan.link.v1.FetchEventsResponse
+	(*EventPiece)(nil),          // 73: banyan.link.v1.EventPiece
+	(*CopiedEvent)(nil),         // 74: banyan.link.v1.CopiedEvent
+	(*CopiedField)(nil),         // 75: banyan.link.v1.CopiedField
+	(*SearchRequest)(nil),       // 76: banyan.link.v1.SearchRequest
+	(*EventPlace)(nil),          // 77: banyan.link.v1.EventPlace
+	(*SearchResponse)(nil),      // 78: banyan.link.v1.SearchResponse
+	(*SearchedNode)(nil),        // 79: banyan.link.v1.SearchedNode
+	(*CountRequest)(nil),        // 80: banyan.link.v1.CountRequest
+	(*CountResponse)(nil),       // 81: banyan.link.v1.CountResponse
+	(*CountedSource)(nil),       // 82: banyan.link.v1.CountedSource
+	(*modelv1.Epoch)(nil),       // 83: banyan.model.v1.Epoch
+	(*modelv1.Chain)(nil),       // 84: banyan.model.v1.Chain
+	(*modelv1.Error)(nil),       // 85: banyan.model.v1.Error
+	(*modelv1.Value)(nil),       // 86: banyan.model.v1.Value
+	(*modelv1.Samples)(nil),     // 87: banyan.model.v1.Samples
+	(*modelv1.Position)(nil),    // 88: banyan.model.v1.Position
+	(*modelv1.ContextId)(nil),   // 89: banyan.model.v1.ContextId
+	(*modelv1.Argument)(nil),    // 90: banyan.model.v1.Argument
+	(*modelv1.Location)(nil),    // 91: banyan.model.v1.Location
+	(modelv1.Right)(0),          // 92: banyan.model.v1.Right
 }
 var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	9,   // 0: banyan.link.v1.ConsumerFrame.hello:type_name -> banyan.link.v1.Hello
@@ -7035,11 +7183,11 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	17,  // 16: banyan.link.v1.ProviderFrame.freshness:type_name -> banyan.link.v1.Freshness
 	26,  // 17: banyan.link.v1.Bindings.origins:type_name -> banyan.link.v1.Origin
 	8,   // 18: banyan.link.v1.Bindings.paths:type_name -> banyan.link.v1.BindingPath
-	81,  // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
-	82,  // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
+	83,  // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
+	84,  // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
 	14,  // 21: banyan.link.v1.Hello.interest:type_name -> banyan.link.v1.Interest
-	81,  // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
-	82,  // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
+	83,  // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
+	84,  // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
 	0,   // 24: banyan.link.v1.Welcome.resume:type_name -> banyan.link.v1.Resume
 	26,  // 25: banyan.link.v1.Known.origins:type_name -> banyan.link.v1.Origin
 	12,  // 26: banyan.link.v1.Known.contexts:type_name -> banyan.link.v1.KnownContext
@@ -7049,18 +7197,18 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	27,  // 30: banyan.link.v1.HopFreshness.to:type_name -> banyan.link.v1.Hop
 	19,  // 31: banyan.link.v1.HopFreshness.lanes:type_name -> banyan.link.v1.LaneLag
 	1,   // 32: banyan.link.v1.LaneLag.kind:type_name -> banyan.link.v1.LaneKind
-	83,  // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
+	85,  // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
 	24,  // 34: banyan.link.v1.Beat.lanes:type_name -> banyan.link.v1.Lane
 	1,   // 35: banyan.link.v1.Lane.kind:type_name -> banyan.link.v1.LaneKind
-	81,  // 36: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
+	83,  // 36: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
 	27,  // 37: banyan.link.v1.Route.hops:type_name -> banyan.link.v1.Hop
 	26,  // 38: banyan.link.v1.Delta.origins:type_name -> banyan.link.v1.Origin
 	28,  // 39: banyan.link.v1.Delta.routes:type_name -> banyan.link.v1.Route
 	30,  // 40: banyan.link.v1.Delta.definitions:type_name -> banyan.link.v1.Definition
 	32,  // 41: banyan.link.v1.Delta.removals:type_name -> banyan.link.v1.Removal
 	31,  // 42: banyan.link.v1.Definition.settings:type_name -> banyan.link.v1.SettingValue
-	84,  // 43: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
-	85,  // 44: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
+	86,  // 43: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
+	87,  // 44: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
 	35,  // 45: banyan.link.v1.Overlays.stale:type_name -> banyan.link.v1.Stale
 	37,  // 46: banyan.link.v1.ExecuteRequest.principal:type_name -> banyan.link.v1.Principal
 	38,  // 47: banyan.link.v1.ExecuteRequest.set:type_name -> banyan.link.v1.SetOperation
@@ -7068,110 +7216,115 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	40,  // 49: banyan.link.v1.ExecuteRequest.create:type_name -> banyan.link.v1.CreateOperation
 	41,  // 50: banyan.link.v1.ExecuteRequest.remove:type_name -> banyan.link.v1.RemoveOperation
 	42,  // 51: banyan.link.v1.ExecuteRequest.apply:type_name -> banyan.link.v1.ApplyOperation
-	86,  // 52: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
-	87,  // 53: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
-	84,  // 54: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
-	86,  // 55: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
-	88,  // 56: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
-	88,  // 57: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
-	86,  // 58: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
+	88,  // 52: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
+	89,  // 53: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
+	86,  // 54: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
+	88,  // 55: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
+	90,  // 56: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
+	90,  // 57: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
+	88,  // 58: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
 	43,  // 59: banyan.link.v1.ApplyOperation.edits:type_name -> banyan.link.v1.Edit
 	40,  // 60: banyan.link.v1.Edit.create:type_name -> banyan.link.v1.CreateOperation
-	44,  // 61: banyan.link.v1.Edit.change:type_name -> banyan.link.v1.ChangeOperation
+	46,  // 61: banyan.link.v1.Edit.change:type_name -> banyan.link.v1.ChangeOperation
 	41,  // 62: banyan.link.v1.Edit.remove:type_name -> banyan.link.v1.RemoveOperation
-	88,  // 63: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
-	86,  // 64: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
-	83,  // 65: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
-	86,  // 66: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
-	88,  // 67: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
-	2,   // 68: banyan.link.v1.ExecuteResponse.fate:type_name -> banyan.link.v1.Fate
-	86,  // 69: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
-	87,  // 70: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
-	47,  // 71: banyan.link.v1.RedeemRequest.terms:type_name -> banyan.link.v1.ExportTerms
-	89,  // 72: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
-	83,  // 73: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
-	47,  // 74: banyan.link.v1.RedeemResponse.terms:type_name -> banyan.link.v1.ExportTerms
-	83,  // 75: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
-	82,  // 76: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
-	83,  // 77: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
-	82,  // 78: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
-	52,  // 79: banyan.link.v1.KeepRequest.keeping:type_name -> banyan.link.v1.Keeping
-	53,  // 80: banyan.link.v1.KeepRequest.answer:type_name -> banyan.link.v1.KeepAnswer
-	83,  // 81: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
-	55,  // 82: banyan.link.v1.KeepResponse.offer:type_name -> banyan.link.v1.KeepOffer
-	55,  // 83: banyan.link.v1.RecoverResponse.backup:type_name -> banyan.link.v1.KeepOffer
-	83,  // 84: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
-	37,  // 85: banyan.link.v1.ExplainRequest.principal:type_name -> banyan.link.v1.Principal
-	89,  // 86: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
-	83,  // 87: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
-	60,  // 88: banyan.link.v1.ExplainResponse.hops:type_name -> banyan.link.v1.ExplainedHop
-	89,  // 89: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
-	89,  // 90: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
-	62,  // 91: banyan.link.v1.InspectRequest.consumer:type_name -> banyan.link.v1.InspectResponse
-	63,  // 92: banyan.link.v1.InspectResponse.exports:type_name -> banyan.link.v1.InspectedExport
-	89,  // 93: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
-	81,  // 94: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
-	65,  // 95: banyan.link.v1.OfferEventsRequest.logs:type_name -> banyan.link.v1.LogWish
-	3,   // 96: banyan.link.v1.LogWish.log:type_name -> banyan.link.v1.EventLog
-	81,  // 97: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
-	67,  // 98: banyan.link.v1.OfferEventsResponse.logs:type_name -> banyan.link.v1.LogOffer
-	3,   // 99: banyan.link.v1.LogOffer.log:type_name -> banyan.link.v1.EventLog
-	68,  // 100: banyan.link.v1.LogOffer.ranges:type_name -> banyan.link.v1.EventRange
-	26,  // 101: banyan.link.v1.EventRange.source:type_name -> banyan.link.v1.Origin
-	68,  // 102: banyan.link.v1.FetchEventsRequest.ranges:type_name -> banyan.link.v1.EventRange
-	3,   // 103: banyan.link.v1.FetchEventsRequest.log:type_name -> banyan.link.v1.EventLog
-	71,  // 104: banyan.link.v1.FetchEventsResponse.pieces:type_name -> banyan.link.v1.EventPiece
-	87,  // 105: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
-	68,  // 106: banyan.link.v1.EventPiece.range:type_name -> banyan.link.v1.EventRange
-	72,  // 107: banyan.link.v1.EventPiece.events:type_name -> banyan.link.v1.CopiedEvent
-	73,  // 108: banyan.link.v1.CopiedEvent.fields:type_name -> banyan.link.v1.CopiedField
-	84,  // 109: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
-	37,  // 110: banyan.link.v1.SearchRequest.principal:type_name -> banyan.link.v1.Principal
-	3,   // 111: banyan.link.v1.SearchRequest.log:type_name -> banyan.link.v1.EventLog
-	75,  // 112: banyan.link.v1.SearchRequest.after:type_name -> banyan.link.v1.EventPlace
-	26,  // 113: banyan.link.v1.EventPlace.source:type_name -> banyan.link.v1.Origin
-	70,  // 114: banyan.link.v1.SearchResponse.found:type_name -> banyan.link.v1.FetchEventsResponse
-	75,  // 115: banyan.link.v1.SearchResponse.through:type_name -> banyan.link.v1.EventPlace
-	77,  // 116: banyan.link.v1.SearchResponse.nodes:type_name -> banyan.link.v1.SearchedNode
-	4,   // 117: banyan.link.v1.SearchedNode.outcome:type_name -> banyan.link.v1.SearchOutcome
-	74,  // 118: banyan.link.v1.CountRequest.search:type_name -> banyan.link.v1.SearchRequest
-	87,  // 119: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
-	80,  // 120: banyan.link.v1.CountResponse.sources:type_name -> banyan.link.v1.CountedSource
-	77,  // 121: banyan.link.v1.CountResponse.nodes:type_name -> banyan.link.v1.SearchedNode
-	26,  // 122: banyan.link.v1.CountedSource.source:type_name -> banyan.link.v1.Origin
-	5,   // 123: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
-	5,   // 124: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
-	36,  // 125: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
-	36,  // 126: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
-	49,  // 127: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
-	58,  // 128: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
-	61,  // 129: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
-	64,  // 130: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
-	69,  // 131: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
-	74,  // 132: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
-	78,  // 133: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
-	51,  // 134: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
-	46,  // 135: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
-	56,  // 136: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
-	6,   // 137: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
-	6,   // 138: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
-	45,  // 139: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
-	45,  // 140: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
-	50,  // 141: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
-	59,  // 142: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
-	62,  // 143: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
-	66,  // 144: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
-	70,  // 145: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
-	76,  // 146: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
-	79,  // 147: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
-	54,  // 148: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
-	48,  // 149: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
-	57,  // 150: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
-	137, // [137:151] is the sub-list for method output_type
-	123, // [123:137] is the sub-list for method input_type
-	123, // [123:123] is the sub-list for extension type_name
-	123, // [123:123] is the sub-list for extension extendee
-	0,   // [0:123] is the sub-list for field type_name
+	44,  // 63: banyan.link.v1.Edit.locate:type_name -> banyan.link.v1.LocateOperation
+	45,  // 64: banyan.link.v1.Edit.move:type_name -> banyan.link.v1.MoveOperation
+	46,  // 65: banyan.link.v1.LocateOperation.change:type_name -> banyan.link.v1.ChangeOperation
+	91,  // 66: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
+	88,  // 67: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
+	90,  // 68: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
+	88,  // 69: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
+	85,  // 70: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
+	88,  // 71: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
+	90,  // 72: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
+	2,   // 73: banyan.link.v1.ExecuteResponse.fate:type_name -> banyan.link.v1.Fate
+	88,  // 74: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
+	89,  // 75: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
+	49,  // 76: banyan.link.v1.RedeemRequest.terms:type_name -> banyan.link.v1.ExportTerms
+	92,  // 77: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
+	85,  // 78: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
+	49,  // 79: banyan.link.v1.RedeemResponse.terms:type_name -> banyan.link.v1.ExportTerms
+	85,  // 80: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
+	84,  // 81: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
+	85,  // 82: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
+	84,  // 83: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
+	54,  // 84: banyan.link.v1.KeepRequest.keeping:type_name -> banyan.link.v1.Keeping
+	55,  // 85: banyan.link.v1.KeepRequest.answer:type_name -> banyan.link.v1.KeepAnswer
+	85,  // 86: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
+	57,  // 87: banyan.link.v1.KeepResponse.offer:type_name -> banyan.link.v1.KeepOffer
+	57,  // 88: banyan.link.v1.RecoverResponse.backup:type_name -> banyan.link.v1.KeepOffer
+	85,  // 89: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
+	37,  // 90: banyan.link.v1.ExplainRequest.principal:type_name -> banyan.link.v1.Principal
+	92,  // 91: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
+	85,  // 92: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
+	62,  // 93: banyan.link.v1.ExplainResponse.hops:type_name -> banyan.link.v1.ExplainedHop
+	92,  // 94: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
+	92,  // 95: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
+	64,  // 96: banyan.link.v1.InspectRequest.consumer:type_name -> banyan.link.v1.InspectResponse
+	65,  // 97: banyan.link.v1.InspectResponse.exports:type_name -> banyan.link.v1.InspectedExport
+	92,  // 98: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
+	83,  // 99: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
+	67,  // 100: banyan.link.v1.OfferEventsRequest.logs:type_name -> banyan.link.v1.LogWish
+	3,   // 101: banyan.link.v1.LogWish.log:type_name -> banyan.link.v1.EventLog
+	83,  // 102: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
+	69,  // 103: banyan.link.v1.OfferEventsResponse.logs:type_name -> banyan.link.v1.LogOffer
+	3,   // 104: banyan.link.v1.LogOffer.log:type_name -> banyan.link.v1.EventLog
+	70,  // 105: banyan.link.v1.LogOffer.ranges:type_name -> banyan.link.v1.EventRange
+	26,  // 106: banyan.link.v1.EventRange.source:type_name -> banyan.link.v1.Origin
+	70,  // 107: banyan.link.v1.FetchEventsRequest.ranges:type_name -> banyan.link.v1.EventRange
+	3,   // 108: banyan.link.v1.FetchEventsRequest.log:type_name -> banyan.link.v1.EventLog
+	73,  // 109: banyan.link.v1.FetchEventsResponse.pieces:type_name -> banyan.link.v1.EventPiece
+	89,  // 110: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
+	70,  // 111: banyan.link.v1.EventPiece.range:type_name -> banyan.link.v1.EventRange
+	74,  // 112: banyan.link.v1.EventPiece.events:type_name -> banyan.link.v1.CopiedEvent
+	75,  // 113: banyan.link.v1.CopiedEvent.fields:type_name -> banyan.link.v1.CopiedField
+	86,  // 114: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
+	37,  // 115: banyan.link.v1.SearchRequest.principal:type_name -> banyan.link.v1.Principal
+	3,   // 116: banyan.link.v1.SearchRequest.log:type_name -> banyan.link.v1.EventLog
+	77,  // 117: banyan.link.v1.SearchRequest.after:type_name -> banyan.link.v1.EventPlace
+	26,  // 118: banyan.link.v1.EventPlace.source:type_name -> banyan.link.v1.Origin
+	72,  // 119: banyan.link.v1.SearchResponse.found:type_name -> banyan.link.v1.FetchEventsResponse
+	77,  // 120: banyan.link.v1.SearchResponse.through:type_name -> banyan.link.v1.EventPlace
+	79,  // 121: banyan.link.v1.SearchResponse.nodes:type_name -> banyan.link.v1.SearchedNode
+	4,   // 122: banyan.link.v1.SearchedNode.outcome:type_name -> banyan.link.v1.SearchOutcome
+	76,  // 123: banyan.link.v1.CountRequest.search:type_name -> banyan.link.v1.SearchRequest
+	89,  // 124: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
+	82,  // 125: banyan.link.v1.CountResponse.sources:type_name -> banyan.link.v1.CountedSource
+	79,  // 126: banyan.link.v1.CountResponse.nodes:type_name -> banyan.link.v1.SearchedNode
+	26,  // 127: banyan.link.v1.CountedSource.source:type_name -> banyan.link.v1.Origin
+	5,   // 128: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
+	5,   // 129: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
+	36,  // 130: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
+	36,  // 131: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
+	51,  // 132: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
+	60,  // 133: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
+	63,  // 134: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
+	66,  // 135: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
+	71,  // 136: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
+	76,  // 137: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
+	80,  // 138: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
+	53,  // 139: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
+	48,  // 140: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
+	58,  // 141: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
+	6,   // 142: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
+	6,   // 143: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
+	47,  // 144: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
+	47,  // 145: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
+	52,  // 146: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
+	61,  // 147: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
+	64,  // 148: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
+	68,  // 149: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
+	72,  // 150: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
+	78,  // 151: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
+	81,  // 152: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
+	56,  // 153: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
+	50,  // 154: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
+	59,  // 155: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
+	142, // [142:156] is the sub-list for method output_type
+	128, // [128:142] is the sub-list for method input_type
+	128, // [128:128] is the sub-list for extension type_name
+	128, // [128:128] is the sub-list for extension extendee
+	0,   // [0:128] is the sub-list for field type_name
 }
 
 func init() { file_banyan_link_v1_link_proto_init() }
@@ -7211,23 +7364,25 @@ func file_banyan_link_v1_link_proto_init() {
 		(*Edit_Create)(nil),
 		(*Edit_Change)(nil),
 		(*Edit_Remove)(nil),
+		(*Edit_Locate)(nil),
+		(*Edit_Move)(nil),
 	}
-	file_banyan_link_v1_link_proto_msgTypes[39].OneofWrappers = []any{}
-	file_banyan_link_v1_link_proto_msgTypes[46].OneofWrappers = []any{
+	file_banyan_link_v1_link_proto_msgTypes[41].OneofWrappers = []any{}
+	file_banyan_link_v1_link_proto_msgTypes[48].OneofWrappers = []any{
 		(*KeepRequest_Keeping)(nil),
 		(*KeepRequest_Answer)(nil),
 		(*KeepRequest_Received)(nil),
 	}
-	file_banyan_link_v1_link_proto_msgTypes[49].OneofWrappers = []any{
+	file_banyan_link_v1_link_proto_msgTypes[51].OneofWrappers = []any{
 		(*KeepResponse_Offer)(nil),
 		(*KeepResponse_Chunk)(nil),
 	}
-	file_banyan_link_v1_link_proto_msgTypes[51].OneofWrappers = []any{
+	file_banyan_link_v1_link_proto_msgTypes[53].OneofWrappers = []any{
 		(*RecoverRequest_Secret)(nil),
 		(*RecoverRequest_Answer)(nil),
 		(*RecoverRequest_Kept)(nil),
 	}
-	file_banyan_link_v1_link_proto_msgTypes[52].OneofWrappers = []any{
+	file_banyan_link_v1_link_proto_msgTypes[54].OneofWrappers = []any{
 		(*RecoverResponse_Challenge)(nil),
 		(*RecoverResponse_Backup)(nil),
 		(*RecoverResponse_Chunk)(nil),
@@ -7239,7 +7394,7 @@ func file_banyan_link_v1_link_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_link_v1_link_proto_rawDesc), len(file_banyan_link_v1_link_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   76,
+			NumMessages:   78,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -1621,6 +1621,59 @@ func (x *Error) GetAlso() []*Error {
 	return nil
 }
 
+// A geographic position in degrees (WGS 84).
+type Location struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Latitude      float64                `protobuf:"fixed64,1,opt,name=latitude,proto3" json:"latitude,omitempty"`
+	Longitude     float64                `protobuf:"fixed64,2,opt,name=longitude,proto3" json:"longitude,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Location) Reset() {
+	*x = Location{}
+	mi := &file_banyan_model_v1_model_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Location) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Location) ProtoMessage() {}
+
+func (x *Location) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_model_v1_model_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Location.ProtoReflect.Descriptor instead.
+func (*Location) Descriptor() ([]byte, []int) {
+	return file_banyan_model_v1_model_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *Location) GetLatitude() float64 {
+	if x != nil {
+		return x.Latitude
+	}
+	return 0
+}
+
+func (x *Location) GetLongitude() float64 {
+	if x != nil {
+		return x.Longitude
+	}
+	return 0
+}
+
 var File_banyan_model_v1_model_proto protoreflect.FileDescriptor
 
 const file_banyan_model_v1_model_proto_rawDesc = "" +
@@ -1731,7 +1784,10 @@ const file_banyan_model_v1_model_proto_rawDesc = "" +
 	"\x06detail\x18\x06 \x01(\tR\x06detail\x12\x16\n" +
 	"\x06remedy\x18\a \x01(\tR\x06remedy\x12\x12\n" +
 	"\x04edit\x18\b \x01(\rR\x04edit\x12*\n" +
-	"\x04also\x18\t \x03(\v2\x16.banyan.model.v1.ErrorR\x04also*\xae\x01\n" +
+	"\x04also\x18\t \x03(\v2\x16.banyan.model.v1.ErrorR\x04also\"D\n" +
+	"\bLocation\x12\x1a\n" +
+	"\blatitude\x18\x01 \x01(\x01R\blatitude\x12\x1c\n" +
+	"\tlongitude\x18\x02 \x01(\x01R\tlongitude*\xae\x01\n" +
 	"\x04Type\x12\x14\n" +
 	"\x10TYPE_UNSPECIFIED\x10\x00\x12\r\n" +
 	"\tTYPE_BOOL\x10\x01\x12\x0e\n" +
@@ -1767,7 +1823,7 @@ func file_banyan_model_v1_model_proto_rawDescGZIP() []byte {
 }
 
 var file_banyan_model_v1_model_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_banyan_model_v1_model_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_banyan_model_v1_model_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_banyan_model_v1_model_proto_goTypes = []any{
 	(Type)(0),         // 0: banyan.model.v1.Type
 	(Right)(0),        // 1: banyan.model.v1.Right
@@ -1791,6 +1847,7 @@ var file_banyan_model_v1_model_proto_goTypes = []any{
 	(*Samples)(nil),   // 19: banyan.model.v1.Samples
 	(*Boxed)(nil),     // 20: banyan.model.v1.Boxed
 	(*Error)(nil),     // 21: banyan.model.v1.Error
+	(*Location)(nil),  // 22: banyan.model.v1.Location
 }
 var file_banyan_model_v1_model_proto_depIdxs = []int32{
 	2,  // 0: banyan.model.v1.Position.epoch:type_name -> banyan.model.v1.Epoch
@@ -1850,7 +1907,7 @@ func file_banyan_model_v1_model_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_model_v1_model_proto_rawDesc), len(file_banyan_model_v1_model_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   20,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -746,6 +746,8 @@ type MoveContext struct {
 	Path          string                 `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"` // empty: as it is
 	Label         *string                `protobuf:"bytes,3,opt,name=label,proto3,oneof" json:"label,omitempty"`
 	Expected      *modelv1.Position      `protobuf:"bytes,4,opt,name=expected,proto3" json:"expected,omitempty"`
+	Locates       bool                   `protobuf:"varint,5,opt,name=locates,proto3" json:"locates,omitempty"` // location replaces the geographic position; absent, it clears it
+	Location      *modelv1.Location      `protobuf:"bytes,6,opt,name=location,proto3" json:"location,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -804,6 +806,20 @@ func (x *MoveContext) GetLabel() string {
 func (x *MoveContext) GetExpected() *modelv1.Position {
 	if x != nil {
 		return x.Expected
+	}
+	return nil
+}
+
+func (x *MoveContext) GetLocates() bool {
+	if x != nil {
+		return x.Locates
+	}
+	return false
+}
+
+func (x *MoveContext) GetLocation() *modelv1.Location {
+	if x != nil {
+		return x.Location
 	}
 	return nil
 }
@@ -1926,12 +1942,14 @@ const file_banyan_store_v1_store_proto_rawDesc = "" +
 	"\vSetSettings\x12/\n" +
 	"\x06target\x18\x01 \x01(\v2\x17.banyan.store.v1.TargetR\x06target\x124\n" +
 	"\bsettings\x18\x02 \x03(\v2\x18.banyan.store.v1.SettingR\bsettings\x125\n" +
-	"\bexpected\x18\x03 \x01(\v2\x19.banyan.model.v1.PositionR\bexpected\"\xae\x01\n" +
+	"\bexpected\x18\x03 \x01(\v2\x19.banyan.model.v1.PositionR\bexpected\"\xff\x01\n" +
 	"\vMoveContext\x12/\n" +
 	"\x06target\x18\x01 \x01(\v2\x17.banyan.store.v1.TargetR\x06target\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x19\n" +
 	"\x05label\x18\x03 \x01(\tH\x00R\x05label\x88\x01\x01\x125\n" +
-	"\bexpected\x18\x04 \x01(\v2\x19.banyan.model.v1.PositionR\bexpectedB\b\n" +
+	"\bexpected\x18\x04 \x01(\v2\x19.banyan.model.v1.PositionR\bexpected\x12\x18\n" +
+	"\alocates\x18\x05 \x01(\bR\alocates\x125\n" +
+	"\blocation\x18\x06 \x01(\v2\x19.banyan.model.v1.LocationR\blocationB\b\n" +
 	"\x06_label\"\x8f\x01\n" +
 	"\rRebindContext\x12/\n" +
 	"\x06target\x18\x01 \x01(\v2\x17.banyan.store.v1.TargetR\x06target\x12\x16\n" +
@@ -2056,7 +2074,8 @@ var file_banyan_store_v1_store_proto_goTypes = []any{
 	(*modelv1.ContextId)(nil), // 25: banyan.model.v1.ContextId
 	(*modelv1.Position)(nil),  // 26: banyan.model.v1.Position
 	(*modelv1.Value)(nil),     // 27: banyan.model.v1.Value
-	(*modelv1.Epoch)(nil),     // 28: banyan.model.v1.Epoch
+	(*modelv1.Location)(nil),  // 28: banyan.model.v1.Location
+	(*modelv1.Epoch)(nil),     // 29: banyan.model.v1.Epoch
 }
 var file_banyan_store_v1_store_proto_depIdxs = []int32{
 	2,  // 0: banyan.store.v1.Commit.conditions:type_name -> banyan.store.v1.Condition
@@ -2088,20 +2107,21 @@ var file_banyan_store_v1_store_proto_depIdxs = []int32{
 	26, // 26: banyan.store.v1.SetSettings.expected:type_name -> banyan.model.v1.Position
 	1,  // 27: banyan.store.v1.MoveContext.target:type_name -> banyan.store.v1.Target
 	26, // 28: banyan.store.v1.MoveContext.expected:type_name -> banyan.model.v1.Position
-	1,  // 29: banyan.store.v1.RebindContext.target:type_name -> banyan.store.v1.Target
-	26, // 30: banyan.store.v1.RebindContext.expected:type_name -> banyan.model.v1.Position
-	1,  // 31: banyan.store.v1.RemoveContext.target:type_name -> banyan.store.v1.Target
-	26, // 32: banyan.store.v1.RemoveContext.expected:type_name -> banyan.model.v1.Position
-	28, // 33: banyan.store.v1.OpenEpoch.epoch:type_name -> banyan.model.v1.Epoch
-	18, // 34: banyan.store.v1.Settings.values:type_name -> banyan.store.v1.IndexedValue
-	27, // 35: banyan.store.v1.IndexedValue.value:type_name -> banyan.model.v1.Value
-	20, // 36: banyan.store.v1.Route.hops:type_name -> banyan.store.v1.Hop
-	26, // 37: banyan.store.v1.Ledger.owner:type_name -> banyan.model.v1.Position
-	38, // [38:38] is the sub-list for method output_type
-	38, // [38:38] is the sub-list for method input_type
-	38, // [38:38] is the sub-list for extension type_name
-	38, // [38:38] is the sub-list for extension extendee
-	0,  // [0:38] is the sub-list for field type_name
+	28, // 29: banyan.store.v1.MoveContext.location:type_name -> banyan.model.v1.Location
+	1,  // 30: banyan.store.v1.RebindContext.target:type_name -> banyan.store.v1.Target
+	26, // 31: banyan.store.v1.RebindContext.expected:type_name -> banyan.model.v1.Position
+	1,  // 32: banyan.store.v1.RemoveContext.target:type_name -> banyan.store.v1.Target
+	26, // 33: banyan.store.v1.RemoveContext.expected:type_name -> banyan.model.v1.Position
+	29, // 34: banyan.store.v1.OpenEpoch.epoch:type_name -> banyan.model.v1.Epoch
+	18, // 35: banyan.store.v1.Settings.values:type_name -> banyan.store.v1.IndexedValue
+	27, // 36: banyan.store.v1.IndexedValue.value:type_name -> banyan.model.v1.Value
+	20, // 37: banyan.store.v1.Route.hops:type_name -> banyan.store.v1.Hop
+	26, // 38: banyan.store.v1.Ledger.owner:type_name -> banyan.model.v1.Position
+	39, // [39:39] is the sub-list for method output_type
+	39, // [39:39] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_banyan_store_v1_store_proto_init() }

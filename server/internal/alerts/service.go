@@ -71,9 +71,9 @@ func (s *Service) Module() controller.Module {
 	return controller.Module{
 		Name: "alerts", Roots: []controller.Root{{Path: Root, Label: "Alert definitions"}},
 		Kinds: []controller.Declaration{
-			{Schema: definitionSchema, Kind: controller.Kind{Controller: definitions{}, Whole: true, Implied: implied}},
+			{Schema: definitionSchema, Kind: controller.Kind{Controller: definitions{}, Whole: true, Implied: implied, Folder: Root}},
 			{Schema: openSchema, Kind: controller.Kind{Controller: openAlerts{engine: e}, Fixed: true}},
-			{Schema: maintenanceSchema, Kind: controller.Kind{Controller: windows{}, Implied: implied}},
+			{Schema: maintenanceSchema, Kind: controller.Kind{Controller: windows{}, Implied: implied, Folder: Root}},
 		},
 		Start: func(ctx context.Context) error {
 			if err := s.createBuiltins(ctx); err != nil {

@@ -35,6 +35,11 @@ func (a *API) execute(ctx context.Context, who access.Principal, q router.Reques
 	return a.Router.Execute(ctx, who, q)
 }
 
+// Execute is execute for the caller, for services of other modules.
+func (a *API) Execute(ctx context.Context, q router.Request) (router.Response, error) {
+	return a.execute(ctx, auth.CallerOf(ctx).Principal, q)
+}
+
 // Set sets a setting or a writable variable at its owner.
 func (a *API) Set(ctx context.Context, q *apiv1.SetRequest) (*apiv1.SetResponse, error) {
 	address, err := model.ParseAddress(q.GetAddress())
@@ -51,7 +56,7 @@ func (a *API) Set(ctx context.Context, q *apiv1.SetRequest) (*apiv1.SetResponse,
 	}
 	e, there := router.Settable(c.Schema, address.Name)
 	if !there {
-		return nil, access.NotFound("set", address)
+		return nil, a.hintSecret(access.NotFound("set", address), c.Path, c.Schema.Kind, address.Name)
 	}
 	request := router.Request{Op: controller.OpSet, Path: address.Path, Name: address.Name}
 	if request.Value, err = fromValue(e.Typ, q.GetValue(), q.GetText(), q.GetText() != "" || q.GetValue() == nil && e.Typ == model.TypeString); err != nil {
@@ -228,7 +233,7 @@ func (a *API) Create(ctx context.Context, q *apiv1.CreateRequest) (*apiv1.Create
 	}
 	request := router.Request{Op: controller.OpCreate, Path: path, Kind: q.GetKind(), Label: q.GetLabel()}
 	if request.Arguments, err = arguments(settingTypes(schema), settingNames(schema), q.GetSettings(), q.GetTexts()); err != nil {
-		return nil, controller.About(err, "create", model.Address{Path: path})
+		return nil, a.hintSettings(controller.About(err, "create", model.Address{Path: path}), path, q.GetKind(), q)
 	}
 	if request.ID, err = ParseID(q.GetId()); err != nil {
 		return nil, err
@@ -238,7 +243,7 @@ func (a *API) Create(ctx context.Context, q *apiv1.CreateRequest) (*apiv1.Create
 	}
 	done, err := a.execute(ctx, who, request)
 	if err != nil {
-		return nil, err
+		return nil, a.hintSettings(err, path, q.GetKind(), q)
 	}
 	answer := &apiv1.CreateResponse{Revision: done.Revision.String(), Mirrored: done.Mirrored, Via: done.Via, Request: a.keptOf(ctx, &done)}
 	if !done.ID.IsZero() { // it is not done yet, or its owner is of a version that does not say it

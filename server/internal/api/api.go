@@ -10,6 +10,7 @@ import (
 	"banyan/pki"
 	"banyan/proto"
 	"banyan/proto/apiv1/apiv1connect"
+	"banyan/rest"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
 
@@ -39,6 +40,7 @@ type API struct {
 	Router    *router.Router
 	Streams   atomic.Int64
 	Follows   follows
+	Catalog   rest.Catalog // set before the API runs
 }
 
 var (

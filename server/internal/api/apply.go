@@ -26,14 +26,14 @@ func (a *API) Apply(ctx context.Context, q *apiv1.ApplyRequest) (*apiv1.ApplyRes
 		return nil, router.TooManyEdits(len(q.GetEdits()))
 	}
 	if request.Edits, err = a.readEdits(auth.CallerOf(ctx).Principal, q.GetEdits()); err != nil {
-		return nil, err
+		return nil, a.hintEdits(ctx, err, q.GetEdits())
 	}
 	if request.Until, request.Async, err = a.until(q.GetUntil(), q.GetAsync()); err != nil {
 		return nil, err
 	}
 	done, err := a.execute(ctx, auth.CallerOf(ctx).Principal, request)
 	if err != nil {
-		return nil, err
+		return nil, a.hintEdits(ctx, err, q.GetEdits())
 	}
 	return &apiv1.ApplyResponse{Revision: done.Revision.String(), Mirrored: done.Mirrored, Via: done.Via, Request: a.keptOf(ctx, &done)}, nil
 }
@@ -116,6 +116,9 @@ func (a *API) readChange(who access.Principal, e *router.Edit, wire *apiv1.Chang
 	e.Label = wire.Label
 	c, err := a.Router.Look(who, "set", model.Address{Path: e.Path})
 	if err != nil {
+		return err
+	}
+	if e.Location, err = locationOf(wire.GetPosition()); err != nil {
 		return err
 	}
 	decider := a.Router.Decider()

@@ -88,12 +88,12 @@ type exporter struct {
 func (e *exporter) tellKinds() {
 	for _, name := range slices.Sorted(maps.Keys(e.api.Router.Kinds)) {
 		kind := e.api.Router.Kinds[name]
-		e.own[name] = e.tellKind(kind.Schema, creatable(&kind), kind.Whole)
+		e.own[name] = e.tellKind(kind.Schema, Creatable(&kind), kind.Whole)
 	}
 }
 
-// creatable reports whether a request can create contexts of a kind: links and tokens are drawn by functions.
-func creatable(k *controller.Kind) bool {
+// Creatable reports whether a request can create contexts of a kind: links and tokens are drawn by functions.
+func Creatable(k *controller.Kind) bool {
 	return !k.Fixed && k.Schema.Kind != controller.KindLink && k.Schema.Kind != controller.KindToken
 }
 
@@ -102,17 +102,22 @@ func (e *exporter) tellKind(s *model.Schema, creatable, whole bool) uint32 {
 	kind := &apiv1.ExportKind{Key: e.last, Name: s.Kind, Description: s.Description, Creatable: creatable, Whole: whole}
 	for i := range s.Settings {
 		d := &s.Settings[i]
-		setting := &apiv1.ExportSetting{
-			Name: d.Name, Type: d.Type.String(), Unit: d.Unit, Description: d.Description, Right: d.Right.String(), Secret: d.Secret, Local: d.Local,
-		}
-		if !d.Default.IsNone() {
-			setting.Default = toValue(d.Default)
-		}
-		kind.Settings = append(kind.Settings, setting)
+		kind.Settings = append(kind.Settings, DeclaredSetting(d))
 		e.bytes += 64 + len(d.Description) + d.Default.Size()
 	}
 	e.part.Kinds = append(e.part.Kinds, kind)
 	return e.last
+}
+
+// DeclaredSetting is the declaration of a setting as the API has it.
+func DeclaredSetting(d *model.Setting) *apiv1.ExportSetting {
+	setting := &apiv1.ExportSetting{
+		Name: d.Name, Type: d.Type.String(), Unit: d.Unit, Description: d.Description, Right: d.Right.String(), Secret: d.Secret, Local: d.Local,
+	}
+	if !d.Default.IsNone() {
+		setting.Default = toValue(d.Default)
+	}
+	return setting
 }
 
 // kindOf is the key of a context's kind.
@@ -123,7 +128,7 @@ func (e *exporter) kindOf(c *tree.Context) uint32 {
 	}
 	key, there := e.keys[c.Schema.Hash]
 	if !there {
-		key = e.tellKind(c.Schema, known.Schema != nil && !controller.Own(c) && creatable(&known), known.Whole)
+		key = e.tellKind(c.Schema, known.Schema != nil && !controller.Own(c) && Creatable(&known), known.Whole)
 		e.keys[c.Schema.Hash] = key
 	}
 	return key

@@ -78,7 +78,7 @@ func (a *API) entry(who access.Principal, child *tree.Child) *apiv1.Entry {
 			return nil
 		}
 		f, _ := a.node.Tree.Freshness(child.Path)
-		e := &apiv1.Entry{Path: child.Path.String(), Parent: true}
+		e := &apiv1.Entry{Path: child.Path.String(), Parent: true, Position: a.positionOf(who, child.Path)}
 		if child.Context.Schema == nil {
 			e.Stale = f.Stale.String()
 		}
@@ -86,8 +86,15 @@ func (a *API) entry(who access.Principal, child *tree.Child) *apiv1.Entry {
 	}
 	c := &child.Context
 	e := &apiv1.Entry{Path: c.Path.String(), Kind: c.Schema.Kind, Label: c.Label, Parent: below, Via: c.Route.Names()}
+	e.Position = a.positionOf(who, c.Path)
 	a.freshness(e, c)
 	return e
+}
+
+// EntryAt is the entry of a path as List has it, without its status; nil where the caller sees nothing.
+func (a *API) EntryAt(who access.Principal, path model.Path) *apiv1.Entry {
+	c, _ := a.node.Tree.Lookup(path)
+	return a.entry(who, &tree.Child{Context: c, Path: path, Parent: true})
 }
 
 // freshness sums up a context's variables: the newest source time, the worst quality, and the state where it has one.

@@ -68,7 +68,7 @@ func (a *API) Describe(ctx context.Context, q *apiv1.DescribeRequest) (*apiv1.Co
 	}
 	info := &apiv1.ContextInfo{
 		Path: c.Path.String(), Id: c.ID.String(), Kind: c.Schema.Kind, Label: c.Label, Revision: c.Version.String(),
-		Description: c.Schema.Description, Via: c.Route.Names(),
+		Description: c.Schema.Description, Via: c.Route.Names(), Position: a.positionOf(who, path),
 	}
 	if o, stale := a.node.Tree.Staleness(path); stale {
 		info.Stale = o.Since.String()

@@ -13,6 +13,7 @@ type Auth struct {
 	Sessions *sessions
 	Tokens   *Tokens
 	Limits   *limits
+	Account  *Account
 }
 
 // Config is what Auth is made of.
@@ -25,7 +26,7 @@ type Config struct {
 
 // New makes the module. Nothing is read from the tree before the first request.
 func New(cfg Config) *Auth {
-	return &Auth{
+	a := &Auth{
 		Policies: &Policies{node: cfg.Name, Tree: cfg.Tree, log: cfg.Log.Named("access"), Grants: cfg.Grants, heard: cfg.Commits.Tell},
 		Sessions: NewSessions(cfg.Name, cfg.Now, cfg.Tree, cfg.Store, cfg.Audit),
 		Tokens: &Tokens{
@@ -34,6 +35,8 @@ func New(cfg Config) *Auth {
 		},
 		Limits: newLimits(cfg.Tree, cfg.Now),
 	}
+	a.Account = &Account{sessions: a.Sessions, commits: cfg.Commits}
+	return a
 }
 
 // Module registers users, roles and tokens with a node.
@@ -42,13 +45,14 @@ func (a *Auth) Module() controller.Module {
 	return controller.Module{
 		Name: "auth",
 		Kinds: []controller.Declaration{
-			{Schema: UserSchema, Kind: controller.Kind{Controller: user, Whole: true, Confidential: true}},
-			{Schema: roleSchema, Kind: controller.Kind{Controller: &roles{policies: a.Policies}}},
-			{Schema: foreignSchema, Kind: controller.Kind{Controller: &foreigners{policies: a.Policies}}},
-			{Schema: tokenSchema, Kind: controller.Kind{Controller: a.Tokens}},
+			{Schema: UserSchema, Kind: controller.Kind{Controller: user, Folder: controller.UsersPath, Whole: true, Confidential: true}},
+			{Schema: roleSchema, Kind: controller.Kind{Controller: &roles{policies: a.Policies}, Folder: controller.RolesPath}},
+			{Schema: foreignSchema, Kind: controller.Kind{Controller: &foreigners{policies: a.Policies}, Folder: controller.UsersPath}},
+			{Schema: tokenSchema, Kind: controller.Kind{Controller: a.Tokens, Folder: controller.UsersPath}},
 		},
-		Observe: a.observe,
-		Tasks:   []controller.Task{{Name: "tokens", Run: a.Tokens.Run}},
+		Observe:  a.observe,
+		Services: []controller.Service{a.Account.service()},
+		Tasks:    []controller.Task{{Name: "tokens", Run: a.Tokens.Run}},
 	}
 }
 

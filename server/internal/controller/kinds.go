@@ -115,6 +115,10 @@ type Kind struct {
 	// Implied reports whether the node supplies a setting's present value, so that settings files
 	// leave it out. The empty name asks about the context itself. It may be nil.
 	Implied func(c *tree.Context, setting string) bool
+	// Folder is the path below which contexts of this kind live; the root for anywhere.
+	Folder model.Path
+	// Movable says that the controller knows its contexts by ID, so that they can move within Folder.
+	Movable bool
 }
 
 // Kinds are the sorts of contexts that this node can own, by name. It is complete before the node runs, and not changed any more then.

@@ -12,9 +12,10 @@ const (
 	OpCreate
 	OpRemove
 	OpApply
+	OpMove // only as the one edit of a batch
 )
 
-var opNames = [...]string{"", "set", "call", "create", "remove", "apply"}
+var opNames = [...]string{"", "set", "call", "create", "remove", "apply", "move"}
 
 // String is the operation's name in messages.
 func (o Op) String() string {

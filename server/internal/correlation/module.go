@@ -66,8 +66,8 @@ func (n *Correlation) Module() controller.Module {
 		Name: "correlation",
 		Kinds: []controller.Declaration{
 			{Schema: RulesSchema, Kind: controller.Kind{Controller: control, Fixed: true, Shows: map[string]bool{FunctionRules: true, FunctionTry: true, FunctionTryProcessor: true}}},
-			{Schema: processorSchema, Kind: controller.Kind{Controller: processorControl{}}},
-			{Schema: ruleSchema, Kind: controller.Kind{Controller: control, Shows: map[string]bool{FunctionBehind: true}}},
+			{Schema: processorSchema, Kind: controller.Kind{Controller: processorControl{}, Folder: controller.RulesPath, Movable: true}},
+			{Schema: ruleSchema, Kind: controller.Kind{Controller: control, Shows: map[string]bool{FunctionBehind: true}, Folder: controller.RulesPath, Movable: true}},
 		},
 		Observe: func(changed []tree.Context, removed []tree.Tombstone) {
 			n.processors.observe(changed, removed)

@@ -47,6 +47,7 @@ type Hub struct {
 
 	mu      sync.Mutex               // guards the rest
 	touched map[model.ContextID]bool // devices that came, changed or went since then
+	left    map[model.ContextID]bool // of those, the ones that were removed or moved
 	places  map[model.ContextID]*place
 	broods  map[model.ContextID]*brood
 	schemas map[*model.Schema]*model.Schema // of children, encoded
@@ -66,7 +67,7 @@ func New(cfg Config) (*Hub, error) {
 	h := &Hub{
 		tree: cfg.Tree, store: cfg.Store, commits: cfg.Commits, all: cfg.Kinds, log: cfg.Log.Named("devices"),
 		router: cfg.Router, profiles: cfg.Profiles, events: cfg.Events, drivers: cfg.Drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{},
-		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{},
+		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{}, left: map[model.ContextID]bool{},
 		places: map[model.ContextID]*place{}, broods: map[model.ContextID]*brood{}, schemas: map[*model.Schema]*model.Schema{},
 	}
 	var err error
@@ -117,7 +118,7 @@ func (h *Hub) observe(changed []tree.Context, removed []tree.Tombstone) {
 			}
 		}
 		if h.kinds[removed[i].Kind] {
-			h.touched[id] = true
+			h.touched[id], h.left[id] = true, true
 		}
 	}
 	for i := range changed {
@@ -152,19 +153,22 @@ func (h *Hub) Reconcile(ctx context.Context) {
 	}
 	defer h.done.Store(changes)
 	h.mu.Lock()
-	touched := h.touched
-	h.touched = map[model.ContextID]bool{}
+	touched, left := h.touched, h.left
+	h.touched, h.left = map[model.ContextID]bool{}, map[model.ContextID]bool{}
 	h.mu.Unlock()
 	differs := false
 	for id := range touched {
 		before, ran := h.specs[id]
 		spec, there := h.specOf(ctx, id)
+		if spec.Generation = before.Generation; left[id] {
+			spec.Generation++ // a device that moved has lost the place where it publishes
+		}
 		if there {
 			h.specs[id] = spec
 		} else {
 			delete(h.specs, id)
 		}
-		differs = differs || there != ran || there && (spec.Path != before.Path || !maps.EqualFunc(spec.Settings, before.Settings, model.Value.Equal))
+		differs = differs || there != ran || there && (left[id] || spec.Path != before.Path || !maps.EqualFunc(spec.Settings, before.Settings, model.Value.Equal))
 	}
 	if !differs {
 		return

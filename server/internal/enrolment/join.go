@@ -103,10 +103,10 @@ func (l *Enrolment) linkCommit(path model.Path, settings []store.Setting) store.
 func checkSide(role string, g controller.Arguments) error {
 	others := []string{"mount"}
 	if role == links.RoleConsumer {
-		others = []string{"paths", "right"}
+		others = []string{"paths", "right", links.SettingSecrets}
 	}
 	for _, other := range others {
-		if g.Text(other, "") != "" {
+		if g.Text(other, "") != "" || g[other].Type() == model.TypeBool && g[other].Bool() {
 			return &model.Error{Kind: model.KindInvalid, Detail: other + " is not this node's to give: on this link it is the " + role, Remedy: "leave it out; the other node says it"}
 		}
 	}
@@ -144,6 +144,9 @@ func (l *Enrolment) addSide(commit *store.Commit, role, name string, g controlle
 	}
 	settings := map[string]model.Value{
 		controller.SettingLinks: model.String(name), links.SettingPaths: model.String(g.Text("paths", "/**")), links.SettingRight: model.String(g.Text("right", "view")),
+	}
+	if g[links.SettingSecrets].Bool() {
+		settings[links.SettingSecrets] = model.Bool(true)
 	}
 	schema := l.Kinds[controller.KindExport].Schema
 	_, _, err := links.ReadExport(name, func(setting string) model.Value {

@@ -79,9 +79,9 @@ func (f *Federation) Module() controller.Module {
 		Name: "links",
 		Kinds: []controller.Declaration{
 			{Schema: LinksSchema, Kind: controller.Kind{Controller: linkMaker{f}, Fixed: true, Confidential: true, Shows: map[string]bool{enrolment.FunctionInvitations: true, links.FunctionNodes: true}}},
-			{Schema: linkSchema, Kind: controller.Kind{Controller: linkKeeper{f}, Confidential: true, Shows: map[string]bool{links.FunctionKeepRehearsing: true, FunctionExplainLink: true}}},
-			{Schema: ExportSchema, Kind: controller.Kind{Controller: exportKeeper{f}, Shows: map[string]bool{links.FunctionPreview: true}}},
-			{Schema: mountSchema, Kind: controller.Kind{Controller: mountKeeper{f}}},
+			{Schema: linkSchema, Kind: controller.Kind{Controller: linkKeeper{f}, Folder: controller.LinksPath, Confidential: true, Shows: map[string]bool{links.FunctionKeepRehearsing: true, FunctionExplainLink: true}}},
+			{Schema: ExportSchema, Kind: controller.Kind{Controller: exportKeeper{f}, Folder: controller.ExportsPath, Shows: map[string]bool{links.FunctionPreview: true}}},
+			{Schema: mountSchema, Kind: controller.Kind{Controller: mountKeeper{f}, Folder: controller.MountsPath}},
 		},
 		Observe: func(changed []tree.Context, removed []tree.Tombstone) {
 			f.sent.Observe(changed, removed)

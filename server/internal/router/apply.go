@@ -103,7 +103,11 @@ func (r *Router) applyAway(ctx context.Context, who access.Principal, q *Request
 			if e.Op == controller.OpRemove {
 				continue // it may have been created again
 			}
-			if !r.reached(e.Path, s.Revision) || !r.Has(e.Path) {
+			at := e.Path
+			if e.Op == controller.OpMove {
+				at = e.To
+			}
+			if !r.reached(at, s.Revision) || !r.Has(at) {
 				return false
 			}
 		}

@@ -28,7 +28,7 @@ func (r *Router) auditRows(ctx context.Context, who access.Principal, q *Request
 
 // request is an edit as if it were a request of its own, for a row of the audit log.
 func (e *Edit) request(id [16]byte) Request {
-	return Request{ID: id, Op: e.Op, Path: e.Path, Kind: e.Kind, Arguments: e.Settings, Below: e.Below}
+	return Request{ID: id, Op: e.Op, Path: e.Path, Kind: e.Kind, Arguments: e.Settings, Below: e.Below, edit: e}
 }
 
 // recorded does what is none of a commit's effects: the audit log has it before, as begun or forwarded, and its end after. Where the first row cannot

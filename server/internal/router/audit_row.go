@@ -1,6 +1,7 @@
 package router
 
 import (
+	"cmp"
 	"context"
 	"strconv"
 	"strings"
@@ -77,7 +78,11 @@ func (r *Router) auditWhat(q *Request) string {
 		return strconv.Itoa(len(q.Edits)) + " edits"
 	case controller.OpSet:
 		if q.Name == "" {
-			return strings.TrimSpace(shownSettings(schema, q.Arguments))
+			what := shownSettings(schema, q.Arguments)
+			if q.edit != nil && q.edit.Location != nil {
+				what += " position=" + cmp.Or(q.edit.Location.String(), "none")
+			}
+			return strings.TrimSpace(what)
 		}
 		return shownSetting(schema, q.Name, q.Value)
 	case controller.OpCall:
@@ -89,6 +94,8 @@ func (r *Router) auditWhat(q *Request) string {
 			schema = k.Schema
 		}
 		return what + shownSettings(schema, q.Arguments)
+	case controller.OpMove:
+		return "to " + q.edit.To.String()
 	case controller.OpRemove:
 		if q.Below {
 			return "with everything below it"

@@ -67,6 +67,8 @@ func (b *batch) judge(ctx context.Context, i int) {
 			err = b.change(ctx, one, e)
 		case controller.OpRemove:
 			err = b.remove(ctx, one)
+		case controller.OpMove:
+			err = b.move(ctx, one, e.To)
 		default:
 			err = model.Errorf(model.KindUnsupported, "a batch cannot %s", e.Op)
 		}
@@ -173,11 +175,11 @@ func (b *batch) change(ctx context.Context, one *Request, e *Edit) error {
 		b.changes = append(b.changes, store.Set{Target: controller.Target(&c), Settings: toSettings(settings), Expected: expected})
 		expected = model.Revision{} // it is that of this commit from here on
 	}
-	if e.Label != nil {
+	if e.Label != nil || e.Location != nil {
 		if _, err := b.router.controlled(&c); err != nil {
 			return err
 		}
-		b.changes = append(b.changes, store.Move{Target: controller.Target(&c), Label: e.Label, Expected: expected})
+		b.changes = append(b.changes, store.Move{Target: controller.Target(&c), Label: e.Label, Location: e.Location, Expected: expected})
 	}
 	b.staged.change(&c, settings, e.Label)
 	b.rights.touched(c.Path, c.Schema.Kind)
@@ -187,7 +189,7 @@ func (b *batch) change(ctx context.Context, one *Request, e *Edit) error {
 // mayChange decides on each setting that is given, and on the label, and checks names and types.
 func (b *batch) mayChange(one *Request, e *Edit, c *tree.Context) error {
 	asks := b.q.DryRun && len(b.q.Document) > 0 // whether it was done before, and no more
-	if len(e.Settings) == 0 && e.Label == nil && !asks {
+	if len(e.Settings) == 0 && e.Label == nil && e.Location == nil && !asks {
 		return model.Errorf(model.KindInvalid, "it changes neither a setting nor the label")
 	}
 	for i, a := range e.Settings {
@@ -209,7 +211,7 @@ func (b *batch) mayChange(one *Request, e *Edit, c *tree.Context) error {
 			return controller.About(err, one.Op.String(), at)
 		}
 	}
-	if e.Label == nil {
+	if e.Label == nil && e.Location == nil {
 		return nil
 	}
 	entity := access.Entity{Path: c.Path, Kind: c.Schema.Kind}

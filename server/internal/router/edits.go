@@ -26,9 +26,17 @@ func fromEdits(q *Request, point model.Path, outward func(model.Value) model.Val
 			}
 			wire.Operation = &linkv1.Edit_Create{Create: create}
 		case controller.OpSet:
-			wire.Operation = &linkv1.Edit_Change{Change: &linkv1.ChangeOperation{
-				Settings: settings, Label: e.Label, Expected: proto.FromPosition(e.Expected),
-			}}
+			change := &linkv1.ChangeOperation{Settings: settings, Label: e.Label, Expected: proto.FromPosition(e.Expected)}
+			wire.Operation = &linkv1.Edit_Change{Change: change}
+			if e.Location != nil {
+				wire.Operation = &linkv1.Edit_Locate{Locate: &linkv1.LocateOperation{Change: change, Location: proto.FromLocation(*e.Location)}}
+			}
+		case controller.OpMove:
+			to, inside := point.Below(e.To)
+			if !inside {
+				return nil, otherOwner()
+			}
+			wire.Operation = &linkv1.Edit_Move{Move: &linkv1.MoveOperation{To: to.String(), Expected: proto.FromPosition(e.Expected)}}
 		case controller.OpRemove:
 			wire.Operation = &linkv1.Edit_Remove{Remove: &linkv1.RemoveOperation{Expected: proto.FromPosition(e.Expected), Below: e.Below}}
 		}
@@ -71,8 +79,19 @@ func toEdit(wire *linkv1.Edit, root model.Path, inward func(model.Value) model.V
 		}
 		e.Settings, err = proto.ToArguments(operation.Create.GetSettings())
 	case *linkv1.Edit_Change:
-		e.Op, e.Label, e.Expected = controller.OpSet, operation.Change.Label, proto.ToPosition(operation.Change.GetExpected())
-		e.Settings, err = proto.ToArguments(operation.Change.GetSettings())
+		err = e.changes(operation.Change)
+	case *linkv1.Edit_Locate:
+		location := proto.ToLocation(operation.Locate.GetLocation())
+		if err := location.Check(); err != nil {
+			return e, err
+		}
+		e.Location = &location
+		err = e.changes(operation.Locate.GetChange())
+	case *linkv1.Edit_Move:
+		e.Op, e.Expected = controller.OpMove, proto.ToPosition(operation.Move.GetExpected())
+		if e.To, err = model.ParsePath(operation.Move.GetTo()); err == nil {
+			e.To, err = root.Join(e.To)
+		}
 	case *linkv1.Edit_Remove:
 		e.Op, e.Expected, e.Below = controller.OpRemove, proto.ToPosition(operation.Remove.GetExpected()), operation.Remove.GetBelow()
 	default:
@@ -80,4 +99,14 @@ func toEdit(wire *linkv1.Edit, root model.Path, inward func(model.Value) model.V
 	}
 	e.Settings = RelocateAll(e.Settings, inward)
 	return e, err
+}
+
+// changes makes the edit the change that a peer asks for.
+func (e *Edit) changes(wire *linkv1.ChangeOperation) (err error) {
+	e.Op, e.Expected = controller.OpSet, proto.ToPosition(wire.GetExpected())
+	if wire != nil {
+		e.Label = wire.Label
+	}
+	e.Settings, err = proto.ToArguments(wire.GetSettings())
+	return err
 }

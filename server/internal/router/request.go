@@ -38,6 +38,7 @@ type Request struct {
 	// they have changed what there is. With DryRun it is asked whether that was done.
 	Document []byte
 
+	edit  *Edit  // that it stands for, in the audit log
 	extra []byte // what a later version asks for beside all this: handed on as it came
 	// Until is until when the request is kept, and sent again, by this node's clock; zero sends it once.
 	Until model.Time
@@ -58,7 +59,7 @@ type Request struct {
 	audited bool              // it stands in the audit log, and how it ended will
 }
 
-// Edit is one thing that a batch does: OpCreate, OpSet or OpRemove. It is judged as if it were a request of its own, against the tree as the edits
+// Edit is one thing that a batch does: OpCreate, OpSet, OpRemove or OpMove. It is judged as if it were a request of its own, against the tree as the edits
 // before it leave it.
 type Edit struct {
 	Op   controller.Op
@@ -73,6 +74,10 @@ type Edit struct {
 	Expected model.Revision
 	// Below takes everything below it away, too (OpRemove).
 	Below bool
+	// Location replaces the geographic position where it is not nil (OpSet).
+	Location *model.Location
+	// To is the new path (OpMove).
+	To model.Path
 }
 
 // MaxEdits is how many edits one batch has at most.
@@ -156,7 +161,7 @@ func (q *Request) Whole(who access.Principal) []byte {
 		edits = nil
 	}
 	for _, e := range edits {
-		form.Edits = append(form.Edits, digestEdit{e.Op, e.Path, e.Kind, e.Label, digestArguments(e.Settings), e.Expected, e.Below})
+		form.Edits = append(form.Edits, digestEdit{e.Op, e.Path, e.Kind, e.Label, digestArguments(e.Settings), e.Expected, e.Below, e.Location, e.To})
 	}
 	encoded, _ := json.Marshal(form) // values, paths and names always encode
 	return encoded
@@ -170,6 +175,8 @@ type digestEdit struct {
 	Settings []digestArgument
 	Expected model.Revision
 	Below    bool
+	Location *model.Location `json:",omitempty"`
+	To       model.Path      `json:",omitzero"`
 }
 
 func digestArguments(arguments []model.Argument) []digestArgument {

@@ -56,5 +56,5 @@ func (s *Searcher) LinkLost(link string) { s.Patience.forget(link) }
 
 // Module registers saved searches with a node.
 func (s *Searcher) Module() controller.Module {
-	return controller.Module{Name: "search", Kinds: []controller.Declaration{{Schema: SearchSchema, Kind: controller.Kind{Controller: searchControl{}}}}}
+	return controller.Module{Name: "search", Kinds: []controller.Declaration{{Schema: SearchSchema, Kind: controller.Kind{Controller: searchControl{}, Folder: controller.SearchesPath}}}}
 }

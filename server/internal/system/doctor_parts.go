@@ -15,6 +15,7 @@ import (
 	"banyan/server/internal/controller"
 	"banyan/server/internal/links"
 	"banyan/server/internal/offsite"
+	"banyan/tree"
 )
 
 // backedUp judges the backups and the key by which they are sealed, as the node's own context tells of them.
@@ -43,11 +44,17 @@ func (n *System) backedUp(now time.Time) []doctor.Finding {
 	return []doctor.Finding{doctor.Good("backup", "the newest one is of %s", made)}
 }
 
+// withheld reports whether a context is outside the exports of the peer that asks. Unlike what is
+// hidden from a local administrator, it is not even counted.
+func (n *System) withheld(by access.Principal, c *tree.Context) bool {
+	return by.Link != "" && !n.Router.Sees(by, c)
+}
+
 // SentFound tells which consumers do not keep the newest backup of this node, though they are to.
 func (n *System) SentFound(by access.Principal) []doctor.Finding {
 	var found []doctor.Finding
 	for _, c := range controller.DirectlyBelow(n.Tree, controller.LinksPath) {
-		if c.Schema.Kind != controller.KindLink || !c.SettingNamed(offsite.SettingBackupUp).Bool() {
+		if c.Schema.Kind != controller.KindLink || !c.SettingNamed(offsite.SettingBackupUp).Bool() || n.withheld(by, &c) {
 			continue
 		}
 		problem := n.Variable(c.Path, offsite.VariableSentProblem).Text()
@@ -88,7 +95,7 @@ func (n *System) linksFound(by access.Principal) []doctor.Finding {
 	var found []doctor.Finding
 	up, all := 0, 0
 	for _, c := range controller.DirectlyBelow(n.Tree, controller.LinksPath) {
-		if c.Schema.Kind != controller.KindLink {
+		if c.Schema.Kind != controller.KindLink || n.withheld(by, &c) {
 			continue
 		}
 		name := c.Path.Base()
@@ -131,7 +138,7 @@ func (n *System) devicesFound(by access.Principal) []doctor.Finding {
 	contexts, _ := n.Tree.Snapshot(controller.DevicesPath) // whoever walks through the tree may not read in it
 	for i := range contexts {
 		c := &contexts[i]
-		if !controller.Own(c) || c.Schema.SettingIndex(devices.SettingEnabled) < 0 {
+		if !controller.Own(c) || c.Schema.SettingIndex(devices.SettingEnabled) < 0 || n.withheld(by, c) {
 			continue
 		}
 		state := n.Variable(c.Path, "state").Text()

@@ -1,0 +1,167 @@
+package rest
+
+import (
+	"context"
+	"net/http"
+	"strings"
+
+	"banyan/proto/apiv1"
+)
+
+// Catalog is the part of the node's handlers that finds and organises contexts.
+type Catalog interface {
+	Find(context.Context, *apiv1.FindRequest) (*apiv1.FindResponse, error)
+	Kinds(context.Context, *apiv1.KindsRequest) (*apiv1.KindsResponse, error)
+	Move(context.Context, *apiv1.MoveRequest) (*apiv1.MoveResponse, error)
+	ReadSpreadsheet(context.Context, *apiv1.ReadSpreadsheetRequest) (*apiv1.ReadSpreadsheetResponse, error)
+}
+
+type findQuery struct {
+	Text       string `query:"text" maxLength:"1024" example:"pump berlin" doc:"Words that all occur in the path or the label, in any case."`
+	Kind       string `query:"kind" maxLength:"1024" example:"snmp,modbus" doc:"Kinds, separated by commas; device stands for the kinds of all drivers."`
+	Status     string `query:"status" maxLength:"255" example:"down,critical" doc:"Statuses, separated by commas: ok, warning, unknown, error, critical, down."`
+	Path       string `query:"path" maxLength:"1024" example:"/devices" doc:"Only what is at or below it."`
+	Positioned bool   `query:"positioned" doc:"Only contexts that set a position themselves."`
+	After      string `query:"after" maxLength:"1024" doc:"next of the previous page."`
+	Limit      int32  `query:"limit" minimum:"1" maximum:"1000" default:"200" doc:"The size of the page."`
+}
+
+// Matches is a page of the contexts that were found.
+type Matches struct {
+	Children []Child `json:"children" nullable:"false" doc:"In path order."`
+	Next     string  `json:"next,omitempty" example:"/devices/local" doc:"There are more: give this as the parameter after."`
+	Total    int32   `json:"total" doc:"Matches on all pages."`
+}
+
+type matchesAnswer struct{ Body Matches }
+
+type kindsQuery struct {
+	Path string `query:"path" maxLength:"1024" example:"/sites/berlin/devices" doc:"List the kinds of the node that owns this path, not of this node."`
+}
+
+// ContextKind is a kind of context.
+type ContextKind struct {
+	Name        string          `json:"name" example:"snmp" doc:"Of the kind."`
+	Description string          `json:"description,omitempty" doc:"Of the kind."`
+	Creatable   bool            `json:"creatable" doc:"Users can create contexts of this kind."`
+	Movable     bool            `json:"movable" doc:"They can be renamed and moved."`
+	Device      bool            `json:"device" doc:"It is a driver."`
+	Folder      string          `json:"folder,omitempty" example:"/devices" doc:"Where such contexts live at their owner; absent for anywhere."`
+	Settings    []ExportSetting `json:"settings" nullable:"false" doc:"That it has."`
+}
+
+// ContextKinds are the kinds of one node.
+type ContextKinds struct {
+	Kinds []ContextKind `json:"kinds" nullable:"false" doc:"By name."`
+}
+
+// KindsOf converts the answer of the catalog service.
+func KindsOf(answer *apiv1.KindsResponse) ContextKinds {
+	out := ContextKinds{Kinds: []ContextKind{}}
+	for _, k := range answer.GetKinds() {
+		out.Kinds = append(out.Kinds, ContextKind{
+			Name: k.GetName(), Description: k.GetDescription(), Creatable: k.GetCreatable(), Movable: k.GetMovable(), Device: k.GetDevice(),
+			Folder: k.GetFolder(), Settings: exportSettingsOf(k.GetSettings()),
+		})
+	}
+	return out
+}
+
+type kindsAnswer struct{ Body ContextKinds }
+
+// Move is a context and its new path.
+type Move struct {
+	_        struct{} `additionalProperties:"false"`
+	Path     string   `json:"path" maxLength:"1024" example:"/devices/a" doc:"Of the context."`
+	To       string   `json:"to" maxLength:"1024" example:"/devices/hall/b" doc:"The full new path, at the same owner."`
+	Expected string   `json:"expected,omitempty" example:"7-0123456789abcdef@42" doc:"The revision that the context must have."`
+}
+
+type moveRequest struct {
+	Once
+	Body Move
+}
+
+// SpreadsheetFile is a file to be read.
+type SpreadsheetFile struct {
+	_       struct{} `additionalProperties:"false"`
+	Name    string   `json:"name,omitempty" maxLength:"255" example:"pumps.xlsx" doc:"For messages; the format is detected from the content."`
+	Content []byte   `json:"content" doc:"CSV as spreadsheet programs save it, or an .xlsx workbook."`
+}
+
+type spreadsheetRequest struct{ Body SpreadsheetFile }
+
+// Spreadsheet is a table of text.
+type Spreadsheet struct {
+	Columns []string         `json:"columns" nullable:"false" doc:"The header row."`
+	Rows    []SpreadsheetRow `json:"rows" nullable:"false" doc:"The other rows, without empty ones."`
+}
+
+// SpreadsheetRow is one row of a spreadsheet.
+type SpreadsheetRow struct {
+	Line  int32    `json:"line" example:"2" doc:"Line of a CSV file or row of a workbook, from 1."`
+	Cells []string `json:"cells" nullable:"false" doc:"One for each column."`
+}
+
+type spreadsheetAnswer struct{ Body Spreadsheet }
+
+func (h *Handler) addCatalog() {
+	register(h, operation{
+		id: "findContexts", tag: "contexts", method: http.MethodGet, path: "/find", summary: "Find contexts by name, label, kind and status",
+		description: "Searches everything that the caller may see, mounted nodes included. A context must match every parameter that is given.",
+		problems:    []problemCase{badRequest},
+	}, h.find)
+	register(h, operation{
+		id: "listKinds", tag: "contexts", method: http.MethodGet, path: "/kinds", summary: "List the kinds of contexts with their settings",
+		description: "For a mounted path, a kind that its owner does not use yet is described as this node knows it.",
+		problems:    []problemCase{badRequest},
+	}, func(ctx context.Context, in *kindsQuery) (*kindsAnswer, error) {
+		kinds, err := h.cfg.Catalog.Kinds(ctx, &apiv1.KindsRequest{Path: rooted(in.Path)})
+		if err != nil {
+			return nil, err
+		}
+		return &kindsAnswer{KindsOf(kinds)}, nil
+	})
+	register(h, operation{
+		id: "moveContext", tag: "contexts", method: http.MethodPost, path: "/moves", summary: "Rename or move a context",
+		description: "With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.",
+		problems:    changing(tooLarge, wrongType),
+	}, func(ctx context.Context, in *moveRequest) (*doneAnswer, error) {
+		done, err := h.cfg.Catalog.Move(ctx, &apiv1.MoveRequest{Path: rooted(in.Body.Path), To: rooted(in.Body.To), Expected: in.Body.Expected, Id: in.id()})
+		if err != nil {
+			return nil, err
+		}
+		return doneOf(done.GetRevision(), done.GetMirrored(), done.GetVia(), nil), nil
+	})
+	register(h, operation{
+		id: "convertSpreadsheet", tag: "contexts", method: http.MethodPost, path: "/spreadsheets", summary: "Read a spreadsheet for an import",
+		description: "Returns the cells of a CSV or .xlsx file as text. Nothing is stored.",
+		problems:    []problemCase{badRequest, tooLarge, wrongType},
+	}, h.spreadsheet)
+}
+
+func (h *Handler) find(ctx context.Context, in *findQuery) (*matchesAnswer, error) {
+	split := func(list string) []string {
+		return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ' ' })
+	}
+	found, err := h.cfg.Catalog.Find(ctx, &apiv1.FindRequest{
+		Path: rooted(in.Path), Text: in.Text, Kinds: split(in.Kind), Statuses: split(in.Status), Positioned: in.Positioned, After: in.After, Limit: in.Limit,
+	})
+	if err != nil {
+		return nil, err
+	}
+	children := childrenOf(&apiv1.ListResponse{Entries: found.GetEntries()}).Children
+	return &matchesAnswer{Matches{Children: children, Next: found.GetNext(), Total: found.GetTotal()}}, nil
+}
+
+func (h *Handler) spreadsheet(ctx context.Context, in *spreadsheetRequest) (*spreadsheetAnswer, error) {
+	read, err := h.cfg.Catalog.ReadSpreadsheet(ctx, &apiv1.ReadSpreadsheetRequest{Name: in.Body.Name, Content: in.Body.Content})
+	if err != nil {
+		return nil, err
+	}
+	out := Spreadsheet{Columns: read.GetColumns(), Rows: []SpreadsheetRow{}}
+	for _, row := range read.GetRows() {
+		out.Rows = append(out.Rows, SpreadsheetRow{Line: row.GetLine(), Cells: row.GetCells()})
+	}
+	return &spreadsheetAnswer{out}, nil
+}

@@ -1,0 +1,55 @@
+package api
+
+import (
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/controller"
+	"banyan/tree"
+)
+
+// positionOf is the nearest position at or above a path that the caller may see, nil for none.
+// The position of a node's /system counts for the root of that node, but not for the nodes mounted
+// there: a site without a position is not where its headquarters are.
+func (a *API) positionOf(who access.Principal, path model.Path) *apiv1.GeoPosition {
+	subject, isContext := a.node.Tree.Lookup(path)
+	for at := path; ; at = at.Parent() {
+		if c, there := a.node.Tree.Lookup(at); there {
+			if position := a.ownPosition(who, &c); position != nil {
+				return position
+			}
+		}
+		system, _ := at.Join(controller.SystemPath) // too long a path gives the root, which is no context
+		if c, there := a.node.Tree.Lookup(system); there && c.Schema.Kind == controller.KindNode {
+			if at == path || isContext && len(c.Route) == len(subject.Route) {
+				if position := a.ownPosition(who, &c); position != nil {
+					return position
+				}
+			}
+		}
+		if at.IsRoot() {
+			return nil
+		}
+	}
+}
+
+func (a *API) ownPosition(who access.Principal, c *tree.Context) *apiv1.GeoPosition {
+	l := proto.LocationOf(c.Extra)
+	if !l.Known || !controller.Sees(a.Router.Decider(), who, c) {
+		return nil
+	}
+	return &apiv1.GeoPosition{Latitude: l.Latitude, Longitude: l.Longitude, From: c.Path.String()}
+}
+
+// locationOf is the position that an edit asks for: nil to leave it, the zero value to clear it.
+func locationOf(change *apiv1.PositionChange) (*model.Location, error) {
+	if change == nil {
+		return nil, nil //nolint:nilnil // no change is not an error
+	}
+	if (change.Latitude == nil) != (change.Longitude == nil) {
+		return nil, &model.Error{Kind: model.KindInvalid, Detail: "the position has only one coordinate", Remedy: "give latitude and longitude, or neither to clear it"}
+	}
+	l := &model.Location{Latitude: change.GetLatitude(), Longitude: change.GetLongitude(), Known: change.Latitude != nil}
+	return l, l.Check()
+}

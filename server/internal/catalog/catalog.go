@@ -1,0 +1,101 @@
+// Package catalog serves what users need to organise the tree: finding contexts, listing kinds,
+// moving contexts and reading spreadsheets for an import.
+//
+// It holds no state. It reads the live tree, which has only what providers export, and filters by
+// the caller's rights. The router judges and commits moves.
+package catalog
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"banyan/access"
+	"banyan/devices"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/api"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
+
+	"connectrpc.com/connect"
+)
+
+// Config is what the module needs.
+type Config struct {
+	controller.Env
+	Router *router.Router
+	API    *api.API
+	// IsDevice reports whether a kind is that of one of this node's drivers.
+	IsDevice func(kind string) bool
+	// Status fills in the status of entries.
+	Status func(who access.Principal, entries []*apiv1.Entry)
+}
+
+// Catalog is the module.
+type Catalog struct {
+	cfg     Config
+	reading chan struct{} // one spreadsheet at a time, which bounds the memory for unpacking
+}
+
+var _ apiv1connect.CatalogServiceHandler = (*Catalog)(nil)
+
+// New makes the module.
+func New(cfg Config) *Catalog { return &Catalog{cfg: cfg, reading: make(chan struct{}, 1)} }
+
+// Module registers the service with a node.
+func (c *Catalog) Module() controller.Module {
+	return controller.Module{Name: "catalog", Services: []controller.Service{{
+		Name: apiv1connect.CatalogServiceName,
+		Methods: access.Methods{
+			apiv1connect.CatalogServiceFindProcedure:            {Who: access.Filtered, Right: model.RightView},
+			apiv1connect.CatalogServiceKindsProcedure:           {Who: access.Filtered, Right: model.RightView},
+			apiv1connect.CatalogServiceMoveProcedure:            {Who: access.Entitled, Right: model.RightConfigure, Field: "path"},
+			apiv1connect.CatalogServiceReadSpreadsheetProcedure: {Who: access.Authenticated},
+		},
+		Handler: func(options ...connect.HandlerOption) (string, http.Handler) {
+			return apiv1connect.NewCatalogServiceHandler(c, options...)
+		},
+	}}}
+}
+
+// isDevice also goes by the schema, because a mounted device may be of a driver that this node lacks.
+func (c *Catalog) isDevice(s *model.Schema) bool {
+	return c.cfg.IsDevice(s.Kind) || s.VariableIndex(devices.VariableStateSince) >= 0 && s.VariableIndex(devices.VariablePolls) >= 0
+}
+
+// pathOrRoot parses an optional path.
+func pathOrRoot(text string) (model.Path, error) {
+	if text == "" {
+		return model.Root, nil
+	}
+	return model.ParsePath(text)
+}
+
+// Move renames or moves a context at its owner.
+func (c *Catalog) Move(ctx context.Context, q *apiv1.MoveRequest) (*apiv1.MoveResponse, error) {
+	request := router.Request{Op: controller.OpApply, Edits: []router.Edit{{Op: controller.OpMove}}}
+	edit := &request.Edits[0]
+	var err error
+	if edit.Path, err = model.ParsePath(q.GetPath()); err != nil {
+		return nil, err
+	}
+	if edit.To, err = model.ParsePath(q.GetTo()); err != nil {
+		return nil, err
+	}
+	if edit.Expected, err = model.ParsePosition(q.GetExpected()); err != nil {
+		return nil, err
+	}
+	if request.ID, err = api.ParseID(q.GetId()); err != nil {
+		return nil, err
+	}
+	done, err := c.cfg.API.Execute(ctx, request)
+	if refusal := (*model.Error)(nil); errors.As(err, &refusal) {
+		refusal.Op, refusal.Path, refusal.Edit = edit.Op.String(), edit.Path, 0 // the caller sent no batch
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &apiv1.MoveResponse{Revision: done.Revision.String(), Mirrored: done.Mirrored, Via: done.Via}, nil
+}

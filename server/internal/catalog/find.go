@@ -1,0 +1,130 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/tree"
+)
+
+// Limits of a search.
+const (
+	defaultLimit = 200
+	maxLimit     = 1000
+	maxTerms     = 32 // words, kinds and statuses each
+)
+
+// anyDevice stands for the kinds of all drivers.
+const anyDevice = "device"
+
+var statuses = []string{"ok", "warning", "unknown", "error", "critical", "down"}
+
+// query is a checked FindRequest.
+type query struct {
+	path, after     model.Path
+	words           []string // in lower case
+	kinds, statuses []string
+	positioned      bool
+	limit           int
+}
+
+func queryOf(q *apiv1.FindRequest) (*query, error) {
+	out := &query{
+		words: strings.Fields(strings.ToLower(q.GetText())), kinds: q.GetKinds(), statuses: q.GetStatuses(),
+		positioned: q.GetPositioned(), limit: int(cmp.Or(q.GetLimit(), defaultLimit)),
+	}
+	if out.limit < 1 || out.limit > maxLimit {
+		return nil, model.Errorf(model.KindInvalid, "a limit of %d: 1 to %d are allowed", out.limit, maxLimit)
+	}
+	if max(len(out.words), len(out.kinds), len(out.statuses)) > maxTerms {
+		return nil, model.Errorf(model.KindInvalid, "a search takes at most %d words, kinds and statuses each", maxTerms)
+	}
+	for _, status := range out.statuses {
+		if !slices.Contains(statuses, status) {
+			return nil, model.Errorf(model.KindInvalid, "%.32q is not a status: use %s", status, strings.Join(statuses, ", "))
+		}
+	}
+	var err error
+	if out.path, err = pathOrRoot(q.GetPath()); err != nil {
+		return nil, err
+	}
+	out.after, err = pathOrRoot(q.GetAfter())
+	return out, err
+}
+
+// Find lists a page of the contexts that match. A path that is hidden or absent has no matches.
+func (c *Catalog) Find(ctx context.Context, request *apiv1.FindRequest) (*apiv1.FindResponse, error) {
+	q, err := queryOf(request)
+	if err != nil {
+		return nil, err
+	}
+	who := auth.CallerOf(ctx).Principal
+	paths := c.withStatus(who, c.matches(who, q), q.statuses)
+	out := &apiv1.FindResponse{Total: int32(len(paths))}
+	paths = slices.DeleteFunc(paths, func(p model.Path) bool { return p.Compare(q.after) <= 0 })
+	slices.SortFunc(paths, model.Path.Compare)
+	if len(paths) > q.limit {
+		paths = paths[:q.limit]
+		out.Next = paths[q.limit-1].String()
+	}
+	for _, path := range paths {
+		if entry := c.cfg.API.EntryAt(who, path); entry != nil { // nil if it was removed meanwhile
+			out.Entries = append(out.Entries, entry)
+		}
+	}
+	c.cfg.Status(who, out.Entries)
+	return out, nil
+}
+
+// matches returns the visible contexts that meet all conditions except the status, in no order.
+func (c *Catalog) matches(who access.Principal, q *query) []model.Path {
+	decider, ofKind := c.cfg.Router.Decider(), map[*model.Schema]bool{}
+	var paths []model.Path
+	c.cfg.Tree.Walk(q.path, func(at model.Path) bool { return decider.MayMatchBelow(who, at) }, func(at *tree.Context) bool {
+		wanted, known := ofKind[at.Schema]
+		if !known {
+			wanted = len(q.kinds) == 0 || slices.Contains(q.kinds, at.Schema.Kind) || slices.Contains(q.kinds, anyDevice) && c.isDevice(at.Schema)
+			ofKind[at.Schema] = wanted
+		}
+		if wanted && (!q.positioned || proto.LocationOf(at.Extra).Known) && hasWords(at, q.words) && controller.Sees(decider, who, at) {
+			paths = append(paths, at.Path)
+		}
+		return true
+	})
+	return paths
+}
+
+func hasWords(c *tree.Context, words []string) bool {
+	if len(words) == 0 {
+		return true
+	}
+	path, label := strings.ToLower(c.Path.String()), strings.ToLower(c.Label)
+	return !slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(path, word) && !strings.Contains(label, word) })
+}
+
+// withStatus keeps the paths that have one of the wanted statuses; all, if none is given.
+func (c *Catalog) withStatus(who access.Principal, paths []model.Path, wanted []string) []model.Path {
+	if len(wanted) == 0 {
+		return paths
+	}
+	entries := make([]*apiv1.Entry, len(paths))
+	for i, path := range paths {
+		entries[i] = &apiv1.Entry{Path: path.String()}
+	}
+	c.cfg.Status(who, entries)
+	kept := paths[:0]
+	for i, entry := range entries {
+		if slices.Contains(wanted, entry.GetStatus()) {
+			kept = append(kept, paths[i])
+		}
+	}
+	return kept
+}

@@ -1,0 +1,163 @@
+package router
+
+import (
+	"context"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/store"
+	"banyan/tree"
+)
+
+// move judges a move, which is the only edit of its batch. It needs the rights to remove each
+// context at its old path and to create it at the new one.
+func (b *batch) move(ctx context.Context, one *Request, to model.Path) error {
+	r := b.router
+	if len(b.q.Edits) > 1 {
+		return model.Errorf(model.KindInvalid, "a move cannot be combined with other edits")
+	}
+	c, err := r.Look(b.who, one.Op.String(), one.address())
+	if err != nil {
+		return err
+	}
+	if err := r.mayRemove(b.who, one, &c); err != nil {
+		return err
+	}
+	if err := r.checkDestination(b.who, &c, to); err != nil || b.away {
+		return err
+	}
+	if err := expect(&c, one.Expected); err != nil {
+		return err
+	}
+	if _, part := r.part(&c); part {
+		return model.Errorf(model.KindUnsupported, "it is part of a device, and moves only with it")
+	}
+	one.Below = true
+	moving, err := r.checkBelow(b.who, one, &c, &controller.Kind{})
+	if err != nil {
+		return err
+	}
+	for i := range moving {
+		if err := r.checkMoved(ctx, b.who, &moving[i], c.Path, to); err != nil {
+			return err
+		}
+	}
+	if r.Has(to) || r.hasBelow(to) {
+		return &model.Error{Kind: model.KindExists, Detail: "the new path is in use", Remedy: "give the full new path, including the name"}
+	}
+	b.changes = append(b.changes, store.Move{Target: controller.Target(&c), Path: to, Expected: one.Expected})
+	b.changes = append(b.changes, r.followMove(c.Path, to)...)
+	return nil
+}
+
+func otherOwner() error {
+	return &model.Error{
+		Kind: model.KindUnsupported, Detail: "a context cannot move to another node", Remedy: "create it on the other node, then remove it here",
+	}
+}
+
+// checkDestination makes the checks that every node on the way can make. Errors do not quote the
+// new path, which differs from node to node.
+func (r *Router) checkDestination(who access.Principal, c *tree.Context, to model.Path) error {
+	if !r.Decide(who, access.Entity{Path: to, Kind: c.Schema.Kind}, model.RightConfigure, true).Allowed {
+		return model.Errorf(model.KindDenied, "denied by %s: configure is needed at the new path", r.node)
+	}
+	from, _ := r.Forward.MountPoint(c.Path)
+	if point, _ := r.Forward.MountPoint(to); point != from {
+		return otherOwner()
+	}
+	switch {
+	case to.IsRoot():
+		return model.Errorf(model.KindExists, "the root is always there")
+	case to == c.Path:
+		return model.Errorf(model.KindInvalid, "the new path is the same as the old one")
+	case c.Path.Contains(to):
+		return model.Errorf(model.KindInvalid, "a context cannot move below itself")
+	}
+	return nil
+}
+
+// checkMoved judges one context of a subtree that moves.
+func (r *Router) checkMoved(ctx context.Context, who access.Principal, c *tree.Context, from, to model.Path) error {
+	rest, _ := from.Below(c.Path)
+	path, err := to.Join(rest)
+	if err != nil {
+		return err
+	}
+	if err := r.checkMoveRights(who, c, path); err != nil {
+		return err
+	}
+	if err := r.checkPlace(path); err != nil {
+		return err
+	}
+	kind, known := r.Kinds[c.Schema.Kind]
+	if _, part := r.part(c); part || !known {
+		return nil // it belongs to a device, which is judged itself
+	}
+	switch {
+	case !kind.Movable:
+		return model.Errorf(model.KindUnsupported, "contexts of the kind %s cannot be moved", c.Schema.Kind)
+	case !kind.Folder.Contains(path.Parent()):
+		return model.Errorf(model.KindInvalid, "contexts of the kind %s stay below %s", c.Schema.Kind, kind.Folder)
+	case c.Schema.Kind != controller.KindFolder:
+		return nil
+	}
+	if err := kind.Controller.Check(ctx, r.proposal(who, controller.OpRemove, c.Path)); err != nil {
+		return err
+	}
+	return kind.Controller.Check(ctx, r.proposal(who, controller.OpCreate, path))
+}
+
+// checkMoveRights refuses a new path where the caller may not create the context, or would have
+// more access to it than now: moving must not be a way around rules or exports.
+func (r *Router) checkMoveRights(who access.Principal, c *tree.Context, path model.Path) error {
+	if !r.Decide(who, access.Entity{Path: path, Kind: c.Schema.Kind}, model.RightConfigure, true).Allowed {
+		return model.Errorf(model.KindDenied, "denied by %s: configure is needed at the new path, and below it", r.node)
+	}
+	entities := []access.Entity{{}}
+	for _, s := range c.Schema.Settings {
+		entities = append(entities, access.Entity{Name: s.Name, Sort: model.EntrySetting, Secret: s.Secret})
+	}
+	for _, v := range c.Schema.Variables {
+		entities = append(entities, access.Entity{Name: v.Name, Sort: model.EntryVariable})
+	}
+	for _, f := range c.Schema.Functions {
+		entities = append(entities, access.Entity{Name: f.Name, Sort: model.EntryFunction})
+	}
+	for _, e := range c.Schema.Events {
+		entities = append(entities, access.Entity{Name: e.Name, Sort: model.EntryEvent})
+	}
+	for _, before := range entities {
+		before.Path, before.Kind = c.Path, c.Schema.Kind
+		after := before
+		after.Path = path
+		if r.Decide(who, after, model.RightView, false).Has > r.Decide(who, before, model.RightView, false).Has {
+			return model.Errorf(model.KindDenied, "denied by %s: the move would raise your own rights on it", r.node)
+		}
+	}
+	return nil
+}
+
+// followMove updates the references of own contexts, such as a device's parent, to what moves.
+func (r *Router) followMove(from, to model.Path) []store.Change {
+	var changes []store.Change
+	r.tree.Walk(model.Root, nil, func(c *tree.Context) bool {
+		if !controller.Own(c) {
+			return true
+		}
+		for i, value := range c.Settings {
+			target, inside := value.Ref()
+			rest, moves := from.Below(target.Path)
+			if !inside || !moves {
+				continue
+			}
+			if path, err := to.Join(rest); err == nil {
+				setting := store.Setting{Name: c.Schema.Settings[i].Name, Value: model.Ref(model.Address{Path: path, Name: target.Name})}
+				changes = append(changes, store.Set{Target: store.ByID(c.ID), Settings: []store.Setting{setting}})
+			}
+		}
+		return true
+	})
+	return changes
+}
