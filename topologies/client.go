@@ -213,6 +213,10 @@ func toWire(v model.Value) *structpb.Value {
 
 // remove removes a context and all below it; one that is not there is removed already.
 func (c *Client) remove(ctx context.Context, path model.Path) error {
+	// The node records a request for what is absent as refused, and raises a warning.
+	if _, there, err := c.there(ctx, path); err != nil || !there {
+		return err
+	}
 	_, err := ask(ctx, c, c.Tree.Remove, &apiv1.RemoveRequest{Path: path.String(), Below: true})
 	if model.KindOf(err) == model.KindNotFound {
 		return nil

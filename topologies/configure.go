@@ -58,7 +58,11 @@ func (c *configurer) run(ctx context.Context) error {
 func (c *configurer) node(ctx context.Context, n *Node) error {
 	at := c.nodes[n.Name]
 	for _, d := range slices.Concat(n.Devices, n.Rules) {
-		if err := c.device(ctx, at, n, &d); err != nil {
+		err := c.device(ctx, at, n, &d)
+		if err == nil {
+			err = c.position(ctx, at, &d)
+		}
+		if err != nil {
 			return fmt.Errorf("%s: %w", d.Path, err)
 		}
 	}

@@ -144,6 +144,9 @@ func (c *configurer) removeLink(ctx context.Context, at *configured, name string
 		return err
 	}
 	link := child(linksPath, name)
+	if _, there, err := at.client.there(ctx, link); err != nil || !there {
+		return err
+	}
 	if _, err := at.client.call(ctx, link, "revoke", nil); err != nil && model.KindOf(err) != model.KindNotFound {
 		return err // it goes also where the other end is away, or was removed already
 	}

@@ -22,6 +22,10 @@ func (p *parser) context(e yamlfile.Entry) (Device, bool) {
 	}
 	entries, ok := p.Mapping(e.Value, "a context")
 	for _, e := range entries {
+		if e.Name == "position" {
+			c.Position = p.position(e)
+			continue
+		}
 		text, fine := p.Text(e.Value, "the setting "+e.Name)
 		switch {
 		case !fine:
@@ -64,7 +68,11 @@ func (p *parser) checkContexts(n *Node) {
 func (c *configurer) contexts(ctx context.Context, n *Node) error {
 	for i := range n.Contexts {
 		declared := &n.Contexts[i]
-		if err := c.context(ctx, c.nodes[n.Name], declared); err != nil {
+		err := c.context(ctx, c.nodes[n.Name], declared)
+		if err == nil {
+			err = c.position(ctx, c.nodes[n.Name], declared)
+		}
+		if err != nil {
 			return fmt.Errorf("%s: %s (%s): %w", n.Name, declared.Path, declared.at, err)
 		}
 	}

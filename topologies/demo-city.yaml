@@ -2,17 +2,17 @@
 # the one above it. `banyan topology up` starts it too, without the demo's incidents and syslog traffic.
 network: city
 nodes:
-  hq:                                 # 48.2082, 16.3738
+  hq:
     listeners: {http: auto}
     contexts:
-      /system: {label: Control centre}
-  region-north:                       # 48.2570, 16.4000
+      /system: {label: Control centre, position: [48.2082, 16.3738]}
+  region-north:
     contexts:
-      /system: {label: North district}
-  region-south:                       # 48.1580, 16.3820
+      /system: {label: North district, position: [48.2570, 16.4000]}
+  region-south:
     contexts:
-      /system: {label: South district}
-  berlin:                             # 48.2700, 16.3700
+      /system: {label: South district, position: [48.1580, 16.3820]}
+  berlin:
     devices:
       /devices/local: &server {kind: host, label: Site server, poll_interval: 1s}
       /devices/sim: &signals {kind: simulator, label: Test signal generator, points: 100}
@@ -22,7 +22,7 @@ nodes:
       /devices/meter: {kind: plant, type: meter, label: Main meter, seed: 14, poll_interval: 1s}
       /devices/door: {kind: plant, type: door, label: Pump hall door, seed: 15, poll_interval: 1s}
     contexts:
-      /system: {label: Berlin Street waterworks}
+      /system: {label: Berlin Street waterworks, position: [48.2700, 16.3700]}
       /alerts/bearing-hot: &bearing
         kind: alert
         label: Pump bearing too hot
@@ -40,7 +40,7 @@ nodes:
         severity: warning
         message: "{label} is open while locked"
         close_after: 5m
-  hamburg:                            # 48.2480, 16.4450
+  hamburg:
     devices:
       /devices/local: *server
       /devices/sim: *signals
@@ -48,7 +48,7 @@ nodes:
       /devices/feeder-b: {kind: plant, type: meter, label: Feeder B, seed: 22, poll_interval: 1s}
       /devices/door: {kind: plant, type: door, label: Switch room door, seed: 23, poll_interval: 1s}
     contexts:
-      /system: {label: Hamburg Road substation}
+      /system: {label: Hamburg Road substation, position: [48.2480, 16.4450]}
       /alerts/overload:
         kind: alert
         label: Feeder overloaded
@@ -59,7 +59,7 @@ nodes:
         message: "{label} carries {value} {unit}, rated 400"
         close_after: 5m
       /alerts/door-forced: *door
-  lisbon:                             # 48.1720, 16.3500
+  lisbon:
     devices:
       /devices/local: *server
       /devices/chiller-1: {kind: plant, type: chiller, label: Chiller 1, seed: 31, poll_interval: 1s}
@@ -67,7 +67,7 @@ nodes:
       /devices/meter: {kind: plant, type: meter, label: Main meter, seed: 33, poll_interval: 1s}
       /devices/door: {kind: plant, type: door, label: Pharmacy door, seed: 34, poll_interval: 1s}
     contexts:
-      /system: {label: Lisbon Square hospital}
+      /system: {label: Lisbon Square hospital, position: [48.1720, 16.3500]}
       /alerts/water-warm:
         kind: alert
         label: Chilled water too warm
@@ -78,14 +78,14 @@ nodes:
         message: "{label} supplies {value} {unit}"
         close_after: 5m
       /alerts/door-forced: *door
-  oslo:                               # 48.1500, 16.4300
+  oslo:
     devices:
       /devices/local: *server
       /devices/pump-1: {kind: plant, type: pump, label: Drainage pump, seed: 41, poll_interval: 1s}
       /devices/meter: {kind: plant, type: meter, label: Traction meter, seed: 42, poll_interval: 1s}
       /devices/door: {kind: plant, type: door, label: Depot gate, seed: 43, poll_interval: 1s}
     contexts:
-      /system: {label: Oslo Lane tram depot}
+      /system: {label: Oslo Lane tram depot, position: [48.1500, 16.4300]}
       /alerts/bearing-hot: *bearing
       /alerts/door-forced: *door
 links:

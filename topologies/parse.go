@@ -201,6 +201,8 @@ func (p *parser) device(e yamlfile.Entry) (Device, bool) {
 			device.Kind, _ = p.Text(e.Value, "a device's kind")
 		case "label":
 			device.Label, _ = p.Text(e.Value, "a label")
+		case "position":
+			device.Position = p.position(e)
 		default:
 			if text, ok := p.Text(e.Value, "the setting "+e.Name); ok {
 				device.Settings = append(device.Settings, Setting{Name: e.Name, Text: text, at: yamlfile.MarkOf(e.Key), value: yamlfile.MarkOf(e.Value)})

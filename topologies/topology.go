@@ -49,6 +49,7 @@ type Device struct {
 	Path     model.Path
 	Kind     string
 	Label    string
+	Position model.Location
 	Settings []Setting
 
 	at yamlfile.Mark
