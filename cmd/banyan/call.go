@@ -90,11 +90,7 @@ func (c *cli) printResults(address model.Address, answer *apiv1.CallResponse) er
 		if r.GetType() == model.TypeTable.String() {
 			continue
 		}
-		row := []string{r.GetName(), valueText(r.GetType(), r.GetValue())}
-		if r.GetUnit() != "" {
-			row[1] += " " + r.GetUnit()
-		}
-		t.add(row...)
+		t.add(r.GetName(), measureText(r.GetType(), r.GetValue(), r.GetUnit()))
 	}
 	if len(answer.GetResults()) == 0 {
 		return c.printDone("called "+address.String(), doneJSON{Mirrored: true, Via: answer.GetVia()})

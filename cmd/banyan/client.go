@@ -57,6 +57,8 @@ type client struct {
 	alerts  apiv1connect.AlertServiceClient
 	session apiv1connect.SessionServiceClient
 	nodes   apiv1connect.NodeServiceClient
+	catalog apiv1connect.CatalogServiceClient
+	account apiv1connect.AccountServiceClient
 	until   time.Time // when the node is to have answered; zero: whenever
 	limit   time.Duration
 	bearer  string
@@ -96,6 +98,7 @@ func (c *cli) dial(to *target) (*client, error) {
 	limit := connect.WithClientOptions(connect.WithReadMaxBytes(maxAnswerBytes), connect.WithInterceptors(patience{}))
 	at := &client{
 		target: to, over: over, trees: apiv1connect.NewTreeServiceClient(over, to.url, limit),
+		catalog: apiv1connect.NewCatalogServiceClient(over, to.url, limit), account: apiv1connect.NewAccountServiceClient(over, to.url, limit),
 		events:  apiv1connect.NewEventServiceClient(over, to.url, limit),
 		alerts:  apiv1connect.NewAlertServiceClient(over, to.url, limit),
 		session: apiv1connect.NewSessionServiceClient(over, to.url, limit), nodes: apiv1connect.NewNodeServiceClient(over, to.url, limit),

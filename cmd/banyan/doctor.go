@@ -18,31 +18,40 @@ var errNotInOrder = errors.New("something is wrong: see above")
 func newDoctor(c *cli) *cobra.Command {
 	var dir, config string
 	cmd := &cobra.Command{
-		Use:   "doctor [--dir DIR | --config FILE]",
+		Use:   "doctor [PATH | --dir DIR | --config FILE]",
 		Short: "Run health checks",
 		Long: `Check a node and its host: free disk space, key permissions, clock, versions, resource
 limits, certificates, ports, database, backups, links and devices. Each problem comes with a
 hint.
 
-By default the running node is queried. --dir checks a local data directory, whether or not
+By default the running node is queried. PATH is the mount point of another node, whose export
+must include /system and grant configure. --dir checks a local data directory, whether or not
 its node is running. The exit code is 1 if a check fails; warnings leave it at 0.`,
 		Example: `  banyan doctor
   banyan doctor --json
+  banyan doctor /regions/north/sites/berlin
   banyan doctor --dir /var/lib/banyan`,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		Args:              cobra.MaximumNArgs(1),
+		ValidArgsFunction: c.completePath,
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if dir != "" && config != "" {
 				return usagef(cmd, "give --dir or --config, not both")
 			}
+			if len(args) > 0 && dir+config != "" {
+				return usagef(cmd, "PATH names a running node; it cannot be combined with --dir or --config")
+			}
+			node, err := parsePath(cmd, args)
+			if err != nil {
+				return err
+			}
 			var found []doctor.Finding
-			var err error
 			switch {
 			case dir != "":
 				found, err = examineHere(cmd.Context(), filepath.Join(dir, configName))
 			case config != "":
 				found, err = examineHere(cmd.Context(), config)
 			default:
-				found, err = c.examineThere(cmd.Context())
+				found, err = c.examineThere(cmd.Context(), node)
 			}
 			if err != nil {
 				return err
@@ -63,14 +72,18 @@ func examineHere(ctx context.Context, config string) ([]doctor.Finding, error) {
 	return server.Examine(ctx, file), nil
 }
 
-// examineThere asks the node.
-func (c *cli) examineThere(ctx context.Context) ([]doctor.Finding, error) {
+// examineThere asks the node whose tree is at root.
+func (c *cli) examineThere(ctx context.Context, root model.Path) ([]doctor.Finding, error) {
+	system, err := root.Child("system")
+	if err != nil {
+		return nil, err
+	}
 	ctx, at, stop, err := c.connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer stop()
-	answer, err := at.call(ctx, model.Address{Path: model.MustPath("/system"), Name: "doctor"}, named{})
+	answer, err := at.call(ctx, model.Address{Path: system, Name: "doctor"}, named{})
 	if err != nil {
 		return nil, err
 	}

@@ -22,10 +22,13 @@ func texts(pairs ...string) map[string]string {
 	return given
 }
 
+const secretsUsage = "as provider: let the peer write secret settings, such as device passwords; it can never read them"
+
 func newInvite(c *cli) *cobra.Command {
 	var as, mount, right, dials, again string
 	var exports, addresses []string
 	var expires time.Duration
+	var secrets bool
 	var proxy proxyFlags
 	cmd := &cobra.Command{
 		Use:   "invite NAME --as consumer|provider | invite --again LINK",
@@ -60,6 +63,9 @@ roots. All settings are kept.`,
 			if cmd.Flags().Changed("expires") {
 				given.texts["expires"] = expires.String()
 			}
+			if secrets { // only if set: earlier versions do not know the parameter
+				given.texts["secrets"] = "true"
+			}
 			if err := proxy.give(c, cmd, &given); err != nil {
 				return err
 			}
@@ -89,6 +95,7 @@ roots. All settings are kept.`,
 	flags.StringVar(&as, "as", "", "role of this node: consumer or provider")
 	flags.StringVar(&mount, "mount", "", "as consumer: path at which to mount the peer's tree")
 	flags.StringVar(&right, "right", "", "as provider: highest right granted (default view)")
+	flags.BoolVar(&secrets, "secrets", false, secretsUsage)
 	flags.StringSliceVar(&exports, "export", nil, "as provider: patterns of the paths to export (default /**)")
 	flags.StringVar(&dials, "dials", "", "which node opens the connections: joiner (default) or inviter")
 	flags.DurationVar(&expires, "expires", 15*time.Minute, "lifetime of the invitation")
@@ -120,7 +127,7 @@ func checkPart(cmd *cobra.Command, as, mount, right string, exports []string) er
 
 // inviteAgain makes an invitation to a link that is there.
 func (c *cli) inviteAgain(cmd *cobra.Command, link, addresses string, expires time.Duration) error {
-	for _, other := range []string{"as", "mount", "right", "export", "dials", "proxy"} {
+	for _, other := range []string{"as", "mount", "right", "export", "secrets", "dials", "proxy"} {
 		if f := cmd.Flags().Lookup(other); f != nil && f.Changed {
 			return usagef(cmd, "--%s does not go with --again: the link keeps everything that is set", other)
 		}
@@ -176,16 +183,17 @@ var rightNames = []string{"view", "operate", "configure", "administer"}
 func newJoin(c *cli) *cobra.Command {
 	var name, mount, right string
 	var exports, addresses []string
+	var secrets bool
 	var proxy proxyFlags
 	cmd := &cobra.Command{
 		Use:   "join TOKEN | join -",
 		Short: "Redeem another node's invitation",
 		Long: `Redeem a token that "banyan invite" printed on another node. With -, the token is read from
 standard input, which keeps it out of the process list. If this node is the provider,
---export and --right set what the peer may see and do. If it is the consumer, --mount sets
-where the peer's tree is mounted.`,
+--export and --right set what the peer may see and do, and --secrets lets it give devices
+their credentials. If it is the consumer, --mount sets where the peer's tree is mounted.`,
 		Example: `  banyan join - < token.txt
-  banyan join TOKEN --export '/devices/**' --right configure
+  banyan join TOKEN --export '/devices/**' --right configure --secrets
   banyan join TOKEN --mount /regions/north --name north
   banyan join - --proxy http://proxy.example.org:3128 --proxy-user berlin --proxy-password-file /run/secrets/proxy < token.txt`,
 		Args: cobra.ExactArgs(1),
@@ -204,6 +212,9 @@ where the peer's tree is mounted.`,
 				texts: texts("name", name, "mount", mount, "right", right, "paths", strings.Join(exports, ","), "addresses", strings.Join(addresses, ",")),
 				// As JSON, so that nothing of it is mistaken for something else.
 				values: map[string]*structpb.Value{"token": structpb.NewStringValue(token)},
+			}
+			if secrets { // only if set: earlier versions do not know the parameter
+				given.texts["secrets"] = "true"
 			}
 			if err := proxy.give(c, cmd, &given); err != nil {
 				return err
@@ -231,6 +242,7 @@ where the peer's tree is mounted.`,
 	flags.StringVar(&name, "name", "", "local name of the link (default the peer's name)")
 	flags.StringVar(&mount, "mount", "", "as consumer: path at which to mount the peer's tree")
 	flags.StringVar(&right, "right", "", "as provider: highest right granted (default view)")
+	flags.BoolVar(&secrets, "secrets", false, secretsUsage)
 	flags.StringSliceVar(&exports, "export", nil, "as provider: patterns of the paths to export (default /**)")
 	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the inviter reaches this node, if the inviter dials")
 	proxy.add(cmd)

@@ -25,11 +25,14 @@ type entryJSON struct {
 	Quality string   `json:"quality,omitempty"`
 	Reason  string   `json:"reason,omitempty"`
 	State   string   `json:"state,omitempty"`
+
+	Position *positionJSON `json:"position,omitempty"`
 }
 
 func entryForm(e *apiv1.Entry) entryJSON {
 	return entryJSON{
 		e.GetPath(), e.GetKind(), e.GetLabel(), e.GetParent(), e.GetVia(), e.GetStale(), e.GetNewest(), e.GetQuality(), e.GetReason(), e.GetState(),
+		positionForm(e.GetPosition()),
 	}
 }
 

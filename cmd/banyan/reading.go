@@ -77,8 +77,11 @@ func (r reading) MarshalJSON() ([]byte, error) {
 // address is PATH:NAME.
 func (r reading) address() string { return r.GetPath() + ":" + r.GetName() }
 
-// text is the value with its unit.
+// text is the value with its unit: rounded for a variable, exact for a setting.
 func (r reading) text() string {
+	if r.GetRevision() == "" {
+		return measureText(r.GetType(), r.GetValue(), r.GetUnit())
+	}
 	text := valueText(r.GetType(), r.GetValue())
 	if _, none := r.GetValue().GetKind().(*structpb.Value_NullValue); !none && r.GetValue() != nil && r.GetUnit() != "" {
 		text += " " + r.GetUnit()
@@ -89,7 +92,7 @@ func (r reading) text() string {
 // short is the value with its unit for a column: numbers with few digits, and not more than most characters.
 func (r reading) short(most int) string {
 	text := r.text()
-	if f, is := r.GetValue().GetKind().(*structpb.Value_NumberValue); is && r.GetType() == model.TypeFloat64.String() {
+	if f, is := r.GetValue().GetKind().(*structpb.Value_NumberValue); is && r.GetType() == model.TypeFloat64.String() && r.GetRevision() != "" {
 		text = strings.TrimSpace(strconv.FormatFloat(f.NumberValue, 'g', 6, 64) + " " + r.GetUnit())
 	}
 	return cut(clean(text), most)

@@ -70,9 +70,9 @@ func TestReadingForPeople(t *testing.T) {
 		r    *apiv1.Reading
 		want string
 	}{
-		{&apiv1.Reading{Type: "float64", Value: number, Unit: "%", Quality: "good", Time: "2026-01-02T03:04:03.8Z"}, "12.3456789 %  good  1.2s"},
+		{&apiv1.Reading{Type: "float64", Value: number, Unit: "%", Quality: "good", Time: "2026-01-02T03:04:03.8Z"}, "12.3457 %  good  1.2s"},
 		{&apiv1.Reading{Type: "float64", Value: number, Quality: "uncertain", Reason: "stale", Since: "2026-01-02T03:03:53Z", Time: "2026-01-02T03:03:50Z"},
-			"12.3456789  uncertain/stale since 12s  15s"},
+			"12.3457  uncertain/stale since 12s  15s"},
 		{&apiv1.Reading{Type: "duration", Value: structpb.NewStringValue("2s"), Quality: "good", Revision: "1-02@3"}, "2s  good  setting"},
 		{&apiv1.Reading{Type: "none", Quality: "uncertain", Reason: "not-yet-read"}, "-  uncertain/not-yet-read  -"},
 		{&apiv1.Reading{Type: "string", Value: structpb.NewStringValue("a\nb\x1b[0m"), Quality: "good\r"}, `a\nb\x1b[0m  good\r  -`},

@@ -208,7 +208,7 @@ func (c *cli) printRequest(info *apiv1.RequestInfo) error {
 		}
 	}
 	for _, r := range info.GetResults() {
-		t.add(r.GetName(), valueText(r.GetType(), r.GetValue())+" "+r.GetUnit())
+		t.add(r.GetName(), measureText(r.GetType(), r.GetValue(), r.GetUnit()))
 	}
 	if err := t.write(c.out); err != nil {
 		return err

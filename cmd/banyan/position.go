@@ -1,0 +1,95 @@
+package main
+
+import (
+	"context"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+
+	"github.com/spf13/cobra"
+)
+
+type positionJSON struct {
+	Latitude  float64 `json:"latitude"`
+	Longitude float64 `json:"longitude"`
+	From      string  `json:"from"`
+}
+
+func positionForm(p *apiv1.GeoPosition) *positionJSON {
+	if p == nil {
+		return nil
+	}
+	return &positionJSON{p.GetLatitude(), p.GetLongitude(), p.GetFrom()}
+}
+
+func newPosition(c *cli) *cobra.Command {
+	var set string
+	var unset bool
+	cmd := &cobra.Command{
+		Use:   "position PATH",
+		Short: "Show or set the geographic position of a context",
+		Long: `Show the position of a context and where it comes from, or change it. A context without a
+position inherits the nearest one above it. The position of /system is that of the site: it
+applies to everything the node owns.`,
+		Example: `  banyan position /system --set 52.52,13.405
+  banyan position /sites/berlin/devices/pump
+  banyan position /devices/buoy --clear`,
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: c.completePath,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			path, err := parsePath(cmd, args)
+			if err != nil {
+				return err
+			}
+			var change *apiv1.PositionChange
+			switch sets := cmd.Flags().Changed("set"); {
+			case sets && unset:
+				return usagef(cmd, "give --set or --clear, not both")
+			case sets:
+				location, err := model.ParseLocation(set)
+				if err != nil {
+					return usagef(cmd, "%v", err)
+				}
+				change = &apiv1.PositionChange{Latitude: &location.Latitude, Longitude: &location.Longitude}
+			case unset:
+				change = &apiv1.PositionChange{}
+			}
+			ctx, at, stop, err := c.connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+			if change == nil {
+				return c.printPosition(ctx, at, path)
+			}
+			edit := &apiv1.Edit{Path: path.String(), Operation: &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Position: change}}}
+			done, err := ask(ctx, at, "set", model.Address{Path: path}, at.trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
+			if err != nil {
+				return err
+			}
+			return c.printDone("changed the position of "+path.String(), doneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
+		},
+	}
+	cmd.Flags().StringVar(&set, "set", "", "new position as `LATITUDE,LONGITUDE` in decimal degrees")
+	cmd.Flags().BoolVar(&unset, "clear", false, "remove the context's own position")
+	return cmd
+}
+
+func (c *cli) printPosition(ctx context.Context, at *client, path model.Path) error {
+	info, err := ask(ctx, at, "get", model.Address{Path: path}, at.trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+	if err != nil {
+		return err
+	}
+	p := info.GetPosition()
+	switch {
+	case c.json:
+		return c.printJSON(struct {
+			Position *positionJSON `json:"position"`
+		}{positionForm(p)})
+	case p == nil:
+		c.note("%s has no position, and inherits none.", path)
+		return nil
+	}
+	location := model.Location{Latitude: p.GetLatitude(), Longitude: p.GetLongitude(), Known: true}
+	return c.printf("%s  from %s\n", location, clean(p.GetFrom()))
+}
