@@ -1,5 +1,377 @@
 components:
   schemas:
+    Alert:
+      properties:
+        acknowledged:
+          description: The owner has recorded an acknowledgement.
+          type: boolean
+        acknowledged_at:
+          description: When the owner recorded the acknowledgement.
+          type: string
+        acknowledged_by:
+          description: Empty if it is not acknowledged.
+          examples:
+            - alice@hq
+          type: string
+        active:
+          description: The condition holds. While unknown is true, this is the last known state.
+          type: boolean
+        affected:
+          description: How many devices are behind the link or parent device that is down.
+          format: int64
+          type: integer
+        assigned_to:
+          description: Who is to deal with it.
+          type: string
+        cause:
+          description: The ID of the root-cause alert, or the path of the maintenance window.
+          type: string
+        cleared_at:
+          description: When it cleared.
+          type: string
+        context:
+          description: The alert's own context, on which rights are checked.
+          type: string
+        count:
+          description: How many events it stands for; 1 for an alert on a variable.
+          format: int64
+          type: integer
+        definition:
+          description: The path of its definition.
+          type: string
+        escalated:
+          description: It was not acknowledged in time.
+          type: boolean
+        flapping:
+          description: It was raised too often, and stays active until its input is stable.
+          type: boolean
+        id:
+          description: The same on every tier. Each occurrence has a new one.
+          examples:
+            - k3v9q2xa1njd5c8
+          type: string
+        labels:
+          additionalProperties:
+            type: string
+          description: Labels of an alert that was received from another system.
+          type: object
+        message:
+          description: May contain text from devices.
+          type: string
+        node:
+          description: The name of the node that owns the alert.
+          examples:
+            - berlin
+          type: string
+        path:
+          description: The context that the alert is about. It may not be exported to this node.
+          examples:
+            - /sites/berlin/devices/oven
+          type: string
+        pending:
+          description: Actions taken on this node that have not reached the owner.
+          items:
+            $ref: "#/components/schemas/PendingAlertAction"
+          type: array
+        severity:
+          description: debug, info, notice, warning, error or critical.
+          examples:
+            - critical
+          type: string
+        shelved_until:
+          description: When shelving ends.
+          type: string
+        since:
+          description: When it was raised.
+          type: string
+        suppressed:
+          description: "Why nobody is notified: shelved, maintenance or root-cause."
+          type: string
+        unknown:
+          description: The input is stale or bad, or the owner is unreachable.
+          type: boolean
+        unknown_reason:
+          description: Why its state is unknown.
+          type: string
+        updated:
+          description: The time of its latest transition.
+          type: string
+        value:
+          description: The value that raised it, as text.
+          type: string
+        variable:
+          description: The watched variable.
+          type: string
+        via:
+          description: The route to the owner, nearest node first.
+          items:
+            type: string
+          type: array
+      required:
+        - id
+        - path
+        - node
+        - severity
+        - message
+        - since
+        - active
+        - acknowledged
+        - acknowledged_by
+        - unknown
+        - definition
+        - context
+        - updated
+        - count
+      type: object
+    AlertAction:
+      properties:
+        action:
+          description: What to do. Only alerts on events can be cleared.
+          enum:
+            - acknowledge
+            - unacknowledge
+            - shelve
+            - unshelve
+            - assign
+            - comment
+            - clear
+            - escalate
+          type: string
+        assignee:
+          description: For assign; empty removes the assignment.
+          examples:
+            - bob
+          type: string
+        comment:
+          description: Added to the timeline; at most 2000 bytes.
+          type: string
+        until:
+          description: "For shelve: a duration, or a time in RFC 3339."
+          examples:
+            - 2h
+          type: string
+      required:
+        - action
+      type: object
+    AlertChanges:
+      properties:
+        alerts:
+          description: New or changed alerts.
+          items:
+            $ref: "#/components/schemas/Alert"
+          type: array
+        closed:
+          description: IDs of alerts that are no longer open.
+          items:
+            type: string
+          type: array
+        synced:
+          description: All alerts that were open at the start have been sent.
+          type: boolean
+      required:
+        - alerts
+        - closed
+        - synced
+      type: object
+    AlertDetail:
+      properties:
+        alert:
+          $ref: "#/components/schemas/Alert"
+          description: Its latest state.
+        closed:
+          description: It is no longer open.
+          type: boolean
+        missing:
+          description: Nodes whose event logs could not be searched.
+          items:
+            type: string
+          type: array
+        timeline:
+          description: Oldest first.
+          items:
+            $ref: "#/components/schemas/AlertEntry"
+          type: array
+        truncated:
+          description: Only the 1000 newest entries are listed.
+          type: boolean
+      required:
+        - alert
+        - closed
+        - timeline
+      type: object
+    AlertEntry:
+      properties:
+        by:
+          description: The user; absent for what a node did.
+          type: string
+        kind:
+          description: raised, cleared, acknowledged, unacknowledged, shelved, unshelved, assigned, commented, unknown, known, flapping, stable, escalated, action, maintenance, closed or delivery.
+          examples:
+            - acknowledged
+          type: string
+        text:
+          description: A comment or a detail.
+          type: string
+        time:
+          description: When it happened.
+          type: string
+        via:
+          description: The nodes that the action passed, starting where the user acted.
+          items:
+            type: string
+          type: array
+      required:
+        - time
+        - kind
+      type: object
+    AlertFlood:
+      properties:
+        from:
+          description: Its start.
+          type: string
+        raised:
+          description: How many alerts were raised in it.
+          format: int64
+          type: integer
+        until:
+          description: Its end.
+          type: string
+      required:
+        - from
+        - until
+        - raised
+      type: object
+    AlertOutcome:
+      properties:
+        alert:
+          $ref: "#/components/schemas/Alert"
+          description: The alert after the action.
+        pending:
+          description: The owner has not answered yet, and the action is queued.
+          type: boolean
+      required:
+        - alert
+        - pending
+      type: object
+    AlertPage:
+      properties:
+        alerts:
+          description: Most severe first, then newest first.
+          items:
+            $ref: "#/components/schemas/Alert"
+          type: array
+        next:
+          description: "There are more: pass this as the parameter after."
+          type: string
+        total:
+          description: How many there are on all pages.
+          format: int64
+          type: integer
+      required:
+        - alerts
+        - total
+      type: object
+    AlertSource:
+      properties:
+        definition:
+          description: The path of its definition.
+          type: string
+        path:
+          description: The context that it is about.
+          type: string
+        raised:
+          description: How often it was raised.
+          format: int64
+          type: integer
+        variable:
+          description: The watched variable.
+          type: string
+      required:
+        - definition
+        - path
+        - raised
+      type: object
+    AlertStats:
+      properties:
+        acknowledge_median_seconds:
+          description: The median time to acknowledge.
+          format: double
+          type: number
+        acknowledge_p90_seconds:
+          description: Its 90th percentile.
+          format: double
+          type: number
+        acknowledged:
+          description: How many acknowledgements there were.
+          format: int64
+          type: integer
+        chattering:
+          description: Alerts that were raised three times within a minute; the 100 most frequent.
+          items:
+            $ref: "#/components/schemas/AlertSource"
+          type: array
+        floods:
+          description: Periods that begin with more than 10 alerts in 10 minutes and end with fewer than 5.
+          items:
+            $ref: "#/components/schemas/AlertFlood"
+          type: array
+        from:
+          description: The start of the period.
+          type: string
+        missing:
+          description: Nodes whose event logs could not be searched.
+          items:
+            type: string
+          type: array
+        open:
+          description: How many alerts are open now.
+          format: int64
+          type: integer
+        peak_per_10_minutes:
+          description: The highest number raised in a 10-minute interval.
+          format: int64
+          type: integer
+        per_hour:
+          description: The average rate.
+          format: double
+          type: number
+        raised:
+          description: How many alerts were raised.
+          format: int64
+          type: integer
+        stale:
+          description: Alerts that have been active for more than 24 hours; the 100 oldest.
+          items:
+            $ref: "#/components/schemas/Alert"
+          type: array
+        top:
+          description: The ten most frequent alerts.
+          items:
+            $ref: "#/components/schemas/AlertSource"
+          type: array
+        truncated:
+          description: There were too many transitions, and from is later than requested.
+          type: boolean
+        until:
+          description: Its end.
+          type: string
+      required:
+        - from
+        - until
+        - raised
+        - per_hour
+        - peak_per_10_minutes
+        - floods
+        - top
+        - chattering
+        - stale
+        - open
+        - acknowledged
+        - acknowledge_median_seconds
+        - acknowledge_p90_seconds
+        - missing
+        - truncated
+      type: object
     Arguments:
       additionalProperties: false
       properties:
@@ -1133,6 +1505,28 @@ components:
         - current
         - password
       type: object
+    PendingAlertAction:
+      properties:
+        action:
+          description: What was requested.
+          examples:
+            - acknowledge
+          type: string
+        by:
+          description: The user.
+          type: string
+        request:
+          description: Its ID below /requests.
+          type: string
+        time:
+          description: When.
+          type: string
+      required:
+        - action
+        - by
+        - time
+        - request
+      type: object
     Position:
       properties:
         from:
@@ -1998,6 +2392,392 @@ info:
   version: 1.0.0
 openapi: 3.1.0
 paths:
+  /alert-stats:
+    get:
+      description: Alarm rate, floods, the most frequent, chattering and stale alerts, and the time to acknowledge.
+      operationId: getAlertStats
+      parameters:
+        - description: A duration, or a time in RFC 3339; the default is 24h.
+          explode: false
+          in: query
+          name: since
+          schema:
+            description: A duration, or a time in RFC 3339; the default is 24h.
+            examples:
+              - 24h
+            maxLength: 64
+            type: string
+        - description: Only alerts about contexts, or of definitions, at or below this path.
+          explode: false
+          in: query
+          name: path
+          schema:
+            description: Only alerts about contexts, or of definitions, at or below this path.
+            maxLength: 1024
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AlertStats"
+          description: OK
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request cannot be read, or can never succeed as it stands.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: No token, or one that is not valid (any more).
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A defect of the node; its log has the detail.
+      summary: Read alarm management figures
+      tags:
+        - alerts
+  /alert-stream:
+    get:
+      description: |-
+        Open alerts and their changes as server-sent events (text/event-stream).
+
+        | event | data | meaning |
+        | --- | --- | --- |
+        | alerts | AlertChanges | add or replace the alerts, and remove those that are closed |
+        | problem | Problem | why the stream ends |
+
+        The stream begins with all open alerts, in parts; synced is true from the last part on. After a reconnect, start from an empty list. A slow
+        reader gets the latest state of each alert.
+      operationId: watchAlerts
+      parameters:
+        - description: Only alerts about contexts, or of definitions, at or below this path.
+          explode: false
+          in: query
+          name: path
+          schema:
+            description: Only alerts about contexts, or of definitions, at or below this path.
+            examples:
+              - /sites/berlin
+            maxLength: 1024
+            type: string
+        - description: The minimum severity.
+          explode: false
+          in: query
+          name: severity
+          schema:
+            description: The minimum severity.
+            enum:
+              - debug
+              - info
+              - notice
+              - warning
+              - error
+              - critical
+            type: string
+      responses:
+        "200":
+          content:
+            text/event-stream:
+              schema:
+                description: The events, one after the other as text; data is JSON on one line.
+                items:
+                  oneOf:
+                    - properties:
+                        data:
+                          $ref: "#/components/schemas/AlertChanges"
+                        event:
+                          description: What it is.
+                          enum:
+                            - alerts
+                          type: string
+                      required:
+                        - event
+                        - data
+                      title: Event alerts
+                      type: object
+                    - properties:
+                        data:
+                          $ref: "#/components/schemas/Problem"
+                        event:
+                          description: What it is.
+                          enum:
+                            - problem
+                          type: string
+                      required:
+                        - event
+                        - data
+                      title: Event problem
+                      type: object
+                type: array
+          description: The events.
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request cannot be read, or can never succeed as it stands.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: No token, or one that is not valid (any more).
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A defect of the node; its log has the detail.
+      summary: Subscribe to open alerts
+      tags:
+        - alerts
+  /alerts:
+    get:
+      description: Most severe first, then newest first. An alert is open until it is both cleared and acknowledged.
+      operationId: listAlerts
+      parameters:
+        - description: Only alerts about contexts, or of definitions, at or below this path.
+          explode: false
+          in: query
+          name: path
+          schema:
+            description: Only alerts about contexts, or of definitions, at or below this path.
+            examples:
+              - /sites/berlin
+            maxLength: 1024
+            type: string
+        - description: The minimum severity.
+          explode: false
+          in: query
+          name: severity
+          schema:
+            description: The minimum severity.
+            enum:
+              - debug
+              - info
+              - notice
+              - warning
+              - error
+              - critical
+            type: string
+        - description: The maximum number of alerts; 0 means 1000.
+          explode: false
+          in: query
+          name: limit
+          schema:
+            description: The maximum number of alerts; 0 means 1000.
+            format: int32
+            maximum: 10000
+            minimum: 0
+            type: integer
+        - description: The field next of the previous page.
+          explode: false
+          in: query
+          name: after
+          schema:
+            description: The field next of the previous page.
+            maxLength: 256
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AlertPage"
+          description: OK
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request cannot be read, or can never succeed as it stands.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: No token, or one that is not valid (any more).
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A defect of the node; its log has the detail.
+      summary: List the open alerts of all tiers
+      tags:
+        - alerts
+  /alerts/{id}:
+    get:
+      description: A closed alert is reconstructed from the event logs.
+      operationId: getAlert
+      parameters:
+        - description: The alert's ID. For an open alert, a unique prefix of at least 4 characters is enough.
+          in: path
+          name: id
+          required: true
+          schema:
+            description: The alert's ID. For an open alert, a unique prefix of at least 4 characters is enough.
+            examples:
+              - k3v9q2xa1njd5c8
+            maxLength: 64
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AlertDetail"
+          description: OK
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request cannot be read, or can never succeed as it stands.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: No token, or one that is not valid (any more).
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Nothing is there that the caller may see.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A defect of the node; its log has the detail.
+      summary: Read an alert and its timeline
+      tags:
+        - alerts
+  /alerts/{id}/actions:
+    post:
+      description: The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
+      operationId: actOnAlert
+      parameters:
+        - description: The alert's ID. For an open alert, a unique prefix of at least 4 characters is enough.
+          in: path
+          name: id
+          required: true
+          schema:
+            description: The alert's ID. For an open alert, a unique prefix of at least 4 characters is enough.
+            examples:
+              - k3v9q2xa1njd5c8
+            maxLength: 64
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/AlertAction"
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AlertOutcome"
+          description: OK
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request cannot be read, or can never succeed as it stands.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: No token, or one that is not valid (any more).
+        "403":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The caller may see it, and may not do this with it. The problem names the node and the rule.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Nothing is there that the caller may see.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A defect of the node; its log has the detail.
+      summary: Acknowledge, shelve, assign or comment on an alert
+      tags:
+        - alerts
   /children/{path}:
     get:
       description: Page by page, in the order of names. The root can always be listed; any other path must be one that may be seen, or lie on the way to one.
@@ -5263,6 +6043,8 @@ tags:
     name: requests
   - description: What happened.
     name: events
+  - description: What needs attention, on all tiers.
+    name: alerts
   - description: Who asks.
     name: session
   - description: The node itself, and this document.

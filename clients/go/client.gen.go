@@ -17,6 +17,42 @@ import (
 	"github.com/oapi-codegen/runtime"
 )
 
+// Defines values for AlertActionAction.
+const (
+	Acknowledge   AlertActionAction = "acknowledge"
+	Assign        AlertActionAction = "assign"
+	Clear         AlertActionAction = "clear"
+	Comment       AlertActionAction = "comment"
+	Escalate      AlertActionAction = "escalate"
+	Shelve        AlertActionAction = "shelve"
+	Unacknowledge AlertActionAction = "unacknowledge"
+	Unshelve      AlertActionAction = "unshelve"
+)
+
+// Valid indicates whether the value is a known member of the AlertActionAction enum.
+func (e AlertActionAction) Valid() bool {
+	switch e {
+	case Acknowledge:
+		return true
+	case Assign:
+		return true
+	case Clear:
+		return true
+	case Comment:
+		return true
+	case Escalate:
+		return true
+	case Shelve:
+		return true
+	case Unacknowledge:
+		return true
+	case Unshelve:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for KeptRequestFate.
 const (
 	KeptRequestFateDone    KeptRequestFate = "done"
@@ -245,6 +281,66 @@ func (e Type) Valid() bool {
 	}
 }
 
+// Defines values for WatchAlertsParamsSeverity.
+const (
+	WatchAlertsParamsSeverityCritical WatchAlertsParamsSeverity = "critical"
+	WatchAlertsParamsSeverityDebug    WatchAlertsParamsSeverity = "debug"
+	WatchAlertsParamsSeverityError    WatchAlertsParamsSeverity = "error"
+	WatchAlertsParamsSeverityInfo     WatchAlertsParamsSeverity = "info"
+	WatchAlertsParamsSeverityNotice   WatchAlertsParamsSeverity = "notice"
+	WatchAlertsParamsSeverityWarning  WatchAlertsParamsSeverity = "warning"
+)
+
+// Valid indicates whether the value is a known member of the WatchAlertsParamsSeverity enum.
+func (e WatchAlertsParamsSeverity) Valid() bool {
+	switch e {
+	case WatchAlertsParamsSeverityCritical:
+		return true
+	case WatchAlertsParamsSeverityDebug:
+		return true
+	case WatchAlertsParamsSeverityError:
+		return true
+	case WatchAlertsParamsSeverityInfo:
+		return true
+	case WatchAlertsParamsSeverityNotice:
+		return true
+	case WatchAlertsParamsSeverityWarning:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for ListAlertsParamsSeverity.
+const (
+	ListAlertsParamsSeverityCritical ListAlertsParamsSeverity = "critical"
+	ListAlertsParamsSeverityDebug    ListAlertsParamsSeverity = "debug"
+	ListAlertsParamsSeverityError    ListAlertsParamsSeverity = "error"
+	ListAlertsParamsSeverityInfo     ListAlertsParamsSeverity = "info"
+	ListAlertsParamsSeverityNotice   ListAlertsParamsSeverity = "notice"
+	ListAlertsParamsSeverityWarning  ListAlertsParamsSeverity = "warning"
+)
+
+// Valid indicates whether the value is a known member of the ListAlertsParamsSeverity enum.
+func (e ListAlertsParamsSeverity) Valid() bool {
+	switch e {
+	case ListAlertsParamsSeverityCritical:
+		return true
+	case ListAlertsParamsSeverityDebug:
+		return true
+	case ListAlertsParamsSeverityError:
+		return true
+	case ListAlertsParamsSeverityInfo:
+		return true
+	case ListAlertsParamsSeverityNotice:
+		return true
+	case ListAlertsParamsSeverityWarning:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for CountEventsParamsLog.
 const (
 	CountEventsParamsLogAlert CountEventsParamsLog = "alert"
@@ -459,6 +555,272 @@ func (e TailEventsParamsSeverity) Valid() bool {
 	default:
 		return false
 	}
+}
+
+// Alert defines model for Alert.
+type Alert struct {
+	// Acknowledged The owner has recorded an acknowledgement.
+	Acknowledged bool `json:"acknowledged"`
+
+	// AcknowledgedAt When the owner recorded the acknowledgement.
+	AcknowledgedAt *string `json:"acknowledged_at,omitempty"`
+
+	// AcknowledgedBy Empty if it is not acknowledged.
+	//
+	// Examples: alice@hq
+	AcknowledgedBy string `json:"acknowledged_by"`
+
+	// Active The condition holds. While unknown is true, this is the last known state.
+	Active bool `json:"active"`
+
+	// Affected How many devices are behind the link or parent device that is down.
+	Affected *int64 `json:"affected,omitempty"`
+
+	// AssignedTo Who is to deal with it.
+	AssignedTo *string `json:"assigned_to,omitempty"`
+
+	// Cause The ID of the root-cause alert, or the path of the maintenance window.
+	Cause *string `json:"cause,omitempty"`
+
+	// ClearedAt When it cleared.
+	ClearedAt *string `json:"cleared_at,omitempty"`
+
+	// Context The alert's own context, on which rights are checked.
+	Context string `json:"context"`
+
+	// Count How many events it stands for; 1 for an alert on a variable.
+	Count int64 `json:"count"`
+
+	// Definition The path of its definition.
+	Definition string `json:"definition"`
+
+	// Escalated It was not acknowledged in time.
+	Escalated *bool `json:"escalated,omitempty"`
+
+	// Flapping It was raised too often, and stays active until its input is stable.
+	Flapping *bool `json:"flapping,omitempty"`
+
+	// Id The same on every tier. Each occurrence has a new one.
+	//
+	// Examples: k3v9q2xa1njd5c8
+	Id string `json:"id"`
+
+	// Labels Labels of an alert that was received from another system.
+	Labels *map[string]string `json:"labels,omitempty"`
+
+	// Message May contain text from devices.
+	Message string `json:"message"`
+
+	// Node The name of the node that owns the alert.
+	//
+	// Examples: berlin
+	Node string `json:"node"`
+
+	// Path The context that the alert is about. It may not be exported to this node.
+	//
+	// Examples: /sites/berlin/devices/oven
+	Path string `json:"path"`
+
+	// Pending Actions taken on this node that have not reached the owner.
+	Pending *[]PendingAlertAction `json:"pending,omitempty"`
+
+	// Severity debug, info, notice, warning, error or critical.
+	//
+	// Examples: critical
+	Severity string `json:"severity"`
+
+	// ShelvedUntil When shelving ends.
+	ShelvedUntil *string `json:"shelved_until,omitempty"`
+
+	// Since When it was raised.
+	Since string `json:"since"`
+
+	// Suppressed Why nobody is notified: shelved, maintenance or root-cause.
+	Suppressed *string `json:"suppressed,omitempty"`
+
+	// Unknown The input is stale or bad, or the owner is unreachable.
+	Unknown bool `json:"unknown"`
+
+	// UnknownReason Why its state is unknown.
+	UnknownReason *string `json:"unknown_reason,omitempty"`
+
+	// Updated The time of its latest transition.
+	Updated string `json:"updated"`
+
+	// Value The value that raised it, as text.
+	Value *string `json:"value,omitempty"`
+
+	// Variable The watched variable.
+	Variable *string `json:"variable,omitempty"`
+
+	// Via The route to the owner, nearest node first.
+	Via *[]string `json:"via,omitempty"`
+}
+
+// AlertAction defines model for AlertAction.
+type AlertAction struct {
+	// Action What to do. Only alerts on events can be cleared.
+	Action AlertActionAction `json:"action"`
+
+	// Assignee For assign; empty removes the assignment.
+	//
+	// Examples: bob
+	Assignee *string `json:"assignee,omitempty"`
+
+	// Comment Added to the timeline; at most 2000 bytes.
+	Comment *string `json:"comment,omitempty"`
+
+	// Until For shelve: a duration, or a time in RFC 3339.
+	//
+	// Examples: 2h
+	Until *string `json:"until,omitempty"`
+}
+
+// AlertActionAction What to do. Only alerts on events can be cleared.
+type AlertActionAction string
+
+// AlertChanges defines model for AlertChanges.
+type AlertChanges struct {
+	// Alerts New or changed alerts.
+	Alerts []Alert `json:"alerts"`
+
+	// Closed IDs of alerts that are no longer open.
+	Closed []string `json:"closed"`
+
+	// Synced All alerts that were open at the start have been sent.
+	Synced bool `json:"synced"`
+}
+
+// AlertDetail defines model for AlertDetail.
+type AlertDetail struct {
+	Alert Alert `json:"alert"`
+
+	// Closed It is no longer open.
+	Closed bool `json:"closed"`
+
+	// Missing Nodes whose event logs could not be searched.
+	Missing *[]string `json:"missing,omitempty"`
+
+	// Timeline Oldest first.
+	Timeline []AlertEntry `json:"timeline"`
+
+	// Truncated Only the 1000 newest entries are listed.
+	Truncated *bool `json:"truncated,omitempty"`
+}
+
+// AlertEntry defines model for AlertEntry.
+type AlertEntry struct {
+	// By The user; absent for what a node did.
+	By *string `json:"by,omitempty"`
+
+	// Kind raised, cleared, acknowledged, unacknowledged, shelved, unshelved, assigned, commented, unknown, known, flapping, stable, escalated, action, maintenance, closed or delivery.
+	//
+	// Examples: acknowledged
+	Kind string `json:"kind"`
+
+	// Text A comment or a detail.
+	Text *string `json:"text,omitempty"`
+
+	// Time When it happened.
+	Time string `json:"time"`
+
+	// Via The nodes that the action passed, starting where the user acted.
+	Via *[]string `json:"via,omitempty"`
+}
+
+// AlertFlood defines model for AlertFlood.
+type AlertFlood struct {
+	// From Its start.
+	From string `json:"from"`
+
+	// Raised How many alerts were raised in it.
+	Raised int64 `json:"raised"`
+
+	// Until Its end.
+	Until string `json:"until"`
+}
+
+// AlertOutcome defines model for AlertOutcome.
+type AlertOutcome struct {
+	Alert Alert `json:"alert"`
+
+	// Pending The owner has not answered yet, and the action is queued.
+	Pending bool `json:"pending"`
+}
+
+// AlertPage defines model for AlertPage.
+type AlertPage struct {
+	// Alerts Most severe first, then newest first.
+	Alerts []Alert `json:"alerts"`
+
+	// Next There are more: pass this as the parameter after.
+	Next *string `json:"next,omitempty"`
+
+	// Total How many there are on all pages.
+	Total int64 `json:"total"`
+}
+
+// AlertSource defines model for AlertSource.
+type AlertSource struct {
+	// Definition The path of its definition.
+	Definition string `json:"definition"`
+
+	// Path The context that it is about.
+	Path string `json:"path"`
+
+	// Raised How often it was raised.
+	Raised int64 `json:"raised"`
+
+	// Variable The watched variable.
+	Variable *string `json:"variable,omitempty"`
+}
+
+// AlertStats defines model for AlertStats.
+type AlertStats struct {
+	// AcknowledgeMedianSeconds The median time to acknowledge.
+	AcknowledgeMedianSeconds float64 `json:"acknowledge_median_seconds"`
+
+	// AcknowledgeP90Seconds Its 90th percentile.
+	AcknowledgeP90Seconds float64 `json:"acknowledge_p90_seconds"`
+
+	// Acknowledged How many acknowledgements there were.
+	Acknowledged int64 `json:"acknowledged"`
+
+	// Chattering Alerts that were raised three times within a minute; the 100 most frequent.
+	Chattering []AlertSource `json:"chattering"`
+
+	// Floods Periods that begin with more than 10 alerts in 10 minutes and end with fewer than 5.
+	Floods []AlertFlood `json:"floods"`
+
+	// From The start of the period.
+	From string `json:"from"`
+
+	// Missing Nodes whose event logs could not be searched.
+	Missing []string `json:"missing"`
+
+	// Open How many alerts are open now.
+	Open int64 `json:"open"`
+
+	// PeakPer10Minutes The highest number raised in a 10-minute interval.
+	PeakPer10Minutes int64 `json:"peak_per_10_minutes"`
+
+	// PerHour The average rate.
+	PerHour float64 `json:"per_hour"`
+
+	// Raised How many alerts were raised.
+	Raised int64 `json:"raised"`
+
+	// Stale Alerts that have been active for more than 24 hours; the 100 oldest.
+	Stale []Alert `json:"stale"`
+
+	// Top The ten most frequent alerts.
+	Top []AlertSource `json:"top"`
+
+	// Truncated There were too many transitions, and from is later than requested.
+	Truncated bool `json:"truncated"`
+
+	// Until Its end.
+	Until string `json:"until"`
 }
 
 // Arguments defines model for Arguments.
@@ -1353,6 +1715,23 @@ type PasswordChange struct {
 	Password string `json:"password"`
 }
 
+// PendingAlertAction defines model for PendingAlertAction.
+type PendingAlertAction struct {
+	// Action What was requested.
+	//
+	// Examples: acknowledge
+	Action string `json:"action"`
+
+	// By The user.
+	By string `json:"by"`
+
+	// Request Its ID below /requests.
+	Request string `json:"request"`
+
+	// Time When.
+	Time string `json:"time"`
+}
+
 // Position defines model for Position.
 type Position struct {
 	// From The context that sets it: this one, one above it, or its owner's /system.
@@ -1988,6 +2367,45 @@ type Who struct {
 	Token *string `json:"token,omitempty"`
 }
 
+// GetAlertStatsParams defines parameters for GetAlertStats.
+type GetAlertStatsParams struct {
+	// Since A duration, or a time in RFC 3339; the default is 24h.
+	Since *string `form:"since,omitempty" json:"since,omitempty"`
+
+	// Path Only alerts about contexts, or of definitions, at or below this path.
+	Path *string `form:"path,omitempty" json:"path,omitempty"`
+}
+
+// WatchAlertsParams defines parameters for WatchAlerts.
+type WatchAlertsParams struct {
+	// Path Only alerts about contexts, or of definitions, at or below this path.
+	Path *string `form:"path,omitempty" json:"path,omitempty"`
+
+	// Severity The minimum severity.
+	Severity *WatchAlertsParamsSeverity `form:"severity,omitempty" json:"severity,omitempty"`
+}
+
+// WatchAlertsParamsSeverity defines parameters for WatchAlerts.
+type WatchAlertsParamsSeverity string
+
+// ListAlertsParams defines parameters for ListAlerts.
+type ListAlertsParams struct {
+	// Path Only alerts about contexts, or of definitions, at or below this path.
+	Path *string `form:"path,omitempty" json:"path,omitempty"`
+
+	// Severity The minimum severity.
+	Severity *ListAlertsParamsSeverity `form:"severity,omitempty" json:"severity,omitempty"`
+
+	// Limit The maximum number of alerts; 0 means 1000.
+	Limit *int32 `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// After The field next of the previous page.
+	After *string `form:"after,omitempty" json:"after,omitempty"`
+}
+
+// ListAlertsParamsSeverity defines parameters for ListAlerts.
+type ListAlertsParamsSeverity string
+
 // ListChildrenParams defines parameters for ListChildren.
 type ListChildrenParams struct {
 	// After The last segment of the path after which to go on: next of the page before.
@@ -2363,6 +2781,9 @@ type WatchParams struct {
 	Address []string `form:"address" json:"address"`
 }
 
+// ActOnAlertJSONRequestBody defines body for ActOnAlert for application/json ContentType.
+type ActOnAlertJSONRequestBody = AlertAction
+
 // CreateContextJSONRequestBody defines body for CreateContext for application/json ContentType.
 type CreateContextJSONRequestBody = NewContext
 
@@ -2466,6 +2887,60 @@ func WithRequestEditorFn(fn RequestEditorFn) ClientOption {
 
 // The interface specification for the client above.
 type ClientInterface interface {
+
+	// GetAlertStats Read alarm management figures
+	//
+	// Alarm rate, floods, the most frequent, chattering and stale alerts, and the time to acknowledge.
+	//
+	// Corresponds with GET /alert-stats (the `GetAlertStats` operationId).
+	GetAlertStats(ctx context.Context, params *GetAlertStatsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// WatchAlerts Subscribe to open alerts
+	//
+	// Open alerts and their changes as server-sent events (text/event-stream).
+	//
+	// | event | data | meaning |
+	// | --- | --- | --- |
+	// | alerts | AlertChanges | add or replace the alerts, and remove those that are closed |
+	// | problem | Problem | why the stream ends |
+	//
+	// The stream begins with all open alerts, in parts; synced is true from the last part on. After a reconnect, start from an empty list. A slow
+	// reader gets the latest state of each alert.
+	//
+	// Corresponds with GET /alert-stream (the `WatchAlerts` operationId).
+	WatchAlerts(ctx context.Context, params *WatchAlertsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListAlerts List the open alerts of all tiers
+	//
+	// Most severe first, then newest first. An alert is open until it is both cleared and acknowledged.
+	//
+	// Corresponds with GET /alerts (the `ListAlerts` operationId).
+	ListAlerts(ctx context.Context, params *ListAlertsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetAlert Read an alert and its timeline
+	//
+	// A closed alert is reconstructed from the event logs.
+	//
+	// Corresponds with GET /alerts/{id} (the `GetAlert` operationId).
+	GetAlert(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ActOnAlertWithBody Acknowledge, shelve, assign or comment on an alert
+	//
+	// The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
+	ActOnAlertWithBody(ctx context.Context, id string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ActOnAlert Acknowledge, shelve, assign or comment on an alert
+	//
+	// The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
+	ActOnAlert(ctx context.Context, id string, body ActOnAlertJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListChildren List what lies directly below a path
 	//
@@ -2800,6 +3275,120 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /watch (the `Watch` operationId).
 	Watch(ctx context.Context, params *WatchParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+}
+
+// GetAlertStats Read alarm management figures
+//
+// Alarm rate, floods, the most frequent, chattering and stale alerts, and the time to acknowledge.
+//
+// Corresponds with GET /alert-stats (the `GetAlertStats` operationId).
+func (c *Client) GetAlertStats(ctx context.Context, params *GetAlertStatsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetAlertStatsRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// WatchAlerts Subscribe to open alerts
+//
+// Open alerts and their changes as server-sent events (text/event-stream).
+//
+// | event | data | meaning |
+// | --- | --- | --- |
+// | alerts | AlertChanges | add or replace the alerts, and remove those that are closed |
+// | problem | Problem | why the stream ends |
+//
+// The stream begins with all open alerts, in parts; synced is true from the last part on. After a reconnect, start from an empty list. A slow
+// reader gets the latest state of each alert.
+//
+// Corresponds with GET /alert-stream (the `WatchAlerts` operationId).
+func (c *Client) WatchAlerts(ctx context.Context, params *WatchAlertsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewWatchAlertsRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListAlerts List the open alerts of all tiers
+//
+// Most severe first, then newest first. An alert is open until it is both cleared and acknowledged.
+//
+// Corresponds with GET /alerts (the `ListAlerts` operationId).
+func (c *Client) ListAlerts(ctx context.Context, params *ListAlertsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListAlertsRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetAlert Read an alert and its timeline
+//
+// A closed alert is reconstructed from the event logs.
+//
+// Corresponds with GET /alerts/{id} (the `GetAlert` operationId).
+func (c *Client) GetAlert(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetAlertRequest(c.Server, id)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ActOnAlertWithBody Acknowledge, shelve, assign or comment on an alert
+//
+// The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
+func (c *Client) ActOnAlertWithBody(ctx context.Context, id string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewActOnAlertRequestWithBody(c.Server, id, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ActOnAlert Acknowledge, shelve, assign or comment on an alert
+//
+// The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
+func (c *Client) ActOnAlert(ctx context.Context, id string, body ActOnAlertJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewActOnAlertRequest(c.Server, id, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
 }
 
 // ListChildren List what lies directly below a path
@@ -3524,6 +4113,309 @@ func (c *Client) Watch(ctx context.Context, params *WatchParams, reqEditors ...R
 		return nil, err
 	}
 	return c.Client.Do(req)
+}
+
+// NewGetAlertStatsRequest constructs an http.Request for the GetAlertStats method
+func NewGetAlertStatsRequest(server string, params *GetAlertStatsParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/alert-stats")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Since != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "since", *params.Since, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Path != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "path", *params.Path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewWatchAlertsRequest constructs an http.Request for the WatchAlerts method
+func NewWatchAlertsRequest(server string, params *WatchAlertsParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/alert-stream")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Path != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "path", *params.Path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Severity != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "severity", *params.Severity, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewListAlertsRequest constructs an http.Request for the ListAlerts method
+func NewListAlertsRequest(server string, params *ListAlertsParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/alerts")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Path != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "path", *params.Path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Severity != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "severity", *params.Severity, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int32"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.After != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "after", *params.After, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetAlertRequest constructs an http.Request for the GetAlert method
+func NewGetAlertRequest(server string, id string) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/alerts/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewActOnAlertRequest calls the generic ActOnAlert builder with application/json body
+func NewActOnAlertRequest(server string, id string, body ActOnAlertJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewActOnAlertRequestWithBody(server, id, "application/json", bodyReader)
+}
+
+// NewActOnAlertRequestWithBody constructs an http.Request for the ActOnAlert method, with any body, and a specified content type
+func NewActOnAlertRequestWithBody(server string, id string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/alerts/%s/actions", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
 }
 
 // NewListChildrenRequest constructs an http.Request for the ListChildren method
@@ -5992,6 +6884,68 @@ func WithBaseURL(baseURL string) ClientOption {
 // ClientWithResponsesInterface is the interface specification for the client with responses above.
 type ClientWithResponsesInterface interface {
 
+	// GetAlertStatsWithResponse Read alarm management figures
+	//
+	// Alarm rate, floods, the most frequent, chattering and stale alerts, and the time to acknowledge.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /alert-stats (the `GetAlertStats` operationId).
+	GetAlertStatsWithResponse(ctx context.Context, params *GetAlertStatsParams, reqEditors ...RequestEditorFn) (*GetAlertStatsResponse, error)
+
+	// WatchAlertsWithResponse Subscribe to open alerts
+	//
+	// Open alerts and their changes as server-sent events (text/event-stream).
+	//
+	// | event | data | meaning |
+	// | --- | --- | --- |
+	// | alerts | AlertChanges | add or replace the alerts, and remove those that are closed |
+	// | problem | Problem | why the stream ends |
+	//
+	// The stream begins with all open alerts, in parts; synced is true from the last part on. After a reconnect, start from an empty list. A slow
+	// reader gets the latest state of each alert.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /alert-stream (the `WatchAlerts` operationId).
+	WatchAlertsWithResponse(ctx context.Context, params *WatchAlertsParams, reqEditors ...RequestEditorFn) (*WatchAlertsResponse, error)
+
+	// ListAlertsWithResponse List the open alerts of all tiers
+	//
+	// Most severe first, then newest first. An alert is open until it is both cleared and acknowledged.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /alerts (the `ListAlerts` operationId).
+	ListAlertsWithResponse(ctx context.Context, params *ListAlertsParams, reqEditors ...RequestEditorFn) (*ListAlertsResponse, error)
+
+	// GetAlertWithResponse Read an alert and its timeline
+	//
+	// A closed alert is reconstructed from the event logs.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /alerts/{id} (the `GetAlert` operationId).
+	GetAlertWithResponse(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*GetAlertResponse, error)
+
+	// ActOnAlertWithBodyWithResponse Acknowledge, shelve, assign or comment on an alert
+	//
+	// The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
+	ActOnAlertWithBodyWithResponse(ctx context.Context, id string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ActOnAlertResponse, error)
+
+	// ActOnAlertWithResponse Acknowledge, shelve, assign or comment on an alert
+	//
+	// The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
+	ActOnAlertWithResponse(ctx context.Context, id string, body ActOnAlertJSONRequestBody, reqEditors ...RequestEditorFn) (*ActOnAlertResponse, error)
+
 	// ListChildrenWithResponse List what lies directly below a path
 	//
 	// Page by page, in the order of names. The root can always be listed; any other path must be one that may be seen, or lie on the way to one.
@@ -6363,6 +7317,239 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /watch (the `Watch` operationId).
 	WatchWithResponse(ctx context.Context, params *WatchParams, reqEditors ...RequestEditorFn) (*WatchResponse, error)
+}
+
+type GetAlertStatsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *AlertStats
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetAlertStatsResponse) GetJSON200() *AlertStats {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetAlertStatsResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetAlertStatsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetAlertStatsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetAlertStatsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetAlertStatsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type WatchAlertsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r WatchAlertsResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r WatchAlertsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r WatchAlertsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r WatchAlertsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r WatchAlertsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListAlertsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *AlertPage
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListAlertsResponse) GetJSON200() *AlertPage {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListAlertsResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListAlertsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListAlertsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListAlertsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListAlertsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetAlertResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *AlertDetail
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetAlertResponse) GetJSON200() *AlertDetail {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetAlertResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetAlertResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetAlertResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetAlertResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetAlertResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ActOnAlertResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *AlertOutcome
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ActOnAlertResponse) GetJSON200() *AlertOutcome {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ActOnAlertResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ActOnAlertResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ActOnAlertResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ActOnAlertResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ActOnAlertResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
 }
 
 type ListChildrenResponse struct {
@@ -7894,6 +9081,104 @@ func (r WatchResponse) ContentType() string {
 	return ""
 }
 
+// GetAlertStatsWithResponse Read alarm management figures
+//
+// Alarm rate, floods, the most frequent, chattering and stale alerts, and the time to acknowledge.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /alert-stats (the `GetAlertStats` operationId).
+func (c *ClientWithResponses) GetAlertStatsWithResponse(ctx context.Context, params *GetAlertStatsParams, reqEditors ...RequestEditorFn) (*GetAlertStatsResponse, error) {
+	rsp, err := c.GetAlertStats(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetAlertStatsResponse(rsp)
+}
+
+// WatchAlertsWithResponse Subscribe to open alerts
+//
+// Open alerts and their changes as server-sent events (text/event-stream).
+//
+// | event | data | meaning |
+// | --- | --- | --- |
+// | alerts | AlertChanges | add or replace the alerts, and remove those that are closed |
+// | problem | Problem | why the stream ends |
+//
+// The stream begins with all open alerts, in parts; synced is true from the last part on. After a reconnect, start from an empty list. A slow
+// reader gets the latest state of each alert.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /alert-stream (the `WatchAlerts` operationId).
+func (c *ClientWithResponses) WatchAlertsWithResponse(ctx context.Context, params *WatchAlertsParams, reqEditors ...RequestEditorFn) (*WatchAlertsResponse, error) {
+	rsp, err := c.WatchAlerts(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseWatchAlertsResponse(rsp)
+}
+
+// ListAlertsWithResponse List the open alerts of all tiers
+//
+// Most severe first, then newest first. An alert is open until it is both cleared and acknowledged.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /alerts (the `ListAlerts` operationId).
+func (c *ClientWithResponses) ListAlertsWithResponse(ctx context.Context, params *ListAlertsParams, reqEditors ...RequestEditorFn) (*ListAlertsResponse, error) {
+	rsp, err := c.ListAlerts(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListAlertsResponse(rsp)
+}
+
+// GetAlertWithResponse Read an alert and its timeline
+//
+// A closed alert is reconstructed from the event logs.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /alerts/{id} (the `GetAlert` operationId).
+func (c *ClientWithResponses) GetAlertWithResponse(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*GetAlertResponse, error) {
+	rsp, err := c.GetAlert(ctx, id, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetAlertResponse(rsp)
+}
+
+// ActOnAlertWithBodyWithResponse Acknowledge, shelve, assign or comment on an alert
+//
+// The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
+func (c *ClientWithResponses) ActOnAlertWithBodyWithResponse(ctx context.Context, id string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ActOnAlertResponse, error) {
+	rsp, err := c.ActOnAlertWithBody(ctx, id, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseActOnAlertResponse(rsp)
+}
+
+// ActOnAlertWithResponse Acknowledge, shelve, assign or comment on an alert
+//
+// The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
+func (c *ClientWithResponses) ActOnAlertWithResponse(ctx context.Context, id string, body ActOnAlertJSONRequestBody, reqEditors ...RequestEditorFn) (*ActOnAlertResponse, error) {
+	rsp, err := c.ActOnAlert(ctx, id, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseActOnAlertResponse(rsp)
+}
+
 // ListChildrenWithResponse List what lies directly below a path
 //
 // Page by page, in the order of names. The root can always be listed; any other path must be one that may be seen, or lie on the way to one.
@@ -8498,6 +9783,164 @@ func (c *ClientWithResponses) WatchWithResponse(ctx context.Context, params *Wat
 		return nil, err
 	}
 	return ParseWatchResponse(rsp)
+}
+
+// ParseGetAlertStatsResponse parses an HTTP response from a GetAlertStatsWithResponse call
+func ParseGetAlertStatsResponse(rsp *http.Response) (*GetAlertStatsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetAlertStatsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest AlertStats
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseWatchAlertsResponse parses an HTTP response from a WatchAlertsWithResponse call
+func ParseWatchAlertsResponse(rsp *http.Response) (*WatchAlertsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &WatchAlertsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseListAlertsResponse parses an HTTP response from a ListAlertsWithResponse call
+func ParseListAlertsResponse(rsp *http.Response) (*ListAlertsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListAlertsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest AlertPage
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetAlertResponse parses an HTTP response from a GetAlertWithResponse call
+func ParseGetAlertResponse(rsp *http.Response) (*GetAlertResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetAlertResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest AlertDetail
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseActOnAlertResponse parses an HTTP response from a ActOnAlertWithResponse call
+func ParseActOnAlertResponse(rsp *http.Response) (*ActOnAlertResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ActOnAlertResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest AlertOutcome
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
 }
 
 // ParseListChildrenResponse parses an HTTP response from a ListChildrenWithResponse call

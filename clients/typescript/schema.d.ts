@@ -4,6 +4,114 @@
  */
 
 export interface paths {
+    "/alert-stats": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Read alarm management figures
+         * @description Alarm rate, floods, the most frequent, chattering and stale alerts, and the time to acknowledge.
+         */
+        get: operations["getAlertStats"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/alert-stream": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Subscribe to open alerts
+         * @description Open alerts and their changes as server-sent events (text/event-stream).
+         *
+         *     | event | data | meaning |
+         *     | --- | --- | --- |
+         *     | alerts | AlertChanges | add or replace the alerts, and remove those that are closed |
+         *     | problem | Problem | why the stream ends |
+         *
+         *     The stream begins with all open alerts, in parts; synced is true from the last part on. After a reconnect, start from an empty list. A slow
+         *     reader gets the latest state of each alert.
+         */
+        get: operations["watchAlerts"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/alerts": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the open alerts of all tiers
+         * @description Most severe first, then newest first. An alert is open until it is both cleared and acknowledged.
+         */
+        get: operations["listAlerts"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/alerts/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Read an alert and its timeline
+         * @description A closed alert is reconstructed from the event logs.
+         */
+        get: operations["getAlert"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/alerts/{id}/actions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Acknowledge, shelve, assign or comment on an alert
+         * @description The action travels to the alert's owner. While the owner is unreachable it is pending, and this node retries for 7 days.
+         */
+        post: operations["actOnAlert"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/children/{path}": {
         parameters: {
             query?: never;
@@ -497,6 +605,237 @@ export interface paths {
 export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
+        Alert: {
+            /** @description The owner has recorded an acknowledgement. */
+            acknowledged: boolean;
+            /** @description When the owner recorded the acknowledgement. */
+            acknowledged_at?: string;
+            /**
+             * @description Empty if it is not acknowledged.
+             * @example alice@hq
+             */
+            acknowledged_by: string;
+            /** @description The condition holds. While unknown is true, this is the last known state. */
+            active: boolean;
+            /**
+             * Format: int64
+             * @description How many devices are behind the link or parent device that is down.
+             */
+            affected?: number;
+            /** @description Who is to deal with it. */
+            assigned_to?: string;
+            /** @description The ID of the root-cause alert, or the path of the maintenance window. */
+            cause?: string;
+            /** @description When it cleared. */
+            cleared_at?: string;
+            /** @description The alert's own context, on which rights are checked. */
+            context: string;
+            /**
+             * Format: int64
+             * @description How many events it stands for; 1 for an alert on a variable.
+             */
+            count: number;
+            /** @description The path of its definition. */
+            definition: string;
+            /** @description It was not acknowledged in time. */
+            escalated?: boolean;
+            /** @description It was raised too often, and stays active until its input is stable. */
+            flapping?: boolean;
+            /**
+             * @description The same on every tier. Each occurrence has a new one.
+             * @example k3v9q2xa1njd5c8
+             */
+            id: string;
+            /** @description Labels of an alert that was received from another system. */
+            labels?: {
+                [key: string]: string;
+            };
+            /** @description May contain text from devices. */
+            message: string;
+            /**
+             * @description The name of the node that owns the alert.
+             * @example berlin
+             */
+            node: string;
+            /**
+             * @description The context that the alert is about. It may not be exported to this node.
+             * @example /sites/berlin/devices/oven
+             */
+            path: string;
+            /** @description Actions taken on this node that have not reached the owner. */
+            pending?: components["schemas"]["PendingAlertAction"][];
+            /**
+             * @description debug, info, notice, warning, error or critical.
+             * @example critical
+             */
+            severity: string;
+            /** @description When shelving ends. */
+            shelved_until?: string;
+            /** @description When it was raised. */
+            since: string;
+            /** @description Why nobody is notified: shelved, maintenance or root-cause. */
+            suppressed?: string;
+            /** @description The input is stale or bad, or the owner is unreachable. */
+            unknown: boolean;
+            /** @description Why its state is unknown. */
+            unknown_reason?: string;
+            /** @description The time of its latest transition. */
+            updated: string;
+            /** @description The value that raised it, as text. */
+            value?: string;
+            /** @description The watched variable. */
+            variable?: string;
+            /** @description The route to the owner, nearest node first. */
+            via?: string[];
+        };
+        AlertAction: {
+            /**
+             * @description What to do. Only alerts on events can be cleared.
+             * @enum {string}
+             */
+            action: "acknowledge" | "unacknowledge" | "shelve" | "unshelve" | "assign" | "comment" | "clear" | "escalate";
+            /**
+             * @description For assign; empty removes the assignment.
+             * @example bob
+             */
+            assignee?: string;
+            /** @description Added to the timeline; at most 2000 bytes. */
+            comment?: string;
+            /**
+             * @description For shelve: a duration, or a time in RFC 3339.
+             * @example 2h
+             */
+            until?: string;
+        };
+        AlertChanges: {
+            /** @description New or changed alerts. */
+            alerts: components["schemas"]["Alert"][];
+            /** @description IDs of alerts that are no longer open. */
+            closed: string[];
+            /** @description All alerts that were open at the start have been sent. */
+            synced: boolean;
+        };
+        AlertDetail: {
+            /** @description Its latest state. */
+            alert: components["schemas"]["Alert"];
+            /** @description It is no longer open. */
+            closed: boolean;
+            /** @description Nodes whose event logs could not be searched. */
+            missing?: string[];
+            /** @description Oldest first. */
+            timeline: components["schemas"]["AlertEntry"][];
+            /** @description Only the 1000 newest entries are listed. */
+            truncated?: boolean;
+        };
+        AlertEntry: {
+            /** @description The user; absent for what a node did. */
+            by?: string;
+            /**
+             * @description raised, cleared, acknowledged, unacknowledged, shelved, unshelved, assigned, commented, unknown, known, flapping, stable, escalated, action, maintenance, closed or delivery.
+             * @example acknowledged
+             */
+            kind: string;
+            /** @description A comment or a detail. */
+            text?: string;
+            /** @description When it happened. */
+            time: string;
+            /** @description The nodes that the action passed, starting where the user acted. */
+            via?: string[];
+        };
+        AlertFlood: {
+            /** @description Its start. */
+            from: string;
+            /**
+             * Format: int64
+             * @description How many alerts were raised in it.
+             */
+            raised: number;
+            /** @description Its end. */
+            until: string;
+        };
+        AlertOutcome: {
+            /** @description The alert after the action. */
+            alert: components["schemas"]["Alert"];
+            /** @description The owner has not answered yet, and the action is queued. */
+            pending: boolean;
+        };
+        AlertPage: {
+            /** @description Most severe first, then newest first. */
+            alerts: components["schemas"]["Alert"][];
+            /** @description There are more: pass this as the parameter after. */
+            next?: string;
+            /**
+             * Format: int64
+             * @description How many there are on all pages.
+             */
+            total: number;
+        };
+        AlertSource: {
+            /** @description The path of its definition. */
+            definition: string;
+            /** @description The context that it is about. */
+            path: string;
+            /**
+             * Format: int64
+             * @description How often it was raised.
+             */
+            raised: number;
+            /** @description The watched variable. */
+            variable?: string;
+        };
+        AlertStats: {
+            /**
+             * Format: double
+             * @description The median time to acknowledge.
+             */
+            acknowledge_median_seconds: number;
+            /**
+             * Format: double
+             * @description Its 90th percentile.
+             */
+            acknowledge_p90_seconds: number;
+            /**
+             * Format: int64
+             * @description How many acknowledgements there were.
+             */
+            acknowledged: number;
+            /** @description Alerts that were raised three times within a minute; the 100 most frequent. */
+            chattering: components["schemas"]["AlertSource"][];
+            /** @description Periods that begin with more than 10 alerts in 10 minutes and end with fewer than 5. */
+            floods: components["schemas"]["AlertFlood"][];
+            /** @description The start of the period. */
+            from: string;
+            /** @description Nodes whose event logs could not be searched. */
+            missing: string[];
+            /**
+             * Format: int64
+             * @description How many alerts are open now.
+             */
+            open: number;
+            /**
+             * Format: int64
+             * @description The highest number raised in a 10-minute interval.
+             */
+            peak_per_10_minutes: number;
+            /**
+             * Format: double
+             * @description The average rate.
+             */
+            per_hour: number;
+            /**
+             * Format: int64
+             * @description How many alerts were raised.
+             */
+            raised: number;
+            /** @description Alerts that have been active for more than 24 hours; the 100 oldest. */
+            stale: components["schemas"]["Alert"][];
+            /** @description The ten most frequent alerts. */
+            top: components["schemas"]["AlertSource"][];
+            /** @description There were too many transitions, and from is later than requested. */
+            truncated: boolean;
+            /** @description Its end. */
+            until: string;
+        };
         Arguments: {
             /**
              * @description By name, each in the JSON form of its type.
@@ -1306,6 +1645,19 @@ export interface components {
              */
             password: string;
         };
+        PendingAlertAction: {
+            /**
+             * @description What was requested.
+             * @example acknowledge
+             */
+            action: string;
+            /** @description The user. */
+            by: string;
+            /** @description Its ID below /requests. */
+            request: string;
+            /** @description When. */
+            time: string;
+        };
         Position: {
             /**
              * @description The context that sets it: this one, one above it, or its owner's /system.
@@ -1951,6 +2303,366 @@ export interface components {
 }
 export type $defs = Record<string, never>;
 export interface operations {
+    getAlertStats: {
+        parameters: {
+            query?: {
+                /** @description A duration, or a time in RFC 3339; the default is 24h. */
+                since?: string;
+                /** @description Only alerts about contexts, or of definitions, at or below this path. */
+                path?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AlertStats"];
+                };
+            };
+            /** @description The request cannot be read, or can never succeed as it stands. */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description No token, or one that is not valid (any more). */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A defect of the node; its log has the detail. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    watchAlerts: {
+        parameters: {
+            query?: {
+                /** @description Only alerts about contexts, or of definitions, at or below this path. */
+                path?: string;
+                /** @description The minimum severity. */
+                severity?: "debug" | "info" | "notice" | "warning" | "error" | "critical";
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The events. */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/event-stream": ({
+                        data: components["schemas"]["AlertChanges"];
+                        /**
+                         * @description What it is.
+                         * @enum {string}
+                         */
+                        event: "alerts";
+                    } | {
+                        data: components["schemas"]["Problem"];
+                        /**
+                         * @description What it is.
+                         * @enum {string}
+                         */
+                        event: "problem";
+                    })[];
+                };
+            };
+            /** @description The request cannot be read, or can never succeed as it stands. */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description No token, or one that is not valid (any more). */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A defect of the node; its log has the detail. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listAlerts: {
+        parameters: {
+            query?: {
+                /** @description Only alerts about contexts, or of definitions, at or below this path. */
+                path?: string;
+                /** @description The minimum severity. */
+                severity?: "debug" | "info" | "notice" | "warning" | "error" | "critical";
+                /** @description The maximum number of alerts; 0 means 1000. */
+                limit?: number;
+                /** @description The field next of the previous page. */
+                after?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AlertPage"];
+                };
+            };
+            /** @description The request cannot be read, or can never succeed as it stands. */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description No token, or one that is not valid (any more). */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A defect of the node; its log has the detail. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getAlert: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The alert's ID. For an open alert, a unique prefix of at least 4 characters is enough. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AlertDetail"];
+                };
+            };
+            /** @description The request cannot be read, or can never succeed as it stands. */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description No token, or one that is not valid (any more). */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Nothing is there that the caller may see. */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A defect of the node; its log has the detail. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    actOnAlert: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The alert's ID. For an open alert, a unique prefix of at least 4 characters is enough. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["AlertAction"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AlertOutcome"];
+                };
+            };
+            /** @description The request cannot be read, or can never succeed as it stands. */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description No token, or one that is not valid (any more). */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The caller may see it, and may not do this with it. The problem names the node and the rule. */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Nothing is there that the caller may see. */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A defect of the node; its log has the detail. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     listChildren: {
         parameters: {
             query?: {
