@@ -1,0 +1,278 @@
+package notify
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/alerts"
+)
+
+const (
+	scanInterval = time.Second     // the resolution of reminders, escalation and fallback
+	saveTimeout  = 5 * time.Second // also the pause after a save that failed
+	// Mirrors are written behind, so after a crash an alert of another node can be missing until
+	// its link is back. It is not reported as withdrawn before this time has passed.
+	mirrorGrace = 2 * time.Minute
+)
+
+// dispatcher connects the alerts, the trackers of the routes, the queue and the senders.
+type dispatcher struct {
+	*Service
+	queue    *queue
+	routes   map[string]*routed // by the ID of the route's context
+	channels map[string]*bound  // by path
+	open     map[string]*alerts.Alert
+	notes    map[model.ContextID][]alerts.Note
+
+	results   chan result
+	work      sync.WaitGroup
+	scanAt    time.Time
+	saveAt    time.Time
+	missingAt time.Time // the end of mirrorGrace; zero after it
+}
+
+// result is the end of an attempt.
+type result struct {
+	lane    *lane
+	answer  string
+	refused *failure
+}
+
+// Run sends notifications until ctx ends.
+func (s *Service) Run(ctx context.Context) error {
+	d := &dispatcher{
+		Service: s, routes: map[string]*routed{}, channels: map[string]*bound{}, open: map[string]*alerts.Alert{},
+		notes: map[model.ContextID][]alerts.Note{}, results: make(chan result),
+	}
+	d.queue = &queue{journal: journal{}, lanes: map[string]*lane{}, report: d.report, fellBack: d.fellBack}
+	feed := s.cfg.Alerts.Subscribe()
+	defer feed.Close()
+	if err := d.load(ctx, feed.Next()); err != nil {
+		return fmt.Errorf("loading the notification queue: %w", err)
+	}
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	for ctx.Err() == nil {
+		if timer.Stop(); s.changed.Swap(false) {
+			d.reconcile(ctx, true)
+		}
+		d.apply(feed.Next())
+		if next := d.step(ctx); !next.IsZero() {
+			timer.Reset(min(next.Sub(s.cfg.Now()), scanInterval))
+		}
+		select {
+		case r := <-d.results:
+			d.queue.attempted(r.lane, r.answer, r.refused, s.cfg.Now())
+		case request := <-s.requests:
+			request(d)
+		case <-feed.Wake():
+		case <-s.wake:
+		case <-timer.C:
+		case <-ctx.Done():
+		}
+	}
+	d.stop(context.WithoutCancel(ctx))
+	return nil
+}
+
+// stop waits for the attempts, which were cancelled, and saves those that succeeded after all.
+func (d *dispatcher) stop(ctx context.Context) {
+	go func() {
+		d.work.Wait()
+		close(d.results)
+	}()
+	for r := range d.results {
+		if r.refused == nil {
+			d.queue.attempted(r.lane, r.answer, nil, d.cfg.Now())
+		}
+	}
+	d.save(ctx, d.cfg.Now())
+}
+
+// apply passes changes of alerts to every route.
+func (d *dispatcher) apply(changes []alerts.Change) {
+	now := d.cfg.Now()
+	for _, c := range changes {
+		if d.open[c.After.ID] = c.After; c.Closed {
+			delete(d.open, c.After.ID)
+		}
+		if len(d.routes) == 0 {
+			continue
+		}
+		o := observedOf(c.After, c.Closed)
+		for _, r := range d.routes {
+			if r.tracker != nil {
+				r.tracker.observe(o, false, now)
+			}
+		}
+	}
+}
+
+// observedOf converts an alert. Long texts are clipped, so that a notification has a bounded size.
+func observedOf(a *alerts.Alert, closed bool) *observed {
+	o := &observed{path: a.Path, definition: a.Definition, severity: a.Severity, silenced: a.Silenced(), closed: closed, Alert: Alert{
+		ID: a.ID, Path: a.Path.String(), Variable: a.Variable, Definition: a.Definition.String(), Node: a.Node, Severity: a.Severity.String(),
+		Message: clip(a.Message, maxMessageBytes), Value: clip(a.Value, maxValueBytes), Affected: a.Affected, Since: a.Since.Std().UTC(),
+		Active: a.Active, Unknown: a.Unknown, AcknowledgedBy: a.AcknowledgedBy,
+	}}
+	if len(a.Labels) > 0 {
+		o.Labels = a.Labels
+	}
+	for _, p := range a.Pending {
+		if p.Action == "acknowledge" && o.AcknowledgedBy == "" {
+			o.AcknowledgedBy = p.By
+		}
+	}
+	return o
+}
+
+// step does what is due, and returns when to look again; zero if nothing depends on time.
+func (d *dispatcher) step(ctx context.Context) (next time.Time) {
+	now := d.cfg.Now()
+	sooner := func(t time.Time) {
+		if !t.IsZero() && (next.IsZero() || t.Before(next)) {
+			next = t
+		}
+	}
+	scan := !now.Before(d.scanAt) || d.scanAt.Sub(now) > scanInterval // or the clock was set back
+	if scan {
+		d.scanAt = now.Add(scanInterval)
+	}
+	if !d.missingAt.IsZero() && now.After(d.missingAt) {
+		d.missingAt = time.Time{}
+		d.closeMissing(true)
+	}
+	for _, r := range d.routes {
+		if r.tracker == nil {
+			continue
+		}
+		if scan {
+			r.tracker.scan(now)
+		}
+		out, due := r.tracker.flush(now)
+		d.enqueue(ctx, r, out, now)
+		sooner(due)
+	}
+	if scan {
+		d.queue.expire(now)
+	}
+	if !now.Before(d.saveAt) || d.saveAt.Sub(now) > saveTimeout {
+		d.save(ctx, now)
+	}
+	for path, l := range d.queue.lanes {
+		d.refresh(path, l, now)
+		d.start(ctx, l, now)
+		if len(l.waiting) > 0 {
+			sooner(d.scanAt)
+			if l.notBefore.After(now) {
+				sooner(l.notBefore)
+			}
+		}
+	}
+	if len(d.routes) > 0 || len(d.queue.journal) > 0 || d.changed.Load() {
+		sooner(d.scanAt)
+	}
+	d.publish(now)
+	return next
+}
+
+func (d *dispatcher) enqueue(ctx context.Context, r *routed, out []outgoing, now time.Time) {
+	for _, o := range out {
+		next := delivery{Notification: Notification{Event: o.event, Sender: d.cfg.Name, Route: r.tracker.route.path, Alerts: o.alerts}, Channel: o.channel}
+		if o.fallback != "" {
+			next.Fallback, next.FallbackAt = o.fallback, now.Add(r.tracker.route.fallbackAfter)
+		}
+		d.queue.add(next, now)
+		r.notifications++
+		if o.event == eventEscalated {
+			d.work.Go(func() { d.escalate(ctx, &o) })
+		}
+	}
+}
+
+// escalate marks own alerts as escalated. A route has no rights on other nodes.
+func (d *dispatcher) escalate(ctx context.Context, o *outgoing) {
+	for i := range o.alerts {
+		if a, open := d.cfg.Alerts.Lookup(o.alerts[i].ID); open && len(a.Via) == 0 {
+			if err := d.cfg.Alerts.Escalate(ctx, access.Principal{}, a.ID, "sent to "+o.channel); err != nil && ctx.Err() == nil {
+				d.cfg.Log.Warn("an alert could not be marked as escalated", "alert", a.ID, "error", err)
+			}
+		}
+	}
+}
+
+// firing lists the active alerts that routes have sent to a channel, most severe first.
+func (d *dispatcher) firing(path string) []Alert {
+	var all []Alert
+	for _, r := range d.routes {
+		if r.tracker != nil {
+			all = append(all, r.tracker.firing(path)...)
+		}
+	}
+	slices.SortFunc(all, func(a, b Alert) int { return compareAlerts(&a, &b) })
+	return slices.CompactFunc(all, func(a, b Alert) bool { return a.ID == b.ID })
+}
+
+// refresh posts the active alerts to Alertmanager again, when it is time and the queue is empty.
+func (d *dispatcher) refresh(path string, l *lane, now time.Time) {
+	if l.channel == nil || l.channel.kind != KindAlertmanager || len(l.waiting) > 0 || now.Before(l.refreshAt) {
+		return
+	}
+	l.refreshAt = now.Add(refreshInterval)
+	l.refreshes = l.split(delivery{Notification: Notification{Event: eventReminder, Time: now, Alerts: d.firing(path)}})
+}
+
+func (d *dispatcher) start(ctx context.Context, l *lane, now time.Time) {
+	next := l.take(now)
+	if next == nil {
+		return
+	}
+	channel, n := l.channel, next.Notification
+	d.work.Go(func() {
+		answer, refused := channel.attempt(ctx, &n)
+		d.results <- result{l, answer, refused}
+	})
+}
+
+// report adds a delivery's outcome to the timeline of each of its alerts.
+func (d *dispatcher) report(of *delivery) {
+	line := fmt.Sprintf("%s notification to %s: %s (%s)", of.Event, of.Channel, of.Outcome, of.Detail)
+	if of.Outcome != outcomeRetrying {
+		d.outcomes.WithLabelValues(of.Outcome).Inc()
+	}
+	if of.Outcome != outcomeDelivered {
+		d.cfg.Log.Warn("a notification was not delivered", "channel", of.Channel, "outcome", of.Outcome, "alerts", len(of.AlertIDs), "error", of.Detail)
+	}
+	var owner model.ContextID
+	if c := d.channels[of.Channel]; c != nil {
+		owner = c.context.ID
+	} else if r := d.routeAt(of.Route); r != nil {
+		owner = r.context.ID
+	} else {
+		return // both are gone; the node's log has it
+	}
+	for _, id := range of.AlertIDs {
+		note := alerts.Note{Alert: id, Failed: of.Outcome != outcomeDelivered, Entry: alerts.Entry{Time: model.TimeOf(of.Updated), Text: line}}
+		d.notes[owner] = append(d.notes[owner], note)
+	}
+}
+
+func (d *dispatcher) fellBack(of *delivery) {
+	if r := d.routeAt(of.Route); r != nil && r.tracker != nil {
+		r.tracker.informed(of.Fallback, of.Alerts)
+	}
+}
+
+func (d *dispatcher) routeAt(path string) *routed {
+	for _, r := range d.routes {
+		if r.context.Path.String() == path {
+			return r
+		}
+	}
+	return nil
+}

@@ -1,0 +1,153 @@
+package notify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"banyan/store"
+)
+
+// testQueue has the channels "ops" and "spare". The list gets what is reported.
+func testQueue() (*queue, *[]string) {
+	var reported []string
+	q := &queue{journal: journal{}, lanes: map[string]*lane{}, fellBack: func(*delivery) {}}
+	q.report = func(d *delivery) {
+		reported = append(reported, fmt.Sprintf("%s %s %s %d", d.Channel, d.Event, d.Outcome, d.Attempts))
+	}
+	for _, path := range []string{"ops", "spare"} {
+		q.lane(path).channel = &channel{batch: maxAlerts, retryFor: time.Hour}
+	}
+	return q, &reported
+}
+
+func toOps(event string, alerts int) delivery {
+	return delivery{Notification: Notification{Event: event, Alerts: make([]Alert, alerts)}, Channel: "ops"}
+}
+
+func TestRetriesKeepOrderAndPauses(t *testing.T) {
+	q, reported := testQueue()
+	l, now := q.lane("ops"), noon
+	q.add(toOps(eventRaised, 1), now)
+	q.add(toOps(eventResolved, 1), now)
+	first := l.take(now)
+	if l.take(now) != nil {
+		t.Fatal("two attempts run at once")
+	}
+	q.attempted(l, "", &failure{retryAfter: 10 * time.Minute}, now)
+
+	restarted := &dispatcher{}
+	restarted.queue, _ = testQueue()
+	for _, key := range []string{first.key, l.waiting[1].key} {
+		if err := restarted.restore(key, q.journal[key]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	now = now.Add(10 * time.Minute)
+	for _, l := range []*lane{l, restarted.queue.lane("ops")} {
+		if l.take(now.Add(-time.Second)) != nil {
+			t.Error("Retry-After is not honoured")
+		}
+		if again := l.take(now); again == nil || again.ID != first.ID {
+			t.Fatalf("the retry is %+v", again)
+		}
+	}
+	for range 20 {
+		q.attempted(l, "", &failure{}, now)
+		if wait := l.notBefore.Sub(now); wait < firstBackoff || wait > maxBackoff {
+			t.Fatalf("the backoff is %s", wait)
+		}
+		now = l.notBefore
+		l.take(now)
+	}
+	q.attempted(l, "ok", nil, now)
+	l.take(now)
+	q.attempted(l, "", &failure{permanent: true}, now)
+	if want := []string{"ops raised retrying 1", "ops raised delivered 22", "ops resolved failed 1"}; !slices.Equal(*reported, want) {
+		t.Errorf("got %q, want %q", *reported, want)
+	}
+}
+
+func TestFallbackAndGivingUp(t *testing.T) {
+	q, reported := testQueue()
+	ops, spare := q.lane("ops"), q.lane("spare")
+	d := toOps(eventRaised, 1)
+	d.Fallback, d.FallbackAt = "spare", noon.Add(time.Minute)
+	q.add(d, noon)
+	ops.take(noon) // and it hangs
+	if q.expire(noon.Add(59 * time.Second)); len(spare.waiting) != 0 {
+		t.Error("the fallback is early")
+	}
+	if q.expire(noon.Add(time.Minute)); len(spare.waiting) != 1 || len(ops.waiting) != 1 {
+		t.Error("a late notification must be in both queues")
+	}
+	q.attempted(ops, "", &failure{}, noon.Add(time.Minute))
+	q.expire(noon.Add(time.Hour))
+	if len(ops.waiting) != 0 || len(spare.waiting) != 1 || !slices.Contains(*reported, "ops raised failed 1") {
+		t.Errorf("after retry_for: %d and %d wait; %q", len(ops.waiting), len(spare.waiting), *reported)
+	}
+	ops.channel = nil
+	q.add(d, noon)
+	if q.expire(noon); len(ops.waiting) != 0 || len(spare.waiting) != 2 {
+		t.Error("a disabled channel must fall back at once")
+	}
+}
+
+func TestQueueAndLogAreBounded(t *testing.T) {
+	q, reported := testQueue()
+	l := q.lane("ops")
+	if q.add(toOps(eventRaised, 2*maxAlerts+1), noon); len(l.waiting) != 3 || len(l.waiting[2].Alerts) != 1 {
+		t.Fatalf("a large group became %d notifications", len(l.waiting))
+	}
+	busy := l.take(noon)
+	for range maxQueued + maxLogged {
+		q.add(toOps(eventReminder, 1), noon)
+	}
+	stored := 0
+	for _, record := range q.journal {
+		stored += min(len(record), 1)
+	}
+	if len(l.waiting) != maxQueued || l.waiting[0] != busy || len(*reported) != maxLogged+3 || stored != maxQueued+maxLogged {
+		t.Errorf("%d wait, %d were reported as failed, %d are stored", len(l.waiting), len(*reported), stored)
+	}
+}
+
+// TestJournalCannotLoseANotification interrupts a save that needs two commits.
+func TestJournalCannotLoseANotification(t *testing.T) {
+	j := journal{queuePrefix + "0": nil, queuePrefix + "1": []byte("x")}
+	for i := range commitChanges {
+		j[fmt.Sprint(trackedPrefix, i)] = []byte("x")
+	}
+	var done []store.Change
+	full := errors.New("the disk is full")
+	err := j.save(t.Context(), func(_ context.Context, c store.Commit) (store.Result, error) {
+		if done != nil {
+			return store.Result{}, full
+		}
+		done = c.Changes
+		return store.Result{}, nil
+	})
+	if put, _ := done[0].(store.PutRecord); !errors.Is(err, full) || put.Key != queuePrefix+"1" {
+		t.Errorf("the notification must be stored first: %v, %+v", err, done[0])
+	}
+	if _, pending := j[queuePrefix+"0"]; !pending || len(j) != 2 {
+		t.Errorf("the deletion and one record must be left, not %d", len(j))
+	}
+}
+
+func FuzzIncoming(f *testing.F) {
+	f.Add([]byte(`{"version":"4","alerts":[{"status":"firing","labels":{"alertname":"Hot","severity":"page"},"startsAt":"0001-01-01T00:00:00Z"}]}`))
+	f.Add([]byte(`{"alerts":[{"status":"resolved"}]}`))
+	f.Fuzz(func(t *testing.T, body []byte) {
+		all, _, _ := parseIncoming(body)
+		for _, e := range all {
+			if e.Key == "" || e.Message == "" || e.Since < 0 || strings.HasPrefix(e.Severity.String(), "none") {
+				t.Errorf("incomplete: %+v", e)
+			}
+		}
+	})
+}

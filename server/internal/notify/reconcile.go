@@ -1,0 +1,201 @@
+package notify
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/tree"
+)
+
+// States of channels and routes.
+const (
+	stateIdle     = "idle"
+	stateOK       = "ok"
+	stateFailing  = "failing"
+	stateDisabled = "disabled"
+	stateOffDuty  = "off-duty"
+)
+
+// bound is the context of a channel or a route, with the values that were last published for it.
+type bound struct {
+	context   tree.Context
+	problem   string // why its settings cannot be used
+	published []model.Value
+}
+
+// routed is a route at work.
+type routed struct {
+	bound
+	tracker       *tracker // nil while the route is disabled or cannot be used
+	notifications int64
+}
+
+// reconcile brings channels and routes up to date with their settings. While the node is running,
+// a route that is new or was changed adopts the open alerts.
+func (d *dispatcher) reconcile(ctx context.Context, running bool) {
+	d.mu.Lock()
+	contexts := slices.Collect(maps.Values(d.contexts))
+	d.mu.Unlock()
+	present := map[string]bool{}
+	for i := range contexts {
+		// The observer's copy may predate an upgrade of the schema.
+		if c, there := d.cfg.Tree.Lookup(contexts[i].Path); there && c.ID == contexts[i].ID {
+			contexts[i] = c
+		}
+		if c := &contexts[i]; c.Schema.Kind == KindRoute {
+			present[c.ID.String()] = true
+			d.reconcileRoute(c, running)
+		} else {
+			present[c.Path.String()] = true
+			d.reconcileChannel(ctx, c)
+		}
+	}
+	for id, r := range d.routes {
+		if !present[id] {
+			d.forget(id, r)
+			delete(d.routes, id)
+		}
+	}
+	for path := range d.channels {
+		if !present[path] {
+			l := d.queue.lane(path)
+			l.channel, l.unusable, l.problem, l.delivered, l.failed = nil, "the channel was removed", "", 0, 0
+			delete(d.channels, path)
+		}
+	}
+}
+
+func (d *dispatcher) reconcileChannel(ctx context.Context, c *tree.Context) {
+	path := c.Path.String()
+	if was := d.channels[path]; was != nil && was.context.Change == c.Change {
+		return
+	}
+	b, l := &bound{context: *c}, d.queue.lane(path)
+	d.channels[path] = b
+	l.notBefore = time.Time{} // the change may be the repair
+	var err error
+	switch l.channel, err = d.channelOf(ctx, c); {
+	case err != nil:
+		l.channel, l.unusable, b.problem = nil, err.Error(), err.Error()
+	case !l.channel.enabled:
+		l.channel, l.unusable = nil, "the channel is disabled"
+	}
+}
+
+func (d *dispatcher) reconcileRoute(c *tree.Context, running bool) {
+	id := c.ID.String()
+	r := d.routes[id]
+	if r == nil {
+		r = &routed{}
+		d.routes[id] = r
+	} else if r.context.Change == c.Change {
+		return
+	}
+	r.bound = bound{context: *c}
+	settings, err := newRoute(c.Path.String(), c.SettingNamed)
+	if err != nil {
+		r.problem = err.Error()
+	}
+	if err != nil || !c.SettingNamed(settingEnabled).Bool() {
+		d.forget(id, r)
+		return
+	}
+	if r.tracker == nil {
+		r.tracker = newTracker(settings)
+	}
+	r.tracker.route = settings
+	clear(r.tracker.groups) // their keys and times follow from the old settings
+	if running {
+		now := d.cfg.Now()
+		for _, a := range d.open {
+			r.tracker.observe(observedOf(a, false), true, now)
+		}
+	}
+}
+
+// forget drops what a route has recorded.
+func (d *dispatcher) forget(id string, r *routed) {
+	if r.tracker == nil {
+		return
+	}
+	for _, alert := range slices.AppendSeq(slices.Collect(maps.Keys(r.tracker.alerts)), maps.Keys(r.tracker.dirty)) {
+		d.queue.journal[trackedPrefix+id+"/"+alert] = nil
+	}
+	r.tracker = nil
+}
+
+// publish updates the variables of channels and routes.
+func (d *dispatcher) publish(now time.Time) {
+	queued := 0
+	for path, l := range d.queue.lanes {
+		queued += len(l.waiting)
+		c := d.channels[path]
+		if c == nil {
+			if len(l.waiting) == 0 && l.busy == nil {
+				delete(d.queue.lanes, path)
+			}
+			continue
+		}
+		state, detail, last := stateOK, "", model.Value{}
+		switch {
+		case c.problem != "":
+			state, detail = stateFailing, c.problem
+		case l.channel == nil:
+			state = stateDisabled
+		case l.problem != "":
+			state, detail = stateFailing, l.problem
+		case l.last.IsZero():
+			state = stateIdle
+		}
+		if !l.last.IsZero() {
+			last = model.Instant(model.TimeOf(l.last))
+		}
+		d.publishValues(c, now, model.String(state), model.String(detail), model.Int64(int64(len(l.waiting))), model.Int64(l.delivered), model.Int64(l.failed), last)
+	}
+	d.queued.Set(float64(queued))
+	for _, r := range d.routes {
+		state, detail, alerts := d.routeState(r, now)
+		d.publishValues(&r.bound, now, model.String(state), model.String(detail), model.Int64(int64(alerts)), model.Int64(r.notifications))
+	}
+}
+
+func (d *dispatcher) routeState(r *routed, now time.Time) (state, detail string, alerts int) {
+	switch {
+	case r.problem != "":
+		return stateFailing, r.problem, 0
+	case r.tracker == nil:
+		return stateDisabled, "", 0
+	}
+	alerts = len(r.tracker.alerts)
+	for _, use := range r.tracker.route.uses() {
+		if d.channels[use.channel] == nil {
+			return stateFailing, "there is no channel " + use.channel, alerts
+		}
+	}
+	if !r.tracker.route.schedule.covers(now) {
+		return stateOffDuty, "", alerts
+	}
+	return stateOK, "", alerts
+}
+
+// publishValues publishes the values that have changed. They are in the order of the schema.
+func (d *dispatcher) publishValues(b *bound, now time.Time, values ...model.Value) {
+	if slices.EqualFunc(b.published, values, model.Value.Equal) {
+		return
+	}
+	c, there := d.cfg.Tree.Lookup(b.context.Path)
+	if !there || c.ID != b.context.ID || int(c.Slots.Count) != len(values) {
+		return // it has just been removed
+	}
+	var batch tree.Batch
+	for i, v := range values {
+		if !v.IsNone() && (b.published == nil || !b.published[i].Equal(v)) {
+			batch.Add(c.Slots.First+tree.Slot(i), model.Sample{Value: v, Source: model.TimeOf(now)})
+		}
+	}
+	d.cfg.Tree.Publish(&batch)
+	b.published = values
+}

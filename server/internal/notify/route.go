@@ -1,0 +1,162 @@
+package notify
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/yamlfile"
+)
+
+// route is the validated settings of a route. It is immutable.
+type route struct {
+	path               string
+	channels           []string
+	severity           model.Severity
+	paths, definitions []model.Pattern
+	schedule           schedule
+	groupBy            []string
+	groupWait          time.Duration
+	groupInterval      time.Duration
+	repeat             time.Duration
+	steps              []step
+	fallback           string
+	fallbackAfter      time.Duration
+	sendAcknowledged   bool
+	sendResolved       bool
+}
+
+// step is an escalation: a further channel, some time after the first notification.
+type step struct {
+	after   time.Duration
+	channel string
+}
+
+var groupFields = []string{"definition", "node", "path", "severity", "alert"}
+
+func newRoute(path string, get settings) (*route, error) {
+	r := &route{
+		path: path, groupBy: controller.SplitList(get(settingGroupBy).Text()),
+		sendAcknowledged: get(settingSendAcknowledged).Bool(), sendResolved: get(settingSendResolved).Bool(),
+	}
+	for _, d := range []struct {
+		name string
+		to   *time.Duration
+	}{{settingGroupWait, &r.groupWait}, {settingGroupInterval, &r.groupInterval}, {settingRepeat, &r.repeat}, {settingFallbackAfter, &r.fallbackAfter}} {
+		if *d.to = get(d.name).Duration(); *d.to < 0 {
+			return nil, invalid(d.name, "use 0s or more", "%s is negative", *d.to)
+		}
+	}
+	for _, field := range r.groupBy {
+		if !slices.Contains(groupFields, field) && !strings.HasPrefix(field, "labels.") {
+			return nil, invalid(settingGroupBy, yamlfile.DidYouMean(field, append(slices.Clone(groupFields), "labels.NAME")), "alerts have no field %.40q", field)
+		}
+	}
+	var err error
+	if text := get(settingSeverity).Text(); text != "" {
+		if r.severity, err = model.ParseSeverity(text); err != nil {
+			return nil, invalid(settingSeverity, "use debug, info, notice, warning, error or critical", "there is no severity %.40q", text)
+		}
+	}
+	if r.paths, err = parsePatterns(settingPaths, get(settingPaths).Text()); err != nil {
+		return nil, err
+	}
+	if r.definitions, err = parsePatterns(settingDefinitions, get(settingDefinitions).Text()); err != nil {
+		return nil, err
+	}
+	if r.schedule, err = parseSchedule(get(settingSchedule).Text(), get(settingTimezone).Text()); err != nil {
+		return nil, err
+	}
+	return r, r.setChannels(get)
+}
+
+func (r *route) setChannels(get settings) (err error) {
+	if r.channels = controller.SplitList(get(settingChannel).Text()); len(r.channels) == 0 {
+		return invalid(settingChannel, "set it, like channel=/channels/ops", "a route needs a channel")
+	}
+	slices.Sort(r.channels)
+	r.channels = slices.Compact(r.channels)
+	if r.fallback = strings.TrimSpace(get(settingFallback).Text()); slices.Contains(r.channels, r.fallback) {
+		return invalid(settingFallback, "name another channel", "%s is already a channel of the route", r.fallback)
+	}
+	r.steps, err = parseSteps(get(settingEscalate).Text())
+	return err
+}
+
+func parsePatterns(setting, text string) ([]model.Pattern, error) {
+	var patterns []model.Pattern
+	for _, item := range controller.SplitList(text) {
+		pattern, err := model.ParsePattern(item)
+		if err != nil {
+			return nil, invalid(setting, "write patterns like /devices/* or /sites/**", "at character %d: %v", strings.Index(text, item)+1, err)
+		}
+		patterns = append(patterns, pattern)
+	}
+	return patterns, nil
+}
+
+// parseSteps reads "15m /channels/oncall, 1h /channels/boss".
+func parseSteps(text string) ([]step, error) {
+	const hint = "write it like 15m /channels/oncall, 1h /channels/boss"
+	var steps []step
+	for i, item := range controller.SplitList(text) {
+		words := strings.Fields(item)
+		after, err := time.ParseDuration(words[0])
+		if err != nil || after <= 0 || len(words) != 2 {
+			return nil, invalid(settingEscalate, hint, "step %d: expected a duration and a channel, not %.60q", i+1, item)
+		}
+		if i > 0 && after < steps[i-1].after {
+			return nil, invalid(settingEscalate, "each delay counts from the first notification; list them in order", "step %d comes before step %d", i+1, i)
+		}
+		steps = append(steps, step{after, words[1]})
+	}
+	return steps, nil
+}
+
+// use is a channel that a route names, and the setting that does.
+type use struct{ setting, channel string }
+
+func (r *route) uses() []use {
+	var uses []use
+	for _, channel := range r.channels {
+		uses = append(uses, use{settingChannel, channel})
+	}
+	for _, s := range r.steps {
+		uses = append(uses, use{settingEscalate, s.channel})
+	}
+	if r.fallback != "" {
+		uses = append(uses, use{settingFallback, r.fallback})
+	}
+	return uses
+}
+
+func (r *route) matches(o *observed) bool {
+	anyOf := func(patterns []model.Pattern, path model.Path) bool {
+		return len(patterns) == 0 || slices.ContainsFunc(patterns, func(p model.Pattern) bool { return p.Matches(path) })
+	}
+	return o.severity >= r.severity && anyOf(r.paths, o.path) && anyOf(r.definitions, o.definition)
+}
+
+func (r *route) groupKey(a *Alert) string {
+	var key strings.Builder
+	for _, field := range r.groupBy {
+		switch field {
+		case "definition":
+			key.WriteString(a.Definition)
+		case "node":
+			key.WriteString(a.Node)
+		case "path":
+			key.WriteString(a.Path)
+		case "severity":
+			key.WriteString(a.Severity)
+		case "alert":
+			key.WriteString(a.ID)
+		default:
+			key.WriteString(a.Labels[strings.TrimPrefix(field, "labels.")])
+		}
+		key.WriteByte(0)
+	}
+	return key.String()
+}

@@ -1,0 +1,126 @@
+package notify
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"banyan/model"
+	"banyan/server/internal/alerts"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
+	"banyan/tree"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// Config is what the module needs.
+type Config struct {
+	controller.Env
+	Alerts alerts.Feed
+	Router *router.Router
+}
+
+// Service is the module. The routes and the queue belong to the goroutine of Run.
+type Service struct {
+	cfg      Config
+	wake     chan struct{}
+	requests chan func(*dispatcher)
+	changed  atomic.Bool
+
+	mu       sync.Mutex // guards contexts
+	contexts map[model.ContextID]tree.Context
+
+	outcomes *prometheus.CounterVec
+	queued   prometheus.Gauge
+}
+
+// New makes the module.
+func New(cfg Config) *Service {
+	cfg.Log = cfg.Log.Named("notify")
+	s := &Service{
+		cfg: cfg, wake: make(chan struct{}, 1), requests: make(chan func(*dispatcher)), contexts: map[model.ContextID]tree.Context{},
+		outcomes: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Name: "banyan_notifications_total", Help: "Notifications that were delivered, or that failed for good.",
+		}, []string{"outcome"}),
+		queued: prometheus.NewGauge(prometheus.GaugeOpts{Name: "banyan_notifications_queued", Help: "Notifications that are waiting."}),
+	}
+	s.outcomes.WithLabelValues(outcomeDelivered)
+	s.outcomes.WithLabelValues(outcomeFailed)
+	return s
+}
+
+// Module describes the module to the node.
+func (s *Service) Module() controller.Module {
+	channelsPath, routesPath := model.MustPath("/channels"), model.MustPath("/routes")
+	channel := controller.Kind{Controller: channels{service: s}, Folder: channelsPath, Shows: map[string]bool{functionPreview: true, functionDeliveries: true}}
+	return controller.Module{
+		Name: "notify",
+		Kinds: []controller.Declaration{
+			{Schema: webhookSchema, Kind: channel}, {Schema: emailSchema, Kind: channel}, {Schema: alertmanagerSchema, Kind: channel},
+			{Schema: routeSchema, Kind: controller.Kind{Controller: routes{}, Folder: routesPath}},
+		},
+		Roots:   []controller.Root{{Path: channelsPath, Label: "Channels"}, {Path: routesPath, Label: "Routes"}},
+		Observe: s.observe,
+		Tasks:   []controller.Task{{Name: "notify", Run: s.Run}},
+		Metrics: []prometheus.Collector{s.outcomes, s.queued},
+		Routes:  []controller.Route{s.receiverRoute()},
+	}
+}
+
+// observe keeps the list of own channels and routes.
+func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	touched := false
+	for i := range removed {
+		if _, ours := s.contexts[removed[i].ID]; ours {
+			delete(s.contexts, removed[i].ID)
+			touched = true
+		}
+	}
+	for i := range changed {
+		if c := &changed[i]; isChannel(c.Schema.Kind) || c.Schema.Kind == KindRoute {
+			s.contexts[c.ID], touched = *c, true
+		}
+	}
+	if touched {
+		s.changed.Store(true)
+		controller.Signal(s.wake)
+	}
+}
+
+// settingsOf reads the settings of a stored context, including its secrets.
+func (s *Service) settingsOf(ctx context.Context, c *tree.Context) (settings, error) {
+	values := map[string]model.Value{}
+	for i, definition := range c.Schema.Settings {
+		values[definition.Name] = c.Setting(i)
+		if definition.Secret {
+			var err error
+			if values[definition.Name], err = s.cfg.Store.Secret(ctx, c.ID, definition.Name); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return func(name string) model.Value { return values[name] }, nil
+}
+
+func (s *Service) channelOf(ctx context.Context, c *tree.Context) (*channel, error) {
+	get, err := s.settingsOf(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return newChannel(c.Schema.Kind, get)
+}
+
+// inLoop runs f in the goroutine of Run and waits for it.
+func (s *Service) inLoop(ctx context.Context, f func(*dispatcher)) error {
+	done := make(chan struct{})
+	select {
+	case s.requests <- func(d *dispatcher) { f(d); close(done) }:
+		<-done
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}

@@ -1,0 +1,120 @@
+package notify
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"banyan/server/internal/alerts"
+)
+
+// load restores the queue and what the routes have sent, and compares that with the open alerts.
+func (d *dispatcher) load(ctx context.Context, open []alerts.Change) error {
+	d.changed.Store(false)
+	d.reconcile(ctx, false)
+	err := d.cfg.Store.Records(ctx, space, "", func(key string, value []byte) error {
+		if err := d.restore(key, value); err != nil {
+			d.cfg.Log.Error("a damaged notification record is dropped", "key", key, "error", err)
+			d.queue.journal[key] = nil
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	d.apply(open)
+	d.closeMissing(false)
+	d.missingAt = d.cfg.Now().Add(mirrorGrace)
+	return nil
+}
+
+func (d *dispatcher) closeMissing(remote bool) {
+	for _, r := range d.routes {
+		if r.tracker != nil {
+			r.tracker.closeMissing(func(id string) bool { return d.open[id] != nil }, d.cfg.Name, remote)
+		}
+	}
+}
+
+func (d *dispatcher) restore(key string, value []byte) error {
+	q := d.queue
+	if rest, is := strings.CutPrefix(key, trackedPrefix); is {
+		at := max(strings.LastIndexByte(rest, '/'), 0)
+		r := d.routes[rest[:at]]
+		if r == nil || r.tracker == nil {
+			q.journal[key] = nil
+			return nil
+		}
+		a := &tracked{}
+		if err := json.Unmarshal(value, a); err != nil {
+			return err
+		}
+		r.tracker.alerts[a.Alert.ID] = a
+		return nil
+	}
+	_, number, _ := strings.Cut(key, "/")
+	sequence, err := strconv.ParseUint(number, 16, 64)
+	if err != nil {
+		return err
+	}
+	q.sequence = max(q.sequence, sequence)
+	if strings.HasPrefix(key, logPrefix) {
+		q.log, q.logBytes = append(q.log, logged{key, len(value)}), q.logBytes+len(value)
+		return nil
+	}
+	waiting := &delivery{}
+	if err := json.Unmarshal(value, waiting); err != nil {
+		return err
+	}
+	if len(waiting.Alerts) == 0 {
+		return errors.New("the notification has no alerts")
+	}
+	q.restore(key, waiting, len(value))
+	return nil
+}
+
+// save commits what has changed, and writes outcomes to the alerts' timelines. After a failure the
+// journal keeps the changes for the next try.
+func (d *dispatcher) save(ctx context.Context, now time.Time) {
+	for id, r := range d.routes {
+		if r.tracker == nil {
+			continue
+		}
+		for alert := range r.tracker.dirty {
+			var record []byte
+			if a := r.tracker.alerts[alert]; a != nil {
+				record = marshal(a)
+			}
+			d.queue.journal[trackedPrefix+id+"/"+alert] = record
+		}
+		clear(r.tracker.dirty)
+	}
+	if len(d.queue.journal) == 0 && len(d.notes) == 0 {
+		return
+	}
+	// A stop must not interrupt it: what is not saved is sent again after the start.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), saveTimeout)
+	defer cancel()
+	if err := d.queue.journal.save(ctx, d.cfg.Commits.Do); err != nil {
+		if d.saveAt.IsZero() {
+			d.cfg.Log.Warn("the notification queue cannot be saved; it continues in memory", "error", err)
+		}
+		d.saveAt = now.Add(saveTimeout)
+	} else {
+		d.saveAt = time.Time{}
+	}
+	for _, owner := range slices.Collect(maps.Keys(d.notes)) {
+		for some := range slices.Chunk(d.notes[owner], 1000) {
+			if err := d.cfg.Alerts.Note(ctx, owner, some...); err != nil {
+				d.cfg.Log.Warn("deliveries could not be added to the timelines of their alerts; the channel's log has them", "error", err)
+				break
+			}
+		}
+	}
+	clear(d.notes)
+}

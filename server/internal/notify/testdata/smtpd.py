@@ -1,0 +1,52 @@
+"""An SMTP server for tests: smtpd.py MODE CERTIFICATE KEY, with MODE starttls, tls or none.
+
+It prints its port, then each mail as a line of JSON, decoded by Python's own mail parser.
+The recipient gone@ is refused for good, and busy@ for now.
+"""
+import asyncio
+import email
+import email.policy
+import json
+import ssl
+import sys
+
+from aiosmtpd.smtp import SMTP, AuthResult
+
+mode, certificate, key = sys.argv[1:]
+tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+tls.load_cert_chain(certificate, key)
+
+
+class Handler:
+    async def handle_RCPT(self, server, session, envelope, address, options):
+        refusal = {"gone": "550 no such user", "busy": "451 try later"}.get(address.split("@")[0])
+        if not refusal:
+            envelope.rcpt_tos.append(address)
+        return refusal or "250 OK"
+
+    async def handle_DATA(self, server, session, envelope):
+        mail = email.message_from_bytes(envelope.content, policy=email.policy.default)
+        print(json.dumps({
+            "to": envelope.rcpt_tos, "headers": {name: str(value) for name, value in mail.items()},
+            "text": mail.get_content(), "authenticated": bool(session.authenticated),
+            "encrypted": server.transport.get_extra_info("ssl_object") is not None,
+        }), flush=True)
+        return "250 OK"
+
+
+def authenticate(server, session, envelope, mechanism, data):
+    return AuthResult(success=(data.login, data.password) == (b"banyan", b"right"), handled=False)
+
+
+def connection():
+    return SMTP(Handler(), hostname="localhost", authenticator=authenticate,
+                tls_context=tls if mode == "starttls" else None, auth_require_tls=mode != "tls")
+
+
+async def main():
+    server = await asyncio.get_running_loop().create_server(connection, "127.0.0.1", 0, ssl=tls if mode == "tls" else None)
+    print(server.sockets[0].getsockname()[1], flush=True)
+    await server.serve_forever()
+
+
+asyncio.run(main())
