@@ -27,6 +27,8 @@ type Config struct {
 	// Catalog answers /find, /kinds, /moves and /spreadsheets, and Account /session/password.
 	Catalog Catalog
 	Account Account
+	// Overview answers /status.
+	Overview Overview
 	// Logger gets what went wrong in here; nothing is logged when nil.
 	Logger hclog.Logger
 	// MaxBody bounds the body of a request in bytes, default 4 MiB; what answers strangers takes 64 KiB.
@@ -83,6 +85,7 @@ func New(cfg Config) *Handler {
 	h.addAlerts()
 	h.addSession()
 	h.addNode()
+	h.addStatus()
 	h.serveDocument()
 	return h
 }

@@ -1393,6 +1393,54 @@ components:
         - path
         - to
       type: object
+    NetworkStatus:
+      properties:
+        alerts:
+          description: Active alerts.
+          format: int32
+          type: integer
+        down:
+          description: Devices and links that are down.
+          format: int32
+          type: integer
+        node:
+          description: The node that answers.
+          examples:
+            - hq
+          type: string
+        omitted:
+          description: Problems beyond the limit.
+          format: int32
+          type: integer
+        problems:
+          description: Down before unknown. Those of an unreachable site are only counted.
+          items:
+            $ref: "#/components/schemas/StatusProblem"
+          type: array
+        sites:
+          description: This node first, then by path.
+          items:
+            $ref: "#/components/schemas/SiteStatus"
+          type: array
+        status:
+          description: "The worst of everything. From best to worst: ok, warning, unknown, error, critical, down."
+          examples:
+            - down
+          type: string
+        unknown:
+          description: Devices and links whose status is unknown.
+          format: int32
+          type: integer
+      required:
+        - node
+        - status
+        - sites
+        - problems
+        - omitted
+        - down
+        - unknown
+        - alerts
+      type: object
     NewContext:
       additionalProperties: false
       properties:
@@ -2069,6 +2117,57 @@ components:
         - error
         - critical
       type: string
+    SiteStatus:
+      properties:
+        alerts:
+          description: Active alerts.
+          format: int32
+          type: integer
+        devices:
+          description: How many it has.
+          format: int32
+          type: integer
+        down:
+          description: Devices and links that are down.
+          format: int32
+          type: integer
+        name:
+          description: Of the node.
+          examples:
+            - berlin
+          type: string
+        path:
+          description: The deepest path that contains all of its contexts.
+          examples:
+            - /sites/berlin
+          type: string
+        stale:
+          description: Since when it is unreachable.
+          format: date-time
+          type: string
+        status:
+          description: The worst of its contexts and alerts.
+          examples:
+            - ok
+          type: string
+        unknown:
+          description: Devices and links whose status is unknown.
+          format: int32
+          type: integer
+        via:
+          description: The nodes between this one and the site, the site last.
+          items:
+            type: string
+          type: array
+      required:
+        - name
+        - path
+        - status
+        - devices
+        - down
+        - unknown
+        - alerts
+      type: object
     Sizes:
       properties:
         least:
@@ -2146,6 +2245,49 @@ components:
       required:
         - line
         - cells
+      type: object
+    StatusProblem:
+      properties:
+        detail:
+          description: Why.
+          type: string
+        kind:
+          description: Of the context.
+          examples:
+            - modbus
+          type: string
+        label:
+          description: For people.
+          type: string
+        node:
+          description: Its owner.
+          examples:
+            - berlin
+          type: string
+        path:
+          description: In this node's tree.
+          examples:
+            - /devices/plc-7
+          type: string
+        since:
+          description: Since when it has that state.
+          format: date-time
+          type: string
+        state:
+          description: Its last known state.
+          examples:
+            - no-response
+          type: string
+        status:
+          description: down or unknown.
+          examples:
+            - down
+          type: string
+      required:
+        - path
+        - kind
+        - node
+        - status
       type: object
     Table:
       additionalProperties: false
@@ -5450,6 +5592,70 @@ paths:
       summary: Read a spreadsheet for an import
       tags:
         - contexts
+  /status:
+    get:
+      description: Lists the sites, and the devices and links that are down or unknown, as far as the caller may see them.
+      operationId: getStatus
+      parameters:
+        - description: Only what is at or below it.
+          explode: false
+          in: query
+          name: path
+          schema:
+            description: Only what is at or below it.
+            examples:
+              - /devices
+            type: string
+        - description: The most problems to list.
+          explode: false
+          in: query
+          name: limit
+          schema:
+            default: 100
+            description: The most problems to list.
+            format: int32
+            maximum: 10000
+            minimum: 1
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/NetworkStatus"
+          description: OK
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: No token, or one that is not valid (any more).
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Nothing is there that the caller may see.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A defect of the node; its log has the detail.
+      summary: Find out what is wrong
+      tags:
+        - node
   /tail:
     get:
       description: |-

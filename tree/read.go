@@ -198,6 +198,7 @@ type Freshness struct {
 	Quality model.Quality // the worst, without what a device does not have, or is not set to read
 	Newest  model.Time    // source time of the newest sample
 	Stale   model.Time    // since when something of it is stale, 0 when nothing is
+	Unread  int           // variables without a first value; they count in Quality only if all are
 }
 
 // Freshness sums up the variables of the context at path; where there is no context, it tells whether what lies below is stale.
@@ -220,6 +221,9 @@ func (t *Tree) Freshness(path model.Path) (f Freshness, variables int) {
 		t.lay(&reading, t.slots.version(slot))
 		quality := reading.Sample.Quality
 		nothing := quality.Level == model.Uncertain && quality.Reason == model.ReasonNotSet && reading.Sample.Value.IsNone()
+		if quality == model.QualityNotRead && reading.Sample.Value.IsNone() {
+			f.Unread, nothing = f.Unread+1, true
+		}
 		if nothing || quality.Reason == model.ReasonUnsupported {
 			quality = model.QualityGood
 		}
@@ -230,6 +234,9 @@ func (t *Tree) Freshness(path model.Path) (f Freshness, variables int) {
 		if reading.Since != 0 && (f.Stale == 0 || reading.Since < f.Stale) {
 			f.Stale = reading.Since
 		}
+	}
+	if f.Unread > 0 && f.Unread == int(run.Count) {
+		f.Quality = model.QualityNotRead
 	}
 	return f, int(run.Count)
 }

@@ -470,3 +470,20 @@ func TestOverlay(t *testing.T) {
 		t.Errorf("without overlays: %+v", r)
 	}
 }
+
+// TestFreshnessLeavesOutWhatHasNoValueYet: a link that has never had a problem has no last problem,
+// and is healthy. A context of which nothing was read is not.
+func TestFreshnessLeavesOutWhatHasNoValueYet(t *testing.T) {
+	tr := New(Config{})
+	tr.Apply([]Put{put(1, "/d", schemaOf("two", model.TypeFloat64, model.TypeFloat64))}, nil)
+	c, _ := tr.Lookup(model.MustPath("/d"))
+	if f, _ := tr.Freshness(c.Path); f.Quality != model.QualityNotRead {
+		t.Errorf("without any value the context is %s", f.Quality)
+	}
+	var b Batch
+	b.Add(c.Slots.First+1, good(1, 6))
+	tr.Publish(&b)
+	if f, _ := tr.Freshness(c.Path); f.Quality != model.QualityGood || f.Unread != 1 {
+		t.Errorf("with one good value the context is %+v", f)
+	}
+}

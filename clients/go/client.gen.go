@@ -1617,6 +1617,37 @@ type Move struct {
 	To string `json:"to"`
 }
 
+// NetworkStatus defines model for NetworkStatus.
+type NetworkStatus struct {
+	// Alerts Active alerts.
+	Alerts int32 `json:"alerts"`
+
+	// Down Devices and links that are down.
+	Down int32 `json:"down"`
+
+	// Node The node that answers.
+	//
+	// Examples: hq
+	Node string `json:"node"`
+
+	// Omitted Problems beyond the limit.
+	Omitted int32 `json:"omitted"`
+
+	// Problems Down before unknown. Those of an unreachable site are only counted.
+	Problems []StatusProblem `json:"problems"`
+
+	// Sites This node first, then by path.
+	Sites []SiteStatus `json:"sites"`
+
+	// Status The worst of everything. From best to worst: ok, warning, unknown, error, critical, down.
+	//
+	// Examples: down
+	Status string `json:"status"`
+
+	// Unknown Devices and links whose status is unknown.
+	Unknown int32 `json:"unknown"`
+}
+
 // NewContext defines model for NewContext.
 type NewContext struct {
 	// Kind What sort of context.
@@ -2175,6 +2206,42 @@ type SettingsDocument struct {
 // Severity How much an event matters; each is worse than those before it.
 type Severity string
 
+// SiteStatus defines model for SiteStatus.
+type SiteStatus struct {
+	// Alerts Active alerts.
+	Alerts int32 `json:"alerts"`
+
+	// Devices How many it has.
+	Devices int32 `json:"devices"`
+
+	// Down Devices and links that are down.
+	Down int32 `json:"down"`
+
+	// Name Of the node.
+	//
+	// Examples: berlin
+	Name string `json:"name"`
+
+	// Path The deepest path that contains all of its contexts.
+	//
+	// Examples: /sites/berlin
+	Path string `json:"path"`
+
+	// Stale Since when it is unreachable.
+	Stale *time.Time `json:"stale,omitempty"`
+
+	// Status The worst of its contexts and alerts.
+	//
+	// Examples: ok
+	Status string `json:"status"`
+
+	// Unknown Devices and links whose status is unknown.
+	Unknown int32 `json:"unknown"`
+
+	// Via The nodes between this one and the site, the site last.
+	Via *[]string `json:"via,omitempty"`
+}
+
 // Sizes defines model for Sizes.
 type Sizes struct {
 	// Least The least of them.
@@ -2222,6 +2289,43 @@ type SpreadsheetRow struct {
 	//
 	// Examples: 2
 	Line int32 `json:"line"`
+}
+
+// StatusProblem defines model for StatusProblem.
+type StatusProblem struct {
+	// Detail Why.
+	Detail *string `json:"detail,omitempty"`
+
+	// Kind Of the context.
+	//
+	// Examples: modbus
+	Kind string `json:"kind"`
+
+	// Label For people.
+	Label *string `json:"label,omitempty"`
+
+	// Node Its owner.
+	//
+	// Examples: berlin
+	Node string `json:"node"`
+
+	// Path In this node's tree.
+	//
+	// Examples: /devices/plc-7
+	Path string `json:"path"`
+
+	// Since Since when it has that state.
+	Since *time.Time `json:"since,omitempty"`
+
+	// State Its last known state.
+	//
+	// Examples: no-response
+	State *string `json:"state,omitempty"`
+
+	// Status down or unknown.
+	//
+	// Examples: down
+	Status string `json:"status"`
 }
 
 // Type The type of a value; none where there is no value.
@@ -2721,6 +2825,15 @@ type ReplaceSettingsParams struct {
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 }
 
+// GetStatusParams defines parameters for GetStatus.
+type GetStatusParams struct {
+	// Path Only what is at or below it.
+	Path *string `form:"path,omitempty" json:"path,omitempty"`
+
+	// Limit The most problems to list.
+	Limit *int32 `form:"limit,omitempty" json:"limit,omitempty"`
+}
+
 // TailEventsParams defines parameters for TailEvents.
 type TailEventsParams struct {
 	// Log Which log; event where none is given.
@@ -3215,6 +3328,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /spreadsheets (the `ConvertSpreadsheet` operationId).
 	ConvertSpreadsheet(ctx context.Context, body ConvertSpreadsheetJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetStatus Find out what is wrong
+	//
+	// Lists the sites, and the devices and links that are down or unknown, as far as the caller may see them.
+	//
+	// Corresponds with GET /status (the `GetStatus` operationId).
+	GetStatus(ctx context.Context, params *GetStatusParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// TailEvents Follow what happens
 	//
@@ -3995,6 +4115,23 @@ func (c *Client) ConvertSpreadsheetWithBody(ctx context.Context, contentType str
 // Corresponds with POST /spreadsheets (the `ConvertSpreadsheet` operationId).
 func (c *Client) ConvertSpreadsheet(ctx context.Context, body ConvertSpreadsheetJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewConvertSpreadsheetRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetStatus Find out what is wrong
+//
+// Lists the sites, and the devices and links that are down or unknown, as far as the caller may see them.
+//
+// Corresponds with GET /status (the `GetStatus` operationId).
+func (c *Client) GetStatus(ctx context.Context, params *GetStatusParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetStatusRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -6476,6 +6613,72 @@ func NewConvertSpreadsheetRequestWithBody(server string, contentType string, bod
 	return req, nil
 }
 
+// NewGetStatusRequest constructs an http.Request for the GetStatus method
+func NewGetStatusRequest(server string, params *GetStatusParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/status")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Path != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "path", *params.Path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int32"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewTailEventsRequest constructs an http.Request for the TailEvents method
 func NewTailEventsRequest(server string, params *TailEventsParams) (*http.Request, error) {
 	var err error
@@ -7251,6 +7454,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /spreadsheets (the `ConvertSpreadsheet` operationId).
 	ConvertSpreadsheetWithResponse(ctx context.Context, body ConvertSpreadsheetJSONRequestBody, reqEditors ...RequestEditorFn) (*ConvertSpreadsheetResponse, error)
+
+	// GetStatusWithResponse Find out what is wrong
+	//
+	// Lists the sites, and the devices and links that are down or unknown, as far as the caller may see them.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /status (the `GetStatus` operationId).
+	GetStatusWithResponse(ctx context.Context, params *GetStatusParams, reqEditors ...RequestEditorFn) (*GetStatusResponse, error)
 
 	// TailEventsWithResponse Follow what happens
 	//
@@ -8873,6 +9085,54 @@ func (r ConvertSpreadsheetResponse) ContentType() string {
 	return ""
 }
 
+type GetStatusResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *NetworkStatus
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetStatusResponse) GetJSON200() *NetworkStatus {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetStatusResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetStatusResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetStatusResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetStatusResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetStatusResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type TailEventsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -9687,6 +9947,21 @@ func (c *ClientWithResponses) ConvertSpreadsheetWithResponse(ctx context.Context
 		return nil, err
 	}
 	return ParseConvertSpreadsheetResponse(rsp)
+}
+
+// GetStatusWithResponse Find out what is wrong
+//
+// Lists the sites, and the devices and links that are down or unknown, as far as the caller may see them.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /status (the `GetStatus` operationId).
+func (c *ClientWithResponses) GetStatusWithResponse(ctx context.Context, params *GetStatusParams, reqEditors ...RequestEditorFn) (*GetStatusResponse, error) {
+	rsp, err := c.GetStatus(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetStatusResponse(rsp)
 }
 
 // TailEventsWithResponse Follow what happens
@@ -10992,6 +11267,39 @@ func ParseConvertSpreadsheetResponse(rsp *http.Response) (*ConvertSpreadsheetRes
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest Spreadsheet
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetStatusResponse parses an HTTP response from a GetStatusWithResponse call
+func ParseGetStatusResponse(rsp *http.Response) (*GetStatusResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetStatusResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest NetworkStatus
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

@@ -516,6 +516,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/status": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Find out what is wrong
+         * @description Lists the sites, and the devices and links that are down or unknown, as far as the caller may see them.
+         */
+        get: operations["getStatus"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/tail": {
         parameters: {
             query?: never;
@@ -1554,6 +1574,42 @@ export interface components {
              */
             to: string;
         };
+        NetworkStatus: {
+            /**
+             * Format: int32
+             * @description Active alerts.
+             */
+            alerts: number;
+            /**
+             * Format: int32
+             * @description Devices and links that are down.
+             */
+            down: number;
+            /**
+             * @description The node that answers.
+             * @example hq
+             */
+            node: string;
+            /**
+             * Format: int32
+             * @description Problems beyond the limit.
+             */
+            omitted: number;
+            /** @description Down before unknown. Those of an unreachable site are only counted. */
+            problems: components["schemas"]["StatusProblem"][];
+            /** @description This node first, then by path. */
+            sites: components["schemas"]["SiteStatus"][];
+            /**
+             * @description The worst of everything. From best to worst: ok, warning, unknown, error, critical, down.
+             * @example down
+             */
+            status: string;
+            /**
+             * Format: int32
+             * @description Devices and links whose status is unknown.
+             */
+            unknown: number;
+        };
         NewContext: {
             /**
              * @description What sort of context.
@@ -2087,6 +2143,50 @@ export interface components {
          * @enum {string}
          */
         Severity: "debug" | "info" | "notice" | "warning" | "error" | "critical";
+        SiteStatus: {
+            /**
+             * Format: int32
+             * @description Active alerts.
+             */
+            alerts: number;
+            /**
+             * Format: int32
+             * @description How many it has.
+             */
+            devices: number;
+            /**
+             * Format: int32
+             * @description Devices and links that are down.
+             */
+            down: number;
+            /**
+             * @description Of the node.
+             * @example berlin
+             */
+            name: string;
+            /**
+             * @description The deepest path that contains all of its contexts.
+             * @example /sites/berlin
+             */
+            path: string;
+            /**
+             * Format: date-time
+             * @description Since when it is unreachable.
+             */
+            stale?: string;
+            /**
+             * @description The worst of its contexts and alerts.
+             * @example ok
+             */
+            status: string;
+            /**
+             * Format: int32
+             * @description Devices and links whose status is unknown.
+             */
+            unknown: number;
+            /** @description The nodes between this one and the site, the site last. */
+            via?: string[];
+        };
         Sizes: {
             /**
              * Format: double
@@ -2138,6 +2238,42 @@ export interface components {
              * @example 2
              */
             line: number;
+        };
+        StatusProblem: {
+            /** @description Why. */
+            detail?: string;
+            /**
+             * @description Of the context.
+             * @example modbus
+             */
+            kind: string;
+            /** @description For people. */
+            label?: string;
+            /**
+             * @description Its owner.
+             * @example berlin
+             */
+            node: string;
+            /**
+             * @description In this node's tree.
+             * @example /devices/plc-7
+             */
+            path: string;
+            /**
+             * Format: date-time
+             * @description Since when it has that state.
+             */
+            since?: string;
+            /**
+             * @description Its last known state.
+             * @example no-response
+             */
+            state?: string;
+            /**
+             * @description down or unknown.
+             * @example down
+             */
+            status: string;
         };
         /** @description A value of the type table: typed columns, and rows of cells. */
         Table: {
@@ -5174,6 +5310,69 @@ export interface operations {
             };
             /** @description The body is not JSON, or is packed. */
             415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A defect of the node; its log has the detail. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getStatus: {
+        parameters: {
+            query?: {
+                /** @description Only what is at or below it. */
+                path?: string;
+                /** @description The most problems to list. */
+                limit?: number;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["NetworkStatus"];
+                };
+            };
+            /** @description No token, or one that is not valid (any more). */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Nothing is there that the caller may see. */
+            404: {
                 headers: {
                     [name: string]: unknown;
                 };
