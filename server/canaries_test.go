@@ -69,10 +69,15 @@ var withSecrets = map[string][]model.Argument{
 	"mqtt":     {textArgument("url", "mqtt://127.0.0.1:1"), textArgument("user", "u"), textArgument("topics", "#")},
 	"snmptrap": {textArgument("listen", "127.0.0.1:0"), textArgument("user", "u"), textArgument("auth_protocol", "sha256"), textArgument("priv_protocol", "aes")},
 	"syslog":   {textArgument("tls", "127.9.9.9:6514")},
+
+	// No route names these channels, so they connect to nothing.
+	"webhook":      {},
+	"alertmanager": {textArgument("url", "http://127.0.0.1:1")},
+	"email":        {textArgument("server", "127.0.0.1:1"), textArgument("from", "a@example.com"), textArgument("to", "b@example.com")},
 }
 
 // beforeSecrets is what stands before a secret in settings that are more than the secret, by the setting's name.
-var beforeSecrets = map[string]string{"secret_headers": "X-Key: ", "secret_environment": "KEY=", "users": "v sha256 "}
+var beforeSecrets = map[string]string{"secret_headers": "X-Key: ", "secret_environment": "KEY=", "users": "v sha256 ", "secret_url": "http://127.0.0.1:1/"}
 
 // certified gives a secret that is a private key in PEM one behind it, which may have any text before it, and adds the certificate to the settings.
 func certified(t *testing.T, secrets []model.Argument) []model.Argument {

@@ -68,6 +68,7 @@ var hiddenRoutes = map[string]struct{ query, body string }{
 	"POST /api/v1/moves":               {body: `{"path":"/devices/open","to":"/devices/hall/sim"}`},
 	"GET /api/v1/watch":                {query: "?address=/devices/hall/sim:step"},
 	"GET /api/v1/tail":                 {query: "?path=/devices/hall/sim"},
+	"GET /api/v1/status":               {query: "?path=/devices"},
 }
 
 // hiddenNot are the routes that have no place in them, or that give nothing to who may not see the node. The stream and the

@@ -143,6 +143,7 @@ var routeAsks = map[string]ask{
 	"GET /api/v1/alerts":               {}, "GET /api/v1/alert-stream": {}, "GET /api/v1/alert-stats": {}, "GET /api/v1/alerts/{id}": {hides: true},
 	"POST /api/v1/alerts/{id}/actions": {body: `{"action":"comment","comment":"x"}`, need: model.RightOperate},
 
+	"GET /api/v1/status":   {},
 	"GET /api/v1/count":    {},
 	"GET /api/v1/requests": {}, "GET /api/v1/requests/{id}": {}, "DELETE /api/v1/requests/{id}": {},
 	"POST /api/v1/session": {body: `{"name":"may-view","password":"correct horse"}`},

@@ -8,7 +8,6 @@ import (
 
 	"banyan/access"
 	"banyan/model"
-	"banyan/proto/apiv1"
 	"banyan/server/internal/alerts"
 	"banyan/server/internal/api"
 	"banyan/server/internal/audit"
@@ -21,8 +20,10 @@ import (
 	"banyan/server/internal/devicehub"
 	"banyan/server/internal/federation"
 	"banyan/server/internal/links"
+	"banyan/server/internal/notify"
 	"banyan/server/internal/router"
 	"banyan/server/internal/search"
+	"banyan/server/internal/status"
 	"banyan/server/internal/system"
 	"banyan/store"
 	"banyan/tree"
@@ -46,6 +47,8 @@ func (n *Node) list() []controller.Module {
 		n.alerts.Module(),
 		browser.New(browser.Config{ID: n.ID(), Now: n.cfg.Now, Log: n.log.Named("browser"), API: n.api, Console: n.cfg.Console}).Module(),
 		n.catalog.Module(),
+		notify.New(notify.Config{Env: n.env(), Alerts: n.alerts, Router: n.router}).Module(),
+		n.status.Module(),
 
 		n.system.Module(),
 		n.api.Module(),
@@ -86,11 +89,13 @@ func (n *Node) compose(context.Context) error {
 	}
 	n.correlation = correlation.New(correlation.Config{Env: env, Router: n.router, Logs: n.logs, Searcher: n.searcher, Coverage: n.peers})
 	n.alerts = alerts.New(alerts.Config{Env: env, Router: n.router, Logs: n.logs, API: func() alerts.API { return n.api }})
+	n.status = status.New(status.Config{Name: env.Name, Tree: env.Tree, Decider: n.router.Decider, Alerts: n.alerts.Open})
 	n.api = api.New(api.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Health: n.committer,
 		Audit: n.audit, Auth: n.auth, Router: n.router, Logs: n.logs, Searcher: n.searcher, Peers: n.peers, Alerts: n.alerts,
+		Status: n.status,
 	})
-	n.catalog = catalog.New(catalog.Config{Env: env, Router: n.router, API: n.api, IsDevice: n.devices.IsDevice, Status: func(access.Principal, []*apiv1.Entry) {}})
+	n.catalog = catalog.New(catalog.Config{Env: env, Router: n.router, API: n.api, IsDevice: n.devices.IsDevice, Status: n.status.Fill})
 	n.api.Catalog = n.catalog
 	n.system = system.New(system.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Authority: n.authority, Disk: n.committer, Audit: n.audit, Auth: n.auth,

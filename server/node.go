@@ -25,6 +25,7 @@ import (
 	"banyan/server/internal/federation"
 	"banyan/server/internal/router"
 	"banyan/server/internal/search"
+	"banyan/server/internal/status"
 	"banyan/server/internal/system"
 	"banyan/store"
 	"banyan/tree"
@@ -62,6 +63,7 @@ type Node struct {
 	peers       *federation.Federation
 	correlation *correlation.Correlation
 	alerts      *alerts.Service
+	status      *status.Service
 	api         *api.API
 	catalog     *catalog.Catalog
 	system      *system.System

@@ -396,6 +396,9 @@ func TestOutsiderDoesEveryTask(t *testing.T) {
 	}
 	o.login(hq.password)
 	far.login(berlin.password)
+	if status := o.good("getStatus", nil); member(status["sites"].([]any)[0], "name") != "hq" {
+		t.Errorf("the first site of %v is not the node itself", status)
+	}
 
 	// Link two nodes, and create something beyond the link.
 	invited := o.call("/links:invite", map[string]any{"name": "berlin", "role": "consumer", "mount": "/sites/berlin"})

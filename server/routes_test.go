@@ -18,7 +18,8 @@ import (
 // TestEveryRouteIsDeclared: a route that says nothing about whom it answers fails here, and answers nobody.
 func TestEveryRouteIsDeclared(t *testing.T) {
 	n := startNode(t)
-	if err := api.Routes.Check(n.Node.api.Routes().Served); err != nil {
+	routes := n.Node.api.Routes() // its table includes the routes of modules
+	if err := routes.Table.Check(routes.Served); err != nil {
 		t.Error(err)
 	}
 }

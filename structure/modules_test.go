@@ -18,7 +18,7 @@ const modulesFolder = "server/internal/"
 var modules = strings.Fields(`
 	config controller audit auth router eventlog search devicehub correlation backups
 	links replication offsite enrolment federation
-	alerts notify browser
+	alerts status notify browser
 	api system`)
 
 // Size limits in lines, without tests.

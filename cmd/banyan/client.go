@@ -55,6 +55,7 @@ type client struct {
 	trees   apiv1connect.TreeServiceClient
 	events  apiv1connect.EventServiceClient
 	alerts  apiv1connect.AlertServiceClient
+	status  apiv1connect.StatusServiceClient
 	session apiv1connect.SessionServiceClient
 	nodes   apiv1connect.NodeServiceClient
 	catalog apiv1connect.CatalogServiceClient
@@ -101,6 +102,7 @@ func (c *cli) dial(to *target) (*client, error) {
 		catalog: apiv1connect.NewCatalogServiceClient(over, to.url, limit), account: apiv1connect.NewAccountServiceClient(over, to.url, limit),
 		events:  apiv1connect.NewEventServiceClient(over, to.url, limit),
 		alerts:  apiv1connect.NewAlertServiceClient(over, to.url, limit),
+		status:  apiv1connect.NewStatusServiceClient(over, to.url, limit),
 		session: apiv1connect.NewSessionServiceClient(over, to.url, limit), nodes: apiv1connect.NewNodeServiceClient(over, to.url, limit),
 	}
 	if c.timeout > 0 {

@@ -83,7 +83,7 @@ func (c *cli) printMatches(found *apiv1.FindResponse) (err error) {
 		c.note("No context matches.")
 	default:
 		now, t := time.Now(), &table{}
-		t.add(append([]string{"PATH"}, freshHeads...)...)
+		t.add(freshHeads("PATH", entries[0].GetStatus() != "")...)
 		for _, e := range entries {
 			t.add(append([]string{e.GetPath()}, freshColumns(e, now)...)...)
 		}

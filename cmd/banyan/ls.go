@@ -26,13 +26,19 @@ type entryJSON struct {
 	Reason  string   `json:"reason,omitempty"`
 	State   string   `json:"state,omitempty"`
 
-	Position *positionJSON `json:"position,omitempty"`
+	Position    *positionJSON `json:"position,omitempty"`
+	Status      string        `json:"status,omitempty"`
+	StatusCause string        `json:"status_cause,omitempty"`
+	Down        int32         `json:"down,omitempty"`
+	Unknown     int32         `json:"unknown,omitempty"`
+	Alerts      int32         `json:"alerts,omitempty"`
 }
 
 func entryForm(e *apiv1.Entry) entryJSON {
 	return entryJSON{
 		e.GetPath(), e.GetKind(), e.GetLabel(), e.GetParent(), e.GetVia(), e.GetStale(), e.GetNewest(), e.GetQuality(), e.GetReason(), e.GetState(),
 		positionForm(e.GetPosition()),
+		e.GetStatus(), e.GetStatusCause(), e.GetDown(), e.GetUnknown(), e.GetAlerts(),
 	}
 }
 
@@ -43,8 +49,9 @@ func newLs(c *cli) *cobra.Command {
 		Use:   "ls [PATH]",
 		Short: "List the children of a path",
 		Long: `List the children of a path with their freshness: the worst quality of their variables, the
-age of the newest value and, if a link to the owner is down, when they became stale. With
---json, each entry is one line.`,
+age of the newest value and, if a link to the owner is down, when they became stale.
+STATUS is the worst status at or below the entry; see "banyan status". With --json, each entry
+is one line.`,
 		Example: `  banyan ls
   banyan ls /regions/north/sites/berlin/devices
   banyan ls /sites --after berlin --limit 100`,
@@ -107,15 +114,26 @@ func (at *client) list(ctx context.Context, path model.Path, after string, limit
 	}
 }
 
-// freshHeads are the heads of the columns of freshColumns.
-var freshHeads = []string{"KIND", "STATE", "QUALITY", "NEWEST", "STALE", "LABEL"}
+// freshHeads are the heads of the columns of freshColumns. A node of an earlier version sends no
+// status, and its listings have no such column.
+func freshHeads(first string, status bool) []string {
+	heads := []string{first, "KIND", "STATE", "QUALITY", "NEWEST", "STALE"}
+	if status {
+		heads = append(heads, "STATUS")
+	}
+	return append(heads, "LABEL")
+}
 
 // freshColumns show an entry beside its name: NEWEST is the age of the newest value, STALE how long it has been stale.
 func freshColumns(e *apiv1.Entry, now time.Time) []string {
 	quality := qualityText(e.GetQuality(), e.GetReason())
-	return []string{
-		orDash(e.GetKind()), orDash(e.GetState()), orDash(quality), orDash(age(e.GetNewest(), now)), orDash(age(e.GetStale(), now)), e.GetLabel(),
+	columns := []string{
+		orDash(e.GetKind()), orDash(e.GetState()), orDash(quality), orDash(age(e.GetNewest(), now)), orDash(age(e.GetStale(), now)),
 	}
+	if e.GetStatus() != "" {
+		columns = append(columns, entryStatus(e))
+	}
+	return append(columns, e.GetLabel())
 }
 
 func (c *cli) printEntries(entries []*apiv1.Entry) error {
@@ -131,7 +149,7 @@ func (c *cli) printEntries(entries []*apiv1.Entry) error {
 		return nil
 	}
 	now, t := time.Now(), &table{}
-	t.add(append([]string{"NAME"}, freshHeads...)...)
+	t.add(freshHeads("NAME", entries[0].GetStatus() != "")...)
 	for _, e := range entries {
 		name := e.GetPath()
 		if path, err := model.ParsePath(name); err == nil && !path.IsRoot() {

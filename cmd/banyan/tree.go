@@ -17,7 +17,8 @@ func newTree(c *cli) *cobra.Command {
 		Short: "Show the tree below a path",
 		Long: `Show the tree below a path with each context's freshness: the worst quality of its
 variables, the age of its newest value and, if a link to the owner is down, when it became
-stale. With --json, each context is one line.`,
+stale. STATUS is the worst status at or below the context; see "banyan status". With --json,
+each context is one line.`,
 		Example: `  banyan tree
   banyan tree /regions/north --depth 3
   banyan tree /sites/berlin/devices --values`,
@@ -61,7 +62,7 @@ type treeWalk struct {
 
 func (w *treeWalk) show(ctx context.Context, at *client, path model.Path) error {
 	w.at, w.now = at, time.Now()
-	w.table.add(append([]string{"PATH"}, freshHeads...)...)
+	w.table.add(freshHeads("PATH", false)...)
 	w.table.add(path.String())
 	if err := w.below(ctx, path, "", 1); err != nil {
 		return err
@@ -124,6 +125,9 @@ func (w *treeWalk) entry(ctx context.Context, e *apiv1.Entry, path model.Path, b
 			return err
 		}
 	} else {
+		if w.shown == 1 {
+			w.table.rows[0] = freshHeads("PATH", e.GetStatus() != "")
+		}
 		w.table.add(append([]string{before + path.Base()}, freshColumns(e, w.now)...)...)
 	}
 	if !w.values || e.GetNewest() == "" && e.GetQuality() == "" {

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"banyan/access"
+	"banyan/devices"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/auth"
@@ -14,6 +15,15 @@ import (
 // List answers what lies directly below a path, as far as the caller may see it. The root can always be listed; any other path must be one that
 // may be seen, or lie on the way to one.
 func (a *API) List(ctx context.Context, q *apiv1.ListRequest) (*apiv1.ListResponse, error) {
+	out, err := a.list(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	a.node.Status.Fill(auth.CallerOf(ctx).Principal, out.GetEntries())
+	return out, nil
+}
+
+func (a *API) list(ctx context.Context, q *apiv1.ListRequest) (*apiv1.ListResponse, error) {
 	path, err := model.ParsePath(q.GetPath())
 	if err != nil {
 		return nil, err
@@ -109,5 +119,9 @@ func (a *API) freshness(e *apiv1.Entry, c *tree.Context) {
 		if r, there := a.node.Tree.Read(model.Address{Path: c.Path, Name: controller.VariableStateName}); there {
 			e.State = r.Sample.Value.Text()
 		}
+	}
+	// Until its first poll, the only values of a device are those that describe the polling.
+	if e.State == devices.StateStarting && f.Unread > 0 && f.Quality == model.QualityGood {
+		e.Quality, e.Reason = model.Uncertain.String(), model.ReasonNotRead.String()
 	}
 }

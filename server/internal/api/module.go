@@ -16,6 +16,7 @@ import (
 	"banyan/server/internal/eventlog"
 	"banyan/server/internal/router"
 	"banyan/server/internal/search"
+	"banyan/server/internal/status"
 	"banyan/tree"
 )
 
@@ -34,6 +35,7 @@ type Config struct {
 	Searcher  *search.Searcher
 	Peers     Mounted
 	Alerts    rest.Alerts
+	Status    *status.Service
 }
 
 // Health says whether the node can commit; failover.Committer is one.
