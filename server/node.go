@@ -171,6 +171,8 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 	if err == nil {
 		err = n.serve(ctx, baseCtx)
+	} else if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
+		err = nil // stopped while starting; the next start makes the remaining commits
 	}
 	base.Cancel()
 	<-base.Ended()
