@@ -33,7 +33,7 @@ build: ## build bin/banyan; two builds of one commit are the same bytes
 
 # exec: make passes SIGTERM on to the shell, which would end and leave the program behind.
 .PHONY: demo
-demo: build ## build and show a network of three tiers; Ctrl-C ends it and leaves nothing
+demo: build ## build and run a simulated city with its console; Ctrl-C ends it and leaves nothing
 	exec bin/banyan demo
 
 # What generates: the code of the .proto files, the OpenAPI document, the clients.

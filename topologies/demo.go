@@ -18,15 +18,15 @@ import (
 	"banyan/server"
 )
 
-//go:embed three-tier.yaml
-var threeTier []byte
+//go:embed demo-city.yaml
+var demoCity []byte
 
 // DemoConfig is how a demonstration runs.
 type DemoConfig struct {
 	// Config is how the network runs. It is in a temporary directory that is removed at the end when Dir is empty, else in Dir, where its data
 	// stay. Detach has no meaning.
 	Config
-	// File is the topology; three-tier.yaml, which the program carries with it, when empty.
+	// File is the topology; when empty, the built-in city, in which something goes wrong every 40 s.
 	File string
 	// Node is the one whose tree is shown; the first one of the file when empty.
 	Node string
@@ -61,7 +61,7 @@ func (c *DemoConfig) validate() error {
 	return nil
 }
 
-// Demo starts a network and shows the living tree of one of its nodes, with the age of each value, until ctx ends, or somebody presses Ctrl-C, ends
+// Demo starts a network and shows it as one of its nodes sees it, until ctx ends, or somebody presses Ctrl-C, ends
 // the process or closes the terminal; without a terminal it ends by itself. All of these are good ends: no process, port or temporary
 // directory is left.
 func Demo(ctx context.Context, cfg DemoConfig) (err error) {
@@ -109,8 +109,8 @@ func (c *DemoConfig) place() (file string, tidy func() error, err error) {
 	if c.File != "" {
 		return c.File, tidy, nil
 	}
-	file = filepath.Join(base, "three-tier.yaml")
-	if err := os.WriteFile(file, threeTier, 0o600); err != nil {
+	file = filepath.Join(base, "demo-city.yaml")
+	if err := os.WriteFile(file, demoCity, 0o600); err != nil {
 		return "", nil, errors.Join(err, tidy())
 	}
 	return file, tidy, nil
@@ -143,15 +143,30 @@ func (c *DemoConfig) show(ctx context.Context, n *Network) error {
 	if err := c.firstPolls(ctx, client); err != nil {
 		return err
 	}
+	console, err := n.consoleLink(ctx, node)
+	if err != nil {
+		return err
+	}
 	screen := newScreen(c.Out)
 	defer screen.close()
-	ticker := time.NewTicker(c.Every)
-	defer ticker.Stop()
-	for shown := 1; ; shown++ {
+	draw := func(ctx context.Context, head string) error {
 		tree, err := grow(ctx, client, model.Root, &apiv1.Entry{Parent: true})
 		if err != nil {
 			return err
 		}
+		return screen.draw(head, tree)
+	}
+	if c.File == "" {
+		draw = overview{client: client, screen: screen}.draw
+		stop, err := direct(ctx, n)
+		if err != nil {
+			return err
+		}
+		defer stop()
+	}
+	ticker := time.NewTicker(c.Every)
+	defer ticker.Stop()
+	for shown := 1; ; shown++ {
 		head := fmt.Sprintf("%s, seen at %s  %s", n.topology.Name, node, time.Now().UTC().Format(time.RFC3339))
 		if screen.terminal {
 			// On a line of its own: a window of 80 columns would cut it off.
@@ -159,7 +174,10 @@ func (c *DemoConfig) show(ctx context.Context, n *Network) error {
 		} else {
 			head += fmt.Sprintf("  (%d of %d)", shown, c.Refreshes)
 		}
-		err = screen.draw(head, tree)
+		if console != "" {
+			head += "\nconsole, signs in once:\n" + console
+		}
+		err := draw(ctx, head)
 		if screen.terminal && errors.Is(err, syscall.EIO) {
 			return nil // it was closed, and SIGHUP has not come yet
 		}

@@ -1,6 +1,7 @@
 package topologies
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
@@ -45,9 +46,48 @@ func checkGone(t *testing.T, temporary string) {
 	}
 }
 
-// TestDemo: without a terminal it shows five refreshes in which both probes' values move, and ends well.
+// TestDemo: the city shows its sites, moving values and a sign-in link, and its first incident
+// becomes an alert at hq.
 func TestDemo(t *testing.T) {
 	cmd, temporary := demo(t, nil)
+	cmd.Args[1] = "long-demo"
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	var shown strings.Builder
+	for lines := bufio.NewScanner(out); !strings.Contains(shown.String(), "Booster pump: bearing at") && lines.Scan(); {
+		shown.WriteString(lines.Text() + "\n")
+	}
+	_ = cmd.Process.Signal(syscall.SIGTERM) // it may have ended, which the checks below report
+	_, _ = io.Copy(io.Discard, out)
+	if err := cmd.Wait(); err != nil {
+		t.Errorf("it ends with %v", err)
+	}
+	checkGone(t, temporary)
+	for _, want := range []string{
+		`^http://127\.0\.0\.1:\d+/#ticket=\S+$`, `^ +Oslo Lane tram depot +link up$`, `^ +critical +berlin .* Booster pump: bearing at \d+`, `^ +Syslog receiver +received [1-9]`,
+	} {
+		if !regexp.MustCompile("(?m)" + want).MatchString(shown.String()) {
+			t.Errorf("no line matches %s:\n%s", want, shown.String())
+		}
+	}
+	flows := map[string]bool{}
+	for _, match := range regexp.MustCompile(`Intake pump 1 +flow (\S+) m³/h`).FindAllStringSubmatch(shown.String(), -1) {
+		flows[match[1]] = true
+	}
+	if len(flows) < 2 {
+		t.Errorf("the flow stands still: %v", flows)
+	}
+}
+
+// TestDemoOfAFile: without a terminal it shows five refreshes in which both probes' values move, and ends well.
+func TestDemoOfAFile(t *testing.T) {
+	cmd, temporary := demo(t, nil)
+	cmd.Args[2] = "three-tier.yaml"
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatal(err)
@@ -98,7 +138,7 @@ func TestDemoTerminal(t *testing.T) {
 			_ = inside.Close() // the program has it
 			shown := &collector{}
 			go func() { _, _ = io.Copy(shown, terminal) }()
-			for until := time.Now().Add(30 * time.Second); strings.Count(shown.String(), "seen at hq") < 3; sleep(t.Context(), 20*time.Millisecond) {
+			for until := time.Now().Add(90 * time.Second); strings.Count(shown.String(), "seen at hq") < 3; sleep(t.Context(), 20*time.Millisecond) {
 				if time.Now().After(until) {
 					t.Fatalf("it is not redrawn:\n%s", shown.String())
 				}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/console"
 	"banyan/server"
 )
 
@@ -39,6 +40,8 @@ func play(part, with string) error {
 	case "stubborn": // one that serves, and that SIGTERM does not end
 		signal.Ignore(syscall.SIGTERM)
 		return serve(with)
+	case "long-demo":
+		return Demo(context.Background(), DemoConfig{Config: Config{Command: command("serve")}, Refreshes: 60})
 	case "demo":
 		return Demo(context.Background(), DemoConfig{Config: Config{Command: command("serve")}, File: strings.TrimPrefix(with, "-")})
 	case "parent":
@@ -59,7 +62,7 @@ func serve(config string) error {
 		ctx, stop = signal.NotifyContext(ctx, syscall.SIGTERM)
 		defer stop()
 	}
-	node, err := server.New(ctx, server.Config{File: file, Logger: server.NewLogger(file.Log, file.Name)})
+	node, err := server.New(ctx, server.Config{File: file, Logger: server.NewLogger(file.Log, file.Name), Console: console.Handler()})
 	if err != nil {
 		return err
 	}

@@ -15,12 +15,14 @@ func newDemo(c *cli) *cobra.Command {
 	var refreshes int
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "Run a three-tier demo network and show its live tree",
-		Long: `Start four nodes in three tiers on this machine and show the top node's live tree: what the
-probes measure, and the age of each value. Ctrl-C stops the network and removes its data.
-Without a terminal, the tree is printed five times.
+		Short: "Run a small simulated city and show it live",
+		Long: `Start a small city on this machine: a control centre, two districts and four buildings with
+simulated equipment and syslog. Something goes wrong every 40 seconds. The terminal shows alerts,
+links and values, and an address of the console that signs in once, within 15 minutes.
 
-With --dir the data is kept, and other commands can connect with --net DIR.`,
+Ctrl-C stops the network and removes its data. Without a terminal, the page is printed five times.
+With --dir the data is kept, and other commands can connect with --net DIR. With --file, that
+network's live tree is shown instead.`,
 		Example: `  banyan demo
   banyan demo --dir D                    # and elsewhere: banyan --net D --node hq tree
   banyan demo --file my-network.yaml --node hq`,

@@ -18,7 +18,7 @@ const Kind = "plant"
 
 const (
 	// faultRamp is how long a fault takes to develop fully, and to fade.
-	faultRamp = 8 * time.Second
+	faultRamp = 4 * time.Second
 	maxFault  = 24 * time.Hour
 )
 
