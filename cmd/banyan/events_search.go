@@ -175,7 +175,7 @@ func missingText(m *apiv1.MissingNode) string {
 	if m.GetKnown() == "" {
 		return text + "; none of its events are known without it"
 	}
-	return text + "; its events are known until " + wholeSeconds(m.GetKnown()) + ", as far as they were copied"
+	return text + "; its events are known until " + wholeSeconds(m.GetKnown()) + ", as far as they were copied (by default, only warning and above)"
 }
 
 // foundJSON is what --json shows of a search.

@@ -127,8 +127,12 @@ func freshHeads(first string, status bool) []string {
 // freshColumns show an entry beside its name: NEWEST is the age of the newest value, STALE how long it has been stale.
 func freshColumns(e *apiv1.Entry, now time.Time) []string {
 	quality := qualityText(e.GetQuality(), e.GetReason())
+	state := e.GetState()
+	if state != "" && e.GetStale() != "" {
+		state = "was-" + state // one word, like every other state
+	}
 	columns := []string{
-		orDash(e.GetKind()), orDash(e.GetState()), orDash(quality), orDash(age(e.GetNewest(), now)), orDash(age(e.GetStale(), now)),
+		orDash(e.GetKind()), orDash(state), orDash(quality), orDash(age(e.GetNewest(), now)), orDash(age(e.GetStale(), now)),
 	}
 	if e.GetStatus() != "" {
 		columns = append(columns, entryStatus(e))

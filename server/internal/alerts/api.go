@@ -152,7 +152,7 @@ func (s *Service) find(ctx context.Context, id string) (*Alert, error) {
 
 // instant reads a time, or a duration from now in the given direction.
 func instant(name, text string, now time.Time, direction time.Duration) (model.Time, error) {
-	if d, err := time.ParseDuration(text); err == nil {
+	if d, err := model.ParseDuration(text); err == nil {
 		return model.TimeOf(now.Add(direction * d)), nil
 	}
 	t, err := model.ParseTime(text)

@@ -185,7 +185,11 @@ func (e *email) connect(ctx context.Context) (*smtp.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return client.DialToSMTPClientWithContext(ctx)
+	connected, err := client.DialToSMTPClientWithContext(ctx)
+	if err != nil && strings.Contains(err.Error(), "does not support STARTTLS") {
+		err = errors.New("the server does not support STARTTLS; set tls to tls if it expects TLS at once, or to none to send in plain text")
+	}
+	return connected, err
 }
 
 // transfer sends the message to the recipients that the server accepts. The library's own Send
