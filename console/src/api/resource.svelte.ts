@@ -1,12 +1,17 @@
 import { untrack } from 'svelte';
 import { asProblem, type Problem } from './http';
 
+/** A slow answer postpones the next timed refresh by this multiple, which spares a busy node. */
+const REST = 5;
+
 const refreshers = new Set<() => void>();
 
 /** Reloads every resource on the page. */
 export function refreshAll(): void {
   for (const refresh of refreshers) refresh();
 }
+
+document.addEventListener('visibilitychange', () => document.hidden || refreshAll());
 
 /** Wraps a request that may change something. A failed one may have, too. */
 export const changing = <T>(request: Promise<T>) => request.finally(refreshAll);
@@ -31,10 +36,12 @@ export class Resource<T> implements Loading<T> {
       const ended = new AbortController();
       let running = false;
       let again = false;
+      let restUntil = 0;
       const run = async () => {
         again = running;
         if (running) return;
         running = true;
+        const began = Date.now();
         try {
           const value = await load(ended.signal);
           if (ended.signal.aborted) return;
@@ -45,13 +52,16 @@ export class Resource<T> implements Loading<T> {
           if (['not-found', 'denied'].includes(this.problem.kind)) this.value = undefined;
         }
         running = false;
+        restUntil = Date.now() + Math.min(REST * (Date.now() - began), 15_000);
         if (again) void run();
       };
       const refresh = (this.refresh = () => untrack(() => void run()));
       this.value = this.problem = undefined;
       void run();
       refreshers.add(refresh);
-      const timer = every ? setInterval(() => document.hidden || running || refresh(), every) : undefined;
+      const timer = every
+        ? setInterval(() => document.hidden || running || Date.now() < restUntil || refresh(), every)
+        : undefined;
       return () => {
         ended.abort();
         clearInterval(timer);

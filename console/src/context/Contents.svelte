@@ -21,7 +21,7 @@
   <div class="scroll">
     <table class="table">
       <thead>
-        <tr><th>Name</th><th>Status</th><th class="wide-only">Kind</th><th class="right">Newest value</th></tr>
+        <tr><th>Name</th><th>Status</th><th class="wide-only">Kind</th><th class="right">Updated</th></tr>
       </thead>
       <tbody>
         {#each page.children as child (child.path)}

@@ -38,6 +38,7 @@
     const { context, below } = loaded.value ?? {};
     const isDefinition = context?.kind === 'alert';
     return [
+      { id: 'values', label: 'Values', shown: context?.variables.length },
       {
         id: 'contents',
         label: 'Contents',
@@ -46,7 +47,7 @@
           !isDefinition &&
           (!context || Number(below?.children.length) > 0 || ['folder', 'devices'].includes(context.kind)),
       },
-      { id: 'values', label: 'Values', shown: context?.variables.length },
+
       { id: 'settings', label: 'Settings', shown: context?.settings.length },
       { id: 'functions', label: 'Functions', shown: context?.functions.length },
       { id: 'alerts', label: 'Alerts', count: open.length, shown: true },
@@ -57,8 +58,9 @@
   });
   const usual = $derived.by(() => {
     const context = loaded.value?.context;
+    if (context?.kind === 'devices') return 'contents';
     if (context && ['alert', 'route', 'user', 'export'].includes(context.kind)) return 'settings';
-    return context?.variables.length && context.kind !== 'devices' ? 'values' : (tabs[0]?.id ?? '');
+    return tabs[0]?.id ?? '';
   });
   const tab = $derived(tabs.find((t) => t.id === route.params.tab)?.id ?? usual);
 </script>

@@ -5,6 +5,7 @@
   import CallDialog from '../forms/CallDialog.svelte';
   import CreateDialog from '../forms/CreateDialog.svelte';
   import RenameDialog from '../forms/RenameDialog.svelte';
+  import { alerts } from '../state/alerts.svelte';
   import { openDialog, toast, toastFailure } from '../state/overlays.svelte';
   import { useSites } from '../state/overview.svelte';
   import { route } from '../state/route.svelte';
@@ -33,6 +34,7 @@
   const name = $derived(site?.path === path && !context?.label ? sites.title(site) : title(context ?? { path }));
   const text = (variable: string) => String(context?.variables.find((v) => v.name === variable)?.value ?? '');
   const stale = $derived(context?.stale ?? site?.stale);
+  const alert = $derived(alerts.active.find((a) => a.path === path));
   const trouble = $derived(text('last_error') || text('problem'));
   const checks = $derived(
     context?.functions.filter(
@@ -89,7 +91,10 @@
   <div class="row">
     <h2 class="clip" title={name}>{name}</h2>
     {#if context}<span class="badge wide-only" title={context.description}>{context.kind}</span>{/if}
-    {#if stale}<Status word="stale" badge />{:else if text('state')}<Status word={text('state')} badge />{/if}
+    {#if stale}<Status word="stale" badge />{:else if alert}<Status
+        word={alert.severity}
+        badge
+      />{:else if text('state')}<Status word={text('state')} badge />{/if}
     <span class="grow"></span>
     {#each checks as fn (fn.name)}
       <button class="button" onclick={() => context && openDialog(CallDialog, { context, fn, atOnce: true })}>
@@ -107,7 +112,7 @@
     <Icon name="offline" />
     <p class="toned">
       <strong>Stale for <Time at={stale} bare />.</strong>
-      {site?.name ?? 'Its node'} cannot be reached, so these are the last known values.
+      {sites.title(site) || 'Its node'} cannot be reached, so these are the last known values.
     </p>
   </div>
 {:else if trouble}
@@ -129,6 +134,7 @@
   nav {
     display: flex;
     flex-wrap: wrap;
+    align-items: center;
     gap: 0 3px;
   }
   nav a {

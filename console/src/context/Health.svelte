@@ -14,7 +14,7 @@
 {#if child.stale}
   <span class="row toned" data-tone="unknown"><Status word="stale" /><Time at={child.stale} bare /></span>
 {:else if child.state && ownFault}
-  <Status word={child.state} />
+  <Status word={child.state} {tone} />
 {:else if child.status === 'down' && child.down && !child.state}
   <Status word="down" text="{child.down} down" />
 {:else if isAbnormal(tone)}

@@ -17,6 +17,7 @@
   import Time from '../ui/Time.svelte';
   import Value from '../ui/Value.svelte';
   import { defineAlert } from '../views/admin/sections';
+  import Tile from './Tile.svelte';
 
   let { context }: { context: Context } = $props();
 
@@ -29,6 +30,8 @@
   const matching = $derived(
     context.variables.filter((v) => `${v.name} ${caption(v.name)}`.toLowerCase().includes(filter.toLowerCase())),
   );
+  /** The first measurements get a tile. A unit tells them from counters and bookkeeping. */
+  const headline = $derived(context.variables.filter((v) => v.type === 'float64' && v.unit && !v.writable).slice(0, 4));
   const raised = $derived(alerts.value?.filter((a) => a.active && a.path === context.path) ?? []);
   const unread = (reading: Reading) => reading.value === null && reading.reason === 'not-yet-read';
 
@@ -53,6 +56,17 @@
 {/if}
 <!-- svelte-ignore a11y_no_noninteractive_tabindex (a scrolling region must be reachable by keyboard) -->
 <div class="scroll" role="region" aria-label="Values" tabindex="0">
+  {#if headline.length && !filter}
+    <div class="tiles">
+      {#each headline as variable (variable.name)}
+        <Tile
+          reading={readings.get(context.path, variable.name) ?? variable}
+          trail={readings.trail(context.path, variable.name)}
+          severity={raised.find((a) => a.variable === variable.name)?.severity}
+        />
+      {/each}
+    </div>
+  {/if}
   <table class="table">
     <thead>
       <tr>
@@ -75,7 +89,9 @@
           <td class="trend">
             {#if doubtful}<Status word={reading.reason ?? reading.quality} tone={toneOf(reading.quality)} />
             {:else if unread(reading)}<span class="muted">No value yet</span>
-            {:else}<Sparkline numbers={readings.trail(context.path, variable.name)} />{/if}
+            {:else if reading.type === 'float64' || reading.unit}<Sparkline
+                numbers={readings.trail(context.path, variable.name)}
+              />{/if}
           </td>
           <td class="right muted wide-only"><Time at={reading.time} bare /></td>
           <td class="right actions">
@@ -118,6 +134,13 @@
 </div>
 
 <style>
+  .tiles {
+    display: grid;
+    grid-template-columns: repeat(auto-fit, minmax(max(120px, 20%), 1fr));
+    gap: 8px;
+    padding: 16px;
+    border-bottom: 1px solid var(--line);
+  }
   .table {
     table-layout: fixed;
   }

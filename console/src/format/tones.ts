@@ -4,12 +4,12 @@ export type Tone = 'critical' | 'error' | 'warning' | 'unknown' | 'notice' | 'no
 export const SEVERITIES = ['critical', 'error', 'warning', 'notice', 'info', 'debug'];
 
 const WORDS: Record<Tone, string> = {
-  critical: 'critical',
-  error: 'error down failed no-response bad misconfigured refused loop broken denied',
+  critical: 'critical down no-response',
+  error: 'error failed failing bad misconfigured refused loop broken denied',
   warning: 'warning partial stalled withdrawn catching-up expired behind',
   unknown: 'unknown stale uncertain suspended connecting starting unreachable',
   notice: 'notice info pending sent started invited open begun',
-  normal: 'ok good up taken done used normal running forwarded',
+  normal: 'ok good up taken done used normal running forwarded delivered',
   off: 'debug disabled revoked idle skipped none',
 };
 

@@ -5,7 +5,7 @@
   import { create, kinds } from '../api/tree';
   import type { FieldSpec, Kind } from '../api/types';
   import { join, slug } from '../format/paths';
-  import { lead, plural } from '../format/words';
+  import { plural } from '../format/words';
   import { toast } from '../state/overlays.svelte';
   import { useSites } from '../state/overview.svelte';
   import { route } from '../state/route.svelte';
@@ -14,6 +14,7 @@
   import { given, toDraft, toInput, type Draft } from './draft';
   import Field from './Field.svelte';
   import { arrange } from './hints';
+  import KindPicker from './KindPicker.svelte';
   import SitePicker from './SitePicker.svelte';
 
   interface Props {
@@ -78,15 +79,7 @@
   <Loaded from={offered}>
     {#snippet children(all)}
       {#if !kind}
-        <div class="kinds" role="group" aria-label="Kind">
-          {#each all as one (one.name)}
-            <button type="button" class="choice" onclick={() => (chosen = one.name)}>
-              <span><strong>{one.name}</strong> <span class="hint">{lead(one.description)}</span></span>
-            </button>
-          {:else}
-            <p class="muted">This node has no such kind.</p>
-          {/each}
-        </div>
+        <KindPicker kinds={all} onpick={(name) => (chosen = name)} />
       {:else}
         <div class="row">
           <p class="grow soft">
@@ -128,11 +121,6 @@
 </Dialog>
 
 <style>
-  .kinds {
-    display: grid;
-    grid-template-columns: repeat(auto-fit, minmax(220px, 1fr));
-    gap: 8px;
-  }
   .path {
     margin-top: -12px;
   }

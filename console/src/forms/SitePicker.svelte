@@ -1,5 +1,6 @@
 <script lang="ts">
   import { useSites } from '../state/overview.svelte';
+  import { session } from '../state/session.svelte';
 
   let {
     site = $bindable(),
@@ -15,9 +16,10 @@
 <div class={inline ? 'row' : 'field'}>
   <label for={id} class={{ unseen: inline }}>{label}</label>
   <select {id} class={['input', { fit: inline }]} bind:value={site}>
-    {#each sites.all as one (one.path)}
+    <option value="/">{root ?? `${session.nodeName} (this node)`}</option>
+    {#each sites.remote as one (one.via?.join())}
       <option value={one.path}>
-        {one.via?.length ? one.via.join(' › ') : (root ?? `${one.name} (this node)`)}{one.stale ? ' (unreachable)' : ''}
+        {sites.title(one)}{sites.title(one) === one.name ? '' : ` (${one.name})`}{one.stale ? ', unreachable' : ''}
       </option>
     {/each}
   </select>

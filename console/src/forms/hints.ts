@@ -44,8 +44,7 @@ export function arrange<T extends FieldSpec>(specs: T[]): { first: T[]; rest: T[
 }
 
 /** The values of a setting that has a closed set of them. */
-export function choices(spec: Pick<FieldSpec, 'name' | 'choices'>, kind = ''): string[] | undefined {
-  if (spec.choices) return spec.choices;
+export function choices(spec: Pick<FieldSpec, 'name'>, kind = ''): string[] | undefined {
   if (spec.name === 'right') return RIGHTS;
   if (spec.name === 'severity') return kind === 'alert' ? [...SEVERITIES, 'event'] : SEVERITIES;
   if (kind === 'email' && spec.name === 'tls') return words('starttls tls none');

@@ -2,6 +2,7 @@
 <script lang="ts">
   import { Resource } from '../api/resource.svelte';
   import { find } from '../api/tree';
+  import type { Child } from '../api/types';
   import { title } from '../format/paths';
   import { alerts } from '../state/alerts.svelte';
   import { useSites } from '../state/overview.svelte';
@@ -22,6 +23,8 @@
       .toLowerCase()
       .split(/\s+/)
       .every((word) => label.toLowerCase().includes(word));
+  /** A match in the label counts more than one in the path, and a device more than a definition. */
+  const rank = (c: Child) => 2 * Number(matches(title(c))) + Number(Boolean(c.state));
   const found = new Resource(async (signal) =>
     query.length > 1 ? (await find({ text: query, limit: 30 }, signal)).children : [],
   );
@@ -29,16 +32,13 @@
   const options = $derived.by((): Command[] => {
     const fixed = commands(sites.remote.map((s) => s.path)).filter((c) => matches(c.label));
     if (!query) return fixed;
-    const contexts =
-      found.value
-        ?.filter((c) => c.kind !== 'open-alert')
-        .toSorted((a, b) => Number(matches(title(b))) - Number(matches(title(a)))) ?? [];
+    const contexts = found.value?.filter((c) => c.kind !== 'open-alert').toSorted((a, b) => rank(b) - rank(a)) ?? [];
     return [
       ...fixed,
       ...contexts.slice(0, 8).map((c) => ({
         group: 'Contexts',
         label: title(c),
-        hint: c.path,
+        hint: `${sites.title(sites.of(c.path))} · ${c.kind}`,
         icon: kindIcon(c.kind),
         run: () => route.go(route.to('tree', { path: c.path })),
       })),
@@ -48,7 +48,7 @@
         .map((a): Command => ({
           group: 'Open alerts',
           label: a.message,
-          hint: a.node,
+          hint: sites.titleOf(a.node),
           icon: 'alerts',
           run: () => route.go(route.to('alerts', { alert: a.id })),
         })),

@@ -40,13 +40,8 @@
     <span class="muted row"><Icon name="node" /></span><strong class="clip">{session.nodeName}</strong>
   </span>
   {#if !wall}
-    <button
-      class="find row"
-      aria-label="Search or run a command"
-      aria-keyshortcuts="Control+K Meta+K"
-      onclick={() => openDialog(Palette, {})}
-    >
-      <Icon name="search" /><span class="grow clip wide-only">Search or run a command</span><kbd class="wide-only">
+    <button class="find row" aria-keyshortcuts="Control+K Meta+K" onclick={() => openDialog(Palette, {})}>
+      <Icon name="search" /><span class="grow clip caption">Search or run a command</span><kbd class="wide-only">
         {navigator.userAgent.includes('Mac') ? '⌘' : 'Ctrl'} K
       </kbd>
     </button>
@@ -54,8 +49,8 @@
   <span class="grow"></span>
   <div class={['row counts', { lost: live.lostSince }]}>
     {#each counts.filter((c) => c.count) as { tone, word, count, link } (word)}
-      <a class="badge number" data-tone={tone} href={link} aria-label="{count} {word}">
-        <Mark {tone} size={10} />{count}<span class="wide-only">{word}</span>
+      <a class="badge number" data-tone={tone} href={link}>
+        <Mark {tone} size={10} />{count} <span class="caption">{word}</span>
       </a>
     {/each}
   </div>
@@ -73,8 +68,8 @@
     <button class="button quiet icon wide-only" aria-label="Wall mode" title="Wall mode" onclick={enterWall}>
       <Icon name="wall" />
     </button>
-    <Menu label="Account" trigger="button quiet account" items={account}>
-      <span class="avatar" aria-hidden="true">{session.who?.name.charAt(0).toUpperCase()}</span><span class="wide-only">
+    <Menu label="Account of {session.who?.name}" trigger="button quiet account" items={account}>
+      <span class="avatar"><Icon name="user" size={13} /></span><span class="wide-only">
         {session.who?.name}
       </span>
     </Menu>
@@ -131,12 +126,17 @@
     border-radius: 50%;
     background: var(--line-strong);
     color: var(--text);
-    font-size: 11px;
-    font-weight: 600;
   }
   @media (max-width: 760px) {
     header {
       gap: 4px;
+    }
+    .caption {
+      position: absolute;
+      width: 1px;
+      height: 1px;
+      overflow: hidden;
+      clip-path: inset(50%);
     }
     .find {
       flex: none;

@@ -5,6 +5,22 @@ import { find } from '../api/tree';
 import type { Overview, Site } from '../api/types';
 import { parent, within } from '../format/paths';
 
+/**
+ * The API gives the deepest path that holds what is visible of a site, and counts links with devices.
+ * The views need the root of the site's own tree, and its devices alone.
+ */
+function normalized(overview: Overview): Overview {
+  const links = (site: Site, status: string) =>
+    overview.problems.filter((p) => p.kind === 'link' && p.node === site.name && p.status === status).length;
+  const sites = overview.sites.map((site) => ({
+    ...site,
+    path: site.via?.length ? site.path.replace(/(?<=.)\/(devices|alerts|system)(\/.*)?$/, '') : '/',
+    down: site.stale ? 0 : Math.min(site.devices, site.down - links(site, 'down')),
+    unknown: site.stale ? site.devices : Math.min(site.devices, site.unknown - links(site, 'unknown')),
+  }));
+  return { ...overview, sites };
+}
+
 /** The sites of the network and the state of their devices, shared by the frame and the views. */
 export class Sites extends Resource<Overview> {
   all = $derived(this.value?.sites ?? []);
@@ -17,7 +33,7 @@ export class Sites extends Resource<Overview> {
   );
 
   constructor() {
-    super((signal) => api('GET', 'status', { signal }), 2000);
+    super((signal) => api<Overview>('GET', 'status', { signal }).then(normalized), 2000);
   }
 
   /** What to call a site: the label of its /system, or else the node's name. */

@@ -3,6 +3,7 @@
   import type { Snippet } from 'svelte';
   import { records } from '../api/tree';
   import type { Table } from '../api/types';
+  import { isAbnormal, toneOf } from '../format/tones';
   import { isNumeric } from '../format/values';
   import { caption } from '../format/words';
   import Value from './Value.svelte';
@@ -25,7 +26,13 @@
   ]);
   const all = $derived(table.columns.map((column, index) => ({ ...column, index })));
   const columns = $derived(only ? only.flatMap((name) => all.filter((c) => c.name === name)) : all);
-  const texts = $derived(actions ? records(table) : []);
+  /** What is abnormal comes first. */
+  const rows = $derived.by(() => {
+    const abnormal = (row: unknown[]) =>
+      Number(isAbnormal(toneOf(String(row[all.findIndex((c) => c.name === 'state')]))));
+    return boxed ? table.rows : table.rows.toSorted((a, b) => abnormal(b) - abnormal(a));
+  });
+  const texts = $derived(actions ? records({ ...table, rows }) : []);
 </script>
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex (a scrolling region must be reachable by keyboard) -->
@@ -40,7 +47,7 @@
       </tr>
     </thead>
     <tbody>
-      {#each table.rows as row, i (i)}
+      {#each rows as row, i (i)}
         <tr>
           {#each columns as { name, type, index } (index)}
             <td class={{ right: isNumeric(type), prose: PROSE.includes(name) }}>

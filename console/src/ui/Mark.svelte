@@ -26,6 +26,7 @@
   aria-hidden={!label}
 >
   <path d={SHAPES[tone]} />
+  {#if tone === 'critical'}<path class="bang" d="M6 3.2v3M6 8.7v.1" />{/if}
 </svg>
 
 <style>
@@ -35,6 +36,11 @@
     stroke: var(--tone-mark);
     stroke-width: 0.6;
     stroke-linejoin: round;
+  }
+  .bang {
+    stroke: var(--surface);
+    stroke-width: 1.6;
+    stroke-linecap: round;
   }
   [data-tone='unknown'] {
     fill: none;

@@ -8,7 +8,7 @@
 
   let { value, type, unit, name = '' }: { value: unknown; type: string; unit?: string; name?: string } = $props();
 
-  const STATES = ['state', 'line', 'severity', 'fate', 'backup_state', 'discovery_state'];
+  const STATES = ['state', 'line', 'severity', 'fate', 'outcome', 'backup_state', 'discovery_state'];
   const text = $derived(typeof value === 'string' ? value : '');
 </script>
 

@@ -47,6 +47,7 @@ export const icons = {
   situation: lucide.Activity,
   sound: lucide.Volume2,
   mute: lucide.VolumeX,
+  statistics: lucide.ChartColumn,
   theme: lucide.SunMoon,
   tree: lucide.ListTree,
   up: lucide.ChevronUp,

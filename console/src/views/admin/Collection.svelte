@@ -30,6 +30,8 @@
     ['bytes_per_day', 'Traffic a day'],
     ['when', 'Condition'],
   ]);
+  /** A link keeps its last measurements while it is down. */
+  const HEARTBEAT = ['lag', 'skew'];
   let pages = $state(['']);
 
   const page = new Resource(async (signal): Promise<Page> => {
@@ -64,7 +66,7 @@
                 onclick={() => route.go(link)}
               >
                 <th scope="row">
-                  <a href={link}>{title(child)}</a>
+                  <a href={link}>{child.label || child.kind !== 'alert' ? title(child) : caption(title(child))}</a>
                   <span class="muted also">
                     {kind
                       ? child.path.split('/')[2]
@@ -81,12 +83,14 @@
                     class={{
                       right: numeric(name),
                       fill: i === spec.columns.length - 1,
+                      stale: reading && reading.value !== null && reading.quality !== 'good',
                       mono: CODE.includes(name) || name === 'rules',
                     }}
                   >
                     {#if reading && isTable(reading.value)}{reading.value.rows.map((row) => row.join(' ')).join(', ') ||
                         '–'}
-                    {:else if reading}<Value {...reading} name={child.stale ? '' : name} />{/if}
+                    {:else if HEARTBEAT.includes(name) && child.state !== 'up'}–
+                    {:else if reading}<Value {...reading} name={child.stale || name === 'severity' ? '' : name} />{/if}
                   </td>
                 {/each}
               </tr>

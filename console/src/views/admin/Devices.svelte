@@ -61,7 +61,7 @@
             class="wide-only"
           >
             Path
-          </span><span class="right wide-only">Newest value</span>
+          </span><span class="right wide-only">Updated</span>
         </div>
         <VirtualList
           items={devices}

@@ -23,7 +23,8 @@
 
   const specs = $derived((drivers.value ?? []).filter((k) => !kind || k.name === kind).flatMap((k) => k.settings));
   const settings = $derived([...new Set(specs.map((s) => s.name))].sort());
-  const targets = $derived(sheet?.columns.map((header, i) => chosen[i] ?? guess(header, settings)) ?? []);
+  const needsKind = $derived(!kind && !sheet?.columns.some((header) => header.trim().toLowerCase() === 'kind'));
+  const targets = $derived(sheet?.columns.map((header, i) => chosen[i] ?? guess(header, settings, needsKind)) ?? []);
   const skipped = $derived(sheet?.columns.filter((_, i) => !targets[i]) ?? []);
   const isSecret = (target?: string) => specs.some((s) => s.name === target && s.secret);
 

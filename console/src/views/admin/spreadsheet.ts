@@ -12,8 +12,6 @@ export interface Sheet {
 export const OWN = { '@name': 'Name', '@label': 'Label', '@kind': 'Kind' };
 
 const SYNONYMS = new Map([
-  ['type', '@kind'],
-  ['driver', '@kind'],
   ['description', '@label'],
   ['title', '@label'],
   ['ip', 'address'],
@@ -34,8 +32,9 @@ export async function readSheet(file: File): Promise<Sheet> {
 }
 
 /** What a column probably means, by its header. Empty means that it is left out. */
-export function guess(header: string, settings: string[]): string {
+export function guess(header: string, settings: string[], needsKind: boolean): string {
   const name = slug(header).replaceAll('-', '_');
+  if (needsKind && ['type', 'driver'].includes(name)) return '@kind';
   const candidates = [`@${name}`, name, SYNONYMS.get(name) ?? ''];
   return candidates.find((target) => Object.hasOwn(OWN, target) || settings.includes(target)) ?? '';
 }

@@ -82,7 +82,7 @@
     items={held.rows}
     key={(alert) => alert.id}
     label="Alerts"
-    height={table ? 32 : 56}
+    height={table ? 32 : 60}
     bind:pointed
     {onkey}
     onopen={open}
@@ -125,7 +125,9 @@
           {#if closed || !alert.active}<span class="badge plain">{closed ? 'Closed' : 'Cleared'}</span>{/if}
           {#if alert.unknown}<span class="badge" data-tone="unknown" title={alert.unknown_reason}>Unknown</span>{/if}
           {#if alert.flapping}<span class="badge plain wide-only">Flapping</span>{/if}
-          {#if alert.affected}<span class="badge plain wide-only">{alert.affected} affected</span>{/if}
+          {#if alert.affected}<span class="badge plain wide-only">
+              {plural(alert.affected, 'device')} affected
+            </span>{/if}
           {#if related}
             <button
               class="badge plain"
@@ -167,7 +169,7 @@
     min-height: 0;
   }
   .alerts.table {
-    --columns: 14px 80px minmax(0, 5fr) minmax(0, 2fr) 56px 188px;
+    --columns: 14px 80px minmax(0, 3fr) minmax(0, 2fr) 56px 188px;
   }
   .alert.urgent {
     box-shadow: inset 3px 0 var(--tone-mark);
@@ -183,7 +185,7 @@
     padding-left: 16px;
   }
   .plain {
-    border: 1px solid var(--line);
+    box-shadow: inset 0 0 0 1px var(--line);
     background: var(--sunken);
     color: var(--text-2);
   }
@@ -228,7 +230,7 @@
   @media (max-width: 760px) {
     .alerts:not(.table) {
       .alert {
-        grid-template: 20px 24px / auto minmax(0, 1fr) auto auto;
+        grid-template: 22px 26px / auto minmax(0, 1fr) auto auto;
         grid-template-areas: 'message message message age' 'severity where handling handling';
         column-gap: 8px;
       }
@@ -239,8 +241,11 @@
         padding: 0;
         text-align: right;
       }
+      .handling {
+        font-size: 12px;
+      }
       .handling .button {
-        height: 24px;
+        height: 26px;
       }
     }
   }

@@ -19,6 +19,7 @@
   import ActionDialog from './ActionDialog.svelte';
   import { acknowledge, mayAct, person } from './actions';
   import AlertList from './AlertList.svelte';
+  import Statistics from './Statistics.svelte';
 
   const isParked = (alert: Alert) => isSuppressed(alert) && alert.suppressed !== 'root-cause';
   const SCOPES = [
@@ -91,6 +92,14 @@
         inline
       />
     </span>
+    <button
+      class="button icon wide-only"
+      aria-label="Statistics"
+      title="Statistics"
+      onclick={() => openDialog(Statistics, { path: site })}
+    >
+      <Icon name="statistics" />
+    </button>
     <button
       class="button icon wide-only"
       aria-pressed={preferences.sound}

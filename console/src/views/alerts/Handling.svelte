@@ -39,4 +39,7 @@
     color: var(--text-3);
     white-space: nowrap;
   }
+  .handling:not(:has(*)) {
+    display: none;
+  }
 </style>

@@ -2,8 +2,10 @@
   import type { LogEvent } from '../../api/types';
   import { DAY, exact, monthAndDay, timeOfDay } from '../../format/time';
   import { toneOf } from '../../format/tones';
+  import { caption } from '../../format/words';
   import { clock } from '../../state/clock.svelte';
   import { useSites } from '../../state/overview.svelte';
+  import { session } from '../../state/session.svelte';
   import { Held } from '../../ui/held.svelte';
   import Mark from '../../ui/Mark.svelte';
   import Status from '../../ui/Status.svelte';
@@ -70,7 +72,9 @@
     selected={(event) => eventKey(event) === selected}
   >
     {#snippet row(event)}
-      {const node = $derived(event.path ? sites.of(event.path)?.name : '')}
+      {const node = $derived(
+        event.node === session.node?.id ? session.nodeName : event.path && sites.of(event.path)?.name,
+      )}
       <div class="grid-row">
         {#if short}
           <span role="gridcell" class="row"><Mark tone={toneOf(event.severity)} label={event.severity} /></span>
@@ -83,7 +87,9 @@
             <Status word={event.severity} tone={event.severity === 'info' ? 'normal' : undefined} />
           </span>
           <span role="gridcell" class="soft clip wide-only">{node}</span>
-          <span role="gridcell" class="soft clip wide-only">{event.source}</span>
+          <span role="gridcell" class="soft clip wide-only">
+            {event.name?.startsWith('alert_') ? caption(event.name) : event.source}
+          </span>
           <span role="gridcell" class="clip">
             {#if event.count}<span class="badge">{event.count}×</span>{/if}
             {event.message || event.name}
@@ -97,7 +103,7 @@
 
 <style>
   .events {
-    --columns: 108px 80px 104px 132px minmax(0, 1fr);
+    --columns: 108px 80px minmax(64px, 9%) minmax(88px, 13%) minmax(0, 1fr);
     position: relative;
     display: flex;
     flex: 1;

@@ -5,6 +5,7 @@
   import { severityRank, toneOf } from '../../format/tones';
   import { compact } from '../../format/values';
   import { capital, plural } from '../../format/words';
+  import { alerts } from '../../state/alerts.svelte';
   import { clock } from '../../state/clock.svelte';
   import { labelOf } from '../../state/labels.svelte';
   import { openDialog } from '../../state/overlays.svelte';
@@ -26,6 +27,7 @@
   import QueryBox from './QueryBox.svelte';
 
   const RANGES = {
+    '5m': 'Last 5 minutes',
     '15m': 'Last 15 minutes',
     '1h': 'Last hour',
     '6h': 'Last 6 hours',
@@ -70,7 +72,7 @@
   );
   const valuesOf = (key: string) =>
     facets.value?.[Object.keys(FACETS).indexOf(key)]?.counts
-      .filter((c) => c.value)
+      .filter((c) => c.value && c.value !== '-' && !alerts.byId.has(c.value))
       .map(({ value = '', count }) => ({ value, count })) ?? [];
   const selected = $derived(
     route.params.event ? feed.value?.find((e) => eventKey(e) === route.params.event) : undefined,
@@ -92,7 +94,7 @@
           {#if key === 'severity'}<Mark tone={value === 'info' ? 'normal' : toneOf(value)} size={10} />{/if}
           <span class="grow clip">
             {#if key === 'path'}{labelOf(value) || base(value)}
-              <span class="muted">{sites.of(value)?.name}</span>{:else}{key === 'severity'
+              <span class="muted">at {sites.of(value)?.name}</span>{:else}{key === 'severity'
                 ? capital(value)
                 : value}{/if}
           </span>
@@ -103,7 +105,7 @@
   {/if}
 {/snippet}
 
-<div class="view">
+<div class={['view', { beside: selected }]}>
   <div class="bar">
     <h1 class="wide-only">Events</h1>
     <QueryBox
@@ -189,6 +191,15 @@
 <style>
   h1 {
     margin-right: 8px;
+  }
+  /* The panel would cover the messages, so the facets make room for it. */
+  @media (min-width: 1300px) {
+    .beside {
+      margin-right: 560px;
+    }
+    .beside .facets {
+      display: none;
+    }
   }
   .columns-of-view {
     display: flex;

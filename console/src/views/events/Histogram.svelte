@@ -14,6 +14,7 @@
     SECOND,
     5 * SECOND,
     15 * SECOND,
+    30 * SECOND,
     MINUTE,
     2 * MINUTE,
     5 * MINUTE,

@@ -93,7 +93,7 @@
 
 <style>
   .search {
-    min-width: 240px;
+    min-width: 200px;
   }
   ul {
     position: absolute;

@@ -13,7 +13,7 @@ export interface Histogram extends Range {
   counts: EventCounts;
 }
 
-const STEPS = '1s 5s 10s 30s 1m 5m 15m 30m 1h 3h 6h 12h 24h 168h'.split(' ');
+const STEPS = '1s 2s 5s 10s 30s 1m 5m 15m 30m 1h 3h 6h 12h 24h 168h'.split(' ');
 
 export const iso = (time: number) => new Date(time).toISOString();
 

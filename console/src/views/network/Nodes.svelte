@@ -61,7 +61,7 @@
       <tbody>
         {#each sites.all.toSorted((a, b) => (a.via ?? [])
             .join(' ')
-            .localeCompare((b.via ?? []).join(' '))) as site (site.path)}
+            .localeCompare((b.via ?? []).join(' '))) as site (site.via?.join() ?? '')}
           {const link = $derived(uplink(site))}
           {const system = $derived(join(site.path, 'system'))}
           <tr class={{ stale: site.stale }}>
@@ -80,13 +80,17 @@
                     for <Time at={site.stale} bare />
                   </span>
                 {:else if site.via?.length}<Status word="up" />{:else}<span class="muted">This node</span>{/if}
-                {#if link}<a class="link small" href={route.panel({ context: link })} aria-label="Link to {site.name}">
-                    Link
+                {#if link}<a
+                    class="link small"
+                    href={route.panel({ context: link })}
+                    aria-label="Details of the link to {site.name}"
+                  >
+                    Details
                   </a>{/if}
               </span>
             </td>
-            <td class="right number">{site.devices ?? 0}</td>
-            <td class={['right number', { muted: !site.alerts }]}>{site.alerts ?? 0}</td>
+            <td class="right number">{site.devices}</td>
+            <td class={['right number', { muted: !site.alerts }]}>{site.alerts}</td>
             {@render cell(site.stale ? undefined : link, 'lag')}{@render cell(link, 'bytes_in')}
             {@render cell(system, 'uptime')}{@render cell(system, 'disk_free')}{@render cell(system, 'version')}
           </tr>

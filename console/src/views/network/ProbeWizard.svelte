@@ -110,7 +110,7 @@
       <span>1. Start a node on the probe’s machine, unless one is running</span>
       <Copy
         label="setup commands"
-        text={`banyan init --dir ${name} --name ${name} > password.txt\nbanyan serve --dir ${name} &\nbanyan login 127.0.0.1:8443 --ca ${name}/ca.pem --name admin < password.txt`}
+        text={`banyan init --dir ${name} --name ${name} > password.txt\nbanyan serve --dir ${name} & sleep 2\nbanyan login 127.0.0.1:8443 --ca ${name}/ca.pem --name admin < password.txt`}
       />
     </div>
     <div class="field">
@@ -127,7 +127,7 @@
           <span class={['step', { done: step.done, busy: i === current }]}>
             {#if step.done}<Icon name="check" size={12} />{/if}
           </span>
-          {step.done ? step.text : i === current ? step.waiting : ['', 'Link', 'Tree'][i]}
+          {step.done ? step.text : i === current ? step.waiting : ['', 'Establish the link', 'Mount its tree'][i]}
         </li>
       {/each}
     </ol>

@@ -12,15 +12,27 @@
   const sites = useSites();
   let [width, height, chartWidth, chartHeight] = $state([0, 0, 0, 0]);
 
-  /** A user who sees one site may not see the tiers between: it then hangs from the root. */
-  const below = $derived.by(() => {
-    const paths = new Map(sites.all.map((site) => [site.via?.join(' ') ?? '', site.path]));
-    return Map.groupBy(sites.remote, (site) => paths.get(site.via?.slice(0, -1).join(' ') ?? '') ?? '/');
-  });
+  const key = (site: Site, hops?: number) => site.via?.slice(0, hops).join(' ') ?? '';
+  const known = $derived(new Set(sites.all.map((site) => key(site))));
+  /** A user who sees some sites may not see the tiers above them. Those sites are then at the top. */
+  const isTop = (site: Site) => !site.via?.length || !known.has(key(site, -1));
+  const below = $derived(
+    Map.groupBy(
+      sites.all.filter((site) => !isTop(site)),
+      (site) => key(site, -1),
+    ),
+  );
   const scale = $derived(Math.max(0.75, Math.min(1, (width - 24) / chartWidth, (height - 24) / chartHeight)) || 1);
 
-  function stacks(leaves: Site[], isTop: boolean): Site[][] {
-    const size = Math.max(isTop ? Math.ceil(leaves.length / 3) : 5, Math.ceil(Math.sqrt(leaves.length)));
+  function holds(site: Site): string {
+    const nodes = below.get(key(site))?.length ?? 0;
+    return [nodes && `${plural(nodes, 'node')} below`, (site.devices || !nodes) && plural(site.devices, 'device')]
+      .filter(Boolean)
+      .join(' · ');
+  }
+
+  function stacks(leaves: Site[], spread: boolean): Site[][] {
+    const size = Math.max(spread ? Math.ceil(leaves.length / 3) : 5, Math.ceil(Math.sqrt(leaves.length)));
     return Array.from({ length: Math.ceil(leaves.length / size) }, (_, i) => leaves.slice(i * size, (i + 1) * size));
   }
 </script>
@@ -42,22 +54,22 @@
           site.alerts && plural(site.alerts, 'alert'),
         ]
           .filter(Boolean)
-          .join(' · ') || plural(site.devices ?? 0, 'device')}{/if}
+          .join(' · ') || holds(site)}{/if}
     </span>
   </a>
 {/snippet}
 
 {#snippet tier(site: Site)}
-  {const children = $derived(below.get(site.path) ?? [])}
-  {const branches = $derived(children.filter((child) => below.has(child.path)))}
+  {const children = $derived(below.get(key(site)) ?? [])}
+  {const branches = $derived(children.filter((child) => below.has(key(child))))}
   {@render card(site)}
   {#if children.length}
     <ul class="branches">
-      {#each branches as child (child.path)}<li>{@render tier(child)}</li>{/each}
-      {#each stacks( children.filter((child) => !below.has(child.path)), site.path === '/' && branches.length === 0 ) as stack (stack[0]?.path)}
+      {#each branches as child (key(child))}<li>{@render tier(child)}</li>{/each}
+      {#each stacks( children.filter((child) => !below.has(key(child))), isTop(site) && branches.length === 0 ) as stack (stack[0] && key(stack[0]))}
         <li>
           <div class={{ group: stack.length > 1 }}>
-            {#each stack as leaf (leaf.path)}{@render card(leaf)}{/each}
+            {#each stack as leaf (key(leaf))}{@render card(leaf)}{/each}
           </div>
         </li>
       {/each}
@@ -68,7 +80,7 @@
 <div class="frame scroll" bind:clientWidth={width} bind:clientHeight={height}>
   <div class="fit" style:width="{chartWidth * scale}px" style:height="{chartHeight * scale}px">
     <div class="chart" style:scale bind:offsetWidth={chartWidth} bind:offsetHeight={chartHeight}>
-      {#if sites.all[0]}{@render tier(sites.all[0])}{/if}
+      {#each sites.all.filter(isTop) as site (key(site))}<div class="top">{@render tier(site)}</div>{/each}
     </div>
   </div>
 </div>
@@ -85,10 +97,12 @@
     overflow: clip;
   }
   .chart {
+    display: flex;
+    gap: 16px;
     width: max-content;
     transform-origin: 0 0;
   }
-  .chart,
+  .top,
   li {
     display: flex;
     flex-direction: column;
@@ -100,7 +114,7 @@
     align-items: center;
     column-gap: 8px;
     width: 212px;
-    padding: 5px 10px 7px;
+    padding: 7px 10px 9px;
     border: 1px solid var(--line-strong);
     border-radius: 8px;
     background-color: var(--raised);
@@ -114,6 +128,7 @@
   }
   .site.stale {
     border-style: dashed;
+    color: var(--text-2);
   }
   .site span {
     grid-column: 2;

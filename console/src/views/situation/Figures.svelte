@@ -15,11 +15,10 @@
   }
 
   const sites = useSites();
-  const total = (pick: (site: Site) => number | undefined) =>
-    sites.all.reduce((sum, site) => sum + (pick(site) ?? 0), 0);
+  const total = (pick: (site: Site) => number) => sites.all.reduce((sum, site) => sum + pick(site), 0);
   const devices = $derived(total((s) => s.devices));
-  const down = $derived(total((s) => Math.min(s.down ?? 0, s.devices ?? 0)));
-  const unknown = $derived(total((s) => (s.stale ? s.devices : Math.min(s.unknown ?? 0, s.devices ?? 0))));
+  const down = $derived(total((s) => s.down));
+  const unknown = $derived(total((s) => s.unknown));
   const ok = $derived(Math.max(0, devices - down - unknown));
   const reachable = $derived(sites.all.length - sites.unreachable.length);
   const severities = $derived(
@@ -80,7 +79,7 @@
     {@render breakdown(
       [
         { tone: 'normal', count: ok, word: '' },
-        { tone: 'error', count: down, word: 'down' },
+        { tone: 'critical', count: down, word: 'down' },
         { tone: 'unknown', count: unknown, word: 'unknown' },
       ],
       devices ? 'None down' : sites.value ? 'None added yet' : '',
@@ -106,6 +105,7 @@
     font-size: 28px;
     font-weight: 600;
     line-height: 36px;
+    height: 38px;
     letter-spacing: -0.02em;
   }
   small {
@@ -157,6 +157,7 @@
     .big {
       font-size: 24px;
       line-height: 30px;
+      height: 32px;
     }
   }
 </style>

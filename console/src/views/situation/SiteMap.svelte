@@ -30,6 +30,7 @@
         {
           path: site?.path ?? child.path,
           key: child.path,
+          via: site && (site.via ?? []),
           name: sites.title(site) || title(child),
           status,
           at: project(child.position.longitude, child.position.latitude),
@@ -37,9 +38,27 @@
       ];
     }),
   );
+  const links = $derived(
+    pins.flatMap((pin) => {
+      const above =
+        pin.via?.length && pins.find((other) => other.via && other.via.join() === pin.via?.slice(0, -1).join());
+      return above ? [{ key: pin.key, cut: pin.status === 'stale', ends: [pin.at, above.at] }] : [];
+    }),
+  );
+  /** A label goes to the left of its pin if it would cover a neighbour on the right. */
+  const flipped = (at: Point) => {
+    const near = (side: number) =>
+      pins.some(
+        ({ at: other }) =>
+          Math.abs(other[1] - at[1]) * scale < 32 &&
+          side * (other[0] - at[0]) > 0 &&
+          Math.abs(other[0] - at[0]) * scale < 200,
+      );
+    return near(1) && !near(-1);
+  };
   const fitted = $derived.by(() => {
     const [left, top, right, bottom] = bounds(pins.map((pin) => pin.at));
-    const scale = Math.min((width - 200) / (right - left), (height - 96) / (bottom - top));
+    const scale = Math.min((width - 320) / (right - left), (height - 96) / (bottom - top));
     return {
       x: (left + right) / 2,
       y: (top + bottom) / 2,
@@ -100,12 +119,13 @@
         </pattern>
         <path class="land" d={outline} />
         {#if scale > 200_000}<rect {width} {height} fill="url(#map-grid)" />{/if}
+        {#each links as { key, cut, ends } (key)}<polyline class={{ cut }} points={ends.map(screen).join(' ')} />{/each}
       </svg>
       {#each pins as pin (pin.key)}
         {const [left, top] = $derived(screen(pin.at))}
         {const tone = $derived(toneOf(pin.status))}
         <a
-          class={['pin badge', { abnormal: isAbnormal(tone) }]}
+          class={['pin badge', { abnormal: isAbnormal(tone), flipped: flipped(pin.at) }]}
           data-tone={tone}
           style:left="{left}px"
           style:top="{top}px"
@@ -154,6 +174,18 @@
     border: 1px solid var(--line-strong);
     border-radius: 12px;
     translate: -14px -50%;
+  }
+  .pin.flipped {
+    flex-direction: row-reverse;
+    translate: calc(14px - 100%) -50%;
+  }
+  polyline {
+    stroke: var(--neutral);
+    stroke-width: 1.5;
+  }
+  .cut {
+    stroke: var(--unknown-mark);
+    stroke-dasharray: 4 4;
   }
   .pin.abnormal {
     z-index: 1;

@@ -29,12 +29,17 @@
   const chart = new Resource(async (signal) => {
     const until = clock.read() + 1000;
     const hour = await histogram({}, { from: until - HOUR, until }, 61, signal);
-    const young = hour.counts.counts.every((c) => Date.parse(c.time ?? '') > until - 9 * MINUTE);
-    return young ? histogram({}, { from: until - 10 * MINUTE, until }, 61, signal) : hour;
+    const oldest = Math.min(...hour.counts.counts.map((c) => Date.parse(c.time ?? '')));
+    const minutes = [2, 3, 5, 10, 30].find((m) => until - m * MINUTE <= oldest);
+    if (!minutes) return { ...hour, period: 'hour' };
+    return {
+      ...(await histogram({}, { from: until - minutes * MINUTE, until }, 90, signal)),
+      period: `${minutes} minutes`,
+    };
   }, 10_000);
 </script>
 
-<div class="situation">
+<div class={['situation', { wall: route.params.wall }]}>
   <h1 class="unseen">Situation</h1>
   <Figures />
   <section class="card alerts" aria-labelledby="open-alerts" style:--rows={Math.min(open.length || 5, 6)}>
@@ -61,13 +66,13 @@
     </header>
     {#if map}<SiteMap />{:else}<Loaded from={sites}><Tiers /></Loaded>{/if}
   </section>
-  <section class="card" aria-labelledby="event-rate">
+  <section class="card rate" aria-labelledby="event-rate">
     <header>
       <h2 id="event-rate">Events</h2>
       {#if chart.value}
-        {const { step, counts } = $derived(chart.value)}
+        {const { period, counts } = $derived(chart.value)}
         <span class="muted grow clip">
-          {plural(counts.total, 'event')} in the last {step < MINUTE ? '10 minutes' : 'hour'}
+          {counts.total.toLocaleString('en')} in the last {period}
         </span>
         {#if counts.missing.length}<span
             class="badge"
@@ -108,6 +113,13 @@
     overflow: auto;
     padding: 12px;
   }
+  /* Nobody scrolls a wall display, so the alerts get the full height. */
+  .wall .alerts {
+    grid-row: span 2;
+  }
+  .wall .rate {
+    display: none;
+  }
   .plot {
     display: flex;
     flex: 1;
@@ -123,7 +135,7 @@
       height: 238px;
     }
     .alerts {
-      height: calc(47px + var(--rows) * 56px);
+      height: calc(47px + var(--rows) * 60px);
     }
     .sites {
       height: 400px;

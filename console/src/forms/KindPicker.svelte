@@ -1,0 +1,69 @@
+<!-- Offers kinds in groups. One that is not listed here appears with its own name and description. -->
+<script lang="ts">
+  import type { Kind } from '../api/types';
+  import { caption, lead } from '../format/words';
+
+  let { kinds, onpick }: { kinds: Kind[]; onpick: (name: string) => void } = $props();
+
+  const KNOWN = [
+    ['Equipment', 'snmp', 'SNMP', 'Switches, routers, UPS, printers'],
+    ['Equipment', 'modbus', 'Modbus', 'Meters, drives and controllers'],
+    ['Equipment', 'mqtt', 'MQTT', 'Topics and Sparkplug B'],
+    ['Servers', 'host', 'Host', 'The machine that the node runs on'],
+    ['Servers', 'prometheus', 'Prometheus', 'Any exporter’s metrics'],
+    ['Servers', 'exec', 'Exec', 'The output of a program'],
+    ['Checks', 'ping', 'Ping', 'Packet loss and round trip'],
+    ['Checks', 'http', 'HTTP', 'Status, content and certificate'],
+    ['Checks', 'tcp', 'TCP', 'An open port, with or without TLS'],
+    ['Checks', 'dns', 'DNS', 'A name server’s answers'],
+    ['Logs and events', 'syslog', 'Syslog', 'Receive over UDP, TCP or TLS'],
+    ['Logs and events', 'logfile', 'Log file', 'Follow text files'],
+    ['Logs and events', 'snmptrap', 'SNMP traps', 'Receive traps and informs'],
+    ['Logs and events', 'flows', 'Flows', 'NetFlow, IPFIX and sFlow'],
+    ['For trying things out', 'plant', 'Plant', 'A simulated pump, meter or door'],
+    ['For trying things out', 'simulator', 'Simulator', 'Test signals'],
+  ] as const;
+
+  const groups = $derived.by(() => {
+    const listed = KNOWN.filter(([, name]) => kinds.some((k) => k.name === name));
+    const others = kinds.filter((k) => !listed.some(([, name]) => name === k.name));
+    return Map.groupBy(
+      [...listed, ...others.map((k) => ['Other', k.name, caption(k.name), lead(k.description)] as const)],
+      ([group]) => group,
+    );
+  });
+</script>
+
+<div class="stack" role="group" aria-label="Kind">
+  {#each groups as [group, members] (group)}
+    <div class="kinds">
+      {#if groups.size > 1}<h3>{group}</h3>{/if}
+      {#each members as [, name, title, about] (name)}
+        <button type="button" class="choice" onclick={() => onpick(name)}>
+          <span><strong>{title}</strong> <span class="hint">{about}</span></span>
+        </button>
+      {/each}
+    </div>
+  {:else}
+    <p class="muted">This node has no such kind.</p>
+  {/each}
+</div>
+
+<style>
+  .kinds {
+    display: grid;
+    grid-template-columns: repeat(auto-fill, minmax(160px, 1fr));
+    gap: 6px;
+  }
+  .kinds:only-child {
+    grid-template-columns: 1fr;
+  }
+  h3 {
+    grid-column: 1 / -1;
+    color: var(--text-3);
+    font-weight: 500;
+  }
+  .choice {
+    padding: 8px 10px;
+  }
+</style>
