@@ -127,6 +127,14 @@ console-lint: $(CONSOLE_TOOLS)
 console-check: $(CONSOLE_TOOLS)
 	cd console && npm run --silent build -- --check
 
+.PHONY: console-stories
+console-stories: peers-long build $(CONSOLE_TOOLS) ## run the console's stories in Chromium; ONLY=pattern chooses some
+	cd console && npx playwright test --project stories $(if $(ONLY),--grep '$(ONLY)')
+
+.PHONY: console-bench
+console-bench: peers-long build $(CONSOLE_TOOLS)
+	cd console && npx playwright test --project bench
+
 .PHONY: screenshots
 screenshots: peers-long console ## capture every view of the console into bin/screenshots
 	$(MAKE) build
@@ -134,6 +142,7 @@ screenshots: peers-long console ## capture every view of the console into bin/sc
 
 lint: console-lint
 gen-check: console-check
+test-long: console-stories
 
 # ---- checking -------------------------------------------------------------
 

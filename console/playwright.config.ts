@@ -11,6 +11,7 @@ export default defineConfig({
   use: { launchOptions: launchOptions(), actionTimeout: 30_000 },
   projects: [
     { name: 'stories', testMatch: '*.spec.ts' },
+    { name: 'bench', testMatch: 'bench.ts' },
     { name: 'screenshots', testMatch: 'screenshots.ts' },
   ],
 });

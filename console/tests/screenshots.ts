@@ -1,5 +1,5 @@
 // `make screenshots`: every view of the demo's city, in both themes, into bin/screenshots.
-import { expect, test, type Page } from '@playwright/test';
+import { expect, test, type APIRequestContext, type Page } from '@playwright/test';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Network } from './network';
@@ -20,15 +20,13 @@ const firstRow = (page: Page) =>
     .click({ position: { x: 200, y: 12 } });
 
 const DESKTOP: Record<string, Shot> = {
-  situation: { url: 'situation' },
-  map: { url: 'situation?show=map' },
-  wall: { url: 'situation?wall=1' },
   alerts: { url: 'alerts' },
   alert: { url: 'alerts', then: firstRow },
-  tree: { url: `tree?path=${BERLIN}/devices/pump-1`, then: (page) => page.waitForTimeout(6000) },
+  statistics: { url: 'alerts', then: press('Statistics') },
+  tree: { url: `tree?path=${BERLIN}/devices/pump-1`, then: (page) => page.waitForTimeout(20_000) },
   settings: { url: `tree?path=${BERLIN}/devices/local&tab=settings` },
   stale: { url: 'tree?path=/regions/south/sites/oslo/devices/meter' },
-  events: { url: 'events?last=15m' },
+  events: { url: 'events?last=5m' },
   event: { url: 'events?last=15m&q=severity:warning', then: firstRow },
   network: { url: 'network' },
   links: { url: 'network?section=links&site=/regions/south' },
@@ -40,6 +38,10 @@ const DESKTOP: Record<string, Shot> = {
   'add-user': { url: 'admin?section=users', then: press('Add user') },
   audit: { url: 'admin?section=audit' },
   health: { url: 'admin?section=health' },
+  // These come last, when the event log has something to show.
+  situation: { url: 'situation' },
+  map: { url: 'situation?show=map' },
+  wall: { url: 'situation?wall=1' },
   palette: {
     url: 'situation',
     then: (page) => page.keyboard.press('Control+k').then(() => page.getByRole('combobox').fill('pump')),
@@ -95,9 +97,36 @@ async function incidents(city: Network) {
   }
 }
 
-test('screenshots', async ({ browser }) => {
+const CHATTER = [
+  ['info', 'badge-reader', 'Badge accepted at the main entrance'],
+  ['info', 'plc-1', 'Cycle completed'],
+  ['info', 'dhcp', 'Lease renewed for 10.20.4.17'],
+  ['info', 'historian', 'Batch uploaded'],
+  ['notice', 'core-sw', 'Interface Gi1/0/12 changed state to up'],
+  ['warning', 'ups-1', 'Input voltage sag, on battery for 2 s'],
+  ['warning', 'firewall', 'Denied tcp 203.0.113.9 to port 22'],
+  ['error', 'plc-2', 'Fieldbus timeout on station 7'],
+];
+
+/** Sends a site's log until the returned function is called. Most of it is routine. */
+async function chatter(city: Network, node: string, request: APIRequestContext): Promise<() => void> {
+  const token = (await city.at(node, 'tokens', 'add', 'chatter')).trim();
+  const options = { headers: { Authorization: `Bearer ${token}` }, ignoreHTTPSErrors: true };
+  const timer = setInterval(() => {
+    const [severity, source, message] =
+      CHATTER[Math.floor(Math.random() < 0.95 ? Math.random() * 5 : 5 + Math.random() * 3)] ?? [];
+    if (Math.random() > 0.65 + 0.3 * Math.sin(Date.now() / 9000)) return;
+    request
+      .post(`${city.url(node)}v1/events?path=/devices/local`, { ...options, data: { severity, source, message } })
+      .catch(() => {});
+  }, 400);
+  return () => clearInterval(timer);
+}
+
+test('screenshots', async ({ browser, request }) => {
   test.setTimeout(900_000);
   const city = await Network.up(readFileSync(`${root}/topologies/demo-city.yaml`, 'utf8'));
+  const quiet = await Promise.all(['berlin', 'hamburg', 'lisbon'].map((node) => chatter(city, node, request)));
   try {
     await incidents(city);
     const page = await city.signIn(browser, 'hq');
@@ -119,6 +148,7 @@ test('screenshots', async ({ browser }) => {
     await page.getByText('Connection to hq lost').waitFor();
     await save(page, 'disconnected');
   } finally {
+    for (const stop of quiet) stop();
     await city.down();
   }
 });

@@ -1,0 +1,141 @@
+// Running a network without the command line.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer, type AddressInfo } from 'node:net';
+import { BERLIN, button, expect, fill, go, submit, test } from './fixtures';
+
+test('add a probe and watch it arrive', async ({ net, visit }) => {
+  const page = await visit('network');
+  await button(page, 'Add a probe').click();
+  await fill(page, { Name: 'bremen' });
+  await submit(page, 'Create invitation');
+  const command = await page.getByTestId('join command').innerText();
+  await net.at('bremen', ...command.split(' ').slice(1));
+  await expect(page.getByText(/contexts mounted at \/sites\/bremen/)).toBeVisible();
+
+  await button(page, 'Add a device there').click();
+  await button(page, /^Host /).click();
+  await fill(page, { Label: 'Gateway' });
+  await submit(page, 'Add device');
+  await expect(page.getByRole('rowheader', { name: 'Memory total' })).toBeVisible();
+  expect(await net.at('bremen', 'ls', '/devices')).toContain('Gateway');
+});
+
+test('import devices two tiers down: all rows or none', async ({ net, visit }) => {
+  const page = await visit(`admin?section=devices&site=${BERLIN}`);
+  const upload = (points: string) => {
+    const buffer = Buffer.from(`\uFEFFName;Type;Points\r\nPumpe Süd;simulator;3\r\nfan-2;simulator;${points}\r\n`);
+    return page.getByLabel('Spreadsheet').setInputFiles({ name: 'devices.csv', mimeType: 'text/csv', buffer });
+  };
+  await button(page, 'Import').click();
+  await upload('many');
+  await submit(page, 'Import 2 devices');
+  await expect(page.getByRole('alert')).toContainText('Row 3');
+  expect(await net.at('berlin', 'ls', '/devices')).not.toContain('pumpe-sud');
+
+  await upload('4');
+  await expect(page.getByRole('cell', { name: '4', exact: true })).toBeVisible();
+  await submit(page, 'Import 2 devices');
+  await expect(page.getByRole('row', { name: /Pumpe Süd/ })).toBeVisible();
+  expect(await net.at('berlin', 'get', '/devices/fan-2:points')).toMatch(/^4 /);
+});
+
+async function mailServer() {
+  const probe = createServer().listen(0, '127.0.0.1');
+  await once(probe, 'listening');
+  const address = `127.0.0.1:${(probe.address() as AddressInfo).port}`;
+  await once(probe.close(), 'close');
+  const server = spawn('/usr/bin/python3', ['-u', '-m', 'aiosmtpd', '-n', '-d', '-l', address]);
+  let printed = '';
+  for (const stream of [server.stdout, server.stderr]) stream.on('data', (text) => (printed += text));
+  await expect.poll(() => printed).toContain('listening');
+  return { address, printed: () => printed, stop: () => server.kill() };
+}
+
+test('define an alert and get it by mail', async ({ net, visit }) => {
+  const mail = await mailServer();
+  try {
+    await net.at('hq', 'create', '/devices/tank', 'simulator');
+    const page = await visit('admin?section=channels');
+    await button(page, 'Add channel').click();
+    await button(page, /^Email /).click();
+    await fill(page, {
+      Label: 'On call',
+      Server: mail.address,
+      TLS: 'none',
+      From: 'hq@example.org',
+      To: 'ops@example.org',
+    });
+    await submit(page, 'Add channel');
+    await expect(page.getByRole('dialog')).toHaveCount(0);
+
+    await go(page, 'admin?section=routes');
+    await button(page, 'Add route').click();
+    await page.getByText(/more settings/).click();
+    await fill(page, { Label: 'Tanks', Channel: '/channels/on-call', Paths: '/devices/tank', 'Group wait': '1s' });
+    await submit(page, 'Add route');
+    await expect(page.getByRole('dialog')).toHaveCount(0);
+
+    await go(page, 'tree?path=/devices/tank');
+    await button(page, 'Define an alert on Setpoint').click();
+    await fill(page, { Label: 'Tank full', When: 'value >', Message: 'The tank overflows' });
+    await submit(page, 'Add alert definition');
+    await expect(page.getByLabel('When', { exact: true })).toHaveAttribute('aria-invalid', 'true');
+    await fill(page, { When: 'value > 10' });
+    await submit(page, 'Add alert definition');
+    await expect(page.getByRole('dialog')).toHaveCount(0);
+
+    await go(page, 'tree?path=/devices/tank');
+    await button(page, 'Write Setpoint').click();
+    await expect(page.getByRole('dialog')).toContainText('Runs at hq');
+    await fill(page, { Setpoint: '11' });
+    await submit(page, 'Write');
+    await expect.poll(mail.printed, { timeout: 60_000 }).toContain('The tank overflows');
+  } finally {
+    mail.stop();
+  }
+});
+
+test('add a colleague, who changes their password', async ({ visit }) => {
+  const page = await visit('admin?section=users');
+  const signIn = async (password: string) => {
+    await button(page, /^Account of/).click();
+    await button(page, 'Sign out').click();
+    await page.getByLabel('User name').fill('carol');
+    await page.getByLabel('Password').fill(password);
+    await button(page, 'Sign in').click();
+    await expect(button(page, 'Account of carol')).toBeVisible();
+  };
+  await button(page, 'Add user').click();
+  await fill(page, { 'User name': 'carol' });
+  await submit(page, 'Add user');
+  const first = await page.getByTestId('password').innerText();
+  await submit(page, 'Done');
+
+  await signIn(first);
+  await expect(page.getByRole('link', { name: 'Admin' })).toHaveCount(0);
+  await button(page, 'Account of carol').click();
+  await button(page, 'Change password…').click();
+  await fill(page, {
+    'Current password': first,
+    'New password': 'a longer phrase',
+    'Repeat new password': 'a longer phrase',
+  });
+  await submit(page, 'Change password');
+  await expect(page.getByText('Password changed')).toBeVisible();
+  await signIn('a longer phrase');
+});
+
+test('two users edit one setting', async ({ net, visit }) => {
+  await net.at('hq', 'create', '/devices/shared', 'simulator');
+  const view = 'tree?path=/devices/shared&tab=settings';
+  const [first, second] = [await visit(view), await visit(view, 'alice')];
+  await first.getByLabel('Step', { exact: true }).fill('2');
+  await second.getByLabel('Step', { exact: true }).fill('3');
+  await button(first, 'Save').click();
+
+  await expect(second.getByRole('alert')).toContainText('Step is now 2');
+  expect(await net.at('hq', 'get', '/devices/shared:step')).toMatch(/^2 /);
+  await button(second, 'Overwrite').click();
+  await expect(first.getByLabel('Step', { exact: true })).toHaveValue('3');
+});
