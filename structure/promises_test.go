@@ -19,7 +19,7 @@ var promiseIDs = strings.Fields(`
 	X1 X2 X3 X4 X5 X6 X7 X8 X9 X10
 	A1 A2 A3 A4 A5
 	T1 T2 T3 T4 T5 T6 T7 T9
-	U1 U2 U3 U4 U5 U6
+	U1 U2 U3 U4 U5 U6 U7
 	R1 R2 R3 R4 R6 R7
 	S1
 	C1 C2 C3`)
