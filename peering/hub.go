@@ -57,6 +57,8 @@ type HubConfig struct {
 	Search func(ctx context.Context, link string, request *linkv1.SearchRequest) (*linkv1.SearchResponse, error)
 	// Count counts events as Search finds them.
 	Count func(ctx context.Context, link string, request *linkv1.CountRequest) (*linkv1.CountResponse, error)
+	// History returns past values of this node and of those behind it.
+	History func(ctx context.Context, link string, request *linkv1.HistoryRequest) (*linkv1.HistoryResponse, error)
 	// Redeem answers who joins by an invitation. Joining says whether some invitation is open; nobody is heard otherwise.
 	Redeem  func(ctx context.Context, candidate pki.Peer, request *linkv1.RedeemRequest) (*linkv1.RedeemResponse, error)
 	Joining func() error

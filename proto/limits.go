@@ -27,6 +27,7 @@ var mostOf = map[string]int{
 	"link.v1.FetchEventsResponse.contexts": 65_536, "link.v1.FetchEventsResponse.words": 65_536, "link.v1.EventPiece.events": 65_536,
 	"link.v1.SearchRequest.asked": 64, "link.v1.SearchResponse.nodes": 10_000, "link.v1.CountResponse.nodes": 10_000, "link.v1.CountResponse.sources": 65_536,
 	"link.v1.CountResponse.contexts": 32_768, "link.v1.CountResponse.words": 65_536,
+	"link.v1.HistoryRequest.addresses": 1000, "link.v1.HistoryResponse.series": 1000,
 	"link.v1.CopiedEvent.fields":   model.MaxEventFields,
 	"link.v1.MeetRequest.restores": 1024, "link.v1.MeetResponse.restores": 1024,
 	"link.v1.RedeemRequest.roots": 64, "link.v1.RedeemResponse.roots": 64, "link.v1.RedeemRequest.addresses": 64, "link.v1.ExportTerms.patterns": 1024,

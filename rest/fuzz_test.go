@@ -32,6 +32,12 @@ func (c *careful) rooted(text string) error {
 func (c *careful) Get(_ context.Context, q *apiv1.GetRequest) (*apiv1.Reading, error) {
 	return nil, c.rooted(q.GetAddress())
 }
+func (c *careful) History(_ context.Context, q *apiv1.HistoryRequest) (*apiv1.HistoryResponse, error) {
+	return nil, c.rooted(q.GetAddress())
+}
+func (c *careful) ImportHistory(_ context.Context, q *apiv1.ImportHistoryRequest) (*apiv1.ImportHistoryResponse, error) {
+	return nil, c.rooted(q.GetAddress())
+}
 func (c *careful) Describe(_ context.Context, q *apiv1.DescribeRequest) (*apiv1.ContextInfo, error) {
 	return nil, c.rooted(q.GetPath())
 }
@@ -125,7 +131,7 @@ func FuzzRequest(f *testing.F) {
 		f.Add(seed[0], seed[1], seed[2], seed[3])
 	}
 	core := &careful{}
-	h := New(Config{Core: core, Enter: letIn})
+	h := New(Config{Core: core, History: core, Enter: letIn})
 	f.Fuzz(func(t *testing.T, method, target, ifMatch, body string) {
 		core.t = t
 		u, err := url.ParseRequestURI(Prefix + target)

@@ -31,6 +31,8 @@ type Config struct {
 	Overview Overview
 	// Logger gets what went wrong in here; nothing is logged when nil.
 	Logger hclog.Logger
+	// History answers the operations on past values.
+	History Historian
 	// MaxBody bounds the body of a request in bytes, default 4 MiB; what answers strangers takes 64 KiB.
 	MaxBody int64
 	// Heartbeat is the time between comments on a silent event stream, default 15 s. Proxies cut streams off that say nothing for a minute or so.
@@ -75,6 +77,7 @@ func New(cfg Config) *Handler {
 	h.addCatalog()
 	h.addPassword()
 	h.addValues()
+	h.addHistory()
 	h.addFunctions()
 	h.addRequests()
 	h.addEvents()

@@ -1223,6 +1223,144 @@ components:
         - parameters
         - results
       type: object
+    History:
+      properties:
+        initial:
+          description: "With step: the good value that held when the range began."
+          format: double
+          type: number
+        missing:
+          description: The owner, if it did not answer. There are no samples then.
+          items:
+            $ref: "#/components/schemas/MissingNode"
+          type: array
+        next:
+          description: "There are more samples: ask again with this as from."
+          format: date-time
+          type: string
+        previous:
+          $ref: "#/components/schemas/HistorySample"
+          description: "The last sample before the range: what held when it began."
+        recording:
+          description: The owner is recording the variable now.
+          type: boolean
+        rollups:
+          description: With step. A period that is left out continues the last value of the one before.
+          items:
+            $ref: "#/components/schemas/HistoryRollup"
+          type: array
+        samples:
+          description: Oldest first; empty with step.
+          items:
+            $ref: "#/components/schemas/HistorySample"
+          type: array
+        step:
+          description: Of the rollups. It is whole hours from an hour on, and where samples were deleted.
+          examples:
+            - 1h0m0s
+          type: string
+        type:
+          description: Of the variable.
+          examples:
+            - float64
+          type: string
+        unit:
+          description: Of the variable.
+          type: string
+      required:
+        - type
+        - samples
+        - rollups
+        - recording
+        - missing
+      type: object
+    HistoryImport:
+      additionalProperties: false
+      properties:
+        hold:
+          description: How long a sample is valid if no other follows; default 15m.
+          examples:
+            - 15m
+          type: string
+        samples:
+          description: In any order.
+          items:
+            $ref: "#/components/schemas/HistorySample"
+          maxItems: 20000
+          type: array
+      required:
+        - samples
+      type: object
+    HistoryImported:
+      properties:
+        added:
+          description: Samples that were stored.
+          format: int32
+          type: integer
+        skipped:
+          description: The variable has a sample of that time, or is being recorded since before it.
+          format: int32
+          type: integer
+      required:
+        - added
+        - skipped
+      type: object
+    HistoryRollup:
+      properties:
+        count:
+          description: How many good samples it has.
+          format: int64
+          type: integer
+        gap:
+          description: A gap, or a sample that is not good, begins in the period.
+          type: boolean
+        last:
+          description: The value at the end of the period; absent if that was not good.
+          format: double
+          type: number
+        max:
+          description: The largest.
+          format: double
+          type: number
+        mean:
+          description: Their mean, not weighted by time.
+          format: double
+          type: number
+        min:
+          description: The smallest. Booleans count as 0 and 1, durations and times as seconds.
+          format: double
+          type: number
+        time:
+          description: The beginning of the period.
+          format: date-time
+          type: string
+      required:
+        - time
+        - count
+      type: object
+    HistorySample:
+      properties:
+        quality:
+          description: "good, uncertain, bad, or gap: nothing is known until the next sample. An import takes good where it is absent."
+          examples:
+            - good
+          type: string
+        reason:
+          description: Why the quality is not good.
+          examples:
+            - node-stopped
+          type: string
+        time:
+          description: In whole milliseconds.
+          format: date-time
+          type: string
+        value:
+          $ref: "#/components/schemas/Value"
+          description: In the JSON form of the variable's type; null for a gap.
+      required:
+        - time
+        - value
+      type: object
     KeptRequest:
       properties:
         attempts:
@@ -4273,6 +4411,187 @@ paths:
       summary: Call a function
       tags:
         - functions
+  /history/{address}:
+    get:
+      description: Samples or rollups, read from the variable's owner through any number of tiers.
+      operationId: getHistory
+      parameters:
+        - description: "PATH:NAME, like /devices/local:cpu_percent: the path of a context, and the name of something of it. The slash at its beginning may be left out, and slashes and the colon may be sent as they are or as %2F and %3A."
+          in: path
+          name: address
+          required: true
+          schema:
+            description: "PATH:NAME, like /devices/local:cpu_percent: the path of a context, and the name of something of it. The slash at its beginning may be left out, and slashes and the colon may be sent as they are or as %2F and %3A."
+            examples:
+              - /devices/local:cpu_percent
+            maxLength: 1281
+            type: string
+        - description: The beginning of the range; default an hour before its end.
+          explode: false
+          in: query
+          name: from
+          schema:
+            description: The beginning of the range; default an hour before its end.
+            examples:
+              - "2026-01-02T03:04:05Z"
+            maxLength: 64
+            type: string
+        - description: The end of the range, exclusive; default now.
+          explode: false
+          in: query
+          name: until
+          schema:
+            description: The end of the range, exclusive; default now.
+            maxLength: 64
+            type: string
+        - description: Return rollups of this length in place of samples, at most 10,000.
+          explode: false
+          in: query
+          name: step
+          schema:
+            description: Return rollups of this length in place of samples, at most 10,000.
+            examples:
+              - 5m
+            maxLength: 32
+            type: string
+        - description: The most samples; 0 means 10,000.
+          explode: false
+          in: query
+          name: limit
+          schema:
+            description: The most samples; 0 means 10,000.
+            format: int32
+            maximum: 40000
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/History"
+          description: OK
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request cannot be read, or can never succeed as it stands.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: No token, or one that is not valid (any more).
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Nothing is there that the caller may see.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A defect of the node; its log has the detail.
+      summary: Read past values of a variable
+      tags:
+        - values
+    post:
+      description: For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+      operationId: importHistory
+      parameters:
+        - description: "PATH:NAME, like /devices/local:cpu_percent: the path of a context, and the name of something of it. The slash at its beginning may be left out, and slashes and the colon may be sent as they are or as %2F and %3A."
+          in: path
+          name: address
+          required: true
+          schema:
+            description: "PATH:NAME, like /devices/local:cpu_percent: the path of a context, and the name of something of it. The slash at its beginning may be left out, and slashes and the colon may be sent as they are or as %2F and %3A."
+            examples:
+              - /devices/local:cpu_percent
+            maxLength: 1281
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/HistoryImport"
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/HistoryImported"
+          description: OK
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request cannot be read, or can never succeed as it stands.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: No token, or one that is not valid (any more).
+        "403":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The caller may see it, and may not do this with it. The problem names the node and the rule.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Nothing is there that the caller may see.
+        "413":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The body is too large.
+        "415":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The body is not JSON, or is packed.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A defect of the node; its log has the detail.
+      summary: Add past values to a variable
+      tags:
+        - values
   /kinds:
     get:
       description: For a mounted path, a kind that its owner does not use yet is described as this node knows it.

@@ -27,6 +27,8 @@ var Routes = access.Methods{
 	"DELETE " + Prefix + "/contexts/{path}":   {Who: access.Entitled, Right: model.RightConfigure, Field: "path"},
 	"GET " + Prefix + "/values/{address}":     {Who: access.Entitled, Right: model.RightView, Field: "address"},
 	"PUT " + Prefix + "/values/{address}":     {Who: access.Declared, Right: model.RightView, Field: "address"},
+	"GET " + Prefix + "/history/{address}":    {Who: access.Entitled, Right: model.RightView, Field: "address"},
+	"POST " + Prefix + "/history/{address}":   {Who: access.Entitled, Right: model.RightConfigure, Field: "address"},
 	"POST " + Prefix + "/functions/{address}": {Who: access.Declared, Right: model.RightView, Field: "address"},
 	"GET " + Prefix + "/requests":             {Who: access.Filtered, Right: model.RightView},
 	"GET " + Prefix + "/requests/{id}":        {Who: access.Filtered, Right: model.RightView},

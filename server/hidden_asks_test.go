@@ -63,6 +63,7 @@ var hiddenRoutes = map[string]struct{ query, body string }{
 	"POST /api/v1/contexts":            {body: `{"path":"/devices/hall/sim","kind":"simulator"}`},
 	"PUT /api/v1/values/{address}":     {body: `{"value":1}`},
 	"POST /api/v1/functions/{address}": {body: `{}`},
+	"POST /api/v1/history/{address}":   {body: `{"samples":[]}`},
 	"GET /api/v1/find":                 {query: "?text=sim"},
 	"GET /api/v1/kinds":                {query: "?path=/devices/hall/sim"},
 	"POST /api/v1/moves":               {body: `{"path":"/devices/open","to":"/devices/hall/sim"}`},
@@ -160,6 +161,8 @@ func (r *running) hiddenAnswers(token string, streams bool) map[string]string {
 		address := "/devices/hall/sim:step"
 		if strings.Contains(path, "/functions/") {
 			address = "/devices/hall/sim:poll_now"
+		} else if strings.Contains(path, "/history/") {
+			address = "/devices/hall/sim:setpoint"
 		}
 		path = strings.NewReplacer("/{path}", "/devices/hall/sim", "/{address}", address, "{id}", "0b000000000000000000000000000001").Replace(path)
 		of := hiddenRoutes[pattern]

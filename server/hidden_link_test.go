@@ -46,7 +46,7 @@ var hiddenOperations = map[string]func(q *linkv1.ExecuteRequest, name string){
 }
 
 // hiddenCalls are the methods of links that answer once. A method that is neither here nor in hiddenSilent fails the test.
-var hiddenCalls = []string{"Execute", "Look", "Explain", "Inspect", "Search", "Count"}
+var hiddenCalls = []string{"Execute", "Look", "Explain", "Inspect", "Search", "Count", "History"}
 
 // hiddenSilent are the methods in which nobody asks about a place.
 var hiddenSilent = map[string]string{
@@ -155,6 +155,10 @@ func (h *hiddenLink) answers(at model.Address, operations []string) map[string]s
 		return int(a.GetSource().GetEpoch().GetOrdinal()) - int(b.GetSource().GetEpoch().GetOrdinal())
 	})
 	all["count"] = said(counted, err)
+	past := model.Address{Path: at.Path, Name: strings.Replace(at.Name, "poll_interval", "all_bool", 1)} // settings have no history
+	all["history"] = said(h.berlin.history.Serve(h.Context(), "hq", &linkv1.HistoryRequest{
+		Principal: &linkv1.Principal{Person: "alice", Node: "hq"}, Addresses: []string{past.String()}, From: []int64{1}, Until: 2, Limit: 1,
+	}))
 	told := &linkv1.InspectResponse{}
 	links.Inspect("hq", told)
 	all["inspect"] = said(told, nil)

@@ -133,6 +133,8 @@ var routeAsks = map[string]ask{
 	"POST /api/v1/functions/{address}": {body: `{}`, need: model.RightOperate},
 	"GET /api/v1/watch":                {},
 	"GET /api/v1/events":               {},
+	"GET /api/v1/history/{address}":    {},
+	"POST /api/v1/history/{address}":   {body: `{"samples":[]}`},
 	"GET /api/v1/find":                 {},
 	"GET /api/v1/kinds":                {},
 	"POST /api/v1/moves":               {body: `{"path":"/devices/old%d","to":"/devices/sim"}`},
@@ -287,7 +289,7 @@ func (r *running) callRoute(pattern, token, body string, number int) string {
 	address := "/devices/sim:step"
 	if strings.Contains(path, "/functions/") {
 		address = "/devices/sim:poll_now"
-	} else if method == http.MethodPut {
+	} else if method == http.MethodPut || strings.Contains(path, "/history/") {
 		address = "/devices/sim:setpoint"
 	}
 	path = strings.ReplaceAll(strings.ReplaceAll(path, "/{path}", at), "/{address}", address)

@@ -19,8 +19,10 @@ import (
 	"banyan/server/internal/correlation"
 	"banyan/server/internal/devicehub"
 	"banyan/server/internal/federation"
+	"banyan/server/internal/history"
 	"banyan/server/internal/links"
 	"banyan/server/internal/notify"
+	"banyan/server/internal/query"
 	"banyan/server/internal/router"
 	"banyan/server/internal/search"
 	"banyan/server/internal/status"
@@ -38,6 +40,8 @@ func (n *Node) list() []controller.Module {
 		n.auth.Module(),
 		n.audit.Module(),
 		n.router.Module(),
+		n.history.Module(), // before devices, so that it is ready for their first samples
+		query.New(query.Config{Env: n.env(), Policies: n.auth.Policies, History: n.history}).Module(),
 		n.devices.Module(),
 		n.logs.Module(),
 		n.searcher.Module(),
@@ -66,6 +70,7 @@ func (n *Node) compose(context.Context) error {
 		Part: func(c *tree.Context) (controller.Kind, bool) { return n.devices.Part(c) },
 	})
 	n.searcher = search.New(env, n.router)
+	n.history = history.New(history.Config{Env: env, Router: n.router, Audit: n.audit, Links: func() *links.Links { return n.peers.Links }})
 	var err error
 	n.devices, err = devicehub.New(devicehub.Config{
 		Env: env, Router: n.router, Drivers: n.cfg.Drivers, Profiles: n.profiles, Events: n.logs.All[model.LogEvent],
@@ -81,7 +86,7 @@ func (n *Node) compose(context.Context) error {
 			Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Sealer: n.sealer,
 			Audit: n.audit, Policies: n.auth.Policies, Router: n.router,
 		},
-		Logs: n.logs, Searcher: n.searcher, Backups: n.backups,
+		Logs: n.logs, Searcher: n.searcher, Backups: n.backups, History: n.history.Serve,
 		RotateRoot: func(ctx context.Context, who, why string) error { return n.system.SucceedRoot(ctx, who, why) },
 	})
 	if err != nil {
@@ -92,7 +97,8 @@ func (n *Node) compose(context.Context) error {
 	n.status = status.New(status.Config{Name: env.Name, Tree: env.Tree, Decider: n.router.Decider, Alerts: n.alerts.Open})
 	n.api = api.New(api.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Health: n.committer,
-		Audit: n.audit, Auth: n.auth, Router: n.router, Logs: n.logs, Searcher: n.searcher, Peers: n.peers, Alerts: n.alerts,
+		Audit: n.audit, Auth: n.auth, Router: n.router, Logs: n.logs, Searcher: n.searcher, Peers: n.peers,
+		History: n.history, Alerts: n.alerts,
 		Status: n.status,
 	})
 	n.catalog = catalog.New(catalog.Config{Env: env, Router: n.router, API: n.api, IsDevice: n.devices.IsDevice, Status: n.status.Fill})

@@ -23,6 +23,7 @@ import (
 	"banyan/server/internal/devicehub"
 	"banyan/server/internal/eventlog"
 	"banyan/server/internal/federation"
+	"banyan/server/internal/history"
 	"banyan/server/internal/router"
 	"banyan/server/internal/search"
 	"banyan/server/internal/status"
@@ -59,6 +60,7 @@ type Node struct {
 	logs        *eventlog.Logs
 	searcher    *search.Searcher
 	devices     *devicehub.Hub
+	history     *history.History
 	backups     *backups.Backups
 	peers       *federation.Federation
 	correlation *correlation.Correlation

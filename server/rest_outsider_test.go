@@ -415,6 +415,11 @@ func TestOutsiderDoesEveryTask(t *testing.T) {
 		time.Sleep(50 * time.Millisecond)
 	}
 	o.readsAndWrites(local)
+	far.good("importHistory", outsiderGiven{"address": "/devices/local:setpoint", "body": map[string]any{"samples": []any{map[string]any{"time": "2020-01-02T03:04:05Z", "value": 7}}}})
+	o.used["importHistory"] = true // at the owner
+	if past := o.good("getHistory", outsiderGiven{"address": local + ":setpoint", "from": "2020-01-01T00:00:00Z"}); member(past["samples"].([]any)[0], "value") != 7.0 {
+		t.Errorf("the imported sample is not in %v", past)
+	}
 	o.twoWhoEdit(local)
 	o.watches(local)
 	o.administers(local)

@@ -17,7 +17,7 @@ const modulesFolder = "server/internal/"
 // another one needs it.
 var modules = strings.Fields(`
 	config controller audit auth router eventlog search devicehub correlation backups
-	links replication offsite enrolment federation
+	links replication offsite enrolment federation history query
 	alerts status notify browser
 	api system`)
 

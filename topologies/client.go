@@ -31,6 +31,7 @@ type Client struct {
 	Alerts  apiv1connect.AlertServiceClient
 	Session apiv1connect.SessionServiceClient
 	Node    apiv1connect.NodeServiceClient
+	History apiv1connect.HistoryServiceClient
 
 	name  string
 	url   string
@@ -56,6 +57,7 @@ func newClient(name, address string, ca []byte, dial dialer) (*Client, error) {
 	c.Alerts = apiv1connect.NewAlertServiceClient(c.http, c.url, limit)
 	c.Session = apiv1connect.NewSessionServiceClient(c.http, c.url, limit)
 	c.Node = apiv1connect.NewNodeServiceClient(c.http, c.url, limit)
+	c.History = apiv1connect.NewHistoryServiceClient(c.http, c.url, limit)
 	return c, nil
 }
 

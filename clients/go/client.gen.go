@@ -1491,6 +1491,119 @@ type Function struct {
 	Right Right `json:"right"`
 }
 
+// History defines model for History.
+type History struct {
+	// Initial With step: the good value that held when the range began.
+	Initial *float64 `json:"initial,omitempty"`
+
+	// Missing The owner, if it did not answer. There are no samples then.
+	Missing []MissingNode `json:"missing"`
+
+	// Next There are more samples: ask again with this as from.
+	Next     *time.Time     `json:"next,omitempty"`
+	Previous *HistorySample `json:"previous,omitempty"`
+
+	// Recording The owner is recording the variable now.
+	Recording bool `json:"recording"`
+
+	// Rollups With step. A period that is left out continues the last value of the one before.
+	Rollups []HistoryRollup `json:"rollups"`
+
+	// Samples Oldest first; empty with step.
+	Samples []HistorySample `json:"samples"`
+
+	// Step Of the rollups. It is whole hours from an hour on, and where samples were deleted.
+	//
+	// Examples: 1h0m0s
+	Step *string `json:"step,omitempty"`
+
+	// Type Of the variable.
+	//
+	// Examples: float64
+	Type string `json:"type"`
+
+	// Unit Of the variable.
+	Unit *string `json:"unit,omitempty"`
+}
+
+// HistoryImport defines model for HistoryImport.
+type HistoryImport struct {
+	// Hold How long a sample is valid if no other follows; default 15m.
+	//
+	// Examples: 15m
+	Hold *string `json:"hold,omitempty"`
+
+	// Samples In any order.
+	Samples []HistorySample `json:"samples"`
+}
+
+// HistoryImported defines model for HistoryImported.
+type HistoryImported struct {
+	// Added Samples that were stored.
+	Added int32 `json:"added"`
+
+	// Skipped The variable has a sample of that time, or is being recorded since before it.
+	Skipped int32 `json:"skipped"`
+}
+
+// HistoryRollup defines model for HistoryRollup.
+type HistoryRollup struct {
+	// Count How many good samples it has.
+	Count int64 `json:"count"`
+
+	// Gap A gap, or a sample that is not good, begins in the period.
+	Gap *bool `json:"gap,omitempty"`
+
+	// Last The value at the end of the period; absent if that was not good.
+	Last *float64 `json:"last,omitempty"`
+
+	// Max The largest.
+	Max *float64 `json:"max,omitempty"`
+
+	// Mean Their mean, not weighted by time.
+	Mean *float64 `json:"mean,omitempty"`
+
+	// Min The smallest. Booleans count as 0 and 1, durations and times as seconds.
+	Min *float64 `json:"min,omitempty"`
+
+	// Time The beginning of the period.
+	Time time.Time `json:"time"`
+}
+
+// HistorySample defines model for HistorySample.
+type HistorySample struct {
+	// Quality good, uncertain, bad, or gap: nothing is known until the next sample. An import takes good where it is absent.
+	//
+	// Examples: good
+	Quality *string `json:"quality,omitempty"`
+
+	// Reason Why the quality is not good.
+	//
+	// Examples: node-stopped
+	Reason *string `json:"reason,omitempty"`
+
+	// Time In whole milliseconds.
+	Time time.Time `json:"time"`
+
+	// Value A value in the JSON form of its type, which stands beside it as "type" or in the description of the context:
+	//
+	// | type | JSON | example |
+	// | --- | --- | --- |
+	// | bool | true or false | true |
+	// | int64 | a string, since a JSON number loses digits above 2^53; a number below that is read, too | "9007199254740993" |
+	// | float64 | a number, or "NaN", "Infinity", "-Infinity" | 12.5 |
+	// | string | a string | "text" |
+	// | bytes | base64 with padding, in a string | "aGVsbG8=" |
+	// | time | RFC 3339 in UTC, in a string; "" is no time | "2026-01-02T03:04:05.678Z" |
+	// | duration | as Go writes it, in a string | "1m30s" |
+	// | ref | PATH or PATH:NAME in a string, or "outside" for what may not be seen from here | "/sites/berlin:state" |
+	// | table | columns and rows; a cell has the form of its column's type, or is null | {"columns":[{"name":"n","type":"int64"}],"rows":[["1"],[null]]} |
+	// | none | null: there is no value | null |
+	//
+	// Examples: 9007199254740993, 12.5, 1m30s
+	Value Value `json:"value"`
+}
+
 // KeptRequest defines model for KeptRequest.
 type KeptRequest struct {
 	// Attempts How often it was sent from here.
@@ -2702,6 +2815,21 @@ type CallFunctionParams struct {
 	Prefer *string `json:"Prefer,omitempty"`
 }
 
+// GetHistoryParams defines parameters for GetHistory.
+type GetHistoryParams struct {
+	// From The beginning of the range; default an hour before its end.
+	From *string `form:"from,omitempty" json:"from,omitempty"`
+
+	// Until The end of the range, exclusive; default now.
+	Until *string `form:"until,omitempty" json:"until,omitempty"`
+
+	// Step Return rollups of this length in place of samples, at most 10,000.
+	Step *string `form:"step,omitempty" json:"step,omitempty"`
+
+	// Limit The most samples; 0 means 10,000.
+	Limit *int32 `form:"limit,omitempty" json:"limit,omitempty"`
+}
+
 // ListKindsParams defines parameters for ListKinds.
 type ListKindsParams struct {
 	// Path List the kinds of the node that owns this path, not of this node.
@@ -2905,6 +3033,9 @@ type ApplyEditsJSONRequestBody = Edits
 
 // CallFunctionJSONRequestBody defines body for CallFunction for application/json ContentType.
 type CallFunctionJSONRequestBody = Arguments
+
+// ImportHistoryJSONRequestBody defines body for ImportHistory for application/json ContentType.
+type ImportHistoryJSONRequestBody = HistoryImport
 
 // MoveContextJSONRequestBody defines body for MoveContext for application/json ContentType.
 type MoveContextJSONRequestBody = Move
@@ -3157,6 +3288,31 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /functions/{address} (the `CallFunction` operationId).
 	CallFunction(ctx context.Context, address string, params *CallFunctionParams, body CallFunctionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetHistory Read past values of a variable
+	//
+	// Samples or rollups, read from the variable's owner through any number of tiers.
+	//
+	// Corresponds with GET /history/{address} (the `GetHistory` operationId).
+	GetHistory(ctx context.Context, address string, params *GetHistoryParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ImportHistoryWithBody Add past values to a variable
+	//
+	// For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /history/{address} (the `ImportHistory` operationId).
+	ImportHistoryWithBody(ctx context.Context, address string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ImportHistory Add past values to a variable
+	//
+	// For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /history/{address} (the `ImportHistory` operationId).
+	ImportHistory(ctx context.Context, address string, body ImportHistoryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListKinds List the kinds of contexts with their settings
 	//
@@ -3734,6 +3890,61 @@ func (c *Client) CallFunctionWithBody(ctx context.Context, address string, param
 // Corresponds with POST /functions/{address} (the `CallFunction` operationId).
 func (c *Client) CallFunction(ctx context.Context, address string, params *CallFunctionParams, body CallFunctionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewCallFunctionRequest(c.Server, address, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetHistory Read past values of a variable
+//
+// Samples or rollups, read from the variable's owner through any number of tiers.
+//
+// Corresponds with GET /history/{address} (the `GetHistory` operationId).
+func (c *Client) GetHistory(ctx context.Context, address string, params *GetHistoryParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetHistoryRequest(c.Server, address, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ImportHistoryWithBody Add past values to a variable
+//
+// For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /history/{address} (the `ImportHistory` operationId).
+func (c *Client) ImportHistoryWithBody(ctx context.Context, address string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewImportHistoryRequestWithBody(c.Server, address, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ImportHistory Add past values to a variable
+//
+// For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /history/{address} (the `ImportHistory` operationId).
+func (c *Client) ImportHistory(ctx context.Context, address string, body ImportHistoryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewImportHistoryRequest(c.Server, address, body)
 	if err != nil {
 		return nil, err
 	}
@@ -5650,6 +5861,150 @@ func NewCallFunctionRequestWithBody(server string, address string, params *CallF
 	return req, nil
 }
 
+// NewGetHistoryRequest constructs an http.Request for the GetHistory method
+func NewGetHistoryRequest(server string, address string, params *GetHistoryParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "address", address, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/history/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.From != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "from", *params.From, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Until != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "until", *params.Until, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Step != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "step", *params.Step, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int32"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewImportHistoryRequest calls the generic ImportHistory builder with application/json body
+func NewImportHistoryRequest(server string, address string, body ImportHistoryJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewImportHistoryRequestWithBody(server, address, "application/json", bodyReader)
+}
+
+// NewImportHistoryRequestWithBody constructs an http.Request for the ImportHistory method, with any body, and a specified content type
+func NewImportHistoryRequestWithBody(server string, address string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "address", address, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/history/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewListKindsRequest constructs an http.Request for the ListKinds method
 func NewListKindsRequest(server string, params *ListKindsParams) (*http.Request, error) {
 	var err error
@@ -7266,6 +7621,33 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /functions/{address} (the `CallFunction` operationId).
 	CallFunctionWithResponse(ctx context.Context, address string, params *CallFunctionParams, body CallFunctionJSONRequestBody, reqEditors ...RequestEditorFn) (*CallFunctionResponse, error)
 
+	// GetHistoryWithResponse Read past values of a variable
+	//
+	// Samples or rollups, read from the variable's owner through any number of tiers.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /history/{address} (the `GetHistory` operationId).
+	GetHistoryWithResponse(ctx context.Context, address string, params *GetHistoryParams, reqEditors ...RequestEditorFn) (*GetHistoryResponse, error)
+
+	// ImportHistoryWithBodyWithResponse Add past values to a variable
+	//
+	// For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /history/{address} (the `ImportHistory` operationId).
+	ImportHistoryWithBodyWithResponse(ctx context.Context, address string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ImportHistoryResponse, error)
+
+	// ImportHistoryWithResponse Add past values to a variable
+	//
+	// For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /history/{address} (the `ImportHistory` operationId).
+	ImportHistoryWithResponse(ctx context.Context, address string, body ImportHistoryJSONRequestBody, reqEditors ...RequestEditorFn) (*ImportHistoryResponse, error)
+
 	// ListKindsWithResponse List the kinds of contexts with their settings
 	//
 	// For a mounted path, a kind that its owner does not use yet is described as this node knows it.
@@ -8328,6 +8710,102 @@ func (r CallFunctionResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r CallFunctionResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetHistoryResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *History
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetHistoryResponse) GetJSON200() *History {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetHistoryResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetHistoryResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetHistoryResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetHistoryResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetHistoryResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ImportHistoryResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *HistoryImported
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ImportHistoryResponse) GetJSON200() *HistoryImported {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ImportHistoryResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ImportHistoryResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ImportHistoryResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ImportHistoryResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ImportHistoryResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -9634,6 +10112,51 @@ func (c *ClientWithResponses) CallFunctionWithResponse(ctx context.Context, addr
 	return ParseCallFunctionResponse(rsp)
 }
 
+// GetHistoryWithResponse Read past values of a variable
+//
+// Samples or rollups, read from the variable's owner through any number of tiers.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /history/{address} (the `GetHistory` operationId).
+func (c *ClientWithResponses) GetHistoryWithResponse(ctx context.Context, address string, params *GetHistoryParams, reqEditors ...RequestEditorFn) (*GetHistoryResponse, error) {
+	rsp, err := c.GetHistory(ctx, address, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetHistoryResponse(rsp)
+}
+
+// ImportHistoryWithBodyWithResponse Add past values to a variable
+//
+// For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /history/{address} (the `ImportHistory` operationId).
+func (c *ClientWithResponses) ImportHistoryWithBodyWithResponse(ctx context.Context, address string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ImportHistoryResponse, error) {
+	rsp, err := c.ImportHistoryWithBody(ctx, address, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseImportHistoryResponse(rsp)
+}
+
+// ImportHistoryWithResponse Add past values to a variable
+//
+// For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /history/{address} (the `ImportHistory` operationId).
+func (c *ClientWithResponses) ImportHistoryWithResponse(ctx context.Context, address string, body ImportHistoryJSONRequestBody, reqEditors ...RequestEditorFn) (*ImportHistoryResponse, error) {
+	rsp, err := c.ImportHistory(ctx, address, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseImportHistoryResponse(rsp)
+}
+
 // ListKindsWithResponse List the kinds of contexts with their settings
 //
 // For a mounted path, a kind that its owner does not use yet is described as this node knows it.
@@ -10711,6 +11234,72 @@ func ParseCallFunctionResponse(rsp *http.Response) (*CallFunctionResponse, error
 			headers.Location = &value
 		}
 		response.Headers202 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetHistoryResponse parses an HTTP response from a GetHistoryWithResponse call
+func ParseGetHistoryResponse(rsp *http.Response) (*GetHistoryResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetHistoryResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest History
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseImportHistoryResponse parses an HTTP response from a ImportHistoryWithResponse call
+func ParseImportHistoryResponse(rsp *http.Response) (*ImportHistoryResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ImportHistoryResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest HistoryImported
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
 	}
 
 	return response, nil

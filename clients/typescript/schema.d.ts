@@ -296,6 +296,30 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/history/{address}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Read past values of a variable
+         * @description Samples or rollups, read from the variable's owner through any number of tiers.
+         */
+        get: operations["getHistory"];
+        put?: never;
+        /**
+         * Add past values to a variable
+         * @description For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+         */
+        post: operations["importHistory"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/kinds": {
         parameters: {
             query?: never;
@@ -1463,6 +1487,114 @@ export interface components {
             results: components["schemas"]["Field"][];
             /** @description Needed to call it. */
             right: components["schemas"]["Right"];
+        };
+        History: {
+            /**
+             * Format: double
+             * @description With step: the good value that held when the range began.
+             */
+            initial?: number;
+            /** @description The owner, if it did not answer. There are no samples then. */
+            missing: components["schemas"]["MissingNode"][];
+            /**
+             * Format: date-time
+             * @description There are more samples: ask again with this as from.
+             */
+            next?: string;
+            /** @description The last sample before the range: what held when it began. */
+            previous?: components["schemas"]["HistorySample"];
+            /** @description The owner is recording the variable now. */
+            recording: boolean;
+            /** @description With step. A period that is left out continues the last value of the one before. */
+            rollups: components["schemas"]["HistoryRollup"][];
+            /** @description Oldest first; empty with step. */
+            samples: components["schemas"]["HistorySample"][];
+            /**
+             * @description Of the rollups. It is whole hours from an hour on, and where samples were deleted.
+             * @example 1h0m0s
+             */
+            step?: string;
+            /**
+             * @description Of the variable.
+             * @example float64
+             */
+            type: string;
+            /** @description Of the variable. */
+            unit?: string;
+        };
+        HistoryImport: {
+            /**
+             * @description How long a sample is valid if no other follows; default 15m.
+             * @example 15m
+             */
+            hold?: string;
+            /** @description In any order. */
+            samples: components["schemas"]["HistorySample"][];
+        };
+        HistoryImported: {
+            /**
+             * Format: int32
+             * @description Samples that were stored.
+             */
+            added: number;
+            /**
+             * Format: int32
+             * @description The variable has a sample of that time, or is being recorded since before it.
+             */
+            skipped: number;
+        };
+        HistoryRollup: {
+            /**
+             * Format: int64
+             * @description How many good samples it has.
+             */
+            count: number;
+            /** @description A gap, or a sample that is not good, begins in the period. */
+            gap?: boolean;
+            /**
+             * Format: double
+             * @description The value at the end of the period; absent if that was not good.
+             */
+            last?: number;
+            /**
+             * Format: double
+             * @description The largest.
+             */
+            max?: number;
+            /**
+             * Format: double
+             * @description Their mean, not weighted by time.
+             */
+            mean?: number;
+            /**
+             * Format: double
+             * @description The smallest. Booleans count as 0 and 1, durations and times as seconds.
+             */
+            min?: number;
+            /**
+             * Format: date-time
+             * @description The beginning of the period.
+             */
+            time: string;
+        };
+        HistorySample: {
+            /**
+             * @description good, uncertain, bad, or gap: nothing is known until the next sample. An import takes good where it is absent.
+             * @example good
+             */
+            quality?: string;
+            /**
+             * @description Why the quality is not good.
+             * @example node-stopped
+             */
+            reason?: string;
+            /**
+             * Format: date-time
+             * @description In whole milliseconds.
+             */
+            time: string;
+            /** @description In the JSON form of the variable's type; null for a gap. */
+            value: components["schemas"]["Value"];
         };
         KeptRequest: {
             /**
@@ -3933,6 +4065,186 @@ export interface operations {
             };
             /** @description The owner did not answer in time. */
             504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getHistory: {
+        parameters: {
+            query?: {
+                /** @description The beginning of the range; default an hour before its end. */
+                from?: string;
+                /** @description The end of the range, exclusive; default now. */
+                until?: string;
+                /** @description Return rollups of this length in place of samples, at most 10,000. */
+                step?: string;
+                /** @description The most samples; 0 means 10,000. */
+                limit?: number;
+            };
+            header?: never;
+            path: {
+                /** @description PATH:NAME, like /devices/local:cpu_percent: the path of a context, and the name of something of it. The slash at its beginning may be left out, and slashes and the colon may be sent as they are or as %2F and %3A. */
+                address: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["History"];
+                };
+            };
+            /** @description The request cannot be read, or can never succeed as it stands. */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description No token, or one that is not valid (any more). */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Nothing is there that the caller may see. */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A defect of the node; its log has the detail. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    importHistory: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description PATH:NAME, like /devices/local:cpu_percent: the path of a context, and the name of something of it. The slash at its beginning may be left out, and slashes and the colon may be sent as they are or as %2F and %3A. */
+                address: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["HistoryImport"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["HistoryImported"];
+                };
+            };
+            /** @description The request cannot be read, or can never succeed as it stands. */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description No token, or one that is not valid (any more). */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The caller may see it, and may not do this with it. The problem names the node and the rule. */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Nothing is there that the caller may see. */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The body is too large. */
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The body is not JSON, or is packed. */
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A defect of the node; its log has the detail. */
+            500: {
                 headers: {
                     [name: string]: unknown;
                 };

@@ -6528,6 +6528,228 @@ func (x *CountedSource) GetFrom() uint64 {
 	return 0
 }
 
+// Past values of variables. Each node checks the caller's rights, answers for its own variables and
+// asks on for the others. Times are Unix milliseconds.
+type HistoryRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Principal     *Principal             `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
+	Export        string                 `protobuf:"bytes,2,opt,name=export,proto3" json:"export,omitempty"`
+	Addresses     []string               `protobuf:"bytes,3,rep,name=addresses,proto3" json:"addresses,omitempty"` // PATH:NAME below the export's root
+	From          []int64                `protobuf:"varint,4,rep,packed,name=from,proto3" json:"from,omitempty"`   // one for each address
+	Until         int64                  `protobuf:"varint,5,opt,name=until,proto3" json:"until,omitempty"`        // exclusive
+	Step          int64                  `protobuf:"varint,6,opt,name=step,proto3" json:"step,omitempty"`          // asks for rollups of one variable; 0 asks for samples
+	Limit         uint32                 `protobuf:"varint,7,opt,name=limit,proto3" json:"limit,omitempty"`        // of samples, for all addresses together
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HistoryRequest) Reset() {
+	*x = HistoryRequest{}
+	mi := &file_banyan_link_v1_link_proto_msgTypes[78]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HistoryRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HistoryRequest) ProtoMessage() {}
+
+func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_link_v1_link_proto_msgTypes[78]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
+func (*HistoryRequest) Descriptor() ([]byte, []int) {
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{78}
+}
+
+func (x *HistoryRequest) GetPrincipal() *Principal {
+	if x != nil {
+		return x.Principal
+	}
+	return nil
+}
+
+func (x *HistoryRequest) GetExport() string {
+	if x != nil {
+		return x.Export
+	}
+	return ""
+}
+
+func (x *HistoryRequest) GetAddresses() []string {
+	if x != nil {
+		return x.Addresses
+	}
+	return nil
+}
+
+func (x *HistoryRequest) GetFrom() []int64 {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+func (x *HistoryRequest) GetUntil() int64 {
+	if x != nil {
+		return x.Until
+	}
+	return 0
+}
+
+func (x *HistoryRequest) GetStep() int64 {
+	if x != nil {
+		return x.Step
+	}
+	return 0
+}
+
+func (x *HistoryRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+type HistoryResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Series        []*HistorySeries       `protobuf:"bytes,1,rep,name=series,proto3" json:"series,omitempty"` // one for each address
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HistoryResponse) Reset() {
+	*x = HistoryResponse{}
+	mi := &file_banyan_link_v1_link_proto_msgTypes[79]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HistoryResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HistoryResponse) ProtoMessage() {}
+
+func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_link_v1_link_proto_msgTypes[79]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
+func (*HistoryResponse) Descriptor() ([]byte, []int) {
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{79}
+}
+
+func (x *HistoryResponse) GetSeries() []*HistorySeries {
+	if x != nil {
+		return x.Series
+	}
+	return nil
+}
+
+type HistorySeries struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Failure       string                 `protobuf:"bytes,1,opt,name=failure,proto3" json:"failure,omitempty"` // empty, or not-found, down, timeout, version, refused or failed
+	Type          uint32                 `protobuf:"varint,2,opt,name=type,proto3" json:"type,omitempty"`      // of the variable
+	Data          []byte                 `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`       // samples or rollups, as in server/internal/history/archive/encoding.go
+	Step          int64                  `protobuf:"varint,4,opt,name=step,proto3" json:"step,omitempty"`      // of the rollups
+	Next          int64                  `protobuf:"varint,5,opt,name=next,proto3" json:"next,omitempty"`      // if not 0, the limit was reached: the rest begins at this time
+	Recording     bool                   `protobuf:"varint,6,opt,name=recording,proto3" json:"recording,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HistorySeries) Reset() {
+	*x = HistorySeries{}
+	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HistorySeries) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HistorySeries) ProtoMessage() {}
+
+func (x *HistorySeries) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HistorySeries.ProtoReflect.Descriptor instead.
+func (*HistorySeries) Descriptor() ([]byte, []int) {
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{80}
+}
+
+func (x *HistorySeries) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
+func (x *HistorySeries) GetType() uint32 {
+	if x != nil {
+		return x.Type
+	}
+	return 0
+}
+
+func (x *HistorySeries) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+func (x *HistorySeries) GetStep() int64 {
+	if x != nil {
+		return x.Step
+	}
+	return 0
+}
+
+func (x *HistorySeries) GetNext() int64 {
+	if x != nil {
+		return x.Next
+	}
+	return 0
+}
+
+func (x *HistorySeries) GetRecording() bool {
+	if x != nil {
+		return x.Recording
+	}
+	return false
+}
+
 var File_banyan_link_v1_link_proto protoreflect.FileDescriptor
 
 const file_banyan_link_v1_link_proto_rawDesc = "" +
@@ -7009,7 +7231,24 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"exactTerms\"S\n" +
 	"\rCountedSource\x12.\n" +
 	"\x06source\x18\x01 \x01(\v2\x16.banyan.link.v1.OriginR\x06source\x12\x12\n" +
-	"\x04from\x18\x02 \x01(\x04R\x04from*F\n" +
+	"\x04from\x18\x02 \x01(\x04R\x04from\"\xd3\x01\n" +
+	"\x0eHistoryRequest\x127\n" +
+	"\tprincipal\x18\x01 \x01(\v2\x19.banyan.link.v1.PrincipalR\tprincipal\x12\x16\n" +
+	"\x06export\x18\x02 \x01(\tR\x06export\x12\x1c\n" +
+	"\taddresses\x18\x03 \x03(\tR\taddresses\x12\x12\n" +
+	"\x04from\x18\x04 \x03(\x03R\x04from\x12\x14\n" +
+	"\x05until\x18\x05 \x01(\x03R\x05until\x12\x12\n" +
+	"\x04step\x18\x06 \x01(\x03R\x04step\x12\x14\n" +
+	"\x05limit\x18\a \x01(\rR\x05limit\"H\n" +
+	"\x0fHistoryResponse\x125\n" +
+	"\x06series\x18\x01 \x03(\v2\x1d.banyan.link.v1.HistorySeriesR\x06series\"\x97\x01\n" +
+	"\rHistorySeries\x12\x18\n" +
+	"\afailure\x18\x01 \x01(\tR\afailure\x12\x12\n" +
+	"\x04type\x18\x02 \x01(\rR\x04type\x12\x12\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data\x12\x12\n" +
+	"\x04step\x18\x04 \x01(\x03R\x04step\x12\x12\n" +
+	"\x04next\x18\x05 \x01(\x03R\x04next\x12\x1c\n" +
+	"\trecording\x18\x06 \x01(\bR\trecording*F\n" +
 	"\x06Resume\x12\x16\n" +
 	"\x12RESUME_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fRESUME_DELTA\x10\x01\x12\x12\n" +
@@ -7036,7 +7275,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x13SEARCH_OUTCOME_DOWN\x10\x02\x12\x1a\n" +
 	"\x16SEARCH_OUTCOME_TIMEOUT\x10\x03\x12\x1a\n" +
 	"\x16SEARCH_OUTCOME_REFUSED\x10\x04\x12\x1a\n" +
-	"\x16SEARCH_OUTCOME_VERSION\x10\x052\x99\a\n" +
+	"\x16SEARCH_OUTCOME_VERSION\x10\x052\xe5\a\n" +
 	"\vLinkService\x12J\n" +
 	"\x06Follow\x12\x1d.banyan.link.v1.ConsumerFrame\x1a\x1d.banyan.link.v1.ProviderFrame(\x010\x01\x12H\n" +
 	"\x04Bulk\x12\x1d.banyan.link.v1.ConsumerFrame\x1a\x1d.banyan.link.v1.ProviderFrame(\x010\x01\x12J\n" +
@@ -7048,7 +7287,8 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\vOfferEvents\x12\".banyan.link.v1.OfferEventsRequest\x1a#.banyan.link.v1.OfferEventsResponse\x12V\n" +
 	"\vFetchEvents\x12\".banyan.link.v1.FetchEventsRequest\x1a#.banyan.link.v1.FetchEventsResponse\x12G\n" +
 	"\x06Search\x12\x1d.banyan.link.v1.SearchRequest\x1a\x1e.banyan.link.v1.SearchResponse\x12D\n" +
-	"\x05Count\x12\x1c.banyan.link.v1.CountRequest\x1a\x1d.banyan.link.v1.CountResponse\x12E\n" +
+	"\x05Count\x12\x1c.banyan.link.v1.CountRequest\x1a\x1d.banyan.link.v1.CountResponse\x12J\n" +
+	"\aHistory\x12\x1e.banyan.link.v1.HistoryRequest\x1a\x1f.banyan.link.v1.HistoryResponse\x12E\n" +
 	"\x04Keep\x12\x1b.banyan.link.v1.KeepRequest\x1a\x1c.banyan.link.v1.KeepResponse(\x010\x012\xa6\x01\n" +
 	"\vJoinService\x12G\n" +
 	"\x06Redeem\x12\x1d.banyan.link.v1.RedeemRequest\x1a\x1e.banyan.link.v1.RedeemResponse\x12N\n" +
@@ -7067,7 +7307,7 @@ func file_banyan_link_v1_link_proto_rawDescGZIP() []byte {
 }
 
 var file_banyan_link_v1_link_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 78)
+var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
 var file_banyan_link_v1_link_proto_goTypes = []any{
 	(Resume)(0),                 // 0: banyan.link.v1.Resume
 	(LaneKind)(0),               // 1: banyan.link.v1.LaneKind
@@ -7152,16 +7392,19 @@ var file_banyan_link_v1_link_proto_goTypes = []any{
 	(*CountRequest)(nil),        // 80: banyan.link.v1.CountRequest
 	(*CountResponse)(nil),       // 81: banyan.link.v1.CountResponse
 	(*CountedSource)(nil),       // 82: banyan.link.v1.CountedSource
-	(*modelv1.Epoch)(nil),       // 83: banyan.model.v1.Epoch
-	(*modelv1.Chain)(nil),       // 84: banyan.model.v1.Chain
-	(*modelv1.Error)(nil),       // 85: banyan.model.v1.Error
-	(*modelv1.Value)(nil),       // 86: banyan.model.v1.Value
-	(*modelv1.Samples)(nil),     // 87: banyan.model.v1.Samples
-	(*modelv1.Position)(nil),    // 88: banyan.model.v1.Position
-	(*modelv1.ContextId)(nil),   // 89: banyan.model.v1.ContextId
-	(*modelv1.Argument)(nil),    // 90: banyan.model.v1.Argument
-	(*modelv1.Location)(nil),    // 91: banyan.model.v1.Location
-	(modelv1.Right)(0),          // 92: banyan.model.v1.Right
+	(*HistoryRequest)(nil),      // 83: banyan.link.v1.HistoryRequest
+	(*HistoryResponse)(nil),     // 84: banyan.link.v1.HistoryResponse
+	(*HistorySeries)(nil),       // 85: banyan.link.v1.HistorySeries
+	(*modelv1.Epoch)(nil),       // 86: banyan.model.v1.Epoch
+	(*modelv1.Chain)(nil),       // 87: banyan.model.v1.Chain
+	(*modelv1.Error)(nil),       // 88: banyan.model.v1.Error
+	(*modelv1.Value)(nil),       // 89: banyan.model.v1.Value
+	(*modelv1.Samples)(nil),     // 90: banyan.model.v1.Samples
+	(*modelv1.Position)(nil),    // 91: banyan.model.v1.Position
+	(*modelv1.ContextId)(nil),   // 92: banyan.model.v1.ContextId
+	(*modelv1.Argument)(nil),    // 93: banyan.model.v1.Argument
+	(*modelv1.Location)(nil),    // 94: banyan.model.v1.Location
+	(modelv1.Right)(0),          // 95: banyan.model.v1.Right
 }
 var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	9,   // 0: banyan.link.v1.ConsumerFrame.hello:type_name -> banyan.link.v1.Hello
@@ -7183,11 +7426,11 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	17,  // 16: banyan.link.v1.ProviderFrame.freshness:type_name -> banyan.link.v1.Freshness
 	26,  // 17: banyan.link.v1.Bindings.origins:type_name -> banyan.link.v1.Origin
 	8,   // 18: banyan.link.v1.Bindings.paths:type_name -> banyan.link.v1.BindingPath
-	83,  // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
-	84,  // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
+	86,  // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
+	87,  // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
 	14,  // 21: banyan.link.v1.Hello.interest:type_name -> banyan.link.v1.Interest
-	83,  // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
-	84,  // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
+	86,  // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
+	87,  // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
 	0,   // 24: banyan.link.v1.Welcome.resume:type_name -> banyan.link.v1.Resume
 	26,  // 25: banyan.link.v1.Known.origins:type_name -> banyan.link.v1.Origin
 	12,  // 26: banyan.link.v1.Known.contexts:type_name -> banyan.link.v1.KnownContext
@@ -7197,18 +7440,18 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	27,  // 30: banyan.link.v1.HopFreshness.to:type_name -> banyan.link.v1.Hop
 	19,  // 31: banyan.link.v1.HopFreshness.lanes:type_name -> banyan.link.v1.LaneLag
 	1,   // 32: banyan.link.v1.LaneLag.kind:type_name -> banyan.link.v1.LaneKind
-	85,  // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
+	88,  // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
 	24,  // 34: banyan.link.v1.Beat.lanes:type_name -> banyan.link.v1.Lane
 	1,   // 35: banyan.link.v1.Lane.kind:type_name -> banyan.link.v1.LaneKind
-	83,  // 36: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
+	86,  // 36: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
 	27,  // 37: banyan.link.v1.Route.hops:type_name -> banyan.link.v1.Hop
 	26,  // 38: banyan.link.v1.Delta.origins:type_name -> banyan.link.v1.Origin
 	28,  // 39: banyan.link.v1.Delta.routes:type_name -> banyan.link.v1.Route
 	30,  // 40: banyan.link.v1.Delta.definitions:type_name -> banyan.link.v1.Definition
 	32,  // 41: banyan.link.v1.Delta.removals:type_name -> banyan.link.v1.Removal
 	31,  // 42: banyan.link.v1.Definition.settings:type_name -> banyan.link.v1.SettingValue
-	86,  // 43: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
-	87,  // 44: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
+	89,  // 43: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
+	90,  // 44: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
 	35,  // 45: banyan.link.v1.Overlays.stale:type_name -> banyan.link.v1.Stale
 	37,  // 46: banyan.link.v1.ExecuteRequest.principal:type_name -> banyan.link.v1.Principal
 	38,  // 47: banyan.link.v1.ExecuteRequest.set:type_name -> banyan.link.v1.SetOperation
@@ -7216,13 +7459,13 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	40,  // 49: banyan.link.v1.ExecuteRequest.create:type_name -> banyan.link.v1.CreateOperation
 	41,  // 50: banyan.link.v1.ExecuteRequest.remove:type_name -> banyan.link.v1.RemoveOperation
 	42,  // 51: banyan.link.v1.ExecuteRequest.apply:type_name -> banyan.link.v1.ApplyOperation
-	88,  // 52: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
-	89,  // 53: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
-	86,  // 54: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
-	88,  // 55: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
-	90,  // 56: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
-	90,  // 57: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
-	88,  // 58: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
+	91,  // 52: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
+	92,  // 53: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
+	89,  // 54: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
+	91,  // 55: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
+	93,  // 56: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
+	93,  // 57: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
+	91,  // 58: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
 	43,  // 59: banyan.link.v1.ApplyOperation.edits:type_name -> banyan.link.v1.Edit
 	40,  // 60: banyan.link.v1.Edit.create:type_name -> banyan.link.v1.CreateOperation
 	46,  // 61: banyan.link.v1.Edit.change:type_name -> banyan.link.v1.ChangeOperation
@@ -7230,43 +7473,43 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	44,  // 63: banyan.link.v1.Edit.locate:type_name -> banyan.link.v1.LocateOperation
 	45,  // 64: banyan.link.v1.Edit.move:type_name -> banyan.link.v1.MoveOperation
 	46,  // 65: banyan.link.v1.LocateOperation.change:type_name -> banyan.link.v1.ChangeOperation
-	91,  // 66: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
-	88,  // 67: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
-	90,  // 68: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
-	88,  // 69: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
-	85,  // 70: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
-	88,  // 71: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
-	90,  // 72: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
+	94,  // 66: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
+	91,  // 67: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
+	93,  // 68: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
+	91,  // 69: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
+	88,  // 70: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
+	91,  // 71: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
+	93,  // 72: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
 	2,   // 73: banyan.link.v1.ExecuteResponse.fate:type_name -> banyan.link.v1.Fate
-	88,  // 74: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
-	89,  // 75: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
+	91,  // 74: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
+	92,  // 75: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
 	49,  // 76: banyan.link.v1.RedeemRequest.terms:type_name -> banyan.link.v1.ExportTerms
-	92,  // 77: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
-	85,  // 78: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
+	95,  // 77: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
+	88,  // 78: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
 	49,  // 79: banyan.link.v1.RedeemResponse.terms:type_name -> banyan.link.v1.ExportTerms
-	85,  // 80: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
-	84,  // 81: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
-	85,  // 82: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
-	84,  // 83: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
+	88,  // 80: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
+	87,  // 81: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
+	88,  // 82: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
+	87,  // 83: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
 	54,  // 84: banyan.link.v1.KeepRequest.keeping:type_name -> banyan.link.v1.Keeping
 	55,  // 85: banyan.link.v1.KeepRequest.answer:type_name -> banyan.link.v1.KeepAnswer
-	85,  // 86: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
+	88,  // 86: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
 	57,  // 87: banyan.link.v1.KeepResponse.offer:type_name -> banyan.link.v1.KeepOffer
 	57,  // 88: banyan.link.v1.RecoverResponse.backup:type_name -> banyan.link.v1.KeepOffer
-	85,  // 89: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
+	88,  // 89: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
 	37,  // 90: banyan.link.v1.ExplainRequest.principal:type_name -> banyan.link.v1.Principal
-	92,  // 91: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
-	85,  // 92: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
+	95,  // 91: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
+	88,  // 92: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
 	62,  // 93: banyan.link.v1.ExplainResponse.hops:type_name -> banyan.link.v1.ExplainedHop
-	92,  // 94: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
-	92,  // 95: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
+	95,  // 94: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
+	95,  // 95: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
 	64,  // 96: banyan.link.v1.InspectRequest.consumer:type_name -> banyan.link.v1.InspectResponse
 	65,  // 97: banyan.link.v1.InspectResponse.exports:type_name -> banyan.link.v1.InspectedExport
-	92,  // 98: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
-	83,  // 99: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
+	95,  // 98: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
+	86,  // 99: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
 	67,  // 100: banyan.link.v1.OfferEventsRequest.logs:type_name -> banyan.link.v1.LogWish
 	3,   // 101: banyan.link.v1.LogWish.log:type_name -> banyan.link.v1.EventLog
-	83,  // 102: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
+	86,  // 102: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
 	69,  // 103: banyan.link.v1.OfferEventsResponse.logs:type_name -> banyan.link.v1.LogOffer
 	3,   // 104: banyan.link.v1.LogOffer.log:type_name -> banyan.link.v1.EventLog
 	70,  // 105: banyan.link.v1.LogOffer.ranges:type_name -> banyan.link.v1.EventRange
@@ -7274,11 +7517,11 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	70,  // 107: banyan.link.v1.FetchEventsRequest.ranges:type_name -> banyan.link.v1.EventRange
 	3,   // 108: banyan.link.v1.FetchEventsRequest.log:type_name -> banyan.link.v1.EventLog
 	73,  // 109: banyan.link.v1.FetchEventsResponse.pieces:type_name -> banyan.link.v1.EventPiece
-	89,  // 110: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
+	92,  // 110: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
 	70,  // 111: banyan.link.v1.EventPiece.range:type_name -> banyan.link.v1.EventRange
 	74,  // 112: banyan.link.v1.EventPiece.events:type_name -> banyan.link.v1.CopiedEvent
 	75,  // 113: banyan.link.v1.CopiedEvent.fields:type_name -> banyan.link.v1.CopiedField
-	86,  // 114: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
+	89,  // 114: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
 	37,  // 115: banyan.link.v1.SearchRequest.principal:type_name -> banyan.link.v1.Principal
 	3,   // 116: banyan.link.v1.SearchRequest.log:type_name -> banyan.link.v1.EventLog
 	77,  // 117: banyan.link.v1.SearchRequest.after:type_name -> banyan.link.v1.EventPlace
@@ -7288,43 +7531,47 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	79,  // 121: banyan.link.v1.SearchResponse.nodes:type_name -> banyan.link.v1.SearchedNode
 	4,   // 122: banyan.link.v1.SearchedNode.outcome:type_name -> banyan.link.v1.SearchOutcome
 	76,  // 123: banyan.link.v1.CountRequest.search:type_name -> banyan.link.v1.SearchRequest
-	89,  // 124: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
+	92,  // 124: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
 	82,  // 125: banyan.link.v1.CountResponse.sources:type_name -> banyan.link.v1.CountedSource
 	79,  // 126: banyan.link.v1.CountResponse.nodes:type_name -> banyan.link.v1.SearchedNode
 	26,  // 127: banyan.link.v1.CountedSource.source:type_name -> banyan.link.v1.Origin
-	5,   // 128: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
-	5,   // 129: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
-	36,  // 130: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
-	36,  // 131: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
-	51,  // 132: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
-	60,  // 133: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
-	63,  // 134: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
-	66,  // 135: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
-	71,  // 136: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
-	76,  // 137: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
-	80,  // 138: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
-	53,  // 139: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
-	48,  // 140: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
-	58,  // 141: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
-	6,   // 142: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
-	6,   // 143: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
-	47,  // 144: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
-	47,  // 145: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
-	52,  // 146: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
-	61,  // 147: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
-	64,  // 148: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
-	68,  // 149: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
-	72,  // 150: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
-	78,  // 151: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
-	81,  // 152: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
-	56,  // 153: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
-	50,  // 154: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
-	59,  // 155: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
-	142, // [142:156] is the sub-list for method output_type
-	128, // [128:142] is the sub-list for method input_type
-	128, // [128:128] is the sub-list for extension type_name
-	128, // [128:128] is the sub-list for extension extendee
-	0,   // [0:128] is the sub-list for field type_name
+	37,  // 128: banyan.link.v1.HistoryRequest.principal:type_name -> banyan.link.v1.Principal
+	85,  // 129: banyan.link.v1.HistoryResponse.series:type_name -> banyan.link.v1.HistorySeries
+	5,   // 130: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
+	5,   // 131: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
+	36,  // 132: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
+	36,  // 133: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
+	51,  // 134: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
+	60,  // 135: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
+	63,  // 136: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
+	66,  // 137: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
+	71,  // 138: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
+	76,  // 139: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
+	80,  // 140: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
+	83,  // 141: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
+	53,  // 142: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
+	48,  // 143: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
+	58,  // 144: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
+	6,   // 145: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
+	6,   // 146: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
+	47,  // 147: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
+	47,  // 148: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
+	52,  // 149: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
+	61,  // 150: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
+	64,  // 151: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
+	68,  // 152: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
+	72,  // 153: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
+	78,  // 154: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
+	81,  // 155: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
+	84,  // 156: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
+	56,  // 157: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
+	50,  // 158: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
+	59,  // 159: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
+	145, // [145:160] is the sub-list for method output_type
+	130, // [130:145] is the sub-list for method input_type
+	130, // [130:130] is the sub-list for extension type_name
+	130, // [130:130] is the sub-list for extension extendee
+	0,   // [0:130] is the sub-list for field type_name
 }
 
 func init() { file_banyan_link_v1_link_proto_init() }
@@ -7394,7 +7641,7 @@ func file_banyan_link_v1_link_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_link_v1_link_proto_rawDesc), len(file_banyan_link_v1_link_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   78,
+			NumMessages:   81,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -32,6 +32,7 @@ const (
 	LinkService_FetchEvents_FullMethodName = "/banyan.link.v1.LinkService/FetchEvents"
 	LinkService_Search_FullMethodName      = "/banyan.link.v1.LinkService/Search"
 	LinkService_Count_FullMethodName       = "/banyan.link.v1.LinkService/Count"
+	LinkService_History_FullMethodName     = "/banyan.link.v1.LinkService/History"
 	LinkService_Keep_FullMethodName        = "/banyan.link.v1.LinkService/Keep"
 )
 
@@ -63,6 +64,8 @@ type LinkServiceClient interface {
 	Search(ctx context.Context, in *SearchRequest, opts ...grpc.CallOption) (*SearchResponse, error)
 	// How many events there are of which sort. Otherwise it is as Search.
 	Count(ctx context.Context, in *CountRequest, opts ...grpc.CallOption) (*CountResponse, error)
+	// Past values of variables, from their owners.
+	History(ctx context.Context, in *HistoryRequest, opts ...grpc.CallOption) (*HistoryResponse, error)
 	// Sealed backups of the provider, over the bulk connection: the consumer keeps them and cannot open them.
 	Keep(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[KeepRequest, KeepResponse], error)
 }
@@ -191,6 +194,16 @@ func (c *linkServiceClient) Count(ctx context.Context, in *CountRequest, opts ..
 	return out, nil
 }
 
+func (c *linkServiceClient) History(ctx context.Context, in *HistoryRequest, opts ...grpc.CallOption) (*HistoryResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(HistoryResponse)
+	err := c.cc.Invoke(ctx, LinkService_History_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *linkServiceClient) Keep(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[KeepRequest, KeepResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	stream, err := c.cc.NewStream(ctx, &LinkService_ServiceDesc.Streams[2], LinkService_Keep_FullMethodName, cOpts...)
@@ -232,6 +245,8 @@ type LinkServiceServer interface {
 	Search(context.Context, *SearchRequest) (*SearchResponse, error)
 	// How many events there are of which sort. Otherwise it is as Search.
 	Count(context.Context, *CountRequest) (*CountResponse, error)
+	// Past values of variables, from their owners.
+	History(context.Context, *HistoryRequest) (*HistoryResponse, error)
 	// Sealed backups of the provider, over the bulk connection: the consumer keeps them and cannot open them.
 	Keep(grpc.BidiStreamingServer[KeepRequest, KeepResponse]) error
 	mustEmbedUnimplementedLinkServiceServer()
@@ -276,6 +291,9 @@ func (UnimplementedLinkServiceServer) Search(context.Context, *SearchRequest) (*
 }
 func (UnimplementedLinkServiceServer) Count(context.Context, *CountRequest) (*CountResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Count not implemented")
+}
+func (UnimplementedLinkServiceServer) History(context.Context, *HistoryRequest) (*HistoryResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method History not implemented")
 }
 func (UnimplementedLinkServiceServer) Keep(grpc.BidiStreamingServer[KeepRequest, KeepResponse]) error {
 	return status.Error(codes.Unimplemented, "method Keep not implemented")
@@ -477,6 +495,24 @@ func _LinkService_Count_Handler(srv interface{}, ctx context.Context, dec func(i
 	return interceptor(ctx, in, info, handler)
 }
 
+func _LinkService_History_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(HistoryRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(LinkServiceServer).History(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: LinkService_History_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(LinkServiceServer).History(ctx, req.(*HistoryRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _LinkService_Keep_Handler(srv interface{}, stream grpc.ServerStream) error {
 	return srv.(LinkServiceServer).Keep(&grpc.GenericServerStream[KeepRequest, KeepResponse]{ServerStream: stream})
 }
@@ -526,6 +562,10 @@ var LinkService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Count",
 			Handler:    _LinkService_Count_Handler,
+		},
+		{
+			MethodName: "History",
+			Handler:    _LinkService_History_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

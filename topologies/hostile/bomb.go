@@ -38,6 +38,7 @@ type Bomb struct {
 	events  func(*linkv1.FetchEventsResponse)
 	search  func(*Peer, *linkv1.SearchRequest, *linkv1.SearchResponse)
 	count   func(*Peer, *linkv1.CountResponse)
+	history func(*linkv1.HistorySeries)
 }
 
 // Question is what whoever throws a bomb asks the victim to do meanwhile.
@@ -56,6 +57,7 @@ const (
 	AskBackup           // keep backups of the provider
 	AskJoin             // join by an invitation of the peer
 	AskFetch            // fetch a backup that the peer says to keep
+	AskHistory          // query past values below the mount
 )
 
 // Role is whose bomb it is.
@@ -89,7 +91,7 @@ var Within = time.Second / 2
 func Bombs() []*Bomb {
 	var all []*Bomb
 	for _, some := range [][]*Bomb{welcomeBombs(), schemaBombs(), deltaBombs(), sampleBombs(), toldBombs(), answerBombs(), churnBombs(), helloBombs(), requestBombs(), crowdBombs(), inviterBombs(),
-		eventBombs(), eventRequestBombs(), searchBombs(), searchRequestBombs()} {
+		eventBombs(), eventRequestBombs(), searchBombs(), searchRequestBombs(), historyBombs()} {
 		all = append(all, some...)
 	}
 	return all

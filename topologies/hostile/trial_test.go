@@ -148,6 +148,8 @@ func (s *scene) ask(q Question) string {
 		_, err = tree.Call(ctx, &apiv1.CallRequest{Path: "/links/evil-provider", Function: "explain"})
 	case AskSearch:
 		_, err = s.victim.Events.Search(ctx, &apiv1.SearchRequest{Newest: true, Timeout: "2s"})
+	case AskHistory:
+		_, err = s.victim.History.History(ctx, &apiv1.HistoryRequest{Address: "/evil/a:load"})
 	case AskCount:
 		_, err = s.victim.Events.Count(ctx, &apiv1.CountRequest{By: "source", Timeout: "2s"})
 	default:

@@ -110,7 +110,7 @@ func metrics(text string) map[string]float64 {
 func occupied(dir string) float64 {
 	total := int64(0)
 	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || d.Name() == "node.log" || d.Name() == "counted" {
+		if err != nil || d.IsDir() || d.Name() == "node.log" || d.Name() == "counted" || strings.HasPrefix(d.Name(), "history.db") { // history grows with time, up to its budget
 			return nil // files come and go while they are looked at
 		}
 		if info, err := d.Info(); err == nil {

@@ -59,6 +59,8 @@ const (
 	LinkServiceSearchProcedure = "/banyan.link.v1.LinkService/Search"
 	// LinkServiceCountProcedure is the fully-qualified name of the LinkService's Count RPC.
 	LinkServiceCountProcedure = "/banyan.link.v1.LinkService/Count"
+	// LinkServiceHistoryProcedure is the fully-qualified name of the LinkService's History RPC.
+	LinkServiceHistoryProcedure = "/banyan.link.v1.LinkService/History"
 	// LinkServiceKeepProcedure is the fully-qualified name of the LinkService's Keep RPC.
 	LinkServiceKeepProcedure = "/banyan.link.v1.LinkService/Keep"
 	// JoinServiceRedeemProcedure is the fully-qualified name of the JoinService's Redeem RPC.
@@ -93,6 +95,8 @@ type LinkServiceClient interface {
 	Search(context.Context, *linkv1.SearchRequest) (*linkv1.SearchResponse, error)
 	// How many events there are of which sort. Otherwise it is as Search.
 	Count(context.Context, *linkv1.CountRequest) (*linkv1.CountResponse, error)
+	// Past values of variables, from their owners.
+	History(context.Context, *linkv1.HistoryRequest) (*linkv1.HistoryResponse, error)
 	// Sealed backups of the provider, over the bulk connection: the consumer keeps them and cannot open them.
 	Keep(context.Context) (*connect.BidiStreamForClientSimple[linkv1.KeepRequest, linkv1.KeepResponse], error)
 }
@@ -174,6 +178,12 @@ func NewLinkServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			connect.WithSchema(linkServiceMethods.ByName("Count")),
 			connect.WithClientOptions(opts...),
 		),
+		history: connect.NewClient[linkv1.HistoryRequest, linkv1.HistoryResponse](
+			httpClient,
+			baseURL+LinkServiceHistoryProcedure,
+			connect.WithSchema(linkServiceMethods.ByName("History")),
+			connect.WithClientOptions(opts...),
+		),
 		keep: connect.NewClient[linkv1.KeepRequest, linkv1.KeepResponse](
 			httpClient,
 			baseURL+LinkServiceKeepProcedure,
@@ -196,6 +206,7 @@ type linkServiceClient struct {
 	fetchEvents *connect.Client[linkv1.FetchEventsRequest, linkv1.FetchEventsResponse]
 	search      *connect.Client[linkv1.SearchRequest, linkv1.SearchResponse]
 	count       *connect.Client[linkv1.CountRequest, linkv1.CountResponse]
+	history     *connect.Client[linkv1.HistoryRequest, linkv1.HistoryResponse]
 	keep        *connect.Client[linkv1.KeepRequest, linkv1.KeepResponse]
 }
 
@@ -290,6 +301,15 @@ func (c *linkServiceClient) Count(ctx context.Context, req *linkv1.CountRequest)
 	return nil, err
 }
 
+// History calls banyan.link.v1.LinkService.History.
+func (c *linkServiceClient) History(ctx context.Context, req *linkv1.HistoryRequest) (*linkv1.HistoryResponse, error) {
+	response, err := c.history.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // Keep calls banyan.link.v1.LinkService.Keep.
 func (c *linkServiceClient) Keep(ctx context.Context) (*connect.BidiStreamForClientSimple[linkv1.KeepRequest, linkv1.KeepResponse], error) {
 	return c.keep.CallBidiStreamSimple(ctx)
@@ -321,6 +341,8 @@ type LinkServiceHandler interface {
 	Search(context.Context, *linkv1.SearchRequest) (*linkv1.SearchResponse, error)
 	// How many events there are of which sort. Otherwise it is as Search.
 	Count(context.Context, *linkv1.CountRequest) (*linkv1.CountResponse, error)
+	// Past values of variables, from their owners.
+	History(context.Context, *linkv1.HistoryRequest) (*linkv1.HistoryResponse, error)
 	// Sealed backups of the provider, over the bulk connection: the consumer keeps them and cannot open them.
 	Keep(context.Context, *connect.BidiStream[linkv1.KeepRequest, linkv1.KeepResponse]) error
 }
@@ -398,6 +420,12 @@ func NewLinkServiceHandler(svc LinkServiceHandler, opts ...connect.HandlerOption
 		connect.WithSchema(linkServiceMethods.ByName("Count")),
 		connect.WithHandlerOptions(opts...),
 	)
+	linkServiceHistoryHandler := connect.NewUnaryHandlerSimple(
+		LinkServiceHistoryProcedure,
+		svc.History,
+		connect.WithSchema(linkServiceMethods.ByName("History")),
+		connect.WithHandlerOptions(opts...),
+	)
 	linkServiceKeepHandler := connect.NewBidiStreamHandler(
 		LinkServiceKeepProcedure,
 		svc.Keep,
@@ -428,6 +456,8 @@ func NewLinkServiceHandler(svc LinkServiceHandler, opts ...connect.HandlerOption
 			linkServiceSearchHandler.ServeHTTP(w, r)
 		case LinkServiceCountProcedure:
 			linkServiceCountHandler.ServeHTTP(w, r)
+		case LinkServiceHistoryProcedure:
+			linkServiceHistoryHandler.ServeHTTP(w, r)
 		case LinkServiceKeepProcedure:
 			linkServiceKeepHandler.ServeHTTP(w, r)
 		default:
@@ -481,6 +511,10 @@ func (UnimplementedLinkServiceHandler) Search(context.Context, *linkv1.SearchReq
 
 func (UnimplementedLinkServiceHandler) Count(context.Context, *linkv1.CountRequest) (*linkv1.CountResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("banyan.link.v1.LinkService.Count is not implemented"))
+}
+
+func (UnimplementedLinkServiceHandler) History(context.Context, *linkv1.HistoryRequest) (*linkv1.HistoryResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("banyan.link.v1.LinkService.History is not implemented"))
 }
 
 func (UnimplementedLinkServiceHandler) Keep(context.Context, *connect.BidiStream[linkv1.KeepRequest, linkv1.KeepResponse]) error {

@@ -33,6 +33,7 @@ type Config struct {
 	Router    *router.Router
 	Logs      *eventlog.Logs
 	Searcher  *search.Searcher
+	History   rest.Historian
 	Peers     Mounted
 	Alerts    rest.Alerts
 	Status    *status.Service

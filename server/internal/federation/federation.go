@@ -6,6 +6,7 @@ import (
 
 	"banyan/model"
 	"banyan/peering"
+	"banyan/proto/linkv1"
 	"banyan/server/internal/backups"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/enrolment"
@@ -36,6 +37,8 @@ type Config struct {
 	Logs     *eventlog.Logs
 	Searcher *search.Searcher
 	Backups  *backups.Backups
+	// History answers the requests of consumers for past values.
+	History func(ctx context.Context, link string, request *linkv1.HistoryRequest) (*linkv1.HistoryResponse, error)
 	// RotateRoot replaces the node's root CA.
 	RotateRoot func(ctx context.Context, who, why string) error
 }
@@ -52,7 +55,7 @@ func New(cfg Config) (*Federation, error) {
 	l.Connect(peering.HubConfig{
 		OfferEvents: events.Offer, FetchEvents: events.Fetch, Search: events.Search, Count: events.Count,
 		Redeem: f.Redeem, Joining: f.Joining, Recover: f.HandOut,
-		Shelf: f.Shelf, Backups: f.sent, Inspect: f.Inspect,
+		Shelf: f.Shelf, Backups: f.sent, Inspect: f.Inspect, History: cfg.History,
 	}, links.Hooks{
 		Run: f.sent.Run, Reconciled: f.reconciled, Values: f.backupValues, Lost: cfg.Searcher.LinkLost,
 		Provider: f.Copies.Hear, Mount: f.Listed.Hear, Stopping: f.Copies.Close,

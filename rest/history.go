@@ -1,0 +1,124 @@
+package rest
+
+import (
+	"context"
+	"net/http"
+
+	"banyan/proto/apiv1"
+)
+
+// Historian answers the operations on past values.
+type Historian interface {
+	History(context.Context, *apiv1.HistoryRequest) (*apiv1.HistoryResponse, error)
+	ImportHistory(context.Context, *apiv1.ImportHistoryRequest) (*apiv1.ImportHistoryResponse, error)
+}
+
+// HistorySample is a past value. It holds until the next one.
+type HistorySample struct {
+	Time    string `json:"time" format:"date-time" doc:"In whole milliseconds."`
+	Value   Value  `json:"value" doc:"In the JSON form of the variable's type; null for a gap."`
+	Quality string `json:"quality" required:"false" example:"good" doc:"good, uncertain, bad, or gap: nothing is known until the next sample. An import takes good where it is absent."`
+	Reason  string `json:"reason,omitempty" example:"node-stopped" doc:"Why the quality is not good."`
+}
+
+// HistoryRollup summarises the good samples of a period.
+type HistoryRollup struct {
+	Time  string   `json:"time" format:"date-time" doc:"The beginning of the period."`
+	Count int64    `json:"count" doc:"How many good samples it has."`
+	Min   *float64 `json:"min,omitempty" doc:"The smallest. Booleans count as 0 and 1, durations and times as seconds."`
+	Max   *float64 `json:"max,omitempty" doc:"The largest."`
+	Mean  *float64 `json:"mean,omitempty" doc:"Their mean, not weighted by time."`
+	Last  *float64 `json:"last,omitempty" doc:"The value at the end of the period; absent if that was not good."`
+	Gap   bool     `json:"gap,omitempty" doc:"A gap, or a sample that is not good, begins in the period."`
+}
+
+// History is the past of a variable.
+type History struct {
+	Type      string          `json:"type" example:"float64" doc:"Of the variable."`
+	Unit      string          `json:"unit,omitempty" doc:"Of the variable."`
+	Samples   []HistorySample `json:"samples" nullable:"false" doc:"Oldest first; empty with step."`
+	Previous  *HistorySample  `json:"previous,omitempty" doc:"The last sample before the range: what held when it began."`
+	Next      string          `json:"next,omitempty" format:"date-time" doc:"There are more samples: ask again with this as from."`
+	Rollups   []HistoryRollup `json:"rollups" nullable:"false" doc:"With step. A period that is left out continues the last value of the one before."`
+	Initial   *float64        `json:"initial,omitempty" doc:"With step: the good value that held when the range began."`
+	Step      string          `json:"step,omitempty" example:"1h0m0s" doc:"Of the rollups. It is whole hours from an hour on, and where samples were deleted."`
+	Recording bool            `json:"recording" doc:"The owner is recording the variable now."`
+	Missing   []MissingNode   `json:"missing" nullable:"false" doc:"The owner, if it did not answer. There are no samples then."`
+}
+
+// HistoryImport is past samples of a variable.
+type HistoryImport struct {
+	_       struct{}        `additionalProperties:"false"`
+	Samples []HistorySample `json:"samples" maxItems:"20000" doc:"In any order."`
+	Hold    string          `json:"hold,omitempty" example:"15m" doc:"How long a sample is valid if no other follows; default 15m."`
+}
+
+// HistoryImported is the outcome of an import.
+type HistoryImported struct {
+	Added   int32 `json:"added" doc:"Samples that were stored."`
+	Skipped int32 `json:"skipped" doc:"The variable has a sample of that time, or is being recorded since before it."`
+}
+
+type historyQuery struct {
+	AddressParameter
+	From  string `query:"from" maxLength:"64" example:"2026-01-02T03:04:05Z" doc:"The beginning of the range; default an hour before its end."`
+	Until string `query:"until" maxLength:"64" doc:"The end of the range, exclusive; default now."`
+	Step  string `query:"step" maxLength:"32" example:"5m" doc:"Return rollups of this length in place of samples, at most 10,000."`
+	Limit int32  `query:"limit" minimum:"0" maximum:"40000" doc:"The most samples; 0 means 10,000."`
+}
+
+type historyAnswer struct{ Body History }
+
+type importRequest struct {
+	AddressParameter
+	Body HistoryImport
+}
+
+type importAnswer struct{ Body HistoryImported }
+
+func (h *Handler) addHistory() {
+	register(h, operation{
+		id: "getHistory", tag: "values", method: http.MethodGet, path: "/history/{address}", summary: "Read past values of a variable",
+		description: "Samples or rollups, read from the variable's owner through any number of tiers.",
+		problems:    []problemCase{badRequest, notThere},
+	}, h.history)
+	register(h, operation{
+		id: "importHistory", tag: "values", method: http.MethodPost, path: "/history/{address}", summary: "Add past values to a variable",
+		description: "For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.",
+		problems:    []problemCase{badRequest, denied, notThere, tooLarge, wrongType},
+	}, func(ctx context.Context, in *importRequest) (*importAnswer, error) {
+		q := &apiv1.ImportHistoryRequest{Address: in.address(), Hold: in.Body.Hold}
+		for _, s := range in.Body.Samples {
+			q.Samples = append(q.Samples, &apiv1.HistorySample{Time: s.Time, Value: s.Value.of, Quality: s.Quality, Reason: s.Reason})
+		}
+		done, err := h.cfg.History.ImportHistory(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		return &importAnswer{HistoryImported{done.GetAdded(), done.GetSkipped()}}, nil
+	})
+}
+
+func (h *Handler) history(ctx context.Context, in *historyQuery) (*historyAnswer, error) {
+	past, err := h.cfg.History.History(ctx, &apiv1.HistoryRequest{Address: in.address(), From: in.From, Until: in.Until, Step: in.Step, Limit: in.Limit})
+	if err != nil {
+		return nil, err
+	}
+	sample := func(s *apiv1.HistorySample) *HistorySample {
+		return &HistorySample{s.GetTime(), Value{s.GetValue()}, s.GetQuality(), s.GetReason()}
+	}
+	out := History{
+		Type: past.GetType(), Unit: past.GetUnit(), Samples: []HistorySample{}, Next: past.GetNext(), Rollups: []HistoryRollup{},
+		Initial: past.Initial, Step: past.GetStep(), Recording: past.GetRecording(), Missing: missingOf(past.GetMissing()),
+	}
+	if past.GetPrevious() != nil {
+		out.Previous = sample(past.GetPrevious())
+	}
+	for _, s := range past.GetSamples() {
+		out.Samples = append(out.Samples, *sample(s))
+	}
+	for _, r := range past.GetRollups() {
+		out.Rollups = append(out.Rollups, HistoryRollup{r.GetTime(), r.GetCount(), r.Min, r.Max, r.Mean, r.Last, r.GetGap()})
+	}
+	return &historyAnswer{out}, nil
+}

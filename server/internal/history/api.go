@@ -1,0 +1,155 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"math"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/history/archive"
+	"banyan/tree"
+
+	"google.golang.org/protobuf/types/known/structpb"
+)
+
+const defaultLimit = 10_000
+
+// recordable finds the variable of a request.
+func (h *History) recordable(who access.Principal, op, address string) (tree.Context, *model.Variable, error) {
+	at, err := model.ParseAddress(address)
+	if err != nil {
+		return tree.Context{}, nil, err
+	}
+	invalid := func(detail, remedy string) error {
+		return &model.Error{Kind: model.KindInvalid, Op: op, Path: at.Path, Name: at.Name, Detail: detail, Remedy: remedy}
+	}
+	c, v, err := h.variable(who, op, at)
+	switch {
+	case at.Name == "":
+		err = invalid("it names no variable", "write PATH:NAME")
+	case err == nil && !archive.Recordable(v.Type):
+		err = invalid("values of type "+v.Type.String()+" are not recorded", "")
+	}
+	return c, v, err
+}
+
+// History returns the past of one variable.
+func (h *History) History(ctx context.Context, wire *apiv1.HistoryRequest) (*apiv1.HistoryResponse, error) {
+	who := auth.CallerOf(ctx).Principal
+	c, v, err := h.recordable(who, "history", wire.GetAddress())
+	if err != nil {
+		return nil, err
+	}
+	at := model.Address{Path: c.Path, Name: v.Name}
+	q, err := parseRange(wire, h.cfg.Now().UnixMilli())
+	if err != nil {
+		return nil, err
+	}
+	if q.Addresses = []model.Address{at}; q.Step != 0 && !archive.Numeric(v.Type) {
+		return nil, model.Errorf(model.KindInvalid, "values of type %s have no rollups: leave out the step", v.Type)
+	}
+	series, err := h.Fetch(ctx, who, q)
+	if err != nil {
+		return nil, err
+	}
+	s := &series[0]
+	out := &apiv1.HistoryResponse{Type: v.Type.String(), Unit: v.Unit, Recording: s.Recording, Next: timeText(s.Next)}
+	switch {
+	case s.err != nil:
+		return nil, s.err
+	case s.Failure == NotFound:
+		return nil, access.NotFound("history", at)
+	case s.Failure != "":
+		out.Missing = append(out.Missing, Missing(h.Owner(&c), c.Path, s.Failure))
+	case q.Step != 0:
+		out.Step = (time.Duration(s.Step) * time.Millisecond).String()
+	}
+	for _, p := range s.Points {
+		if sample := sampleOf(p, s.Type); p.Time < q.From[0] {
+			out.Previous = sample
+		} else {
+			out.Samples = append(out.Samples, sample)
+		}
+	}
+	for _, b := range s.Buckets {
+		if rollup := rollupOf(b); b.Time < q.From[0]-q.From[0]%s.Step {
+			out.Initial = rollup.Last
+		} else {
+			out.Rollups = append(out.Rollups, rollup)
+		}
+	}
+	return out, nil
+}
+
+func parseRange(wire *apiv1.HistoryRequest, now int64) (*Request, error) {
+	// Samples have whole milliseconds, so rounding both ends up selects the same ones.
+	millis := func(name, text string, otherwise int64) (int64, error) {
+		if text == "" {
+			return otherwise, nil
+		}
+		t, err := model.ParseTime(text)
+		if err != nil {
+			return 0, model.Errorf(model.KindInvalid, "%s: %w", name, err)
+		}
+		return max(1, (int64(t)-1)/1e6+1), nil
+	}
+	until, err := millis("until", wire.GetUntil(), now+1)
+	if err != nil {
+		return nil, err
+	}
+	from, err := millis("from", wire.GetFrom(), max(1, until-archive.Hour))
+	if err != nil {
+		return nil, err
+	}
+	if wire.GetUntil() == "" && wire.GetStep() == "" {
+		// The owner's clock may be ahead of this one, and its newest samples belong to "until now".
+		until += time.Minute.Milliseconds()
+	}
+	step, err := parseMillis("step", wire.GetStep())
+	return &Request{From: []int64{from}, Until: until, Step: step, Limit: int(cmp.Or(wire.GetLimit(), defaultLimit))}, err
+}
+
+// parseMillis reads a duration; empty text is 0.
+func parseMillis(name, text string) (int64, error) {
+	if text == "" {
+		return 0, nil
+	}
+	d, err := model.ParseDuration(text)
+	if err != nil || d < time.Millisecond {
+		return 0, model.Errorf(model.KindInvalid, "%s %.40q is not a duration of at least 1ms, like 5m", name, text)
+	}
+	return d.Milliseconds(), nil
+}
+
+func timeText(millis int64) string { return model.Time(millis * 1e6).String() }
+
+func sampleOf(p archive.Point, t model.Type) *apiv1.HistorySample {
+	out := &apiv1.HistorySample{Time: timeText(p.Time), Value: structpb.NewNullValue()}
+	out.Quality, out.Reason = p.Quality()
+	var decoded any
+	if json.Unmarshal(p.Value(t).JSON(), &decoded) == nil {
+		if value, err := structpb.NewValue(decoded); err == nil {
+			out.Value = value
+		}
+	}
+	return out
+}
+
+func rollupOf(b archive.Bucket) *apiv1.HistoryRollup {
+	// A sum can overflow, and JSON has no infinity.
+	finite := func(v float64, known bool) *float64 {
+		if !known || math.IsNaN(v) || math.IsInf(v, 0) {
+			return nil
+		}
+		return &v
+	}
+	return &apiv1.HistoryRollup{
+		Time: time.UnixMilli(b.Time).UTC().Format(time.RFC3339Nano), Count: b.Count, Gap: b.Gap, Last: finite(b.Last, b.Holds),
+		Min: finite(b.Min, b.Count > 0), Max: finite(b.Max, b.Count > 0), Mean: finite(b.Sum/float64(b.Count), b.Count > 0),
+	}
+}

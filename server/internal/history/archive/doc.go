@@ -1,0 +1,12 @@
+// Package archive records the samples of a tree in history.db and reads them back. It does not know
+// users, links or the API.
+//
+// One goroutine reads the tree's ring into per-series buffers and never waits for the disk. Another
+// appends the new part of all buffers to a journal, as one row, and now and then compacts the
+// buffers into compressed blocks and hourly rollups. Writing blocks directly would rewrite a page
+// per variable at every flush.
+//
+// A recorded value holds until the next point of its series. Wherever that would be untrue (the
+// node was stopped, samples were shed, recording was switched off) there is a gap point with the
+// reason. Compaction, crash recovery and import share one idempotent merge.
+package archive

@@ -1,0 +1,259 @@
+package archive
+
+import (
+	"encoding/binary"
+	"math"
+	"math/bits"
+
+	"banyan/model"
+)
+
+// The encodings in this file are stored and sent over links, and never change. Each is a count
+// followed by columns of varints, mostly small differences, which zstd shrinks further on disk.
+
+var errDamaged = model.Errorf(model.KindCorrupt, "recorded samples are damaged")
+
+// EncodePoints encodes points of a type: times as differences of differences, codes, then values.
+func EncodePoints(t model.Type, points []Point) []byte {
+	to := binary.AppendUvarint(make([]byte, 0, 16+4*len(points)), uint64(len(points)))
+	to = appendTimes(to, points)
+	for _, p := range points {
+		to = binary.AppendUvarint(to, uint64(p.Code))
+	}
+	switch {
+	case t == model.TypeFloat64:
+		return appendFloats(to, len(points), func(i int) float64 { return math.Float64frombits(points[i].Bits) })
+	case t.IsScalar():
+		var before uint64
+		for _, p := range points {
+			to, before = binary.AppendVarint(to, int64(p.Bits-before)), p.Bits
+		}
+	default:
+		for _, p := range points {
+			to = appendText(to, p.Text)
+		}
+	}
+	return to
+}
+
+// DecodePoints reads at most limit points, in strictly ascending order of time.
+func DecodePoints(t model.Type, data []byte, limit int) ([]Point, error) {
+	in := &input{data: data}
+	points := make([]Point, in.count(limit))
+	in.times(len(points), func(i int, at int64) { points[i].Time = at })
+	for i := range points {
+		points[i].Code = uint16(in.unsigned())
+	}
+	switch {
+	case t == model.TypeFloat64:
+		in.floats(len(points), func(i int, v float64) { points[i].Bits = math.Float64bits(v) })
+	case t.IsScalar():
+		var value uint64
+		for i := range points {
+			value += uint64(in.signed())
+			points[i].Bits = value
+		}
+	default:
+		for i := range points {
+			points[i].Text = string(in.bytes())
+		}
+	}
+	return points, in.end()
+}
+
+// EncodeBuckets encodes rollups.
+func EncodeBuckets(buckets []Bucket) []byte {
+	to := appendTimes(binary.AppendUvarint(nil, uint64(len(buckets))), buckets)
+	for _, b := range buckets {
+		to = binary.AppendUvarint(to, uint64(b.Count)<<2|model.Bool(b.Holds).Bits()<<1|model.Bool(b.Gap).Bits())
+	}
+	for _, b := range buckets {
+		to = binary.AppendVarint(to, b.LastTime-b.Time)
+	}
+	for _, column := range bucketColumns {
+		to = appendFloats(to, len(buckets), func(i int) float64 { return *column(&buckets[i]) })
+	}
+	return to
+}
+
+// DecodeBuckets reads at most limit rollups, in strictly ascending order of time.
+func DecodeBuckets(data []byte, limit int) ([]Bucket, error) {
+	in := &input{data: data}
+	buckets := make([]Bucket, in.count(limit))
+	in.times(len(buckets), func(i int, at int64) { buckets[i].Time = at })
+	for i := range buckets {
+		n := in.unsigned()
+		buckets[i].Count, buckets[i].Holds, buckets[i].Gap = int64(n>>2), n&2 != 0, n&1 != 0
+	}
+	for i := range buckets {
+		buckets[i].LastTime = buckets[i].Time + in.signed()
+	}
+	for _, column := range bucketColumns {
+		in.floats(len(buckets), func(i int, v float64) { *column(&buckets[i]) = v })
+	}
+	return buckets, in.end()
+}
+
+var bucketColumns = [...]func(*Bucket) *float64{
+	func(b *Bucket) *float64 { return &b.Min }, func(b *Bucket) *float64 { return &b.Max },
+	func(b *Bucket) *float64 { return &b.Sum }, func(b *Bucket) *float64 { return &b.Last },
+}
+
+// row is what a block holds.
+type row interface{ at() int64 }
+
+func appendTimes[T row](to []byte, rows []T) []byte {
+	var before, distance int64
+	for i, r := range rows {
+		to = binary.AppendVarint(to, r.at()-before-distance)
+		if i > 0 {
+			distance = r.at() - before
+		}
+		before = r.at()
+	}
+	return to
+}
+
+func appendText(to []byte, text string) []byte {
+	return append(binary.AppendUvarint(to, uint64(len(text))), text...)
+}
+
+const maxDecimals = 15
+
+// split writes v as an integer with some decimals, and the difference between the bits of that
+// number and of v. The difference is 0 for what a sensor reports, small for 51.846000000000004, and
+// makes every other value exact too, NaN and -0 included.
+func split(v, scale float64) (whole, rest int64) {
+	if scaled := math.Round(v * scale); math.Abs(scaled) < 1<<53 {
+		whole = int64(scaled)
+	}
+	return whole, int64(math.Float64bits(v) - math.Float64bits(float64(whole)/scale))
+}
+
+// appendFloats appends the number of decimals that is shortest for a sample of the values, then the
+// differences of the integers, then the rests.
+func appendFloats(to []byte, n int, value func(int) float64) []byte {
+	length := func(v int64) int { return bits.Len64(uint64(v<<1 ^ v>>63)) }
+	best, shortest := 0, math.MaxInt
+	for decimals := range maxDecimals + 1 {
+		size, rests, before := 0, 0, int64(0)
+		for i := 0; i < n; i += 1 + n/16 {
+			whole, rest := split(value(i), math.Pow10(decimals))
+			size, rests, before = size+length(whole-before), rests+length(rest), whole
+		}
+		if size+rests < shortest {
+			best, shortest = decimals, size+rests
+		}
+		if rests == 0 {
+			break
+		}
+	}
+	to = append(to, byte(best))
+	var before int64
+	rests := make([]byte, 0, n)
+	for i := range n {
+		whole, rest := split(value(i), math.Pow10(best))
+		to, rests, before = binary.AppendVarint(to, whole-before), binary.AppendVarint(rests, rest), whole
+	}
+	return append(to, rests...)
+}
+
+// input reads varints. After an error it returns zeros, and end reports it.
+type input struct {
+	data   []byte
+	failed bool
+}
+
+func (in *input) fail() { in.data, in.failed = nil, true }
+
+func (in *input) end() error {
+	if in.failed || len(in.data) > 0 {
+		return errDamaged
+	}
+	return nil
+}
+
+func (in *input) unsigned() uint64 {
+	v, n := binary.Uvarint(in.data)
+	if n <= 0 {
+		in.fail()
+		return 0
+	}
+	in.data = in.data[n:]
+	return v
+}
+
+func (in *input) signed() int64 {
+	v := in.unsigned()
+	return int64(v>>1) ^ -int64(v&1)
+}
+
+// count reads a number of things that follow, each of at least a byte.
+func (in *input) count(limit int) int {
+	n := in.unsigned()
+	if n > uint64(max(0, min(limit, len(in.data)))) {
+		in.fail()
+		return 0
+	}
+	return int(n)
+}
+
+func (in *input) bytes() []byte {
+	n := in.count(math.MaxInt)
+	taken := in.data[:n]
+	in.data = in.data[n:]
+	return taken
+}
+
+func (in *input) times(n int, set func(int, int64)) {
+	var before, distance int64
+	for i := range n {
+		at := before + distance + in.signed()
+		if at < 0 || i > 0 && at <= before {
+			in.fail()
+		}
+		if i > 0 {
+			distance = at - before
+		}
+		before = at
+		set(i, at)
+	}
+}
+
+func (in *input) floats(n int, set func(int, float64)) {
+	scale := math.Pow10(int(min(in.unsigned(), maxDecimals)))
+	wholes := *in
+	for range n {
+		in.unsigned()
+	}
+	var whole int64
+	for i := range n {
+		whole += wholes.signed()
+		set(i, math.Float64frombits(math.Float64bits(float64(whole)/scale)+uint64(in.signed())))
+	}
+}
+
+// appendLoose appends a point to a buffer. It depends on no other point, so that buffers can be cut
+// and joined between any two.
+func appendLoose(to []byte, t model.Type, p Point) []byte {
+	to = binary.AppendUvarint(binary.AppendUvarint(to, uint64(p.Time)), uint64(p.Code))
+	if t.IsScalar() {
+		return binary.AppendUvarint(to, p.Bits)
+	}
+	return appendText(to, p.Text)
+}
+
+func decodeLoose(t model.Type, data []byte) ([]Point, error) {
+	points := make([]Point, 0, len(data)/16)
+	in := &input{data: data}
+	for len(in.data) > 0 {
+		p := Point{Time: int64(in.unsigned()), Code: uint16(in.unsigned())}
+		if t.IsScalar() {
+			p.Bits = in.unsigned()
+		} else {
+			p.Text = string(in.bytes())
+		}
+		points = append(points, p)
+	}
+	return inOrder(points), in.end()
+}

@@ -1,0 +1,154 @@
+package archive
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"math"
+	"slices"
+	"sort"
+)
+
+// merge stores points, which are in order, and returns how many samples were new. A stored point
+// wins over another of the same time, so merging the same points twice changes nothing.
+func (tx *writing) merge(ctx context.Context, key Key, points []Point) (samples int, err error) {
+	s, err := findSeries(ctx, tx, key)
+	if err != nil || len(points) == 0 {
+		return 0, err
+	}
+	if s.id == 0 {
+		const insert = "INSERT INTO series (key, last, open, expired) VALUES (?, 0, 0, 0) RETURNING id"
+		if err := tx.QueryRowContext(ctx, insert, key.text()).Scan(&s.id); err != nil {
+			return 0, err
+		}
+	}
+	var fresh, repeated []Bucket
+	newest := s
+	err = samplesOf(key.Type).rewrite(ctx, tx, s, points, func(old, incoming []Point) []Point {
+		return interleave(old, incoming, func(p Point) {
+			if !p.IsGap() {
+				samples++
+			}
+			if p.Time >= newest.last {
+				newest.last, newest.open = p.Time, !p.IsGap()
+			}
+			switch {
+			case !Numeric(key.Type):
+			case p.Time > s.expired:
+				fresh = fold(fresh, bucketOf(p, key.Type), Hour)
+			default: // it may have been stored and deleted before, and then its rollup has it
+				repeated = fold(repeated, bucketOf(p, key.Type), Hour)
+			}
+		})
+	})
+	if err != nil {
+		return 0, err
+	}
+	if err := rollups.rewrite(ctx, tx, s, repeated, fillEmpty); err != nil {
+		return 0, err
+	}
+	if err := rollups.rewrite(ctx, tx, s, fresh, addAll); err != nil {
+		return 0, err
+	}
+	_, err = tx.ExecContext(ctx, "UPDATE series SET last = ?, open = ? WHERE id = ?", newest.last, newest.open, s.id)
+	return samples, err
+}
+
+// interleave merges two ordered lists and reports each incoming point that it keeps. The gap that
+// ends an imported sample is dropped where a point of the other list comes before or with it: that
+// one has taken over, and has its own end.
+func interleave(old, incoming []Point, added func(Point)) []Point {
+	merged := make([]Point, 0, len(old)+len(incoming))
+	lastIsNew := false
+	for len(old)+len(incoming) > 0 {
+		isNew := len(old) == 0 || len(incoming) > 0 && incoming[0].Time < old[0].Time
+		if !isNew && len(incoming) > 0 && incoming[0].Time == old[0].Time {
+			if old[0].Code == GapNoData && !incoming[0].IsGap() {
+				old = old[1:]
+			} else {
+				incoming = incoming[1:]
+			}
+			continue
+		}
+		var p Point
+		if isNew {
+			p, incoming = incoming[0], incoming[1:]
+		} else {
+			p, old = old[0], old[1:]
+		}
+		if p.Code == GapNoData && len(merged) > 0 && lastIsNew != isNew {
+			continue
+		}
+		if merged, lastIsNew = append(merged, p), isNew; isNew {
+			added(p)
+		}
+	}
+	return merged
+}
+
+func addAll(old, incoming []Bucket) []Bucket {
+	for _, b := range incoming {
+		old = fold(old, b, Hour)
+	}
+	return old
+}
+
+func fillEmpty(old, incoming []Bucket) []Bucket {
+	for _, b := range incoming {
+		if !slices.ContainsFunc(old, func(o Bucket) bool { return o.Time == b.Time && o.Count > 0 }) {
+			old = fold(old, b, Hour)
+		}
+	}
+	return old
+}
+
+// rewrite combines ordered rows with the blocks that they fall into or follow, one block at a time.
+func (l level[T]) rewrite(ctx context.Context, tx *writing, s stored, rows []T, combine func(old, incoming []T) []T) error {
+	for len(rows) > 0 {
+		first, next := rows[0].at(), int64(math.MaxInt64)
+		if first <= s.last {
+			const following = "SELECT coalesce(min(first), ?) FROM blocks WHERE series = ? AND level = ? AND first > ?"
+			if err := tx.QueryRowContext(ctx, following, next, s.id, l.number, first).Scan(&next); err != nil {
+				return err
+			}
+		}
+		old, err := l.take(ctx, tx, s.id, first)
+		if err != nil {
+			return err
+		}
+		n := sort.Search(len(rows), func(i int) bool { return rows[i].at() >= next })
+		if err := l.put(ctx, tx, s.id, combine(old, rows[:n])); err != nil {
+			return err
+		}
+		rows = rows[n:]
+	}
+	return nil
+}
+
+// take removes and returns the block that contains a time, or that precedes it and has room.
+func (l level[T]) take(ctx context.Context, tx *writing, series, at int64) ([]T, error) {
+	const take = `DELETE FROM blocks WHERE rowid = (
+		SELECT rowid FROM blocks WHERE series = ?1 AND level = ?2 AND first <= ?3 ORDER BY first DESC LIMIT 1
+	) AND (last >= ?3 OR count < ?4 AND first + ?5 > ?3) RETURNING data`
+	var packed []byte
+	err := tx.QueryRowContext(ctx, take, series, l.number, at, blockRows, l.span).Scan(&packed)
+	if errors.Is(err, sql.ErrNoRows) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	return l.open(tx.db, packed)
+}
+
+func (l level[T]) put(ctx context.Context, tx *writing, series int64, rows []T) error {
+	for len(rows) > 0 {
+		n := sort.Search(min(len(rows), blockRows), func(i int) bool { return rows[i].at() >= rows[0].at()+l.span })
+		_, err := tx.ExecContext(ctx, "INSERT INTO blocks (series, level, first, last, count, data) VALUES (?, ?, ?, ?, ?, ?)",
+			series, l.number, rows[0].at(), rows[n-1].at(), n, tx.db.pack(l.encode(rows[:n])))
+		if err != nil {
+			return err
+		}
+		rows = rows[n:]
+	}
+	return nil
+}

@@ -1,0 +1,185 @@
+package archive
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"banyan/model"
+	"banyan/tree"
+)
+
+// Hour is the length of a stored rollup. All times in this package are Unix milliseconds.
+const Hour = 3_600_000
+
+// MaxText is the length in bytes of the longest string or bytes value that is recorded.
+const MaxText = 1024
+
+// Key names a series. The kind is part of it because exports select by kind: a context of another
+// kind at the same path must not inherit the past.
+type Key struct {
+	model.Address
+	Kind string
+	Type model.Type
+}
+
+func (k Key) text() string { return k.Address.String() + " " + k.Kind + " " + k.Type.String() }
+
+func parseKey(text string) (k Key, err error) {
+	parts := strings.Split(text, " ")
+	if len(parts) != 3 {
+		return k, errDamaged
+	}
+	if k.Address, err = model.ParseAddress(parts[0]); err != nil {
+		return k, err
+	}
+	k.Kind = parts[1]
+	k.Type, err = model.ParseType(parts[2])
+	return k, err
+}
+
+// Recordable reports whether values of a type can be recorded.
+func Recordable(t model.Type) bool {
+	return Numeric(t) || t == model.TypeString || t == model.TypeBytes
+}
+
+// Numeric reports whether values of a type have rollups and can be queried as numbers.
+func Numeric(t model.Type) bool { return t != model.TypeNone && t.IsScalar() }
+
+// Point is a sample, or the beginning of a gap.
+type Point struct {
+	Time int64
+	Bits uint64 // of a scalar
+	Text string // of a string or bytes
+	Code uint16 // model.Quality.Code, with tree.NoValue if there is no value; or one of the gaps
+}
+
+const gapFlag = 1 << 14
+
+// The codes of gaps. They are stored, and sent over links.
+const (
+	GapStopped  = gapFlag + iota // the node was not running
+	GapOverload                  // samples came faster than they are recorded
+	GapStorage                   // the disk did not take them
+	GapDisabled                  // the variable was removed, or recording was switched off
+	GapTooLong                   // a value was longer than MaxText
+	GapNoData                    // an imported sample is no longer valid
+)
+
+var gapNames = [...]string{"node-stopped", "overload", "storage", "not-recorded", "too-long", "no-data"}
+
+// PointOf converts a sample; it ignores the sample's times.
+func PointOf(at int64, value model.Value, quality model.Quality) Point {
+	p := Point{Time: at, Bits: value.Bits(), Text: value.Text() + string(value.Bytes()), Code: quality.Code()}
+	if value.IsNone() {
+		p.Code |= tree.NoValue
+	}
+	return p
+}
+
+// IsGap reports whether nothing is known from this point until the next.
+func (p Point) IsGap() bool { return p.Code&gapFlag != 0 }
+
+// Good reports whether the point is a value of good quality.
+func (p Point) Good() bool { return p.Code == 0 }
+
+// Quality returns the quality and its reason in words. A gap has the quality "gap".
+func (p Point) Quality() (quality, reason string) {
+	if !p.IsGap() {
+		q := model.QualityFromCode(p.Code &^ tree.NoValue)
+		return q.Level.String(), q.Reason.String()
+	}
+	if n := int(p.Code &^ gapFlag); n < len(gapNames) {
+		return "gap", gapNames[n]
+	}
+	return "gap", fmt.Sprintf("reason-%d", p.Code&^gapFlag)
+}
+
+// Value returns the point's value in a series of type t.
+func (p Point) Value(t model.Type) model.Value {
+	switch {
+	case p.Code&(gapFlag|tree.NoValue) != 0:
+		return model.Value{}
+	case t == model.TypeString:
+		return model.String(p.Text)
+	case t == model.TypeBytes:
+		return model.Bytes([]byte(p.Text))
+	}
+	return model.Scalar(t, p.Bits)
+}
+
+// Number returns the value of a numeric type: booleans as 0 or 1, durations and times in seconds.
+func (p Point) Number(t model.Type) float64 {
+	switch t {
+	case model.TypeFloat64:
+		return math.Float64frombits(p.Bits)
+	case model.TypeTime, model.TypeDuration:
+		return float64(int64(p.Bits)) / 1e9
+	}
+	return float64(int64(p.Bits))
+}
+
+// Cost is what the point counts against the limit of a read: long texts count as several points.
+func (p Point) Cost() int { return 1 + len(p.Text)/32 }
+
+func (p Point) at() int64 { return p.Time }
+
+// inOrder sorts points by time. Of several with the same time it keeps the first.
+func inOrder(points []Point) []Point {
+	slices.SortStableFunc(points, func(a, b Point) int { return cmp.Compare(a.Time, b.Time) })
+	return slices.CompactFunc(points, func(a, b Point) bool { return a.Time == b.Time })
+}
+
+// Bucket summarises the good, finite samples of a period.
+type Bucket struct {
+	Time          int64 // of the period's beginning
+	Count         int64
+	Min, Max, Sum float64
+	Last          float64 // the value at the period's end, if Holds
+	LastTime      int64   // of the period's last point
+	Holds         bool    // the last point is a good sample
+	Gap           bool    // the period has a point that is not
+}
+
+func (b Bucket) at() int64 { return b.Time }
+
+func bucketOf(p Point, t model.Type) Bucket {
+	v := p.Number(t)
+	if !p.Good() || math.IsNaN(v) || math.IsInf(v, 0) {
+		// The end of an import is removed when a later import continues it, which a rollup could not undo.
+		return Bucket{Time: p.Time, LastTime: p.Time, Gap: p.Code != GapNoData}
+	}
+	return Bucket{Time: p.Time, Count: 1, Min: v, Max: v, Sum: v, Last: v, LastTime: p.Time, Holds: true}
+}
+
+// add includes other samples of the same period.
+func (b *Bucket) add(other Bucket) {
+	if b.Count == 0 {
+		b.Min, b.Max = other.Min, other.Max
+	} else if other.Count > 0 {
+		b.Min, b.Max = min(b.Min, other.Min), max(b.Max, other.Max)
+	}
+	b.Count, b.Sum, b.Gap = b.Count+other.Count, b.Sum+other.Sum, b.Gap || other.Gap
+	if other.LastTime >= b.LastTime {
+		b.Last, b.LastTime, b.Holds = other.Last, other.LastTime, other.Holds
+	}
+}
+
+// fold adds b to the period of length step that contains it, in a list that is in order of time.
+func fold(buckets []Bucket, b Bucket, step int64) []Bucket {
+	b.Time -= b.Time % step
+	if n := len(buckets); n == 0 || buckets[n-1].Time < b.Time {
+		return append(buckets, b)
+	}
+	i, found := len(buckets)-1, true
+	if buckets[i].Time != b.Time {
+		i, found = slices.BinarySearchFunc(buckets, b.Time, func(b Bucket, t int64) int { return cmp.Compare(b.Time, t) })
+	}
+	if !found {
+		return slices.Insert(buckets, i, b)
+	}
+	buckets[i].add(b)
+	return buckets
+}

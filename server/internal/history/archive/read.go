@@ -1,0 +1,183 @@
+package archive
+
+import (
+	"context"
+	"slices"
+
+	"banyan/model"
+)
+
+// Range selects the time from From until just before Until.
+type Range struct {
+	From, Until int64
+	// Step asks for rollups of this length, aligned to 1970 in UTC. 0 asks for points.
+	Step int64
+	// Limit bounds the cost of the points. At least one point of the range is returned.
+	Limit int
+}
+
+// Result is a part of a series. Its first point or bucket may be the last one before the range,
+// which tells what held when the range began.
+type Result struct {
+	Points    []Point
+	Buckets   []Bucket // only those that have points
+	Step      int64    // of the buckets: whole hours from an hour on, or where samples were deleted
+	Next      int64    // if not 0, the limit was reached and the rest begins at this time
+	Recording bool     // the variable is being recorded now
+}
+
+// Read returns a part of a series, what is not on disk yet included.
+func (a *Archive) Read(ctx context.Context, key Key, r Range) (result Result, err error) {
+	err = a.withDisk(ctx, false, func() error {
+		v := view{db: a.db, typ: key.Type}
+		var buffer []byte
+		a.mu.Lock()
+		if s := a.series[key]; s != nil {
+			buffer, v.newest, result.Recording = s.buffer, s.last, s.bindings > 0
+		}
+		a.mu.Unlock()
+		if v.buffered, err = decodeLoose(key.Type, buffer); err != nil {
+			return err
+		}
+		if a.db != nil {
+			if v.stored, err = findSeries(ctx, a.db.sql, key); err != nil {
+				return err
+			}
+		}
+		if r.Step == 0 {
+			return v.points(ctx, r, &result)
+		}
+		return v.buckets(ctx, r, &result)
+	})
+	return result, err
+}
+
+// view is a series on disk together with its buffer.
+type view struct {
+	stored
+	db       *database
+	typ      model.Type
+	buffered []Point
+	newest   Point // of a series that is being recorded; its block may have been deleted
+}
+
+// scan visits the last point before from, and then those before until, while visit returns true.
+func (v *view) scan(ctx context.Context, from, until int64, visit func(Point) bool) (err error) {
+	var previous Point
+	if v.newest.Time < from {
+		previous = v.newest
+	}
+	more := true
+	pass := func(p Point) bool {
+		if p.Time < from {
+			if p.Time >= previous.Time {
+				previous = p
+			}
+			return true
+		}
+		more = more && (previous.Time == 0 || visit(previous)) && visit(p)
+		previous = Point{}
+		return more
+	}
+	buffered := v.buffered
+	if v.id != 0 {
+		err = samplesOf(v.typ).scan(ctx, v.db, v.id, from, until, func(p Point) bool {
+			for ; len(buffered) > 0 && buffered[0].Time <= p.Time; buffered = buffered[1:] {
+				if buffered[0].Time < p.Time {
+					pass(buffered[0])
+				}
+			}
+			return pass(p)
+		})
+	}
+	for _, p := range buffered {
+		if p.Time >= until || !pass(p) {
+			break
+		}
+	}
+	if previous.Time != 0 {
+		visit(previous)
+	}
+	return err
+}
+
+func (v *view) points(ctx context.Context, r Range, result *Result) error {
+	left, some := r.Limit, false
+	return v.scan(ctx, r.From, r.Until, func(p Point) bool {
+		if some && left <= 0 {
+			result.Next = p.Time
+			return false
+		}
+		if p.Time >= r.From {
+			left, some = left-p.Cost(), true
+		}
+		result.Points = append(result.Points, p)
+		return true
+	})
+}
+
+func (v *view) buckets(ctx context.Context, r Range, result *Result) (err error) {
+	roundUp := func(n, unit int64) int64 { return (n + unit - 1) / unit * unit }
+	step := r.Step
+	if step >= Hour || v.expired > 0 && v.expired >= r.From {
+		step = roundUp(step, Hour)
+	}
+	from, until := r.From-r.From%step, roundUp(r.Until, step)
+	var previous Bucket
+	add := func(b Bucket) bool {
+		if b.Time >= from {
+			result.Buckets = fold(result.Buckets, b, step)
+		} else if b.LastTime >= previous.LastTime {
+			previous = b
+		}
+		return true
+	}
+	if step < Hour {
+		err = v.scan(ctx, from, until, func(p Point) bool { return add(bucketOf(p, v.typ)) })
+	} else {
+		if v.id != 0 {
+			err = rollups.scan(ctx, v.db, v.id, from, until, add)
+		}
+		for _, p := range v.buffered {
+			if p.Time < until {
+				add(bucketOf(p, v.typ))
+			}
+		}
+	}
+	if result.Step = step; previous.LastTime != 0 {
+		result.Buckets = slices.Insert(result.Buckets, 0, previous)
+	}
+	return err
+}
+
+// Import stores past samples durably and returns how many were new. Each is valid until the next
+// one, and for hold at most. Samples are skipped if the series has one of the same time, or has
+// been recorded without interruption since before them: the current value must stay the device's.
+func (a *Archive) Import(ctx context.Context, key Key, samples []Point, hold int64) (added int, err error) {
+	if err := a.cfg.Writable(); err != nil {
+		return 0, err
+	}
+	end, live := a.now()+1, false
+	a.mu.Lock()
+	if s := a.series[key]; s != nil && s.bindings > 0 && s.since != 0 {
+		end, live = s.since, true
+	}
+	a.mu.Unlock()
+	samples = slices.DeleteFunc(inOrder(samples), func(p Point) bool { return p.Time >= end })
+	points := make([]Point, 0, len(samples)+1)
+	for i, p := range samples {
+		points = append(points, p)
+		gap := Point{Time: min(p.Time+hold, end), Code: GapNoData}
+		followed := i+1 < len(samples) && samples[i+1].Time <= gap.Time || live && gap.Time == end
+		if !followed && !p.IsGap() {
+			points = append(points, gap)
+		}
+	}
+	err = a.withDisk(ctx, true, func() error {
+		return a.write(ctx, a.db, func(ctx context.Context, tx *writing) (err error) {
+			added, err = tx.merge(ctx, key, points)
+			return err
+		})
+	})
+	return added, err
+}

@@ -1,0 +1,281 @@
+package archive
+
+import (
+	"context"
+	"math"
+	"sync/atomic"
+	"time"
+
+	"banyan/model"
+	"banyan/tree"
+)
+
+const (
+	// readEvery spares publishers from waking the recorder for each batch.
+	readEvery = 10 * time.Millisecond
+	// burst is for how many seconds' worth of MaxRate the recorder can save up.
+	burst = 5
+	// skippedCost is what a sample that a rule leaves out counts against MaxRate.
+	skippedCost = 0.1
+	// maxLead is how far a burst may push times ahead of the clock, at a millisecond a sample.
+	maxLead = 1000
+)
+
+// recorder reads the ring into the buffers. Its fields belong to its goroutine.
+type recorder struct {
+	*Archive
+	reader *tree.Reader
+	wake   chan struct{}
+	resume atomic.Uint64 // the ring's head at the first change of the tree since the recorder last looked
+	binder
+
+	started     int64
+	unread      uint64  // position of the first sample that was not recorded yet
+	through     int64   // publication time of the last sample that was read in order
+	credit      float64 // samples that may still be recorded
+	refilled    time.Time
+	withholding []*series
+}
+
+func (r *recorder) init(a *Archive) {
+	r.Archive, r.wake, r.started = a, make(chan struct{}, 1), a.now()
+	r.reader, r.bound = a.cfg.Tree.NewReaderOn(r.wake), map[model.ContextID]*binding{}
+	r.reader.Rest()
+}
+
+// TreeChanged must be called when own contexts have changed. It does not block.
+func (a *Archive) TreeChanged() {
+	a.recorder.resume.CompareAndSwap(0, a.cfg.Tree.Head())
+	signal(a.recorder.wake)
+}
+
+func (r *recorder) run(ctx context.Context) {
+	defer r.reader.Close()
+	for idle := true; ; {
+		if from := r.resume.Swap(0); idle && from != 0 {
+			r.reader.ReadFrom(from)
+		} else if idle {
+			r.reader.ReadFrom(r.cfg.Tree.Head())
+		}
+		caughtUp := r.drain()
+		stopping := ctx.Err() != nil
+		r.settle(stopping)
+		if stopping {
+			return
+		}
+		if idle = len(r.bound)+len(r.retired) == 0; !caughtUp && !idle {
+			r.shed(ctx)
+		} else {
+			r.wait(ctx, idle)
+		}
+	}
+}
+
+// wait returns when there may be work. With nothing to record, samples do not wake the recorder.
+func (r *recorder) wait(ctx context.Context, idle bool) {
+	var again <-chan time.Time
+	if len(r.withholding) > 0 || r.roomFreed {
+		again = time.After(time.Second)
+	}
+	if idle {
+		r.reader.Rest()
+	} else if sleep(ctx, readEvery) {
+		r.reader.Wake()
+	}
+	select {
+	case <-r.wake:
+	case <-again:
+	case <-ctx.Done():
+	}
+}
+
+// shed lets go of the ring until there is credit again, and continues with the latest sample of each
+// variable. Publishers never wait for the recorder, and the ring does not grow for it.
+func (r *recorder) shed(ctx context.Context) {
+	r.reader.Rest()
+	sleep(ctx, time.Duration(min(1-r.credit/float64(r.applied.MaxRate), burst)*float64(time.Second)))
+	r.reader.ConflateFrom(r.reader.Position())
+}
+
+// drain records what was published before the call. It returns false if it ran out of credit.
+func (r *recorder) drain() bool {
+	r.unread = r.reader.Position()
+	r.follow()
+	rate := float64(r.applied.MaxRate)
+	r.credit, r.refilled = min(r.credit+time.Since(r.refilled).Seconds()*rate, burst*rate), time.Now()
+	for head := r.cfg.Tree.Head(); ; {
+		run, more := r.reader.Next()
+		if !more {
+			return true
+		}
+		r.unread = run.First
+		r.follow() // a context is in the tree before its samples are in the ring
+		if len(r.retired) > 0 && (run.Lapped || !r.cfg.Tree.Holds(run.First-1)) {
+			r.retiredAt = 0 // their slots may belong to others by now
+		}
+		r.recordRun(&run)
+		if !r.reader.Walking() && (r.credit < 0 || run.Next >= head) {
+			return r.credit >= 0
+		}
+	}
+}
+
+func (r *recorder) recordRun(run *tree.Run) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for i, slot := range run.Slots {
+		if len(r.retired) > 0 && run.First+uint64(i) >= r.retiredAt {
+			r.release()
+		}
+		s := r.slots.at(slot)
+		if s == nil {
+			continue
+		}
+		if published := millis(run.Owner[i]); run.Lapped && published-r.through >= s.rule.Interval.Milliseconds() {
+			r.lose(s, min(r.through, published-1), GapOverload)
+		}
+		r.record(s, pointAt(run, i), run.Source[i], millis(run.Owner[i]))
+	}
+	if n := len(run.Owner); n > 0 && !run.Lapped && run.Slots[n-1] != tree.NoSlot {
+		r.through = millis(run.Owner[n-1])
+	}
+	if r.isCrowded() {
+		signal(r.crowded)
+	}
+}
+
+func millis(t model.Time) int64 { return int64(t) / 1e6 }
+
+// pointAt returns a sample of a run, without a time.
+func pointAt(run *tree.Run, i int) Point {
+	p := Point{Code: run.Quality[i]}
+	switch {
+	case p.Code&tree.NoValue != 0:
+	case run.Boxed == nil || run.Boxed[i].Type().IsScalar():
+		p.Bits = run.Bits[i]
+	case run.Boxed[i].Type() == model.TypeString:
+		p.Text = run.Boxed[i].Text()
+	default:
+		p.Text = string(run.Boxed[i].Bytes())
+	}
+	return p
+}
+
+// record gives a sample its time and applies the rule of its series. mu is held.
+//
+// The time is the device's if that is plausible: new, not in the future, and less than an hour old.
+// Otherwise it is the time of publication, as for a failure, which repeats the old source time.
+func (r *recorder) record(s *series, p Point, source model.Time, published int64) {
+	r.credit -= skippedCost
+	newest := s.last
+	if s.withheld.Time != 0 {
+		newest = s.withheld
+	}
+	repeated := source == s.source
+	if repeated && source != 0 && s.since != 0 && p.Code == newest.Code && p.Bits == newest.Bits && p.Text == newest.Text {
+		return // the same observation, published again after a change of schema
+	}
+	s.source, p.Time = source, millis(source)
+	if repeated || p.Time <= newest.Time || p.Time < max(r.started, published-Hour) || p.Time > published {
+		p.Time = published
+	}
+	r.releaseWithheld(s, p.Time)
+	if s.since != 0 && p.Code == s.last.Code && p.Time >= s.last.Time-2*maxLead {
+		t := s.key.Type
+		if s.rule.Deadband > 0 && Numeric(t) && t != model.TypeBool && math.Abs(p.Number(t)-s.last.Number(t)) <= s.rule.Deadband {
+			s.withheld = Point{}
+			return
+		}
+		if s.rule.Interval > 0 && p.Time-s.last.Time < s.rule.Interval.Milliseconds() {
+			if s.withheld = p; !s.waiting {
+				s.waiting, r.withholding = true, append(r.withholding, s)
+			}
+			return
+		}
+	}
+	r.keep(s, p)
+}
+
+// releaseWithheld records a withheld sample that nothing followed within the interval: otherwise the
+// last change of a variable that then stays quiet would be missing for good.
+func (r *recorder) releaseWithheld(s *series, now int64) {
+	if s.withheld.Time != 0 && now-s.withheld.Time >= s.rule.Interval.Milliseconds() {
+		r.keep(s, s.withheld)
+	}
+}
+
+// keep appends a sample, or a gap if it cannot be stored.
+func (r *recorder) keep(s *series, p Point) {
+	s.withheld = Point{}
+	lead := s.last.Time - p.Time
+	switch {
+	case len(p.Text) > MaxText:
+		r.gap(s, p.Time, GapTooLong)
+	case r.buffered >= r.applied.bufferLimit():
+		r.lose(s, p.Time, GapStorage)
+	case lead >= maxLead && lead < 2*maxLead:
+		r.lose(s, p.Time, GapOverload)
+	default:
+		if lead >= 0 && lead < maxLead { // with a greater lead, the clock was set back
+			p.Time = s.last.Time + 1
+		}
+		r.status.Samples++
+		r.append(s, p)
+	}
+}
+
+// lose notes that samples of a series were shed.
+func (r *recorder) lose(s *series, at int64, code uint16) {
+	if r.gap(s, at, code) {
+		r.status.Gaps++
+		r.status.LastGap = r.refilled
+	}
+}
+
+// gap appends a gap unless one is open.
+func (r *recorder) gap(s *series, at int64, code uint16) bool {
+	r.releaseWithheld(s, math.MaxInt64)
+	if s.last.IsGap() {
+		return false
+	}
+	r.append(s, Point{Time: max(at, s.last.Time+1, r.started), Code: code})
+	return true
+}
+
+func (r *recorder) append(s *series, p Point) {
+	before := len(s.buffer)
+	s.buffer, s.last = appendLoose(s.buffer, s.key.Type, p), p
+	r.buffered += len(s.buffer) - before
+	r.credit -= 1 - skippedCost
+	if s.since == 0 {
+		s.since = p.Time
+	}
+}
+
+// settle does what waits for time to pass, or for the ring to be read up to some point.
+func (r *recorder) settle(stopping bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.reader.Position() >= r.retiredAt {
+		r.release()
+	}
+	now := r.now()
+	if stopping {
+		now = math.MaxInt64
+	} else if time.Since(r.settled) < time.Second {
+		return
+	}
+	r.settled = time.Now()
+	still := r.withholding[:0]
+	for _, s := range r.withholding {
+		r.releaseWithheld(s, now)
+		if s.waiting = s.withheld.Time != 0; s.waiting {
+			still = append(still, s)
+		}
+	}
+	r.withholding = still
+	if r.roomFreed {
+		r.roomFreed, r.stale = false, true
+		signal(r.wake)
+	}
+}

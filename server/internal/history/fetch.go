@@ -1,0 +1,158 @@
+package history
+
+import (
+	"context"
+	"sync"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/history/archive"
+	"banyan/server/internal/router"
+	"banyan/tree"
+)
+
+// Limits of one Fetch, which keep its answer within one message of a link.
+const (
+	MaxAddresses = 1000
+	MaxSamples   = 40_000
+	maxRollups   = 10_000
+	// maxTime is in the year 2262, like the last model.Time.
+	maxTime = 9_223_372_036_854
+)
+
+// Why a series has no answer. The words are sent over links, and shown as the reason of a missing node.
+const (
+	NotFound      = "not-found" // absent or hidden
+	failedDown    = "down"
+	failedTimeout = "timeout"
+	failedVersion = "version"
+	failedRefused = "refused"
+	failedStorage = "failed"
+)
+
+// Request asks for the past of several variables. Times are Unix milliseconds.
+type Request struct {
+	Addresses []model.Address
+	From      []int64 // for each address
+	Until     int64
+	Step      int64 // asks for rollups, of one address
+	Limit     int   // of samples, for all addresses together
+}
+
+// Series is the answer for one address. If the limit was used up before it, Next is its From.
+type Series struct {
+	archive.Result
+	Type    model.Type
+	Failure string // empty if it was answered
+	err     error  // why this node's own storage failed
+}
+
+func (q *Request) check() error {
+	if len(q.Addresses) > MaxAddresses || len(q.From) != len(q.Addresses) || q.Step != 0 && len(q.Addresses) != 1 {
+		return model.Errorf(model.KindInvalid, "history is read for at most %d variables at a time, rollups for one, each from a time", MaxAddresses)
+	}
+	if q.Limit < 1 || q.Limit > MaxSamples {
+		return model.Errorf(model.KindInvalid, "the limit must be between 1 and %d", MaxSamples)
+	}
+	for _, from := range q.From {
+		switch {
+		case from < 1 || q.Until > maxTime:
+			return model.Errorf(model.KindInvalid, "history reaches from 1970 to 2262")
+		case from >= q.Until:
+			return model.Errorf(model.KindInvalid, "the range must begin before it ends")
+		case q.Step < 0 || q.Step > maxTime || q.Step > 0 && (q.Until-from)/q.Step > maxRollups:
+			return model.Errorf(model.KindInvalid, "the range has more than %d steps: use a longer step or a shorter range", maxRollups)
+		}
+	}
+	return nil
+}
+
+// variable finds a variable that somebody may read. Absent and hidden are the same error.
+func (h *History) variable(who access.Principal, op string, at model.Address) (tree.Context, *model.Variable, error) {
+	c, err := h.cfg.Router.Look(who, op, at)
+	if err != nil {
+		return c, nil, err
+	}
+	i := c.Schema.VariableIndex(at.Name)
+	if i < 0 {
+		return c, nil, access.NotFound(op, at)
+	}
+	return c, &c.Schema.Variables[i], h.cfg.Router.Decide(who, entity(&c, at.Name), model.RightView, false).Err(op, at)
+}
+
+func entity(c *tree.Context, name string) access.Entity {
+	return access.Entity{Path: c.Path, Kind: c.Schema.Kind, Name: name, Sort: model.EntryVariable}
+}
+
+// Fetch reads own variables from the archive and asks all mounts for the others at the same time.
+// The archive and each mount get a share of the limit, so that each makes progress.
+func (h *History) Fetch(ctx context.Context, who access.Principal, q *Request) ([]Series, error) {
+	if err := q.check(); err != nil {
+		return nil, err
+	}
+	out, keys := make([]Series, len(q.Addresses)), make([]archive.Key, len(q.Addresses))
+	var own []int
+	mounted := map[router.MountPoint][]int{}
+	for i, at := range q.Addresses {
+		c, v, err := h.variable(who, "history", at)
+		if err != nil || !archive.Recordable(v.Type) || q.Step != 0 && !archive.Numeric(v.Type) {
+			out[i].Failure = NotFound
+			continue
+		}
+		out[i].Type, keys[i] = v.Type, archive.Key{Address: at, Kind: c.Schema.Kind, Type: v.Type}
+		if controller.Own(&c) {
+			own = append(own, i)
+		} else if point, there := h.cfg.Links().PointOf(at.Path); there {
+			mounted[point] = append(mounted[point], i)
+		} else {
+			out[i].Failure = failedDown
+		}
+	}
+	share := func(part []int) int { return max(1, q.Limit*len(part)/max(1, len(q.Addresses))) }
+	var asking sync.WaitGroup
+	for point, part := range mounted {
+		asking.Go(func() { h.ask(ctx, who, point, q, part, share(part), out) })
+	}
+	left := share(own)
+	for _, i := range own {
+		if s := &out[i]; left <= 0 {
+			s.Next = q.From[i]
+		} else if s.Result, s.err = h.archive.Read(ctx, keys[i], archive.Range{From: q.From[i], Until: q.Until, Step: q.Step, Limit: left}); s.err != nil {
+			s.Result, s.Failure = archive.Result{}, failureOf(s.err)
+		}
+		for _, p := range out[i].Points {
+			left -= p.Cost()
+		}
+	}
+	asking.Wait()
+	return out, nil
+}
+
+func failureOf(err error) string {
+	switch model.KindOf(err) {
+	case model.KindUnavailable:
+		return failedDown
+	case model.KindTimeout, model.KindCanceled:
+		return failedTimeout
+	case model.KindUnsupported:
+		return failedVersion
+	case model.KindDenied, model.KindExhausted:
+		return failedRefused
+	}
+	return failedStorage
+}
+
+// Owner returns the node that owns a context.
+func (h *History) Owner(c *tree.Context) tree.Hop {
+	if controller.Own(c) {
+		return tree.Hop{Node: h.cfg.ID, Name: h.cfg.Name}
+	}
+	return c.Route[len(c.Route)-1]
+}
+
+// Missing names the owner of a context that did not answer.
+func Missing(owner tree.Hop, at model.Path, failure string) *apiv1.MissingNode {
+	return &apiv1.MissingNode{Id: owner.Node.String(), Name: owner.Name, Path: at.String(), Reason: failure}
+}

@@ -1,0 +1,147 @@
+// Package history decides what a node records, and serves past values to users and to consumers
+// under the same rights as live values. It does not store them (package archive does), and it keeps
+// no copies: mounted variables are read from their owners.
+package history
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"banyan/access"
+	"banyan/doctor"
+	"banyan/model"
+	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/eventlog"
+	"banyan/server/internal/history/archive"
+	"banyan/server/internal/links"
+	"banyan/server/internal/router"
+	"banyan/tree"
+
+	"connectrpc.com/connect"
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// Config is what the module is made of.
+type Config struct {
+	controller.Env
+	Router *router.Router
+	Audit  *audit.Log
+	// Links is first called when the node runs.
+	Links func() *links.Links
+}
+
+// History is the module.
+type History struct {
+	cfg     Config
+	archive *archive.Archive
+	serving sync.Map // for each link by name, a channel with an element for each request being served
+
+	configured map[model.ContextID]tree.Context // policies and storage settings; only observe uses it
+}
+
+// New makes the module.
+func New(cfg Config) *History {
+	h := &History{cfg: cfg, configured: map[model.ContextID]tree.Context{}}
+	h.archive = archive.New(archive.Config{
+		File: filepath.Join(cfg.Dir, "history.db"), Tree: cfg.Tree, Now: cfg.Now, Log: cfg.Log.Named("history"), Writable: h.writable,
+	}, settingsOf(nil))
+	return h
+}
+
+// Module registers history with a node.
+func (h *History) Module() controller.Module {
+	return controller.Module{
+		Name: "history",
+		Kinds: []controller.Declaration{
+			{Schema: policySchema, Kind: controller.Kind{Controller: policies{}, Folder: folder}},
+			{Schema: storageSchema, Kind: controller.Kind{Controller: storage{}}},
+		},
+		Observe: h.observe,
+		Tasks:   []controller.Task{{Name: "history", Run: h.archive.Run}},
+		Metrics: h.metrics(),
+		Checks:  h.checks,
+		Services: []controller.Service{{
+			Name: apiv1connect.HistoryServiceName,
+			Methods: access.Methods{
+				apiv1connect.HistoryServiceHistoryProcedure:       {Who: access.Entitled, Right: model.RightView, Field: "address"},
+				apiv1connect.HistoryServiceImportHistoryProcedure: {Who: access.Entitled, Right: model.RightConfigure, Field: "address"},
+			},
+			Handler: func(options ...connect.HandlerOption) (string, http.Handler) {
+				return apiv1connect.NewHistoryServiceHandler(h, options...)
+			},
+		}},
+	}
+}
+
+func (h *History) observe(changed []tree.Context, removed []tree.Tombstone) {
+	reconfigure := false
+	for _, gone := range removed {
+		if _, was := h.configured[gone.ID]; was {
+			delete(h.configured, gone.ID)
+			reconfigure = true
+		}
+	}
+	for i := range changed {
+		if c := &changed[i]; (c.Schema.Kind == kindPolicy || c.Schema.Kind == kindStorage) && c.Path.Parent() == folder {
+			h.configured[c.ID], reconfigure = *c, true
+		} else if _, was := h.configured[c.ID]; was { // moved away
+			delete(h.configured, c.ID)
+			reconfigure = true
+		}
+	}
+	if reconfigure {
+		h.archive.Configure(settingsOf(h.configured))
+	}
+	h.archive.TreeChanged()
+}
+
+// writable makes history give up before events do, which leave their own reserve to alerts and settings.
+func (h *History) writable() error {
+	if free, size, reserve := eventlog.DiskRoom(h.cfg.Dir); size > 0 && free < reserve*3/2 {
+		return model.Errorf(model.KindExhausted, "the disk is nearly full, and its last %d MB are reserved for events, alerts and settings", reserve*3/2/1e6)
+	}
+	return nil
+}
+
+func (h *History) metrics() []prometheus.Collector {
+	opts := func(name, help string) prometheus.Opts {
+		return prometheus.Opts{Namespace: "banyan", Subsystem: "history", Name: name, Help: help}
+	}
+	status := h.archive.Status
+	return []prometheus.Collector{
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts(opts("series", "Variables being recorded.")),
+			func() float64 { return float64(status().Series) }),
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts(opts("bytes", "Size of history.db with its write-ahead log.")),
+			func() float64 { return float64(status().Bytes) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("samples_total", "Samples recorded.")),
+			func() float64 { return float64(status().Samples) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("gaps_total", "Gaps caused by overload or by the disk.")),
+			func() float64 { return float64(status().Gaps) }),
+	}
+}
+
+// checks reports only what is wrong.
+func (h *History) checks(context.Context, access.Principal) (found []doctor.Finding) {
+	warn := func(detail, remedy string) {
+		found = append(found, doctor.Found("history", doctor.Warning, remedy, "%s", detail))
+	}
+	status := h.archive.Status()
+	if status.WriteErr != nil {
+		warn("history cannot be written: "+status.WriteErr.Error(), "free disk space; if history.db is damaged, stop the node and move it away")
+	}
+	if status.Full {
+		warn(fmt.Sprintf("%d variables are recorded, which is the limit: others are not", status.Series),
+			"raise max_series of /history/storage, or add a history-policy with record=false")
+	}
+	if status.Gaps > 0 && time.Since(status.LastGap) < time.Hour {
+		warn("samples were shed within the last hour, and show as gaps",
+			"add a history-policy with an interval for fast variables, or raise max_rate of /history/storage")
+	}
+	return found
+}

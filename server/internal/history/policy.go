@@ -1,0 +1,165 @@
+package history
+
+import (
+	"context"
+	"maps"
+	"math"
+	"path"
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/history/archive"
+	"banyan/tree"
+)
+
+const (
+	kindPolicy  = "history-policy"
+	kindStorage = "history-storage"
+)
+
+// Policies act on the whole node, so they have a place of their own, where rights can be given.
+var (
+	folder      = model.MustPath("/history")
+	storagePath = model.MustPath("/history/storage")
+)
+
+func setting(name string, value model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: value.Type(), Default: value, Right: model.RightConfigure, Description: description}
+}
+
+var policySchema = model.Schema{
+	Kind: kindPolicy, Description: "How the past values of some variables are recorded. The first policy by name that matches a variable applies.",
+	Settings: []model.Setting{
+		setting("paths", model.String("/devices/**"), "Patterns of this node's own contexts, separated by commas."),
+		setting("variables", model.String("*"), "Names of variables, separated by commas; * stands for any text."),
+		setting("record", model.Bool(true), "Whether they are recorded."),
+		setting("interval", model.Duration(0), "Minimum time between recorded samples; 0 records all. Changes of quality are always recorded."),
+		setting("deadband", model.Float64(0), "A number is recorded only if it differs from the last recorded one by more than this; 0 records all."),
+		setting("retention", model.Duration(0), "How long samples are stored; 0 for as long as they fit."),
+		setting("rollup_retention", model.Duration(0), "How long hourly rollups are stored; 0 for as long as they fit."),
+	},
+}
+
+var storageSchema = model.Schema{
+	Kind: kindStorage, Description: "Limits of this node's history. Without this context the defaults apply.",
+	Settings: []model.Setting{
+		setting("max_bytes", model.Int64(1<<30), "Disk budget. The oldest samples are deleted to stay within it."),
+		setting("max_series", model.Int64(20_000), "How many variables are recorded at a time; 0 switches recording off."),
+		setting("max_rate", model.Int64(100_000), "Samples recorded a second. Beyond it, samples are shed and show as gaps."),
+	},
+}
+
+type policy struct {
+	archive.Rule
+	paths     []model.Pattern
+	variables []string
+}
+
+// defaultPolicy applies where no other does.
+var defaultPolicy = policy{Rule: archive.Rule{Record: true}, paths: []model.Pattern{model.MustPattern("/devices/**")}, variables: []string{"*"}}
+
+func policyOf(setting func(string) model.Value) (policy, error) {
+	p := policy{variables: controller.SplitList(setting("variables").Text()), Rule: archive.Rule{
+		Record: setting("record").Bool(), Interval: setting("interval").Duration(), Deadband: setting("deadband").Float64(),
+		Retention: setting("retention").Duration(), RollupRetention: setting("rollup_retention").Duration(),
+	}}
+	for _, text := range controller.SplitList(setting("paths").Text()) {
+		pattern, err := model.ParsePattern(text)
+		if err != nil {
+			return p, model.Errorf(model.KindInvalid, "paths: %w", err)
+		}
+		p.paths = append(p.paths, pattern)
+	}
+	for _, glob := range p.variables {
+		if _, err := path.Match(glob, ""); err != nil {
+			return p, model.Errorf(model.KindInvalid, "variables: %q is not a name or a pattern like cpu_*", glob)
+		}
+	}
+	switch {
+	case len(p.paths) == 0 || len(p.variables) == 0:
+		return p, model.Errorf(model.KindInvalid, "paths and variables must not be empty")
+	case p.Interval < 0 || p.Retention < 0 || p.RollupRetention < 0:
+		return p, model.Errorf(model.KindInvalid, "interval, retention and rollup_retention must not be negative")
+	case p.Deadband < 0 || math.IsNaN(p.Deadband) || math.IsInf(p.Deadband, 0):
+		return p, model.Errorf(model.KindInvalid, "deadband must be a number of at least 0")
+	}
+	return p, nil
+}
+
+func (p *policy) matches(a model.Address) bool {
+	named := func(glob string) bool {
+		matched, _ := path.Match(glob, a.Name) // policyOf has checked the syntax
+		return matched
+	}
+	return slices.ContainsFunc(p.variables, named) && slices.ContainsFunc(p.paths, func(p model.Pattern) bool { return p.Matches(a.Path) })
+}
+
+// settingsOf turns the contexts below /history into settings of the archive.
+func settingsOf(configured map[model.ContextID]tree.Context) *archive.Settings {
+	limits := tree.Context{Schema: &storageSchema}
+	var all []policy
+	for _, c := range slices.SortedFunc(maps.Values(configured), func(a, b tree.Context) int { return a.Path.Compare(b.Path) }) {
+		if c.Schema.Kind == kindStorage {
+			limits = c
+		} else if p, err := policyOf(c.SettingNamed); err == nil {
+			all = append(all, p)
+		}
+	}
+	all = append(all, defaultPolicy)
+	var recorded []model.Pattern
+	for _, p := range all {
+		if p.Record && limits.SettingNamed("max_series").Int64() > 0 {
+			recorded = append(recorded, p.paths...)
+		}
+	}
+	unrecorded := &archive.Rule{}
+	return &archive.Settings{
+		MaxBytes:  limits.SettingNamed("max_bytes").Int64(),
+		MaxSeries: int(limits.SettingNamed("max_series").Int64()),
+		MaxRate:   int(limits.SettingNamed("max_rate").Int64()),
+		RuleOf: func(a model.Address) *archive.Rule {
+			for i := range all {
+				if all[i].matches(a) {
+					return &all[i].Rule
+				}
+			}
+			return unrecorded
+		},
+		Reaches: func(at model.Path) bool {
+			return slices.ContainsFunc(recorded, func(p model.Pattern) bool { return p.MayMatchBelow(at) })
+		},
+	}
+}
+
+type policies struct{ controller.Passive }
+
+func (policies) Check(_ context.Context, p *controller.Proposal) error {
+	switch {
+	case p.Op == controller.OpRemove:
+		return nil
+	case p.Path.Parent() != folder:
+		return controller.Misplaced(kindPolicy, folder)
+	case p.Path == storagePath:
+		return model.Errorf(model.KindInvalid, "%s is reserved for the kind %s", storagePath, kindStorage)
+	}
+	_, err := policyOf(p.After)
+	return err
+}
+
+type storage struct{ controller.Passive }
+
+func (storage) Check(_ context.Context, p *controller.Proposal) error {
+	switch series, rate := p.After("max_series").Int64(), p.After("max_rate").Int64(); {
+	case p.Op == controller.OpRemove:
+	case p.Path != storagePath:
+		return model.Errorf(model.KindInvalid, "a %s must be at %s", kindStorage, storagePath)
+	case p.After("max_bytes").Int64() < archive.MinBytes:
+		return model.Errorf(model.KindInvalid, "max_bytes must be at least %d; max_series=0 switches recording off", archive.MinBytes)
+	case series < 0 || series > 1_000_000:
+		return model.Errorf(model.KindInvalid, "max_series must be between 0 and 1000000")
+	case rate < 1 || rate > 10_000_000:
+		return model.Errorf(model.KindInvalid, "max_rate must be between 1 and 10000000")
+	}
+	return nil
+}

@@ -1,0 +1,247 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+
+	common "github.com/prometheus/common/model"
+	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/prometheus/promql"
+)
+
+// maxLabelValues bounds the answer about one label.
+const maxLabelValues = 100_000
+
+// envelope is the form of every answer of the Prometheus HTTP API.
+type envelope struct {
+	Status    string   `json:"status"`
+	Data      any      `json:"data,omitempty"`
+	ErrorType string   `json:"errorType,omitempty"`
+	Error     string   `json:"error,omitempty"`
+	Warnings  []string `json:"warnings,omitempty"`
+	Infos     []string `json:"infos,omitempty"`
+}
+
+type endpoint func(ctx context.Context, r *http.Request, out *envelope) error
+
+func (e *Engine) routes() (routes []controller.Route) {
+	for name, answer := range map[string]endpoint{
+		"query": e.instant, "query_range": e.overRange, "series": e.series, "labels": e.labelNames,
+		"label/{name}/values": e.labelValues, "metadata": e.metadata, "status/buildinfo": e.buildInfo,
+	} {
+		for _, method := range []string{http.MethodGet, http.MethodPost} {
+			routes = append(routes, controller.Route{Pattern: method + " /prometheus/api/v1/" + name, Requirement: requirement, Handler: answer})
+		}
+	}
+	return routes
+}
+
+func (answer endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	out, status := &envelope{Status: "success"}, http.StatusOK
+	err := r.ParseForm()
+	var timeout time.Duration
+	if err == nil {
+		timeout, err = parseDuration("timeout", cmp.Or(r.Form.Get("timeout"), maxDuration.String()))
+	}
+	if err == nil {
+		ctx, cancel := context.WithTimeout(r.Context(), min(timeout, maxDuration))
+		defer cancel()
+		err = answer(ctx, r, out)
+	}
+	if err != nil {
+		out, status = &envelope{Status: "error", ErrorType: "bad_data", Error: err.Error()}, http.StatusBadRequest
+		switch model.KindOf(err) {
+		case model.KindExhausted:
+			out.ErrorType, status = "execution", http.StatusUnprocessableEntity
+		case model.KindTimeout:
+			out.ErrorType, status = "timeout", http.StatusServiceUnavailable
+		}
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(out) // it fails only when the client has gone
+}
+
+// parseTime reads RFC 3339 or Unix seconds. Empty text is an error if otherwise is zero.
+func parseTime(name, text string, otherwise time.Time) (time.Time, error) {
+	if text == "" && !otherwise.IsZero() {
+		return otherwise, nil
+	}
+	if seconds, err := strconv.ParseFloat(text, 64); err == nil && math.Abs(seconds) < lastTime/1000 {
+		return time.UnixMilli(int64(math.Round(seconds * 1000))), nil
+	}
+	t, err := model.ParseTime(text)
+	if err != nil {
+		return time.Time{}, model.Errorf(model.KindInvalid, "%s %.40q is not a time in RFC 3339 or Unix seconds", name, text)
+	}
+	return time.Unix(0, int64(t)), nil
+}
+
+// parseDuration reads seconds, or a duration as Prometheus or Go writes it.
+func parseDuration(name, text string) (time.Duration, error) {
+	d, _ := model.ParseDuration(text) // 0 if it is written in another way
+	if seconds, err := strconv.ParseFloat(text, 64); err == nil && math.Abs(seconds) < lastTime/1000 {
+		d = time.Duration(math.Round(seconds*1000)) * time.Millisecond
+	} else if parsed, err := common.ParseDuration(text); err == nil {
+		d = time.Duration(parsed)
+	}
+	if d < time.Millisecond {
+		return 0, model.Errorf(model.KindInvalid, "%s %.40q is not a duration of at least 1ms, like 15s", name, text)
+	}
+	return d.Truncate(time.Millisecond), nil
+}
+
+func parseRange(name, startText, stepText string) (start time.Time, step time.Duration, err error) {
+	if start, err = parseTime(name, startText, time.Time{}); err == nil {
+		step, err = parseDuration("step", stepText)
+	}
+	return start, step, err
+}
+
+func (e *Engine) instant(ctx context.Context, r *http.Request, out *envelope) (err error) {
+	q := question{text: r.Form.Get("query")}
+	if q.end, err = parseTime("time", r.Form.Get("time"), e.cfg.Now()); err != nil {
+		return err
+	}
+	return e.run(ctx, q, out.take)
+}
+
+func (e *Engine) overRange(ctx context.Context, r *http.Request, out *envelope) (err error) {
+	q := question{text: r.Form.Get("query")}
+	if q.start, q.step, err = parseRange("start", r.Form.Get("start"), r.Form.Get("step")); err != nil {
+		return err
+	}
+	if q.end, err = parseTime("end", r.Form.Get("end"), time.Time{}); err != nil {
+		return err
+	}
+	return e.run(ctx, q, out.take)
+}
+
+func (out *envelope) take(o *outcome) error {
+	var result any = o.value
+	switch v := o.value.(type) {
+	case promql.Vector:
+		result = append(promql.Vector{}, v...) // empty is [], not null
+	case promql.Matrix:
+		result = append(promql.Matrix{}, v...)
+	}
+	encoded, err := json.Marshal(map[string]any{"resultType": o.value.Type(), "result": result})
+	out.Data, out.Warnings, out.Infos = json.RawMessage(encoded), o.warnings, o.infos
+	for _, m := range o.missing {
+		out.Warnings = append(out.Warnings, fmt.Sprintf("node %s is missing (%s): its series are left out", m.GetName(), m.GetReason()))
+	}
+	return err
+}
+
+// parseSelectors reads the parameters match[]. Without any, it selects everything.
+func (e *Engine) parseSelectors(texts []string) ([][]*labels.Matcher, error) {
+	if len(texts) == 0 {
+		return [][]*labels.Matcher{nil}, nil
+	}
+	const most = 32
+	if len(texts) > most || slices.ContainsFunc(texts, func(text string) bool { return len(text) > maxQueryBytes }) {
+		return nil, model.Errorf(model.KindInvalid, "at most %d selectors of %d bytes are allowed", most, maxQueryBytes)
+	}
+	return e.parser.ParseMetricSelectors(texts)
+}
+
+// selecting runs a look at the tree within the limit of running queries.
+func (e *Engine) selecting(ctx context.Context, r *http.Request, look func(selectors [][]*labels.Matcher) error) error {
+	selectors, err := e.parseSelectors(r.Form["match[]"])
+	if err != nil {
+		return err
+	}
+	leave, err := e.admit(ctx)
+	if err != nil {
+		return err
+	}
+	defer leave()
+	return look(selectors)
+}
+
+// limited applies the parameter limit, and says so.
+func limited[T any](r *http.Request, out *envelope, list []T) []T {
+	if limit, err := strconv.Atoi(r.Form.Get("limit")); err == nil && limit > 0 && limit < len(list) {
+		list, out.Warnings = list[:limit], append(out.Warnings, "results truncated due to limit")
+	}
+	return append([]T{}, list...)
+}
+
+func (e *Engine) series(ctx context.Context, r *http.Request, out *envelope) error {
+	if len(r.Form["match[]"]) == 0 {
+		return model.Errorf(model.KindInvalid, "the parameter match[] is missing")
+	}
+	return e.selecting(ctx, r, func(selectors [][]*labels.Matcher) error {
+		found, err := e.find(auth.CallerOf(ctx).Principal, maxSeries, selectors...)
+		var all []labels.Labels
+		for i := range found {
+			all = append(all, found[i].labels())
+		}
+		out.Data = limited(r, out, all)
+		return err
+	})
+}
+
+// distinct returns a variable for each value of a label.
+func (e *Engine) distinct(ctx context.Context, r *http.Request, label string) (map[string]variable, error) {
+	values := map[string]variable{}
+	return values, e.selecting(ctx, r, func(selectors [][]*labels.Matcher) error {
+		for _, matchers := range selectors {
+			e.each(auth.CallerOf(ctx).Principal, matchers, func(v *variable) bool {
+				if text := v.label(label); text != "" {
+					values[text] = *v
+				}
+				return len(values) <= maxLabelValues
+			})
+		}
+		if len(values) > maxLabelValues {
+			return model.Errorf(model.KindExhausted, "the label has more than %d values: narrow it with match[]", maxLabelValues)
+		}
+		return nil
+	})
+}
+
+func (e *Engine) labelNames(ctx context.Context, r *http.Request, out *envelope) error {
+	kinds, err := e.distinct(ctx, r, labelKind)
+	if out.Data = []string{}; len(kinds) > 0 {
+		out.Data = limited(r, out, labelNames)
+	}
+	return err
+}
+
+func (e *Engine) labelValues(ctx context.Context, r *http.Request, out *envelope) error {
+	values, err := e.distinct(ctx, r, r.PathValue("name"))
+	out.Data = limited(r, out, slices.Sorted(maps.Keys(values)))
+	return err
+}
+
+func (e *Engine) metadata(ctx context.Context, r *http.Request, out *envelope) error {
+	variables, err := e.distinct(ctx, r, labelName)
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(variables)), func(name string) bool { return name != cmp.Or(r.Form.Get("metric"), name) })
+	data := map[string][]map[string]string{}
+	for _, name := range limited(r, out, names) {
+		data[name] = []map[string]string{{"type": "unknown", "help": variables[name].Description, "unit": variables[name].Unit}}
+	}
+	out.Data = data
+	return err
+}
+
+// buildInfo names the Prometheus release whose engine this is: clients choose features by it.
+func (e *Engine) buildInfo(_ context.Context, _ *http.Request, out *envelope) error {
+	out.Data = map[string]string{"application": "banyan", "version": "3.16.0", "revision": e.cfg.Version}
+	return nil
+}

@@ -1,0 +1,36 @@
+package hostile
+
+import (
+	"context"
+	"math"
+
+	"banyan/model"
+	"banyan/proto"
+	"banyan/proto/linkv1"
+)
+
+// History answers with one empty series, unless the bomb changes it.
+func (v *Provider) History(context.Context, *linkv1.HistoryRequest) (*linkv1.HistoryResponse, error) {
+	series := &linkv1.HistorySeries{Type: uint32(model.TypeFloat64), Data: []byte{0, 0}}
+	if v.bomb.history != nil {
+		v.bomb.history(series)
+	}
+	answer := &linkv1.HistoryResponse{Series: []*linkv1.HistorySeries{series}}
+	v.peer.note(answer)
+	return answer, nil
+}
+
+// historyBombs are malformed messages about past values.
+func historyBombs() []*Bomb {
+	return []*Bomb{
+		{Name: "history that is not there", Sends: "a series that announces more samples than it has", Asks: AskHistory,
+			Aims: []string{"HistoryResponse", "HistorySeries"}, history: func(s *linkv1.HistorySeries) { s.Data = []byte{0xff, 0xff, 0xff, 0xff, 0x0f} }},
+		{Name: "history without a limit", Sends: "a request for four billion past samples", Reason: "the limit must be between",
+			Aims: []string{"HistoryRequest"}, call: func(c *Calling) error {
+				q := &linkv1.HistoryRequest{Principal: &linkv1.Principal{Person: "x"}, Addresses: []string{"/system:name"}, From: []int64{1}, Until: 2, Limit: math.MaxUint32}
+				c.note(q)
+				_, err := c.Link.History(c.ctx, q)
+				return proto.FromStatus(err)
+			}},
+	}
+}
