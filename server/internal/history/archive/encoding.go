@@ -20,13 +20,20 @@ func EncodePoints(t model.Type, points []Point) []byte {
 	for _, p := range points {
 		to = binary.AppendUvarint(to, uint64(p.Code))
 	}
+	// A point without a value repeats the one before, which costs least.
+	values := make([]uint64, len(points))
+	for i, p := range points {
+		if values[i] = p.Bits; i > 0 && !p.hasValue() {
+			values[i] = values[i-1]
+		}
+	}
 	switch {
 	case t == model.TypeFloat64:
-		return appendFloats(to, len(points), func(i int) float64 { return math.Float64frombits(points[i].Bits) })
+		return appendFloats(to, len(points), func(i int) float64 { return math.Float64frombits(values[i]) })
 	case t.IsScalar():
 		var before uint64
-		for _, p := range points {
-			to, before = binary.AppendVarint(to, int64(p.Bits-before)), p.Bits
+		for _, value := range values {
+			to, before = binary.AppendVarint(to, int64(value-before)), value
 		}
 	default:
 		for _, p := range points {
@@ -56,6 +63,11 @@ func DecodePoints(t model.Type, data []byte, limit int) ([]Point, error) {
 	default:
 		for i := range points {
 			points[i].Text = string(in.bytes())
+		}
+	}
+	for i := range points {
+		if !points[i].hasValue() {
+			points[i].Bits = 0
 		}
 	}
 	return points, in.end()

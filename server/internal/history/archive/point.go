@@ -82,6 +82,8 @@ func PointOf(at int64, value model.Value, quality model.Quality) Point {
 // IsGap reports whether nothing is known from this point until the next.
 func (p Point) IsGap() bool { return p.Code&gapFlag != 0 }
 
+func (p Point) hasValue() bool { return p.Code&(gapFlag|tree.NoValue) == 0 }
+
 // Good reports whether the point is a value of good quality.
 func (p Point) Good() bool { return p.Code == 0 }
 
@@ -100,7 +102,7 @@ func (p Point) Quality() (quality, reason string) {
 // Value returns the point's value in a series of type t.
 func (p Point) Value(t model.Type) model.Value {
 	switch {
-	case p.Code&(gapFlag|tree.NoValue) != 0:
+	case !p.hasValue():
 		return model.Value{}
 	case t == model.TypeString:
 		return model.String(p.Text)
