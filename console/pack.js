@@ -7,7 +7,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 
 // console_test.go hashes the same files, so that `go test` notices a stale build without Node.js.
 const SOURCES = ['index.html', 'pack.js', 'package-lock.json', 'svelte.config.js', 'vite.config.ts'];
-const BUNDLED = ['svelte', 'lucide', 'topojson-client', 'world-atlas', '@fontsource-variable/inter'];
+const BUNDLED = ['svelte', 'lucide', 'uplot', 'topojson-client', 'world-atlas', '@fontsource-variable/inter'];
 
 const filesIn = (folder) =>
   existsSync(folder)

@@ -4,6 +4,7 @@
   import type { Context, Reading } from '../api/types';
   import { caption, plural } from '../format/words';
   import WriteDialog from '../forms/WriteDialog.svelte';
+  import HistoryLink from '../history/HistoryLink.svelte';
   import { alerts } from '../state/alerts.svelte';
   import { openDialog } from '../state/overlays.svelte';
   import { useSites } from '../state/overview.svelte';
@@ -81,7 +82,9 @@
         {const doubtful = $derived(reading.quality !== 'good' && !unread(reading))}
         {const alert = $derived(raised.find((a) => a.variable === variable.name))}
         <tr class={{ stale: doubtful }}>
-          <th scope="row" title="{variable.name}: {variable.description ?? ''}">{caption(variable.name)}</th>
+          <th scope="row" title="{variable.name}: {variable.description ?? ''}">
+            <HistoryLink path={context.path} name={variable.name} type={reading.type} />
+          </th>
           <td class={['right value', { toned: alert }]} data-tone={alert && toneOf(alert.severity)}>
             {#if alert}<Mark tone={toneOf(alert.severity)} label={alert.severity} size={10} />{/if}
             <Value {...reading} name={doubtful ? '' : reading.name} />
