@@ -98,6 +98,24 @@ func (h *Hub) connectTo(ctx context.Context, link string, to Destination, config
 	return nil, "", telling(problems)
 }
 
+// addresses returns the addresses of a link in the order in which they are to be dialled.
+func (l *link) addresses() []string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.Concat(l.cfg.Addresses[l.first:], l.cfg.Addresses[:l.first])
+}
+
+// noteAddress is called when a connection has ended. If it did not last, as when either end refuses
+// the other after the handshake, the next attempt starts at the next address.
+func (l *link) noteAddress(address string, lasted time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.first = 0
+	if l.cfg.Dials && lasted < steadyTime {
+		l.first = (slices.Index(l.cfg.Addresses, address) + 1) % len(l.cfg.Addresses)
+	}
+}
+
 // telling is the error that says most: what the peer itself refuses, else all that was tried.
 func telling(problems []error) error {
 	for _, err := range problems {

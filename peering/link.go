@@ -114,6 +114,7 @@ type link struct {
 	consumer *Told         // what the consumer told of itself
 	intake   *intake       // what the consumer has under way, over all connections
 	told     chan struct{} // closed when the consumer heard that the link is revoked
+	first    int           // index of the address that is dialled first
 }
 
 func newLink(hub *Hub, cfg LinkConfig) *link {
@@ -175,6 +176,7 @@ func (l *link) run(ctx context.Context) {
 			} else {
 				err = l.provide(ctx, conn)
 			}
+			l.noteAddress(conn.peer.Address, time.Duration(l.hub.now()-began))
 		}
 		l.lost(err)
 		if time.Duration(l.hub.now()-began) > steadyTime {
@@ -265,7 +267,7 @@ func (l *link) dial(ctx context.Context) (*provenConn, error) {
 		config = l.hub.pkiConfig(pki.ProtocolProvider)
 	}
 	config.Node = l.cfg.Peer
-	conn, route, err := l.hub.connectTo(ctx, l.cfg.Name, Destination{l.cfg.Addresses, l.cfg.Proxy}, config)
+	conn, route, err := l.hub.connectTo(ctx, l.cfg.Name, Destination{l.addresses(), l.cfg.Proxy}, config)
 	if err == nil {
 		l.mu.Lock()
 		l.status.Route = route
