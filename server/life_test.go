@@ -295,3 +295,45 @@ func TestUpgradeRebinds(t *testing.T) {
 type older struct{ hung }
 
 func (o older) Schema() *model.Schema { return &model.Schema{Kind: "hung"} }
+
+// newer is the driver with a setting that this version lacks.
+type newer struct{ hung }
+
+func (n newer) Schema() *model.Schema {
+	schema := *n.hung.Schema()
+	schema.Settings = append([]model.Setting{{Name: "later", Type: model.TypeInt64, Right: model.RightConfigure}}, schema.Settings...)
+	return &schema
+}
+
+// TestDowngradeKeepsSettings: an older version refuses to start rather than drop a stored setting.
+func TestDowngradeKeepsSettings(t *testing.T) {
+	dir := t.TempDir()
+	made, err := Init(t.Context(), dir, "berlin", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	release, path := make(chan struct{}), model.MustPath("/devices/x")
+	close(release)
+	runNewer := func() *running {
+		return runNodeWith(t, dir, made.Password, func(c *config.Config) { c.Drivers = []devices.Driver{newer{hung{release: release}}} })
+	}
+	n := runNewer()
+	n.must(router.Request{Op: controller.OpCreate, Path: path, Kind: "hung", Arguments: []model.Argument{{Name: "later", Value: model.Int64(7)}}})
+	if err := n.stop(); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	cfg := testConfig(dir)
+	cfg.Drivers, cfg.Serving = []devices.Driver{hung{release: release}}, cancel
+	old, err := New(ctx, cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := old.Run(ctx); err == nil || !strings.Contains(err.Error(), "/devices/x:later") {
+		t.Errorf("the older version ended with %v", err)
+	}
+	if c, _ := runNewer().Tree().Lookup(path); c.SettingNamed("later").Int64() != 7 {
+		t.Errorf("the setting is now %v", c.SettingNamed("later"))
+	}
+}

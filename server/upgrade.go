@@ -2,7 +2,10 @@ package server
 
 import (
 	"context"
+	"slices"
+	"sync"
 
+	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/store"
 	"banyan/tree"
@@ -39,6 +42,7 @@ func (n *Node) missingPlaces() []store.Change {
 
 // upgrade gives own contexts the schemas of this version, where another version made them.
 func (n *Node) upgrade(ctx context.Context) error {
+	secretsSet := sync.OnceValues(func() (map[model.ContextID][]string, error) { return n.store.SecretsSet(context.WithoutCancel(ctx)) })
 	changes := n.missingPlaces()
 	put := map[string]bool{}
 	for _, c := range controller.OwnWhere(n.tree, n.hasOtherSchema) {
@@ -46,6 +50,13 @@ func (n *Node) upgrade(ctx context.Context) error {
 		schema := n.kinds[now].Schema
 		if n.devices.Fits(&c, schema) {
 			continue
+		}
+		secrets, err := secretsSet()
+		if err == nil {
+			err = checkNothingDropped(&c, secrets[c.ID], schema)
+		}
+		if err != nil {
+			return err
 		}
 		if !put[now] {
 			changes = append(changes, store.PutSchema{Schema: schema})
@@ -62,6 +73,26 @@ func (n *Node) upgrade(ctx context.Context) error {
 			return err
 		}
 		changes = changes[len(some):]
+	}
+	return nil
+}
+
+// checkNothingDropped refuses to rebind a context that has a value for a setting which the schema
+// lacks. Versions only add settings, so a newer one stored it.
+func checkNothingDropped(c *tree.Context, secrets []string, to *model.Schema) error {
+	for i := range c.Schema.Settings {
+		s := &c.Schema.Settings[i]
+		if at := to.SettingIndex(s.Name); at >= 0 && to.Settings[at].Type == s.Type && to.Settings[at].Secret == s.Secret {
+			continue
+		}
+		migrated := to.Kind == controller.KindExport && s.Name == controller.SettingLink
+		if stored := i < len(c.Settings) && !c.Settings[i].IsNone(); stored && !migrated || slices.Contains(secrets, s.Name) {
+			return &model.Error{
+				Kind: model.KindUnsupported, Op: "start", Path: c.Path, Name: s.Name,
+				Detail: "a newer version of banyan stored this setting, and this version would drop it",
+				Remedy: "run the newer version; to downgrade, first reset the setting there",
+			}
+		}
 	}
 	return nil
 }
