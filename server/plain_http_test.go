@@ -1,6 +1,7 @@
 package server
 
 import (
+	"io"
 	"net/http"
 	"path/filepath"
 	"testing"
@@ -37,6 +38,7 @@ func TestPlainHTTP(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		_, _ = io.Copy(io.Discard, response.Body) // so that the connection stays open
 		_ = response.Body.Close()
 		if response.StatusCode != test.want {
 			t.Errorf("host %s: %s, want %d", test.host, response.Status, test.want)
