@@ -14,6 +14,11 @@ import (
 func (l *EventLog) LinkTo(ctx context.Context, dir string) error {
 	l.writing.Lock()
 	defer l.writing.Unlock()
+	return l.linkTo(ctx, dir)
+}
+
+// linkTo is LinkTo with writing held.
+func (l *EventLog) linkTo(ctx context.Context, dir string) error {
 	if l.active == nil {
 		return model.Errorf(model.KindUnavailable, "the event log is closed")
 	}

@@ -67,6 +67,11 @@ func (p *Piece) validate() (size int, err error) {
 func (l *EventLog) Write(group []*Recording) ([]model.Position, error) {
 	l.writing.Lock()
 	defer l.writing.Unlock()
+	return l.write(group, 0)
+}
+
+// write is Write with writing held. An index other than 0 is stored as the applied index.
+func (l *EventLog) write(group []*Recording, index uint64) ([]model.Position, error) {
 	if l.active == nil {
 		return nil, model.Errorf(model.KindUnavailable, "the event log is closed")
 	}
@@ -75,12 +80,15 @@ func (l *EventLog) Write(group []*Recording) ([]model.Position, error) {
 	}
 	var first []model.Position
 	err := l.transaction(func(w *segmentWriter) (err error) {
-		first, err = w.write(l, group)
-		return err
+		if first, err = w.write(l, group); err != nil {
+			return err
+		}
+		return w.session.putApplied(index)
 	})
 	if err != nil {
 		return nil, err
 	}
+	l.active.applied = max(l.active.applied, index)
 	for _, r := range group {
 		if r.Mark != nil {
 			l.active.marks[string(encodeID(r.MarkOf))] = r.Mark

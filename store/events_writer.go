@@ -26,6 +26,7 @@ type segmentWriter struct {
 	late    lateness          // of all events so far
 	begun   int64             // how long the file was when it had nothing but what outlives segments, bytes
 	sums    sums              // of the last events
+	applied uint64            // index of the last replicated entry
 
 	covered map[model.EventSource]*coverage // shared with the log, whose lock guards it
 	fresh   map[coverageKey]numbers         // of a transaction
@@ -81,6 +82,7 @@ func (w *segmentWriter) load() error {
 	return errors.Join(
 		w.loadCovered(),
 		w.loadBegun(),
+		w.session.loadApplied(&w.applied),
 		w.session.query(func(rows *sql.Rows) error {
 			var ordinal, random int64
 			var first uint64
@@ -128,7 +130,7 @@ func (w *segmentWriter) carryOver() error {
 			return problem
 		}
 	}
-	return errors.Join(w.putLate(), w.putTally(0), w.putTally(1), w.noteBegun())
+	return errors.Join(w.putLate(), w.putTally(0), w.putTally(1), w.session.putApplied(w.applied), w.noteBegun())
 }
 
 // noteBegun remembers how long the file is before anything is added. That may be longer than a segment is to be, and what comes next begins with it as well.

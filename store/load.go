@@ -98,7 +98,7 @@ func (s *Store) Load(ctx context.Context, own []tree.Put, mounts []Mount, into T
 	}
 	sources := []*remembered{{puts: own, stones: stones}}
 	wanted := map[model.ContextID]bool{}
-	lost := s.mirrors.lost
+	lost := s.mirrors.lost || s.cfg.Replica && len(mounts) > 0 // see Lead
 	for _, mount := range mounts {
 		wanted[mount.ID] = true
 		m, err := s.Mirror(ctx, mount.ID, mount.Path)

@@ -87,6 +87,8 @@ type Mirror struct {
 
 	written   time.Time // since when something of what was there before may be found in the bytes; zero for nothing
 	withdrawn bool      // what was written since includes a withdrawal
+
+	writes atomic.Uint64 // counts changes of the file
 }
 
 // mirrorSet is the mirrors of a store.
@@ -94,6 +96,7 @@ type mirrorSet struct {
 	mu   sync.Mutex // guards byID
 	byID map[model.ContextID]*Mirror
 	lost bool // a file was damaged at the start: what was removed below its mount is not known
+	led  bool // between Lead and CloseCaches
 }
 
 func (s *mirrorSet) all() []*Mirror {

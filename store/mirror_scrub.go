@@ -30,6 +30,7 @@ func (m *Mirror) scrubDue() bool {
 
 // noteWritten remembers since when there is something to scrub. io is held.
 func (m *Mirror) noteWritten() {
+	m.writes.Add(1)
 	if m.written.IsZero() {
 		m.written = time.Now()
 	}

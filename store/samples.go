@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"banyan/model"
 	wire "banyan/proto"
@@ -31,6 +32,8 @@ type sampleFile struct {
 
 	io      sync.Mutex // guards session
 	session *session   // nil once the file was given up
+
+	writes atomic.Uint64 // counts changes of the file
 }
 
 func openSampleFile(ctx context.Context, file string, log hclog.Logger) (*sampleFile, error) {
@@ -58,6 +61,7 @@ func (f *sampleFile) write(rows []sampleRow) (full bool) {
 	if f.session == nil {
 		return false
 	}
+	defer f.writes.Add(1)
 	err := f.session.transaction(func() error { return writeSamples(f.session, rows) })
 	if IsFull(err) {
 		return true

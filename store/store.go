@@ -43,6 +43,8 @@ type Config struct {
 	LongLog int64
 	// ReaderConnections is how many readers may read at once, default 4; each takes about 1 MiB when busy.
 	ReaderConnections int
+	// Replica opens the files of a cluster member: no epoch begins and no cache is opened before Lead.
+	Replica bool
 }
 
 func (c *Config) validate() error {
@@ -172,6 +174,10 @@ func (s *Store) open(ctx context.Context) error {
 	if s.restores, err = readRestores(ctx, s.writer.conn); err != nil {
 		return err
 	}
+	if s.cfg.Replica {
+		s.publish()
+		return nil
+	}
 	if err := s.openCaches(ctx); err != nil {
 		return err
 	}
@@ -201,17 +207,7 @@ func (s *Store) checkOwner(ctx context.Context) error {
 
 // Close ends all use of the files. Close it after everything that runs with it has returned.
 func (s *Store) Close() error {
-	var problems []error
-	var epoch uint64
-	if begun := s.epoch.Load(); begun != nil {
-		epoch = begun.Ordinal
-	}
-	for _, m := range s.mirrors.all() {
-		problems = append(problems, m.close(epoch))
-	}
-	if s.values != nil {
-		problems = append(problems, s.values.close())
-	}
+	problems := []error{s.CloseCaches()}
 	if s.reader != nil {
 		problems = append(problems, s.reader.Close())
 	}

@@ -1,0 +1,177 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"encoding/binary"
+	"errors"
+	"io"
+	"path/filepath"
+
+	"banyan/model"
+)
+
+// Each file that a cluster replicates stores the index of the last entry applied to it, in the
+// transaction that applies it. Replaying the log after a crash is therefore harmless, and files
+// that were copied at different moments still converge.
+
+func (s *session) putApplied(index uint64) error {
+	if index == 0 {
+		return nil
+	}
+	return s.exec("INSERT OR REPLACE INTO meta (key, value) VALUES ('applied', ?1)", binary.BigEndian.AppendUint64(nil, index))
+}
+
+func (s *session) loadApplied(index *uint64) error {
+	return s.query(func(rows *sql.Rows) error {
+		var raw []byte
+		if err := rows.Scan(&raw); err != nil {
+			return err
+		}
+		if len(raw) != 8 {
+			return model.Errorf(model.KindCorrupt, "the applied index has %d bytes", len(raw))
+		}
+		*index = binary.BigEndian.Uint64(raw)
+		return nil
+	}, "SELECT value FROM meta WHERE key = 'applied'")
+}
+
+// SetApplied stores the index of the replicated entry that the transaction applies.
+func (t *Transaction) SetApplied(index uint64) error {
+	return failure("writing", t.store.writer.putApplied(index))
+}
+
+// Applied returns the index of the last replicated entry in node.db, or 0.
+func (s *Store) Applied() (index uint64, err error) {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	err = s.writer.loadApplied(&index)
+	return index, err
+}
+
+// Applied returns the index of the last replicated entry in the log, or 0.
+func (l *EventLog) Applied() uint64 {
+	l.writing.Lock()
+	defer l.writing.Unlock()
+	return l.active.applied
+}
+
+// Apply is Write for a replicated entry, whose events are numbered in the given epoch.
+func (l *EventLog) Apply(index uint64, epoch model.Epoch, group []*Recording) ([]model.Position, error) {
+	l.writing.Lock()
+	defer l.writing.Unlock()
+	l.epoch = epoch
+	return l.write(group, index)
+}
+
+// CopyTo is LinkTo for another member. It adds the newest segment, which has no events then, but
+// holds the marks, the coverage and the applied index.
+func (l *EventLog) CopyTo(ctx context.Context, dir string) error {
+	l.writing.Lock()
+	defer l.writing.Unlock()
+	if err := l.linkTo(ctx, dir); err != nil {
+		return err
+	}
+	return l.active.session.copyTo(filepath.Join(dir, filepath.Base(l.active.file)))
+}
+
+// copyTo writes a consistent copy of the database to a new file.
+func (s *session) copyTo(file string) error {
+	if _, err := s.conn.ExecContext(context.Background(), "VACUUM INTO ?1", file); err != nil {
+		return copyFailed(err)
+	}
+	return nil
+}
+
+// leaderChanges separates the change numbers of one leader from those of the next. Mirrors take
+// numbers without a commit, so a new leader cannot know how far its predecessor had counted.
+const leaderChanges = 1 << 32
+
+// Lead opens the caches of a replica that has applied the whole log, and returns the commit that
+// begins its epoch. The caller replicates that commit before anything else, and calls CloseCaches
+// when the leadership ends, even after an error.
+//
+// Mirrors are copies of unknown age, so the commit raises the horizon: consumers compare what they
+// have with what this node has.
+func (s *Store) Lead(ctx context.Context) (Commit, error) {
+	if err := s.openCaches(ctx); err != nil {
+		return Commit{}, err
+	}
+	last := s.Epoch().Ordinal
+	greatest, _ := s.mirrors.numbers(last)
+	s.firstChange = max(greatest, s.LastChange()) + leaderChanges
+	changes := []Change{OpenEpoch{Epoch: model.Epoch{Ordinal: last + 1, Random: s.cfg.Random()}, LeastChange: s.firstChange}}
+	s.mirrors.mu.Lock()
+	defer s.mirrors.mu.Unlock()
+	s.mirrors.led = true
+	if len(s.mirrors.byID) > 0 {
+		changes = append(changes, Trim{Horizon: s.firstChange + 1})
+	}
+	return Commit{Class: ClassPeople, Time: s.cfg.Now(), Changes: changes}, nil
+}
+
+// CloseCaches closes the mirrors and the file of last values.
+func (s *Store) CloseCaches() error {
+	var epoch uint64
+	if begun := s.epoch.Load(); begun != nil {
+		epoch = begun.Ordinal
+	}
+	s.mirrors.mu.Lock()
+	s.mirrors.led, s.mirrors.lost = false, false
+	s.mirrors.mu.Unlock()
+	var problems []error
+	for _, m := range s.mirrors.all() {
+		problems = append(problems, m.close(epoch))
+	}
+	if s.values != nil {
+		problems = append(problems, s.values.close())
+	}
+	return errors.Join(problems...)
+}
+
+// Cache is a mirror or the file of last values.
+type Cache struct {
+	Name   string // relative to the node's directory
+	Writes uint64 // grows when the file changes within one epoch
+	// CopyTo writes a consistent copy to a new file.
+	CopyTo func(file string) error
+}
+
+// errCacheClosed is returned for a cache that was closed or given up since it was listed.
+var errCacheClosed = model.Errorf(model.KindUnavailable, "the cache is closed")
+
+// Caches lists the caches of a leader. It reports false before Lead and after CloseCaches.
+func (s *Store) Caches() ([]Cache, bool) {
+	s.mirrors.mu.Lock()
+	defer s.mirrors.mu.Unlock()
+	if !s.mirrors.led {
+		return nil, false
+	}
+	caches := []Cache{{Name: filepath.Base(s.values.file), Writes: s.values.writes.Load(), CopyTo: s.values.copyTo}}
+	for id, m := range s.mirrors.byID {
+		caches = append(caches, Cache{Name: filepath.Join("mirrors", mirrorFile(id)), Writes: m.writes.Load(), CopyTo: m.copyTo})
+	}
+	return caches, true
+}
+
+func (f *sampleFile) copyTo(file string) error {
+	f.io.Lock()
+	defer f.io.Unlock()
+	if f.session == nil {
+		return errCacheClosed
+	}
+	return f.session.copyTo(file)
+}
+
+func (m *Mirror) copyTo(file string) error {
+	m.io.Lock()
+	defer m.io.Unlock()
+	m.rouse()
+	if m.session == nil {
+		return errCacheClosed
+	}
+	return m.session.copyTo(file)
+}
+
+// Lock keeps other processes out of a directory until the result is closed.
+func Lock(dir string) (io.Closer, error) { return lockDirectory(dir) }
