@@ -105,6 +105,12 @@ func (l *life) settle(ctx context.Context) Device {
 		l.refuse(faultDisabled, model.Errorf(model.KindUnavailable, "the device is switched off; set %s to true", SettingEnabled))
 		return nil
 	}
+	if l.refused == nil && l.kind.elsewhere != nil {
+		if err := l.kind.elsewhere(l.kind.name); err != nil {
+			l.refuse(faultClass{StateDisabled, model.QualityStale}, err)
+			return nil
+		}
+	}
 	var device Device
 	var schema *model.Schema
 	err := l.refused

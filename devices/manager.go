@@ -26,6 +26,10 @@ type Config struct {
 	// always: what is published to a context that is gone is dropped. Required.
 	Sink func(id model.ContextID) Sink
 
+	// Elsewhere says why devices of a kind do not run on this machine, or returns nil. They are shown
+	// as disabled, with their values stale. It is asked when a device starts. Optional.
+	Elsewhere func(kind string) error
+
 	// Log gets what goes wrong with devices. The default is silence.
 	Log hclog.Logger
 
@@ -96,6 +100,8 @@ type kind struct {
 	name   string
 	driver Driver
 	schema *model.Schema // completed
+
+	elsewhere func(kind string) error // see Config
 }
 
 // New makes a manager without devices. It refuses drivers whose schema is not valid.
@@ -126,7 +132,7 @@ func New(config Config) (*Manager, error) {
 		if _, twice := m.kinds[d.Kind()]; twice || own.Kind != d.Kind() {
 			return nil, model.Errorf(model.KindInternal, "driver %s: there are two, or its schema is of the kind %s", d.Kind(), own.Kind)
 		}
-		m.kinds[d.Kind()] = kind{name: d.Kind(), driver: d, schema: schema}
+		m.kinds[d.Kind()] = kind{name: d.Kind(), driver: d, schema: schema, elsewhere: config.Elsewhere}
 	}
 	return m, nil
 }

@@ -1,5 +1,5 @@
-// Package failover decides when a commit counts. Solo is a lone node: what its own disk has, counts. A cluster is a second implementation
-// of the same interface, Committer, and nobody above knows which of the two runs.
+// Package failover decides when a commit counts. Solo is a lone node: what its own disk has, counts. Quorum, for the leader of a cluster, is a second
+// implementation of the same interface, Committer, and nobody above knows which of the two runs. Run runs a member of a cluster; see DESIGN.md.
 //
 // It owns the order of commits, their grouping into transactions and whose turn it is, and the moment at which a commit is confirmed. It
 // does not own what a commit does or how it is stored (package store), nor who may ask for it (package access).

@@ -26,6 +26,7 @@ const (
 // pending is a commit on its way.
 type pending struct {
 	commit store.Commit
+	raw    []byte // the encoded commit, in a cluster
 	size   int
 	state  atomic.Int32
 	answer chan answer // of capacity 1

@@ -91,16 +91,26 @@ func (s *Solo) Failed() <-chan struct{} { return s.failed }
 
 // Submit is as in Committer.
 func (s *Solo) Submit(ctx context.Context, commit store.Commit) (store.Result, error) {
-	commit, err := s.cfg.Store.Prepare(ctx, commit)
+	p, err := newPending(ctx, s.cfg.Store, commit)
 	if err != nil {
 		return store.Result{}, err
+	}
+	return s.queue.submit(ctx, p)
+}
+
+// newPending seals the secrets of a commit and validates it.
+func newPending(ctx context.Context, s *store.Store, commit store.Commit) (*pending, error) {
+	commit, err := s.Prepare(ctx, commit)
+	if err != nil {
+		return nil, err
 	}
 	size, err := commit.Validate()
-	if err != nil {
-		return store.Result{}, err
-	}
-	p := &pending{commit: commit, size: size, answer: make(chan answer, 1)}
-	if err := s.queue.add(ctx, p); err != nil {
+	return &pending{commit: commit, size: size, answer: make(chan answer, 1)}, err
+}
+
+// submit queues a commit and waits for its answer.
+func (q *queue) submit(ctx context.Context, p *pending) (store.Result, error) {
+	if err := q.add(ctx, p); err != nil {
 		return store.Result{}, err
 	}
 	select {
@@ -146,14 +156,14 @@ func (s *Solo) runCommits(ctx context.Context) error {
 			if s.full.Load() == 0 {
 				continue
 			}
-			if err := s.work([]*pending{s.tidying()}); err != nil {
+			if err := s.work([]*pending{s.cfg.tidying()}); err != nil {
 				return err
 			}
 		case <-ctx.Done():
 			s.queue.close(errStopping)
 			return nil
 		case <-tidy.C:
-			if err := s.work([]*pending{s.tidying()}); err != nil {
+			if err := s.work([]*pending{s.cfg.tidying()}); err != nil {
 				return err
 			}
 		case <-s.queue.wake:
@@ -194,9 +204,9 @@ func (s *Solo) noteFull(err error) {
 }
 
 // tidying is the commit that bounds what is remembered.
-func (s *Solo) tidying() *pending {
-	now := model.TimeOf(s.cfg.Now())
-	trim := store.Trim{Tombstones: &s.cfg.Tombstones, RequestsBefore: now}
+func (c *Config) tidying() *pending {
+	now := model.TimeOf(c.Now())
+	trim := store.Trim{Tombstones: &c.Tombstones, RequestsBefore: now}
 	return &pending{commit: store.Commit{Class: store.ClassEvents, Time: now, Changes: []store.Change{trim}}, answer: make(chan answer, 1)}
 }
 

@@ -27,6 +27,7 @@ const (
 // recording is events on their way.
 type recording struct {
 	store.Recording
+	raw    []byte // the encoded recording, in a cluster
 	size   int
 	state  atomic.Int32 // waiting, taken or takenBack
 	answer chan recorded
@@ -49,6 +50,7 @@ type eventLane struct {
 type eventQueue struct {
 	room *semaphore.Weighted // bytes
 	wake chan struct{}
+	most int // bytes at which a group is complete
 
 	mu      sync.Mutex // guards waiting and closed
 	waiting []*recording
@@ -56,7 +58,11 @@ type eventQueue struct {
 }
 
 func newEventLane(s *Solo, of model.Log, kept *store.EventLog) *eventLane {
-	return &eventLane{solo: s, of: of, kept: kept, eventQueue: eventQueue{room: semaphore.NewWeighted(mostEventsWaiting), wake: make(chan struct{}, 1)}}
+	return &eventLane{solo: s, of: of, kept: kept, eventQueue: newEventQueue(mostEventBytes)}
+}
+
+func newEventQueue(groupBytes int) eventQueue {
+	return eventQueue{room: semaphore.NewWeighted(mostEventsWaiting), wake: make(chan struct{}, 1), most: groupBytes}
 }
 
 func (q *eventQueue) add(ctx context.Context, r *recording) error {
@@ -89,7 +95,7 @@ func (q *eventQueue) take() (group []*recording) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	events, bytes, n := 0, 0, 0
-	for ; n < len(q.waiting) && events < mostEventsInGroup && bytes < mostEventBytes; n++ {
+	for ; n < len(q.waiting) && events < mostEventsInGroup && bytes < q.most; n++ {
 		r := q.waiting[n]
 		if r.state.CompareAndSwap(waiting, taken) {
 			group, events, bytes = append(group, r), events+len(r.Events), bytes+r.size
@@ -125,15 +131,25 @@ func (s *Solo) Record(ctx context.Context, events store.Recording) (model.Positi
 	if events.Log >= model.Logs || s.lanes[events.Log] == nil {
 		return model.Position{}, model.Errorf(model.KindUnsupported, "this node has no %s log", events.Log)
 	}
+	r, err := newRecording(events)
+	if err != nil {
+		return model.Position{}, err
+	}
+	return s.lanes[events.Log].submit(ctx, r)
+}
+
+// newRecording validates events.
+func newRecording(events store.Recording) (*recording, error) {
 	size, err := events.Validate()
 	if err == nil && size > mostRecordingBytes {
 		err = model.Errorf(model.KindInvalid, "%d events have %d bytes, at most %d can be kept at once", len(events.Events), size, mostRecordingBytes)
 	}
-	if err != nil {
-		return model.Position{}, err
-	}
-	r := &recording{Recording: events, size: size, answer: make(chan recorded, 1)}
-	if err := s.lanes[events.Log].add(ctx, r); err != nil {
+	return &recording{Recording: events, size: size, answer: make(chan recorded, 1)}, err
+}
+
+// submit queues events and waits for their answer.
+func (q *eventQueue) submit(ctx context.Context, r *recording) (model.Position, error) {
+	if err := q.add(ctx, r); err != nil {
 		return model.Position{}, err
 	}
 	select {

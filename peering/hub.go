@@ -66,6 +66,9 @@ type HubConfig struct {
 	Recover func(ctx context.Context, candidate pki.Peer, secret []byte) (Recovery, error)
 	// Meet judges the life of the other node that is there on a new connection; every life is taken when nil. Restores are this node's own.
 	Meet func(ctx context.Context, m Meeting) error
+	// Confirm is asked before this node tells its epoch to a peer, and fails if another member of its
+	// cluster has taken over: the peer would take the old epoch for a clone. Nil on a single node.
+	Confirm func(ctx context.Context) error
 	// Permitted is told what a consumer lets this node enrol, in place of what it said before; nil for nobody.
 	Permitted func(p Permitted)
 	// Twins is told of two nodes with one ID that take turns at a link, and where they were last; nil for nobody.

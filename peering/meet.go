@@ -78,6 +78,9 @@ func (l *link) meet(ctx context.Context, conn *provenConn, live bool) (version u
 
 // ask asks the provider who it is. There is no answer from a version that cannot be restored.
 func (l *link) ask(ctx context.Context, client linkv1.LinkServiceClient) (*linkv1.MeetResponse, error) {
+	if err := l.hub.confirm(ctx); err != nil {
+		return nil, err
+	}
 	response, err := client.Meet(ctx, l.hub.ownLife())
 	switch {
 	case status.Code(err) == codes.Unimplemented:
@@ -109,6 +112,13 @@ func readLife(from tellsLife) (Life, error) {
 	return life, nil
 }
 
+func (h *Hub) confirm(ctx context.Context) error {
+	if h.cfg.Confirm == nil {
+		return nil
+	}
+	return h.cfg.Confirm(ctx)
+}
+
 // ownLife is this node's own life.
 func (h *Hub) ownLife() *linkv1.MeetRequest {
 	life := &linkv1.MeetRequest{Version: protocolVersion, Chain: proto.FromChain(h.cfg.Chain)}
@@ -135,7 +145,9 @@ func (h *Hub) Meet(ctx context.Context, request *linkv1.MeetRequest) (*linkv1.Me
 		l.refused(conn, reason.Detail)
 		return &linkv1.MeetResponse{}, nil
 	}
-	err = l.judge(ctx, conn, request)
+	if err = h.confirm(ctx); err == nil {
+		err = l.judge(ctx, conn, request)
+	}
 	if reason, refused := pki.RefusalOf(err); refused {
 		return &linkv1.MeetResponse{Version: h.speak, Error: proto.FromError(err), Refusal: reason.String()}, nil
 	}

@@ -66,6 +66,7 @@ type Leaf struct {
 
 	mu      sync.Mutex
 	current *tls.Certificate
+	hosts   []string // of the class api
 }
 
 // LinkLeaf makes a certificate of the class link. Its key lives in memory only.
@@ -97,8 +98,11 @@ func (a *Authority) APILeaf(hosts []string, config LeafConfig) (*Leaf, error) {
 		}
 	}
 	path := filepath.Join(a.dir, APIFile)
-	l := &Leaf{config: config, authority: a, class: ClassAPI}
+	l := &Leaf{config: config, authority: a, class: ClassAPI, hosts: hosts}
 	l.issue = func(now time.Time) (*tls.Certificate, error) {
+		l.mu.Lock()
+		hosts := l.hosts
+		l.mu.Unlock()
 		key, made, err := a.freshLeaf(Identity{Class: ClassAPI}, hosts, now, config.Lifetime)
 		if err != nil {
 			return nil, err
@@ -227,6 +231,18 @@ func (l *Leaf) Renew() error {
 	defer l.mu.Unlock()
 	l.current = made
 	return nil
+}
+
+// Cover renews a certificate of the class api for hosts, unless it is valid for all of them.
+func (l *Leaf) Cover(hosts []string) error {
+	leaf := l.Current().Leaf
+	if !slices.ContainsFunc(hosts, func(host string) bool { return leaf.VerifyHostname(host) != nil }) {
+		return nil
+	}
+	l.mu.Lock()
+	l.hosts = hosts
+	l.mu.Unlock()
+	return l.Renew()
 }
 
 // Run renews the certificate when it is due until ctx ends, and returns nil then. A renewal that fails is logged and tried again after

@@ -30,6 +30,10 @@ type Authority struct {
 	dir string
 	id  model.NodeID
 
+	// Share, if it is set before the first rotation, gets each new RootFile before the root is used.
+	// Its error cancels the rotation.
+	Share func(name string, content []byte) error
+
 	mu   sync.RWMutex // guards held
 	held ring
 }

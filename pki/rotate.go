@@ -101,6 +101,9 @@ func (a *Authority) next(now time.Time, lifetime time.Duration) (ring, error) {
 // keep writes a ring and uses it from then on; a.mu is held.
 func (a *Authority) keep(next ring) error {
 	data, err := next.encode()
+	if err == nil && a.Share != nil {
+		err = a.Share(RootFile, data)
+	}
 	if err != nil {
 		return err
 	}

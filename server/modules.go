@@ -15,6 +15,7 @@ import (
 	"banyan/server/internal/backups"
 	"banyan/server/internal/browser"
 	"banyan/server/internal/catalog"
+	"banyan/server/internal/cluster"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/correlation"
 	"banyan/server/internal/devicehub"
@@ -49,6 +50,7 @@ func (n *Node) list() []controller.Module {
 		n.peers.Module(),
 		n.backups.Module(),
 		n.alerts.Module(),
+		n.cluster.Module(),
 		browser.New(browser.Config{ID: n.ID(), Now: n.cfg.Now, Log: n.log.Named("browser"), API: n.api, Console: n.cfg.Console}).Module(),
 		n.catalog.Module(),
 		notify.New(notify.Config{Env: n.env(), Alerts: n.alerts, Router: n.router}).Module(),
@@ -103,9 +105,12 @@ func (n *Node) compose(context.Context) error {
 	})
 	n.catalog = catalog.New(catalog.Config{Env: env, Router: n.router, API: n.api, IsDevice: n.devices.IsDevice, Status: n.status.Fill})
 	n.api.Catalog = n.catalog
+	n.cluster = cluster.New(cluster.Config{
+		Env: env, Options: &n.cfg, Doors: n.doors, Auth: n.auth, Term: n.term, Found: n.found, HostsChanged: n.api.CoverMembers,
+	})
 	n.system = system.New(system.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Authority: n.authority, Disk: n.committer, Audit: n.audit, Auth: n.auth,
-		Router: n.router, Logs: n.logs, Devices: n.devices, Backups: n.backups, Peers: n.peers, API: n.api,
+		Router: n.router, Logs: n.logs, Devices: n.devices, Backups: n.backups, Peers: n.peers, API: n.api, Calls: n.cluster.Calls(),
 	})
 	return nil
 }
@@ -113,7 +118,7 @@ func (n *Node) compose(context.Context) error {
 func (n *Node) env() controller.Env {
 	return controller.Env{
 		Name: n.cfg.Name, ID: n.ID(), Dir: n.cfg.Data, Version: n.cfg.Version, Started: n.started, Now: n.cfg.Now,
-		Log: n.log, Tree: n.tree, Store: n.store, Commits: n.commits, Kinds: n.kinds,
+		Log: n.log, Tree: n.tree, Store: n.store, Commits: n.commits, Kinds: n.kinds, Cluster: cluster.Of(n.term),
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"banyan/server/internal/auth"
 	"banyan/server/internal/backups"
 	"banyan/server/internal/catalog"
+	"banyan/server/internal/cluster"
 	"banyan/server/internal/config"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/correlation"
@@ -52,6 +53,9 @@ type Node struct {
 	frames     *doorstep.Frames // paced at all doors
 	closing    sync.Once        // closes the store
 
+	role
+	stuck bool // some tasks did not end
+
 	modules []controller.Module // in the order of registration
 
 	audit       *audit.Log
@@ -66,6 +70,7 @@ type Node struct {
 	correlation *correlation.Correlation
 	alerts      *alerts.Service
 	status      *status.Service
+	cluster     *cluster.Cluster
 	api         *api.API
 	catalog     *catalog.Catalog
 	system      *system.System
@@ -78,7 +83,14 @@ func New(ctx context.Context, cfg config.Config) (*Node, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	n := &Node{cfg: cfg, log: cfg.Logger, started: cfg.Now(), kinds: controller.Kinds{}, doors: config.OpenDoors{}, frames: doorstep.NewFrames()}
+	if failover.IsMember(cfg.Data) {
+		return nil, model.Errorf(model.KindUnsupported, "%s belongs to a cluster member, which a Server runs", cfg.Data)
+	}
+	return newNode(ctx, cfg, role{})
+}
+
+func newNode(ctx context.Context, cfg config.Config, as role) (*Node, error) {
+	n := &Node{cfg: cfg, role: as, log: cfg.Logger, started: cfg.Now(), kinds: controller.Kinds{}, doors: config.OpenDoors{}, frames: doorstep.NewFrames()}
 	for _, step := range []func(context.Context) error{n.openStore, n.openCommits, n.openProfiles, n.compose, n.register, n.load, n.listen} {
 		if err := step(ctx); err != nil {
 			return nil, errors.Join(err, n.Close())
@@ -100,11 +112,9 @@ func (n *Node) openStore(ctx context.Context) error {
 	if n.sealer, err = pki.LoadSealer(n.cfg.Data); err != nil {
 		return err
 	}
-	n.store, err = store.Open(ctx, store.Config{
-		Dir: n.cfg.Data, Node: n.ID(), Name: n.cfg.Name, Sealer: n.sealer, Logger: n.log.Named("store"),
-		Now: func() model.Time { return model.TimeOf(n.cfg.Now()) },
-	})
-	if err != nil {
+	if n.term != nil {
+		n.store, n.authority.Share = n.term.Store, n.term.Share
+	} else if n.store, err = store.Open(ctx, storeConfig(&n.cfg, n.ID(), n.sealer)); err != nil {
 		return err
 	}
 	n.tree = tree.New(tree.Config{Now: n.cfg.Now, FirstChange: n.store.FirstChange()})
@@ -115,10 +125,12 @@ func (n *Node) openStore(ctx context.Context) error {
 // openCommits opens the event logs and makes the write path for settings and events.
 func (n *Node) openCommits(ctx context.Context) error {
 	var err error
-	if n.logs, err = eventlog.Open(ctx, n.env()); err != nil {
+	if n.term != nil {
+		n.logs = eventlog.New(n.env(), n.term.Logs)
+	} else if n.logs, err = eventlog.Open(ctx, n.env()); err != nil {
 		return err
 	}
-	n.committer, err = failover.NewSolo(failover.Config{
+	n.committer, err = n.newCommitter(failover.Config{
 		Store: n.store, Logs: n.logs.Stores(), Retention: n.logs.Retention, Numbers: n.tree,
 		Logger: n.log.Named("commits"), Now: n.cfg.Now, Full: n.measure,
 	})
@@ -132,7 +144,13 @@ func (n *Node) openCommits(ctx context.Context) error {
 	return nil
 }
 
-func (n *Node) listen(context.Context) error { return n.doors.Open(&n.cfg) }
+func (n *Node) listen(context.Context) error {
+	if n.term == nil {
+		return n.doors.Open(&n.cfg)
+	}
+	n.doors.Guard(&n.cfg, n.term.Listeners())
+	return nil
+}
 
 // load fills the tree with what is stored.
 func (n *Node) load(ctx context.Context) error {
@@ -200,6 +218,7 @@ func (n *Node) serve(ctx, baseCtx context.Context) error {
 	select {
 	case <-services.Ended():
 	case <-timer.C:
+		n.stuck = true
 		n.log.Warn("some parts of the node did not end and are left behind", "waited", n.cfg.StopWithin)
 	}
 	err := services.Err()
@@ -230,7 +249,7 @@ func (n *Node) Alive(ctx context.Context) bool {
 func (n *Node) Close() error {
 	var problems []error
 	problems = append(problems, n.doors.Close())
-	if n.store != nil {
+	if n.store != nil && n.term == nil { // a member keeps its files open
 		n.closing.Do(func() {
 			if n.logs != nil {
 				problems = append(problems, n.logs.Close())

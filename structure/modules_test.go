@@ -19,7 +19,7 @@ var modules = strings.Fields(`
 	config controller audit auth router eventlog search devicehub correlation backups
 	links replication offsite enrolment federation history query
 	alerts status notify browser
-	api system`)
+	cluster api system`)
 
 // Size limits in lines, without tests.
 const (

@@ -33,6 +33,8 @@ func play(part, with string) error {
 	switch part {
 	case "serve":
 		return serve(with)
+	case "member":
+		return serveMember(with)
 	case "fail":
 		return fmt.Errorf("the disk is made of cheese")
 	case "rob":

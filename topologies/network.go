@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -185,8 +185,15 @@ func (n *Network) Restart(ctx context.Context, names ...string) error {
 
 func (n *Network) stopNodes(s *state, names []string) error {
 	var running []processID
+	processes := map[string]*nodeState{}
 	for _, name := range names {
-		if at := s.Nodes[name]; at != nil && at.alive() {
+		for i, at := range s.Nodes[name].processes() {
+			processes[processName(name, i)] = at
+		}
+	}
+	names = slices.Sorted(maps.Keys(processes))
+	for _, name := range names {
+		if at := processes[name]; at.alive() {
 			running = append(running, at.processID)
 			n.say("%s: stopping (pid %d)", name, at.PID)
 		}
@@ -199,7 +206,7 @@ func (n *Network) stopNodes(s *state, names []string) error {
 	const killing = time.Second
 	err := end(running, max(n.cfg.StopWithin-killing, killing))
 	for _, name := range names {
-		if at := s.Nodes[name]; at != nil && !at.alive() {
+		if at := processes[name]; !at.alive() {
 			at.processID, at.Since = processID{}, time.Time{}
 		}
 	}
@@ -243,7 +250,10 @@ func (n *Network) remove(s *state) error {
 
 // removeNode removes a node's directory and secrets.
 func (n *Network) removeNode(name string) error {
-	err := os.RemoveAll(n.nodeDir(name))
+	var err error
+	for i := range maxMembers {
+		err = errors.Join(err, os.RemoveAll(n.nodeDir(processName(name, i))))
+	}
 	secrets := filepath.Join(n.cfg.Dir, secretsDir)
 	files, _ := os.ReadDir(secrets)
 	for _, file := range files {
@@ -319,7 +329,7 @@ func (n *Network) stranger(node string, at *nodeState) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newClient(node, at.API, ca, (&net.Dialer{Timeout: answerWithin}).DialContext)
+	return newClient(node, at.API, ca, at.dialAPI)
 }
 
 // keep watches a child: it is said when it ends without having been stopped here.

@@ -119,8 +119,10 @@ func (p *parser) nodes(n *yaml.Node) {
 
 func (p *parser) node(e yamlfile.Entry) Node {
 	node := Node{Name: e.Name, at: yamlfile.MarkOf(e.Key)}
-	p.Fields(e.Value, "a node", []string{"devices", "rules", "searches", "contexts", "listeners"}, func(e yamlfile.Entry) {
+	p.Fields(e.Value, "a node", []string{"devices", "rules", "searches", "contexts", "listeners", "members"}, func(e yamlfile.Entry) {
 		switch e.Name {
+		case "members":
+			node.Members = p.members(e.Value)
 		case "devices":
 			devices, _ := p.Mapping(e.Value, "devices")
 			for _, d := range devices {

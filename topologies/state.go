@@ -42,6 +42,10 @@ type nodeState struct {
 	Since time.Time `json:"since,omitzero"` // when the process was started
 	// Contexts are those that were created for the topology.
 	Contexts []string `json:"contexts,omitempty"`
+	// Cluster is the address of the cluster listener, once the node is a cluster. Members are then the
+	// other members, m2 first.
+	Cluster string       `json:"cluster,omitempty"`
+	Members []*nodeState `json:"members,omitempty"`
 }
 
 // names are the nodes' names in order.
@@ -70,7 +74,7 @@ func readState(dir string) (*state, error) {
 		return nil, model.Errorf(model.KindCorrupt, "%s: %w", filepath.Join(dir, stateFile), err)
 	}
 	for name, n := range s.Nodes {
-		if n == nil || model.CheckName(name) != nil || strings.Contains(name, ".") {
+		if n == nil || slices.Contains(n.Members, nil) || model.CheckName(name) != nil || strings.Contains(name, ".") {
 			return nil, model.Errorf(model.KindCorrupt, "%s: there is something wrong about the node %q", filepath.Join(dir, stateFile), name)
 		}
 	}

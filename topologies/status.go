@@ -21,6 +21,9 @@ type Status struct {
 // Row is how one end of a link is, or a node that has none.
 type Row struct {
 	Node string `json:"node"`
+	// Member and Leader are set in the rows that a cluster has for its members.
+	Member string `json:"member,omitempty"`
+	Leader *bool  `json:"leader,omitempty"`
 	// PID is 0 when the node does not run.
 	PID      int    `json:"pid,omitempty"`
 	API      string `json:"api"`            // URL
@@ -86,7 +89,10 @@ func (n *Network) rows(ctx context.Context, name string, at *nodeState) []Row {
 	}
 	var client *Client
 	if at.alive() {
-		base.PID, base.Since, base.State = at.PID, at.Since, StateRunning
+		base.PID, base.Since = at.PID, at.Since
+	}
+	if at.anyAlive() {
+		base.State = StateRunning
 		var err error
 		if client, err = n.client(ctx, name, at, server.AdminName); err != nil {
 			base.silent(err)
@@ -94,7 +100,7 @@ func (n *Network) rows(ctx context.Context, name string, at *nodeState) []Row {
 			defer client.Close()
 		}
 	}
-	var rows []Row
+	rows := n.memberRows(ctx, base, at)
 	for i := range n.topology.Links {
 		l := &n.topology.Links[i]
 		provider, consumer := n.topology.Ends(l)
@@ -163,7 +169,12 @@ func (s Status) String() string {
 			since = short(time.Since(r.Since))
 		}
 		link := r.Link
-		if link == "" {
+		switch {
+		case r.Member != "" && *r.Leader:
+			link = "(" + r.Member + ", leader)"
+		case r.Member != "":
+			link = "(" + r.Member + ")"
+		case link == "":
 			link = "-"
 		}
 		rows = append(rows, []string{r.Node, pid, r.API, link, state, since, r.Password})

@@ -23,6 +23,8 @@ type Topology struct {
 // Node is one node.
 type Node struct {
 	Name string
+	// Members is how many processes run the node as a failover cluster; 0 for a single one.
+	Members int
 	// Listeners are fixed addresses, HOST:PORT; empty ones are drawn on 127.0.0.1 and kept.
 	Listeners Listeners
 	Devices   []Device

@@ -101,6 +101,9 @@ func (n *Network) up(ctx context.Context, s *state) error {
 	}
 	started, err := n.startNodes(ctx, s, n.topology.Names())
 	if err == nil {
+		err = n.formClusters(ctx, s)
+	}
+	if err == nil {
 		err = n.configure(ctx, s)
 	}
 	if err != nil {
@@ -171,6 +174,13 @@ func (n *Network) startNodes(ctx context.Context, s *state, names []string) ([]s
 		if !known || at == nil || !at.Ready {
 			return nil, &model.Error{Kind: model.KindNotFound, Detail: name + " was not made yet", Remedy: "use `banyan topology up`"}
 		}
+		if at.Cluster != "" {
+			if !at.anyAlive() {
+				started = append(started, name)
+			}
+			work.Go(func() { problems[i] = n.startMembers(ctx, name, at) })
+			continue
+		}
 		if at.alive() {
 			continue
 		}
@@ -232,6 +242,7 @@ func (n *Network) startOnce(ctx context.Context, name string, at *nodeState) err
 
 // nodeConfig is the configuration file of a node.
 func nodeConfig(name string, at *nodeState) []byte {
+	name, _, _ = strings.Cut(name, ".") // of a member's process
 	config := fmt.Appendf(nil, "# Written by `banyan topology`; it is written anew at each start.\nname: %q\ndata: .\nlisteners:\n  links: %q\n  api: %q\n", name, at.Links, at.API)
 	if at.HTTP != "" {
 		config = fmt.Appendf(config, "  http: %q\n", at.HTTP)
@@ -332,7 +343,7 @@ func (n *Network) configurer(ctx context.Context, s *state, names []string) (*co
 			closeAll()
 			return nil, nil, err
 		}
-		at := &configured{client: client, links: s.Nodes[name].Links, made: map[string]bool{}}
+		at := &configured{client: client, links: s.Nodes[name].linkAddresses(), made: map[string]bool{}}
 		for _, path := range s.Nodes[name].Contexts {
 			at.made[path] = true
 		}
@@ -358,14 +369,14 @@ func (n *Network) password(node, user string) (string, bool, error) {
 func (n *Network) readdress(ctx context.Context, s *state, started []string) error {
 	for i := range n.topology.Links {
 		l := &n.topology.Links[i]
-		if !slices.Contains(started, l.Dialer()) && !slices.Contains(started, l.Listener()) || !s.Nodes[l.Dialer()].alive() {
+		if !slices.Contains(started, l.Dialer()) && !slices.Contains(started, l.Listener()) || !s.Nodes[l.Dialer()].anyAlive() {
 			continue
 		}
 		c, closeAll, err := n.configurer(ctx, s, []string{l.Dialer()})
 		if err != nil {
 			return err
 		}
-		c.nodes[l.Listener()] = &configured{client: c.nodes[l.Dialer()].client, links: s.Nodes[l.Listener()].Links}
+		c.nodes[l.Listener()] = &configured{client: c.nodes[l.Dialer()].client, links: s.Nodes[l.Listener()].linkAddresses()}
 		err = c.address(ctx, l)
 		closeAll()
 		if err != nil && model.KindOf(err) != model.KindNotFound { // a link that somebody removed

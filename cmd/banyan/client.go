@@ -32,12 +32,13 @@ const (
 
 // target is a node to speak to, and how to prove there who asks.
 type target struct {
-	what   string // for messages: "node hq of D", "profile default"
-	url    string
-	ca     []byte // PEM of who signs the node's certificate; nil: whom this machine trusts
-	caFrom string // where that stands, for messages
-	hint   string // what to do when the node does not answer
-	logins logins
+	what    string // for messages: "node hq of D", "profile default"
+	url     string
+	members []string // HOST:PORT of the members of a cluster
+	ca      []byte   // PEM of who signs the node's certificate; nil: whom this machine trusts
+	caFrom  string   // where that stands, for messages
+	hint    string   // what to do when the node does not answer
+	logins  logins
 }
 
 // logins keeps the token with which somebody is logged in at a node.
@@ -91,7 +92,7 @@ func (c *cli) dial(to *target) (*client, error) {
 		}
 	}
 	over := &http.Client{Transport: &http.Transport{
-		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: 10 * time.Second}).DialContext,
+		Proxy: http.ProxyFromEnvironment, DialContext: to.dialAny,
 		TLSClientConfig: config, TLSHandshakeTimeout: 10 * time.Second, ForceAttemptHTTP2: true,
 		// A watch may be silent for long: pings tell a silent node from one that is gone.
 		HTTP2: &http.HTTP2Config{SendPingTimeout: 15 * time.Second, PingTimeout: 10 * time.Second},

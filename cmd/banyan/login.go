@@ -104,6 +104,7 @@ func (c *cli) login(cmd *cobra.Command, p *profile, asToken bool) error {
 		return err
 	}
 	p.User, p.Node = who.GetName(), who.GetNode()
+	p.Members = at.memberAddresses(ctx)
 	if err := p.write(name); err != nil {
 		return model.Errorf(model.KindInternal, "the profile cannot be kept: %w", err)
 	}

@@ -23,7 +23,10 @@ const adminName = "admin"
 type network struct {
 	dir   string
 	Nodes map[string]struct {
-		API string `json:"api"` // HOST:PORT or a URL
+		API     string `json:"api"` // HOST:PORT or a URL
+		Members []struct {
+			API string `json:"api"`
+		} `json:"members"`
 	} `json:"nodes"`
 }
 
@@ -76,8 +79,12 @@ func (n *network) target(node, user string) (*target, error) {
 	if err := model.CheckName(user); err != nil { // it becomes part of the name of a file
 		return nil, usageError{"--user: " + err.Error(), "banyan"}
 	}
+	var members []string
+	for _, m := range found.Members {
+		members = append(members, m.API)
+	}
 	return &target{
-		what: "node " + node + " of " + n.dir, url: url, ca: ca, caFrom: caFile,
+		what: "node " + node + " of " + n.dir, url: url, members: members, ca: ca, caFrom: caFile,
 		hint:   "is it running? `banyan topology status --dir " + n.dir + "` tells",
 		logins: &networkLogins{network: n, node: node, user: user},
 	}, nil

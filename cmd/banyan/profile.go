@@ -25,6 +25,8 @@ type profile struct {
 	Node    string `json:"node,omitempty"` // how the node calls itself
 	Token   string `json:"token"`
 	Expires string `json:"expires,omitempty"`
+	// Members are the API addresses of a cluster's members, for when URL does not answer.
+	Members []string `json:"members,omitempty"`
 }
 
 // resolve finds the node that the flags mean.
@@ -69,7 +71,7 @@ func (c *cli) noProfile(name string) error {
 
 // target is the node of a profile.
 func (p *profile) target(name string) *target {
-	t := &target{what: "profile " + name, url: p.URL, caFrom: p.CAFile, hint: "is the node running?", logins: &profileLogins{p, name}}
+	t := &target{what: "profile " + name, url: p.URL, members: p.Members, caFrom: p.CAFile, hint: "is the node running?", logins: &profileLogins{p, name}}
 	if p.Node != "" {
 		t.what = "node " + p.Node
 	}

@@ -52,7 +52,7 @@ func serve(ctx context.Context, file server.File) error {
 			log.Warn("the service manager is not told how the node is", "error", err)
 		}
 	}
-	node, err := server.New(ctx, server.Config{File: file, Version: version, Logger: log, Console: console.Handler(), Serving: func() { tell("READY=1", "STATUS=serving") }})
+	node, err := server.NewServer(server.Config{File: file, Version: version, Logger: log, Console: console.Handler(), Serving: func() { tell("READY=1", "STATUS=serving") }})
 	if err != nil {
 		return err
 	}

@@ -57,6 +57,10 @@ var builtins = map[string]values{
 		settingWatch: model.String("/system:backup_state"), settingWhen: model.String(`value == "failed"`), settingClear: model.String(`value == "ok"`),
 		settingSeverity: model.String("error"), settingMessage: model.String("the backup of {node} failed: {vars.backup_detail}"),
 	},
+	"cluster-degraded": {
+		settingWatch: model.String("/system:cluster_problem"), settingWhen: model.String(`value != ""`), settingSeverity: model.String("critical"),
+		settingMessage: model.String("the cluster {node} is degraded: {value}"), "delay": model.Duration(10 * time.Second),
+	},
 	"clock-skew": {
 		settingWatch: model.String("/links/*:skew"), settingWhen: model.String(`settings.role == "consumer" && (value > duration("30s") || value < duration("-30s"))`),
 		settingClear:   model.String(`value < duration("15s") && value > duration("-15s")`),

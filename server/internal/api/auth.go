@@ -28,6 +28,12 @@ func (a *API) Gate(ctx context.Context, spec connect.Spec, peer connect.Peer, he
 // enter puts into the context who calls, and from which address (HOST:PORT), or refuses whom the requirement does not answer. What is not declared
 // answers nobody.
 func (a *API) enter(ctx context.Context, requirement access.Requirement, header http.Header, address string) (context.Context, error) {
+	// A deposed leader would answer from outdated state, and not know the newest sessions.
+	if a.node.Cluster != nil {
+		if err := a.node.Cluster.Confirm(ctx); err != nil {
+			return ctx, err
+		}
+	}
 	caller, err := a.authenticate(ctx, header, address)
 	if err == nil {
 		if full := a.letIn(ctx); full != nil {

@@ -32,7 +32,7 @@ const (
 
 // serveAPI listens for people and programs until ctx ends.
 func (a *API) serveAPI(ctx context.Context) error {
-	certificate, err := a.apiCertificate()
+	certificate, err := a.apiCertificate(ctx)
 	if err != nil {
 		return err
 	}

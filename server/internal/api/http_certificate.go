@@ -1,10 +1,13 @@
 package api
 
 import (
+	"context"
 	"crypto/tls"
+	"slices"
 
 	"banyan/model"
 	"banyan/pki"
+	"banyan/server/internal/cluster"
 	"banyan/server/internal/controller"
 )
 
@@ -27,10 +30,37 @@ func (a *API) OwnLeaf() *pki.Leaf {
 }
 
 // apiCertificate is the administrator's own where there is one, else one that the node's root signs.
-func (a *API) apiCertificate() (pki.Certifier, error) {
+func (a *API) apiCertificate(ctx context.Context) (pki.Certifier, error) {
 	files := a.node.Options.API
 	if files.Certificate != "" {
 		return pki.LoadFiles(files.Certificate, files.Key, a.node.Now, a.node.Log.Named("pki"))
 	}
-	return a.node.Authority.APILeaf(controller.APIHosts(a.node.Tree), pki.LeafConfig{Clock: a.node.Now, Logger: a.node.Log.Named("pki")})
+	hosts, err := a.hosts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return a.node.Authority.APILeaf(hosts, pki.LeafConfig{Clock: a.node.Now, Logger: a.node.Log.Named("pki")})
+}
+
+const maxCertificateHosts = 64 // as many as package pki takes
+
+// hosts are the names in the API's certificate: those that are set, and those of a cluster's members.
+func (a *API) hosts(ctx context.Context) ([]string, error) {
+	hosts := controller.APIHosts(a.node.Tree)
+	members, err := cluster.Hosts(context.WithoutCancel(ctx), a.node.Store)
+	for _, host := range members {
+		if !slices.Contains(hosts, host) && len(hosts) < maxCertificateHosts {
+			hosts = append(hosts, host)
+		}
+	}
+	return hosts, err
+}
+
+// CoverMembers renews the API's certificate if it lacks the name of a member.
+func (a *API) CoverMembers(ctx context.Context) error {
+	hosts, err := a.hosts(ctx)
+	if leaf := a.OwnLeaf(); leaf != nil && err == nil {
+		return leaf.Cover(hosts)
+	}
+	return err
 }

@@ -127,6 +127,8 @@ func (r *routes) refused(w http.ResponseWriter, q *http.Request, err error) {
 		status = http.StatusNotFound
 	case model.KindInvalid:
 		status = http.StatusBadRequest
+	case model.KindUnavailable:
+		status = http.StatusServiceUnavailable
 	case model.KindExhausted:
 		status = http.StatusTooManyRequests
 		w.Header().Set("Retry-After", retryAfter(err))

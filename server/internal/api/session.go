@@ -46,6 +46,9 @@ func (a *API) Logout(ctx context.Context, q *apiv1.LogoutRequest) (*apiv1.Logout
 	if ended == 0 && q.GetSession() != "" {
 		return nil, auth.NoSession()
 	}
+	if err := a.node.Auth.Sessions.Sync(ctx); err != nil {
+		return nil, err
+	}
 	what := "this session"
 	if q.GetAll() {
 		what = fmt.Sprintf("all %d sessions", ended)

@@ -67,7 +67,7 @@ func (a *Account) ChangePassword(ctx context.Context, q *apiv1.ChangePasswordReq
 		return nil, err
 	}
 	ended := s.EndWhere(func(open *Session) bool { return open.Name == name && open != caller.Session })
-	return &apiv1.ChangePasswordResponse{Ended: int64(ended)}, nil
+	return &apiv1.ChangePasswordResponse{Ended: int64(ended)}, s.rekey(ctx, caller.Session, hash)
 }
 
 func (a *Account) verify(ctx context.Context, caller *Caller, password string) error {

@@ -52,7 +52,7 @@ func (a *Auth) Module() controller.Module {
 		},
 		Observe:  a.observe,
 		Services: []controller.Service{a.Account.service()},
-		Tasks:    []controller.Task{{Name: "tokens", Run: a.Tokens.Run}},
+		Tasks:    []controller.Task{{Name: "tokens", Run: a.Tokens.Run}, {Name: "sessions", Run: a.Sessions.run}},
 	}
 }
 

@@ -34,7 +34,7 @@ const (
 )
 
 // SecretPrefixes are how secrets begin that the program itself hands out, those of invitations and recovery keys included; in small letters.
-var SecretPrefixes = []string{SessionPrefix, TokenPrefix, "banyan1.", "age-secret-key-"}
+var SecretPrefixes = []string{SessionPrefix, TokenPrefix, "banyan1.", "bcl_", "age-secret-key-"}
 
 type TokenHash [sha256.Size]byte
 
@@ -52,7 +52,7 @@ func (h TokenHash) ID() string {
 	return hex.EncodeToString(sum[:6])
 }
 
-// Session is somebody who is logged in. Sessions live in memory: a restart of the node ends them.
+// Session is somebody who is logged in. Sessions live in memory, and a restart of a single node ends them. A cluster also stores them.
 type Session struct {
 	ID      string
 	User    model.ContextID
@@ -64,6 +64,8 @@ type Session struct {
 	from    string // address of the last request
 	streams atomic.Int64
 	Allowed Allowance
+
+	password []byte // digest of the password hash that it was opened with
 }
 
 // sessions is who is logged in here.
@@ -78,12 +80,14 @@ type sessions struct {
 
 	mu     sync.Mutex // guards byHash and what changes in a session
 	ByHash map[TokenHash]*Session
+
+	stored storedSessions
 }
 
 func NewSessions(node string, now func() time.Time, t *tree.Tree, s *store.Store, audit *audit.Log) *sessions {
 	return &sessions{
 		node: node, now: now, tree: t, store: s, audit: audit, passwords: NewPasswords(),
-		Lockout: lockout{now: now}, ByHash: map[TokenHash]*Session{},
+		Lockout: lockout{now: now}, ByHash: map[TokenHash]*Session{}, stored: storedSessions{wake: make(chan struct{}, 1)},
 	}
 }
 
@@ -116,7 +120,7 @@ func (s *sessions) Login(ctx context.Context, name, password, address string) (t
 		return "", 0, err
 	}
 	now := s.now()
-	opened := &Session{ID: key.ID(), User: user, Name: name, Hash: key, began: now, Expires: now.Add(SessionLifetime), Used: now, from: address}
+	opened := &Session{ID: key.ID(), User: user, Name: name, Hash: key, began: now, Expires: now.Add(SessionLifetime), Used: now, from: address, password: passwordDigest(hash)}
 	if err := s.open(opened); err != nil {
 		return "", 0, err
 	}
@@ -124,6 +128,10 @@ func (s *sessions) Login(ctx context.Context, name, password, address string) (t
 	if again, still, err := s.find(ctx, name); err != nil || again != user || still != hash {
 		s.EndWhere(func(one *Session) bool { return one == opened })
 		return "", 0, cmp.Or(err, error(model.Errorf(model.KindConflict, "the user was changed during the login: try again")))
+	}
+	if err := s.Sync(ctx); err != nil {
+		s.EndWhere(func(one *Session) bool { return one == opened })
+		return "", 0, err
 	}
 	return token, model.TimeOf(opened.Expires), nil
 }
@@ -248,6 +256,7 @@ func (s *sessions) EndWhere(meant func(*Session) bool) int {
 func (s *sessions) end(open *Session) {
 	if open != nil && s.ByHash[open.Hash] == open {
 		delete(s.ByHash, open.Hash)
+		controller.Signal(s.stored.wake)
 	}
 }
 

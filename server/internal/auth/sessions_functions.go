@@ -82,21 +82,21 @@ func (a *Auth) tellSessions(_ context.Context, _ access.Principal, g controller.
 	return []model.Argument{{Name: "sessions", Value: model.TableValue(table)}}, nil
 }
 
-func (a *Auth) endSession(_ context.Context, _ access.Principal, g controller.Arguments) ([]model.Argument, error) {
+func (a *Auth) endSession(ctx context.Context, _ access.Principal, g controller.Arguments) ([]model.Argument, error) {
 	id := g.Text("id", "")
 	if a.Sessions.EndWhere(func(s *Session) bool { return s.ID == id }) == 0 {
 		return nil, NoSession()
 	}
-	return nil, nil
+	return nil, a.Sessions.Sync(ctx)
 }
 
 func NoSession() error {
 	return &model.Error{Kind: model.KindInvalid, Detail: "there is no such session", Remedy: "it may have ended: list the sessions again"}
 }
 
-func (a *Auth) endSessions(_ context.Context, _ access.Principal, g controller.Arguments) ([]model.Argument, error) {
+func (a *Auth) endSessions(ctx context.Context, _ access.Principal, g controller.Arguments) ([]model.Argument, error) {
 	ended := a.Sessions.endOf(g.Text("user", ""))
-	return []model.Argument{{Name: "ended", Value: model.Int64(int64(ended))}}, nil
+	return []model.Argument{{Name: "ended", Value: model.Int64(int64(ended))}}, a.Sessions.Sync(ctx)
 }
 
 var lockColumns = []model.Column{

@@ -110,9 +110,19 @@ func (b *Backups) SetRecovery(_ context.Context, who access.Principal, g control
 	if err := b.Config.Policies.Decider().CanGrant(who, everything); err != nil {
 		return nil, err
 	}
-	err := backup.SetRecipient(b.Config.Dir, g.Text("recipient", ""))
+	err := b.setRecipient(g.Text("recipient", ""))
 	b.Config.Changed()
 	return nil, err
+}
+
+func (b *Backups) setRecipient(recipient string) error {
+	if b.Config.Cluster == nil {
+		return backup.SetRecipient(b.Config.Dir, recipient)
+	}
+	if err := backup.CheckRecipient(recipient); err != nil {
+		return err
+	}
+	return b.Config.Cluster.Share(backup.RecipientFile, []byte(recipient+"\n"))
 }
 
 // source is the node as a backup sees it.

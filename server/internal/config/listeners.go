@@ -63,31 +63,46 @@ func listenTCP(address string) (net.Listener, error) { return net.Listen("tcp", 
 
 // Open listens on all of them.
 func (all OpenDoors) Open(cfg *Config) error {
-	bench := doorstep.NewBench()
+	listeners, err := Listen(cfg)
+	all.Guard(cfg, listeners)
+	return err
+}
+
+// Listen opens the sockets of a node, by name. After an error it returns those that it has opened.
+func Listen(cfg *Config) (map[string]net.Listener, error) {
+	listeners := map[string]net.Listener{}
 	for _, d := range Doors {
 		address := d.Address(&cfg.Listeners)
 		l, err := cfg.Listen(address)
 		if err != nil {
-			return CannotListen(d.For, "listeners."+d.Name, address, err)
+			return listeners, CannotListen(d.For, "listeners."+d.Name, address, err)
 		}
+		listeners[d.Name] = l
+	}
+	if address := cfg.Listeners.HTTP; address != "" {
+		l, err := cfg.Listen(address)
+		if err != nil {
+			return listeners, CannotListen("plain HTTP", "listeners."+DoorHTTP, address, err)
+		}
+		listeners[DoorHTTP] = l
+	}
+	return listeners, nil
+}
+
+// Guard puts the limits for unauthenticated connections in front of listeners.
+func (all OpenDoors) Guard(cfg *Config, listeners map[string]net.Listener) {
+	bench := doorstep.NewBench()
+	for name, l := range listeners {
 		limits := doorstep.Config{Bench: bench}
-		switch d.Name {
-		case DoorAPI:
+		switch name {
+		case DoorAPI, DoorHTTP:
 			limits.Most = cfg.Ceilings.Connections
 		case DoorLinks:
 			// Package pki says at the end of its own time why, which is the same: so it is to come first.
 			limits.Within = pki.HandshakeTimeout + pki.HandshakeTimeout/20
 		}
-		all[d.Name] = doorstep.New(l, limits)
+		all[name] = doorstep.New(l, limits)
 	}
-	if address := cfg.Listeners.HTTP; address != "" {
-		l, err := cfg.Listen(address)
-		if err != nil {
-			return CannotListen("plain HTTP", "listeners."+DoorHTTP, address, err)
-		}
-		all[DoorHTTP] = doorstep.New(l, doorstep.Config{Bench: bench, Most: cfg.Ceilings.Connections})
-	}
-	return nil
 }
 
 // Close closes all of them.

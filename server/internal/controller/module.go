@@ -28,7 +28,21 @@ type Env struct {
 	Tree    *tree.Tree
 	Store   *store.Store
 	Commits *Commits
-	Kinds   Kinds // of all modules; complete before the tree is loaded
+	Kinds   Kinds   // of all modules; complete before the tree is loaded
+	Cluster Cluster // nil on a single node
+}
+
+// Cluster is what modules need of the cluster whose leader runs them. Whatever they commit or
+// record is replicated without it.
+type Cluster interface {
+	// Confirm fails unless this member is still the leader.
+	Confirm(ctx context.Context) error
+	// Share replicates a small file of the node's directory, and writes it on every member.
+	Share(name string, content []byte) error
+	// LinkAddresses are where peers reach the members.
+	LinkAddresses() []string
+	// Pinned says why devices of a kind must not run on this member; nil if they may.
+	Pinned(kind string) error
 }
 
 // Module is everything that one feature adds to a node. All fields but Name are optional.

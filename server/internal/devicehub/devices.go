@@ -71,7 +71,11 @@ func New(cfg Config) (*Hub, error) {
 		places: map[model.ContextID]*place{}, broods: map[model.ContextID]*brood{}, schemas: map[*model.Schema]*model.Schema{},
 	}
 	var err error
-	h.Manager, err = devices.New(devices.Config{Drivers: cfg.Drivers, Sink: h.Sink, Log: h.log})
+	options := devices.Config{Drivers: cfg.Drivers, Sink: h.Sink, Log: h.log}
+	if cfg.Cluster != nil {
+		options.Elsewhere = cfg.Cluster.Pinned
+	}
+	h.Manager, err = devices.New(options)
 	if err != nil {
 		return nil, err
 	}

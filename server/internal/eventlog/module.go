@@ -22,13 +22,25 @@ type Logs struct {
 // Open opens the logs. Env.Commits is not used: the committer needs the logs, so it is made
 // after them and handed in with Connect.
 func Open(ctx context.Context, env controller.Env) (*Logs, error) {
-	l := &Logs{}
-	for of := range l.All {
-		log := model.Log(of)
-		opened, err := env.Store.OpenEvents(ctx, store.EventLogConfig{Log: log})
+	var stores [model.Logs]*store.EventLog
+	for of := range stores {
+		opened, err := env.Store.OpenEvents(ctx, store.EventLogConfig{Log: model.Log(of)})
 		if err != nil {
-			return nil, errors.Join(err, l.Close())
+			for _, earlier := range stores[:of] {
+				err = errors.Join(err, earlier.Close())
+			}
+			return nil, err
 		}
+		stores[of] = opened
+	}
+	return New(env, stores), nil
+}
+
+// New is Open for files that are open already.
+func New(env controller.Env, stores [model.Logs]*store.EventLog) *Logs {
+	l := &Logs{}
+	for of, opened := range stores {
+		log := model.Log(of)
 		l.All[of] = &Log{
 			Of: log, node: env.ID, Log: env.Log.Named(log.String() + "s"), Kept: opened, tree: env.Tree, Now: env.Now, dir: env.Dir,
 			any: &l.Happened, Before: opened.Last(),
@@ -39,7 +51,7 @@ func Open(ctx context.Context, env controller.Env) (*Logs, error) {
 		events: l.All[model.LogEvent], tree: env.Tree, node: env.Name, now: env.Now, log: env.Log.Named("events"),
 		wake: make(chan struct{}, 1), acts: make(chan store.Audit, mostActs),
 	}
-	return l, nil
+	return l
 }
 
 // Stores returns the files of the logs, for the committer.

@@ -77,6 +77,9 @@ func (l *Links) Connect(hub peering.HubConfig, hooks Hooks) {
 	hub.Execute, hub.Look, hub.Explain, hub.Changed = l.Serve, l.AnswerLook, l.ExplainTo, l.publish
 	hub.Meet, hub.Succeed, hub.Twins, hub.Permitted = l.Meet, l.succeed, l.twins, l.Permitted
 	hub.Wished = func() { controller.Signal(l.Interests.wake) }
+	if cfg.Cluster != nil {
+		hub.Confirm = cfg.Cluster.Confirm
+	}
 	for _, r := range cfg.Store.Restores() {
 		hub.Restores = append(hub.Restores, peering.RestoreID(r.ID))
 	}

@@ -15,6 +15,9 @@ import (
 // ReachedAt is where other nodes reach this one, as far as it knows: where it listens for links. Where that stands for all addresses of the machine, it is by the names that
 // people have for the node, and by the machine's own addresses.
 func (l *Links) ReachedAt() string {
+	if l.Config.Cluster != nil {
+		return strings.Join(l.Config.Cluster.LinkAddresses(), ",")
+	}
 	at := l.Config.Doors.Address(config.DoorLinks)
 	host, port, err := net.SplitHostPort(at)
 	if err != nil || !isEverywhere(host) {

@@ -11,6 +11,7 @@ import (
 	"banyan/server/internal/audit"
 	"banyan/server/internal/auth"
 	"banyan/server/internal/backups"
+	"banyan/server/internal/cluster"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
 	"banyan/tree"
@@ -24,11 +25,13 @@ func (n *System) SystemCalls() map[string]controller.SystemCall {
 		functionIdentity: n.identity, FunctionRotateRoot: n.rotateRoot,
 	}
 	maps.Copy(calls, n.Auth.SessionCalls())
+	maps.Copy(calls, n.Calls)
 	return calls
 }
 
 // systemShows are those of them that only show something.
-var systemShows = map[string]bool{audit.FunctionAudit: true, audit.FunctionVerifyAudit: true, auth.FunctionSessions: true, auth.FunctionLocks: true, router.FunctionExplainRight: true, FunctionDoctor: true, functionIdentity: true}
+var systemShows = map[string]bool{audit.FunctionAudit: true, audit.FunctionVerifyAudit: true, auth.FunctionSessions: true, auth.FunctionLocks: true, router.FunctionExplainRight: true, FunctionDoctor: true, functionIdentity: true,
+	cluster.FunctionStatus: true}
 
 // Call runs a function of the node itself.
 func (c *nodes) Call(ctx context.Context, _ *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {

@@ -48,6 +48,8 @@ type Config struct {
 	Backups   *backups.Backups
 	Peers     federation.Peers
 	API       *api.API
+	// Calls are the functions of /system that other modules implement.
+	Calls map[string]controller.SystemCall
 }
 
 // Disk says since when the disk is full; failover.Committer is one.

@@ -1,0 +1,68 @@
+package failover
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"time"
+
+	"banyan/doorstep"
+)
+
+// serveMember handles a connection to the cluster listener.
+func (g *Group) serveMember(ctx context.Context, raw net.Conn) {
+	secured := tls.Server(raw, g.network.tlsConfig())
+	var q request
+	stop := context.AfterFunc(ctx, func() { _ = raw.Close() })
+	err := errors.Join(raw.SetDeadline(time.Now().Add(connectWithin)), receiveAtMost(secured, maxRequestBytes, &q))
+	if stop(); err != nil {
+		_ = raw.Close()
+		return
+	}
+	state := secured.ConnectionState()
+	conn := g.network.track(secured, keyOf(&state))
+	kept := false
+	switch roster := g.Roster(); {
+	case q.Kind == kindJoin:
+		err = g.serveJoin(ctx, conn, &q)
+	case roster.byKey(conn.key) == nil:
+		err = send(conn, &reply{Stranger: roster.Index})
+	default:
+		doorstep.ConnOf(raw).LetIn()
+		kept, err = g.dispatch(ctx, conn, &q)
+	}
+	if err != nil && ctx.Err() == nil {
+		g.log.Debug("a member's connection ended", "kind", q.Kind, "from", raw.RemoteAddr(), "error", err)
+	}
+	if !kept {
+		_ = conn.Close()
+	}
+}
+
+// dispatch serves a member's request, and reports whether the connection was handed on.
+func (g *Group) dispatch(ctx context.Context, conn *memberConn, q *request) (kept bool, err error) {
+	switch q.Kind {
+	case kindSnapshot:
+		return false, g.serveSnapshot(ctx, conn, q.Index)
+	case kindCopies:
+		return false, g.serveCopies(conn)
+	case kindForward:
+		return g.serveForwarded(ctx, conn, q)
+	case kindRaft, kindGossip, kindPackets, kindReport:
+	default:
+		return false, refuse(conn, errTooOld)
+	}
+	if err := errors.Join(send(conn, &reply{}), conn.SetDeadline(time.Time{})); err != nil {
+		return false, err
+	}
+	switch q.Kind {
+	case kindRaft:
+		return g.transport.streams.offer(ctx, conn), nil
+	case kindGossip:
+		return g.gossip.streams.offer(ctx, conn), nil
+	case kindPackets:
+		return false, g.gossip.servePackets(conn)
+	}
+	return false, g.serveReports(conn)
+}

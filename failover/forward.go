@@ -1,0 +1,116 @@
+package failover
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net"
+	"net/netip"
+	"time"
+)
+
+// Limits of client connections at a member.
+const (
+	// holdWithin is how long a connection waits for a leader before it is closed. It spans an
+	// ordinary election, so that a client who connects during one notices only a delay.
+	holdWithin  = 5 * time.Second
+	maxWaiting  = 4096 // connections that have not reached the leader
+	maxDialling = 16   // connections to the leader that are being opened
+	retryEvery  = 50 * time.Millisecond
+)
+
+// route takes a client's connection to the leader's node. TLS ends there, so a follower passes on
+// bytes that it cannot read.
+func (g *Group) route(life context.Context, listener string, client net.Conn) {
+	select {
+	case g.waiting <- struct{}{}:
+	default:
+		_ = client.Close()
+		return
+	}
+	leader, upstream, taken := g.findLeader(life, listener, client)
+	<-g.waiting
+	if taken {
+		return
+	}
+	defer client.Close()
+	if upstream == nil {
+		return
+	}
+	defer upstream.Close()
+	// A leader that was cut off never closes its end.
+	ctx, cancel := g.untilSucceeded(life, leader)
+	defer cancel()
+	context.AfterFunc(ctx, func() {
+		_ = errors.Join(upstream.SetDeadline(time.Now().Add(lastWords)), client.SetDeadline(time.Now().Add(lastWords)))
+	})
+	go func() {
+		_, _ = io.Copy(upstream, client) // either error ends this direction
+		_ = upstream.CloseWrite()
+	}()
+	_, _ = io.Copy(client, upstream)
+}
+
+// lastWords is how long responses of a former leader are still passed on.
+const lastWords = 100 * time.Millisecond
+
+// findLeader hands a connection to the local node, or opens one to the leader's.
+func (g *Group) findLeader(life context.Context, listener string, client net.Conn) (leader *Member, upstream *memberConn, taken bool) {
+	ctx, cancel := context.WithTimeout(life, holdWithin)
+	defer cancel()
+	for more := true; more; more = pause(ctx, retryEvery) {
+		if t := g.term.Load(); t != nil && t.open() && t.listeners[listener].offer(ctx, client) {
+			return nil, nil, true
+		}
+		if leader = g.leader(); leader == nil || leader.id() == g.id {
+			continue
+		}
+		select {
+		case g.dialling <- struct{}{}:
+		case <-ctx.Done():
+			return nil, nil, false
+		}
+		attempt, stop := g.whileLeader(ctx, leader)
+		upstream, _, _ = g.network.call(attempt, leader, &request{Kind: kindForward, Listener: listener, From: client.RemoteAddr().String()})
+		stop()
+		<-g.dialling
+		if upstream != nil {
+			return leader, upstream, false
+		}
+	}
+	return nil, nil, false
+}
+
+// serveForwarded hands a connection from a follower to the node, once that is serving.
+func (g *Group) serveForwarded(ctx context.Context, conn *memberConn, q *request) (kept bool, err error) {
+	from, err := netip.ParseAddrPort(q.From)
+	if err != nil {
+		return false, refuse(conn, errBadMessage)
+	}
+	ctx, cancel := context.WithTimeout(ctx, holdWithin)
+	defer cancel()
+	ctx, stop := g.whileLeader(ctx, &g.member)
+	defer stop()
+	for changed := g.changed.next(); ; changed = g.changed.next() {
+		if t := g.term.Load(); t != nil && t.open() && t.listeners[q.Listener] != nil {
+			if err := errors.Join(send(conn, &reply{}), conn.SetDeadline(time.Time{})); err != nil {
+				return false, err
+			}
+			return t.listeners[q.Listener].offer(ctx, forwardedConn{conn, net.TCPAddrFromAddrPort(from)}), nil
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return false, refuse(conn, errNoLeader)
+		}
+	}
+}
+
+// forwardedConn has the client's address, for the audit log and for limits by source.
+type forwardedConn struct {
+	net.Conn
+	from net.Addr
+}
+
+// RemoteAddr is as in net.Conn.
+func (c forwardedConn) RemoteAddr() net.Addr { return c.from }

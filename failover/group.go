@@ -1,0 +1,286 @@
+package failover
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"net"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"banyan/doorstep"
+	"banyan/model"
+	"banyan/store"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+)
+
+// GroupConfig is the configuration of a Group.
+type GroupConfig struct {
+	// Store says how to open the node's files. Its Now is required.
+	Store  store.Config
+	Logger hclog.Logger
+	// Version is the program's, for the status.
+	Version string
+	// Listen opens the cluster listener.
+	Listen func(address string) (net.Listener, error)
+	// Dial connects to another member; over TCP when nil.
+	Dial func(ctx context.Context, address string) (net.Conn, error)
+	// Listeners are the node's, by name. Their connections go to the leader. The caller closes them
+	// when Run has returned, if Run has not.
+	Listeners map[string]net.Listener
+	// Copied are files and folders of the node's directory that followers copy in the background.
+	Copied []string
+	// Lead runs the node for one leadership, until ctx ends. An error stops the member, unless the
+	// leadership was over by then and the error is not ErrStuck.
+	Lead func(ctx context.Context, t *Term) error
+	// Started is called when the member is listening.
+	Started func()
+	// Reached is called at the steps of installing a snapshot and of changing the membership, where
+	// a test stops the member.
+	Reached func(step string)
+	// TailEntries and TailBytes bound the part of the log that compaction keeps; 20,000 entries and
+	// 64 MiB by default. A member that misses more than that copies all files again.
+	TailEntries uint64
+	TailBytes   int64
+}
+
+// Reasons for which Run returns.
+var (
+	// ErrRestart asks the caller to open the member again.
+	ErrRestart = errors.New("the member restarts")
+	// ErrDissolved says that the last member was removed, and the directory is a single node's.
+	ErrDissolved = errors.New("the cluster was dissolved")
+	// ErrStuck is for Lead to return when parts of the node did not stop. They could still use the
+	// files, so the process must end.
+	ErrStuck = errors.New("parts of the node did not stop")
+)
+
+var (
+	errNoLeader = &model.Error{Kind: model.KindUnavailable, Detail: "this member is not the cluster's leader", Remedy: "try again in a moment"}
+	errDeposed  = &model.Error{
+		Kind: model.KindUnknownFate, Detail: "the cluster's leader changed before the write was confirmed", Remedy: "check the outcome before retrying",
+	}
+)
+
+// Group is one member of a cluster. It applies the replicated log to the node's files, passes
+// connections to the leader, and runs the node while it is the leader itself.
+type Group struct {
+	*replica
+	cfg    GroupConfig
+	log    hclog.Logger
+	member Member // this one, as of the start
+	id     raft.ServerID
+
+	network   *network
+	transport *transport
+	gossip    *gossip
+	raft      *raft.Raft
+	reporters reporters
+
+	leading sync.Mutex // held during a term, and while a copied file is replaced
+	term    atomic.Pointer[Term]
+	copied  atomic.Uint64 // the last term in which all files were copied
+
+	wanted    chan raft.SnapshotMeta // to the fetcher, if it is idle
+	holdLog   atomic.Int32           // snapshots being sent
+	heldUntil atomic.Int64           // Unix nanoseconds
+
+	waiting, dialling chan struct{} // a token for each client connection in that state
+}
+
+// Run runs the member whose directory cfg names, until ctx ends or the member must stop.
+func Run(ctx context.Context, cfg GroupConfig) error {
+	cfg.TailEntries, cfg.TailBytes = cmp.Or(cfg.TailEntries, 20_000), cmp.Or(cfg.TailBytes, 64<<20)
+	if cfg.Reached == nil {
+		cfg.Reached = func(string) {}
+	}
+	r, err := openReplica(ctx, cfg.Store, cfg.Reached)
+	if err != nil {
+		return err
+	}
+	g := &Group{
+		replica: r, cfg: cfg, log: cfg.Logger, wanted: make(chan raft.SnapshotMeta),
+		waiting: make(chan struct{}, maxWaiting), dialling: make(chan struct{}, maxDialling),
+	}
+	err = g.run(ctx)
+	if errors.Is(err, ErrStuck) {
+		return err // the files may still be in use
+	}
+	if problem := r.close(); problem != nil {
+		return problem
+	}
+	if errors.Is(err, ErrDissolved) {
+		return cmp.Or(removeFolder(r.dir), err)
+	}
+	return err
+}
+
+func (g *Group) run(ctx context.Context) (err error) {
+	self := g.Roster().byKey(g.self.public())
+	if self == nil {
+		return errRemoved
+	}
+	if _, err := os.Stat(g.path(recoveringFile)); err == nil {
+		return &model.Error{Kind: model.KindConflict, Detail: "the recovery of this member was interrupted", Remedy: "run `banyan cluster recover` again"}
+	}
+	g.member, g.id = *self, self.id()
+	if g.network, err = newNetwork(&g.self, self.Number, g.cfg.Dial); err != nil {
+		return err
+	}
+	g.network.stranger = func(index uint64) {
+		if index > g.Roster().Index {
+			g.fail(errRemoved)
+		}
+	}
+	listener, err := g.cfg.Listen(g.self.Listen)
+	if err != nil {
+		return err
+	}
+	defer listener.Close()
+	// The node needs the cluster while it stops, so the member outlives ctx.
+	life, end := context.WithCancel(context.WithoutCancel(ctx))
+	defer end()
+	if err := g.startRaft(life); err != nil {
+		return err
+	}
+	work := g.startWork(life, listener)
+	g.log.Info("member started", "member", g.member.Name, "listen", listener.Addr())
+	g.cfg.Started()
+	err = g.lead(ctx, life)
+	end()
+	_ = listener.Close()
+	for _, l := range g.cfg.Listeners {
+		_ = l.Close()
+	}
+	g.network.close()
+	err = errors.Join(err, g.raft.Shutdown().Error())
+	work.Wait()
+	return err
+}
+
+func (g *Group) startRaft(life context.Context) (err error) {
+	timeout := g.Roster().Timeout
+	options := raft.DefaultConfig()
+	options.LocalID, options.Logger, options.NoLegacyTelemetry = g.id, quiet{g.log.Named("raft")}, true
+	options.HeartbeatTimeout, options.ElectionTimeout, options.LeaderLeaseTimeout = timeout, timeout, timeout
+	options.MaxAppendEntries, options.BatchApplyCh = 16, true
+	options.NoSnapshotRestoreOnStart, options.ShutdownOnRemove = true, false
+	options.SnapshotThreshold, options.SnapshotInterval = math.MaxUint64, time.Hour // see compact
+	recent, err := raft.NewLogCache(32, g.raftLog)
+	if err != nil {
+		return err
+	}
+	g.transport, g.gossip = newTransport(life, g), newGossip(g)
+	if g.raft, err = raft.NewRaft(options, g.replica, recent, g.raftLog, snapshots{g}, g.transport); err != nil {
+		return errors.Join(err, g.transport.Close())
+	}
+	return nil
+}
+
+func (g *Group) startWork(life context.Context, listener net.Listener) *sync.WaitGroup {
+	var work sync.WaitGroup
+	for _, task := range []func(context.Context){g.observe, g.transport.run, g.gossip.run, g.fetchSnapshots, g.compact, g.copyFiles} {
+		work.Go(func() { task(life) })
+	}
+	for of := range model.Logs {
+		work.Go(func() { g.tend(life, of, g.cfg.Store.Now) })
+	}
+	work.Go(func() {
+		acceptAll(life, doorstep.New(listener, doorstep.Config{}), func(conn net.Conn) { g.serveMember(life, conn) })
+	})
+	for name, l := range g.cfg.Listeners {
+		work.Go(func() { acceptAll(life, l, func(conn net.Conn) { g.route(life, name, conn) }) })
+	}
+	return &work
+}
+
+// observe rings the bell when the library's state changes, and disconnects removed members.
+func (g *Group) observe(ctx context.Context) {
+	observed := make(chan raft.Observation, 16)
+	g.raft.RegisterObserver(raft.NewObserver(observed, false, func(o *raft.Observation) bool {
+		switch o.Data.(type) {
+		case raft.RaftState, raft.LeaderObservation:
+			return true
+		}
+		return false
+	}))
+	g.changed.ring()
+	var leader raft.ServerID
+	for known := g.Roster(); ; {
+		changed := g.changed.next()
+		if roster := g.Roster(); roster != known {
+			g.network.closeWhere(func(key string) bool { return known.byKey(key) != nil && roster.byKey(key) == nil })
+			known = roster
+		}
+		if _, now := g.raft.LeaderWithID(); now != leader {
+			if leader = now; now == "" {
+				g.log.Warn("the cluster has no leader that this member can reach")
+			} else {
+				g.log.Info("the cluster has a leader", "leader", now, "term", g.raft.CurrentTerm())
+			}
+		}
+		select {
+		case <-observed:
+			g.changed.ring()
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Roster returns the current roster, which must not be changed.
+func (g *Group) Roster() *Roster { return g.roster.Load() }
+
+// leader is the member that this one takes for the leader, or nil.
+func (g *Group) leader() *Member {
+	_, id := g.raft.LeaderWithID()
+	return g.Roster().byID(id)
+}
+
+// while returns a context that ends when the condition no longer holds, or the member fails.
+func (g *Group) while(ctx context.Context, holds func() bool) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	go func() {
+		defer cancel()
+		for changed := g.changed.next(); holds(); changed = g.changed.next() {
+			select {
+			case <-changed:
+			case <-g.failed:
+				return
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return ctx, cancel
+}
+
+func (g *Group) whileLeader(ctx context.Context, m *Member) (context.Context, context.CancelFunc) {
+	return g.while(ctx, func() bool {
+		_, id := g.raft.LeaderWithID()
+		return id == m.id()
+	})
+}
+
+// untilSucceeded is whileLeader for work that should survive a few missed heartbeats.
+func (g *Group) untilSucceeded(ctx context.Context, m *Member) (context.Context, context.CancelFunc) {
+	return g.while(ctx, func() bool {
+		_, id := g.raft.LeaderWithID()
+		return id == m.id() || id == ""
+	})
+}
+
+// servers returns the latest Raft configuration: whether each server in it votes.
+func (g *Group) servers() map[raft.ServerID]bool {
+	servers := map[raft.ServerID]bool{}
+	for _, s := range g.raft.GetConfiguration().Configuration().Servers {
+		servers[s.ID] = s.Suffrage == raft.Voter
+	}
+	return servers
+}

@@ -1,0 +1,152 @@
+package failover
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"banyan/model"
+
+	"github.com/hashicorp/raft"
+)
+
+const (
+	handOverWithin = 2 * time.Second
+	// maxFailedTerms is how often in a row a leader may fail to commit in one term. An interrupted
+	// transfer can block the library for good (hashicorp/raft#696).
+	maxFailedTerms = 20
+	indexEvery     = time.Second
+)
+
+// lead runs the node during each leadership, until ctx ends or the member fails. life ends later.
+func (g *Group) lead(ctx, life context.Context) error {
+	var last uint64
+	failures := 0
+	for g.follow(ctx) {
+		t := newTerm(g)
+		if t.number != last {
+			last, failures = t.number, 0
+		}
+		if err := g.serveTerm(ctx, life, t); err != nil {
+			return err
+		}
+		if to, asked := t.successor(); asked || ctx.Err() != nil {
+			g.handOver(life, to)
+		} else if failures++; failures > maxFailedTerms {
+			return ErrRestart
+		} else if failures > 1 {
+			pause(ctx, g.Roster().Timeout)
+		}
+	}
+	return g.err()
+}
+
+// follow keeps the full-text indexes up to date until this member is the leader. It reports false
+// if the member is to stop instead.
+func (g *Group) follow(ctx context.Context) bool {
+	following, stop := g.while(ctx, func() bool { return g.raft.State() != raft.Leader })
+	defer stop()
+	for pause(following, indexEvery) {
+		for _, log := range g.logs {
+			if err := log.IndexText(following); err != nil && following.Err() == nil {
+				g.log.Warn("the full-text index cannot be written", "error", err)
+				pause(following, time.Minute)
+			}
+		}
+	}
+	return ctx.Err() == nil && g.err() == nil
+}
+
+// serveTerm applies the rest of the log, begins an epoch, and runs the node until the term ends.
+func (g *Group) serveTerm(ctx, life context.Context, t *Term) (err error) {
+	held, release := g.while(life, t.holds)
+	defer release()
+	running, stop := context.WithCancel(held)
+	defer stop()
+	defer context.AfterFunc(ctx, stop)()
+	t.lost, t.stop = held.Done(), stop
+	context.AfterFunc(running, func() { t.stopping.Store(true) })
+	g.leading.Lock()
+	defer g.leading.Unlock()
+	if await(running, func() raft.Future { return g.raft.Barrier(0) }) != nil || g.err() != nil || !t.holds() {
+		return nil //nolint:nilerr // the leadership is over, and the caller sees why
+	}
+	defer func() {
+		if !errors.Is(err, ErrStuck) {
+			err = errors.Join(err, g.store.CloseCaches())
+		}
+	}()
+	if err = t.beginEpoch(held); err == nil {
+		var work sync.WaitGroup
+		work.Go(func() { t.confirmRounds(held) })
+		work.Go(func() { t.reconcileMembers(running) })
+		g.term.Store(t)
+		err = g.cfg.Lead(running, t)
+		g.term.Store(nil)
+		g.changed.ring()
+		over := running.Err() != nil
+		release()
+		work.Wait()
+		if over && !errors.Is(err, ErrStuck) {
+			err = nil
+		}
+	}
+	switch {
+	case errors.Is(err, errDeposed):
+		return nil
+	case err == nil && t.dissolved.Load():
+		return ErrDissolved
+	}
+	return err
+}
+
+// beginEpoch commits the epoch of this leadership. To peers, a new leader is the node restarted.
+func (t *Term) beginEpoch(ctx context.Context) error {
+	commit, err := t.Store.Lead(ctx)
+	if ctx.Err() != nil {
+		return errDeposed
+	}
+	if err != nil {
+		return err
+	}
+	raw, err := commit.Marshal()
+	if err != nil {
+		return err
+	}
+	out, err := t.propose(&entry{kind: entryCommits, items: [][]byte{raw}})
+	if err != nil {
+		return err
+	}
+	if err := out.answers[0].err; err != nil {
+		return model.Errorf(model.KindInternal, "beginning an epoch: %w", err)
+	}
+	return nil
+}
+
+// handOver passes the leadership to a voter, or to the most recent one if to is nil.
+func (g *Group) handOver(ctx context.Context, to *Member) {
+	if g.raft.State() != raft.Leader || countVoters(g.servers()) < 2 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, max(handOverWithin, 3*g.Roster().Timeout))
+	defer cancel()
+	err := await(ctx, func() raft.Future {
+		if to == nil {
+			return g.raft.LeadershipTransfer()
+		}
+		return g.raft.LeadershipTransferToServer(to.id(), raft.ServerAddress(to.id()))
+	})
+	if err != nil {
+		g.log.Warn("the leadership was not transferred", "error", err)
+	}
+}
+
+func countVoters(servers map[raft.ServerID]bool) (voters int) {
+	for _, votes := range servers {
+		if votes {
+			voters++
+		}
+	}
+	return voters
+}

@@ -1,0 +1,184 @@
+package failover
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"banyan/model"
+
+	"github.com/hashicorp/raft"
+)
+
+// Administrators change the roster, and the leader brings the Raft configuration in line with it,
+// one step at a time. Any leader can take up a change where a crash interrupted it.
+
+const reconcileEvery = 200 * time.Millisecond
+
+func (t *Term) reconcileMembers(ctx context.Context) {
+	g := t.group
+	for committed := g.raft.CommitIndex(); pause(ctx, reconcileEvery); {
+		before := committed
+		committed = g.raft.CommitIndex()
+		if err := t.reconcile(ctx, before); err != nil && ctx.Err() == nil {
+			g.log.Warn("a change of the members failed; retrying", "error", err)
+		}
+	}
+}
+
+// reconcile takes one step. A member has caught up if it has applied the index committed.
+func (t *Term) reconcile(ctx context.Context, committed uint64) error {
+	g := t.group
+	roster, servers := g.Roster(), g.servers()
+	var ready []*Member // to vote
+	staying := 0        // voters
+	for i := range roster.Members {
+		m := &roster.Members[i]
+		id, address := m.id(), raft.ServerAddress(m.id())
+		votes, listed := servers[id]
+		switch {
+		case votes && !m.Leaving && !m.Standby:
+			staying++
+		case id == g.id:
+		case m.Leaving && listed:
+			return t.configure(ctx, "member stops replicating", m, func() raft.Future { return g.raft.RemoveServer(id, 0, 0) })
+		case m.Leaving:
+			return t.changeMember("member removed", m, nil)
+		case votes:
+			return t.configure(ctx, "member stops voting", m, func() raft.Future { return g.raft.DemoteVoter(id, 0, 0) })
+		case !g.gossip.isAlive(m):
+		case !listed:
+			return t.configure(ctx, "member starts replicating", m, func() raft.Future { return g.raft.AddNonvoter(id, address, 0, 0) })
+		case m.Standby && !m.Joining, !t.caughtUp(ctx, m, committed):
+		case m.Joining:
+			return t.changeMember("member caught up", m, func(m *Member) { m.Joining = false })
+		default:
+			ready = append(ready, m)
+		}
+	}
+	// An even number of voters tolerates no more failures than one fewer does, so members get their
+	// votes in pairs.
+	if staying < MaxVoters && len(ready) > staying%2 {
+		id := ready[0].id()
+		return t.configure(ctx, "member starts voting", ready[0], func() raft.Future { return g.raft.AddVoter(id, raft.ServerAddress(id), 0, 0) })
+	}
+	if self := roster.byID(g.id); (self.Leaving || self.Standby) && staying > 0 {
+		t.yield(nil)
+	}
+	return nil
+}
+
+// caughtUp includes the mirrors: a leader without them would tell its consumers that every offline
+// site is gone.
+func (t *Term) caughtUp(ctx context.Context, m *Member, committed uint64) bool {
+	r, err := t.group.reporters.ask(ctx, t.group.network, m)
+	return err == nil && r.Copied == t.number && r.Applied >= committed
+}
+
+func (t *Term) configure(ctx context.Context, step string, m *Member, change func() raft.Future) error {
+	if err := await(ctx, change); err != nil {
+		return err
+	}
+	t.group.log.Info(step, "member", m.Name)
+	t.group.reached(step)
+	return nil
+}
+
+// changeMember changes a member in the roster, or removes it if change is nil.
+func (t *Term) changeMember(step string, m *Member, change func(*Member)) error {
+	err := t.changeRoster(func(r *Roster) error {
+		if change == nil {
+			r.Members = slices.DeleteFunc(r.Members, func(other Member) bool { return other.Key == m.Key })
+		} else if now := r.byKey(m.Key); now != nil {
+			change(now)
+		}
+		return nil
+	})
+	if err == nil {
+		t.group.log.Info(step, "member", m.Name)
+		t.group.reached(step)
+	}
+	return err
+}
+
+// Remove starts to remove a member. Removing the last one turns the cluster into a single node.
+func (t *Term) Remove(ctx context.Context, name string) error {
+	status := t.Status(ctx)
+	last := false
+	err := t.changeRoster(func(r *Roster) error {
+		m, err := r.named(name)
+		if err != nil || m.Leaving {
+			return err
+		}
+		if last = len(r.Members) == 1; last {
+			t.dissolved.Store(true)
+			return nil
+		}
+		if err := checkWithout(r, status, m); err != nil {
+			return err
+		}
+		m.Leaving = true
+		return nil
+	})
+	if err == nil && last {
+		t.stop()
+	}
+	return err
+}
+
+// checkWithout refuses to take the vote from a member that the cluster cannot do without.
+func checkWithout(r *Roster, status []MemberStatus, m *Member) error {
+	var rest []MemberStatus
+	votes, voters, successor := false, 0, false
+	for _, s := range status {
+		switch now := r.byKey(s.Key); {
+		case s.Key == m.Key:
+			votes = s.Voter
+		case now == nil || now.Leaving:
+		case s.Voter:
+			rest, voters = append(rest, s), voters+1
+		case s.Up && !now.Joining && !now.Standby:
+			successor = true
+		}
+	}
+	if !votes || Tolerance(rest) >= 0 || voters == 0 && successor {
+		return nil
+	}
+	return &model.Error{
+		Kind: model.KindConflict, Detail: "without " + m.Name + ", the cluster would have no majority of running voters",
+		Remedy: "first remove or start the members that are down, or transfer the leadership to a standby",
+	}
+}
+
+// Transfer starts to pass the leadership to a member, or to any voter if the name is empty. A
+// standby swaps roles with the leader, and nothing is lost.
+func (t *Term) Transfer(ctx context.Context, name string) error {
+	if name == t.group.member.Name {
+		return nil
+	}
+	if _, err := t.group.Roster().named(name); err != nil && name != "" {
+		return err
+	}
+	status := t.Status(ctx)
+	at := slices.IndexFunc(status, func(s MemberStatus) bool {
+		return s.Up && (s.Role == RoleVoter && (name == "" || s.Name == name) || s.Role == RoleStandby && s.Name == name)
+	})
+	if at < 0 {
+		return &model.Error{
+			Kind: model.KindConflict, Detail: "there is no such member that is running and has caught up",
+			Remedy: "check `banyan cluster status`; a standby must be given by name",
+		}
+	}
+	to := status[at]
+	if to.Voter {
+		t.yield(&to.Member)
+		return nil
+	}
+	return t.changeRoster(func(r *Roster) error {
+		m, err := r.named(name)
+		if err == nil {
+			m.Standby, r.byID(t.group.id).Standby = false, true
+		}
+		return err
+	})
+}

@@ -1,0 +1,244 @@
+package failover
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"banyan/fault"
+	"banyan/model"
+	"banyan/store"
+)
+
+// quorumEventBytes is the size at which a group of events becomes an entry. Each log has one entry
+// in flight, so a flood delays a commit or an alert by one such entry at most.
+const quorumEventBytes = 1 << 20
+
+// Quorum is the Committer of a cluster's leader: a write counts when a majority of the voters has it
+// on disk. It works for one Term.
+type Quorum struct {
+	cfg    Config
+	term   *Term
+	epoch  model.Epoch
+	queue  *queue
+	events [model.Logs]eventQueue
+	failed chan struct{}
+	once   sync.Once // closes failed
+}
+
+var _ Committer = (*Quorum)(nil)
+
+// NewQuorum makes the committer of a term. cfg names the term's store and logs.
+func NewQuorum(t *Term, cfg Config) (*Quorum, error) {
+	if err := cfg.validate(); err != nil {
+		return nil, err
+	}
+	q := &Quorum{cfg: cfg, term: t, epoch: t.Store.Epoch(), queue: newQueue(), failed: make(chan struct{})}
+	for of := range q.events {
+		q.events[of] = newEventQueue(quorumEventBytes)
+	}
+	return q, nil
+}
+
+// Failed is as in Committer. It is closed when the leadership was lost during a write.
+func (q *Quorum) Failed() <-chan struct{} { return q.failed }
+
+// FullSince is as in Committer. It is always 0, because a member with a full disk stops.
+func (*Quorum) FullSince() model.Time { return 0 }
+
+// Submit is as in Committer.
+func (q *Quorum) Submit(ctx context.Context, commit store.Commit) (store.Result, error) {
+	p, err := newPending(ctx, q.cfg.Store, commit)
+	if err != nil {
+		return store.Result{}, err
+	}
+	// An entry that cannot be decoded would stop every member, so it is decoded once beforehand.
+	if p.raw, err = p.commit.Marshal(); err == nil {
+		_, err = store.UnmarshalCommit(p.raw)
+	}
+	if err != nil {
+		return store.Result{}, model.Errorf(model.KindInvalid, "the change cannot be replicated: %w", err)
+	}
+	return q.queue.submit(ctx, p)
+}
+
+// Record is as in Committer.
+func (q *Quorum) Record(ctx context.Context, events store.Recording) (model.Position, error) {
+	if events.Log >= model.Logs {
+		return model.Position{}, model.Errorf(model.KindUnsupported, "this node has no %s log", events.Log)
+	}
+	r, err := newRecording(events)
+	if err != nil {
+		return model.Position{}, err
+	}
+	if r.raw, err = r.Marshal(); err == nil {
+		_, err = store.UnmarshalRecording(r.raw)
+	}
+	if err != nil {
+		return model.Position{}, model.Errorf(model.KindInvalid, "the events cannot be replicated: %w", err)
+	}
+	return q.events[events.Log].submit(ctx, r)
+}
+
+// Run is as in Committer.
+func (q *Quorum) Run(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var problems [model.Logs + 1]error
+	var lanes sync.WaitGroup
+	for of := range model.Logs {
+		lanes.Go(func() {
+			defer cancel()
+			defer q.events[of].close(errStopping)
+			problems[of] = q.runEvents(ctx, of)
+		})
+	}
+	problems[model.Logs] = q.runCommits(ctx)
+	q.queue.close(errStopping)
+	cancel()
+	lanes.Wait()
+	return errors.Join(problems[:]...)
+}
+
+func (q *Quorum) runCommits(ctx context.Context) (err error) {
+	tidy := time.NewTicker(q.cfg.Tidy)
+	defer tidy.Stop()
+	for err == nil {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-tidy.C:
+			p := q.cfg.tidying()
+			if p.raw, err = p.commit.Marshal(); err == nil {
+				err = q.commit([]*pending{p})
+			}
+		case <-q.queue.wake:
+			group, more := q.queue.take()
+			if more {
+				signal(q.queue.wake)
+			}
+			if len(group) > 0 {
+				err = q.commit(group)
+			}
+		}
+	}
+	return err
+}
+
+// commit replicates a group as one entry, shows it in the tree, and answers.
+func (q *Quorum) commit(group []*pending) error {
+	if fault.Planted(fault.AnswerBeforeCommit) {
+		for _, p := range group {
+			p.send(answer{})
+		}
+	}
+	answers, err := q.replicate(group)
+	if err != nil {
+		q.once.Do(func() { close(q.failed) })
+	}
+	for i, p := range group {
+		if err != nil {
+			p.send(answer{err: errDeposed})
+		} else {
+			p.send(answers[i])
+		}
+	}
+	return err
+}
+
+func (q *Quorum) replicate(group []*pending) ([]answer, error) {
+	e := &entry{kind: entryCommits}
+	for _, p := range group {
+		e.items = append(e.items, p.raw)
+	}
+	count, err := q.changesOf(group)
+	if err != nil {
+		return nil, err
+	}
+	if count > 0 {
+		e.firstChange = q.cfg.Numbers.Reserve(count)
+		defer q.cfg.Numbers.Release()
+	}
+	out, err := q.term.propose(e)
+	if err != nil {
+		return nil, err
+	}
+	q.cfg.Numbers.Apply(out.shown.Puts, out.shown.Removals)
+	return out.answers, nil
+}
+
+// changesOf returns how many change numbers a group needs at most. The entry carries them, because
+// followers have no tree to draw them from.
+func (q *Quorum) changesOf(group []*pending) (count int, err error) {
+	for _, p := range group {
+		for _, change := range p.commit.Changes {
+			switch c := change.(type) {
+			case store.Create, store.Set, store.Rebind:
+				count++
+			case store.Move:
+				if count++; !c.Path.IsRoot() {
+					return q.dryRun(group)
+				}
+			case store.Remove:
+				if count++; c.Below {
+					return q.dryRun(group)
+				}
+			}
+		}
+	}
+	return count, nil
+}
+
+// dryRun counts the changes of a group that affects whole subtrees. The count is exact, because all
+// earlier commits have been applied.
+func (q *Quorum) dryRun(group []*pending) (int, error) {
+	tx, err := q.cfg.Store.Begin()
+	if err != nil {
+		return 0, err
+	}
+	defer tx.Rollback()
+	for _, p := range group {
+		var failure *store.Failure
+		if _, err := tx.Apply(&p.commit); errors.As(err, &failure) {
+			return 0, failure
+		}
+	}
+	return tx.Changes(), nil
+}
+
+func (q *Quorum) runEvents(ctx context.Context, of model.Log) error {
+	// An entry without events tells idle members the retention.
+	remind := time.NewTicker(q.cfg.Tidy)
+	defer remind.Stop()
+	lane := &q.events[of]
+	for {
+		var group []*recording
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-remind.C:
+		case <-lane.wake:
+			if group = lane.take(); len(group) == 0 {
+				continue
+			}
+		}
+		e := &entry{kind: entryEvents, log: of, epoch: q.epoch, retention: q.cfg.Retention(of)}
+		for _, r := range group {
+			e.items = append(e.items, r.raw)
+		}
+		out, err := q.term.propose(e)
+		for i, r := range group {
+			if err != nil {
+				r.answer <- recorded{err: err}
+			} else {
+				r.answer <- recorded{first: out.positions[i]}
+			}
+			lane.room.Release(int64(r.size))
+		}
+		if err != nil {
+			q.once.Do(func() { close(q.failed) })
+			return err
+		}
+	}
+}

@@ -1,0 +1,330 @@
+package failover
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"banyan/model"
+	"banyan/store"
+
+	"github.com/hashicorp/raft"
+)
+
+// replica is the files of a member, and the state machine that applies the log to them.
+type replica struct {
+	dir  string // of the node
+	self identity
+	lock io.Closer
+
+	reached func(step string) // see GroupConfig
+
+	raftLog *raftLog
+	store   *store.Store
+	logs    [model.Logs]*store.EventLog
+
+	applied   uint64 // of node.db; only Apply uses it
+	retention [model.Logs]atomic.Pointer[store.Retention]
+	written   [model.Logs]chan struct{} // capacity 1: the log wants tending
+
+	adopting sync.Mutex // held while the roster is replaced
+	roster   atomic.Pointer[Roster]
+	changed  bell // rings when the roster, the leader or the term changes
+
+	failing sync.Once
+	failed  chan struct{} // closed when the member must stop
+	failure error         // why; set before failed is closed
+}
+
+var _ raft.FSM = (*replica)(nil)
+
+// openReplica opens a member's files, and first installs a snapshot that was received whole.
+func openReplica(ctx context.Context, cfg store.Config, reached func(string)) (*replica, error) {
+	r := &replica{dir: cfg.Dir, reached: reached, failed: make(chan struct{})}
+	if err := r.open(ctx, cfg); err != nil {
+		return nil, errors.Join(err, r.close())
+	}
+	return r, nil
+}
+
+func (r *replica) open(ctx context.Context, cfg store.Config) error {
+	self, roster, err := loadMembership(r.dir)
+	if err != nil {
+		return err
+	}
+	lock, err := store.Lock(r.path())
+	if err != nil {
+		return err
+	}
+	r.self, r.lock = self, lock
+	r.roster.Store(roster)
+	if err := errors.Join(os.RemoveAll(r.path(scratchFolder)), os.Mkdir(r.path(scratchFolder), 0o700)); err != nil {
+		return err
+	}
+	if r.raftLog, err = openRaftLog(ctx, r.path(logFile), r.fail); err != nil {
+		return err
+	}
+	if err := r.install(); err != nil {
+		return fmt.Errorf("installing a snapshot: %w", err)
+	}
+	return r.openState(ctx, cfg)
+}
+
+func (r *replica) openState(ctx context.Context, cfg store.Config) (err error) {
+	cfg.Replica = true
+	if r.store, err = store.Open(ctx, cfg); err != nil {
+		return err
+	}
+	for of := range r.logs {
+		r.written[of] = make(chan struct{}, 1)
+		r.retention[of].Store(&store.Retention{})
+		if r.logs[of], err = r.store.OpenEvents(ctx, store.EventLogConfig{Log: model.Log(of)}); err != nil {
+			return err
+		}
+	}
+	r.applied, err = r.store.Applied()
+	return err
+}
+
+func (r *replica) closeState() error {
+	var problems []error
+	for of, log := range r.logs {
+		if log != nil {
+			problems = append(problems, log.Close())
+			r.logs[of] = nil
+		}
+	}
+	if r.store != nil {
+		problems = append(problems, r.store.Close())
+		r.store = nil
+	}
+	return errors.Join(problems...)
+}
+
+func (r *replica) close() error {
+	err := r.closeState()
+	if r.raftLog != nil {
+		err = errors.Join(err, r.raftLog.file.Close())
+	}
+	if r.lock != nil {
+		err = errors.Join(err, r.lock.Close())
+	}
+	return err
+}
+
+// path names a file in the member's folder.
+func (r *replica) path(names ...string) string {
+	return filepath.Join(append([]string{r.dir, Folder}, names...)...)
+}
+
+// fail stops the member. The first reason counts.
+func (r *replica) fail(reason error) {
+	r.failing.Do(func() {
+		r.failure = reason
+		close(r.failed)
+	})
+}
+
+// err is why the member stops, or nil.
+func (r *replica) err() error {
+	select {
+	case <-r.failed:
+		return r.failure
+	default:
+		return nil
+	}
+}
+
+// outcome is what applying an entry returns to its proposer.
+type outcome struct {
+	err       error
+	answers   []answer // of commits
+	shown     store.Shown
+	positions []model.Position // of events
+}
+
+// Apply applies a committed entry. A member cannot refuse one, so it stops if it cannot write, and
+// applies nothing after that.
+func (r *replica) Apply(l *raft.Log) any {
+	out := &outcome{err: r.err()}
+	if out.err != nil {
+		return out
+	}
+	if err := r.apply(l, out); err != nil {
+		r.fail(fmt.Errorf("applying entry %d: %w", l.Index, err))
+		out.err = err
+	}
+	return out
+}
+
+func (r *replica) apply(l *raft.Log, out *outcome) error {
+	e, err := parseEntry(l.Data)
+	switch {
+	case err != nil:
+		return err
+	case e.term != l.Term:
+		out.err = errDeposed
+		return nil
+	case e.kind == entryCommits:
+		return r.applyCommits(l.Index, e, out)
+	case e.kind == entryEvents:
+		return r.applyEvents(l.Index, e, out)
+	}
+	roster := &Roster{}
+	if len(e.items) != 1 || json.Unmarshal(e.items[0], roster) != nil {
+		return errBadEntry
+	}
+	roster.Index = l.Index
+	return r.adopt(roster)
+}
+
+func (r *replica) applyCommits(index uint64, e *entry, out *outcome) error {
+	if index <= r.applied {
+		return nil
+	}
+	tx, err := r.store.Begin()
+	if err != nil {
+		return err
+	}
+	defer tx.Rollback()
+	results := make([]*store.Result, len(e.items))
+	out.answers = make([]answer, len(e.items))
+	for i, raw := range e.items {
+		commit, err := store.UnmarshalCommit(raw)
+		if err != nil {
+			return err
+		}
+		var failure *store.Failure
+		if results[i], out.answers[i].err = tx.Apply(commit); errors.As(out.answers[i].err, &failure) {
+			return failure
+		}
+	}
+	if err := tx.SetApplied(index); err != nil {
+		return err
+	}
+	if out.shown, err = tx.Commit(e.firstChange); err != nil {
+		return err
+	}
+	r.applied = index
+	for i, result := range results {
+		if result != nil {
+			out.answers[i].result = *result
+		}
+	}
+	return r.store.KeepLogShort()
+}
+
+func (r *replica) applyEvents(index uint64, e *entry, out *outcome) (err error) {
+	retention := e.retention
+	r.retention[e.log].Store(&retention)
+	defer signal(r.written[e.log])
+	if len(e.items) == 0 || index <= r.logs[e.log].Applied() {
+		return nil
+	}
+	group := make([]*store.Recording, len(e.items))
+	for i, raw := range e.items {
+		if group[i], err = store.UnmarshalRecording(raw); err != nil {
+			return err
+		}
+	}
+	out.positions, err = r.logs[e.log].Apply(index, e.epoch, group)
+	return err
+}
+
+// tend seals and drops the segments of a log until ctx ends. Each member does so by itself, with
+// the retention that the leader sent last.
+func (r *replica) tend(ctx context.Context, of model.Log, now func() model.Time) {
+	ticker := time.NewTicker(tendEvents)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+		case <-r.written[of]:
+		}
+		if err := r.logs[of].Tend(context.WithoutCancel(ctx), now(), *r.retention[of].Load()); err != nil && !store.IsFull(err) {
+			r.fail(err)
+			return
+		}
+	}
+}
+
+// adopt stores a committed roster, unless the member has a newer one.
+func (r *replica) adopt(roster *Roster) error {
+	r.adopting.Lock()
+	defer r.adopting.Unlock()
+	if roster.Index <= r.roster.Load().Index {
+		return nil
+	}
+	if err := roster.writeFiles(r.dir); err != nil {
+		return err
+	}
+	if err := saveJSON(r.path(rosterFile), roster); err != nil {
+		return err
+	}
+	r.roster.Store(roster)
+	r.changed.ring()
+	if roster.Format > format {
+		r.fail(errTooOld)
+	}
+	if roster.byKey(r.self.public()) == nil {
+		r.fail(errRemoved)
+	}
+	return nil
+}
+
+var errRemoved = &model.Error{
+	Kind: model.KindUnavailable, Detail: "this member was removed from its cluster",
+	Remedy: "delete its directory, which holds the node's keys; to add the machine again, use `banyan cluster join`",
+}
+
+// bell wakes everyone who waits for a change.
+type bell struct {
+	mu   sync.Mutex // guards rung
+	rung chan struct{}
+}
+
+// next is closed at the next ring. Take it before looking at the state.
+func (b *bell) next() <-chan struct{} {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.rung == nil {
+		b.rung = make(chan struct{})
+	}
+	return b.rung
+}
+
+func (b *bell) ring() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.rung != nil {
+		close(b.rung)
+		b.rung = nil
+	}
+}
+
+func signal(wake chan struct{}) {
+	select {
+	case wake <- struct{}{}:
+	default:
+	}
+}
+
+// pause waits, and reports whether ctx is still alive.
+func pause(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-ctx.Done():
+	case <-timer.C:
+	}
+	return ctx.Err() == nil
+}

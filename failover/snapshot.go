@@ -1,0 +1,292 @@
+package failover
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"math"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"banyan/durable"
+	"banyan/model"
+
+	"github.com/hashicorp/raft"
+)
+
+// A member's files are durable and know which entries they contain, so a snapshot has no content:
+// it states that the files contain every entry up to an index. A member that is offered a snapshot
+// beyond its own refuses it, fetches the leader's files in the background, and restarts with them.
+
+const (
+	databaseFile = "node.db"
+	snapshotFile = "snapshot.json" // written last into incomingFolder
+)
+
+// Snapshot is as in raft.FSM.
+func (r *replica) Snapshot() (raft.FSMSnapshot, error) { return ownSnapshot{}, r.err() }
+
+// Restore is as in raft.FSM. It is reached only when the files contain the snapshot already.
+func (*replica) Restore(io.ReadCloser) error { return nil }
+
+type ownSnapshot struct{}
+
+// Persist is as in raft.FSMSnapshot.
+func (ownSnapshot) Persist(to raft.SnapshotSink) error {
+	if sink, ours := to.(*snapshotSink); ours {
+		sink.own = true
+	}
+	return nil
+}
+
+// Release is as in raft.FSMSnapshot.
+func (ownSnapshot) Release() {}
+
+// snapshots is the raft.SnapshotStore of a member.
+type snapshots struct{ *Group }
+
+// Create is as in raft.SnapshotStore.
+func (s snapshots) Create(version raft.SnapshotVersion, index, term uint64, servers raft.Configuration, serversIndex uint64, _ raft.Transport) (raft.SnapshotSink, error) {
+	return &snapshotSink{Writer: io.Discard, group: s.Group, meta: raft.SnapshotMeta{
+		Version: version, ID: strconv.FormatUint(index, 10), Index: index, Term: term, Configuration: servers, ConfigurationIndex: serversIndex,
+	}}, nil
+}
+
+// List is as in raft.SnapshotStore.
+func (s snapshots) List() ([]*raft.SnapshotMeta, error) {
+	meta, err := s.raftLog.snapshot()
+	if err != nil || meta.Index == 0 {
+		return nil, err
+	}
+	return []*raft.SnapshotMeta{&meta}, nil
+}
+
+// Open is as in raft.SnapshotStore.
+func (s snapshots) Open(string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+	meta, err := s.raftLog.snapshot()
+	return &meta, io.NopCloser(strings.NewReader("")), err
+}
+
+type snapshotSink struct {
+	io.Writer
+	group *Group
+	meta  raft.SnapshotMeta
+	own   bool // this member took it
+}
+
+// ID is as in raft.SnapshotSink.
+func (s *snapshotSink) ID() string { return s.meta.ID }
+
+// Cancel is as in raft.SnapshotSink.
+func (*snapshotSink) Cancel() error { return nil }
+
+// Close accepts the snapshot if the member's files contain it.
+func (s *snapshotSink) Close() error {
+	g := s.group
+	if s.own {
+		return g.raftLog.setSnapshot(&s.meta)
+	}
+	have, err := g.raftLog.snapshot()
+	if err != nil {
+		return err
+	}
+	if have.Index < s.meta.Index {
+		select {
+		case g.wanted <- s.meta:
+		default: // a fetch is running
+		}
+		return errors.New("the leader's files are being fetched")
+	}
+	// The library is about to clear the log, but goes on believing in its last entry. If that lies
+	// beyond the snapshot, it would reject every append (hashicorp/raft#697).
+	if last, err := g.raftLog.LastIndex(); err == nil && last > s.meta.Index {
+		defer g.fail(ErrRestart)
+	}
+	return g.raftLog.setSnapshot(&s.meta)
+}
+
+// fetchSnapshots fetches the leader's files when the log no longer reaches back far enough.
+func (g *Group) fetchSnapshots(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case meta := <-g.wanted:
+			err := g.fetchSnapshot(ctx, &meta)
+			if err == nil {
+				g.fail(ErrRestart)
+				return
+			}
+			if ctx.Err() == nil {
+				g.log.Warn("the leader's files could not be fetched; retrying", "error", errors.Join(err, os.RemoveAll(g.path(incomingFolder))))
+			}
+		}
+	}
+}
+
+func (g *Group) fetchSnapshot(ctx context.Context, meta *raft.SnapshotMeta) error {
+	leader := g.leader()
+	if leader == nil {
+		return errNoLeader
+	}
+	g.log.Info("fetching the leader's files", "leader", leader.Name, "index", meta.Index)
+	ctx, cancel := g.untilSucceeded(ctx, leader)
+	defer cancel()
+	conn, answer, err := g.network.call(ctx, leader, &request{Kind: kindSnapshot, Index: meta.Index})
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	incoming := g.path(incomingFolder)
+	if err := errors.Join(os.RemoveAll(incoming), durable.MakeDirs(incoming, 0o700)); err != nil {
+		return err
+	}
+	if err := receiveFiles(conn, incoming, func(*fileHeader, string) error { return nil }); err != nil {
+		return err
+	}
+	if answer.Roster == nil {
+		return errBadMessage
+	}
+	if err := g.adopt(answer.Roster); err != nil {
+		return err
+	}
+	g.reached("snapshot fetched")
+	return saveJSON(filepath.Join(incoming, snapshotFile), meta)
+}
+
+// serveSnapshot sends copies of the files that contain at least the entries up to index.
+func (g *Group) serveSnapshot(ctx context.Context, conn net.Conn, index uint64) error {
+	g.holdLog.Add(1)
+	defer func() {
+		g.heldUntil.Store(time.Now().Add(catchUpTime).UnixNano())
+		g.holdLog.Add(-1)
+	}()
+	if have, err := g.raftLog.snapshot(); err != nil || have.Index < index {
+		return errors.Join(err, refuse(conn, errNoLeader))
+	}
+	if err := send(conn, &reply{Roster: g.Roster()}); err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp(g.path(scratchFolder), "snapshot")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	// node.db comes last, so that it knows every epoch that the events have.
+	for of, log := range g.logs {
+		if err := log.CopyTo(ctx, filepath.Join(dir, logFolder(model.Log(of)))); err != nil {
+			return err
+		}
+	}
+	if err := g.store.CopyTo(ctx, filepath.Join(dir, databaseFile)); err != nil {
+		return err
+	}
+	files, err := listFiles(dir, ".")
+	if err != nil {
+		return err
+	}
+	for i := range files {
+		if err := sendFile(conn, filepath.Join(dir, files[i].Name), files[i]); err != nil {
+			return err
+		}
+	}
+	return send(conn, &fileHeader{})
+}
+
+func logFolder(of model.Log) string { return of.String() + "s" }
+
+// install replaces the member's files by those of a snapshot that was received whole, and discards
+// one that was not. After a crash at any step, it can be run again.
+func (r *replica) install() error {
+	incoming := r.path(incomingFolder)
+	var meta raft.SnapshotMeta
+	if err := loadJSON(filepath.Join(incoming, snapshotFile), &meta); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	have, err := r.raftLog.snapshot()
+	if err != nil {
+		return err
+	}
+	if meta.Index == 0 || meta.Index < have.Index {
+		return discard(incoming)
+	}
+	if err := r.installFiles(incoming); err != nil {
+		return err
+	}
+	if err := r.raftLog.setSnapshot(&meta); err != nil {
+		return err
+	}
+	r.reached("snapshot recorded")
+	// A log that agrees with the snapshot stays, because a leader may have counted its later entries.
+	if e, found, _ := r.raftLog.file.Entry(meta.Index); !found || e.Term != meta.Term {
+		if err := r.raftLog.DeleteRange(0, math.MaxInt64); err != nil {
+			return err
+		}
+	}
+	r.reached("snapshot log cleared")
+	return discard(incoming)
+}
+
+func discard(folder string) error {
+	if err := os.RemoveAll(folder); err != nil {
+		return err
+	}
+	return durable.SyncDir(filepath.Dir(folder))
+}
+
+func (r *replica) installFiles(incoming string) error {
+	names := []string{databaseFile}
+	for of := range model.Logs {
+		names = append(names, logFolder(of))
+	}
+	for _, name := range names {
+		from, to := filepath.Join(incoming, name), filepath.Join(r.dir, name)
+		if _, err := os.Stat(from); errors.Is(err, fs.ErrNotExist) {
+			continue // moved before a crash
+		}
+		if err := errors.Join(os.RemoveAll(to), os.RemoveAll(to+"-wal"), os.RemoveAll(to+"-shm"), durable.SyncDir(r.dir)); err != nil {
+			return err
+		}
+		r.reached("snapshot replaces " + name)
+		if err := errors.Join(os.Rename(from, to), durable.SyncDir(r.dir), durable.SyncDir(incoming)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Compaction of the log. A member that falls behind by more than the tail needs a snapshot.
+const (
+	compactEvery = 5 * time.Second
+	catchUpTime  = 2 * time.Minute // for which the log is held after the files were sent
+	heldFactor   = 16              // a held log grows to this many times the tail's bytes
+)
+
+// compact takes a snapshot and drops the start of the log when it is twice as long as its tail.
+func (g *Group) compact(ctx context.Context) {
+	for pause(ctx, min(compactEvery, 10*g.Roster().Timeout)) {
+		first, last, err := g.raftLog.file.Bounds()
+		entries, bytes := g.cfg.TailEntries, g.cfg.TailBytes
+		if g.holdLog.Load() > 0 || time.Now().UnixNano() < g.heldUntil.Load() {
+			entries, bytes = math.MaxInt32, heldFactor*bytes
+		}
+		tail, problem := g.raftLog.file.Tail(entries, bytes)
+		if g.raftLog.checked(errors.Join(err, problem)) != nil || last-first < 2*max(tail, 1) {
+			continue
+		}
+		options := g.raft.ReloadableConfig()
+		options.TrailingLogs = max(tail, 1)
+		if err = g.raft.ReloadConfig(options); err == nil {
+			err = await(ctx, func() raft.Future { return g.raft.Snapshot() })
+		}
+		if err != nil && ctx.Err() == nil {
+			g.log.Debug("the log was not compacted", "error", err)
+		}
+	}
+}

@@ -1,0 +1,145 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+
+	"banyan/failover"
+	"banyan/model"
+	"banyan/pki"
+	"banyan/server/internal/config"
+	"banyan/store"
+)
+
+// Server runs a data directory as what it is at the moment: a single node, or a member of a cluster,
+// which runs a new Node each time it becomes the leader.
+type Server struct {
+	cfg  config.Config
+	node atomic.Pointer[Node] // nil on a follower
+}
+
+// role is how a Node is run. The zero role is a single node that stays one.
+type role struct {
+	term  *failover.Term          // of the leader that runs it
+	found func(failover.Founding) // restarts a single node as a cluster
+}
+
+func (r role) newCommitter(cfg failover.Config) (failover.Committer, error) {
+	if r.term != nil {
+		return failover.NewQuorum(r.term, cfg)
+	}
+	return failover.NewSolo(cfg)
+}
+
+// NewServer checks a configuration. Nothing is opened before Run.
+func NewServer(cfg Config) (*Server, error) {
+	if err := cfg.Validate(); err != nil {
+		return nil, err
+	}
+	cfg.Serving = sync.OnceFunc(cfg.Serving)
+	return &Server{cfg: cfg}, nil
+}
+
+// Run serves until ctx ends or something fails that the node cannot do without.
+func (s *Server) Run(ctx context.Context) error {
+	for {
+		run := s.runSingle
+		if failover.IsMember(s.cfg.Data) {
+			run = s.runMember
+		}
+		err := run(ctx)
+		if !errors.Is(err, failover.ErrRestart) && !errors.Is(err, failover.ErrDissolved) {
+			return err
+		}
+		if ctx.Err() != nil {
+			return nil
+		}
+	}
+}
+
+// Alive is as in Node. A follower is alive as long as it runs.
+func (s *Server) Alive(ctx context.Context) bool {
+	n := s.node.Load()
+	return n == nil || n.Alive(ctx)
+}
+
+func (s *Server) runNode(ctx context.Context, cfg config.Config, as role) (stuck bool, err error) {
+	n, err := newNode(ctx, cfg, as)
+	if err != nil {
+		return false, err
+	}
+	s.node.Store(n)
+	defer s.node.Store(nil)
+	err = n.Run(ctx)
+	return n.stuck, err
+}
+
+func (s *Server) runSingle(ctx context.Context) error {
+	running, stop := context.WithCancel(ctx)
+	defer stop()
+	var founding atomic.Pointer[failover.Founding]
+	stuck, err := s.runNode(running, s.cfg, role{found: func(f failover.Founding) {
+		founding.CompareAndSwap(nil, &f)
+		stop()
+	}})
+	if err != nil || founding.Load() == nil {
+		return err
+	}
+	files, err := loadStoreConfig(&s.cfg)
+	if err == nil {
+		err = failover.Found(context.WithoutCancel(ctx), files, *founding.Load())
+	}
+	if err != nil {
+		s.cfg.Logger.Error("the cluster was not created, and the node goes on alone", "error", err)
+	}
+	if stuck {
+		return failover.ErrStuck
+	}
+	return failover.ErrRestart
+}
+
+func (s *Server) runMember(ctx context.Context) error {
+	files, err := loadStoreConfig(&s.cfg)
+	if err != nil {
+		return err
+	}
+	listeners, err := config.Listen(&s.cfg)
+	for _, l := range listeners {
+		defer l.Close()
+	}
+	if err != nil {
+		return err
+	}
+	return failover.Run(ctx, failover.GroupConfig{
+		Store: files, Logger: s.cfg.Logger.Named("cluster"), Version: s.cfg.Version, Listen: s.cfg.Listen, Dial: s.cfg.Dial, Listeners: listeners,
+		Copied: []string{pki.APIFile, "rules.state", "kept"}, Lead: s.lead, Started: s.cfg.Serving, Reached: s.cfg.Reached,
+	})
+}
+
+func (s *Server) lead(ctx context.Context, t *failover.Term) error {
+	cfg := s.cfg
+	cfg.Serving = t.Serving
+	stuck, err := s.runNode(ctx, cfg, role{term: t})
+	if stuck {
+		return failover.ErrStuck
+	}
+	return err
+}
+
+func storeConfig(cfg *config.Config, id model.NodeID, sealer *pki.Sealer) store.Config {
+	return store.Config{
+		Dir: cfg.Data, Node: id, Name: cfg.Name, Sealer: sealer, Logger: cfg.Logger.Named("store"),
+		Now: func() model.Time { return model.TimeOf(cfg.Now()) },
+	}
+}
+
+func loadStoreConfig(cfg *config.Config) (store.Config, error) {
+	authority, err := pki.Load(cfg.Data)
+	if err != nil {
+		return store.Config{}, err
+	}
+	sealer, err := pki.LoadSealer(cfg.Data)
+	return storeConfig(cfg, authority.ID(), sealer), err
+}
