@@ -129,3 +129,14 @@ func TestJoinWithSecrets(t *testing.T) {
 	site.call("/links", "join", textArgument("token", token), secrets)
 	site.waits("/exports/hq:secrets", is("true good"))
 }
+
+func TestFindByStatus(t *testing.T) {
+	n := startNode(t)
+	n.simulator("/devices/fine")
+	n.expectREST(n.token, http.MethodPost, "/contexts", `{"path":"/devices/dead","kind":"simulator","texts":{"fail_ratio":"1","poll_interval":"100ms"}}`, 201)
+	const down = "/find?kind=device&status=critical,down"
+	waitUntil(t, "the device is down", func() bool {
+		return strings.Contains(string(n.rest(n.token, http.MethodGet, down, "").raw), "/devices/dead")
+	})
+	n.expectREST(n.token, http.MethodGet, down, "", 200, `"status":"down"`, `"total":1`)
+}

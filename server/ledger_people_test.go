@@ -36,7 +36,7 @@ func TestRequestsAreNotInherited(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.hq.fate(made.Kept, model.FateDone)
-		ids = append(ids, router.IdText(made.Kept))
+		ids = append(ids, router.IDText(made.Kept))
 	}
 	n.berlin.stop()
 	n.hq.waits(farDevice+":all_bool", is("true uncertain/stale"))
@@ -44,7 +44,7 @@ func TestRequestsAreNotInherited(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ids = append(ids, router.IdText(waits.Kept))
+	ids = append(ids, router.IDText(waits.Kept))
 	asks := n.hq.Node.api
 	if list, err := asks.Requests(as, &apiv1.RequestsRequest{Ended: true}); err != nil || len(list.GetRequests()) != len(ids) {
 		t.Fatalf("alice sees %v, %v", list, err)

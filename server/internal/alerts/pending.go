@@ -41,7 +41,7 @@ func (q *queuedActions) update(ctx context.Context, r *router.Router, now model.
 			continue // it has just ended, or the queue is about to fail it
 		}
 		given := controller.ArgumentsOf(request.Arguments)
-		a := &queuedAction{Pending{row.Name, row.Person, row.Made, router.IdText(row.ID)}, given[parameterID].Text(), given[parameterToken].Text(), 0}
+		a := &queuedAction{Pending{row.Name, row.Person, row.Made, router.IDText(row.ID)}, given[parameterID].Text(), given[parameterToken].Text(), 0}
 		q.requests[row.ID], q.byAlert[a.alert], touched[a.alert] = a, append(q.byAlert[a.alert], a), true
 	}
 	for id, a := range q.requests {

@@ -44,7 +44,7 @@ func (a *API) keptOf(ctx context.Context, done *router.Response) *apiv1.RequestI
 	}
 	k, there, err := a.Router.Ledger.Row(ctx, done.Kept)
 	if err != nil { // what became of it is told all the same
-		return &apiv1.RequestInfo{Id: router.IdText(done.Kept), Fate: done.Fate.String()}
+		return &apiv1.RequestInfo{Id: router.IDText(done.Kept), Fate: done.Fate.String()}
 	}
 	if !there {
 		return nil
@@ -105,7 +105,7 @@ func (a *API) lastRead(ctx context.Context, after string) (*store.Ledger, error)
 	}
 	if !there || !a.maySee(ctx, &k) {
 		return nil, &model.Error{
-			Kind: model.KindInvalid, Detail: fmt.Sprintf("%s is no cursor: no request that you may see has this ID any more", router.IdText(id)), Remedy: "begin with the first page again",
+			Kind: model.KindInvalid, Detail: fmt.Sprintf("%s is no cursor: no request that you may see has this ID any more", router.IDText(id)), Remedy: "begin with the first page again",
 		}
 	}
 	return &k.Ledger, nil
@@ -228,7 +228,7 @@ func (a *API) maySee(ctx context.Context, k *router.Kept) bool {
 func (a *API) requestInfo(ctx context.Context, k *router.Kept) *apiv1.RequestInfo {
 	who := auth.CallerOf(ctx).Principal
 	info := &apiv1.RequestInfo{
-		Id: router.IdText(k.ID), Role: k.Role.String(), Fate: k.Fate.String(), Operation: k.Operation, Path: k.Path, Name: k.Name, Made: k.Made.String(),
+		Id: router.IDText(k.ID), Role: k.Role.String(), Fate: k.Fate.String(), Operation: k.Operation, Path: k.Path, Name: k.Name, Made: k.Made.String(),
 		Until: k.Until.String(), Since: k.Since.String(), Attempts: int64(k.Attempts), Via: k.Via,
 	}
 	problem := router.ProblemOfRow(&k.Ledger)

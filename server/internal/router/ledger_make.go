@@ -158,7 +158,7 @@ func (l *ledger) answer(ctx context.Context, q *Request) (Response, error) {
 	k, _, err := l.Row(ctx, q.ID)
 	if err != nil {
 		return Response{Kept: q.ID}, &model.Error{
-			Kind: model.KindUnknownFate, Detail: "it has ended, and how cannot be read", Err: err, Remedy: "look again: banyan requests show " + IdText(q.ID),
+			Kind: model.KindUnknownFate, Detail: "it has ended, and how cannot be read", Err: err, Remedy: "look again: banyan requests show " + IDText(q.ID),
 		}
 	}
 	if !k.Fate.Ended() {
@@ -245,7 +245,7 @@ func (l *ledger) Cancel(ctx context.Context, who access.Principal, id store.Requ
 		return &model.Error{Kind: model.KindConflict, Detail: "it was not made here", Remedy: "cancel it at the node where it was made"}
 	case k.Doubt || k.Fate != model.FatePending:
 		return &model.Error{
-			Kind: model.KindConflict, Detail: "it was sent, and may have been done", Remedy: "wait for its fate: banyan requests show " + IdText(id) + " --wait",
+			Kind: model.KindConflict, Detail: "it was sent, and may have been done", Remedy: "wait for its fate: banyan requests show " + IDText(id) + " --wait",
 		}
 	}
 	row := k.Ledger

@@ -102,7 +102,7 @@ func (l *ledger) notBegun(ctx context.Context, row *store.Ledger, err error) mod
 	if row.Link != "" {
 		row.Fate, row.Problem = model.FateFailed, problemBytes(err)
 		if problem := l.Put(ctx, *row); problem != nil {
-			l.log.Warn("that a request was refused could not be kept", "request", IdText(row.ID), "error", problem)
+			l.log.Warn("that a request was refused could not be kept", "request", IDText(row.ID), "error", problem)
 		}
 	}
 	return model.FateFailed

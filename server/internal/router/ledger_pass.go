@@ -68,7 +68,7 @@ func (l *ledger) heardOf(ctx context.Context, row store.Ledger, h *heard) {
 	}
 	now, there, err := l.Row(ctx, row.ID)
 	if err != nil && !fate.Ended() { // it must not take the place of an end
-		l.log.Warn("the fate of a request that passed could not be read", "request", IdText(row.ID), "error", err)
+		l.log.Warn("the fate of a request that passed could not be read", "request", IDText(row.ID), "error", err)
 		return
 	}
 	if there && (now.Fate.Ended() && !fate.Ended() || now.Fate == fate) || fate == model.FatePending && h.owner.IsZero() && h.handed {
@@ -82,7 +82,7 @@ func (l *ledger) heardOf(ctx context.Context, row store.Ledger, h *heard) {
 		row.Via = h.via
 	}
 	if err := l.Put(ctx, row); err != nil {
-		l.log.Warn("the fate of a request that passed could not be kept", "request", IdText(row.ID), "fate", fate, "error", err)
+		l.log.Warn("the fate of a request that passed could not be kept", "request", IDText(row.ID), "fate", fate, "error", err)
 	}
 }
 
@@ -155,4 +155,4 @@ func asError(err error) *model.Error {
 	return &model.Error{Kind: model.KindOf(err), Err: err}
 }
 
-func IdText(id store.RequestID) string { return hex.EncodeToString(id[:]) }
+func IDText(id store.RequestID) string { return hex.EncodeToString(id[:]) }

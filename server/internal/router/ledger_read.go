@@ -87,7 +87,7 @@ func (l *ledger) Beginning(ctx context.Context, digits string) (found []Kept, er
 	}
 	rows, err := l.store.LedgerBeginning(ctx, whole)
 	for i := range rows {
-		if strings.HasPrefix(IdText(rows[i].ID), strings.ToLower(digits)) {
+		if strings.HasPrefix(IDText(rows[i].ID), strings.ToLower(digits)) {
 			found = append(found, l.present(&rows[i]))
 		}
 	}

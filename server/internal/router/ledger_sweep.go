@@ -27,7 +27,7 @@ func (l *ledger) Sweep(ctx context.Context) {
 		}
 		row.Fate, row.Since, row.Problem = fate, now, problemBytes(endError(fate))
 		if err := l.Put(ctx, row); err != nil && ctx.Err() == nil {
-			l.log.Warn("the end of a request could not be kept", "request", IdText(row.ID), "error", err)
+			l.log.Warn("the end of a request could not be kept", "request", IDText(row.ID), "error", err)
 		}
 	}
 	if err := l.forget(ctx, now); err != nil && ctx.Err() == nil {

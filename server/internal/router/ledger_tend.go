@@ -238,7 +238,7 @@ func (l *ledger) settle(ctx context.Context, k *Kept, c course, next stride, h *
 		row.Problem = problemBytes(h.err)
 	}
 	if err := l.Put(ctx, row, l.endRows(&row)...); err != nil {
-		l.log.Warn("how a request ended could not be kept; it is looked for again", "request", IdText(row.ID), "fate", row.Fate, "error", err)
+		l.log.Warn("how a request ended could not be kept; it is looked for again", "request", IDText(row.ID), "fate", row.Fate, "error", err)
 	}
 }
 
