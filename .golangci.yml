@@ -4,7 +4,7 @@
 version: "2"
 
 run:
-  timeout: 10m
+  timeout: 30m
   build-tags: [sqlite_fts5]
 
 linters:
