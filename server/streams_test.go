@@ -488,7 +488,11 @@ func TestReflection(t *testing.T) {
 		got = append(got, string(name))
 	}
 	slices.Sort(got)
-	want := []string{apiv1connect.AlertServiceName, apiv1connect.EventServiceName, apiv1connect.HistoryServiceName, apiv1connect.NodeServiceName, apiv1connect.QueryServiceName, apiv1connect.SessionServiceName, apiv1connect.TreeServiceName}
+	want := []string{
+		apiv1connect.AccountServiceName, apiv1connect.AlertServiceName, apiv1connect.CatalogServiceName, apiv1connect.EventServiceName,
+		apiv1connect.HistoryServiceName, apiv1connect.NodeServiceName, apiv1connect.QueryServiceName, apiv1connect.SessionServiceName,
+		apiv1connect.StatusServiceName, apiv1connect.TreeServiceName,
+	}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("%v, %v", got, err)
 	}
