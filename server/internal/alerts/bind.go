@@ -25,7 +25,7 @@ type bindings struct {
 
 	bySlot     []*instance // heads of lists linked by input.sibling
 	byPath     map[model.Path][]*instance
-	candidates map[*model.Schema][]candidate
+	candidates map[model.SchemaHash][]candidate
 	unbound    []*instance // lost their variable during this pass
 	watched    int
 	parents    *parents // nil after the tree changed
@@ -182,9 +182,9 @@ func (e *engine) check(d *definition) {
 func (e *engine) rebindContext(c *tree.Context, skip map[*definition]bool) {
 	e.unbindPath(c.Path, skip)
 	if e.candidates == nil || len(e.candidates) > maxCachedSchemas {
-		e.candidates = map[*model.Schema][]candidate{}
+		e.candidates = map[model.SchemaHash][]candidate{}
 	}
-	list, known := e.candidates[c.Schema]
+	list, known := e.candidates[c.Schema.Hash]
 	if !known {
 		for _, d := range e.definitions {
 			for i := range d.watches {
@@ -194,7 +194,7 @@ func (e *engine) rebindContext(c *tree.Context, skip map[*definition]bool) {
 				}
 			}
 		}
-		e.candidates[c.Schema] = list
+		e.candidates[c.Schema.Hash] = list
 	}
 	for _, candidate := range list {
 		if !skip[candidate.def] && candidate.watch.pattern.Matches(c.Path) {

@@ -27,7 +27,7 @@ const (
 // input is the variable that an instance watches, and its latest sample.
 type input struct {
 	sibling *instance // the next instance on the same slot
-	index   int // in the list of its context
+	index   int       // in the list of its context
 	slot    tree.Slot
 	typ     model.Type
 	kind    string
