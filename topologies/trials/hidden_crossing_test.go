@@ -47,6 +47,9 @@ func (h *hiding) converse() {
 	if counted, err := h.at("hq").Events.Count(h.Context(), &apiv1.CountRequest{By: "fields.state", Every: "1h"}); err != nil || counted.GetTotal() == 0 {
 		h.Errorf("a count over all nodes: %v, %v", counted, err)
 	}
+	if past, err := h.at("hq").History.History(h.Context(), &apiv1.HistoryRequest{Address: shown + ":" + actedWord + "site_text"}); err != nil || len(past.GetSamples()) == 0 {
+		h.Errorf("the history of what is shown: %v, %v", past, err)
+	}
 	for _, address := range []string{"/mounts/region:interval", "/mounts/region:enrol_nodes"} { // what it wants, and whom it lets the region enrol
 		if _, err := h.at("hq").Tree.Set(h.Context(), &apiv1.SetRequest{Address: address, Text: map[bool]string{true: "100ms", false: "5"}[strings.HasSuffix(address, "interval")]}); err != nil {
 			h.Error(err)
