@@ -52,7 +52,7 @@ func (s *Service) Run(ctx context.Context) error {
 	d.queue = &queue{journal: journal{}, lanes: map[string]*lane{}, report: d.report, fellBack: d.fellBack}
 	feed := s.cfg.Alerts.Subscribe()
 	defer feed.Close()
-	if err := d.load(ctx, feed.Next()); err != nil {
+	if err := d.load(context.WithoutCancel(ctx), feed.Next()); err != nil {
 		return fmt.Errorf("loading the notification queue: %w", err)
 	}
 	timer := time.NewTimer(0)

@@ -77,7 +77,8 @@ func (d *dispatcher) reconcileChannel(ctx context.Context, c *tree.Context) {
 	d.channels[path] = b
 	l.notBefore = time.Time{} // the change may be the repair
 	var err error
-	switch l.channel, err = d.channelOf(ctx, c); {
+	// A read that a stop interrupts would make the channel unusable, and fail its queue.
+	switch l.channel, err = d.channelOf(context.WithoutCancel(ctx), c); {
 	case err != nil:
 		l.channel, l.unusable, b.problem = nil, err.Error(), err.Error()
 	case !l.channel.enabled:
