@@ -229,7 +229,7 @@ type timers []timer
 func (t timers) Len() int           { return len(t) }
 func (t timers) Less(i, j int) bool { return t[i].at < t[j].at }
 func (t timers) Swap(i, j int)      { t[i], t[j] = t[j], t[i] }
-func (t *timers) Push(x any)        { *t = append(*t, x.(timer)) } //nolint:errcheck // only timers are pushed
+func (t *timers) Push(x any)        { *t = append(*t, x.(timer)) }
 
 func (t *timers) Pop() any {
 	n := len(*t) - 1
