@@ -425,6 +425,7 @@ func TestOutsiderDoesEveryTask(t *testing.T) {
 	o.administers(local)
 	o.happened()
 	o.handlesAlert()
+	o.organises(hq.password)
 	if err := berlin.stop(); err != nil {
 		t.Fatal(err)
 	}
@@ -443,6 +444,24 @@ func TestOutsiderDoesEveryTask(t *testing.T) {
 			}
 		}
 	}
+}
+
+// organises lists kinds, reads a spreadsheet, moves and finds a device, and changes the password.
+func (o *outsider) organises(password string) {
+	o.t.Helper()
+	if kinds := o.good("listKinds", nil)["kinds"].([]any); !slices.ContainsFunc(kinds, func(k any) bool { return member(k, "name") == "snmp" }) {
+		o.t.Errorf("snmp is not among %v", kinds)
+	}
+	sheet := o.good("convertSpreadsheet", outsiderGiven{"body": map[string]any{"content": []byte("name;address\r\npump;10.0.0.1\r\n")}})
+	if got := fmt.Sprint(member(sheet["rows"].([]any)[0], "cells")); got != "[pump 10.0.0.1]" {
+		o.t.Errorf("the first row is %s", got)
+	}
+	o.good("createContext", outsiderGiven{"body": map[string]any{"path": "/devices/before", "kind": "simulator"}})
+	o.good("moveContext", outsiderGiven{"body": map[string]any{"path": "/devices/before", "to": "/devices/afterwards"}})
+	if found := o.good("findContexts", outsiderGiven{"text": "afterwards"}); found["total"] != 1.0 {
+		o.t.Errorf("found %v", found)
+	}
+	o.good("changePassword", outsiderGiven{"body": map[string]any{"current": password, "password": "correct horse battery staple"}})
 }
 
 // readsAndWrites walks the tree, reads, sets and calls.

@@ -66,7 +66,7 @@ func (r *alertsResult) measureRate(ctx context.Context, dir string, o *options) 
 		}
 	}
 	fmt.Fprintf(os.Stderr, "with %d definitions ...\n", r.definitions)
-	r.with, err = c.highest(ctx, o.lasts, r.without.rate / 2)
+	r.with, err = c.highest(ctx, o.lasts, r.without.rate/2)
 	return err
 }
 

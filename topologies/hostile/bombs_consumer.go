@@ -250,6 +250,18 @@ func requestBombs() []*Bomb {
 			a.Edits[2], a.Edits[0] = a.Edits[0], a.Edits[2]
 			return &linkv1.ExecuteRequest{Operation: &linkv1.ExecuteRequest_Apply{Apply: a}}
 		}),
+		execute("position off the globe", "a position whose latitude is not a number", "is not between -90 and 90", []string{"Edit.locate", "LocateOperation", "Location"}, func() *linkv1.ExecuteRequest {
+			locate := &linkv1.LocateOperation{Location: &modelv1.Location{Latitude: math.NaN()}}
+			return &linkv1.ExecuteRequest{Operation: &linkv1.ExecuteRequest_Apply{Apply: &linkv1.ApplyOperation{
+				Edits: []*linkv1.Edit{{Path: "/system", Operation: &linkv1.Edit_Locate{Locate: locate}}},
+			}}}
+		}),
+		execute("moved out of the export", "a move to a path that leads upward", "..", []string{"Edit.move", "MoveOperation"}, func() *linkv1.ExecuteRequest {
+			move := &linkv1.MoveOperation{To: "/../users/admin"}
+			return &linkv1.ExecuteRequest{Operation: &linkv1.ExecuteRequest_Apply{Apply: &linkv1.ApplyOperation{
+				Edits: []*linkv1.Edit{{Path: "/devices", Operation: &linkv1.Edit_Move{Move: move}}},
+			}}}
+		}),
 		execute("unknown in a request", "a request with 1 MiB that no version knows", "does not know", nil, func() *linkv1.ExecuteRequest {
 			q := who(nil, "/system")()
 			q.ProtoReflect().SetUnknown(append([]byte("\xfa\x3f\x80\x80\x40"), make([]byte, 1<<20)...))
