@@ -139,3 +139,42 @@ test('two users edit one setting', async ({ net, visit }) => {
   await button(second, 'Overwrite').click();
   await expect(first.getByLabel('Step', { exact: true })).toHaveValue('3');
 });
+
+test('test a remote device, then rename, place and remove it', async ({ net, visit }) => {
+  await net.at('berlin', 'create', '/devices/old', 'simulator');
+  const page = await visit(`tree?path=${BERLIN}/devices/old`);
+  await button(page, 'Test').click();
+  await expect(page.getByRole('dialog')).toContainText('Done at berlin');
+  await submit(page, 'Done');
+
+  await button(page, 'Actions').click();
+  await button(page, 'Rename or move…').click();
+  const dialog = page.getByRole('dialog');
+  await dialog.getByRole('textbox', { name: /^Label/ }).fill('Buoy');
+  await dialog.getByRole('textbox', { name: /^Path/ }).fill(`${BERLIN}/devices/buoy`);
+  await dialog.getByRole('textbox', { name: /^Position/ }).fill('52.52, 13.40');
+  await submit(page, 'Save');
+  await expect(page).toHaveURL(/devices\/buoy/);
+
+  await go(page, 'situation?show=map');
+  await page.getByRole('link', { name: 'Buoy' }).click();
+  await button(page, 'Actions').click();
+  await button(page, 'Remove…').click();
+  await submit(page, 'Remove');
+  await expect(page.getByText('Removed Buoy')).toBeVisible();
+  expect(await net.at('berlin', 'ls', '/devices')).not.toMatch(/buoy|^old/m);
+});
+
+test('withdraw an invitation, explain a link, and list certificates', async ({ net, visit }) => {
+  await net.at('hq', 'invite', 'kiel', '--as', 'consumer', '--mount', '/sites/kiel');
+  const page = await visit('network?section=invitations');
+  await page.getByRole('row', { name: /kiel/ }).getByRole('button', { name: 'Withdraw' }).click();
+  await expect(button(page, 'Withdraw')).toHaveCount(0);
+
+  await go(page, 'network?section=links&context=/links/hamburg');
+  await button(page, 'Explain').click();
+  await expect(page.getByRole('region', { name: 'Checks' })).toBeVisible();
+  await submit(page, 'Done');
+  await go(page, 'network?section=certificates');
+  await expect(page.getByRole('row', { name: /^hq OK/ })).toBeVisible();
+});

@@ -70,9 +70,18 @@ test('memory under updates', async ({ net, visit }) => {
 
 test('100,000 contexts', async ({ net, visit }) => {
   test.setTimeout(600_000);
-  await net.at('hq', 'create', '/devices/big', 'simulator', 'points=100000', 'group_size=1', 'poll_interval=1h');
-  await expect(() => net.at('hq', 'get', '/devices/big/group-99999')).toPass({ timeout: 300_000 });
+  await net.at('hq', 'create', '/devices/big', 'folder');
   const page = await visit('situation');
+  for (let first = 0; first < 100_000; first += 10_000) {
+    const names = Array.from({ length: 10_000 }, (_, i) => `group-${String(first + i).padStart(5, '0')}`);
+    const edits = names.map((name) => ({ path: `/devices/big/${name}`, create: { kind: 'folder' } }));
+    const answer = await page.request.post(`${net.url('hq')}api/v1/edits`, {
+      data: { edits },
+      headers: { 'Sec-Fetch-Site': 'same-origin' },
+      timeout: 120_000,
+    });
+    await expect(answer).toBeOK();
+  }
   await go(page, 'tree?path=/devices/big/group-99999');
   const tree = page.getByRole('tree');
   await expect

@@ -23,6 +23,7 @@
   const CHECKS = new Map([
     ['poll_now', 'Test'],
     ['test', 'Send a test'],
+    ['deliveries', 'Deliveries'],
     ['explain', 'Explain'],
     ['preview', 'Preview'],
     ['doctor', 'Check health'],

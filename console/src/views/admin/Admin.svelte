@@ -84,13 +84,6 @@
         {#if section.collection}<Collection spec={section.collection} folder={join(site, section.collection.folder)} />
         {:else if section.id === 'devices'}<Devices {site} />
         {:else if section.id === 'tokens'}<Collection spec={TOKENS} folder="/users" kind="token" />
-        {:else if section.id === 'deliveries'}
-          <Report
-            address="{join(site, 'channels')}:deliveries"
-            result="deliveries"
-            only={['time', 'outcome', 'event', 'channel', 'route', 'alerts', 'attempts', 'detail']}
-            empty="Notifications appear here once a route sends an alert to a channel."
-          />
         {:else if section.id === 'sessions'}
           <Report
             address="/system:sessions"

@@ -106,15 +106,6 @@ export const SECTIONS: Section[] = [
     kinds: ['route'],
     columns: ['channel', 'severity', 'enabled', 'notifications', 'schedule', 'paths'],
   }),
-  {
-    id: 'deliveries',
-    group: 'Notifications',
-    title: 'Deliveries',
-    icon: 'events',
-    about: 'The newest notifications and their outcome.',
-    needs: ['/channels', 'configure'],
-    remote: true,
-  },
   folder('Access', 'Users', 'administer', 'Who can sign in to this node.', {
     folder: '/users',
     noun: 'user',

@@ -39,6 +39,13 @@
     () => pointed && !route.params.wall,
   );
 
+  // A new filter applies at once, even while the pointer rests on the list.
+  const filter = $derived(['q', 'severity', 'site', 'show'].map((name) => route.params[name]).join(' '));
+  $effect(() => {
+    void filter;
+    pointed = false;
+  });
+
   const flip = (set: SvelteSet<string>, id: string) => void (set.delete(id) || set.add(id));
   const open = (alert: Alert) => route.go(route.panel({ alert: alert.id }));
 

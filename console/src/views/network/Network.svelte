@@ -103,7 +103,7 @@
       empty="No invitations were made at this node."
       action={{
         label: 'Withdraw',
-        address: '/links:revoke_invitation',
+        address: '/links:withdraw',
         texts: (row) => (row.state === 'open' ? { name: row.link ?? '' } : undefined),
       }}
     />
