@@ -178,3 +178,16 @@ test('withdraw an invitation, explain a link, and list certificates', async ({ n
   await go(page, 'network?section=certificates');
   await expect(page.getByRole('row', { name: /^hq OK/ })).toBeVisible();
 });
+
+test('every Admin section loads', async ({ visit }) => {
+  const page = await visit('admin');
+  const sections = page.getByRole('navigation', { name: 'Admin sections' }).getByRole('link');
+  await expect(sections).toHaveCount(15);
+  for (const section of await sections.all()) {
+    const title = (await section.innerText()).trim();
+    await section.click();
+    await expect(page.getByRole('heading', { level: 1, name: title })).toBeVisible();
+    await expect(page.getByRole('status', { name: 'Loading' }), title).toHaveCount(0);
+    await expect(page.getByText(/^(Not found|You do not have access|Try again)$/), title).toHaveCount(0);
+  }
+});

@@ -53,10 +53,10 @@ func (e *linkExplainer) say(check string, state doctor.State, remedy, format str
 }
 
 // explainLink answers the function.
-func (l *Federation) explainLink(ctx context.Context, at *tree.Context) []model.Argument {
+func (f *Federation) explainLink(ctx context.Context, at *tree.Context) []model.Argument {
 	ctx, cancel := context.WithTimeout(ctx, explainWithin)
 	defer cancel()
-	e := &linkExplainer{Links: l.Links, c: at, name: at.Path.Base(), peer: at.SettingNamed(links.SettingPeerName).Text(), now: l.Config.Now()}
+	e := &linkExplainer{Links: f.Links, c: at, name: at.Path.Base(), peer: at.SettingNamed(links.SettingPeerName).Text(), now: f.Config.Now()}
 	if e.peer == "" {
 		e.peer = "the other node"
 	}
@@ -273,10 +273,10 @@ func orUnknown(version string) string {
 }
 
 // Inspect adds what the other end of a link is told about what it is granted.
-func (l *Federation) Inspect(link string, told *linkv1.InspectResponse) {
-	told.RootUntil = l.Config.Authority.Root().NotAfter.UnixNano()
-	told.Rehearsal = l.Rehearsed.Text(link)
-	for _, c := range links.ExportsOf(l.Tree, link) {
+func (f *Federation) Inspect(link string, told *linkv1.InspectResponse) {
+	told.RootUntil = f.Config.Authority.Root().NotAfter.UnixNano()
+	told.Rehearsal = f.Rehearsed.Text(link)
+	for _, c := range links.ExportsOf(f.Tree, link) {
 		export, _, err := links.ReadExport(c.Path.Base(), c.SettingNamed)
 		shown := &linkv1.InspectedExport{Name: c.Path.Base(), Right: modelv1.Right(export.Right)}
 		if err != nil {
