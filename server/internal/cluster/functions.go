@@ -43,12 +43,11 @@ var Functions = []model.Function{{
 		{Name: "election_timeout", Type: model.TypeDuration, Optional: true, Description: "Time without a heartbeat before an election; 400ms by default."},
 	},
 }, {
-	// Idempotent keeps the token out of the stored results of requests.
 	Name: functionInvite, Right: model.RightAdminister, Local: true, Idempotent: true,
 	Description: "Creates a token with which one member can join. Whoever redeems it gets all of the node's data and keys.",
 	Parameters:  []model.Field{{Name: "standby", Type: model.TypeBool, Optional: true, Description: "The member is not to vote."}},
 	Results: []model.Field{
-		{Name: "token", Type: model.TypeString, Description: "For `banyan cluster join`."},
+		{Name: "token", Type: model.TypeString, Secret: true, Description: "For `banyan cluster join`."},
 		{Name: "expires", Type: model.TypeTime, Description: "When the token expires."},
 	},
 }, {

@@ -2,6 +2,7 @@ package router
 
 import (
 	"context"
+	"slices"
 
 	"banyan/access"
 	"banyan/model"
@@ -40,7 +41,8 @@ func (r *Router) call(ctx context.Context, who access.Principal, q *Request) (Re
 	}
 	q.shows = kind.Shows[q.Name] || f.Right <= model.RightView
 	run := func() ([]model.Argument, error) { return kind.Controller.Call(ctx, &c, q.Name, q.Arguments, who) }
-	return r.Once(ctx, who, q, f.Idempotent, kind.Confidential, run)
+	secret := slices.ContainsFunc(f.Results, func(result model.Field) bool { return result.Secret })
+	return r.Once(ctx, who, q, f.Idempotent, kind.Confidential || secret, run)
 }
 
 // checkFields checks that every argument is declared, given once and of its type, and that none is missing.
