@@ -252,13 +252,13 @@ func requestBombs() []*Bomb {
 		}),
 		execute("position off the globe", "a position whose latitude is not a number", "is not between -90 and 90", []string{"Edit.locate", "LocateOperation", "Location"}, func() *linkv1.ExecuteRequest {
 			locate := &linkv1.LocateOperation{Location: &modelv1.Location{Latitude: math.NaN()}}
-			return &linkv1.ExecuteRequest{Operation: &linkv1.ExecuteRequest_Apply{Apply: &linkv1.ApplyOperation{
+			return &linkv1.ExecuteRequest{Path: "/", Operation: &linkv1.ExecuteRequest_Apply{Apply: &linkv1.ApplyOperation{
 				Edits: []*linkv1.Edit{{Path: "/system", Operation: &linkv1.Edit_Locate{Locate: locate}}},
 			}}}
 		}),
-		execute("moved out of the export", "a move to a path that leads upward", "..", []string{"Edit.move", "MoveOperation"}, func() *linkv1.ExecuteRequest {
+		execute("moved out of the export", "a move to a path that leads upward", "may not be . or ..", []string{"Edit.move", "MoveOperation"}, func() *linkv1.ExecuteRequest {
 			move := &linkv1.MoveOperation{To: "/../users/admin"}
-			return &linkv1.ExecuteRequest{Operation: &linkv1.ExecuteRequest_Apply{Apply: &linkv1.ApplyOperation{
+			return &linkv1.ExecuteRequest{Path: "/", Operation: &linkv1.ExecuteRequest_Apply{Apply: &linkv1.ApplyOperation{
 				Edits: []*linkv1.Edit{{Path: "/devices", Operation: &linkv1.Edit_Move{Move: move}}},
 			}}}
 		}),

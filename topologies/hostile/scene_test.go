@@ -274,7 +274,9 @@ func (s *scene) own() (paths []string) {
 		for _, e := range list.GetEntries() {
 			if e.GetPath() != "/evil" && !strings.HasPrefix(e.GetPath(), "/sites/berlin") {
 				paths = append(paths, e.GetPath()+" "+e.GetKind())
-				walk(e.GetPath())
+				if e.GetKind() != "alert" { // below a definition are its alerts, such as that of a link that is down
+					walk(e.GetPath())
+				}
 			}
 		}
 	}

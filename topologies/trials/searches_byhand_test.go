@@ -200,6 +200,9 @@ func hasWords(message, text string) bool {
 	apart := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 	has := strings.FieldsFunc(strings.ToLower(message), apart)
 	for _, part := range strings.Fields(strings.ToLower(text)) {
+		if strings.Contains(part, "-") && !strings.Contains(strings.ToLower(message), part) {
+			return false // a term with punctuation matches as written
+		}
 		for _, word := range strings.FieldsFunc(part, apart) {
 			begins := strings.HasSuffix(part, "*")
 			if !slices.ContainsFunc(has, func(h string) bool { return h == word || begins && strings.HasPrefix(h, word) }) {
