@@ -34,7 +34,7 @@ export class TreeModel {
   #version = $state(0);
   #folders = new Map<string, Page[]>();
   #expanded = new Set(['/']);
-  #reading = new Set<Page>();
+  #reading = new Map<Page, Promise<void>>();
 
   /** The visible rows, top to bottom. Undefined until the root has loaded. */
   value = $derived.by(() => {
@@ -117,9 +117,11 @@ export class TreeModel {
 
   async #more(folder: string): Promise<boolean> {
     const last = this.#folders.get(folder)?.at(-1);
-    if (!last?.last || this.#reading.has(last)) return false;
-    this.#reading.add(last);
-    await this.#read({ folder, after: last.last, rows: [] });
+    if (!last?.last) return false;
+    // Scrolling and a link to a later row may both ask for the same page. Both wait for one request.
+    const reading = this.#reading.get(last) ?? this.#read({ folder, after: last.last, rows: [] });
+    this.#reading.set(last, reading);
+    await reading;
     this.#reading.delete(last);
     return !this.problem;
   }
