@@ -165,6 +165,10 @@ func TestEveryWayInByEveryRole(t *testing.T) {
 	try := func(what string, requirement access.Requirement, of ask, a asker, do func(body string, number int) string) {
 		t.Helper()
 		asked++
+		// There are more ways in than one address may try without a token in a burst.
+		n.auth.Limits.Mu.Lock()
+		clear(n.auth.Limits.Strangers)
+		n.auth.Limits.Mu.Unlock()
 		n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath(fmt.Sprintf("/devices/old%d", asked)), Kind: controller.KindFolder})
 		body := of.body
 		if strings.Contains(body, "%d") {
