@@ -60,6 +60,8 @@ func TestMemoryIsCounted(t *testing.T) {
 }
 
 func heapTaken() int {
+	// What a sync.Pool holds survives one collection, and would be counted in one reading only.
+	runtime.GC()
 	runtime.GC()
 	var stats runtime.MemStats
 	runtime.ReadMemStats(&stats)
