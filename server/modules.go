@@ -42,7 +42,7 @@ func (n *Node) list() []controller.Module {
 		n.audit.Module(),
 		n.router.Module(),
 		n.history.Module(), // before devices, so that it is ready for their first samples
-		query.New(query.Config{Env: n.env(), Policies: n.auth.Policies, History: n.history}).Module(),
+		n.query.Module(),
 		n.devices.Module(),
 		n.logs.Module(),
 		n.searcher.Module(),
@@ -73,6 +73,7 @@ func (n *Node) compose(context.Context) error {
 	})
 	n.searcher = search.New(env, n.router)
 	n.history = history.New(history.Config{Env: env, Router: n.router, Audit: n.audit, Links: func() *links.Links { return n.peers.Links }})
+	n.query = query.New(query.Config{Env: env, Policies: n.auth.Policies, History: n.history})
 	var err error
 	n.devices, err = devicehub.New(devicehub.Config{
 		Env: env, Router: n.router, Drivers: n.cfg.Drivers, Profiles: n.profiles, Events: n.logs.All[model.LogEvent],

@@ -25,6 +25,7 @@ import (
 	"banyan/server/internal/eventlog"
 	"banyan/server/internal/federation"
 	"banyan/server/internal/history"
+	"banyan/server/internal/query"
 	"banyan/server/internal/router"
 	"banyan/server/internal/search"
 	"banyan/server/internal/status"
@@ -65,6 +66,7 @@ type Node struct {
 	searcher    *search.Searcher
 	devices     *devicehub.Hub
 	history     *history.History
+	query       *query.Engine
 	backups     *backups.Backups
 	peers       *federation.Federation
 	correlation *correlation.Correlation

@@ -117,7 +117,7 @@ func (e *Engine) instant(ctx context.Context, r *http.Request, out *envelope) (e
 	if q.end, err = parseTime("time", r.Form.Get("time"), e.cfg.Now()); err != nil {
 		return err
 	}
-	return e.run(ctx, q, out.take)
+	return e.run(ctx, auth.CallerOf(ctx).Principal, q, out.take)
 }
 
 func (e *Engine) overRange(ctx context.Context, r *http.Request, out *envelope) (err error) {
@@ -128,7 +128,7 @@ func (e *Engine) overRange(ctx context.Context, r *http.Request, out *envelope) 
 	if q.end, err = parseTime("end", r.Form.Get("end"), time.Time{}); err != nil {
 		return err
 	}
-	return e.run(ctx, q, out.take)
+	return e.run(ctx, auth.CallerOf(ctx).Principal, q, out.take)
 }
 
 func (out *envelope) take(o *outcome) error {

@@ -102,10 +102,10 @@ func (e *Engine) admit(ctx context.Context) (leave func(), err error) {
 	}
 }
 
-func (e *Engine) run(ctx context.Context, q question, use func(*outcome) error) error {
+func (e *Engine) run(ctx context.Context, who access.Principal, q question, use func(*outcome) error) error {
 	ctx, cancel := context.WithTimeout(ctx, maxDuration)
 	defer cancel()
-	from := &source{engine: e, who: auth.CallerOf(ctx).Principal}
+	from := &source{engine: e, who: who}
 	prepared, err := e.parseQuery(ctx, from, q)
 	if err != nil {
 		return model.Errorf(model.KindInvalid, "%w", err)
@@ -195,8 +195,12 @@ func (e *Engine) Query(ctx context.Context, wire *apiv1.QueryRequest) (*apiv1.Qu
 			return nil, err
 		}
 	}
+	return e.evaluate(ctx, auth.CallerOf(ctx).Principal, q)
+}
+
+func (e *Engine) evaluate(ctx context.Context, who access.Principal, q question) (*apiv1.QueryResponse, error) {
 	out := &apiv1.QueryResponse{}
-	return out, e.run(ctx, q, func(o *outcome) error {
+	return out, e.run(ctx, who, q, func(o *outcome) error {
 		out.Type, out.Warnings, out.Missing = string(o.value.Type()), append(o.warnings, o.infos...), o.missing
 		switch v := o.value.(type) {
 		case promql.String:
