@@ -5,11 +5,13 @@
   import { route } from '../state/route.svelte';
   import { session } from '../state/session.svelte';
   import Icon from '../ui/Icon.svelte';
+  import Menu from '../ui/Menu.svelte';
   import logo from './logo.svg';
-  import { VIEWS } from './views';
+  import { offeredViews } from './views';
 
   const sites = useSites();
-  const views = $derived(VIEWS.filter((view) => view.id !== 'admin' || session.canAnywhere('configure')));
+  const views = $derived(offeredViews());
+  const more = $derived(views.filter((view) => view.group !== 'Operate'));
   const badges = $derived<Record<string, { count: number; tone: string; what: string }>>({
     alerts: {
       count: alerts.unacknowledged.length,
@@ -22,19 +24,30 @@
 
 <nav aria-label="Views">
   <div class="brand row wide-only"><img src={logo} alt="" width="24" height="24" /><strong>banyan</strong></div>
-  {#each views as view (view.id)}
-    {const badge = $derived(badges[view.id])}
-    <a
-      href={route.to(view.id)}
-      aria-current={route.view === view.id ? 'page' : undefined}
-      title="{view.title} (G then {view.key.toUpperCase()})"
-    >
-      <Icon name={view.id} size={16} /><span class="name">{view.title}</span>
-      {#if badge?.count}<span class="badge number" data-tone={badge.tone}>
-          {badge.count}<span class="unseen">{badge.what}</span>
-        </span>{/if}
-    </a>
+  {#each Map.groupBy(views, (view) => view.group) as [group, members] (group)}
+    {#if group !== 'Operate'}<p class="group hint wide-only">{group}</p>{/if}
+    {#each members as view (view.id)}
+      {const badge = $derived(badges[view.id])}
+      <a
+        class={{ 'wide-only': group !== 'Operate' }}
+        href={route.to(view.id)}
+        aria-current={route.view === view.id ? 'page' : undefined}
+        title="{view.title} (G then {view.key.toUpperCase()})"
+      >
+        <Icon name={view.id} size={16} /><span class="name">{view.title}</span>
+        {#if badge?.count}<span class="badge number" data-tone={badge.tone}>
+            {badge.count}<span class="unseen">{badge.what}</span>
+          </span>{/if}
+      </a>
+    {/each}
   {/each}
+  <Menu
+    label="More views"
+    trigger="more-views {more.some((view) => view.id === route.view) ? 'current' : ''}"
+    items={more.map(({ id, title }) => ({ label: title, icon: id, run: () => route.go(route.to(id)) }))}
+  >
+    <Icon name="more" size={16} />More
+  </Menu>
   {#if session.node?.version}<p class="version hint clip wide-only">Version {session.node.version}</p>{/if}
 </nav>
 
@@ -79,6 +92,13 @@
   .badge {
     margin-left: auto;
   }
+  .group {
+    padding: 14px 10px 4px;
+    font-weight: 500;
+  }
+  nav :global(.more-views) {
+    display: none;
+  }
   .version {
     margin-top: auto;
     padding: 0 10px;
@@ -91,7 +111,17 @@
       border-top: 1px solid var(--line);
       border-right: 0;
     }
-    a {
+    nav :global(.more-views.current) {
+      background: light-dark(#e6e9ee, #1e222b);
+      color: var(--text);
+    }
+    a,
+    nav :global(.more-views) {
+      display: flex;
+      align-items: center;
+      border-radius: var(--radius);
+      color: var(--text-2);
+      font-weight: 500;
       flex: 1;
       flex-direction: column;
       justify-content: center;

@@ -9,7 +9,7 @@ import PasswordDialog from '../views/admin/PasswordDialog.svelte';
 import { addDevice, defineAlert, offeredSections } from '../views/admin/sections';
 import UserDialog from '../views/admin/UserDialog.svelte';
 import ProbeWizard from '../views/network/ProbeWizard.svelte';
-import { VIEWS } from './views';
+import { offeredViews } from './views';
 import { enterWall } from './wall';
 
 export interface Command {
@@ -37,7 +37,7 @@ export function commands(sites: string[]): Command[] {
     [true, 'Sign out', 'signOut', () => session.signOut().catch(toastFailure)],
   ];
   return [
-    ...VIEWS.filter((view) => view.id !== 'admin' || configures).map(({ id, title, key }) => ({
+    ...offeredViews().map(({ id, title, key }) => ({
       group: 'Go to',
       label: title,
       icon: id,

@@ -1,4 +1,5 @@
 import type { Component } from 'svelte';
+import { session } from '../state/session.svelte';
 import type { IconName } from '../ui/icons';
 import Admin from '../views/admin/Admin.svelte';
 import Alerts from '../views/alerts/Alerts.svelte';
@@ -12,14 +13,23 @@ export interface View {
   title: string;
   /** Pressed after G, it goes to the view. */
   key: string;
+  /** Its heading in the sidebar. On a phone, only the views of Operate have a tab of their own. */
+  group: 'Operate' | 'Analyse' | 'Manage';
+  /** The right that a user must have somewhere to be offered the view. */
+  needs?: string;
   component: Component;
 }
 
 export const VIEWS: View[] = [
-  { id: 'situation', title: 'Situation', key: 's', component: Situation },
-  { id: 'alerts', title: 'Alerts', key: 'a', component: Alerts },
-  { id: 'tree', title: 'Tree', key: 't', component: Tree },
-  { id: 'events', title: 'Events', key: 'e', component: Events },
-  { id: 'network', title: 'Network', key: 'n', component: Network },
-  { id: 'admin', title: 'Admin', key: 'd', component: Admin },
+  { id: 'situation', title: 'Situation', key: 's', group: 'Operate', component: Situation },
+  { id: 'alerts', title: 'Alerts', key: 'a', group: 'Operate', component: Alerts },
+  { id: 'tree', title: 'Tree', key: 't', group: 'Operate', component: Tree },
+
+  { id: 'events', title: 'Events', key: 'e', group: 'Analyse', component: Events },
+
+  { id: 'network', title: 'Network', key: 'n', group: 'Manage', component: Network },
+
+  { id: 'admin', title: 'Admin', key: 'd', group: 'Manage', needs: 'configure', component: Admin },
 ];
+
+export const offeredViews = () => VIEWS.filter((view) => !view.needs || session.canAnywhere(view.needs));
