@@ -161,7 +161,7 @@ func (s *Shelf) hasRoom(size int64) error {
 	if err := syscall.Statfs(s.dir, &disk); err != nil {
 		return nil //nolint:nilerr // what cannot be measured is tried
 	}
-	if free := int64(disk.Bavail) * disk.Bsize; free < size+reserve {
+	if free := int64(disk.Bavail) * int64(disk.Bsize); free < size+reserve { //nolint:unconvert // Bsize is int32 on 32-bit ARM
 		return &model.Error{
 			Kind: model.KindExhausted, Detail: fmt.Sprintf("the disk of the node that keeps backups has %d bytes left", free), Remedy: "make room there",
 		}

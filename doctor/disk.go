@@ -18,7 +18,7 @@ func Disk(dir string) []Finding {
 	if err := syscall.Statfs(dir, &fs); err != nil {
 		return []Finding{Found("disk", Failed, "look whether the directory is there and its disk is mounted", "%s: %v", dir, err)}
 	}
-	return disk(dir, int64(fs.Bavail)*fs.Bsize, int64(fs.Blocks)*fs.Bsize, int64(fs.Ffree), int64(fs.Files))
+	return disk(dir, int64(fs.Bavail)*int64(fs.Bsize), int64(fs.Blocks)*int64(fs.Bsize), int64(fs.Ffree), int64(fs.Files)) //nolint:unconvert // Bsize is int32 on 32-bit ARM
 }
 
 // disk judges: free and size in bytes, inodes that are left and that there are; 0 of them are where the file system has no fixed number.

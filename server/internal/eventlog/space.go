@@ -21,7 +21,7 @@ func DiskRoom(dir string) (free, size, reserve int64) {
 	if syscall.Statfs(dir, &system) != nil {
 		return 0, 0, 0
 	}
-	free, size = int64(system.Bavail)*system.Bsize, int64(system.Blocks)*system.Bsize
+	free, size = int64(system.Bavail)*int64(system.Bsize), int64(system.Blocks)*int64(system.Bsize) //nolint:unconvert // Bsize is int32 on 32-bit ARM
 	return free, size, min(size/reserveShare, mostReserve)
 }
 

@@ -61,7 +61,7 @@ func measureFiles(dir string) storage {
 	})
 	var system syscall.Statfs_t
 	if syscall.Statfs(dir, &system) == nil {
-		s.free, s.size = int64(system.Bavail)*system.Bsize, int64(system.Blocks)*system.Bsize
+		s.free, s.size = int64(system.Bavail)*int64(system.Bsize), int64(system.Blocks)*int64(system.Bsize) //nolint:unconvert // Bsize is int32 on 32-bit ARM
 		s.inodes = int64(system.Ffree)
 		if system.Files == 0 {
 			s.inodes = -1
