@@ -153,14 +153,14 @@ func readOrigins(wire []*linkv1.Origin) (originTable, error) {
 }
 
 func (t originTable) id(origin uint32, number uint64) (model.ContextID, error) {
-	if int(origin) >= len(t) {
+	if uint(origin) >= uint(len(t)) {
 		return model.ContextID{}, model.Errorf(model.KindCorrupt, "received the index of an origin that was not told")
 	}
 	return model.ContextID{Node: t[origin].node, Epoch: t[origin].epoch, Number: number}, checkNumber(number)
 }
 
 func (t originTable) version(epoch uint32, number uint64) (model.Version, error) {
-	if int(epoch) >= len(t) {
+	if uint(epoch) >= uint(len(t)) {
 		return model.Version{}, model.Errorf(model.KindCorrupt, "received the index of an epoch that was not told")
 	}
 	return model.Version{Epoch: t[epoch].epoch, Number: number}, checkNumber(number)

@@ -295,7 +295,7 @@ func (m *Mirror) readDefinition(delta *linkv1.Delta, wire *linkv1.Definition, or
 	if _, err := m.cfg.Mount.Join(path); err != nil {
 		return nil, err
 	}
-	if int(wire.GetSchema()) >= len(delta.GetSchemas()) || int(wire.GetRoute()) >= len(routes) {
+	if uint(wire.GetSchema()) >= uint(len(delta.GetSchemas())) || uint(wire.GetRoute()) >= uint(len(routes)) {
 		return nil, model.Errorf(model.KindCorrupt, "received the index of a schema or a route that was not told")
 	}
 	var hash model.SchemaHash
@@ -326,7 +326,7 @@ const mostExtra = 64 << 10
 
 func (m *Mirror) readSettings(row *Row, settings []*linkv1.SettingValue) error {
 	for _, s := range settings {
-		if int(s.GetIndex()) >= len(row.Schema.Settings) {
+		if uint(s.GetIndex()) >= uint(len(row.Schema.Settings)) {
 			return model.Errorf(model.KindCorrupt, "received a setting that its schema does not have")
 		}
 		value, err := proto.ToValue(s.GetValue())

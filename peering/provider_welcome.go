@@ -46,7 +46,7 @@ func (p *Provider) welcome(hello *linkv1.Hello, now model.Time) error {
 		p.from++
 	}
 	same := proto.ToEpoch(hello.GetEpoch()) == p.cfg.Epoch && hello.GetView() == p.cfg.View.ID
-	if same && int(hello.GetBindings()) <= p.cfg.View.Bound() {
+	if same && uint(hello.GetBindings()) <= uint(p.cfg.View.Bound()) {
 		p.bindings = int(hello.GetBindings())
 	}
 	p.queue = append(p.queue, &linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Welcome{Welcome: &linkv1.Welcome{

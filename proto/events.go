@@ -154,12 +154,12 @@ func toEvent(m *linkv1.FetchEventsResponse, copied *linkv1.CopiedEvent) (model.E
 		Count: copied.GetCount(), First: model.Time(copied.GetFirst()), Last: model.Time(copied.GetLast()),
 	}
 	word := func(at uint32) (string, error) {
-		if at == 0 || int(at) > len(m.GetWords()) {
+		if at == 0 || uint(at) > uint(len(m.GetWords())) {
 			return "", model.Errorf(model.KindInvalid, "it names word %d of %d", at, len(m.GetWords()))
 		}
 		return m.GetWords()[at-1], nil
 	}
-	if at := copied.GetContext(); at == 0 || int(at) > len(m.GetContexts()) {
+	if at := copied.GetContext(); at == 0 || uint(at) > uint(len(m.GetContexts())) {
 		return e, model.Errorf(model.KindInvalid, "it names context %d of %d", at, len(m.GetContexts()))
 	}
 	var err error

@@ -96,7 +96,7 @@ func (s *Service) ListAlerts(ctx context.Context, q *apiv1.ListAlertsRequest) (*
 	limit := int(q.GetLimit())
 	if limit == 0 {
 		limit = defaultPage
-	} else if limit > maxPage {
+	} else if q.GetLimit() > maxPage {
 		return nil, model.Errorf(model.KindInvalid, "a page has at most %d alerts", maxPage)
 	}
 	// The cursor is a position in the order, so it stays valid when its alert closes.

@@ -29,7 +29,7 @@ func (a *API) Count(ctx context.Context, q *apiv1.CountRequest) (*apiv1.CountRes
 	if limit == 0 {
 		limit = eventlog.UsuallyRead
 	}
-	if limit > eventlog.MostRead {
+	if limit < 1 || limit > eventlog.MostRead {
 		return nil, model.Errorf(model.KindInvalid, "a limit of %d: 1 to %d are allowed", limit, eventlog.MostRead)
 	}
 	counted := c.Run(ctx, timeout)

@@ -95,8 +95,8 @@ func (a *API) readOn(ctx context.Context, f *search.Filter, log *eventlog.Log, c
 // tailBegins is what is told first, and the event behind which the rest is.
 func (a *API) tailBegins(ctx context.Context, f *search.Filter, log *eventlog.Log, q *apiv1.TailRequest) (first *apiv1.TailResponse, after model.EventKey, err error) {
 	count := int(q.GetLast())
-	if count > eventlog.MostRead {
-		return nil, 0, model.Errorf(model.KindInvalid, "the last %d: at most %d are told first", count, eventlog.MostRead)
+	if q.GetLast() > eventlog.MostRead {
+		return nil, 0, model.Errorf(model.KindInvalid, "the last %d: at most %d are told first", q.GetLast(), eventlog.MostRead)
 	}
 	after = log.Kept.Last()
 	if q.GetAfter() != "" {
