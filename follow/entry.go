@@ -14,7 +14,7 @@ type Entry struct {
 	Schema  *model.Schema // as shown
 	Setting []Setting     // those that are set and shown
 	Defined uint64        // change number that gave it this identity and schema
-	Extra   string        // of the context; only the position where a part of the context is hidden, since nobody here can say what it tells
+	Extra   string        // of the context; only position and tags where a part of the context is hidden, since nobody here can say what it tells
 }
 
 // Setting is the value of the setting at an index of the shown schema.
@@ -45,7 +45,7 @@ func (v *View) entry(c *tree.Context) (Entry, bool) {
 	if m.schema == m.full {
 		entry.Extra = c.Extra
 	} else {
-		entry.Extra = proto.LocationExtra(proto.LocationOf(c.Extra)) // a position is shown like the label
+		entry.Extra = proto.LocationExtra(proto.LocationOf(c.Extra)) + proto.TagsExtra(proto.TagsOf(c.Extra).Encode()) // shown like the label
 	}
 	for i := range c.Settings {
 		definition := &m.full.Settings[i]

@@ -22,6 +22,7 @@ type findQuery struct {
 	Status     string `query:"status" maxLength:"255" example:"down,critical" doc:"Statuses, separated by commas: ok, warning, unknown, error, critical, down."`
 	Path       string `query:"path" maxLength:"1024" example:"/devices" doc:"Only what is at or below it."`
 	Positioned bool   `query:"positioned" doc:"Only contexts that set a position themselves."`
+	Tags       string `query:"tags" maxLength:"4096" example:"env=prod,floor!=2" doc:"A selector over own and inherited tags."`
 	After      string `query:"after" maxLength:"1024" doc:"next of the previous page."`
 	Limit      int32  `query:"limit" minimum:"1" maximum:"1000" default:"200" doc:"The size of the page."`
 }
@@ -145,7 +146,7 @@ func (h *Handler) find(ctx context.Context, in *findQuery) (*matchesAnswer, erro
 		return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ' ' })
 	}
 	found, err := h.cfg.Catalog.Find(ctx, &apiv1.FindRequest{
-		Path: rooted(in.Path), Text: in.Text, Kinds: split(in.Kind), Statuses: split(in.Status), Positioned: in.Positioned, After: in.After, Limit: in.Limit,
+		Path: rooted(in.Path), Text: in.Text, Kinds: split(in.Kind), Statuses: split(in.Status), Positioned: in.Positioned, Tags: in.Tags, After: in.After, Limit: in.Limit,
 	})
 	if err != nil {
 		return nil, err

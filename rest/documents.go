@@ -52,6 +52,9 @@ type Context struct {
 	Hop         string     `json:"hop,omitempty" doc:"Where the way to its owner is cut."`
 	Freshness   *Freshness `json:"freshness,omitempty" doc:"How fresh it is, of another node's."`
 	Position    *Position  `json:"position,omitempty" doc:"Its own geographic position, or an inherited one."`
+
+	Tags       map[string]string `json:"tags,omitempty" doc:"Its own and inherited tags."`
+	TagSources map[string]string `json:"tag_sources,omitempty" doc:"For each tag, the path of the context that sets it."`
 }
 
 // Freshness says how fresh what another node owns is here.
@@ -129,6 +132,7 @@ func contextOf(c *apiv1.ContextInfo) Context {
 	out := Context{
 		Path: c.GetPath(), ID: c.GetId(), Kind: c.GetKind(), Label: c.GetLabel(), Description: c.GetDescription(), Revision: c.GetRevision(),
 		Via: c.GetVia(), Stale: c.GetStale(), Hop: c.GetHop(), Freshness: freshnessOf(c.GetFreshness()), Position: PositionOf(c.GetPosition()),
+		Tags: c.GetTags(), TagSources: c.GetTagSources(),
 		Settings: []Setting{}, Variables: []Variable{}, Functions: []Function{},
 	}
 	for _, s := range c.GetSettings() {
@@ -177,7 +181,8 @@ type Child struct {
 	Unknown     int32  `json:"unknown,omitempty" doc:"Devices and links at or below the path whose status is unknown."`
 	Alerts      int32  `json:"alerts,omitempty" doc:"Active alerts at or below the path."`
 
-	Position *Position `json:"position,omitempty" doc:"Its own geographic position, or an inherited one."`
+	Position *Position         `json:"position,omitempty" doc:"Its own geographic position, or an inherited one."`
+	Tags     map[string]string `json:"tags,omitempty" doc:"Its own and inherited tags."`
 }
 
 // Children is a page of what lies directly below a path.
@@ -193,7 +198,7 @@ func childrenOf(l *apiv1.ListResponse) Children {
 			Path: e.GetPath(), Kind: e.GetKind(), Label: e.GetLabel(), Parent: e.GetParent(), Via: e.GetVia(), Stale: e.GetStale(),
 			Newest: e.GetNewest(), Quality: Quality(e.GetQuality()), Reason: e.GetReason(), State: e.GetState(),
 			Status: e.GetStatus(), StatusCause: e.GetStatusCause(), Down: e.GetDown(), Unknown: e.GetUnknown(), Alerts: e.GetAlerts(),
-			Position: PositionOf(e.GetPosition()),
+			Position: PositionOf(e.GetPosition()), Tags: e.GetTags(),
 		})
 	}
 	if l.GetMore() && len(out.Children) > 0 {

@@ -32,6 +32,7 @@ type CreateEdit struct {
 	Label    string            `json:"label,omitempty" doc:"For people; any text."`
 	Settings map[string]Value  `json:"settings,omitempty" doc:"By name, each in the JSON form of its type."`
 	Texts    map[string]string `json:"texts,omitempty" doc:"Settings by name as a person types them, in place of settings."`
+	Tags     map[string]string `json:"tags,omitempty" doc:"Its own tags."`
 }
 
 // RemoveEdit is a context to be removed.
@@ -75,11 +76,11 @@ func (e *Edit) wire() (*apiv1.Edit, error) {
 	operations := 0
 	if c := e.Create; c != nil {
 		operations++
-		out.Operation = &apiv1.Edit_Create{Create: &apiv1.CreateEdit{Kind: c.Kind, Label: c.Label, Settings: values(c.Settings), Texts: c.Texts}}
+		out.Operation = &apiv1.Edit_Create{Create: &apiv1.CreateEdit{Kind: c.Kind, Label: c.Label, Settings: values(c.Settings), Texts: c.Texts, Tags: c.Tags}}
 	}
 	if c := e.Change; c != nil {
 		operations++
-		out.Operation = &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Settings: values(c.Settings), Texts: c.Texts, Label: c.Label, Position: c.Position.wire()}}
+		out.Operation = &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Settings: values(c.Settings), Texts: c.Texts, Label: c.Label, Position: c.Position.wire(), Tags: c.Tags}}
 	}
 	if e.Remove != nil {
 		operations++

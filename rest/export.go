@@ -51,15 +51,16 @@ type ExportSetting struct {
 
 // ExportContext is a context with the settings that are set.
 type ExportContext struct {
-	Path     string           `json:"path" example:"/devices/local" doc:"In this node's tree."`
-	Kind     uint32           `json:"kind" doc:"The key of its kind."`
-	Label    string           `json:"label,omitempty" doc:"For people."`
-	Revision string           `json:"revision" example:"7-0123456789abcdef@42" doc:"Of the context."`
-	Via      []string         `json:"via,omitempty" nullable:"false" doc:"The nodes between this one and the owner, the owner last."`
-	Settings map[string]Value `json:"settings,omitempty" doc:"Those that are set, by name, each in the JSON form of its type."`
-	Secrets  []string         `json:"secrets,omitempty" nullable:"false" doc:"Names of secret settings that are set, where this node owns the context."`
-	Fixed    bool             `json:"fixed,omitempty" doc:"People neither create nor remove it."`
-	Found    bool             `json:"found,omitempty" doc:"It only shows what was found, or is part of the context above it."`
+	Path     string            `json:"path" example:"/devices/local" doc:"In this node's tree."`
+	Kind     uint32            `json:"kind" doc:"The key of its kind."`
+	Label    string            `json:"label,omitempty" doc:"For people."`
+	Revision string            `json:"revision" example:"7-0123456789abcdef@42" doc:"Of the context."`
+	Via      []string          `json:"via,omitempty" nullable:"false" doc:"The nodes between this one and the owner, the owner last."`
+	Settings map[string]Value  `json:"settings,omitempty" doc:"Those that are set, by name, each in the JSON form of its type."`
+	Secrets  []string          `json:"secrets,omitempty" nullable:"false" doc:"Names of secret settings that are set, where this node owns the context."`
+	Fixed    bool              `json:"fixed,omitempty" doc:"People neither create nor remove it."`
+	Found    bool              `json:"found,omitempty" doc:"It only shows what was found, or is part of the context above it."`
+	Tags     map[string]string `json:"tags,omitempty" doc:"Its own tags."`
 }
 
 // addExport adds the export.
@@ -110,7 +111,7 @@ func exportPartOf(m *apiv1.ExportResponse) ExportPart {
 	for _, c := range m.GetContexts() {
 		out.Contexts = append(out.Contexts, ExportContext{
 			Path: c.GetPath(), Kind: c.GetKind(), Label: c.GetLabel(), Revision: c.GetRevision(), Via: c.GetVia(), Settings: valuesOf(c.GetSettings()),
-			Secrets: c.GetSecrets(), Fixed: c.GetFixed(), Found: c.GetFound(),
+			Secrets: c.GetSecrets(), Fixed: c.GetFixed(), Found: c.GetFound(), Tags: c.GetTags(),
 		})
 	}
 	return out

@@ -445,6 +445,11 @@ components:
         status_cause:
           description: The path of a context with that status; absent for ok.
           type: string
+        tags:
+          additionalProperties:
+            type: string
+          description: Its own and inherited tags.
+          type: object
         unknown:
           description: Devices and links at or below the path whose status is unknown.
           format: int32
@@ -532,6 +537,16 @@ components:
           description: Since when it is not known how it is, because a link is cut.
           format: date-time
           type: string
+        tag_sources:
+          additionalProperties:
+            type: string
+          description: For each tag, the path of the context that sets it.
+          type: object
+        tags:
+          additionalProperties:
+            type: string
+          description: Its own and inherited tags.
+          type: object
         variables:
           description: What is observed.
           items:
@@ -613,6 +628,11 @@ components:
           additionalProperties:
             $ref: "#/components/schemas/Value"
           description: By name, each in the JSON form of its type.
+          type: object
+        tags:
+          additionalProperties:
+            type: string
+          description: Its own tags.
           type: object
         texts:
           additionalProperties:
@@ -986,6 +1006,11 @@ components:
           additionalProperties:
             $ref: "#/components/schemas/Value"
           description: Those that are set, by name, each in the JSON form of its type.
+          type: object
+        tags:
+          additionalProperties:
+            type: string
+          description: Its own tags.
           type: object
         via:
           description: The nodes between this one and the owner, the owner last.
@@ -2215,6 +2240,11 @@ components:
           examples:
             - poll_interval: 10s
               timeout: null
+          type: object
+        tags:
+          additionalProperties:
+            type: string
+          description: Tags to set; an empty value removes one. What is left out stays.
           type: object
         texts:
           additionalProperties:
@@ -4196,6 +4226,16 @@ paths:
           schema:
             description: Only contexts that set a position themselves.
             type: boolean
+        - description: A selector over own and inherited tags.
+          explode: false
+          in: query
+          name: tags
+          schema:
+            description: A selector over own and inherited tags.
+            examples:
+              - env=prod,floor!=2
+            maxLength: 4096
+            type: string
         - description: next of the previous page.
           explode: false
           in: query

@@ -26,6 +26,7 @@ type SettingsChange struct {
 	Settings map[string]Value  `json:"settings,omitempty" example:"{\"poll_interval\":\"10s\",\"timeout\":null}" doc:"By name, each in the JSON form of its type; null puts the default back. What is left out stays."`
 	Texts    map[string]string `json:"texts,omitempty" doc:"Settings by name as a person types them, in place of settings."`
 	Position *PositionChange   `json:"position,omitempty" doc:"The new geographic position; {} clears it."`
+	Tags     map[string]string `json:"tags,omitempty" doc:"Tags to set; an empty value removes one. What is left out stays."`
 }
 
 type settingsAnswer struct {
@@ -84,7 +85,7 @@ func (h *Handler) addSettings() {
 			return nil, err
 		}
 		return h.change(ctx, in.path(), expected, in.id(), nil, &apiv1.ChangeEdit{
-			Settings: values(in.Body.Settings), Texts: in.Body.Texts, Label: in.Body.Label, Position: in.Body.Position.wire(),
+			Settings: values(in.Body.Settings), Texts: in.Body.Texts, Label: in.Body.Label, Position: in.Body.Position.wire(), Tags: in.Body.Tags,
 		})
 	})
 }

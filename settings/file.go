@@ -32,6 +32,7 @@ type wanted struct {
 	at       place
 	kind     text
 	label    text
+	tags     wantedTags
 	settings []field
 	with     *instance // whose values stand for variables; nil outside of templates
 }
@@ -130,14 +131,16 @@ func (f *File) context(e yamlfile.Entry) {
 	f.want(w)
 }
 
-// body reads kind, label and settings.
+// body reads kind, label, tags and settings.
 func (f *File) body(w *wanted, n *yaml.Node, what string) {
-	f.reader.Fields(n, what, []string{"kind", "label", "settings"}, func(e yamlfile.Entry) {
+	f.reader.Fields(n, what, []string{"kind", "label", "tags", "settings"}, func(e yamlfile.Entry) {
 		switch e.Name {
 		case "kind":
 			w.kind = f.text(e.Value, "kind")
 		case "label":
 			w.label = f.text(e.Value, "label")
+		case "tags":
+			w.tags = f.tags(e.Value)
 		case "settings":
 			entries, _ := f.reader.Mapping(e.Value, "settings")
 			for _, s := range entries {

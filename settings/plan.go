@@ -40,6 +40,7 @@ type Edit struct {
 	Path     model.Path
 	Kind     string           // to be created
 	Label    *string          // to be given
+	Tags     model.Tags       // to be set; an empty value removes one
 	Settings []model.Argument // to be set, in the order of names; no value puts the default back
 	Expected model.Revision   // of what is changed or removed
 	Secrets  []string         // names of those settings that are secret
@@ -131,8 +132,9 @@ func (p *planner) context(w *wanted) {
 		e.Expected = present.Revision
 	}
 	p.label(w, present, e)
+	p.tags(w, present, e)
 	p.settings(w, present, kind, e)
-	if e.Op == Create || e.Label != nil || len(e.Settings) > 0 {
+	if e.Op == Create || e.Label != nil || len(e.Tags) > 0 || len(e.Settings) > 0 {
 		p.edits = append(p.edits, e)
 	}
 }

@@ -47,7 +47,8 @@ type Context struct {
 	Path     model.Path
 	Kind     *Kind
 	Label    string
-	Usual    string // the label that it has where nobody gave it one
+	Usual    string     // the label that it has where nobody gave it one
+	Tags     model.Tags // its own
 	Revision model.Revision
 	Owner    string                 // the nodes on the way to its owner, joined by " > "; empty where the node that was asked owns it
 	Values   map[string]model.Value // of settings that are set, none of them secret

@@ -64,7 +64,7 @@ func (f *File) templates(n *yaml.Node) map[string]*template {
 		if !t.body.kind.given {
 			f.problems.add(f.here(e.Key), "give it a kind", "the template %q has no kind", e.Name)
 		}
-		for _, s := range []text{t.body.kind, t.body.label} {
+		for _, s := range append([]text{t.body.kind, t.body.label}, t.body.tags.values...) {
 			t.uses(f, s.value, s.at)
 		}
 		for _, s := range t.body.settings {

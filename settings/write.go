@@ -67,13 +67,14 @@ func (w *writer) context(c *Context) {
 	for i := range c.Kind.Settings {
 		w.setting(&settings, c, &c.Kind.Settings[i])
 	}
-	if c.Fixed && settings.Len() == 0 && c.Label == c.Usual {
+	if c.Fixed && settings.Len() == 0 && c.Label == c.Usual && len(c.Tags) == 0 {
 		return // it is so on every node
 	}
 	fmt.Fprintf(&w.body, "  %s:\n    kind: %s\n", c.Path, scalarText(c.Kind.Name, false))
 	if c.Label != c.Usual {
 		fmt.Fprintf(&w.body, "    label: %s\n", scalarText(c.Label, false))
 	}
+	w.body.WriteString(tagsText(c.Tags))
 	if settings.Len() > 0 {
 		w.body.WriteString("    settings:\n" + settings.String())
 	}

@@ -214,6 +214,9 @@ func (t *Transaction) move(c *Move) error {
 			return err
 		}
 	}
+	if err := t.retag(row, c.Tags); err != nil {
+		return err
+	}
 	if c.Path.IsRoot() || c.Path == row.path {
 		return t.touch(row)
 	}

@@ -80,12 +80,13 @@ type Set struct {
 }
 
 // Move gives a context another path, and everything below it with it; or another label; or both. A zero Path leaves it where it is, and a
-// nil Label its name. A Location that is not nil replaces its geographic position.
+// nil Label its name. A Location that is not nil replaces its geographic position. Tags are merged into its own.
 type Move struct {
 	Target   Target
 	Path     model.Path
 	Label    *string
 	Location *model.Location
+	Tags     model.Tags
 	Expected model.Revision
 }
 
@@ -227,7 +228,10 @@ func checkChange(change Change) (size int, err error) {
 		if err == nil && c.Location != nil {
 			err = c.Location.Check()
 		}
-		return 256, at(err, "move", c.Target.Path)
+		if err == nil {
+			err = c.Tags.Check()
+		}
+		return 256 + len(c.Tags.Encode()), at(err, "move", c.Target.Path)
 	case OpenEpoch:
 		if c.Epoch.IsZero() {
 			return 0, model.Errorf(model.KindInvalid, "an epoch without a name")

@@ -13,29 +13,29 @@ type contextRow struct {
 	id       model.ContextID
 	path     model.Path
 	label    string
-	extra    string // the geographic position, as tree.Context.Extra has it
+	extra    string // the geographic position and the tags, as tree.Context.Extra has it
 	schema   model.SchemaHash
 	revision model.Revision
 	change   uint64
 }
 
-const contextColumns = "key, node, ordinal, random, number, path, label, schema, revision_epoch, revision, change, latitude, longitude"
+const contextColumns = "key, node, ordinal, random, number, path, label, schema, revision_epoch, revision, change, latitude, longitude, tags"
 
 // scan reads the columns of contextColumns.
 func (r *contextRow) scan(rows *sql.Rows, chains *chains) error {
 	var node, schema sql.RawBytes
 	var ordinal, random, revisionEpoch int64
-	var path string
+	var path, tags string
 	var latitude, longitude sql.NullFloat64
 	err := rows.Scan(&r.key, &node, &ordinal, &random, &r.id.Number, &path, &r.label, &schema, &revisionEpoch, &r.revision.Number, &r.change,
-		&latitude, &longitude)
+		&latitude, &longitude, &tags)
 	if err != nil {
 		return err
 	}
 	if len(node) != len(r.id.Node) || len(schema) != len(r.schema) {
 		return model.Errorf(model.KindCorrupt, "the row of %s is damaged", path)
 	}
-	r.extra = wire.LocationExtra(model.Location{Latitude: latitude.Float64, Longitude: longitude.Float64, Known: latitude.Valid})
+	r.extra = wire.LocationExtra(model.Location{Latitude: latitude.Float64, Longitude: longitude.Float64, Known: latitude.Valid}) + wire.TagsExtra(tags)
 	copy(r.id.Node[:], node)
 	copy(r.schema[:], schema)
 	r.id.Epoch = model.Epoch{Ordinal: uint64(ordinal), Random: uint64(random)}

@@ -884,6 +884,9 @@ type Child struct {
 	// StatusCause The path of a context with that status; absent for ok.
 	StatusCause *string `json:"status_cause,omitempty"`
 
+	// Tags Its own and inherited tags.
+	Tags *map[string]string `json:"tags,omitempty"`
+
 	// Unknown Devices and links at or below the path whose status is unknown.
 	Unknown *int32 `json:"unknown,omitempty"`
 
@@ -950,6 +953,12 @@ type Context struct {
 	// Stale Since when it is not known how it is, because a link is cut.
 	Stale *time.Time `json:"stale,omitempty"`
 
+	// TagSources For each tag, the path of the context that sets it.
+	TagSources *map[string]string `json:"tag_sources,omitempty"`
+
+	// Tags Its own and inherited tags.
+	Tags *map[string]string `json:"tags,omitempty"`
+
 	// Variables What is observed.
 	Variables []Variable `json:"variables"`
 
@@ -1003,6 +1012,9 @@ type CreateEdit struct {
 
 	// Settings By name, each in the JSON form of its type.
 	Settings *map[string]Value `json:"settings,omitempty"`
+
+	// Tags Its own tags.
+	Tags *map[string]string `json:"tags,omitempty"`
 
 	// Texts Settings by name as a person types them, in place of settings.
 	Texts *map[string]string `json:"texts,omitempty"`
@@ -1291,6 +1303,9 @@ type ExportContext struct {
 
 	// Settings Those that are set, by name, each in the JSON form of its type.
 	Settings *map[string]Value `json:"settings,omitempty"`
+
+	// Tags Its own tags.
+	Tags *map[string]string `json:"tags,omitempty"`
 
 	// Via The nodes between this one and the owner, the owner last.
 	Via *[]string `json:"via,omitempty"`
@@ -2294,6 +2309,9 @@ type SettingsChange struct {
 	// Examples: {"poll_interval":"10s","timeout":null}
 	Settings *map[string]Value `json:"settings,omitempty"`
 
+	// Tags Tags to set; an empty value removes one. What is left out stays.
+	Tags *map[string]string `json:"tags,omitempty"`
+
 	// Texts Settings by name as a person types them, in place of settings.
 	Texts *map[string]string `json:"texts,omitempty"`
 }
@@ -2795,6 +2813,9 @@ type FindContextsParams struct {
 
 	// Positioned Only contexts that set a position themselves.
 	Positioned *bool `form:"positioned,omitempty" json:"positioned,omitempty"`
+
+	// Tags A selector over own and inherited tags.
+	Tags *string `form:"tags,omitempty" json:"tags,omitempty"`
 
 	// After next of the previous page.
 	After *string `form:"after,omitempty" json:"after,omitempty"`
@@ -5714,6 +5735,18 @@ func NewFindContextsRequest(server string, params *FindContextsParams) (*http.Re
 		if params.Positioned != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "positioned", *params.Positioned, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Tags != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "tags", *params.Tags, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

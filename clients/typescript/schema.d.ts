@@ -949,6 +949,10 @@ export interface components {
             status?: string;
             /** @description The path of a context with that status; absent for ok. */
             status_cause?: string;
+            /** @description Its own and inherited tags. */
+            tags?: {
+                [key: string]: string;
+            };
             /**
              * Format: int32
              * @description Devices and links at or below the path whose status is unknown.
@@ -1013,6 +1017,14 @@ export interface components {
              * @description Since when it is not known how it is, because a link is cut.
              */
             stale?: string;
+            /** @description For each tag, the path of the context that sets it. */
+            tag_sources?: {
+                [key: string]: string;
+            };
+            /** @description Its own and inherited tags. */
+            tags?: {
+                [key: string]: string;
+            };
             /** @description What is observed. */
             variables: components["schemas"]["Variable"][];
             /** @description The nodes between this one and the owner, the owner last. */
@@ -1055,6 +1067,10 @@ export interface components {
             /** @description By name, each in the JSON form of its type. */
             settings?: {
                 [key: string]: components["schemas"]["Value"];
+            };
+            /** @description Its own tags. */
+            tags?: {
+                [key: string]: string;
             };
             /** @description Settings by name as a person types them, in place of settings. */
             texts?: {
@@ -1323,6 +1339,10 @@ export interface components {
             /** @description Those that are set, by name, each in the JSON form of its type. */
             settings?: {
                 [key: string]: components["schemas"]["Value"];
+            };
+            /** @description Its own tags. */
+            tags?: {
+                [key: string]: string;
             };
             /** @description The nodes between this one and the owner, the owner last. */
             via?: string[];
@@ -2243,6 +2263,10 @@ export interface components {
              */
             settings?: {
                 [key: string]: components["schemas"]["Value"];
+            };
+            /** @description Tags to set; an empty value removes one. What is left out stays. */
+            tags?: {
+                [key: string]: string;
             };
             /** @description Settings by name as a person types them, in place of settings. */
             texts?: {
@@ -3849,6 +3873,8 @@ export interface operations {
                 path?: string;
                 /** @description Only contexts that set a position themselves. */
                 positioned?: boolean;
+                /** @description A selector over own and inherited tags. */
+                tags?: string;
                 /** @description next of the previous page. */
                 after?: string;
                 /** @description The size of the page. */

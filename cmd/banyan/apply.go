@@ -287,13 +287,13 @@ func editOf(e *settings.Edit) (*apiv1.Edit, error) {
 	}
 	switch e.Op {
 	case settings.Create:
-		create := &apiv1.CreateEdit{Kind: e.Kind, Settings: values}
+		create := &apiv1.CreateEdit{Kind: e.Kind, Settings: values, Tags: e.Tags}
 		if e.Label != nil {
 			create.Label = *e.Label
 		}
 		wire.Operation = &apiv1.Edit_Create{Create: create}
 	case settings.Change:
-		wire.Operation = &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Settings: values, Label: e.Label}}
+		wire.Operation = &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Settings: values, Label: e.Label, Tags: e.Tags}}
 	case settings.Remove:
 		wire.Operation = &apiv1.Edit_Remove{Remove: &apiv1.RemoveEdit{}}
 	}

@@ -76,12 +76,13 @@ type editForm struct {
 	Kind     string                     `json:"kind,omitempty"`
 	Label    *string                    `json:"label,omitempty"`
 	Settings map[string]*structpb.Value `json:"settings,omitempty"`
+	Tags     map[string]string          `json:"tags,omitempty"`
 	Secrets  []string                   `json:"secrets,omitempty"`
 	At       string                     `json:"at,omitempty"`
 }
 
 func editJSON(e *settings.Edit) editForm {
-	form := editForm{Op: e.Op.String(), Path: e.Path.String(), Kind: e.Kind, Label: e.Label, Settings: map[string]*structpb.Value{}, Secrets: e.Secrets, At: e.Owner}
+	form := editForm{Op: e.Op.String(), Path: e.Path.String(), Kind: e.Kind, Label: e.Label, Tags: e.Tags, Settings: map[string]*structpb.Value{}, Secrets: e.Secrets, At: e.Owner}
 	for _, a := range e.Settings {
 		if slices.Contains(e.Secrets, a.Name) {
 			continue

@@ -134,7 +134,7 @@ func (r *stateReader) context(c *apiv1.ExportContext) (*settings.Context, error)
 	}
 	made := &settings.Context{
 		Path: path, Kind: kind, Label: c.GetLabel(), Usual: c.GetUsualLabel(), Revision: revision, Owner: strings.Join(c.GetVia(), " > "),
-		Values: map[string]model.Value{}, Secrets: map[string]bool{}, Fixed: c.GetFixed(), Found: c.GetFound(),
+		Values: map[string]model.Value{}, Secrets: map[string]bool{}, Fixed: c.GetFixed(), Found: c.GetFound(), Tags: c.GetTags(),
 	}
 	for _, name := range c.GetSecrets() {
 		made.Secrets[name] = true

@@ -50,6 +50,7 @@ path or label, in any case, and it meets every flag. With --json, each match is 
 	flags.StringSliceVar(&request.Kinds, "kind", nil, "any of these `KINDS`; device stands for all drivers")
 	flags.StringSliceVar(&request.Statuses, "status", nil, "any of these `STATUSES`: ok, warning, unknown, error, critical, down")
 	flags.BoolVar(&request.Positioned, "positioned", false, "only contexts that set a position themselves")
+	flags.StringVar(&request.Tags, "tags", "", "only contexts whose tags match this `SELECTOR`, like env=prod,floor!=2")
 	flags.StringVar(&request.After, "after", "", "continue after this `PATH`")
 	flags.IntVar(&limit, "limit", 1000, "maximum number of matches")
 	completeWords(cmd, "status", "ok", "warning", "unknown", "error", "critical", "down")

@@ -192,6 +192,7 @@ type contextJSON struct {
 	Hop         string         `json:"hop,omitempty"`
 	AsOf        string         `json:"as_of,omitempty"`
 	Position    *positionJSON  `json:"position,omitempty"`
+	Tags        model.Tags     `json:"tags,omitempty"`
 	Settings    []settingJSON  `json:"settings,omitempty"`
 	Variables   []settingJSON  `json:"variables,omitempty"`
 	Functions   []functionJSON `json:"functions,omitempty"`
@@ -202,7 +203,7 @@ func contextForm(info *apiv1.ContextInfo) contextJSON {
 	form := contextJSON{
 		Path: info.GetPath(), ID: info.GetId(), Kind: info.GetKind(), Label: info.GetLabel(), Revision: info.GetRevision(),
 		Description: info.GetDescription(), Via: info.GetVia(), Stale: info.GetStale(), Hop: info.GetHop(), AsOf: info.GetFreshness().GetAsOf(),
-		Position: positionForm(info.GetPosition()),
+		Position: positionForm(info.GetPosition()), Tags: info.GetTags(),
 	}
 	for _, s := range info.GetSettings() {
 		form.Settings = append(form.Settings, settingJSON{

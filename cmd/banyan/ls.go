@@ -32,13 +32,15 @@ type entryJSON struct {
 	Down        int32         `json:"down,omitempty"`
 	Unknown     int32         `json:"unknown,omitempty"`
 	Alerts      int32         `json:"alerts,omitempty"`
+
+	Tags map[string]string `json:"tags,omitempty"`
 }
 
 func entryForm(e *apiv1.Entry) entryJSON {
 	return entryJSON{
 		e.GetPath(), e.GetKind(), e.GetLabel(), e.GetParent(), e.GetVia(), e.GetStale(), e.GetNewest(), e.GetQuality(), e.GetReason(), e.GetState(),
 		positionForm(e.GetPosition()),
-		e.GetStatus(), e.GetStatusCause(), e.GetDown(), e.GetUnknown(), e.GetAlerts(),
+		e.GetStatus(), e.GetStatusCause(), e.GetDown(), e.GetUnknown(), e.GetAlerts(), e.GetTags(),
 	}
 }
 

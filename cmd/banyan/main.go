@@ -138,7 +138,7 @@ func newRoot(c *cli) *cobra.Command {
 	}
 	add(groupTree, newTree(c), newLs(c), newGet(c), newFreshness(c), newSet(c), newCall(c), newCreate(c), newRemove(c), newWatch(c), newEvents(c), newQuarantine(c), newRules(c), newProcessors(c), newRequests(c), newDiscover(c), newProfiles(c))
 	add(groupTree, newStatus(c), newAlerts(c))
-	add(groupTree, newFind(c), newKinds(c), newMove(c), newPosition(c))
+	add(groupTree, newFind(c), newKinds(c), newMove(c), newPosition(c), newTags(c))
 	add(groupTree, newHistory(c), newQuery(c))
 	add(groupTree, newExport(c), newDiff(c), newApply(c))
 	add(groupPeople, newLinks(c), newInvite(c), newJoin(c), newInvitations(c), newNodes(c), newExports(c), newMounts(c), newUsers(c), newTokens(c), newLogin(c), newLogout(c))

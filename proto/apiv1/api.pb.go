@@ -279,6 +279,8 @@ type ContextInfo struct {
 	Hop           string                 `protobuf:"bytes,12,opt,name=hop,proto3" json:"hop,omitempty"`             // where the way to its owner is cut
 	Freshness     *Freshness             `protobuf:"bytes,13,opt,name=freshness,proto3" json:"freshness,omitempty"` // of another node's
 	Position      *GeoPosition           `protobuf:"bytes,14,opt,name=position,proto3" json:"position,omitempty"`
+	Tags          map[string]string      `protobuf:"bytes,15,rep,name=tags,proto3" json:"tags,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`                               // own and inherited
+	TagSources    map[string]string      `protobuf:"bytes,16,rep,name=tag_sources,json=tagSources,proto3" json:"tag_sources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // for each tag, the path of the context that sets it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -407,6 +409,20 @@ func (x *ContextInfo) GetFreshness() *Freshness {
 func (x *ContextInfo) GetPosition() *GeoPosition {
 	if x != nil {
 		return x.Position
+	}
+	return nil
+}
+
+func (x *ContextInfo) GetTags() map[string]string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
+func (x *ContextInfo) GetTagSources() map[string]string {
+	if x != nil {
+		return x.TagSources
 	}
 	return nil
 }
@@ -1140,12 +1156,13 @@ type Entry struct {
 	Reason  string                 `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
 	State   string                 `protobuf:"bytes,10,opt,name=state,proto3" json:"state,omitempty"` // of a device or a link
 	// The worst status at or below the path. From best to worst: ok, warning, unknown, error, critical, down.
-	Status        string       `protobuf:"bytes,11,opt,name=status,proto3" json:"status,omitempty"`
-	StatusCause   string       `protobuf:"bytes,12,opt,name=status_cause,json=statusCause,proto3" json:"status_cause,omitempty"` // path of a context with that status; empty for ok
-	Down          int32        `protobuf:"varint,13,opt,name=down,proto3" json:"down,omitempty"`                                 // devices and links at or below the path that are down
-	Unknown       int32        `protobuf:"varint,14,opt,name=unknown,proto3" json:"unknown,omitempty"`                           // devices and links whose status is unknown
-	Alerts        int32        `protobuf:"varint,15,opt,name=alerts,proto3" json:"alerts,omitempty"`                             // active alerts
-	Position      *GeoPosition `protobuf:"bytes,16,opt,name=position,proto3" json:"position,omitempty"`                          // its own, or an inherited one
+	Status        string            `protobuf:"bytes,11,opt,name=status,proto3" json:"status,omitempty"`
+	StatusCause   string            `protobuf:"bytes,12,opt,name=status_cause,json=statusCause,proto3" json:"status_cause,omitempty"`                                          // path of a context with that status; empty for ok
+	Down          int32             `protobuf:"varint,13,opt,name=down,proto3" json:"down,omitempty"`                                                                          // devices and links at or below the path that are down
+	Unknown       int32             `protobuf:"varint,14,opt,name=unknown,proto3" json:"unknown,omitempty"`                                                                    // devices and links whose status is unknown
+	Alerts        int32             `protobuf:"varint,15,opt,name=alerts,proto3" json:"alerts,omitempty"`                                                                      // active alerts
+	Position      *GeoPosition      `protobuf:"bytes,16,opt,name=position,proto3" json:"position,omitempty"`                                                                   // its own, or an inherited one
+	Tags          map[string]string `protobuf:"bytes,17,rep,name=tags,proto3" json:"tags,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // own and inherited
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1288,6 +1305,13 @@ func (x *Entry) GetAlerts() int32 {
 func (x *Entry) GetPosition() *GeoPosition {
 	if x != nil {
 		return x.Position
+	}
+	return nil
+}
+
+func (x *Entry) GetTags() map[string]string {
+	if x != nil {
+		return x.Tags
 	}
 	return nil
 }
@@ -2200,6 +2224,7 @@ type CreateEdit struct {
 	Label         string                     `protobuf:"bytes,2,opt,name=label,proto3" json:"label,omitempty"`
 	Settings      map[string]*structpb.Value `protobuf:"bytes,3,rep,name=settings,proto3" json:"settings,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	Texts         map[string]string          `protobuf:"bytes,4,rep,name=texts,proto3" json:"texts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // settings as a person types them
+	Tags          map[string]string          `protobuf:"bytes,5,rep,name=tags,proto3" json:"tags,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2262,6 +2287,13 @@ func (x *CreateEdit) GetTexts() map[string]string {
 	return nil
 }
 
+func (x *CreateEdit) GetTags() map[string]string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
+}
+
 // Sets several settings, or the label, or both.
 type ChangeEdit struct {
 	state         protoimpl.MessageState     `protogen:"open.v1"`
@@ -2269,6 +2301,7 @@ type ChangeEdit struct {
 	Texts         map[string]string          `protobuf:"bytes,2,rep,name=texts,proto3" json:"texts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`       // settings as a person types them
 	Label         *string                    `protobuf:"bytes,3,opt,name=label,proto3,oneof" json:"label,omitempty"`
 	Position      *PositionChange            `protobuf:"bytes,4,opt,name=position,proto3" json:"position,omitempty"`
+	Tags          map[string]string          `protobuf:"bytes,5,rep,name=tags,proto3" json:"tags,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // an empty value removes the tag; others stay
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2327,6 +2360,13 @@ func (x *ChangeEdit) GetLabel() string {
 func (x *ChangeEdit) GetPosition() *PositionChange {
 	if x != nil {
 		return x.Position
+	}
+	return nil
+}
+
+func (x *ChangeEdit) GetTags() map[string]string {
+	if x != nil {
+		return x.Tags
 	}
 	return nil
 }
@@ -3098,6 +3138,7 @@ type ExportContext struct {
 	Fixed         bool                       `protobuf:"varint,8,opt,name=fixed,proto3" json:"fixed,omitempty"`                                                                                // people neither create nor remove it
 	Found         bool                       `protobuf:"varint,9,opt,name=found,proto3" json:"found,omitempty"`                                                                                // it only shows what was found, or is part of the context above it
 	UsualLabel    string                     `protobuf:"bytes,10,opt,name=usual_label,json=usualLabel,proto3" json:"usual_label,omitempty"`                                                    // the label that it has where nobody gave it one
+	Tags          map[string]string          `protobuf:"bytes,11,rep,name=tags,proto3" json:"tags,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`        // its own
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3200,6 +3241,13 @@ func (x *ExportContext) GetUsualLabel() string {
 		return x.UsualLabel
 	}
 	return ""
+}
+
+func (x *ExportContext) GetTags() map[string]string {
+	if x != nil {
+		return x.Tags
+	}
+	return nil
 }
 
 type WatchRequest struct {
@@ -5888,7 +5936,7 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"GetRequest\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\"%\n" +
 	"\x0fDescribeRequest\x12\x12\n" +
-	"\x04path\x18\x01 \x01(\tR\x04path\"\xf1\x03\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\"\xf0\x05\n" +
 	"\vContextInfo\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
@@ -5904,7 +5952,16 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x05stale\x18\v \x01(\tR\x05stale\x12\x10\n" +
 	"\x03hop\x18\f \x01(\tR\x03hop\x126\n" +
 	"\tfreshness\x18\r \x01(\v2\x18.banyan.api.v1.FreshnessR\tfreshness\x126\n" +
-	"\bposition\x18\x0e \x01(\v2\x1a.banyan.api.v1.GeoPositionR\bposition\"[\n" +
+	"\bposition\x18\x0e \x01(\v2\x1a.banyan.api.v1.GeoPositionR\bposition\x128\n" +
+	"\x04tags\x18\x0f \x03(\v2$.banyan.api.v1.ContextInfo.TagsEntryR\x04tags\x12K\n" +
+	"\vtag_sources\x18\x10 \x03(\v2*.banyan.api.v1.ContextInfo.TagSourcesEntryR\n" +
+	"tagSources\x1a7\n" +
+	"\tTagsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a=\n" +
+	"\x0fTagSourcesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"[\n" +
 	"\vGeoPosition\x12\x1a\n" +
 	"\blatitude\x18\x01 \x01(\x01R\blatitude\x12\x1c\n" +
 	"\tlongitude\x18\x02 \x01(\x01R\tlongitude\x12\x12\n" +
@@ -5966,7 +6023,7 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x05limit\x18\x03 \x01(\x05R\x05limit\"R\n" +
 	"\fListResponse\x12.\n" +
 	"\aentries\x18\x01 \x03(\v2\x14.banyan.api.v1.EntryR\aentries\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\x9e\x03\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\x8b\x04\n" +
 	"\x05Entry\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x14\n" +
@@ -5984,7 +6041,11 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x04down\x18\r \x01(\x05R\x04down\x12\x18\n" +
 	"\aunknown\x18\x0e \x01(\x05R\aunknown\x12\x16\n" +
 	"\x06alerts\x18\x0f \x01(\x05R\x06alerts\x126\n" +
-	"\bposition\x18\x10 \x01(\v2\x1a.banyan.api.v1.GeoPositionR\bposition\"\xc0\x01\n" +
+	"\bposition\x18\x10 \x01(\v2\x1a.banyan.api.v1.GeoPositionR\bposition\x122\n" +
+	"\x04tags\x18\x11 \x03(\v2\x1e.banyan.api.v1.Entry.TagsEntryR\x04tags\x1a7\n" +
+	"\tTagsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc0\x01\n" +
 	"\n" +
 	"SetRequest\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12,\n" +
@@ -6069,31 +6130,39 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x06create\x18\x03 \x01(\v2\x19.banyan.api.v1.CreateEditH\x00R\x06create\x123\n" +
 	"\x06change\x18\x04 \x01(\v2\x19.banyan.api.v1.ChangeEditH\x00R\x06change\x123\n" +
 	"\x06remove\x18\x05 \x01(\v2\x19.banyan.api.v1.RemoveEditH\x00R\x06removeB\v\n" +
-	"\toperation\"\xc6\x02\n" +
+	"\toperation\"\xb8\x03\n" +
 	"\n" +
 	"CreateEdit\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
 	"\x05label\x18\x02 \x01(\tR\x05label\x12C\n" +
 	"\bsettings\x18\x03 \x03(\v2'.banyan.api.v1.CreateEdit.SettingsEntryR\bsettings\x12:\n" +
-	"\x05texts\x18\x04 \x03(\v2$.banyan.api.v1.CreateEdit.TextsEntryR\x05texts\x1aS\n" +
+	"\x05texts\x18\x04 \x03(\v2$.banyan.api.v1.CreateEdit.TextsEntryR\x05texts\x127\n" +
+	"\x04tags\x18\x05 \x03(\v2#.banyan.api.v1.CreateEdit.TagsEntryR\x04tags\x1aS\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12,\n" +
 	"\x05value\x18\x02 \x01(\v2\x16.google.protobuf.ValueR\x05value:\x028\x01\x1a8\n" +
 	"\n" +
 	"TextsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfc\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a7\n" +
+	"\tTagsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xee\x03\n" +
 	"\n" +
 	"ChangeEdit\x12C\n" +
 	"\bsettings\x18\x01 \x03(\v2'.banyan.api.v1.ChangeEdit.SettingsEntryR\bsettings\x12:\n" +
 	"\x05texts\x18\x02 \x03(\v2$.banyan.api.v1.ChangeEdit.TextsEntryR\x05texts\x12\x19\n" +
 	"\x05label\x18\x03 \x01(\tH\x00R\x05label\x88\x01\x01\x129\n" +
-	"\bposition\x18\x04 \x01(\v2\x1d.banyan.api.v1.PositionChangeR\bposition\x1aS\n" +
+	"\bposition\x18\x04 \x01(\v2\x1d.banyan.api.v1.PositionChangeR\bposition\x127\n" +
+	"\x04tags\x18\x05 \x03(\v2#.banyan.api.v1.ChangeEdit.TagsEntryR\x04tags\x1aS\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12,\n" +
 	"\x05value\x18\x02 \x01(\v2\x16.google.protobuf.ValueR\x05value:\x028\x01\x1a8\n" +
 	"\n" +
 	"TextsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a7\n" +
+	"\tTagsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\b\n" +
 	"\x06_label\"\"\n" +
@@ -6158,7 +6227,7 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\adefault\x18\x05 \x01(\v2\x16.google.protobuf.ValueR\adefault\x12\x14\n" +
 	"\x05right\x18\x06 \x01(\tR\x05right\x12\x16\n" +
 	"\x06secret\x18\a \x01(\bR\x06secret\x12\x14\n" +
-	"\x05local\x18\b \x01(\bR\x05local\"\xff\x02\n" +
+	"\x05local\x18\b \x01(\bR\x05local\"\xf4\x03\n" +
 	"\rExportContext\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x14\n" +
@@ -6171,10 +6240,14 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x05found\x18\t \x01(\bR\x05found\x12\x1f\n" +
 	"\vusual_label\x18\n" +
 	" \x01(\tR\n" +
-	"usualLabel\x1aS\n" +
+	"usualLabel\x12:\n" +
+	"\x04tags\x18\v \x03(\v2&.banyan.api.v1.ExportContext.TagsEntryR\x04tags\x1aS\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12,\n" +
-	"\x05value\x18\x02 \x01(\v2\x16.google.protobuf.ValueR\x05value:\x028\x01\",\n" +
+	"\x05value\x18\x02 \x01(\v2\x16.google.protobuf.ValueR\x05value:\x028\x01\x1a7\n" +
+	"\tTagsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\",\n" +
 	"\fWatchRequest\x12\x1c\n" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\"a\n" +
 	"\rWatchResponse\x122\n" +
@@ -6418,7 +6491,7 @@ func file_banyan_api_v1_api_proto_rawDescGZIP() []byte {
 	return file_banyan_api_v1_api_proto_rawDescData
 }
 
-var file_banyan_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 85)
+var file_banyan_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 91)
 var file_banyan_api_v1_api_proto_goTypes = []any{
 	(*Reading)(nil),              // 0: banyan.api.v1.Reading
 	(*GetRequest)(nil),           // 1: banyan.api.v1.GetRequest
@@ -6496,141 +6569,153 @@ var file_banyan_api_v1_api_proto_goTypes = []any{
 	(*MissingNode)(nil),          // 73: banyan.api.v1.MissingNode
 	(*TailRequest)(nil),          // 74: banyan.api.v1.TailRequest
 	(*TailResponse)(nil),         // 75: banyan.api.v1.TailResponse
-	nil,                          // 76: banyan.api.v1.CallRequest.ArgumentsEntry
-	nil,                          // 77: banyan.api.v1.CallRequest.TextsEntry
-	nil,                          // 78: banyan.api.v1.CreateRequest.SettingsEntry
-	nil,                          // 79: banyan.api.v1.CreateRequest.TextsEntry
-	nil,                          // 80: banyan.api.v1.CreateEdit.SettingsEntry
-	nil,                          // 81: banyan.api.v1.CreateEdit.TextsEntry
-	nil,                          // 82: banyan.api.v1.ChangeEdit.SettingsEntry
-	nil,                          // 83: banyan.api.v1.ChangeEdit.TextsEntry
-	nil,                          // 84: banyan.api.v1.ExportContext.SettingsEntry
-	(*structpb.Value)(nil),       // 85: google.protobuf.Value
-	(modelv1.Type)(0),            // 86: banyan.model.v1.Type
-	(*modelv1.Samples)(nil),      // 87: banyan.model.v1.Samples
+	nil,                          // 76: banyan.api.v1.ContextInfo.TagsEntry
+	nil,                          // 77: banyan.api.v1.ContextInfo.TagSourcesEntry
+	nil,                          // 78: banyan.api.v1.Entry.TagsEntry
+	nil,                          // 79: banyan.api.v1.CallRequest.ArgumentsEntry
+	nil,                          // 80: banyan.api.v1.CallRequest.TextsEntry
+	nil,                          // 81: banyan.api.v1.CreateRequest.SettingsEntry
+	nil,                          // 82: banyan.api.v1.CreateRequest.TextsEntry
+	nil,                          // 83: banyan.api.v1.CreateEdit.SettingsEntry
+	nil,                          // 84: banyan.api.v1.CreateEdit.TextsEntry
+	nil,                          // 85: banyan.api.v1.CreateEdit.TagsEntry
+	nil,                          // 86: banyan.api.v1.ChangeEdit.SettingsEntry
+	nil,                          // 87: banyan.api.v1.ChangeEdit.TextsEntry
+	nil,                          // 88: banyan.api.v1.ChangeEdit.TagsEntry
+	nil,                          // 89: banyan.api.v1.ExportContext.SettingsEntry
+	nil,                          // 90: banyan.api.v1.ExportContext.TagsEntry
+	(*structpb.Value)(nil),       // 91: google.protobuf.Value
+	(modelv1.Type)(0),            // 92: banyan.model.v1.Type
+	(*modelv1.Samples)(nil),      // 93: banyan.model.v1.Samples
 }
 var file_banyan_api_v1_api_proto_depIdxs = []int32{
-	85, // 0: banyan.api.v1.Reading.value:type_name -> google.protobuf.Value
-	8,  // 1: banyan.api.v1.ContextInfo.settings:type_name -> banyan.api.v1.SettingInfo
-	9,  // 2: banyan.api.v1.ContextInfo.variables:type_name -> banyan.api.v1.VariableInfo
-	10, // 3: banyan.api.v1.ContextInfo.functions:type_name -> banyan.api.v1.FunctionInfo
-	6,  // 4: banyan.api.v1.ContextInfo.freshness:type_name -> banyan.api.v1.Freshness
-	4,  // 5: banyan.api.v1.ContextInfo.position:type_name -> banyan.api.v1.GeoPosition
-	7,  // 6: banyan.api.v1.Freshness.hops:type_name -> banyan.api.v1.FreshnessHop
-	0,  // 7: banyan.api.v1.SettingInfo.reading:type_name -> banyan.api.v1.Reading
-	0,  // 8: banyan.api.v1.VariableInfo.reading:type_name -> banyan.api.v1.Reading
-	11, // 9: banyan.api.v1.FunctionInfo.parameters:type_name -> banyan.api.v1.FieldInfo
-	11, // 10: banyan.api.v1.FunctionInfo.results:type_name -> banyan.api.v1.FieldInfo
-	14, // 11: banyan.api.v1.ListResponse.entries:type_name -> banyan.api.v1.Entry
-	4,  // 12: banyan.api.v1.Entry.position:type_name -> banyan.api.v1.GeoPosition
-	85, // 13: banyan.api.v1.SetRequest.value:type_name -> google.protobuf.Value
-	33, // 14: banyan.api.v1.SetResponse.request:type_name -> banyan.api.v1.RequestInfo
-	76, // 15: banyan.api.v1.CallRequest.arguments:type_name -> banyan.api.v1.CallRequest.ArgumentsEntry
-	77, // 16: banyan.api.v1.CallRequest.texts:type_name -> banyan.api.v1.CallRequest.TextsEntry
-	19, // 17: banyan.api.v1.CallResponse.results:type_name -> banyan.api.v1.Result
-	33, // 18: banyan.api.v1.CallResponse.request:type_name -> banyan.api.v1.RequestInfo
-	85, // 19: banyan.api.v1.Result.value:type_name -> google.protobuf.Value
-	78, // 20: banyan.api.v1.CreateRequest.settings:type_name -> banyan.api.v1.CreateRequest.SettingsEntry
-	79, // 21: banyan.api.v1.CreateRequest.texts:type_name -> banyan.api.v1.CreateRequest.TextsEntry
-	33, // 22: banyan.api.v1.CreateResponse.request:type_name -> banyan.api.v1.RequestInfo
-	33, // 23: banyan.api.v1.RemoveResponse.request:type_name -> banyan.api.v1.RequestInfo
-	25, // 24: banyan.api.v1.ApplyRequest.edits:type_name -> banyan.api.v1.Edit
-	26, // 25: banyan.api.v1.Edit.create:type_name -> banyan.api.v1.CreateEdit
-	27, // 26: banyan.api.v1.Edit.change:type_name -> banyan.api.v1.ChangeEdit
-	28, // 27: banyan.api.v1.Edit.remove:type_name -> banyan.api.v1.RemoveEdit
-	80, // 28: banyan.api.v1.CreateEdit.settings:type_name -> banyan.api.v1.CreateEdit.SettingsEntry
-	81, // 29: banyan.api.v1.CreateEdit.texts:type_name -> banyan.api.v1.CreateEdit.TextsEntry
-	82, // 30: banyan.api.v1.ChangeEdit.settings:type_name -> banyan.api.v1.ChangeEdit.SettingsEntry
-	83, // 31: banyan.api.v1.ChangeEdit.texts:type_name -> banyan.api.v1.ChangeEdit.TextsEntry
-	5,  // 32: banyan.api.v1.ChangeEdit.position:type_name -> banyan.api.v1.PositionChange
-	33, // 33: banyan.api.v1.ApplyResponse.request:type_name -> banyan.api.v1.RequestInfo
-	33, // 34: banyan.api.v1.RequestsResponse.requests:type_name -> banyan.api.v1.RequestInfo
-	19, // 35: banyan.api.v1.RequestInfo.results:type_name -> banyan.api.v1.Result
-	36, // 36: banyan.api.v1.ExportResponse.kinds:type_name -> banyan.api.v1.ExportKind
-	38, // 37: banyan.api.v1.ExportResponse.contexts:type_name -> banyan.api.v1.ExportContext
-	37, // 38: banyan.api.v1.ExportKind.settings:type_name -> banyan.api.v1.ExportSetting
-	85, // 39: banyan.api.v1.ExportSetting.default:type_name -> google.protobuf.Value
-	84, // 40: banyan.api.v1.ExportContext.settings:type_name -> banyan.api.v1.ExportContext.SettingsEntry
-	0,  // 41: banyan.api.v1.WatchResponse.readings:type_name -> banyan.api.v1.Reading
-	43, // 42: banyan.api.v1.FollowResponse.definitions:type_name -> banyan.api.v1.Definitions
-	46, // 43: banyan.api.v1.FollowResponse.samples:type_name -> banyan.api.v1.FollowSamples
-	47, // 44: banyan.api.v1.FollowResponse.staleness:type_name -> banyan.api.v1.Staleness
-	44, // 45: banyan.api.v1.Definitions.contexts:type_name -> banyan.api.v1.FollowContext
-	45, // 46: banyan.api.v1.FollowContext.variables:type_name -> banyan.api.v1.FollowVariable
-	86, // 47: banyan.api.v1.FollowVariable.type:type_name -> banyan.model.v1.Type
-	87, // 48: banyan.api.v1.FollowSamples.samples:type_name -> banyan.model.v1.Samples
-	48, // 49: banyan.api.v1.Staleness.stale:type_name -> banyan.api.v1.StalePath
-	55, // 50: banyan.api.v1.WhoResponse.sessions:type_name -> banyan.api.v1.Session
-	56, // 51: banyan.api.v1.WhoResponse.explanation:type_name -> banyan.api.v1.Explanation
-	57, // 52: banyan.api.v1.Explanation.hops:type_name -> banyan.api.v1.ExplainedHop
-	61, // 53: banyan.api.v1.Event.fields:type_name -> banyan.api.v1.EventField
-	85, // 54: banyan.api.v1.EventField.value:type_name -> google.protobuf.Value
-	60, // 55: banyan.api.v1.AppendRequest.events:type_name -> banyan.api.v1.Event
-	64, // 56: banyan.api.v1.ReadRequest.filter:type_name -> banyan.api.v1.EventFilter
-	60, // 57: banyan.api.v1.ReadResponse.events:type_name -> banyan.api.v1.Event
-	64, // 58: banyan.api.v1.SearchRequest.filter:type_name -> banyan.api.v1.EventFilter
-	60, // 59: banyan.api.v1.SearchResponse.events:type_name -> banyan.api.v1.Event
-	73, // 60: banyan.api.v1.SearchResponse.missing:type_name -> banyan.api.v1.MissingNode
-	64, // 61: banyan.api.v1.CountRequest.filter:type_name -> banyan.api.v1.EventFilter
-	71, // 62: banyan.api.v1.CountResponse.counts:type_name -> banyan.api.v1.EventCount
-	73, // 63: banyan.api.v1.CountResponse.missing:type_name -> banyan.api.v1.MissingNode
-	72, // 64: banyan.api.v1.EventCount.sizes:type_name -> banyan.api.v1.Sizes
-	64, // 65: banyan.api.v1.TailRequest.filter:type_name -> banyan.api.v1.EventFilter
-	60, // 66: banyan.api.v1.TailResponse.events:type_name -> banyan.api.v1.Event
-	85, // 67: banyan.api.v1.CallRequest.ArgumentsEntry.value:type_name -> google.protobuf.Value
-	85, // 68: banyan.api.v1.CreateRequest.SettingsEntry.value:type_name -> google.protobuf.Value
-	85, // 69: banyan.api.v1.CreateEdit.SettingsEntry.value:type_name -> google.protobuf.Value
-	85, // 70: banyan.api.v1.ChangeEdit.SettingsEntry.value:type_name -> google.protobuf.Value
-	85, // 71: banyan.api.v1.ExportContext.SettingsEntry.value:type_name -> google.protobuf.Value
-	1,  // 72: banyan.api.v1.TreeService.Get:input_type -> banyan.api.v1.GetRequest
-	2,  // 73: banyan.api.v1.TreeService.Describe:input_type -> banyan.api.v1.DescribeRequest
-	12, // 74: banyan.api.v1.TreeService.List:input_type -> banyan.api.v1.ListRequest
-	15, // 75: banyan.api.v1.TreeService.Set:input_type -> banyan.api.v1.SetRequest
-	17, // 76: banyan.api.v1.TreeService.Call:input_type -> banyan.api.v1.CallRequest
-	20, // 77: banyan.api.v1.TreeService.Create:input_type -> banyan.api.v1.CreateRequest
-	22, // 78: banyan.api.v1.TreeService.Remove:input_type -> banyan.api.v1.RemoveRequest
-	24, // 79: banyan.api.v1.TreeService.Apply:input_type -> banyan.api.v1.ApplyRequest
-	30, // 80: banyan.api.v1.TreeService.Requests:input_type -> banyan.api.v1.RequestsRequest
-	32, // 81: banyan.api.v1.TreeService.CancelRequest:input_type -> banyan.api.v1.CancelRequestRequest
-	34, // 82: banyan.api.v1.TreeService.Export:input_type -> banyan.api.v1.ExportRequest
-	39, // 83: banyan.api.v1.TreeService.Watch:input_type -> banyan.api.v1.WatchRequest
-	41, // 84: banyan.api.v1.TreeService.Follow:input_type -> banyan.api.v1.FollowRequest
-	62, // 85: banyan.api.v1.EventService.Append:input_type -> banyan.api.v1.AppendRequest
-	65, // 86: banyan.api.v1.EventService.Read:input_type -> banyan.api.v1.ReadRequest
-	67, // 87: banyan.api.v1.EventService.Search:input_type -> banyan.api.v1.SearchRequest
-	69, // 88: banyan.api.v1.EventService.Count:input_type -> banyan.api.v1.CountRequest
-	74, // 89: banyan.api.v1.EventService.Tail:input_type -> banyan.api.v1.TailRequest
-	49, // 90: banyan.api.v1.SessionService.Login:input_type -> banyan.api.v1.LoginRequest
-	51, // 91: banyan.api.v1.SessionService.Logout:input_type -> banyan.api.v1.LogoutRequest
-	53, // 92: banyan.api.v1.SessionService.Who:input_type -> banyan.api.v1.WhoRequest
-	58, // 93: banyan.api.v1.NodeService.Info:input_type -> banyan.api.v1.InfoRequest
-	0,  // 94: banyan.api.v1.TreeService.Get:output_type -> banyan.api.v1.Reading
-	3,  // 95: banyan.api.v1.TreeService.Describe:output_type -> banyan.api.v1.ContextInfo
-	13, // 96: banyan.api.v1.TreeService.List:output_type -> banyan.api.v1.ListResponse
-	16, // 97: banyan.api.v1.TreeService.Set:output_type -> banyan.api.v1.SetResponse
-	18, // 98: banyan.api.v1.TreeService.Call:output_type -> banyan.api.v1.CallResponse
-	21, // 99: banyan.api.v1.TreeService.Create:output_type -> banyan.api.v1.CreateResponse
-	23, // 100: banyan.api.v1.TreeService.Remove:output_type -> banyan.api.v1.RemoveResponse
-	29, // 101: banyan.api.v1.TreeService.Apply:output_type -> banyan.api.v1.ApplyResponse
-	31, // 102: banyan.api.v1.TreeService.Requests:output_type -> banyan.api.v1.RequestsResponse
-	33, // 103: banyan.api.v1.TreeService.CancelRequest:output_type -> banyan.api.v1.RequestInfo
-	35, // 104: banyan.api.v1.TreeService.Export:output_type -> banyan.api.v1.ExportResponse
-	40, // 105: banyan.api.v1.TreeService.Watch:output_type -> banyan.api.v1.WatchResponse
-	42, // 106: banyan.api.v1.TreeService.Follow:output_type -> banyan.api.v1.FollowResponse
-	63, // 107: banyan.api.v1.EventService.Append:output_type -> banyan.api.v1.AppendResponse
-	66, // 108: banyan.api.v1.EventService.Read:output_type -> banyan.api.v1.ReadResponse
-	68, // 109: banyan.api.v1.EventService.Search:output_type -> banyan.api.v1.SearchResponse
-	70, // 110: banyan.api.v1.EventService.Count:output_type -> banyan.api.v1.CountResponse
-	75, // 111: banyan.api.v1.EventService.Tail:output_type -> banyan.api.v1.TailResponse
-	50, // 112: banyan.api.v1.SessionService.Login:output_type -> banyan.api.v1.LoginResponse
-	52, // 113: banyan.api.v1.SessionService.Logout:output_type -> banyan.api.v1.LogoutResponse
-	54, // 114: banyan.api.v1.SessionService.Who:output_type -> banyan.api.v1.WhoResponse
-	59, // 115: banyan.api.v1.NodeService.Info:output_type -> banyan.api.v1.InfoResponse
-	94, // [94:116] is the sub-list for method output_type
-	72, // [72:94] is the sub-list for method input_type
-	72, // [72:72] is the sub-list for extension type_name
-	72, // [72:72] is the sub-list for extension extendee
-	0,  // [0:72] is the sub-list for field type_name
+	91,  // 0: banyan.api.v1.Reading.value:type_name -> google.protobuf.Value
+	8,   // 1: banyan.api.v1.ContextInfo.settings:type_name -> banyan.api.v1.SettingInfo
+	9,   // 2: banyan.api.v1.ContextInfo.variables:type_name -> banyan.api.v1.VariableInfo
+	10,  // 3: banyan.api.v1.ContextInfo.functions:type_name -> banyan.api.v1.FunctionInfo
+	6,   // 4: banyan.api.v1.ContextInfo.freshness:type_name -> banyan.api.v1.Freshness
+	4,   // 5: banyan.api.v1.ContextInfo.position:type_name -> banyan.api.v1.GeoPosition
+	76,  // 6: banyan.api.v1.ContextInfo.tags:type_name -> banyan.api.v1.ContextInfo.TagsEntry
+	77,  // 7: banyan.api.v1.ContextInfo.tag_sources:type_name -> banyan.api.v1.ContextInfo.TagSourcesEntry
+	7,   // 8: banyan.api.v1.Freshness.hops:type_name -> banyan.api.v1.FreshnessHop
+	0,   // 9: banyan.api.v1.SettingInfo.reading:type_name -> banyan.api.v1.Reading
+	0,   // 10: banyan.api.v1.VariableInfo.reading:type_name -> banyan.api.v1.Reading
+	11,  // 11: banyan.api.v1.FunctionInfo.parameters:type_name -> banyan.api.v1.FieldInfo
+	11,  // 12: banyan.api.v1.FunctionInfo.results:type_name -> banyan.api.v1.FieldInfo
+	14,  // 13: banyan.api.v1.ListResponse.entries:type_name -> banyan.api.v1.Entry
+	4,   // 14: banyan.api.v1.Entry.position:type_name -> banyan.api.v1.GeoPosition
+	78,  // 15: banyan.api.v1.Entry.tags:type_name -> banyan.api.v1.Entry.TagsEntry
+	91,  // 16: banyan.api.v1.SetRequest.value:type_name -> google.protobuf.Value
+	33,  // 17: banyan.api.v1.SetResponse.request:type_name -> banyan.api.v1.RequestInfo
+	79,  // 18: banyan.api.v1.CallRequest.arguments:type_name -> banyan.api.v1.CallRequest.ArgumentsEntry
+	80,  // 19: banyan.api.v1.CallRequest.texts:type_name -> banyan.api.v1.CallRequest.TextsEntry
+	19,  // 20: banyan.api.v1.CallResponse.results:type_name -> banyan.api.v1.Result
+	33,  // 21: banyan.api.v1.CallResponse.request:type_name -> banyan.api.v1.RequestInfo
+	91,  // 22: banyan.api.v1.Result.value:type_name -> google.protobuf.Value
+	81,  // 23: banyan.api.v1.CreateRequest.settings:type_name -> banyan.api.v1.CreateRequest.SettingsEntry
+	82,  // 24: banyan.api.v1.CreateRequest.texts:type_name -> banyan.api.v1.CreateRequest.TextsEntry
+	33,  // 25: banyan.api.v1.CreateResponse.request:type_name -> banyan.api.v1.RequestInfo
+	33,  // 26: banyan.api.v1.RemoveResponse.request:type_name -> banyan.api.v1.RequestInfo
+	25,  // 27: banyan.api.v1.ApplyRequest.edits:type_name -> banyan.api.v1.Edit
+	26,  // 28: banyan.api.v1.Edit.create:type_name -> banyan.api.v1.CreateEdit
+	27,  // 29: banyan.api.v1.Edit.change:type_name -> banyan.api.v1.ChangeEdit
+	28,  // 30: banyan.api.v1.Edit.remove:type_name -> banyan.api.v1.RemoveEdit
+	83,  // 31: banyan.api.v1.CreateEdit.settings:type_name -> banyan.api.v1.CreateEdit.SettingsEntry
+	84,  // 32: banyan.api.v1.CreateEdit.texts:type_name -> banyan.api.v1.CreateEdit.TextsEntry
+	85,  // 33: banyan.api.v1.CreateEdit.tags:type_name -> banyan.api.v1.CreateEdit.TagsEntry
+	86,  // 34: banyan.api.v1.ChangeEdit.settings:type_name -> banyan.api.v1.ChangeEdit.SettingsEntry
+	87,  // 35: banyan.api.v1.ChangeEdit.texts:type_name -> banyan.api.v1.ChangeEdit.TextsEntry
+	5,   // 36: banyan.api.v1.ChangeEdit.position:type_name -> banyan.api.v1.PositionChange
+	88,  // 37: banyan.api.v1.ChangeEdit.tags:type_name -> banyan.api.v1.ChangeEdit.TagsEntry
+	33,  // 38: banyan.api.v1.ApplyResponse.request:type_name -> banyan.api.v1.RequestInfo
+	33,  // 39: banyan.api.v1.RequestsResponse.requests:type_name -> banyan.api.v1.RequestInfo
+	19,  // 40: banyan.api.v1.RequestInfo.results:type_name -> banyan.api.v1.Result
+	36,  // 41: banyan.api.v1.ExportResponse.kinds:type_name -> banyan.api.v1.ExportKind
+	38,  // 42: banyan.api.v1.ExportResponse.contexts:type_name -> banyan.api.v1.ExportContext
+	37,  // 43: banyan.api.v1.ExportKind.settings:type_name -> banyan.api.v1.ExportSetting
+	91,  // 44: banyan.api.v1.ExportSetting.default:type_name -> google.protobuf.Value
+	89,  // 45: banyan.api.v1.ExportContext.settings:type_name -> banyan.api.v1.ExportContext.SettingsEntry
+	90,  // 46: banyan.api.v1.ExportContext.tags:type_name -> banyan.api.v1.ExportContext.TagsEntry
+	0,   // 47: banyan.api.v1.WatchResponse.readings:type_name -> banyan.api.v1.Reading
+	43,  // 48: banyan.api.v1.FollowResponse.definitions:type_name -> banyan.api.v1.Definitions
+	46,  // 49: banyan.api.v1.FollowResponse.samples:type_name -> banyan.api.v1.FollowSamples
+	47,  // 50: banyan.api.v1.FollowResponse.staleness:type_name -> banyan.api.v1.Staleness
+	44,  // 51: banyan.api.v1.Definitions.contexts:type_name -> banyan.api.v1.FollowContext
+	45,  // 52: banyan.api.v1.FollowContext.variables:type_name -> banyan.api.v1.FollowVariable
+	92,  // 53: banyan.api.v1.FollowVariable.type:type_name -> banyan.model.v1.Type
+	93,  // 54: banyan.api.v1.FollowSamples.samples:type_name -> banyan.model.v1.Samples
+	48,  // 55: banyan.api.v1.Staleness.stale:type_name -> banyan.api.v1.StalePath
+	55,  // 56: banyan.api.v1.WhoResponse.sessions:type_name -> banyan.api.v1.Session
+	56,  // 57: banyan.api.v1.WhoResponse.explanation:type_name -> banyan.api.v1.Explanation
+	57,  // 58: banyan.api.v1.Explanation.hops:type_name -> banyan.api.v1.ExplainedHop
+	61,  // 59: banyan.api.v1.Event.fields:type_name -> banyan.api.v1.EventField
+	91,  // 60: banyan.api.v1.EventField.value:type_name -> google.protobuf.Value
+	60,  // 61: banyan.api.v1.AppendRequest.events:type_name -> banyan.api.v1.Event
+	64,  // 62: banyan.api.v1.ReadRequest.filter:type_name -> banyan.api.v1.EventFilter
+	60,  // 63: banyan.api.v1.ReadResponse.events:type_name -> banyan.api.v1.Event
+	64,  // 64: banyan.api.v1.SearchRequest.filter:type_name -> banyan.api.v1.EventFilter
+	60,  // 65: banyan.api.v1.SearchResponse.events:type_name -> banyan.api.v1.Event
+	73,  // 66: banyan.api.v1.SearchResponse.missing:type_name -> banyan.api.v1.MissingNode
+	64,  // 67: banyan.api.v1.CountRequest.filter:type_name -> banyan.api.v1.EventFilter
+	71,  // 68: banyan.api.v1.CountResponse.counts:type_name -> banyan.api.v1.EventCount
+	73,  // 69: banyan.api.v1.CountResponse.missing:type_name -> banyan.api.v1.MissingNode
+	72,  // 70: banyan.api.v1.EventCount.sizes:type_name -> banyan.api.v1.Sizes
+	64,  // 71: banyan.api.v1.TailRequest.filter:type_name -> banyan.api.v1.EventFilter
+	60,  // 72: banyan.api.v1.TailResponse.events:type_name -> banyan.api.v1.Event
+	91,  // 73: banyan.api.v1.CallRequest.ArgumentsEntry.value:type_name -> google.protobuf.Value
+	91,  // 74: banyan.api.v1.CreateRequest.SettingsEntry.value:type_name -> google.protobuf.Value
+	91,  // 75: banyan.api.v1.CreateEdit.SettingsEntry.value:type_name -> google.protobuf.Value
+	91,  // 76: banyan.api.v1.ChangeEdit.SettingsEntry.value:type_name -> google.protobuf.Value
+	91,  // 77: banyan.api.v1.ExportContext.SettingsEntry.value:type_name -> google.protobuf.Value
+	1,   // 78: banyan.api.v1.TreeService.Get:input_type -> banyan.api.v1.GetRequest
+	2,   // 79: banyan.api.v1.TreeService.Describe:input_type -> banyan.api.v1.DescribeRequest
+	12,  // 80: banyan.api.v1.TreeService.List:input_type -> banyan.api.v1.ListRequest
+	15,  // 81: banyan.api.v1.TreeService.Set:input_type -> banyan.api.v1.SetRequest
+	17,  // 82: banyan.api.v1.TreeService.Call:input_type -> banyan.api.v1.CallRequest
+	20,  // 83: banyan.api.v1.TreeService.Create:input_type -> banyan.api.v1.CreateRequest
+	22,  // 84: banyan.api.v1.TreeService.Remove:input_type -> banyan.api.v1.RemoveRequest
+	24,  // 85: banyan.api.v1.TreeService.Apply:input_type -> banyan.api.v1.ApplyRequest
+	30,  // 86: banyan.api.v1.TreeService.Requests:input_type -> banyan.api.v1.RequestsRequest
+	32,  // 87: banyan.api.v1.TreeService.CancelRequest:input_type -> banyan.api.v1.CancelRequestRequest
+	34,  // 88: banyan.api.v1.TreeService.Export:input_type -> banyan.api.v1.ExportRequest
+	39,  // 89: banyan.api.v1.TreeService.Watch:input_type -> banyan.api.v1.WatchRequest
+	41,  // 90: banyan.api.v1.TreeService.Follow:input_type -> banyan.api.v1.FollowRequest
+	62,  // 91: banyan.api.v1.EventService.Append:input_type -> banyan.api.v1.AppendRequest
+	65,  // 92: banyan.api.v1.EventService.Read:input_type -> banyan.api.v1.ReadRequest
+	67,  // 93: banyan.api.v1.EventService.Search:input_type -> banyan.api.v1.SearchRequest
+	69,  // 94: banyan.api.v1.EventService.Count:input_type -> banyan.api.v1.CountRequest
+	74,  // 95: banyan.api.v1.EventService.Tail:input_type -> banyan.api.v1.TailRequest
+	49,  // 96: banyan.api.v1.SessionService.Login:input_type -> banyan.api.v1.LoginRequest
+	51,  // 97: banyan.api.v1.SessionService.Logout:input_type -> banyan.api.v1.LogoutRequest
+	53,  // 98: banyan.api.v1.SessionService.Who:input_type -> banyan.api.v1.WhoRequest
+	58,  // 99: banyan.api.v1.NodeService.Info:input_type -> banyan.api.v1.InfoRequest
+	0,   // 100: banyan.api.v1.TreeService.Get:output_type -> banyan.api.v1.Reading
+	3,   // 101: banyan.api.v1.TreeService.Describe:output_type -> banyan.api.v1.ContextInfo
+	13,  // 102: banyan.api.v1.TreeService.List:output_type -> banyan.api.v1.ListResponse
+	16,  // 103: banyan.api.v1.TreeService.Set:output_type -> banyan.api.v1.SetResponse
+	18,  // 104: banyan.api.v1.TreeService.Call:output_type -> banyan.api.v1.CallResponse
+	21,  // 105: banyan.api.v1.TreeService.Create:output_type -> banyan.api.v1.CreateResponse
+	23,  // 106: banyan.api.v1.TreeService.Remove:output_type -> banyan.api.v1.RemoveResponse
+	29,  // 107: banyan.api.v1.TreeService.Apply:output_type -> banyan.api.v1.ApplyResponse
+	31,  // 108: banyan.api.v1.TreeService.Requests:output_type -> banyan.api.v1.RequestsResponse
+	33,  // 109: banyan.api.v1.TreeService.CancelRequest:output_type -> banyan.api.v1.RequestInfo
+	35,  // 110: banyan.api.v1.TreeService.Export:output_type -> banyan.api.v1.ExportResponse
+	40,  // 111: banyan.api.v1.TreeService.Watch:output_type -> banyan.api.v1.WatchResponse
+	42,  // 112: banyan.api.v1.TreeService.Follow:output_type -> banyan.api.v1.FollowResponse
+	63,  // 113: banyan.api.v1.EventService.Append:output_type -> banyan.api.v1.AppendResponse
+	66,  // 114: banyan.api.v1.EventService.Read:output_type -> banyan.api.v1.ReadResponse
+	68,  // 115: banyan.api.v1.EventService.Search:output_type -> banyan.api.v1.SearchResponse
+	70,  // 116: banyan.api.v1.EventService.Count:output_type -> banyan.api.v1.CountResponse
+	75,  // 117: banyan.api.v1.EventService.Tail:output_type -> banyan.api.v1.TailResponse
+	50,  // 118: banyan.api.v1.SessionService.Login:output_type -> banyan.api.v1.LoginResponse
+	52,  // 119: banyan.api.v1.SessionService.Logout:output_type -> banyan.api.v1.LogoutResponse
+	54,  // 120: banyan.api.v1.SessionService.Who:output_type -> banyan.api.v1.WhoResponse
+	59,  // 121: banyan.api.v1.NodeService.Info:output_type -> banyan.api.v1.InfoResponse
+	100, // [100:122] is the sub-list for method output_type
+	78,  // [78:100] is the sub-list for method input_type
+	78,  // [78:78] is the sub-list for extension type_name
+	78,  // [78:78] is the sub-list for extension extendee
+	0,   // [0:78] is the sub-list for field type_name
 }
 
 func init() { file_banyan_api_v1_api_proto_init() }
@@ -6656,7 +6741,7 @@ func file_banyan_api_v1_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_api_v1_api_proto_rawDesc), len(file_banyan_api_v1_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   85,
+			NumMessages:   91,
 			NumExtensions: 0,
 			NumServices:   4,
 		},

@@ -33,6 +33,7 @@ type FindRequest struct {
 	Positioned    bool                   `protobuf:"varint,5,opt,name=positioned,proto3" json:"positioned,omitempty"` // it sets a position itself
 	After         string                 `protobuf:"bytes,6,opt,name=after,proto3" json:"after,omitempty"`            // next of the previous page
 	Limit         int32                  `protobuf:"varint,7,opt,name=limit,proto3" json:"limit,omitempty"`           // 1 to 1,000; 0 means 200
+	Tags          string                 `protobuf:"bytes,8,opt,name=tags,proto3" json:"tags,omitempty"`              // a selector over own and inherited tags, like "env=prod, floor!=2"
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -114,6 +115,13 @@ func (x *FindRequest) GetLimit() int32 {
 		return x.Limit
 	}
 	return 0
+}
+
+func (x *FindRequest) GetTags() string {
+	if x != nil {
+		return x.Tags
+	}
+	return ""
 }
 
 type FindResponse struct {
@@ -740,7 +748,7 @@ var File_banyan_api_v1_catalog_proto protoreflect.FileDescriptor
 
 const file_banyan_api_v1_catalog_proto_rawDesc = "" +
 	"\n" +
-	"\x1bbanyan/api/v1/catalog.proto\x12\rbanyan.api.v1\x1a\x17banyan/api/v1/api.proto\"\xb3\x01\n" +
+	"\x1bbanyan/api/v1/catalog.proto\x12\rbanyan.api.v1\x1a\x17banyan/api/v1/api.proto\"\xc7\x01\n" +
 	"\vFindRequest\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
@@ -750,7 +758,8 @@ const file_banyan_api_v1_catalog_proto_rawDesc = "" +
 	"positioned\x18\x05 \x01(\bR\n" +
 	"positioned\x12\x14\n" +
 	"\x05after\x18\x06 \x01(\tR\x05after\x12\x14\n" +
-	"\x05limit\x18\a \x01(\x05R\x05limit\"h\n" +
+	"\x05limit\x18\a \x01(\x05R\x05limit\x12\x12\n" +
+	"\x04tags\x18\b \x01(\tR\x04tags\"h\n" +
 	"\fFindResponse\x12.\n" +
 	"\aentries\x18\x01 \x03(\v2\x14.banyan.api.v1.EntryR\aentries\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\tR\x04next\x12\x14\n" +

@@ -3294,6 +3294,7 @@ type Edit struct {
 	//	*Edit_Remove
 	//	*Edit_Locate
 	//	*Edit_Move
+	//	*Edit_Tag
 	Operation     isEdit_Operation `protobuf_oneof:"operation"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3388,6 +3389,15 @@ func (x *Edit) GetMove() *MoveOperation {
 	return nil
 }
 
+func (x *Edit) GetTag() *TagOperation {
+	if x != nil {
+		if x, ok := x.Operation.(*Edit_Tag); ok {
+			return x.Tag
+		}
+	}
+	return nil
+}
+
 type isEdit_Operation interface {
 	isEdit_Operation()
 }
@@ -3412,6 +3422,10 @@ type Edit_Move struct {
 	Move *MoveOperation `protobuf:"bytes,6,opt,name=move,proto3,oneof"` // the only edit of its batch
 }
 
+type Edit_Tag struct {
+	Tag *TagOperation `protobuf:"bytes,7,opt,name=tag,proto3,oneof"`
+}
+
 func (*Edit_Create) isEdit_Operation() {}
 
 func (*Edit_Change) isEdit_Operation() {}
@@ -3421,6 +3435,78 @@ func (*Edit_Remove) isEdit_Operation() {}
 func (*Edit_Locate) isEdit_Operation() {}
 
 func (*Edit_Move) isEdit_Operation() {}
+
+func (*Edit_Tag) isEdit_Operation() {}
+
+// A creation or a change that includes tags. It is an operation of its own so that earlier versions refuse it.
+type TagOperation struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Tags  string                 `protobuf:"bytes,1,opt,name=tags,proto3" json:"tags,omitempty"` // lines of KEY=VALUE; an empty value removes the key
+	// Exactly one of these is present.
+	Create        *CreateOperation `protobuf:"bytes,2,opt,name=create,proto3" json:"create,omitempty"`
+	Change        *ChangeOperation `protobuf:"bytes,3,opt,name=change,proto3" json:"change,omitempty"`
+	Locate        *LocateOperation `protobuf:"bytes,4,opt,name=locate,proto3" json:"locate,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TagOperation) Reset() {
+	*x = TagOperation{}
+	mi := &file_banyan_link_v1_link_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TagOperation) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TagOperation) ProtoMessage() {}
+
+func (x *TagOperation) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_link_v1_link_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TagOperation.ProtoReflect.Descriptor instead.
+func (*TagOperation) Descriptor() ([]byte, []int) {
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *TagOperation) GetTags() string {
+	if x != nil {
+		return x.Tags
+	}
+	return ""
+}
+
+func (x *TagOperation) GetCreate() *CreateOperation {
+	if x != nil {
+		return x.Create
+	}
+	return nil
+}
+
+func (x *TagOperation) GetChange() *ChangeOperation {
+	if x != nil {
+		return x.Change
+	}
+	return nil
+}
+
+func (x *TagOperation) GetLocate() *LocateOperation {
+	if x != nil {
+		return x.Locate
+	}
+	return nil
+}
 
 // A change that includes the position. It is an operation of its own so that earlier versions refuse it; a new field they would ignore.
 type LocateOperation struct {
@@ -3433,7 +3519,7 @@ type LocateOperation struct {
 
 func (x *LocateOperation) Reset() {
 	*x = LocateOperation{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[39]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3445,7 +3531,7 @@ func (x *LocateOperation) String() string {
 func (*LocateOperation) ProtoMessage() {}
 
 func (x *LocateOperation) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[39]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3458,7 +3544,7 @@ func (x *LocateOperation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocateOperation.ProtoReflect.Descriptor instead.
 func (*LocateOperation) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{39}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *LocateOperation) GetChange() *ChangeOperation {
@@ -3485,7 +3571,7 @@ type MoveOperation struct {
 
 func (x *MoveOperation) Reset() {
 	*x = MoveOperation{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[40]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3497,7 +3583,7 @@ func (x *MoveOperation) String() string {
 func (*MoveOperation) ProtoMessage() {}
 
 func (x *MoveOperation) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[40]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3510,7 +3596,7 @@ func (x *MoveOperation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveOperation.ProtoReflect.Descriptor instead.
 func (*MoveOperation) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{40}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *MoveOperation) GetTo() string {
@@ -3538,7 +3624,7 @@ type ChangeOperation struct {
 
 func (x *ChangeOperation) Reset() {
 	*x = ChangeOperation{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[41]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3550,7 +3636,7 @@ func (x *ChangeOperation) String() string {
 func (*ChangeOperation) ProtoMessage() {}
 
 func (x *ChangeOperation) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[41]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3563,7 +3649,7 @@ func (x *ChangeOperation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeOperation.ProtoReflect.Descriptor instead.
 func (*ChangeOperation) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{41}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ChangeOperation) GetSettings() []*modelv1.Argument {
@@ -3603,7 +3689,7 @@ type ExecuteResponse struct {
 
 func (x *ExecuteResponse) Reset() {
 	*x = ExecuteResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[42]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3615,7 +3701,7 @@ func (x *ExecuteResponse) String() string {
 func (*ExecuteResponse) ProtoMessage() {}
 
 func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[42]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3628,7 +3714,7 @@ func (x *ExecuteResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExecuteResponse.ProtoReflect.Descriptor instead.
 func (*ExecuteResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{42}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ExecuteResponse) GetError() *modelv1.Error {
@@ -3702,7 +3788,7 @@ type RedeemRequest struct {
 
 func (x *RedeemRequest) Reset() {
 	*x = RedeemRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[43]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3714,7 +3800,7 @@ func (x *RedeemRequest) String() string {
 func (*RedeemRequest) ProtoMessage() {}
 
 func (x *RedeemRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[43]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3727,7 +3813,7 @@ func (x *RedeemRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemRequest.ProtoReflect.Descriptor instead.
 func (*RedeemRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{43}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RedeemRequest) GetSecret() []byte {
@@ -3790,7 +3876,7 @@ type ExportTerms struct {
 
 func (x *ExportTerms) Reset() {
 	*x = ExportTerms{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[44]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3802,7 +3888,7 @@ func (x *ExportTerms) String() string {
 func (*ExportTerms) ProtoMessage() {}
 
 func (x *ExportTerms) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[44]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3815,7 +3901,7 @@ func (x *ExportTerms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportTerms.ProtoReflect.Descriptor instead.
 func (*ExportTerms) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{44}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ExportTerms) GetPatterns() []string {
@@ -3852,7 +3938,7 @@ type RedeemResponse struct {
 
 func (x *RedeemResponse) Reset() {
 	*x = RedeemResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[45]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3864,7 +3950,7 @@ func (x *RedeemResponse) String() string {
 func (*RedeemResponse) ProtoMessage() {}
 
 func (x *RedeemResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[45]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3877,7 +3963,7 @@ func (x *RedeemResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemResponse.ProtoReflect.Descriptor instead.
 func (*RedeemResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{45}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RedeemResponse) GetError() *modelv1.Error {
@@ -3927,7 +4013,7 @@ type MeetRequest struct {
 
 func (x *MeetRequest) Reset() {
 	*x = MeetRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[46]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3939,7 +4025,7 @@ func (x *MeetRequest) String() string {
 func (*MeetRequest) ProtoMessage() {}
 
 func (x *MeetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[46]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3952,7 +4038,7 @@ func (x *MeetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetRequest.ProtoReflect.Descriptor instead.
 func (*MeetRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{46}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *MeetRequest) GetVersion() uint32 {
@@ -3996,7 +4082,7 @@ type MeetResponse struct {
 
 func (x *MeetResponse) Reset() {
 	*x = MeetResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[47]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4008,7 +4094,7 @@ func (x *MeetResponse) String() string {
 func (*MeetResponse) ProtoMessage() {}
 
 func (x *MeetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[47]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4021,7 +4107,7 @@ func (x *MeetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeetResponse.ProtoReflect.Descriptor instead.
 func (*MeetResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{47}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *MeetResponse) GetError() *modelv1.Error {
@@ -4074,7 +4160,7 @@ type KeepRequest struct {
 
 func (x *KeepRequest) Reset() {
 	*x = KeepRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[48]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4086,7 +4172,7 @@ func (x *KeepRequest) String() string {
 func (*KeepRequest) ProtoMessage() {}
 
 func (x *KeepRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[48]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4099,7 +4185,7 @@ func (x *KeepRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepRequest.ProtoReflect.Descriptor instead.
 func (*KeepRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{48}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *KeepRequest) GetBody() isKeepRequest_Body {
@@ -4168,7 +4254,7 @@ type Keeping struct {
 
 func (x *Keeping) Reset() {
 	*x = Keeping{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[49]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4180,7 +4266,7 @@ func (x *Keeping) String() string {
 func (*Keeping) ProtoMessage() {}
 
 func (x *Keeping) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[49]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4193,7 +4279,7 @@ func (x *Keeping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Keeping.ProtoReflect.Descriptor instead.
 func (*Keeping) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{49}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Keeping) GetMost() uint64 {
@@ -4222,7 +4308,7 @@ type KeepAnswer struct {
 
 func (x *KeepAnswer) Reset() {
 	*x = KeepAnswer{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[50]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4234,7 +4320,7 @@ func (x *KeepAnswer) String() string {
 func (*KeepAnswer) ProtoMessage() {}
 
 func (x *KeepAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[50]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4247,7 +4333,7 @@ func (x *KeepAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepAnswer.ProtoReflect.Descriptor instead.
 func (*KeepAnswer) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{50}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *KeepAnswer) GetSum() []byte {
@@ -4291,7 +4377,7 @@ type KeepResponse struct {
 
 func (x *KeepResponse) Reset() {
 	*x = KeepResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[51]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4303,7 +4389,7 @@ func (x *KeepResponse) String() string {
 func (*KeepResponse) ProtoMessage() {}
 
 func (x *KeepResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[51]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4316,7 +4402,7 @@ func (x *KeepResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepResponse.ProtoReflect.Descriptor instead.
 func (*KeepResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{51}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *KeepResponse) GetBody() isKeepResponse_Body {
@@ -4370,7 +4456,7 @@ type KeepOffer struct {
 
 func (x *KeepOffer) Reset() {
 	*x = KeepOffer{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[52]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4382,7 +4468,7 @@ func (x *KeepOffer) String() string {
 func (*KeepOffer) ProtoMessage() {}
 
 func (x *KeepOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[52]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4395,7 +4481,7 @@ func (x *KeepOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeepOffer.ProtoReflect.Descriptor instead.
 func (*KeepOffer) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{52}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *KeepOffer) GetSum() []byte {
@@ -4426,7 +4512,7 @@ type RecoverRequest struct {
 
 func (x *RecoverRequest) Reset() {
 	*x = RecoverRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[53]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4438,7 +4524,7 @@ func (x *RecoverRequest) String() string {
 func (*RecoverRequest) ProtoMessage() {}
 
 func (x *RecoverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[53]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4451,7 +4537,7 @@ func (x *RecoverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverRequest.ProtoReflect.Descriptor instead.
 func (*RecoverRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{53}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *RecoverRequest) GetBody() isRecoverRequest_Body {
@@ -4525,7 +4611,7 @@ type RecoverResponse struct {
 
 func (x *RecoverResponse) Reset() {
 	*x = RecoverResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[54]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4537,7 +4623,7 @@ func (x *RecoverResponse) String() string {
 func (*RecoverResponse) ProtoMessage() {}
 
 func (x *RecoverResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[54]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4550,7 +4636,7 @@ func (x *RecoverResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverResponse.ProtoReflect.Descriptor instead.
 func (*RecoverResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{54}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RecoverResponse) GetBody() isRecoverResponse_Body {
@@ -4637,7 +4723,7 @@ type ExplainRequest struct {
 
 func (x *ExplainRequest) Reset() {
 	*x = ExplainRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[55]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4649,7 +4735,7 @@ func (x *ExplainRequest) String() string {
 func (*ExplainRequest) ProtoMessage() {}
 
 func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[55]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4662,7 +4748,7 @@ func (x *ExplainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainRequest.ProtoReflect.Descriptor instead.
 func (*ExplainRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{55}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ExplainRequest) GetPrincipal() *Principal {
@@ -4710,7 +4796,7 @@ type ExplainResponse struct {
 
 func (x *ExplainResponse) Reset() {
 	*x = ExplainResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[56]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4722,7 +4808,7 @@ func (x *ExplainResponse) String() string {
 func (*ExplainResponse) ProtoMessage() {}
 
 func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[56]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4735,7 +4821,7 @@ func (x *ExplainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainResponse.ProtoReflect.Descriptor instead.
 func (*ExplainResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{56}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ExplainResponse) GetError() *modelv1.Error {
@@ -4769,7 +4855,7 @@ type ExplainedHop struct {
 
 func (x *ExplainedHop) Reset() {
 	*x = ExplainedHop{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[57]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4781,7 +4867,7 @@ func (x *ExplainedHop) String() string {
 func (*ExplainedHop) ProtoMessage() {}
 
 func (x *ExplainedHop) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[57]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4794,7 +4880,7 @@ func (x *ExplainedHop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainedHop.ProtoReflect.Descriptor instead.
 func (*ExplainedHop) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{57}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ExplainedHop) GetNode() string {
@@ -4862,7 +4948,7 @@ type InspectRequest struct {
 
 func (x *InspectRequest) Reset() {
 	*x = InspectRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[58]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4874,7 +4960,7 @@ func (x *InspectRequest) String() string {
 func (*InspectRequest) ProtoMessage() {}
 
 func (x *InspectRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[58]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4887,7 +4973,7 @@ func (x *InspectRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectRequest.ProtoReflect.Descriptor instead.
 func (*InspectRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{58}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *InspectRequest) GetConsumer() *InspectResponse {
@@ -4919,7 +5005,7 @@ type InspectResponse struct {
 
 func (x *InspectResponse) Reset() {
 	*x = InspectResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[59]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4931,7 +5017,7 @@ func (x *InspectResponse) String() string {
 func (*InspectResponse) ProtoMessage() {}
 
 func (x *InspectResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[59]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4944,7 +5030,7 @@ func (x *InspectResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectResponse.ProtoReflect.Descriptor instead.
 func (*InspectResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{59}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *InspectResponse) GetVersion() uint32 {
@@ -5059,7 +5145,7 @@ type InspectedExport struct {
 
 func (x *InspectedExport) Reset() {
 	*x = InspectedExport{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[60]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5071,7 +5157,7 @@ func (x *InspectedExport) String() string {
 func (*InspectedExport) ProtoMessage() {}
 
 func (x *InspectedExport) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[60]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5084,7 +5170,7 @@ func (x *InspectedExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectedExport.ProtoReflect.Descriptor instead.
 func (*InspectedExport) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{60}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *InspectedExport) GetName() string {
@@ -5141,7 +5227,7 @@ type OfferEventsRequest struct {
 
 func (x *OfferEventsRequest) Reset() {
 	*x = OfferEventsRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[61]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5153,7 +5239,7 @@ func (x *OfferEventsRequest) String() string {
 func (*OfferEventsRequest) ProtoMessage() {}
 
 func (x *OfferEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[61]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5166,7 +5252,7 @@ func (x *OfferEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OfferEventsRequest.ProtoReflect.Descriptor instead.
 func (*OfferEventsRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{61}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *OfferEventsRequest) GetExport() string {
@@ -5209,7 +5295,7 @@ type LogWish struct {
 
 func (x *LogWish) Reset() {
 	*x = LogWish{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[62]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5221,7 +5307,7 @@ func (x *LogWish) String() string {
 func (*LogWish) ProtoMessage() {}
 
 func (x *LogWish) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[62]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5234,7 +5320,7 @@ func (x *LogWish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogWish.ProtoReflect.Descriptor instead.
 func (*LogWish) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{62}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *LogWish) GetLog() EventLog {
@@ -5275,7 +5361,7 @@ type OfferEventsResponse struct {
 
 func (x *OfferEventsResponse) Reset() {
 	*x = OfferEventsResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[63]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5287,7 +5373,7 @@ func (x *OfferEventsResponse) String() string {
 func (*OfferEventsResponse) ProtoMessage() {}
 
 func (x *OfferEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[63]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5300,7 +5386,7 @@ func (x *OfferEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OfferEventsResponse.ProtoReflect.Descriptor instead.
 func (*OfferEventsResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{63}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *OfferEventsResponse) GetEpoch() *modelv1.Epoch {
@@ -5328,7 +5414,7 @@ type LogOffer struct {
 
 func (x *LogOffer) Reset() {
 	*x = LogOffer{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[64]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5340,7 +5426,7 @@ func (x *LogOffer) String() string {
 func (*LogOffer) ProtoMessage() {}
 
 func (x *LogOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[64]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5353,7 +5439,7 @@ func (x *LogOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogOffer.ProtoReflect.Descriptor instead.
 func (*LogOffer) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{64}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *LogOffer) GetLog() EventLog {
@@ -5396,7 +5482,7 @@ type EventRange struct {
 
 func (x *EventRange) Reset() {
 	*x = EventRange{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[65]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5408,7 +5494,7 @@ func (x *EventRange) String() string {
 func (*EventRange) ProtoMessage() {}
 
 func (x *EventRange) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[65]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5421,7 +5507,7 @@ func (x *EventRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventRange.ProtoReflect.Descriptor instead.
 func (*EventRange) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{65}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *EventRange) GetSource() *Origin {
@@ -5494,7 +5580,7 @@ type FetchEventsRequest struct {
 
 func (x *FetchEventsRequest) Reset() {
 	*x = FetchEventsRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[66]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5506,7 +5592,7 @@ func (x *FetchEventsRequest) String() string {
 func (*FetchEventsRequest) ProtoMessage() {}
 
 func (x *FetchEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[66]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5519,7 +5605,7 @@ func (x *FetchEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchEventsRequest.ProtoReflect.Descriptor instead.
 func (*FetchEventsRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{66}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *FetchEventsRequest) GetExport() string {
@@ -5575,7 +5661,7 @@ type FetchEventsResponse struct {
 
 func (x *FetchEventsResponse) Reset() {
 	*x = FetchEventsResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[67]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5587,7 +5673,7 @@ func (x *FetchEventsResponse) String() string {
 func (*FetchEventsResponse) ProtoMessage() {}
 
 func (x *FetchEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[67]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5600,7 +5686,7 @@ func (x *FetchEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchEventsResponse.ProtoReflect.Descriptor instead.
 func (*FetchEventsResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{67}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *FetchEventsResponse) GetPieces() []*EventPiece {
@@ -5635,7 +5721,7 @@ type EventPiece struct {
 
 func (x *EventPiece) Reset() {
 	*x = EventPiece{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[68]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5647,7 +5733,7 @@ func (x *EventPiece) String() string {
 func (*EventPiece) ProtoMessage() {}
 
 func (x *EventPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[68]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5660,7 +5746,7 @@ func (x *EventPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPiece.ProtoReflect.Descriptor instead.
 func (*EventPiece) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{68}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *EventPiece) GetRange() *EventRange {
@@ -5698,7 +5784,7 @@ type CopiedEvent struct {
 
 func (x *CopiedEvent) Reset() {
 	*x = CopiedEvent{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[69]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5710,7 +5796,7 @@ func (x *CopiedEvent) String() string {
 func (*CopiedEvent) ProtoMessage() {}
 
 func (x *CopiedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[69]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5723,7 +5809,7 @@ func (x *CopiedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedEvent.ProtoReflect.Descriptor instead.
 func (*CopiedEvent) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{69}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *CopiedEvent) GetNumber() uint64 {
@@ -5827,7 +5913,7 @@ type CopiedField struct {
 
 func (x *CopiedField) Reset() {
 	*x = CopiedField{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[70]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5839,7 +5925,7 @@ func (x *CopiedField) String() string {
 func (*CopiedField) ProtoMessage() {}
 
 func (x *CopiedField) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[70]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5852,7 +5938,7 @@ func (x *CopiedField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedField.ProtoReflect.Descriptor instead.
 func (*CopiedField) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{70}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *CopiedField) GetName() uint32 {
@@ -5899,7 +5985,7 @@ type SearchRequest struct {
 
 func (x *SearchRequest) Reset() {
 	*x = SearchRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[71]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5911,7 +5997,7 @@ func (x *SearchRequest) String() string {
 func (*SearchRequest) ProtoMessage() {}
 
 func (x *SearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[71]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5924,7 +6010,7 @@ func (x *SearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchRequest.ProtoReflect.Descriptor instead.
 func (*SearchRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{71}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *SearchRequest) GetPrincipal() *Principal {
@@ -6072,7 +6158,7 @@ type EventPlace struct {
 
 func (x *EventPlace) Reset() {
 	*x = EventPlace{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[72]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6084,7 +6170,7 @@ func (x *EventPlace) String() string {
 func (*EventPlace) ProtoMessage() {}
 
 func (x *EventPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[72]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6097,7 +6183,7 @@ func (x *EventPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPlace.ProtoReflect.Descriptor instead.
 func (*EventPlace) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{72}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *EventPlace) GetSource() *Origin {
@@ -6134,7 +6220,7 @@ type SearchResponse struct {
 
 func (x *SearchResponse) Reset() {
 	*x = SearchResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[73]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6146,7 +6232,7 @@ func (x *SearchResponse) String() string {
 func (*SearchResponse) ProtoMessage() {}
 
 func (x *SearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[73]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6159,7 +6245,7 @@ func (x *SearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchResponse.ProtoReflect.Descriptor instead.
 func (*SearchResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{73}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SearchResponse) GetFound() *FetchEventsResponse {
@@ -6208,7 +6294,7 @@ type SearchedNode struct {
 
 func (x *SearchedNode) Reset() {
 	*x = SearchedNode{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[74]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6220,7 +6306,7 @@ func (x *SearchedNode) String() string {
 func (*SearchedNode) ProtoMessage() {}
 
 func (x *SearchedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[74]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6233,7 +6319,7 @@ func (x *SearchedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchedNode.ProtoReflect.Descriptor instead.
 func (*SearchedNode) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{74}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *SearchedNode) GetNode() []byte {
@@ -6262,7 +6348,7 @@ type CountRequest struct {
 
 func (x *CountRequest) Reset() {
 	*x = CountRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[75]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6274,7 +6360,7 @@ func (x *CountRequest) String() string {
 func (*CountRequest) ProtoMessage() {}
 
 func (x *CountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[75]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6287,7 +6373,7 @@ func (x *CountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountRequest.ProtoReflect.Descriptor instead.
 func (*CountRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{75}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *CountRequest) GetSearch() *SearchRequest {
@@ -6342,7 +6428,7 @@ type CountResponse struct {
 
 func (x *CountResponse) Reset() {
 	*x = CountResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[76]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6354,7 +6440,7 @@ func (x *CountResponse) String() string {
 func (*CountResponse) ProtoMessage() {}
 
 func (x *CountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[76]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6367,7 +6453,7 @@ func (x *CountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountResponse.ProtoReflect.Descriptor instead.
 func (*CountResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{76}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *CountResponse) GetContexts() []*modelv1.ContextId {
@@ -6486,7 +6572,7 @@ type CountedSource struct {
 
 func (x *CountedSource) Reset() {
 	*x = CountedSource{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[77]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6498,7 +6584,7 @@ func (x *CountedSource) String() string {
 func (*CountedSource) ProtoMessage() {}
 
 func (x *CountedSource) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[77]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6511,7 +6597,7 @@ func (x *CountedSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedSource.ProtoReflect.Descriptor instead.
 func (*CountedSource) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{77}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *CountedSource) GetSource() *Origin {
@@ -6545,7 +6631,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[78]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6557,7 +6643,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[78]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6570,7 +6656,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{78}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *HistoryRequest) GetPrincipal() *Principal {
@@ -6631,7 +6717,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[79]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6643,7 +6729,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[79]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6656,7 +6742,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{79}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *HistoryResponse) GetSeries() []*HistorySeries {
@@ -6680,7 +6766,7 @@ type HistorySeries struct {
 
 func (x *HistorySeries) Reset() {
 	*x = HistorySeries{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6692,7 +6778,7 @@ func (x *HistorySeries) String() string {
 func (*HistorySeries) ProtoMessage() {}
 
 func (x *HistorySeries) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6705,7 +6791,7 @@ func (x *HistorySeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistorySeries.ProtoReflect.Descriptor instead.
 func (*HistorySeries) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{80}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *HistorySeries) GetFailure() string {
@@ -6900,7 +6986,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\athrough\x18\x06 \x01(\x04R\athrough\x12\x12\n" +
 	"\x04head\x18\a \x01(\x04R\x04head\x12\x12\n" +
 	"\x04live\x18\b \x01(\bR\x04live\x12\x12\n" +
-	"\x04anew\x18\t \x01(\bR\x04anew\"\xc5\x02\n" +
+	"\x04anew\x18\t \x01(\bR\x04anew\"\xcb\x02\n" +
 	"\n" +
 	"Definition\x12\x16\n" +
 	"\x06origin\x18\x01 \x01(\rR\x06origin\x12\x16\n" +
@@ -6914,7 +7000,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x05route\x18\t \x01(\rR\x05route\x128\n" +
 	"\bsettings\x18\n" +
 	" \x03(\v2\x1c.banyan.link.v1.SettingValueR\bsettings\x12\x18\n" +
-	"\adefined\x18\v \x01(\x04R\adefinedJ\x04\bd\x10e\"R\n" +
+	"\adefined\x18\v \x01(\x04R\adefinedJ\x04\bd\x10eJ\x04\be\x10f\"R\n" +
 	"\fSettingValue\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\rR\x05index\x12,\n" +
 	"\x05value\x18\x02 \x01(\v2\x16.banyan.model.v1.ValueR\x05value\"\x83\x01\n" +
@@ -6975,15 +7061,21 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x05below\x18\x02 \x01(\bR\x05below\"U\n" +
 	"\x0eApplyOperation\x12*\n" +
 	"\x05edits\x18\x01 \x03(\v2\x14.banyan.link.v1.EditR\x05edits\x12\x17\n" +
-	"\adry_run\x18\x02 \x01(\bR\x06dryRun\"\xc8\x02\n" +
+	"\adry_run\x18\x02 \x01(\bR\x06dryRun\"\xfa\x02\n" +
 	"\x04Edit\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x129\n" +
 	"\x06create\x18\x02 \x01(\v2\x1f.banyan.link.v1.CreateOperationH\x00R\x06create\x129\n" +
 	"\x06change\x18\x03 \x01(\v2\x1f.banyan.link.v1.ChangeOperationH\x00R\x06change\x129\n" +
 	"\x06remove\x18\x04 \x01(\v2\x1f.banyan.link.v1.RemoveOperationH\x00R\x06remove\x129\n" +
 	"\x06locate\x18\x05 \x01(\v2\x1f.banyan.link.v1.LocateOperationH\x00R\x06locate\x123\n" +
-	"\x04move\x18\x06 \x01(\v2\x1d.banyan.link.v1.MoveOperationH\x00R\x04moveB\v\n" +
-	"\toperation\"\x81\x01\n" +
+	"\x04move\x18\x06 \x01(\v2\x1d.banyan.link.v1.MoveOperationH\x00R\x04move\x120\n" +
+	"\x03tag\x18\a \x01(\v2\x1c.banyan.link.v1.TagOperationH\x00R\x03tagB\v\n" +
+	"\toperation\"\xcd\x01\n" +
+	"\fTagOperation\x12\x12\n" +
+	"\x04tags\x18\x01 \x01(\tR\x04tags\x127\n" +
+	"\x06create\x18\x02 \x01(\v2\x1f.banyan.link.v1.CreateOperationR\x06create\x127\n" +
+	"\x06change\x18\x03 \x01(\v2\x1f.banyan.link.v1.ChangeOperationR\x06change\x127\n" +
+	"\x06locate\x18\x04 \x01(\v2\x1f.banyan.link.v1.LocateOperationR\x06locate\"\x81\x01\n" +
 	"\x0fLocateOperation\x127\n" +
 	"\x06change\x18\x01 \x01(\v2\x1f.banyan.link.v1.ChangeOperationR\x06change\x125\n" +
 	"\blocation\x18\x02 \x01(\v2\x19.banyan.model.v1.LocationR\blocation\"V\n" +
@@ -7307,7 +7399,7 @@ func file_banyan_link_v1_link_proto_rawDescGZIP() []byte {
 }
 
 var file_banyan_link_v1_link_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
+var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 82)
 var file_banyan_link_v1_link_proto_goTypes = []any{
 	(Resume)(0),                 // 0: banyan.link.v1.Resume
 	(LaneKind)(0),               // 1: banyan.link.v1.LaneKind
@@ -7353,58 +7445,59 @@ var file_banyan_link_v1_link_proto_goTypes = []any{
 	(*RemoveOperation)(nil),     // 41: banyan.link.v1.RemoveOperation
 	(*ApplyOperation)(nil),      // 42: banyan.link.v1.ApplyOperation
 	(*Edit)(nil),                // 43: banyan.link.v1.Edit
-	(*LocateOperation)(nil),     // 44: banyan.link.v1.LocateOperation
-	(*MoveOperation)(nil),       // 45: banyan.link.v1.MoveOperation
-	(*ChangeOperation)(nil),     // 46: banyan.link.v1.ChangeOperation
-	(*ExecuteResponse)(nil),     // 47: banyan.link.v1.ExecuteResponse
-	(*RedeemRequest)(nil),       // 48: banyan.link.v1.RedeemRequest
-	(*ExportTerms)(nil),         // 49: banyan.link.v1.ExportTerms
-	(*RedeemResponse)(nil),      // 50: banyan.link.v1.RedeemResponse
-	(*MeetRequest)(nil),         // 51: banyan.link.v1.MeetRequest
-	(*MeetResponse)(nil),        // 52: banyan.link.v1.MeetResponse
-	(*KeepRequest)(nil),         // 53: banyan.link.v1.KeepRequest
-	(*Keeping)(nil),             // 54: banyan.link.v1.Keeping
-	(*KeepAnswer)(nil),          // 55: banyan.link.v1.KeepAnswer
-	(*KeepResponse)(nil),        // 56: banyan.link.v1.KeepResponse
-	(*KeepOffer)(nil),           // 57: banyan.link.v1.KeepOffer
-	(*RecoverRequest)(nil),      // 58: banyan.link.v1.RecoverRequest
-	(*RecoverResponse)(nil),     // 59: banyan.link.v1.RecoverResponse
-	(*ExplainRequest)(nil),      // 60: banyan.link.v1.ExplainRequest
-	(*ExplainResponse)(nil),     // 61: banyan.link.v1.ExplainResponse
-	(*ExplainedHop)(nil),        // 62: banyan.link.v1.ExplainedHop
-	(*InspectRequest)(nil),      // 63: banyan.link.v1.InspectRequest
-	(*InspectResponse)(nil),     // 64: banyan.link.v1.InspectResponse
-	(*InspectedExport)(nil),     // 65: banyan.link.v1.InspectedExport
-	(*OfferEventsRequest)(nil),  // 66: banyan.link.v1.OfferEventsRequest
-	(*LogWish)(nil),             // 67: banyan.link.v1.LogWish
-	(*OfferEventsResponse)(nil), // 68: banyan.link.v1.OfferEventsResponse
-	(*LogOffer)(nil),            // 69: banyan.link.v1.LogOffer
-	(*EventRange)(nil),          // 70: banyan.link.v1.EventRange
-	(*FetchEventsRequest)(nil),  // 71: banyan.link.v1.FetchEventsRequest
-	(*FetchEventsResponse)(nil), // 72: banyan.link.v1.FetchEventsResponse
-	(*EventPiece)(nil),          // 73: banyan.link.v1.EventPiece
-	(*CopiedEvent)(nil),         // 74: banyan.link.v1.CopiedEvent
-	(*CopiedField)(nil),         // 75: banyan.link.v1.CopiedField
-	(*SearchRequest)(nil),       // 76: banyan.link.v1.SearchRequest
-	(*EventPlace)(nil),          // 77: banyan.link.v1.EventPlace
-	(*SearchResponse)(nil),      // 78: banyan.link.v1.SearchResponse
-	(*SearchedNode)(nil),        // 79: banyan.link.v1.SearchedNode
-	(*CountRequest)(nil),        // 80: banyan.link.v1.CountRequest
-	(*CountResponse)(nil),       // 81: banyan.link.v1.CountResponse
-	(*CountedSource)(nil),       // 82: banyan.link.v1.CountedSource
-	(*HistoryRequest)(nil),      // 83: banyan.link.v1.HistoryRequest
-	(*HistoryResponse)(nil),     // 84: banyan.link.v1.HistoryResponse
-	(*HistorySeries)(nil),       // 85: banyan.link.v1.HistorySeries
-	(*modelv1.Epoch)(nil),       // 86: banyan.model.v1.Epoch
-	(*modelv1.Chain)(nil),       // 87: banyan.model.v1.Chain
-	(*modelv1.Error)(nil),       // 88: banyan.model.v1.Error
-	(*modelv1.Value)(nil),       // 89: banyan.model.v1.Value
-	(*modelv1.Samples)(nil),     // 90: banyan.model.v1.Samples
-	(*modelv1.Position)(nil),    // 91: banyan.model.v1.Position
-	(*modelv1.ContextId)(nil),   // 92: banyan.model.v1.ContextId
-	(*modelv1.Argument)(nil),    // 93: banyan.model.v1.Argument
-	(*modelv1.Location)(nil),    // 94: banyan.model.v1.Location
-	(modelv1.Right)(0),          // 95: banyan.model.v1.Right
+	(*TagOperation)(nil),        // 44: banyan.link.v1.TagOperation
+	(*LocateOperation)(nil),     // 45: banyan.link.v1.LocateOperation
+	(*MoveOperation)(nil),       // 46: banyan.link.v1.MoveOperation
+	(*ChangeOperation)(nil),     // 47: banyan.link.v1.ChangeOperation
+	(*ExecuteResponse)(nil),     // 48: banyan.link.v1.ExecuteResponse
+	(*RedeemRequest)(nil),       // 49: banyan.link.v1.RedeemRequest
+	(*ExportTerms)(nil),         // 50: banyan.link.v1.ExportTerms
+	(*RedeemResponse)(nil),      // 51: banyan.link.v1.RedeemResponse
+	(*MeetRequest)(nil),         // 52: banyan.link.v1.MeetRequest
+	(*MeetResponse)(nil),        // 53: banyan.link.v1.MeetResponse
+	(*KeepRequest)(nil),         // 54: banyan.link.v1.KeepRequest
+	(*Keeping)(nil),             // 55: banyan.link.v1.Keeping
+	(*KeepAnswer)(nil),          // 56: banyan.link.v1.KeepAnswer
+	(*KeepResponse)(nil),        // 57: banyan.link.v1.KeepResponse
+	(*KeepOffer)(nil),           // 58: banyan.link.v1.KeepOffer
+	(*RecoverRequest)(nil),      // 59: banyan.link.v1.RecoverRequest
+	(*RecoverResponse)(nil),     // 60: banyan.link.v1.RecoverResponse
+	(*ExplainRequest)(nil),      // 61: banyan.link.v1.ExplainRequest
+	(*ExplainResponse)(nil),     // 62: banyan.link.v1.ExplainResponse
+	(*ExplainedHop)(nil),        // 63: banyan.link.v1.ExplainedHop
+	(*InspectRequest)(nil),      // 64: banyan.link.v1.InspectRequest
+	(*InspectResponse)(nil),     // 65: banyan.link.v1.InspectResponse
+	(*InspectedExport)(nil),     // 66: banyan.link.v1.InspectedExport
+	(*OfferEventsRequest)(nil),  // 67: banyan.link.v1.OfferEventsRequest
+	(*LogWish)(nil),             // 68: banyan.link.v1.LogWish
+	(*OfferEventsResponse)(nil), // 69: banyan.link.v1.OfferEventsResponse
+	(*LogOffer)(nil),            // 70: banyan.link.v1.LogOffer
+	(*EventRange)(nil),          // 71: banyan.link.v1.EventRange
+	(*FetchEventsRequest)(nil),  // 72: banyan.link.v1.FetchEventsRequest
+	(*FetchEventsResponse)(nil), // 73: banyan.link.v1.FetchEventsResponse
+	(*EventPiece)(nil),          // 74: banyan.link.v1.EventPiece
+	(*CopiedEvent)(nil),         // 75: banyan.link.v1.CopiedEvent
+	(*CopiedField)(nil),         // 76: banyan.link.v1.CopiedField
+	(*SearchRequest)(nil),       // 77: banyan.link.v1.SearchRequest
+	(*EventPlace)(nil),          // 78: banyan.link.v1.EventPlace
+	(*SearchResponse)(nil),      // 79: banyan.link.v1.SearchResponse
+	(*SearchedNode)(nil),        // 80: banyan.link.v1.SearchedNode
+	(*CountRequest)(nil),        // 81: banyan.link.v1.CountRequest
+	(*CountResponse)(nil),       // 82: banyan.link.v1.CountResponse
+	(*CountedSource)(nil),       // 83: banyan.link.v1.CountedSource
+	(*HistoryRequest)(nil),      // 84: banyan.link.v1.HistoryRequest
+	(*HistoryResponse)(nil),     // 85: banyan.link.v1.HistoryResponse
+	(*HistorySeries)(nil),       // 86: banyan.link.v1.HistorySeries
+	(*modelv1.Epoch)(nil),       // 87: banyan.model.v1.Epoch
+	(*modelv1.Chain)(nil),       // 88: banyan.model.v1.Chain
+	(*modelv1.Error)(nil),       // 89: banyan.model.v1.Error
+	(*modelv1.Value)(nil),       // 90: banyan.model.v1.Value
+	(*modelv1.Samples)(nil),     // 91: banyan.model.v1.Samples
+	(*modelv1.Position)(nil),    // 92: banyan.model.v1.Position
+	(*modelv1.ContextId)(nil),   // 93: banyan.model.v1.ContextId
+	(*modelv1.Argument)(nil),    // 94: banyan.model.v1.Argument
+	(*modelv1.Location)(nil),    // 95: banyan.model.v1.Location
+	(modelv1.Right)(0),          // 96: banyan.model.v1.Right
 }
 var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	9,   // 0: banyan.link.v1.ConsumerFrame.hello:type_name -> banyan.link.v1.Hello
@@ -7426,11 +7519,11 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	17,  // 16: banyan.link.v1.ProviderFrame.freshness:type_name -> banyan.link.v1.Freshness
 	26,  // 17: banyan.link.v1.Bindings.origins:type_name -> banyan.link.v1.Origin
 	8,   // 18: banyan.link.v1.Bindings.paths:type_name -> banyan.link.v1.BindingPath
-	86,  // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
-	87,  // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
+	87,  // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
+	88,  // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
 	14,  // 21: banyan.link.v1.Hello.interest:type_name -> banyan.link.v1.Interest
-	86,  // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
-	87,  // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
+	87,  // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
+	88,  // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
 	0,   // 24: banyan.link.v1.Welcome.resume:type_name -> banyan.link.v1.Resume
 	26,  // 25: banyan.link.v1.Known.origins:type_name -> banyan.link.v1.Origin
 	12,  // 26: banyan.link.v1.Known.contexts:type_name -> banyan.link.v1.KnownContext
@@ -7440,18 +7533,18 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	27,  // 30: banyan.link.v1.HopFreshness.to:type_name -> banyan.link.v1.Hop
 	19,  // 31: banyan.link.v1.HopFreshness.lanes:type_name -> banyan.link.v1.LaneLag
 	1,   // 32: banyan.link.v1.LaneLag.kind:type_name -> banyan.link.v1.LaneKind
-	88,  // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
+	89,  // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
 	24,  // 34: banyan.link.v1.Beat.lanes:type_name -> banyan.link.v1.Lane
 	1,   // 35: banyan.link.v1.Lane.kind:type_name -> banyan.link.v1.LaneKind
-	86,  // 36: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
+	87,  // 36: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
 	27,  // 37: banyan.link.v1.Route.hops:type_name -> banyan.link.v1.Hop
 	26,  // 38: banyan.link.v1.Delta.origins:type_name -> banyan.link.v1.Origin
 	28,  // 39: banyan.link.v1.Delta.routes:type_name -> banyan.link.v1.Route
 	30,  // 40: banyan.link.v1.Delta.definitions:type_name -> banyan.link.v1.Definition
 	32,  // 41: banyan.link.v1.Delta.removals:type_name -> banyan.link.v1.Removal
 	31,  // 42: banyan.link.v1.Definition.settings:type_name -> banyan.link.v1.SettingValue
-	89,  // 43: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
-	90,  // 44: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
+	90,  // 43: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
+	91,  // 44: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
 	35,  // 45: banyan.link.v1.Overlays.stale:type_name -> banyan.link.v1.Stale
 	37,  // 46: banyan.link.v1.ExecuteRequest.principal:type_name -> banyan.link.v1.Principal
 	38,  // 47: banyan.link.v1.ExecuteRequest.set:type_name -> banyan.link.v1.SetOperation
@@ -7459,119 +7552,123 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	40,  // 49: banyan.link.v1.ExecuteRequest.create:type_name -> banyan.link.v1.CreateOperation
 	41,  // 50: banyan.link.v1.ExecuteRequest.remove:type_name -> banyan.link.v1.RemoveOperation
 	42,  // 51: banyan.link.v1.ExecuteRequest.apply:type_name -> banyan.link.v1.ApplyOperation
-	91,  // 52: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
-	92,  // 53: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
-	89,  // 54: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
-	91,  // 55: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
-	93,  // 56: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
-	93,  // 57: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
-	91,  // 58: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
+	92,  // 52: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
+	93,  // 53: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
+	90,  // 54: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
+	92,  // 55: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
+	94,  // 56: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
+	94,  // 57: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
+	92,  // 58: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
 	43,  // 59: banyan.link.v1.ApplyOperation.edits:type_name -> banyan.link.v1.Edit
 	40,  // 60: banyan.link.v1.Edit.create:type_name -> banyan.link.v1.CreateOperation
-	46,  // 61: banyan.link.v1.Edit.change:type_name -> banyan.link.v1.ChangeOperation
+	47,  // 61: banyan.link.v1.Edit.change:type_name -> banyan.link.v1.ChangeOperation
 	41,  // 62: banyan.link.v1.Edit.remove:type_name -> banyan.link.v1.RemoveOperation
-	44,  // 63: banyan.link.v1.Edit.locate:type_name -> banyan.link.v1.LocateOperation
-	45,  // 64: banyan.link.v1.Edit.move:type_name -> banyan.link.v1.MoveOperation
-	46,  // 65: banyan.link.v1.LocateOperation.change:type_name -> banyan.link.v1.ChangeOperation
-	94,  // 66: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
-	91,  // 67: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
-	93,  // 68: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
-	91,  // 69: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
-	88,  // 70: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
-	91,  // 71: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
-	93,  // 72: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
-	2,   // 73: banyan.link.v1.ExecuteResponse.fate:type_name -> banyan.link.v1.Fate
-	91,  // 74: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
-	92,  // 75: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
-	49,  // 76: banyan.link.v1.RedeemRequest.terms:type_name -> banyan.link.v1.ExportTerms
-	95,  // 77: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
-	88,  // 78: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
-	49,  // 79: banyan.link.v1.RedeemResponse.terms:type_name -> banyan.link.v1.ExportTerms
-	88,  // 80: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
-	87,  // 81: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
-	88,  // 82: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
-	87,  // 83: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
-	54,  // 84: banyan.link.v1.KeepRequest.keeping:type_name -> banyan.link.v1.Keeping
-	55,  // 85: banyan.link.v1.KeepRequest.answer:type_name -> banyan.link.v1.KeepAnswer
-	88,  // 86: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
-	57,  // 87: banyan.link.v1.KeepResponse.offer:type_name -> banyan.link.v1.KeepOffer
-	57,  // 88: banyan.link.v1.RecoverResponse.backup:type_name -> banyan.link.v1.KeepOffer
-	88,  // 89: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
-	37,  // 90: banyan.link.v1.ExplainRequest.principal:type_name -> banyan.link.v1.Principal
-	95,  // 91: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
-	88,  // 92: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
-	62,  // 93: banyan.link.v1.ExplainResponse.hops:type_name -> banyan.link.v1.ExplainedHop
-	95,  // 94: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
-	95,  // 95: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
-	64,  // 96: banyan.link.v1.InspectRequest.consumer:type_name -> banyan.link.v1.InspectResponse
-	65,  // 97: banyan.link.v1.InspectResponse.exports:type_name -> banyan.link.v1.InspectedExport
-	95,  // 98: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
-	86,  // 99: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
-	67,  // 100: banyan.link.v1.OfferEventsRequest.logs:type_name -> banyan.link.v1.LogWish
-	3,   // 101: banyan.link.v1.LogWish.log:type_name -> banyan.link.v1.EventLog
-	86,  // 102: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
-	69,  // 103: banyan.link.v1.OfferEventsResponse.logs:type_name -> banyan.link.v1.LogOffer
-	3,   // 104: banyan.link.v1.LogOffer.log:type_name -> banyan.link.v1.EventLog
-	70,  // 105: banyan.link.v1.LogOffer.ranges:type_name -> banyan.link.v1.EventRange
-	26,  // 106: banyan.link.v1.EventRange.source:type_name -> banyan.link.v1.Origin
-	70,  // 107: banyan.link.v1.FetchEventsRequest.ranges:type_name -> banyan.link.v1.EventRange
-	3,   // 108: banyan.link.v1.FetchEventsRequest.log:type_name -> banyan.link.v1.EventLog
-	73,  // 109: banyan.link.v1.FetchEventsResponse.pieces:type_name -> banyan.link.v1.EventPiece
-	92,  // 110: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
-	70,  // 111: banyan.link.v1.EventPiece.range:type_name -> banyan.link.v1.EventRange
-	74,  // 112: banyan.link.v1.EventPiece.events:type_name -> banyan.link.v1.CopiedEvent
-	75,  // 113: banyan.link.v1.CopiedEvent.fields:type_name -> banyan.link.v1.CopiedField
-	89,  // 114: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
-	37,  // 115: banyan.link.v1.SearchRequest.principal:type_name -> banyan.link.v1.Principal
-	3,   // 116: banyan.link.v1.SearchRequest.log:type_name -> banyan.link.v1.EventLog
-	77,  // 117: banyan.link.v1.SearchRequest.after:type_name -> banyan.link.v1.EventPlace
-	26,  // 118: banyan.link.v1.EventPlace.source:type_name -> banyan.link.v1.Origin
-	72,  // 119: banyan.link.v1.SearchResponse.found:type_name -> banyan.link.v1.FetchEventsResponse
-	77,  // 120: banyan.link.v1.SearchResponse.through:type_name -> banyan.link.v1.EventPlace
-	79,  // 121: banyan.link.v1.SearchResponse.nodes:type_name -> banyan.link.v1.SearchedNode
-	4,   // 122: banyan.link.v1.SearchedNode.outcome:type_name -> banyan.link.v1.SearchOutcome
-	76,  // 123: banyan.link.v1.CountRequest.search:type_name -> banyan.link.v1.SearchRequest
-	92,  // 124: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
-	82,  // 125: banyan.link.v1.CountResponse.sources:type_name -> banyan.link.v1.CountedSource
-	79,  // 126: banyan.link.v1.CountResponse.nodes:type_name -> banyan.link.v1.SearchedNode
-	26,  // 127: banyan.link.v1.CountedSource.source:type_name -> banyan.link.v1.Origin
-	37,  // 128: banyan.link.v1.HistoryRequest.principal:type_name -> banyan.link.v1.Principal
-	85,  // 129: banyan.link.v1.HistoryResponse.series:type_name -> banyan.link.v1.HistorySeries
-	5,   // 130: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
-	5,   // 131: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
-	36,  // 132: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
-	36,  // 133: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
-	51,  // 134: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
-	60,  // 135: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
-	63,  // 136: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
-	66,  // 137: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
-	71,  // 138: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
-	76,  // 139: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
-	80,  // 140: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
-	83,  // 141: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
-	53,  // 142: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
-	48,  // 143: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
-	58,  // 144: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
-	6,   // 145: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
-	6,   // 146: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
-	47,  // 147: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
-	47,  // 148: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
-	52,  // 149: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
-	61,  // 150: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
-	64,  // 151: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
-	68,  // 152: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
-	72,  // 153: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
-	78,  // 154: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
-	81,  // 155: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
-	84,  // 156: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
-	56,  // 157: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
-	50,  // 158: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
-	59,  // 159: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
-	145, // [145:160] is the sub-list for method output_type
-	130, // [130:145] is the sub-list for method input_type
-	130, // [130:130] is the sub-list for extension type_name
-	130, // [130:130] is the sub-list for extension extendee
-	0,   // [0:130] is the sub-list for field type_name
+	45,  // 63: banyan.link.v1.Edit.locate:type_name -> banyan.link.v1.LocateOperation
+	46,  // 64: banyan.link.v1.Edit.move:type_name -> banyan.link.v1.MoveOperation
+	44,  // 65: banyan.link.v1.Edit.tag:type_name -> banyan.link.v1.TagOperation
+	40,  // 66: banyan.link.v1.TagOperation.create:type_name -> banyan.link.v1.CreateOperation
+	47,  // 67: banyan.link.v1.TagOperation.change:type_name -> banyan.link.v1.ChangeOperation
+	45,  // 68: banyan.link.v1.TagOperation.locate:type_name -> banyan.link.v1.LocateOperation
+	47,  // 69: banyan.link.v1.LocateOperation.change:type_name -> banyan.link.v1.ChangeOperation
+	95,  // 70: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
+	92,  // 71: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
+	94,  // 72: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
+	92,  // 73: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
+	89,  // 74: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
+	92,  // 75: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
+	94,  // 76: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
+	2,   // 77: banyan.link.v1.ExecuteResponse.fate:type_name -> banyan.link.v1.Fate
+	92,  // 78: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
+	93,  // 79: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
+	50,  // 80: banyan.link.v1.RedeemRequest.terms:type_name -> banyan.link.v1.ExportTerms
+	96,  // 81: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
+	89,  // 82: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
+	50,  // 83: banyan.link.v1.RedeemResponse.terms:type_name -> banyan.link.v1.ExportTerms
+	89,  // 84: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
+	88,  // 85: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
+	89,  // 86: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
+	88,  // 87: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
+	55,  // 88: banyan.link.v1.KeepRequest.keeping:type_name -> banyan.link.v1.Keeping
+	56,  // 89: banyan.link.v1.KeepRequest.answer:type_name -> banyan.link.v1.KeepAnswer
+	89,  // 90: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
+	58,  // 91: banyan.link.v1.KeepResponse.offer:type_name -> banyan.link.v1.KeepOffer
+	58,  // 92: banyan.link.v1.RecoverResponse.backup:type_name -> banyan.link.v1.KeepOffer
+	89,  // 93: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
+	37,  // 94: banyan.link.v1.ExplainRequest.principal:type_name -> banyan.link.v1.Principal
+	96,  // 95: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
+	89,  // 96: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
+	63,  // 97: banyan.link.v1.ExplainResponse.hops:type_name -> banyan.link.v1.ExplainedHop
+	96,  // 98: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
+	96,  // 99: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
+	65,  // 100: banyan.link.v1.InspectRequest.consumer:type_name -> banyan.link.v1.InspectResponse
+	66,  // 101: banyan.link.v1.InspectResponse.exports:type_name -> banyan.link.v1.InspectedExport
+	96,  // 102: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
+	87,  // 103: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
+	68,  // 104: banyan.link.v1.OfferEventsRequest.logs:type_name -> banyan.link.v1.LogWish
+	3,   // 105: banyan.link.v1.LogWish.log:type_name -> banyan.link.v1.EventLog
+	87,  // 106: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
+	70,  // 107: banyan.link.v1.OfferEventsResponse.logs:type_name -> banyan.link.v1.LogOffer
+	3,   // 108: banyan.link.v1.LogOffer.log:type_name -> banyan.link.v1.EventLog
+	71,  // 109: banyan.link.v1.LogOffer.ranges:type_name -> banyan.link.v1.EventRange
+	26,  // 110: banyan.link.v1.EventRange.source:type_name -> banyan.link.v1.Origin
+	71,  // 111: banyan.link.v1.FetchEventsRequest.ranges:type_name -> banyan.link.v1.EventRange
+	3,   // 112: banyan.link.v1.FetchEventsRequest.log:type_name -> banyan.link.v1.EventLog
+	74,  // 113: banyan.link.v1.FetchEventsResponse.pieces:type_name -> banyan.link.v1.EventPiece
+	93,  // 114: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
+	71,  // 115: banyan.link.v1.EventPiece.range:type_name -> banyan.link.v1.EventRange
+	75,  // 116: banyan.link.v1.EventPiece.events:type_name -> banyan.link.v1.CopiedEvent
+	76,  // 117: banyan.link.v1.CopiedEvent.fields:type_name -> banyan.link.v1.CopiedField
+	90,  // 118: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
+	37,  // 119: banyan.link.v1.SearchRequest.principal:type_name -> banyan.link.v1.Principal
+	3,   // 120: banyan.link.v1.SearchRequest.log:type_name -> banyan.link.v1.EventLog
+	78,  // 121: banyan.link.v1.SearchRequest.after:type_name -> banyan.link.v1.EventPlace
+	26,  // 122: banyan.link.v1.EventPlace.source:type_name -> banyan.link.v1.Origin
+	73,  // 123: banyan.link.v1.SearchResponse.found:type_name -> banyan.link.v1.FetchEventsResponse
+	78,  // 124: banyan.link.v1.SearchResponse.through:type_name -> banyan.link.v1.EventPlace
+	80,  // 125: banyan.link.v1.SearchResponse.nodes:type_name -> banyan.link.v1.SearchedNode
+	4,   // 126: banyan.link.v1.SearchedNode.outcome:type_name -> banyan.link.v1.SearchOutcome
+	77,  // 127: banyan.link.v1.CountRequest.search:type_name -> banyan.link.v1.SearchRequest
+	93,  // 128: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
+	83,  // 129: banyan.link.v1.CountResponse.sources:type_name -> banyan.link.v1.CountedSource
+	80,  // 130: banyan.link.v1.CountResponse.nodes:type_name -> banyan.link.v1.SearchedNode
+	26,  // 131: banyan.link.v1.CountedSource.source:type_name -> banyan.link.v1.Origin
+	37,  // 132: banyan.link.v1.HistoryRequest.principal:type_name -> banyan.link.v1.Principal
+	86,  // 133: banyan.link.v1.HistoryResponse.series:type_name -> banyan.link.v1.HistorySeries
+	5,   // 134: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
+	5,   // 135: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
+	36,  // 136: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
+	36,  // 137: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
+	52,  // 138: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
+	61,  // 139: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
+	64,  // 140: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
+	67,  // 141: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
+	72,  // 142: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
+	77,  // 143: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
+	81,  // 144: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
+	84,  // 145: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
+	54,  // 146: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
+	49,  // 147: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
+	59,  // 148: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
+	6,   // 149: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
+	6,   // 150: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
+	48,  // 151: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
+	48,  // 152: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
+	53,  // 153: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
+	62,  // 154: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
+	65,  // 155: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
+	69,  // 156: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
+	73,  // 157: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
+	79,  // 158: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
+	82,  // 159: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
+	85,  // 160: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
+	57,  // 161: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
+	51,  // 162: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
+	60,  // 163: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
+	149, // [149:164] is the sub-list for method output_type
+	134, // [134:149] is the sub-list for method input_type
+	134, // [134:134] is the sub-list for extension type_name
+	134, // [134:134] is the sub-list for extension extendee
+	0,   // [0:134] is the sub-list for field type_name
 }
 
 func init() { file_banyan_link_v1_link_proto_init() }
@@ -7613,23 +7710,24 @@ func file_banyan_link_v1_link_proto_init() {
 		(*Edit_Remove)(nil),
 		(*Edit_Locate)(nil),
 		(*Edit_Move)(nil),
+		(*Edit_Tag)(nil),
 	}
-	file_banyan_link_v1_link_proto_msgTypes[41].OneofWrappers = []any{}
-	file_banyan_link_v1_link_proto_msgTypes[48].OneofWrappers = []any{
+	file_banyan_link_v1_link_proto_msgTypes[42].OneofWrappers = []any{}
+	file_banyan_link_v1_link_proto_msgTypes[49].OneofWrappers = []any{
 		(*KeepRequest_Keeping)(nil),
 		(*KeepRequest_Answer)(nil),
 		(*KeepRequest_Received)(nil),
 	}
-	file_banyan_link_v1_link_proto_msgTypes[51].OneofWrappers = []any{
+	file_banyan_link_v1_link_proto_msgTypes[52].OneofWrappers = []any{
 		(*KeepResponse_Offer)(nil),
 		(*KeepResponse_Chunk)(nil),
 	}
-	file_banyan_link_v1_link_proto_msgTypes[53].OneofWrappers = []any{
+	file_banyan_link_v1_link_proto_msgTypes[54].OneofWrappers = []any{
 		(*RecoverRequest_Secret)(nil),
 		(*RecoverRequest_Answer)(nil),
 		(*RecoverRequest_Kept)(nil),
 	}
-	file_banyan_link_v1_link_proto_msgTypes[54].OneofWrappers = []any{
+	file_banyan_link_v1_link_proto_msgTypes[55].OneofWrappers = []any{
 		(*RecoverResponse_Challenge)(nil),
 		(*RecoverResponse_Backup)(nil),
 		(*RecoverResponse_Chunk)(nil),
@@ -7641,7 +7739,7 @@ func file_banyan_link_v1_link_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_link_v1_link_proto_rawDesc), len(file_banyan_link_v1_link_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   81,
+			NumMessages:   82,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

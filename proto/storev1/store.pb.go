@@ -748,6 +748,7 @@ type MoveContext struct {
 	Expected      *modelv1.Position      `protobuf:"bytes,4,opt,name=expected,proto3" json:"expected,omitempty"`
 	Locates       bool                   `protobuf:"varint,5,opt,name=locates,proto3" json:"locates,omitempty"` // location replaces the geographic position; absent, it clears it
 	Location      *modelv1.Location      `protobuf:"bytes,6,opt,name=location,proto3" json:"location,omitempty"`
+	Tags          string                 `protobuf:"bytes,7,opt,name=tags,proto3" json:"tags,omitempty"` // lines of KEY=VALUE to merge into its tags; an empty value removes the key
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -822,6 +823,13 @@ func (x *MoveContext) GetLocation() *modelv1.Location {
 		return x.Location
 	}
 	return nil
+}
+
+func (x *MoveContext) GetTags() string {
+	if x != nil {
+		return x.Tags
+	}
+	return ""
 }
 
 type RebindContext struct {
@@ -1942,14 +1950,15 @@ const file_banyan_store_v1_store_proto_rawDesc = "" +
 	"\vSetSettings\x12/\n" +
 	"\x06target\x18\x01 \x01(\v2\x17.banyan.store.v1.TargetR\x06target\x124\n" +
 	"\bsettings\x18\x02 \x03(\v2\x18.banyan.store.v1.SettingR\bsettings\x125\n" +
-	"\bexpected\x18\x03 \x01(\v2\x19.banyan.model.v1.PositionR\bexpected\"\xff\x01\n" +
+	"\bexpected\x18\x03 \x01(\v2\x19.banyan.model.v1.PositionR\bexpected\"\x93\x02\n" +
 	"\vMoveContext\x12/\n" +
 	"\x06target\x18\x01 \x01(\v2\x17.banyan.store.v1.TargetR\x06target\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x19\n" +
 	"\x05label\x18\x03 \x01(\tH\x00R\x05label\x88\x01\x01\x125\n" +
 	"\bexpected\x18\x04 \x01(\v2\x19.banyan.model.v1.PositionR\bexpected\x12\x18\n" +
 	"\alocates\x18\x05 \x01(\bR\alocates\x125\n" +
-	"\blocation\x18\x06 \x01(\v2\x19.banyan.model.v1.LocationR\blocationB\b\n" +
+	"\blocation\x18\x06 \x01(\v2\x19.banyan.model.v1.LocationR\blocation\x12\x12\n" +
+	"\x04tags\x18\a \x01(\tR\x04tagsB\b\n" +
 	"\x06_label\"\x8f\x01\n" +
 	"\rRebindContext\x12/\n" +
 	"\x06target\x18\x01 \x01(\v2\x17.banyan.store.v1.TargetR\x06target\x12\x16\n" +

@@ -256,6 +256,12 @@ func requestBombs() []*Bomb {
 				Edits: []*linkv1.Edit{{Path: "/system", Operation: &linkv1.Edit_Locate{Locate: locate}}},
 			}}}
 		}),
+		execute("tags without end", "a change of 100,000 tags", "a context has at most 32", []string{"Edit.tag", "TagOperation"}, func() *linkv1.ExecuteRequest {
+			tag := &linkv1.TagOperation{Tags: strings.Repeat("a=b\n", 100_000)}
+			return &linkv1.ExecuteRequest{Path: "/", Operation: &linkv1.ExecuteRequest_Apply{Apply: &linkv1.ApplyOperation{
+				Edits: []*linkv1.Edit{{Path: "/system", Operation: &linkv1.Edit_Tag{Tag: tag}}},
+			}}}
+		}),
 		execute("moved out of the export", "a move to a path that leads upward", "may not be . or ..", []string{"Edit.move", "MoveOperation"}, func() *linkv1.ExecuteRequest {
 			move := &linkv1.MoveOperation{To: "/../users/admin"}
 			return &linkv1.ExecuteRequest{Path: "/", Operation: &linkv1.ExecuteRequest_Apply{Apply: &linkv1.ApplyOperation{

@@ -24,6 +24,16 @@
     </dd>
     {#if context.position}<dt>Position</dt>
       <dd>{context.position.latitude}, {context.position.longitude}</dd>{/if}
+    {#if context.tags}<dt>Tags</dt>
+      <dd>
+        {#each Object.entries(context.tags) as [key, value] (key)}
+          {@const from = context.tag_sources?.[key]}
+          <p>
+            <span class="mono">{key}={value}</span>
+            {#if from !== context.path}<span class="muted">from {from}</span>{/if}
+          </p>
+        {/each}
+      </dd>{/if}
   </dl>
   {#if context.freshness}
     <ol aria-label="Route to the owner">

@@ -10,13 +10,19 @@
   let { context, close }: { context: Context; close: () => void } = $props();
 
   const own = $derived(context.position?.from === context.path ? context.position : undefined);
+  const ownTags = $derived(
+    Object.entries(context.tags ?? {}).filter(([key]) => context.tag_sources?.[key] === context.path),
+  );
+  const ownTagsText = $derived(ownTags.map(([key, value]) => `${key}=${value}`).join('\n'));
   let saved = $derived({
     label: context.label ?? '',
     position: own ? `${own.latitude}, ${own.longitude}` : '',
+    tags: ownTagsText,
     revision: context.revision,
   });
   let label = $derived(context.label ?? '');
   let position = $derived(own ? `${own.latitude}, ${own.longitude}` : '');
+  let tags = $derived(ownTagsText);
   let path = $derived(context.path);
 
   function parsed() {
@@ -26,13 +32,25 @@
     return { latitude: Number(match[1]), longitude: Number(match[2]) };
   }
 
+  /** The change to the context's own tags, in which an empty value removes one. */
+  function changedTags() {
+    const changed = new Map(ownTags.map(([key]) => [key, '']));
+    for (const line of tags.split('\n').filter((text) => text.trim())) {
+      const [, key, value] = /^\s*([^=\s]+)\s*=\s*(\S.*?)\s*$/.exec(line) ?? [];
+      if (!key || !value) throw new Error(`"${line}" is not a tag. Write one KEY=VALUE a line, such as env=prod`);
+      changed.set(key, value);
+    }
+    return Object.fromEntries(changed);
+  }
+
   async function save() {
-    if (label !== saved.label || position !== saved.position) {
+    if (label !== saved.label || position !== saved.position || tags !== saved.tags) {
       const done = await change(context.path, saved.revision, {
         label,
         position: position === saved.position ? undefined : parsed(),
+        tags: tags === saved.tags ? undefined : changedTags(),
       });
-      saved = { label, position, revision: done.revision ?? '' };
+      saved = { label, position, tags, revision: done.revision ?? '' };
     }
     if (path !== context.path) {
       await move(context.path, path);
@@ -56,5 +74,10 @@
     >
       Latitude and longitude for the map. Everything below inherits them.
     </span>
+  </label>
+  <label class="field">
+    <span>Tags</span>
+    <textarea class="input mono" rows="3" placeholder="e.g. env=prod" bind:value={tags}></textarea>
+    <span class="hint">One KEY=VALUE a line, for queries and alert routes. Everything below inherits them.</span>
   </label>
 </Dialog>

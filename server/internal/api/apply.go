@@ -98,7 +98,10 @@ func (a *API) readCreate(who access.Principal, e *router.Edit, wire *apiv1.Creat
 		return err
 	}
 	label := wire.GetLabel()
-	e.Kind, e.Label = wire.GetKind(), &label
+	e.Kind, e.Label, e.Tags = wire.GetKind(), &label, wire.GetTags()
+	if err := e.Tags.Check(); err != nil {
+		return err
+	}
 	entity := access.Entity{Path: e.Path, Kind: e.Kind}
 	if err := a.Router.Decide(who, entity, model.RightConfigure, true).Err("create", model.Address{Path: e.Path}); err != nil {
 		return err
@@ -113,7 +116,10 @@ func (a *API) readCreate(who access.Principal, e *router.Edit, wire *apiv1.Creat
 
 // readChange reads values by the types that the context has. What the caller may not see has none.
 func (a *API) readChange(who access.Principal, e *router.Edit, wire *apiv1.ChangeEdit) error {
-	e.Label = wire.Label
+	e.Label, e.Tags = wire.Label, wire.GetTags()
+	if err := e.Tags.Check(); err != nil {
+		return err
+	}
 	c, err := a.Router.Look(who, "set", model.Address{Path: e.Path})
 	if err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/proto"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/auth"
 	"banyan/server/internal/controller"
@@ -141,14 +142,14 @@ func (e *exporter) tell(c *tree.Context) error {
 	}
 	out := &apiv1.ExportContext{
 		Path: c.Path.String(), Kind: e.kindOf(c), Label: c.Label, Revision: c.Version.String(), Via: c.Route.Names(),
-		Fixed: known && kind.Fixed, Found: !known || e.partOf(c.Path),
+		Fixed: known && kind.Fixed, Found: !known || e.partOf(c.Path), Tags: proto.TagsOf(c.Extra),
 	}
 	if place, is := e.placeAt(c.Path, c.Label); is {
 		out.Fixed, out.UsualLabel = true, place.Label
 	}
 	implied := func(setting string) bool { return kind.Implied != nil && kind.Implied(c, setting) }
 	out.Fixed = out.Fixed || implied("")
-	e.bytes += 128 + len(out.Path) + len(c.Label)
+	e.bytes += 128 + len(out.Path) + len(c.Label) + len(c.Extra)
 	for i := range c.Schema.Settings {
 		d := &c.Schema.Settings[i]
 		if !seesEntry(e.decider, e.who, c, d.Name, &router.Entry{Secret: d.Secret, Local: d.Local}) {

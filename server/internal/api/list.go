@@ -88,7 +88,7 @@ func (a *API) entry(who access.Principal, child *tree.Child) *apiv1.Entry {
 			return nil
 		}
 		f, _ := a.node.Tree.Freshness(child.Path)
-		e := &apiv1.Entry{Path: child.Path.String(), Parent: true, Position: a.positionOf(who, child.Path)}
+		e := &apiv1.Entry{Path: child.Path.String(), Parent: true, Position: a.positionOf(who, child.Path), Tags: a.tagReader(who).At(child.Path)}
 		if child.Context.Schema == nil {
 			e.Stale = f.Stale.String()
 		}
@@ -96,7 +96,7 @@ func (a *API) entry(who access.Principal, child *tree.Child) *apiv1.Entry {
 	}
 	c := &child.Context
 	e := &apiv1.Entry{Path: c.Path.String(), Kind: c.Schema.Kind, Label: c.Label, Parent: below, Via: c.Route.Names()}
-	e.Position = a.positionOf(who, c.Path)
+	e.Position, e.Tags = a.positionOf(who, c.Path), a.tagReader(who).At(c.Path)
 	a.freshness(e, c)
 	return e
 }

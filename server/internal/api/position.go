@@ -6,6 +6,7 @@ import (
 	"banyan/proto"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/tags"
 	"banyan/tree"
 )
 
@@ -52,4 +53,8 @@ func locationOf(change *apiv1.PositionChange) (*model.Location, error) {
 	}
 	l := &model.Location{Latitude: change.GetLatitude(), Longitude: change.GetLongitude(), Known: change.Latitude != nil}
 	return l, l.Check()
+}
+
+func (a *API) tagReader(who access.Principal) *tags.Reader {
+	return tags.NewReader(a.node.Tree, a.Router.Decider(), who)
 }

@@ -70,6 +70,8 @@ func (a *API) Describe(ctx context.Context, q *apiv1.DescribeRequest) (*apiv1.Co
 		Path: c.Path.String(), Id: c.ID.String(), Kind: c.Schema.Kind, Label: c.Label, Revision: c.Version.String(),
 		Description: c.Schema.Description, Via: c.Route.Names(), Position: a.positionOf(who, path),
 	}
+	tags := a.tagReader(who)
+	info.Tags, info.TagSources = tags.At(path), tags.Sources(path)
 	if o, stale := a.node.Tree.Staleness(path); stale {
 		info.Stale = o.Since.String()
 		if o.Nodes.On(c.Route) { // it can lie over what came by another way, while a view changes

@@ -12,6 +12,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/auth"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/tags"
 	"banyan/tree"
 )
 
@@ -33,6 +34,7 @@ type query struct {
 	words           []string // in lower case
 	kinds, statuses []string
 	positioned      bool
+	tags            tags.Selector
 	limit           int
 }
 
@@ -53,6 +55,9 @@ func queryOf(q *apiv1.FindRequest) (*query, error) {
 		}
 	}
 	var err error
+	if out.tags, err = tags.ParseSelector(q.GetTags()); err != nil {
+		return nil, err
+	}
 	if out.path, err = pathOrRoot(q.GetPath()); err != nil {
 		return nil, err
 	}
@@ -99,7 +104,11 @@ func (c *Catalog) matches(who access.Principal, q *query) []model.Path {
 		}
 		return true
 	})
-	return paths
+	if q.tags.IsZero() {
+		return paths
+	}
+	reader := tags.NewReader(c.cfg.Tree, decider, who)
+	return slices.DeleteFunc(paths, func(p model.Path) bool { return !q.tags.Matches(reader.At(p)) })
 }
 
 func hasWords(c *tree.Context, words []string) bool {

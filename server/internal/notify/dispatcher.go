@@ -10,6 +10,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/alerts"
+	"banyan/server/internal/tags"
 )
 
 const (
@@ -105,6 +106,7 @@ func (d *dispatcher) apply(changes []alerts.Change) {
 			continue
 		}
 		o := observedOf(c.After, c.Closed)
+		o.Tags = tags.NewNodeReader(d.cfg.Tree).At(o.path)
 		for _, r := range d.routes {
 			if r.tracker != nil {
 				r.tracker.observe(o, false, now)

@@ -47,6 +47,7 @@ const (
 const (
 	settingChannel          = "channel"
 	settingSeverity         = "severity"
+	settingTags             = "tags"
 	settingPaths            = "paths"
 	settingDefinitions      = "definitions"
 	settingSchedule         = "schedule"
@@ -190,9 +191,10 @@ var routeSchema = model.Schema{
 		text(settingSeverity, "The minimum severity: debug, info, notice, warning, error or critical. Empty is all."),
 		text(settingPaths, "Patterns of the contexts that alerts are about, separated by commas. Empty is all."),
 		text(settingDefinitions, "Patterns of alert definitions, like /**/alerts/hot. Empty is all."),
+		text(settingTags, "The tags of the contexts that alerts are about, like env=prod, floor!=2. Empty is all."),
 		text(settingSchedule, "When it notifies, like mon-fri 08:00-18:00; sat 10:00-14:00. Empty is always."),
 		option(settingTimezone, model.String("Local"), "The time zone of schedule, like Europe/Berlin. Local is the node's."),
-		option(settingGroupBy, model.String("definition"), "What alerts in one notification share: definition, node, path, severity, alert or labels.NAME, separated by commas."),
+		option(settingGroupBy, model.String("definition"), "What alerts in one notification share: definition, node, path, severity, alert, tags.NAME or labels.NAME, separated by commas."),
 		option(settingGroupWait, model.Duration(time.Second), "How long to wait for more alerts of a group."),
 		option(settingGroupInterval, model.Duration(5*time.Second), "The minimum time between notifications of a group."),
 		option(settingRepeat, model.Duration(4*time.Hour), "The time between reminders of an active, unacknowledged alert. 0s sends none."),

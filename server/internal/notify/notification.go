@@ -41,6 +41,7 @@ type Alert struct {
 	Message        string            `json:"message"`
 	Value          string            `json:"value,omitempty"`
 	Labels         map[string]string `json:"labels,omitempty"`
+	Tags           map[string]string `json:"tags,omitempty"` // of the context that it is about
 	Affected       int               `json:"affected,omitempty"`
 	Since          time.Time         `json:"since"`
 	Active         bool              `json:"active"`

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/tags"
 	"banyan/tree"
 )
 
@@ -112,7 +113,9 @@ func (d *dispatcher) reconcileRoute(c *tree.Context, running bool) {
 	if running {
 		now := d.cfg.Now()
 		for _, a := range d.open {
-			r.tracker.observe(observedOf(a, false), true, now)
+			o := observedOf(a, false)
+			o.Tags = tags.NewNodeReader(d.cfg.Tree).At(o.path)
+			r.tracker.observe(o, true, now)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/tags"
 	"banyan/yamlfile"
 )
 
@@ -16,6 +17,7 @@ type route struct {
 	channels           []string
 	severity           model.Severity
 	paths, definitions []model.Pattern
+	tags               tags.Selector
 	schedule           schedule
 	groupBy            []string
 	groupWait          time.Duration
@@ -50,8 +52,8 @@ func newRoute(path string, get settings) (*route, error) {
 		}
 	}
 	for _, field := range r.groupBy {
-		if !slices.Contains(groupFields, field) && !strings.HasPrefix(field, "labels.") {
-			return nil, invalid(settingGroupBy, yamlfile.DidYouMean(field, append(slices.Clone(groupFields), "labels.NAME")), "alerts have no field %.40q", field)
+		if !slices.Contains(groupFields, field) && !strings.HasPrefix(field, "labels.") && !strings.HasPrefix(field, "tags.") {
+			return nil, invalid(settingGroupBy, yamlfile.DidYouMean(field, append(slices.Clone(groupFields), "labels.NAME", "tags.NAME")), "alerts have no field %.40q", field)
 		}
 	}
 	var err error
@@ -65,6 +67,9 @@ func newRoute(path string, get settings) (*route, error) {
 	}
 	if r.definitions, err = parsePatterns(settingDefinitions, get(settingDefinitions).Text()); err != nil {
 		return nil, err
+	}
+	if r.tags, err = tags.ParseSelector(get(settingTags).Text()); err != nil {
+		return nil, invalid(settingTags, "", "%v", err)
 	}
 	if r.schedule, err = parseSchedule(get(settingSchedule).Text(), get(settingTimezone).Text()); err != nil {
 		return nil, err
@@ -136,7 +141,7 @@ func (r *route) matches(o *observed) bool {
 	anyOf := func(patterns []model.Pattern, path model.Path) bool {
 		return len(patterns) == 0 || slices.ContainsFunc(patterns, func(p model.Pattern) bool { return p.Matches(path) })
 	}
-	return o.severity >= r.severity && anyOf(r.paths, o.path) && anyOf(r.definitions, o.definition)
+	return o.severity >= r.severity && anyOf(r.paths, o.path) && anyOf(r.definitions, o.definition) && r.tags.Matches(o.Tags)
 }
 
 func (r *route) groupKey(a *Alert) string {
@@ -154,7 +159,11 @@ func (r *route) groupKey(a *Alert) string {
 		case "alert":
 			key.WriteString(a.ID)
 		default:
-			key.WriteString(a.Labels[strings.TrimPrefix(field, "labels.")])
+			if name, isTag := strings.CutPrefix(field, "tags."); isTag {
+				key.WriteString(a.Tags[name])
+			} else {
+				key.WriteString(a.Labels[strings.TrimPrefix(field, "labels.")])
+			}
 		}
 		key.WriteByte(0)
 	}

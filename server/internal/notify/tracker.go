@@ -62,8 +62,12 @@ func newTracker(r *route) *tracker {
 // observe takes the new state of an alert. With adopt, the route is new or was changed: it then
 // picks up alerts that still need attention, and not those that are already over or handled.
 func (t *tracker) observe(o *observed, adopt bool, now time.Time) {
-	matches := t.route.matches(o)
 	a := t.alerts[o.ID]
+	if a != nil { // it keeps the tags it was routed by, so that its end is sent even if its context is gone
+		routed := *o
+		routed.Tags, o = a.Alert.Tags, &routed
+	}
+	matches := t.route.matches(o)
 	var before tracked
 	switch {
 	case a != nil:

@@ -216,11 +216,22 @@ func (e *Engine) distinct(ctx context.Context, r *http.Request, label string) (m
 }
 
 func (e *Engine) labelNames(ctx context.Context, r *http.Request, out *envelope) error {
-	kinds, err := e.distinct(ctx, r, labelKind)
-	if out.Data = []string{}; len(kinds) > 0 {
-		out.Data = limited(r, out, labelNames)
-	}
-	return err
+	return e.selecting(ctx, r, func(selectors [][]*labels.Matcher) error {
+		names := map[string]string{}
+		for _, matchers := range selectors {
+			e.each(auth.CallerOf(ctx).Principal, matchers, func(v *variable) bool {
+				if len(names) == 0 {
+					for _, name := range labelNames {
+						names[name] = ""
+					}
+				}
+				maps.Copy(names, v.tags)
+				return true
+			})
+		}
+		out.Data = limited(r, out, slices.Sorted(maps.Keys(names)))
+		return nil
+	})
 }
 
 func (e *Engine) labelValues(ctx context.Context, r *http.Request, out *envelope) error {

@@ -1,9 +1,12 @@
 package query
 
 import (
+	"slices"
+
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/history/archive"
+	"banyan/server/internal/tags"
 	"banyan/tree"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -27,6 +30,7 @@ type variable struct {
 	id    model.ContextID
 	kind  string
 	owner tree.Hop
+	tags  model.Tags
 }
 
 func (v *variable) label(name string) string {
@@ -42,13 +46,16 @@ func (v *variable) label(name string) string {
 	case labelPath:
 		return v.path.String()
 	}
-	return ""
+	return v.tags[name]
 }
 
 func (v *variable) labels() labels.Labels {
-	pairs := make([]string, 0, 2*len(labelNames))
+	pairs := make([]string, 0, 2*(len(labelNames)+len(v.tags)))
 	for _, name := range labelNames {
 		pairs = append(pairs, name, v.label(name))
+	}
+	for key, value := range v.tags {
+		pairs = append(pairs, key, value)
 	}
 	return labels.FromStrings(pairs...)
 }
@@ -63,14 +70,17 @@ func (v *variable) matches(matchers []*labels.Matcher) bool {
 }
 
 // each visits the numeric variables that somebody may see and that match, until visit returns false.
-// The tree is locked meanwhile.
 func (e *Engine) each(who access.Principal, matchers []*labels.Matcher, visit func(*variable) bool) {
-	var ofName, ofContext []*labels.Matcher
+	var ofName, ofContext, ofTags []*labels.Matcher
 	decider, root := e.cfg.Policies.Decider(), model.Root
 	descend := func(at model.Path) bool { return decider.MayMatchBelow(who, at) }
 	for _, m := range matchers {
 		if m.Name == labelName {
 			ofName = append(ofName, m)
+			continue
+		}
+		if !slices.Contains(labelNames, m.Name) {
+			ofTags = append(ofTags, m)
 			continue
 		}
 		ofContext = append(ofContext, m)
@@ -79,6 +89,11 @@ func (e *Engine) each(who access.Principal, matchers []*labels.Matcher, visit fu
 		}
 	}
 	named := map[*model.Schema][]*model.Variable{} // many contexts share a schema
+	type match struct {
+		variable
+		candidates []*model.Variable
+	}
+	var found []match
 	e.cfg.Tree.Walk(root, descend, func(c *tree.Context) bool {
 		candidates, known := named[c.Schema]
 		if !known {
@@ -93,17 +108,24 @@ func (e *Engine) each(who access.Principal, matchers []*labels.Matcher, visit fu
 			return true
 		}
 		v := variable{path: c.Path, id: c.ID, kind: c.Schema.Kind, owner: e.cfg.History.Owner(c)}
-		if !v.matches(ofContext) {
-			return true
-		}
-		for _, v.Variable = range candidates {
-			entity := access.Entity{Path: c.Path, Kind: v.kind, Name: v.Name, Sort: model.EntryVariable}
-			if decider.Decide(access.Question{Principal: who, Entity: entity, Need: model.RightView}).Allowed && !visit(&v) {
-				return false
-			}
+		if v.matches(ofContext) {
+			found = append(found, match{v, candidates})
 		}
 		return true
 	})
+	reader := tags.NewReader(e.cfg.Tree, decider, who) // it cannot be used during the walk
+	for i := range found {
+		v := &found[i].variable
+		if v.tags = reader.At(v.path); !v.matches(ofTags) {
+			continue
+		}
+		for _, v.Variable = range found[i].candidates {
+			entity := access.Entity{Path: v.path, Kind: v.kind, Name: v.Name, Sort: model.EntryVariable}
+			if decider.Decide(access.Question{Principal: who, Entity: entity, Need: model.RightView}).Allowed && !visit(v) {
+				return
+			}
+		}
+	}
 }
 
 // find returns at most limit variables that match any of the selectors. One that is mounted twice

@@ -82,6 +82,9 @@ func (r *Router) auditWhat(q *Request) string {
 			if q.edit != nil && q.edit.Location != nil {
 				what += " position=" + cmp.Or(q.edit.Location.String(), "none")
 			}
+			if q.edit != nil && len(q.edit.Tags) > 0 {
+				what += " tags=" + strconv.Quote(q.edit.Tags.String())
+			}
 			return strings.TrimSpace(what)
 		}
 		return shownSetting(schema, q.Name, q.Value)

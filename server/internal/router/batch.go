@@ -7,6 +7,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/proto"
 	"banyan/server/internal/controller"
 	"banyan/store"
 	"banyan/tree"
@@ -129,6 +130,9 @@ func (b *batch) create(ctx context.Context, one *Request, e *Edit) error {
 	if r.Has(e.Path) {
 		return model.Errorf(model.KindExists, "there is something of that name")
 	}
+	if _, err := model.Tags(nil).With(e.Tags); err != nil {
+		return err
+	}
 	label := ""
 	if e.Label != nil {
 		label = *e.Label
@@ -140,6 +144,9 @@ func (b *batch) create(ctx context.Context, one *Request, e *Edit) error {
 	b.changes = append(b.changes, store.Create{
 		ID: r.Commits.NewID(), Path: e.Path, Label: label, Schema: p.Schema.Hash, Settings: toSettings(p.Settings),
 	})
+	if len(e.Tags) > 0 {
+		b.changes = append(b.changes, store.Move{Target: store.At(e.Path), Tags: e.Tags})
+	}
 	b.finish(p)
 	b.staged.create(p, label)
 	b.rights.touched(e.Path, e.Kind)
@@ -175,21 +182,27 @@ func (b *batch) change(ctx context.Context, one *Request, e *Edit) error {
 		b.changes = append(b.changes, store.Set{Target: controller.Target(&c), Settings: toSettings(settings), Expected: expected})
 		expected = model.Revision{} // it is that of this commit from here on
 	}
-	if e.Label != nil || e.Location != nil {
+	if e.annotates() {
+		if _, err := proto.TagsOf(c.Extra).With(e.Tags); err != nil {
+			return err
+		}
 		if _, err := b.router.controlled(&c); err != nil {
 			return err
 		}
-		b.changes = append(b.changes, store.Move{Target: controller.Target(&c), Label: e.Label, Location: e.Location, Expected: expected})
+		b.changes = append(b.changes, store.Move{Target: controller.Target(&c), Label: e.Label, Location: e.Location, Tags: e.Tags, Expected: expected})
 	}
 	b.staged.change(&c, settings, e.Label)
 	b.rights.touched(c.Path, c.Schema.Kind)
 	return nil
 }
 
+// annotates reports whether an edit changes the label, the position or the tags.
+func (e *Edit) annotates() bool { return e.Label != nil || e.Location != nil || len(e.Tags) > 0 }
+
 // mayChange decides on each setting that is given, and on the label, and checks names and types.
 func (b *batch) mayChange(one *Request, e *Edit, c *tree.Context) error {
 	asks := b.q.DryRun && len(b.q.Document) > 0 // whether it was done before, and no more
-	if len(e.Settings) == 0 && e.Label == nil && e.Location == nil && !asks {
+	if len(e.Settings) == 0 && !e.annotates() && !asks {
 		return model.Errorf(model.KindInvalid, "it changes neither a setting nor the label")
 	}
 	for i, a := range e.Settings {
@@ -211,7 +224,7 @@ func (b *batch) mayChange(one *Request, e *Edit, c *tree.Context) error {
 			return controller.About(err, one.Op.String(), at)
 		}
 	}
-	if e.Label == nil && e.Location == nil {
+	if !e.annotates() {
 		return nil
 	}
 	entity := access.Entity{Path: c.Path, Kind: c.Schema.Kind}

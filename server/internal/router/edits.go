@@ -40,6 +40,10 @@ func fromEdits(q *Request, point model.Path, outward func(model.Value) model.Val
 		case controller.OpRemove:
 			wire.Operation = &linkv1.Edit_Remove{Remove: &linkv1.RemoveOperation{Expected: proto.FromPosition(e.Expected), Below: e.Below}}
 		}
+		if len(e.Tags) > 0 {
+			tag := &linkv1.TagOperation{Tags: e.Tags.Encode(), Create: wire.GetCreate(), Change: wire.GetChange(), Locate: wire.GetLocate()}
+			wire.Operation = &linkv1.Edit_Tag{Tag: tag}
+		}
 		apply.Edits = append(apply.Edits, wire)
 	}
 	return apply, nil
@@ -70,6 +74,12 @@ func toEdit(wire *linkv1.Edit, root model.Path, inward func(model.Value) model.V
 	if e.Path, err = root.Join(below); err != nil {
 		return e, err
 	}
+	if tag := wire.GetTag(); tag != nil {
+		if e.Tags, err = model.ParseTags(tag.GetTags()); err != nil {
+			return e, err
+		}
+		wire = untagged(tag)
+	}
 	switch operation := wire.GetOperation().(type) {
 	case *linkv1.Edit_Create:
 		label := operation.Create.GetLabel()
@@ -99,6 +109,17 @@ func toEdit(wire *linkv1.Edit, root model.Path, inward func(model.Value) model.V
 	}
 	e.Settings = RelocateAll(e.Settings, inward)
 	return e, err
+}
+
+// untagged is the operation that carries the tags.
+func untagged(tag *linkv1.TagOperation) *linkv1.Edit {
+	switch {
+	case tag.GetCreate() != nil:
+		return &linkv1.Edit{Operation: &linkv1.Edit_Create{Create: tag.GetCreate()}}
+	case tag.GetLocate() != nil:
+		return &linkv1.Edit{Operation: &linkv1.Edit_Locate{Locate: tag.GetLocate()}}
+	}
+	return &linkv1.Edit{Operation: &linkv1.Edit_Change{Change: tag.GetChange()}}
 }
 
 // changes makes the edit the change that a peer asks for.

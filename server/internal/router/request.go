@@ -76,6 +76,8 @@ type Edit struct {
 	Below bool
 	// Location replaces the geographic position where it is not nil (OpSet).
 	Location *model.Location
+	// Tags are merged into the context's own; an empty value removes one (OpCreate, OpSet).
+	Tags model.Tags
 	// To is the new path (OpMove).
 	To model.Path
 }
@@ -161,7 +163,7 @@ func (q *Request) Whole(who access.Principal) []byte {
 		edits = nil
 	}
 	for _, e := range edits {
-		form.Edits = append(form.Edits, digestEdit{e.Op, e.Path, e.Kind, e.Label, digestArguments(e.Settings), e.Expected, e.Below, e.Location, e.To})
+		form.Edits = append(form.Edits, digestEdit{e.Op, e.Path, e.Kind, e.Label, digestArguments(e.Settings), e.Expected, e.Below, e.Location, e.To, e.Tags})
 	}
 	encoded, _ := json.Marshal(form) // values, paths and names always encode
 	return encoded
@@ -177,6 +179,7 @@ type digestEdit struct {
 	Below    bool
 	Location *model.Location `json:",omitempty"`
 	To       model.Path      `json:",omitzero"`
+	Tags     model.Tags      `json:",omitempty"`
 }
 
 func digestArguments(arguments []model.Argument) []digestArgument {

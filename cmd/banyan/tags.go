@@ -1,0 +1,93 @@
+package main
+
+import (
+	"context"
+	"strings"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+
+	"github.com/spf13/cobra"
+)
+
+func newTags(c *cli) *cobra.Command {
+	var remove []string
+	cmd := &cobra.Command{
+		Use:   "tags PATH [KEY=VALUE...]",
+		Short: "Show or change the tags of a context",
+		Long: `Show the tags of a context and where each comes from, or set and remove some. Tags are
+inherited downwards, and the nearest value wins. The tags of /system apply to everything the node
+owns. Tags are labels in queries, and select alerts in routes.`,
+		Example: `  banyan tags /system site=berlin env=prod
+  banyan tags /sites/berlin/devices/pump
+  banyan tags /devices/hall --remove floor`,
+		Args:              cobra.MinimumNArgs(1),
+		ValidArgsFunction: c.completePath,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			path, err := parsePath(cmd, args[:1])
+			if err != nil {
+				return err
+			}
+			change := model.Tags{}
+			for _, key := range remove {
+				change[key] = ""
+			}
+			for _, pair := range args[1:] {
+				key, value, _ := strings.Cut(pair, "=")
+				if value == "" {
+					return usagef(cmd, "%q has no value: write KEY=VALUE, or --remove KEY", pair)
+				}
+				if _, twice := change[key]; twice {
+					return usagef(cmd, "the tag %q is given twice", key)
+				}
+				change[key] = value
+			}
+			if err := change.Check(); err != nil {
+				return usagef(cmd, "%v", err)
+			}
+			ctx, at, stop, err := c.connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+			if len(change) == 0 {
+				return c.printTags(ctx, at, path)
+			}
+			edit := &apiv1.Edit{Path: path.String(), Operation: &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Tags: change}}}
+			done, err := ask(ctx, at, "set", model.Address{Path: path}, at.trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
+			if err != nil {
+				return err
+			}
+			return c.printDone("changed the tags of "+path.String(), doneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
+		},
+	}
+	cmd.Flags().StringSliceVar(&remove, "remove", nil, "remove the context's own tags with these `KEYS`")
+	return cmd
+}
+
+func (c *cli) printTags(ctx context.Context, at *client, path model.Path) error {
+	info, err := ask(ctx, at, "get", model.Address{Path: path}, at.trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+	if err != nil {
+		return err
+	}
+	tags := model.Tags(info.GetTags())
+	if len(tags) == 0 {
+		c.note("%s has no tags, and inherits none.", path)
+		return nil
+	}
+	t := &table{}
+	t.add("KEY", "VALUE", "FROM")
+	for _, key := range tags.Keys() {
+		from := info.GetTagSources()[key]
+		t.add(key, tags[key], from)
+		if c.json {
+			if err := c.printJSON(map[string]string{"key": key, "value": tags[key], "from": from}); err != nil {
+				return err
+			}
+		}
+	}
+	if c.json {
+		return nil
+	}
+	return t.write(c.out)
+}

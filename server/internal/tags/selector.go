@@ -1,0 +1,67 @@
+package tags
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"banyan/model"
+)
+
+const maxSelectorBytes = 4096
+
+// Selector is a condition on tags. The zero value matches everything.
+type Selector struct {
+	oneOf, noneOf map[string][]string
+}
+
+var term = regexp.MustCompile(`^\s*([^\s,=!]+)\s*(?:(!?=)\s*("(?:[^"\\]|\\.)*"|[^,"]*?)\s*)?(?:,|$)`)
+
+// ParseSelector reads terms separated by commas: KEY=VALUE, KEY!=VALUE, or KEY for any value. All
+// must hold, except that several values for one key are alternatives. A missing tag has the empty
+// value. A value with a comma is written in double quotes.
+func ParseSelector(text string) (Selector, error) {
+	if len(text) > maxSelectorBytes {
+		return Selector{}, model.Errorf(model.KindInvalid, "the tag selector is longer than %d bytes", maxSelectorBytes)
+	}
+	s := Selector{map[string][]string{}, map[string][]string{}}
+	for rest := text; strings.TrimSpace(rest) != ""; {
+		m := term.FindStringSubmatch(rest)
+		if m == nil || strings.HasPrefix(m[3], "=") || strings.HasPrefix(m[3], "~") {
+			return Selector{}, model.Errorf(model.KindInvalid, "%.80q is not a tag selector: write terms like env=prod, floor!=2", rest)
+		}
+		key, value := m[1], m[3]
+		if err := model.CheckTagKey(key); err != nil {
+			return Selector{}, err
+		}
+		if unquoted, err := strconv.Unquote(value); err == nil && value[0] == '"' {
+			value = unquoted
+		}
+		if m[2] == "=" {
+			s.oneOf[key] = append(s.oneOf[key], value)
+		} else {
+			s.noneOf[key] = append(s.noneOf[key], value)
+		}
+		rest = rest[len(m[0]):]
+	}
+	return s, nil
+}
+
+// IsZero reports whether the selector has no terms.
+func (s Selector) IsZero() bool { return len(s.oneOf)+len(s.noneOf) == 0 }
+
+// Matches reports whether tags meet the condition.
+func (s Selector) Matches(tags model.Tags) bool {
+	for key, values := range s.oneOf {
+		if !slices.Contains(values, tags[key]) {
+			return false
+		}
+	}
+	for key, values := range s.noneOf {
+		if slices.Contains(values, tags[key]) {
+			return false
+		}
+	}
+	return true
+}

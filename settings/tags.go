@@ -1,0 +1,82 @@
+package settings
+
+import (
+	"fmt"
+	"strings"
+
+	"banyan/model"
+
+	"go.yaml.in/yaml/v4"
+)
+
+// wantedTags are the tags of a context in a file. Without the key `tags` a context keeps those it
+// has, since tags are often managed apart from settings.
+type wantedTags struct {
+	given  bool
+	keys   []string
+	values []text
+}
+
+func (f *File) tags(n *yaml.Node) wantedTags {
+	entries, _ := f.reader.Mapping(n, "tags")
+	t := wantedTags{given: true}
+	for _, e := range entries {
+		if err := model.CheckTagKey(e.Name); err != nil {
+			f.problems.add(f.here(e.Key), "rename the tag", "%v", err)
+			continue
+		}
+		t.keys, t.values = append(t.keys, e.Name), append(t.values, f.text(e.Value, "the tag "+e.Name))
+	}
+	return t
+}
+
+// tags adds to an edit what makes the context's own tags equal those of the file. An empty value,
+// such as an empty CSV cell, means no tag.
+func (p *planner) tags(w *wanted, present *Context, e *Edit) {
+	if !w.tags.given {
+		return
+	}
+	var has model.Tags
+	if present != nil {
+		has = present.Tags
+	}
+	after := model.Tags{}
+	for key := range has {
+		after[key] = ""
+	}
+	for i, key := range w.tags.keys {
+		value, at, ok := p.expand(w.tags.values[i].value, w.tags.values[i].at, w.with)
+		if err := (model.Tags{key: value}).Check(); ok && err != nil {
+			p.problems.add(at, "shorten the value", "%v", err)
+		}
+		after[key] = value
+	}
+	shown := func(value string) string {
+		if value == "" {
+			return ""
+		}
+		return scalarText(value, false)
+	}
+	for _, key := range after.Keys() {
+		if after[key] == has[key] {
+			continue
+		}
+		if e.Tags == nil {
+			e.Tags = model.Tags{}
+		}
+		e.Tags[key] = after[key]
+		e.changes = append(e.changes, difference{name: "tags." + key, before: shown(has[key]), after: shown(after[key])})
+	}
+}
+
+func tagsText(tags model.Tags) string {
+	if len(tags) == 0 {
+		return ""
+	}
+	var out strings.Builder
+	out.WriteString("    tags:\n")
+	for _, key := range tags.Keys() {
+		fmt.Fprintf(&out, "      %s: %s\n", scalarText(key, false), scalarText(tags[key], false))
+	}
+	return out.String()
+}
