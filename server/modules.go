@@ -24,6 +24,7 @@ import (
 	"banyan/server/internal/links"
 	"banyan/server/internal/notify"
 	"banyan/server/internal/query"
+	"banyan/server/internal/reports"
 	"banyan/server/internal/router"
 	"banyan/server/internal/search"
 	"banyan/server/internal/status"
@@ -35,6 +36,7 @@ import (
 // list is every module of a node. A new feature is one more line here. Observers are called, and
 // tasks are started, in this order: rights first, the API last.
 func (n *Node) list() []controller.Module {
+	notifier := notify.New(notify.Config{Env: n.env(), Alerts: n.alerts, Router: n.router})
 	return []controller.Module{
 		{Name: "folders", Kinds: []controller.Declaration{{Schema: controller.FolderSchema, Kind: controller.Kind{Controller: controller.Folders{}, Movable: true}}}},
 		n.commits.Module(),
@@ -53,7 +55,8 @@ func (n *Node) list() []controller.Module {
 		n.cluster.Module(),
 		browser.New(browser.Config{ID: n.ID(), Now: n.cfg.Now, Log: n.log.Named("browser"), API: n.api, Console: n.cfg.Console}).Module(),
 		n.catalog.Module(),
-		notify.New(notify.Config{Env: n.env(), Alerts: n.alerts, Router: n.router}).Module(),
+		notifier.Module(),
+		reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, Search: n.api.Search}).Module(),
 		n.status.Module(),
 
 		n.system.Module(),

@@ -1,5 +1,5 @@
 /** Hands the user a file. */
-export function download(name: string, text: string): void {
+export function download(name: string, text: string | Blob): void {
   const link = document.createElement('a');
   link.href = URL.createObjectURL(new Blob([text], { type: 'application/octet-stream' }));
   link.download = name;

@@ -30,7 +30,20 @@ const EXAMPLES = new Map([
   ['escalate', '15m /channels/on-call'],
 ]);
 
+const isReport = (kind: string) => kind === 'table' || kind.endsWith('-report');
+
+const REPORT_EXAMPLES = new Map([
+  ['schedule', '0 6 * * mon'],
+  ['variables', 'power, energy'],
+  ['where', 'value > 80'],
+  ['up', 'value < 8'],
+  ['group_by', 'node'],
+  ['sort', '-power'],
+  ['query', 'max by (node) (max_over_time(cpu_percent[$__interval]))'],
+]);
+
 export function placeholder(spec: FieldSpec, kind: string): string {
+  if (isReport(kind) && REPORT_EXAMPLES.has(spec.name)) return `e.g. ${REPORT_EXAMPLES.get(spec.name)}`;
   if (kind === 'alert' && spec.name === 'when') return 'e.g. value > 80';
   const example = EXAMPLES.get(spec.name) ?? { duration: '30s, 5m, 2h', time: '2030-01-31T18:00:00Z' }[spec.type];
   return example ? `e.g. ${example}` : '';
@@ -38,6 +51,8 @@ export function placeholder(spec: FieldSpec, kind: string): string {
 
 export function arrange<T extends FieldSpec>(specs: T[]): { first: T[]; rest: T[] } {
   const shown = specs.filter((s) => !INTERNAL.includes(s.name));
+  // The few settings of a report are all essential, and in a useful order.
+  if (['format', 'schedule'].every((name) => shown.some((s) => s.name === name))) return { first: shown, rest: [] };
   const first = ESSENTIAL.flatMap((name) => shown.filter((s) => s.name === name));
   const rest = shown.filter((s) => !first.includes(s));
   return rest.length <= 1 || first.length === 0 ? { first: [...first, ...rest], rest: [] } : { first, rest };
@@ -46,6 +61,8 @@ export function arrange<T extends FieldSpec>(specs: T[]): { first: T[]; rest: T[
 /** The values of a setting that has a closed set of them. */
 export function choices(spec: Pick<FieldSpec, 'name'>, kind = ''): string[] | undefined {
   if (spec.name === 'right') return RIGHTS;
+  if (isReport(kind) && spec.name === 'step') return words('hour day week month none');
+  if (isReport(kind) && spec.name === 'format') return words('pdf xlsx csv html');
   if (spec.name === 'severity') return kind === 'alert' ? [...SEVERITIES, 'event'] : SEVERITIES;
   if (kind === 'email' && spec.name === 'tls') return words('starttls tls none');
   if (kind === 'webhook' && spec.name === 'preset') return words('banyan slack teams telegram ntfy pagerduty');
@@ -55,6 +72,8 @@ export function choices(spec: Pick<FieldSpec, 'name'>, kind = ''): string[] | un
 export async function suggestions(name: string, kind: string, site: string): Promise<string[]> {
   const names = async (folder: string) => (await children(join(site, folder))).children.map((c) => base(c.path));
   if (name === 'channel' || name === 'fallback') return (await names('channels')).map((n) => `/channels/${n}`);
+  if (isReport(kind) && name === 'period')
+    return words('24h 7d 30d today yesterday this-week last-week this-month last-month this-year');
   if (name === 'roles') return names('roles');
   if (name === 'link' || name === 'links') return names('links');
   if (name === 'timezone') return Intl.supportedValuesOf('timeZone');

@@ -5,6 +5,7 @@ import Admin from '../views/admin/Admin.svelte';
 import Alerts from '../views/alerts/Alerts.svelte';
 import Events from '../views/events/Events.svelte';
 import Network from '../views/network/Network.svelte';
+import Reports from '../views/reports/Reports.svelte';
 import Situation from '../views/situation/Situation.svelte';
 import Tree from '../views/tree/Tree.svelte';
 
@@ -26,6 +27,7 @@ export const VIEWS: View[] = [
   { id: 'tree', title: 'Tree', key: 't', group: 'Operate', component: Tree },
 
   { id: 'events', title: 'Events', key: 'e', group: 'Analyse', component: Events },
+  { id: 'reports', title: 'Reports', key: 'r', group: 'Analyse', component: Reports },
 
   { id: 'network', title: 'Network', key: 'n', group: 'Manage', component: Network },
 

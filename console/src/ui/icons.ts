@@ -39,6 +39,7 @@ export const icons = {
   play: lucide.Play,
   refresh: lucide.RotateCw,
   remove: lucide.Trash2,
+  reports: lucide.FileText,
   right: lucide.ChevronRight,
   role: lucide.Shield,
   route: lucide.Route,
@@ -50,6 +51,7 @@ export const icons = {
   sound: lucide.Volume2,
   mute: lucide.VolumeX,
   statistics: lucide.ChartColumn,
+  table: lucide.Table2,
   theme: lucide.SunMoon,
   tree: lucide.ListTree,
   up: lucide.ChevronUp,
@@ -79,10 +81,12 @@ const KIND_ICONS = new Map<string, IconName>([
   ['rule', 'rule'],
   ['rules', 'rule'],
   ['search', 'search'],
+  ['table', 'table'],
   ['token', 'key'],
   ['user', 'user'],
 ]);
 
 export function kindIcon(kind = 'folder'): IconName {
+  if (kind.endsWith('-report')) return 'reports';
   return KIND_ICONS.get(kind) ?? (kind.includes('.') ? 'part' : 'device');
 }

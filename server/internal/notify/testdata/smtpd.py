@@ -14,7 +14,8 @@ from aiosmtpd.smtp import SMTP, AuthResult
 
 mode, certificate, key = sys.argv[1:]
 tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-tls.load_cert_chain(certificate, key)
+if mode != "none":
+    tls.load_cert_chain(certificate, key)
 
 
 class Handler:
@@ -28,7 +29,8 @@ class Handler:
         mail = email.message_from_bytes(envelope.content, policy=email.policy.default)
         print(json.dumps({
             "to": envelope.rcpt_tos, "headers": {name: str(value) for name, value in mail.items()},
-            "text": mail.get_content(), "authenticated": bool(session.authenticated),
+            "files": {part.get_filename(): part.get_payload(decode=True).decode() for part in mail.iter_attachments()},
+            "text": mail.get_body().get_content(), "authenticated": bool(session.authenticated),
             "encrypted": server.transport.get_extra_info("ssl_object") is not None,
         }), flush=True)
         return "250 OK"

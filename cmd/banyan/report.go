@@ -1,0 +1,194 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"banyan/model"
+
+	"github.com/spf13/cobra"
+)
+
+const reportOutputHelp = `
+
+--output writes a file in the format of its extension: csv, xlsx, html, pdf or json. Gaps in the
+data are named in the result and on standard error. If a node did not answer, the exit code is 5.`
+
+func newTable(c *cli) *cobra.Command {
+	return reportCommand(c, &cobra.Command{
+		Use:   "table PATTERN:NAME[,NAME]... [SETTING=VALUE]...",
+		Short: "Show current values of many contexts as a table, filtered, grouped and sorted",
+		Long: `Show a column for each NAME: a variable, where * stands for any text, a setting, or tags.KEY.
+Each context that matches PATTERN and has the first NAME is a row. The path of a saved table
+instead runs that table.
+
+Settings:
+  where       a CEL condition; value is the first column, and vars.NAME any variable
+  group_by    node, kind, parent, tags.KEY, a column, or all
+  aggregate   sum, avg (the default), min or max, separated by commas
+  sort        columns; a leading - sorts in descending order
+  limit       the number of rows` + reportOutputHelp,
+		Example: `  banyan table '/**/devices/*:cpu_percent,state' 'where=value > 80' sort=-cpu_percent
+  banyan table '/**:power' group_by=node aggregate=sum,max --output power.xlsx`,
+	}, func(first string) url.Values {
+		if paths, variables, found := strings.Cut(first, ":"); found {
+			return url.Values{"type": {"table"}, "paths": {paths}, "variables": {variables}}
+		}
+		return url.Values{"saved": {first}}
+	})
+}
+
+func newReport(c *cli) *cobra.Command {
+	return reportCommand(c, &cobra.Command{
+		Use:   "report TYPE|PATH [SETTING=VALUE]...",
+		Short: "Make a report of availability, alerts, consumption or a query",
+		Long: `Make a report with your own rights. PATH runs a saved report; settings replace its own.
+
+Types, and their settings besides period and timezone:
+  availability   paths, target, and variables with up to judge values instead of devices
+  alerts         paths, step
+  consumption    paths, variables, step, rollover
+  query          query, step
+
+A period is like 24h, 7d, yesterday, last-week, this-month, 2026-11 or 2026-11-01..2026-11-15.
+A step is hour, day, week, month or none.` + reportOutputHelp,
+		Example: `  banyan report availability period=last-month --output availability.pdf
+  banyan report consumption variables=energy period=2026-11 timezone=Europe/Berlin
+  banyan report /reports/weekly period=yesterday`,
+		ValidArgs: []string{"availability", "alerts", "consumption", "query"},
+	}, func(first string) url.Values {
+		if strings.HasPrefix(first, "/") {
+			return url.Values{"saved": {first}}
+		}
+		return url.Values{"type": {first}}
+	})
+}
+
+// reportCommand completes a command whose first argument chooses the report.
+func reportCommand(c *cli, cmd *cobra.Command, choose func(first string) url.Values) *cobra.Command {
+	var output, format string
+	cmd.Args = cobra.MinimumNArgs(1)
+	cmd.Flags().StringVarP(&output, "output", "o", "", "write the result to this `FILE`")
+	cmd.Flags().StringVar(&format, "format", "", "`FORMAT` of the file or of standard output: csv, xlsx, html, pdf or json")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		query := choose(args[0])
+		for _, arg := range args[1:] {
+			name, value, found := strings.Cut(arg, "=")
+			if !found {
+				return usagef(cmd, "%q is not SETTING=VALUE", arg)
+			}
+			query.Add(name, value)
+		}
+		format := cmp.Or(format, query.Get("format"), strings.ToLower(strings.TrimPrefix(filepath.Ext(output), ".")))
+		if format == "" && output != "" {
+			return usagef(cmd, "--output needs an extension such as .pdf, or --format")
+		}
+		if query.Set("format", cmp.Or(format, "json")); !cmd.Flags().Changed("timeout") {
+			c.timeout = 130 * time.Second // a node gives a report two minutes
+		}
+		content, header, err := c.fetchReport(cmd.Context(), cmd.Name(), query)
+		switch {
+		case err != nil:
+			return err
+		case output != "":
+			err = explainFile(cmd.Name(), output, os.WriteFile(output, content, 0o666))
+		case format == "" && !c.json:
+			err = c.printReport(content, cmd.Name() != "table")
+		case query.Get("format") == "json":
+			err = c.printJSON(json.RawMessage(content))
+		default:
+			_, err = c.out.Write(content)
+		}
+		for _, escaped := range header.Values("Banyan-Incomplete") {
+			problem, _ := url.PathUnescape(escaped)
+			c.note("Incomplete: %s", clean(problem))
+		}
+		if err == nil && header.Get("Banyan-Missing-Nodes") != "0" {
+			return endedWith{code: exitUnavailable}
+		}
+		return err
+	}
+	return cmd
+}
+
+func (c *cli) fetchReport(ctx context.Context, op string, query url.Values) ([]byte, http.Header, error) {
+	ctx, at, stop, err := c.connect(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer stop()
+	for renew := false; ; renew = true {
+		if err := at.authenticate(ctx, renew); err != nil {
+			return nil, nil, onTheWay(op, model.Address{}, err)
+		}
+		answer, err := at.fetch(ctx, "/v1/report?"+query.Encode())
+		if err != nil {
+			return nil, nil, at.failure(ctx, op, model.Address{}, err)
+		}
+		var content []byte
+		if answer.StatusCode != http.StatusOK {
+			err = refusedBy(op, answer)
+		} else if content, err = io.ReadAll(answer.Body); err != nil {
+			err = at.brokenOff(ctx, op, err)
+		}
+		if _ = answer.Body.Close(); renew || answer.StatusCode != http.StatusUnauthorized {
+			return content, answer.Header, err
+		}
+	}
+}
+
+// printReport prints the tables of a report, with its title and figures if headed is set.
+func (c *cli) printReport(content []byte, headed bool) error {
+	var report struct {
+		Title, Subtitle string
+		Figures         []struct{ Label, Value string }
+		Notes           []string
+		Tables          []struct {
+			Title   string
+			Columns []struct{ Name, Unit string }
+			Rows    []struct{ Texts []string }
+		}
+	}
+	if err := json.Unmarshal(content, &report); err != nil {
+		return err
+	}
+	var out strings.Builder
+	if headed {
+		out.WriteString(clean(report.Title+": "+report.Subtitle) + "\n")
+	}
+	for _, f := range report.Figures {
+		out.WriteString(clean(f.Label+": "+f.Value) + "\n")
+	}
+	for _, section := range report.Tables {
+		if headed {
+			out.WriteString("\n")
+		}
+		t, headings := &table{}, []string{}
+		for _, column := range section.Columns {
+			if headings = append(headings, strings.ToUpper(column.Name)); column.Unit != "" {
+				headings[len(headings)-1] += " (" + column.Unit + ")"
+			}
+		}
+		t.add(headings...)
+		for _, row := range section.Rows {
+			for i := range row.Texts {
+				row.Texts[i] = orDash(row.Texts[i])
+			}
+			t.add(row.Texts...)
+		}
+		_ = t.write(&out) // a Builder does not fail
+	}
+	err := c.printf("%s", out.String())
+	for _, note := range report.Notes {
+		c.note("%s", clean(note))
+	}
+	return err
+}

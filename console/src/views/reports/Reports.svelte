@@ -1,0 +1,121 @@
+<script lang="ts">
+  import { Resource } from '../../api/resource.svelte';
+  import { find, kinds } from '../../api/tree';
+  import { title } from '../../format/paths';
+  import { useSites } from '../../state/overview.svelte';
+  import { route } from '../../state/route.svelte';
+  import Empty from '../../ui/Empty.svelte';
+  import Icon from '../../ui/Icon.svelte';
+  import Loaded from '../../ui/Loaded.svelte';
+  import { TYPES } from './report';
+  import Runner from './Runner.svelte';
+
+  const sites = useSites();
+  const catalog = new Resource(async (signal) => {
+    const [known, ...pages] = await Promise.all([
+      kinds('', signal),
+      ...TYPES.map(({ kind }) => find({ kind, limit: 200 }, signal)),
+    ]);
+    const saved = pages.flatMap((page) => page.children);
+    return {
+      known,
+      saved: saved.toSorted((a, b) => title(a).localeCompare(title(b))),
+      more: pages.some((page) => page.next),
+    };
+  });
+  // The report of another node has that node's paths, and runs only there.
+  const own = $derived(catalog.value?.saved.filter((c) => !sites.of(c.path)?.via?.length) ?? []);
+  const saved = $derived(own.find((c) => c.path === route.params.saved));
+  const type = $derived(
+    TYPES.find((t) => (route.params.saved ? t.kind === saved?.kind : t.id === (route.params.type ?? 'availability'))),
+  );
+</script>
+
+<div class="reports">
+  <nav aria-label="Reports">
+    <h3 class="wide-only">New</h3>
+    {#each TYPES as one (one.id)}
+      <a
+        class="row"
+        href={route.to('reports', { type: one.id })}
+        aria-current={one === type && !saved ? 'page' : undefined}
+      >
+        <Icon name={one.icon} size={14} />{one.title}
+      </a>
+    {/each}
+    {#if own.length}<h3 class="wide-only">Saved</h3>{/if}
+    {#each own as one (one.path)}
+      <a
+        class="row"
+        href={route.to('reports', { saved: one.path })}
+        title={one.path}
+        aria-current={one === saved ? 'page' : undefined}
+      >
+        <Icon name={one.kind === 'table' ? 'table' : 'reports'} size={14} /><span class="clip">{title(one)}</span>
+      </a>
+    {/each}
+    {#if catalog.value?.more}<p class="hint">The first 200 of each type are listed.</p>{/if}
+  </nav>
+  <div class="view">
+    <Loaded from={catalog}>
+      {#snippet children({ known })}
+        {const kind = $derived(known.find((k) => k.name === type?.kind))}
+        {#if type && kind}
+          {#key saved?.path ?? type.id}<Runner {type} {kind} {saved} />{/key}
+        {:else}
+          <Empty icon="search" title="Not found" text="It does not exist, or you do not have the right to see it." />
+        {/if}
+      {/snippet}
+    </Loaded>
+  </div>
+</div>
+
+<style>
+  .reports {
+    display: flex;
+    flex: 1;
+    min-width: 0;
+    min-height: 0;
+    background: var(--surface);
+  }
+  nav {
+    flex: none;
+    width: 196px;
+    overflow: auto;
+    padding: 0 8px 16px;
+    border-right: 1px solid var(--line);
+  }
+  h3 {
+    padding: 14px 8px 2px;
+    color: var(--text-3);
+    font-weight: 500;
+  }
+  a {
+    flex: none;
+    height: 30px;
+    padding: 0 8px;
+    border-radius: var(--radius);
+    color: var(--text-2);
+    white-space: nowrap;
+  }
+  a:hover {
+    background: var(--hover);
+  }
+  a[aria-current] {
+    background: var(--accent-soft);
+    color: var(--accent);
+    font-weight: 500;
+  }
+  @media (max-width: 760px) {
+    .reports {
+      flex-direction: column;
+    }
+    nav {
+      display: flex;
+      width: auto;
+      padding: 8px;
+      border-right: 0;
+      border-bottom: 1px solid var(--line);
+    }
+  }
+</style>

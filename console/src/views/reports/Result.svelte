@@ -1,0 +1,101 @@
+<script lang="ts">
+  import { caption } from '../../format/words';
+  import { route } from '../../state/route.svelte';
+  import type { Report, Section } from './report';
+
+  let { report }: { report: Report } = $props();
+
+  const SHOWN = 500;
+  const problems = $derived([...(report.missing ?? []), ...(report.warnings ?? [])]);
+  const size = (value: unknown) => (typeof value === 'number' ? Math.max(value, 0) : 0);
+  const largest = ({ columns, rows }: Section) =>
+    columns.map((_, i) => rows.reduce((most, row) => Math.max(most, size(row.values[i])), Number.MIN_VALUE));
+</script>
+
+<div class="pad stack">
+  <p class="muted">{report.subtitle}</p>
+  {#if problems.length}
+    <div class="notice" data-tone="warning" role="status">
+      <div>
+        <strong>Incomplete</strong>
+        {#each problems as problem, i (i)}<p>{problem}</p>{/each}
+      </div>
+    </div>
+  {/if}
+  {#if report.figures}
+    <dl>
+      {#each report.figures as { label, value }, i (i)}
+        <div>
+          <dt class="muted">{label}</dt>
+          <dd class="number">{value}</dd>
+        </div>
+      {/each}
+    </dl>
+  {/if}
+</div>
+{#each report.tables as section (section.title)}
+  {const scale = $derived(largest(section))}
+  {#if report.tables.length > 1}<h2 class="pad">{section.title}</h2>{/if}
+  <!-- svelte-ignore a11y_no_noninteractive_tabindex (a scrolling region must be reachable by keyboard) -->
+  <div class="across" role="region" aria-label={section.title} tabindex="0">
+    <table class="table">
+      <thead>
+        <tr>
+          {#each section.columns as { name, unit, numeric, bar }, i (i)}
+            <th class={{ right: numeric }} title={name}>{caption(name)}{unit ? ` (${unit})` : ''}</th>
+            {#if bar}<td></td>{/if}
+          {/each}
+        </tr>
+      </thead>
+      <tbody>
+        {#each section.rows.slice(0, SHOWN) as { values, texts, flagged }, row (row)}
+          <tr class={{ flagged }} data-tone={flagged ? 'warning' : undefined}>
+            {#each section.columns as { name, numeric, bar }, i (i)}
+              <td class={{ right: numeric, number: numeric }}>
+                {#if name === 'path' && texts[i]?.startsWith('/')}
+                  <a href={route.panel({ context: texts[i].split(':')[0] })}>{texts[i]}</a>
+                {:else}{texts[i] || '–'}{/if}
+              </td>
+              {#if bar}<td><i style:width="{(size(values[i]) / (scale[i] ?? 1)) * 120}px"></i></td>{/if}
+            {/each}
+          </tr>
+        {:else}
+          <tr><td class="muted" colspan={section.columns.length}>No rows</td></tr>
+        {/each}
+      </tbody>
+    </table>
+  </div>
+  {#if section.rows.length > SHOWN}
+    <p class="pad muted">The first {SHOWN} of {section.rows.length} rows. A download has all of them.</p>
+  {/if}
+{/each}
+<div class="pad">
+  {#each [...(report.notes ?? []), report.origin] as note, i (i)}<p class="hint">{note}</p>{/each}
+</div>
+
+<style>
+  dl {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 12px 40px;
+  }
+  dd {
+    font-size: 20px;
+    font-weight: 600;
+  }
+  .notice p {
+    overflow-wrap: anywhere;
+  }
+  .across {
+    overflow-x: auto;
+  }
+  .flagged {
+    background: var(--tone-soft);
+  }
+  i {
+    display: block;
+    height: 8px;
+    border-radius: 2px;
+    background: var(--text-3);
+  }
+</style>

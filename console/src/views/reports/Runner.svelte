@@ -1,0 +1,152 @@
+<!-- The settings of one report, its result, and what can be done with it. The URL has the settings. -->
+<script lang="ts">
+  import { Readings } from '../../api/readings.svelte';
+  import { Action, Resource } from '../../api/resource.svelte';
+  import { call } from '../../api/tree';
+  import type { Child, Kind } from '../../api/types';
+  import { title } from '../../format/paths';
+  import CreateDialog from '../../forms/CreateDialog.svelte';
+  import { toDraft } from '../../forms/draft';
+  import Field from '../../forms/Field.svelte';
+  import { openDialog, toast } from '../../state/overlays.svelte';
+  import { route } from '../../state/route.svelte';
+  import { session } from '../../state/session.svelte';
+  import Empty from '../../ui/Empty.svelte';
+  import Failure from '../../ui/Failure.svelte';
+  import Icon from '../../ui/Icon.svelte';
+  import Loaded from '../../ui/Loaded.svelte';
+  import Value from '../../ui/Value.svelte';
+  import { DELIVERY, run, save, type ReportType } from './report';
+  import Result from './Result.svelte';
+
+  let { type, kind, saved }: { type: ReportType; kind: Kind; saved?: Child } = $props();
+
+  const action = new Action();
+  const path = $derived(saved?.path);
+  const readings = new Readings(() => (path ? [path] : []));
+  const reading = (name: string) => (path ? readings.get(path, name) : undefined);
+  const fields = $derived(kind.settings.filter((s) => !DELIVERY.includes(s.name) && (!path || s.name === 'period')));
+
+  // As text, so that opening the side panel does not run the report again.
+  const applied = $derived(
+    JSON.stringify({
+      timezone: path ? undefined : Intl.DateTimeFormat().resolvedOptions().timeZone,
+      ...Object.fromEntries(fields.flatMap(({ name }) => (route.params[name] ? [[name, route.params[name]]] : []))),
+    }),
+  );
+  const settings = $derived(JSON.parse(applied) as Record<string, string>);
+  let drafts = $derived({ ...settings });
+  const choice = $derived(JSON.stringify(path ? { saved: path } : { type: type.id }));
+  const query = $derived({ ...(JSON.parse(choice) as Record<string, string>), ...settings });
+  const ready = $derived(Boolean(path ?? (!type.needs || settings[type.needs])));
+  const report = new Resource(async (signal) => (ready ? run(query, signal) : undefined));
+
+  function submit(event: SubmitEvent) {
+    event.preventDefault();
+    const before = applied;
+    route.go(route.with(drafts));
+    if (applied === before) report.refresh();
+  }
+
+  const keep = () =>
+    openDialog(CreateDialog, {
+      noun: type.id === 'table' ? 'table' : 'report',
+      site: '/',
+      folder: '/reports',
+      preset: drafts,
+      accepts: (k: Kind) => k.name === kind.name,
+    });
+
+  async function mail() {
+    toast(`Mailed: ${String((await call(`${path}:send`)).results[0]?.value)}`);
+  }
+</script>
+
+<header class="bar">
+  <div class="grow title">
+    <h1>{saved ? title(saved) : type.title}</h1>
+    <p class="muted">
+      {#if reading('state')?.value === 'failing'}
+        <span class="toned" data-tone="warning">Mail is failing: {reading('detail')?.value}</span>
+      {:else if reading('next_run')?.value}
+        Next mail: <Value value={reading('next_run')?.value} type="time" name="" />
+      {:else}{kind.description}{/if}
+    </p>
+  </div>
+  <div class="row" role="group" aria-label="Download">
+    {#each ['pdf', 'xlsx', 'csv', 'html'] as format (format)}
+      <button
+        class="button"
+        disabled={!report.value || action.busy}
+        onclick={() => action.run(() => save(query, format))}
+      >
+        <Icon name="download" size={14} />{format.toUpperCase()}
+      </button>
+    {/each}
+  </div>
+  {#if path}
+    {#if reading('channel')?.value && session.can(path, 'operate')}
+      <button class="button" disabled={action.busy} onclick={() => action.run(mail)}>
+        <Icon name="channel" />Mail now
+      </button>
+    {/if}
+    <a class="button" href={route.panel({ context: path, tab: 'settings' })}><Icon name="edit" />Settings</a>
+  {:else if session.can('/reports', 'configure')}
+    <button class="button" onclick={keep}><Icon name="add" />Save or schedule</button>
+  {/if}
+</header>
+
+<div class="scroll">
+  <form class="pad" onsubmit={submit}>
+    {#each fields as spec (spec.name)}
+      <div class={{ wide: spec.name === 'query' }} title={spec.description}>
+        <Field
+          {spec}
+          kind={kind.name}
+          required={!path && spec.name === type.needs}
+          value={drafts[spec.name] ?? toDraft(spec, reading(spec.name)?.value ?? spec.default)}
+          onchange={(draft) => (drafts = { ...drafts, [spec.name]: String(draft) })}
+        />
+      </div>
+    {/each}
+    <button class="button primary"><Icon name="play" />Run</button>
+  </form>
+  {#if action.problem}<div class="pad"><Failure problem={action.problem} /></div>{/if}
+  {#if ready}
+    <Loaded from={report}>
+      {#snippet children(result)}{#if result}<Result report={result} />{/if}{/snippet}
+    </Loaded>
+  {:else}
+    <Empty
+      icon={type.icon}
+      title="Enter the {type.needs}, and press Run"
+      text={fields.find((s) => s.name === type.needs)?.description}
+    />
+  {/if}
+</div>
+
+<style>
+  header {
+    padding-block: 14px;
+  }
+  .title {
+    min-width: 240px;
+  }
+  form {
+    display: grid;
+    grid-template-columns: repeat(auto-fill, minmax(140px, 1fr));
+    gap: 10px 12px;
+    align-items: end;
+    border-bottom: 1px solid var(--line);
+  }
+  /* The descriptions are tooltips here, so that the result is on the first screen. */
+  form :global([id$='-hint']) {
+    display: none;
+  }
+  .wide {
+    grid-column: 1 / -1;
+  }
+  form button {
+    justify-self: start;
+  }
+</style>

@@ -1,0 +1,44 @@
+import { expect, test } from '@playwright/test';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Network } from './network';
+
+const TOPOLOGY = `network: reports
+nodes:
+  hq: {}
+  berlin: {devices: {/devices/meter: {kind: simulator}}}
+links:
+  - {provider: berlin, consumer: hq, dials: provider, export: {right: view}, mount: /sites/berlin}
+`;
+
+test('make a consumption report, download it, save it, and lose its site', async ({ browser }, { outputDir }) => {
+  const network = await Network.up(TOPOLOGY);
+  try {
+    const file = join(network.home, 'past.csv');
+    const readings = [100, 140, 195, 230, 12, 70, 118, 160];
+    writeFileSync(file, ['time,value', ...readings.map((v, i) => `2025-11-0${i + 1}T00:00:00Z,${v}`)].join('\n'));
+    await network.at('berlin', 'history', 'import', '/devices/meter:setpoint', file);
+
+    const page = await network.signIn(browser, 'hq');
+    await page.evaluate(() => (location.hash = '#/reports?type=consumption'));
+    await page.getByLabel('Variables').fill('setpoint');
+    await page.getByLabel('Period').fill('2025-11-01..2025-11-07');
+    await page.getByLabel(/Time ?zone/).fill('UTC');
+    await page.getByRole('button', { name: 'Run', exact: true }).click();
+    await expect(page.getByRole('row', { name: '2025-11-04' })).toContainText(/12.*reset/s);
+    await page.screenshot({ path: join(outputDir, 'report.png') });
+
+    const download = page.waitForEvent('download');
+    await page.getByRole('button', { name: 'CSV' }).click();
+    expect(readFileSync(await (await download).path(), 'utf8')).toContain('berlin,2025-11-02,55,');
+
+    await page.getByRole('button', { name: 'Save or schedule' }).click();
+    await page.getByRole('dialog').getByLabel('Label').fill('First week');
+    await page.getByRole('button', { name: 'Add report' }).click();
+    await network.topology('stop', 'berlin');
+    await page.getByRole('navigation', { name: 'Reports' }).getByRole('link', { name: 'First week' }).click();
+    await expect(page.getByText('Node berlin did not answer')).toBeVisible();
+  } finally {
+    await network.down();
+  }
+});

@@ -1,0 +1,130 @@
+package document
+
+// band is the columns of a table that fit across one page.
+type band struct {
+	table   *Table
+	columns []int
+	widths  []float64
+	bars    map[int][]float64
+}
+
+// table draws a table. One that is too wide continues below, and repeats its first column there.
+func (p *printer) table(t *Table) {
+	for i, b := range p.bands(t) {
+		title := t.Title
+		if i > 0 {
+			title += " (continued)"
+		}
+		p.y += 5
+		p.reserve(26)
+		p.paragraph(title, "B", 11.5, ink, false)
+		p.row(b, -1)
+		for row := range t.Rows {
+			p.row(b, row)
+		}
+		if len(t.Rows) == 0 {
+			p.paragraph("No rows", "", tableSize, muted, false)
+		}
+	}
+}
+
+func (p *printer) bands(t *Table) []*band {
+	widths, bars, total := make([]float64, len(t.Columns)), map[int][]float64{}, 0.0
+	for i, c := range t.Columns {
+		p.font("B", tableSize, ink)
+		widths[i] = p.GetStringWidth(p.drawable(c.Heading()))
+		p.font("", tableSize, ink)
+		for _, row := range t.Rows {
+			widths[i] = max(widths[i], p.GetStringWidth(p.drawable(Text(row.Cells[i]))))
+		}
+		if widths[i] = min(widths[i]+2*padding, maxColumn); c.Bar {
+			widths[i], bars[i] = widths[i]+barWidth, t.bars(i)
+		}
+		total += widths[i]
+	}
+	narrowText(t, widths, total-pageWidth)
+	var all []*band
+	for next := 1; len(all) == 0 || next < len(widths); {
+		b, used := &band{t, []int{0}, []float64{widths[0]}, bars}, widths[0]
+		for ; next < len(widths) && used+widths[next] <= pageWidth+0.01; next++ {
+			b.columns, b.widths, used = append(b.columns, next), append(b.widths, widths[next]), used+widths[next]
+		}
+		for i := range b.widths {
+			b.widths[i] += (pageWidth - used) / float64(len(b.widths))
+		}
+		all = append(all, b)
+	}
+	return all
+}
+
+// narrowText takes excess from the wide text columns, which wrap, if that makes the table fit.
+func narrowText(t *Table, widths []float64, excess float64) {
+	const narrowest = 36.0
+	spare := 0.0
+	for i, c := range t.Columns {
+		if !c.Numeric {
+			spare += max(widths[i]-narrowest, 0)
+		}
+	}
+	if excess <= 0 || excess > spare {
+		return
+	}
+	for i, c := range t.Columns {
+		if !c.Numeric {
+			widths[i] -= max(widths[i]-narrowest, 0) * excess / spare
+		}
+	}
+}
+
+// row draws a row, or the headings for -1. It moves to the next page whole, unless it is taller
+// than a page.
+func (p *printer) row(b *band, index int) {
+	style, c, flagged := "B", muted, false
+	if index >= 0 {
+		style, c, flagged = "", ink, b.table.Rows[index].Flagged
+	}
+	p.font(style, tableSize, c)
+	cells, lines := make([][]string, len(b.columns)), 1
+	for i, column := range b.columns {
+		text := b.table.Columns[column].Heading()
+		if index >= 0 {
+			text = Text(b.table.Rows[index].Cells[column])
+		}
+		cells[i] = p.wrap(text, b.textWidth(i))
+		lines = max(lines, len(cells[i]))
+	}
+	if p.reserve(float64(min(lines, 20))*rowLine+padding) && index >= 0 {
+		p.row(b, -1)
+		p.font(style, tableSize, c)
+	}
+	for line := range lines {
+		if p.reserve(rowLine + padding); flagged {
+			top := p.y + float64(min(line, 1))*padding // below the text of the line before
+			p.box(margin, top, pageWidth, p.y+rowLine+padding-top, amber)
+		}
+		x := margin + padding
+		for i, column := range b.columns {
+			if line < len(cells[i]) {
+				indent := 0.0
+				if b.table.Columns[column].Numeric {
+					indent = b.textWidth(i) - p.GetStringWidth(cells[i][line])
+				}
+				p.Text(x+indent, p.y+rowLine, cells[i][line])
+			}
+			if bars := b.bars[column]; bars != nil && index >= 0 && line == 0 && bars[index] > 0 {
+				p.box(x+b.textWidth(i)+padding, p.y+padding, bars[index]*(barWidth-padding), 2.4, blue)
+			}
+			x += b.widths[i]
+		}
+		p.y += rowLine
+	}
+	p.y += padding
+	p.box(margin, p.y-0.15, pageWidth, 0.15, rule)
+}
+
+func (b *band) textWidth(i int) float64 {
+	if b.bars[b.columns[i]] != nil {
+		return b.widths[i] - 2*padding - barWidth
+	}
+	return b.widths[i] - 2*padding
+}

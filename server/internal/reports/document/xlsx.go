@@ -1,0 +1,133 @@
+package document
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/xuri/excelize/v2"
+)
+
+// cellStyle is what the appearance of a cell depends on.
+type cellStyle struct {
+	format           string
+	flagged, heading bool
+}
+
+type workbook struct {
+	*excelize.File
+	styles map[cellStyle]int
+}
+
+// xlsx writes a sheet for each table, and one about the document, which an incomplete workbook
+// opens with. Text is stored as text, never as a formula.
+func (d *Document) xlsx() (content []byte, err error) {
+	book := workbook{excelize.NewFile(), map[cellStyle]int{}}
+	defer func() { err = errors.Join(err, book.Close()) }()
+	about := &Table{Title: "About", Columns: []Column{{Name: "Title"}, {Name: d.Title}}}
+	about.Add(false, "Time", d.Subtitle)
+	for _, problem := range d.Problems() {
+		about.Add(true, "Incomplete", problem)
+	}
+	for _, f := range d.Figures {
+		about.Add(false, f.Label, f.Value)
+	}
+	for _, note := range append(slices.Clone(d.Notes), d.Origin) {
+		about.Add(false, "Note", note)
+	}
+	sheets := append(slices.Clone(d.Tables), about)
+	if len(d.Problems()) > 0 {
+		sheets = append([]*Table{about}, d.Tables...)
+	}
+	if err := book.SetSheetName("Sheet1", sheets[0].Title); err != nil {
+		return nil, err
+	}
+	for _, t := range sheets {
+		if err := book.sheet(t); err != nil {
+			return nil, err
+		}
+	}
+	out, err := book.WriteToBuffer()
+	if err != nil {
+		return nil, err
+	}
+	return out.Bytes(), nil
+}
+
+func (b workbook) sheet(t *Table) error {
+	if _, err := b.NewSheet(t.Title); err != nil {
+		return err
+	}
+	w, err := b.NewStreamWriter(t.Title)
+	if err != nil {
+		return err
+	}
+	var headings Row
+	for i, c := range t.Columns {
+		width := len(c.Heading())
+		for _, row := range t.Rows[:min(len(t.Rows), 200)] {
+			width = max(width, len(Text(row.Cells[i])))
+		}
+		if err := w.SetColWidth(i+1, i+1, float64(min(max(width+3, 12), 120))); err != nil {
+			return err
+		}
+		headings.Cells = append(headings.Cells, c.Heading())
+	}
+	if err := w.SetPanes(&excelize.Panes{Freeze: true, YSplit: 1, TopLeftCell: "A2", ActivePane: "bottomLeft"}); err != nil {
+		return err
+	}
+	for i, row := range append([]Row{headings}, t.Rows...) {
+		cells := make([]any, len(row.Cells))
+		for j, cell := range row.Cells {
+			value, format := spreadsheetValue(cell)
+			style, err := b.style(cellStyle{format, row.Flagged, i == 0})
+			if err != nil {
+				return err
+			}
+			cells[j] = excelize.Cell{StyleID: style, Value: value}
+		}
+		name, _ := excelize.CoordinatesToCellName(1, i+1) // MaxRows is within a sheet's limit
+		if err := w.SetRow(name, cells); err != nil {
+			return err
+		}
+	}
+	return w.Flush()
+}
+
+// spreadsheetValue returns a cell's value and its number format. "@" keeps text from becoming a
+// formula when somebody edits the cell.
+func spreadsheetValue(cell any) (value any, format string) {
+	const digits = 1e15 // a spreadsheet has 15
+	switch v := cell.(type) {
+	case nil, bool:
+		return v, ""
+	case time.Time: // a spreadsheet has no zones, and counts days from the end of 1899
+		_, offset := v.Zone()
+		return float64(v.UnixMilli()+int64(offset)*1000)/86_400_000 + 25569, "yyyy-mm-dd hh:mm:ss"
+	case time.Duration:
+		return v.Hours() / 24, "[h]:mm:ss"
+	case int64:
+		if v <= -digits || v >= digits {
+			return Text(v), "@"
+		}
+	}
+	if number, ok := Number(cell); ok {
+		return number, ""
+	}
+	return Text(cell), "@"
+}
+
+func (b workbook) style(s cellStyle) (id int, err error) {
+	if id, known := b.styles[s]; known {
+		return id, nil
+	}
+	style := &excelize.Style{Font: &excelize.Font{Bold: s.heading}}
+	if s.format != "" {
+		style.CustomNumFmt = &s.format
+	}
+	if s.flagged {
+		style.Fill = excelize.Fill{Type: "pattern", Pattern: 1, Color: []string{"FFF5E0"}}
+	}
+	b.styles[s], err = b.NewStyle(style)
+	return b.styles[s], err
+}

@@ -1,0 +1,109 @@
+package reports
+
+import (
+	"slices"
+
+	"banyan/model"
+)
+
+// Kinds of contexts.
+const (
+	kindTable        = "table"
+	kindAvailability = "availability-report"
+	kindAlerts       = "alert-report"
+	kindConsumption  = "consumption-report"
+	kindQuery        = "query-report"
+)
+
+// Settings.
+const (
+	settingPaths     = "paths"
+	settingVariables = "variables"
+	settingWhere     = "where"
+	settingGroupBy   = "group_by"
+	settingAggregate = "aggregate"
+	settingSort      = "sort"
+	settingLimit     = "limit"
+	settingPeriod    = "period"
+	settingStep      = "step"
+	settingTimezone  = "timezone"
+	settingTarget    = "target"
+	settingUp        = "up"
+	settingRollover  = "rollover"
+	settingQuery     = "query"
+	settingSchedule  = "schedule"
+	settingChannel   = "channel"
+	settingFormat    = "format"
+	settingEnabled   = "enabled"
+	settingAuthor    = "author"
+	settingPrincipal = "principal"
+)
+
+func option(name string, standard model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: standard.Type(), Default: standard, Right: model.RightConfigure, Description: description}
+}
+
+func text(name, description string) model.Setting {
+	return model.Setting{Name: name, Type: model.TypeString, Right: model.RightConfigure, Description: description}
+}
+
+func period(standard string) model.Setting {
+	return option(settingPeriod, model.String(standard), "Like 24h, 7d, today, yesterday, last-week, this-month, last-month, 2026-11 or 2026-11-01..2026-11-15.")
+}
+
+var (
+	paths = option(settingPaths, model.String("/**"), "Patterns of contexts, separated by commas, like /sites/*/devices/**.")
+	step  = option(settingStep, model.String("day"), "hour, day, week or month; none for the whole period.")
+)
+
+// delivery are the settings that only matter for mail.
+var delivery = []model.Setting{
+	text(settingSchedule, "When it is mailed, as a cron expression like 0 6 * * mon. Empty is never."),
+	text(settingChannel, "The path of the email channel that sends it."),
+	option(settingFormat, model.String("pdf"), "Of the attachment: pdf, xlsx, csv or html."),
+	option(settingEnabled, model.Bool(true), "If false, the schedule is paused."),
+	text(settingAuthor, "Written by the node: the user with whose rights it is mailed."),
+	text(settingPrincipal, "Written by the node: the author's identity."),
+}
+
+func schema(kind, description string, own ...model.Setting) model.Schema {
+	zone := option(settingTimezone, model.String("Local"), "The time zone of days, times and the schedule, like Europe/Berlin. Local is the node's.")
+	return model.Schema{
+		Kind: kind, Description: description, Settings: slices.Concat(own, []model.Setting{zone}, delivery),
+		Variables: []model.Variable{
+			{Name: "state", Type: model.TypeString, Description: "Of its schedule: idle (it has none), ok, failing or disabled."},
+			{Name: "detail", Type: model.TypeString, Description: "The outcome of the latest scheduled run."},
+			{Name: "last_sent", Type: model.TypeTime, Description: "When the schedule last mailed it."},
+			{Name: "next_run", Type: model.TypeTime, Description: "When it is mailed next."},
+		},
+		Functions: []model.Function{{
+			Name: "send", Right: model.RightOperate, Description: "Mails it now, once, with its author's rights.",
+			Results: []model.Field{{Name: "outcome", Type: model.TypeString, Description: "The mail server's answer."}},
+		}},
+	}
+}
+
+// schemas are the kinds, by the type that a request names.
+var schemas = map[string]model.Schema{
+	"table": schema(kindTable, "Current values of many contexts, filtered, grouped and sorted.", paths,
+		text(settingVariables, "The columns, separated by commas: variables, where * stands for any text, settings, or tags.KEY. Each context that has the first is a row."),
+		text(settingWhere, "Only rows for which this CEL condition holds, like value > 80 or vars.state != \"ok\". value is the first column."),
+		text(settingGroupBy, "One row for each node, kind, parent, tags.KEY or value of a column, separated by commas; all for one row."),
+		option(settingAggregate, model.String("avg"), "What a group shows of each numeric column: sum, avg, min or max, separated by commas."),
+		text(settingSort, "Columns to sort by, separated by commas. A leading - sorts in descending order."),
+		option(settingLimit, model.Int64(0), "Only the first so many rows; 0 for all.")),
+	"availability": schema(kindAvailability, "How long each device was up, down or not observed.", paths, period("24h"),
+		option(settingTarget, model.Float64(99.9), "The availability to reach, in percent."),
+		text(settingVariables, "The variables to judge, separated by commas. Empty is the state of each device."),
+		text(settingUp, "With variables: a CEL condition on value that holds while it is up, like value < 8.")),
+	"alerts": schema(kindAlerts, "How many alerts were raised, by what, and how soon they were acknowledged.", paths, period("7d"), step),
+	"consumption": schema(kindConsumption, "What counters such as energy meters counted in each hour, day, week or month.", paths,
+		text(settingVariables, "The counters, separated by commas; * stands for any text."), period("this-month"), step,
+		option(settingRollover, model.Float64(0), "The reading at which the counters wrap to 0, like 4294967296; 0 if they do not.")),
+	"query": schema(kindQuery, "A PromQL query, evaluated at the end of each hour, day, week or month.",
+		text(settingQuery, "PromQL. $__interval stands for the length of the step, as in max_over_time(cpu_percent[$__interval])."), period("7d"), step),
+}
+
+func isReport(kind string) bool {
+	return slices.Contains([]string{kindTable, kindAvailability, kindAlerts, kindConsumption, kindQuery}, kind)
+}

@@ -1,0 +1,137 @@
+package reports
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/notify"
+	"banyan/server/internal/reports/document"
+	"banyan/server/internal/reports/tally"
+	"banyan/tree"
+)
+
+// author is the user who last changed a report, and with whose current rights it is mailed.
+type author struct {
+	Chain   access.Chain    `json:"chain"`
+	Link    string          `json:"link,omitempty"`
+	Scope   string          `json:"scope,omitempty"`
+	Rules   []access.Rule   `json:"rules,omitempty"`
+	Account model.ContextID `json:"account,omitzero"` // so that a new user of the same name inherits nothing
+}
+
+func accountOf(view controller.View, who access.Principal) model.ContextID {
+	path, err := controller.UsersPath.Child(who.Chain.Person.Name)
+	if err != nil || who.Link != "" {
+		return model.ContextID{}
+	}
+	user, _ := view.Lookup(path)
+	return user.ID
+}
+
+func sign(p *controller.Proposal) error {
+	a := author{Chain: p.By.Chain, Link: p.By.Link, Account: accountOf(p.Tree, p.By)}
+	if p.By.Scope != nil {
+		a.Scope, a.Rules = p.By.Scope.Name, p.By.Scope.Rules()
+	}
+	encoded, err := json.Marshal(a)
+	p.Settings = append(p.Settings,
+		model.Argument{Name: settingAuthor, Value: model.String(p.By.Chain.String())},
+		model.Argument{Name: settingPrincipal, Value: model.String(string(encoded))})
+	return err
+}
+
+// authorOf fails if the author has no account any more, or can no longer see the report.
+func (s *Service) authorOf(c *tree.Context) (who access.Principal, err error) {
+	var a author
+	err = json.Unmarshal([]byte(c.SettingNamed(settingPrincipal).Text()), &a)
+	if who = (access.Principal{Chain: a.Chain, Link: a.Link}); err == nil && a.Scope != "" {
+		who.Scope, err = access.NewScope(a.Scope, a.Rules)
+	}
+	if err != nil || accountOf(s.cfg.Tree, who) != a.Account || !s.cfg.Router.Sees(who, c) {
+		return who, &model.Error{Kind: model.KindDenied, Detail: "its author was removed or disabled, or may no longer see it", Remedy: "set one of its settings again to take it over"}
+	}
+	return who, nil
+}
+
+func checkDelivery(p *controller.Proposal, now time.Time) error {
+	if format := p.After(settingFormat).Text(); document.MediaTypes[format] == "" {
+		return invalid(settingFormat, "use pdf, xlsx, csv or html", "there is no format %.20q", format)
+	}
+	schedule, channel := p.After(settingSchedule).Text(), p.After(settingChannel).Text()
+	if schedule != "" {
+		if _, err := tally.NextRun(schedule, now); err != nil {
+			return inSetting(settingSchedule, err)
+		}
+	} else if channel == "" {
+		return nil
+	}
+	_, err := mailChannel(p.Tree, p.Rights, p.By, channel)
+	return err
+}
+
+// mailChannel finds an own email channel that a user may operate.
+func mailChannel(view controller.View, rights *access.Decider, who access.Principal, text string) (tree.Context, error) {
+	path, err := model.ParsePath(text)
+	if err != nil {
+		return tree.Context{}, invalid(settingChannel, "write the path of an email channel, like /channels/mail", "mail needs a channel")
+	}
+	c, there := view.Lookup(path)
+	var decision access.Decision
+	if there {
+		decision = rights.Decide(access.Question{Principal: who, Entity: access.Entity{Path: path, Kind: c.Schema.Kind}, Need: model.RightOperate})
+	}
+	switch {
+	case !decision.Visible:
+		return c, invalid(settingChannel, "create it first; `banyan ls /channels` lists them", "there is no channel %s", path)
+	case c.Schema.Kind != notify.KindEmail || !controller.Own(&c):
+		return c, invalid(settingChannel, "name a channel of kind email on this node", "%s cannot send this node's mail", path)
+	}
+	return c, decision.Err("mail through", model.Address{Path: path})
+}
+
+// mail makes a report as of a time and sends it. The remark, if any, goes into the mail's text.
+func (s *Service) mail(ctx context.Context, c *tree.Context, at time.Time, remark string) (answer string, err error) {
+	who, err := s.authorOf(c)
+	if err != nil {
+		return "", err
+	}
+	channel, err := mailChannel(s.cfg.Tree, s.cfg.Router.Decider(), who, c.SettingNamed(settingChannel).Text())
+	if err != nil {
+		return "", spelledOut(err)
+	}
+	if c.Schema.Kind == kindTable {
+		at = s.cfg.Now() // a late table has the values of now, and must say so
+	}
+	sp, err := s.specOf(c.Schema.Kind, c.SettingNamed, at)
+	if err != nil {
+		return "", spelledOut(err)
+	}
+	format := c.SettingNamed(settingFormat).Text()
+	sp.title = cmp.Or(c.Label, c.Path.Base())
+	doc, content, err := s.render(ctx, who, sp, format)
+	if err != nil {
+		// The error goes to users who may see less than the author, and its text can name what they may not.
+		return "", &model.Error{
+			Kind: model.KindOf(err), Detail: fmt.Sprintf("the report could not be made (%s)", model.KindOf(err)), Remedy: "`banyan report " + c.Path.String() + "` shows why",
+		}
+	}
+	subject, lines := doc.Title+": "+doc.Subtitle, []string{doc.Title, doc.Subtitle, ""}
+	if problems := doc.Problems(); len(problems) > 0 {
+		subject += " (incomplete)"
+		lines = append(append(append(lines, "This report is incomplete."), listed(problems)...), "")
+	}
+	for _, f := range doc.Figures {
+		lines = append(lines, f.Label+": "+f.Value)
+	}
+	return s.cfg.Notify.Mail(ctx, &channel, notify.Letter{
+		ID: fmt.Sprintf("%s.%d", c.ID, at.UnixMilli()), Subject: subject, Text: strings.Join(append(lines, remark, doc.Origin), "\n"),
+		FileName: fileName(c.Path.Base(), doc, format), MediaType: document.MediaTypes[format], Content: content,
+	})
+}

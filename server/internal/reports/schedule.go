@@ -1,0 +1,193 @@
+package reports
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/reports/tally"
+	"banyan/store"
+	"banyan/tree"
+)
+
+const (
+	space = "reports" // of the store's records: a job for each report that has a schedule, by its ID
+	// maxBacklog is how many runs are made up for after an outage. Older ones are skipped.
+	maxBacklog = 7
+	firstRetry = time.Minute
+	lastRetry  = time.Hour
+)
+
+// job is the state of a report's schedule. A run is recorded after its mail was accepted, so a
+// crash in between repeats the mail, with the same Message-ID, and never loses it.
+type job struct {
+	Schedule string    `json:"schedule"` // with its zone; empty while nothing is to be sent
+	Done     time.Time `json:"done"`     // the runs up to this time are sent or skipped
+	Sent     time.Time `json:"sent,omitzero"`
+	Detail   string    `json:"detail,omitempty"`
+	Failing  bool      `json:"failing,omitempty"`
+
+	change    uint64 // of the context, when next was calculated
+	next      time.Time
+	backoff   time.Duration
+	unsaved   bool
+	published []model.Value
+}
+
+// runSchedules mails the reports that are due, one at a time.
+func (s *Service) runSchedules(ctx context.Context) error {
+	jobs := map[string]*job{}
+	err := s.cfg.Store.Records(context.WithoutCancel(ctx), space, "", func(id string, value []byte) error {
+		j := &job{}
+		if json.Unmarshal(value, j) == nil {
+			jobs[id] = j
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("reading schedules: %w", err)
+	}
+	for {
+		wait := s.tendAll(ctx, jobs)
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-s.wake:
+		case <-time.After(wait):
+		}
+	}
+}
+
+// tendAll returns how long to wait: at most a minute, since the wall clock may be set.
+func (s *Service) tendAll(ctx context.Context, jobs map[string]*job) time.Duration {
+	s.mu.Lock()
+	saved := maps.Clone(s.saved)
+	s.mu.Unlock()
+	gone, next := maps.Clone(jobs), s.cfg.Now().Add(time.Minute)
+	for id, path := range saved {
+		delete(gone, id.String())
+		c, there := s.cfg.Tree.Lookup(path)
+		if !there || c.ID != id || ctx.Err() != nil {
+			continue
+		}
+		if jobs[id.String()] == nil {
+			jobs[id.String()] = &job{}
+		}
+		j := jobs[id.String()]
+		s.tend(ctx, &c, j)
+		if j.unsaved {
+			value, _ := json.Marshal(j) // it has only texts and times
+			j.unsaved = !s.commit(ctx, store.PutRecord{Space: space, Key: id.String(), Value: value})
+		}
+		s.publish(&c, j)
+		if !j.next.IsZero() && j.next.Before(next) {
+			next = j.next
+		}
+	}
+	for id := range gone {
+		if s.commit(ctx, store.DeleteRecord{Space: space, Key: id}) {
+			delete(jobs, id)
+		}
+	}
+	return next.Sub(s.cfg.Now())
+}
+
+func (s *Service) commit(ctx context.Context, change store.Change) bool {
+	_, err := s.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: []store.Change{change}})
+	if err != nil && ctx.Err() == nil {
+		s.cfg.Log.Warn("the state of a report's schedule was not stored", "error", err)
+	}
+	return err == nil
+}
+
+// tend sends the oldest run of a report that is due, and calculates when to look again.
+func (s *Service) tend(ctx context.Context, c *tree.Context, j *job) {
+	now, schedule, key := s.cfg.Now(), c.SettingNamed(settingSchedule).Text(), ""
+	if j.change == c.Change && (j.next.IsZero() || j.next.After(now)) {
+		return
+	}
+	zone, err := zoneOf(c.SettingNamed)
+	if err == nil && schedule != "" && c.SettingNamed(settingEnabled).Bool() {
+		key = schedule + " " + zone.String()
+	}
+	if key != j.Schedule {
+		j.Schedule, j.Done, j.Failing, j.unsaved = key, now, false, true
+	}
+	if j.change, j.next = c.Change, (time.Time{}); key == "" {
+		return
+	}
+	due, skipped, next := backlog(schedule, j.Done.In(zone), now)
+	if j.next = next; len(due) == 0 {
+		return
+	}
+	remark := ""
+	if skipped > 0 {
+		remark = fmt.Sprintf("%d earlier runs could not be sent, and were skipped.", skipped)
+	}
+	answer, err := s.mail(ctx, c, due[0], remark)
+	if ctx.Err() != nil {
+		return
+	}
+	if j.Failing, j.unsaved = err != nil, true; err != nil {
+		s.cfg.Log.Warn("a report was not mailed", "path", c.Path, "error", err)
+		j.backoff = min(max(2*j.backoff, firstRetry), lastRetry)
+		j.Detail, j.next = err.Error(), s.cfg.Now().Add(j.backoff)
+		return
+	}
+	j.Done, j.Sent, j.Detail, j.backoff = due[0], s.cfg.Now(), answer, 0
+	if len(due) > 1 {
+		j.next = due[1]
+	}
+}
+
+// backlog returns the latest runs after done that are due, how many older ones it leaves out, and
+// the first run after now.
+func backlog(schedule string, done, now time.Time) (due []time.Time, skipped int, next time.Time) {
+	// A device without a clock starts in 1970, and counting the minutes since then would take hours.
+	if oldest := now.AddDate(0, -3, 0).In(done.Location()); done.Before(oldest) {
+		done = oldest
+	}
+	for {
+		next, err := tally.NextRun(schedule, done)
+		if err != nil || next.After(now) {
+			return due, skipped, next
+		}
+		if due, done = append(due, next), next; len(due) > maxBacklog {
+			due, skipped = due[1:], skipped+1
+		}
+	}
+}
+
+func (s *Service) publish(c *tree.Context, j *job) {
+	state := "ok"
+	switch {
+	case c.SettingNamed(settingSchedule).Text() == "":
+		state = "idle"
+	case j.Schedule == "":
+		state = "disabled"
+	case j.Failing:
+		state = "failing"
+	}
+	values := []model.Value{model.String(state), model.String(j.Detail), {}, {}}
+	for i, t := range []time.Time{j.Sent, j.next} {
+		if !t.IsZero() {
+			values[2+i] = controller.InstantOrNone(model.TimeOf(t))
+		}
+	}
+	// Mailing takes time, and the slots of a report that was removed meanwhile are another's.
+	now, there := s.cfg.Tree.Lookup(c.Path)
+	if !there || now.ID != c.ID || int(now.Slots.Count) != len(values) || slices.EqualFunc(j.published, values, model.Value.Equal) {
+		return
+	}
+	var batch tree.Batch
+	for i, v := range values {
+		batch.Add(now.Slots.First+tree.Slot(i), model.Sample{Value: v, Source: model.TimeOf(s.cfg.Now())})
+	}
+	s.cfg.Tree.Publish(&batch)
+	j.published = values
+}

@@ -1,0 +1,65 @@
+package reports
+
+import (
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"banyan/model"
+	"banyan/tree"
+)
+
+func specOfQuery(text string) (*spec, error) {
+	given, _ := url.ParseQuery(text)
+	schema, known := schemas[given.Get("type")]
+	if !known {
+		schema = schemas["table"]
+	}
+	values, err := parseSettings(&schema, given)
+	if err != nil {
+		return nil, err
+	}
+	c := tree.Context{Schema: &schema}
+	for _, s := range schema.Settings {
+		c.Settings = append(c.Settings, values[s.Name])
+	}
+	return parseSpec(schema.Kind, c.SettingNamed, time.Date(2026, 12, 2, 12, 0, 0, 0, time.UTC))
+}
+
+func TestMistakesNameTheirSetting(t *testing.T) {
+	for text, want := range map[string]string{
+		"":                                       "variables: at least one",
+		"variables=a b":                          "variables: \"a b\" is not a name",
+		"variables=a&where=valeu > 1":            "where: the condition is wrong",
+		"variables=a&group_by=b":                 "group_by: \"b\" is not a column",
+		"variables=a&aggregate=mean":             "aggregate: there is no aggregate",
+		"variables=a&channel=/channels/x":        "there is no setting",
+		"type=alerts&timezone=Berlin":            "timezone: there is no time zone",
+		"type=alerts&period=this-year&step=hour": "step: the period has more than",
+		"type=availability&up=value > 1":         "up: variables and up belong together",
+		"type=availability&target=NaN":           "target:",
+	} {
+		if _, err := specOfQuery(text); model.KindOf(err) != model.KindInvalid || !strings.HasPrefix(spelledOut(err).Error(), want) {
+			t.Errorf("%s: got %v, want %s", text, spelledOut(err), want)
+		}
+	}
+}
+
+func TestOnlyTheLatestRunsAreMadeUpFor(t *testing.T) {
+	done := time.Date(2026, 11, 1, 6, 0, 0, 0, time.UTC)
+	due, skipped, next := backlog("0 6 * * *", done, done.AddDate(0, 0, 10))
+	if len(due) != maxBacklog || skipped != 3 || due[0].Day() != 5 || next.Day() != 12 {
+		t.Errorf("due %v, %d skipped, next %v", due, skipped, next)
+	}
+}
+
+func FuzzSettings(f *testing.F) {
+	f.Add("variables=a*,b&where=value > 1&group_by=node&sort=-count&limit=3")
+	f.Add("type=consumption&variables=e&period=last-month&step=week&timezone=Asia/Tokyo")
+	f.Fuzz(func(t *testing.T, text string) {
+		if s, err := specOfQuery(text); err == nil && s.kind != kindTable && s.period.Until.After(s.at) {
+			t.Errorf("the period %v ends in the future", s.period)
+		}
+	})
+}
