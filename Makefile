@@ -23,7 +23,7 @@ DURATION ?= 10m
 
 .PHONY: help
 help: ## show this
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-10s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  %-15s %s\n", $$1, $$2 }' Makefile
 
 # ---- building -------------------------------------------------------------
 
@@ -49,7 +49,41 @@ fmt: ## format all Go code
 
 .PHONY: clean
 clean: ## remove what was built
-	rm -rf bin
+	rm -rf bin dist
+
+# ---- installing -----------------------------------------------------------
+
+PREFIX ?= /usr/local
+ARCHES ?= amd64 arm64 armv7
+
+# sudo usually has no Go on its PATH; it installs what `make build` has built.
+.PHONY: install uninstall
+install: ## install the program, systemd unit, man pages and completions below PREFIX (/usr/local)
+	@if command -v go >/dev/null; then $(MAKE) --no-print-directory build; fi
+	[ -x bin/banyan ] || { echo "install: Go is not on the PATH; run 'make build' first" >&2; exit 1; }
+	tools/install-files bin/banyan '$(DESTDIR)' '$(PREFIX)'
+
+uninstall: ## remove what install has installed; data stays
+	@cd '$(DESTDIR)$(PREFIX)'
+	rm -f bin/banyan lib/systemd/system/banyan.service lib/sysusers.d/banyan.conf share/man/man1/banyan{,-*}.1.gz
+	rm -f share/bash-completion/completions/banyan share/zsh/site-functions/_banyan share/fish/vendor_completions.d/banyan.fish
+	rm -rf share/doc/banyan
+
+.PHONY: package
+package: ## build a deb, an rpm and a tarball for each of ARCHES (amd64 arm64 armv7) into dist
+	@tools/package dist $(ARCHES)
+
+.PHONY: package-check chart-check install-check
+package-check: peers-long
+	@tools/check-packages
+
+chart-check: peers-long build
+	@tools/check-chart
+
+install-check: package ## as root: try the packages in a fresh Debian root and under qemu
+	@tools/check-install
+
+test-long: package-check chart-check
 
 # ---- testing --------------------------------------------------------------
 

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -44,6 +45,8 @@ type InitConfig struct {
 	Hosts []string
 	// Recipient is the public half of the recovery key, to which the node's backups are sealed; empty for none.
 	Recipient string
+	// Password is the administrator's; one is generated if it is empty.
+	Password string
 }
 
 // Init makes a node without a recovery key.
@@ -55,6 +58,9 @@ func Init(ctx context.Context, dir, name string, hosts []string) (InitResult, er
 // with a password that is drawn. A directory in which a node is already is refused, and one that has anything else in it; one that was left half-made is
 // completed. Where the result has a password the node is made, and the password holds, whatever the error says.
 func InitNode(ctx context.Context, cfg InitConfig) (InitResult, error) {
+	if err := checkBuild(); err != nil {
+		return InitResult{}, err
+	}
 	dir, name := cfg.Dir, cfg.Name
 	if err := model.CheckName(name); err != nil {
 		return InitResult{}, model.Errorf(model.KindInvalid, "the node's name: %w", err)
@@ -75,7 +81,7 @@ func InitNode(ctx context.Context, cfg InitConfig) (InitResult, error) {
 	if err != nil {
 		return InitResult{}, err
 	}
-	result := InitResult{NodeID: authority.ID(), AdminName: AdminName, Password: auth.DrawPassword()}
+	result := InitResult{NodeID: authority.ID(), AdminName: AdminName, Password: cmp.Or(cfg.Password, auth.DrawPassword())}
 	if err := populate(ctx, s, &cfg, result.Password); err != nil {
 		_ = s.Close() // what was wrong before says more
 		return InitResult{}, err

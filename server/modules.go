@@ -20,6 +20,7 @@ import (
 	"banyan/server/internal/correlation"
 	"banyan/server/internal/devicehub"
 	"banyan/server/internal/federation"
+	"banyan/server/internal/health"
 	"banyan/server/internal/history"
 	"banyan/server/internal/links"
 	"banyan/server/internal/notify"
@@ -53,6 +54,7 @@ func (n *Node) list() []controller.Module {
 		n.backups.Module(),
 		n.alerts.Module(),
 		n.cluster.Module(),
+		health.Module(health.Config{Version: n.cfg.Version, Healthy: n.api.Healthy}),
 		browser.New(browser.Config{ID: n.ID(), Now: n.cfg.Now, Log: n.log.Named("browser"), API: n.api, Console: n.cfg.Console}).Module(),
 		n.catalog.Module(),
 		notifier.Module(),

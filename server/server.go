@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -9,6 +10,7 @@ import (
 	"banyan/failover"
 	"banyan/model"
 	"banyan/pki"
+	"banyan/server/internal/auth"
 	"banyan/server/internal/config"
 	"banyan/store"
 )
@@ -35,7 +37,7 @@ func (r role) newCommitter(cfg failover.Config) (failover.Committer, error) {
 
 // NewServer checks a configuration. Nothing is opened before Run.
 func NewServer(cfg Config) (*Server, error) {
-	if err := cfg.Validate(); err != nil {
+	if err := cmp.Or(checkBuild(), cfg.Validate()); err != nil {
 		return nil, err
 	}
 	cfg.Serving = sync.OnceFunc(cfg.Serving)
@@ -63,6 +65,18 @@ func (s *Server) Run(ctx context.Context) error {
 func (s *Server) Alive(ctx context.Context) bool {
 	n := s.node.Load()
 	return n == nil || n.Alive(ctx)
+}
+
+// Call runs a function as the first administrator, for the program that owns the data directory.
+// It may be used once Config.Serving has been called. On a follower it fails as unavailable.
+func (s *Server) Call(ctx context.Context, function model.Address, arguments []model.Argument) error {
+	n := s.node.Load()
+	if n == nil {
+		return model.Errorf(model.KindUnavailable, "the node is not running in this process")
+	}
+	request := Request{Op: OpCall, Path: function.Path, Name: function.Name, Arguments: arguments}
+	_, err := n.router.Execute(ctx, auth.Principal(AdminName, s.cfg.Name), request)
+	return err
 }
 
 func (s *Server) runNode(ctx context.Context, cfg config.Config, as role) (stuck bool, err error) {

@@ -492,6 +492,7 @@ func TestReflection(t *testing.T) {
 		apiv1connect.AccountServiceName, apiv1connect.AlertServiceName, apiv1connect.CatalogServiceName, apiv1connect.EventServiceName,
 		apiv1connect.HistoryServiceName, apiv1connect.NodeServiceName, apiv1connect.QueryServiceName, apiv1connect.SessionServiceName,
 		apiv1connect.StatusServiceName, apiv1connect.TreeServiceName,
+		"grpc.health.v1.Health",
 	}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("%v, %v", got, err)

@@ -92,13 +92,19 @@ const rootExample = `  banyan demo
 
 // newRoot assembles the command tree. Each command is a function of its own that returns a *cobra.Command, in a file named for it.
 func newRoot(c *cli) *cobra.Command {
+	var showVersion bool
 	root := &cobra.Command{
 		Use:     "banyan",
 		Short:   "Federated monitoring and control server",
 		Long:    rootHelp,
 		Example: rootExample,
 		Args:    cobra.NoArgs,
-		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if showVersion {
+				return newVersion(c).RunE(cmd, args)
+			}
+			return cmd.Help()
+		},
 		PersistentPreRunE: func(cmd *cobra.Command, _ []string) error {
 			if c.timeout < 0 {
 				return fmt.Errorf("--timeout %s is negative", c.timeout)
@@ -113,6 +119,7 @@ func newRoot(c *cli) *cobra.Command {
 		SilenceErrors:     true, // run prints the error, once, in one form
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 	}
+	root.Flags().BoolVar(&showVersion, "version", false, "print the version")
 	flags := root.PersistentFlags()
 	flags.StringVar(&c.net, "net", os.Getenv("BANYAN_NET"), "network `DIR` created by banyan topology up")
 	flags.StringVar(&c.node, "node", os.Getenv("BANYAN_NODE"), "`NAME` of the node in that network to connect to")
@@ -146,6 +153,7 @@ func newRoot(c *cli) *cobra.Command {
 	add(groupPeople, newPasswd(c))
 	add(groupPeople, newWho(c), newSessions(c), newExplain(c), newRehearse(c), newAudit(c))
 	add(groupNodes, newDemo(c), newTopology(c), newInit(c), newServe(c), newCluster(c), newDoctor(c), newIdentity(c), newBackup(c), newRestore(c), newRecovery(c), newRecover(c), newVersion(c), newCompletion())
+	add(groupNodes, newSetup(c, systemdService), newBootstrap(c), newMan())
 	explainArguments(root)
 	return root
 }

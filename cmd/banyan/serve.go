@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"path/filepath"
 	"sync"
 
@@ -42,7 +43,10 @@ goes to standard error.`,
 }
 
 // serve runs a node, and tells the service manager how it is.
-func serve(ctx context.Context, file server.File) error {
+func serve(ctx context.Context, file server.File) error { return serveAnd(ctx, file, nil) }
+
+// serveAnd is serve, and calls then once the node answers. If that fails, the node is stopped.
+func serveAnd(ctx context.Context, file server.File, then func(context.Context, *server.Server) error) error {
 	file.Ceilings.KeepMemory()
 	server.KeepAnswering()
 	log := server.NewLogger(file.Log, file.Name)
@@ -52,7 +56,11 @@ func serve(ctx context.Context, file server.File) error {
 			log.Warn("the service manager is not told how the node is", "error", err)
 		}
 	}
-	node, err := server.NewServer(server.Config{File: file, Version: version, Logger: log, Console: console.Handler(), Serving: func() { tell("READY=1", "STATUS=serving") }})
+	serving := make(chan struct{})
+	node, err := server.NewServer(server.Config{File: file, Version: version, Logger: log, Console: console.Handler(), Serving: func() {
+		tell("READY=1", "STATUS=serving")
+		close(serving)
+	}})
 	if err != nil {
 		return err
 	}
@@ -61,8 +69,24 @@ func serve(ctx context.Context, file server.File) error {
 	var work sync.WaitGroup
 	work.Go(func() { service.live(living, node.Alive) })
 	work.Go(func() { server.KeepThrift(living) })
-	err = node.Run(ctx)
+	var failed error
+	if then != nil {
+		work.Go(func() {
+			select {
+			case <-living.Done():
+			case <-serving:
+				if err := then(living, node); err != nil && living.Err() == nil {
+					failed = err
+					stop()
+				}
+			}
+		})
+	}
+	err = node.Run(living)
 	stop()
 	work.Wait()
+	if failed != nil {
+		return errors.Join(failed, err)
+	}
 	return err
 }

@@ -1,0 +1,265 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+const firstPassword = "correct horse battery"
+
+// machine runs the program in processes of its own, with its own profiles.
+type machine struct {
+	t   *testing.T
+	dir string
+}
+
+func newMachine(t *testing.T) machine { return machine{t, t.TempDir()} }
+
+func (m machine) command(env []string, args ...string) *exec.Cmd {
+	cmd := exec.Command("banyan", args...)
+	cmd.Dir, cmd.Stdin = m.dir, strings.NewReader(firstPassword)
+	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "BANYAN_CONFIG=" + filepath.Join(m.dir, "config")}, env...)
+	return cmd
+}
+
+// start runs a command in the background until stop is called or the test ends.
+func (m machine) start(env []string, args ...string) (stop func()) {
+	var log bytes.Buffer
+	cmd := m.command(env, args...)
+	cmd.Stdout, cmd.Stderr = &log, &log
+	if err := cmd.Start(); err != nil {
+		m.t.Fatal(err)
+	}
+	stop = func() {
+		if cmd.ProcessState != nil {
+			return
+		}
+		_ = cmd.Process.Signal(syscall.SIGTERM) // Wait reports one that has ended
+		if err := cmd.Wait(); err != nil || m.t.Failed() || strings.Contains(log.String(), firstPassword) {
+			m.t.Errorf("%v %v: %v\n%s", env, args, err, &log)
+		}
+	}
+	m.t.Cleanup(stop)
+	return stop
+}
+
+// until repeats a command until it succeeds and prints want.
+func (m machine) until(want string, args ...string) string {
+	m.t.Helper()
+	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
+		var problem bytes.Buffer
+		cmd := m.command(nil, args...)
+		cmd.Stderr = &problem
+		out, err := cmd.Output()
+		if err == nil && strings.Contains(string(out), want) {
+			return strings.TrimSpace(string(out))
+		}
+		if time.Now().After(end) {
+			m.t.Fatalf("banyan %v never printed %q: %v\n%s%s", args, want, err, out, &problem)
+		}
+	}
+}
+
+// finished waits for the end of the first start in dir.
+func (m machine) finished(dir string) {
+	m.t.Helper()
+	for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		begun := holdsNode(filepath.Join(m.dir, dir))
+		if _, err := os.Stat(filepath.Join(m.dir, dir, unfinishedFile)); begun && err != nil {
+			return
+		}
+	}
+	m.t.Fatalf("the first start in %s does not end", dir)
+}
+
+// unusedAddresses are on a loopback address of the test's own, so that other tests cannot take a
+// port while a node restarts.
+func unusedAddresses(t *testing.T, host string, n int) (all []string) {
+	for range n {
+		l, err := net.Listen("tcp", host+":0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer l.Close()
+		all = append(all, l.Addr().String())
+	}
+	return all
+}
+
+// startHeadquarters bootstraps a node, logs in as profile hq and invites a probe.
+func (m machine) startHeadquarters(api, links string) (token string, stop func()) {
+	stop = m.start([]string{"BANYAN_INIT_PASSWORD=" + firstPassword, "BANYAN_INIT_NAME=hq"}, "bootstrap", "--dir", "hq", "--api", api, "--links", links)
+	m.finished("hq")
+	m.until("at node hq", "--profile", "hq", "login", api, "--ca", "hq/ca.pem", "--name", "admin")
+	return m.until("banyan1.", "--profile", "hq", "invite", "berlin", "--as", "consumer", "--mount", "/sites/berlin"), stop
+}
+
+func TestBootstrapResumesAndLinks(t *testing.T) {
+	t.Parallel()
+	m, at := newMachine(t), unusedAddresses(t, "127.25.0.1", 4)
+	token, stopHQ := m.startHeadquarters(at[0], at[1])
+	stopHQ()
+	if err := os.WriteFile(filepath.Join(m.dir, "password"), []byte("\uFEFF"+firstPassword+"\r\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	env := []string{
+		"BANYAN_INIT_DIR=probe", "BANYAN_INIT_NAME=berlin", "BANYAN_INIT_API=" + at[2], "BANYAN_INIT_LINKS=" + at[3],
+		"BANYAN_INIT_PASSWORD_FILE=password", "BANYAN_INIT_TOKEN=" + token, "BANYAN_INIT_EXPORT=/system,/devices/**", "BANYAN_INIT_RIGHT=operate",
+	}
+	// The probe serves while it cannot reach the inviter, and is stopped in that state.
+	stop := m.start(env, "bootstrap")
+	m.until("at node berlin", "login", at[2], "--ca", "probe/ca.pem", "--name", "admin")
+	stop()
+
+	stop = m.start(env, "bootstrap")
+	m.start(nil, "bootstrap", "--dir", "hq") // a later start needs no secrets
+	m.finished("probe")
+	m.until("at node berlin", "login", at[2], "--ca", "probe/ca.pem", "--name", "admin")
+	m.until("operate", "get", "/exports/hq:right")
+	m.until("at node hq", "--profile", "hq", "login", at[0], "--ca", "hq/ca.pem", "--name", "admin")
+	m.until("berlin  good", "--profile", "hq", "get", "/sites/berlin/system:name")
+	stop()
+
+	m.start(append(env, "BANYAN_INIT_TOKEN=spent", "BANYAN_INIT_PASSWORD_FILE=gone"), "bootstrap")
+	m.until("at node berlin", "login", at[2], "--ca", "probe/ca.pem", "--name", "admin")
+}
+
+func TestHeavyBootstrapCluster(t *testing.T) {
+	m, at := newMachine(t), unusedAddresses(t, "127.25.0.2", 9)
+	start := func(i int, through int) func() {
+		name := string(rune('a' + i))
+		return m.start([]string{
+			"BANYAN_INIT_PASSWORD=" + firstPassword, "BANYAN_INIT_NAME=hq", "BANYAN_INIT_MEMBERS=" + strings.Join(at[:3], ","), "BANYAN_INIT_FOUNDER=a",
+			"BANYAN_INIT_CLUSTER_URL=" + at[3+through], "BANYAN_INIT_CLUSTER_CA=" + string(rune('a'+through)) + "/ca.pem",
+		}, "bootstrap", "--dir", name, "--member", name, "--address", at[i], "--api", at[3+i], "--links", at[6+i])
+	}
+	start(2, 0)
+	start(1, 0)
+	stop := start(0, 0)
+	m.finished("b")
+	m.until("at node hq", "login", at[4], "--ca", "b/ca.pem", "--name", "admin")
+	m.until(`"tolerance":1`, "cluster", "status", "--json")
+	m.until("created", "create", "/devices/kept", "simulator", "seed=4711")
+
+	// The founder loses its volume. It must rejoin, and not create a second node.
+	stop()
+	if err := os.RemoveAll(filepath.Join(m.dir, "a")); err != nil {
+		t.Fatal(err)
+	}
+	start(0, 1)
+	m.finished("a")
+	m.until(`"tolerance":1`, "cluster", "status", "--json")
+	m.until("at node hq", "--profile", "a", "login", at[3], "--ca", "b/ca.pem", "--name", "admin")
+	m.until("4711", "--profile", "a", "get", "/devices/kept:seed")
+}
+
+func TestBootstrapRefusesMistakes(t *testing.T) {
+	t.Parallel()
+	const password = "BANYAN_INIT_PASSWORD=" + firstPassword
+	for want, env := range map[string][]string{
+		"needs a password":         nil,
+		"use one of them":          {password, "BANYAN_INIT_PASSWORD_FILE=x"},
+		"cannot read a secret":     {"BANYAN_INIT_PASSWORD_FILE=x"},
+		"this is not a token":      {password, "BANYAN_INIT_TOKEN=abc"},
+		"need a token":             {password, "BANYAN_INIT_RIGHT=view"},
+		"is not a valid bool":      {password, "BANYAN_INIT_SECRETS=maybe"},
+		"that is one of --members": {password, "BANYAN_INIT_MEMBER=a"},
+	} {
+		m := newMachine(t)
+		out, err := m.command(env, "bootstrap", "--dir", "node").CombinedOutput()
+		if err == nil || !strings.Contains(string(out), want) {
+			t.Errorf("%v: %v, %s; want %q", env, err, out, want)
+		}
+		if _, err := os.Stat(filepath.Join(m.dir, "node")); err == nil {
+			t.Errorf("%v: the directory was created", env)
+		}
+	}
+}
+
+// TestSetup replaces systemd with a process of the test. tools/check-install runs the real paths.
+func TestSetup(t *testing.T) {
+	m, at := newMachine(t), unusedAddresses(t, "127.25.0.3", 4)
+	t.Setenv("BANYAN_CONFIG", filepath.Join(m.dir, "config"))
+	token, stopHQ := m.startHeadquarters(at[0], at[1])
+	stopHQ()
+	running := false
+	service := installedService{
+		dir:     filepath.Join(m.dir, "probe"),
+		prepare: func(context.Context) (serviceUser, error) { return serviceUser{os.Geteuid(), os.Getegid()}, nil },
+		start: func(context.Context) error {
+			if !running {
+				m.start(nil, "serve", "--dir", "probe")
+				waitForListener(t, at[2])
+			}
+			running = true
+			return nil
+		},
+	}
+	setup := func(in string, args ...string) (string, error) {
+		var out bytes.Buffer
+		cmd := newSetup(&cli{in: strings.NewReader(in), out: &out, errs: t.Output(), json: true, timeout: 2 * time.Minute}, service)
+		cmd.SetArgs(append(args, "-", "--name", "berlin", "--api", at[2], "--links", at[3]))
+		cmd.SilenceUsage, cmd.SilenceErrors = true, true
+		err := cmd.ExecuteContext(t.Context())
+		return out.String(), err
+	}
+	for want, args := range map[string][]string{"makes the node a provider": {"--mount", "/x"}, "--right": {"--right", "all"}} {
+		if _, err := setup(token, args...); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v: %v", args, err)
+		}
+	}
+	if _, err := setup(token[:40]); err == nil || holdsNode(service.dir) {
+		t.Fatalf("after mistakes: %v, node created: %v", err, holdsNode(service.dir))
+	}
+
+	// The inviter is down, but the credentials are not lost, and a second run completes the work.
+	out, err := setup(token)
+	var made initJSON
+	if err == nil || json.Unmarshal([]byte(out), &made) != nil || made.Password == "" || made.Key == "" {
+		t.Fatalf("while the inviter is down: %v, %s", err, out)
+	}
+	m.start(nil, "serve", "--dir", "hq")
+	m.until("at node hq", "--profile", "hq", "login", at[0], "--ca", "hq/ca.pem", "--name", "admin")
+	if out, err := setup(token+"\n", "--right", "configure"); err != nil || out != `{"link":"hq","peer":"hq"}`+"\n" {
+		t.Fatalf("second run: %v, %s", err, out)
+	}
+	m.until("berlin  good", "--profile", "hq", "get", "/sites/berlin/system:name")
+	m.until("configure", "get", "/exports/hq:right") // through the profile that setup saved
+}
+
+func waitForListener(t *testing.T, address string) {
+	for end := time.Now().Add(2 * time.Minute); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
+		if conn, err := net.Dial("tcp", address); err == nil {
+			_ = conn.Close()
+			return
+		}
+	}
+	t.Fatalf("nothing listens on %s", address)
+}
+
+func TestManPagesAndVersionFlag(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "man1")
+	var out bytes.Buffer
+	if code := runIn(t, []string{"man", dir}, "", &out, &out); code != 0 {
+		t.Fatalf("exit code %d: %s", code, &out)
+	}
+	page, err := os.ReadFile(filepath.Join(dir, "banyan-cluster-join.1"))
+	if err != nil || !strings.Contains(string(page), ".SH NAME\nbanyan\\-cluster\\-join \\- Create") || !strings.Contains(string(page), `\-\-member NAME`) {
+		t.Errorf("%v\n%s", err, page)
+	}
+	if got := roff("a\\b\n.SH 'x'"); got != "a\\eb\n\\&.SH \\(aqx\\(aq" {
+		t.Errorf("escaped as %q", got)
+	}
+	if code := runIn(t, []string{"--version"}, "", &out, &out); code != 0 || !strings.HasPrefix(out.String(), "banyan devel (go") {
+		t.Errorf("--version: exit code %d: %s", code, &out)
+	}
+}

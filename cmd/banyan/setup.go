@@ -1,0 +1,202 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"banyan/backup"
+	"banyan/model"
+	"banyan/pki"
+	"banyan/proto/apiv1"
+	"banyan/server"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/structpb"
+)
+
+// setup is one run of `banyan setup`.
+type setup struct {
+	*cli
+	service installedService
+	node    newNode
+	link    firstLink
+	proxy   proxyFlags
+}
+
+func newSetup(c *cli, service installedService) *cobra.Command {
+	s := &setup{cli: c, service: service}
+	cmd := &cobra.Command{
+		Use:   "setup [TOKEN | -]",
+		Short: "Create a node, start it as a service and link it",
+		Long: `Set up an installed package, as root: create a node in /var/lib/banyan, enable and start the
+systemd service, and log in as "admin". With a token from "banyan invite", also join that
+node and wait until the link is up. With -, the token is read from standard input, which keeps
+it out of the process list.
+
+The administrator's password and the recovery key are printed once. By default the node
+listens on 127.0.0.1 only, which is enough for a probe that dials out. If a step fails, fix
+the cause and run the command again: an existing node is kept as it is.`,
+		Example: `  banyan setup - < token.txt
+  banyan setup TOKEN --name berlin --right configure --secrets
+  banyan setup --name hq --api 0.0.0.0:8443 --links 0.0.0.0:7443 --host hq.example`,
+		Args: cobra.MaximumNArgs(1),
+		RunE: s.run,
+	}
+	s.node.add(cmd, "127.0.0.1")
+	s.link.add(cmd)
+	s.proxy.add(cmd)
+	return cmd
+}
+
+func (s *setup) run(cmd *cobra.Command, args []string) (err error) {
+	token := append(args, "")[0]
+	if token == "-" {
+		if token, err = s.readInput(); err != nil {
+			return err
+		}
+	}
+	if token = strings.TrimSpace(token); token == "" && len(args) > 0 {
+		return usagef(cmd, "the token is empty")
+	}
+	links := s.node.links
+	if file, err := server.LoadFile(filepath.Join(s.service.dir, configName)); err == nil {
+		links = file.Listeners.Links
+	}
+	if err := cmp.Or(s.node.check(cmd), s.link.check(cmd, token, links)); err != nil {
+		return err
+	}
+	join := named{texts: s.link.texts(), values: map[string]*structpb.Value{"token": structpb.NewStringValue(token)}}
+	if s.link.secrets {
+		join.texts["secrets"] = "true"
+	}
+	if err := s.proxy.give(s.cli, cmd, &join); err != nil {
+		return err
+	}
+	ctx := cmd.Context()
+	file, password, err := s.start(ctx)
+	if err != nil || password == "" && token == "" {
+		return err
+	}
+	s.began = time.Now() // --timeout is for the node's answers
+	at, err := s.logIn(ctx, file, password)
+	if err != nil || token == "" {
+		return err
+	}
+	return s.join(ctx, at, join)
+}
+
+// start creates the node unless there is one, and starts the service. It returns the password of a
+// node that it created.
+func (s *setup) start(ctx context.Context) (file server.File, password string, err error) {
+	owner, err := s.service.prepare(ctx)
+	if err != nil {
+		return file, "", err
+	}
+	if file, err = s.node.configure(s.service.dir); err != nil {
+		return file, "", err
+	}
+	if holdsNode(file.Data) {
+		s.note("Node %s already exists in %s, and keeps its name, addresses and data.", clean(file.Name), clean(file.Data))
+	} else if password, err = s.create(ctx, file); err != nil {
+		return file, "", err
+	}
+	if err := owner.take(file.Data); err != nil {
+		return file, "", err
+	}
+	if err := s.service.start(ctx); err != nil {
+		return file, "", err
+	}
+	s.note("The service banyan is running, and starts at boot.")
+	return file, password, nil
+}
+
+// create prints the credentials at once, because any later step may fail.
+func (s *setup) create(ctx context.Context, file server.File) (password string, err error) {
+	key, err := backup.NewKey()
+	if err != nil {
+		return "", err
+	}
+	hosts := s.node.certificateHosts(file.Listeners.API)
+	made, err := server.InitNode(ctx, server.InitConfig{Dir: file.Data, Name: file.Name, Hosts: hosts, Recipient: key.Recipient()})
+	if made.Password == "" {
+		return "", err
+	}
+	if s.json {
+		config := filepath.Join(s.service.dir, configName)
+		shown := s.printJSON(initJSON{file.Name, made.NodeID.String(), config, made.AdminName, made.Password, key.Reveal(), key.Recipient()})
+		return made.Password, cmp.Or(err, shown)
+	}
+	s.note("Created node %s (%s). Store these away from this machine; they are shown only once:", clean(file.Name), made.NodeID.Short())
+	return made.Password, cmp.Or(err, s.printf("password of %s  %s\nrecovery key       %s\n", made.AdminName, made.Password, key.Reveal()))
+}
+
+// logIn saves a session in a profile. Without a password, it uses the session of an earlier run.
+func (s *setup) logIn(ctx context.Context, file server.File, password string) (*client, error) {
+	host, port, _ := net.SplitHostPort(file.Listeners.API) // the file was checked
+	if everywhere(host) {
+		host = "127.0.0.1"
+	}
+	p := &profile{URL: "https://" + net.JoinHostPort(host, port), User: server.AdminName, Node: file.Name, CAFile: filepath.Join(file.Data, pki.CAFile)}
+	ca, err := os.ReadFile(p.CAFile)
+	if err != nil {
+		return nil, err
+	}
+	p.CA = string(ca)
+	name := cmp.Or(s.profile, defaultProfile)
+	saved, err := readProfile(name)
+	if err == nil && saved.URL != p.URL && s.profile == "" { // the default profile is for another node
+		name = "local"
+		saved, err = readProfile(name)
+	}
+	if err == nil && saved.URL == p.URL && password == "" {
+		p = saved
+	}
+	at, err := s.dial(p.target(name))
+	if err != nil || password == "" {
+		return at, err
+	}
+	ctx, stop := at.bound(ctx)
+	defer stop()
+	session, err := at.login(ctx, p.User, password)
+	if err != nil {
+		return nil, err
+	}
+	p.Token, p.Expires = session.GetToken(), session.GetExpires()
+	if err := p.write(name); err != nil {
+		s.note("The session was not saved in a profile: %s", clean(err.Error()))
+		return at, nil
+	}
+	s.note("Logged in as %s at %s, profile %s.", p.User, p.URL, clean(name))
+	return at, nil
+}
+
+// join redeems the invitation and waits until the link is up.
+func (s *setup) join(ctx context.Context, at *client, given named) error {
+	ctx, stop := at.bound(ctx)
+	defer stop()
+	answer, err := at.call(ctx, model.Address{Path: linksPath, Name: "join"}, given)
+	if err != nil {
+		s.note("The node is not linked yet. Fix the cause below, then run this command again.")
+		return err
+	}
+	link, peer := result(answer, "link"), result(answer, "peer")
+	for state := (&apiv1.GetRequest{Address: linksPath.String() + "/" + link + ":state"}); ; {
+		if got, _ := at.trees.Get(at.prove(ctx), state); got.GetValue().GetStringValue() == "up" {
+			break
+		}
+		select {
+		case <-time.After(200 * time.Millisecond):
+		case <-ctx.Done():
+			return &model.Error{Kind: model.KindTimeout, Detail: "joined " + peer + ", but the link is not up yet", Remedy: "`banyan links` shows why"}
+		}
+	}
+	if s.json {
+		return s.printJSON(map[string]string{"link": link, "peer": peer})
+	}
+	return s.printf("linked with %s, and the link is up\n", clean(peer))
+}
