@@ -22,7 +22,7 @@ var promiseIDs = strings.Fields(`
 	T1 T2 T3 T4 T5 T6 T7 T9
 	U1 U2 U3 U4 U5 U6 U7
 	R1 R2 R3 R4 R6 R7
-	S1
+	S1 S2 S3
 	C1 C2 C3`)
 
 // promise is one row of docs/promises.md.
