@@ -59,7 +59,7 @@ lost its data replaces its earlier self.`,
 		Example: `  banyan bootstrap --dir /data/node --name hq --password-file /run/secrets/admin
   BANYAN_INIT_TOKEN=banyan1... banyan bootstrap --dir /data/node --password-file /run/secrets/admin`,
 		Args: cobra.NoArgs,
-		RunE: b.run,
+		RunE: b.runBootstrap,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&b.dir, "dir", "", "data directory")
@@ -100,7 +100,7 @@ func secretFrom(file, variable string) (string, error) {
 	return strings.TrimPrefix(string(raw), "\uFEFF"), nil
 }
 
-func (b *bootstrap) run(cmd *cobra.Command, _ []string) (err error) {
+func (b *bootstrap) runBootstrap(cmd *cobra.Command, _ []string) (err error) {
 	if err := flagsFromEnvironment(cmd); err != nil {
 		return err
 	}
@@ -126,13 +126,13 @@ func (b *bootstrap) run(cmd *cobra.Command, _ []string) (err error) {
 		}
 	}
 	b.log = server.NewLogger(b.file.Log, b.file.Name).Named("bootstrap")
-	if err := b.create(ctx); err != nil {
+	if err := b.createNode(ctx); err != nil {
 		if ctx.Err() != nil {
 			return nil // stopped; the next start resumes
 		}
 		return err
 	}
-	return serveAnd(ctx, b.file, b.finish)
+	return serveAnd(ctx, b.file, b.finishFirstStart)
 }
 
 func (b *bootstrap) check(cmd *cobra.Command) (err error) {
@@ -160,8 +160,8 @@ func (b *bootstrap) check(cmd *cobra.Command) (err error) {
 	return cmp.Or(b.node.check(cmd), b.link.check(cmd, b.token, cmp.Or(b.file.Listeners.Links, b.node.links)), b.cluster.check(cmd))
 }
 
-// create fills the data directory with a new node, or with the keys of a cluster that it joins.
-func (b *bootstrap) create(ctx context.Context) error {
+// createNode fills the data directory with a new node, or with the keys of a cluster that it joins.
+func (b *bootstrap) createNode(ctx context.Context) error {
 	err := durable.MakeDirs(b.file.Data, 0o700)
 	if err == nil {
 		err = durable.Replace(filepath.Join(b.file.Data, unfinishedFile), nil, 0o600)
@@ -189,8 +189,8 @@ func (b *bootstrap) create(ctx context.Context) error {
 	return backup.SetRecipient(b.file.Data, b.recipient)
 }
 
-// finish takes the steps that need the node to run.
-func (b *bootstrap) finish(ctx context.Context, node *server.Server) error {
+// finishFirstStart takes the steps that need the node to run.
+func (b *bootstrap) finishFirstStart(ctx context.Context, node *server.Server) error {
 	var err error
 	if b.token != "" {
 		err = b.retry(ctx, "cannot redeem the invitation yet", func(ctx context.Context) error {

@@ -24,7 +24,7 @@ type machine struct {
 
 func newMachine(t *testing.T) machine { return machine{t, t.TempDir()} }
 
-func (m machine) command(env []string, args ...string) *exec.Cmd {
+func (m machine) banyan(env []string, args ...string) *exec.Cmd {
 	cmd := exec.Command("banyan", args...)
 	cmd.Dir, cmd.Stdin = m.dir, strings.NewReader(firstPassword)
 	cmd.Env = append([]string{"PATH=" + os.Getenv("PATH"), "BANYAN_CONFIG=" + filepath.Join(m.dir, "config")}, env...)
@@ -34,7 +34,7 @@ func (m machine) command(env []string, args ...string) *exec.Cmd {
 // start runs a command in the background until stop is called or the test ends.
 func (m machine) start(env []string, args ...string) (stop func()) {
 	var log bytes.Buffer
-	cmd := m.command(env, args...)
+	cmd := m.banyan(env, args...)
 	cmd.Stdout, cmd.Stderr = &log, &log
 	if err := cmd.Start(); err != nil {
 		m.t.Fatal(err)
@@ -52,12 +52,12 @@ func (m machine) start(env []string, args ...string) (stop func()) {
 	return stop
 }
 
-// until repeats a command until it succeeds and prints want.
-func (m machine) until(want string, args ...string) string {
+// eventually repeats a command until it succeeds and prints want.
+func (m machine) eventually(want string, args ...string) string {
 	m.t.Helper()
 	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
 		var problem bytes.Buffer
-		cmd := m.command(nil, args...)
+		cmd := m.banyan(nil, args...)
 		cmd.Stderr = &problem
 		out, err := cmd.Output()
 		if err == nil && strings.Contains(string(out), want) {
@@ -99,8 +99,8 @@ func unusedAddresses(t *testing.T, host string, n int) (all []string) {
 func (m machine) startHeadquarters(api, links string) (token string, stop func()) {
 	stop = m.start([]string{"BANYAN_INIT_PASSWORD=" + firstPassword, "BANYAN_INIT_NAME=hq"}, "bootstrap", "--dir", "hq", "--api", api, "--links", links)
 	m.finished("hq")
-	m.until("at node hq", "--profile", "hq", "login", api, "--ca", "hq/ca.pem", "--name", "admin")
-	return m.until("banyan1.", "--profile", "hq", "invite", "berlin", "--as", "consumer", "--mount", "/sites/berlin"), stop
+	m.eventually("at node hq", "--profile", "hq", "login", api, "--ca", "hq/ca.pem", "--name", "admin")
+	return m.eventually("banyan1.", "--profile", "hq", "invite", "berlin", "--as", "consumer", "--mount", "/sites/berlin"), stop
 }
 
 func TestBootstrapResumesAndLinks(t *testing.T) {
@@ -117,20 +117,20 @@ func TestBootstrapResumesAndLinks(t *testing.T) {
 	}
 	// The probe serves while it cannot reach the inviter, and is stopped in that state.
 	stop := m.start(env, "bootstrap")
-	m.until("at node berlin", "login", at[2], "--ca", "probe/ca.pem", "--name", "admin")
+	m.eventually("at node berlin", "login", at[2], "--ca", "probe/ca.pem", "--name", "admin")
 	stop()
 
 	stop = m.start(env, "bootstrap")
 	m.start(nil, "bootstrap", "--dir", "hq") // a later start needs no secrets
 	m.finished("probe")
-	m.until("at node berlin", "login", at[2], "--ca", "probe/ca.pem", "--name", "admin")
-	m.until("operate", "get", "/exports/hq:right")
-	m.until("at node hq", "--profile", "hq", "login", at[0], "--ca", "hq/ca.pem", "--name", "admin")
-	m.until("berlin  good", "--profile", "hq", "get", "/sites/berlin/system:name")
+	m.eventually("at node berlin", "login", at[2], "--ca", "probe/ca.pem", "--name", "admin")
+	m.eventually("operate", "get", "/exports/hq:right")
+	m.eventually("at node hq", "--profile", "hq", "login", at[0], "--ca", "hq/ca.pem", "--name", "admin")
+	m.eventually("berlin  good", "--profile", "hq", "get", "/sites/berlin/system:name")
 	stop()
 
 	m.start(append(env, "BANYAN_INIT_TOKEN=spent", "BANYAN_INIT_PASSWORD_FILE=gone"), "bootstrap")
-	m.until("at node berlin", "login", at[2], "--ca", "probe/ca.pem", "--name", "admin")
+	m.eventually("at node berlin", "login", at[2], "--ca", "probe/ca.pem", "--name", "admin")
 }
 
 func TestHeavyBootstrapCluster(t *testing.T) {
@@ -146,9 +146,9 @@ func TestHeavyBootstrapCluster(t *testing.T) {
 	start(1, 0)
 	stop := start(0, 0)
 	m.finished("b")
-	m.until("at node hq", "login", at[4], "--ca", "b/ca.pem", "--name", "admin")
-	m.until(`"tolerance":1`, "cluster", "status", "--json")
-	m.until("created", "create", "/devices/kept", "simulator", "seed=4711")
+	m.eventually("at node hq", "login", at[4], "--ca", "b/ca.pem", "--name", "admin")
+	m.eventually(`"tolerance":1`, "cluster", "status", "--json")
+	m.eventually("created", "create", "/devices/kept", "simulator", "seed=4711")
 
 	// The founder loses its volume. It must rejoin, and not create a second node.
 	stop()
@@ -157,9 +157,9 @@ func TestHeavyBootstrapCluster(t *testing.T) {
 	}
 	start(0, 1)
 	m.finished("a")
-	m.until(`"tolerance":1`, "cluster", "status", "--json")
-	m.until("at node hq", "--profile", "a", "login", at[3], "--ca", "b/ca.pem", "--name", "admin")
-	m.until("4711", "--profile", "a", "get", "/devices/kept:seed")
+	m.eventually(`"tolerance":1`, "cluster", "status", "--json")
+	m.eventually("at node hq", "--profile", "a", "login", at[3], "--ca", "b/ca.pem", "--name", "admin")
+	m.eventually("4711", "--profile", "a", "get", "/devices/kept:seed")
 }
 
 func TestBootstrapRefusesMistakes(t *testing.T) {
@@ -175,7 +175,7 @@ func TestBootstrapRefusesMistakes(t *testing.T) {
 		"that is one of --members": {password, "BANYAN_INIT_MEMBER=a"},
 	} {
 		m := newMachine(t)
-		out, err := m.command(env, "bootstrap", "--dir", "node").CombinedOutput()
+		out, err := m.banyan(env, "bootstrap", "--dir", "node").CombinedOutput()
 		if err == nil || !strings.Contains(string(out), want) {
 			t.Errorf("%v: %v, %s; want %q", env, err, out, want)
 		}
@@ -228,12 +228,12 @@ func TestSetup(t *testing.T) {
 		t.Fatalf("while the inviter is down: %v, %s", err, out)
 	}
 	m.start(nil, "serve", "--dir", "hq")
-	m.until("at node hq", "--profile", "hq", "login", at[0], "--ca", "hq/ca.pem", "--name", "admin")
+	m.eventually("at node hq", "--profile", "hq", "login", at[0], "--ca", "hq/ca.pem", "--name", "admin")
 	if out, err := setup(token+"\n", "--right", "configure"); err != nil || out != `{"link":"hq","peer":"hq"}`+"\n" {
 		t.Fatalf("second run: %v, %s", err, out)
 	}
-	m.until("berlin  good", "--profile", "hq", "get", "/sites/berlin/system:name")
-	m.until("configure", "get", "/exports/hq:right") // through the profile that setup saved
+	m.eventually("berlin  good", "--profile", "hq", "get", "/sites/berlin/system:name")
+	m.eventually("configure", "get", "/exports/hq:right") // through the profile that setup saved
 }
 
 func waitForListener(t *testing.T, address string) {

@@ -45,7 +45,7 @@ the cause and run the command again: an existing node is kept as it is.`,
   banyan setup TOKEN --name berlin --right configure --secrets
   banyan setup --name hq --api 0.0.0.0:8443 --links 0.0.0.0:7443 --host hq.example`,
 		Args: cobra.MaximumNArgs(1),
-		RunE: s.run,
+		RunE: s.runSetup,
 	}
 	s.node.add(cmd, "127.0.0.1")
 	s.link.add(cmd)
@@ -53,7 +53,7 @@ the cause and run the command again: an existing node is kept as it is.`,
 	return cmd
 }
 
-func (s *setup) run(cmd *cobra.Command, args []string) (err error) {
+func (s *setup) runSetup(cmd *cobra.Command, args []string) (err error) {
 	token := append(args, "")[0]
 	if token == "-" {
 		if token, err = s.readInput(); err != nil {
@@ -78,7 +78,7 @@ func (s *setup) run(cmd *cobra.Command, args []string) (err error) {
 		return err
 	}
 	ctx := cmd.Context()
-	file, password, err := s.start(ctx)
+	file, password, err := s.startNode(ctx)
 	if err != nil || password == "" && token == "" {
 		return err
 	}
@@ -87,12 +87,12 @@ func (s *setup) run(cmd *cobra.Command, args []string) (err error) {
 	if err != nil || token == "" {
 		return err
 	}
-	return s.join(ctx, at, join)
+	return s.joinInviter(ctx, at, join)
 }
 
-// start creates the node unless there is one, and starts the service. It returns the password of a
+// startNode creates the node unless there is one, and starts the service. It returns the password of a
 // node that it created.
-func (s *setup) start(ctx context.Context) (file server.File, password string, err error) {
+func (s *setup) startNode(ctx context.Context) (file server.File, password string, err error) {
 	owner, err := s.service.prepare(ctx)
 	if err != nil {
 		return file, "", err
@@ -102,7 +102,7 @@ func (s *setup) start(ctx context.Context) (file server.File, password string, e
 	}
 	if holdsNode(file.Data) {
 		s.note("Node %s already exists in %s, and keeps its name, addresses and data.", clean(file.Name), clean(file.Data))
-	} else if password, err = s.create(ctx, file); err != nil {
+	} else if password, err = s.createNode(ctx, file); err != nil {
 		return file, "", err
 	}
 	if err := owner.take(file.Data); err != nil {
@@ -115,8 +115,8 @@ func (s *setup) start(ctx context.Context) (file server.File, password string, e
 	return file, password, nil
 }
 
-// create prints the credentials at once, because any later step may fail.
-func (s *setup) create(ctx context.Context, file server.File) (password string, err error) {
+// createNode prints the credentials at once, because any later step may fail.
+func (s *setup) createNode(ctx context.Context, file server.File) (password string, err error) {
 	key, err := backup.NewKey()
 	if err != nil {
 		return "", err
@@ -175,8 +175,8 @@ func (s *setup) logIn(ctx context.Context, file server.File, password string) (*
 	return at, nil
 }
 
-// join redeems the invitation and waits until the link is up.
-func (s *setup) join(ctx context.Context, at *client, given named) error {
+// joinInviter redeems the invitation and waits until the link is up.
+func (s *setup) joinInviter(ctx context.Context, at *client, given named) error {
 	ctx, stop := at.bound(ctx)
 	defer stop()
 	answer, err := at.call(ctx, model.Address{Path: linksPath, Name: "join"}, given)
