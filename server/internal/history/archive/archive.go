@@ -34,8 +34,8 @@ type Settings struct {
 	MaxBytes  int64 // of the file and its write-ahead log, at least MinBytes
 	MaxSeries int   // variables that are recorded at a time
 	MaxRate   int   // samples a second
-	// RuleOf returns how a variable is recorded.
-	RuleOf func(model.Address) *Rule
+	// RuleOf returns how a variable is recorded, or how long its copy is stored.
+	RuleOf func(Key) *Rule
 	// Reaches is false where nothing at or below a path is recorded.
 	Reaches func(model.Path) bool
 }
@@ -48,7 +48,7 @@ type Rule struct {
 	Retention, RollupRetention time.Duration
 }
 
-// Archive is the history of one node's own variables.
+// Archive is the history of one node's own variables, and its copies of mounted ones.
 type Archive struct {
 	cfg      Config
 	settings atomic.Pointer[Settings]
@@ -63,15 +63,18 @@ type Archive struct {
 	journalID int64 // of the last row of the journal
 	flushed   time.Time
 
-	mu       sync.Mutex // guards the fields below and all series
-	series   map[Key]*series
-	buffered int // bytes in all buffers
+	mu       sync.Mutex      // guards the fields below and all series
+	series   map[Key]*series // by slot
+	dirty    []*series       // those whose buffers are not wholly in the journal
+	buffered int             // bytes in all buffers
 	status   Status
 }
 
 // series is a variable that is being recorded, or whose buffer is not empty yet.
 type series struct {
-	key       Key
+	key, slot Key
+	text      string // of the key
+	dirty     bool
 	buffer    []byte // points that are not in blocks
 	journaled int    // how much of the buffer is in the journal
 
@@ -161,7 +164,7 @@ func (a *Archive) withDisk(ctx context.Context, create bool, work func() error) 
 }
 
 func (a *Archive) open(ctx context.Context) error {
-	db, err := openDatabase(ctx, a.cfg.File)
+	db, err := openDatabase(ctx, a.cfg.File, a.cfg.Tree)
 	if err != nil {
 		return err
 	}
@@ -195,7 +198,21 @@ func (s *Settings) bufferLimit() int { return int(min(64<<20, s.MaxBytes/8)) }
 
 // isCrowded reports whether the buffers are large enough for compaction to pay. mu is held.
 func (a *Archive) isCrowded() bool {
-	return a.buffered >= min(2<<20+1024*a.status.Series, a.settings.Load().bufferLimit()/2)
+	return a.buffered >= min(2<<20+1024*len(a.series), a.settings.Load().bufferLimit()/2)
+}
+
+// buffer appends a point to the buffer of a series. mu is held.
+func (a *Archive) buffer(s *series, p Point) {
+	before := len(s.buffer)
+	s.buffer = appendLoose(s.buffer, s.key.Type, p)
+	a.buffered += len(s.buffer) - before
+	a.markDirty(s)
+}
+
+func (a *Archive) markDirty(s *series) {
+	if !s.dirty {
+		s.dirty, a.dirty = true, append(a.dirty, s)
+	}
 }
 
 func signal(wake chan struct{}) {

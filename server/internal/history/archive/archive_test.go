@@ -47,11 +47,11 @@ func (r *rig) start() {
 		schema.Variables = append(schema.Variables, model.Variable{Name: t.String(), Type: t})
 	}
 	live := tree.New(tree.Config{Now: now, FirstChange: 1})
-	live.Apply([]tree.Put{{ID: model.ContextID{Number: 1}, Path: device, Schema: schema}}, nil)
+	live.Apply([]tree.Put{{ID: contextID(1), Path: device, Schema: schema}}, nil)
 	r.at, _ = live.Lookup(device)
 	r.Archive = New(Config{File: r.file, Tree: live, Now: now, Log: hclog.NewNullLogger(), Writable: func() error { return r.full }}, &Settings{
 		MaxBytes: MinBytes, MaxSeries: 100, MaxRate: 1_000_000,
-		RuleOf: func(model.Address) *Rule { return &r.rule }, Reaches: func(model.Path) bool { return true },
+		RuleOf: func(Key) *Rule { return &r.rule }, Reaches: func(model.Path) bool { return true },
 	})
 	r.recorder.drain()
 }
@@ -74,7 +74,13 @@ func (r *rig) store() {
 	r.must(r.compact(r.t.Context()))
 }
 
-func keyOf(t model.Type) Key { return Key{model.Address{Path: device, Name: t.String()}, "test", t} }
+func contextID(number uint64) model.ContextID {
+	return model.ContextID{Node: model.NodeID{1}, Epoch: model.Epoch{Ordinal: 1, Random: 1}, Number: number}
+}
+
+func keyOf(t model.Type) Key {
+	return Key{Address: model.Address{Path: device, Name: t.String()}, Kind: "test", Type: t, Context: contextID(1)}
+}
 
 // publish advances the clock and publishes a sample, which the recorder has yet to read.
 func (r *rig) publish(after int64, t model.Type, value model.Value, quality model.Quality) Point {
@@ -137,7 +143,7 @@ func randomValue(rng *rand.Rand, t model.Type) model.Value {
 }
 
 func TestWhatIsReadIsWhatWasPublished(t *testing.T) {
-	for seed := range uint64(3) {
+	for seed := range uint64(3) { // the higher the seed, the sparser the samples
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			r, rng, want := newRig(t), rand.New(rand.NewPCG(seed, 0)), map[model.Type][]Point{}
 			for i := range 12_000 {
@@ -148,7 +154,7 @@ func TestWhatIsReadIsWhatWasPublished(t *testing.T) {
 				} else if n == 2 {
 					quality, value = model.QualityNotRead, model.Value{}
 				}
-				want[typ] = append(want[typ], r.publish(2+rng.Int64N(1<<rng.IntN(19)), typ, value, quality))
+				want[typ] = append(want[typ], r.publish(2+rng.Int64N(1<<rng.IntN(19+2*int(seed))), typ, value, quality))
 				r.recorder.drain()
 				switch n := rng.IntN(2000); {
 				case n < 2:
@@ -156,7 +162,7 @@ func TestWhatIsReadIsWhatWasPublished(t *testing.T) {
 				case n < 3 || i == 6000:
 					r.must(r.flush(t.Context(), true))
 					if rng.IntN(2) == 0 { // as if it died in the middle of a compaction
-						_, err := r.compactSome(t.Context(), []*series{r.series[keyOf(typ)]})
+						_, err := r.compactSome(t.Context(), []*series{r.series[keyOf(typ).slot()]})
 						r.must(err)
 					}
 					r.crash()
@@ -296,7 +302,7 @@ func TestStorageStaysWithinItsBudget(t *testing.T) {
 		}
 		r.recorder.drain()
 		r.must(r.flush(t.Context(), false))
-		_, err := r.compactSome(t.Context(), []*series{r.series[keyOf(model.TypeBytes)]})
+		_, err := r.compactSome(t.Context(), []*series{r.series[keyOf(model.TypeBytes).slot()]})
 		r.must(err)
 		_, err = r.db.sql.ExecContext(t.Context(), "DELETE FROM journal")
 		if r.must(err); r.Status().Bytes > MinBytes {
@@ -327,7 +333,7 @@ func FuzzDecode(f *testing.F) {
 					t.Fatalf("%v became %v: %v", points, again, err)
 				}
 			}
-			_, _ = decodeLoose(typ, data)
+			_, _, _ = decodeLoose(typ, data)
 		}
 		_, _ = DecodeBuckets(data, 100)
 		_, _ = parseKey(string(data))

@@ -21,6 +21,7 @@ type binder struct {
 	// samples of a context are recorded too.
 	retired   []*binding
 	retiredAt uint64
+	former    map[model.ContextID]*binding // the retired ones, to notice a move
 }
 
 // binding is a context with recorded variables.
@@ -114,7 +115,7 @@ func (r *recorder) rebindAll(wanted func(*tree.Context) bool) {
 
 // ruleOf returns nil for a variable that is not to be recorded.
 func (r *recorder) ruleOf(c *tree.Context, v *model.Variable) *Rule {
-	if rule := r.applied.RuleOf(model.Address{Path: c.Path, Name: v.Name}); rule.Record && Recordable(v.Type) {
+	if rule := r.applied.RuleOf(KeyOf(c, v)); rule.Record && Recordable(v.Type) && c.Schema.Kind != KindReceived {
 		return rule
 	}
 	return nil
@@ -127,6 +128,15 @@ func (r *recorder) bind(c *tree.Context) {
 			return
 		}
 		r.retire(old)
+	}
+	if old := r.former[c.ID]; old != nil && old.path != c.Path {
+		for _, s := range old.series {
+			if s != nil && s.key.Context == c.ID {
+				key := s.key
+				key.Path = c.Path
+				r.rekey(s, key)
+			}
+		}
 	}
 	b := &binding{path: c.Path, id: c.ID, slots: c.Slots}
 	for i := range c.Schema.Variables {
@@ -154,19 +164,21 @@ func (r *recorder) seriesOf(c *tree.Context, v *model.Variable) *series {
 	if rule == nil {
 		return nil
 	}
-	key := Key{model.Address{Path: c.Path, Name: v.Name}, c.Schema.Kind, v.Type}
-	s := r.series[key]
+	key := KeyOf(c, v)
+	s := r.inMemory(key)
 	if s == nil || s.bindings == 0 {
 		if r.status.Series >= r.applied.MaxSeries {
 			r.status.Full = true
 			return nil
 		}
 		if s == nil {
-			s = &series{key: key}
-			r.series[key] = s
+			s = &series{}
 		}
 		r.status.Series++
 		s.since = 0
+	}
+	if s.key != key {
+		r.rekey(s, key)
 	}
 	s.rule = rule
 	s.bindings++
@@ -175,10 +187,10 @@ func (r *recorder) seriesOf(c *tree.Context, v *model.Variable) *series {
 
 func (r *recorder) retire(b *binding) {
 	if len(r.retired) == 0 {
-		r.retiredAt = r.cfg.Tree.Head()
+		r.retiredAt, r.former = r.cfg.Tree.Head(), map[model.ContextID]*binding{}
 	}
 	delete(r.bound, b.id)
-	r.retired = append(r.retired, b)
+	r.retired, r.former[b.id] = append(r.retired, b), b
 }
 
 // release drops the retired bindings, and ends the series that no context continues. mu is held.
@@ -198,11 +210,11 @@ func (r *recorder) release() {
 			if s.since != 0 {
 				r.gap(s, r.now(), GapDisabled)
 			} else if len(s.buffer) == 0 {
-				delete(r.series, s.key)
+				delete(r.series, s.slot)
 			}
 			r.status.Series--
 			r.roomFreed = r.status.Full
 		}
 	}
-	r.retired = nil
+	r.retired, r.former = nil, nil
 }

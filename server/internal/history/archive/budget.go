@@ -29,8 +29,6 @@ func (a *Archive) write(ctx context.Context, db *database, change func(context.C
 func (tx *writing) evict(ctx context.Context, target int64) error {
 	const usage = `SELECT page_count * page_size, (page_count - freelist_count) * page_size, rollup_bytes
 		FROM pragma_page_count, pragma_page_size, pragma_freelist_count, state`
-	const oldest = `DELETE FROM blocks WHERE rowid = (SELECT rowid FROM blocks WHERE level = ? ORDER BY last LIMIT 1)
-		RETURNING series, level, last`
 	for {
 		var size, used, rollupBytes int64
 		if err := tx.QueryRowContext(ctx, usage).Scan(&size, &used, &rollupBytes); err != nil || size <= target {
@@ -44,33 +42,44 @@ func (tx *writing) evict(ctx context.Context, target int64) error {
 		if rollupBytes > target/2 {
 			slices.Reverse(order)
 		}
-		n, err := tx.deleteBlocks(ctx, oldest, order[0])
-		if err == nil && n == 0 {
-			n, err = tx.deleteBlocks(ctx, oldest, order[1])
+		const oldest = "SELECT series, level, last FROM blocks WHERE level = ? ORDER BY last LIMIT 1"
+		deleted, err := tx.deleteBlocks(ctx, oldest, order[0])
+		if err == nil && !deleted {
+			deleted, err = tx.deleteBlocks(ctx, oldest, order[1])
 		}
-		if err != nil || n == 0 {
+		if err != nil || !deleted {
 			return err
 		}
 	}
 }
 
-// deleteBlocks runs a statement that deletes blocks of one series and level, and updates the series.
-func (tx *writing) deleteBlocks(ctx context.Context, statement string, args ...any) (n int, err error) {
-	var series, level, last, expired int64
-	err = eachRow(ctx, tx, statement, args, []any{&series, &level, &last}, func() error {
-		if n++; level == levelSamples {
-			expired = max(expired, last)
+// deleteBlocks deletes the block that a query selects, and the older ones of its series and level.
+// Samples are rolled up first.
+func (tx *writing) deleteBlocks(ctx context.Context, query string, args ...any) (deleted bool, err error) {
+	var s stored
+	var level, last int64
+	if err := tx.QueryRowContext(ctx, query, args...).Scan(&s.id, &level, &last); errors.Is(err, sql.ErrNoRows) {
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	if level == levelSamples {
+		if err := tx.QueryRowContext(ctx, selectSeries+"id = ?", s.id).Scan(s.columns()...); err != nil {
+			return false, err
 		}
-		return nil
-	})
-	if err != nil || n == 0 {
-		return n, err
+		// A damaged block of rollups has been dropped by now, and must not keep the samples alive.
+		if err := tx.rollUp(ctx, &s, last); err != nil && !errors.Is(err, errDamaged) {
+			return false, err
+		}
+		if _, err := tx.ExecContext(ctx, "UPDATE series SET expired = max(expired, ?), rolled = ? WHERE id = ?", last, s.rolled, s.id); err != nil {
+			return false, err
+		}
 	}
-	if _, err := tx.ExecContext(ctx, "UPDATE series SET expired = max(expired, ?) WHERE id = ?", expired, series); err != nil {
-		return n, err
+	if _, err := tx.ExecContext(ctx, "DELETE FROM blocks WHERE series = ? AND level = ? AND first <= ?", s.id, level, last); err != nil {
+		return false, err
 	}
-	_, err = tx.ExecContext(ctx, "DELETE FROM series WHERE id = ?1 AND NOT EXISTS (SELECT 1 FROM blocks WHERE series = ?1)", series)
-	return n, err
+	_, err = tx.ExecContext(ctx, "DELETE FROM series WHERE id = ?1 AND NOT EXISTS (SELECT 1 FROM blocks WHERE series = ?1)", s.id)
+	return true, err
 }
 
 // expire deletes the blocks that are wholly older than their retention.
@@ -102,7 +111,8 @@ func (tx *writing) expireNext(ctx context.Context, after int64, settings *Settin
 	var text string
 	err = tx.QueryRowContext(ctx, "SELECT id, key FROM series WHERE id > ? ORDER BY id LIMIT 1", after).Scan(&id, &text)
 	if errors.Is(err, sql.ErrNoRows) {
-		return -1, nil
+		_, err = tx.ExecContext(ctx, "DELETE FROM cursors WHERE time < ?", now-forgetCursorsAfter)
+		return -1, err
 	} else if err != nil {
 		return 0, err
 	}
@@ -110,8 +120,9 @@ func (tx *writing) expireNext(ctx context.Context, after int64, settings *Settin
 	if err != nil {
 		return 0, err
 	}
-	rule := settings.RuleOf(key.Address)
-	const old = "DELETE FROM blocks WHERE series = ?1 AND level = ?2 AND first < ?3 AND last < ?3 RETURNING series, level, last"
+	rule := settings.RuleOf(key)
+	const old = `SELECT series, level, last FROM blocks WHERE series = ?1 AND level = ?2 AND first < ?3 AND last < ?3
+		ORDER BY first DESC LIMIT 1`
 	for level, retention := range [...]time.Duration{levelSamples: rule.Retention, levelRollups: rule.RollupRetention} {
 		if retention > 0 {
 			// The time of a rollup is its beginning.

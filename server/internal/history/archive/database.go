@@ -8,30 +8,42 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"strings"
 
 	"banyan/model"
+	"banyan/tree"
 
 	"github.com/klauspost/compress/zstd"
 	_ "github.com/mattn/go-sqlite3" // the driver
 )
 
-//go:embed schema.sql
-var schema string
-
-const (
-	schemaVersion = 1
-	// maxUnpacked bounds a decompressed block or journal row.
-	maxUnpacked = 256 << 20
+var (
+	//go:embed schema.sql
+	schema1 string
+	//go:embed schema2.sql
+	schema2 string
+	// migrations[n] leads from version n to the next.
+	migrations = []string{schema1, schema2}
 )
+
+// maxUnpacked bounds a decompressed block or journal row.
+const maxUnpacked = 256 << 20
 
 // database is history.db. It has one connection, and is used by one goroutine at a time.
 type database struct {
 	sql      *sql.DB
+	tree     *tree.Tree
 	packer   *zstd.Encoder
 	unpacker *zstd.Decoder
 }
 
-func openDatabase(ctx context.Context, file string) (*database, error) {
+func dataSource(file string) string {
+	options := url.Values{"_synchronous": {"FULL"}, "_busy_timeout": {"5000"}, "_cache_size": {"-1024"}, "_stmt_cache_size": {"32"}}
+	name := url.URL{Scheme: "file", Opaque: (&url.URL{Path: file}).EscapedPath(), RawQuery: options.Encode()}
+	return name.String()
+}
+
+func openDatabase(ctx context.Context, file string, t *tree.Tree) (*database, error) {
 	// SQLite would create the file readable by everybody.
 	created, err := os.OpenFile(file, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
@@ -40,11 +52,7 @@ func openDatabase(ctx context.Context, file string) (*database, error) {
 	if err := created.Close(); err != nil {
 		return nil, err
 	}
-	options := url.Values{
-		"_auto_vacuum": {"incremental"}, "_journal_mode": {"WAL"}, "_synchronous": {"FULL"}, "_busy_timeout": {"5000"},
-		"_cache_size": {"-1024"}, "_stmt_cache_size": {"32"},
-	}
-	d := &database{}
+	d := &database{tree: t}
 	if d.packer, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest),
 		zstd.WithWindowSize(64<<10), zstd.WithLowerEncoderMem(true), zstd.WithAllLitEntropyCompression(true)); err != nil {
 		return nil, err
@@ -52,8 +60,7 @@ func openDatabase(ctx context.Context, file string) (*database, error) {
 	if d.unpacker, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxUnpacked)); err != nil {
 		return nil, err
 	}
-	name := url.URL{Scheme: "file", Opaque: (&url.URL{Path: file}).EscapedPath(), RawQuery: options.Encode()}
-	if d.sql, err = sql.Open("sqlite3", name.String()); err != nil {
+	if d.sql, err = sql.Open("sqlite3", dataSource(file)); err != nil {
 		return nil, err
 	}
 	d.sql.SetMaxOpenConns(1)
@@ -64,20 +71,23 @@ func openDatabase(ctx context.Context, file string) (*database, error) {
 }
 
 func (d *database) prepare(ctx context.Context) error {
-	const pragmas = `PRAGMA wal_autocheckpoint = 256; PRAGMA journal_size_limit = 1048576;
+	// The first two take effect only in a new file, and only before the third. A block has 0.2 to 3 KB:
+	// with pages of 4 KB, nearly half of the file would be empty.
+	const pragmas = `PRAGMA page_size = 1024; PRAGMA auto_vacuum = incremental; PRAGMA journal_mode = WAL;
+		PRAGMA wal_autocheckpoint = 1000; PRAGMA journal_size_limit = 1048576;
 		PRAGMA temp_store = MEMORY; PRAGMA trusted_schema = 0`
 	if _, err := d.sql.ExecContext(ctx, pragmas); err != nil {
 		return err
 	}
 	var version int
-	if err := d.sql.QueryRowContext(ctx, "PRAGMA user_version").Scan(&version); err != nil || version == schemaVersion {
+	if err := d.sql.QueryRowContext(ctx, "PRAGMA user_version").Scan(&version); err != nil || version == len(migrations) {
 		return err
 	}
-	if version != 0 {
+	if version < 0 || version > len(migrations) {
 		return model.Errorf(model.KindUnsupported, "it was written by a later version (schema %d)", version)
 	}
 	return d.write(ctx, func(ctx context.Context, tx *writing) error {
-		_, err := tx.ExecContext(ctx, schema)
+		_, err := tx.ExecContext(ctx, strings.Join(migrations[version:], "\n"))
 		return err
 	})
 }
@@ -145,21 +155,6 @@ func eachRow(ctx context.Context, q querier, query string, args, into []any, vis
 		}
 	}
 	return rows.Err()
-}
-
-// stored is a row of the table series. Its ID is 0 if there is none.
-type stored struct {
-	id, last, expired int64
-	open              bool
-}
-
-func findSeries(ctx context.Context, q querier, key Key) (s stored, err error) {
-	err = q.QueryRowContext(context.WithoutCancel(ctx), "SELECT id, last, open, expired FROM series WHERE key = ?", key.text()).
-		Scan(&s.id, &s.last, &s.open, &s.expired)
-	if errors.Is(err, sql.ErrNoRows) {
-		err = nil
-	}
-	return s, err
 }
 
 // level is how rows of one resolution are kept in blocks.

@@ -9,4 +9,7 @@
 // A recorded value holds until the next point of its series. Wherever that would be untrue (the
 // node was stopped, samples were shed, recording was switched off) there is a gap point with the
 // reason. Compaction, crash recovery and import share one idempotent merge.
+//
+// Copies of mounted variables and pushed metrics come with their own times. They bypass the ring and
+// are appended to the same buffers, each with the time until which its last value is known to hold.
 package archive

@@ -255,8 +255,9 @@ func appendLoose(to []byte, t model.Type, p Point) []byte {
 	return appendText(to, p.Text)
 }
 
-func decodeLoose(t model.Type, data []byte) ([]Point, error) {
-	points := make([]Point, 0, len(data)/16)
+// decodeLoose returns the points of a buffer in order, and the time of its last markThrough.
+func decodeLoose(t model.Type, data []byte) (points []Point, through int64, err error) {
+	points = make([]Point, 0, len(data)/16)
 	in := &input{data: data}
 	for len(in.data) > 0 {
 		p := Point{Time: int64(in.unsigned()), Code: uint16(in.unsigned())}
@@ -265,7 +266,11 @@ func decodeLoose(t model.Type, data []byte) ([]Point, error) {
 		} else {
 			p.Text = string(in.bytes())
 		}
-		points = append(points, p)
+		if p.Code == markThrough {
+			through = p.Time
+		} else {
+			points = append(points, p)
+		}
 	}
-	return inOrder(points), in.end()
+	return inOrder(points), through, in.end()
 }

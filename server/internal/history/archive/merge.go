@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -11,21 +12,29 @@ import (
 
 // merge stores points, which are in order, and returns how many samples were new. A stored point
 // wins over another of the same time, so merging the same points twice changes nothing.
-func (tx *writing) merge(ctx context.Context, key Key, points []Point) (samples int, err error) {
-	s, err := findSeries(ctx, tx, key)
-	if err != nil || len(points) == 0 {
+func (tx *writing) merge(ctx context.Context, key Key, points []Point, through int64) (samples int, err error) {
+	s, err := tx.db.findSeries(ctx, tx, key)
+	if err != nil || len(points) == 0 && (s.id == 0 || through == 0) {
 		return 0, err
 	}
-	if s.id == 0 {
-		const insert = "INSERT INTO series (key, last, open, expired) VALUES (?, 0, 0, 0) RETURNING id"
-		if err := tx.QueryRowContext(ctx, insert, key.text()).Scan(&s.id); err != nil {
+	if text := key.text(); s.key != text {
+		const upsert = `INSERT INTO series (id, key, identity, last, open, expired) VALUES (nullif(?1, 0), ?2, ?3, 0, 0, 0)
+			ON CONFLICT (id) DO UPDATE SET key = ?2, identity = ?3 RETURNING id`
+		identity := key.Identity()
+		if err := tx.QueryRowContext(ctx, upsert, s.id, text, identity[:]).Scan(&s.id); err != nil {
+			return 0, err
+		}
+		s.key = text
+	}
+	if len(points) > 0 && isDense(s, points) {
+		if err := tx.rollUp(ctx, &s, max(s.last, points[len(points)-1].Time)); err != nil {
 			return 0, err
 		}
 	}
 	var fresh, repeated []Bucket
 	newest := s
 	err = samplesOf(key.Type).rewrite(ctx, tx, s, points, func(old, incoming []Point) []Point {
-		return interleave(old, incoming, func(p Point) {
+		return interleave(old, incoming, key.Via != "", func(p Point) {
 			if !p.IsGap() {
 				samples++
 			}
@@ -33,7 +42,7 @@ func (tx *writing) merge(ctx context.Context, key Key, points []Point) (samples 
 				newest.last, newest.open = p.Time, !p.IsGap()
 			}
 			switch {
-			case !Numeric(key.Type):
+			case !Numeric(key.Type) || p.Time > s.rolled:
 			case p.Time > s.expired:
 				fresh = fold(fresh, bucketOf(p, key.Type), Hour)
 			default: // it may have been stored and deleted before, and then its rollup has it
@@ -50,23 +59,24 @@ func (tx *writing) merge(ctx context.Context, key Key, points []Point) (samples 
 	if err := rollups.rewrite(ctx, tx, s, fresh, addAll); err != nil {
 		return 0, err
 	}
-	_, err = tx.ExecContext(ctx, "UPDATE series SET last = ?, open = ? WHERE id = ?", newest.last, newest.open, s.id)
+	const update = "UPDATE series SET last = ?, open = ?, rolled = ?, through = ? WHERE id = ?"
+	_, err = tx.ExecContext(ctx, update, newest.last, newest.open, s.rolled, cmp.Or(through, s.through), s.id)
 	return samples, err
 }
 
 // interleave merges two ordered lists and reports each incoming point that it keeps. The gap that
 // ends an imported sample is dropped where a point of the other list comes before or with it: that
-// one has taken over, and has its own end.
-func interleave(old, incoming []Point, added func(Point)) []Point {
+// one has taken over, and has its own end. If verbatim is set, every incoming gap stays.
+func interleave(old, incoming []Point, verbatim bool, added func(Point)) []Point {
 	merged := make([]Point, 0, len(old)+len(incoming))
-	lastIsNew := false
+	lastIsNew, repeated := false, int64(0)
 	for len(old)+len(incoming) > 0 {
 		isNew := len(old) == 0 || len(incoming) > 0 && incoming[0].Time < old[0].Time
 		if !isNew && len(incoming) > 0 && incoming[0].Time == old[0].Time {
 			if old[0].Code == GapNoData && !incoming[0].IsGap() {
 				old = old[1:]
 			} else {
-				incoming = incoming[1:]
+				repeated, incoming = incoming[0].Time, incoming[1:]
 			}
 			continue
 		}
@@ -76,7 +86,7 @@ func interleave(old, incoming []Point, added func(Point)) []Point {
 		} else {
 			p, old = old[0], old[1:]
 		}
-		if p.Code == GapNoData && len(merged) > 0 && lastIsNew != isNew {
+		if p.Code == GapNoData && len(merged) > 0 && lastIsNew != isNew && (!verbatim || !isNew && p.Time != repeated) {
 			continue
 		}
 		if merged, lastIsNew = append(merged, p), isNew; isNew {

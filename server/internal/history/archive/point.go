@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 
 	"banyan/model"
 	"banyan/tree"
@@ -16,29 +15,6 @@ const Hour = 3_600_000
 
 // MaxText is the length in bytes of the longest string or bytes value that is recorded.
 const MaxText = 1024
-
-// Key names a series. The kind is part of it because exports select by kind: a context of another
-// kind at the same path must not inherit the past.
-type Key struct {
-	model.Address
-	Kind string
-	Type model.Type
-}
-
-func (k Key) text() string { return k.Address.String() + " " + k.Kind + " " + k.Type.String() }
-
-func parseKey(text string) (k Key, err error) {
-	parts := strings.Split(text, " ")
-	if len(parts) != 3 {
-		return k, errDamaged
-	}
-	if k.Address, err = model.ParseAddress(parts[0]); err != nil {
-		return k, err
-	}
-	k.Kind = parts[1]
-	k.Type, err = model.ParseType(parts[2])
-	return k, err
-}
 
 // Recordable reports whether values of a type can be recorded.
 func Recordable(t model.Type) bool {
@@ -60,15 +36,19 @@ const gapFlag = 1 << 14
 
 // The codes of gaps. They are stored, and sent over links.
 const (
-	GapStopped  = gapFlag + iota // the node was not running
-	GapOverload                  // samples came faster than they are recorded
-	GapStorage                   // the disk did not take them
-	GapDisabled                  // the variable was removed, or recording was switched off
-	GapTooLong                   // a value was longer than MaxText
-	GapNoData                    // an imported sample is no longer valid
+	GapStopped   = gapFlag + iota // the node was not running
+	GapOverload                   // samples came faster than they are recorded
+	GapStorage                    // the disk did not take them
+	GapDisabled                   // the variable was removed, or recording was switched off
+	GapTooLong                    // a value was longer than MaxText
+	GapNoData                     // an imported or received sample is no longer valid
+	GapNotCopied                  // the copy ends here, or does not continue the owner's history
 )
 
-var gapNames = [...]string{"node-stopped", "overload", "storage", "not-recorded", "too-long", "no-data"}
+// markThrough is the code of Addition.Through in a buffer. It is never stored in a block.
+const markThrough = gapFlag + 0xff
+
+var gapNames = [...]string{"node-stopped", "overload", "storage", "not-recorded", "too-long", "no-data", "not-copied"}
 
 // PointOf converts a sample; it ignores the sample's times.
 func PointOf(at int64, value model.Value, quality model.Quality) Point {

@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -29,19 +30,16 @@ type Result struct {
 // Read returns a part of a series, what is not on disk yet included.
 func (a *Archive) Read(ctx context.Context, key Key, r Range) (result Result, err error) {
 	err = a.withDisk(ctx, false, func() error {
-		v := view{db: a.db, typ: key.Type}
-		var buffer []byte
-		a.mu.Lock()
-		if s := a.series[key]; s != nil {
-			buffer, v.newest, result.Recording = s.buffer, s.last, s.bindings > 0
-		}
-		a.mu.Unlock()
-		if v.buffered, err = decodeLoose(key.Type, buffer); err != nil {
+		v, err := a.view(ctx, key)
+		if err != nil {
 			return err
 		}
-		if a.db != nil {
-			if v.stored, err = findSeries(ctx, a.db.sql, key); err != nil {
-				return err
+		result.Recording = v.recording
+		if tail := v.tail(); tail.Open && tail.Through != 0 {
+			if end := max(tail.Through, tail.Time+1); key.IsCopy() {
+				v.buffered = append(v.buffered, Point{Time: end, Code: GapNotCopied})
+			} else if end <= a.now() {
+				v.buffered = append(v.buffered, Point{Time: end, Code: GapNoData})
 			}
 		}
 		if r.Step == 0 {
@@ -59,6 +57,32 @@ type view struct {
 	typ      model.Type
 	buffered []Point
 	newest   Point // of a series that is being recorded; its block may have been deleted
+
+	recording, appended bool
+}
+
+// view looks a series up. The disk lock is held.
+func (a *Archive) view(ctx context.Context, key Key) (v view, err error) {
+	v = view{db: a.db, typ: key.Type, appended: key.Via != "", recording: key.Via == viaReceiver}
+	var buffer []byte
+	a.mu.Lock()
+	if s := a.inMemory(key); s != nil {
+		buffer, v.newest, v.recording = s.buffer, s.last, v.recording || s.bindings > 0
+	}
+	a.mu.Unlock()
+	var through int64
+	if v.buffered, through, err = decodeLoose(key.Type, buffer); err == nil && a.db != nil {
+		v.stored, err = a.db.findSeries(ctx, a.db.sql, key)
+	}
+	v.through = cmp.Or(through, v.through)
+	return v, err
+}
+
+func (v *view) tail() Tail {
+	if n := len(v.buffered); n > 0 && v.buffered[n-1].Time > v.last {
+		return Tail{v.buffered[n-1].Time, !v.buffered[n-1].IsGap(), v.through}
+	}
+	return Tail{v.last, v.open, v.through}
 }
 
 // scan visits the last point before from, and then those before until, while visit returns true.
@@ -135,19 +159,34 @@ func (v *view) buckets(ctx context.Context, r Range, result *Result) (err error)
 	if step < Hour {
 		err = v.scan(ctx, from, until, func(p Point) bool { return add(bucketOf(p, v.typ)) })
 	} else {
-		if v.id != 0 {
-			err = rollups.scan(ctx, v.db, v.id, from, until, add)
-		}
-		for _, p := range v.buffered {
-			if p.Time < until {
-				add(bucketOf(p, v.typ))
-			}
-		}
+		err = v.hours(ctx, from, until, add)
 	}
 	if result.Step = step; previous.LastTime != 0 {
 		result.Buckets = slices.Insert(result.Buckets, 0, previous)
 	}
 	return err
+}
+
+// hours visits the stored rollups, and a bucket for each point that they do not cover yet.
+func (v *view) hours(ctx context.Context, from, until int64, visit func(Bucket) bool) error {
+	if v.id != 0 {
+		if err := rollups.scan(ctx, v.db, v.id, from, until, visit); err != nil {
+			return err
+		}
+	}
+	for _, p := range v.buffered {
+		// The clock was set back. In an appended series, such a point may repeat a stored one.
+		if p.Time <= v.rolled && p.Time < until && !v.appended {
+			visit(bucketOf(p, v.typ))
+		}
+	}
+	rest := *v
+	if v.last <= v.rolled {
+		rest.id = 0
+	}
+	return rest.scan(ctx, max(from, v.rolled+1), until, func(p Point) bool {
+		return p.Time <= v.rolled || p.Time >= until || visit(bucketOf(p, v.typ))
+	})
 }
 
 // Import stores past samples durably and returns how many were new. Each is valid until the next
@@ -159,7 +198,7 @@ func (a *Archive) Import(ctx context.Context, key Key, samples []Point, hold int
 	}
 	end, live := a.now()+1, false
 	a.mu.Lock()
-	if s := a.series[key]; s != nil && s.bindings > 0 && s.since != 0 {
+	if s := a.inMemory(key); s != nil && s.bindings > 0 && s.since != 0 {
 		end, live = s.since, true
 	}
 	a.mu.Unlock()
@@ -175,7 +214,7 @@ func (a *Archive) Import(ctx context.Context, key Key, samples []Point, hold int
 	}
 	err = a.withDisk(ctx, true, func() error {
 		return a.write(ctx, a.db, func(ctx context.Context, tx *writing) (err error) {
-			added, err = tx.merge(ctx, key, points)
+			added, err = tx.merge(ctx, key, points, 0)
 			return err
 		})
 	})

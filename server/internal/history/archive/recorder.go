@@ -243,9 +243,8 @@ func (r *recorder) gap(s *series, at int64, code uint16) bool {
 }
 
 func (r *recorder) append(s *series, p Point) {
-	before := len(s.buffer)
-	s.buffer, s.last = appendLoose(s.buffer, s.key.Type, p), p
-	r.buffered += len(s.buffer) - before
+	r.buffer(s, p)
+	s.last = p
 	r.credit -= 1 - skippedCost
 	if s.since == 0 {
 		s.since = p.Time

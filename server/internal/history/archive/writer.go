@@ -54,27 +54,40 @@ func (a *Archive) maintain(ctx context.Context) {
 	}
 }
 
-// flush appends what is new in the buffers to the journal.
+// flush calls journal unless the archive is idle, and then opens no file.
 func (a *Archive) flush(ctx context.Context, final bool) error {
-	var entry []byte
-	lengths := map[*series]int{}
 	a.mu.Lock()
-	recording, alive := a.status.Series > 0, a.now()
-	for _, s := range a.series {
-		if len(s.buffer) > s.journaled {
-			entry = appendText(appendText(entry, s.key.text()), string(s.buffer[s.journaled:]))
-			lengths[s] = len(s.buffer)
-		}
-	}
+	idle := len(a.dirty) == 0 && a.status.Series == 0
 	a.mu.Unlock()
-	if len(entry) == 0 && !recording {
+	if idle {
 		return nil
 	}
 	if err := a.cfg.Writable(); err != nil {
 		return err
 	}
-	return a.withDisk(ctx, len(entry) > 0, func() error {
-		if a.db == nil || len(entry) == 0 && !final && time.Since(a.flushed) < aliveEvery {
+	return a.journal(ctx, final)
+}
+
+// journal appends what is new in the buffers to the journal. With nothing new, it notes now and
+// then, or if it is final, that the node still records.
+func (a *Archive) journal(ctx context.Context, final bool) error {
+	a.mu.Lock()
+	create := len(a.dirty) > 0
+	a.mu.Unlock()
+	return a.withDisk(ctx, create, func() error {
+		if a.db == nil {
+			return nil
+		}
+		var entry []byte
+		a.mu.Lock()
+		dirty, lengths, alive := a.dirty, make([]int, len(a.dirty)), a.now()
+		for i, s := range dirty {
+			entry = appendText(appendText(entry, s.text), string(s.buffer[s.journaled:]))
+			lengths[i], s.dirty = len(s.buffer), false
+		}
+		a.dirty = nil
+		a.mu.Unlock()
+		if len(entry) == 0 && !final && time.Since(a.flushed) < aliveEvery {
 			return nil
 		}
 		id := a.journalID
@@ -84,14 +97,17 @@ func (a *Archive) flush(ctx context.Context, final bool) error {
 			}
 			return tx.QueryRowContext(ctx, "INSERT INTO journal (data) VALUES (?) RETURNING id", a.db.pack(entry)).Scan(&id)
 		})
+		a.mu.Lock()
+		defer a.mu.Unlock()
 		if err != nil {
+			for _, s := range dirty {
+				a.markDirty(s)
+			}
 			return err
 		}
 		a.journalID, a.flushed = id, time.Now()
-		a.mu.Lock()
-		defer a.mu.Unlock()
-		for s, n := range lengths {
-			s.journaled = n
+		for i, s := range dirty {
+			s.journaled = lengths[i]
 		}
 		return nil
 	})
@@ -99,27 +115,33 @@ func (a *Archive) flush(ctx context.Context, final bool) error {
 
 // compact moves the buffers into blocks, and then drops the journal rows that it has covered.
 func (a *Archive) compact(ctx context.Context) error {
+	a.disk <- struct{}{}
 	a.mu.Lock()
-	all := slices.Collect(maps.Values(a.series))
+	all, covered := slices.Collect(maps.Values(a.series)), a.journalID
 	a.mu.Unlock()
-	covered := a.journalID // this goroutine alone writes it, and flushed
+	<-a.disk
 	if covered == 0 {
 		return nil
 	}
 	for len(all) > 0 {
-		var took time.Duration
+		var took, unflushed time.Duration
 		err := a.withDisk(ctx, true, func() error {
 			began := time.Now()
 			n, err := a.compactSome(ctx, all)
-			all, took = all[n:], time.Since(began)
+			all, took, unflushed = all[n:], time.Since(began), time.Since(a.flushed)
 			return err
 		})
-		if err == nil && time.Since(a.flushed) >= a.cfg.FlushEvery {
+		if err == nil && unflushed >= a.cfg.FlushEvery {
 			err = a.flush(ctx, false)
 		}
 		if err != nil {
 			return err
 		}
+		a.mu.Lock()
+		if a.buffered >= a.settings.Load().bufferLimit()/3 { // appenders will have to wait soon
+			took = 0
+		}
+		a.mu.Unlock()
 		if !sleep(ctx, min(restFactor*took, time.Second)) {
 			return ctx.Err()
 		}
@@ -135,15 +157,16 @@ func (a *Archive) compact(ctx context.Context) error {
 // compactSome compacts the first series of a list in one transaction, and returns how many.
 func (a *Archive) compactSome(ctx context.Context, list []*series) (int, error) {
 	var buffers [][]byte
+	var keys []Key
 	a.mu.Lock()
 	for size := 0; len(buffers) < min(len(list), batchSeries) && size < batchBytes; {
 		s := list[len(buffers)]
-		buffers, size = append(buffers, s.buffer[:s.journaled]), size+s.journaled
+		buffers, keys, size = append(buffers, s.buffer[:s.journaled]), append(keys, s.key), size+s.journaled
 	}
 	a.mu.Unlock()
 	err := a.write(ctx, a.db, func(ctx context.Context, tx *writing) error {
 		for i, buffer := range buffers {
-			if err := a.mergeLoose(ctx, tx, list[i].key, buffer); err != nil {
+			if err := a.mergeLoose(ctx, tx, keys[i], buffer); err != nil {
 				return err
 			}
 		}
@@ -157,8 +180,8 @@ func (a *Archive) compactSome(ctx context.Context, list []*series) (int, error) 
 	for i, buffer := range buffers {
 		s := list[i]
 		s.buffer, s.journaled = append([]byte(nil), s.buffer[len(buffer):]...), 0
-		if a.buffered -= len(buffer); s.bindings == 0 && len(s.buffer) == 0 && a.series[s.key] == s {
-			delete(a.series, s.key)
+		if a.buffered -= len(buffer); s.bindings == 0 && len(s.buffer) == 0 && a.series[s.slot] == s {
+			delete(a.series, s.slot)
 		}
 	}
 	return len(buffers), nil
@@ -167,12 +190,12 @@ func (a *Archive) compactSome(ctx context.Context, list []*series) (int, error) 
 // mergeLoose merges a buffer. A damaged block must not stop all recording: merge has taken it out of
 // the table by the time it notices, so the next attempt gets further.
 func (a *Archive) mergeLoose(ctx context.Context, tx *writing, key Key, buffer []byte) error {
-	points, err := decodeLoose(key.Type, buffer)
-	if err != nil || len(points) == 0 {
+	points, through, err := decodeLoose(key.Type, buffer)
+	if err != nil || len(buffer) == 0 {
 		return err
 	}
 	for {
-		if _, err := tx.merge(ctx, key, points); !errors.Is(err, errDamaged) {
+		if _, err := tx.merge(ctx, key, points, through); !errors.Is(err, errDamaged) {
 			return err
 		}
 		a.cfg.Log.Error("a damaged block of history was dropped", "variable", key.Address)
@@ -232,7 +255,7 @@ func (a *Archive) recoverSeries(ctx context.Context, tx *writing, text string, b
 	if err != nil {
 		return err
 	}
-	points, err := decodeLoose(key.Type, buffer)
+	points, _, err := decodeLoose(key.Type, buffer)
 	if err != nil {
 		return err
 	}
@@ -240,7 +263,7 @@ func (a *Archive) recoverSeries(ctx context.Context, tx *writing, text string, b
 	if n := len(points); n > 0 && points[n-1].Time >= openAt {
 		last = points[n-1]
 	}
-	if !last.IsGap() {
+	if !last.IsGap() && key.Via == "" { // an appended series ends by itself
 		buffer = appendLoose(bytes.Clone(buffer), key.Type, Point{Time: max(alive, last.Time+1), Code: GapStopped})
 	}
 	return a.mergeLoose(ctx, tx, key, buffer)

@@ -1,0 +1,127 @@
+package archive
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"os"
+	"time"
+
+	"banyan/model"
+)
+
+// Addition is new points of a series that is not recorded from the tree: a copy, or a received one.
+type Addition struct {
+	Key    Key
+	Points []Point
+	// Through is the time until which the last value is known to hold; 0 leaves it as it is. Reads
+	// show a gap from then on.
+	Through int64
+}
+
+// Append adds points to the buffers, and waits while those are half full: the rest is for the
+// recorder. A crash loses the additions since the last flush, never one before another that it keeps.
+func (a *Archive) Append(ctx context.Context, additions []Addition) error {
+	if err := a.cfg.Writable(); err != nil {
+		return err
+	}
+	for a.mu.Lock(); a.buffered >= a.settings.Load().bufferLimit()/2; a.mu.Lock() {
+		failure := a.status.WriteErr
+		a.mu.Unlock()
+		signal(a.crowded)
+		if failure != nil || !sleep(ctx, 10*time.Millisecond) {
+			return errors.Join(model.Errorf(model.KindUnavailable, "history cannot be written fast enough"), failure)
+		}
+	}
+	defer a.mu.Unlock()
+	for i := range additions {
+		add := &additions[i]
+		s := a.series[add.Key]
+		if s == nil {
+			s = &series{}
+			a.rekey(s, add.Key)
+		}
+		for _, p := range add.Points {
+			a.buffer(s, p)
+		}
+		if add.Through != 0 {
+			a.buffer(s, Point{Time: add.Through, Code: markThrough})
+		}
+	}
+	if a.isCrowded() {
+		signal(a.crowded)
+	}
+	return nil
+}
+
+// Sync returns when everything that was appended before is on disk. Concurrent calls share an fsync.
+func (a *Archive) Sync(ctx context.Context) error { return a.journal(ctx, false) }
+
+// Tail is the end of a series.
+type Tail struct {
+	Time    int64 // of the newest point; 0 if there is none
+	Open    bool  // that point is not a gap
+	Through int64 // as in Addition
+}
+
+// Tail returns the end of a series, even if its samples were deleted.
+func (a *Archive) Tail(ctx context.Context, key Key) (tail Tail, err error) {
+	err = a.withDisk(ctx, false, func() error {
+		v, err := a.view(ctx, key)
+		tail = v.tail()
+		return err
+	})
+	return tail, err
+}
+
+// forgetCursorsAfter bounds the cursors of removed variables and sinks.
+const forgetCursorsAfter = 400 * 24 * Hour
+
+// Cursors returns for each series the time of the last point that a sink has accepted.
+func (a *Archive) Cursors(ctx context.Context, sink string) (map[Identity]int64, error) {
+	cursors := map[Identity]int64{}
+	return cursors, a.withDisk(ctx, false, func() error {
+		if a.db == nil {
+			return nil
+		}
+		var identity []byte
+		var at int64
+		return eachRow(ctx, a.db.sql, "SELECT identity, time FROM cursors WHERE sink = ?", []any{sink}, []any{&identity, &at}, func() error {
+			if len(identity) == len(Identity{}) {
+				cursors[Identity(identity)] = at
+			}
+			return nil
+		})
+	})
+}
+
+// SaveCursors stores the cursors that have changed.
+func (a *Archive) SaveCursors(ctx context.Context, sink string, changed map[Identity]int64) error {
+	return a.withDisk(ctx, true, func() error {
+		return a.write(ctx, a.db, func(ctx context.Context, tx *writing) error {
+			for identity, at := range changed {
+				if _, err := tx.ExecContext(ctx, "REPLACE INTO cursors (sink, identity, time) VALUES (?, ?, ?)", sink, identity[:], at); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	})
+}
+
+// CopyTo writes a consistent copy of everything recorded so far to a new file, while recording goes
+// on. It writes none if there is no history.
+func (a *Archive) CopyTo(ctx context.Context, file string) error {
+	if err := a.journal(ctx, true); err != nil {
+		return err
+	}
+	if _, err := os.Stat(a.cfg.File); errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	reader, err := sql.Open("sqlite3", dataSource(a.cfg.File))
+	if err != nil {
+		return err
+	}
+	_, err = reader.ExecContext(ctx, "VACUUM INTO ?", file)
+	return errors.Join(err, reader.Close())
+}
