@@ -47,6 +47,7 @@ var targets = []target{
 	{"P9", "the console in a browser", measuredBy(measureConsole)},
 	{"P10", "idle memory and start-up time", measuredBy(measureStart)},
 	{"P11", "updates with 1,000 alert definitions, and a storm of alerts", measuredBy(measureAlerts)},
+	{"P12", "history: remote write and queries beside Prometheus, size on disk, a chart of a year", measuredBy(measureHistory)},
 	{"R3", "a link beside a noisy one", measuredBy(measureNoise)},
 }
 
