@@ -83,6 +83,7 @@ const (
 	partSecret   = "secret.key"
 	partConfig   = "node.yaml"
 	partDatabase = "node.db"
+	partHistory  = "history.db" // optional
 	profileDir   = "profiles"
 )
 
@@ -96,7 +97,7 @@ var required = []string{partRoot, partSecret, partConfig, partDatabase}
 // mostBytes bounds a part; databases have the disk for their bound.
 func mostBytes(name string) int64 {
 	switch {
-	case name == partDatabase, eventFile.MatchString(name):
+	case name == partDatabase, name == partHistory, eventFile.MatchString(name):
 		return 1 << 42
 	case strings.HasPrefix(name, profileDir+"/"):
 		return 1 << 20
@@ -106,7 +107,7 @@ func mostBytes(name string) int64 {
 
 // checkName refuses a part that a node's directory has no place for: a name is a file's, and comes from whoever made the backup.
 func checkName(name string) error {
-	if slices.Contains(required, name) || eventFile.MatchString(name) {
+	if slices.Contains(required, name) || name == partHistory || eventFile.MatchString(name) {
 		return nil
 	}
 	file, profile := strings.CutPrefix(name, profileDir+"/")

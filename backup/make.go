@@ -32,6 +32,8 @@ type Source struct {
 	Copy func(ctx context.Context, file string) error
 	// Events puts the files of the node's event logs into a directory, each log in a folder of its own, as they lie in a node's directory. Nil leaves them out.
 	Events func(ctx context.Context, dir string) error
+	// History writes a consistent copy of history.db to a new file, or none if there is no history. Nil leaves it out.
+	History func(ctx context.Context, file string) error
 	// LeftOut is told which profile is not in the backup, and why. Nil tells nobody.
 	LeftOut func(name string, why error)
 	Now     func() model.Time
@@ -113,6 +115,14 @@ func produce(ctx context.Context, s Source, file string, tell Tell) (Manifest, e
 			return Manifest{}, err
 		}
 		parts = append(parts, eventParts(scratch)...)
+	}
+	if file := filepath.Join(scratch, partHistory); s.History != nil {
+		if err := s.History(ctx, file); err != nil {
+			return Manifest{}, err
+		}
+		if _, err := os.Stat(file); err == nil {
+			parts = append(parts, origin{name: partHistory, file: file})
+		}
 	}
 	for _, p := range parts {
 		part, err := p.measure(ctx)

@@ -70,6 +70,8 @@ var withSecrets = map[string][]model.Argument{
 	"snmptrap": {textArgument("listen", "127.0.0.1:0"), textArgument("user", "u"), textArgument("auth_protocol", "sha256"), textArgument("priv_protocol", "aes")},
 	"syslog":   {textArgument("tls", "127.9.9.9:6514")},
 
+	"remote-write": {textArgument("url", "http://127.0.0.1:1"), textArgument("username", "u")},
+
 	// No route names these channels, so they connect to nothing.
 	"webhook":      {},
 	"alertmanager": {textArgument("url", "http://127.0.0.1:1")},
@@ -164,6 +166,8 @@ func (r *running) giveSecrets(t *testing.T, found canaries) {
 			continue
 		case kind == controller.KindUser:
 			path = model.MustPath("/users/canary")
+		case kind == "remote-write":
+			path = model.MustPath("/history/canary")
 		case withSecrets[kind] == nil:
 			t.Errorf("the kind %s has secret settings: say in withSecrets how one is made", kind)
 			continue

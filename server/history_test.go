@@ -121,7 +121,7 @@ func TestQueriesThroughALink(t *testing.T) {
 	hq, site := startNode(t), makeNode(t, "site")
 	end := time.Now().Add(-2 * time.Hour).Truncate(time.Second)
 	series := pastSeries(t, end)
-	reference, samples := &plainSamples{}, 0
+	reference := &plainSamples{}
 	var exported []string
 	for i, points := range append(series, series[0][:10]) { // the last one is not exported
 		path := fmt.Sprint("/devices/s", i)
@@ -139,7 +139,7 @@ func TestQueriesThroughALink(t *testing.T) {
 				t.Fatal(done, err)
 			}
 		}
-		if samples += len(points); i < len(series) {
+		if i < len(series) {
 			exported = append(exported, path)
 			reference.rest = append(reference.rest, promql.Series{Floats: points, Metric: labels.FromStrings(
 				"__name__", "setpoint", "kind", "simulator", "node", "site", "node_id", site.ID().String(), "path", "/site"+path)})
@@ -223,9 +223,4 @@ func TestQueriesThroughALink(t *testing.T) {
 			}
 		}
 	})
-
-	site.stop()
-	if info, err := os.Stat(filepath.Join(site.dir, "history.db")); err == nil {
-		t.Logf("%d samples take %.2f bytes each on disk", samples, float64(info.Size())/float64(samples))
-	}
 }

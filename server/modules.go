@@ -25,6 +25,7 @@ import (
 	"banyan/server/internal/links"
 	"banyan/server/internal/notify"
 	"banyan/server/internal/query"
+	"banyan/server/internal/receiver"
 	"banyan/server/internal/reports"
 	"banyan/server/internal/router"
 	"banyan/server/internal/search"
@@ -46,6 +47,7 @@ func (n *Node) list() []controller.Module {
 		n.router.Module(),
 		n.history.Module(), // before devices, so that it is ready for their first samples
 		n.query.Module(),
+		receiver.New(receiver.Config{Env: n.env(), Router: n.router, Archive: n.history.Archive()}).Module(),
 		n.devices.Module(),
 		n.logs.Module(),
 		n.searcher.Module(),
@@ -77,7 +79,10 @@ func (n *Node) compose(context.Context) error {
 		Part: func(c *tree.Context) (controller.Kind, bool) { return n.devices.Part(c) },
 	})
 	n.searcher = search.New(env, n.router)
-	n.history = history.New(history.Config{Env: env, Router: n.router, Audit: n.audit, Links: func() *links.Links { return n.peers.Links }})
+	n.history = history.New(history.Config{
+		Env: env, Router: n.router, Audit: n.audit, Links: func() *links.Links { return n.peers.Links },
+		Labels: func() history.Labeler { return n.query.NodeLabels() },
+	})
 	n.query = query.New(query.Config{Env: env, Policies: n.auth.Policies, History: n.history})
 	var err error
 	n.devices, err = devicehub.New(devicehub.Config{
@@ -88,6 +93,7 @@ func (n *Node) compose(context.Context) error {
 	}
 	n.backups = backups.New(backups.Config{
 		Env: env, File: n.cfg.Text(), Authority: n.authority, Policies: n.auth.Policies, Logs: n.logs, Changed: n.measure,
+		History: n.history.Archive().CopyTo, HistoryScheduled: n.history.InBackups,
 	})
 	n.peers, err = federation.New(federation.Config{
 		Links: links.Config{

@@ -35,13 +35,13 @@ type backupJSON struct {
 
 func newBackup(c *cli) *cobra.Command {
 	var out string
-	var force, events bool
+	var force, events, history bool
 	cmd := &cobra.Command{
 		Use:   "backup --out FILE",
 		Short: "Create an encrypted backup of a running node",
 		Long: `Create a backup of a running node and download it to FILE. It contains everything confirmed
-so far: the database, keys, configuration and profiles, and with --events the event logs.
-The download is verified before it is renamed to FILE.
+so far: the database, keys, configuration and profiles, with --events the event logs, and
+with --history the recorded values. The download is verified before it is renamed to FILE.
 
 The backup is encrypted to the node's recovery key, which "banyan init" and
 "banyan recovery renew" print. Restore it with "banyan restore".`,
@@ -59,11 +59,12 @@ The backup is encrypted to the node's recovery key, which "banyan init" and
 				return err
 			}
 			c.takeTime(cmd)
-			return c.backup(cmd.Context(), out, events)
+			return c.backup(cmd.Context(), out, events, history)
 		},
 	}
 	cmd.Flags().StringVar(&out, "out", "", "`FILE` to write the backup to")
 	cmd.Flags().BoolVar(&events, "events", false, "include the event and alert logs, which can be large")
+	cmd.Flags().BoolVar(&history, "history", false, "include the recorded values of variables, which can be large")
 	cmd.Flags().BoolVar(&force, "force", false, "replace an existing FILE once the new backup is complete")
 	cmd.AddCommand(newBackupNow(c), newBackupVerify(c))
 	return cmd
@@ -92,7 +93,7 @@ func (c *cli) takeTime(cmd *cobra.Command) {
 	}
 }
 
-func (c *cli) backup(ctx context.Context, out string, events bool) error {
+func (c *cli) backup(ctx context.Context, out string, events, history bool) error {
 	ctx, at, stop, err := c.connect(ctx)
 	if err != nil {
 		return err
@@ -110,6 +111,9 @@ func (c *cli) backup(ctx context.Context, out string, events bool) error {
 	route := "/backup"
 	if events {
 		route += "?events"
+	}
+	if history {
+		route += map[bool]string{true: "&", false: "?"}[events] + "history"
 	}
 	err = at.download(ctx, "backup", route, out, func(n, total int64) {
 		if !began {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -30,7 +31,8 @@ A value holds until the next line. The quality "gap" means that nothing is known
 for example because the owner was stopped. With --step, each line has the minimum, maximum, mean
 and count of the good samples of a period. Hourly rollups outlive the samples.
 
-If the owner does not answer, it is named and the exit code is 5.`,
+If the owner does not answer, it is named and the exit code is 5. What a history-copy on the way
+has of the variable is still shown.`,
 		Example: `  banyan history /regions/north/sites/berlin/devices/local:cpu_percent --since 1h --json
   banyan history /devices/meter:power --since 30d --step 1d`,
 		Args:              cobra.ExactArgs(1),
@@ -100,23 +102,26 @@ func askPage[Q, S any](ctx context.Context, at *client, op string, address model
 }
 
 func (c *cli) showHistory(ctx context.Context, at *client, address model.Address, q *apiv1.HistoryRequest) error {
+	var missing error // a copy of a missing node's history is printed first
 	for first := true; ; first = false {
 		page, err := askPage(ctx, at, "history", address, at.history().History, q)
 		if err != nil {
 			return err
 		}
-		if missing := page.GetMissing(); len(missing) > 0 {
-			return &model.Error{Kind: model.KindUnavailable, Op: "history", Path: address.Path, Name: address.Name, Detail: absence(missing[0])}
+		for _, m := range page.GetMissing() {
+			missing = &model.Error{Kind: model.KindUnavailable, Op: "history", Path: address.Path, Name: address.Name, Detail: absence(m)}
 		}
-		if first && len(page.GetSamples())+len(page.GetRollups()) == 0 {
-			c.noteNoSamples(page)
-			return nil
+		if len(page.GetSamples())+len(page.GetRollups()) == 0 {
+			if first && missing == nil {
+				c.noteNoSamples(page)
+			}
+			return missing
 		}
 		if q.GetStep() != "" {
-			return c.printRollups(page.GetRollups())
+			return cmp.Or(c.printRollups(page.GetRollups()), missing)
 		}
 		if err := c.printSamples(page, first); err != nil || page.GetNext() == "" {
-			return err
+			return cmp.Or(err, missing)
 		}
 		q.From = page.GetNext()
 	}

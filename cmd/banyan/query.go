@@ -26,7 +26,7 @@ variable's name. The labels are path, kind, node (the owner's name) and node_id.
 
 Without --since it is an instant query. A value counts until the next sample, however old it is;
 a gap or a quality that is not good ends it. Nodes that do not answer are named on standard
-error, and their series are left out. With --json, each line is one sample.`,
+error; their series come from a copy or are left out. With --json, each line is one sample.`,
 		Example: `  banyan query 'avg by (node) (cpu_percent)'
   banyan query 'max_over_time(cpu_percent{node="berlin"}[1h])' --since 1d --step 1h`,
 		Args: cobra.ExactArgs(1),

@@ -93,6 +93,9 @@ const (
 	ForDownload
 	ForDownloadWithEvents
 	ForConsumers
+
+	// withHistory is added to the purpose of a download that includes history.
+	withHistory purpose = 1 << 4
 )
 
 // States of the newest backup.
@@ -133,7 +136,10 @@ func (b *Backups) source(recipient string, why purpose) backup.Source {
 		Copy: n.Store.CopyTo, Now: func() model.Time { return model.TimeOf(n.Now()) },
 		LeftOut: func(name string, why error) { b.Log.Warn("a profile is not in the backup", "file", name, "error", why) },
 	}
-	if why == ForDownloadWithEvents {
+	if why&withHistory != 0 || why == forDirectory && n.HistoryScheduled() {
+		s.History = n.History
+	}
+	if why&^withHistory == ForDownloadWithEvents {
 		s.Events = func(ctx context.Context, dir string) error {
 			for _, log := range n.Logs.All {
 				if err := log.Kept.LinkTo(ctx, filepath.Join(dir, log.Of.String()+"s")); err != nil {
@@ -155,6 +161,7 @@ func (b *Backups) Make(ctx context.Context, file string, why purpose) (backup.Ma
 		return backup.Manifest{}, 0, ctx.Err()
 	}
 	m, size, err := b.produce(ctx, file, why)
+	why &^= withHistory
 	counts := why == forDirectory || (why == ForDownload || why == ForDownloadWithEvents) && b.Config.SystemSetting(SettingBackupDir).Text() == ""
 	b.tell(func() {
 		b.doing = ""

@@ -15,7 +15,7 @@ import (
 	"banyan/rest"
 )
 
-// serveBackup makes a backup and sends it, sealed as it is: GET /backup, for whoever may administer /system; /backup?events with the event logs. The length and the digest are told
+// serveBackup makes a backup and sends it, sealed as it is: GET /backup, for whoever may administer /system; /backup?events with the event logs, ?history with history. The length and the digest are told
 // before the first byte, so that who takes it knows when it is whole.
 func (b *Backups) serveBackup(w http.ResponseWriter, r *http.Request) {
 	dir, err := os.MkdirTemp(b.Config.Dir, backup.ScratchPrefix+"*")
@@ -28,6 +28,9 @@ func (b *Backups) serveBackup(w http.ResponseWriter, r *http.Request) {
 	why := ForDownload
 	if r.URL.Query().Has("events") {
 		why = ForDownloadWithEvents
+	}
+	if r.URL.Query().Has("history") {
+		why |= withHistory
 	}
 	m, size, err := b.Make(r.Context(), file, why)
 	if err != nil {

@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"context"
 	"net/http"
 
 	"banyan/access"
@@ -19,6 +20,9 @@ type Config struct {
 	Authority *pki.Authority
 	Policies  *auth.Policies
 	Logs      *eventlog.Logs
+	// History copies history.db to a new file, and HistoryScheduled says whether backup_dir gets it.
+	History          func(ctx context.Context, file string) error
+	HistoryScheduled func() bool
 	// Changed is called when the variables that describe backups have changed.
 	Changed func()
 }

@@ -66,7 +66,8 @@ func (h *History) History(ctx context.Context, wire *apiv1.HistoryRequest) (*api
 		return nil, access.NotFound("history", at)
 	case s.Failure != "":
 		out.Missing = append(out.Missing, Missing(h.Owner(&c), c.Path, s.Failure))
-	case q.Step != 0:
+	}
+	if s.Step != 0 {
 		out.Step = (time.Duration(s.Step) * time.Millisecond).String()
 	}
 	for _, p := range s.Points {

@@ -25,8 +25,8 @@ const (
 // Why a series has no answer. The words are sent over links, and shown as the reason of a missing node.
 const (
 	NotFound      = "not-found" // absent or hidden
+	TimedOut      = "timeout"
 	failedDown    = "down"
-	failedTimeout = "timeout"
 	failedVersion = "version"
 	failedRefused = "refused"
 	failedStorage = "failed"
@@ -46,6 +46,7 @@ type Series struct {
 	archive.Result
 	Type    model.Type
 	Failure string // empty if it was answered
+	Copied  bool   // despite the failure there is a result, from a copy on the way
 	err     error  // why this node's own storage failed
 }
 
@@ -101,22 +102,30 @@ func (h *History) Fetch(ctx context.Context, who access.Principal, q *Request) (
 			out[i].Failure = NotFound
 			continue
 		}
-		out[i].Type, keys[i] = v.Type, archive.Key{Address: at, Kind: c.Schema.Kind, Type: v.Type}
+		out[i].Type, keys[i] = v.Type, archive.KeyOf(&c, v)
 		if controller.Own(&c) {
 			own = append(own, i)
-		} else if point, there := h.cfg.Links().PointOf(at.Path); there {
-			mounted[point] = append(mounted[point], i)
 		} else {
-			out[i].Failure = failedDown
+			point, _ := h.cfg.Links().PointOf(at.Path) // without one, the owner is down
+			mounted[point] = append(mounted[point], i)
 		}
 	}
 	share := func(part []int) int { return max(1, q.Limit*len(part)/max(1, len(q.Addresses))) }
 	var asking sync.WaitGroup
 	for point, part := range mounted {
-		asking.Go(func() { h.ask(ctx, who, point, q, part, share(part), out) })
+		asking.Go(func() {
+			h.ask(ctx, who, point, q, part, share(part), out)
+			h.useCopies(ctx, q, keys, part, share(part), out)
+		})
 	}
-	left := share(own)
-	for _, i := range own {
+	h.readOwn(ctx, q, keys, own, share(own), out)
+	asking.Wait()
+	return out, nil
+}
+
+// readOwn fills in the part of out that this node has recorded.
+func (h *History) readOwn(ctx context.Context, q *Request, keys []archive.Key, part []int, left int, out []Series) {
+	for _, i := range part {
 		if s := &out[i]; left <= 0 {
 			s.Next = q.From[i]
 		} else if s.Result, s.err = h.archive.Read(ctx, keys[i], archive.Range{From: q.From[i], Until: q.Until, Step: q.Step, Limit: left}); s.err != nil {
@@ -126,8 +135,6 @@ func (h *History) Fetch(ctx context.Context, who access.Principal, q *Request) (
 			left -= p.Cost()
 		}
 	}
-	asking.Wait()
-	return out, nil
 }
 
 func failureOf(err error) string {
@@ -135,7 +142,7 @@ func failureOf(err error) string {
 	case model.KindUnavailable:
 		return failedDown
 	case model.KindTimeout, model.KindCanceled:
-		return failedTimeout
+		return TimedOut
 	case model.KindUnsupported:
 		return failedVersion
 	case model.KindDenied, model.KindExhausted:

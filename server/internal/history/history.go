@@ -1,6 +1,6 @@
 // Package history decides what a node records, and serves past values to users and to consumers
-// under the same rights as live values. It does not store them (package archive does), and it keeps
-// no copies: mounted variables are read from their owners.
+// under the same rights as live values. It copies the history of mounted variables on request, and
+// sends history to remote stores. It does not store history: package archive does.
 package history
 
 import (
@@ -8,7 +8,9 @@ import (
 	"fmt"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"banyan/access"
@@ -25,6 +27,7 @@ import (
 
 	"connectrpc.com/connect"
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/prometheus/model/labels"
 )
 
 // Config is what the module is made of.
@@ -34,7 +37,12 @@ type Config struct {
 	Audit  *audit.Log
 	// Links is first called when the node runs.
 	Links func() *links.Links
+	// Labels is called for each request of a remote write.
+	Labels func() Labeler
 }
+
+// Labeler gives a variable the labels that it has in queries.
+type Labeler = func(*tree.Context, *model.Variable) labels.Labels
 
 // History is the module.
 type History struct {
@@ -42,16 +50,30 @@ type History struct {
 	archive *archive.Archive
 	serving sync.Map // for each link by name, a channel with an element for each request being served
 
-	configured map[model.ContextID]tree.Context // policies and storage settings; only observe uses it
+	configured  map[model.ContextID]tree.Context // all that is directly below /history; only observe uses it
+	copies      atomic.Pointer[copyRules]
+	jobsChanged chan struct{}
+	resync      sync.Map // the IDs of copies that are to be read again
 }
 
 // New makes the module.
 func New(cfg Config) *History {
-	h := &History{cfg: cfg, configured: map[model.ContextID]tree.Context{}}
+	h := &History{cfg: cfg, configured: map[model.ContextID]tree.Context{}, jobsChanged: make(chan struct{}, 1)}
+	settings, rules := settingsOf(nil)
+	h.copies.Store(&rules)
 	h.archive = archive.New(archive.Config{
 		File: filepath.Join(cfg.Dir, "history.db"), Tree: cfg.Tree, Now: cfg.Now, Log: cfg.Log.Named("history"), Writable: h.writable,
-	}, settingsOf(nil))
+	}, settings)
 	return h
+}
+
+// Archive returns the storage, for modules that append series of their own or back it up.
+func (h *History) Archive() *archive.Archive { return h.archive }
+
+// InBackups reports whether scheduled backups include history.
+func (h *History) InBackups() bool {
+	c, there := h.cfg.Tree.Lookup(storagePath)
+	return there && controller.Own(&c) && c.Schema.Kind == kindStorage && c.SettingNamed("backup").Bool()
 }
 
 // Module registers history with a node.
@@ -61,9 +83,11 @@ func (h *History) Module() controller.Module {
 		Kinds: []controller.Declaration{
 			{Schema: policySchema, Kind: controller.Kind{Controller: policies{}, Folder: folder}},
 			{Schema: storageSchema, Kind: controller.Kind{Controller: storage{}}},
+			{Schema: copySchema, Kind: controller.Kind{Controller: copies{history: h}, Folder: folder}},
+			{Schema: remoteWriteSchema, Kind: controller.Kind{Controller: remoteWrites{}, Folder: folder}},
 		},
 		Observe: h.observe,
-		Tasks:   []controller.Task{{Name: "history", Run: h.archive.Run}},
+		Tasks:   []controller.Task{{Name: "history", Run: h.archive.Run}, {Name: "history-jobs", Run: h.runJobs}},
 		Metrics: h.metrics(),
 		Checks:  h.checks,
 		Services: []controller.Service{{
@@ -88,7 +112,7 @@ func (h *History) observe(changed []tree.Context, removed []tree.Tombstone) {
 		}
 	}
 	for i := range changed {
-		if c := &changed[i]; (c.Schema.Kind == kindPolicy || c.Schema.Kind == kindStorage) && c.Path.Parent() == folder {
+		if c := &changed[i]; c.Path.Parent() == folder && slices.Contains([]string{kindPolicy, kindStorage, kindCopy, kindRemoteWrite}, c.Schema.Kind) {
 			h.configured[c.ID], reconfigure = *c, true
 		} else if _, was := h.configured[c.ID]; was { // moved away
 			delete(h.configured, c.ID)
@@ -96,7 +120,10 @@ func (h *History) observe(changed []tree.Context, removed []tree.Tombstone) {
 		}
 	}
 	if reconfigure {
-		h.archive.Configure(settingsOf(h.configured))
+		settings, rules := settingsOf(h.configured)
+		h.archive.Configure(settings)
+		h.copies.Store(&rules)
+		controller.Signal(h.jobsChanged)
 	}
 	h.archive.TreeChanged()
 }
@@ -127,7 +154,7 @@ func (h *History) metrics() []prometheus.Collector {
 }
 
 // checks reports only what is wrong.
-func (h *History) checks(context.Context, access.Principal) (found []doctor.Finding) {
+func (h *History) checks(_ context.Context, by access.Principal) (found []doctor.Finding) {
 	warn := func(detail, remedy string) {
 		found = append(found, doctor.Found("history", doctor.Warning, remedy, "%s", detail))
 	}
@@ -142,6 +169,12 @@ func (h *History) checks(context.Context, access.Principal) (found []doctor.Find
 	if status.Gaps > 0 && time.Since(status.LastGap) < time.Hour {
 		warn("samples were shed within the last hour, and show as gaps",
 			"add a history-policy with an interval for fast variables, or raise max_rate of /history/storage")
+	}
+	for _, c := range h.jobContexts() {
+		_, _, hidden := h.variable(by, "doctor", model.Address{Path: c.Path, Name: "detail"})
+		if hidden == nil && h.cfg.Variable(c.Path, "state").Text() == stateFailing {
+			warn(c.Path.String()+" is failing: "+h.cfg.Variable(c.Path, "detail").Text(), "correct the cause; it continues where it stopped")
+		}
 	}
 	return found
 }

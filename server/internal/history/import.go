@@ -53,7 +53,7 @@ func (h *History) ImportHistory(ctx context.Context, wire *apiv1.ImportHistoryRe
 	if err := h.cfg.Audit.Write(ctx, row); err != nil {
 		return nil, err
 	}
-	added, err := h.archive.Import(ctx, archive.Key{Address: at, Kind: c.Schema.Kind, Type: v.Type}, points, hold)
+	added, err := h.archive.Import(ctx, archive.KeyOf(&c, v), points, hold)
 	if err != nil {
 		return nil, err
 	}

@@ -63,11 +63,13 @@ func decodeAnswer(q *linkv1.HistoryRequest, answer *linkv1.HistoryResponse, seri
 	for i, wire := range answer.GetSeries() {
 		s, from := &series[i], q.GetFrom()[i]
 		var err error
-		switch failure := wire.GetFailure(); {
-		case slices.Contains([]string{NotFound, failedDown, failedTimeout, failedVersion, failedRefused}, failure):
-			s.Failure = failure
-		case failure != "":
+		s.Failure = wire.GetFailure()
+		if !slices.Contains([]string{"", NotFound, failedDown, TimedOut, failedVersion, failedRefused}, s.Failure) {
 			s.Failure = failedStorage
+		}
+		s.Copied = s.Failure != "" && s.Failure != NotFound && len(wire.GetData()) > 0 && wire.GetType() == uint32(s.Type)
+		switch {
+		case s.Failure != "" && !s.Copied:
 		case wire.GetType() != uint32(s.Type): // the variable has just changed
 			s.Failure = NotFound
 		case q.GetStep() != 0:
@@ -149,7 +151,7 @@ func encodeAnswer(q *Request, series []Series) *linkv1.HistoryResponse {
 		s := &series[i]
 		wire := &linkv1.HistorySeries{Failure: s.Failure, Type: uint32(s.Type), Step: s.Step, Next: s.Next, Recording: s.Recording}
 		switch {
-		case s.Failure != "":
+		case s.Failure != "" && !s.Copied:
 		case q.Step != 0:
 			wire.Data = archive.EncodeBuckets(s.Buckets)
 		default:

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"math"
@@ -47,23 +48,28 @@ var storageSchema = model.Schema{
 		setting("max_bytes", model.Int64(1<<30), "Disk budget. The oldest samples are deleted to stay within it."),
 		setting("max_series", model.Int64(20_000), "How many variables are recorded at a time; 0 switches recording off."),
 		setting("max_rate", model.Int64(100_000), "Samples recorded a second. Beyond it, samples are shed and show as gaps."),
+		setting("backup", model.Bool(false), "Whether the backups in backup_dir include history."),
 	},
 }
 
 type policy struct {
 	archive.Rule
+	selection
+}
+
+// selection is the settings paths and variables.
+type selection struct {
 	paths     []model.Pattern
 	variables []string
 }
 
 // defaultPolicy applies where no other does.
-var defaultPolicy = policy{Rule: archive.Rule{Record: true}, paths: []model.Pattern{model.MustPattern("/devices/**")}, variables: []string{"*"}}
+var defaultPolicy = policy{Rule: archive.Rule{Record: true}, selection: selection{
+	paths: []model.Pattern{model.MustPattern("/devices/**")}, variables: []string{"*"},
+}}
 
-func policyOf(setting func(string) model.Value) (policy, error) {
-	p := policy{variables: controller.SplitList(setting("variables").Text()), Rule: archive.Rule{
-		Record: setting("record").Bool(), Interval: setting("interval").Duration(), Deadband: setting("deadband").Float64(),
-		Retention: setting("retention").Duration(), RollupRetention: setting("rollup_retention").Duration(),
-	}}
+func selectionOf(setting func(string) model.Value) (selection, error) {
+	p := selection{variables: controller.SplitList(setting("variables").Text())}
 	for _, text := range controller.SplitList(setting("paths").Text()) {
 		pattern, err := model.ParsePattern(text)
 		if err != nil {
@@ -76,9 +82,20 @@ func policyOf(setting func(string) model.Value) (policy, error) {
 			return p, model.Errorf(model.KindInvalid, "variables: %q is not a name or a pattern like cpu_*", glob)
 		}
 	}
-	switch {
-	case len(p.paths) == 0 || len(p.variables) == 0:
+	if len(p.paths) == 0 || len(p.variables) == 0 {
 		return p, model.Errorf(model.KindInvalid, "paths and variables must not be empty")
+	}
+	return p, nil
+}
+
+func policyOf(setting func(string) model.Value) (p policy, err error) {
+	p.Rule = archive.Rule{
+		Record: setting("record").Bool(), Interval: setting("interval").Duration(), Deadband: setting("deadband").Float64(),
+		Retention: setting("retention").Duration(), RollupRetention: setting("rollup_retention").Duration(),
+	}
+	switch p.selection, err = selectionOf(setting); {
+	case err != nil:
+		return p, err
 	case p.Interval < 0 || p.Retention < 0 || p.RollupRetention < 0:
 		return p, model.Errorf(model.KindInvalid, "interval, retention and rollup_retention must not be negative")
 	case p.Deadband < 0 || math.IsNaN(p.Deadband) || math.IsInf(p.Deadband, 0):
@@ -87,22 +104,32 @@ func policyOf(setting func(string) model.Value) (policy, error) {
 	return p, nil
 }
 
-func (p *policy) matches(a model.Address) bool {
+func (p *selection) reaches(at model.Path) bool {
+	return slices.ContainsFunc(p.paths, func(p model.Pattern) bool { return p.MayMatchBelow(at) })
+}
+
+func (p *selection) matches(a model.Address) bool {
 	named := func(glob string) bool {
-		matched, _ := path.Match(glob, a.Name) // policyOf has checked the syntax
+		matched, _ := path.Match(glob, a.Name) // selectionOf has checked the syntax
 		return matched
 	}
 	return slices.ContainsFunc(p.variables, named) && slices.ContainsFunc(p.paths, func(p model.Pattern) bool { return p.Matches(a.Path) })
 }
 
-// settingsOf turns the contexts below /history into settings of the archive.
-func settingsOf(configured map[model.ContextID]tree.Context) *archive.Settings {
+// settingsOf turns the contexts below /history into settings of the archive, and rules for copies.
+func settingsOf(configured map[model.ContextID]tree.Context) (*archive.Settings, copyRules) {
 	limits := tree.Context{Schema: &storageSchema}
 	var all []policy
+	var copied copyRules
 	for _, c := range slices.SortedFunc(maps.Values(configured), func(a, b tree.Context) int { return a.Path.Compare(b.Path) }) {
 		if c.Schema.Kind == kindStorage {
 			limits = c
-		} else if p, err := policyOf(c.SettingNamed); err == nil {
+		} else if c.Schema.Kind == kindCopy {
+			if rule, err := copyRuleOf(c.SettingNamed); err == nil {
+				rule.id = c.ID
+				copied = append(copied, rule)
+			}
+		} else if p, err := policyOf(c.SettingNamed); err == nil && c.Schema.Kind == kindPolicy {
 			all = append(all, p)
 		}
 	}
@@ -118,9 +145,15 @@ func settingsOf(configured map[model.ContextID]tree.Context) *archive.Settings {
 		MaxBytes:  limits.SettingNamed("max_bytes").Int64(),
 		MaxSeries: int(limits.SettingNamed("max_series").Int64()),
 		MaxRate:   int(limits.SettingNamed("max_rate").Int64()),
-		RuleOf: func(a model.Address) *archive.Rule {
+		RuleOf: func(key archive.Key) *archive.Rule {
+			if key.IsCopy() {
+				if rule := copied.of(key.Address); rule != nil {
+					return &rule.Rule
+				}
+				return unrecorded
+			}
 			for i := range all {
-				if all[i].matches(a) {
+				if all[i].matches(key.Address) {
 					return &all[i].Rule
 				}
 			}
@@ -129,22 +162,28 @@ func settingsOf(configured map[model.ContextID]tree.Context) *archive.Settings {
 		Reaches: func(at model.Path) bool {
 			return slices.ContainsFunc(recorded, func(p model.Pattern) bool { return p.MayMatchBelow(at) })
 		},
+	}, copied
+}
+
+// checkPlace refuses a context that is not directly below /history.
+func checkPlace(p *controller.Proposal) error {
+	switch {
+	case p.Path.Parent() != folder:
+		return controller.Misplaced(p.Schema.Kind, folder)
+	case p.Path == storagePath:
+		return model.Errorf(model.KindInvalid, "%s is reserved for the kind %s", storagePath, kindStorage)
 	}
+	return nil
 }
 
 type policies struct{ controller.Passive }
 
 func (policies) Check(_ context.Context, p *controller.Proposal) error {
-	switch {
-	case p.Op == controller.OpRemove:
+	if p.Op == controller.OpRemove {
 		return nil
-	case p.Path.Parent() != folder:
-		return controller.Misplaced(kindPolicy, folder)
-	case p.Path == storagePath:
-		return model.Errorf(model.KindInvalid, "%s is reserved for the kind %s", storagePath, kindStorage)
 	}
 	_, err := policyOf(p.After)
-	return err
+	return cmp.Or(checkPlace(p), err)
 }
 
 type storage struct{ controller.Passive }

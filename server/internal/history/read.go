@@ -50,7 +50,9 @@ func (h *History) Read(ctx context.Context, who access.Principal, at model.Addre
 		case s.Failure == NotFound:
 			return nil, access.NotFound("history", at)
 		case s.Failure != "":
-			return &Past{Type: v.Type, Unit: v.Unit, Missing: Missing(h.Owner(&c), c.Path, s.Failure)}, nil
+			if past.Missing = Missing(h.Owner(&c), c.Path, s.Failure); !s.Copied {
+				past.Points = nil
+			}
 		}
 		for _, p := range s.Points {
 			// Each page begins with the sample before it.

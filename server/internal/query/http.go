@@ -142,7 +142,7 @@ func (out *envelope) take(o *outcome) error {
 	encoded, err := json.Marshal(map[string]any{"resultType": o.value.Type(), "result": result})
 	out.Data, out.Warnings, out.Infos = json.RawMessage(encoded), o.warnings, o.infos
 	for _, m := range o.missing {
-		out.Warnings = append(out.Warnings, fmt.Sprintf("node %s is missing (%s): its series are left out", m.GetName(), m.GetReason()))
+		out.Warnings = append(out.Warnings, fmt.Sprintf("node %s is missing (%s): its series are left out, or come from a copy that ends early", m.GetName(), m.GetReason()))
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/history"
 	"banyan/server/internal/history/archive"
 	"banyan/server/internal/tags"
 	"banyan/tree"
@@ -30,7 +31,7 @@ type variable struct {
 	id    model.ContextID
 	kind  string
 	owner tree.Hop
-	tags  model.Tags
+	tags  model.Tags // and the labels that it was pushed with
 }
 
 func (v *variable) label(name string) string {
@@ -92,6 +93,7 @@ func (e *Engine) each(who access.Principal, matchers []*labels.Matcher, visit fu
 	type match struct {
 		variable
 		candidates []*model.Variable
+		pushed     map[string]string
 	}
 	var found []match
 	e.cfg.Tree.Walk(root, descend, func(c *tree.Context) bool {
@@ -109,14 +111,14 @@ func (e *Engine) each(who access.Principal, matchers []*labels.Matcher, visit fu
 		}
 		v := variable{path: c.Path, id: c.ID, kind: c.Schema.Kind, owner: e.cfg.History.Owner(c)}
 		if v.matches(ofContext) {
-			found = append(found, match{v, candidates})
+			found = append(found, match{v, candidates, history.PushedLabels(c)})
 		}
 		return true
 	})
 	reader := tags.NewReader(e.cfg.Tree, decider, who) // it cannot be used during the walk
 	for i := range found {
 		v := &found[i].variable
-		if v.tags = reader.At(v.path); !v.matches(ofTags) {
+		if v.tags = withPushed(reader.At(v.path), found[i].pushed); !v.matches(ofTags) {
 			continue
 		}
 		for _, v.Variable = range found[i].candidates {

@@ -70,27 +70,27 @@ func (s *source) Select(ctx context.Context, _ bool, hints *storage.SelectHints,
 	if err := group.Wait(); err != nil {
 		return storage.ErrSeriesSet(err)
 	}
-	// A node that failed halfway is left out whole.
-	kept := all[:0]
-	for i := range all {
-		if len(all[i].Floats) > 0 && !s.isMissing(found[i].owner.Node) {
-			kept = append(kept, all[i])
-		}
-	}
+	kept := slices.DeleteFunc(all, func(s promql.Series) bool { return len(s.Floats) == 0 })
 	slices.SortFunc(kept, func(a, b promql.Series) int { return labels.Compare(a.Metric, b.Metric) })
 	return &seriesSet{rest: kept}
 }
 
-func (s *source) isMissing(node model.NodeID) bool {
+// noteMissing names the owner of a variable, once.
+func (s *source) noteMissing(v *variable, failure string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.missing) > 0 && slices.ContainsFunc(s.missing, func(m *apiv1.MissingNode) bool { return m.GetId() == node.String() })
+	if !slices.ContainsFunc(s.missing, func(m *apiv1.MissingNode) bool { return m.GetId() == v.owner.Node.String() }) {
+		s.missing = append(s.missing, history.Missing(v.owner, v.path, failure))
+	}
 }
 
-// fetch reads the series of one owner, page by page.
-func (s *source) fetch(ctx context.Context, found []variable, part []int, from, until int64, into []promql.Series) error {
-	next := slices.Repeat([]int64{from}, len(part))
-	for len(part) > 0 && !s.isMissing(found[part[0]].owner.Node) {
+// fetch reads the series of one owner, page by page. If the owner is missing, only those that have
+// a copy are left: the others are left out whole, even if it failed halfway.
+func (s *source) fetch(ctx context.Context, found []variable, all []int, from, until int64, into []promql.Series) error {
+	part, next := slices.Clone(all), slices.Repeat([]int64{from}, len(all))
+	failure, copied := "", map[int]bool{}
+	// Waiting for a silent node again would cost the query the answers of the others.
+	for len(part) > 0 && failure != history.TimedOut {
 		n := min(len(part), history.MaxAddresses)
 		q := &history.Request{From: slices.Clone(next[:n]), Until: until, Limit: history.MaxSamples}
 		for _, i := range part[:n] {
@@ -105,7 +105,10 @@ func (s *source) fetch(ctx context.Context, found []variable, part []int, from, 
 		}
 		for j := range pages {
 			i := part[j]
-			if err := s.add(&into[i], &found[i], &pages[j]); err != nil {
+			if f := pages[j].Failure; f != "" && f != history.NotFound {
+				failure, copied[i] = f, pages[j].Copied && pages[j].Next == 0
+			}
+			if err := s.add(&into[i], &pages[j]); err != nil {
 				return err
 			}
 			if pages[j].Next != 0 {
@@ -114,13 +117,20 @@ func (s *source) fetch(ctx context.Context, found []variable, part []int, from, 
 		}
 		part, next = part[n:], next[n:]
 	}
+	if failure != "" {
+		s.noteMissing(&found[all[0]], failure)
+		for _, i := range all {
+			if !copied[i] {
+				into[i].Floats = nil
+			}
+		}
+	}
 	return nil
 }
 
 // add appends a page. Whatever is not a good sample becomes a stale marker, which ends the series.
-func (s *source) add(to *promql.Series, v *variable, page *history.Series) error {
-	missing := page.Failure != "" && page.Failure != history.NotFound && !s.isMissing(v.owner.Node)
-	if page.Failure != "" {
+func (s *source) add(to *promql.Series, page *history.Series) error {
+	if page.Failure != "" && !page.Copied {
 		to.Floats = nil
 	}
 	to.Floats = slices.Grow(to.Floats, len(page.Points))
@@ -136,9 +146,6 @@ func (s *source) add(to *promql.Series, v *variable, page *history.Series) error
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if missing {
-		s.missing = append(s.missing, history.Missing(v.owner, v.path, page.Failure))
-	}
 	if s.samples += len(page.Points); s.samples > maxSamples {
 		return errTooManySamples()
 	}

@@ -153,6 +153,26 @@ export const SECTIONS: Section[] = [
     needs: ['/system', 'administer'],
     remote: true,
   },
+  folder(
+    'Node',
+    'History',
+    'configure',
+    'What is recorded and for how long, which sites are copied here, and where samples are sent.',
+    {
+      folder: '/history',
+      noun: 'history setting',
+      icon: 'explore',
+      kinds: ['history-policy', 'history-copy', 'remote-write', 'history-storage'],
+      columns: ['state', 'paths', 'series', 'complete_until', 'detail'],
+    },
+  ),
+  folder('Node', 'Pushed metrics', 'configure', 'Receivers of Prometheus remote write and OTLP metrics.', {
+    folder: '/metrics',
+    noun: 'receiver',
+    icon: 'download',
+    kinds: ['metrics-receiver'],
+    columns: ['series', 'samples', 'rejected', 'detail'],
+  }),
   {
     id: 'backup',
     group: 'Node',

@@ -1,0 +1,114 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"banyan/server/internal/history/archive"
+)
+
+// useCopies completes the answers of one mount from this node's copies: wholly if the owner is
+// missing, and otherwise where the owner knows nothing. The owner's own points always win.
+func (h *History) useCopies(ctx context.Context, q *Request, keys []archive.Key, part []int, limit int, out []Series) {
+	rules, left, used := *h.copies.Load(), limit, false
+	for _, i := range part {
+		s, from := &out[i], q.From[i]
+		answered := s.Failure == "" || s.Copied
+		if rules.of(keys[i].Address) == nil || s.Failure == NotFound || answered && !s.hasHoles(from) {
+			continue
+		}
+		copied, err := h.archive.Read(ctx, keys[i], archive.Range{From: from, Until: cmp.Or(s.Next, q.Until), Step: cmp.Or(s.Step, q.Step), Limit: left})
+		switch {
+		case err != nil || len(copied.Points)+len(copied.Buckets) == 0:
+			continue
+		case !answered:
+			s.Result, s.Copied = copied, true
+		case q.Step == 0:
+			s.Next = cmp.Or(copied.Next, s.Next)
+			s.Points = splicePoints(s.Points, copied.Points, from, cmp.Or(s.Next, q.Until))
+		case copied.Step == s.Step:
+			s.Buckets = spliceBuckets(s.Buckets, copied.Buckets, from-from%s.Step)
+		}
+		left, used = left-len(copied.Points), true
+	}
+	if used {
+		for _, i := range part {
+			limit = out[i].trim(q.From[i], limit)
+		}
+	}
+}
+
+// unknown reports whether a point says only that the node which answered has no history from then on.
+func unknown(p archive.Point) bool {
+	return p.Code == archive.GapStopped || p.Code == archive.GapNotCopied
+}
+
+// hasHoles reports whether a copy could add to an answer.
+func (s *Series) hasHoles(from int64) bool {
+	switch {
+	case s.Next == from: // it has not been read yet
+		return false
+	case len(s.Buckets) > 0:
+		return s.Buckets[0].Time >= from-from%s.Step || slices.ContainsFunc(s.Buckets, func(b archive.Bucket) bool { return b.Gap })
+	}
+	return len(s.Points) == 0 || s.Points[0].Time > from || slices.ContainsFunc(s.Points, unknown)
+}
+
+// splicePoints returns the points before until, and of those before from only the last.
+func splicePoints(own, copied []archive.Point, from, until int64) (all []archive.Point) {
+	for known := false; len(own)+len(copied) > 0; {
+		var p archive.Point
+		if len(copied) == 0 || len(own) > 0 && own[0].Time <= copied[0].Time {
+			p, own, known = own[0], own[1:], !unknown(own[0])
+		} else if p, copied = copied[0], copied[1:]; known {
+			continue
+		}
+		switch n := len(all); {
+		case p.Time >= until:
+			return all
+		case n > 0 && all[n-1].Time == p.Time:
+		case p.Time < from:
+			all = append(all[:0], p)
+		default:
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// spliceBuckets is like splicePoints. Of two rollups of a period it takes the one with more samples.
+func spliceBuckets(own, copied []archive.Bucket, from int64) (all []archive.Bucket) {
+	for known := false; len(own)+len(copied) > 0; {
+		var b archive.Bucket
+		if len(copied) == 0 || len(own) > 0 && own[0].Time <= copied[0].Time {
+			b, own, known = own[0], own[1:], own[0].Holds
+			if len(copied) > 0 && copied[0].Time == b.Time {
+				if copied[0].Count > b.Count {
+					b = copied[0]
+				}
+				copied = copied[1:]
+			}
+		} else if b, copied = copied[0], copied[1:]; known {
+			continue
+		}
+		if b.Time < from {
+			all = all[:0]
+		}
+		all = append(all, b)
+	}
+	return all
+}
+
+// trim ends the page where the limit is used up, though not before its first point in the range.
+// It returns what is left of the limit.
+func (s *Series) trim(from int64, left int) int {
+	for i, p := range s.Points {
+		if left <= 0 && i > 0 && s.Points[i-1].Time >= from {
+			s.Points, s.Next = s.Points[:i], p.Time
+			break
+		}
+		left -= p.Cost()
+	}
+	return left
+}

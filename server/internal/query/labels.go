@@ -1,0 +1,39 @@
+package query
+
+import (
+	"maps"
+	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/history"
+	"banyan/server/internal/tags"
+	"banyan/tree"
+
+	"github.com/prometheus/prometheus/model/labels"
+)
+
+// NodeLabels returns a function that gives a variable its labels, as a user with all rights sees
+// them. The function is for one goroutine and a short time.
+func (e *Engine) NodeLabels() history.Labeler {
+	reader := tags.NewNodeReader(e.cfg.Tree)
+	return func(c *tree.Context, of *model.Variable) labels.Labels {
+		v := variable{Variable: of, path: c.Path, kind: c.Schema.Kind, owner: e.cfg.History.Owner(c)}
+		v.tags = withPushed(reader.At(c.Path), history.PushedLabels(c))
+		return v.labels()
+	}
+}
+
+// withPushed adds tags to the labels that a series was pushed with, which win. They may come from
+// another node, and cannot replace the built-in labels.
+func withPushed(inherited model.Tags, pushed map[string]string) model.Tags {
+	if len(pushed) == 0 {
+		return inherited
+	}
+	maps.DeleteFunc(pushed, func(name, value string) bool { return name == "" || value == "" || slices.Contains(labelNames, name) })
+	for name, value := range inherited {
+		if pushed[name] == "" {
+			pushed[name] = value
+		}
+	}
+	return pushed
+}

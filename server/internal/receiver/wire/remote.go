@@ -1,0 +1,94 @@
+package wire
+
+import (
+	"math"
+
+	"banyan/model"
+
+	"github.com/klauspost/compress/snappy"
+	"google.golang.org/protobuf/encoding/protowire"
+)
+
+var errMalformed = model.Errorf(model.KindInvalid, "the body is not a valid protobuf message of this protocol")
+
+// fields calls visit with each field of a message: the content of one with a length, or else the
+// number. It returns false if the message is malformed, or as soon as visit does.
+func fields(message []byte, visit func(field protowire.Number, content []byte, number uint64) bool) bool {
+	for len(message) > 0 {
+		field, typ, n := protowire.ConsumeTag(message)
+		if n < 0 {
+			return false
+		}
+		var content []byte
+		var number uint64
+		switch message = message[n:]; typ {
+		case protowire.BytesType:
+			content, n = protowire.ConsumeBytes(message)
+		case protowire.VarintType:
+			number, n = protowire.ConsumeVarint(message)
+		case protowire.Fixed64Type:
+			number, n = protowire.ConsumeFixed64(message)
+		default:
+			n = protowire.ConsumeFieldValue(field, typ, message)
+		}
+		if n < 0 || !visit(field, content, number) {
+			return false
+		}
+		message = message[n:]
+	}
+	return true
+}
+
+// DecodeRemoteWrite reads a request of Remote-Write 1.0. It ignores metadata and exemplars. The
+// generated decoder would let two bytes of input allocate over a hundred.
+func DecodeRemoteWrite(compressed []byte) (*Batch, error) {
+	if size, err := snappy.DecodedLen(compressed); err == nil && size > MaxBytes {
+		return nil, ErrTooLarge
+	}
+	request, err := snappy.Decode(nil, compressed)
+	if err != nil {
+		return nil, model.Errorf(model.KindInvalid, "the body is not in snappy's block format")
+	}
+	b, labels := &Batch{}, make([]Label, 0, maxLabels+1)
+	valid := fields(request, func(field protowire.Number, series []byte, _ uint64) bool {
+		return field != 1 || b.timeSeries(series, labels) && !b.full()
+	})
+	switch {
+	case b.full():
+		return nil, ErrTooLarge
+	case !valid:
+		return nil, errMalformed
+	}
+	return b, nil
+}
+
+// timeSeries adds a prometheus.TimeSeries. labels is space to work in.
+func (b *Batch) timeSeries(message []byte, labels []Label) bool {
+	var name string
+	var samples []Sample
+	valid := fields(message, func(field protowire.Number, content []byte, _ uint64) bool {
+		var l Label
+		var s Sample
+		valid := field > 2 || fields(content, func(part protowire.Number, text []byte, number uint64) bool {
+			if part == 1 {
+				l.Name, s.Value = string(text), math.Float64frombits(number)
+			} else if part == 2 {
+				l.Value, s.Time = string(text), int64(number)
+			}
+			return true
+		})
+		switch {
+		case field == 1 && l.Name == "__name__":
+			name = l.Value
+		case field == 1 && l.Value != "" && l.Name != "" && len(labels) <= maxLabels:
+			labels = append(labels, l)
+		case field == 2 && len(samples) <= maxSamples:
+			samples = append(samples, s)
+		case field == 4:
+			b.Reject(1, "native histograms are not supported")
+		}
+		return valid
+	})
+	b.add(name, "", labels, samples)
+	return valid
+}

@@ -1,0 +1,134 @@
+// Package wire decodes Prometheus remote write and OTLP metrics into labelled samples. It knows
+// nothing of HTTP, the tree or history.
+package wire
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"banyan/model"
+)
+
+// Limits of one request, and of one series in it.
+const (
+	MaxBytes   = 16 << 20 // after decompression
+	maxSamples = 500_000
+	// maxKeyBytes bounds all keys together: OTLP names a resource once for all of its series.
+	maxKeyBytes = 64 << 20
+
+	maxLabels     = 64
+	maxLabelBytes = 4096
+	maxNameBytes  = 200
+)
+
+// ErrTooLarge is the error of a request beyond the limits.
+var ErrTooLarge = model.Errorf(model.KindExhausted, "the request is too large: send at most %d samples and %d MiB at a time", maxSamples, MaxBytes>>20)
+
+// Label is a name and a value.
+type Label struct{ Name, Value string }
+
+// Sample has a time in Unix milliseconds.
+type Sample struct {
+	Time  int64
+	Value float64
+}
+
+// Key is a metric's name and its labels in a canonical form.
+type Key string
+
+const separator = "\xff" // never part of UTF-8
+
+// Split returns the name and the labels.
+func (k Key) Split() (name string, labels map[string]string) {
+	parts := strings.Split(string(k), separator)
+	labels = map[string]string{}
+	for i := 1; i+1 < len(parts); i += 2 {
+		labels[parts[i]] = parts[i+1]
+	}
+	return parts[0], labels
+}
+
+// reserved are the labels that queries give every series. As in a Prometheus scrape, a sender's
+// label of such a name gets the prefix exported_.
+var reserved = []string{"kind", "node", "node_id", "path"}
+
+// KeyOf validates a series. Names are reduced to letters, digits and underscores, and empty labels
+// are dropped. Of two labels with one name the first counts. It reorders labels.
+func KeyOf(name string, labels []Label) (Key, error) {
+	if name == "" || len(name) > maxNameBytes {
+		return "", fmt.Errorf("a metric needs a name of at most %d bytes", maxNameBytes)
+	}
+	size := len(name)
+	labels = slices.DeleteFunc(labels, func(l Label) bool { return l.Name == "" || l.Value == "" })
+	for i := range labels {
+		l := &labels[i]
+		if l.Name = plain(l.Name); slices.Contains(reserved, l.Name) || l.Name == "__name__" {
+			l.Name = "exported_" + l.Name
+		}
+		if size += len(l.Name) + len(l.Value) + 2; size > maxLabelBytes || i == maxLabels {
+			return "", fmt.Errorf("%q has more than %d labels or %d bytes of them", name, maxLabels, maxLabelBytes)
+		}
+		if !utf8.ValidString(l.Value) {
+			return "", fmt.Errorf("the label %s of %q is not UTF-8", l.Name, name)
+		}
+	}
+	slices.SortStableFunc(labels, func(a, b Label) int { return cmp.Compare(a.Name, b.Name) })
+	var key strings.Builder
+	key.Grow(size)
+	key.WriteString(plain(name))
+	for _, l := range slices.CompactFunc(labels, func(a, b Label) bool { return a.Name == b.Name }) {
+		for _, text := range [...]string{separator, l.Name, separator, l.Value} {
+			key.WriteString(text)
+		}
+	}
+	return Key(key.String()), nil
+}
+
+func plain(name string) string {
+	return strings.Map(func(r rune) rune {
+		if r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' {
+			return r
+		}
+		return '_'
+	}, name)
+}
+
+// Series is the samples of one series in a request. A key can occur more than once.
+type Series struct {
+	Key     Key
+	Unit    string
+	Samples []Sample
+}
+
+// Batch is a decoded request.
+type Batch struct {
+	Series   []Series
+	Rejected int    // samples that cannot be stored
+	Reason   string // of the first of them
+
+	samples, keyBytes int
+}
+
+// Reject counts samples that cannot be stored.
+func (b *Batch) Reject(samples int, reason string) {
+	if samples > 0 {
+		b.Rejected, b.Reason = b.Rejected+samples, cmp.Or(b.Reason, reason)
+	}
+}
+
+func (b *Batch) full() bool { return b.samples > maxSamples || b.keyBytes > maxKeyBytes }
+
+func (b *Batch) add(name, unit string, labels []Label, samples []Sample) {
+	if b.samples += len(samples); len(samples) == 0 || b.full() {
+		return
+	}
+	key, err := KeyOf(name, labels)
+	if err != nil {
+		b.Reject(len(samples), err.Error())
+		return
+	}
+	b.Series, b.keyBytes = append(b.Series, Series{key, unit, samples}), b.keyBytes+len(key)
+}
