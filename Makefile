@@ -162,6 +162,11 @@ console-lint: $(CONSOLE_TOOLS)
 console-check: $(CONSOLE_TOOLS)
 	cd console && npm run --silent build -- --check
 
+# The OpenID Connect provider that a story signs in at.
+console/tests/provider/node_modules/.package-lock.json: console/tests/provider/package-lock.json
+	cd console/tests/provider && npm ci && touch node_modules/.package-lock.json
+console-stories: console/tests/provider/node_modules/.package-lock.json
+
 .PHONY: console-stories
 console-stories: peers-long build $(CONSOLE_TOOLS) ## run the console's stories in Chromium; ONLY=pattern chooses some
 	cd console && npx playwright test --project stories $(if $(ONLY),--grep '$(ONLY)')

@@ -670,6 +670,10 @@ components:
     Credentials:
       additionalProperties: false
       properties:
+        code:
+          description: "Of a user with TOTP: from the authenticator app, or a recovery code. If it is missing, the problem's name is code."
+          maxLength: 64
+          type: string
         name:
           description: Of the user.
           examples:

@@ -12,6 +12,7 @@ type Credentials struct {
 	_        struct{} `additionalProperties:"false"`
 	Name     string   `json:"name" maxLength:"255" example:"admin" doc:"Of the user."`
 	Password string   `json:"password" maxLength:"1024" format:"password" doc:"After five wrong ones within a quarter of an hour a name is locked for the rest of it."`
+	Code     string   `json:"code,omitempty" maxLength:"64" doc:"Of a user with TOTP: from the authenticator app, or a recovery code. If it is missing, the problem's name is code."`
 }
 
 type loginRequest struct{ Body Credentials }
@@ -94,7 +95,7 @@ func (h *Handler) addSession() {
 		description: "With a name and a password; the answer has a token. Programs use a token of their own, which the function create_token of a user draws.",
 		problems:    []problemCase{badRequest, {http.StatusUnauthorized, "The name or the password is wrong; which of them nobody learns."}, tooLarge, wrongType},
 	}, func(ctx context.Context, in *loginRequest) (*sessionAnswer, error) {
-		opened, err := h.cfg.Core.Login(ctx, &apiv1.LoginRequest{Name: in.Body.Name, Password: in.Body.Password})
+		opened, err := h.cfg.Core.Login(ctx, &apiv1.LoginRequest{Name: in.Body.Name, Password: in.Body.Password, Code: in.Body.Code})
 		if err != nil {
 			return nil, err
 		}

@@ -71,6 +71,7 @@ var withSecrets = map[string][]model.Argument{
 	"syslog":   {textArgument("tls", "127.9.9.9:6514")},
 
 	"remote-write": {textArgument("url", "http://127.0.0.1:1"), textArgument("username", "u")},
+	"oidc":         {textArgument("issuer", "http://127.0.0.1:1"), textArgument("client_id", "c"), textArgument("redirect_url", "http://127.0.0.1:1/")},
 
 	// No route names these channels, so they connect to nothing.
 	"webhook":      {},
@@ -168,6 +169,8 @@ func (r *running) giveSecrets(t *testing.T, found canaries) {
 			path = model.MustPath("/users/canary")
 		case kind == "remote-write":
 			path = model.MustPath("/history/canary")
+		case kind == "oidc":
+			path = model.MustPath("/system/sso/canary")
 		case withSecrets[kind] == nil:
 			t.Errorf("the kind %s has secret settings: say in withSecrets how one is made", kind)
 			continue

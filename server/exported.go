@@ -31,6 +31,7 @@ type (
 	File         = config.File
 	Listeners    = config.Listeners
 	APIFiles     = config.APIFiles
+	ACME         = config.ACME
 	Certificates = config.Certificates
 	LogOptions   = config.LogOptions
 	Ceilings     = config.Ceilings

@@ -124,7 +124,7 @@ func beforeNode(dir string) []string {
 		return names // what is wrong with it is told when the node starts
 	}
 	dir, _ = filepath.Abs(dir) // as LoadFile did
-	for _, own := range []string{file.API.Certificate, file.API.Key} {
+	for _, own := range []string{file.API.Certificate, file.API.Key, file.ACME.CA, file.ACME.EABKeyFile} {
 		if within, err := filepath.Rel(dir, own); err == nil && own != "" {
 			first, _, _ := strings.Cut(within, string(filepath.Separator))
 			names = append(names, first)

@@ -8,6 +8,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/acme"
 	"banyan/server/internal/alerts"
 	"banyan/server/internal/api"
 	"banyan/server/internal/audit"
@@ -24,11 +25,13 @@ import (
 	"banyan/server/internal/history"
 	"banyan/server/internal/links"
 	"banyan/server/internal/notify"
+	"banyan/server/internal/proxies"
 	"banyan/server/internal/query"
 	"banyan/server/internal/receiver"
 	"banyan/server/internal/reports"
 	"banyan/server/internal/router"
 	"banyan/server/internal/search"
+	"banyan/server/internal/sso"
 	"banyan/server/internal/status"
 	"banyan/server/internal/system"
 	"banyan/store"
@@ -57,7 +60,12 @@ func (n *Node) list() []controller.Module {
 		n.alerts.Module(),
 		n.cluster.Module(),
 		health.Module(health.Config{Version: n.cfg.Version, Healthy: n.api.Healthy}),
-		browser.New(browser.Config{ID: n.ID(), Now: n.cfg.Now, Log: n.log.Named("browser"), API: n.api, Console: n.cfg.Console}).Module(),
+		n.sso.Module(),
+		n.acme.Module(),
+		browser.New(browser.Config{
+			ID: n.ID(), Now: n.cfg.Now, Log: n.log.Named("browser"), API: n.api, FinishSSO: n.sso.FinishSso, Console: n.cfg.Console,
+		}).Module(),
+		proxies.Module(n.cfg.TrustedProxies), // after browser, so that its middleware runs first
 		n.catalog.Module(),
 		notifier.Module(),
 		reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, Search: n.api.Search}).Module(),
@@ -73,7 +81,9 @@ func (n *Node) list() []controller.Module {
 func (n *Node) compose(context.Context) error {
 	env := n.env()
 	n.audit = audit.New(env.Commits, env.Now, env.Log.Named("audit"))
-	n.auth = auth.New(auth.Config{Env: env, Audit: n.audit, Grants: func() map[string]*access.Grant { return n.peers.Grants() }})
+	n.auth = auth.New(auth.Config{Env: env, Audit: n.audit, Sealer: n.sealer, Grants: func() map[string]*access.Grant { return n.peers.Grants() }})
+	n.sso = sso.New(sso.Config{Env: env, Auth: n.auth, Audit: n.audit, Sealer: n.sealer})
+	n.acme = acme.New(acme.Config{Env: env, Options: n.cfg.ACME, Sealer: n.sealer})
 	n.router = router.New(router.Config{
 		Env: env, Auth: n.auth, Audit: n.audit, Sealer: n.sealer, Reached: n.cfg.Reached,
 		Part: func(c *tree.Context) (controller.Kind, bool) { return n.devices.Part(c) },
@@ -113,7 +123,7 @@ func (n *Node) compose(context.Context) error {
 		Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Health: n.committer,
 		Audit: n.audit, Auth: n.auth, Router: n.router, Logs: n.logs, Searcher: n.searcher, Peers: n.peers,
 		History: n.history, Alerts: n.alerts,
-		Status: n.status,
+		Status: n.status, AdjustTLS: n.acme.AdjustTLS,
 	})
 	n.catalog = catalog.New(catalog.Config{Env: env, Router: n.router, API: n.api, IsDevice: n.devices.IsDevice, Status: n.status.Fill})
 	n.api.Catalog = n.catalog

@@ -11,6 +11,7 @@ import (
 	"banyan/model"
 	"banyan/pki"
 	"banyan/profiles"
+	"banyan/server/internal/acme"
 	"banyan/server/internal/alerts"
 	"banyan/server/internal/api"
 	"banyan/server/internal/audit"
@@ -28,6 +29,7 @@ import (
 	"banyan/server/internal/query"
 	"banyan/server/internal/router"
 	"banyan/server/internal/search"
+	"banyan/server/internal/sso"
 	"banyan/server/internal/status"
 	"banyan/server/internal/system"
 	"banyan/store"
@@ -61,6 +63,8 @@ type Node struct {
 
 	audit       *audit.Log
 	auth        *auth.Auth
+	sso         *sso.SSO
+	acme        *acme.Manager
 	router      *router.Router
 	logs        *eventlog.Logs
 	searcher    *search.Searcher

@@ -1040,6 +1040,9 @@ type Created struct {
 
 // Credentials defines model for Credentials.
 type Credentials struct {
+	// Code Of a user with TOTP: from the authenticator app, or a recovery code. If it is missing, the problem's name is code.
+	Code *string `json:"code,omitempty"`
+
 	// Name Of the user.
 	//
 	// Examples: admin

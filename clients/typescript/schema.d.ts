@@ -1093,6 +1093,8 @@ export interface components {
             via?: string[];
         };
         Credentials: {
+            /** @description Of a user with TOTP: from the authenticator app, or a recovery code. If it is missing, the problem's name is code. */
+            code?: string;
             /**
              * @description Of the user.
              * @example admin

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -17,20 +18,25 @@ import (
 )
 
 func newLogin(c *cli) *cobra.Command {
-	var caFile, name string
-	var asToken bool
+	var caFile, name, code, provider string
+	var asToken, sso bool
 	cmd := &cobra.Command{
 		Use:   "login URL",
 		Short: "Log in to a node and save the session in a profile",
 		Long: `Log in to a node and save the session in a profile, a file that only you can read. The
 password is prompted for, or read from standard input. With --token, an API token from
-"banyan tokens add" is read instead.
+"banyan tokens add" is read instead. A user with TOTP is also asked for a one-time code;
+without a terminal, give it with --code.
+
+With --sso you sign in at the node's identity provider, in a browser on any machine, and
+paste its response.
 
 --ca is the ca.pem in the node's data directory. Without it, the node's certificate must be
 signed by a CA that this machine trusts.`,
 		Example: `  banyan login https://hq.example:8443 --ca ca.pem --name alice
   banyan login 127.0.0.1:8443 --ca /var/lib/banyan/ca.pem --name admin --profile here < password.txt
-  banyan login https://hq.example:8443 --token < token.txt`,
+  banyan login https://hq.example:8443 --token < token.txt
+  banyan login https://hq.example:8443 --sso`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			url, err := apiURL(args[0])
@@ -40,7 +46,10 @@ signed by a CA that this machine trusts.`,
 			if c.net != "" && cmd.Flags().Changed("net") {
 				return usagef(cmd, "--net needs no login: it knows the passwords itself")
 			}
-			p := &profile{URL: url, User: cmp.Or(name, c.user)}
+			p := &profile{URL: url, User: cmp.Or(name, c.user), SSO: sso || provider != "", Provider: provider}
+			if p.SSO && (asToken || name != "" || code != "") {
+				return usagef(cmd, "--sso takes none of --token, --name and --code")
+			}
 			if p.User == "" && !asToken {
 				if who, err := user.Current(); err == nil {
 					p.User = who.Username
@@ -56,17 +65,20 @@ signed by a CA that this machine trusts.`,
 					return err
 				}
 			}
-			return c.login(cmd, p, asToken)
+			return c.login(cmd, p, asToken, code)
 		},
 	}
 	cmd.Flags().StringVar(&caFile, "ca", "", "PEM file with the CA certificate to trust")
 	cmd.Flags().StringVar(&name, "name", "", "user name (default your user name on this machine)")
 	cmd.Flags().BoolVar(&asToken, "token", false, "read an API token instead of a password")
+	cmd.Flags().StringVar(&code, "code", "", "one-time code or recovery code of a user with TOTP")
+	cmd.Flags().BoolVar(&sso, "sso", false, "sign in through the node's identity provider")
+	cmd.Flags().StringVar(&provider, "provider", "", "name of the identity provider, if there are several; implies --sso")
 	return cmd
 }
 
 // login logs in and keeps the profile.
-func (c *cli) login(cmd *cobra.Command, p *profile, asToken bool) error {
+func (c *cli) login(cmd *cobra.Command, p *profile, asToken bool, code string) error {
 	name := c.profile
 	if name == "" {
 		name = defaultProfile
@@ -79,24 +91,13 @@ func (c *cli) login(cmd *cobra.Command, p *profile, asToken bool) error {
 		return err
 	}
 	at.target.what = "the node"
-	secret, err := c.askSecret(p.User, asToken)
+	session, err := c.openSession(cmd.Context(), at, p, asToken, code)
 	if err != nil {
 		return err
 	}
-	if c.timeout > 0 {
-		at.until = time.Now().Add(c.timeout) // a person takes time to type
-	}
-	ctx, stop := at.bound(cmd.Context())
+	p.Token, p.Expires = session.GetToken(), session.GetExpires()
+	ctx, stop := c.anew(cmd.Context(), at)
 	defer stop()
-	if asToken {
-		p.Token = secret
-	} else {
-		session, err := at.login(ctx, p.User, secret)
-		if err != nil {
-			return err
-		}
-		p.Token, p.Expires = session.GetToken(), session.GetExpires()
-	}
 	at.target.logins = &profileLogins{p, name}
 	at.bearer = ""
 	who, err := ask(ctx, at, "login", model.Address{}, at.session.Who, &apiv1.WhoRequest{})
@@ -109,6 +110,17 @@ func (c *cli) login(cmd *cobra.Command, p *profile, asToken bool) error {
 		return model.Errorf(model.KindInternal, "the profile cannot be kept: %w", err)
 	}
 	return c.printLogin(name, p)
+}
+
+func (c *cli) openSession(ctx context.Context, at *client, p *profile, asToken bool, code string) (*apiv1.LoginResponse, error) {
+	if p.SSO {
+		return c.loginWithProvider(ctx, at, p.Provider)
+	}
+	secret, err := c.askSecret(p.User, asToken)
+	if err != nil || asToken {
+		return &apiv1.LoginResponse{Token: secret}, err
+	}
+	return c.loginWithCode(ctx, at, &apiv1.LoginRequest{Name: p.User, Password: secret, Code: code})
 }
 
 func (c *cli) printLogin(name string, p *profile) error {

@@ -27,6 +27,9 @@ type profile struct {
 	Expires string `json:"expires,omitempty"`
 	// Members are the API addresses of a cluster's members, for when URL does not answer.
 	Members []string `json:"members,omitempty"`
+	// SSO says that the user signs in through an identity provider: Provider, or the only one.
+	SSO      bool   `json:"sso,omitempty"`
+	Provider string `json:"provider,omitempty"`
 }
 
 // resolve finds the node that the flags mean.
@@ -91,7 +94,12 @@ func (l *profileLogins) token() string { return l.profile.Token }
 
 func (l *profileLogins) renew(context.Context, *client) (string, error) {
 	again := "banyan login " + l.profile.URL
-	if l.profile.User != "" {
+	switch {
+	case l.profile.Provider != "":
+		again += " --provider " + l.profile.Provider
+	case l.profile.SSO:
+		again += " --sso"
+	case l.profile.User != "":
 		again += " --name " + l.profile.User
 	}
 	if l.profile.CAFile != "" {

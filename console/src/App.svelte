@@ -7,4 +7,4 @@
   void session.start();
 </script>
 
-{#if session.who}<Frame />{:else if session.who === null}<SignIn />{/if}
+{#if session.who}<Frame />{:else if session.who === null || session.forTerminal}<SignIn />{/if}

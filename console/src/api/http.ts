@@ -69,7 +69,8 @@ export async function send(method: string, url: string, { query, body, headers, 
   if (response.ok) return response;
   if (response.status === 401 && url !== 'console/session') onSignedOut();
   const fallback = { kind: 'unavailable', status: response.status, detail: `HTTP status ${response.status}` };
-  throw new Problem(await response.json().catch(() => fallback));
+  const problem = await response.json().catch(() => fallback);
+  throw new Problem({ detail: problem.message, ...problem }); // an RPC's error has a message instead of a detail
 }
 
 /** Calls an operation of the REST API. */

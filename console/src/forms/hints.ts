@@ -13,6 +13,8 @@ const ESSENTIAL = words(
     'message paths from until to tls username password roles rules links link right count window points poll_interval',
 );
 
+const OF_PROVIDER = words('issuer client_id client_secret redirect_url groups');
+
 /** Settings that the node writes itself. */
 const INTERNAL = words(
   'author principal builtin roots hash invitation invitation_attempt peer_epoch peer_restores peer_left',
@@ -53,7 +55,8 @@ export function arrange<T extends FieldSpec>(specs: T[]): { first: T[]; rest: T[
   const shown = specs.filter((s) => !INTERNAL.includes(s.name));
   // The few settings of a report are all essential, and in a useful order.
   if (['format', 'schedule'].every((name) => shown.some((s) => s.name === name))) return { first: shown, rest: [] };
-  const first = ESSENTIAL.flatMap((name) => shown.filter((s) => s.name === name));
+  const essential = specs.some((s) => s.name === 'redirect_url') ? OF_PROVIDER : ESSENTIAL;
+  const first = essential.flatMap((name) => shown.filter((s) => s.name === name));
   const rest = shown.filter((s) => !first.includes(s));
   return rest.length <= 1 || first.length === 0 ? { first: [...first, ...rest], rest: [] } : { first, rest };
 }

@@ -1,4 +1,5 @@
-import { api, asProblem, send, whenSignedOut } from '../api/http';
+import { api, asProblem, type Problem, send, whenSignedOut } from '../api/http';
+import { finishSso, takeResponse } from '../api/signin';
 import type { NodeInfo, Who } from '../api/types';
 import { allows, allowsAnywhere } from './rights';
 import { route } from './route.svelte';
@@ -9,6 +10,10 @@ class Session {
   node = $state.raw<NodeInfo>();
   /** Why the sign-in page is shown, where that is not obvious. */
   notice = $state('');
+  /** Why a sign-in through an identity provider failed. */
+  refusal = $state.raw<Problem>();
+  /** A provider's response to `banyan login --sso`, for the user to copy. */
+  forTerminal = $state('');
   nodeName = $derived(this.node?.name ?? '');
 
   constructor() {
@@ -18,8 +23,19 @@ class Session {
     });
   }
 
-  /** Resumes the cookie's session, or redeems the one-time ticket of a sign-in link. */
+  /** Resumes the cookie's session, or signs in with a link's one-time ticket or a provider's response. */
   async start(): Promise<void> {
+    const response = takeResponse();
+    if (response?.forTerminal) {
+      this.forTerminal = response.query;
+      return;
+    }
+    if (response) {
+      await finishSso(response.query).then(
+        (view) => view && route.replace(view),
+        (error) => (this.refusal = asProblem(error)),
+      );
+    }
     const ticket = /^#ticket=(.+)$/.exec(location.hash)?.[1];
     if (ticket) {
       route.replace(route.to('situation'));
@@ -31,11 +47,11 @@ class Session {
   async load(): Promise<void> {
     this.node = await api<NodeInfo>('GET', 'node');
     this.who = await api<Who>('GET', 'session');
-    this.notice = '';
+    [this.notice, this.refusal] = ['', undefined];
   }
 
-  async signIn(name: string, password: string): Promise<void> {
-    await send('POST', 'console/session', { body: { name, password } });
+  async signIn(name: string, password: string, code?: string): Promise<void> {
+    await send('POST', 'console/session', { body: { name, password, code } });
     await this.load();
   }
 

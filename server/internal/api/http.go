@@ -41,7 +41,9 @@ func (a *API) serveAPI(ctx context.Context) error {
 	requests, stop := context.WithCancelCause(context.WithoutCancel(ctx)) // that of the parts could not say why it ends
 	defer stop(nil)
 	server := a.httpServer(requests)
-	listener := a.node.Doors[config.DoorAPI].Secure(pki.APIConfig(certificate), a.node.Frames)
+	secure := pki.APIConfig(certificate)
+	a.node.AdjustTLS(secure)
+	listener := a.node.Doors[config.DoorAPI].Secure(secure, a.node.Frames)
 	parts.Start(partsCtx, "certificate", certificate.Run)
 	servers := map[*http.Server]net.Listener{server: listener}
 	if plain := a.node.Doors[config.DoorHTTP]; plain != nil {

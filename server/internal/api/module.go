@@ -1,6 +1,7 @@
 package api
 
 import (
+	"crypto/tls"
 	"maps"
 	"net/http"
 
@@ -28,6 +29,8 @@ type Config struct {
 	Frames    *doorstep.Frames
 	Authority *pki.Authority
 	Health    Health
+	// AdjustTLS may change the listener's TLS configuration before it is used.
+	AdjustTLS func(*tls.Config)
 	Audit     *audit.Log
 	Auth      *auth.Auth
 	Router    *router.Router

@@ -16,7 +16,7 @@ import (
 
 // Login opens a session.
 func (a *API) Login(ctx context.Context, q *apiv1.LoginRequest) (*apiv1.LoginResponse, error) {
-	token, expires, err := a.node.Auth.Sessions.Login(ctx, q.GetName(), q.GetPassword(), auth.CallerOf(ctx).Address)
+	token, expires, err := a.node.Auth.Sessions.Login(ctx, q.GetName(), q.GetPassword(), q.GetCode(), auth.CallerOf(ctx).Address)
 	if err != nil {
 		return nil, err
 	}

@@ -72,6 +72,21 @@ func (a *Account) ChangePassword(ctx context.Context, q *apiv1.ChangePasswordReq
 
 func (a *Account) verify(ctx context.Context, caller *Caller, password string) error {
 	s, name := a.sessions, caller.Session.Name
+	if err := s.recheck(ctx, caller, password); err != nil {
+		return err
+	}
+	f, err := s.factors.load(ctx, caller.Session.User)
+	if f == nil && err == nil {
+		s.Lockout.succeeded(name, caller.Address)
+	} else {
+		s.Lockout.refund(name, caller.Address)
+	}
+	return err
+}
+
+// recheck verifies the password of a user who is signed in. The try stays counted.
+func (s *sessions) recheck(ctx context.Context, caller *Caller, password string) error {
+	name := caller.Session.Name
 	if err := s.Lockout.Begin(name, caller.Address); err != nil {
 		return err
 	}
@@ -86,6 +101,5 @@ func (a *Account) verify(ctx context.Context, caller *Caller, password string) e
 	if !good {
 		return &model.Error{Kind: model.KindDenied, Detail: "the current password is wrong", Remedy: "five wrong attempts lock the account for 15 minutes"}
 	}
-	s.Lockout.succeeded(name, caller.Address)
 	return nil
 }

@@ -70,11 +70,24 @@ func (l *lockout) succeeded(name, source string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	delete(l.names, name)
-	source = doorstep.SourceOf(source)
-	if of := l.sources[source]; len(of) > 1 {
-		l.sources[source] = of[:len(of)-1]
+	l.sources.dropLast(doorstep.SourceOf(source))
+}
+
+// refund takes back the last try of a name and a source, and leaves earlier ones counted. It is for
+// a right password where a code is needed too: forgetting all tries would let whoever knows the
+// password guess codes without limit.
+func (l *lockout) refund(name, source string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.names.dropLast(name)
+	l.sources.dropLast(doorstep.SourceOf(source))
+}
+
+func (t tries) dropLast(what string) {
+	if of := t[what]; len(of) > 1 {
+		t[what] = of[:len(of)-1]
 	} else {
-		delete(l.sources, source)
+		delete(t, what)
 	}
 }
 

@@ -2,6 +2,7 @@ package auth
 
 import (
 	"banyan/access"
+	"banyan/pki"
 	"banyan/server/internal/audit"
 	"banyan/server/internal/controller"
 	"banyan/tree"
@@ -14,12 +15,14 @@ type Auth struct {
 	Tokens   *Tokens
 	Limits   *limits
 	Account  *Account
+	External *External
 }
 
 // Config is what Auth is made of.
 type Config struct {
 	controller.Env
-	Audit *audit.Log
+	Audit  *audit.Log
+	Sealer *pki.Sealer
 	// Grants returns what this node has granted to its peers, by link.
 	Grants func() map[string]*access.Grant
 }
@@ -36,12 +39,14 @@ func New(cfg Config) *Auth {
 		Limits: newLimits(cfg.Tree, cfg.Now),
 	}
 	a.Account = &Account{sessions: a.Sessions, commits: cfg.Commits}
+	a.Sessions.factors = &factors{env: cfg.Env, sealer: cfg.Sealer}
+	a.External = &External{env: cfg.Env, sessions: a.Sessions}
 	return a
 }
 
 // Module registers users, roles and tokens with a node.
 func (a *Auth) Module() controller.Module {
-	user := &users{policies: a.Policies, sessions: a.Sessions, tokens: a.Tokens}
+	user := &users{policies: a.Policies, sessions: a.Sessions, tokens: a.Tokens, external: a.External}
 	return controller.Module{
 		Name: "auth",
 		Kinds: []controller.Declaration{
@@ -51,7 +56,8 @@ func (a *Auth) Module() controller.Module {
 			{Schema: tokenSchema, Kind: controller.Kind{Controller: a.Tokens, Folder: controller.UsersPath}},
 		},
 		Observe:  a.observe,
-		Services: []controller.Service{a.Account.service()},
+		Services: []controller.Service{a.Account.service(), (&totpService{a.Sessions, a.External}).service()},
+		Start:    a.dropOrphans,
 		Tasks:    []controller.Task{{Name: "tokens", Run: a.Tokens.Run}, {Name: "sessions", Run: a.Sessions.run}},
 	}
 }

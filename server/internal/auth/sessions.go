@@ -66,6 +66,8 @@ type Session struct {
 	Allowed Allowance
 
 	password []byte // digest of the password hash that it was opened with
+
+	enrolling string // the TOTP secret that awaits confirmation; factors.mu guards it
 }
 
 // sessions is who is logged in here.
@@ -77,6 +79,7 @@ type sessions struct {
 	audit     *audit.Log
 	passwords *passwords
 	Lockout   lockout
+	factors   *factors
 
 	mu     sync.Mutex // guards byHash and what changes in a session
 	ByHash map[TokenHash]*Session
@@ -93,7 +96,7 @@ func NewSessions(node string, now func() time.Time, t *tree.Tree, s *store.Store
 
 // Login opens a session for somebody at an address. Whether the name or the password was wrong, or the user is disabled, nobody learns, nor by how long
 // it took. That somebody logged in is on disk before they have the token.
-func (s *sessions) Login(ctx context.Context, name, password, address string) (token string, expires model.Time, err error) {
+func (s *sessions) Login(ctx context.Context, name, password, code, address string) (token string, expires model.Time, err error) {
 	if err := s.Lockout.Begin(name, address); err != nil {
 		s.audit.Refused(ctx, loginRow(name, address, audit.OutcomeRefused+": locked after too many tries"))
 		return "", 0, err
@@ -112,20 +115,42 @@ func (s *sessions) Login(ctx context.Context, name, password, address string) (t
 			Kind: model.KindUnauthenticated, Op: "login", Detail: "name or password is wrong", Remedy: "after five tries a name is locked for a quarter of an hour",
 		}
 	}
+	how, err := s.secondFactor(ctx, user, name, code, address)
+	if err != nil {
+		return "", 0, err
+	}
 	s.Lockout.succeeded(name, address)
+	return s.begin(ctx, proof{user: user, name: name, hash: hash, how: how, lifetime: SessionLifetime}, address)
+}
+
+// proof is a user who has been authenticated.
+type proof struct {
+	user     model.ContextID
+	name     string
+	hash     string // of the user's password at that moment; empty if there is none
+	how      string // for the audit log; empty for a password alone
+	lifetime time.Duration
+}
+
+// begin records a login and opens its session.
+func (s *sessions) begin(ctx context.Context, p proof, address string) (token string, expires model.Time, err error) {
+	user, name, hash := p.user, p.name, p.hash
 	token, key := DrawToken(SessionPrefix)
 	row := loginRow(name, address, audit.OutcomeDone)
 	row.What = "session " + key.ID()
+	if p.how != "" {
+		row.What += ", " + audit.Text(p.how)
+	}
 	if err := s.audit.Write(ctx, row); err != nil {
 		return "", 0, err
 	}
 	now := s.now()
-	opened := &Session{ID: key.ID(), User: user, Name: name, Hash: key, began: now, Expires: now.Add(SessionLifetime), Used: now, from: address, password: passwordDigest(hash)}
+	opened := &Session{ID: key.ID(), User: user, Name: name, Hash: key, began: now, Expires: now.Add(p.lifetime), Used: now, from: address, password: passwordDigest(hash)}
 	if err := s.open(opened); err != nil {
 		return "", 0, err
 	}
 	// A password that was changed meanwhile ends the sessions that it finds. This one is to be found, or to find the change.
-	if again, still, err := s.find(ctx, name); err != nil || again != user || still != hash {
+	if again, still, err := s.find(ctx, name); err != nil || again != user || still != hash || p.how == "" && s.factors.mayExist(ctx, user) {
 		s.EndWhere(func(one *Session) bool { return one == opened })
 		return "", 0, cmp.Or(err, error(model.Errorf(model.KindConflict, "the user was changed during the login: try again")))
 	}

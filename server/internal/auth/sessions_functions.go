@@ -49,6 +49,7 @@ var SessionFunctions = []model.Function{
 		Parameters:  []model.Field{{Name: "what", Type: model.TypeString, Description: "The name or the address, as locks tells it."}},
 		Results:     []model.Field{{Name: "locked", Type: model.TypeBool, Description: "Whether it was locked."}},
 	},
+	methodsFunction, resetTOTPFunction,
 }
 
 // SessionCalls are what they do.
@@ -56,6 +57,7 @@ func (a *Auth) SessionCalls() map[string]controller.SystemCall {
 	return map[string]controller.SystemCall{
 		FunctionSessions: a.tellSessions, FunctionEndSession: a.endSession, FunctionEndSessions: a.endSessions,
 		FunctionLocks: a.tellLocks, FunctionUnlock: a.unlock,
+		FunctionSignInMethods: a.listMethods, FunctionResetTOTP: a.resetTOTP,
 	}
 }
 

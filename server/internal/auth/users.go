@@ -16,6 +16,7 @@ type users struct {
 	policies *Policies
 	sessions *sessions
 	tokens   *Tokens
+	external *External
 }
 
 // Check keeps users where they belong, turns a password into its hash, and refuses to give anybody more than the giver has.
@@ -76,6 +77,9 @@ func (u *users) settle(ctx context.Context, p *controller.Proposal, name string)
 	p.Done = func() { u.sessions.endOf(name) }
 	if p.Settings[at].Value.IsNone() {
 		return nil
+	}
+	if err := u.external.refusePassword(ctx, p.At); err != nil {
+		return err
 	}
 	if p.Trial {
 		return checkPassword(p.Settings[at].Value.Text())

@@ -36,6 +36,8 @@ type Config struct {
 	Now func() time.Time
 	Log hclog.Logger
 	API API
+	// FinishSSO completes a sign-in through an identity provider.
+	FinishSSO func(context.Context, *apiv1.FinishSsoRequest) (*apiv1.LoginResponse, error)
 	// Console serves the console's files. Without it the module adds nothing to the node.
 	Console http.Handler
 }

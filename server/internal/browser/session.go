@@ -13,7 +13,7 @@ import (
 )
 
 // maxSignInBody bounds what an unauthenticated client may send.
-const maxSignInBody = 8 << 10
+const maxSignInBody = 16 << 10
 
 // origin is what the middleware knows about a request.
 type origin struct {
@@ -98,7 +98,8 @@ func (b *Browser) cookieFor(r *http.Request) (*http.Cookie, error) {
 	return &http.Cookie{Name: b.cookieName(secure), Path: "/", Secure: secure, HttpOnly: true, SameSite: http.SameSiteStrictMode}, nil
 }
 
-// signIn opens a session with a password, or takes over a ticket's. The page never sees the token.
+// signIn opens a session with a password or a provider's response, or takes over a ticket's. The
+// page never sees the token.
 func (b *Browser) signIn(w http.ResponseWriter, r *http.Request) error {
 	cookie, err := b.cookieFor(r)
 	if err != nil {
@@ -107,16 +108,22 @@ func (b *Browser) signIn(w http.ResponseWriter, r *http.Request) error {
 	var body struct {
 		Name     string `json:"name"`
 		Password string `json:"password"`
+		Code     string `json:"code"`
 		Ticket   string `json:"ticket"`
+		Flow     string `json:"flow"`
+		Response string `json:"response"`
 	}
 	if err := jsonBody(w, r, maxSignInBody, &body); err != nil {
 		return err
 	}
 	var session grant
-	if body.Ticket != "" {
+	switch {
+	case body.Ticket != "":
 		session, err = b.tickets.redeem(body.Ticket, b.cfg.Now())
-	} else {
-		session, err = b.login(r.Context(), body.Name, body.Password)
+	case body.Flow != "":
+		session, err = grantOf(b.cfg.FinishSSO(r.Context(), &apiv1.FinishSsoRequest{Flow: body.Flow, Response: body.Response}))
+	default:
+		session, err = grantOf(b.cfg.API.Login(r.Context(), &apiv1.LoginRequest{Name: body.Name, Password: body.Password, Code: body.Code}))
 	}
 	if err != nil {
 		return err
@@ -128,8 +135,7 @@ func (b *Browser) signIn(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func (b *Browser) login(ctx context.Context, name, password string) (grant, error) {
-	opened, err := b.cfg.API.Login(ctx, &apiv1.LoginRequest{Name: name, Password: password})
+func grantOf(opened *apiv1.LoginResponse, err error) (grant, error) {
 	if err != nil {
 		return grant{}, err
 	}

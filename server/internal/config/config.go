@@ -24,8 +24,11 @@ type File struct {
 	Data      string // the node's directory, absolute
 	Listeners Listeners
 	API       APIFiles
-	Log       LogOptions
-	Ceilings  Ceilings
+	ACME      ACME
+	// TrustedProxies are the addresses and networks whose X-Forwarded-For is believed, separated by commas.
+	TrustedProxies string
+	Log            LogOptions
+	Ceilings       Ceilings
 	// Certificates say how long the node's own ones live.
 	Certificates Certificates
 	Source       string // the text that it was read from, for backups; empty where it was made otherwise
@@ -96,6 +99,12 @@ func (f *File) validate() error {
 	if (f.API.Certificate == "") != (f.API.Key == "") {
 		return model.Errorf(model.KindInvalid, "the API's certificate and key are given both or not at all")
 	}
+	if err := f.ACME.validate(f.API); err != nil {
+		return err
+	}
+	if _, err := ParseProxies(f.TrustedProxies); err != nil {
+		return model.Errorf(model.KindInvalid, "api.trusted_proxies: %w", err)
+	}
 	if f.Log.Level == "" {
 		f.Log.Level = "info"
 	}
@@ -130,7 +139,7 @@ func LoadFile(path string) (File, error) {
 	if err != nil {
 		return File{}, err
 	}
-	for _, p := range []*string{&f.Data, &f.API.Certificate, &f.API.Key} {
+	for _, p := range []*string{&f.Data, &f.API.Certificate, &f.API.Key, &f.ACME.CA, &f.ACME.EABKeyFile} {
 		if *p != "" && !filepath.IsAbs(*p) {
 			*p = filepath.Join(folder, *p)
 		}

@@ -32,7 +32,10 @@ func ParseFile(name string, raw []byte) (File, error) {
 	err := readFields(root, "the file", fields{
 		"name": text(&f.Name), "data": text(&f.Data),
 		"listeners": section("listeners", fields{"links": text(&f.Listeners.Links), "api": text(&f.Listeners.API), "http": text(&f.Listeners.HTTP)}),
-		"api":       section("api", fields{"certificate": text(&f.API.Certificate), "key": text(&f.API.Key)}),
+		"api": section("api", fields{
+			"certificate": text(&f.API.Certificate), "key": text(&f.API.Key), "acme": f.ACME.section(),
+			"trusted_proxies": list(&f.TrustedProxies, checkProxy),
+		}),
 		"limits": section("limits", fields{
 			"memory": size(&f.Ceilings.Memory), "contexts": count(&f.Ceilings.Contexts), "devices": count(&f.Ceilings.Devices),
 			"connections": count(&f.Ceilings.Connections),

@@ -2,12 +2,12 @@
   import { api } from '../../api/http';
   import { changing, Resource } from '../../api/resource.svelte';
   import type { Who } from '../../api/types';
-  import { openDialog, toastFailure } from '../../state/overlays.svelte';
+  import { toastFailure } from '../../state/overlays.svelte';
   import { preferences } from '../../state/preferences.svelte';
   import { capital } from '../../format/words';
   import Loaded from '../../ui/Loaded.svelte';
   import Time from '../../ui/Time.svelte';
-  import PasswordDialog from './PasswordDialog.svelte';
+  import Credentials from '../signin/Credentials.svelte';
 
   const who = new Resource((signal) => api<Who>('GET', 'session', { signal }), 5000);
   const end = (id: string) => changing(api('DELETE', 'session', { query: { session: id } })).catch(toastFailure);
@@ -23,8 +23,7 @@
         <dd>
           {#each rules as rule, i (i)}<p class="mono">{rule}</p>{:else}None{/each}
         </dd>
-        <dt>Password</dt>
-        <dd><button class="button" onclick={() => openDialog(PasswordDialog, {})}>Change password</button></dd>
+        <Credentials />
         <dt>Theme</dt>
         <dd>
           <div class="segments" role="group" aria-label="Theme">

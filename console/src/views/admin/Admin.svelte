@@ -7,6 +7,8 @@
   import { session } from '../../state/session.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import { addProvider } from '../signin/providers';
+  import SignInSettings from '../signin/SignInSettings.svelte';
   import Account from './Account.svelte';
   import Audit from './Audit.svelte';
   import Backup from './Backup.svelte';
@@ -39,6 +41,7 @@
     const collection = section?.collection;
     if (section?.id === 'devices') return { noun: 'device', run: () => addDevice(site) };
     if (section?.id === 'users') return { noun: 'user', run: () => openDialog(UserDialog, {}) };
+    if (section?.id === 'sign-in') return { noun: 'provider', run: addProvider };
     if (section?.id === 'tokens') return { noun: 'token', run: () => openDialog(TokenDialog, {}) };
     if (collection) return { noun: collection.noun, run: () => add(collection, site) };
   });
@@ -84,6 +87,7 @@
         {#if section.collection}<Collection spec={section.collection} folder={join(site, section.collection.folder)} />
         {:else if section.id === 'devices'}<Devices {site} />
         {:else if section.id === 'tokens'}<Collection spec={TOKENS} folder="/users" kind="token" />
+        {:else if section.id === 'sign-in'}<SignInSettings />
         {:else if section.id === 'sessions'}
           <Report
             address="/system:sessions"

@@ -129,6 +129,14 @@ export const SECTIONS: Section[] = [
     needs: ['/users', 'administer'],
   },
   {
+    id: 'sign-in',
+    group: 'Access',
+    title: 'Sign-in',
+    icon: 'lock',
+    about: 'Single sign-on providers, and who uses two-factor authentication.',
+    needs: ['/system', 'administer'],
+  },
+  {
     id: 'sessions',
     group: 'Access',
     title: 'Sessions',

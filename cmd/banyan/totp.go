@@ -1,0 +1,244 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"time"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/proto/apiv1/apiv1connect"
+
+	"github.com/spf13/cobra"
+)
+
+// dialogue asks several questions: unseen at a terminal, otherwise one line of standard input each.
+type dialogue struct {
+	cli   *cli
+	lines *bufio.Scanner
+}
+
+func (c *cli) newDialogue() *dialogue { return &dialogue{c, bufio.NewScanner(c.in)} }
+
+func (d *dialogue) ask(what string) (string, error) {
+	if person := d.cli.typist(); person != nil {
+		typed, err := d.cli.askUnseen(person, what+": ")
+		return strings.TrimSpace(typed), err
+	}
+	if d.lines.Scan() {
+		return strings.TrimSpace(d.lines.Text()), nil
+	}
+	if err := d.lines.Err(); err != nil {
+		return "", err
+	}
+	return "", model.Errorf(model.KindInvalid, "standard input ended before this line: %s", what)
+}
+
+// anew gives the next request the whole of --timeout, after a person has typed something.
+func (c *cli) anew(ctx context.Context, at *client) (context.Context, func()) {
+	if c.timeout > 0 {
+		at.until = time.Now().Add(c.timeout)
+	}
+	return at.bound(ctx)
+}
+
+// loginWithCode logs in with a password, and asks for a one-time code if the node needs one.
+func (c *cli) loginWithCode(ctx context.Context, at *client, q *apiv1.LoginRequest) (*apiv1.LoginResponse, error) {
+	bounded, stop := c.anew(ctx, at)
+	defer stop()
+	session, err := at.session.Login(at.prove(bounded), q)
+	if err == nil {
+		return session, nil
+	}
+	err = at.failure(bounded, "login", model.Address{}, err)
+	var refusal *model.Error
+	if !errors.As(err, &refusal) || refusal.Name != "code" || q.GetCode() != "" {
+		return nil, err
+	}
+	refusal.Name, refusal.Remedy = "", "give the code from your authenticator app, or a recovery code, with --code"
+	if c.typist() == nil {
+		return nil, refusal
+	}
+	if q.Code, err = c.newDialogue().ask(askCode); err != nil {
+		return nil, err
+	}
+	if q.Code == "" {
+		return nil, refusal
+	}
+	return c.loginWithCode(ctx, at, q)
+}
+
+const askCode = "One-time code or recovery code"
+
+// askTotp calls a method of the TOTP service.
+func askTotp[Q, S any](
+	c *cli, cmd *cobra.Command, method func(apiv1connect.TotpServiceClient, context.Context, *Q) (*S, error), q *Q,
+) (*S, error) {
+	c.began = time.Now() // typing does not count towards --timeout
+	ctx, at, stop, err := c.connect(cmd.Context())
+	if err != nil {
+		return nil, err
+	}
+	defer stop()
+	service := apiv1connect.NewTotpServiceClient(at.over, at.target.url)
+	return ask(ctx, at, "totp", model.Address{}, func(ctx context.Context, q *Q) (*S, error) { return method(service, ctx, q) }, q)
+}
+
+func newTotp(c *cli) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "totp",
+		Short: "Show and manage two-factor authentication",
+		Long: `Show whether you need a one-time code from an authenticator app (TOTP) to log in, and how
+many recovery codes you have left.`,
+		Example: "  banyan totp\n  banyan totp on",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			state, err := askTotp(c, cmd, apiv1connect.TotpServiceClient.GetTotp, &apiv1.GetTotpRequest{})
+			if err != nil {
+				return err
+			}
+			return c.printTotp(state)
+		},
+	}
+	cmd.AddCommand(newTotpOn(c), newTotpOff(c), newTotpReset(c))
+	return cmd
+}
+
+func (c *cli) printTotp(state *apiv1.TotpState) error {
+	switch {
+	case c.json:
+		return c.printJSON(struct {
+			Enabled  bool   `json:"enabled"`
+			Left     int32  `json:"recovery_codes_left"`
+			Provider string `json:"provider,omitempty"`
+		}{state.GetEnabled(), state.GetRecoveryCodesLeft(), state.GetProvider()})
+	case state.GetProvider() != "":
+		return c.printf("you sign in through %s, which is responsible for a second factor\n", clean(state.GetProvider()))
+	case state.GetEnabled():
+		return c.printf("TOTP is on; recovery codes left: %d\n", state.GetRecoveryCodesLeft())
+	}
+	return c.printf("TOTP is off\n")
+}
+
+func newTotpOn(c *cli) *cobra.Command {
+	return &cobra.Command{
+		Use:   "on",
+		Short: "Set up an authenticator app",
+		Long: `Ask for your password, show a QR code for an authenticator app, and ask for the app's first
+code. Ten recovery codes are then printed once, on standard output, and your other sessions
+end. Without a terminal, the password and the code are read as two lines.`,
+		Example: "  banyan totp on > recovery-codes.txt",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			d := c.newDialogue()
+			password, err := d.ask("Password")
+			if err != nil {
+				return err
+			}
+			begun, err := askTotp(c, cmd, apiv1connect.TotpServiceClient.BeginTotp, &apiv1.BeginTotpRequest{Password: password})
+			if err != nil {
+				return err
+			}
+			if c.typist() != nil {
+				drawQR(c.errs, begun.GetQrRows())
+			}
+			c.note("Key for your authenticator app: %s", clean(begun.GetSecret()))
+			codes, err := c.confirmTotp(cmd, d)
+			if err != nil {
+				return err
+			}
+			if c.json {
+				return c.printJSON(map[string][]string{"recovery_codes": codes})
+			}
+			c.note("TOTP is on. Each of these recovery codes replaces the app once. They are not shown again:")
+			for i := range codes {
+				codes[i] = clean(codes[i])
+			}
+			return c.printf("%s\n", strings.Join(codes, "\n"))
+		},
+	}
+}
+
+// confirmTotp lets a person correct a mistyped code without scanning a new key.
+func (c *cli) confirmTotp(cmd *cobra.Command, d *dialogue) (recovery []string, err error) {
+	for {
+		code, err := d.ask("Code from the app")
+		if err != nil {
+			return nil, err
+		}
+		done, err := askTotp(c, cmd, apiv1connect.TotpServiceClient.ConfirmTotp, &apiv1.ConfirmTotpRequest{Code: code})
+		if err == nil || model.KindOf(err) != model.KindInvalid || c.typist() == nil || code == "" {
+			return done.GetRecoveryCodes(), err
+		}
+		c.note("%s", clean(err.Error()))
+	}
+}
+
+// drawQR prints two rows of modules per line, in black on white whatever the terminal's colours.
+func drawQR(to io.Writer, rows []string) {
+	dark := func(y, x int) int {
+		if y < len(rows) && x < len(rows[y]) && rows[y][x] == '1' {
+			return 1
+		}
+		return 0
+	}
+	var out strings.Builder
+	for y := 0; y < len(rows); y += 2 {
+		out.WriteString("\x1b[30;107m")
+		for x := range len(rows[y]) {
+			out.WriteString([]string{" ", "▀", "▄", "█"}[dark(y, x)+2*dark(y+1, x)])
+		}
+		out.WriteString("\x1b[0m\n")
+	}
+	_, _ = io.WriteString(to, out.String())
+}
+
+func newTotpOff(c *cli) *cobra.Command {
+	return &cobra.Command{
+		Use:   "off",
+		Short: "Turn off your own two-factor authentication",
+		Long: `Turn off TOTP, given your password and a one-time code or a recovery code. Without a
+terminal, they are read as two lines.`,
+		Example: "  banyan totp off",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			d, q := c.newDialogue(), &apiv1.RemoveTotpRequest{}
+			if q.Password, err = d.ask("Password"); err != nil {
+				return err
+			}
+			if q.Code, err = d.ask(askCode); err != nil {
+				return err
+			}
+			state, err := askTotp(c, cmd, apiv1connect.TotpServiceClient.RemoveTotp, q)
+			if err != nil {
+				return err
+			}
+			return c.printTotp(state)
+		},
+	}
+}
+
+func newTotpReset(c *cli) *cobra.Command {
+	return &cobra.Command{
+		Use:   "reset USER",
+		Short: "Turn off another user's two-factor authentication",
+		Long: `Turn off TOTP for a user who has lost the device and the recovery codes, and end their
+sessions. It takes administer on /system, and at least the user's own rights.`,
+		Example: "  banyan totp reset alice",
+		Args:    cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, at, stop, err := c.connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+			if _, err := at.system(ctx, "reset_totp", texts("user", args[0])); err != nil {
+				return err
+			}
+			return c.printTotp(&apiv1.TotpState{})
+		},
+	}
+}

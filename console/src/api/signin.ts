@@ -1,0 +1,64 @@
+// Single sign-on and TOTP, which the node offers as RPCs in JSON.
+import { Problem, send } from './http';
+
+export interface Provider {
+  name: string;
+  label: string;
+  redirectUrl: string;
+}
+
+export interface TotpState {
+  enabled?: boolean;
+  recoveryCodesLeft?: number;
+  provider?: string;
+}
+
+export interface TotpKey {
+  secret: string;
+  qrRows: string[];
+}
+
+async function rpc<T>(method: string, body: object = {}, signal?: AbortSignal): Promise<T> {
+  return (await send('POST', `banyan.api.v1.${method}`, { body, signal })).json();
+}
+
+export const totp = {
+  state: (signal: AbortSignal) => rpc<TotpState>('TotpService/GetTotp', {}, signal),
+  begin: (password: string) => rpc<TotpKey>('TotpService/BeginTotp', { password }),
+  confirm: (code: string) => rpc<{ recoveryCodes: string[] }>('TotpService/ConfirmTotp', { code }),
+  remove: (password: string, code: string) => rpc('TotpService/RemoveTotp', { password, code }),
+};
+
+export const providers = async (signal: AbortSignal) =>
+  (await rpc<{ providers?: Provider[] }>('SsoService/ListSsoProviders', {}, signal)).providers ?? [];
+
+/** Only this tab holds the flow, so a response that somebody else sends as a link signs nobody in. */
+const PENDING = 'banyan.sso';
+
+/** Leaves for the provider, which sends the browser back with its response in the query. */
+export async function beginSso({ name, redirectUrl }: Provider): Promise<void> {
+  if (new URL(redirectUrl).origin !== location.origin) {
+    throw new Problem({ detail: 'Single sign-on is set up for another address', remedy: `open ${redirectUrl}` });
+  }
+  const { url, flow } = await rpc<{ url: string; flow: string }>('SsoService/BeginSso', { provider: name });
+  sessionStorage.setItem(PENDING, JSON.stringify({ flow, view: location.hash }));
+  location.assign(url);
+}
+
+/** Takes a provider's response out of the address bar and the history. */
+export function takeResponse(): { query: string; forTerminal: boolean } | undefined {
+  const query = location.search.slice(1);
+  const state = new URLSearchParams(query).get('state');
+  if (!state) return undefined;
+  history.replaceState(null, '', location.pathname);
+  return { query, forTerminal: state.startsWith('cli.') };
+}
+
+/** Opens the session, and returns the view that was open before. */
+export async function finishSso(response: string): Promise<string> {
+  const pending: { flow: string; view: string } | null = JSON.parse(sessionStorage.getItem(PENDING) ?? 'null');
+  sessionStorage.removeItem(PENDING);
+  if (!pending) throw new Problem({ detail: 'This sign-in was not started in this tab', remedy: 'sign in again' });
+  await send('POST', 'console/session', { body: { flow: pending.flow, response } });
+  return pending.view;
+}

@@ -1,0 +1,167 @@
+package sso
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/model"
+	"banyan/tree"
+
+	"github.com/coreos/go-oidc/v3/oidc"
+	"golang.org/x/oauth2"
+)
+
+const (
+	// providerTimeout bounds all requests of one step together. The caller is not authenticated yet,
+	// and the listener closes such a connection after 10 s.
+	providerTimeout  = 5 * time.Second
+	maxResponseBytes = 1 << 20
+	// rediscoverAfter is also how long a signing key that the provider has withdrawn stays trusted.
+	rediscoverAfter = 10 * time.Minute
+)
+
+// client speaks to a provider with one revision of its settings.
+type client struct {
+	id       model.ContextID
+	revision model.Revision
+	expires  time.Time
+	http     *http.Client
+	provider *oidc.Provider
+	oauth    oauth2.Config
+}
+
+// clientOf returns the cached client of a provider, or a new one. Nothing is fetched before the first
+// sign-in, so a provider that is down does not affect the node's start or its local users.
+func (s *SSO) clientOf(ctx context.Context, at *tree.Context) (*client, error) {
+	cached, _ := s.clients.Load(at.Path)
+	if c, is := cached.(*client); is && c.id == at.ID && c.revision == at.Version && s.cfg.Now().Before(c.expires) {
+		return c, nil
+	}
+	c, err := s.discover(ctx, at)
+	if err == nil {
+		s.clients.Store(at.Path, c)
+	}
+	return c, err
+}
+
+func (s *SSO) discover(ctx context.Context, at *tree.Context) (*client, error) {
+	text := func(name string) string { return at.SettingNamed(name).Text() }
+	secret, err := s.cfg.Store.Secret(ctx, at.ID, settingSecret)
+	if err != nil {
+		return nil, err
+	}
+	c := &client{id: at.ID, revision: at.Version, expires: s.cfg.Now().Add(rediscoverAfter), http: httpClient(text(settingCA))}
+	if c.provider, err = oidc.NewProvider(oidc.ClientContext(ctx, c.http), text(settingIssuer)); err != nil {
+		return nil, err
+	}
+	c.oauth = oauth2.Config{
+		ClientID: text(settingClientID), ClientSecret: secret.Text(), RedirectURL: text(settingRedirect),
+		Endpoint: c.provider.Endpoint(), Scopes: []string{oidc.ScopeOpenID},
+	}
+	for scope := range strings.FieldsSeq(strings.ReplaceAll(text(settingScopes), ",", " ")) {
+		if !slices.Contains(c.oauth.Scopes, scope) {
+			c.oauth.Scopes = append(c.oauth.Scopes, scope)
+		}
+	}
+	// The console navigates to this URL.
+	if u, err := url.Parse(c.oauth.Endpoint.AuthURL); err != nil || !protected(u) {
+		return nil, errors.New("authorization_endpoint is not an https:// URL")
+	}
+	var supported struct {
+		Methods []string `json:"token_endpoint_auth_methods_supported"`
+	}
+	if err := c.provider.Claims(&supported); err != nil {
+		return nil, err
+	}
+	// The library's own detection would send a code twice, and report only the second failure.
+	c.oauth.Endpoint.AuthStyle = oauth2.AuthStyleInHeader
+	if secret.Text() == "" || len(supported.Methods) > 0 && !slices.Contains(supported.Methods, "client_secret_basic") {
+		c.oauth.Endpoint.AuthStyle = oauth2.AuthStyleInParams
+	}
+	return c, nil
+}
+
+func httpClient(ca string) *http.Client {
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	if ca != "" {
+		config.RootCAs = x509.NewCertPool()
+		config.RootCAs.AppendCertsFromPEM([]byte(ca))
+	}
+	return &http.Client{
+		Timeout: providerTimeout,
+		Transport: guarded{&http.Transport{
+			Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10,
+		}},
+		// A redirect would send the code and the client's secret to another address.
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
+}
+
+// guarded refuses unencrypted endpoints, and limits the size of responses.
+type guarded struct{ next http.RoundTripper }
+
+// RoundTrip implements http.RoundTripper.
+func (g guarded) RoundTrip(r *http.Request) (*http.Response, error) {
+	if !protected(r.URL) {
+		return nil, errors.New("the endpoint is not an https:// URL")
+	}
+	response, err := g.next.RoundTrip(r)
+	if err == nil {
+		response.Body = http.MaxBytesReader(nil, response.Body, maxResponseBytes)
+	}
+	return response, err
+}
+
+// redeem exchanges a code, and returns the verified claims. Those of the wanted ones that the ID
+// token lacks are taken from the UserInfo endpoint, where many providers keep them.
+func (c *client) redeem(ctx context.Context, code string, f *flow, now func() time.Time, wanted ...string) (claims, error) {
+	ctx = oidc.ClientContext(ctx, c.http)
+	tokens, err := c.oauth.Exchange(ctx, code, oauth2.VerifierOption(f.Verifier))
+	if err != nil {
+		return nil, fmt.Errorf("exchanging the code: %w", err)
+	}
+	raw, _ := tokens.Extra("id_token").(string)
+	id, err := c.provider.Verifier(&oidc.Config{ClientID: c.oauth.ClientID, Now: now}).Verify(ctx, raw)
+	var all claims
+	if err == nil {
+		err = id.Claims(&all)
+	}
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("verifying the ID token: %w", err)
+	case id.Nonce != f.Nonce:
+		return nil, errors.New("the ID token has the nonce of another sign-in")
+	case cmp.Or(all.text("azp"), c.oauth.ClientID) != c.oauth.ClientID:
+		return nil, errors.New("the ID token was issued to another client")
+	case id.Subject == "" || len(id.Subject) > 255 || all.text("sub") != id.Subject:
+		return nil, errors.New("the ID token has no subject of 1 to 255 bytes")
+	case c.provider.UserInfoEndpoint() == "" || !slices.ContainsFunc(wanted, func(name string) bool { return all.find(name) == nil }):
+		return all, nil
+	}
+	var more claims
+	info, err := c.provider.UserInfo(ctx, oauth2.StaticTokenSource(tokens))
+	if err == nil {
+		err = info.Claims(&more)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("reading UserInfo: %w", err)
+	}
+	if info.Subject != id.Subject {
+		return nil, errors.New("UserInfo is about another subject")
+	}
+	for name, value := range more {
+		if all[name] == nil {
+			all[name] = value
+		}
+	}
+	return all, nil
+}
