@@ -19,6 +19,7 @@ import (
 	"banyan/server/internal/cluster"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/correlation"
+	"banyan/server/internal/dashboards"
 	"banyan/server/internal/devicehub"
 	"banyan/server/internal/federation"
 	"banyan/server/internal/health"
@@ -69,6 +70,7 @@ func (n *Node) list() []controller.Module {
 		n.catalog.Module(),
 		notifier.Module(),
 		reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, Search: n.api.Search}).Module(),
+		dashboards.Module(dashboards.Config{CheckQuery: n.query.Check}),
 		n.status.Module(),
 
 		n.system.Module(),
