@@ -157,6 +157,9 @@ func (c *DemoConfig) show(ctx context.Context, n *Network) error {
 		return screen.draw(head, tree)
 	}
 	if c.File == "" {
+		if err := furnish(ctx, n); err != nil {
+			return err
+		}
 		draw = overview{client: client, screen: screen}.draw
 		stop, err := direct(ctx, n)
 		if err != nil {

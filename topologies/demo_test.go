@@ -16,6 +16,9 @@ import (
 	"testing"
 	"time"
 	"unsafe"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
 )
 
 // demo runs a demonstration as a program with a folder of its own for temporary files.
@@ -46,6 +49,35 @@ func checkGone(t *testing.T, temporary string) {
 	}
 }
 
+// checkFurnished looks at hq of a running demo for its dashboards and yesterday's values.
+func checkFurnished(t *testing.T, temporary string) error {
+	t.Helper()
+	dirs, _ := filepath.Glob(filepath.Join(temporary, "*", "network"))
+	n, err := Open(Config{Dir: strings.Join(dirs, " ")})
+	if err != nil {
+		return err
+	}
+	defer n.Close()
+	client, err := n.Client(t.Context(), "hq", "admin")
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	const berlin = "/regions/north/sites/berlin"
+	for _, path := range []string{"/dashboards/city", berlin + "/dashboards/waterworks", berlin + "/dashboards/waterworks/pump-hall"} {
+		if _, err := client.describe(t.Context(), model.MustPath(path)); err != nil {
+			return err
+		}
+	}
+	past, err := ask(t.Context(), client, client.History.History, &apiv1.HistoryRequest{
+		Address: berlin + "/devices/meter:power", Until: model.TimeOf(time.Now().Add(-23 * time.Hour)).String(),
+	})
+	if err == nil && len(past.GetSamples()) != 30 {
+		t.Errorf("the first hour of the day has %d samples, want 30", len(past.GetSamples()))
+	}
+	return err
+}
+
 // TestDemo: the city shows its sites, moving values and a sign-in link, and its first incident
 // becomes an alert at hq.
 func TestDemo(t *testing.T) {
@@ -61,6 +93,9 @@ func TestDemo(t *testing.T) {
 	var shown strings.Builder
 	for lines := bufio.NewScanner(out); !strings.Contains(shown.String(), "Booster pump: bearing at") && lines.Scan(); {
 		shown.WriteString(lines.Text() + "\n")
+	}
+	if err := checkFurnished(t, temporary); err != nil {
+		t.Error(err)
 	}
 	_ = cmd.Process.Signal(syscall.SIGTERM) // it may have ended, which the checks below report
 	_, _ = io.Copy(io.Discard, out)

@@ -10,6 +10,7 @@ import (
 type state struct {
 	control model.Value // the last value written, or the equipment's default
 	load    float64     // demand, which drifts between 0 and 1
+	size    float64     // how large this one is among those of its type, 0 to 1
 	fault   float64     // rises to 1 during a fault and falls back to 0 after it
 	total   float64     // load integrated over hours
 	noise   func(amplitude float64) float64
@@ -35,6 +36,9 @@ func writable(v model.Variable) model.Variable {
 	return v
 }
 
+// strained moves a reading from its normal value to that of a fault, as far as one has developed.
+func (s *state) strained(normal, faulty float64) float64 { return normal + s.fault*(faulty-normal) }
+
 // tenths rounds as a sensor with one decimal does.
 func tenths(v float64) model.Value { return model.Float64(math.Round(max(v, 0)*10) / 10) }
 
@@ -51,9 +55,9 @@ var types = map[string]*equipment{
 		read: func(s *state) []model.Value {
 			speed := s.control.Float64() / 100 // flow, head and power follow the affinity laws
 			return []model.Value{
-				tenths(speed * (140 + 40*s.load + s.noise(2))),
+				tenths(speed * (110 + 60*s.size + 40*s.load + s.noise(2))),
 				tenths(speed * speed * (8.5 - s.load + s.noise(0.1))),
-				tenths(22 + speed*(40+6*s.load+48*s.fault) + s.noise(0.3)),
+				tenths(22 + speed*s.strained(22+18*s.size+12*s.load, 88+5*s.load) + s.noise(0.3)),
 				tenths(speed * speed * speed * (45 + 6*s.load + 8*s.fault + s.noise(0.5))),
 			}
 		},
@@ -67,10 +71,10 @@ var types = map[string]*equipment{
 		},
 		read: func(s *state) []model.Value {
 			return []model.Value{
-				tenths(180 + 120*s.load + 260*s.fault + s.noise(4)),
+				tenths(s.strained((60+160*s.size)*(0.7+0.85*s.load), 440+60*s.load) + s.noise(4)),
 				tenths(233 - 4*s.load - 12*s.fault + s.noise(0.4)),
 				model.Float64(math.Round(5000+s.noise(3)) / 100),
-				tenths(240 * s.total),
+				tenths((68 + 180*s.size) * s.total),
 			}
 		},
 	},

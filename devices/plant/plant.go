@@ -65,7 +65,7 @@ func (Driver) Open(settings devices.Settings) (devices.Device, error) {
 	random := rand.New(rand.NewPCG(uint64(settings["seed"].Int64()), 1))
 	return &device{
 		equipment: of, shape: &shape, phase: 2 * math.Pi * random.Float64(),
-		state: state{control: of.control, noise: func(amplitude float64) float64 { return amplitude * (2*random.Float64() - 1) }},
+		state: state{control: of.control, size: random.Float64(), noise: func(amplitude float64) float64 { return amplitude * (2*random.Float64() - 1) }},
 	}, nil
 }
 
@@ -95,16 +95,22 @@ func (d *device) Poll(_ context.Context, publish devices.Publisher) error {
 		return errOffline
 	}
 	d.advance(now)
-	values := d.equipment.read(&d.state)
-	if !d.state.control.IsNone() {
-		values = append(values, d.state.control)
-	}
+	values := d.values()
 	updates := make([]devices.Update, len(values))
 	for i, v := range values {
 		updates[i] = devices.Update{Variable: i, Value: v, Source: model.TimeOf(now)}
 	}
 	publish.Publish(updates)
 	return nil
+}
+
+// values returns the present value of every variable.
+func (d *device) values() []model.Value {
+	values := d.equipment.read(&d.state)
+	if !d.state.control.IsNone() {
+		values = append(values, d.state.control)
+	}
+	return values
 }
 
 var errOffline = model.Errorf(model.KindUnavailable, "no answer (simulated)")
@@ -119,7 +125,10 @@ func (d *device) advance(now time.Time) {
 		return math.Sin(d.phase + 2*math.Pi*float64(now.UnixNano()%int64(period))/float64(period))
 	}
 	s := &d.state
-	s.load = 0.5 + 0.35*wave(10*time.Minute) + 0.15*wave(47*time.Second)
+	// Demand peaks in the early afternoon, a little later at some devices than at others.
+	hour := float64(now.Hour()) + float64(now.Minute())/60
+	day := math.Cos(2 * math.Pi * (hour - 12 - d.phase/2) / 24)
+	s.load = 0.5 + 0.35*day + 0.08*wave(197*time.Minute) + 0.04*wave(23*time.Minute) + 0.03*wave(47*time.Second)
 	s.total += (0.75 + s.load/2) * elapsed.Hours()
 	step := float64(elapsed) / float64(faultRamp)
 	if !now.Before(d.faultUntil) {

@@ -24,6 +24,31 @@ func (l *latest) Publish(updates []devices.Update) {
 	}
 }
 
+// Alerts of the demo are raised and cleared by these ranges, whatever the seed and the time of day.
+func TestPastStaysInItsRanges(t *testing.T) {
+	var times []time.Time
+	for i := range 24 * 60 {
+		times = append(times, time.Unix(1_800_000_000+60*int64(i), 0))
+	}
+	faulty := func(at time.Time) bool { return at.Unix()%3600 == 1800 }
+	for seed := range int64(50) {
+		for _, c := range []struct {
+			of, variable   string
+			normal, faulty float64
+		}{{"pump", "bearing_temperature", 65, 90}, {"meter", "power", 350, 430}} {
+			past, err := Past(devices.Settings{"type": model.String(c.of), "seed": model.Int64(seed)}, times, faulty)
+			if err != nil || len(past[c.variable]) != len(times) {
+				t.Fatalf("%s: %d values, %v", c.of, len(past[c.variable]), err)
+			}
+			for i, v := range past[c.variable] {
+				if faulty(times[i]) && v.Float64() < c.faulty || !faulty(times[i]) && v.Float64() > c.normal {
+					t.Fatalf("%s with seed %d has %s at %s", c.of, seed, v, times[i])
+				}
+			}
+		}
+	}
+}
+
 func TestFaultOverheatsAPumpAndFades(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d, err := Driver{}.Open(devices.Settings{"type": model.String("pump"), "seed": model.Int64(3)})

@@ -1,0 +1,157 @@
+package topologies
+
+import (
+	"context"
+	"embed"
+	"errors"
+	"fmt"
+	"strconv"
+	"sync"
+	"time"
+
+	"banyan/devices"
+	"banyan/devices/plant"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server"
+)
+
+//go:embed demo
+var demoFiles embed.FS
+
+// demoDashboards are stored at the node whose paths they use.
+var demoDashboards = map[string]struct{ name, label, description, plan string }{
+	"hq":     {name: "city", label: "City overview", description: "Power, water and cooling at all four sites."},
+	"berlin": {name: "waterworks", label: "Waterworks", description: "The pump hall at Berlin Street.", plan: "pump-hall"},
+}
+
+// episode is something that went wrong before the demo began.
+type episode struct{ ago, lasted time.Duration }
+
+func (e episode) covers(ago time.Duration) bool { return ago <= e.ago && ago > e.ago-e.lasted }
+
+// The episodes, by node and path.
+var (
+	pastFaults = map[string]episode{
+		"berlin/devices/pump-2":    {4 * time.Hour, 25 * time.Minute},
+		"lisbon/devices/chiller-1": {15 * time.Hour, 40 * time.Minute},
+		"hamburg/devices/feeder-b": {8 * time.Hour, 20 * time.Minute},
+	}
+	pastOutages = map[string]episode{"berlin/devices/pump-1": {9 * time.Hour, 50 * time.Minute}}
+)
+
+// furnish gives the demo city its dashboards and a day of history, all nodes at once.
+func furnish(ctx context.Context, n *Network) error {
+	now := time.Now()
+	failures := make([]error, len(n.topology.Nodes))
+	var running sync.WaitGroup
+	for i := range n.topology.Nodes {
+		node := &n.topology.Nodes[i]
+		if _, has := demoDashboards[node.Name]; !has && len(node.Devices) == 0 {
+			continue
+		}
+		client, err := n.Client(ctx, node.Name, server.AdminName)
+		if err != nil {
+			failures[i] = err
+			break
+		}
+		running.Go(func() {
+			defer client.Close()
+			failures[i] = addDashboard(ctx, client, node.Name)
+			for j := range node.Devices {
+				if device := &node.Devices[j]; failures[i] == nil && device.Kind == plant.Kind {
+					failures[i] = addPast(ctx, client, node.Name, device, now)
+				}
+			}
+		})
+	}
+	running.Wait()
+	return errors.Join(failures...)
+}
+
+// addDashboard leaves alone what an earlier run in this directory has made.
+func addDashboard(ctx context.Context, client *Client, node string) error {
+	d, has := demoDashboards[node]
+	if !has {
+		return nil
+	}
+	path := model.MustPath("/dashboards/" + d.name)
+	if _, there, err := client.there(ctx, path); there || err != nil {
+		return err
+	}
+	widgets, err := demoFiles.ReadFile("demo/" + d.name + ".json")
+	if err != nil {
+		return err
+	}
+	err = client.create(ctx, path, "dashboard", d.label, map[string]model.Value{
+		"description": model.String(d.description), "range": model.Duration(24 * time.Hour), "widgets": model.String(string(widgets)),
+	})
+	if err != nil || d.plan == "" {
+		return err
+	}
+	image, err := demoFiles.ReadFile("demo/" + d.plan + ".png")
+	if err != nil {
+		return err
+	}
+	return client.create(ctx, child(path, d.plan), "site-plan", "", map[string]model.Value{"image": model.Bytes(image)})
+}
+
+// pastTimes is a day in steps of two minutes, and of ten seconds in its last hour.
+func pastTimes(now time.Time) (times []time.Time) {
+	for at := now.Add(-25 * time.Hour).Truncate(time.Hour); at.Before(now); {
+		times = append(times, at)
+		if now.Sub(at) > 65*time.Minute {
+			at = at.Add(2 * time.Minute)
+		} else {
+			at = at.Add(10 * time.Second)
+		}
+	}
+	return times
+}
+
+// addPast imports what a simulated device would have measured, unless it has a past already.
+func addPast(ctx context.Context, client *Client, node string, device *Device, now time.Time) error {
+	settings := devices.Settings{}
+	for _, s := range device.Settings {
+		settings[s.Name] = model.String(s.Text)
+		if number, err := strconv.ParseInt(s.Text, 10, 64); err == nil {
+			settings[s.Name] = model.Int64(number)
+		}
+	}
+	key, times := node+device.Path.String(), pastTimes(now)
+	past, err := plant.Past(settings, times, func(at time.Time) bool { return pastFaults[key].covers(now.Sub(at)) })
+	if err != nil {
+		return err
+	}
+	for name, values := range past {
+		if err := awaitValue(ctx, client, device.Path, name); err != nil {
+			return err
+		}
+		request := &apiv1.ImportHistoryRequest{Address: model.Address{Path: device.Path, Name: name}.String(), Hold: "3m"}
+		before, err := ask(ctx, client, client.History.History, &apiv1.HistoryRequest{
+			Address: request.GetAddress(), Until: model.TimeOf(now.Add(-time.Hour)).String(), Limit: 1,
+		})
+		if err != nil || before.GetPrevious() != nil {
+			return err
+		}
+		for i, at := range times {
+			if !pastOutages[key].covers(now.Sub(at)) {
+				request.Samples = append(request.Samples, &apiv1.HistorySample{Time: model.TimeOf(at).String(), Value: toWire(values[i])})
+			}
+		}
+		if _, err := ask(ctx, client, client.History.ImportHistory, request); err != nil {
+			return fmt.Errorf("the past of %s: %w", key, err)
+		}
+	}
+	return nil
+}
+
+// awaitValue waits for the first poll of a device: its variables exist only once it runs.
+func awaitValue(ctx context.Context, client *Client, path model.Path, name string) error {
+	for until := time.Now().Add(time.Minute); time.Now().Before(until); sleep(ctx, linkLooking) {
+		if info, err := client.describe(ctx, path); err != nil || !variableOf(info, name).IsNone() {
+			return err
+		}
+	}
+	return model.Errorf(model.KindTimeout, "%s:%s has no value after a minute", path, name)
+}
