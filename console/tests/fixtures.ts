@@ -53,6 +53,11 @@ export const test = base.extend<Fixtures, { net: Network }>({
         'console',
         (message) => /Content Security Policy|Trusted/.test(message.text()) && errors.push(message.text()),
       );
+      // The page only learns that a request failed. The reason helps when a story fails with it.
+      page.on('requestfailed', (request) => {
+        const reason = request.failure()?.errorText;
+        if (reason !== 'net::ERR_ABORTED') console.log(`${request.method()} ${request.url()}: ${reason}`);
+      });
       await go(page, view);
       return page;
     });

@@ -1,50 +1,112 @@
-import { expect, test } from '@playwright/test';
-import { writeFileSync } from 'node:fs';
+import type { Locator, Page } from '@playwright/test';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Network } from './network';
+import { BERLIN, button, expect, go, overheat, submit, test } from './fixtures';
+import type { Network } from './network';
 
-const TOPOLOGY = `network: history
-nodes:
-  hq: {}
-  berlin: {devices: {/devices/local: {kind: host, poll_interval: 1s}}}
-links:
-  - {provider: berlin, consumer: hq, dials: provider, export: {right: view}, mount: /sites/berlin}
-`;
+/** Gives a variable a past: 10 until 40 minutes ago, then nothing, and 30 from 20 minutes ago. */
+async function importPast(net: Network, node: string, address: string) {
+  const rows = ['time,value'];
+  for (let ago = 7200; ago > 900; ago -= 5)
+    if (ago > 2400 || ago < 1200) rows.push(`${Date.now() - ago * 1000},${ago > 2400 ? 10 : 30}`);
+  const file = join(net.home, 'past.csv');
+  writeFileSync(file, rows.join('\n'));
+  await expect(() => net.at(node, 'history', 'import', address, file)).toPass();
+}
 
-test('chart the past of a remote variable, zoom, and lose its owner', async ({ browser }, { outputDir }) => {
-  const network = await Network.up(TOPOLOGY);
+/** Points at a fraction of a chart's width. A refresh replaces the canvas, but not its place. */
+async function point(page: Page, within: Locator, fraction: number) {
+  await expect(async () => {
+    const box = await within.locator('.u-over').evaluate((over) => over.getBoundingClientRect().toJSON());
+    expect(box.width).toBeGreaterThan(0);
+    await page.mouse.move(box.x + box.width * fraction, box.y + box.height / 2, { steps: 2 });
+  }).toPass();
+}
+
+test('chart the past of a remote variable, compare, zoom, and lose its owner', async ({ net, visit }) => {
+  await net.at('hamburg', 'create', '/devices/crane', 'simulator', '--label', 'Crane');
+  await importPast(net, 'hamburg', '/devices/crane:setpoint');
+  const page = await visit('tree?path=/sites/hamburg/devices/crane');
+  await page.getByTitle('Chart the history of setpoint').click();
+  const dialog = page.getByRole('dialog');
+  const tip = page.getByRole('tooltip');
+  await expect(dialog).toContainText('Means over 10 s');
+  await point(page, dialog, 0.1);
+  await expect(tip.locator('strong')).toHaveText('10');
+  await point(page, dialog, 0.48);
+  await expect(tip).toContainText('No good value');
+
+  await dialog.getByLabel('Compare with').selectOption('With an hour earlier');
+  await expect(button(page, /1 h earlier/)).toBeVisible();
+  await point(page, dialog, 0.69);
+  await expect(tip.locator('strong')).toHaveText(['30', '10']);
+
+  await page.mouse.down();
+  await point(page, dialog, 0.79);
+  await page.mouse.up();
+  await expect(dialog).toContainText('Means over 1 s');
+
+  await net.topology('stop', 'hamburg');
   try {
-    const rows = ['time,value'];
-    for (let ago = 3300; ago > 120; ago -= 2)
-      if (ago > 1500 || ago < 1200)
-        rows.push(`${Date.now() - ago * 1000},${40 + 20 * Math.sin(ago / 250) + (ago % 7)}`);
-    const file = join(network.home, 'past.csv');
-    writeFileSync(file, rows.join('\n'));
-    await network.at('berlin', 'history', 'import', '/devices/local:cpu_percent', file);
-
-    const page = await network.signIn(browser, 'hq');
-    const errors: string[] = [];
-    page.on('pageerror', (error) => errors.push(error.message));
-    await page.evaluate(() => (location.hash = '#/tree?path=/sites/berlin/devices/local'));
-    await page.getByTitle('Chart the history of cpu_percent').click();
-    const dialog = page.getByRole('dialog');
-    await expect(dialog).toContainText('in periods of 8 s');
-    const plot = dialog.locator('.u-over');
-    await plot.hover({ position: { x: 100, y: 100 } });
-    await expect(dialog.locator('.u-legend')).toContainText('%');
-    await page.screenshot({ path: join(outputDir, 'chart.png') });
-
-    await page.mouse.down();
-    await plot.hover({ position: { x: 150, y: 100 } });
-    await plot.hover({ position: { x: 200, y: 100 } });
-    await page.mouse.up();
-    await expect(dialog).toContainText('in periods of 2 s');
-
-    await network.topology('stop', 'berlin');
-    await dialog.getByRole('button', { name: 'Reset zoom' }).click();
-    await expect(dialog).toContainText('No answer from berlin');
-    expect(errors).toEqual([]);
+    await button(page, '6 h').click();
+    await expect(dialog).toContainText('No answer from hamburg');
   } finally {
-    await network.down();
+    await net.topology('start', 'hamburg');
   }
+});
+
+test('a chart marks an alert, also after it has closed', async ({ net, visit }) => {
+  const page = await visit('alerts');
+  const row = await overheat(net, page, 'kiln', 'Kiln');
+  await row.hover();
+  await row.getByRole('button', { name: 'Acknowledge' }).click();
+  await net.at('berlin', 'set', '/devices/kiln:setpoint', '20');
+  await expect.poll(() => net.at('berlin', 'alerts', '--json')).not.toContain('Kiln');
+  const { time } = JSON.parse(await net.at('berlin', 'get', '/devices/kiln:setpoint', '--json'));
+  const [from, until] = [-600_000, 600_000].map((offset) => new Date(Date.parse(time) + offset).toISOString());
+  await go(page, `explore?v=${BERLIN}/devices/kiln:setpoint&from=${from}&until=${until}`);
+  await point(page, page.getByRole('main'), 0.5);
+  await expect(page.getByRole('tooltip')).toContainText('Kiln is too hot');
+});
+
+test('explore by picking, by choosing, and in PromQL', async ({ net, visit }) => {
+  await net.at('hq', 'create', '/devices/silo', 'simulator', '--label', 'Silo');
+  await importPast(net, 'hq', '/devices/silo:setpoint');
+  const page = await visit('explore?last=1h');
+  const series = page.getByRole('table', { name: 'Series' });
+  await button(page, 'Add variables').click();
+  await page.getByLabel('Find a device').fill('silo');
+  await page.getByRole('checkbox', { name: /^Setpoint/ }).check();
+  await submit(page, 'Choose');
+  await expect(series.getByRole('row', { name: /Silo · Setpoint/ })).toContainText('30');
+
+  const saved = page.waitForEvent('download');
+  await button(page, 'Chart actions').click();
+  await button(page, 'Download CSV').click();
+  expect(readFileSync(await (await saved).path(), 'utf8')).toMatch(/Z,10\r\n[^]*Z,\r\n[^]*Z,30\r\n/);
+
+  await page.getByRole('link', { name: 'Across devices' }).click();
+  await page.getByRole('combobox', { name: 'Variable' }).selectOption('setpoint');
+  await page.getByRole('combobox', { name: 'At', exact: true }).selectOption('hq');
+  await page.getByRole('combobox', { name: 'Show' }).selectOption('Highest');
+  await page.getByRole('link', { name: 'PromQL' }).click();
+  const query = page.getByLabel('PromQL query');
+  await expect(query).toHaveValue('max(setpoint{node="hq"})');
+
+  await query.fill('');
+  const steps = [
+    ['2 * setpoi', 'setpoint'],
+    ['{pa', 'path'],
+    ['"silo', '/devices/silo'],
+  ] as const;
+  for (const [typed, offered] of steps) {
+    await query.pressSequentially(typed);
+    await expect(page.getByRole('listbox').getByRole('option').first().locator('code')).toHaveText(offered);
+    await query.press('Tab');
+  }
+  await query.press('Enter');
+  await expect(page.getByRole('main')).toContainText('parse error');
+  await query.pressSequentially('}\n');
+  await expect(query).toHaveValue('2 * setpoint{path="/devices/silo"}');
+  await expect(series).toContainText('60');
 });

@@ -81,5 +81,7 @@ export function launchOptions() {
     .find(existsSync);
   const executablePath = process.env.CHROMIUM ?? found;
   if (!executablePath) throw new Error('Chromium is not installed: run `tools/peers long`, or set CHROMIUM');
-  return { executablePath, args: ['--disable-gpu', '--disable-quic', '--font-render-hinting=none'] };
+  // With ignoreHTTPSErrors alone, every new connection first fails and its requests are restarted.
+  const args = ['--disable-gpu', '--disable-quic', '--font-render-hinting=none', '--ignore-certificate-errors'];
+  return { executablePath, args };
 }

@@ -50,6 +50,16 @@ test('axe-core finds nothing serious in any view', async ({ net, visit }) => {
   test.setTimeout(600_000);
   const page = await visit('alerts');
   await overheat(net, page, 'furnace', 'Furnace');
+  const variables = [`${BERLIN}/devices/pump:flow`];
+  const widgets = [
+    ...['value', 'chart', 'table'].map((type) => ({ type, variables, warning: 1 })),
+    ...['alerts', 'status', 'map'].map((type) => ({ type })),
+    { type: 'gauge', variables, max: 200 },
+    { type: 'value', variables: ['/devices/absent:flow'] },
+    { type: 'text', text: '- A note' },
+    { type: 'command', target: `${BERLIN}/devices/pump:speed` },
+  ];
+  await net.at('hq', 'create', '/dashboards/all', 'dashboard', `widgets=${JSON.stringify(widgets)}`);
   await page.evaluate(axe.source);
   const pump = `tree?path=${BERLIN}/devices/pump`;
   const views = [
@@ -59,6 +69,11 @@ test('axe-core finds nothing serious in any view', async ({ net, visit }) => {
     pump,
     `${pump}&tab=settings`,
     `${pump}&tab=origin`,
+    'dashboards',
+    'dashboards?path=/dashboards/all',
+    `explore?v=${BERLIN}/devices/pump:flow&last=5m`,
+    'explore?mode=builder',
+    'explore?q=flow&last=5m',
     'events',
     'network',
     'network?section=links&context=/links/hamburg',

@@ -1,8 +1,7 @@
 // `make screenshots`: every view of the demo's city, in both themes, into bin/screenshots.
 import { expect, test, type APIRequestContext, type Page } from '@playwright/test';
-import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { Network } from './network';
+import { banyan, Network } from './network';
 
 const root = resolve(import.meta.dirname, '../..');
 const BERLIN = '/regions/north/sites/berlin';
@@ -19,11 +18,23 @@ const firstRow = (page: Page) =>
     .first()
     .click({ position: { x: 200, y: 12 } });
 
+const CITY = 'dashboards?path=/dashboards/city';
+const WATERWORKS = `dashboards?path=${BERLIN}/dashboards/waterworks`;
+const PUMPS = `explore?last=1d&v=${[1, 2, 3].map((n) => `${BERLIN}/devices/pump-${n}:bearing_temperature`).join('+')}`;
+
 const DESKTOP: Record<string, Shot> = {
+  dashboards: { url: 'dashboards' },
+  dashboard: { url: CITY },
+  'dashboard-wall': { url: `${CITY}&wall=1` },
+  'site-plan': { url: WATERWORKS },
+  widget: { url: WATERWORKS, then: (page) => press('Edit')(page).then(() => press('Edit Outlet pressure')(page)) },
+  explore: { url: PUMPS },
+  promql: { url: 'explore?last=1d&q=sum by (node) (power)' },
+  chart: { url: `tree?path=${BERLIN}/devices/pump-1`, then: press('Bearing temperature') },
   alerts: { url: 'alerts' },
   alert: { url: 'alerts', then: firstRow },
   statistics: { url: 'alerts', then: press('Statistics') },
-  tree: { url: `tree?path=${BERLIN}/devices/pump-1`, then: (page) => page.waitForTimeout(20_000) },
+  tree: { url: `tree?path=${BERLIN}/devices/pump-1` },
   settings: { url: `tree?path=${BERLIN}/devices/local&tab=settings` },
   stale: { url: 'tree?path=/regions/south/sites/oslo/devices/meter' },
   events: { url: 'events?last=5m' },
@@ -50,6 +61,8 @@ const DESKTOP: Record<string, Shot> = {
 
 const PHONE: Record<string, Shot> = {
   'phone-situation': { url: 'situation' },
+  'phone-dashboard': { url: CITY },
+  'phone-explore': { url: PUMPS },
   'phone-alerts': { url: 'alerts' },
   'phone-alert': { url: 'alerts', then: firstRow },
 };
@@ -125,7 +138,10 @@ async function chatter(city: Network, node: string, request: APIRequestContext):
 
 test('screenshots', async ({ browser, request }) => {
   test.setTimeout(900_000);
-  const city = await Network.up(readFileSync(`${root}/topologies/demo-city.yaml`, 'utf8'));
+  const city = new Network();
+  // The demo leaves its history and its dashboards in the directory.
+  await banyan('demo', '--dir', city.dir, '--refreshes', '1');
+  await city.topology('up', `${root}/topologies/demo-city.yaml`, '--detach');
   const quiet = await Promise.all(['berlin', 'hamburg', 'lisbon'].map((node) => chatter(city, node, request)));
   try {
     await incidents(city);

@@ -55,13 +55,16 @@ export function whenSignedOut(handler: () => void): void {
 /** Sends a request to a URL relative to the page, and throws a Problem unless it succeeds. */
 export async function send(method: string, url: string, { query, body, headers, signal }: Options = {}) {
   let response: Response;
-  try {
-    response = await fetch(withQuery(url, query), {
+  const request = () =>
+    fetch(withQuery(url, query), {
       method,
       signal,
       headers: body === undefined ? headers : { 'Content-Type': 'application/json', ...headers },
       body: body === undefined ? undefined : JSON.stringify(body),
     });
+  try {
+    // A browser drops every request in flight when the machine's network changes. A read is safe to repeat.
+    response = await request().catch((error) => (method === 'GET' ? request() : Promise.reject(error)));
   } catch {
     const remedy = method === 'GET' ? undefined : 'It may have been done: check the outcome before retrying.';
     throw new Problem({ kind: 'offline', detail: 'The node did not answer', remedy });
@@ -70,6 +73,9 @@ export async function send(method: string, url: string, { query, body, headers, 
   if (response.status === 401 && url !== 'console/session') onSignedOut();
   const fallback = { kind: 'unavailable', status: response.status, detail: `HTTP status ${response.status}` };
   const problem = await response.json().catch(() => fallback);
+  // The Prometheus API has its own form of errors.
+  if (problem.errorType)
+    throw new Problem({ kind: response.status < 500 ? 'invalid' : 'timeout', detail: problem.error });
   throw new Problem({ detail: problem.message, ...problem }); // an RPC's error has a message instead of a detail
 }
 

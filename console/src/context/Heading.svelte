@@ -71,6 +71,12 @@
     ];
     if (route.params.context)
       list.unshift({ label: 'Show in Tree', icon: 'tree', run: () => route.go(route.to('tree', { path })) });
+    if (context?.kind === 'dashboard')
+      list.unshift({
+        label: 'Open dashboard',
+        icon: 'dashboards',
+        run: () => route.go(route.to('dashboards', { path })),
+      });
     if (!context || !session.can(path, 'configure')) return list;
     list.push({ label: 'Rename or move…', icon: 'edit', run: () => openDialog(RenameDialog, { context }) });
     if (['folder', 'devices', 'rules', 'channels'].includes(context.kind))

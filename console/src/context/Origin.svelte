@@ -27,7 +27,7 @@
     {#if context.tags}<dt>Tags</dt>
       <dd>
         {#each Object.entries(context.tags) as [key, value] (key)}
-          {@const from = context.tag_sources?.[key]}
+          {const from = $derived(context.tag_sources?.[key])}
           <p>
             <span class="mono">{key}={value}</span>
             {#if from !== context.path}<span class="muted">from {from}</span>{/if}

@@ -1,9 +1,9 @@
-<!-- One measurement at a glance, with its course since the page began to watch it. -->
+<!-- One measurement at a glance, with its course over the last hour. -->
 <script lang="ts">
   import type { Reading } from '../api/types';
   import { toneOf } from '../format/tones';
   import { caption } from '../format/words';
-  import Sparkline from '../ui/Sparkline.svelte';
+  import Trend from '../history/Trend.svelte';
   import Status from '../ui/Status.svelte';
   import Value from '../ui/Value.svelte';
 
@@ -17,7 +17,7 @@
 >
   <span class="soft small clip" title={reading.name}>{caption(reading.name)}</span>
   <strong class="clip"><Value {...reading} /></strong>
-  {#if good}<Sparkline numbers={trail} large />{:else}<span class="quality small">
+  {#if good}<Trend address="{reading.path}:{reading.name}" {trail} large />{:else}<span class="quality small">
       <Status word={reading.reason ?? reading.quality} tone={toneOf(reading.quality)} />
     </span>{/if}
 </div>

@@ -5,6 +5,7 @@
   import { caption, plural } from '../format/words';
   import WriteDialog from '../forms/WriteDialog.svelte';
   import HistoryLink from '../history/HistoryLink.svelte';
+  import Trend from '../history/Trend.svelte';
   import { alerts } from '../state/alerts.svelte';
   import { openDialog } from '../state/overlays.svelte';
   import { useSites } from '../state/overview.svelte';
@@ -13,7 +14,6 @@
   import DataTable from '../ui/DataTable.svelte';
   import Icon from '../ui/Icon.svelte';
   import Mark from '../ui/Mark.svelte';
-  import Sparkline from '../ui/Sparkline.svelte';
   import Status from '../ui/Status.svelte';
   import Time from '../ui/Time.svelte';
   import Value from '../ui/Value.svelte';
@@ -92,8 +92,9 @@
           <td class="trend">
             {#if doubtful}<Status word={reading.reason ?? reading.quality} tone={toneOf(reading.quality)} />
             {:else if unread(reading)}<span class="muted">No value yet</span>
-            {:else if reading.type === 'float64' || reading.unit}<Sparkline
-                numbers={readings.trail(context.path, variable.name)}
+            {:else if reading.type === 'float64' || reading.unit}<Trend
+                address="{context.path}:{variable.name}"
+                trail={readings.trail(context.path, variable.name)}
               />{/if}
           </td>
           <td class="right muted wide-only"><Time at={reading.time} bare /></td>

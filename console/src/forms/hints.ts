@@ -20,7 +20,7 @@ const INTERNAL = words(
   'author principal builtin roots hash invitation invitation_attempt peer_epoch peer_restores peer_left',
 );
 
-export const MULTILINE = words('ca certificate key template text body headers script points_yaml');
+export const MULTILINE = words('ca certificate key template text body headers script points_yaml widgets');
 export const CODE = words('when clear unless where watch paths definitions template on_raise on_clear on_escalate');
 
 const EXAMPLES = new Map([

@@ -40,7 +40,7 @@
         label: title(c),
         hint: `${sites.title(sites.of(c.path))} · ${c.kind}`,
         icon: kindIcon(c.kind),
-        run: () => route.go(route.to('tree', { path: c.path })),
+        run: () => route.go(route.to(c.kind === 'dashboard' ? 'dashboards' : 'tree', { path: c.path })),
       })),
       ...(alerts.value ?? [])
         .filter((a) => matches(`${a.message} ${a.node}`))

@@ -1,6 +1,7 @@
 import type { Component } from 'svelte';
 import { session } from '../state/session.svelte';
 import type { IconName } from '../ui/icons';
+import { onDemand } from '../ui/onDemand';
 import Admin from '../views/admin/Admin.svelte';
 import Alerts from '../views/alerts/Alerts.svelte';
 import Events from '../views/events/Events.svelte';
@@ -8,6 +9,9 @@ import Network from '../views/network/Network.svelte';
 import Reports from '../views/reports/Reports.svelte';
 import Situation from '../views/situation/Situation.svelte';
 import Tree from '../views/tree/Tree.svelte';
+
+const Dashboards = onDemand(() => import('../views/dashboards/Dashboards.svelte'));
+const Explore = onDemand(() => import('../views/explore/Explore.svelte'));
 
 export interface View {
   id: IconName;
@@ -24,8 +28,10 @@ export interface View {
 export const VIEWS: View[] = [
   { id: 'situation', title: 'Situation', key: 's', group: 'Operate', component: Situation },
   { id: 'alerts', title: 'Alerts', key: 'a', group: 'Operate', component: Alerts },
+  { id: 'dashboards', title: 'Dashboards', key: 'b', group: 'Operate', component: Dashboards },
   { id: 'tree', title: 'Tree', key: 't', group: 'Operate', component: Tree },
 
+  { id: 'explore', title: 'Explore', key: 'x', group: 'Analyse', component: Explore },
   { id: 'events', title: 'Events', key: 'e', group: 'Analyse', component: Events },
   { id: 'reports', title: 'Reports', key: 'r', group: 'Analyse', component: Reports },
 

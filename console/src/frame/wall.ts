@@ -1,7 +1,9 @@
 import { route } from '../state/route.svelte';
 
 export function enterWall(): void {
-  route.go(route.to('situation', { wall: '1', show: route.view === 'situation' ? route.params.show : undefined }));
+  const { path, last, show } = route.params;
+  if (route.view === 'dashboards' && path) route.go(route.to('dashboards', { path, last, wall: '1' }));
+  else route.go(route.to('situation', { wall: '1', show: route.view === 'situation' ? show : undefined }));
   document.documentElement.requestFullscreen?.().catch(() => {}); // it also works in a window
 }
 

@@ -1,104 +1,131 @@
-<!-- The mean as steps, the band between minimum and maximum, and gaps shaded. Dragging zooms. -->
+<!-- A picture of series on a canvas, with their values at the pointer. Dragging zooms. -->
 <script lang="ts">
-  import uPlot from 'uplot';
-  import 'uplot/dist/uPlot.min.css';
-  import { DAY, exact, hourAndMinute, MINUTE, monthAndDay, timeOfDay } from '../format/time';
-  import type { Columns, Range } from './columns';
+  import { MediaQuery } from 'svelte/reactivity';
+  import { exact } from '../format/time';
+  import { toneOf } from '../format/tones';
+  import { preferences } from '../state/preferences.svelte';
+  import Mark from '../ui/Mark.svelte';
+  import type { draw as Draw, Picture } from './draw';
+  import { formatted } from './names';
+  import type { Range } from './period';
+  import Swatch from './Swatch.svelte';
 
   interface Props {
-    columns: Columns;
-    range: Range;
-    format: (value: number) => string;
+    picture: Picture;
+    label: string;
+    draw: typeof Draw;
     onzoom: (range: Range) => void;
   }
-  let { columns, range, format, onzoom }: Props = $props();
+  let { picture, label, draw, onzoom }: Props = $props();
+
+  const ROWS = 10;
+  const dark = new MediaQuery('prefers-color-scheme: dark');
   let width = $state(0);
+  let height = $state(0);
+  let pointer = $state.raw<{ index: number; left: number }>();
+  /** New data waits for the end of a drag, which a new canvas would cancel. */
+  let dragged = $state.raw<Picture>();
+  const shown = $derived(dragged ?? picture);
+  let cursor: { left: number; top: number } | undefined;
 
-  function shadeGaps(plot: uPlot, colour: string) {
-    const { left, top, width, height } = plot.bbox;
-    const x = (time = range.until) => Math.min(Math.max(plot.valToPos(time, 'x', true), left), left + width);
-    plot.ctx.fillStyle = colour;
-    columns.times.forEach((time, i) => {
-      if (columns.mean[i] === null) plot.ctx.fillRect(x(time), top, x(columns.times[i + 1]) - x(time), height);
+  function canvas(into: HTMLElement) {
+    if (!width || !height) return;
+    void dark.current;
+    document.documentElement.dataset.theme = preferences.theme; // its own effect may run later
+    const plot = draw(into, { width, height }, shown, {
+      zoom: (range) => onzoom(range),
+      point: (at) => (pointer = at),
     });
+    const before = cursor;
+    if (before && before.left >= 0) queueMicrotask(() => plot.root.isConnected && plot.setCursor(before));
+    return () => {
+      cursor = { left: plot.cursor.left ?? -1, top: plot.cursor.top ?? -1 };
+      plot.destroy();
+    };
   }
 
-  function draw(into: HTMLElement) {
-    if (!width) return;
-    // A canvas cannot resolve the tokens, which depend on the theme.
-    const colour = (token: string) => {
-      into.style.color = `var(${token})`;
-      const resolved = getComputedStyle(into).color;
-      into.style.color = '';
-      return resolved;
-    };
-    const axis = {
-      stroke: colour('--text-3'),
-      font: `11px ${getComputedStyle(into).fontFamily}`,
-      grid: { stroke: colour('--line'), width: 1 },
-      ticks: { show: false },
-    };
-    const series = (label: string, stroke: string, width: number): uPlot.Series => ({
-      label,
-      stroke,
-      width,
-      paths: uPlot.paths.stepped?.({ align: 1 }),
-      points: { show: false },
-      value: (_, value: number | null) => (value === null ? '–' : format(value)),
-    });
-    const tick = (time: number, distance: number) =>
-      (distance >= DAY ? monthAndDay : distance >= MINUTE ? hourAndMinute : timeOfDay)(time);
-    const [gap, edge] = [colour('--unknown-soft'), colour('--neutral')];
-    const plot = new uPlot(
-      {
-        width,
-        height: 300,
-        ms: 1,
-        scales: { x: { range: [range.from, range.until] } },
-        axes: [
-          { ...axis, space: 80, size: 30, values: (_, times, _a, _s, apart) => times.map((t) => tick(t, apart)) },
-          { ...axis, size: 76, values: (_, values) => values.map(format) },
-        ],
-        series: [
-          { label: 'Time', value: (_, time: number | null) => (time === null ? '–' : exact(time)) },
-          series('Max', edge, 0.5),
-          series('Min', edge, 0.5),
-          series('Mean', colour('--accent'), 1.5),
-        ],
-        bands: [{ series: [1, 2], fill: colour('--accent-soft') }],
-        legend: { markers: { show: false } },
-        cursor: { y: false, points: { show: false }, drag: { setScale: false } },
-        hooks: {
-          drawClear: [(plot) => shadeGaps(plot, gap)],
-          setSelect: [
-            (plot) => {
-              const { left, width } = plot.select;
-              if (width > 4) onzoom({ from: plot.posToVal(left, 'x'), until: plot.posToVal(left + width, 'x') });
-            },
-          ],
-        },
-      },
-      [columns.times, columns.max, columns.min, columns.mean],
-      into,
+  const tip = $derived.by(() => {
+    const { index = -1, left = 0 } = pointer ?? {};
+    const { grid, lines, marks } = shown;
+    const time = grid.times[index];
+    if (time === undefined) return;
+    const rows = lines.map((line) => ({ line, value: line.values[index] ?? null }));
+    if (rows.length > ROWS) rows.sort((a, b) => (b.value ?? -Infinity) - (a.value ?? -Infinity));
+    const during = marks.filter(
+      (m) => m.from < time + 2 * grid.step && (m.until ?? (m.active ? Infinity : m.from)) >= time - grid.step,
     );
-    return () => plot.destroy();
-  }
+    return { index, time, left, rows, during };
+  });
 </script>
 
-<div bind:clientWidth={width} {@attach draw}></div>
+<svelte:window onclickcapture={() => (dragged = undefined)} onpointercancel={() => (dragged = undefined)} />
+
+<div class="chart" bind:clientWidth={width} bind:clientHeight={height}>
+  <div class="canvas" role="img" aria-label={label} onpointerdown={() => (dragged = picture)} {@attach canvas}></div>
+  {#if tip}
+    <div class={['tip small', { flipped: tip.left > width / 2 }]} style:left="{tip.left}px" role="tooltip">
+      <p class="muted number">{exact(tip.time)}</p>
+      {#each tip.rows.slice(0, ROWS) as { line, value }, i (i)}
+        {const [min, max] = $derived([line.min?.[tip.index], line.max?.[tip.index]])}
+        <p class="row">
+          <Swatch {line} /><span class="grow clip soft">{line.name}</span>
+          <strong class="number">{value === null ? 'No good value' : formatted(value, line.unit)}</strong>
+        </p>
+        {#if tip.rows.length === 1 && min !== max && line.unit !== 'bool'}
+          <p class="muted number">{formatted(min, line.unit)} to {formatted(max, line.unit)}</p>
+        {/if}
+      {/each}
+      {#if tip.rows.length > ROWS}<p class="muted">and {tip.rows.length - ROWS} lower ones</p>{/if}
+      {#each tip.during.slice(0, 3) as mark, i (i)}
+        <p class="row toned" data-tone={toneOf(mark.severity)}>
+          <Mark tone={toneOf(mark.severity)} label={mark.severity} size={10} /><span class="clip">{mark.message}</span>
+        </p>
+      {/each}
+    </div>
+  {/if}
+</div>
 
 <style>
-  div {
-    min-height: 330px;
+  .chart {
+    position: relative;
+    flex: 1;
+    min-height: 48px;
+  }
+  .canvas {
+    position: absolute;
+    inset: 0;
     overflow: hidden;
   }
-  div :global(.uplot),
-  div :global(.u-legend) {
-    font-family: inherit;
-    font-size: 12px;
+  .canvas :global(.u-over) {
+    cursor: crosshair;
   }
-  div :global(.u-select) {
-    background: var(--scrim);
-    opacity: 0.4;
+  .canvas :global(.u-select) {
+    background: var(--accent);
+    opacity: 0.15;
+  }
+  .canvas :global(.u-cursor-x) {
+    border-right: 1px solid var(--neutral);
+  }
+  .tip {
+    position: absolute;
+    top: 8px;
+    z-index: 3;
+    display: grid;
+    gap: 4px;
+    width: max-content;
+    max-width: min(340px, 48%);
+    padding: 8px 10px;
+    border: 1px solid var(--line-strong);
+    border-radius: var(--radius);
+    background: var(--raised);
+    box-shadow: var(--shadow);
+    pointer-events: none;
+    translate: 12px;
+  }
+  .tip.flipped {
+    translate: calc(-100% - 12px);
+  }
+  .tip .muted {
+    white-space: normal;
   }
 </style>

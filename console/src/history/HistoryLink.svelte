@@ -1,6 +1,5 @@
-<!-- A variable's name, which opens its chart if it can have one. -->
+<!-- A variable's name, which opens its history if it can have one. -->
 <script lang="ts">
-  import { isNumeric } from '../format/values';
   import { caption } from '../format/words';
   import { openDialog } from '../state/overlays.svelte';
   import HistoryDialog from './HistoryDialog.svelte';
@@ -8,12 +7,12 @@
   let { path, name, type }: { path: string; name: string; type: string } = $props();
 </script>
 
-{#if isNumeric(type) || type === 'bool'}
+{#if type !== 'table' && type !== 'ref'}
   <button
     class="link"
     aria-haspopup="dialog"
     title="Chart the history of {name}"
-    onclick={() => openDialog(HistoryDialog, { path, name })}
+    onclick={() => openDialog(HistoryDialog, { path, name, type })}
   >
     {caption(name)}
   </button>

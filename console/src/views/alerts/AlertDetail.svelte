@@ -7,6 +7,8 @@
   import type { AlertDetail } from '../../api/types';
   import { toneOf } from '../../format/tones';
   import { capital, caption, plural } from '../../format/words';
+  import HistoryLink from '../../history/HistoryLink.svelte';
+  import Trend from '../../history/Trend.svelte';
   import { alerts } from '../../state/alerts.svelte';
   import { labelOf } from '../../state/labels.svelte';
   import { openDialog } from '../../state/overlays.svelte';
@@ -16,7 +18,6 @@
   import Icon from '../../ui/Icon.svelte';
   import Loaded from '../../ui/Loaded.svelte';
   import Mark from '../../ui/Mark.svelte';
-  import Sparkline from '../../ui/Sparkline.svelte';
   import Status from '../../ui/Status.svelte';
   import Time from '../../ui/Time.svelte';
   import Value from '../../ui/Value.svelte';
@@ -103,11 +104,12 @@
           <p class="hint">{alert.path}</p>
         </dd>
         {#if reading}
-          <dt>{caption(reading.name)} now</dt>
+          <dt><HistoryLink path={reading.path} name={reading.name} type={reading.type} /> now</dt>
           <dd class="row">
             <strong><Value {...reading} /></strong>
-            {#if reading.quality === 'good'}<Sparkline
-                numbers={readings.trail(reading.path, reading.name)}
+            {#if reading.quality === 'good'}<Trend
+                address="{reading.path}:{reading.name}"
+                trail={readings.trail(reading.path, reading.name)}
               />{:else}<Status word={reading.reason ?? reading.quality} tone={toneOf(reading.quality)} />{/if}
           </dd>
         {/if}

@@ -170,6 +170,7 @@
   .alerts {
     --columns: 76px minmax(0, 1fr) auto;
     position: relative;
+    container-type: inline-size;
     display: flex;
     flex: 1;
     flex-direction: column;
@@ -234,7 +235,7 @@
       max-width: 200px;
     }
   }
-  @media (max-width: 760px) {
+  @container (max-width: 500px) {
     .alerts:not(.table) {
       .alert {
         grid-template: 22px 26px / auto minmax(0, 1fr) auto auto;

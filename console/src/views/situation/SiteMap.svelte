@@ -12,8 +12,11 @@
   import Mark from '../../ui/Mark.svelte';
   import { bounds, countries, metresPerUnit, project, type Point } from './geography';
 
+  /** Only what is at or below `path` is shown. */
+  let { path }: { path?: string } = $props();
+
   const sites = useSites();
-  const placed = new Resource((signal) => find({ positioned: true, limit: 1000 }, signal), 3000);
+  const placed = new Resource((signal) => find({ path, positioned: true, limit: 1000 }, signal), 3000);
   const land = new Resource(countries);
   let width = $state(0);
   let height = $state(0);
@@ -56,9 +59,11 @@
       );
     return near(1) && !near(-1);
   };
+  /** On a small map the labels would cover each other, so only abnormal pins have one. */
+  const small = $derived(width < 520 || height < 300);
   const fitted = $derived.by(() => {
     const [left, top, right, bottom] = bounds(pins.map((pin) => pin.at));
-    const scale = Math.min((width - 320) / (right - left), (height - 96) / (bottom - top));
+    const scale = Math.min((width - (small ? 128 : 320)) / (right - left), (height - 96) / (bottom - top));
     return {
       x: (left + right) / 2,
       y: (top + bottom) / 2,
@@ -125,14 +130,21 @@
         {const [left, top] = $derived(screen(pin.at))}
         {const tone = $derived(toneOf(pin.status))}
         <a
-          class={['pin badge', { abnormal: isAbnormal(tone), flipped: flipped(pin.at) }]}
+          class={[
+            'pin badge',
+            {
+              abnormal: isAbnormal(tone),
+              bare: small && !isAbnormal(tone),
+              flipped: small ? left > width / 2 : flipped(pin.at),
+            },
+          ]}
           data-tone={tone}
           style:left="{left}px"
           style:top="{top}px"
           title="{pin.name}: {pin.status}"
           href={route.panel({ context: pin.path })}
         >
-          <Mark {tone} label={pin.status} />{pin.name}
+          <Mark {tone} label={pin.status} /><span>{pin.name}</span>
         </a>
       {/each}
       <div class="zoom stack">
@@ -178,6 +190,11 @@
   .pin.flipped {
     flex-direction: row-reverse;
     translate: calc(14px - 100%) -50%;
+  }
+  .bare:not(:hover, :focus-visible) {
+    gap: 0;
+    padding: 0 5px;
+    font-size: 0;
   }
   polyline {
     stroke: var(--neutral);

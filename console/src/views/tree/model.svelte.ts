@@ -11,7 +11,9 @@ const PAGE = 500;
 
 /** What every node has for its own administration. The Network and Admin views show these. */
 const SYSTEM = new Set(
-  'alerts channels events exports links maintenance mounts roles routes rules searches system users'.split(' '),
+  'alerts channels dashboards events exports links maintenance mounts roles routes rules searches system users'.split(
+    ' ',
+  ),
 );
 
 export interface Row {

@@ -1,0 +1,109 @@
+<!-- The history of a variable that is not a number: when it had which value. -->
+<script lang="ts">
+  import { api, at } from '../api/http';
+  import { Resource } from '../api/resource.svelte';
+  import { duration, exact, SECOND } from '../format/time';
+  import { isAbnormal, toneOf } from '../format/tones';
+  import { display } from '../format/values';
+  import { caption } from '../format/words';
+  import { clock } from '../state/clock.svelte';
+  import Empty from '../ui/Empty.svelte';
+  import Loaded from '../ui/Loaded.svelte';
+  import { iso, rangeOf, type Period } from './period';
+  import { absence, type History } from './series';
+
+  let { address, period }: { address: string; period: Period } = $props();
+
+  const ROWS = 500;
+  const past = new Resource(async (signal) => {
+    const { from, until } = rangeOf(period, clock.read());
+    const query = { from: iso(from), until: iso(until), limit: 40_000 };
+    const history = await api<History>('GET', at('history', address), { query, signal });
+    const states: { from: number; until: number; text: string; good: boolean }[] = [];
+    const samples = [...(history.previous ? [history.previous] : []), ...history.samples];
+    // Nothing is known beyond a full page, or beyond a copy whose owner does not answer.
+    const cut = history.next ?? (history.missing.length ? samples.at(-1)?.time : undefined);
+    const end = cut ? Math.max(from, Date.parse(cut)) : until;
+    for (const { time, value, quality, reason } of samples) {
+      const [start, good, last] = [Math.max(from, Date.parse(time)), quality === 'good', states.at(-1)];
+      const text = good ? display(value, history.type) : `No good value: ${caption(reason || quality || 'gap')}`;
+      if (last?.text === text) continue;
+      if (last) last.until = start;
+      states.push({ from: start, until: end, text, good });
+    }
+    return { history, states, from, length: until - from };
+  }, 15 * SECOND);
+
+  /** Only a device's own state has words whose meaning is known. */
+  const tone = (text: string) => (address.endsWith(':state') && isAbnormal(toneOf(text)) ? toneOf(text) : 'normal');
+</script>
+
+<Loaded from={past}>
+  {#snippet children({ history, states, from, length })}
+    {#each history.missing as node (node.id)}<p class="notice" data-tone="unknown">{absence(node)}</p>{/each}
+    {#if history.next}<p class="notice" data-tone="unknown">
+        There are too many samples: this ends at {exact(history.next)}. Choose a shorter range.
+      </p>{/if}
+    {#if states.length}
+      <div class="band stale" aria-hidden="true">
+        {#each states.slice(-ROWS).filter((state) => state.good) as state, i (i)}
+          <span
+            class="clip small"
+            data-tone={tone(state.text)}
+            title={state.text}
+            style:left="{(100 * (state.from - from)) / length}%"
+            style:width="{(100 * (state.until - state.from)) / length}%"
+          >
+            {state.text}
+          </span>
+        {/each}
+      </div>
+      <!-- svelte-ignore a11y_no_noninteractive_tabindex (a scrolling region must be reachable by keyboard) -->
+      <div class="scroll" role="region" aria-label="Changes" tabindex="0">
+        <table class="table">
+          <thead><tr><th>Since</th><th>Value</th><th class="right">For</th></tr></thead>
+          <tbody>
+            {#each states.slice(-ROWS).reverse() as state, i (i)}
+              <tr class={{ stale: !state.good }}>
+                <td class="number soft">{exact(state.from)}</td>
+                <td class="fill" title={state.text}>{state.text}</td>
+                <td class="right number">{duration(state.until - state.from)}</td>
+              </tr>
+            {/each}
+          </tbody>
+        </table>
+        {#if states.length > ROWS}<p class="pad muted">These are the last {ROWS} of {states.length} changes.</p>{/if}
+      </div>
+    {:else if !history.missing.length}
+      <Empty
+        icon="explore"
+        title="No values in this range"
+        text={history.recording ? 'Choose a longer one.' : 'This variable is not being recorded.'}
+      />
+    {/if}
+  {/snippet}
+</Loaded>
+
+<style>
+  .band {
+    position: relative;
+    flex: none;
+    height: 36px;
+    margin: 16px;
+    overflow: hidden;
+    border-radius: var(--radius);
+  }
+  .band span {
+    position: absolute;
+    min-width: 2px;
+    height: 100%;
+    border-left: 1px solid var(--surface);
+    background: color-mix(in srgb, var(--tone-mark) 35%, var(--surface));
+    color: var(--text);
+    line-height: 36px;
+    text-indent: 8px;
+  }
+  .notice {
+    margin: 16px 16px 0;
+  }
+</style>

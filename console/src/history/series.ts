@@ -1,0 +1,116 @@
+// Loads what a chart draws: one value per step of its grid, and null where none was good.
+import type { components } from '../../../clients/typescript/schema';
+import { api, asProblem, at } from '../api/http';
+import type { MissingNode } from '../api/types';
+import { parseDuration } from '../format/time';
+import { capital } from '../format/words';
+import { durationText, iso, type Grid } from './period';
+import { overRange, type Labels } from './prometheus';
+
+export type History = components['schemas']['History'];
+export type Column = (number | null)[];
+
+export interface Series {
+  labels: Labels;
+  /** `bool` for a boolean, whose values are 0 and 1. */
+  unit: string;
+  values: Column;
+  min?: Column;
+  max?: Column;
+  /** The steps in which an outage began. It may be shorter than a step. */
+  breaks?: number[];
+  /** How much earlier it was, for a series that is drawn for comparison. */
+  shift?: number;
+}
+
+export interface Loaded {
+  series: Series[];
+  /** Why the result is incomplete. */
+  warnings: string[];
+}
+
+export function splitAddress(address: string): [path: string, name: string] {
+  const colon = address.indexOf(':');
+  return colon < 0 ? [address, ''] : [address.slice(0, colon), address.slice(colon + 1)];
+}
+
+export function absence({ name, reason }: MissingNode): string {
+  const why = { timeout: 'it did not answer in time', version: 'its version has no history' }[reason];
+  return `No answer from ${name}: ${why ?? 'it cannot be reached'}`;
+}
+
+/** Between rollups the last good value holds; after a gap nothing does. */
+function columnsOf(history: History, times: number[]) {
+  const out = { values: [] as Column, min: [] as Column, max: [] as Column, breaks: [] as number[] };
+  const length = parseDuration(history.step ?? '');
+  const rollups = history.rollups.map((rollup) => ({ ...rollup, start: Date.parse(rollup.time) }));
+  let next = 0;
+  times.forEach((time, i) => {
+    while ((rollups[next]?.start ?? Infinity) <= time) next++;
+    const latest = rollups[next - 1];
+    const current = latest && time < latest.start + length ? latest : undefined;
+    // An owner that does not answer may have changed since the last sample that is known here.
+    const unknown = history.missing.length > 0 && next === rollups.length;
+    const held = unknown ? null : ((latest ? latest.last : history.initial) ?? null);
+    out.values.push(current ? (current.mean ?? null) : held);
+    out.min.push(current ? (current.min ?? null) : held);
+    out.max.push(current ? (current.max ?? null) : held);
+    if (current?.gap) out.breaks.push(i);
+  });
+  return out;
+}
+
+export async function loadVariable(address: string, grid: Grid, shift: number, signal: AbortSignal): Promise<Loaded> {
+  const times = grid.times.map((time) => time - shift);
+  const query = { from: iso(times[0] ?? 0), until: iso(grid.until - shift), step: durationText(grid.step) };
+  const history = await api<History>('GET', at('history', address), { query, signal });
+  const [path, name] = splitAddress(address);
+  const unit = { duration: 's', bool: 'bool' }[history.type] ?? history.unit ?? '';
+  const columns = columnsOf(history, times);
+  const warnings = history.missing.map(absence);
+  if (!warnings.length && !history.recording && !shift && columns.values.at(-1) === null)
+    warnings.push(`${name} is not being recorded`);
+  // A door that was open for a moment must show as open, not as 3 % open.
+  const values = unit === 'bool' ? columns.max : columns.values;
+  return { series: [{ labels: { path, __name__: name }, unit, shift, ...columns, values }], warnings };
+}
+
+/** One variable that fails does not hide the others. */
+export async function loadVariables(addresses: string[], grid: Grid, shift: number, signal: AbortSignal) {
+  const results = await Promise.allSettled(addresses.map((address) => loadVariable(address, grid, shift, signal)));
+  if (results[0]?.status === 'rejected' && results.every((r) => r.status === 'rejected')) throw results[0].reason;
+  return merged(
+    results.map((r) => (r.status === 'fulfilled' ? r.value : { series: [], warnings: [asProblem(r.reason).message] })),
+  );
+}
+
+export async function loadQuery(query: string, unit: string, grid: Grid, shift: number, signal: AbortSignal) {
+  const start = (grid.times[0] ?? 0) - shift;
+  const { result, warnings } = await overRange(query, start, grid.until - shift, grid.step, signal);
+  const series = result.map(({ metric, values: samples }): Series => {
+    const values: Column = grid.times.map(() => null);
+    for (const [seconds, text] of samples) {
+      const i = Math.round((seconds * 1000 - start) / grid.step);
+      if (i < values.length && Number.isFinite(Number(text))) values[i] = Number(text);
+    }
+    return { labels: metric, unit, values, shift };
+  });
+  return { series, warnings };
+}
+
+export const merged = (parts: Loaded[]): Loaded => ({
+  series: parts.flatMap((part) => part.series),
+  warnings: [...new Set(parts.flatMap((part) => part.warnings))].map(capital),
+});
+
+/** The mean is that of the steps, so it is weighted by time. `last` is null during a gap. */
+export function summary({ values, min = values, max = values }: Series) {
+  const good = (column: Column) => column.filter((value) => value !== null);
+  const known = good(values);
+  if (!known.length) return { min: null, mean: null, max: null, last: null };
+  const mean = known.reduce((sum, value) => sum + value, 0) / known.length;
+  return { min: Math.min(...good(min)), mean, max: Math.max(...good(max)), last: values.at(-1) ?? null };
+}
+
+/** Whether values of a type make a line. Others have a list of states, or no history. */
+export const isCharted = (type: string) => ['int64', 'float64', 'duration', 'bool'].includes(type);

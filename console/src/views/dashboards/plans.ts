@@ -1,0 +1,43 @@
+// The images of site plans. Each is a context below its dashboard.
+import { apply, children, create } from '../../api/tree';
+import { base } from '../../format/paths';
+import { resolve, type Dashboard, type Widget } from './model';
+
+const MAX_BYTES = 512 * 1024;
+const MAX_SIDE = 4096;
+/** The names of the images that the editor has uploaded, and may remove again. */
+const UPLOADED = /^plan-[0-9a-f]{8}$/;
+
+/** A picture as the node stores it: PNG or JPEG of limited size, in base64. */
+export async function encoded(file: File): Promise<string> {
+  const bitmap = await createImageBitmap(file).catch(() => {
+    throw new Error(`${file.name} is not a picture. Use PNG, JPEG or WebP; export SVG or PDF as one of them.`);
+  });
+  const longest = Math.max(bitmap.width, bitmap.height);
+  let blob: Blob | undefined = /^image\/(png|jpeg)$/.test(file.type) && longest <= MAX_SIDE ? file : undefined;
+  for (let side = Math.min(longest, 2400); !blob || blob.size > MAX_BYTES; side *= 0.8) {
+    const [width, height] = [Math.ceil((bitmap.width * side) / longest), Math.ceil((bitmap.height * side) / longest)];
+    const canvas = new OffscreenCanvas(width, height);
+    const pen = canvas.getContext('2d');
+    if (!pen) throw new Error('The browser cannot scale the picture');
+    pen.fillStyle = '#fff'; // JPEG has no transparency
+    pen.fillRect(0, 0, width, height);
+    pen.drawImage(bitmap, 0, 0, width, height);
+    blob = await canvas.convertToBlob({ type: 'image/jpeg', quality: 0.85 });
+  }
+  return btoa(Array.from(new Uint8Array(await blob.arrayBuffer()), (byte) => String.fromCharCode(byte)).join(''));
+}
+
+export async function upload({ context }: Dashboard, image: string): Promise<string> {
+  const path = `${context.path}/plan-${crypto.randomUUID().slice(0, 8)}`;
+  await create(path, 'site-plan', '', { values: { image }, texts: {} });
+  return path;
+}
+
+/** Removes the uploaded images that no widget shows any more. */
+export async function removeUnused({ context, root }: Dashboard, widgets: Widget[]): Promise<void> {
+  const used = widgets.map((widget) => resolve(root, widget.path ?? '/'));
+  const all = (await children(context.path)).children;
+  const unused = all.filter((c) => c.kind === 'site-plan' && UPLOADED.test(base(c.path)) && !used.includes(c.path));
+  if (unused.length) await apply(unused.map(({ path }) => ({ path, remove: {} })));
+}

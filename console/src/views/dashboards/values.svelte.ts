@@ -1,0 +1,166 @@
+// The current values that widgets show, each with what is wrong with it.
+import { createContext } from 'svelte';
+import { asProblem } from '../../api/http';
+import { Readings } from '../../api/readings.svelte';
+import { Resource } from '../../api/resource.svelte';
+import { describe } from '../../api/tree';
+import type { Context } from '../../api/types';
+import { parseDuration, SECOND } from '../../format/time';
+import { isAbnormal, toneOf, type Tone } from '../../format/tones';
+import { display, quantity } from '../../format/values';
+import { capital, caption } from '../../format/words';
+import { instant, type Labels } from '../../history/prometheus';
+import { confined } from '../../history/promql';
+import { splitAddress } from '../../history/series';
+import { alerts } from '../../state/alerts.svelte';
+import { clock } from '../../state/clock.svelte';
+import { limitTone, resolve, watchedBy, type Widget } from './model';
+
+export interface Shown {
+  labels: Labels;
+  text: string;
+  number?: number;
+  unit?: string;
+  type?: string;
+  /** A limit is reached, or an alert is active. Never set together with `doubt`. */
+  alarm?: { tone: Tone; word: string };
+  /** Why the value is not good, and since when. */
+  doubt?: { tone: Tone; word: string; detail?: string; since?: string | number };
+  loading?: boolean;
+}
+
+const RANK: (Tone | undefined)[] = ['critical', 'error', 'warning'];
+const unknown = (word: string, detail?: string, since?: number) => ({ tone: 'unknown' as const, word, detail, since });
+
+function alarmOf(number: number | undefined, widget: Widget, { path, __name__: name }: Labels): Shown['alarm'] {
+  const alert = alerts.active.find((a) => a.path === path && a.variable === name && isAbnormal(toneOf(a.severity)));
+  const tones = [limitTone(number, widget), alert && toneOf(alert.severity)];
+  const tone = RANK.find((one) => tones.includes(one));
+  return tone && { tone, word: capital(tone) };
+}
+
+/** The variables of a whole dashboard, on one stream. */
+export class Board {
+  #root: () => string;
+  #contexts: Resource<Map<string, Context | string>>;
+  #readings: Readings;
+
+  constructor(root: () => string, widgets: () => Widget[]) {
+    this.#root = root;
+    const resolved = (addresses: string[]) => [...new Set(addresses.map((a) => resolve(root(), a)))].sort();
+    const watched = $derived(resolved(widgets().flatMap(watchedBy)));
+    const targets = $derived(resolved(widgets().flatMap((widget) => widget.target ?? [])));
+    const paths = $derived([...new Set([...watched, ...targets].map((a) => splitAddress(a)[0]))].join(' '));
+    // A watch ends as a whole if one of its addresses is gone, so only those that exist are watched.
+    this.#contexts = new Resource(async (signal) => {
+      const one = async (path: string) => {
+        const context = await describe(path, signal).catch((error) => {
+          const { kind, message } = asProblem(error);
+          return ['not-found', 'denied'].includes(kind) ? message : Promise.reject(error);
+        });
+        return [path, context] as const;
+      };
+      return new Map(await Promise.all(paths.split(' ').filter(Boolean).map(one)));
+    }, 15 * SECOND);
+    this.#readings = new Readings(() => watched.filter((address) => this.#variable(address)));
+    $effect(() => {
+      if (this.#readings.problem) this.#contexts.refresh();
+    });
+  }
+
+  get root(): string {
+    return this.#root();
+  }
+
+  /** Undefined while it is loading, null if it is gone or hidden. */
+  context(path: string): Context | null | undefined {
+    const found = this.#contexts.value?.get(path);
+    return typeof found === 'string' ? null : found;
+  }
+
+  #variable(address: string) {
+    const [path, name] = splitAddress(address);
+    return this.context(path)?.variables.find((variable) => variable.name === name);
+  }
+
+  /** The value of a variable, given its address as the dashboard stores it. */
+  shown(stored: string, widget: Widget): Shown {
+    const address = resolve(this.root, stored);
+    const [path, name] = splitAddress(address);
+    const labels = { path, __name__: name };
+    const reading = this.#readings.get(path, name);
+    if (this.context(path) !== undefined && !this.#variable(address))
+      return { labels, text: '–', doubt: unknown('Not found', `${address} does not exist, or you may not see it`) };
+    if (!reading) {
+      const problem = this.#contexts.problem ?? this.#readings.problem;
+      return { labels, text: '–', doubt: problem && unknown('No value', problem.message), loading: !problem };
+    }
+    const { value, type, quality, reason } = reading;
+    const unit = type === 'duration' ? 's' : reading.unit;
+    const numeric = value !== null && ['int64', 'float64', 'bool'].includes(type) ? Number(value) : undefined;
+    const number = value !== null && type === 'duration' ? parseDuration(String(value)) / SECOND : numeric;
+    const shown = { labels, text: display(value, type, reading.unit), number, unit, type };
+    if (quality === 'good' && Number.isNaN(number)) return { ...shown, doubt: unknown('Not a number') };
+    if (quality === 'good') return { ...shown, alarm: alarmOf(number, widget, labels) };
+    const since = reading.since ?? reading.time;
+    return { ...shown, doubt: { tone: toneOf(quality), word: caption(reason ?? quality), since } };
+  }
+}
+
+export const [useBoard, provideBoard] = createContext<Board>();
+
+/** A query's answer that is older than this is no longer shown as current. */
+const OUTDATED = 40 * SECOND;
+
+/** The values of one widget: those of its variables, or the result of its query. */
+export class Values {
+  #board = useBoard();
+  #widget: () => Widget;
+  #answer: Resource<(Awaited<ReturnType<typeof instant>> & { time: number }) | null>;
+
+  constructor(widget: () => Widget) {
+    this.#widget = widget;
+    const query = $derived(this.query);
+    this.#answer = new Resource(async (signal) => {
+      const time = clock.read();
+      return query ? { ...(await instant(query, signal)), time } : null;
+    }, 5 * SECOND);
+  }
+
+  /** The widget's query in this node's terms. */
+  get query(): string {
+    const { query } = this.#widget();
+    return query ? confined(query, this.#board.root) : '';
+  }
+
+  /** Why the whole result of the query is in doubt. */
+  get doubt(): Shown['doubt'] {
+    const { value, problem } = this.#answer;
+    if (problem) return unknown(value ? 'Out of date' : 'Query failed', problem.message, value?.time);
+    if (value && clock.now - value.time > OUTDATED) return unknown('Out of date', undefined, value.time);
+    if (value?.warnings.length) return unknown('Incomplete', value.warnings.join('\n'));
+    return value?.rows.length === 0 ? unknown('No value', 'The query found no good value') : undefined;
+  }
+
+  get all(): Shown[] {
+    const widget = this.#widget();
+    if (!widget.query) return (widget.variables ?? []).map((address) => this.#board.shown(address, widget));
+    const { unit } = widget;
+    const doubt = this.doubt;
+    return (this.#answer.value?.rows ?? []).map(({ labels, value }) => {
+      const shown = { labels, text: quantity(value, unit), number: value, unit };
+      if (!Number.isFinite(value)) return { labels, text: '–', doubt: unknown('Not a number') };
+      // One device's value is complete even if another node is missing. A total is not.
+      if (doubt && !(doubt.word === 'Incomplete' && labels.path)) return { ...shown, doubt };
+      return { ...shown, alarm: alarmOf(value, widget, labels) };
+    });
+  }
+
+  get one(): Shown {
+    const [first, ...others] = this.all;
+    const detail = 'The query must return one series. Combine them, for example with sum() or max().';
+    if (others.length) return { labels: {}, text: '–', doubt: unknown(`${others.length + 1} series`, detail) };
+    if (first && this.doubt) return { ...first, alarm: undefined, doubt: this.doubt };
+    return first ?? { labels: {}, text: '–', doubt: this.doubt, loading: !this.doubt };
+  }
+}

@@ -1,0 +1,51 @@
+<script lang="ts">
+  import { isSuppressed } from '../../../api/alerts';
+  import { within } from '../../../format/paths';
+  import { severityRank } from '../../../format/tones';
+  import { alerts } from '../../../state/alerts.svelte';
+  import { useSites } from '../../../state/overview.svelte';
+  import Empty from '../../../ui/Empty.svelte';
+  import Loaded from '../../../ui/Loaded.svelte';
+  import AlertList from '../../alerts/AlertList.svelte';
+  import { resolve, type Widget } from '../model';
+  import { useBoard } from '../values.svelte';
+  import Area from './Area.svelte';
+
+  let { widget }: { widget: Widget } = $props();
+
+  const [board, sites] = [useBoard(), useSites()];
+  const path = $derived(resolve(board.root, widget.path ?? '/'));
+  const open = $derived(
+    alerts.value?.filter(
+      (alert) =>
+        within(alert.path, path) &&
+        severityRank(alert.severity) <= severityRank(widget.severity || 'debug') &&
+        (!isSuppressed(alert) || alert.suppressed === 'root-cause'),
+    ) ?? [],
+  );
+  const cut = $derived(sites.unreachable.filter((site) => within(site.path, path) || within(path, site.path)));
+</script>
+
+<Loaded from={alerts}>
+  {#if open.length}
+    <div class="list"><AlertList items={open} /></div>
+  {:else if cut.length}
+    <Empty
+      icon="offline"
+      title="No open alerts are known"
+      text="{cut.map((site) => sites.title(site)).join(', ')} cannot be reached and may have some."
+    />
+  {:else}
+    <Area {path}><Empty icon="check" title="No open alerts" /></Area>
+  {/if}
+</Loaded>
+
+<style>
+  .list {
+    display: flex;
+    flex: 1;
+    flex-direction: column;
+    min-height: 0;
+    border-top: 1px solid var(--line);
+  }
+</style>

@@ -1,0 +1,69 @@
+<script lang="ts">
+  import { namesOf } from '../../../history/names';
+  import { useSites } from '../../../state/overview.svelte';
+  import { route } from '../../../state/route.svelte';
+  import Mark from '../../../ui/Mark.svelte';
+  import type { Widget } from '../model';
+  import { Values } from '../values.svelte';
+  import Verdict from './Verdict.svelte';
+
+  let { widget }: { widget: Widget } = $props();
+
+  const ROWS = 200;
+  const sites = useSites();
+  const values = new Values(() => widget);
+  const all = $derived(values.all);
+  const rows = $derived(all.slice(0, ROWS));
+  const names = $derived(
+    namesOf(
+      rows.map((row) => row.labels),
+      sites,
+    ),
+  );
+</script>
+
+{#if values.doubt}
+  <p class="row stale doubt"><Verdict of={values} /><span class="clip hint">{values.doubt.detail}</span></p>
+{/if}
+<!-- svelte-ignore a11y_no_noninteractive_tabindex (a scrolling region must be reachable by keyboard) -->
+<div class="scroll" role="region" aria-label="Values" tabindex="0">
+  <table class="table">
+    <tbody>
+      {#each rows as row, i (i)}
+        <tr class={{ stale: row.doubt }}>
+          <td class="fill soft" title={names[i]}>
+            {#if row.labels.path}<a href={route.panel({ context: row.labels.path })}>{names[i]}</a>{:else}{names[
+                i
+              ]}{/if}
+          </td>
+          <td class={['right number', { toned: row.alarm }]} data-tone={row.alarm?.tone}>
+            {#if row.alarm}<Mark tone={row.alarm.tone} label={row.alarm.word} size={10} />{/if}
+            {#if row.doubt && !values.doubt}<Verdict of={row} />{/if}
+            {row.text}
+          </td>
+        </tr>
+      {/each}
+    </tbody>
+  </table>
+  {#if all.length > ROWS}<p class="pad hint">These are the first {ROWS} of {all.length} series.</p>{/if}
+</div>
+
+<style>
+  .doubt {
+    flex: none;
+    padding: 4px 16px;
+  }
+  .doubt > :global(:first-child) {
+    flex: none;
+  }
+  .table .fill {
+    min-width: 64px;
+    padding-right: 0;
+  }
+  .right {
+    font-weight: 500;
+  }
+  tr:first-child > td {
+    border-top: 1px solid var(--line);
+  }
+</style>
