@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 
 	"banyan/access"
 	"banyan/model"
@@ -60,6 +61,7 @@ func (a *Auth) listMethods(ctx context.Context, by access.Principal, _ controlle
 		}
 		table.Rows = append(table.Rows, []model.Value{model.String(user.Path.Base()), model.String(method), model.String(detail)})
 	}
+	slices.SortFunc(table.Rows, func(a, b []model.Value) int { return strings.Compare(a[0].Text(), b[0].Text()) })
 	return []model.Argument{{Name: "users", Value: model.TableValue(table)}}, nil
 }
 
