@@ -105,8 +105,8 @@ func (l *life) settle(ctx context.Context) Device {
 		l.refuse(faultDisabled, model.Errorf(model.KindUnavailable, "the device is switched off; set %s to true", SettingEnabled))
 		return nil
 	}
-	if l.refused == nil && l.kind.elsewhere != nil {
-		if err := l.kind.elsewhere(l.kind.name); err != nil {
+	if member, pinned := l.settings[SettingMember]; pinned && l.refused == nil && l.kind.elsewhere != nil {
+		if err := l.kind.elsewhere(member.Text()); err != nil {
 			l.refuse(faultClass{StateDisabled, model.QualityStale}, err)
 			return nil
 		}

@@ -26,9 +26,10 @@ type Config struct {
 	// always: what is published to a context that is gone is dropped. Required.
 	Sink func(id model.ContextID) Sink
 
-	// Elsewhere says why devices of a kind do not run on this machine, or returns nil. They are shown
-	// as disabled, with their values stale. It is asked when a device starts. Optional.
-	Elsewhere func(kind string) error
+	// Elsewhere says why a device with this value of SettingMember does not run on this machine, or
+	// returns nil. It is shown as disabled, with its values stale. It is asked when a device that has
+	// the setting starts. Optional.
+	Elsewhere func(member string) error
 
 	// Log gets what goes wrong with devices. The default is silence.
 	Log hclog.Logger
@@ -101,7 +102,7 @@ type kind struct {
 	driver Driver
 	schema *model.Schema // completed
 
-	elsewhere func(kind string) error // see Config
+	elsewhere func(member string) error // see Config
 }
 
 // New makes a manager without devices. It refuses drivers whose schema is not valid.

@@ -59,7 +59,7 @@ func (g *Group) findLeader(life context.Context, listener string, client net.Con
 	ctx, cancel := context.WithTimeout(life, holdWithin)
 	defer cancel()
 	for more := true; more; more = pause(ctx, retryEvery) {
-		if t := g.term.Load(); t != nil && t.open() && t.listeners[listener].offer(ctx, client) {
+		if l := g.term.Load().accepting(listener); l != nil && l.offer(ctx, client) {
 			return nil, nil, true
 		}
 		if leader = g.leader(); leader == nil || leader.id() == g.id {
@@ -92,11 +92,11 @@ func (g *Group) serveForwarded(ctx context.Context, conn *memberConn, q *request
 	ctx, stop := g.whileLeader(ctx, &g.member)
 	defer stop()
 	for changed := g.changed.next(); ; changed = g.changed.next() {
-		if t := g.term.Load(); t != nil && t.open() && t.listeners[q.Listener] != nil {
+		if l := g.term.Load().accepting(q.Listener); l != nil {
 			if err := errors.Join(send(conn, &reply{}), conn.SetDeadline(time.Time{})); err != nil {
 				return false, err
 			}
-			return t.listeners[q.Listener].offer(ctx, forwardedConn{conn, net.TCPAddrFromAddrPort(from)}), nil
+			return l.offer(ctx, forwardedConn{conn, net.TCPAddrFromAddrPort(from)}), nil
 		}
 		select {
 		case <-changed:

@@ -26,7 +26,7 @@ type GroupConfig struct {
 	Logger hclog.Logger
 	// Version is the program's, for the status.
 	Version string
-	// Listen opens the cluster listener.
+	// Listen opens the cluster listener and the ports of devices.
 	Listen func(address string) (net.Listener, error)
 	// Dial connects to another member; over TCP when nil.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
@@ -81,6 +81,8 @@ type Group struct {
 	gossip    *gossip
 	raft      *raft.Raft
 	reporters reporters
+	ports     ports
+	reloading sync.Mutex // held while the library's options are changed
 
 	leading sync.Mutex // held during a term, and while a copied file is replaced
 	term    atomic.Pointer[Term]
@@ -184,7 +186,12 @@ func (g *Group) startRaft(life context.Context) (err error) {
 
 func (g *Group) startWork(life context.Context, listener net.Listener) *sync.WaitGroup {
 	var work sync.WaitGroup
-	for _, task := range []func(context.Context){g.observe, g.transport.run, g.gossip.run, g.fetchSnapshots, g.compact, g.copyFiles} {
+	g.ports.sockets, g.ports.serve = map[string]net.Listener{}, func(address string, l net.Listener) {
+		work.Go(func() { acceptAll(life, l, func(conn net.Conn) { g.route(life, portPrefix+address, conn) }) })
+	}
+	for _, task := range []func(context.Context){
+		g.observe, g.transport.run, g.gossip.run, g.watchLeader, g.fetchSnapshots, g.compact, g.copyFiles, g.mirrorPorts,
+	} {
 		work.Go(func() { task(life) })
 	}
 	for of := range model.Logs {

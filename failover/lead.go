@@ -65,8 +65,7 @@ func (g *Group) serveTerm(ctx, life context.Context, t *Term) (err error) {
 	running, stop := context.WithCancel(held)
 	defer stop()
 	defer context.AfterFunc(ctx, stop)()
-	t.lost, t.stop = held.Done(), stop
-	context.AfterFunc(running, func() { t.stopping.Store(true) })
+	t.lost, t.stop, t.ending = held.Done(), stop, running.Done()
 	g.leading.Lock()
 	defer g.leading.Unlock()
 	if await(running, func() raft.Future { return g.raft.Barrier(0) }) != nil || g.err() != nil || !t.holds() {

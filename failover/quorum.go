@@ -3,6 +3,7 @@ package failover
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -128,8 +129,8 @@ func (q *Quorum) runCommits(ctx context.Context) (err error) {
 
 // commit replicates a group as one entry, shows it in the tree, and answers.
 func (q *Quorum) commit(group []*pending) error {
-	if fault.Planted(fault.AnswerBeforeCommit) {
-		for _, p := range group {
+	for _, p := range group {
+		if fault.Planted(fault.ConfirmBeforeQuorum) && slices.ContainsFunc(p.commit.Changes, isSet) {
 			p.send(answer{})
 		}
 	}
@@ -145,6 +146,11 @@ func (q *Quorum) commit(group []*pending) error {
 		}
 	}
 	return err
+}
+
+func isSet(c store.Change) bool {
+	_, is := c.(store.Set)
+	return is
 }
 
 func (q *Quorum) replicate(group []*pending) ([]answer, error) {

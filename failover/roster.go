@@ -40,7 +40,8 @@ const (
 	MaxVoters  = 5
 )
 
-// format is the version of the entries and messages that this program understands.
+// format is the version of the entries and messages that this program understands. A leader uses
+// only what Roster.Format has, which rises once all members are upgraded.
 const format = 1
 
 // Member is one server of a cluster.

@@ -89,6 +89,7 @@ func (*snapshotSink) Cancel() error { return nil }
 func (s *snapshotSink) Close() error {
 	g := s.group
 	if s.own {
+		defer g.reached("snapshot taken")
 		return g.raftLog.setSnapshot(&s.meta)
 	}
 	have, err := g.raftLog.snapshot()
@@ -119,6 +120,7 @@ func (g *Group) fetchSnapshots(ctx context.Context) {
 		case meta := <-g.wanted:
 			err := g.fetchSnapshot(ctx, &meta)
 			if err == nil {
+				g.reached("snapshot complete")
 				g.fail(ErrRestart)
 				return
 			}
@@ -147,7 +149,11 @@ func (g *Group) fetchSnapshot(ctx context.Context, meta *raft.SnapshotMeta) erro
 	if err := errors.Join(os.RemoveAll(incoming), durable.MakeDirs(incoming, 0o700)); err != nil {
 		return err
 	}
-	if err := receiveFiles(conn, incoming, func(*fileHeader, string) error { return nil }); err != nil {
+	err = receiveFiles(conn, incoming, func(*fileHeader, string) error {
+		g.reached("snapshot file received")
+		return nil
+	})
+	if err != nil {
 		return err
 	}
 	if answer.Roster == nil {
@@ -187,6 +193,7 @@ func (g *Group) serveSnapshot(ctx context.Context, conn net.Conn, index uint64) 
 	if err := g.store.CopyTo(ctx, filepath.Join(dir, databaseFile)); err != nil {
 		return err
 	}
+	g.reached("snapshot copied")
 	files, err := listFiles(dir, ".")
 	if err != nil {
 		return err
@@ -280,12 +287,12 @@ func (g *Group) compact(ctx context.Context) {
 		if g.raftLog.checked(errors.Join(err, problem)) != nil || last-first < 2*max(tail, 1) {
 			continue
 		}
-		options := g.raft.ReloadableConfig()
-		options.TrailingLogs = max(tail, 1)
-		if err = g.raft.ReloadConfig(options); err == nil {
+		if err = g.reload(func(c *raft.ReloadableConfig) { c.TrailingLogs = max(tail, 1) }); err == nil {
 			err = await(ctx, func() raft.Future { return g.raft.Snapshot() })
 		}
-		if err != nil && ctx.Err() == nil {
+		if err == nil {
+			g.reached("log compacted")
+		} else if ctx.Err() == nil {
 			g.log.Debug("the log was not compacted", "error", err)
 		}
 	}

@@ -17,13 +17,15 @@ type report struct {
 	Voter   bool   `json:"voter"`
 	Leader  bool   `json:"leader"`
 	Version string `json:"version"`
+	// Ports are the addresses at which it listens for devices.
+	Ports []string `json:"ports,omitempty"`
 }
 
 func (g *Group) report() report {
 	_, leader := g.raft.LeaderWithID()
 	return report{
 		Term: g.raft.CurrentTerm(), Last: g.raft.LastIndex(), Applied: g.raft.AppliedIndex(), Copied: g.copied.Load(),
-		Voter: g.servers()[g.id], Leader: leader == g.id, Version: g.cfg.Version,
+		Voter: g.servers()[g.id], Leader: leader == g.id, Version: g.cfg.Version, Ports: g.ports.addresses(),
 	}
 }
 
@@ -125,6 +127,20 @@ func (t *Term) Status(ctx context.Context) []MemberStatus {
 		}
 	}
 	return statusOf(members, reports, func(i int) bool { return servers[members[i].id()] })
+}
+
+// AllRunThisVersion reports whether every member is up and runs the leader's version of the program.
+// If so, it first commits that version's format, which shuts out programs that do not know it.
+func (t *Term) AllRunThisVersion(ctx context.Context) bool {
+	for _, m := range t.Status(ctx) {
+		if !m.Leaving && (!m.Up || m.Version != t.group.cfg.Version) {
+			return false
+		}
+	}
+	return t.group.Roster().Format == format || t.changeRoster(func(r *Roster) error {
+		r.Format = format
+		return nil
+	}) == nil
 }
 
 // Health is Status as gossip knows it, without asking anybody. Only Voter and Up are set.

@@ -23,10 +23,11 @@ type Term struct {
 	number uint64
 	lost   <-chan struct{} // closed when the leadership is over
 	stop   func()          // stops the node
+	ending <-chan struct{} // closed when the node is to stop
 
 	listeners map[string]*handoff
+	ports     sync.Map // the *handoff of each listening device, by address
 	serving   atomic.Bool
-	stopping  atomic.Bool
 	dissolved atomic.Bool
 
 	changing sync.Mutex // held while the roster is changed
@@ -65,7 +66,24 @@ func (t *Term) Serving() {
 	t.group.changed.ring()
 }
 
-func (t *Term) open() bool { return t.serving.Load() && !t.stopping.Load() }
+func (t *Term) open() bool { return t.serving.Load() && !t.stopping() }
+
+func (t *Term) stopping() bool {
+	select {
+	case <-t.ending:
+		return true
+	default:
+		return false
+	}
+}
+
+// accepting returns the listener of a name while the node serves, or nil.
+func (t *Term) accepting(name string) *handoff {
+	if t == nil || !t.open() {
+		return nil
+	}
+	return t.listener(name)
+}
 
 // Self is this member.
 func (t *Term) Self() Member { return t.group.member }

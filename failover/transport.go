@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"net"
+	"sync/atomic"
 	"time"
 
 	"banyan/model"
@@ -22,10 +23,17 @@ type transport struct {
 	group   *Group
 	streams *handoff
 	calls   chan raft.RPC
+
+	started   time.Time
+	heartbeat atomic.Int64 // the last of the current term, in nanoseconds since started
+}
+
+func (t *transport) sinceHeartbeat() time.Duration {
+	return time.Since(t.started) - time.Duration(t.heartbeat.Load())
 }
 
 func newTransport(ctx context.Context, g *Group) *transport {
-	t := &transport{group: g, streams: newHandoff(memberAddress(g.id)), calls: make(chan raft.RPC, 1)}
+	t := &transport{group: g, streams: newHandoff(memberAddress(g.id)), calls: make(chan raft.RPC, 1), started: time.Now()}
 	t.NetworkTransport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Logger: quiet{g.log.Named("raft")}, MaxPool: 3, Timeout: appendWithin, MsgpackUseNewTimeFormat: true,
 		Stream: streamLayer{t.streams, func(to raft.ServerID) (net.Conn, error) {
@@ -66,6 +74,7 @@ func (t *transport) run(ctx context.Context) {
 			pass(call)
 			return
 		}
+		t.heartbeat.Store(int64(time.Since(t.started)))
 		call.Respond(&raft.AppendEntriesResponse{RPCHeader: raft.RPCHeader{ProtocolVersion: beat.ProtocolVersion}, Term: beat.Term, Success: true}, nil)
 		select {
 		case t.calls <- raft.RPC{Command: beat, RespChan: make(chan raft.RPCResponse, 1)}:

@@ -32,6 +32,8 @@ const (
 	LoopComesBack Name = "loop-comes-back"
 	// AnswerBeforeCommit: a write is confirmed before it is durable, so that kill -9 right after the answer loses it.
 	AnswerBeforeCommit Name = "answer-before-commit"
+	// ConfirmBeforeQuorum: a cluster confirms a setting before a majority has it, so that a later read may miss it.
+	ConfirmBeforeQuorum Name = "confirm-before-quorum"
 	// StaleNeverSet: a dead link puts no overlay on its mount, so that old values go on being called good.
 	StaleNeverSet Name = "stale-never-set"
 	// GoodBeforeCatchUp: the overlay ends with the reconnect and not when the told heads are applied, so that values from before the
@@ -90,6 +92,6 @@ func Names() []Name {
 		InvitationTwice, RevokedStaysOpen, LeafNotRenewed, BackupWithoutLog, SynchronousNormal, NamesNotKept, RenameWithoutFsync,
 		FsyncTriedAgain, FailedWriteGoesOn, StrangersStay, StrangersInFront, FramesUnpaced, FieldsNotCounted,
 		MountsNotCounted, GoneCountsForever, RingOfAnyBytes, RingOfOneNeighbour, RequestsAllAtOnce, RequestsUnpaced,
-		AckAnyOccurrence, StaleClearsAlert,
+		AckAnyOccurrence, StaleClearsAlert, ConfirmBeforeQuorum,
 	}
 }

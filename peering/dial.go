@@ -102,7 +102,9 @@ func (h *Hub) connectTo(ctx context.Context, link string, to Destination, config
 func (l *link) addresses() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.Concat(l.cfg.Addresses[l.first:], l.cfg.Addresses[:l.first])
+	all := l.allAddresses()
+	first := l.first % len(all)
+	return slices.Concat(all[first:], all[:first])
 }
 
 // noteAddress is called when a connection has ended. If it did not last, as when either end refuses
@@ -112,7 +114,7 @@ func (l *link) noteAddress(address string, lasted time.Duration) {
 	defer l.mu.Unlock()
 	l.first = 0
 	if l.cfg.Dials && lasted < steadyTime {
-		l.first = (slices.Index(l.cfg.Addresses, address) + 1) % len(l.cfg.Addresses)
+		l.first = slices.Index(l.allAddresses(), address) + 1
 	}
 }
 

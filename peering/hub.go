@@ -69,6 +69,10 @@ type HubConfig struct {
 	// Confirm is asked before this node tells its epoch to a peer, and fails if another member of its
 	// cluster has taken over: the peer would take the old epoch for a clone. Nil on a single node.
 	Confirm func(ctx context.Context) error
+	// Members returns the link addresses of this cluster's members; nil on a single node. Learned is
+	// told when those of a peer have changed.
+	Members func() []string
+	Learned func(ctx context.Context, link string, members []string)
 	// Permitted is told what a consumer lets this node enrol, in place of what it said before; nil for nobody.
 	Permitted func(p Permitted)
 	// Twins is told of two nodes with one ID that take turns at a link, and where they were last; nil for nobody.

@@ -25,6 +25,9 @@ type LinkConfig struct {
 	Refusal   pki.Refusal
 	Refused   bool // the link may not be used now, for the reason Refusal
 
+	FollowMembers bool     // a peer that is a cluster is also dialled where it says that its members are
+	Members       []string // those addresses as they were stored, for the link's start
+
 	Exports []Export // what is shown; of a provider
 	Mounts  []Mount  // what is mounted, and where; of a consumer
 
@@ -70,7 +73,8 @@ func (l *link) beat() time.Duration {
 // sameLink reports whether two are the same but for what they carry.
 func (c *LinkConfig) sameLink(other *LinkConfig) bool {
 	return c.Name == other.Name && c.Peer == other.Peer && c.Role == other.Role && c.Dials == other.Dials &&
-		slices.Equal(c.Addresses, other.Addresses) && c.Proxy == other.Proxy && c.Beat == other.Beat && c.Refused == other.Refused && c.Refusal == other.Refusal
+		slices.Equal(c.Addresses, other.Addresses) && c.Proxy == other.Proxy && c.Beat == other.Beat && c.Refused == other.Refused && c.Refusal == other.Refusal &&
+		c.FollowMembers == other.FollowMembers
 }
 
 // link is one running link: one proven connection with what it carries, which are feeds at a consumer and sessions of exports at a provider.
@@ -96,6 +100,8 @@ type link struct {
 	hurry    chan struct{}    // capacity 1: the next try is to come now
 	news     chan struct{}    // capacity 1: there is something new to tell the peer about this end
 	shunned  brake            // who broke the protocol is not heard for a while
+
+	members []string // addresses of the peer's members, if it is a cluster
 
 	// Of a consumer.
 	feeds []*feed // in the order of their names
@@ -125,6 +131,9 @@ func newLink(hub *Hub, cfg LinkConfig) *link {
 	}
 	if len(cfg.Known) > 0 {
 		l.known, l.heard = cfg.Known, hub.clock() // it may have been here until just now
+	}
+	if cfg.FollowMembers {
+		l.members = cfg.Members
 	}
 	if cfg.Refused {
 		l.status.State, l.status.Detail = StateDisabled, cfg.Refusal.String()
@@ -167,7 +176,7 @@ func (l *link) run(ctx context.Context) {
 		return
 	}
 	for attempt := 0; ctx.Err() == nil; {
-		began := l.hub.now()
+		began, met := l.hub.now(), l.peerEpoch()
 		conn, err := l.connect(ctx)
 		if err == nil {
 			l.set(StateStarting, "", conn.peer.Address)
@@ -179,7 +188,8 @@ func (l *link) run(ctx context.Context) {
 			l.noteAddress(conn.peer.Address, time.Duration(l.hub.now()-began))
 		}
 		l.lost(err)
-		if time.Duration(l.hub.now()-began) > steadyTime {
+		// A peer that has restarted or failed over is no flapping link, however short its last session.
+		if time.Duration(l.hub.now()-began) > steadyTime || l.peerEpoch() != met {
 			attempt = 0
 		}
 		if l.cfg.Dials {
@@ -187,6 +197,12 @@ func (l *link) run(ctx context.Context) {
 			attempt++
 		}
 	}
+}
+
+func (l *link) peerEpoch() model.Epoch {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.known.Last().Epoch
 }
 
 // finish ends the sessions, telling a consumer why, and closes all connections.

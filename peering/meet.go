@@ -73,6 +73,7 @@ func (l *link) meet(ctx context.Context, conn *provenConn, live bool) (version u
 	l.mu.Lock()
 	l.known = told.Chain
 	l.mu.Unlock()
+	l.learnMembers(ctx, response.GetMembers())
 	return version, nil
 }
 
@@ -121,7 +122,7 @@ func (h *Hub) confirm(ctx context.Context) error {
 
 // ownLife is this node's own life.
 func (h *Hub) ownLife() *linkv1.MeetRequest {
-	life := &linkv1.MeetRequest{Version: protocolVersion, Chain: proto.FromChain(h.cfg.Chain)}
+	life := &linkv1.MeetRequest{Version: protocolVersion, Chain: proto.FromChain(h.cfg.Chain), Members: h.ownMembers()}
 	for _, id := range h.cfg.Restores {
 		life.Restores = append(life.Restores, id[:])
 	}
@@ -154,8 +155,9 @@ func (h *Hub) Meet(ctx context.Context, request *linkv1.MeetRequest) (*linkv1.Me
 	if err != nil { // nothing is wrong with that life: it comes again
 		return nil, proto.Status(err)
 	}
+	l.learnMembers(ctx, request.GetMembers())
 	own := h.ownLife()
-	return &linkv1.MeetResponse{Version: h.speak, Chain: own.GetChain(), Restores: own.GetRestores()}, nil
+	return &linkv1.MeetResponse{Version: h.speak, Chain: own.GetChain(), Restores: own.GetRestores(), Members: own.GetMembers()}, nil
 }
 
 // mostReason bounds what is shown of the other end's words.

@@ -23,18 +23,22 @@ func (h *Hub) succeed(ctx context.Context, who pki.Peer) error {
 // connection stands for as long as it works, and a peer that learnt of a new root only at its end might find that the old one has expired.
 func (h *Hub) Reconnect() {
 	for _, r := range h.all() {
-		r.link.mu.Lock()
-		var conns []*provenConn
-		if r.link.line != nil {
-			conns = append(conns, r.link.line.conn)
-		}
-		if r.link.current != nil {
-			conns = append(conns, r.link.current)
-		}
-		r.link.mu.Unlock()
-		for _, conn := range conns {
-			_ = conn.Close()
-		}
+		r.link.disconnect()
+	}
+}
+
+func (l *link) disconnect() {
+	l.mu.Lock()
+	var conns []*provenConn
+	if l.line != nil {
+		conns = append(conns, l.line.conn)
+	}
+	if l.current != nil {
+		conns = append(conns, l.current)
+	}
+	l.mu.Unlock()
+	for _, conn := range conns {
+		_ = conn.Close()
 	}
 }
 

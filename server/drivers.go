@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"crypto/tls"
+	"net"
 	"path/filepath"
 
 	"banyan/devices"
@@ -35,6 +36,8 @@ type DriverEnv struct {
 	Dir string
 	// Certificate is the node's own for its API, for devices that listen with TLS.
 	Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
+	// Listen opens the TCP ports of devices, on all members of a cluster; nil on a single node.
+	Listen func(address string) (net.Listener, error)
 	// Log is for what concerns no single device.
 	Log hclog.Logger
 }
@@ -60,7 +63,7 @@ func Drivers(env DriverEnv) []devices.Driver {
 		prometheus.Driver{Profiles: env.Profiles},
 		snmp.Driver{Profiles: env.Profiles},
 		snmptrap.Driver{Dir: env.Dir},
-		syslog.Driver{Certificate: env.Certificate},
+		syslog.Driver{Certificate: env.Certificate, Listen: env.Listen},
 		tcp.Driver{},
 	}
 }
@@ -103,9 +106,11 @@ func (n *Node) openProfiles(context.Context) error {
 		Dir: filepath.Join(n.cfg.Data, profilesFolder), Checks: profileChecks(), Log: n.log.Named("profiles"),
 	})
 	if err == nil && n.cfg.Drivers == nil {
-		n.cfg.Drivers = Drivers(DriverEnv{
-			Profiles: n.profiles, Dir: n.cfg.Data, Certificate: n.certificate, Log: n.log.Named("devices"),
-		})
+		env := DriverEnv{Profiles: n.profiles, Dir: n.cfg.Data, Certificate: n.certificate, Log: n.log.Named("devices")}
+		if n.term != nil {
+			env.Listen = n.term.Listen
+		}
+		n.cfg.Drivers = Drivers(env)
 	}
 	return err
 }

@@ -64,7 +64,7 @@ func (n *Node) list() []controller.Module {
 		n.sso.Module(),
 		n.acme.Module(),
 		browser.New(browser.Config{
-			ID: n.ID(), Now: n.cfg.Now, Log: n.log.Named("browser"), API: n.api, FinishSSO: n.sso.FinishSso, Console: n.cfg.Console,
+			ID: n.ID(), Now: n.cfg.Now, Log: n.log.Named("browser"), API: n.api, FinishSSO: n.sso.FinishSso, Console: n.cluster.Console(n.cfg.Console),
 		}).Module(),
 		proxies.Module(n.cfg.TrustedProxies), // after browser, so that its middleware runs first
 		n.catalog.Module(),
@@ -89,6 +89,7 @@ func (n *Node) compose(context.Context) error {
 	n.router = router.New(router.Config{
 		Env: env, Auth: n.auth, Audit: n.audit, Sealer: n.sealer, Reached: n.cfg.Reached,
 		Part: func(c *tree.Context) (controller.Kind, bool) { return n.devices.Part(c) },
+		Gate: func(p *controller.Proposal) error { return n.cluster.Gate(p) },
 	})
 	n.searcher = search.New(env, n.router)
 	n.history = history.New(history.Config{
@@ -131,6 +132,7 @@ func (n *Node) compose(context.Context) error {
 	n.api.Catalog = n.catalog
 	n.cluster = cluster.New(cluster.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Auth: n.auth, Term: n.term, Found: n.found, HostsChanged: n.api.CoverMembers,
+		Announce: func() { n.peers.Hub.AnnounceMembers() },
 	})
 	n.system = system.New(system.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Authority: n.authority, Disk: n.committer, Audit: n.audit, Auth: n.auth,

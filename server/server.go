@@ -129,6 +129,7 @@ func (s *Server) runMember(ctx context.Context) error {
 	return failover.Run(ctx, failover.GroupConfig{
 		Store: files, Logger: s.cfg.Logger.Named("cluster"), Version: s.cfg.Version, Listen: s.cfg.Listen, Dial: s.cfg.Dial, Listeners: listeners,
 		Copied: []string{pki.APIFile, "rules.state", "kept"}, Lead: s.lead, Started: s.cfg.Serving, Reached: s.cfg.Reached,
+		TailEntries: s.cfg.LogTail,
 	})
 }
 

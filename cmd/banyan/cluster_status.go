@@ -20,6 +20,7 @@ type clusterStatus struct {
 	Leader    string       `json:"leader"`
 	Tolerance int          `json:"tolerance"`
 	Members   []memberJSON `json:"members"`
+	Version   string       `json:"version,omitempty"` // of the cluster
 }
 
 type memberJSON struct {
@@ -116,6 +117,7 @@ func (at *client) clusterStatus(ctx context.Context) (*clusterStatus, error) {
 	}
 	status, rows := &clusterStatus{}, tableOf(answer, "members")
 	status.Tolerance, _ = strconv.Atoi(result(answer, "tolerance"))
+	status.Version = result(answer, "version")
 	for i := range rows.rows {
 		cell := func(name string) string { return rows.cell(i, name) }
 		behind, _ := strconv.ParseUint(cell("behind"), 10, 64)
@@ -157,6 +159,9 @@ func (c *cli) printCluster(s *clusterStatus) error {
 		out.add(m.Member, m.Role, state, behind, m.Version, m.Address, m.API)
 	}
 	err := out.write(c.out)
+	if s.Version != "" && slices.ContainsFunc(s.Members, func(m memberJSON) bool { return m.Up && m.Version != s.Version }) {
+		c.note("The cluster version is %s until all members run the same one.", clean(s.Version))
+	}
 	switch {
 	case s.Leader == "":
 		c.note("There is no leader. Start a majority of the voters, or see `banyan cluster recover --help`.")

@@ -2,3 +2,4 @@ kind: host
 poll_interval: 1s
 disks: true
 interfaces: true
+member: ""

@@ -1,6 +1,9 @@
 package host
 
-import "banyan/model"
+import (
+	"banyan/devices"
+	"banyan/model"
+)
 
 // The driver's variables, by their index in the schema.
 const (
@@ -29,6 +32,7 @@ var schema = &model.Schema{
 	Settings: []model.Setting{
 		{Name: "disks", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "Show a child for each local disk, below disks."},
 		{Name: "interfaces", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure, Description: "Show a child for each network interface, below interfaces."},
+		devices.MemberSetting,
 	},
 	Variables: []model.Variable{
 		variableCPUPercent:        {Name: "cpu_percent", Type: model.TypeFloat64, Unit: "%", Description: "Share of time in which cores were busy since the last poll, all cores together."},

@@ -9,3 +9,4 @@ timezone: Europe/Berlin
 source: app.example.org
 encoding: auto
 date_order: ymd
+member: ""

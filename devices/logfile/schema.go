@@ -75,6 +75,7 @@ var schema = &model.Schema{
 		configure("source", model.String(""), "What the events are about where a line names no host."),
 		configure("encoding", model.String("auto"), "Character encoding, like utf-8, utf-16le, windows-1251 or shift_jis. auto detects UTF-8, UTF-16 and Windows-1252."),
 		configure("date_order", model.String(""), "Order of day, month and year in dates like 01/02/2026: dmy, mdy or ymd. If empty, ambiguous dates are not used."),
+		devices.MemberSetting,
 	},
 	Variables: []model.Variable{
 		variableReceived:  {Name: "received", Type: model.TypeInt64, Description: "Events that were read since the device was started."},

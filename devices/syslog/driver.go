@@ -3,6 +3,7 @@ package syslog
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"net"
 	"time"
 
 	"banyan/devices"
@@ -23,6 +24,8 @@ const (
 type Driver struct {
 	// Certificate is the node's own, for devices whose settings have none.
 	Certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)
+	// Listen opens TCP ports; those of this machine when nil.
+	Listen func(address string) (net.Listener, error)
 }
 
 var _ devices.Driver = Driver{}
@@ -91,11 +94,12 @@ type options struct {
 	most          int // bytes of a message that one event takes
 	zone          *time.Location
 	charset       dialect.Charset
+	listen        func(address string) (net.Listener, error) // see Driver
 }
 
 // Open makes a device.
 func (d Driver) Open(s devices.Settings) (devices.Device, error) {
-	o := options{most: int(s["max_message"].Int64())}
+	o := options{most: int(s["max_message"].Int64()), listen: d.Listen}
 	if o.most < leastMessage || o.most > mostMessage {
 		return nil, devices.BadSetting("max_message", "%d is outside of %d to %d", o.most, leastMessage, mostMessage)
 	}

@@ -42,7 +42,12 @@ func listen(ctx context.Context, o *options) (s sockets, err error) {
 		if l.address == "" {
 			continue
 		}
-		if *l.to, err = config.Listen(ctx, "tcp", l.address); err != nil {
+		if o.listen != nil {
+			*l.to, err = o.listen(l.address)
+		} else {
+			*l.to, err = config.Listen(ctx, "tcp", l.address)
+		}
+		if err != nil {
 			return s, cannotListen(l.name, l.address, err)
 		}
 	}

@@ -4007,6 +4007,7 @@ type MeetRequest struct {
 	Refused       *modelv1.Error         `protobuf:"bytes,1,opt,name=refused,proto3" json:"refused,omitempty"`  // the consumer does not take this connection, and why: nothing more comes on it
 	Chain         *modelv1.Chain         `protobuf:"bytes,2,opt,name=chain,proto3" json:"chain,omitempty"`      // the consumer's own life, which the provider judges likewise
 	Restores      [][]byte               `protobuf:"bytes,3,rep,name=restores,proto3" json:"restores,omitempty"`
+	Members       string                 `protobuf:"bytes,5,opt,name=members,proto3" json:"members,omitempty"` // as in MeetResponse
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4069,6 +4070,13 @@ func (x *MeetRequest) GetRestores() [][]byte {
 	return nil
 }
 
+func (x *MeetRequest) GetMembers() string {
+	if x != nil {
+		return x.Members
+	}
+	return ""
+}
+
 type MeetResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Error         *modelv1.Error         `protobuf:"bytes,3,opt,name=error,proto3" json:"error,omitempty"`       // the provider does not take this life of the consumer
@@ -4076,6 +4084,7 @@ type MeetResponse struct {
 	Restores      [][]byte               `protobuf:"bytes,2,rep,name=restores,proto3" json:"restores,omitempty"` // IDs of the restores that the node went through, 16 bytes each, the newest last
 	Version       uint32                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`  // of the protocol, that the provider speaks; 0 is 1
 	Refusal       string                 `protobuf:"bytes,5,opt,name=refusal,proto3" json:"refusal,omitempty"`   // the link may not be used, and the stable name of the reason; error has the words
+	Members       string                 `protobuf:"bytes,6,opt,name=members,proto3" json:"members,omitempty"`   // of a cluster: where its members listen for links, HOST:PORT separated by commas
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4141,6 +4150,13 @@ func (x *MeetResponse) GetVersion() uint32 {
 func (x *MeetResponse) GetRefusal() string {
 	if x != nil {
 		return x.Refusal
+	}
+	return ""
+}
+
+func (x *MeetResponse) GetMembers() string {
+	if x != nil {
+		return x.Members
 	}
 	return ""
 }
@@ -7113,18 +7129,20 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x04link\x18\x02 \x01(\tR\x04link\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x14\n" +
 	"\x05roots\x18\x04 \x03(\fR\x05roots\x121\n" +
-	"\x05terms\x18\x05 \x01(\v2\x1b.banyan.link.v1.ExportTermsR\x05terms\"\xa3\x01\n" +
+	"\x05terms\x18\x05 \x01(\v2\x1b.banyan.link.v1.ExportTermsR\x05terms\"\xbd\x01\n" +
 	"\vMeetRequest\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\rR\aversion\x120\n" +
 	"\arefused\x18\x01 \x01(\v2\x16.banyan.model.v1.ErrorR\arefused\x12,\n" +
 	"\x05chain\x18\x02 \x01(\v2\x16.banyan.model.v1.ChainR\x05chain\x12\x1a\n" +
-	"\brestores\x18\x03 \x03(\fR\brestores\"\xba\x01\n" +
+	"\brestores\x18\x03 \x03(\fR\brestores\x12\x18\n" +
+	"\amembers\x18\x05 \x01(\tR\amembers\"\xd4\x01\n" +
 	"\fMeetResponse\x12,\n" +
 	"\x05error\x18\x03 \x01(\v2\x16.banyan.model.v1.ErrorR\x05error\x12,\n" +
 	"\x05chain\x18\x01 \x01(\v2\x16.banyan.model.v1.ChainR\x05chain\x12\x1a\n" +
 	"\brestores\x18\x02 \x03(\fR\brestores\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\rR\aversion\x12\x18\n" +
-	"\arefusal\x18\x05 \x01(\tR\arefusal\"\x9e\x01\n" +
+	"\arefusal\x18\x05 \x01(\tR\arefusal\x12\x18\n" +
+	"\amembers\x18\x06 \x01(\tR\amembers\"\x9e\x01\n" +
 	"\vKeepRequest\x123\n" +
 	"\akeeping\x18\x01 \x01(\v2\x17.banyan.link.v1.KeepingH\x00R\akeeping\x124\n" +
 	"\x06answer\x18\x02 \x01(\v2\x1a.banyan.link.v1.KeepAnswerH\x00R\x06answer\x12\x1c\n" +

@@ -32,6 +32,7 @@ var Functions = []model.Function{{
 	Results: []model.Field{
 		{Name: "members", Type: model.TypeTable, Description: "One row for each member."},
 		{Name: "tolerance", Type: model.TypeInt64, Description: "How many more voters may fail before the cluster stops."},
+		{Name: "version", Type: model.TypeString, Description: "The last version that all members ran. Newer kinds and settings cannot be used yet."},
 	},
 }, {
 	Name: functionInit, Right: model.RightAdminister, Local: true,
@@ -178,5 +179,8 @@ func (c *Cluster) status(ctx context.Context, _ access.Principal, _ controller.A
 			})
 		}
 	}
-	return []model.Argument{{Name: "members", Value: model.TableValue(table)}, {Name: "tolerance", Value: model.Int64(int64(tolerance))}}, nil
+	return []model.Argument{
+		{Name: "members", Value: model.TableValue(table)}, {Name: "tolerance", Value: model.Int64(int64(tolerance))},
+		{Name: "version", Value: model.String(c.versionName())},
+	}, nil
 }

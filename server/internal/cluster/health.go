@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -56,6 +57,7 @@ func (c *Cluster) watch(ctx context.Context) error {
 		if err := errors.Join(c.storeHosts(ctx), c.cfg.HostsChanged(ctx)); err != nil && ctx.Err() == nil {
 			c.cfg.Log.Warn("the API's certificate does not name every member", "error", err)
 		}
+		c.announce()
 		problem := problemOf(c.cfg.Term.Health())
 		if c.publish(problem); problem != published {
 			c.cfg.Log.Warn("the cluster's health changed", "problem", cmp.Or(problem, "none"))
@@ -68,6 +70,15 @@ func (c *Cluster) watch(ctx context.Context) error {
 		case <-changed:
 		}
 	}
+}
+
+// announce tells peers of a new member. It costs each a reconnection, so a removal waits for the next.
+func (c *Cluster) announce() {
+	addresses := leadership{c.cfg.Term}.LinkAddresses()
+	if slices.ContainsFunc(addresses, func(address string) bool { return !slices.Contains(c.announced, address) }) {
+		c.cfg.Announce()
+	}
+	c.announced = addresses
 }
 
 func (c *Cluster) publish(problem string) {
@@ -86,6 +97,9 @@ func (c *Cluster) checks(ctx context.Context, _ access.Principal) []doctor.Findi
 	members := c.cfg.Term.Status(ctx)
 	if problem := problemOf(members); problem != "" {
 		return []doctor.Finding{doctor.Found("cluster", doctor.Warning, "start the members that are down, or run `banyan cluster replace`", "%s", problem)}
+	}
+	if slices.ContainsFunc(members, func(m failover.MemberStatus) bool { return m.Up && m.Version != c.cfg.Version }) {
+		return []doctor.Finding{doctor.Found("cluster", doctor.Warning, "finish the upgrade", "the members run different versions; the cluster version is %s", c.versionName())}
 	}
 	return []doctor.Finding{doctor.Found("cluster", doctor.OK, "", "%d members; %d may fail", len(members), failover.Tolerance(members))}
 }

@@ -1,8 +1,10 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"sync/atomic"
 
 	"banyan/failover"
 	"banyan/model"
@@ -26,13 +28,26 @@ type Config struct {
 	Found func(failover.Founding)
 	// HostsChanged is called when the result of Hosts may have changed.
 	HostsChanged func(context.Context) error
+	// Announce makes peers learn the members' link addresses.
+	Announce func()
 }
 
 // Cluster is the module.
-type Cluster struct{ cfg Config }
+type Cluster struct {
+	cfg     Config
+	version atomic.Pointer[version] // nil on a single node, and until a new cluster has stored one
+	// announced are the link addresses that peers have been told; only watch uses it after New.
+	announced []string
+}
 
 // New makes the module.
-func New(cfg Config) *Cluster { return &Cluster{cfg} }
+func New(cfg Config) *Cluster {
+	c := &Cluster{cfg: cfg}
+	if cfg.Term != nil {
+		c.announced = leadership{cfg.Term}.LinkAddresses()
+	}
+	return c
+}
 
 // Module registers it with a node. On a single node it does nothing until cluster_init is called.
 func (c *Cluster) Module() controller.Module {
@@ -43,9 +58,14 @@ func (c *Cluster) Module() controller.Module {
 		}}
 	}
 	return controller.Module{
-		Name:    "cluster",
-		Start:   func(ctx context.Context) error { return c.cfg.Auth.Sessions.Store(ctx, c.cfg.Commits, true) },
-		Tasks:   []controller.Task{{Name: "cluster", Run: c.watch}},
+		Name: "cluster",
+		Start: func(ctx context.Context) error {
+			if err := c.loadVersion(ctx); err != nil {
+				return err
+			}
+			return c.cfg.Auth.Sessions.Store(ctx, c.cfg.Commits, true)
+		},
+		Tasks:   []controller.Task{{Name: "cluster", Run: c.watch}, {Name: "cluster version", Run: c.raiseVersion}},
 		Metrics: []prometheus.Collector{metrics{c.cfg.Term}},
 		Checks:  c.checks,
 	}
@@ -71,12 +91,15 @@ func (l leadership) LinkAddresses() (addresses []string) {
 	return addresses
 }
 
-// Pinned keeps devices that read the local machine on the oldest member. On any other they would
-// show another machine's data under the same name.
-func (l leadership) Pinned(kind string) error {
-	home := l.Members()[0]
-	if kind != "host" && kind != "logfile" || home.Key == l.Self().Key {
+// Pinned keeps a device that reads the local machine on one member, the oldest by default. On any
+// other it would show another machine's data under the same name.
+func (l leadership) Pinned(member string) error {
+	members := l.Members()
+	switch member = cmp.Or(member, members[0].Name); {
+	case member == l.Self().Name:
 		return nil
+	case slices.ContainsFunc(members, func(m failover.Member) bool { return m.Name == member }):
+		return model.Errorf(model.KindUnavailable, "the device reads the machine of member %s, and %s is the leader", member, l.Self().Name)
 	}
-	return model.Errorf(model.KindUnavailable, "the device reads the machine of member %s, and %s is the leader", home.Name, l.Self().Name)
+	return model.Errorf(model.KindUnavailable, "the device is pinned to %q, which is not a member of the cluster", member)
 }

@@ -159,6 +159,9 @@ type Config struct {
 	// Reached is called at the steps of a request that is sent until it is answered (made, sent, passed, started, done, recorded, answered), where a test
 	// stops the node; nil where nobody does.
 	Reached func(step string)
+	// LogTail is how many entries of its log a cluster member keeps at least, default 20,000. A member
+	// that misses more copies all data again.
+	LogTail uint64
 	// Now is the node's clock; time.Now when nil.
 	Now func() time.Time
 	// Listen opens the listeners; net.Listen for TCP when nil. A test puts a network of its own here.

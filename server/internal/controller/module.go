@@ -41,8 +41,8 @@ type Cluster interface {
 	Share(name string, content []byte) error
 	// LinkAddresses are where peers reach the members.
 	LinkAddresses() []string
-	// Pinned says why devices of a kind must not run on this member; nil if they may.
-	Pinned(kind string) error
+	// Pinned says why a device that is pinned to a member must not run on this one; nil if it may.
+	Pinned(member string) error
 }
 
 // Module is everything that one feature adds to a node. All fields but Name are optional.

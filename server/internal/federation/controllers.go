@@ -73,6 +73,9 @@ func (k linkKeeper) Check(_ context.Context, p *controller.Proposal) error {
 				return &model.Error{Kind: model.KindUnsupported, Detail: noted + " is noted by the node", Remedy: "call " + links.FunctionReadmit + " of the link"}
 			}
 		}
+		if _, given := p.Given(links.SettingPeerMembers); given {
+			return &model.Error{Kind: model.KindUnsupported, Detail: links.SettingPeerMembers + " is set by the node", Remedy: "set addresses, or follow_members to false"}
+		}
 		if err := offsite.CheckKeep(p); err != nil {
 			return err
 		}

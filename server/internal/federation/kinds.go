@@ -69,7 +69,7 @@ var linkSchema = model.Schema{
 		{Name: links.SettingInvitedTill, Type: model.TypeTime, Right: model.RightAdminister, Local: true, Description: "When the invitation ends."},
 		{Name: links.SettingInvitedBy, Type: model.TypeString, Right: model.RightAdminister, Local: true, Description: "Who made the invitation."},
 		{Name: links.SettingAttempt, Type: model.TypeBytes, Secret: true, Right: model.RightAdminister, Local: true, Description: "By which attempt the invitation was redeemed."},
-	}, []model.Setting{links.BeatSetting}, offsite.KeepSettings, links.LifeSettings),
+	}, []model.Setting{links.BeatSetting}, offsite.KeepSettings, links.LifeSettings, links.MemberSettings),
 	Variables: slices.Concat([]model.Variable{
 		{Name: links.VariableState, Type: model.TypeString, Description: "invited, connecting, starting, up, partial (some of what it carries is not up), idle (it carries nothing), stalled, stale, refused, withdrawn, disabled, revoked."},
 		{Name: links.VariableSince, Type: model.TypeTime, Description: "Since when it is in this state."},

@@ -150,6 +150,7 @@ func (l *Links) configOf(ctx context.Context, c *tree.Context, roots map[model.N
 	}
 	roots[peer] = append(roots[peer], root)
 	cfg.Known = knownLife(c)
+	cfg.FollowMembers, cfg.Members = c.SettingNamed(SettingFollowMembers).Bool(), controller.SplitList(c.SettingNamed(SettingPeerMembers).Text())
 	cfg.Peer, cfg.Role, cfg.Proxy, cfg.Beat = peer, RoleOf(c), l.ProxyOf(ctx, c), c.SettingNamed(SettingBeat).Duration()
 	switch {
 	case c.SettingNamed(SettingRevoked).Bool():

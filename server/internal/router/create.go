@@ -73,7 +73,17 @@ func (r *Router) proposeCreate(ctx context.Context, who access.Principal, q *Req
 	}
 	p := r.proposal(who, controller.OpCreate, q.Path)
 	p.Schema, p.Settings = kind.Schema, slices.Clone(q.Arguments)
-	return p, kind.Controller.Check(ctx, p)
+	return p, r.judge(ctx, &kind, p)
+}
+
+// judge asks the gate and then the controller about a create or a set.
+func (r *Router) judge(ctx context.Context, kind *controller.Kind, p *controller.Proposal) error {
+	if r.gate != nil {
+		if err := r.gate(p); err != nil {
+			return err
+		}
+	}
+	return kind.Controller.Check(ctx, p)
 }
 
 // proposal is one that is judged against what the router looks at.

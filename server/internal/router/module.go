@@ -21,6 +21,8 @@ type Config struct {
 	Sealer *pki.Sealer
 	// Part returns the kind of a context that is part of a device.
 	Part func(*tree.Context) (controller.Kind, bool)
+	// Gate may refuse a create or a set before its controller sees it. Optional.
+	Gate func(*controller.Proposal) error
 	// Reached is called at each step of a durable request, where a test may stop the node.
 	Reached func(step string)
 }
@@ -35,6 +37,7 @@ func New(cfg Config) *Router {
 	r := &Router{
 		node: cfg.Name, tree: cfg.Tree, policies: cfg.Auth.Policies, rules: cfg.Auth.Policies, Kinds: cfg.Kinds, part: cfg.Part,
 		Commits: cfg.Commits, pulse: cfg.Commits.Pulse, Now: cfg.Now, audit: cfg.Audit, log: cfg.Log.Named("router"), sealer: cfg.Sealer,
+		gate: cfg.Gate,
 	}
 	r.Ledger = &ledger{
 		router: r, store: cfg.Store, tree: cfg.Tree, tokens: cfg.Auth.Tokens, now: cfg.Now, log: cfg.Log.Named("requests"), Reached: cfg.Reached,

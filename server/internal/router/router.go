@@ -54,7 +54,8 @@ type Router struct {
 	audit     *audit.Log
 	Ledger    *ledger
 	sealer    *pki.Sealer
-	trial     bool // nothing that is proposed will be done
+	gate      func(*controller.Proposal) error // see Config
+	trial     bool                             // nothing that is proposed will be done
 }
 
 // Execute carries out a request and returns when it is done, refused, or ctx has ended, which ends the owner's work. An error of kind

@@ -81,7 +81,7 @@ func (r *Router) proposeSet(ctx context.Context, who access.Principal, c *tree.C
 	p := r.proposal(who, controller.OpSet, c.Path)
 	p.At, p.Schema, p.Settings = c, c.Schema, slices.Clone(settings)
 	if kind, known := r.Kinds[c.Schema.Kind]; known {
-		if err := kind.Controller.Check(ctx, p); err != nil {
+		if err := r.judge(ctx, &kind, p); err != nil {
 			return nil, err
 		}
 	}

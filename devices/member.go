@@ -1,0 +1,12 @@
+package devices
+
+import "banyan/model"
+
+// SettingMember pins a device that reads the local machine to one member of a failover cluster.
+const SettingMember = "member"
+
+// MemberSetting declares it. A driver with this setting runs only while that member is the leader.
+var MemberSetting = model.Setting{
+	Name: SettingMember, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister,
+	Description: "In a failover cluster, the member whose machine is read; empty for the oldest. The device runs only while that member leads.",
+}
