@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"banyan/devices"
+	"banyan/devices/host"
 	"banyan/durable"
 	"banyan/failover"
 	"banyan/model"
@@ -24,7 +26,8 @@ import (
 
 // serveMember runs a node or a member with two kinds of injected faults. Connections that it makes
 // to the addresses in its file `cut` carry nothing, and it dies at a step if it can delete the file
-// of that name in the network's folder `crash`.
+// of that name in the network's folder `crash`. If the network has a file `short-log`, members compact
+// their logs all the time. A member with a file `old` plays an older version.
 func serveMember(config string) error {
 	file, err := server.LoadFile(config)
 	if err != nil {
@@ -40,8 +43,15 @@ func serveMember(config string) error {
 			cut.Store(new(strings.Fields(string(raw))))
 		}
 	}()
-	s, err := server.NewServer(server.Config{
-		File: file, Logger: server.NewLogger(file.Log, file.Name),
+	cfg := server.Config{
+		File: file, Logger: server.NewLogger(file.Log, file.Name), Version: "new",
+		Listen: func(address string) (net.Listener, error) {
+			index := 0
+			if _, number, further := strings.Cut(filepath.Base(file.Data), ".m"); further {
+				index = int(number[0] - '1')
+			}
+			return net.Listen("tcp", strings.Replace(address, everyMachine+":", machineOf(index)+":", 1))
+		},
 		Dial: func(ctx context.Context, address string) (net.Conn, error) {
 			conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
 			if err != nil {
@@ -55,11 +65,33 @@ func serveMember(config string) error {
 				select {}
 			}
 		},
-	})
+	}
+	if fileSize(filepath.Join(file.Data, "..", "..", "short-log")) > 0 {
+		cfg.LogTail = 50
+	}
+	if fileSize(filepath.Join(file.Data, "old")) > 0 {
+		cfg.Version, cfg.Drivers = "old", []devices.Driver{oldHost{}}
+	}
+	s, err := server.NewServer(cfg)
 	if err != nil {
 		return err
 	}
 	return s.Run(ctx)
+}
+
+// everyMachine stands for 0.0.0.0: each member listens at a loopback address of its own instead, as
+// if it had its own machine.
+const everyMachine = "127.0.88.100"
+
+func machineOf(index int) string { return fmt.Sprint("127.0.88.", index+1) }
+
+// oldHost is the host driver before it had the setting member.
+type oldHost struct{ host.Driver }
+
+func (d oldHost) Schema() *model.Schema {
+	schema := *d.Driver.Schema()
+	schema.Settings = slices.DeleteFunc(slices.Clone(schema.Settings), func(s model.Setting) bool { return s.Name == devices.SettingMember })
+	return &schema
 }
 
 // partitioned swallows what is written during a cut, and is reset when it is used afterwards.
@@ -99,12 +131,14 @@ type clusterTrial struct {
 	state  *state
 	tokens map[string]string // of one session at each node, which is never renewed
 	roots  map[string][]byte
+
+	patience time.Duration // of until
 }
 
 func upClusters(t *testing.T, source string) *clusterTrial {
 	cfg, file := project(t, source)
 	cfg.Command, cfg.HealthyWithin, cfg.LinkedWithin, cfg.StopWithin = command("member"), 2*time.Minute, 2*time.Minute, 20*time.Second
-	c := &clusterTrial{T: t, n: up(t, cfg, file), tokens: map[string]string{}, roots: map[string][]byte{}}
+	c := &clusterTrial{T: t, n: up(t, cfg, file), tokens: map[string]string{}, roots: map[string][]byte{}, patience: 2 * time.Minute}
 	c.n.mu.Lock()
 	clear(c.n.children) // their deaths are not to be logged, least of all after the test
 	c.n.mu.Unlock()
@@ -120,13 +154,29 @@ func upClusters(t *testing.T, source string) *clusterTrial {
 		for name, at := range c.state.Nodes {
 			for i := range at.processes() {
 				if c.kill(name, i); t.Failed() {
-					t.Logf("%s:\n%s", processName(name, i), logTail(c.n.logFile(processName(name, i)), 0))
+					t.Logf("%s:\n%s", processName(name, i), logTail(c.logFile(name, i), 0))
 				}
 			}
 		}
 	})
 	return c
 }
+
+// logFile is the log of a process. Revived ones write outside of their directories, which may be
+// deleted or on a simulated disk.
+func (c *clusterTrial) logFile(node string, index int) string {
+	if name := filepath.Join(c.n.Dir(), processName(node, index)+".log"); fileSize(name) > 0 {
+		return name
+	}
+	return c.n.logFile(processName(node, index))
+}
+
+func (c *clusterTrial) dir(node string, index int) string {
+	return c.n.nodeDir(processName(node, index))
+}
+
+// shortenLogs makes members that start from now on need a snapshot after a short absence.
+func (c *clusterTrial) shortenLogs() { write(c.T, filepath.Join(c.n.Dir(), "short-log"), "yes") }
 
 func (c *clusterTrial) must(err error) {
 	c.Helper()
@@ -138,7 +188,7 @@ func (c *clusterTrial) must(err error) {
 func (c *clusterTrial) until(what string, try func() error) {
 	c.Helper()
 	err := try()
-	for deadline := time.Now().Add(2 * time.Minute); err != nil && time.Now().Before(deadline); err = try() {
+	for deadline := time.Now().Add(c.patience); err != nil && time.Now().Before(deadline); err = try() {
 		time.Sleep(20 * time.Millisecond)
 	}
 	if err != nil {
@@ -202,17 +252,17 @@ func (c *clusterTrial) revive(node string) {
 	for i, p := range c.state.Nodes[node].processes() {
 		name := processName(node, i)
 		if config := filepath.Join(c.n.nodeDir(name), "node.yaml"); !p.alive() && fileSize(config) > 0 {
-			child, err := c.n.nursery.start(c.n.cfg.Command(config), c.n.nodeDir(name), c.n.logFile(name))
+			child, err := c.n.nursery.start(c.n.cfg.Command(config), c.n.Dir(), filepath.Join(c.n.Dir(), name+".log"))
 			c.must(err)
 			p.processID = child.processID
 		}
 	}
 }
 
-// whole revives members until three voters run and have caught up, and returns the leader's index.
+// whole revives members until all vote and have caught up, and returns the leader's index.
 func (c *clusterTrial) whole(node string) (leader int) {
 	c.Helper()
-	c.until("three voters", func() error {
+	c.until("all voters", func() error {
 		c.revive(node)
 		members, err := failover.Survey(c.Context(), c.n.nodeDir(node))
 		leaders := 0
@@ -224,12 +274,24 @@ func (c *clusterTrial) whole(node string) (leader int) {
 				return fmt.Errorf("%+v", members)
 			}
 		}
-		if leaders != 1 || len(members) != 3 {
+		if leaders != 1 || len(members) != len(c.state.Nodes[node].processes()) {
 			return fmt.Errorf("%+v, %w", members, err)
 		}
 		return nil
 	})
 	return leader
+}
+
+// transfer makes a member the leader.
+func (c *clusterTrial) transfer(node string, index int) {
+	c.Helper()
+	c.at(node, memberName(index)+" leads", func(client *Client) error {
+		if c.whole(node) == index {
+			return nil
+		}
+		_, err := client.call(c.Context(), systemPath, "cluster_transfer", map[string]string{"member": memberName(index)})
+		return errors.Join(err, errors.New("not yet"))
+	})
 }
 
 // cut stops what one member sends to others; to none heals it.

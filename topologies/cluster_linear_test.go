@@ -25,7 +25,10 @@ type registerOp struct {
 	value    time.Duration
 }
 
-const registers = 2
+const (
+	registers = 2
+	minWrites = 300 // that are tried, however slow the machine
+)
 
 var registerModel = porcupine.Model{
 	Partition: func(history []porcupine.Operation) [][]porcupine.Operation {
@@ -78,40 +81,42 @@ func (c *clusterTrial) registerClient(ctx context.Context, began time.Time, valu
 	return history
 }
 
-// faults are each injected at the leader, whose index they get, and healed before they return.
-func (c *clusterTrial) faults() []func(leader int) {
-	hold := func() { time.Sleep(time.Second + rand.N(1500*time.Millisecond)) }
-	partition := func(outgoing, incoming bool) func(int) {
-		return func(leader int) {
-			others := []int{(leader + 1) % 3, (leader + 2) % 3}
-			if outgoing {
-				c.cut("hq", leader, others...)
-			}
-			if incoming {
-				c.cut("hq", others[0], leader)
-				c.cut("hq", others[1], leader)
-			}
-			hold()
-			for i := range 3 {
-				c.cut("hq", i)
-			}
+func holdFault() { time.Sleep(time.Second + rand.N(1500*time.Millisecond)) }
+
+// partition cuts the leader off in one direction or both.
+func (c *clusterTrial) partition(outgoing, incoming bool) func(leader int) {
+	return func(leader int) {
+		others := []int{(leader + 1) % 3, (leader + 2) % 3}
+		if outgoing {
+			c.cut("hq", leader, others...)
 		}
-	}
-	return []func(int){
-		func(leader int) { c.kill("hq", leader); hold() },
-		func(leader int) {
-			c.signal("hq", leader, syscall.SIGSTOP)
-			hold()
-			c.signal("hq", leader, syscall.SIGCONT)
-		},
-		partition(true, true), partition(true, false), partition(false, true),
-		func(leader int) { c.replace("hq", max(leader, 1)) },
-		func(leader int) { c.signal("hq", leader, syscall.SIGTERM); hold() },
+		if incoming {
+			c.cut("hq", others[0], leader)
+			c.cut("hq", others[1], leader)
+		}
+		holdFault()
+		for i := range 3 {
+			c.cut("hq", i)
+		}
 	}
 }
 
-func TestHeavyClusterIsLinearizable(t *testing.T) {
-	c := upClusters(t, `
+// faults are each injected at the leader, whose index they get, and healed before they return.
+func (c *clusterTrial) faults() []func(leader int) {
+	return []func(int){
+		func(leader int) { c.kill("hq", leader); holdFault() },
+		func(leader int) {
+			c.signal("hq", leader, syscall.SIGSTOP)
+			holdFault()
+			c.signal("hq", leader, syscall.SIGCONT)
+		},
+		c.partition(true, true), c.partition(true, false), c.partition(false, true),
+		func(leader int) { c.replace("hq", max(leader, 1)) },
+		func(leader int) { c.signal("hq", leader, syscall.SIGTERM); holdFault() },
+	}
+}
+
+const registerNetwork = `
 network: linear
 nodes:
   hq:
@@ -119,7 +124,26 @@ nodes:
     devices:
       /devices/r0: {kind: simulator, poll_interval: 1h}
       /devices/r1: {kind: simulator, poll_interval: 1h}
-`)
+`
+
+func TestHeavyClusterIsLinearizable(t *testing.T) {
+	t.Parallel()
+	c := upClusters(t, registerNetwork)
+	c.shortenLogs()
+	c.checkLinearizable(c.faults(), time.Duration(trialSize(t, "CLUSTER_SECONDS", 120))*time.Second)
+}
+
+// TestHeavyClusterConfirmsAfterTheQuorum is the short form, which the injected bug
+// confirm-before-quorum must turn red.
+func TestHeavyClusterConfirmsAfterTheQuorum(t *testing.T) {
+	t.Parallel()
+	c := upClusters(t, registerNetwork)
+	c.checkLinearizable([]func(int){c.partition(true, false)}, 5*time.Second)
+}
+
+// checkLinearizable injects every fault in turn, for at least a length of time, while clients work.
+func (c *clusterTrial) checkLinearizable(faults []func(leader int), length time.Duration) {
+	t := c.T
 	ctx, stop := context.WithCancel(t.Context())
 	var clients sync.WaitGroup
 	defer clients.Wait()
@@ -129,8 +153,8 @@ nodes:
 	for i := range histories {
 		clients.Go(func() { histories[i] = c.registerClient(ctx, began, &values) })
 	}
-	faults, injected := c.faults(), 0
-	for length := time.Duration(trialSize(t, "CLUSTER_SECONDS", 60)) * time.Second; injected < len(faults) || time.Since(began) < length; injected++ {
+	injected := 0
+	for ; injected < len(faults) || time.Since(began) < length || values.Load() < minWrites; injected++ {
 		faults[injected%len(faults)](c.whole("hq"))
 		c.whole("hq")
 		time.Sleep(500 * time.Millisecond)

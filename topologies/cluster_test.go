@@ -16,7 +16,6 @@ import (
 	"testing"
 	"time"
 
-	"banyan/failover"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -88,6 +87,11 @@ func (c *clusterTrial) hasAll(node string, done *confirmations) map[string]strin
 	if len(done.folders) == 0 || int64(len(events)) < done.count.Load() {
 		c.Errorf("%d folders and %d events were confirmed, and there are %d events", len(done.folders), done.count.Load(), len(events))
 	}
+	c.hasFolders(node, done)
+	return events
+}
+
+func (c *clusterTrial) hasFolders(node string, done *confirmations) {
 	c.at(node, "reading folders", func(client *Client) error {
 		for _, path := range done.folders {
 			if _, there, err := client.there(c.Context(), path); err != nil {
@@ -98,7 +102,6 @@ func (c *clusterTrial) hasAll(node string, done *confirmations) map[string]strin
 		}
 		return nil
 	})
-	return events
 }
 
 func (c *clusterTrial) get(node, address string) (reading *apiv1.Reading) {
@@ -141,6 +144,7 @@ func (c *clusterTrial) copied(text string) {
 }
 
 func TestHeavyClusterSurvivesLeaderKills(t *testing.T) {
+	t.Parallel()
 	c := upClusters(t, `
 network: kills
 nodes:
@@ -222,6 +226,10 @@ links:
 	}
 	slices.Sort(writes)
 	slices.Sort(links)
+	// Only a run by hand is timed, because CI shares its machine.
+	if os.Getenv("CLUSTER_KILLS") != "" && slices.Max(links) > 10*time.Second {
+		t.Errorf("links took more than 10 s to return: %s", links[len(links)*9/10:])
+	}
 	t.Logf("%d kills, %d folders and %d events confirmed; first write after %s (median), %s (maximum); values at the top after %s, %s",
 		len(writes), len(done.folders), done.count.Load(), writes[len(writes)/2], slices.Max(writes), links[len(links)/2], slices.Max(links))
 }
@@ -294,6 +302,7 @@ func (c *clusterTrial) endedSession() *Client {
 }
 
 func TestHeavyClustersCopyEachEventOnce(t *testing.T) {
+	t.Parallel()
 	c := upClusters(t, `
 network: copies
 nodes:
@@ -327,7 +336,9 @@ links:
 }
 
 func TestHeavyClusterCrashesWhileReplacing(t *testing.T) {
+	t.Parallel()
 	c := upClusters(t, "network: crashes\nnodes:\n  hq: {members: 3, devices: {/devices/sim: {kind: simulator}}}\n")
+	c.shortenLogs()
 	done := c.keepWriting("hq", 10, 30*time.Millisecond)
 	c.kill("hq", 2)
 	if alert := c.alert("/alerts/cluster-degraded"); !strings.Contains(alert.Message, "member m3 is down") {
@@ -338,27 +349,30 @@ func TestHeavyClusterCrashesWhileReplacing(t *testing.T) {
 	c.must(os.Mkdir(crash, 0o700))
 	for _, step := range []string{
 		"member stops replicating", "member removed", "member joined", "member starts replicating", "member caught up", "member starts voting",
-		"snapshot fetched", "snapshot replaces node.db", "snapshot replaces events", "snapshot replaces alerts", "snapshot recorded", "snapshot log cleared",
+		"snapshot copied", "snapshot file received", "snapshot fetched", "snapshot complete",
+		"snapshot replaces node.db", "snapshot replaces events", "snapshot replaces alerts", "snapshot recorded", "snapshot log cleared",
 	} {
 		c.must(os.WriteFile(filepath.Join(crash, step), nil, 0o600))
+	}
+	reached := func() error {
+		if left, _ := os.ReadDir(crash); len(left) > 0 {
+			return fmt.Errorf("not reached: %v", left)
+		}
+		return nil
 	}
 	// A leader that is deposed in the middle of a step skips its crash, so this may take another round.
 	c.until("every crash", func() error {
 		c.replace("hq", 2)
 		c.whole("hq")
-		if left, _ := os.ReadDir(crash); len(left) > 0 {
-			return fmt.Errorf("not reached: %v", left)
-		}
-		return nil
+		return reached()
 	})
-	c.at("hq", "the new member leads", func(client *Client) error {
-		members, _ := failover.Survey(t.Context(), c.n.nodeDir("hq"))
-		if slices.ContainsFunc(members, func(m failover.MemberStatus) bool { return m.Name == "m3" && m.Role == failover.RoleLeader }) {
-			return nil
-		}
+	for _, step := range []string{"snapshot taken", "log compacted"} {
+		c.must(os.WriteFile(filepath.Join(crash, step), nil, 0o600))
+	}
+	c.until("the crashes of compaction", func() error {
 		c.revive("hq")
-		_, err := client.call(t.Context(), systemPath, "cluster_transfer", map[string]string{"member": "m3"})
-		return errors.Join(err, errors.New("not yet"))
+		return reached()
 	})
+	c.transfer("hq", 2)
 	c.hasAll("hq", done)
 }

@@ -47,6 +47,7 @@ type options struct {
 // roles are what a process does for the one that measures.
 var roles = map[string]func(*options) error{
 	"node":               runNode,
+	"member":             runMember,
 	"watcher":            runWatcher,
 	"reader":             func(o *options) error { return runReader(o.address, o.dir, o.path) },
 	"sharer":             func(o *options) error { return runSharer(o.dir, o.consumers, o.lasts, o.profile) },

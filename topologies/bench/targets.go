@@ -44,6 +44,7 @@ var targets = []target{
 		}
 		return measureLinked(ctx, linkedProbes, o.profile)
 	}},
+	{"P8", "failover time and write rate of a cluster", measuredBy(measureCluster)},
 	{"P9", "the console in a browser", measuredBy(measureConsole)},
 	{"P10", "idle memory and start-up time", measuredBy(measureStart)},
 	{"P11", "updates with 1,000 alert definitions, and a storm of alerts", measuredBy(measureAlerts)},
