@@ -17,7 +17,7 @@ const OF_PROVIDER = words('issuer client_id client_secret redirect_url groups');
 
 /** Settings that the node writes itself. */
 const INTERNAL = words(
-  'author principal builtin roots hash invitation invitation_attempt peer_epoch peer_restores peer_left',
+  'author principal builtin roots hash invitation invitation_attempt peer_epoch peer_restores peer_left peer_members',
 );
 
 export const MULTILINE = words('ca certificate key template text body headers script points_yaml widgets');

@@ -7,6 +7,7 @@
   import ContextDetail from '../context/ContextDetail.svelte';
   import { timeOfDay } from '../format/time';
   import { alerts } from '../state/alerts.svelte';
+  import { members } from '../state/members.svelte';
   import { overlays } from '../state/overlays.svelte';
   import { provideSites, Sites } from '../state/overview.svelte';
   import { route } from '../state/route.svelte';
@@ -47,6 +48,7 @@
   const prefix = $derived(
     live.lostSince ? 'Disconnected · ' : alerts.unacknowledged.length ? `(${alerts.unacknowledged.length}) ` : '',
   );
+  $effect(() => members.watch());
   $effect(() => (wall ? holdWall() : undefined));
 </script>
 
@@ -63,6 +65,12 @@
         <p>
           <strong>Connection to {session.nodeName} lost.</strong> Everything shown is from {timeOfDay(live.lostSince)}
           <span aria-hidden="true">(<Time at={live.lostSince} />)</span>. Reconnecting…
+          {#if members.others.length}
+            Other members:
+            {#each members.others as origin (origin)}<a href="{origin}/{route.with({})}">
+                {new URL(origin).host}
+              </a>{/each}
+          {/if}
         </p>
       </div>
     {/if}
@@ -120,6 +128,11 @@
     background: #b81f31;
     color: #fff;
     font-size: 14px;
+  }
+  .banner a {
+    margin-left: 8px;
+    color: inherit;
+    text-decoration: underline;
   }
   /* Nothing on a disconnected page may look current. */
   .lost main {

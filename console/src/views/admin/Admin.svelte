@@ -12,6 +12,7 @@
   import Account from './Account.svelte';
   import Audit from './Audit.svelte';
   import Backup from './Backup.svelte';
+  import Cluster from './Cluster.svelte';
   import Collection from './Collection.svelte';
   import Devices from './Devices.svelte';
   import Report from './Report.svelte';
@@ -107,6 +108,7 @@
             empty="The node ran no checks."
           />
         {:else if section.id === 'backup'}<Backup />
+        {:else if section.id === 'cluster'}<Cluster />
         {:else if section.id === 'requests'}<Requests />
         {:else}<Account />{/if}
       {/key}

@@ -190,6 +190,14 @@ export const SECTIONS: Section[] = [
     needs: ['/system', 'administer'],
   },
   {
+    id: 'cluster',
+    group: 'Node',
+    title: 'Cluster',
+    icon: 'node',
+    about: 'The servers that run this node, and take over from each other.',
+    needs: ['/system', 'administer'],
+  },
+  {
     id: 'requests',
     group: 'Node',
     title: 'Queued requests',

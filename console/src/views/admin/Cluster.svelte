@@ -1,0 +1,113 @@
+<!-- The members of the node's failover cluster, and what can be done with them. -->
+<script lang="ts">
+  import { Resource } from '../../api/resource.svelte';
+  import { ask, call, describe, records } from '../../api/tree';
+  import { caption } from '../../format/words';
+  import CallDialog from '../../forms/CallDialog.svelte';
+  import { openDialog, toast, toastFailure } from '../../state/overlays.svelte';
+  import Confirm from '../../ui/Confirm.svelte';
+  import Empty from '../../ui/Empty.svelte';
+  import Icon from '../../ui/Icon.svelte';
+  import Loaded from '../../ui/Loaded.svelte';
+  import Status from '../../ui/Status.svelte';
+  import MemberDialog from './MemberDialog.svelte';
+
+  const status = new Resource(async (signal) => {
+    const results = await ask('/system:cluster_status', {}, signal);
+    return { members: records(results.members), tolerance: Number(results.tolerance), version: results.version };
+  }, 2000);
+
+  async function create() {
+    const context = await describe('/system');
+    const fn = context.functions.find((f) => f.name === 'cluster_init');
+    if (fn) openDialog(CallDialog, { context, fn });
+  }
+
+  function transfer(member: string) {
+    openDialog(Confirm, {
+      title: `Make ${member} the leader?`,
+      text: 'Open connections end, and polling and links pause for a moment. Nothing confirmed is lost.',
+      submit: 'Make leader',
+      run: () => call('/system:cluster_transfer', { texts: { member } }).then(() => toast(`${member} is taking over`)),
+    });
+  }
+
+  function remove(member: string, last: boolean) {
+    openDialog(Confirm, {
+      title: `Remove ${member}?`,
+      text: last
+        ? 'The cluster becomes a single node with the same identity and data. Everybody has to sign in again.'
+        : 'It is shut out of the cluster. Its disk still holds the data and keys of this node, so erase it.',
+      submit: 'Remove',
+      run: () => call('/system:cluster_remove', { texts: { member } }),
+    });
+  }
+</script>
+
+<Loaded from={status}>
+  {#snippet children({ members, tolerance, version })}
+    {#if members.length === 0}
+      <Empty
+        icon="node"
+        title="This is a single node"
+        text="With three servers, another one takes over when one fails. With two, the second is a standby."
+      >
+        <button class="button primary" onclick={() => create().catch(toastFailure)}>Create a cluster</button>
+      </Empty>
+    {:else}
+      <div class="row wrapping pad summary">
+        <div class="grow stack">
+          {#if tolerance > 0}
+            <Status word="ok" text="Fault tolerant: {tolerance} of the voters may fail" />
+          {:else}
+            <Status word="warning" text="No fault tolerance: failover needs three running voters" />
+          {/if}
+          {#if version && members.some((m) => m.up === 'true' && m.version !== version)}
+            <p class="muted">Kinds and settings newer than {version} wait until all members run the same version.</p>
+          {/if}
+        </div>
+        <button class="button primary" onclick={() => openDialog(MemberDialog, {})}>
+          <Icon name="add" />Add member
+        </button>
+      </div>
+      <div class="scroll">
+        <table class="table">
+          <thead>
+            <tr>
+              <th>Member</th><th>State</th><th>Role</th><th class="right">Entries behind</th><th>Version</th>
+              <th>Cluster address</th><th>API</th><th><span class="unseen">Actions</span></th>
+            </tr>
+          </thead>
+          <tbody>
+            {#each members as { member = '', role = '', up, behind, version: runs, address, api } (member)}
+              <tr>
+                <td><strong>{member}</strong></td>
+                <td><Status word={up === 'true' ? 'up' : 'down'} /></td>
+                <td class={{ muted: role !== 'leader' }}>{caption(role)}</td>
+                <td class="right">{up === 'true' ? behind : ''}</td>
+                <td>{runs}</td>
+                <td><code>{address}</code></td>
+                <td><code>{api}</code></td>
+                <td class="right">
+                  {#if up === 'true' && (role === 'voter' || role === 'standby')}
+                    <button class="button compact" onclick={() => transfer(member)}>Make leader</button>
+                  {/if}
+                  {#if role !== 'leaving'}
+                    <button class="button compact" onclick={() => remove(member, members.length === 1)}>Remove</button>
+                  {/if}
+                </td>
+              </tr>
+            {/each}
+          </tbody>
+        </table>
+      </div>
+    {/if}
+  {/snippet}
+</Loaded>
+
+<style>
+  .summary {
+    flex: none;
+    border-bottom: 1px solid var(--line);
+  }
+</style>
