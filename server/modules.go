@@ -25,6 +25,7 @@ import (
 	"banyan/server/internal/health"
 	"banyan/server/internal/history"
 	"banyan/server/internal/links"
+	"banyan/server/internal/models"
 	"banyan/server/internal/notify"
 	"banyan/server/internal/proxies"
 	"banyan/server/internal/query"
@@ -59,6 +60,7 @@ func (n *Node) list() []controller.Module {
 		n.peers.Module(),
 		n.backups.Module(),
 		n.alerts.Module(),
+		models.Module(models.Config{Env: n.env(), Decider: n.router.Decider, Query: n.query}),
 		n.cluster.Module(),
 		health.Module(health.Config{Version: n.cfg.Version, Healthy: n.api.Healthy}),
 		n.sso.Module(),
@@ -120,7 +122,7 @@ func (n *Node) compose(context.Context) error {
 		return err
 	}
 	n.correlation = correlation.New(correlation.Config{Env: env, Router: n.router, Logs: n.logs, Searcher: n.searcher, Coverage: n.peers})
-	n.alerts = alerts.New(alerts.Config{Env: env, Router: n.router, Logs: n.logs, API: func() alerts.API { return n.api }})
+	n.alerts = alerts.New(alerts.Config{Env: env, Router: n.router, Logs: n.logs, History: n.history, Query: n.query, API: func() alerts.API { return n.api }})
 	n.status = status.New(status.Config{Name: env.Name, Tree: env.Tree, Decider: n.router.Decider, Alerts: n.alerts.Open})
 	n.api = api.New(api.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Health: n.committer,

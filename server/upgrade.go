@@ -7,6 +7,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/models"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -48,7 +49,7 @@ func (n *Node) upgrade(ctx context.Context) error {
 	for _, c := range controller.OwnWhere(n.tree, n.hasOtherSchema) {
 		now := kindNow(&c)
 		schema := n.kinds[now].Schema
-		if n.devices.Fits(&c, schema) {
+		if n.devices.Fits(&c, schema) || models.Fits(&c, schema) {
 			continue
 		}
 		secrets, err := secretsSet()

@@ -35,7 +35,7 @@ four characters are enough if they are unique.`,
 	}
 	cmd.Flags().StringVar(&q.Path, "path", "", "only alerts about contexts, or of definitions, at or below this `PATH`")
 	cmd.Flags().StringVar(&q.Severity, "severity", "", "only alerts of at least this `SEVERITY`")
-	cmd.AddCommand(newAlertsShow(c), newAlertsStats(c))
+	cmd.AddCommand(newAlertsShow(c), newAlertsStats(c), newAlertsTest(c))
 	cmd.AddCommand(alertActionCommands(c)...)
 	return cmd
 }

@@ -9,7 +9,7 @@ const words = (text: string) => text.split(' ');
 
 /** Settings that are shown first, in this order. The others are folded away when adding. */
 const ESSENTIAL = words(
-  'address host url broker server listen path program profile preset version community watch when clear channel severity ' +
+  'address host url broker server listen path program profile preset version community formulas watch query when clear channel severity ' +
     'message paths from until to tls username password roles rules links link right count window points poll_interval',
 );
 
@@ -20,12 +20,13 @@ const INTERNAL = words(
   'author principal builtin roots hash invitation invitation_attempt peer_epoch peer_restores peer_left peer_members',
 );
 
-export const MULTILINE = words('ca certificate key template text body headers script points_yaml widgets');
-export const CODE = words('when clear unless where watch paths definitions template on_raise on_clear on_escalate');
+export const MULTILINE = words('ca certificate key template text body headers script points_yaml widgets formulas');
+export const CODE = words('formulas query when clear unless where watch paths definitions template on_raise on_clear on_escalate');
 
 const EXAMPLES = new Map([
   ['watch', '/devices/*:temperature'],
   ['clear', 'value < 75'],
+  ['formulas', 'power [kW] = sum(values("/devices/*:power")) / 1000'],
   ['subnet', '10.0.4.0/24'],
   ['server', 'mail.example.org:587'],
   ['schedule', 'mon-fri 08:00-18:00'],

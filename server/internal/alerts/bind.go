@@ -163,9 +163,11 @@ func (e *engine) configure(c *tree.Context) *definition {
 		e.definitions[c.Path] = d
 	}
 	var err error
-	d.invalid, d.reported = "", nil
+	d.invalid, d.failure, d.reported, d.selected = "", "", nil, 0
 	if d.spec, err = parseSpec(c.SettingNamed); err != nil { // another version may have accepted it
 		d.spec, d.invalid = &spec{enabled: c.SettingNamed(settingEnabled).Bool()}, err.Error()
+	} else if d.rule != nil {
+		d.selected = -1
 	}
 	return d
 }
@@ -204,8 +206,11 @@ func (e *engine) rebindContext(c *tree.Context, skip map[*definition]bool) {
 }
 
 func (e *engine) rebindDefinition(d *definition) {
+	if d.poll != nil && d.poll.spec == d.spec && d.running() {
+		return // its next query applies the new rights
+	}
 	for _, in := range d.instances {
-		if e.unbind(in); in.Record != nil {
+		if e.unbind(in); in.Record != nil || in.describe != nil {
 			e.unbound = append(e.unbound, in)
 		}
 	}

@@ -71,7 +71,7 @@ var builtins = map[string]values{
 		settingMessage: model.String("events were dropped before they reached {node}: {value} in total"), "clear_after": model.Duration(time.Hour),
 	},
 	"definition-failing": {
-		settingWatch: model.String("/alerts/**:problem"), settingWhen: model.String(`value != ""`),
+		settingWatch: model.String("/alerts/**:problem, /models/**:problem"), settingWhen: model.String(`value != ""`),
 		settingMessage: model.String("{path} cannot be evaluated: {value}"), "delay": model.Duration(time.Minute), "close_after": model.Duration(0),
 	},
 	// The node's own entries about a full disk are left to disk-full, which also clears.

@@ -8,15 +8,21 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/alerts/lifecycle"
+	"banyan/server/internal/alerts/replay"
+	"banyan/server/internal/alerts/series"
+	"banyan/server/internal/authors"
 	"banyan/server/internal/controller"
 	"banyan/tree"
 )
 
 // definitions is the controller of alert definitions.
-type definitions struct{ controller.Passive }
+type definitions struct {
+	controller.Passive
+	*Config
+}
 
 // Check refuses a definition that cannot be evaluated, and records its author.
-func (definitions) Check(_ context.Context, p *controller.Proposal) error {
+func (d definitions) Check(_ context.Context, p *controller.Proposal) error {
 	builtin := ""
 	if p.At != nil {
 		builtin = p.At.SettingNamed(settingBuiltin).Text()
@@ -35,13 +41,35 @@ func (definitions) Check(_ context.Context, p *controller.Proposal) error {
 			p.Settings[i].Value = v
 		}
 	}
-	if _, err := parseSpec(p.After); err != nil {
+	if s, err := parseSpec(p.After); err != nil {
 		return err
+	} else if s.rule != nil {
+		if _, err := d.Query.Selectors(s.rule.Query); err != nil {
+			return invalid(series.SettingQuery, err.Error(), "write PromQL like avg_over_time(temperature[1h]) > 80")
+		}
 	}
 	if p.Op == controller.OpCreate || changesAuthor(p.Settings, p.After) {
-		return sign(p)
+		return authors.Sign(p)
 	}
 	return nil
+}
+
+// Call replays the definition with the caller's rights, so that it reveals nothing of the author's.
+func (d definitions) Call(ctx context.Context, at *tree.Context, _ string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
+	given := controller.ArgumentsOf(arguments)
+	get, err := replay.Settings(at, given)
+	if err != nil {
+		return nil, err
+	}
+	s, err := parseSpec(get)
+	if err != nil {
+		return nil, err
+	}
+	source := replay.Source{Tree: d.Tree, History: d.History, Decider: d.Router.Decider(), Who: by}
+	return source.Run(ctx, &replay.Definition{
+		Policy: s.policy, Rule: s.rule, Query: d.rangeOf(by, get(series.SettingQuery).Text()),
+		Watch: get(settingWatch).Text(), Mounted: s.mounted, When: s.when, Clear: s.clear, MissingFor: s.missingFor, IsDevice: isDevice,
+	}, given, d.Now())
 }
 
 // checkPlace refuses the folders that other modules interpret, and paths with no room below them.
@@ -67,7 +95,7 @@ func (windows) Check(_ context.Context, p *controller.Proposal) error {
 	if _, err := parseWindow(p.Path, p.After); err != nil {
 		return err
 	}
-	return sign(p)
+	return authors.Sign(p)
 }
 
 // openAlerts is the controller of the alerts that this node owns.

@@ -125,7 +125,7 @@ func (e *engine) runActions(ctx context.Context) error {
 				busy[a.in] = true
 				running.Go(func() {
 					outcome := action.text + ": done"
-					if err := e.execute(ctx, by.principal, action, a); ctx.Err() != nil {
+					if err := e.execute(ctx, by.Principal, action, a); ctx.Err() != nil {
 						return // it is still due at the next start
 					} else if err != nil {
 						outcome = action.text + ": failed: " + err.Error()
@@ -159,7 +159,7 @@ func (e *engine) execute(ctx context.Context, who access.Principal, action *corr
 		}
 	}
 	c, there := e.Tree.Lookup(q.Path)
-	if !there || !(&author{principal: who}).may(e.Router.Decider(), access.Entity{Path: c.Path, Kind: c.Schema.Kind}, model.RightView) {
+	if !there || !(&author{Principal: who}).may(e.Router.Decider(), access.Entity{Path: c.Path, Kind: c.Schema.Kind}, model.RightView) {
 		return access.NotFound(action.op.String(), model.Address{Path: q.Path, Name: q.Name})
 	}
 	if q.Value, q.Arguments, err = action.typed(c.Schema); err != nil {

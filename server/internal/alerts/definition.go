@@ -12,6 +12,7 @@ import (
 	"banyan/condition"
 	"banyan/model"
 	"banyan/server/internal/alerts/lifecycle"
+	"banyan/server/internal/alerts/series"
 	"banyan/server/internal/controller"
 )
 
@@ -38,6 +39,8 @@ type spec struct {
 	// everySample means that an unchanged value can change the verdict, and periodic that the
 	// verdict can change without a sample.
 	everySample, periodic bool
+
+	rule *series.Rule // nil unless it is on a query
 
 	onEvents              bool
 	log                   model.Log
@@ -100,6 +103,10 @@ func parseSpec(get func(string) model.Value) (*spec, error) {
 	}
 	var err error
 	switch onVariables, onEvents := get(settingWatch).Text() != "", get(settingLog).Text() != ""; {
+	case get(series.SettingQuery).Text() != "":
+		err = s.parseQuery(get)
+	case get(series.SettingBaseline).Duration() != 0:
+		err = invalid(series.SettingBaseline, "a baseline needs a query", "instead of watch, set it like query=temperature")
 	case onVariables && onEvents:
 		err = invalid(settingLog, "a definition is either on variables or on events", "set only one of watch and log")
 	case onVariables:
@@ -107,7 +114,7 @@ func parseSpec(get func(string) model.Value) (*spec, error) {
 	case onEvents:
 		err = s.parseEvents(get)
 	case s.builtin != builtinExternal:
-		err = invalid(settingWatch, "the definition watches nothing", "set it like watch='/devices/*:temperature', or set log=event for events")
+		err = invalid(settingWatch, "the definition watches nothing", "set it like watch='/devices/*:temperature', or set query for PromQL, or log=event for events")
 	}
 	if err != nil {
 		return nil, err
@@ -160,6 +167,24 @@ func (s *spec) parseVariables(get func(string) model.Value) (err error) {
 		}
 	}
 	s.message, err = parseTemplate(cmp.Or(get(settingMessage).Text(), usual), variableNames)
+	return inSetting(settingMessage, err)
+}
+
+func (s *spec) parseQuery(get func(string) model.Value) (err error) {
+	if get(settingWatch).Text()+get(settingLog).Text() != "" || s.missingFor != 0 || s.rootCause || !s.mounted {
+		return invalid(series.SettingQuery, "a query cannot be combined with watch, log, missing_for, root_cause or mounted=false", "use absent() and the label node")
+	}
+	for name, into := range map[string]**condition.OnValue{settingWhen: &s.when, settingClear: &s.clear} {
+		if text := get(name).Text(); text != "" {
+			if *into, err = condition.ParseOnValue(text); err != nil {
+				return inSetting(name, err)
+			}
+		}
+	}
+	if s.rule, err = series.NewRule(get, s.when, s.clear); err != nil {
+		return err
+	}
+	s.message, err = parseTemplate(cmp.Or(get(settingMessage).Text(), s.rule.Message()), series.Placeholders)
 	return inSetting(settingMessage, err)
 }
 
@@ -218,7 +243,7 @@ func (s *spec) parseActions(get func(string) model.Value) error {
 
 // readsAnew lists the settings that decide what a definition reads or does. Whoever changes one
 // becomes its author.
-var readsAnew = []string{settingWatch, settingLog, settingWhen, settingClear, settingMessage, "by", "mounted", "on_raise", "on_clear", "on_escalate"}
+var readsAnew = []string{series.SettingQuery, settingWatch, settingLog, settingWhen, settingClear, settingMessage, "by", "mounted", "on_raise", "on_clear", "on_escalate"}
 
 // changesAuthor reports whether setting these values makes a user the author. With corrective
 // actions, anything but disabling does: any setting could make an action run.

@@ -61,7 +61,9 @@ type definition struct {
 	failing  *instance // whose latest evaluation failed, with failure
 	failure  string
 	watched  int
-	limited  bool // there were more variables than may be watched
+	poll     *poll // of a definition on a query
+	selected int   // variables that its query selects; -1 before it has run
+	limited  bool  // there were more variables than may be watched
 	reported *report
 	actedAt  []model.Time // when corrective actions ran
 }
@@ -77,6 +79,7 @@ type instance struct {
 	variable string
 	deadline model.Time // for which it is in the timers
 	dirty    bool
+	describe func(*lifecycle.Record) // the latest result of a query
 	input
 }
 
@@ -130,9 +133,12 @@ func (h host) Describe(r *lifecycle.Record) {
 	e, in := h.e, h.in
 	r.ID, r.Definition, r.Path, r.Variable, r.Key = newID(e.now), in.def.path, in.path, in.variable, in.key
 	r.Severity, r.Local = in.def.severity, in.def.local
-	if h.describe != nil {
+	switch {
+	case h.describe != nil:
 		h.describe(r)
-	} else {
+	case in.describe != nil:
+		in.describe(r)
+	default:
 		e.describeVariable(in, r)
 	}
 	at := in.context()
@@ -240,25 +246,29 @@ func (t *timers) Pop() any {
 
 // report is what a definition's variables say.
 type report struct {
-	watched int
-	problem string
+	watched          int
+	problem, warning string
 }
 
 // publish updates the variables of the definitions, where they changed.
 func (e *engine) publish() {
 	var batch tree.Batch
 	for _, d := range e.definitions {
-		now := report{watched: d.watched, problem: d.problem()}
-		if d.reported != nil && now.watched == d.reported.watched && now.problem == d.reported.problem {
+		now := report{watched: d.watched + max(d.selected, 0), problem: d.problem()}
+		if d.running() && d.builtin == "" && !d.onEvents && d.watched == 0 && d.selected == 0 {
+			now.warning = "it matches no variable that its author may see"
+		}
+		if d.reported != nil && now == *d.reported {
 			continue
 		}
 		c, there := e.Tree.Lookup(d.path)
-		if !there || c.ID != d.id || c.Slots.Count <= variableProblem {
+		if !there || c.ID != d.id || c.Slots.Count <= variableWarning {
 			continue
 		}
 		d.reported = &now
 		batch.Add(c.Slots.First+variableWatched, model.Sample{Value: model.Int64(int64(now.watched)), Source: e.now})
 		batch.Add(c.Slots.First+variableProblem, model.Sample{Value: model.String(now.problem), Source: e.now})
+		batch.Add(c.Slots.First+variableWarning, model.Sample{Value: model.String(now.warning), Source: e.now})
 	}
 	if len(batch.Slots) > 0 {
 		e.Tree.Publish(&batch)
@@ -273,7 +283,7 @@ func (d *definition) problem() string {
 		return d.broken
 	case d.limited:
 		return "some variables are not watched: a node watches at most 1,000,000"
-	case d.failing != nil:
+	case d.failing != nil || d.rule != nil:
 		return d.failure
 	}
 	return ""

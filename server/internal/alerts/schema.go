@@ -7,6 +7,9 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/alerts/lifecycle"
+	"banyan/server/internal/alerts/replay"
+	"banyan/server/internal/alerts/series"
+	"banyan/server/internal/authors"
 )
 
 // Kinds of contexts.
@@ -28,8 +31,8 @@ const (
 	settingClear     = "clear"
 	settingMessage   = "message"
 	settingSeverity  = "severity"
-	settingAuthor    = "author"
-	settingPrincipal = "principal"
+	settingAuthor    = authors.SettingAuthor
+	settingPrincipal = authors.SettingPrincipal
 	settingBuiltin   = "builtin"
 	settingState     = "state"
 )
@@ -38,6 +41,7 @@ const (
 const (
 	variableWatched = iota
 	variableProblem
+	variableWarning
 )
 
 // severityOfEvent as a definition's severity takes that of the event.
@@ -59,11 +63,6 @@ func flag(name string, usual bool, description string) model.Setting {
 	return setting(name, model.TypeBool, model.Bool(usual), description)
 }
 
-var authorSettings = []model.Setting{
-	text(settingAuthor, "Written by the node: the user whose rights apply."),
-	text(settingPrincipal, "Written by the node: the author's identity."),
-}
-
 var definitionSchema = model.Schema{
 	Kind: KindDefinition, Description: "Defines when to raise an alert. Its open alerts are below it.",
 	Settings: slices.Concat([]model.Setting{
@@ -74,7 +73,7 @@ var definitionSchema = model.Schema{
 		text(settingClear, "The condition that clears it, like value < 75. For variables the default is the opposite of when."),
 		setting(settingSeverity, model.TypeString, model.String(model.SeverityWarning.String()),
 			"debug, info, notice, warning, error or critical; event takes the severity of the event."),
-		text(settingMessage, "Its text, with {path}, {name}, {label}, {value}, {unit}, {node}, {vars.NAME}, {settings.NAME}; on events {message}, {source}, {fields.NAME}."),
+		text(settingMessage, "Its text, with {path}, {name}, {label}, {value}, {unit}, {node}, {vars.NAME}, {settings.NAME}; on events {message}, {source}, {fields.NAME}; on a query {series}, {expected}, {labels.NAME}."),
 		duration("delay", 0, "How long when must hold before the alert is raised."),
 		duration("clear_delay", 0, "How long clear must hold before the alert clears."),
 		duration("missing_for", 0, "Raises the alert when no good sample arrives for this long; 0 is off."),
@@ -93,10 +92,12 @@ var definitionSchema = model.Schema{
 		setting("action_limit", model.TypeInt64, model.Int64(10), "The maximum number of corrective actions within action_window."),
 		duration("action_window", time.Hour, "The period for action_limit."),
 		text(settingBuiltin, "Written by the node: the name of a built-in definition."),
-	}, authorSettings),
+	}, series.Settings, authors.Settings),
+	Functions: []model.Function{replay.Function},
 	Variables: []model.Variable{
 		variableWatched: {Name: "watched", Type: model.TypeInt64, Description: "How many variables it watches."},
 		variableProblem: {Name: "problem", Type: model.TypeString, Description: "Why it cannot be evaluated; empty if it can."},
+		variableWarning: {Name: "warning", Type: model.TypeString, Description: "Says so if its watch or query matches no variable."},
 	},
 }
 
@@ -148,5 +149,5 @@ var maintenanceSchema = model.Schema{
 		text("days", "The days on which it starts, like mon-fri or sat,sun; empty is every day."),
 		setting("timezone", model.TypeString, model.String("UTC"), "The time zone of at and days, like Europe/Berlin."),
 		text("comment", "What the window is for."),
-	}, authorSettings),
+	}, authors.Settings),
 }

@@ -10,19 +10,25 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/alerts/lifecycle"
+	"banyan/server/internal/alerts/metrics"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/eventlog"
+	recorder "banyan/server/internal/history"
+	"banyan/server/internal/query"
 	"banyan/server/internal/router"
 	"banyan/store"
 
 	"connectrpc.com/connect"
+	"github.com/prometheus/client_golang/prometheus"
 )
 
 // Config is what the module needs of a node.
 type Config struct {
 	controller.Env
-	Router *router.Router
-	Logs   *eventlog.Logs
+	Router  *router.Router
+	Logs    *eventlog.Logs
+	History *recorder.History
+	Query   *query.Engine
 	// API returns the node's API, which is made after this module.
 	API func() API
 }
@@ -71,7 +77,7 @@ func (s *Service) Module() controller.Module {
 	return controller.Module{
 		Name: "alerts", Roots: []controller.Root{{Path: Root, Label: "Alert definitions"}},
 		Kinds: []controller.Declaration{
-			{Schema: definitionSchema, Kind: controller.Kind{Controller: definitions{}, Whole: true, Implied: implied, Folder: Root}},
+			{Schema: definitionSchema, Kind: controller.Kind{Controller: definitions{Config: &s.Config}, Whole: true, Implied: implied, Folder: Root}},
 			{Schema: openSchema, Kind: controller.Kind{Controller: openAlerts{engine: e}, Fixed: true}},
 			{Schema: maintenanceSchema, Kind: controller.Kind{Controller: windows{}, Implied: implied, Folder: Root}},
 		},
@@ -81,7 +87,9 @@ func (s *Service) Module() controller.Module {
 			}
 			return e.load(ctx)
 		},
+		Metrics: []prometheus.Collector{metrics.Collector(s.figures)},
 		Tasks: []controller.Task{
+			{Name: "alerts on queries", Run: e.runQueries},
 			{Name: "alert evaluation", Run: e.evaluate}, {Name: "alert commits", Run: e.runWriter},
 			{Name: "alert index", Run: s.index.run}, {Name: "corrective actions", Run: e.runActions},
 			{Name: "alerts on events", Run: func(ctx context.Context) error { return e.readEvents(ctx, model.LogEvent) }},

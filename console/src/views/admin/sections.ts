@@ -64,7 +64,14 @@ export const SECTIONS: Section[] = [
     noun: 'alert definition',
     icon: 'alerts',
     kinds: ['alert'],
-    columns: ['severity', 'enabled', 'watch', 'when'],
+    columns: ['severity', 'enabled', 'watch', 'query', 'warning', 'when'],
+  }),
+  folder('Monitoring', 'Models', 'configure', 'Variables computed from others, such as the total power of a building.', {
+    folder: '/models',
+    noun: 'model',
+    icon: 'rule',
+    kinds: ['model'],
+    columns: ['enabled', 'interval', 'problem', 'formulas'],
   }),
   folder(
     'Monitoring',
@@ -221,7 +228,7 @@ export function offeredSections(sites: string[]): Section[] {
 }
 
 export function add(spec: CollectionSpec, site = '/', preset?: Record<string, Draft>): void {
-  const anywhere = ['/alerts', '/rules', '/maintenance'].includes(spec.folder) && !preset;
+  const anywhere = ['/alerts', '/models', '/rules', '/maintenance'].includes(spec.folder) && !preset;
   const accepts = (kind: { name: string; folder?: string }) =>
     Boolean(spec.kinds?.includes(kind.name)) || (kind.folder === spec.folder && spec.folder === '/channels');
   openDialog(CreateDialog, { noun: spec.noun, site, folder: spec.folder, anywhere, preset, accepts });

@@ -1,0 +1,100 @@
+// Package authors records who wrote a definition, so that the node can evaluate it later with that
+// user's current rights. Without this, the right to configure an alert or a model would be a right
+// to read everything. It makes no decisions itself: package access does.
+package authors
+
+import (
+	"encoding/json"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/tree"
+)
+
+// The names of the settings that hold the author.
+const (
+	SettingAuthor    = "author"
+	SettingPrincipal = "principal"
+)
+
+// Settings are to be added to the schema of a kind that has an author.
+var Settings = []model.Setting{
+	{Name: SettingAuthor, Type: model.TypeString, Right: model.RightConfigure, Description: "Written by the node: the user whose rights apply."},
+	{Name: SettingPrincipal, Type: model.TypeString, Right: model.RightConfigure, Description: "Written by the node: the author's identity."},
+}
+
+// Author is the user with whose rights a definition reads and acts.
+type Author struct {
+	Principal access.Principal
+	account   model.ContextID // of a local user, so that a new user of the same name inherits nothing
+}
+
+// stored is the form of an author in the setting principal.
+type stored struct {
+	Chain   access.Chain    `json:"chain"`
+	Link    string          `json:"link,omitempty"`
+	Scope   string          `json:"scope,omitempty"`
+	Rules   []access.Rule   `json:"rules,omitempty"`
+	Account model.ContextID `json:"account,omitzero"`
+}
+
+func accountOf(t controller.View, who access.Principal) model.ContextID {
+	path, err := controller.UsersPath.Child(who.Chain.Person.Name)
+	if err != nil || who.Link != "" {
+		return model.ContextID{}
+	}
+	user, _ := t.Lookup(path)
+	return user.ID
+}
+
+// Implied is a controller.Kind.Implied that keeps the author out of settings files.
+func Implied(_ *tree.Context, setting string) bool {
+	return setting == SettingAuthor || setting == SettingPrincipal
+}
+
+// RefuseGiven rejects a proposal that names its author itself.
+func RefuseGiven(p *controller.Proposal) error {
+	for _, s := range p.Settings {
+		if Implied(nil, s.Name) {
+			return &model.Error{Kind: model.KindInvalid, Name: s.Name, Detail: "this setting is written by the node", Remedy: "leave it out"}
+		}
+	}
+	return nil
+}
+
+// Sign records the proposer as the author.
+func Sign(p *controller.Proposal) error {
+	s := stored{Chain: p.By.Chain, Link: p.By.Link, Account: accountOf(p.Tree, p.By)}
+	if p.By.Scope != nil {
+		s.Scope, s.Rules = p.By.Scope.Name, p.By.Scope.Rules()
+	}
+	encoded, err := json.Marshal(s)
+	if err != nil {
+		return err
+	}
+	p.Settings = append(p.Settings,
+		model.Argument{Name: SettingAuthor, Value: model.String(p.By.Chain.String())},
+		model.Argument{Name: SettingPrincipal, Value: model.String(string(encoded))})
+	return nil
+}
+
+// Parse reads the setting principal.
+func Parse(text string) (*Author, error) {
+	var s stored
+	err := json.Unmarshal([]byte(text), &s)
+	if err != nil {
+		return nil, err
+	}
+	a := &Author{access.Principal{Chain: s.Chain, Link: s.Link}, s.Account}
+	if s.Scope != "" {
+		a.Principal.Scope, err = access.NewScope(s.Scope, s.Rules)
+	}
+	return a, err
+}
+
+// Present reports whether the author still has an account, and can see what they wrote.
+func (a *Author) Present(t controller.View, d *access.Decider, path model.Path, kind string) bool {
+	question := access.Question{Principal: a.Principal, Entity: access.Entity{Path: path, Kind: kind}, Need: model.RightView}
+	return accountOf(t, a.Principal) == a.account && d.Decide(question).Allowed
+}

@@ -1,0 +1,172 @@
+package models
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/models/formula"
+	"banyan/server/internal/tags"
+	"banyan/tree"
+)
+
+// maxMatches limits the variables that one pattern selects.
+const maxMatches = 100_000
+
+// bindings are the variables that each input selects, until contexts or rights change.
+type bindings struct {
+	change  uint64
+	decider *access.Decider
+	found   map[*input][]model.Address
+}
+
+// bind drops the bindings if they may be out of date.
+func (r *runner) bind() {
+	if change, d := r.m.Tree.ChangeHead(), r.m.Decider(); change != r.bindings.change || d != r.bindings.decider {
+		r.bindings = bindings{change, d, map[*input][]model.Address{}}
+	}
+}
+
+// matches lists what an input selects. A context that is mounted twice counts once.
+func (r *runner) matches(in *input) []model.Address {
+	found, known := r.bindings.found[in]
+	if known {
+		return found
+	}
+	type identity struct {
+		model.ContextID
+		name string
+	}
+	var ids []identity
+	in.selection.Each(r.m.Tree, r.bindings.decider, r.author.Principal, func(c *tree.Context, v *model.Variable) {
+		if v.Type.IsScalar() || in.Sort == formula.Text && v.Type == model.TypeString {
+			found, ids = append(found, model.Address{Path: c.Path, Name: v.Name}), append(ids, identity{c.ID, v.Name})
+		}
+	})
+	reader, seen, kept := tags.NewReader(r.m.Tree, r.bindings.decider, r.author.Principal), map[identity]bool{}, found[:0]
+	for i, at := range found {
+		if !seen[ids[i]] && (in.tags.IsZero() || in.tags.Matches(reader.At(at.Path))) {
+			seen[ids[i]], kept = true, append(kept, at)
+		}
+	}
+	r.bindings.found[in] = slices.Clip(kept)
+	return kept
+}
+
+// fetch returns an input's value as formula.Eval takes it. Without a value the quality is not good.
+func (r *runner) fetch(ctx context.Context, in *input, earlier []model.Sample) (any, model.Quality, error) {
+	switch in.Sort {
+	case formula.PromQL:
+		return r.ask(ctx, in)
+	case formula.Earlier:
+		s := earlier[in.earlier]
+		return map[model.Type]any{model.TypeFloat64: s.Value.Float64(), model.TypeBool: s.Value.Bool(), model.TypeString: s.Value.Text()}[s.Value.Type()], s.Quality, nil
+	}
+	found := r.matches(in)
+	switch {
+	case len(found) == 0 && in.Sort == formula.Text:
+		return nil, misconfigured, fmt.Errorf("%s matches no variable that the author may see", in.Text)
+	case len(found) == 0:
+		return nil, misconfigured, fmt.Errorf("%s matches no numeric variable that the author may see", in.Text)
+	case len(found) > maxMatches:
+		return nil, misconfigured, fmt.Errorf("%s matches more than %d variables", in.Text, maxMatches)
+	case in.Sort == formula.Values || in.Sort == formula.Good:
+		list, quality := r.list(found, in.Sort == formula.Good)
+		return list, quality, nil
+	}
+	switch s := r.latest(found[0]); {
+	case s.Value.IsNone():
+		return nil, s.Quality, nil
+	case in.Sort == formula.Text:
+		return s.Value.String(), s.Quality, nil
+	default:
+		return number(s.Value), s.Quality, nil
+	}
+}
+
+// latest returns a sample that has a value if its quality is good, and none if it is bad.
+func (r *runner) latest(at model.Address) model.Sample {
+	reading, _ := r.m.Tree.Read(at)
+	s := reading.Sample
+	switch {
+	case s.Quality.Level == model.Bad:
+		s.Value = model.Value{}
+	case s.Value.IsNone():
+		s.Quality = s.Quality.Worse(model.QualityNotRead)
+	}
+	return s
+}
+
+// list leaves out variables without a usable value, which makes the list uncertain; if none is
+// left, there is no list. With onlyGood, all that are not good are left out without consequence.
+func (r *runner) list(found []model.Address, onlyGood bool) (any, model.Quality) {
+	list, quality := make([]float64, 0, len(found)), model.QualityGood
+	for _, at := range found {
+		s := r.latest(at)
+		if s.Quality.Reason == model.ReasonUnsupported || onlyGood && s.Quality.Level != model.Good {
+			continue
+		}
+		if quality = quality.Worse(s.Quality); !s.Value.IsNone() {
+			list = append(list, number(s.Value))
+		}
+	}
+	if len(list) == 0 && !onlyGood {
+		if quality.Level == model.Good {
+			quality = model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}
+		}
+		return nil, quality
+	}
+	quality.Level = min(quality.Level, model.Uncertain)
+	return list, quality
+}
+
+// number converts as queries do: booleans are 0 and 1, times and durations are seconds.
+func number(v model.Value) float64 {
+	switch v.Type() {
+	case model.TypeFloat64:
+		return v.Float64()
+	case model.TypeTime, model.TypeDuration:
+		return float64(int64(v.Bits())) / 1e9
+	}
+	return float64(int64(v.Bits()))
+}
+
+// ask runs a query. Its result is uncertain if a node is missing or a selected variable is not good.
+func (r *runner) ask(ctx context.Context, in *input) (any, model.Quality, error) {
+	select {
+	case r.m.queries <- struct{}{}:
+		defer func() { <-r.m.queries }()
+	case <-ctx.Done():
+		return nil, misconfigured, errors.New("the queries of other models took too long")
+	}
+	count, notGood, err := r.m.Query.Inputs(r.author.Principal, in.selectors)
+	if err != nil {
+		return nil, misconfigured, err
+	}
+	answer, err := r.m.Query.Instant(ctx, r.author.Principal, in.Text, r.m.Now())
+	if err != nil {
+		return nil, misconfigured, err
+	}
+	quality := model.QualityGood
+	if len(answer.GetMissing()) > 0 {
+		quality = model.QualityStale
+	}
+	for i := range notGood {
+		quality = quality.Worse(notGood[i].Quality)
+	}
+	switch series := answer.GetSeries(); {
+	case len(series) > 1:
+		return nil, misconfigured, fmt.Errorf("the query gives %d series: aggregate them, for example with sum or max", len(series))
+	case len(series) == 0 && count == 0:
+		return nil, misconfigured, errors.New("the query selects no variable that the author may see")
+	case len(series) == 0 || math.IsNaN(series[0].GetValues()[0]):
+		return nil, quality.Worse(model.QualityNotRead), nil
+	default:
+		quality.Level = min(quality.Level, model.Uncertain)
+		return series[0].GetValues()[0], quality, nil
+	}
+}
