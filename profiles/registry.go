@@ -46,11 +46,13 @@ type Config struct {
 type Registry struct {
 	config Config
 
-	mu       sync.RWMutex // guards the rest
-	own      map[string]*file
-	shipped  map[string]*Profile
-	problems map[string]error // of own files, by name
-	twice    map[string]error // names that two files have
+	mu         sync.RWMutex // guards the rest
+	own        map[string]*file
+	shipped    map[string]*Profile
+	stored     map[string]*Profile
+	unreported []string         // names of stored profiles that changed
+	problems   map[string]error // of own files, by name
+	twice      map[string]error // names that two files have
 }
 
 // file is an own file as it was last read.
@@ -69,7 +71,7 @@ func NewRegistry(config Config) (*Registry, error) {
 	if config.Shipped == nil {
 		config.Shipped, _ = fs.Sub(shipped, "shipped") // the name is valid
 	}
-	r := &Registry{config: config, own: map[string]*file{}, shipped: map[string]*Profile{}, problems: map[string]error{}}
+	r := &Registry{config: config, own: map[string]*file{}, shipped: map[string]*Profile{}, stored: map[string]*Profile{}, problems: map[string]error{}}
 	names, err := fs.Glob(config.Shipped, "*.yaml")
 	if err != nil {
 		return nil, err
@@ -136,13 +138,16 @@ func (r *Registry) named(name string) *Profile {
 	if f := r.own[name]; f != nil && f.profile != nil {
 		return f.profile
 	}
-	return r.shipped[name]
+	return cmp.Or(r.stored[name], r.shipped[name])
 }
 
 // namesOf are the names of the profiles for a kind; the mutex is held.
 func (r *Registry) namesOf(kind string) []string {
 	all := map[string]bool{}
 	for name := range r.shipped {
+		all[name] = true
+	}
+	for name := range r.stored {
 		all[name] = true
 	}
 	for name := range r.own {
@@ -163,10 +168,11 @@ func (r *Registry) namesOf(kind string) []string {
 func (r *Registry) Run(ctx context.Context, changed func(names []string)) error {
 	ticker := time.NewTicker(lookEvery)
 	defer ticker.Stop()
+	r.storedChanges() // those loaded at start are no change
 	for {
 		select {
 		case <-ticker.C:
-			if names := r.look(); len(names) > 0 {
+			if names := append(r.look(), r.storedChanges()...); len(names) > 0 {
 				changed(names)
 			}
 		case <-ctx.Done():

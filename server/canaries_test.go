@@ -73,6 +73,8 @@ var withSecrets = map[string][]model.Argument{
 	"remote-write": {textArgument("url", "http://127.0.0.1:1"), textArgument("username", "u")},
 	"oidc":         {textArgument("issuer", "http://127.0.0.1:1"), textArgument("client_id", "c"), textArgument("redirect_url", "http://127.0.0.1:1/")},
 
+	"fleet-assignment": {textArgument("sites", "/sites/*"), textArgument("file", "contexts: {/a: {kind: folder}}")},
+
 	// No route names these channels, so they connect to nothing.
 	"webhook":      {},
 	"alertmanager": {textArgument("url", "http://127.0.0.1:1")},
@@ -80,7 +82,7 @@ var withSecrets = map[string][]model.Argument{
 }
 
 // beforeSecrets is what stands before a secret in settings that are more than the secret, by the setting's name.
-var beforeSecrets = map[string]string{"secret_headers": "X-Key: ", "secret_environment": "KEY=", "users": "v sha256 ", "secret_url": "http://127.0.0.1:1/"}
+var beforeSecrets = map[string]string{"secrets": "a: ", "secret_headers": "X-Key: ", "secret_environment": "KEY=", "users": "v sha256 ", "secret_url": "http://127.0.0.1:1/"}
 
 // certified gives a secret that is a private key in PEM one behind it, which may have any text before it, and adds the certificate to the settings.
 func certified(t *testing.T, secrets []model.Argument) []model.Argument {
@@ -165,6 +167,8 @@ func (r *running) giveSecrets(t *testing.T, found canaries) {
 		switch {
 		case len(secrets) == 0 || kind == controller.KindLink:
 			continue
+		case kind == "fleet-assignment":
+			path = model.MustPath("/fleet/canary")
 		case kind == controller.KindUser:
 			path = model.MustPath("/users/canary")
 		case kind == "remote-write":

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"maps"
 	"slices"
 
 	"banyan/access"
@@ -22,6 +23,7 @@ import (
 	"banyan/server/internal/dashboards"
 	"banyan/server/internal/devicehub"
 	"banyan/server/internal/federation"
+	"banyan/server/internal/fleet"
 	"banyan/server/internal/health"
 	"banyan/server/internal/history"
 	"banyan/server/internal/links"
@@ -35,6 +37,7 @@ import (
 	"banyan/server/internal/search"
 	"banyan/server/internal/sso"
 	"banyan/server/internal/status"
+	"banyan/server/internal/storedprofiles"
 	"banyan/server/internal/system"
 	"banyan/store"
 	"banyan/tree"
@@ -53,6 +56,7 @@ func (n *Node) list() []controller.Module {
 		n.history.Module(), // before devices, so that it is ready for their first samples
 		n.query.Module(),
 		receiver.New(receiver.Config{Env: n.env(), Router: n.router, Archive: n.history.Archive()}).Module(),
+		storedprofiles.Module(n.env(), n.profiles), // before devices, which may use them
 		n.devices.Module(),
 		n.logs.Module(),
 		n.searcher.Module(),
@@ -74,6 +78,7 @@ func (n *Node) list() []controller.Module {
 		reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, Search: n.api.Search}).Module(),
 		dashboards.Module(dashboards.Config{CheckQuery: n.query.Check}),
 		n.status.Module(),
+		n.fleet.Module(),
 
 		n.system.Module(),
 		n.api.Module(),
@@ -136,9 +141,12 @@ func (n *Node) compose(context.Context) error {
 		Env: env, Options: &n.cfg, Doors: n.doors, Auth: n.auth, Term: n.term, Found: n.found, HostsChanged: n.api.CoverMembers,
 		Announce: func() { n.peers.Hub.AnnounceMembers() },
 	})
+	n.fleet = fleet.New(fleet.Config{Env: env, Router: n.router, Status: n.status.Fill})
+	calls := n.cluster.Calls()
+	maps.Copy(calls, n.fleet.Calls())
 	n.system = system.New(system.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Authority: n.authority, Disk: n.committer, Audit: n.audit, Auth: n.auth,
-		Router: n.router, Logs: n.logs, Devices: n.devices, Backups: n.backups, Peers: n.peers, API: n.api, Calls: n.cluster.Calls(),
+		Router: n.router, Logs: n.logs, Devices: n.devices, Backups: n.backups, Peers: n.peers, API: n.api, Calls: calls,
 	})
 	return nil
 }

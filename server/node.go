@@ -25,6 +25,7 @@ import (
 	"banyan/server/internal/devicehub"
 	"banyan/server/internal/eventlog"
 	"banyan/server/internal/federation"
+	"banyan/server/internal/fleet"
 	"banyan/server/internal/history"
 	"banyan/server/internal/query"
 	"banyan/server/internal/router"
@@ -76,6 +77,7 @@ type Node struct {
 	correlation *correlation.Correlation
 	alerts      *alerts.Service
 	status      *status.Service
+	fleet       *fleet.Fleet
 	cluster     *cluster.Cluster
 	api         *api.API
 	catalog     *catalog.Catalog

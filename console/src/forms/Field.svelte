@@ -69,7 +69,7 @@
             {option || 'Not set'}
           </option>{/each}
       </select>
-    {:else if MULTILINE.includes(spec.name) || value.includes('\n')}
+    {:else if MULTILINE.includes(spec.name) || MULTILINE.includes(`${kind}:${spec.name}`) || value.includes('\n')}
       <textarea class="input mono" {...common} {value} rows="2" spellcheck="false" oninput={typed}></textarea>
     {:else}
       <input

@@ -9,7 +9,7 @@ const words = (text: string) => text.split(' ');
 
 /** Settings that are shown first, in this order. The others are folded away when adding. */
 const ESSENTIAL = words(
-  'address host url broker server listen path program profile preset version community formulas watch query when clear channel severity ' +
+  'sites file profiles address host url broker server listen path program profile preset version community formulas watch query when clear channel severity ' +
     'message paths from until to tls username password roles rules links link right count window points poll_interval',
 );
 
@@ -17,11 +17,15 @@ const OF_PROVIDER = words('issuer client_id client_secret redirect_url groups');
 
 /** Settings that the node writes itself. */
 const INTERNAL = words(
-  'author principal builtin roots hash invitation invitation_attempt peer_epoch peer_restores peer_left peer_members',
+  'renewed author principal builtin roots hash invitation invitation_attempt peer_epoch peer_restores peer_left peer_members',
 );
 
-export const MULTILINE = words('ca certificate key template text body headers script points_yaml widgets formulas');
-export const CODE = words('formulas query when clear unless where watch paths definitions template on_raise on_clear on_escalate');
+export const MULTILINE = words(
+  'ca certificate key template text body headers script points_yaml widgets formulas file device-profile:source',
+);
+export const CODE = words(
+  'formulas query when clear unless where watch paths definitions template on_raise on_clear on_escalate',
+);
 
 const EXAMPLES = new Map([
   ['watch', '/devices/*:temperature'],

@@ -5,6 +5,7 @@ import { onDemand } from '../ui/onDemand';
 import Admin from '../views/admin/Admin.svelte';
 import Alerts from '../views/alerts/Alerts.svelte';
 import Events from '../views/events/Events.svelte';
+import Fleet from '../views/fleet/Fleet.svelte';
 import Network from '../views/network/Network.svelte';
 import Reports from '../views/reports/Reports.svelte';
 import Situation from '../views/situation/Situation.svelte';
@@ -36,6 +37,7 @@ export const VIEWS: View[] = [
   { id: 'reports', title: 'Reports', key: 'r', group: 'Analyse', component: Reports },
 
   { id: 'network', title: 'Network', key: 'n', group: 'Manage', component: Network },
+  { id: 'fleet', title: 'Fleet', key: 'f', group: 'Manage', needs: 'configure', component: Fleet },
 
   { id: 'admin', title: 'Admin', key: 'd', group: 'Manage', needs: 'configure', component: Admin },
 ];

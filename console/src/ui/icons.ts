@@ -21,6 +21,7 @@ export const icons = {
   events: lucide.Logs,
   explore: lucide.ChartLine,
   fit: lucide.Maximize,
+  fleet: lucide.Boxes,
   folder: lucide.Folder,
   gauge: lucide.Gauge,
   grip: lucide.GripVertical,

@@ -65,6 +65,7 @@ func (r *runner) run(ctx context.Context) {
 	for declared := false; ; {
 		if !declared {
 			err := r.declare(ctx)
+			r.previous = nil // its variables have new slots
 			if declared = err == nil; !declared && ctx.Err() == nil {
 				r.m.Log.Warn("the variables of a model cannot be declared now", "path", r.path, "error", err)
 			}

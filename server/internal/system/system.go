@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/backups"
 	"banyan/server/internal/cluster"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/fleet"
 	"banyan/server/internal/router"
 	"banyan/tree"
 )
@@ -21,9 +22,9 @@ var NodeSchema = model.Schema{
 	Settings: slices.Concat([]model.Setting{{
 		Name: controller.SettingHosts, Type: model.TypeString, Right: model.RightAdminister, Local: true, Default: model.String("localhost,127.0.0.1,::1"),
 		Description: "DNS names and IP addresses by which people reach the API, separated by commas: they stand in its certificate from the next start on.",
-	}}, audit.AuditSettings, backups.BackupSettings, backups.SendSettings, auth.LimitSettings(), logSettings),
+	}}, audit.AuditSettings, backups.BackupSettings, backups.SendSettings, auth.LimitSettings(), logSettings, fleet.SystemSettings),
 	Functions: slices.Concat(audit.AuditFunctions, auth.SessionFunctions, router.ExplainFunctions, backups.BackupFunctions, doctorFunctions, identityFunctions,
-		cluster.Functions),
+		cluster.Functions, fleet.SystemFunctions),
 	Variables: slices.Concat([]model.Variable{
 		variableName:       {Name: "name", Type: model.TypeString, Description: "What people call the node."},
 		variableVersion:    {Name: "version", Type: model.TypeString, Description: "Of the program."},
@@ -42,7 +43,7 @@ var NodeSchema = model.Schema{
 		variableMemory:     {Name: "memory", Type: model.TypeInt64, Unit: "B", Description: "What the program holds in memory, without SQLite."},
 		variableAuditHead: {Name: "audit_head", Type: model.TypeString,
 			Description: "The last row of the audit log, NUMBER:HASH. Whoever remembers it can tell later whether the log still says what it said."},
-	}, backups.BackupVariables, []model.Variable{certificateVariable}, cluster.Variables),
+	}, backups.BackupVariables, []model.Variable{certificateVariable}, cluster.Variables, fleet.SystemVariables),
 }
 
 // The variables of a node.

@@ -66,13 +66,19 @@ export const SECTIONS: Section[] = [
     kinds: ['alert'],
     columns: ['severity', 'enabled', 'watch', 'query', 'warning', 'when'],
   }),
-  folder('Monitoring', 'Models', 'configure', 'Variables computed from others, such as the total power of a building.', {
-    folder: '/models',
-    noun: 'model',
-    icon: 'rule',
-    kinds: ['model'],
-    columns: ['enabled', 'interval', 'problem', 'formulas'],
-  }),
+  folder(
+    'Monitoring',
+    'Models',
+    'configure',
+    'Variables computed from others, such as the total power of a building.',
+    {
+      folder: '/models',
+      noun: 'model',
+      icon: 'rule',
+      kinds: ['model'],
+      columns: ['enabled', 'interval', 'problem', 'formulas'],
+    },
+  ),
   folder(
     'Monitoring',
     'Event rules',

@@ -1,5 +1,5 @@
-// Package formula parses and evaluates the CEL formulas of a model. It is pure: it says which
-// inputs a formula has, and the caller reads them.
+// Package formula parses and evaluates the CEL formulas of a model. It does not read the tree: it
+// says which inputs a formula has, and the caller reads them.
 package formula
 
 import (

@@ -1,0 +1,108 @@
+<!-- One assignment with the state of each site, those that need attention first. -->
+<script lang="ts">
+  import { Readings } from '../../api/readings.svelte';
+  import { Resource } from '../../api/resource.svelte';
+  import { call } from '../../api/tree';
+  import { base } from '../../format/paths';
+  import type { Tone } from '../../format/tones';
+  import { toast, toastFailure } from '../../state/overlays.svelte';
+  import { route } from '../../state/route.svelte';
+  import Loaded from '../../ui/Loaded.svelte';
+  import Status from '../../ui/Status.svelte';
+  import { allRows } from './pages';
+
+  let { path }: { path: string } = $props();
+
+  const STATES: [string, Tone, string][] = [
+    ['failed', 'error', 'Failed'],
+    ['drifted', 'warning', 'Drifted'],
+    ['pending', 'notice', 'Pending'],
+    ['offline', 'unknown', 'Offline'],
+    ['not-managed', 'off', 'Not managed'],
+    ['in-sync', 'normal', 'In sync'],
+  ];
+  const FIRST = 20;
+  let all = $state(false);
+
+  const sites = new Resource((signal) => allRows(`${path}:status`, 'sites', signal), 3000);
+  const readings = new Readings(() =>
+    ['sites', 'site_tags', 'enforce', 'enabled', 'problem'].map((n) => `${path}:${n}`),
+  );
+  const value = (name: string) => readings.get(path, name)?.value;
+  const groups = $derived(
+    STATES.map(([state, tone, text]) => ({
+      state,
+      tone,
+      text,
+      rows: sites.value?.filter((s) => s.state === state) ?? [],
+    })),
+  );
+  const rows = $derived(groups.flatMap((group) => group.rows.map((site) => ({ site, ...group }))));
+  const repairable = (state: string) => ['failed', 'drifted'].includes(state) && value('enabled') === true;
+
+  const sync = (site?: string) =>
+    call(`${path}:sync`, { texts: site ? { site } : {} }).then(() => toast('It is being applied again'), toastFailure);
+</script>
+
+<section aria-label={base(path)}>
+  <header class="row wrapping pad">
+    <h2>{base(path)}</h2>
+    <span class="muted mono">{value('sites') ?? ''} {value('site_tags') ?? ''}</span>
+    {#if value('enabled') === false}<Status word="disabled" text="Paused" />
+    {:else if value('enforce')}<span class="muted">Drift is reverted</span>{/if}
+    <span class="grow"></span>
+    {#each groups.filter((g) => g.rows.length) as { state, tone, text, rows } (state)}
+      <Status word={state} {tone} text="{rows.length} {text.toLowerCase()}" />
+    {/each}
+    {#if rows.some((row) => repairable(row.state))}<button class="button" onclick={() => sync()}>Sync all</button>{/if}
+    <a class="button" href={route.panel({ context: path })}>Open</a>
+  </header>
+  <Loaded from={sites}>
+    {#if value('problem')}<p class="pad"><Status word="failed" /> {value('problem')}</p>
+    {:else if rows.length === 0}<p class="pad muted">No site matches yet. A site must export its /system.</p>
+    {:else}
+      <table class="table">
+        <thead><tr><th>Site</th><th>State</th><th>Detail</th><th aria-label="Actions"></th></tr></thead>
+        <tbody>
+          {#each all ? rows : rows.slice(0, FIRST) as { site, state, tone, text } (site.site)}
+            <tr>
+              <th scope="row">{site.node} <span class="muted">{site.site}</span></th>
+              <td><Status word={state} {tone} {text} /></td>
+              <td class="detail">
+                {#if site.differences}
+                  <details>
+                    <summary>{site.detail}</summary>
+                    <pre class="mono">{site.differences}</pre>
+                  </details>
+                {:else}{site.detail}{/if}
+              </td>
+              <td>
+                {#if repairable(state)}<button class="button compact" onclick={() => sync(site.site)}>Sync</button>{/if}
+              </td>
+            </tr>
+          {/each}
+        </tbody>
+      </table>
+      {#if !all && rows.length > FIRST}
+        <p class="pad"><button class="button" onclick={() => (all = true)}>Show all {rows.length} sites</button></p>
+      {/if}
+    {/if}
+  </Loaded>
+</section>
+
+<style>
+  section {
+    padding-bottom: 16px;
+  }
+  header {
+    gap: 12px;
+  }
+  .detail {
+    width: 100%;
+    white-space: normal;
+  }
+  pre {
+    margin: 8px 0;
+    white-space: pre-wrap;
+  }
+</style>

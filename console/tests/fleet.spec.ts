@@ -1,0 +1,32 @@
+import { expect } from '@playwright/test';
+import { join } from 'node:path';
+import { BERLIN, button, fill, go, submit, test } from './fixtures';
+
+test('assign a file to a site, see it drift, and sync it', async ({ net, visit }, { outputDir }) => {
+  await net.at('berlin', 'set', '/system:accept_fleet', 'true');
+  const page = await visit('fleet');
+  await expect(page.getByRole('row').filter({ hasText: BERLIN })).toContainText('Yes', { timeout: 20_000 });
+  await page.screenshot({ path: join(outputDir, 'inventory.png') });
+
+  await go(page, 'fleet?section=assignments');
+  await button(page, 'Add assignment').click();
+  await fill(page, {
+    Name: 'folders',
+    Sites: '/regions/*/sites/*, /sites/*',
+    File: 'contexts:\n  /assigned: {kind: folder, label: From headquarters, tags: {ring: one}}',
+  });
+  await page.screenshot({ path: join(outputDir, 'add.png') });
+  await submit(page, 'Add assignment');
+  await go(page, 'fleet?section=assignments');
+  const berlin = page.getByRole('row').filter({ hasText: BERLIN });
+  await expect(berlin).toContainText('In sync', { timeout: 20_000 });
+
+  await net.at('berlin', 'tags', '/assigned', 'ring=two');
+  await berlin.getByText('it was changed after it was applied').click();
+  await expect(berlin).toContainText('-tags.ring: two');
+  await page.screenshot({ path: join(outputDir, 'drift.png') });
+  await button(page, 'Sync').click();
+  await expect(berlin).toContainText('In sync', { timeout: 20_000 });
+  expect(await net.at('berlin', 'tags', '/assigned')).toContain('one');
+  await net.at('hq', 'remove', '/fleet/folders');
+});

@@ -1,0 +1,31 @@
+package profiles
+
+// Check parses a profile as this registry would, without adding it.
+func (r *Registry) Check(name string, source []byte) error {
+	_, err := Parse(name+".yaml", name, source, r.config.Checks)
+	return err
+}
+
+// Store adds a profile that is not a file, or removes it if source is nil. It goes before a shipped
+// profile of the same name, and after a file. Run reports the change.
+func (r *Registry) Store(name string, source []byte) (err error) {
+	var p *Profile
+	if source != nil {
+		p, err = Parse(name+".yaml", name, source, r.config.Checks)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.unreported = append(r.unreported, name)
+	if r.stored[name] = p; p == nil {
+		delete(r.stored, name)
+	}
+	return err
+}
+
+// storedChanges returns the names that Store has changed since the last call.
+func (r *Registry) storedChanges() (names []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	names, r.unreported = r.unreported, nil
+	return names
+}

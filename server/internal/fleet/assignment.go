@@ -1,0 +1,276 @@
+package fleet
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/authors"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/storedprofiles"
+	"banyan/server/internal/tags"
+	"banyan/settings"
+	"banyan/tree"
+)
+
+const (
+	kindAssignment = "fleet-assignment"
+
+	settingSites    = "sites"
+	settingTags     = "site_tags"
+	settingFile     = "file"
+	settingProfiles = "profiles"
+	settingSecrets  = "secrets"
+	settingEnforce  = "enforce"
+	settingEnabled  = "enabled"
+	settingRenewed  = "renewed"
+
+	functionStatus = "status"
+	functionSync   = "sync"
+
+	maxAssignments = 200
+)
+
+var folder = model.MustPath("/fleet")
+
+func setting(name string, t model.Type, usual model.Value, description string) model.Setting {
+	return model.Setting{Name: name, Type: t, Default: usual, Right: model.RightConfigure, Secret: name == settingSecrets, Description: description}
+}
+
+var schema = model.Schema{
+	Kind: kindAssignment, Description: "Keeps a settings file and device profiles applied at the sites below this node.",
+	Settings: slices.Concat([]model.Setting{
+		setting(settingSites, model.TypeString, model.Value{}, "Patterns of the paths where sites are mounted, separated by commas, like /regions/*/sites/*."),
+		setting(settingTags, model.TypeString, model.Value{}, "Only sites whose tags match, like env=prod."),
+		setting(settingFile, model.TypeString, model.Value{}, "A settings file, with paths as each site has them."),
+		setting(settingProfiles, model.TypeString, model.Value{}, "Names of device profiles below /profiles, separated by commas."),
+		setting(settingSecrets, model.TypeString, model.Value{}, "YAML with the values of the file's secrets, by name."),
+		setting(settingEnforce, model.TypeBool, model.Bool(false), "Whether changes made at a site are reverted. Otherwise they are shown as drift."),
+		setting(settingEnabled, model.TypeBool, model.Bool(true), "False only shows what would change."),
+		setting(settingRenewed, model.TypeTime, model.Value{}, "Written by the node: when secrets was last set."),
+	}, authors.Settings),
+	Variables: []model.Variable{
+		{Name: "matched", Type: model.TypeInt64, Description: "How many sites it is assigned to."},
+		{Name: "in_sync", Type: model.TypeInt64, Description: "Sites that are reachable and as assigned."},
+		{Name: "pending", Type: model.TypeInt64, Description: "Sites that do not have the current version yet."},
+		{Name: "drifted", Type: model.TypeInt64, Description: "Sites that were changed after they got it."},
+		{Name: "failed", Type: model.TypeInt64, Description: "Sites that refused it, or that it does not fit."},
+		{Name: "problem", Type: model.TypeString, Description: "Why it cannot be applied anywhere; empty if it can."},
+	},
+	Functions: []model.Function{
+		{
+			Name: functionStatus, Right: model.RightConfigure, Idempotent: true, Description: "Lists its sites with their state and differences.",
+			Parameters: []model.Field{offsetField},
+			Results:    []model.Field{{Name: "sites", Type: model.TypeTable, Description: "site, node, state, detail and differences."}, nextField},
+		},
+		{
+			Name: functionSync, Right: model.RightConfigure, Idempotent: true, Description: "Applies it again at sites that have drifted or failed.",
+			Parameters: []model.Field{{Name: "site", Type: model.TypeString, Optional: true, Description: "Only at the site with this path."}},
+			Results:    []model.Field{{Name: "sites", Type: model.TypeInt64, Description: "At how many sites it will be applied."}},
+		},
+	},
+}
+
+// assignment is the parsed settings of an assignment. It is immutable.
+type assignment struct {
+	id               model.ContextID
+	path             model.Path
+	sites            []model.Pattern
+	tags             tags.Selector
+	enforce, enabled bool
+	author           *authors.Author
+	secrets          map[string]string
+	// files are applied in this order: devices can be created only once their profiles exist.
+	files   []source
+	version string // changes with anything that is to be applied
+}
+
+type source struct {
+	name   string
+	text   []byte
+	paths  []model.Path
+	shared bool // other assignments may have the same contexts
+}
+
+func invalid(setting, detail, hint string) error {
+	return &model.Error{Kind: model.KindInvalid, Name: setting, Detail: detail, Remedy: hint}
+}
+
+func noFiles(string) ([]byte, error) {
+	return nil, errors.New("an assignment cannot refer to other files")
+}
+
+// newAssignment reads the settings, with secrets in the clear, and the profiles that they name.
+func newAssignment(t controller.View, d *access.Decider, path model.Path, get func(string) model.Value, secrets string) (*assignment, error) {
+	a := &assignment{path: path, enforce: get(settingEnforce).Bool(), enabled: get(settingEnabled).Bool()}
+	const sitesHint = "write patterns like /sites/* or /regions/*/sites/*"
+	for _, text := range controller.SplitList(get(settingSites).Text()) {
+		pattern, err := model.ParsePattern(text)
+		if err != nil {
+			return nil, invalid(settingSites, err.Error(), sitesHint)
+		}
+		a.sites = append(a.sites, pattern)
+	}
+	if len(a.sites) == 0 {
+		return nil, invalid(settingSites, "no sites are named", sitesHint)
+	}
+	var err error
+	if a.tags, err = tags.ParseSelector(get(settingTags).Text()); err != nil {
+		return nil, invalid(settingTags, err.Error(), "")
+	}
+	if a.author, err = authors.Parse(get(authors.SettingPrincipal).Text()); err != nil {
+		return nil, err
+	}
+	if a.secrets, err = settings.ReadSecrets(settingSecrets, []byte(secrets), noFiles); err != nil {
+		return nil, err
+	}
+	if err := a.addProfiles(t, d, controller.SplitList(get(settingProfiles).Text())); err != nil {
+		return nil, err
+	}
+	if text := get(settingFile).Text(); text != "" {
+		file, err := settings.Read(settingFile, []byte(text), noFiles)
+		if err != nil {
+			return nil, err
+		}
+		a.files = append(a.files, source{name: settingFile, text: []byte(text), paths: file.Paths()})
+	}
+	if len(a.files) == 0 {
+		return nil, invalid(settingFile, "there is nothing to assign", "set file, profiles or both")
+	}
+	sum := sha256.New()
+	for _, file := range a.files {
+		_, _ = sum.Write(file.text)
+	}
+	a.version = hex.EncodeToString(sum.Sum(nil)[:16]) + get(settingRenewed).String()
+	return a, nil
+}
+
+// addProfiles makes a settings file of the profiles.
+func (a *assignment) addProfiles(t controller.View, d *access.Decider, names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	kind := &settings.Kind{Name: storedprofiles.Kind, Creatable: true, Settings: []settings.Setting{{Name: storedprofiles.SettingSource, Type: model.TypeString}}}
+	state, file := &settings.State{Contexts: map[model.Path]*settings.Context{}}, source{name: settingProfiles, shared: true}
+	for _, name := range names {
+		path, err := storedprofiles.Folder.Child(name)
+		c, there := t.Lookup(path)
+		entity := access.Entity{Path: path, Kind: kind.Name, Sort: model.EntrySetting, Name: storedprofiles.SettingSource}
+		if err != nil || !there || c.Schema.Kind != kind.Name || !d.Decide(access.Question{Principal: a.author.Principal, Entity: entity, Need: model.RightView}).Allowed {
+			return invalid(settingProfiles, fmt.Sprintf("there is no profile %.80q below %s", name, storedprofiles.Folder), "store it with banyan fleet assign --device-profile FILE")
+		}
+		values := map[string]model.Value{storedprofiles.SettingSource: c.SettingNamed(storedprofiles.SettingSource)}
+		state.Contexts[path], file.paths = &settings.Context{Path: path, Kind: kind, Values: values}, append(file.paths, path)
+	}
+	file.text = settings.Write(state, model.Root)
+	a.files = append(a.files, file)
+	return nil
+}
+
+// assignments is the controller of assignments.
+type assignments struct {
+	controller.Passive
+	fleet *Fleet
+}
+
+// Check refuses what could not be applied anywhere, and records the author.
+func (c assignments) Check(ctx context.Context, p *controller.Proposal) error {
+	_, renewed := p.Given(settingRenewed)
+	switch {
+	case p.Op == controller.OpRemove:
+		return nil
+	case p.Path.Parent() != folder:
+		return controller.Misplaced(kindAssignment, folder)
+	case p.Op == controller.OpCreate && len(assignmentsIn(p.Tree)) >= maxAssignments:
+		return model.Errorf(model.KindExhausted, "a node has at most %d assignments", maxAssignments)
+	case renewed:
+		return invalid(settingRenewed, "this setting is written by the node", "leave it out")
+	case p.At != nil && len(p.Settings) == 1 && p.Settings[0].Name == settingEnabled && !p.After(settingEnabled).Bool():
+		return nil // anybody who may configure it can stop it
+	}
+	if err := authors.RefuseGiven(p); err != nil {
+		return err
+	}
+	if err := authors.Sign(p); err != nil {
+		return err
+	}
+	secrets, given := p.Given(settingSecrets)
+	var err error
+	switch {
+	case given && secrets.Text() == "":
+		p.Settings = append(p.Settings, model.Argument{Name: settingRenewed})
+	case given:
+		p.Settings = append(p.Settings, model.Argument{Name: settingRenewed, Value: model.Instant(model.TimeOf(c.fleet.cfg.Now()))})
+	case p.After(settingRenewed).IsNone():
+	case !p.After(authors.SettingAuthor).Equal(p.At.SettingNamed(authors.SettingAuthor)):
+		// Otherwise the new author could have them sent to a host of their choice.
+		return invalid(settingSecrets, "the secrets were set by another user", "give them again with this change")
+	default:
+		if secrets, err = c.fleet.cfg.Store.Secret(ctx, p.At.ID, settingSecrets); err != nil {
+			return err
+		}
+	}
+	a, err := newAssignment(p.Tree, p.Rights, p.Path, p.After, secrets.Text())
+	if err != nil {
+		return err
+	}
+	return c.fleet.checkFile(p.Tree, a)
+}
+
+// assignmentsIn lists the own assignments by name.
+func assignmentsIn(t controller.View) []tree.Context {
+	all := slices.DeleteFunc(controller.DirectlyBelow(t, folder), func(c tree.Context) bool { return c.Schema.Kind != kindAssignment })
+	slices.SortFunc(all, func(a, b tree.Context) int { return a.Path.Compare(b.Path) })
+	return all
+}
+
+// freshWait is how long status waits for the reconciler to look again.
+const freshWait = 2 * time.Second
+
+// Call answers status and sync, for the sites that the caller may see.
+func (c assignments) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
+	f, given := c.fleet, controller.ArgumentsOf(arguments)
+	passed := f.passed.Next()
+	controller.Signal(f.wake)
+	select {
+	case <-passed:
+	case <-time.After(freshWait):
+	case <-ctx.Done():
+	}
+	d := f.cfg.Router.Decider()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	outcomes := slices.DeleteFunc(slices.Clone(f.reports[at.ID]), func(o *outcome) bool { return !controller.Sees(d, by, &o.site.system) })
+	if function == functionStatus {
+		table := &model.Table{Columns: columns(model.TypeString, "site", "node", "state", "detail", "differences")}
+		for _, o := range outcomes {
+			table.Rows = append(table.Rows, []model.Value{
+				model.String(o.site.root.String()), model.String(o.site.Name), model.String(o.state), model.String(o.detail), model.String(o.plan.differences(d, by)),
+			})
+		}
+		return paged("sites", table, given), nil
+	}
+	if only := given.Text("site", ""); only != "" {
+		if outcomes = slices.DeleteFunc(outcomes, func(o *outcome) bool { return o.site.root.String() != only }); len(outcomes) == 0 {
+			return nil, model.Errorf(model.KindNotFound, "it is not assigned to a site at %.200q", only)
+		}
+	}
+	if !at.SettingNamed(settingEnabled).Bool() {
+		return nil, invalid("", "the assignment is paused", "set enabled to true")
+	}
+	n := 0
+	for _, o := range outcomes {
+		if o.state == stateDrifted || o.state == stateFailed {
+			f.forced[target{at.ID, o.site.Node}] = true
+			n++
+		}
+	}
+	controller.Signal(f.wake)
+	return []model.Argument{{Name: "sites", Value: model.Int64(int64(n))}}, nil
+}

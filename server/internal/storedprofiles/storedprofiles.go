@@ -1,0 +1,69 @@
+// Package storedprofiles provides the kind device-profile: a device profile that is a context
+// rather than a file, so that it can be set remotely and is replicated in a cluster. It does not
+// know the format, which belongs to package profiles.
+package storedprofiles
+
+import (
+	"context"
+
+	"banyan/model"
+	"banyan/profiles"
+	"banyan/server/internal/controller"
+	"banyan/tree"
+)
+
+// The kind, and its only setting.
+const (
+	Kind          = "device-profile"
+	SettingSource = "source"
+)
+
+// Folder is where stored profiles are. A profile has the name of its context.
+var Folder = model.MustPath("/profiles")
+
+var schema = model.Schema{
+	Kind: Kind, Description: "A device profile. Devices of this node refer to it by the name of this context.",
+	Settings: []model.Setting{{Name: SettingSource, Type: model.TypeString, Right: model.RightConfigure, Description: "The profile's YAML text."}},
+}
+
+type stored struct {
+	controller.Passive
+	registry *profiles.Registry
+}
+
+func (s stored) Check(_ context.Context, p *controller.Proposal) error {
+	switch {
+	case p.Op == controller.OpRemove:
+		return nil
+	case p.Path.Parent() != Folder:
+		return controller.Misplaced(Kind, Folder)
+	}
+	return s.registry.Check(p.Path.Base(), []byte(p.After(SettingSource).Text()))
+}
+
+// Module registers the kind, and keeps the registry in step with its contexts.
+func Module(env controller.Env, registry *profiles.Registry) controller.Module {
+	sources := map[model.Path]string{} // observers are called one at a time
+	return controller.Module{
+		Name:  "stored profiles",
+		Kinds: []controller.Declaration{{Schema: schema, Kind: controller.Kind{Controller: stored{registry: registry}, Folder: Folder}}},
+		Observe: func(changed []tree.Context, removed []tree.Tombstone) {
+			for i := range removed {
+				if _, had := sources[removed[i].Path]; had {
+					delete(sources, removed[i].Path)
+					_ = registry.Store(removed[i].Path.Base(), nil) // removing cannot fail
+				}
+			}
+			for i := range changed {
+				c := &changed[i]
+				if c.Schema.Kind != Kind || sources[c.Path] == c.SettingNamed(SettingSource).Text() {
+					continue
+				}
+				sources[c.Path] = c.SettingNamed(SettingSource).Text()
+				if err := registry.Store(c.Path.Base(), []byte(sources[c.Path])); err != nil {
+					env.Log.Error("a stored profile cannot be used", "path", c.Path, "error", err)
+				}
+			}
+		},
+	}
+}
