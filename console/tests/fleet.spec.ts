@@ -21,7 +21,15 @@ test('assign a file to a site, see it drift, and sync it', async ({ net, visit }
   const berlin = page.getByRole('row').filter({ hasText: BERLIN });
   await expect(berlin).toContainText('In sync', { timeout: 20_000 });
 
-  await net.at('berlin', 'tags', '/assigned', 'ring=two');
+  await go(page, `tree?path=${BERLIN}/assigned`);
+  await button(page, 'Actions').click();
+  await button(page, 'Edit tags…').click();
+  await page.getByRole('dialog').getByRole('textbox').fill('ring = two');
+  await submit(page, 'Save');
+  await expect(page.getByText('ring=two')).toBeVisible();
+  await page.screenshot({ path: join(outputDir, 'tags.png') });
+
+  await go(page, 'fleet?section=assignments');
   await berlin.getByText('it was changed after it was applied').click();
   await expect(berlin).toContainText('-tags.ring: two');
   await page.screenshot({ path: join(outputDir, 'drift.png') });

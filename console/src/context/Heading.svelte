@@ -79,6 +79,7 @@
       });
     if (!context || !session.can(path, 'configure')) return list;
     list.push({ label: 'Rename or move…', icon: 'edit', run: () => openDialog(RenameDialog, { context }) });
+    list.push({ label: 'Edit tags…', icon: 'tag', run: () => openDialog(RenameDialog, { context, tagsOnly: true }) });
     if (['folder', 'devices', 'rules', 'channels'].includes(context.kind))
       list.push({ label: 'Add below…', icon: 'add', run: addBelow });
     if (FIXED.includes(context.kind)) return list;
@@ -113,6 +114,13 @@
   <nav class="muted small" aria-label="Path">
     {#each lineage(path) as step (step)}<span aria-hidden="true">/</span><a href={link(step)}>{base(step)}</a>{/each}
   </nav>
+  {#if context?.tags}
+    <div class="row wrapping tags">
+      {#each Object.entries(context.tags) as [key, value] (key)}
+        <span class="badge" title="Set by {context.tag_sources?.[key]}">{key}={value}</span>
+      {/each}
+    </div>
+  {/if}
 </header>
 {#if stale}
   <div class="notice stale" data-tone="unknown" role="status">
@@ -143,6 +151,9 @@
     flex-wrap: wrap;
     align-items: center;
     gap: 0 3px;
+  }
+  .tags {
+    gap: 4px;
   }
   nav a {
     padding-block: 4px;

@@ -7,7 +7,7 @@
   import { route } from '../state/route.svelte';
   import Dialog from '../ui/Dialog.svelte';
 
-  let { context, close }: { context: Context; close: () => void } = $props();
+  let { context, tagsOnly = false, close }: { context: Context; tagsOnly?: boolean; close: () => void } = $props();
 
   const own = $derived(context.position?.from === context.path ? context.position : undefined);
   const ownTags = $derived(
@@ -61,20 +61,22 @@
   }
 </script>
 
-<Dialog title="Rename or move {title(context)}" onsubmit={save} {close}>
-  <label class="field"><span>Label</span><input class="input" bind:value={label} /></label>
-  <label class="field">
-    <span>Path</span><input class="input mono" required bind:value={path} /><span class="hint">
-      It keeps its ID, its secrets and its events. It stays at the same node.
-    </span>
-  </label>
-  <label class="field">
-    <span>Position</span><input class="input" placeholder="e.g. 52.52, 13.40" bind:value={position} /><span
-      class="hint"
-    >
-      Latitude and longitude for the map. Everything below inherits them.
-    </span>
-  </label>
+<Dialog title="{tagsOnly ? 'Tags of' : 'Rename or move'} {title(context)}" onsubmit={save} {close}>
+  {#if !tagsOnly}
+    <label class="field"><span>Label</span><input class="input" bind:value={label} /></label>
+    <label class="field">
+      <span>Path</span><input class="input mono" required bind:value={path} /><span class="hint">
+        It keeps its ID, its secrets and its events. It stays at the same node.
+      </span>
+    </label>
+    <label class="field">
+      <span>Position</span><input class="input" placeholder="e.g. 52.52, 13.40" bind:value={position} /><span
+        class="hint"
+      >
+        Latitude and longitude for the map. Everything below inherits them.
+      </span>
+    </label>
+  {/if}
   <label class="field">
     <span>Tags</span>
     <textarea class="input mono" rows="3" placeholder="e.g. env=prod" bind:value={tags}></textarea>

@@ -60,6 +60,7 @@ export const icons = {
   mute: lucide.VolumeX,
   statistics: lucide.ChartColumn,
   table: lucide.Table2,
+  tag: lucide.Tag,
   text: lucide.Type,
   theme: lucide.SunMoon,
   tiles: lucide.LayoutGrid,

@@ -13,6 +13,7 @@
   import { route } from '../../state/route.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import Status from '../../ui/Status.svelte';
   import Value from '../../ui/Value.svelte';
   import type { CollectionSpec } from './sections';
 
@@ -41,6 +42,9 @@
     return (kind ? find({ ...query, path: folder, kind }, signal) : list(folder, query, signal)).catch(absent);
   }, 5000);
   const readings = new Readings(() => page.value?.children.filter((c) => c.kind).map((c) => c.path) ?? []);
+  /** An alert definition has either a watch or a query. */
+  const shown = (path: string, name: string) =>
+    readings.get(path, name === 'watch' && readings.get(path, 'query')?.value ? 'query' : name);
   const numeric = (name: string) => page.value?.children.some((c) => isNumeric(readings.get(c.path, name)?.type ?? ''));
 </script>
 
@@ -76,9 +80,12 @@
                           ? base(child.path)
                           : ''}
                   </span>
+                  {#if child.kind === 'alert' && readings.get(child.path, 'warning')?.value}
+                    <Status word="warning" text="Matches nothing" />
+                  {/if}
                 </th>
                 {#each spec.columns as name, i (name)}
-                  {const reading = $derived(readings.get(child.path, name))}
+                  {const reading = $derived(shown(child.path, name))}
                   <td
                     class={{
                       right: numeric(name),

@@ -64,7 +64,7 @@ export const SECTIONS: Section[] = [
     noun: 'alert definition',
     icon: 'alerts',
     kinds: ['alert'],
-    columns: ['severity', 'enabled', 'watch', 'query', 'warning', 'when'],
+    columns: ['severity', 'enabled', 'watch', 'when'],
   }),
   folder(
     'Monitoring',
