@@ -75,6 +75,7 @@ test('axe-core finds nothing serious in any view', async ({ net, visit }) => {
     'explore?mode=builder',
     'explore?q=flow&last=5m',
     'events',
+    'reports',
     'network',
     'network?section=links&context=/links/hamburg',
     'admin',

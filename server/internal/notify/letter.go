@@ -29,23 +29,33 @@ func (s *Service) Mail(ctx context.Context, at *tree.Context, letter Letter) (st
 	if !isMail || !ch.enabled {
 		return "", model.Errorf(model.KindUnavailable, "the channel is disabled, or does not send mail")
 	}
-	m := e.message(&Notification{ID: letter.ID, Time: s.cfg.Now(), Title: oneLine(letter.Subject), Text: letter.Text})
-	if err := m.AttachReader(letter.FileName, bytes.NewReader(letter.Content), mail.WithFileContentType(mail.ContentType(letter.MediaType))); err != nil {
+	ch.sender = letterSender{e, letter}
+	answer, refused := ch.attempt(ctx, sample(letter.ID, s.cfg.Name, eventTest, model.SeverityInfo.String(), "", s.cfg.Now()))
+	if refused != nil {
+		return "", model.Errorf(model.KindUnavailable, "the mail was not delivered: %s", refused.text)
+	}
+	return answer, nil
+}
+
+// letterSender sends a letter in place of a notification, so that all that a channel enforces on an
+// attempt holds for letters too.
+type letterSender struct {
+	*email
+	letter Letter
+}
+
+func (l letterSender) send(ctx context.Context, n *Notification) (string, error) {
+	m := l.message(&Notification{ID: n.ID, Time: n.Time, Title: oneLine(l.letter.Subject), Text: l.letter.Text})
+	if err := m.AttachReader(l.letter.FileName, bytes.NewReader(l.letter.Content), mail.WithFileContentType(mail.ContentType(l.letter.MediaType))); err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(ctx, ch.timeout)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // closes the connection
-	client, err := e.connect(ctx)
-	if err == nil {
-		var answer string
-		answer, err = transfer(client, m)
-		_ = client.Quit() // the outcome is already known
-		if err == nil {
-			return ch.mask(answer), nil
-		}
+	client, err := l.connect(ctx)
+	if err != nil {
+		return "", smtpFailure(err)
 	}
-	if ctx.Err() != nil {
-		return "", model.Errorf(model.KindTimeout, "the mail was not accepted within the channel's timeout of %s", ch.timeout)
-	}
-	return "", model.Errorf(model.KindUnavailable, "the mail was not delivered: %s", ch.mask(smtpFailure(err).Error()))
+	answer, err := transfer(client, m)
+	_ = client.Quit() // the outcome is already known
+	return answer, smtpFailure(err)
 }

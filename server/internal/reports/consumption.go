@@ -128,8 +128,13 @@ func (r *run) meterRollups(ctx context.Context, s *series, m *tally.Meter, oldes
 	if past.Missing != nil {
 		r.miss(past.Missing)
 	}
+	meterBuckets(m, past.Buckets, oldest)
+	return nil
+}
+
+func meterBuckets(m *tally.Meter, buckets []archive.Bucket, oldest time.Time) {
 	var at time.Time
-	for _, b := range past.Buckets {
+	for _, b := range buckets {
 		if b.LastTime >= oldest.UnixMilli() {
 			break
 		}
@@ -146,5 +151,4 @@ func (r *run) meterRollups(ctx context.Context, s *series, m *tally.Meter, oldes
 	if !at.IsZero() {
 		m.Gap(at)
 	}
-	return nil
 }

@@ -13,8 +13,9 @@ import (
 const (
 	maxSeries    = 10_000
 	seriesAtOnce = 8
-	// window is how much of a series is in memory at a time.
-	window = 4 * 24 * time.Hour
+	// A series is read in windows whose length follows its density, to bound memory and requests.
+	firstWindow, maxWindow = 12 * time.Hour, 8 * 24 * time.Hour
+	windowSamples          = 200_000
 )
 
 // series is a variable whose past is read.
@@ -51,26 +52,24 @@ func inParallel(ctx context.Context, count int, do func(ctx context.Context, i i
 }
 
 // replay visits the samples of the period in order, beginning with the one that held at its start.
-// It returns when the data ends: at the end of the period, or at the last sample of a copy if the
-// owner did not answer.
+// It returns when the data ends, which is before the end of the period if the owner stops answering.
+// A copy may answer instead; it ends in a gap of its own.
 func (r *run) replay(ctx context.Context, s *series, visit func(archive.Point) error) (end time.Time, err error) {
 	last, until := int64(0), r.period.Until.Add(time.Millisecond) // a reading at the very end belongs to the period
-	for from := r.period.From; from.Before(until); from = from.Add(window) {
-		if r.timedOut(s) {
-			s.silent = true
-			break
+	for from, window := r.period.From, firstWindow; from.Before(until); {
+		if s.silent = r.timedOut(s); s.silent {
+			return from, nil
 		}
 		past, err := r.cfg.History.Read(ctx, r.who, s.address(), from, from.Add(min(window, until.Sub(from))), 0)
 		if model.KindOf(err) == model.KindNotFound { // it has just been removed or hidden
-			return time.UnixMilli(last), nil
+			return from, nil
 		} else if err != nil {
 			return end, err
 		}
-		if past.Missing != nil {
-			r.miss(past.Missing)
-			s.silent = true
-		} else if s.silent { // it is back, but what happened in the window before is not known
-			break
+		if s.silent = past.Missing != nil; s.silent {
+			if r.miss(past.Missing); len(past.Points) == 0 && last != 0 {
+				return from, nil
+			}
 		}
 		for _, p := range past.Points {
 			if p.Time > last {
@@ -80,9 +79,8 @@ func (r *run) replay(ctx context.Context, s *series, visit func(archive.Point) e
 				last = p.Time
 			}
 		}
-	}
-	if s.silent {
-		return time.UnixMilli(last), nil
+		from = from.Add(window)
+		window = min(max(window/time.Duration(len(past.Points)+1), time.Millisecond), maxWindow/windowSamples) * windowSamples
 	}
 	return r.period.Until, nil
 }

@@ -1,12 +1,15 @@
 package reports
 
 import (
+	"fmt"
 	"net/url"
 	"strings"
 	"testing"
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/history/archive"
+	"banyan/server/internal/reports/tally"
 	"banyan/tree"
 )
 
@@ -51,6 +54,28 @@ func TestOnlyTheLatestRunsAreMadeUpFor(t *testing.T) {
 	due, skipped, next := backlog("0 6 * * *", done, done.AddDate(0, 0, 10))
 	if len(due) != maxBacklog || skipped != 3 || due[0].Day() != 5 || next.Day() != 12 {
 		t.Errorf("due %v, %d skipped, next %v", due, skipped, next)
+	}
+}
+
+func TestRollupsStandInForExpiredSamples(t *testing.T) {
+	const day = 24 * archive.Hour
+	steps, _ := tally.Period{From: time.UnixMilli(day).UTC(), Until: time.UnixMilli(4 * day).UTC()}.Split("day")
+	m, oldest := &tally.Meter{Steps: steps}, time.UnixMilli(3*day+2*archive.Hour)
+	meterBuckets(m, []archive.Bucket{
+		{LastTime: day - 1, Count: 9, Max: 100, Last: 100, Holds: true},
+		{LastTime: 2*day - 1, Count: 9, Max: 110, Last: 110, Holds: true},
+		{LastTime: 2*day + 5, Count: 9, Max: 115, Last: 2, Holds: true}, // reset within the hour
+		{LastTime: 3*day + 5, Count: 9, Max: 6, Last: 6, Holds: true},
+		{LastTime: 3*day + 3*archive.Hour - 1, Count: 9, Max: 50, Last: 50, Holds: true}, // its samples still exist
+	}, oldest)
+	m.Reading(oldest, 9)
+	m.Gap(steps[2].Until)
+	got := ""
+	for _, u := range m.Usage() {
+		got += fmt.Sprint(u.Amount, " ", u.Status(), "; ")
+	}
+	if want := "10 complete; 7 reset; 7 complete; "; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 

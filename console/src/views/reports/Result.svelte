@@ -43,7 +43,7 @@
         <tr>
           {#each section.columns as { name, unit, numeric, bar }, i (i)}
             <th class={{ right: numeric }} title={name}>{caption(name)}{unit ? ` (${unit})` : ''}</th>
-            {#if bar}<td></td>{/if}
+            {#if bar}<th><span class="unseen">Bar</span></th>{/if}
           {/each}
         </tr>
       </thead>
