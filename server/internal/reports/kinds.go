@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"banyan/model"
+	"banyan/server/internal/authors"
 )
 
 // Kinds of contexts.
@@ -35,8 +36,6 @@ const (
 	settingChannel   = "channel"
 	settingFormat    = "format"
 	settingEnabled   = "enabled"
-	settingAuthor    = "author"
-	settingPrincipal = "principal"
 )
 
 func option(name string, standard model.Value, description string) model.Setting {
@@ -57,14 +56,12 @@ var (
 )
 
 // delivery are the settings that only matter for mail.
-var delivery = []model.Setting{
+var delivery = append([]model.Setting{
 	text(settingSchedule, "When it is mailed, as a cron expression like 0 6 * * mon. Empty is never."),
 	text(settingChannel, "The path of the email channel that sends it."),
 	option(settingFormat, model.String("pdf"), "Of the attachment: pdf, xlsx, csv or html."),
 	option(settingEnabled, model.Bool(true), "If false, the schedule is paused."),
-	text(settingAuthor, "Written by the node: the user with whose rights it is mailed."),
-	text(settingPrincipal, "Written by the node: the author's identity."),
-}
+}, authors.Settings...)
 
 func schema(kind, description string, own ...model.Setting) model.Schema {
 	zone := option(settingTimezone, model.String("Local"), "The time zone of days, times and the schedule, like Europe/Berlin. Local is the node's.")

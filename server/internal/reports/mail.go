@@ -3,13 +3,13 @@ package reports
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"strings"
 	"time"
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/authors"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/notify"
 	"banyan/server/internal/reports/document"
@@ -17,47 +17,15 @@ import (
 	"banyan/tree"
 )
 
-// author is the user who last changed a report, and with whose current rights it is mailed.
-type author struct {
-	Chain   access.Chain    `json:"chain"`
-	Link    string          `json:"link,omitempty"`
-	Scope   string          `json:"scope,omitempty"`
-	Rules   []access.Rule   `json:"rules,omitempty"`
-	Account model.ContextID `json:"account,omitzero"` // so that a new user of the same name inherits nothing
-}
-
-func accountOf(view controller.View, who access.Principal) model.ContextID {
-	path, err := controller.UsersPath.Child(who.Chain.Person.Name)
-	if err != nil || who.Link != "" {
-		return model.ContextID{}
+// authorOf returns the user who last changed a report, and with whose current rights it is mailed.
+func (s *Service) authorOf(c *tree.Context) (access.Principal, error) {
+	a, err := authors.Parse(c.SettingNamed(authors.SettingPrincipal).Text())
+	if err != nil || !a.Present(s.cfg.Tree, s.cfg.Router.Decider(), c.Path, c.Schema.Kind) {
+		return access.Principal{}, &model.Error{
+			Kind: model.KindDenied, Detail: "its author was removed or disabled, or may no longer see it", Remedy: "set one of its settings again to take it over",
+		}
 	}
-	user, _ := view.Lookup(path)
-	return user.ID
-}
-
-func sign(p *controller.Proposal) error {
-	a := author{Chain: p.By.Chain, Link: p.By.Link, Account: accountOf(p.Tree, p.By)}
-	if p.By.Scope != nil {
-		a.Scope, a.Rules = p.By.Scope.Name, p.By.Scope.Rules()
-	}
-	encoded, err := json.Marshal(a)
-	p.Settings = append(p.Settings,
-		model.Argument{Name: settingAuthor, Value: model.String(p.By.Chain.String())},
-		model.Argument{Name: settingPrincipal, Value: model.String(string(encoded))})
-	return err
-}
-
-// authorOf fails if the author has no account any more, or can no longer see the report.
-func (s *Service) authorOf(c *tree.Context) (who access.Principal, err error) {
-	var a author
-	err = json.Unmarshal([]byte(c.SettingNamed(settingPrincipal).Text()), &a)
-	if who = (access.Principal{Chain: a.Chain, Link: a.Link}); err == nil && a.Scope != "" {
-		who.Scope, err = access.NewScope(a.Scope, a.Rules)
-	}
-	if err != nil || accountOf(s.cfg.Tree, who) != a.Account || !s.cfg.Router.Sees(who, c) {
-		return who, &model.Error{Kind: model.KindDenied, Detail: "its author was removed or disabled, or may no longer see it", Remedy: "set one of its settings again to take it over"}
-	}
-	return who, nil
+	return a.Principal, nil
 }
 
 func checkDelivery(p *controller.Proposal, now time.Time) error {

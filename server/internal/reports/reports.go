@@ -13,6 +13,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/authors"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/history"
 	"banyan/server/internal/notify"
@@ -59,11 +60,8 @@ func (s *Service) Module() controller.Module {
 		Tasks:  []controller.Task{{Name: "report schedules", Run: s.runSchedules}},
 		Routes: []controller.Route{{Pattern: "GET /v1/report", Requirement: access.Requirement{Who: access.Filtered, Right: model.RightView}, Handler: s}},
 	}
-	written := func(_ *tree.Context, setting string) bool {
-		return setting == settingAuthor || setting == settingPrincipal
-	}
 	for _, name := range slices.Sorted(maps.Keys(schemas)) {
-		m.Kinds = append(m.Kinds, controller.Declaration{Schema: schemas[name], Kind: controller.Kind{Controller: s, Folder: Root, Implied: written}})
+		m.Kinds = append(m.Kinds, controller.Declaration{Schema: schemas[name], Kind: controller.Kind{Controller: s, Folder: Root, Implied: authors.Implied}})
 	}
 	return m
 }
@@ -93,10 +91,8 @@ func (s *Service) Check(_ context.Context, p *controller.Proposal) error {
 	if slices.ContainsFunc(controller.OwnPlaces, func(place controller.OwnPlace) bool { return place.Path.Contains(p.Path) }) {
 		return &model.Error{Kind: model.KindInvalid, Detail: "a context of the kind " + p.Schema.Kind + " cannot be at this path", Remedy: "choose one like /reports/NAME"}
 	}
-	for _, name := range []string{settingAuthor, settingPrincipal} {
-		if _, given := p.Given(name); given {
-			return invalid(name, "leave it out", "this setting is written by the node")
-		}
+	if err := authors.RefuseGiven(p); err != nil {
+		return err
 	}
 	pausing := len(p.Settings) == 1 && p.Settings[0].Name == settingEnabled && !p.After(settingEnabled).Bool()
 	if p.Op == controller.OpSet && (pausing || len(p.Settings) == 0) {
@@ -109,7 +105,7 @@ func (s *Service) Check(_ context.Context, p *controller.Proposal) error {
 	if err := checkDelivery(p, sp.at); err != nil {
 		return err
 	}
-	return sign(p)
+	return authors.Sign(p)
 }
 
 func (s *Service) specOf(kind string, get settings, now time.Time) (*spec, error) {
