@@ -11,7 +11,7 @@ const PAGE = 500;
 
 /** What every node has for its own administration. The Network and Admin views show these. */
 const SYSTEM = new Set(
-  'alerts channels dashboards events exports links maintenance mounts roles routes rules searches system users'.split(
+  'alerts channels dashboards events exports fleet links maintenance mounts profiles roles routes rules searches system users'.split(
     ' ',
   ),
 );
@@ -49,6 +49,7 @@ export class TreeModel {
         for (const row of page.rows) {
           const { path, kind } = row.child;
           if (kind === 'open-alert' || (isNode && SYSTEM.has(base(path)) && !this.#revealed.includes(path))) continue;
+          if (isNode && base(path) === 'models' && !row.child.parent && !this.#revealed.includes(path)) continue;
           rows.push(row);
           if (this.#expanded.has(path)) walk(path);
         }
