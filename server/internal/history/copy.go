@@ -107,7 +107,7 @@ func (c *copier) take(ctx context.Context, pages []page) error {
 	var additions []archive.Addition
 	for _, p := range pages {
 		if points := p.joined(); len(points) > 0 || p.tail.Open {
-			additions = append(additions, archive.Addition{Key: p.key, Points: points, Through: p.through})
+			additions = append(additions, archive.Addition{Key: &p.key, Points: points, Through: p.through})
 		}
 	}
 	if err := c.archive.Append(ctx, additions); err != nil {

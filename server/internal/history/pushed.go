@@ -2,6 +2,7 @@ package history
 
 import (
 	"encoding/json"
+	"strings"
 
 	"banyan/server/internal/history/archive"
 	"banyan/tree"
@@ -16,4 +17,26 @@ func PushedLabels(c *tree.Context) (labels map[string]string) {
 		_ = json.Unmarshal([]byte(c.SettingNamed(SettingLabels).Text()), &labels) // a provider may send anything
 	}
 	return labels
+}
+
+// PushedLabel finds one label of a pushed series without decoding all. It finds none that needs escapes.
+func PushedLabel(c *tree.Context, name string) (value string, found bool) {
+	if c.Schema.Kind != archive.KindReceived {
+		return "", false
+	}
+	text := c.SettingNamed(SettingLabels).Text()
+	if strings.Contains(text, `\`) {
+		return "", false
+	}
+	// Between the quotes there are in turn a name, a colon, a value and a comma.
+	i, matched := 0, false
+	for part := range strings.SplitSeq(text, `"`) {
+		if i%4 == 1 {
+			matched = part == name
+		} else if i%4 == 3 && matched {
+			return part, part != ""
+		}
+		i++
+	}
+	return "", false
 }

@@ -109,6 +109,11 @@ func (e *Engine) each(who access.Principal, matchers []*labels.Matcher, visit fu
 		if len(candidates) == 0 {
 			return true
 		}
+		for _, m := range ofTags { // spares most pushed series the decoding of their labels
+			if value, found := history.PushedLabel(c, m.Name); found && !m.Matches(value) {
+				return true
+			}
+		}
 		v := variable{path: c.Path, id: c.ID, kind: c.Schema.Kind, owner: e.cfg.History.Owner(c)}
 		if v.matches(ofContext) {
 			found = append(found, match{v, candidates, history.PushedLabels(c)})

@@ -40,7 +40,7 @@ func (x *index) store(ctx context.Context, receiver *tree.Context, batch *wire.B
 		}
 		tail := s.tail
 		if points := s.advance(pushed.Samples, now, hold, batch); len(points) > 0 {
-			additions = append(additions, archive.Addition{Key: s.key, Points: points, Through: s.tail.Through})
+			additions = append(additions, archive.Addition{Key: &s.key, Points: points, Through: s.tail.Through})
 			changed, before = append(changed, s), append(before, tail)
 		}
 	}

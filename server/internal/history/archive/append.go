@@ -12,7 +12,7 @@ import (
 
 // Addition is new points of a series that is not recorded from the tree: a copy, or a received one.
 type Addition struct {
-	Key    Key
+	Key    *Key
 	Points []Point
 	// Through is the time until which the last value is known to hold; 0 leaves it as it is. Reads
 	// show a gap from then on.
@@ -36,10 +36,10 @@ func (a *Archive) Append(ctx context.Context, additions []Addition) error {
 	defer a.mu.Unlock()
 	for i := range additions {
 		add := &additions[i]
-		s := a.series[add.Key]
+		s := a.series[*add.Key]
 		if s == nil {
 			s = &series{}
-			a.rekey(s, add.Key)
+			a.rekey(s, *add.Key)
 		}
 		for _, p := range add.Points {
 			a.buffer(s, p)

@@ -62,6 +62,8 @@ type Archive struct {
 	closed    bool
 	journalID int64 // of the last row of the journal
 	flushed   time.Time
+	numbered  int64   // the last number of a series in the journal
+	scratch   []Point // for Read
 
 	mu       sync.Mutex      // guards the fields below and all series
 	series   map[Key]*series // by slot
@@ -73,7 +75,7 @@ type Archive struct {
 // series is a variable that is being recorded, or whose buffer is not empty yet.
 type series struct {
 	key, slot Key
-	text      string // of the key
+	number    string // stands for the key in the journal; empty until a row has named it
 	dirty     bool
 	buffer    []byte // points that are not in blocks
 	journaled int    // how much of the buffer is in the journal
@@ -198,7 +200,9 @@ func (s *Settings) bufferLimit() int { return int(min(64<<20, s.MaxBytes/8)) }
 
 // isCrowded reports whether the buffers are large enough for compaction to pay. mu is held.
 func (a *Archive) isCrowded() bool {
-	return a.buffered >= min(2<<20+1024*len(a.series), a.settings.Load().bufferLimit()/2)
+	// An appended sample takes more room, with its mark, and often comes in bulk.
+	appended := max(0, len(a.series)-a.status.Series)
+	return a.buffered >= min(2<<20+1024*a.status.Series+4096*appended, a.settings.Load().bufferLimit()/2)
 }
 
 // buffer appends a point to the buffer of a series. mu is held.

@@ -337,6 +337,6 @@ func FuzzDecode(f *testing.F) {
 		}
 		_, _ = DecodeBuckets(data, 100)
 		_, _ = parseKey(string(data))
-		_ = decodeEntry(data, map[string][]byte{})
+		_ = decodeEntry(data, map[string]string{}, map[string][]byte{})
 	})
 }

@@ -63,7 +63,7 @@ func (tx *writing) deleteBlocks(ctx context.Context, query string, args ...any) 
 	} else if err != nil {
 		return false, err
 	}
-	if level == levelSamples {
+	if clear(tx.db.cache); level == levelSamples {
 		if err := tx.QueryRowContext(ctx, selectSeries+"id = ?", s.id).Scan(s.columns()...); err != nil {
 			return false, err
 		}

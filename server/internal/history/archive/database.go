@@ -33,6 +33,7 @@ const maxUnpacked = 256 << 20
 type database struct {
 	sql      *sql.DB
 	tree     *tree.Tree
+	cache    map[Key]stored
 	packer   *zstd.Encoder
 	unpacker *zstd.Decoder
 }
@@ -52,7 +53,7 @@ func openDatabase(ctx context.Context, file string, t *tree.Tree) (*database, er
 	if err := created.Close(); err != nil {
 		return nil, err
 	}
-	d := &database{tree: t}
+	d := &database{tree: t, cache: map[Key]stored{}}
 	if d.packer, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest),
 		zstd.WithWindowSize(64<<10), zstd.WithLowerEncoderMem(true), zstd.WithAllLitEntropyCompression(true)); err != nil {
 		return nil, err

@@ -186,6 +186,10 @@ func (in *input) end() error {
 }
 
 func (in *input) unsigned() uint64 {
+	if data := in.data; len(data) > 0 && data[0] < 0x80 {
+		in.data = data[1:]
+		return uint64(data[0])
+	}
 	v, n := binary.Uvarint(in.data)
 	if n <= 0 {
 		in.fail()

@@ -131,6 +131,22 @@ func (d *database) findSeries(ctx context.Context, q querier, key Key) (found st
 	return found, err
 }
 
+// maxCached bounds the rows of series that are held for reads.
+const maxCached = 20_000
+
+// cachedSeries is findSeries outside a transaction. Whatever changes a row clears the cache.
+func (d *database) cachedSeries(ctx context.Context, key Key) (stored, error) {
+	if s, cached := d.cache[key]; cached {
+		return s, nil
+	}
+	s, err := d.findSeries(ctx, d.sql, key)
+	if err == nil && len(d.cache) < maxCached && s.key == key.text() {
+		s.key = ""
+		d.cache[key] = s
+	}
+	return s, err
+}
+
 // inMemory returns the series of a key that has a buffer or is being recorded, or nil. mu is held.
 func (a *Archive) inMemory(key Key) *series {
 	s := a.series[key.slot()]
@@ -150,6 +166,6 @@ func (a *Archive) rekey(s *series, key Key) {
 		other.slot = other.key
 		a.series[other.slot] = other
 	}
-	s.key, s.slot, s.text = key, key.slot(), key.text()
+	s.key, s.slot, s.number = key, key.slot(), ""
 	a.series[s.slot] = s
 }

@@ -13,6 +13,7 @@ import (
 // merge stores points, which are in order, and returns how many samples were new. A stored point
 // wins over another of the same time, so merging the same points twice changes nothing.
 func (tx *writing) merge(ctx context.Context, key Key, points []Point, through int64) (samples int, err error) {
+	clear(tx.db.cache)
 	s, err := tx.db.findSeries(ctx, tx, key)
 	if err != nil || len(points) == 0 && (s.id == 0 || through == 0) {
 		return 0, err

@@ -43,7 +43,12 @@ func (a *Archive) Read(ctx context.Context, key Key, r Range) (result Result, er
 			}
 		}
 		if r.Step == 0 {
-			return v.points(ctx, r, &result)
+			result.Points = a.scratch[:0]
+			err = v.points(ctx, r, &result)
+			if len(result.Points) <= 2*blockRows {
+				a.scratch, result.Points = result.Points, append([]Point(nil), result.Points...)
+			}
+			return err
 		}
 		return v.buckets(ctx, r, &result)
 	})
@@ -72,7 +77,7 @@ func (a *Archive) view(ctx context.Context, key Key) (v view, err error) {
 	a.mu.Unlock()
 	var through int64
 	if v.buffered, through, err = decodeLoose(key.Type, buffer); err == nil && a.db != nil {
-		v.stored, err = a.db.findSeries(ctx, a.db.sql, key)
+		v.stored, err = a.db.cachedSeries(ctx, key)
 	}
 	v.through = cmp.Or(through, v.through)
 	return v, err
@@ -104,7 +109,9 @@ func (v *view) scan(ctx context.Context, from, until int64, visit func(Point) bo
 		return more
 	}
 	buffered := v.buffered
-	if v.id != 0 {
+	// The blocks have nothing to add if a later point than theirs is before the range already.
+	superseded := previous.Time >= v.last || len(buffered) > 0 && buffered[0].Time < from && buffered[0].Time >= v.last
+	if v.id != 0 && !superseded {
 		err = samplesOf(v.typ).scan(ctx, v.db, v.id, from, until, func(p Point) bool {
 			for ; len(buffered) > 0 && buffered[0].Time <= p.Time; buffered = buffered[1:] {
 				if buffered[0].Time < p.Time {

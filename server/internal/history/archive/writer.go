@@ -3,10 +3,13 @@ package archive
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 )
 
@@ -78,11 +81,17 @@ func (a *Archive) journal(ctx context.Context, final bool) error {
 		if a.db == nil {
 			return nil
 		}
-		var entry []byte
 		a.mu.Lock()
+		entry := make([]byte, 0, 32*len(a.dirty))
 		dirty, lengths, alive := a.dirty, make([]int, len(a.dirty)), a.now()
 		for i, s := range dirty {
-			entry = appendText(appendText(entry, s.text), string(s.buffer[s.journaled:]))
+			name := s.number
+			if name == "" {
+				a.numbered++
+				s.number = strconv.FormatInt(a.numbered, 36)
+				name = s.number + s.key.text()
+			}
+			entry = append(binary.AppendUvarint(appendText(entry, name), uint64(len(s.buffer)-s.journaled)), s.buffer[s.journaled:]...)
 			lengths[i], s.dirty = len(s.buffer), false
 		}
 		a.dirty = nil
@@ -101,6 +110,7 @@ func (a *Archive) journal(ctx context.Context, final bool) error {
 		defer a.mu.Unlock()
 		if err != nil {
 			for _, s := range dirty {
+				s.number = ""
 				a.markDirty(s)
 			}
 			return err
@@ -118,6 +128,9 @@ func (a *Archive) compact(ctx context.Context) error {
 	a.disk <- struct{}{}
 	a.mu.Lock()
 	all, covered := slices.Collect(maps.Values(a.series)), a.journalID
+	for _, s := range all {
+		s.number = "" // later rows must not depend on those that will be dropped
+	}
 	a.mu.Unlock()
 	<-a.disk
 	if covered == 0 {
@@ -205,7 +218,7 @@ func (a *Archive) mergeLoose(ctx context.Context, tx *writing, key Key, buffer [
 // recoverFrom merges the journal of the previous run, and ends each series with a gap at the last
 // moment at which that run is known to have recorded. It can be interrupted and repeated.
 func (a *Archive) recoverFrom(ctx context.Context, db *database) error {
-	buffers := map[string][]byte{}
+	buffers, keys := map[string][]byte{}, map[string]string{}
 	var alive, last int64
 	var text string
 	var packed []byte
@@ -223,7 +236,7 @@ func (a *Archive) recoverFrom(ctx context.Context, db *database) error {
 	err = eachRow(ctx, db.sql, "SELECT data FROM journal ORDER BY id", nil, []any{&packed}, func() error {
 		entry, err := db.unpack(packed)
 		if err == nil {
-			err = decodeEntry(entry, buffers)
+			err = decodeEntry(entry, keys, buffers)
 		}
 		return err
 	})
@@ -269,11 +282,16 @@ func (a *Archive) recoverSeries(ctx context.Context, tx *writing, text string, b
 	return a.mergeLoose(ctx, tx, key, buffer)
 }
 
-// decodeEntry appends the parts of a journal row to the buffers of their series.
-func decodeEntry(entry []byte, buffers map[string][]byte) error {
+// decodeEntry appends the parts of a journal row to the buffers of their series. A part is named by
+// a number, which is followed by the key the first time. keys has those of earlier rows.
+func decodeEntry(entry []byte, keys map[string]string, buffers map[string][]byte) error {
 	in := &input{data: entry}
 	for len(in.data) > 0 {
-		key := string(in.bytes())
+		number, rest, named := strings.Cut(string(in.bytes()), "/")
+		if named {
+			keys[number] = "/" + rest
+		}
+		key := keys[number]
 		buffers[key] = append(buffers[key], in.bytes()...)
 	}
 	return in.end()

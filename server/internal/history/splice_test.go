@@ -1,0 +1,47 @@
+package history
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"banyan/server/internal/history/archive"
+)
+
+func TestCopyFillsOnlyWhatTheOwnerDoesNotKnow(t *testing.T) {
+	own := []archive.Point{{Time: 10, Bits: 1}, {Time: 20, Code: archive.GapStopped}, {Time: 30, Bits: 1}, {Time: 40, Code: archive.GapDisabled}}
+	var copied []archive.Point
+	for at := int64(1); at < 50; at += 3 {
+		copied = append(copied, archive.Point{Time: at, Bits: 2})
+	}
+	s := Series{Result: archive.Result{Points: splicePoints(own, copied, 5, 100)}}
+	describe := func() (text string) {
+		for _, p := range s.Points {
+			text += fmt.Sprintf("%d:%d ", p.Time, p.Bits)
+		}
+		return text
+	}
+	if got := describe(); got != "4:2 7:2 10:1 20:0 22:2 25:2 28:2 30:1 40:0 " {
+		t.Errorf("got %s", got)
+	}
+	// A page makes progress even when the limit is used up.
+	if s.trim(5, 0); describe() != "4:2 7:2 " || s.Next != 10 {
+		t.Errorf("trimmed to %s, next %d", describe(), s.Next)
+	}
+}
+
+func TestBackfillLeavesRoomOnASlowLink(t *testing.T) {
+	for _, samplesASecond := range []int{10_000, 50_000, 5_000_000} {
+		const roundTrip = 600 * time.Millisecond
+		p := &pacer{limit: minPage}
+		for range 100 {
+			sending := time.Duration(p.limit) * time.Second / time.Duration(samplesASecond)
+			if pause := p.after(roundTrip + sending); sending > 2*queueing || pause < 3*sending {
+				t.Fatalf("at %d samples a second, a page took the link for %s, with a pause of %s", samplesASecond, sending, pause)
+			}
+		}
+		if p.limit < min(MaxSamples, samplesASecond/20) {
+			t.Errorf("at %d samples a second, pages stay at %d", samplesASecond, p.limit)
+		}
+	}
+}
