@@ -143,7 +143,7 @@ func (s *sender) take(ctx context.Context, pages []page) error {
 // classicLabels replaces the characters in names that Remote-Write 1.0 does not allow.
 func classicLabels(set labels.Labels) (list []prompb.Label) {
 	set.Range(func(l labels.Label) {
-		if l.Name == labels.MetricName {
+		if l.Name == names.MetricNameLabel {
 			l.Value = names.EscapeName(l.Value, names.UnderscoreEscaping)
 		}
 		list = append(list, prompb.Label{Name: names.EscapeName(l.Name, names.UnderscoreEscaping), Value: l.Value})

@@ -1,0 +1,69 @@
+package topologies
+
+import (
+	"fmt"
+	"net/http"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+)
+
+// A cluster does not replicate history: the copy at hq is what spans its failover. Its new leader
+// makes its own copy of the probe's.
+func TestHeavyClusterHistoryAcrossAFailover(t *testing.T) {
+	c := upClusters(t, `
+network: history
+nodes:
+  hq:
+    contexts:
+      /history/copy: {kind: history-copy, paths: "/site/devices/**", variables: polls, every: 200ms}
+  site:
+    members: 3
+    devices: {/devices/sim: {kind: simulator, poll_interval: 200ms}}
+    contexts:
+      /history/copy: {kind: history-copy, variables: polls, every: 200ms}
+  probe: {devices: {/devices/sim: {kind: simulator, poll_interval: 200ms}}}
+links:
+  - {provider: site, consumer: hq, dials: provider, export: {paths: ["/devices/**"], right: view}, mount: /site}
+  - {provider: probe, consumer: site, dials: provider, export: {paths: ["/devices/**"], right: view}, mount: /probe}
+`)
+	// shows waits until the qualities at hq, by their first letters, match a pattern. A gap is "_".
+	shows := func(what, pattern string, missing int) {
+		c.at("hq", what, func(client *Client) error {
+			var past struct {
+				Samples []struct{ Quality string }
+				Missing []struct{ Name string }
+			}
+			if err := c.rest(client, http.MethodGet, "/history/site/devices/sim:polls", "", &past); err != nil {
+				return err
+			}
+			var letters strings.Builder
+			for _, s := range past.Samples {
+				letters.WriteByte(strings.Replace(s.Quality, "gap", "_", 1)[0])
+			}
+			if !regexp.MustCompile(pattern).MatchString(letters.String()) || len(past.Missing) != missing {
+				return fmt.Errorf("history is %s, missing %v", &letters, past.Missing)
+			}
+			return nil
+		})
+	}
+	copied := func(node string) {
+		since := time.Now()
+		c.at(node, "the copy has caught up", func(client *Client) error {
+			var complete struct{ Value time.Time }
+			if err := c.rest(client, http.MethodGet, "/values/history/copy:complete_until", "", &complete); err != nil || complete.Value.After(since) {
+				return err
+			}
+			return fmt.Errorf("it is complete until %s", complete.Value)
+		})
+	}
+	shows("the site records", "g{10}$", 0)
+	copied("hq")
+	c.kill("site", c.whole("site"))
+	shows("the copy precedes what the new leader has", "g{10}.*_.*g{3}$", 0)
+	copied("site")
+	copied("hq")
+	c.kill("site", 0, 1, 2)
+	shows("the copy outlives the site", "g{10}.*_.*g{3}.*_$", 1)
+}
