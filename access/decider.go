@@ -148,6 +148,9 @@ func (d *Decider) decideLink(q *Question, out *Decision) {
 			out.Has, out.Export = right, s.name
 		}
 	}
+	if left, rule := q.Principal.Scope.Match(e.Path); left < out.Has {
+		out.Cause, out.Has, out.Rule, out.Scope = CauseRule, left, rule, q.Principal.Scope.Name
+	}
 	out.Visible = out.Has >= model.RightView
 	if !q.Acting || !out.Visible {
 		return
@@ -211,5 +214,5 @@ func (d *Decider) MayMatchBelow(who Principal, path model.Path) bool {
 		return policy.MayMatchBelow(path, model.RightView) && who.Scope.mayMatchBelow(path)
 	}
 	grant := d.grantOf(&who)
-	return grant != nil && slices.ContainsFunc(grant.Exports, func(s *Selection) bool { return s.MayMatchBelow(path) })
+	return grant != nil && who.Scope.mayMatchBelow(path) && slices.ContainsFunc(grant.Exports, func(s *Selection) bool { return s.MayMatchBelow(path) })
 }

@@ -39,6 +39,7 @@ func (d *Decider) least(who *Principal, pattern model.Pattern) model.Right {
 	for _, s := range grant.Exports {
 		least = max(least, s.least(pattern))
 	}
+	least = min(least, who.Scope.least(pattern))
 	if least >= model.RightOperate && !who.Chain.Person.valid() {
 		least = model.RightView
 	}

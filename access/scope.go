@@ -49,3 +49,34 @@ func (s *Scope) least(pattern model.Pattern) model.Right {
 	}
 	return s.policy.least(pattern)
 }
+
+// Within returns a scope that allows nothing that s or the bounds refuse. The patterns of the
+// bounds must not overlap. A rule of s that lies partly inside a bound counts as a refusal.
+func (s *Scope) Within(name string, bounds []Rule) *Scope {
+	rules := bounds
+	if s != nil {
+		rules = nil
+		for _, bound := range bounds {
+			rules = append(rules, s.within(bound)...)
+		}
+	}
+	narrowed, err := NewScope(name, rules)
+	if err != nil { // too many rules
+		return &Scope{Name: name, policy: &Policy{}}
+	}
+	return narrowed
+}
+
+func (s *Scope) within(bound Rule) (rules []Rule) {
+	for _, r := range s.rules {
+		switch right := min(r.Right, bound.Right); {
+		case covers(r.Pattern, bound.Pattern):
+			return append(rules, Rule{bound.Pattern, right})
+		case covers(bound.Pattern, r.Pattern):
+			rules = append(rules, Rule{r.Pattern, right})
+		case overlaps(r.Pattern, bound.Pattern):
+			rules = append(rules, Rule{r.Pattern, model.RightNone})
+		}
+	}
+	return rules
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"banyan/egress"
 	"banyan/model"
 )
 
@@ -143,7 +144,7 @@ func (l *life) do(ctx context.Context, what string, idempotent bool, work func(c
 	defer cancel()
 	pipe := &valve{}
 	defer pipe.set(true)
-	e, err := l.send(cancel, what, func() error { return work(callCtx, device, &gate{valve: pipe, to: l.sink}) })
+	e, err := l.send(cancel, what, func() error { return work(egress.With(callCtx, l.egress), device, &gate{valve: pipe, to: l.sink}) })
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"banyan/egress"
 	"banyan/model"
 )
 
@@ -22,6 +23,7 @@ type life struct {
 	kind     kind
 	settings Settings // resolved
 	sink     Sink
+	egress   *egress.List // goes into the context of every call into the driver
 	log      hclog.Logger
 	polling  polling
 	after    <-chan struct{} // closed when the life before is over; nil without one

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"banyan/egress"
 	"banyan/model"
 )
 
@@ -78,6 +79,8 @@ type Spec struct {
 	Settings Settings // as they are set; what is not there has its default
 	// Generation restarts the device with a new Sink when it changes, even if all else is the same.
 	Generation uint64
+	// Egress restricts where the device connects; nil does not. Change Generation with it.
+	Egress *egress.List
 }
 
 // Manager runs the devices of one node. All methods may be called at any time from any goroutine.

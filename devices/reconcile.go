@@ -95,7 +95,7 @@ func (m *Manager) want(spec Spec, k kind, kin error) {
 
 // begin puts a life in the place of an old one, or of none. It starts when what was before has ended.
 func (m *Manager) begin(l, old *life) {
-	l.id, l.sink = l.spec.ID, m.config.Sink(l.spec.ID)
+	l.id, l.sink, l.egress = l.spec.ID, m.config.Sink(l.spec.ID), l.spec.Egress
 	l.log, l.polling, l.pollPipe = m.config.Log, m.polling, &valve{}
 	l.ready, l.done, l.wake = make(chan struct{}), make(chan struct{}), make(chan struct{}, 1)
 	l.errands = map[*errand]struct{}{}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"banyan/egress"
 	"banyan/model"
 )
 
@@ -115,7 +116,7 @@ func (l *life) poll(ctx context.Context, regular bool, since late) {
 	if regular {
 		l.polling.late(suspect).add(began.Sub(since.due), since.interval)
 	}
-	e, err := l.send(cancel, "poll", func() error { return l.ask(pollCtx, &gate{valve: l.pollPipe, to: l.sink}) })
+	e, err := l.send(cancel, "poll", func() error { return l.ask(egress.With(pollCtx, l.egress), &gate{valve: l.pollPipe, to: l.sink}) })
 	if err != nil {
 		release()
 		return

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"banyan/egress"
 )
 
 // Pauses of a stream that fails: they double from the first to the last, and begin anew after a run longer than the last.
@@ -56,7 +58,7 @@ func (l *life) streamOnce(ctx context.Context, s Streamer) (err error, ended boo
 	pipe := &valve{first: l.streamFlows}
 	pipe.watched.Store(true)
 	defer pipe.set(true)
-	e, err := l.send(cancel, "stream", func() error { return s.Stream(runCtx, &gate{valve: pipe, to: l.sink}) })
+	e, err := l.send(cancel, "stream", func() error { return s.Stream(egress.With(runCtx, l.egress), &gate{valve: pipe, to: l.sink}) })
 	if err != nil {
 		return err, false
 	}

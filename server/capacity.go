@@ -5,15 +5,19 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/alerts"
+	"banyan/server/internal/tenancy"
 	"banyan/store"
 )
 
 // room refuses a commit that would make more contexts or devices than there may be. It is asked for each commit, and costs nothing where none is made.
 func (n *Node) room(changes []store.Change) error {
-	contexts, machines := 0, 0
+	contexts, machines, ofTenant := 0, 0, false
 	for _, change := range changes {
 		if create, is := change.(store.Create); is && create.Schema != n.kinds[alerts.KindOpen].Schema.Hash { // alerts are never refused
 			contexts++
+			if _, inside := tenancy.Above(n.tree, create.Path); inside {
+				ofTenant = true
+			}
 			if n.deviceSchemas[create.Schema] {
 				machines++
 			}
@@ -22,6 +26,17 @@ func (n *Node) room(changes []store.Change) error {
 	if contexts == 0 {
 		return nil
 	}
+	err := n.belowCeilings(contexts, machines)
+	switch {
+	case !ofTenant:
+		return err
+	case err != nil: // its figures would tell of other tenants
+		return &model.Error{Kind: model.KindExhausted, Detail: "the node is full", Remedy: "the provider can raise limits in its configuration file"}
+	}
+	return n.tenants.Admit(changes, n.deviceSchemas)
+}
+
+func (n *Node) belowCeilings(contexts, machines int) error {
 	if have, _ := n.tree.Count(); have+contexts > n.cfg.Ceilings.Contexts {
 		return reached("contexts", have, n.cfg.Ceilings.Contexts)
 	}

@@ -39,6 +39,7 @@ import (
 	"banyan/server/internal/status"
 	"banyan/server/internal/storedprofiles"
 	"banyan/server/internal/system"
+	"banyan/server/internal/tenants"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -79,6 +80,7 @@ func (n *Node) list() []controller.Module {
 		dashboards.Module(dashboards.Config{CheckQuery: n.query.Check}),
 		n.status.Module(),
 		n.fleet.Module(),
+		n.tenants.Module(),
 
 		n.system.Module(),
 		n.api.Module(),
@@ -128,6 +130,9 @@ func (n *Node) compose(context.Context) error {
 	}
 	n.correlation = correlation.New(correlation.Config{Env: env, Router: n.router, Logs: n.logs, Searcher: n.searcher, Coverage: n.peers})
 	n.alerts = alerts.New(alerts.Config{Env: env, Router: n.router, Logs: n.logs, History: n.history, Query: n.query, API: func() alerts.API { return n.api }})
+	n.tenants = tenants.New(tenants.Config{
+		Env: env, Policies: n.auth.Policies, Router: n.router, Logs: n.logs, History: n.history, IsDevice: n.devices.IsDevice,
+	})
 	n.status = status.New(status.Config{Name: env.Name, Tree: env.Tree, Decider: n.router.Decider, Alerts: n.alerts.Open})
 	n.api = api.New(api.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Health: n.committer,

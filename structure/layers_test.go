@@ -58,6 +58,10 @@ var folders = []folder{
 		above:  "words carry no opinion about who may use them",
 		beside: "the one decider is asked by those who serve; if the tree or the wire form asked as well, there would be a second place that decides"},
 
+	{name: "egress", layer: 2,
+		above:  "domain types open no connections",
+		beside: "it checks addresses against the list it is given; whose list applies is decided above"},
+
 	{name: "condition", layer: 2,
 		above:  "words mean the same whatever somebody asks of them",
 		beside: "it decides on what it is handed; what somebody may see was decided before, and where events come from is of no matter"},

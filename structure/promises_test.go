@@ -21,6 +21,7 @@ var promiseIDs = strings.Fields(`
 	H1 H2 H3 H4 H5 H6 H7 H8 H9
 	T1 T2 T3 T4 T5 T6 T7 T9
 	U1 U2 U3 U4 U5 U6 U7 U8 U9 U10
+	M1 M2 M3 M4
 	R1 R2 R3 R4 R6 R7
 	S1 S2 S3
 	C1 C2 C3`)

@@ -152,6 +152,7 @@ func newRoot(c *cli) *cobra.Command {
 	add(groupPeople, newLinks(c), newInvite(c), newJoin(c), newInvitations(c), newNodes(c), newExports(c), newMounts(c), newUsers(c), newTokens(c), newLogin(c), newLogout(c))
 	add(groupPeople, newPasswd(c), newTotp(c))
 	add(groupPeople, newFleet(c))
+	add(groupPeople, newTenants(c))
 	add(groupPeople, newWho(c), newSessions(c), newExplain(c), newRehearse(c), newAudit(c))
 	add(groupNodes, newDemo(c), newTopology(c), newInit(c), newServe(c), newCluster(c), newDoctor(c), newIdentity(c), newBackup(c), newRestore(c), newRecovery(c), newRecover(c), newVersion(c), newCompletion())
 	add(groupNodes, newSetup(c, systemdService), newBootstrap(c), newMan())

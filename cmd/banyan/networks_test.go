@@ -16,7 +16,7 @@ func TestHeavyReferenceNetworks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"role-distribution", "event-management", "smart-city", "multi-segment", "digital-enterprise"} {
+	for _, name := range []string{"role-distribution", "event-management", "smart-city", "multi-segment", "iot-cloud", "digital-enterprise"} {
 		t.Run(name, func(t *testing.T) {
 			page, err := os.ReadFile("../../docs/networks/" + name + ".md")
 			steps := stepsOf(string(page))

@@ -15,6 +15,7 @@ import (
 	"github.com/miekg/dns"
 
 	"banyan/devices"
+	"banyan/egress"
 	"banyan/model"
 )
 
@@ -168,8 +169,7 @@ func (q *query) overStream(ctx context.Context) error {
 }
 
 func (q *query) dial(ctx context.Context, network string) (net.Conn, error) {
-	var dialer net.Dialer
-	conn, err := dialer.DialContext(ctx, network, q.options.endpoint.String())
+	conn, err := egress.Dial(ctx, network, q.options.endpoint.String())
 	if err != nil {
 		return nil, q.problem("connecting to", err)
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/egress"
 	"banyan/model"
 )
 
@@ -84,6 +85,7 @@ func (d *device) transport(to *url.URL, p *phases) (t *http.Transport, done func
 	}
 	t = &http.Transport{
 		Proxy:                  d.options.proxy,
+		DialContext:            egress.Dial,
 		TLSClientConfig:        d.options.verification.Config(to.Hostname(), see),
 		DisableKeepAlives:      !own,
 		DisableCompression:     true, // what is counted and searched is what was sent

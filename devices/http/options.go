@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"banyan/devices"
+	"banyan/egress"
 )
 
 // options are the settings in Go's types.
@@ -181,7 +182,7 @@ func (o *options) parseProxy(s devices.Settings) error {
 	case "":
 		return nil
 	case "environment":
-		o.proxy = http.ProxyFromEnvironment
+		o.proxy = egress.ProxyFromEnvironment
 		return nil
 	}
 	u, err := url.Parse(text)

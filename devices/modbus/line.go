@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/egress"
 	"banyan/model"
 )
 
@@ -126,6 +127,9 @@ func (l *line) take(ctx context.Context, suspect bool) (release func(), err erro
 // open opens the port unless it is open with these parameters.
 func (l *line) open(ctx context.Context, e endpoint) (fresh bool, err error) {
 	if l.port != nil && l.openedFor.serial == e.serial {
+		if conn, is := l.port.(net.Conn); is { // a device with another allow-list may have opened it
+			return false, egress.Check(ctx, conn.RemoteAddr().String())
+		}
 		return false, nil
 	}
 	l.drop()
@@ -134,7 +138,7 @@ func (l *line) open(ctx context.Context, e endpoint) (fresh bool, err error) {
 		if opened, err = openSerial(e.address, e.serial); err != nil {
 			return true, model.Errorf(model.KindUnavailable, "the serial port cannot be opened: %w", err)
 		}
-	} else if opened, err = new(net.Dialer).DialContext(ctx, "tcp", e.address); err != nil {
+	} else if opened, err = egress.Dial(ctx, "tcp", e.address); err != nil {
 		return true, devices.NetworkError("connecting to "+e.address, err)
 	}
 	l.port, l.openedFor, l.openedAt = opened, e, time.Now()

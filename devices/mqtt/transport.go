@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/egress"
 
 	"github.com/coder/websocket"
 )
@@ -67,7 +68,7 @@ func brokerOf(s devices.Settings) (*broker, error) {
 func (b *broker) dial(ctx context.Context, version byte) (*bounded, error) {
 	ctx, cancel := context.WithTimeout(ctx, packetTimeout)
 	defer cancel()
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", b.address)
+	conn, err := egress.Dial(ctx, "tcp", b.address)
 	if err != nil {
 		return nil, devices.NetworkError("connecting to the broker at "+b.address, err)
 	}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/egress"
 	"banyan/model"
 )
 
@@ -67,6 +68,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	defer d.mu.Unlock()
 	at, err := d.resolve(ctx)
 	if err != nil {
+		return err
+	}
+	if err := egress.Check(ctx, netip.AddrPortFrom(at, 0).String()); err != nil {
 		return err
 	}
 	r := &round{

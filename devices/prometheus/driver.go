@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"banyan/devices"
+	"banyan/egress"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -101,7 +102,7 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 		url: target.String(), token: s["token"].Text(), user: s["user"].Text(), password: s["password"].Text(), shape: schema,
 		accept: acceptText, honorTimestamps: s["honor_timestamps"].Bool(),
 		client: &http.Client{
-			Transport:     &http.Transport{TLSClientConfig: config, MaxIdleConnsPerHost: 1, MaxResponseHeaderBytes: 64 << 10, ForceAttemptHTTP2: true},
+			Transport:     &http.Transport{DialContext: egress.Dial, TLSClientConfig: config, MaxIdleConnsPerHost: 1, MaxResponseHeaderBytes: 64 << 10, ForceAttemptHTTP2: true},
 			CheckRedirect: followRedirect,
 		},
 	}

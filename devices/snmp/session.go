@@ -3,12 +3,13 @@ package snmp
 import (
 	"context"
 	"errors"
-	"net"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/gosnmp/gosnmp"
 
+	"banyan/egress"
 	"banyan/model"
 )
 
@@ -150,7 +151,7 @@ func (s *session) connect(ctx context.Context) error {
 		return nil
 	}
 	if s.target.version != gosnmp.Version3 {
-		conn, err := (&net.Dialer{}).DialContext(ctx, "udp", s.target.String())
+		conn, err := egress.Dial(ctx, "udp", s.target.String())
 		if err != nil {
 			return err
 		}
@@ -159,6 +160,7 @@ func (s *session) connect(ctx context.Context) error {
 	}
 	c := s.target.client()
 	c.Context, c.Timeout = ctx, s.patience(ctx)
+	c.Control = func(_, address string, _ syscall.RawConn) error { return egress.Check(ctx, address) }
 	if err := c.Connect(); err != nil {
 		return err
 	}

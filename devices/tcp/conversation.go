@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/egress"
 	"banyan/model"
 )
 
@@ -88,7 +89,7 @@ func (c *conversation) connect(ctx context.Context) (net.Conn, error) {
 		mu.Lock()
 		defer mu.Unlock()
 		began[address], last = time.Now(), address
-		return nil
+		return egress.Check(ctx, address)
 	}}
 	conn, err := dialer.DialContext(ctx, "tcp", c.options.endpoint.String())
 	mu.Lock()

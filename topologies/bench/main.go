@@ -41,6 +41,7 @@ type options struct {
 	consumers       int
 	contexts        int
 	events          int
+	tenants         int
 	data            string
 }
 
@@ -87,6 +88,7 @@ func run() error {
 	flag.IntVar(&o.consumers, "consumers", 1, "how many there are, of a role")
 	flag.IntVar(&o.contexts, "contexts", 0, "how many contexts each has, of a role")
 	flag.IntVar(&o.events, "events", 0, "how many there are, of P6, SEARCH and a role")
+	flag.IntVar(&o.tenants, "tenants", 1000, "how many tenants TENANTS has, each with 100 devices")
 	flag.StringVar(&o.data, "data", "", "directory of the nodes that SEARCH searches, where they were made before with -make and -events")
 	making := flag.Bool("make", false, "make what -data says, and measure nothing")
 	role := flag.String("role", "", "what this process does for the one that measures")

@@ -35,6 +35,7 @@ func runNode(o *options) error {
 	defer stopProfile()
 	file := server.File{Name: name, Data: o.dir}
 	file.Listeners.API, file.Listeners.Links = o.address, o.links
+	file.Ceilings.Devices = 1_000_000
 	file.Ceilings.KeepMemory()
 	server.KeepAnswering()
 	node, err := server.New(context.Background(), server.Config{File: file, Logger: server.NewLogger(server.LogOptions{Level: "warn"}, name)})

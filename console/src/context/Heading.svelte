@@ -52,12 +52,12 @@
   function addBelow() {
     const root = site?.path ?? '/';
     const folder = root === '/' ? path : path.slice(root.length) || '/';
-    const top = `/${folder.split('/')[1]}`;
+    const top = /^(\/tenants\/[^/]+)?\/[^/]*/.exec(folder)?.[0] ?? '/';
     openDialog(CreateDialog, {
       noun: 'context',
       site: root,
       folder,
-      accepts: (k) => k.name === 'folder' || (k.device ? top === '/devices' : k.folder === top),
+      accepts: (k) => k.name === 'folder' || (k.device ? top.endsWith('/devices') : k.folder === top),
     });
   }
 

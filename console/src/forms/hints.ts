@@ -4,6 +4,7 @@ import type { FieldSpec } from '../api/types';
 import { base, join } from '../format/paths';
 import { SEVERITIES } from '../format/tones';
 import { RIGHTS } from '../state/rights';
+import { session } from '../state/session.svelte';
 
 const words = (text: string) => text.split(' ');
 
@@ -52,7 +53,9 @@ const REPORT_EXAMPLES = new Map([
 export function placeholder(spec: FieldSpec, kind: string): string {
   if (isReport(kind) && REPORT_EXAMPLES.has(spec.name)) return `e.g. ${REPORT_EXAMPLES.get(spec.name)}`;
   if (kind === 'alert' && spec.name === 'when') return 'e.g. value > 80';
-  const example = EXAMPLES.get(spec.name) ?? { duration: '30s, 5m, 2h', time: '2030-01-31T18:00:00Z' }[spec.type];
+  const example =
+    EXAMPLES.get(spec.name)?.replace(/\/(?=devices|channels)/, `${session.tenant?.path ?? ''}/`) ??
+    { duration: '30s, 5m, 2h', time: '2030-01-31T18:00:00Z' }[spec.type];
   return example ? `e.g. ${example}` : '';
 }
 
@@ -79,7 +82,8 @@ export function choices(spec: Pick<FieldSpec, 'name'>, kind = ''): string[] | un
 /** Likely values of a setting that names something else at the same node. */
 export async function suggestions(name: string, kind: string, site: string): Promise<string[]> {
   const names = async (folder: string) => (await children(join(site, folder))).children.map((c) => base(c.path));
-  if (name === 'channel' || name === 'fallback') return (await names('channels')).map((n) => `/channels/${n}`);
+  if (name === 'channel' || name === 'fallback')
+    return (await names('channels')).map((n) => `${session.tenant?.path ?? ''}/channels/${n}`);
   if (isReport(kind) && name === 'period')
     return words('24h 7d 30d today yesterday this-week last-week this-month last-month this-year');
   if (name === 'roles') return names('roles');

@@ -14,7 +14,7 @@ function normalized(overview: Overview): Overview {
     overview.problems.filter((p) => p.kind === 'link' && p.node === site.name && p.status === status).length;
   const sites = overview.sites.map((site) => ({
     ...site,
-    path: site.via?.length ? site.path.replace(/(?<=.)\/(devices|alerts|system)(\/.*)?$/, '') : '/',
+    path: site.via?.length ? site.path.replace(/(?<=.)\/(devices|alerts|system|tenants)(\/.*)?$/, '') : '/',
     down: site.stale ? 0 : Math.min(site.devices, site.down - links(site, 'down')),
     unknown: site.stale ? site.devices : Math.min(site.devices, site.unknown - links(site, 'unknown')),
   }));

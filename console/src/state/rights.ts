@@ -18,4 +18,18 @@ export function allows(rules: string[], path: string, right: string): boolean {
   return rule !== undefined && grants(rule, right);
 }
 
+/** A tenant: its path in its owner's tree, and the path of its devices and alerts on this node. */
+export interface Tenant {
+  path: string;
+  home: string;
+}
+
+/** The tenant that a user belongs to, which the first of their rules names. */
+export function tenantOf(rules: string[]): Tenant | undefined {
+  const patterns = rules.map((rule) => rule.split(' ')[0] ?? '');
+  const [path = '', below] = patterns;
+  if (!/^\/tenants\/[^/*]+$/.test(path) || below !== `${path}/*/**`) return undefined;
+  return { path, home: patterns.find((p) => p.startsWith('/workers/') && p.endsWith(path)) ?? path };
+}
+
 export const allowsAnywhere = (rules: string[], right: string) => rules.some((rule) => grants(rule, right));

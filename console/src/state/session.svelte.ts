@@ -1,7 +1,7 @@
 import { api, asProblem, type Problem, send, whenSignedOut } from '../api/http';
 import { finishSso, takeResponse } from '../api/signin';
 import type { NodeInfo, Who } from '../api/types';
-import { allows, allowsAnywhere } from './rights';
+import { allows, allowsAnywhere, tenantOf } from './rights';
 import { route } from './route.svelte';
 
 class Session {
@@ -15,6 +15,7 @@ class Session {
   /** A provider's response to `banyan login --sso`, for the user to copy. */
   forTerminal = $state('');
   nodeName = $derived(this.node?.name ?? '');
+  tenant = $derived(tenantOf(this.who?.rules ?? []));
 
   constructor() {
     whenSignedOut(() => {

@@ -62,6 +62,7 @@ export const icons = {
   table: lucide.Table2,
   tag: lucide.Tag,
   text: lucide.Type,
+  tenant: lucide.Building2,
   theme: lucide.SunMoon,
   tiles: lucide.LayoutGrid,
   tree: lucide.ListTree,
@@ -95,6 +96,8 @@ const KIND_ICONS = new Map<string, IconName>([
   ['search', 'search'],
   ['table', 'table'],
   ['site-plan', 'plan'],
+  ['tenant', 'tenant'],
+  ['tenant-users', 'users'],
   ['token', 'key'],
   ['user', 'user'],
 ]);

@@ -110,6 +110,9 @@ func implied(c *tree.Context, setting string) bool {
 	return given && v.Equal(c.SettingNamed(setting))
 }
 
+// DeviceDown returns the settings of the built-in definition device-down.
+func DeviceDown() map[string]model.Value { return maps.Clone(builtins["device-down"]) }
+
 // createBuiltins creates the built-in definitions whose paths are free.
 func (s *Service) createBuiltins(ctx context.Context) error {
 	if root, there := s.Tree.Lookup(Root); !there || !controller.Own(&root) || s.Kinds[root.Schema.Kind].Whole {

@@ -13,6 +13,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerts/lifecycle"
 	"banyan/server/internal/alerts/series"
+	"banyan/server/internal/tenancy"
 )
 
 // maxPolls is how many definitions run their queries at a time.
@@ -88,6 +89,9 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll) {
 	for i := range samples {
 		s := &samples[i]
 		subject, _ := model.ParsePath(s.Labels["path"])
+		if tenant, inside := tenancy.Above(e.Tree, d.path); inside && !tenant.Path.Contains(subject) {
+			subject = d.path // a query can forge the label, and notifications carry the subject's tags
+		}
 		if in := d.group(digest(s.Name), cmp.Or(subject, d.path), s.Verdict == lifecycle.Raise); in != nil {
 			judged[in], in.describe = s, describeSeries(p.spec, s)
 		}

@@ -31,7 +31,7 @@ func (a *API) Append(ctx context.Context, q *apiv1.AppendRequest) (*apiv1.Append
 			return nil, model.Errorf(model.KindInvalid, "event %d of %d: %w", i+1, len(happened), err)
 		}
 	}
-	kept, err := log.Add(ctx, c.ID, happened, nil)
+	kept, err := log.Offer(ctx, c.ID, happened, nil)
 	if err != nil || kept.Count == 0 {
 		return &apiv1.AppendResponse{}, err
 	}

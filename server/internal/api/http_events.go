@@ -66,7 +66,7 @@ func (i ingested) Record(ctx context.Context, happened []model.Event) (int, erro
 		}
 	}
 	to, _ := ctx.Value(ingestKey{}).(ingestTo)
-	kept, err := to.log.Add(ctx, to.of, happened, nil)
+	kept, err := to.log.Offer(ctx, to.of, happened, nil)
 	if err != nil && model.KindOf(err) == model.KindInternal {
 		i.api.node.Log.Error("events that came by HTTP could not be kept", "error", err)
 	}

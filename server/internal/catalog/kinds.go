@@ -31,6 +31,7 @@ func (c *Catalog) Kinds(ctx context.Context, q *apiv1.KindsRequest) (*apiv1.Kind
 	for _, name := range slices.Sorted(maps.Keys(schemas)) {
 		out.Kinds = append(out.Kinds, c.describe(schemas[name]))
 	}
+	c.forTenant(auth.CallerOf(ctx).Principal, path, out.Kinds)
 	return out, nil
 }
 

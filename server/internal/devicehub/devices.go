@@ -15,6 +15,7 @@ import (
 	"banyan/profiles"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
+	"banyan/server/internal/tenancy"
 	"banyan/store"
 	"banyan/tree"
 
@@ -108,9 +109,13 @@ func (h *Hub) Run(ctx context.Context) error {
 
 // observe hears of own contexts that changed.
 func (h *Hub) observe(changed []tree.Context, removed []tree.Tombstone) {
+	confined := h.ofTenants(changed)
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	before := len(h.touched)
+	for _, id := range confined {
+		h.touched[id] = true
+	}
 	for i := range removed {
 		id := removed[i].ID
 		if p := h.places[id]; p != nil {
@@ -164,6 +169,9 @@ func (h *Hub) Reconcile(ctx context.Context) {
 	for id := range touched {
 		before, ran := h.specs[id]
 		spec, there := h.specOf(ctx, id)
+		if ran && !spec.Egress.Equal(before.Egress) {
+			left[id] = true // the restart closes connections that the old allow-list let through
+		}
 		if spec.Generation = before.Generation; left[id] {
 			spec.Generation++ // a device that moved has lost the place where it publishes
 		}
@@ -189,6 +197,9 @@ func (h *Hub) specOf(ctx context.Context, id model.ContextID) (devices.Spec, boo
 		return devices.Spec{}, false
 	}
 	spec := devices.Spec{ID: id, Path: c.Path, Kind: c.Schema.Kind, Settings: settingsOf(&c)}
+	if tenancy.Root.Contains(c.Path) {
+		spec.Egress = tenancy.Egress(h.tree, c.Path)
+	}
 	// Whoever comes by here may be in a hurry, and the device needs its secrets all the same.
 	if err := h.openSecrets(context.WithoutCancel(ctx), &spec); err != nil {
 		h.log.Error("a device's secrets cannot be opened", "path", spec.Path, "error", err)
@@ -199,7 +210,7 @@ func (h *Hub) specOf(ctx context.Context, id model.ContextID) (devices.Spec, boo
 // device is the own context of a device.
 func (h *Hub) device(id model.ContextID) (tree.Context, bool) {
 	for _, path := range h.tree.ByID(id) {
-		if c, there := h.tree.Lookup(path); there && controller.Own(&c) && c.ID == id && h.kinds[c.Schema.Kind] && controller.DevicesPath.Contains(path) {
+		if c, there := h.tree.Lookup(path); there && controller.Own(&c) && c.ID == id && h.kinds[c.Schema.Kind] && folderOf(h.tree, path).Contains(path) {
 			return c, true
 		}
 	}
@@ -242,8 +253,8 @@ func (h *Hub) Check(ctx context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
-	if p.Op == controller.OpCreate && (!controller.DevicesPath.Contains(p.Path) || p.Path == controller.DevicesPath) {
-		return model.Errorf(model.KindInvalid, "a device is below %s", controller.DevicesPath)
+	if folder := folderOf(p.Tree, p.Path); p.Op == controller.OpCreate && !folder.Contains(p.Path.Parent()) {
+		return model.Errorf(model.KindInvalid, "a device is below %s", folder)
 	}
 	spec := devices.Spec{Path: p.Path, Settings: devices.Settings{}}
 	if p.At != nil {

@@ -29,10 +29,11 @@ func (p parts) Write(ctx context.Context, at *tree.Context, variable string, val
 
 // deviceAbove is the device that an own context is a part of, whatever its kind: one that lies above it.
 func (h *Hub) deviceAbove(at *tree.Context) (tree.Context, bool) {
-	if !controller.Own(at) || !controller.DevicesPath.Contains(at.Path) {
+	folder := folderOf(h.tree, at.Path)
+	if !controller.Own(at) || !folder.Contains(at.Path) {
 		return tree.Context{}, false
 	}
-	for above := at.Path.Parent(); above != controller.DevicesPath && !above.IsRoot(); above = above.Parent() {
+	for above := at.Path.Parent(); above != folder && !above.IsRoot(); above = above.Parent() {
 		if c, there := h.tree.Lookup(above); there && controller.Own(&c) && h.kinds[c.Schema.Kind] {
 			return c, true
 		}

@@ -32,6 +32,8 @@ type Log struct {
 	alerts *Log // where is told that nothing is taken
 	// Process makes more of events before they are kept, and leaves some out; nil keeps them as they are.
 	Process func(of model.ContextID, happened []model.Event) []model.Event
+	// Admit refuses events that would exceed a quota; nil admits all.
+	Admit func(log model.Log, of model.ContextID, happened []model.Event) error
 
 	Arriving arriving
 	Before   model.EventKey // of the newest event when the node started
@@ -62,6 +64,16 @@ func (e *Log) Path() model.Path { return LogPaths[e.Of] }
 type added struct {
 	First model.Position
 	Count int
+}
+
+// Offer is Add for events from users and devices, which count against quotas.
+func (e *Log) Offer(ctx context.Context, of model.ContextID, happened []model.Event, mark []byte) (added, error) {
+	if e.Admit != nil {
+		if err := e.Admit(e.Of, of, happened); err != nil {
+			return added{}, err
+		}
+	}
+	return e.Add(ctx, of, happened, mark)
 }
 
 // Add keeps events of a context.
@@ -105,7 +117,7 @@ func (e *Log) write(ctx context.Context, r store.Recording) (model.Position, err
 
 // Record keeps events of a device.
 func (e *Log) Record(ctx context.Context, of model.ContextID, happened []model.Event, mark []byte) error {
-	_, err := e.Add(ctx, of, happened, mark)
+	_, err := e.Offer(ctx, of, happened, mark)
 	return err
 }
 

@@ -12,6 +12,7 @@ import (
 	"banyan/peering"
 	"banyan/server/internal/audit"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/tenancy"
 	"banyan/store"
 	"banyan/tree"
 
@@ -77,7 +78,7 @@ func (w *witness) committed(changes []store.Change) {
 // observe marks that there may be other devices or links.
 func (w *witness) observe(changed []tree.Context, removed []tree.Tombstone) {
 	for i := range changed {
-		if controller.DevicesPath.Contains(changed[i].Path) || controller.LinksPath.Contains(changed[i].Path) {
+		if controller.DevicesPath.Contains(changed[i].Path) || controller.LinksPath.Contains(changed[i].Path) || tenancy.Root.Contains(changed[i].Path) {
 			w.others.Store(true)
 		}
 	}
@@ -180,7 +181,7 @@ func (w *witness) record(ctx context.Context, seen []seenEvent) {
 // resolve finds the states that there are to be watched.
 func (w *witness) resolve() {
 	states := map[tree.Slot]*stateOf{}
-	for _, root := range []model.Path{controller.DevicesPath, controller.LinksPath} {
+	for _, root := range []model.Path{controller.DevicesPath, controller.LinksPath, tenancy.Root} {
 		w.tree.Walk(root, nil, func(c *tree.Context) bool {
 			i := c.Schema.VariableIndex(controller.VariableStateName)
 			if i < 0 || c.Path == root || !controller.Own(c) || c.Schema.Variables[i].Type != model.TypeString {

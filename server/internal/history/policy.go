@@ -65,7 +65,7 @@ type selection struct {
 
 // defaultPolicy applies where no other does.
 var defaultPolicy = policy{Rule: archive.Rule{Record: true}, selection: selection{
-	paths: []model.Pattern{model.MustPattern("/devices/**"), model.MustPattern("/models/**")}, variables: []string{"*"},
+	paths: []model.Pattern{model.MustPattern("/devices/**"), model.MustPattern("/models/**"), model.MustPattern("/tenants/*/devices/**")}, variables: []string{"*"},
 }}
 
 func selectionOf(setting func(string) model.Value) (selection, error) {

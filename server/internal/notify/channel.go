@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"banyan/egress"
 	"banyan/model"
 )
 
@@ -51,7 +52,8 @@ type channel struct {
 	stateful bool // the receiver keeps an alert open until it hears of its end
 	wording  wording
 	sender   sender
-	secrets  []string // never shown, even if a receiver repeats them
+	secrets  []string            // never shown, even if a receiver repeats them
+	allowed  func() *egress.List // the current allow-list of its tenant; nil if it has no tenant
 }
 
 // newChannel validates the settings of a channel. It opens no connection.
@@ -123,10 +125,18 @@ func (c *channel) preview(n *Notification) (worded *Notification, body string, e
 	return worded, body, err
 }
 
+// bound returns the context for one attempt, with the channel's timeout and allow-list.
+func (c *channel) bound(ctx context.Context) (context.Context, context.CancelFunc) {
+	if c.allowed != nil {
+		ctx = egress.With(ctx, c.allowed())
+	}
+	return context.WithTimeout(ctx, c.timeout)
+}
+
 // attempt tries once to deliver a notification. It returns the receiver's answer, or a failure.
 // Both are one short line without secrets.
 func (c *channel) attempt(ctx context.Context, n *Notification) (string, *failure) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	ctx, cancel := c.bound(ctx)
 	defer cancel()
 	worded, err := c.wording.renderOrDefault(n)
 	if err != nil {

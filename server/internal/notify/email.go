@@ -16,6 +16,8 @@ import (
 
 	"github.com/wneessen/go-mail"
 	"github.com/wneessen/go-mail/smtp"
+
+	"banyan/egress"
 )
 
 // Values of the setting tls.
@@ -159,7 +161,7 @@ func (e *email) send(ctx context.Context, n *Notification) (string, error) {
 // connect returns an authenticated session, which is closed when ctx ends.
 func (e *email) connect(ctx context.Context) (*smtp.Client, error) {
 	dial := func(dialing context.Context, network, address string) (net.Conn, error) {
-		conn, err := (&net.Dialer{}).DialContext(dialing, network, address)
+		conn, err := egress.Dial(dialing, network, address)
 		if err != nil {
 			return nil, err
 		}

@@ -15,6 +15,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"banyan/egress"
+
 	"golang.org/x/net/http/httpguts"
 )
 
@@ -47,7 +49,7 @@ func newEndpoint(get settings, example string) (*endpoint, error) {
 	}
 	e := &endpoint{url: address, client: &http.Client{
 		Transport: &http.Transport{
-			Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, MaxResponseHeaderBytes: 64 << 10,
+			Proxy: egress.ProxyFromEnvironment, DialContext: egress.Dial, TLSClientConfig: config, MaxResponseHeaderBytes: 64 << 10,
 			DisableKeepAlives: true, // notifications are rare, and an idle connection is often dead
 		},
 		// A redirect would send alerts and credentials to an address that no administrator set.

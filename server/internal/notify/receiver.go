@@ -16,6 +16,7 @@ import (
 	"banyan/server/internal/alerts"
 	"banyan/server/internal/auth"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/tenancy"
 )
 
 // externalDefinition is the definition of received alerts. It is also the context that they are
@@ -145,6 +146,9 @@ func (s *Service) checkSource(who access.Principal, path model.Path) error {
 	}
 	if !controller.Own(&c) {
 		return &model.Error{Kind: model.KindUnsupported, Op: op, Path: path, Detail: "another node owns it", Remedy: "send the webhook to that node"}
+	}
+	if _, inside := tenancy.At(s.cfg.Tree, path); inside { // they would be alerts of the node's own definition
+		return &model.Error{Kind: model.KindDenied, Op: op, Path: path, Detail: "a tenant cannot receive alerts from Alertmanager"}
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/tags"
+	"banyan/server/internal/tenancy"
 	"banyan/tree"
 )
 
@@ -104,6 +105,9 @@ func (d *dispatcher) reconcileRoute(c *tree.Context, running bool) {
 	if err != nil || !c.SettingNamed(settingEnabled).Bool() {
 		d.forget(id, r)
 		return
+	}
+	if d.inTenant(c.Path) {
+		settings.within, _ = tenancy.PlaceOf(c.Path)
 	}
 	if r.tracker == nil {
 		r.tracker = newTracker(settings)

@@ -14,6 +14,7 @@ import (
 // route is the validated settings of a route. It is immutable.
 type route struct {
 	path               string
+	within             model.Path // it matches only alerts that are defined there: its tenant, or the root
 	channels           []string
 	severity           model.Severity
 	paths, definitions []model.Pattern
@@ -141,7 +142,8 @@ func (r *route) matches(o *observed) bool {
 	anyOf := func(patterns []model.Pattern, path model.Path) bool {
 		return len(patterns) == 0 || slices.ContainsFunc(patterns, func(p model.Pattern) bool { return p.Matches(path) })
 	}
-	return o.severity >= r.severity && anyOf(r.paths, o.path) && anyOf(r.definitions, o.definition) && r.tags.Matches(o.Tags)
+	return r.within.Contains(o.definition) &&
+		o.severity >= r.severity && anyOf(r.paths, o.path) && anyOf(r.definitions, o.definition) && r.tags.Matches(o.Tags)
 }
 
 func (r *route) groupKey(a *Alert) string {

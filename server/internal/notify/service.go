@@ -5,10 +5,12 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"banyan/egress"
 	"banyan/model"
 	"banyan/server/internal/alerts"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
+	"banyan/server/internal/tenancy"
 	"banyan/tree"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -110,7 +112,22 @@ func (s *Service) channelOf(ctx context.Context, c *tree.Context) (*channel, err
 	if err != nil {
 		return nil, err
 	}
-	return newChannel(c.Schema.Kind, get)
+	ch, err := newChannel(c.Schema.Kind, get)
+	if path := c.Path; err == nil && s.inTenant(path) {
+		ch.allowed = func() *egress.List { return tenancy.Egress(s.cfg.Tree, path) }
+	}
+	return ch, err
+}
+
+// inTenant reports whether a channel or a route belongs to a tenant. One that has just been removed
+// counts as such, since its tenant may have been removed with it.
+func (s *Service) inTenant(path model.Path) bool {
+	if !tenancy.Root.Contains(path) {
+		return false
+	}
+	_, inside := tenancy.Above(s.cfg.Tree, path)
+	_, there := s.cfg.Tree.Lookup(path)
+	return inside || !there
 }
 
 // inLoop runs f in the goroutine of Run and waits for it.

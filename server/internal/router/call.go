@@ -10,6 +10,7 @@ import (
 	"banyan/proto/linkv1"
 	"banyan/server/internal/audit"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/tenancy"
 	"banyan/store"
 
 	protobuf "google.golang.org/protobuf/proto"
@@ -40,7 +41,11 @@ func (r *Router) call(ctx context.Context, who access.Principal, q *Request) (Re
 		return Response{}, err
 	}
 	q.shows = kind.Shows[q.Name] || f.Right <= model.RightView
-	run := func() ([]model.Argument, error) { return kind.Controller.Call(ctx, &c, q.Name, q.Arguments, who) }
+	by := who
+	if c.Schema.Kind != tenancy.KindUsers { // it grants rights on the tenant's worker too
+		by = tenancy.Confine(r.tree, who, c.Path)
+	}
+	run := func() ([]model.Argument, error) { return kind.Controller.Call(ctx, &c, q.Name, q.Arguments, by) }
 	secret := slices.ContainsFunc(f.Results, func(result model.Field) bool { return result.Secret })
 	return r.Once(ctx, who, q, f.Idempotent, kind.Confidential || secret, run)
 }

@@ -8,6 +8,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/tenancy"
 	"banyan/store"
 	"banyan/tree"
 	"banyan/yamlfile"
@@ -73,6 +74,9 @@ func (r *Router) proposeCreate(ctx context.Context, who access.Principal, q *Req
 	}
 	p := r.proposal(who, controller.OpCreate, q.Path)
 	p.Schema, p.Settings = kind.Schema, slices.Clone(q.Arguments)
+	if err := tenancy.Admit(p); err != nil {
+		return nil, err
+	}
 	return p, r.judge(ctx, &kind, p)
 }
 
@@ -88,7 +92,7 @@ func (r *Router) judge(ctx context.Context, kind *controller.Kind, p *controller
 
 // proposal is one that is judged against what the router looks at.
 func (r *Router) proposal(who access.Principal, op controller.Op, path model.Path) *controller.Proposal {
-	return &controller.Proposal{By: who, Op: op, Path: path, Tree: r.tree, Rights: r.policies.Decider(), Trial: r.trial}
+	return &controller.Proposal{By: tenancy.Confine(r.tree, who, path), Op: op, Path: path, Tree: r.tree, Rights: r.policies.Decider(), Trial: r.trial}
 }
 
 // hasBelow reports whether a context is below a path.
@@ -122,7 +126,7 @@ func (r *Router) checkSettings(who access.Principal, q *Request, schema *model.S
 		seen[a.Name] = true
 		d := &schema.Settings[at]
 		entity := access.Entity{Path: q.Path, Kind: q.Kind, Name: a.Name, Sort: model.EntrySetting, Secret: d.Secret, Local: d.Local}
-		decision := r.Decide(who, entity, d.Right, true)
+		decision := r.Decide(who, entity, tenancy.Need(r.tree, who, q.Path, d.Right), true)
 		if !decision.Visible {
 			return noSetting(q.Kind, a.Name) // hidden and absent are the same words
 		}

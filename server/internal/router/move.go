@@ -6,6 +6,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/tenancy"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -25,6 +26,9 @@ func (b *batch) move(ctx context.Context, one *Request, to model.Path) error {
 		return err
 	}
 	if err := r.checkDestination(b.who, &c, to); err != nil || b.away {
+		return err
+	}
+	if err := tenancy.AdmitMove(r.tree, c.Path, to); err != nil {
 		return err
 	}
 	if err := expect(&c, one.Expected); err != nil {
@@ -98,7 +102,7 @@ func (r *Router) checkMoved(ctx context.Context, who access.Principal, c *tree.C
 	switch {
 	case !kind.Movable:
 		return model.Errorf(model.KindUnsupported, "contexts of the kind %s cannot be moved", c.Schema.Kind)
-	case !kind.Folder.Contains(path.Parent()):
+	case !kind.Folder.Contains(tenancy.Relative(r.tree, path).Parent()):
 		return model.Errorf(model.KindInvalid, "contexts of the kind %s stay below %s", c.Schema.Kind, kind.Folder)
 	case c.Schema.Kind != controller.KindFolder:
 		return nil

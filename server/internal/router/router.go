@@ -11,6 +11,7 @@ import (
 	"banyan/server/internal/audit"
 	"banyan/server/internal/auth"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/tenancy"
 	"banyan/tree"
 
 	"github.com/hashicorp/go-hclog"
@@ -205,7 +206,7 @@ func (r *Router) May(who access.Principal, op controller.Op, c *tree.Context, na
 	if !e.Write {
 		return model.Errorf(model.KindUnsupported, "the variable can be read only")
 	}
-	return r.Decide(who, entity, e.Right, true).Err(op.String(), at)
+	return r.Decide(who, entity, tenancy.Need(r.tree, who, c.Path, e.Right), true).Err(op.String(), at)
 }
 
 // handOn forwards a request, and waits a moment for the effect to show here.

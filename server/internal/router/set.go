@@ -9,6 +9,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/audit"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/tenancy"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -80,6 +81,9 @@ func (r *Router) SetSetting(ctx context.Context, who access.Principal, q *Reques
 func (r *Router) proposeSet(ctx context.Context, who access.Principal, c *tree.Context, settings []model.Argument) (*controller.Proposal, error) {
 	p := r.proposal(who, controller.OpSet, c.Path)
 	p.At, p.Schema, p.Settings = c, c.Schema, slices.Clone(settings)
+	if err := tenancy.Admit(p); err != nil {
+		return nil, err
+	}
 	if kind, known := r.Kinds[c.Schema.Kind]; known {
 		if err := r.judge(ctx, &kind, p); err != nil {
 			return nil, err

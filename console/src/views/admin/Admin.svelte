@@ -18,6 +18,8 @@
   import Report from './Report.svelte';
   import Requests from './Requests.svelte';
   import { add, addDevice, offeredSections, type CollectionSpec } from './sections';
+  import TenantDialog from './tenants/TenantDialog.svelte';
+  import Tenants from './tenants/Tenants.svelte';
   import TokenDialog from './TokenDialog.svelte';
   import UserDialog from './UserDialog.svelte';
 
@@ -35,6 +37,7 @@
   const site = $derived.by(() => {
     const { remote, needs } = section ?? {};
     if (!remote || !needs) return '/';
+    if (session.tenant) return session.tenant.home;
     return route.params.site ?? sites.all.find((s) => session.can(join(s.path, needs[0]), needs[1]))?.path ?? '/';
   });
 
@@ -43,6 +46,8 @@
     if (section?.id === 'devices') return { noun: 'device', run: () => addDevice(site) };
     if (section?.id === 'users') return { noun: 'user', run: () => openDialog(UserDialog, {}) };
     if (section?.id === 'sign-in') return { noun: 'provider', run: addProvider };
+    if (section?.id === 'tenants' && !session.tenant)
+      return { noun: 'tenant', run: () => openDialog(TenantDialog, {}) };
     if (section?.id === 'tokens') return { noun: 'token', run: () => openDialog(TokenDialog, {}) };
     if (collection) return { noun: collection.noun, run: () => add(collection, site) };
   });
@@ -72,7 +77,7 @@
           <h1>{section.title}</h1>
           <p class="muted">{section.about}</p>
         </div>
-        {#if section.remote && sites.remote.length}
+        {#if section.remote && sites.remote.length && !session.tenant}
           <SitePicker
             bind:site={() => site, (path) => route.replace(route.to('admin', { section: section.id, site: path }))}
             label="Node"
@@ -101,6 +106,7 @@
               texts: (row) => (row.kind === 'session' ? { id: row.id ?? '' } : undefined),
             }}
           />
+        {:else if section.id === 'tenants'}<Tenants />
         {:else if section.id === 'audit'}<Audit />
         {:else if section.id === 'health'}<Report
             address="{join(site, 'system')}:doctor"

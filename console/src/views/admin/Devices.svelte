@@ -43,7 +43,11 @@
     <button class="button" disabled={pages.length === 1} onclick={() => pages.pop()}>Previous</button>
     <button class="button" disabled={!page.value?.next} onclick={() => pages.push(page.value?.next ?? '')}>Next</button>
   {/if}
-  <button class="button" onclick={() => openDialog(DiscoverDialog, { site })}><Icon name="discover" />Discover</button>
+  {#if !session.tenant}
+    <button class="button" onclick={() => openDialog(DiscoverDialog, { site })}>
+      <Icon name="discover" />Discover
+    </button>
+  {/if}
   <button class="button" onclick={() => openDialog(ImportDialog, { site })}><Icon name="upload" />Import</button>
 </div>
 <Loaded from={page}>

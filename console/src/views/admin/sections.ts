@@ -134,6 +134,14 @@ export const SECTIONS: Section[] = [
     columns: ['rules'],
   }),
   {
+    id: 'tenants',
+    group: 'Access',
+    title: 'Tenants',
+    icon: 'tenant',
+    about: 'Customers with their own users, devices and alerts. Select one to change its quotas.',
+    needs: ['/tenants/any', 'administer'],
+  },
+  {
     id: 'tokens',
     group: 'Access',
     title: 'API tokens',
@@ -226,15 +234,27 @@ export const SECTIONS: Section[] = [
   },
 ];
 
+/** What a tenant's administrator is offered. The sections of its own contexts show its home. */
+const TENANT_SECTIONS = SECTIONS.filter((s) =>
+  ['devices', 'alerts', 'maintenance', 'channels', 'routes', 'tenants', 'requests', 'account'].includes(s.id),
+).map((s) =>
+  s.id === 'tenants'
+    ? { ...s, title: 'Users and quotas', about: 'Who can sign in, and what your provider allows.' }
+    : s,
+);
+
 /** The sections that the user has a use for, at this node or at one of the given sites. */
 export function offeredSections(sites: string[]): Section[] {
+  const { tenant } = session;
+  if (tenant) return TENANT_SECTIONS.filter((s) => !s.needs || session.can(`${tenant.home}/devices`, 'administer'));
   const allowed = ({ needs, remote }: Section) =>
     !needs || ['', ...(remote ? sites : [])].some((site) => session.can(site + needs[0], needs[1]));
   return SECTIONS.filter(allowed);
 }
 
 export function add(spec: CollectionSpec, site = '/', preset?: Record<string, Draft>): void {
-  const anywhere = ['/alerts', '/models', '/rules', '/maintenance'].includes(spec.folder) && !preset;
+  const anywhere = ['/alerts', '/models', '/rules', '/maintenance'].includes(spec.folder) && !preset && !session.tenant;
+  site = session.tenant?.home ?? site;
   const accepts = (kind: { name: string; folder?: string }) =>
     Boolean(spec.kinds?.includes(kind.name)) || (kind.folder === spec.folder && spec.folder === '/channels');
   openDialog(CreateDialog, { noun: spec.noun, site, folder: spec.folder, anywhere, preset, accepts });
@@ -243,9 +263,9 @@ export function add(spec: CollectionSpec, site = '/', preset?: Record<string, Dr
 export function addDevice(site = '/'): void {
   openDialog(CreateDialog, {
     noun: 'device',
-    site,
+    site: session.tenant?.home ?? site,
     folder: '/devices',
-    anywhere: true,
+    anywhere: !session.tenant,
     accepts: (kind) => Boolean(kind.device),
   });
 }

@@ -1,0 +1,29 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { button, expect, fill, submit, test } from './fixtures';
+
+test('add a tenant, whose administrator adds a device and a user', async ({ net, visit }) => {
+  const provider = await visit('admin?section=tenants');
+  await button(provider, 'Add tenant').click();
+  await fill(provider, { Label: 'Acme Water', Name: 'acme', Devices: '2' });
+  await submit(provider, 'Add tenant');
+  writeFileSync(join(net.dir, 'secrets', 'hq.acme.admin'), await provider.getByTestId('password').innerText());
+  await submit(provider, 'Done');
+
+  const page = await visit('admin?section=devices', 'acme.admin');
+  await expect(page.getByText('No devices yet')).toBeVisible();
+  await button(page, 'Add device').click();
+  await expect(button(page, /^Simulator /)).toBeVisible();
+  await expect(button(page, /^Host /)).toHaveCount(0);
+  await button(page, /^Simulator /).click();
+  await fill(page, { Label: 'Well' });
+  await submit(page, 'Add device');
+  await expect(provider.getByRole('row', { name: /Acme Water/ })).toContainText('1 of 2');
+
+  await page.getByRole('link', { name: 'Users and quotas' }).click();
+  await button(page, 'Users').click();
+  await fill(page, { 'New user': 'bob' });
+  await submit(page, 'Add user');
+  await expect(page.getByRole('row', { name: /acme\.bob/ })).toContainText('Operate');
+  await net.at('hq', 'tenants', 'remove', 'acme');
+});

@@ -1,0 +1,118 @@
+// Package egress restricts the addresses that outgoing connections may reach. An allow-list travels
+// in a context and is checked when a socket connects, so it covers resolved names and redirects.
+// The package does not decide whose list applies: callers put it into the context.
+package egress
+
+import (
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"banyan/model"
+)
+
+// MaxEntries bounds an allow-list.
+const MaxEntries = 256
+
+// public is the entry that stands for the addresses of the Internet.
+const public = "public"
+
+// List is an immutable allow-list. The zero List allows nothing; a nil *List restricts nothing.
+type List struct{ entries []entry }
+
+type entry struct {
+	prefix netip.Prefix // invalid for public
+	port   uint16       // 0 for any
+}
+
+// Parse reads entries separated by commas. Each is an address, a prefix or the word public, with
+// an optional port: 192.0.2.7, 10.1.0.0/16:502, [2001:db8::/32]:443, public:443.
+func Parse(text string) (*List, error) {
+	l := &List{}
+	for item := range strings.SplitSeq(text, ",") {
+		if item = strings.TrimSpace(item); item == "" {
+			continue
+		}
+		e, problem := entryOf(item)
+		if problem != "" {
+			return nil, &model.Error{
+				Kind: model.KindInvalid, Detail: strconv.Quote(item[:min(len(item), 64)]) + " " + problem,
+				Remedy: "separate entries like 192.0.2.7, 10.1.0.0/16:502, [2001:db8::/32]:443 or public:443 by commas",
+			}
+		}
+		if l.entries = append(l.entries, e); len(l.entries) > MaxEntries {
+			return nil, model.Errorf(model.KindInvalid, "an allow-list has at most %d entries", MaxEntries)
+		}
+	}
+	return l, nil
+}
+
+func entryOf(text string) (e entry, problem string) {
+	host, port, hasPort := text, "", false
+	if inner, bracketed := strings.CutPrefix(text, "["); bracketed {
+		if host, port, hasPort = strings.Cut(inner, "]:"); !hasPort {
+			host = strings.TrimSuffix(inner, "]")
+		}
+	} else if strings.Count(text, ":") == 1 {
+		host, port, hasPort = strings.Cut(text, ":")
+	}
+	if hasPort {
+		n, err := strconv.ParseUint(port, 10, 16)
+		if err != nil || n == 0 {
+			return e, "has no port from 1 to 65535"
+		}
+		e.port = uint16(n)
+	}
+	if host == public {
+		return e, ""
+	}
+	var err error
+	if at, bad := netip.ParseAddr(host); bad == nil && at.Zone() == "" {
+		e.prefix = netip.PrefixFrom(at, at.BitLen())
+	} else if e.prefix, err = netip.ParsePrefix(host); err != nil {
+		return e, "is not an IP address or a prefix; host names cannot be listed"
+	}
+	switch {
+	case e.prefix.Addr().Is4In6():
+		return e, "is an IPv4 address in IPv6 form"
+	case e.prefix != e.prefix.Masked():
+		return e, "has host bits set; the network is " + e.prefix.Masked().String()
+	}
+	return e, ""
+}
+
+// Allows reports whether an address is on the list. Port 0 stands for ICMP, which only entries
+// without a port allow.
+func (l *List) Allows(to netip.AddrPort) bool {
+	if l == nil {
+		return true
+	}
+	at := to.Addr().Unmap().WithZone("")
+	if !at.IsValid() || at.IsUnspecified() || at.IsMulticast() { // 0.0.0.0 would reach this host
+		return false
+	}
+	return slices.ContainsFunc(l.entries, func(e entry) bool {
+		return (e.port == 0 || e.port == to.Port()) && (e.prefix.Contains(at) || !e.prefix.IsValid() && isPublic(at))
+	})
+}
+
+// Equal reports whether two lists have the same entries.
+func (l *List) Equal(other *List) bool {
+	return l == other || l != nil && other != nil && slices.Equal(l.entries, other.entries)
+}
+
+var (
+	globalIPv6 = netip.MustParsePrefix("2000::/3")
+	// special are unicast ranges that are not routed on the Internet, or that embed IPv4 addresses.
+	special = []netip.Prefix{
+		netip.MustParsePrefix("0.0.0.0/8"), netip.MustParsePrefix("100.64.0.0/10"), netip.MustParsePrefix("192.0.0.0/24"),
+		netip.MustParsePrefix("198.18.0.0/15"), netip.MustParsePrefix("240.0.0.0/4"),
+		netip.MustParsePrefix("2001::/23"), netip.MustParsePrefix("2002::/16"),
+	}
+)
+
+func isPublic(at netip.Addr) bool {
+	return at.IsGlobalUnicast() && !at.IsPrivate() && (at.Is4() || globalIPv6.Contains(at)) &&
+		!slices.ContainsFunc(special, func(p netip.Prefix) bool { return p.Contains(at) })
+}

@@ -1,0 +1,136 @@
+package tenants
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
+	"banyan/server/internal/tenancy"
+	"banyan/tree"
+)
+
+// placer is who a worker's audit log names for what the front node does by itself.
+var placer = access.Principal{Chain: access.Chain{Person: access.Person{Name: "tenant-placement"}}}
+
+// workerLoads returns the sum of the device quotas on each worker, by name.
+func workerLoads(in controller.View) map[string]int64 {
+	loads := map[string]int64{}
+	for _, mount := range controller.DirectlyBelow(in, controller.MountsPath) {
+		if point, err := model.ParsePath(mount.SettingNamed(controller.SettingPath).Text()); err == nil && point.Parent() == tenancy.Workers {
+			loads[point.Base()] = 0
+		}
+	}
+	in.Walk(tenancy.Root, func(at model.Path) bool { return at == tenancy.Root }, func(c *tree.Context) bool {
+		worker := c.SettingNamed(tenancy.SettingWorker).Text()
+		if _, known := loads[worker]; known && c.Schema.Kind == tenancy.Kind {
+			loads[worker] += min(max(c.SettingNamed(settingMaxDevices).Int64(), 1), 1<<31)
+		}
+		return true
+	})
+	return loads
+}
+
+// chooseWorker checks the worker that is given, or picks the reachable one with the lowest load.
+// A tenant that a front node places here stays here.
+func (s *Service) chooseWorker(ctx context.Context, p *controller.Proposal) error {
+	loads := workerLoads(p.Tree)
+	names := slices.Sorted(maps.Keys(loads))
+	if worker, given := p.Given(tenancy.SettingWorker); given {
+		if worker.Text() == "" || slices.Contains(names, worker.Text()) {
+			return nil
+		}
+		return &model.Error{
+			Kind: model.KindInvalid, Name: tenancy.SettingWorker, Detail: "there is no worker " + strconv.Quote(controller.Clip(worker.Text(), 64)),
+			Remedy: "a worker is a node mounted at /workers/NAME; there are: " + cmp.Or(strings.Join(names, ", "), "none"),
+		}
+	}
+	if len(names) == 0 || p.By.Link != "" {
+		return nil
+	}
+	s.await(ctx, func() bool { return slices.ContainsFunc(names, s.reachable) }) // one may have just joined
+	if names = slices.DeleteFunc(names, func(name string) bool { return !s.reachable(name) }); len(names) == 0 {
+		return &model.Error{Kind: model.KindUnavailable, Detail: "no worker is reachable", Remedy: "see banyan links, or name a worker"}
+	}
+	chosen := slices.MinFunc(names, func(a, b string) int { return cmp.Compare(loads[a], loads[b]) })
+	p.Settings = append(p.Settings, model.Argument{Name: tenancy.SettingWorker, Value: model.String(chosen)})
+	return nil
+}
+
+func (s *Service) reachable(worker string) bool {
+	point, err := tenancy.Workers.Child(worker)
+	overlay, stale := s.Tree.Staleness(point)
+	return err == nil && s.Router.Forward.Mounted(point) && (!stale || overlay.Before != 0) && hasAnything(s.Tree, point)
+}
+
+// missing returns the requests that would make the worker's tenant match the front node's.
+func (s *Service) missing(tenant *tree.Context) (requests []router.Request) {
+	home := homeOf(tenant)
+	if home == tenant.Path {
+		return nil
+	}
+	placed, there := s.Tree.Lookup(home)
+	create := router.Request{Op: controller.OpCreate, Path: home, Kind: tenancy.Kind, Label: tenant.Label}
+	for _, setting := range tenantSchema.Settings {
+		switch wanted := tenant.SettingNamed(setting.Name); {
+		case setting.Name == tenancy.SettingWorker:
+		case !there || placed.Schema.Kind != tenancy.Kind:
+			create.Arguments = append(create.Arguments, model.Argument{Name: setting.Name, Value: wanted})
+		case !wanted.Equal(placed.SettingNamed(setting.Name)):
+			requests = append(requests, router.Request{Op: controller.OpSet, Path: home, Name: setting.Name, Value: wanted})
+		}
+	}
+	if len(create.Arguments) > 0 {
+		return []router.Request{create}
+	}
+	return requests
+}
+
+// placeAll brings the workers up to date. It never removes a tenant from one: a front node that was
+// restored from an old backup would delete the newer tenants.
+func (s *Service) placeAll(ctx context.Context) {
+	slow := map[string]bool{} // workers that timed out in this round
+	s.each(func(tenant *tree.Context, a *account) {
+		worker, problem := tenant.SettingNamed(tenancy.SettingWorker).Text(), ""
+		if len(s.missing(tenant)) > 0 {
+			if slow[worker] || !s.reachable(worker) || ctx.Err() != nil {
+				return
+			}
+			if err := s.place(ctx, tenant.Path); err != nil {
+				problem, slow[worker] = err.Error(), model.KindOf(err) == model.KindTimeout
+			}
+		}
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		a.problem = problem
+	})
+}
+
+func (s *Service) place(ctx context.Context, path model.Path) error {
+	s.placing.Lock()
+	defer s.placing.Unlock()
+	tenant, there := tenancy.At(s.Tree, path)
+	if !there {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, workerTimeout)
+	defer cancel()
+	for _, q := range s.missing(&tenant) {
+		q.Draw()
+		if _, err := s.Router.Forward.Forward(ctx, placer, q); err != nil {
+			return err
+		}
+	}
+	// Until the mirror shows the result, the next round would send the same again.
+	if !s.await(ctx, func() bool { return len(s.missing(&tenant)) == 0 }) {
+		return model.Errorf(model.KindTimeout, "the worker does not show the tenant; it must export its whole tree")
+	}
+	controller.Signal(s.wakePublisher)
+	return nil
+}

@@ -1,0 +1,121 @@
+package tenants
+
+import (
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/tenancy"
+)
+
+// Quotas of a tenant.
+const (
+	settingMaxDevices  = "max_devices"
+	settingMaxContexts = "max_contexts"
+	settingMaxEvents   = "max_events"
+	settingMaxStorage  = "max_storage"
+	settingMaxUsers    = "max_users"
+)
+
+// Functions of a tenant and of its users.
+const (
+	functionAddEvent = "add_event"
+	functionDelete   = "delete"
+
+	functionList     = "list"
+	functionAdd      = "add"
+	functionRemove   = "remove"
+	functionPassword = "reset_password"
+	functionToken    = "create_token"
+)
+
+// States of a tenant.
+const (
+	stateOK       = "ok"
+	stateStarting = "starting"
+	stateStale    = "stale"
+	stateFailing  = "failing"
+)
+
+// Variables of a tenant. Those from variableDevices on are measured by the node that runs it.
+const (
+	variableState = iota
+	variableDetail
+	variableHome
+	variableDevices
+	variableContexts
+	variableEvents
+	variableRefused
+	variableStorage
+	variableCount
+)
+
+func setting(name string, standard model.Value, unit, description string) model.Setting {
+	return model.Setting{Name: name, Type: standard.Type(), Default: standard, Unit: unit, Right: model.RightConfigure, Description: description}
+}
+
+func text(name string, optional bool, description string) model.Field {
+	return model.Field{Name: name, Type: model.TypeString, Optional: optional, Description: description}
+}
+
+var tenantSchema = model.Schema{
+	Kind: tenancy.Kind, Description: "A customer with its own users, devices, alerts, channels and dashboards, who sees nothing of others.",
+	Settings: []model.Setting{
+		setting(tenancy.SettingAllow, model.String(""), "",
+			"Addresses that its devices and channels may reach, like 10.1.0.0/16, 192.0.2.7:502, public:443. Empty allows none."),
+		setting(settingMaxDevices, model.Int64(100), "", "Maximum number of devices."),
+		setting(settingMaxEvents, model.Int64(6000), "", "Maximum events a minute. An event counts once for each KiB that it has begun."),
+		setting(settingMaxStorage, model.Int64(100<<20), "B", "Maximum size of its history, at least 1 MiB. The oldest samples are deleted to stay within it."),
+		setting(settingMaxContexts, model.Int64(5000), "", "Maximum number of contexts, including parts of devices; at least 10."),
+		setting(settingMaxUsers, model.Int64(25), "", "Maximum number of users."),
+		setting(tenancy.SettingMinPollInterval, model.Duration(time.Second), "", "The shortest poll_interval that can be set for a device."),
+		setting(tenancy.SettingWorker, model.String(""), "",
+			"The worker that runs it, mounted at /workers/NAME; empty is this node. If left out, the least loaded worker. It cannot be changed."),
+	},
+	Variables: []model.Variable{
+		variableState:    {Name: "state", Type: model.TypeString, Description: "ok, starting, stale (its worker is unreachable) or failing."},
+		variableDetail:   {Name: "detail", Type: model.TypeString, Description: "Why it is not ok."},
+		variableHome:     {Name: "home", Type: model.TypeRef, Description: "Where its devices, alerts, channels and dashboards are."},
+		variableDevices:  {Name: "devices", Type: model.TypeInt64, Description: "Devices that it has."},
+		variableContexts: {Name: "contexts", Type: model.TypeInt64, Description: "Contexts that it has."},
+		variableEvents:   {Name: "events", Type: model.TypeInt64, Description: "Events counted against its quota in the current minute."},
+		variableRefused:  {Name: "events_refused", Type: model.TypeInt64, Description: "Events refused by the quota since the node started."},
+		variableStorage:  {Name: "storage", Type: model.TypeInt64, Unit: "B", Description: "Size of its compacted history, measured every minute."},
+	},
+	Functions: []model.Function{
+		{Name: functionAddEvent, Right: model.RightOperate, Description: "Adds an event of the tenant to the event log. Call it on the tenant's home.",
+			Parameters: []model.Field{
+				text("message", false, "What happened."), text("severity", true, "debug, info (the default), notice, warning, error or critical."),
+				text("name", true, "The type of event, by default message."), text("source", true, "What it is about, such as a serial number."),
+			}},
+		{Name: functionDelete, Right: model.RightAdminister, Local: true, Description: "Removes the tenant with its users, its contexts and their history.",
+			Parameters: []model.Field{text("name", false, "The tenant's name, as a confirmation.")}},
+	},
+}
+
+var (
+	userName     = text("name", false, "The user's name, with or without the prefix TENANT.")
+	userPassword = []model.Field{
+		text("user", false, "The name to log in with."),
+		{Name: "password", Type: model.TypeString, Secret: true, Description: "It is shown once."},
+	}
+)
+
+var usersSchema = model.Schema{
+	Kind: tenancy.KindUsers, Description: "The users of a tenant. They log in as TENANT.NAME.",
+	Functions: []model.Function{
+		{Name: functionList, Right: model.RightAdminister, Local: true, Idempotent: true, Description: "Lists the users.",
+			Results: []model.Field{{Name: "users", Type: model.TypeTable, Description: "The columns are user, right and enabled."}}},
+		{Name: functionAdd, Right: model.RightAdminister, Local: true, Description: "Adds a user and generates a password.",
+			Parameters: []model.Field{userName, text("right", true, "view (the default), operate or administer, on all of the tenant.")}, Results: userPassword},
+		{Name: functionRemove, Right: model.RightAdminister, Local: true, Description: "Removes a user, and ends their sessions and tokens.",
+			Parameters: []model.Field{userName}},
+		{Name: functionPassword, Right: model.RightAdminister, Local: true, Description: "Generates a new password, and ends the user's sessions.",
+			Parameters: []model.Field{userName}, Results: userPassword},
+		{Name: functionToken, Right: model.RightAdminister, Local: true, Description: "Creates an API token that acts as a user. Removing the user revokes it.",
+			Parameters: []model.Field{userName, {Name: "lifetime", Type: model.TypeDuration, Optional: true, Description: "How long it is valid, by default 2160h."}},
+			Results: []model.Field{
+				{Name: "token", Type: model.TypeString, Secret: true, Description: "For the header Authorization: Bearer TOKEN. It is shown once."},
+				{Name: "expires", Type: model.TypeTime, Description: "When it ends."},
+			}},
+	},
+}
