@@ -126,6 +126,8 @@ func addTenants(ctx context.Context, front *node, count int) (tokens []string, e
 		}
 	}
 	fmt.Fprintf(os.Stderr, "  %d tenants are placed\n", count)
+	// A simulator holds a schema for a whole group even without points: 60 KiB at the default size.
+	settings := map[string]string{"poll_interval": tenantPoll, "group_size": "1"}
 	for i := range count {
 		worker, err := front.trees.Get(ctx, &apiv1.GetRequest{Address: path(i) + ":worker"})
 		if err != nil {
@@ -135,7 +137,7 @@ func addTenants(ctx context.Context, front *node, count int) (tokens []string, e
 		for d := range tenantDevices {
 			batch.Edits = append(batch.Edits, &apiv1.Edit{
 				Path:      fmt.Sprintf("/workers/%s%s/devices/d%03d", worker.GetValue().GetStringValue(), path(i), d),
-				Operation: &apiv1.Edit_Create{Create: &apiv1.CreateEdit{Kind: "simulator", Texts: map[string]string{"poll_interval": tenantPoll}}},
+				Operation: &apiv1.Edit_Create{Create: &apiv1.CreateEdit{Kind: "simulator", Texts: settings}},
 			})
 		}
 		if _, err := front.trees.Apply(ctx, batch); err != nil {
