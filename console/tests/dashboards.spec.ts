@@ -1,6 +1,6 @@
 import type { Page } from '@playwright/test';
 import { resolve } from 'node:path';
-import { confined } from '../src/history/promql';
+import { confined, selectorsOf } from '../src/history/promql';
 import { BERLIN, button, expect, fill, go, submit, test } from './fixtures';
 import type { Network } from './network';
 
@@ -79,11 +79,10 @@ test('build a dashboard in place, and command a device from it', async ({ net, v
 
 test('a dashboard shows nothing doubtful as good, nothing hidden, and text as text', async ({ net, visit }) => {
   const markup = '<img src=x onerror=alert(1)><b id=injected>';
-  const meters = 'count(voltage{path=~".*/devices/meter"})';
   await store(net, 'hq', '/dashboards/harbour', [
     { type: 'value', title: 'Power', variables: ['/sites/hamburg/devices/meter:power'] },
     { type: 'value', title: 'Typo', variables: ['/sites/hamburg/devices/meter:pwer'] },
-    { type: 'value', title: 'Meters', query: `${meters} + 0 * count(flow) or vector(0)` },
+    { type: 'value', title: 'Meters', query: 'count(voltage{node="hamburg"}) or vector(0)' },
     { type: 'alerts', title: 'Nowhere', path: '/sites/hambrug' },
     { type: 'text', title: markup, text: `# ${markup}\n**${markup}**` },
   ]);
@@ -114,10 +113,16 @@ test('a dashboard shows nothing doubtful as good, nothing hidden, and text as te
   await expect(page.getByText(markup)).toHaveCount(3);
   await expect(page.locator('#injected, img[src=x]')).toHaveCount(0);
 
+  await net.at('hamburg', 'call', '/devices/meter:disconnect', 'for=1h');
+  await expect(widget(page, 'Power').locator('.stale')).toContainText('No response');
+  await expect(widget(page, 'Meters').locator('.stale')).toContainText('No good value from Harbour meter');
+  await net.at('hamburg', 'call', '/devices/meter:disconnect', 'for=0s');
+  await expect(widget(page, 'Meters').locator('.stale')).toHaveCount(0, { timeout: 90_000 });
+
   await net.topology('stop', 'hamburg');
   try {
     await expect(widget(page, 'Power').locator('.stale')).toContainText('Stale');
-    await expect(widget(page, 'Meters').locator('.stale')).toContainText('Incomplete');
+    await expect(widget(page, 'Meters').locator('.stale')).toContainText(/Incomplete\s*No answer from hamburg/);
   } finally {
     await net.topology('start', 'hamburg');
   }
@@ -135,4 +140,9 @@ test("a mounted dashboard's query is confined to its node", () => {
   };
   for (const [query, wanted] of Object.entries(cases))
     expect(confined(query, '/s.1').replaceAll(' ', '').replaceAll('path=~"/s\\\\.1/.*"', 'IN')).toBe(wanted);
+});
+
+test('the selectors of a query are found', () => {
+  const query = 'sum by (node) (rate(a{b="}"}[5m] offset 1h)) / on (kind) {"c.d"} + e > bool e # f';
+  expect(selectorsOf(query)).toEqual(['a{b="}"}', '{"c.d"}', 'e']);
 });

@@ -69,6 +69,17 @@ test('a chart marks an alert, also after it has closed', async ({ net, visit }) 
   await expect(page.getByRole('tooltip')).toContainText('Kiln is too hot');
 });
 
+test('a text has a list of its changes', async ({ net, visit }) => {
+  await net.at('berlin', 'create', '/devices/gate', 'plant', 'type=door', 'poll_interval=1s');
+  const page = await visit(`tree?path=${BERLIN}/devices/gate`);
+  await expect(page.getByRole('row', { name: /^State OK/ })).toBeVisible();
+  await net.at('berlin', 'call', '/devices/gate:disconnect', 'for=1h');
+  await expect(page.getByRole('row', { name: /^State No response/ })).toBeVisible();
+  await page.getByTitle('Chart the history of state', { exact: true }).click();
+  await expect(page.getByRole('region', { name: 'Changes' })).toContainText(/no-response[^]*ok/);
+  await net.at('berlin', 'call', '/devices/gate:disconnect', 'for=0s');
+});
+
 test('explore by picking, by choosing, and in PromQL', async ({ net, visit }) => {
   await net.at('hq', 'create', '/devices/silo', 'simulator', '--label', 'Silo');
   await importPast(net, 'hq', '/devices/silo:setpoint');

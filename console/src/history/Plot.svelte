@@ -51,7 +51,7 @@
 
   const past = new Resource(async (signal) => {
     void asked;
-    const grid = untrack(() => gridOf(rangeOf(period, clock.read()), 400));
+    const grid = untrack(() => gridOf(rangeOf(period, clock.read()), 400, Boolean(query)));
     const parts = untrack(() =>
       (shift ? [0, shift] : [0]).map((by) =>
         query ? loadQuery(query, unit, grid, by, signal) : loadVariables(variables, grid, by, signal),

@@ -23,7 +23,7 @@
   const past = new Resource(async (signal) => {
     const [address, query, span, large] = JSON.parse(asked) as [string | null, string | null, number, boolean];
     if (!visible) return [];
-    const grid = gridOf(rangeOf(span, clock.read()), large ? 100 : 60);
+    const grid = gridOf(rangeOf(span, clock.read()), large ? 100 : 60, Boolean(query));
     const { series } = await (query
       ? loadQuery(query, '', grid, 0, signal)
       : loadVariable(address ?? '', grid, 0, signal));

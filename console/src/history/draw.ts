@@ -124,7 +124,7 @@ function backdrop(plot: uPlot, { grid, lines, marks, limits }: Picture, colour: 
   const [whole, some] = [new Path2D(), new Path2D()];
   grid.times.forEach((time, i) => {
     const absent = present.filter((line) => line.values[i] === null || line.breaks?.includes(i)).length;
-    const [left, width] = [x(time), x(time + grid.step) - x(time)];
+    const [left, width] = [x(time), x(grid.times[i + 1] ?? time + grid.step) - x(time)];
     if (first && absent === present.length) whole.rect(left, bbox.top, width, bbox.height);
     else if (present.some((line) => line.breaks && (line.values[i] === null || line.breaks.includes(i))))
       some.rect(left, bbox.top + bbox.height - 3 * pixel, width, 3 * pixel);
@@ -192,6 +192,7 @@ export function draw(into: HTMLElement, size: { width: number; height: number },
     font: `${Math.round(11 * zoom)}px 'Inter', system-ui, sans-serif`,
     grid: { stroke: colour('--line'), width: 1 },
     ticks: { show: false },
+    gap: 6 * zoom,
   };
   const axes = units.slice(0, 2).map((unit, i): uPlot.Axis => ({
     ...axis,

@@ -25,12 +25,13 @@ export interface Grid extends Range {
   times: number[];
 }
 
-export function gridOf({ from, until }: Range, points: number): Grid {
+/** With `ending`, the last time is the end of the range, so that a query's curve reaches the present. */
+export function gridOf({ from, until }: Range, points: number, ending = false): Grid {
   const shortest = (until - from) / points;
   const step = STEPS.find((one) => one >= shortest) ?? Math.ceil(shortest / DAY) * DAY;
   const times = [];
   for (let time = Math.floor(from / step) * step; time < until; time += step) times.push(time);
-  return { from, until, step, times };
+  return { from, until, step, times: ending ? [...times, until] : times };
 }
 
 /** Reloading more often than the chart gains a point only loads the nodes. */

@@ -1,5 +1,6 @@
 // The node's Prometheus HTTP API.
 import { send, type Query } from '../api/http';
+import { selectorsOf } from './promql';
 
 export type Labels = Record<string, string>;
 type Sample = [seconds: number, value: string];
@@ -7,7 +8,7 @@ type Sample = [seconds: number, value: string];
 async function get<T>(operation: string, query: Query, signal?: AbortSignal) {
   const response = await send('GET', `prometheus/api/v1/${operation}`, { query, signal });
   const { data, warnings = [] } = (await response.json()) as { data: T; warnings?: string[] };
-  return { data, warnings };
+  return { data, warnings: warnings.map((text) => text.replace(/^node (\S+) is missing .*/, 'No answer from $1')) };
 }
 
 export const labelNames = async (signal?: AbortSignal) =>
@@ -29,6 +30,22 @@ export async function instant(query: string, signal: AbortSignal) {
   const { data, warnings } = await get<Data>('query', { query }, signal);
   const result = data.resultType === 'vector' ? data.result : [{ metric: {}, value: data.result }];
   return { rows: result.map(({ metric, value }) => ({ labels: metric, value: Number(value[1]) })), warnings };
+}
+
+/** Beyond this many series, looking for the ones that a query leaves out would cost too much. */
+const CHECKED = 1000;
+
+/** The series that a query selects but that have no good value now. PromQL drops them without a word. */
+export async function leftOut(query: string, signal: AbortSignal): Promise<Labels[]> {
+  const selectors = /\babsent(_over_time)?\s*\(/.test(query) ? [] : selectorsOf(query);
+  const parts = selectors.map(async (selector) => {
+    const { data } = await get<Labels[]>('series', { 'match[]': selector, limit: CHECKED + 1 }, signal);
+    if (data.length > CHECKED) return [];
+    const key = (labels: Labels) => `${labels.path}:${labels.__name__}`;
+    const present = new Set((await instant(selector, signal)).rows.map((row) => key(row.labels)));
+    return data.filter((labels) => !present.has(key(labels)));
+  });
+  return (await Promise.all(parts)).flat();
 }
 
 export async function overRange(query: string, start: number, end: number, step: number, signal: AbortSignal) {

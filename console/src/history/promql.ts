@@ -52,11 +52,33 @@ export function selector(name: string, matchers: string[] = []): string {
 
 export const below = (root: string) => `path=~${JSON.stringify(`${escaped(root)}/.*`)}`;
 
+/** Whether a token outside braces names a series, and not a function, a keyword or a label. */
+function isMetric(all: string[], i: number): boolean {
+  const [word, next] = [all[i]?.toLowerCase() ?? '', all[i + 1] ?? ''];
+  const open = all.slice(0, i).findLastIndex((token) => token === '(' || token === ')');
+  const grouping = all[open] === '(' && GROUPING.includes(all[open - 1]?.toLowerCase() ?? '');
+  const aggregates = AGGREGATIONS.includes(word) && /^(by|without)$/i.test(next);
+  return isName(word) && !grouping && !aggregates && !KEYWORDS.includes(word) && next !== '(';
+}
+
+/** The series selectors of a query, without their ranges and offsets. */
+export function selectorsOf(query: string): string[] {
+  const all = tokens(query).filter((token) => !isBlank(token));
+  const found = new Set<string>();
+  for (let i = 0; i < all.length; i++) {
+    if (all[i] !== '{' && !isMetric(all, i)) continue;
+    const end = all[i] === '{' || all[i + 1] === '{' ? Math.max(i, all.indexOf('}', i)) : i;
+    found.add(all.slice(i, end + 1).join(''));
+    i = end;
+  }
+  return [...found];
+}
+
 /** Rewrites a mounted node's query so that it selects here what it selects there. */
 export function confined(query: string, root: string): string {
   if (root === '/') return query;
   const all = tokens(query).filter((token) => !isBlank(token));
-  let [braces, grouping] = [false, false];
+  let braces = false;
   const out = all.map((token, i) => {
     const [before, next] = [all[i - 1] ?? '', all[i + 1] ?? ''];
     if (token === '{' || token === '}') braces = token === '{';
@@ -70,10 +92,7 @@ export function confined(query: string, root: string): string {
         ? `${quote}${prefix}(?:${value.replace(/^\^/, '')})${quote}`
         : `${quote}${root}${value}${quote}`;
     }
-    if (token === '(' || token === ')') grouping = token === '(' && GROUPING.includes(before.toLowerCase());
-    const aggregates = AGGREGATIONS.includes(token.toLowerCase()) && /^(by|without)$/i.test(next);
-    const metric = isName(token) && !grouping && !aggregates && !KEYWORDS.includes(token.toLowerCase());
-    return metric && next !== '(' && next !== '{' ? `${token}{${below(root)}}` : token;
+    return isMetric(all, i) && next !== '{' ? `${token}{${below(root)}}` : token;
   });
   return out.map((token, i) => (/[=<>]/.test(all[i] ?? '') && all[i + 1] === '=' ? token : `${token} `)).join('');
 }

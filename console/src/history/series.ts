@@ -84,18 +84,26 @@ export async function loadVariables(addresses: string[], grid: Grid, shift: numb
   );
 }
 
+/** The grid must end with the end of its range, which is evaluated by itself. */
 export async function loadQuery(query: string, unit: string, grid: Grid, shift: number, signal: AbortSignal) {
-  const start = (grid.times[0] ?? 0) - shift;
-  const { result, warnings } = await overRange(query, start, grid.until - shift, grid.step, signal);
-  const series = result.map(({ metric, values: samples }): Series => {
-    const values: Column = grid.times.map(() => null);
-    for (const [seconds, text] of samples) {
-      const i = Math.round((seconds * 1000 - start) / grid.step);
-      if (i < values.length && Number.isFinite(Number(text))) values[i] = Number(text);
+  const [start, end] = [(grid.times[0] ?? 0) - shift, grid.until - shift];
+  const [steps, last] = await Promise.all([
+    overRange(query, start, end - 1, grid.step, signal),
+    overRange(query, end, end, grid.step, signal),
+  ]);
+  const all = new Map<string, Series>();
+  for (const answer of [steps, last]) {
+    for (const { metric, values: samples } of answer.result) {
+      const key = JSON.stringify(metric);
+      const series: Series = all.get(key) ?? { labels: metric, unit, shift, values: grid.times.map(() => null) };
+      all.set(key, series);
+      for (const [seconds, text] of samples) {
+        const i = answer === last ? grid.times.length - 1 : Math.round((seconds * 1000 - start) / grid.step);
+        if (Number.isFinite(Number(text))) series.values[i] = Number(text);
+      }
     }
-    return { labels: metric, unit, values, shift };
-  });
-  return { series, warnings };
+  }
+  return { series: [...all.values()], warnings: [...steps.warnings, ...last.warnings] };
 }
 
 export const merged = (parts: Loaded[]): Loaded => ({

@@ -90,6 +90,7 @@
 <section
   class={['card', { editing, over, half: width <= 3 && ['value', 'gauge', 'command'].includes(widget.type) }]}
   aria-label={title}
+  data-type={widget.type}
   style:--width={width}
   style:--height={height}
   bind:this={card}
@@ -161,11 +162,19 @@
     font-weight: 500;
   }
   .body {
+    position: relative;
     container-type: size;
     display: flex;
     flex: 1;
     flex-direction: column;
     min-height: 0;
+  }
+  /* A doubtful value hatches its whole card. */
+  section:has(> .body > :global(div.stale)) {
+    background-image: var(--hatch);
+  }
+  .body > :global(div.stale) {
+    background-image: none !important;
   }
   .editing {
     border-color: var(--line-strong);
@@ -201,6 +210,9 @@
   @media (max-width: 760px) {
     section {
       grid-column: span 2;
+    }
+    [data-type='plan'] {
+      grid-row: span min(var(--height), 5);
     }
     .half {
       grid-column: span 1;

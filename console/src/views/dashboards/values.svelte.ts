@@ -9,11 +9,12 @@ import { parseDuration, SECOND } from '../../format/time';
 import { isAbnormal, toneOf, type Tone } from '../../format/tones';
 import { display, quantity } from '../../format/values';
 import { capital, caption } from '../../format/words';
-import { instant, type Labels } from '../../history/prometheus';
+import { instant, leftOut, type Labels } from '../../history/prometheus';
 import { confined } from '../../history/promql';
 import { splitAddress } from '../../history/series';
 import { alerts } from '../../state/alerts.svelte';
 import { clock } from '../../state/clock.svelte';
+import { labelOf } from '../../state/labels.svelte';
 import { limitTone, resolve, watchedBy, type Widget } from './model';
 
 export interface Shown {
@@ -22,7 +23,7 @@ export interface Shown {
   number?: number;
   unit?: string;
   type?: string;
-  /** A limit is reached, or an alert is active. Never set together with `doubt`. */
+  /** A limit is reached, or an alert is active. A value that is old or bad has none. */
   alarm?: { tone: Tone; word: string };
   /** Why the value is not good, and since when. */
   doubt?: { tone: Tone; word: string; detail?: string; since?: string | number };
@@ -116,14 +117,16 @@ const OUTDATED = 40 * SECOND;
 export class Values {
   #board = useBoard();
   #widget: () => Widget;
-  #answer: Resource<(Awaited<ReturnType<typeof instant>> & { time: number }) | null>;
+  #answer: Resource<(Awaited<ReturnType<typeof instant>> & { time: number; absent: Labels[] }) | null>;
 
   constructor(widget: () => Widget) {
     this.#widget = widget;
     const query = $derived(this.query);
     this.#answer = new Resource(async (signal) => {
       const time = clock.read();
-      return query ? { ...(await instant(query, signal)), time } : null;
+      if (!query) return null;
+      const [answer, absent] = await Promise.all([instant(query, signal), leftOut(query, signal)]);
+      return { ...answer, absent, time };
     }, 5 * SECOND);
   }
 
@@ -139,6 +142,12 @@ export class Values {
     if (problem) return unknown(value ? 'Out of date' : 'Query failed', problem.message, value?.time);
     if (value && clock.now - value.time > OUTDATED) return unknown('Out of date', undefined, value.time);
     if (value?.warnings.length) return unknown('Incomplete', value.warnings.join('\n'));
+    if (value?.absent.length) {
+      const paths = [...new Set(value.absent.map((labels) => labels.path ?? ''))];
+      const more = paths.length > 3 ? ` and ${paths.length - 3} more` : '';
+      const detail = `No good value from ${paths.slice(0, 3).map(labelOf).join(', ')}${more}`;
+      return unknown(value.rows.length ? 'Incomplete' : 'No value', detail);
+    }
     return value?.rows.length === 0 ? unknown('No value', 'The query found no good value') : undefined;
   }
 
@@ -150,9 +159,9 @@ export class Values {
     return (this.#answer.value?.rows ?? []).map(({ labels, value }) => {
       const shown = { labels, text: quantity(value, unit), number: value, unit };
       if (!Number.isFinite(value)) return { labels, text: '–', doubt: unknown('Not a number') };
-      // One device's value is complete even if another node is missing. A total is not.
-      if (doubt && !(doubt.word === 'Incomplete' && labels.path)) return { ...shown, doubt };
-      return { ...shown, alarm: alarmOf(value, widget, labels) };
+      if (doubt && doubt.word !== 'Incomplete') return { ...shown, doubt };
+      // One device's value is complete even if others are missing. A total is not.
+      return { ...shown, alarm: alarmOf(value, widget, labels), doubt: labels.path ? undefined : doubt };
     });
   }
 
@@ -160,7 +169,7 @@ export class Values {
     const [first, ...others] = this.all;
     const detail = 'The query must return one series. Combine them, for example with sum() or max().';
     if (others.length) return { labels: {}, text: '–', doubt: unknown(`${others.length + 1} series`, detail) };
-    if (first && this.doubt) return { ...first, alarm: undefined, doubt: this.doubt };
+    if (first && this.doubt) return { ...first, doubt: this.doubt };
     return first ?? { labels: {}, text: '–', doubt: this.doubt, loading: !this.doubt };
   }
 }

@@ -135,16 +135,17 @@
             {
               abnormal: isAbnormal(tone),
               bare: small && !isAbnormal(tone),
-              flipped: small ? left > width / 2 : flipped(pin.at),
+              flipped: small ? left < width / 2 : flipped(pin.at),
             },
           ]}
           data-tone={tone}
           style:left="{left}px"
+          style:max-width={small ? `${Math.max(Math.min(left, width - left) + 8, 96)}px` : undefined}
           style:top="{top}px"
           title="{pin.name}: {pin.status}"
           href={route.panel({ context: pin.path })}
         >
-          <Mark {tone} label={pin.status} /><span>{pin.name}</span>
+          <Mark {tone} label={pin.status} /><span class="clip">{pin.name}</span>
         </a>
       {/each}
       <div class="zoom stack">

@@ -28,6 +28,7 @@
 
 <Loaded from={alerts}>
   {#if open.length}
+    <span class="count hint number">{open.length} open</span>
     <div class="list"><AlertList items={open} /></div>
   {:else if cut.length}
     <Empty
@@ -41,6 +42,15 @@
 </Loaded>
 
 <style>
+  /* Nobody scrolls a wall display, so the heading says how many there are. */
+  .count {
+    position: absolute;
+    top: -26px;
+    right: 16px;
+  }
+  :global([inert]) .count {
+    display: none;
+  }
   .list {
     display: flex;
     flex: 1;

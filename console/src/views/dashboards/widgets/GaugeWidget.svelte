@@ -31,11 +31,11 @@
     <svg viewBox="0 0 200 102" aria-hidden="true">
       {#each zones as { tone, path } (tone)}<path class="zone" data-tone={tone} d={path} />{/each}
       <path class="track" d={arc(86, 0, 1)} />
-      {#if !shown.doubt && shown.number !== undefined}
+      {#if (!shown.doubt || shown.alarm) && shown.number !== undefined}
         <path class="level" data-tone={shown.alarm?.tone ?? 'normal'} d={arc(86, 0, part(shown.number))} />
       {/if}
     </svg>
-    <div class="reading"><Verdict of={shown} /><Figure {shown} query={values.query} /></div>
+    <div class="reading"><Verdict of={shown.doubt ? { doubt: shown.doubt } : shown} /><Figure {shown} query={values.query} /></div>
     <span class="end min hint number">{quantity(min)}</span><span class="end max hint number">{quantity(max)}</span>
   </div>
 </div>

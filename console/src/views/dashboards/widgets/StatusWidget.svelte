@@ -10,6 +10,7 @@
   import { route } from '../../../state/route.svelte';
   import Empty from '../../../ui/Empty.svelte';
   import Loaded from '../../../ui/Loaded.svelte';
+  import Status from '../../../ui/Status.svelte';
   import { resolve, type Widget } from '../model';
   import { useBoard } from '../values.svelte';
 
@@ -26,7 +27,7 @@
   );
   const tiles = $derived.by((): Child[] =>
     ofSites
-      ? below.map((site) => ({ path: site.path, label: sites.title(site), status: site.status, stale: site.stale }))
+      ? below.map((site) => ({ path: site.path, label: sites.title(site), status: site.status, stale: site.stale, down: site.down }))
       : (page.value?.children.filter((child) => child.kind !== 'open-alert') ?? []),
   );
   const problem = $derived(ofSites ? sites.problem : page.problem);
@@ -43,7 +44,11 @@
           title={title(tile)}
           href={route.panel({ context: tile.path })}
         >
-          <span class="clip name">{title(tile)}</span><span class="small row"><Health of={tile} /></span>
+          <span class="clip name">{title(tile)}</span><span class="small row">
+            <!-- A site that is itself down is stale, so here it is one of the site's links. -->
+            {#if ofSites && !tile.stale && tile.status === 'down' && !tile.down}<Status word="down" text="Link down" />
+            {:else}<Health of={tile} />{/if}
+          </span>
         </a>
       {/each}
       {#if page.value && 'next' in page.value && page.value.next}<p class="hint">These are the first 200.</p>{/if}

@@ -38,7 +38,7 @@
           </td>
           <td class={['right number', { toned: row.alarm }]} data-tone={row.alarm?.tone}>
             {#if row.alarm}<Mark tone={row.alarm.tone} label={row.alarm.word} size={10} />{/if}
-            {#if row.doubt && !values.doubt}<Verdict of={row} />{/if}
+            {#if row.doubt && !values.doubt}<Verdict of={{ doubt: row.doubt }} />{/if}
             {row.text}
           </td>
         </tr>

@@ -12,7 +12,8 @@
   <span class="row small toned verdict" data-tone={doubt.tone} title={doubt.detail}>
     <Status word="" tone={doubt.tone} text={doubt.word} />{#if doubt.since}<Time at={doubt.since} bare />{/if}
   </span>
-{:else if alarm}
+{/if}
+{#if alarm}
   <span class="row small verdict"><Status word="" tone={alarm.tone} text={alarm.word} /></span>
 {/if}
 
