@@ -5,14 +5,14 @@ import { onDemand } from '../ui/onDemand';
 import Admin from '../views/admin/Admin.svelte';
 import Alerts from '../views/alerts/Alerts.svelte';
 import Events from '../views/events/Events.svelte';
-import Fleet from '../views/fleet/Fleet.svelte';
 import Network from '../views/network/Network.svelte';
-import Reports from '../views/reports/Reports.svelte';
 import Situation from '../views/situation/Situation.svelte';
 import Tree from '../views/tree/Tree.svelte';
 
 const Dashboards = onDemand(() => import('../views/dashboards/Dashboards.svelte'));
 const Explore = onDemand(() => import('../views/explore/Explore.svelte'));
+const Fleet = onDemand(() => import('../views/fleet/Fleet.svelte'));
+const Reports = onDemand(() => import('../views/reports/Reports.svelte'));
 
 export interface View {
   id: IconName;

@@ -35,7 +35,9 @@
         <path class="level" data-tone={shown.alarm?.tone ?? 'normal'} d={arc(86, 0, part(shown.number))} />
       {/if}
     </svg>
-    <div class="reading"><Verdict of={shown.doubt ? { doubt: shown.doubt } : shown} /><Figure {shown} query={values.query} /></div>
+    <div class="reading">
+      <Verdict of={shown.doubt ? { doubt: shown.doubt } : shown} /><Figure {shown} query={values.query} />
+    </div>
     <span class="end min hint number">{quantity(min)}</span><span class="end max hint number">{quantity(max)}</span>
   </div>
 </div>

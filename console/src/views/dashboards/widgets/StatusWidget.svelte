@@ -27,7 +27,13 @@
   );
   const tiles = $derived.by((): Child[] =>
     ofSites
-      ? below.map((site) => ({ path: site.path, label: sites.title(site), status: site.status, stale: site.stale, down: site.down }))
+      ? below.map((site) => ({
+          path: site.path,
+          label: sites.title(site),
+          status: site.status,
+          stale: site.stale,
+          down: site.down,
+        }))
       : (page.value?.children.filter((child) => child.kind !== 'open-alert') ?? []),
   );
   const problem = $derived(ofSites ? sites.problem : page.problem);
