@@ -44,6 +44,15 @@ func runMember(o *options) error {
 	if err != nil {
 		return err
 	}
+	// Only a member's first run is profiled: it has the writes, and ends without a kill.
+	name := filepath.Base(filepath.Dir(o.path))
+	if _, err := os.Stat(filepath.Join(o.profile, name+".pprof")); err != nil {
+		stop, err := profileTo(o.profile, name)
+		if err != nil {
+			return err
+		}
+		defer stop()
+	}
 	file.Ceilings.KeepMemory()
 	server.KeepAnswering()
 	s, err := server.NewServer(server.Config{File: file, Logger: server.NewLogger(file.Log, file.Name)})
@@ -73,8 +82,16 @@ func (r *clusterResult) measure(ctx context.Context, dir string, o *options) err
 	if err = errors.Join(err, os.WriteFile(file, []byte("network: p8\nnodes:\n  hq: {members: 3}\n"), 0o600)); err != nil {
 		return err
 	}
+	profile := o.profile
+	if profile != "" {
+		if profile, err = filepath.Abs(profile); err != nil {
+			return err
+		}
+	}
 	n, err := topologies.Up(ctx, topologies.Config{
-		Dir: filepath.Join(dir, "net"), Command: func(config string) []string { return []string{self, "-role", "member", "-path", config} },
+		Dir: filepath.Join(dir, "net"), Command: func(config string) []string {
+			return []string{self, "-role", "member", "-path", config, "-profile", profile}
+		},
 	}, file)
 	if err != nil {
 		return err
@@ -91,7 +108,7 @@ func (r *clusterResult) measure(ctx context.Context, dir string, o *options) err
 		return err
 	}
 	err = createMany(ctx, clients[0], clusterWriters, func(i int) *apiv1.Edit {
-		return creation(fmt.Sprint("/devices/w", i), "simulator", map[string]string{"poll_interval": "1h"})
+		return creation(fmt.Sprint("/devices/w", i), "simulator", map[string]string{"group_size": "1", "poll_interval": "1h"})
 	})
 	if err != nil {
 		return err
@@ -105,6 +122,10 @@ func (r *clusterResult) measure(ctx context.Context, dir string, o *options) err
 	if r.rate, err = writeRate(ctx, 3*o.lasts, set); err != nil {
 		return err
 	}
+	if err := n.Restart(ctx, "hq"); err != nil { // writes the profiles
+		return err
+	}
+	fmt.Fprintf(os.Stderr, "%.0f writes/s, etcd %.0f/s; killing leaders ...\n", r.rate, r.etcdRate)
 	if r.small, err = killLeaders(ctx, n, smallKills, set); err != nil {
 		return err
 	}
