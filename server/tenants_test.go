@@ -273,6 +273,19 @@ func TestTenantManagesItsOwnUsersOnly(t *testing.T) {
 	})
 }
 
+// TestOwnContextsBelowTenantsKeepWorking: /tenants was an ordinary path in the first release.
+func TestOwnContextsBelowTenantsKeepWorking(t *testing.T) {
+	t.Parallel()
+	c := startCloud(t, true)
+	c.refuses("this node has no tenant east", c.token, "create /workers/w1/tenants/east/hall folder")
+	c.worker.ok(c.worker.token, "create /tenants/west/hall folder")
+	c.ok(c.token, "create /workers/w1/tenants/east/hall folder")
+
+	c.worker.ok(c.worker.token, "create /tenants/acme tenant")
+	c.ok(c.token, "create /workers/w1/tenants/west/yard folder")
+	c.refuses("this node has no tenant north", c.token, "create /workers/w1/tenants/north/hall folder")
+}
+
 func TestTenantPlacement(t *testing.T) {
 	t.Parallel()
 	c := startCloud(t, true)
