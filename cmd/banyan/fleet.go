@@ -137,7 +137,7 @@ func (c *cli) printFleetStatus(ctx context.Context, at *client, assignments []mo
 			return err
 		}
 		if len(rows.rows) == 0 {
-			c.note("%s reaches no site. A site must export its /system; see also `banyan get %[1]s:problem`.", path)
+			c.note("%s reaches no site. Check its pattern with `banyan get %[1]s:sites`, and that the sites export their /system.", path)
 		}
 		for _, row := range rows.rows {
 			form := map[string]string{"assignment": path.Base()}

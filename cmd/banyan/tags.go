@@ -53,6 +53,9 @@ owns. Tags are labels in queries, and select alerts in routes.`,
 			if len(change) == 0 {
 				return c.printTags(ctx, at, path)
 			}
+			if err := checkOwnTags(ctx, at, path, remove); err != nil {
+				return err
+			}
 			edit := &apiv1.Edit{Path: path.String(), Operation: &apiv1.Edit_Change{Change: &apiv1.ChangeEdit{Tags: change}}}
 			done, err := ask(ctx, at, "set", model.Address{Path: path}, at.trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
 			if err != nil {
@@ -63,6 +66,23 @@ owns. Tags are labels in queries, and select alerts in routes.`,
 	}
 	cmd.Flags().StringSliceVar(&remove, "remove", nil, "remove the context's own tags with these `KEYS`")
 	return cmd
+}
+
+// checkOwnTags refuses to remove a tag that a context only inherits, since it would keep it.
+func checkOwnTags(ctx context.Context, at *client, path model.Path, keys []string) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	info, err := ask(ctx, at, "get", model.Address{Path: path}, at.trees.Describe, &apiv1.DescribeRequest{Path: path.String()})
+	if err != nil {
+		return err
+	}
+	for _, key := range keys {
+		if from, has := info.GetTagSources()[key]; has && from != path.String() {
+			return model.Errorf(model.KindInvalid, "%s inherits the tag %s from %s; remove it there, or give it another value here", path, key, from)
+		}
+	}
+	return nil
 }
 
 func (c *cli) printTags(ctx context.Context, at *client, path model.Path) error {
