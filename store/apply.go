@@ -214,7 +214,7 @@ func (t *Transaction) move(c *Move) error {
 			return err
 		}
 	}
-	if err := t.retag(row, c.Tags); err != nil {
+	if err := t.retag(row, c.tags()); err != nil {
 		return err
 	}
 	if c.Path.IsRoot() || c.Path == row.path {

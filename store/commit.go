@@ -86,7 +86,7 @@ type Move struct {
 	Path     model.Path
 	Label    *string
 	Location *model.Location
-	Tags     model.Tags
+	Tags     *model.Tags // a pointer, so that Move stays comparable
 	Expected model.Revision
 }
 
@@ -229,9 +229,9 @@ func checkChange(change Change) (size int, err error) {
 			err = c.Location.Check()
 		}
 		if err == nil {
-			err = c.Tags.Check()
+			err = c.tags().Check()
 		}
-		return 256 + len(c.Tags.Encode()), at(err, "move", c.Target.Path)
+		return 256 + len(c.tags().Encode()), at(err, "move", c.Target.Path)
 	case OpenEpoch:
 		if c.Epoch.IsZero() {
 			return 0, model.Errorf(model.KindInvalid, "an epoch without a name")

@@ -66,7 +66,7 @@ func fromChange(change Change) *storev1.Change {
 			Target: fromTarget(c.Target), Settings: fromSettings(c.Settings), Expected: wire.FromPosition(c.Expected),
 		}}}
 	case Move:
-		m := &storev1.MoveContext{Target: fromTarget(c.Target), Label: c.Label, Tags: c.Tags.Encode(), Expected: wire.FromPosition(c.Expected)}
+		m := &storev1.MoveContext{Target: fromTarget(c.Target), Label: c.Label, Tags: c.tags().Encode(), Expected: wire.FromPosition(c.Expected)}
 		if !c.Path.IsRoot() {
 			m.Path = c.Path.String()
 		}
@@ -216,7 +216,7 @@ func toChange(m *storev1.Change) (Change, error) {
 			return nil, err
 		}
 		move := Move{Target: target, Label: kind.Move.Label, Expected: wire.ToPosition(kind.Move.GetExpected())}
-		if move.Tags, err = model.ParseTags(kind.Move.GetTags()); err != nil {
+		if move.Tags, err = optionalTags(kind.Move.GetTags()); err != nil {
 			return nil, err
 		}
 		if kind.Move.GetLocates() {

@@ -25,3 +25,20 @@ func (t *Transaction) retag(row *contextRow, change model.Tags) error {
 	}
 	return t.exec("UPDATE contexts SET tags = ?1 WHERE key = ?2", tags.Encode(), row.key)
 }
+
+// tags returns the change of tags, or nil.
+func (m Move) tags() model.Tags {
+	if m.Tags == nil {
+		return nil
+	}
+	return *m.Tags
+}
+
+// optionalTags is model.ParseTags, with nil for no tags.
+func optionalTags(encoded string) (*model.Tags, error) {
+	tags, err := model.ParseTags(encoded)
+	if err != nil || len(tags) == 0 {
+		return nil, err
+	}
+	return &tags, nil
+}

@@ -145,7 +145,7 @@ func (b *batch) create(ctx context.Context, one *Request, e *Edit) error {
 		ID: r.Commits.NewID(), Path: e.Path, Label: label, Schema: p.Schema.Hash, Settings: toSettings(p.Settings),
 	})
 	if len(e.Tags) > 0 {
-		b.changes = append(b.changes, store.Move{Target: store.At(e.Path), Tags: e.Tags})
+		b.changes = append(b.changes, store.Move{Target: store.At(e.Path), Tags: &e.Tags})
 	}
 	b.finish(p)
 	b.staged.create(p, label)
@@ -189,7 +189,7 @@ func (b *batch) change(ctx context.Context, one *Request, e *Edit) error {
 		if _, err := b.router.controlled(&c); err != nil {
 			return err
 		}
-		b.changes = append(b.changes, store.Move{Target: controller.Target(&c), Label: e.Label, Location: e.Location, Tags: e.Tags, Expected: expected})
+		b.changes = append(b.changes, store.Move{Target: controller.Target(&c), Label: e.Label, Location: e.Location, Tags: &e.Tags, Expected: expected})
 	}
 	b.staged.change(&c, settings, e.Label)
 	b.rights.touched(c.Path, c.Schema.Kind)
