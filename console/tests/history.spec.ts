@@ -57,16 +57,16 @@ test('chart the past of a remote variable, compare, zoom, and lose its owner', a
 
 test('a chart marks an alert, also after it has closed', async ({ net, visit }) => {
   const page = await visit('alerts');
-  const row = await overheat(net, page, 'kiln', 'Kiln');
+  const row = await overheat(net, page, 'dryer', 'Dryer');
   await row.hover();
   await row.getByRole('button', { name: 'Acknowledge' }).click();
-  await net.at('berlin', 'set', '/devices/kiln:setpoint', '20');
-  await expect.poll(() => net.at('berlin', 'alerts', '--json')).not.toContain('Kiln');
-  const { time } = JSON.parse(await net.at('berlin', 'get', '/devices/kiln:setpoint', '--json'));
+  await net.at('berlin', 'set', '/devices/dryer:setpoint', '20');
+  await expect.poll(() => net.at('berlin', 'alerts', '--json')).not.toContain('Dryer');
+  const { time } = JSON.parse(await net.at('berlin', 'get', '/devices/dryer:setpoint', '--json'));
   const [from, until] = [-600_000, 600_000].map((offset) => new Date(Date.parse(time) + offset).toISOString());
-  await go(page, `explore?v=${BERLIN}/devices/kiln:setpoint&from=${from}&until=${until}`);
+  await go(page, `explore?v=${BERLIN}/devices/dryer:setpoint&from=${from}&until=${until}`);
   await point(page, page.getByRole('main'), 0.5);
-  await expect(page.getByRole('tooltip')).toContainText('Kiln is too hot');
+  await expect(page.getByRole('tooltip')).toContainText('Dryer is too hot');
 });
 
 test('a text has a list of its changes', async ({ net, visit }) => {

@@ -64,7 +64,7 @@ test('a node that stops answering is unmistakable, and the page heals', async ({
   }
   await expect(banner).toHaveCount(0);
   await go(page, 'alerts');
-  await overheat(net, page, 'boiler', 'Boiler');
+  await overheat(net, page, 'cooker', 'Cooker');
 });
 
 test('a session that is ended elsewhere returns to where it was', async ({ net, visit }) => {
