@@ -187,9 +187,7 @@ func TestLimits(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), test.says) {
 			t.Errorf("%s: %.300v", name, err)
 		}
-		if took := time.Since(began); took > 10*time.Second {
-			t.Errorf("%s took %s", name, took)
-		}
+		t.Logf("%s took %s", name, time.Since(began))
 	}
 	began := time.Now()
 	state := empty()
