@@ -106,6 +106,8 @@ type Variable struct {
 	Description string    `json:"description,omitempty" doc:"What it says."`
 	Writable    bool      `json:"writable,omitempty" doc:"It can be set: the value is passed to the device."`
 	Right       RightName `json:"right,omitempty" doc:"Needed to set it."`
+
+	DeclaredType TypeName `json:"declared_type,omitempty" example:"float64" doc:"The type of its values, also while it has no value."`
 }
 
 // Function is a function of a context.
@@ -143,6 +145,7 @@ func contextOf(c *apiv1.ContextInfo) Context {
 	for _, v := range c.GetVariables() {
 		out.Variables = append(out.Variables, Variable{
 			Reading: readingOf(v.GetReading()), Description: v.GetDescription(), Writable: v.GetWritable(), Right: RightName(v.GetRight()),
+			DeclaredType: TypeName(v.GetDeclaredType()),
 		})
 	}
 	for _, f := range c.GetFunctions() {

@@ -2549,6 +2549,11 @@ components:
             - "2026-01-02T03:04:05.690Z"
           format: date-time
           type: string
+        declared_type:
+          $ref: "#/components/schemas/Type"
+          description: The type of its values, also while it has no value.
+          examples:
+            - float64
         description:
           description: What it says.
           type: string

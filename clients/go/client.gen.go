@@ -2490,6 +2490,9 @@ type Variable struct {
 	// Examples: 2026-01-02T03:04:05.690Z
 	AsOf *time.Time `json:"as_of,omitempty"`
 
+	// DeclaredType The type of a value; none where there is no value.
+	DeclaredType *Type `json:"declared_type,omitempty"`
+
 	// Description What it says.
 	Description *string `json:"description,omitempty"`
 

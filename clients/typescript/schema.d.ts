@@ -2480,6 +2480,11 @@ export interface components {
              * @example 2026-01-02T03:04:05.690Z
              */
             as_of?: string;
+            /**
+             * @description The type of its values, also while it has no value.
+             * @example float64
+             */
+            declared_type?: components["schemas"]["Type"];
             /** @description What it says. */
             description?: string;
             /**

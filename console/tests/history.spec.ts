@@ -80,6 +80,15 @@ test('a text has a list of its changes', async ({ net, visit }) => {
   await net.at('berlin', 'call', '/devices/gate:disconnect', 'for=0s');
 });
 
+test('a variable without a value has a chart', async ({ net, visit }) => {
+  await net.at('hq', 'create', '/devices/mill', 'simulator', 'enabled=false');
+  await importPast(net, 'hq', '/devices/mill:setpoint');
+  const page = await visit('tree?path=/devices/mill');
+  await page.getByTitle('Chart the history of setpoint').click();
+  await expect(page.getByRole('dialog')).toContainText('Means over 10 s');
+  await net.at('hq', 'rm', '/devices/mill');
+});
+
 test('explore by picking, by choosing, and in PromQL', async ({ net, visit }) => {
   await net.at('hq', 'create', '/devices/silo', 'simulator', '--label', 'Silo');
   await importPast(net, 'hq', '/devices/silo:setpoint');

@@ -801,6 +801,7 @@ type VariableInfo struct {
 	Description   string                 `protobuf:"bytes,2,opt,name=description,proto3" json:"description,omitempty"`
 	Writable      bool                   `protobuf:"varint,3,opt,name=writable,proto3" json:"writable,omitempty"`
 	Right         string                 `protobuf:"bytes,4,opt,name=right,proto3" json:"right,omitempty"`
+	DeclaredType  string                 `protobuf:"bytes,5,opt,name=declared_type,json=declaredType,proto3" json:"declared_type,omitempty"` // of its values, also while the reading has none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -859,6 +860,13 @@ func (x *VariableInfo) GetWritable() bool {
 func (x *VariableInfo) GetRight() string {
 	if x != nil {
 		return x.Right
+	}
+	return ""
+}
+
+func (x *VariableInfo) GetDeclaredType() string {
+	if x != nil {
+		return x.DeclaredType
 	}
 	return ""
 }
@@ -6001,12 +6009,13 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\vdescription\x18\x02 \x01(\tR\vdescription\x12\x14\n" +
 	"\x05right\x18\x03 \x01(\tR\x05right\x12\x16\n" +
 	"\x06secret\x18\x04 \x01(\bR\x06secret\x12\x14\n" +
-	"\x05local\x18\x05 \x01(\bR\x05local\"\x94\x01\n" +
+	"\x05local\x18\x05 \x01(\bR\x05local\"\xb9\x01\n" +
 	"\fVariableInfo\x120\n" +
 	"\areading\x18\x01 \x01(\v2\x16.banyan.api.v1.ReadingR\areading\x12 \n" +
 	"\vdescription\x18\x02 \x01(\tR\vdescription\x12\x1a\n" +
 	"\bwritable\x18\x03 \x01(\bR\bwritable\x12\x14\n" +
-	"\x05right\x18\x04 \x01(\tR\x05right\"\xfe\x01\n" +
+	"\x05right\x18\x04 \x01(\tR\x05right\x12#\n" +
+	"\rdeclared_type\x18\x05 \x01(\tR\fdeclaredType\"\xfe\x01\n" +
 	"\fFunctionInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12 \n" +
 	"\vdescription\x18\x02 \x01(\tR\vdescription\x12\x14\n" +

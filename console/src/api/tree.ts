@@ -9,7 +9,11 @@ export interface Input {
   texts: Record<string, string>;
 }
 
-export const describe = (path: string, signal?: AbortSignal) => api<Context>('GET', at('contexts', path), { signal });
+/** A context. Its variables have their declared types, so one without a value can be charted and written. */
+export async function describe(path: string, signal?: AbortSignal): Promise<Context> {
+  const context = await api<Context>('GET', at('contexts', path), { signal });
+  return { ...context, variables: context.variables.map((v) => ({ ...v, type: v.declared_type ?? v.type })) };
+}
 
 export const children = (path: string, query: Query = {}, signal?: AbortSignal) =>
   api<Page>('GET', at('children', path), { query: { limit: 1000, ...query }, signal });

@@ -83,7 +83,7 @@
         {const alert = $derived(raised.find((a) => a.variable === variable.name))}
         <tr class={{ stale: doubtful }}>
           <th scope="row" title="{variable.name}: {variable.description ?? ''}">
-            <HistoryLink path={context.path} name={variable.name} type={reading.type} />
+            <HistoryLink path={context.path} name={variable.name} type={variable.type} />
           </th>
           <td class={['right value', { toned: alert }]} data-tone={alert && toneOf(alert.severity)}>
             {#if alert}<Mark tone={toneOf(alert.severity)} label={alert.severity} size={10} />{/if}

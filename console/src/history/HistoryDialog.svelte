@@ -1,5 +1,7 @@
 <!-- The past of one variable, read from its owner. -->
 <script lang="ts">
+  import { Resource } from '../api/resource.svelte';
+  import { describe } from '../api/tree';
   import { HOUR } from '../format/time';
   import { caption } from '../format/words';
   import { labelOf } from '../state/labels.svelte';
@@ -13,7 +15,11 @@
   import ShiftPicker from './ShiftPicker.svelte';
   import States from './States.svelte';
 
-  let { path, name, type, close }: { path: string; name: string; type: string; close: () => void } = $props();
+  let { path, name, type: known, close }: { path: string; name: string; type: string; close: () => void } = $props();
+
+  // A reading without a value does not tell its type.
+  const context = new Resource(async (signal) => (known === 'none' ? describe(path, signal) : null));
+  const type = $derived(context.value?.variables.find((v) => v.name === name)?.type ?? known);
 
   let period = $state.raw<Period>(HOUR);
   let shift = $state(0);

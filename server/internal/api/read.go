@@ -90,7 +90,7 @@ func (a *API) Describe(ctx context.Context, q *apiv1.DescribeRequest) (*apiv1.Co
 	for i := range c.Schema.Variables {
 		d := &c.Schema.Variables[i]
 		if r, err := a.read(who, "describe", model.Address{Path: path, Name: d.Name}); err == nil {
-			v := &apiv1.VariableInfo{Reading: toReading(r), Description: d.Description, Writable: d.Writable}
+			v := &apiv1.VariableInfo{Reading: toReading(r), Description: d.Description, Writable: d.Writable, DeclaredType: d.Type.String()}
 			if d.Writable {
 				v.Right = d.Right.String()
 			}
