@@ -86,7 +86,7 @@ test('a variable without a value has a chart', async ({ net, visit }) => {
   const page = await visit('tree?path=/devices/mill');
   await page.getByTitle('Chart the history of setpoint').click();
   await expect(page.getByRole('dialog')).toContainText('Means over 10 s');
-  await net.at('hq', 'rm', '/devices/mill');
+  await net.at('hq', 'remove', '/devices/mill');
 });
 
 test('explore by picking, by choosing, and in PromQL', async ({ net, visit }) => {
