@@ -31,6 +31,7 @@ import (
 	"banyan/server/internal/notify"
 	"banyan/server/internal/proxies"
 	"banyan/server/internal/query"
+	"banyan/server/internal/queues"
 	"banyan/server/internal/receiver"
 	"banyan/server/internal/reports"
 	"banyan/server/internal/router"
@@ -78,6 +79,7 @@ func (n *Node) list() []controller.Module {
 		notifier.Module(),
 		reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, Search: n.api.Search}).Module(),
 		dashboards.Module(dashboards.Config{CheckQuery: n.query.Check}),
+		queues.Module(n.env()),
 		n.status.Module(),
 		n.fleet.Module(),
 		n.tenants.Module(),

@@ -148,6 +148,7 @@ func newRoot(c *cli) *cobra.Command {
 	add(groupTree, newFind(c), newKinds(c), newMove(c), newPosition(c), newTags(c))
 	add(groupTree, newHistory(c), newQuery(c))
 	add(groupTree, newTable(c), newReport(c))
+	add(groupTree, newQueue(c))
 	add(groupTree, newExport(c), newDiff(c), newApply(c))
 	add(groupPeople, newLinks(c), newInvite(c), newJoin(c), newInvitations(c), newNodes(c), newExports(c), newMounts(c), newUsers(c), newTokens(c), newLogin(c), newLogout(c))
 	add(groupPeople, newPasswd(c), newTotp(c))

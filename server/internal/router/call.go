@@ -16,6 +16,12 @@ import (
 	protobuf "google.golang.org/protobuf/proto"
 )
 
+// traffic is implemented by controllers with functions that carry data at a high rate. Such calls
+// are not audited by the nodes that forward them either.
+type traffic interface {
+	Unaudited(function string) bool
+}
+
 // call runs a function of the controller.
 func (r *Router) call(ctx context.Context, who access.Principal, q *Request) (Response, error) {
 	c, err := r.Look(who, q.Op.String(), q.address())
@@ -34,6 +40,9 @@ func (r *Router) call(ctx context.Context, who access.Principal, q *Request) (Re
 		return Response{}, err
 	}
 	if !controller.Own(&c) {
+		if local, is := r.Kinds[c.Schema.Kind].Controller.(traffic); is {
+			q.shows = local.Unaudited(q.Name)
+		}
 		return r.handOn(ctx, who, q, nil)
 	}
 	kind, err := r.controlled(&c)
