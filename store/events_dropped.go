@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"slices"
 
 	"banyan/model"
 )
@@ -11,30 +12,49 @@ const mostDropped = 1000
 
 // noteDropped remembers which numbers of other nodes go with the oldest segment: they cannot be handed over any more.
 func (l *EventLog) noteDropped(w *segmentWriter, oldest *segment) error {
-	runs, upTo := map[model.EventSource][]run{}, map[model.EventSource]uint64{}
+	upTo := map[model.EventSource]uint64{}
 	for r := range oldest.runs.all() {
 		if of := r.source(); r.origin != l.node && w.covered[of] != nil { // nil is forgotten
-			runs[of], upTo[of] = append(runs[of], r), max(upTo[of], r.last)
+			upTo[of] = max(upTo[of], r.last)
 		}
 	}
-	for of := range runs {
+	for of := range upTo {
 		if before := w.covered[of].known[numbersDropped]; len(before) > 0 { // across joins these as well, over what must not stay
 			upTo[of] = max(upTo[of], before[len(before)-1].last)
 		}
 	}
 	left := l.leftUpTo(upTo)
-	for of, dropped := range runs {
-		c, here := w.covered[of], joined(left[of])
-		gone := append([]span{}, c.known[numbersDropped]...)
-		for i := range dropped {
-			gone = append(gone, (&stretch{oldest, dropped[i]}).onlyHere(here)...)
+	for of := range left {
+		left[of] = joined(left[of])
+	}
+	dropped := map[model.EventSource][]span{}
+	for r := range oldest.runs.all() {
+		if of := r.source(); upTo[of] > 0 {
+			dropped[of] = appendJoined(dropped[of], (&stretch{oldest, r}).onlyHere(left[of]))
 		}
+	}
+	for of := range upTo {
+		c, here := w.covered[of], numbers(left[of])
+		gone := slices.Concat(dropped[of], []span(c.known[numbersDropped]))
 		settled := c.from(model.SeverityCritical).with(c.anyChosen())
 		if err := w.replaceCovered(coverageKey{of, numbersDropped}, joined(gone).across(settled, here)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// appendJoined appends spans, and extends the last one where the next continues it. A million
+// runs that arrived in order then take one span for each source.
+func appendJoined(spans, more []span) []span {
+	for _, s := range more {
+		if last := len(spans) - 1; last >= 0 && spans[last].last+1 == s.first {
+			spans[last].last = s.last
+		} else {
+			spans = append(spans, s)
+		}
+	}
+	return spans
 }
 
 // leftUpTo are the numbers, up to some of each source, of the runs that stay when the oldest segment goes.

@@ -21,6 +21,9 @@ type Gap struct {
 // Gaps are all that is lost of other nodes, in the order of nodes and numbers.
 func (l *EventLog) Gaps(ctx context.Context) ([]Gap, error) {
 	gaps := l.lost()
+	if len(gaps) == 0 {
+		return nil, nil
+	}
 	l.mu.RLock()
 	for _, s := range l.segments {
 		s.mu.RLock()

@@ -16,10 +16,7 @@ const mostNewest = 8
 func (l *EventLog) Newest(ctx context.Context, of map[model.NodeID]bool, wanted func(*model.KeptEvent) bool) map[model.NodeID]model.Time {
 	runs, newest := l.runsOf(of), map[model.NodeID]model.Time{}
 	for origin, list := range runs {
-		slices.SortFunc(list, func(a, b stretch) int {
-			return cmp.Or(cmp.Compare(b.epoch.Ordinal, a.epoch.Ordinal), cmp.Compare(b.last, a.last))
-		})
-		for _, s := range list[:min(len(list), mostNewest)] {
+		for _, s := range list {
 			page := &EventPage{}
 			q := EventQuery{After: s.from - 1, Before: s.to + 1, Newest: true, Limit: 1, Wanted: wanted}
 			if err := s.chunk(ctx, &q, page); err != nil {
@@ -34,16 +31,21 @@ func (l *EventLog) Newest(ctx context.Context, of map[model.NodeID]bool, wanted 
 	return newest
 }
 
-// runsOf are the runs of some nodes.
+// runsOf returns the mostNewest newest runs of each of some nodes, the newest first.
 func (l *EventLog) runsOf(of map[model.NodeID]bool) map[model.NodeID][]stretch {
 	found := map[model.NodeID][]stretch{}
-	for _, s := range l.runsWithin(func(source model.EventSource) (meant span) {
+	l.eachRunWithin(func(source model.EventSource) (meant span) {
 		if of[source.Origin] {
 			meant = span{1, math.MaxUint64}
 		}
 		return meant
-	}) {
-		found[s.origin] = append(found[s.origin], s)
-	}
+	}, func(s stretch) {
+		list := found[s.origin]
+		at, _ := slices.BinarySearchFunc(list, s, func(a, b stretch) int {
+			return cmp.Or(cmp.Compare(b.epoch.Ordinal, a.epoch.Ordinal), cmp.Compare(b.last, a.last))
+		})
+		list = slices.Insert(list, at, s)
+		found[s.origin] = list[:min(len(list), mostNewest)]
+	})
 	return found
 }

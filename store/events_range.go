@@ -87,16 +87,21 @@ func (l *EventLog) stretches(of model.EventRange) []stretch {
 
 // runsWithin are the runs with numbers that are meant of their source, in the order in which they came.
 func (l *EventLog) runsWithin(meant func(model.EventSource) span) (found []stretch) {
+	l.eachRunWithin(meant, func(s stretch) { found = append(found, s) })
+	return found
+}
+
+// eachRunWithin is runsWithin without collecting the runs. It calls do with locks held.
+func (l *EventLog) eachRunWithin(meant func(model.EventSource) span, do func(stretch)) {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
 	for _, s := range l.segments {
 		s.mu.RLock()
 		for r := range s.runs.within(meant) {
-			found = append(found, stretch{s, r})
+			do(stretch{s, r})
 		}
 		s.mu.RUnlock()
 	}
-	return found
 }
 
 // numbered reads events of a run by their numbers, until there are enough. through is up to which number all were read, besides those that are damaged.

@@ -3,6 +3,7 @@ package store
 import (
 	"encoding/binary"
 	"iter"
+	"runtime"
 	"slices"
 	"sort"
 
@@ -26,9 +27,12 @@ type runList struct {
 	reach   []span                       // from the least to the greatest number of each source
 	ordinal map[model.EventSource]uint64 // in sources
 	packed  []byte
-	blocks  []runBlock
+	blocks  runBlocks
 	count   int // of runs that are packed
 	newest  run // from is 0 where there is none
+
+	scratch string   // the name under which ended creates its file
+	mapped  *mapping // holds packed and blocks once they have left the heap; otherwise nil
 }
 
 // runBlock is where so many runs begin that are unpacked to find one of them.
@@ -37,7 +41,26 @@ type runBlock struct {
 	at   int            // in packed
 }
 
-const runsInBlock = 16
+// runBlocks is a list of runBlock, encoded so that it can lie in a file.
+type runBlocks []byte
+
+const (
+	runsInBlock   = 16
+	runBlockBytes = 16
+	// maxHeapRunBytes is the size up to which the runs of a sealed segment stay on the heap.
+	maxHeapRunBytes = 16 << 10
+)
+
+func (b runBlocks) len() int { return len(b) / runBlockBytes }
+
+func (b runBlocks) at(i int) runBlock {
+	b = b[i*runBlockBytes:]
+	return runBlock{model.EventKey(binary.LittleEndian.Uint64(b)), int(binary.LittleEndian.Uint64(b[8:]))}
+}
+
+func (b runBlocks) with(next runBlock) runBlocks {
+	return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(b, uint64(next.from)), uint64(next.at))
+}
 
 // put adds a run, or lets the last one grow.
 func (l *runList) put(r run) {
@@ -60,10 +83,10 @@ func (l *runList) pack(r *run) {
 	reach := &l.reach[source]
 	reach.first, reach.last = min(reach.first, r.first), max(reach.last, r.last)
 	if l.count%runsInBlock == 0 {
-		l.blocks = append(l.blocks, runBlock{r.from, len(l.packed)})
+		l.blocks = l.blocks.with(runBlock{r.from, len(l.packed)})
 	}
 	l.count++
-	for _, n := range [...]uint64{uint64(r.from - l.blocks[len(l.blocks)-1].from), uint64(r.to - r.from), source, r.first, r.last - r.first} {
+	for _, n := range [...]uint64{uint64(r.from - l.blocks.at(l.blocks.len()-1).from), uint64(r.to - r.from), source, r.first, r.last - r.first} {
 		l.packed = binary.AppendUvarint(l.packed, n)
 	}
 }
@@ -82,15 +105,28 @@ func (l *runList) unpack(at int, block model.EventKey) (r run, next int) {
 	return r, at
 }
 
-// ended is called when no more are added.
+// ended is called when no more are added. A long list moves from the heap into a mapped file, so
+// that memory does not grow with the number of sealed segments. If the file cannot be written, as on
+// a full disk, the list stays on the heap and works as before.
 func (l *runList) ended() {
-	l.packed, l.blocks, l.ordinal = slices.Clip(l.packed), slices.Clip(l.blocks), nil
+	if l.mapped != nil {
+		return
+	}
+	l.sources, l.reach, l.ordinal = slices.Clone(l.sources), slices.Clone(l.reach), nil
+	if len(l.packed) > maxHeapRunBytes {
+		if m, err := newMapping(l.scratch, l.blocks, l.packed); err == nil {
+			l.mapped, l.blocks, l.packed = m, m.data[:len(l.blocks)], m.data[len(l.blocks):]
+			return
+		}
+	}
+	l.packed, l.blocks = slices.Clone(l.packed), slices.Clone(l.blocks)
 }
 
 // bounds are the first and the last key; 0 where there is no run.
 func (l *runList) bounds() (first, last model.EventKey) {
+	defer runtime.KeepAlive(l.mapped)
 	if len(l.blocks) > 0 {
-		return l.blocks[0].from, l.newest.to
+		return l.blocks.at(0).from, l.newest.to
 	}
 	return l.newest.from, l.newest.to
 }
@@ -115,12 +151,15 @@ func (l *runList) all() iter.Seq[run] { return l.since(0) }
 // since are the runs that do not end before a key.
 func (l *runList) since(key model.EventKey) iter.Seq[run] {
 	return func(yield func(run) bool) {
-		block := max(sort.Search(len(l.blocks), func(i int) bool { return l.blocks[i].from > key })-1, 0)
-		for ; block < len(l.blocks); block++ {
-			begin, end := l.blocks[block], len(l.packed)
-			if block+1 < len(l.blocks) {
-				end = l.blocks[block+1].at
+		read := 0
+		defer func() { l.mapped.done(read) }()
+		block := max(sort.Search(l.blocks.len(), func(i int) bool { return l.blocks.at(i).from > key })-1, 0)
+		for ; block < l.blocks.len(); block++ {
+			begin, end := l.blocks.at(block), len(l.packed)
+			if block+1 < l.blocks.len() {
+				end = l.blocks.at(block + 1).at
 			}
+			read += end - begin.at
 			for at := begin.at; at < end; {
 				var r run
 				if r, at = l.unpack(at, begin.from); r.to >= key && !yield(r) {

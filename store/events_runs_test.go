@@ -3,6 +3,7 @@ package store
 import (
 	"cmp"
 	"math/rand/v2"
+	"path/filepath"
 	"slices"
 	"testing"
 
@@ -15,7 +16,7 @@ func TestRunsArePacked(t *testing.T) {
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	for _, total := range []int{0, 1, runsInBlock, runsInBlock + 1, 5000} {
-		var list runList
+		list := runList{scratch: filepath.Join(t.TempDir(), "runs")}
 		var plain []run
 		key, numbers := model.EventKeyAt(1_800_000_000_000_000_000), map[model.NodeID]uint64{}
 		for range total {
@@ -34,8 +35,18 @@ func TestRunsArePacked(t *testing.T) {
 		if total == 5000 && len(list.packed) > 15*total {
 			t.Errorf("%d runs take %d bytes", total, len(list.packed))
 		}
-		if random.IntN(2) == 0 {
-			list.ended()
+		checkRuns(t, &list, plain, random)
+		unwritable := list
+		unwritable.scratch = filepath.Join(list.scratch, "no", "such", "folder")
+		unwritable.ended()
+		checkRuns(t, &unwritable, plain, random)
+		list.ended()
+		list.ended() // a segment that is sealed late is ended twice
+		if mapped := list.mapped != nil; mapped != (total == 5000) {
+			t.Errorf("%d runs: mapped is %v", total, mapped)
+		}
+		if files, _ := filepath.Glob(list.scratch + "*"); len(files) > 0 {
+			t.Errorf("files are left behind: %v", files)
 		}
 		checkRuns(t, &list, plain, random)
 	}
@@ -78,7 +89,7 @@ func checkRuns(t *testing.T, list *runList, plain []run, random *rand.Rand) {
 	if first, last := list.bounds(); first != plain[0].from || last != plain[len(plain)-1].to {
 		t.Errorf("they reach from %d to %d, want %d to %d", first, last, plain[0].from, plain[len(plain)-1].to)
 	}
-	for range 1000 {
+	for range 300 {
 		r := plain[random.IntN(len(plain))]
 		key := r.from + model.EventKey(random.IntN(5)) - 2
 		behind := slices.IndexFunc(plain, func(r run) bool { return r.to >= key })

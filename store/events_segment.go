@@ -43,6 +43,7 @@ type tally struct {
 func newSegment(ordinal uint64, file string) *segment {
 	s := &segment{ordinal: ordinal, file: file}
 	s.text.of = s
+	s.runs.scratch = file + ".runs"
 	return s
 }
 
