@@ -15,12 +15,12 @@ func (x *eventExports) Count(ctx context.Context, link string, q *linkv1.CountRe
 	if err != nil {
 		return nil, err
 	}
-	leave, err := e.SearchesOf(link).Asked.enter(ctx)
+	turns, leave, err := e.enterSearch(ctx, &x.links.searcher.Peers, link)
 	if err != nil {
 		return nil, err
 	}
 	defer leave()
-	s, err := x.question(link, e, q.GetSearch())
+	s, err := x.question(link, e, q.GetSearch(), turns)
 	if err != nil {
 		return nil, err
 	}

@@ -22,12 +22,12 @@ func (x *eventExports) Search(ctx context.Context, link string, q *linkv1.Search
 	if err != nil {
 		return nil, err
 	}
-	leave, err := e.SearchesOf(link).Asked.enter(ctx)
+	turns, leave, err := e.enterSearch(ctx, &x.links.searcher.Peers, link)
 	if err != nil {
 		return nil, err
 	}
 	defer leave()
-	s, err := x.question(link, e, q)
+	s, err := x.question(link, e, q, turns)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func timeoutOf(q *linkv1.SearchRequest) time.Duration {
 }
 
 // question reads what a consumer looks for.
-func (x *eventExports) question(link string, e *EventExport, q *linkv1.SearchRequest) (*search.Query, error) {
+func (x *eventExports) question(link string, e *EventExport, q *linkv1.SearchRequest, turns search.Turns) (*search.Query, error) {
 	who, root, err := x.links.ConsumerOf(link, q.GetExport(), q.GetPrincipal())
 	if err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func (x *eventExports) question(link string, e *EventExport, q *linkv1.SearchReq
 	others := e.SearchesOf(link)
 	s := &search.Query{
 		Node: x.links.searcher, Log: x.links.logs.All[q.GetLog()], Source: q.GetSource(), Name: q.GetName(), Text: q.GetText(), Where: q.GetWhere(), Principal: x.links.PrincipalOf(who),
-		Reading: others.Reading, Gathered: &others.Gathered,
+		Reading: turns, Gathered: &others.Gathered,
 		Shows:   func(c *tree.Context) bool { return root.Contains(c.Path) && e.selected.Selects(c.Path, c.Schema.Kind) },
 		Reaches: e.selected.MayMatchBelow,
 	}

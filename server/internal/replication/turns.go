@@ -2,6 +2,7 @@ package replication
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 
 	"banyan/model"
@@ -65,4 +66,23 @@ func (e *EventExport) SearchesOf(link string) *consumerSearches {
 		e.searches[link] = &consumerSearches{Asked: newQuestionQueue(search.MostAsked, search.MostAsked), Reading: search.Turns{make(chan struct{}, search.MostOfConsumer)}}
 	}
 	return e.searches[link]
+}
+
+// enterSearch admits a search or count within the limits of the node and of the export. It returns
+// the turns to wait for before reading a log. Unless it fails, leave has to be called.
+func (e *EventExport) enterSearch(ctx context.Context, node *search.PeerLimits, link string) (turns search.Turns, leave func(), err error) {
+	shared, leaveNode, err := node.Admit(link)
+	if err != nil {
+		return nil, nil, err
+	}
+	own := e.SearchesOf(link)
+	leaveExport, err := own.Asked.enter(ctx)
+	if err != nil {
+		leaveNode()
+		return nil, nil, err
+	}
+	return slices.Concat(own.Reading, shared), func() {
+		leaveExport()
+		leaveNode()
+	}, nil
 }

@@ -36,6 +36,7 @@ type Searcher struct {
 	Searching chan struct{} // one element for each search that reads a log now
 	searchers sync.Map      // the same for each user by name, and for each link
 	Patience  patience      // with peers that do not answer
+	Peers     PeerLimits    // on searches that arrive over links
 }
 
 // Remote finds the mounts that a search must ask.
