@@ -38,7 +38,7 @@ type Consumer struct {
 	news     bool           // see News
 }
 
-// AckBytes is after how many bytes samples are acknowledged without waiting for a heartbeat: half of the least window of a provider, of any version, so
+// AckBytes is after how many bytes frames are acknowledged without waiting for a heartbeat: half of the least window of a provider, of any version, so
 // that it never waits for what nobody says.
 const AckBytes = 128 << 10
 
@@ -194,6 +194,9 @@ func (c *Consumer) News() bool {
 
 func (c *Consumer) receive(frame *linkv1.ProviderFrame, size int, now model.Time) error {
 	c.bytes += uint64(size)
+	// Bindings and schemas fill the provider's window, too. After a restart megabytes of bindings
+	// come before the first sample, and would otherwise move by one window for each heartbeat.
+	c.ack = c.ack || c.bytes-c.acked >= AckBytes
 	_, isBeat := frame.GetBody().(*linkv1.ProviderFrame_Beat)
 	c.news = c.news || !isBeat
 	if _, isWelcome := frame.GetBody().(*linkv1.ProviderFrame_Welcome); isWelcome == c.welcomed {
