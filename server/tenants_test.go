@@ -53,6 +53,11 @@ func startCloud(t *testing.T, withWorker bool) *cloud {
 
 func (c *cloud) addWorker(name string) *running {
 	worker := startCloudNode(c.t, name, nil)
+	worker.ok(worker.token, "set /system:tenant_worker", "true")
+	return c.mountAsWorker(name, worker)
+}
+
+func (c *cloud) mountAsWorker(name string, worker *running) *running {
 	token := c.ok(c.token, "call /links:invite", "name="+name, "role=consumer", "mount=/workers/"+name)["token"]
 	worker.ok(worker.token, "call /links:join", "token="+token, "right=configure", "secrets=true")
 	c.until("/mounts/"+name+":state", "good")
@@ -276,14 +281,41 @@ func TestTenantManagesItsOwnUsersOnly(t *testing.T) {
 // TestOwnContextsBelowTenantsKeepWorking: /tenants was an ordinary path in the first release.
 func TestOwnContextsBelowTenantsKeepWorking(t *testing.T) {
 	t.Parallel()
-	c := startCloud(t, true)
-	c.refuses("this node has no tenant east", c.token, "create /workers/w1/tenants/east/hall folder")
-	c.worker.ok(c.worker.token, "create /tenants/west/hall folder")
-	c.ok(c.token, "create /workers/w1/tenants/east/hall folder")
+	c := startCloud(t, false)
+	site := c.mountAsWorker("site", startCloudNode(t, "site", nil))
+	c.ok(c.token, "create /workers/site/tenants/east/hall folder")
+	site.ok(site.token, "create /tenants/acme tenant")
+	c.ok(c.token, "create /workers/site/tenants/north/hall folder")
 
-	c.worker.ok(c.worker.token, "create /tenants/acme tenant")
-	c.ok(c.token, "create /workers/w1/tenants/west/yard folder")
-	c.refuses("this node has no tenant north", c.token, "create /workers/w1/tenants/north/hall folder")
+	c.refuses("403", c.token, "set /workers/site/system:tenant_worker", "true")
+	site.ok(site.token, "set /system:tenant_worker", "true")
+	c.refuses("this node has no tenant south", c.token, "create /workers/site/tenants/south/hall folder")
+	c.refuses("this node has no tenant east", c.token, "create /workers/site/tenants/east/yard folder")
+	site.ok(site.token, "create /tenants/east/yard folder")
+}
+
+func TestTenantCreatesNothingOnAnUnmarkedNode(t *testing.T) {
+	t.Parallel()
+	c := startCloud(t, false)
+	worker := c.mountAsWorker("w1", startCloudNode(t, "w1", nil))
+	unplaced := func() {
+		detail := func() string { return c.textAt("/tenants/acme:detail") }
+		c.eventually(detail, func() bool { return strings.Contains(detail(), "w1 is not marked as a worker") })
+	}
+	c.ok(c.token, "create /tenants/acme tenant", "worker=w1")
+	unplaced()
+	worker.ok(worker.token, "set /system:tenant_worker", "true")
+	c.until("/tenants/acme:state", "ok")
+	c.ok(c.token, "call /tenants/acme/users:add", "name=admin", "right=administer")
+	token := c.ok(c.token, "call /tenants/acme/users:create_token", "name=admin")["token"]
+	c.ok(token, "create /workers/w1/tenants/acme/x folder")
+
+	// As after a restore from before the mark was set.
+	worker.ok(worker.token, "set /system:tenant_worker", "false")
+	worker.ok(worker.token, "remove /tenants/acme")
+	c.until("/workers/w1/tenants/acme:allow", "absent")
+	unplaced()
+	c.refuses("not on its worker yet", token, "create /workers/w1/tenants/acme/y folder")
 }
 
 func TestTenantPlacement(t *testing.T) {

@@ -93,6 +93,9 @@ func linkWorkers(ctx context.Context, front *node, workers []*node) error {
 		return err
 	}
 	for _, w := range workers {
+		if _, err := w.trees.Set(ctx, &apiv1.SetRequest{Address: "/system:tenant_worker", Text: "true"}); err != nil {
+			return err
+		}
 		invitation, err := front.call(ctx, "/links", "invite", map[string]string{"name": w.name, "role": "consumer", "mount": "/workers/" + w.name})
 		if err != nil {
 			return err

@@ -37,7 +37,7 @@ func (r *Router) mayCreate(who access.Principal, q *Request) error {
 	if q.Path.IsRoot() {
 		return model.Errorf(model.KindExists, "the root is always there")
 	}
-	return nil
+	return tenancy.AdmitForward(r.tree, q.Path)
 }
 
 // NoKind refuses a kind that this node does not know, and names one like it that who asks may know of.

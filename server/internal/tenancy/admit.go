@@ -61,34 +61,6 @@ func Admit(p *controller.Proposal) error {
 	return admitLoad(p, &tenant)
 }
 
-// admitOutside closes a gap on workers. The front node lets a tenant's users create anything in
-// their subtree, which would be unconfined if the worker had lost the tenant, as after a restore.
-func admitOutside(p *controller.Proposal) error {
-	place, found := PlaceOf(p.Path)
-	if !found || place == p.Path || p.Op != controller.OpCreate || p.By.Link == "" {
-		return nil
-	}
-	if _, there := p.Tree.Lookup(place); there || hasBelow(p.Tree, place) || rootIsPlainFolder(p.Tree) {
-		return nil
-	}
-	return &model.Error{Kind: model.KindUnavailable, Detail: "this node has no tenant " + place.Base(), Remedy: "create " + place.String() + " there first"}
-}
-
-// rootIsPlainFolder reports whether a node keeps other contexts below Root, and no tenant.
-func rootIsPlainFolder(in controller.View) bool {
-	isTenant := func(c tree.Context) bool { return c.Schema.Kind == Kind }
-	return hasBelow(in, Root) && !slices.ContainsFunc(controller.DirectlyBelow(in, Root), isTenant)
-}
-
-func hasBelow(in controller.View, path model.Path) bool {
-	found := false
-	in.Walk(path, nil, func(c *tree.Context) bool {
-		found = c.Path != path
-		return !found
-	})
-	return found
-}
-
 // Elsewhere is the refusal for a tenant whose contexts are on a worker; nil if they are here.
 func Elsewhere(tenant *tree.Context) error {
 	if home := Home(tenant.Path, tenant.SettingNamed(SettingWorker).Text()); home != tenant.Path {

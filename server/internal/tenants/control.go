@@ -78,6 +78,9 @@ func (t tenantController) checkCreate(ctx context.Context, p *controller.Proposa
 	if !validName.MatchString(p.Path.Base()) {
 		return model.Errorf(model.KindInvalid, "a tenant's name has up to 40 lower-case letters, digits and hyphens, and does not start with a hyphen")
 	}
+	if p.By.Link != "" && !tenancy.IsWorker(p.Tree, model.Root) {
+		return &model.Error{Kind: model.KindDenied, Detail: "the node " + t.Name + " is not marked as a worker", Remedy: tenancy.MarkRemedy}
+	}
 	if hasAnything(p.Tree, p.Path) { // it was not checked as a tenant's
 		return model.Errorf(model.KindExists, "there is already something at or below %s", p.Path)
 	}

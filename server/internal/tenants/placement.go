@@ -54,9 +54,15 @@ func (s *Service) chooseWorker(ctx context.Context, p *controller.Proposal) erro
 	if len(names) == 0 || p.By.Link != "" {
 		return nil
 	}
-	s.await(ctx, func() bool { return slices.ContainsFunc(names, s.reachable) }) // one may have just joined
-	if names = slices.DeleteFunc(names, func(name string) bool { return !s.reachable(name) }); len(names) == 0 {
-		return &model.Error{Kind: model.KindUnavailable, Detail: "no worker is reachable", Remedy: "see banyan links, or name a worker"}
+	ready := func(name string) bool {
+		point, _ := tenancy.Workers.Child(name) // it is the base of a path
+		return s.reachable(name) && tenancy.IsWorker(s.Tree, point)
+	}
+	s.await(ctx, func() bool { return slices.ContainsFunc(names, ready) }) // one may have just joined
+	if names = slices.DeleteFunc(names, func(name string) bool { return !ready(name) }); len(names) == 0 {
+		return &model.Error{
+			Kind: model.KindUnavailable, Detail: "no worker is reachable and marked as one", Remedy: "see banyan links, " + tenancy.MarkRemedy + ", or name a worker",
+		}
 	}
 	chosen := slices.MinFunc(names, func(a, b string) int { return cmp.Compare(loads[a], loads[b]) })
 	p.Settings = append(p.Settings, model.Argument{Name: tenancy.SettingWorker, Value: model.String(chosen)})
