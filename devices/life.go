@@ -119,7 +119,7 @@ func (l *life) settle(ctx context.Context) Device {
 	if err == nil {
 		err = l.shielded("open", func() (err error) {
 			if device, err = l.kind.driver.Open(l.settings); err == nil {
-				schema, err = l.kind.shapeOf(device)
+				schema, err = l.kind.shapeOf(device, l.settings)
 			}
 			return err
 		})

@@ -165,7 +165,7 @@ func (m *Manager) Check(kind string, given Settings) error {
 	if err != nil {
 		return err
 	}
-	_, err = k.shapeOf(device)
+	_, err = k.shapeOf(device, settings)
 	return errors.Join(err, device.Close())
 }
 

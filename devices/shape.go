@@ -39,7 +39,7 @@ type ChildWriter interface {
 }
 
 // shapeOf is the completed schema of an opened device: that of its kind, or its own shape; nil where that has to be found out.
-func (k kind) shapeOf(device Device) (*model.Schema, error) {
+func (k kind) shapeOf(device Device, settings Settings) (*model.Schema, error) {
 	shaper, shaped := device.(Shaper)
 	if !shaped {
 		return k.schema, nil
@@ -53,6 +53,10 @@ func (k kind) shapeOf(device Device) (*model.Schema, error) {
 		return nil, model.Errorf(model.KindInvalid, "the %s driver says that the device is a %s", own.Kind, shape.Kind)
 	case !SameSettings(shape.Settings, own.Settings):
 		return nil, model.Errorf(model.KindInvalid, "the %s driver declares other settings for this device than for its kind", own.Kind)
+	}
+	shape, err := k.yieldToPoints(shape, settings)
+	if err != nil {
+		return nil, err
 	}
 	whole := Complete(shape)
 	if err := whole.Validate(); err != nil {
@@ -73,7 +77,7 @@ func SameSettings(a, b []model.Setting) bool {
 // Fits reports whether a context with the schema bound can be run as it is, or awaits a shape, where the schema of its kind is now: it has the same
 // settings, and the common variables and functions where the manager looks for them. Both are as they come from their bytes.
 func Fits(kind, bound *model.Schema) bool {
-	return bound.Kind == kind.Kind && SameSettings(kind.Settings, bound.Settings) && hasCommon(bound)
+	return bound.Kind == kind.Kind && SameSettings(settingsBeside(kind, bound), bound.Settings) && hasCommon(bound)
 }
 
 // hasCommon reports whether a schema has all common variables, in order.
@@ -106,7 +110,7 @@ func (l *life) ask(ctx context.Context, publish Publisher) error {
 
 // reshape has the context bound to the shape that the device has now. It tries once: the next poll does it again.
 func (l *life) reshape(ctx context.Context) error {
-	schema, err := l.kind.shapeOf(l.device)
+	schema, err := l.kind.shapeOf(l.device, l.settings)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,55 @@
+package devices
+
+import (
+	"slices"
+
+	"banyan/model"
+)
+
+// Reserver is a driver whose devices get variables from profiles. Points share one namespace with
+// the driver's settings and variables, so a name that a new version adds must not break a profile
+// that has it already: only the reserved names are closed to points.
+type Reserver interface {
+	Driver
+
+	// Reserved lists the driver's settings and variables that no point can be named like. Never add
+	// to it.
+	Reserved() []string
+}
+
+// yieldToPoints returns a shape in which points keep their names. A setting of the same name is left
+// out, and so stays at its default. A variable of the driver gets an underscore appended.
+func (k kind) yieldToPoints(shape *model.Schema, settings Settings) (*model.Schema, error) {
+	reserver, yields := k.driver.(Reserver)
+	own := len(k.driver.Schema().Variables)
+	if !yields || len(shape.Variables) <= own {
+		return shape, nil
+	}
+	reserved, out := reserver.Reserved(), shape
+	for _, point := range shape.Variables[own:] {
+		setting, variable := out.SettingIndex(point.Name), out.VariableIndex(point.Name)
+		if setting < 0 && variable >= own || slices.Contains(reserved, point.Name) {
+			continue
+		}
+		out = new(*out)
+		if setting >= 0 {
+			if v := settings[point.Name]; !v.IsNone() && !v.Equal(out.Settings[setting].Default) {
+				return nil, BadSetting(point.Name, "the profile has a point of this name: rename the point to use the setting")
+			}
+			out.Settings = slices.Delete(slices.Clone(out.Settings), setting, setting+1)
+			continue
+		}
+		name := point.Name
+		for out.VariableIndex(name) >= 0 {
+			name += "_"
+		}
+		out.Variables = slices.Clone(out.Variables)
+		out.Variables[variable].Name = name
+	}
+	return out, nil
+}
+
+// settingsBeside returns the settings of a kind that have not yielded to a variable of a shape.
+func settingsBeside(kind, shape *model.Schema) []model.Setting {
+	return slices.DeleteFunc(slices.Clone(kind.Settings), func(s model.Setting) bool { return shape.VariableIndex(s.Name) >= 0 })
+}
