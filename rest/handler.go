@@ -33,6 +33,8 @@ type Config struct {
 	Logger hclog.Logger
 	// History answers the operations on past values.
 	History Historian
+	// Reports answers /report.
+	Reports http.Handler
 	// MaxBody bounds the body of a request in bytes, default 4 MiB; what answers strangers takes 64 KiB.
 	MaxBody int64
 	// Heartbeat is the time between comments on a silent event stream, default 15 s. Proxies cut streams off that say nothing for a minute or so.
@@ -78,6 +80,7 @@ func New(cfg Config) *Handler {
 	h.addPassword()
 	h.addValues()
 	h.addHistory()
+	h.addReport()
 	h.addFunctions()
 	h.addRequests()
 	h.addEvents()

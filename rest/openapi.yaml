@@ -2012,6 +2012,129 @@ components:
           description: Everything below it, too.
           type: boolean
       type: object
+    Report:
+      properties:
+        figures:
+          description: Headline numbers.
+          items:
+            $ref: "#/components/schemas/ReportFigure"
+          type: array
+        from:
+          description: The start of its period; absent for current values.
+          format: date-time
+          type: string
+        missing:
+          description: The nodes that did not answer.
+          items:
+            type: string
+          type: array
+        notes:
+          description: How the figures are calculated.
+          items:
+            type: string
+          type: array
+        origin:
+          description: Who made it, where and when.
+          type: string
+        subtitle:
+          description: The time that it covers.
+          type: string
+        tables:
+          description: The first is the main one.
+          items:
+            $ref: "#/components/schemas/ReportTable"
+          type: array
+        title:
+          description: Of the report.
+          type: string
+        until:
+          description: The end of its period.
+          format: date-time
+          type: string
+        warnings:
+          description: Other gaps in the data.
+          items:
+            type: string
+          type: array
+      required:
+        - title
+        - subtitle
+        - origin
+        - until
+        - tables
+      type: object
+    ReportColumn:
+      properties:
+        bar:
+          description: Its values are meant to be drawn as bars.
+          type: boolean
+        name:
+          description: Its heading.
+          type: string
+        numeric:
+          description: Its values are numbers.
+          type: boolean
+        unit:
+          description: Of its values.
+          type: string
+      required:
+        - name
+      type: object
+    ReportFigure:
+      properties:
+        label:
+          description: What it is.
+          examples:
+            - Availability
+          type: string
+        value:
+          description: Formatted.
+          examples:
+            - 99.95 %
+          type: string
+      required:
+        - label
+        - value
+      type: object
+    ReportRow:
+      properties:
+        flagged:
+          description: The row is abnormal, or rests on incomplete data.
+          type: boolean
+        texts:
+          description: The same, formatted.
+          items:
+            type: string
+          type: array
+        values:
+          description: Exact; null for an empty cell.
+          items:
+            $ref: "#/components/schemas/Value"
+          type: array
+      required:
+        - values
+        - texts
+      type: object
+    ReportTable:
+      properties:
+        columns:
+          description: In the order of the cells.
+          items:
+            $ref: "#/components/schemas/ReportColumn"
+          type: array
+        rows:
+          description: In the order in which they are shown.
+          items:
+            $ref: "#/components/schemas/ReportRow"
+          type: array
+        title:
+          description: Of the section.
+          type: string
+      required:
+        - title
+        - columns
+        - rows
+      type: object
     Result:
       properties:
         name:
@@ -2667,7 +2790,7 @@ components:
             type: string
           type: array
         scope:
-          description: "Of a token: rules of the same form that narrow those."
+          description: "Rules of the same form that narrow those: of a token, or of a session that must first set up TOTP."
           items:
             type: string
           type: array
@@ -4851,6 +4974,231 @@ paths:
       summary: Find out which node this is
       tags:
         - node
+  /report:
+    get:
+      description: A saved or ad-hoc one, with the caller's rights. It is also served at /v1/report, without the prefix /api.
+      operationId: runReport
+      parameters:
+        - description: table, availability, alerts, consumption or query. Give this or saved.
+          explode: false
+          in: query
+          name: type
+          schema:
+            description: table, availability, alerts, consumption or query. Give this or saved.
+            examples:
+              - availability
+            type: string
+        - description: The path of a saved table or report at this node. Other parameters replace its settings.
+          explode: false
+          in: query
+          name: saved
+          schema:
+            description: The path of a saved table or report at this node. Other parameters replace its settings.
+            type: string
+        - description: json (the default), csv, xlsx, html or pdf.
+          explode: false
+          in: query
+          name: format
+          schema:
+            description: json (the default), csv, xlsx, html or pdf.
+            type: string
+        - description: "All types but query: patterns of contexts, separated by commas."
+          explode: false
+          in: query
+          name: paths
+          schema:
+            description: "All types but query: patterns of contexts, separated by commas."
+            type: string
+        - description: "table, availability and consumption: names of variables, separated by commas."
+          explode: false
+          in: query
+          name: variables
+          schema:
+            description: "table, availability and consumption: names of variables, separated by commas."
+            type: string
+        - description: "All types but table: like 24h, yesterday, last-month or 2026-11-01..2026-11-15."
+          explode: false
+          in: query
+          name: period
+          schema:
+            description: "All types but table: like 24h, yesterday, last-month or 2026-11-01..2026-11-15."
+            type: string
+        - description: "alerts, consumption and query: hour, day, week, month or none."
+          explode: false
+          in: query
+          name: step
+          schema:
+            description: "alerts, consumption and query: hour, day, week, month or none."
+            type: string
+        - description: Like Europe/Berlin; default the node's.
+          explode: false
+          in: query
+          name: timezone
+          schema:
+            description: Like Europe/Berlin; default the node's.
+            type: string
+        - description: "table: a CEL condition on the rows, like value > 80."
+          explode: false
+          in: query
+          name: where
+          schema:
+            description: "table: a CEL condition on the rows, like value > 80."
+            type: string
+        - description: "table: node, kind, parent, tags.KEY or columns, separated by commas; all for one row."
+          explode: false
+          in: query
+          name: group_by
+          schema:
+            description: "table: node, kind, parent, tags.KEY or columns, separated by commas; all for one row."
+            type: string
+        - description: "table: sum, avg, min or max, separated by commas."
+          explode: false
+          in: query
+          name: aggregate
+          schema:
+            description: "table: sum, avg, min or max, separated by commas."
+            type: string
+        - description: "table: columns, separated by commas. A leading - sorts in descending order."
+          explode: false
+          in: query
+          name: sort
+          schema:
+            description: "table: columns, separated by commas. A leading - sorts in descending order."
+            type: string
+        - description: "table: the maximum number of rows; 0 for all."
+          explode: false
+          in: query
+          name: limit
+          schema:
+            description: "table: the maximum number of rows; 0 for all."
+            type: string
+        - description: "availability: the percentage to reach."
+          explode: false
+          in: query
+          name: target
+          schema:
+            description: "availability: the percentage to reach."
+            type: string
+        - description: "availability, with variables: a CEL condition on value that holds while it is up."
+          explode: false
+          in: query
+          name: up
+          schema:
+            description: "availability, with variables: a CEL condition on value that holds while it is up."
+            type: string
+        - description: "availability: patterns of maintenance windows whose time is left out, like /alerts/**."
+          explode: false
+          in: query
+          name: maintenance
+          schema:
+            description: "availability: patterns of maintenance windows whose time is left out, like /alerts/**."
+            type: string
+        - description: "consumption: the reading at which the counters wrap to 0."
+          explode: false
+          in: query
+          name: rollover
+          schema:
+            description: "consumption: the reading at which the counters wrap to 0."
+            type: string
+        - description: "query: PromQL, in which $__interval is the length of the step."
+          explode: false
+          in: query
+          name: query
+          schema:
+            description: "query: PromQL, in which $__interval is the length of the step."
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Report"
+            application/pdf:
+              schema:
+                contentMediaType: application/octet-stream
+                format: binary
+                type: string
+            application/vnd.openxmlformats-officedocument.spreadsheetml.sheet:
+              schema:
+                contentMediaType: application/octet-stream
+                format: binary
+                type: string
+            text/csv:
+              schema:
+                contentMediaType: application/octet-stream
+                format: binary
+                type: string
+            text/html:
+              schema:
+                contentMediaType: application/octet-stream
+                format: binary
+                type: string
+          description: The report, in the format that was asked for.
+          headers:
+            Banyan-Incomplete:
+              description: Once for each of the first problems, percent-encoded.
+              schema:
+                type: string
+            Banyan-Missing-Nodes:
+              description: How many nodes did not answer.
+              schema:
+                type: integer
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request cannot be read, or can never succeed as it stands.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: No token, or one that is not valid (any more).
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Nothing is there that the caller may see.
+        "422":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The report would exceed a limit.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A defect of the node; its log has the detail.
+        "503":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The node cannot make it now.
+        "504":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: It took too long.
+      summary: Run a table or a report
+      tags:
+        - values
   /requests:
     get:
       description: Those of the caller, and those for what the caller may see.

@@ -35,7 +35,7 @@ type Who struct {
 	Name        string       `json:"name" example:"admin" doc:"Of the user."`
 	Node        string       `json:"node" example:"berlin" doc:"Where the user is at home."`
 	Rules       []string     `json:"rules" nullable:"false" example:"[\"/** administer\"]" doc:"What the user may do: pattern and right, in order; the first that matches holds."`
-	Scope       []string     `json:"scope,omitempty" nullable:"false" doc:"Of a token: rules of the same form that narrow those."`
+	Scope       []string     `json:"scope,omitempty" nullable:"false" doc:"Rules of the same form that narrow those: of a token, or of a session that must first set up TOTP."`
 	Token       string       `json:"token,omitempty" doc:"The path of the token with which the caller asks."`
 	Expires     string       `json:"expires,omitempty" format:"date-time" doc:"When the session or the token ends."`
 	Sessions    []Session    `json:"sessions" nullable:"false" doc:"All sessions of the user, and the tokens that were used since the node's start."`

@@ -64,6 +64,7 @@ var hiddenRoutes = map[string]struct{ query, body string }{
 	"PUT /api/v1/values/{address}":     {body: `{"value":1}`},
 	"POST /api/v1/functions/{address}": {body: `{}`},
 	"POST /api/v1/history/{address}":   {body: `{"samples":[]}`},
+	"GET /api/v1/report":               {query: "?saved=/devices/hall/sim"},
 	"GET /api/v1/find":                 {query: "?text=sim"},
 	"GET /api/v1/kinds":                {query: "?path=/devices/hall/sim"},
 	"POST /api/v1/moves":               {body: `{"path":"/devices/open","to":"/devices/hall/sim"}`},

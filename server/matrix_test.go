@@ -147,6 +147,7 @@ var routeAsks = map[string]ask{
 
 	"GET /api/v1/status":   {},
 	"GET /api/v1/count":    {},
+	"GET /api/v1/report":   {},
 	"GET /api/v1/requests": {}, "GET /api/v1/requests/{id}": {}, "DELETE /api/v1/requests/{id}": {},
 	"POST /api/v1/session": {body: `{"name":"may-view","password":"correct horse"}`},
 	"GET /api/v1/session":  {}, "DELETE /api/v1/session": {}, "GET /api/v1/node": {}, "GET /api/v1/openapi.json": {}, "GET /api/v1/openapi.yaml": {},
@@ -302,6 +303,9 @@ func (r *running) callRoute(pattern, token, body string, number int) string {
 	}
 	if strings.HasSuffix(path, "/watch") {
 		path += "?address=/devices/sim:step"
+	}
+	if strings.HasSuffix(path, "/report") {
+		path += "?type=table&variables=state"
 	}
 	ctx, cancel := context.WithTimeout(r.t.Context(), 10*time.Second)
 	defer cancel()

@@ -49,6 +49,8 @@ import (
 // tasks are started, in this order: rights first, the API last.
 func (n *Node) list() []controller.Module {
 	notifier := notify.New(notify.Config{Env: n.env(), Alerts: n.alerts, Router: n.router})
+	reporter := reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, Search: n.api.Search})
+	n.api.Reports = reporter
 	return []controller.Module{
 		{Name: "folders", Kinds: []controller.Declaration{{Schema: controller.FolderSchema, Kind: controller.Kind{Controller: controller.Folders{}, Movable: true}}}},
 		n.commits.Module(),
@@ -77,7 +79,7 @@ func (n *Node) list() []controller.Module {
 		proxies.Module(n.cfg.TrustedProxies), // after browser, so that its middleware runs first
 		n.catalog.Module(),
 		notifier.Module(),
-		reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, Search: n.api.Search}).Module(),
+		reporter.Module(),
 		dashboards.Module(dashboards.Config{CheckQuery: n.query.Check}),
 		queues.Module(n.env()),
 		n.status.Module(),

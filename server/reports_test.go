@@ -222,3 +222,41 @@ func TestReportsAreMailedWithTheirAuthorsRights(t *testing.T) {
 		t.Errorf("with a new user of the author's name: %v", err)
 	}
 }
+
+// runsReports holds reports, and a refusal, against the OpenAPI document.
+func (o *outsider) runsReports() {
+	o.t.Helper()
+	for _, given := range []outsiderGiven{{"type": "table", "variables": "state"}, {"type": "availability", "period": "1h"}} {
+		if tables, _ := o.good("runReport", given)["tables"].([]any); len(tables) == 0 || member(tables[0], "rows") == nil {
+			o.t.Errorf("%v: %v", given, tables)
+		}
+	}
+	if status, _, _ := o.do("runReport", outsiderGiven{"type": "none"}); status != http.StatusBadRequest {
+		o.t.Errorf("an unknown type: %d", status)
+	}
+}
+
+func TestAvailabilityLeavesOutMaintenance(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	for _, name := range []string{"a", "b"} {
+		n.ok(n.token, "create /devices/"+name+" simulator")
+		samples := `{"hold":"25h","samples":[{"time":"2025-10-25T00:00:00Z","value":"ok"},` +
+			`{"time":"2025-10-25T02:00:00Z","value":"no-response"},{"time":"2025-10-25T08:00:00Z","value":"ok"}]}`
+		if answer := n.rest(n.token, http.MethodPost, "/history/devices/"+name+":state", samples); answer.status != http.StatusOK {
+			t.Fatalf("%d %s", answer.status, answer.raw)
+		}
+	}
+	n.ok(n.token, "create /alerts/nightly maintenance", "paths=/devices/a", "at=01:00", "duration=4h")
+	n.user("bob", rule("/devices/**", model.RightView))
+	for _, c := range []struct{ token, maintenance, want string }{
+		{n.token, "", "/devices/a,berlin,75,100,"},
+		{n.token, "/alerts/**", "/devices/a,berlin,85,100,"},
+		{n.token, "/alerts/**", "/devices/b,berlin,75,100,"},
+		{n.login("bob", "correct horse"), "/alerts/**", "/devices/a,berlin,75,100,"},
+	} {
+		if _, got := n.report(c.token, "type=availability", "period=2025-10-25", "timezone=UTC", "maintenance="+c.maintenance); !strings.Contains(got, c.want) {
+			t.Errorf("maintenance=%s: got %q, want %q", c.maintenance, got, c.want)
+		}
+	}
+}

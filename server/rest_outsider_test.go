@@ -425,6 +425,7 @@ func TestOutsiderDoesEveryTask(t *testing.T) {
 	o.administers(local)
 	o.happened()
 	o.handlesAlert()
+	o.runsReports()
 	o.organises(hq.password)
 	if err := berlin.stop(); err != nil {
 		t.Fatal(err)

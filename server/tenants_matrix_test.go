@@ -152,6 +152,9 @@ func (r *running) addRESTWays(ways map[string]func(aim) probe) {
 				query = append(query, p.Name)
 			}
 		}
+		if path == rest.Prefix+"/report" { // each type takes only some of its parameters
+			query = []string{"saved", "type", "paths", "variables"}
+		}
 		for _, content := range operation.RequestBody.Content {
 			named := document.Components.Schemas[strings.TrimPrefix(content.Schema.Ref, "#/components/schemas/")]
 			fields = slices.AppendSeq(fields, maps.Keys(named.Properties))

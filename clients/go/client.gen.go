@@ -2110,6 +2110,91 @@ type RemoveEdit struct {
 	Below *bool `json:"below,omitempty"`
 }
 
+// Report defines model for Report.
+type Report struct {
+	// Figures Headline numbers.
+	Figures *[]ReportFigure `json:"figures,omitempty"`
+
+	// From The start of its period; absent for current values.
+	From *time.Time `json:"from,omitempty"`
+
+	// Missing The nodes that did not answer.
+	Missing *[]string `json:"missing,omitempty"`
+
+	// Notes How the figures are calculated.
+	Notes *[]string `json:"notes,omitempty"`
+
+	// Origin Who made it, where and when.
+	Origin string `json:"origin"`
+
+	// Subtitle The time that it covers.
+	Subtitle string `json:"subtitle"`
+
+	// Tables The first is the main one.
+	Tables []ReportTable `json:"tables"`
+
+	// Title Of the report.
+	Title string `json:"title"`
+
+	// Until The end of its period.
+	Until time.Time `json:"until"`
+
+	// Warnings Other gaps in the data.
+	Warnings *[]string `json:"warnings,omitempty"`
+}
+
+// ReportColumn defines model for ReportColumn.
+type ReportColumn struct {
+	// Bar Its values are meant to be drawn as bars.
+	Bar *bool `json:"bar,omitempty"`
+
+	// Name Its heading.
+	Name string `json:"name"`
+
+	// Numeric Its values are numbers.
+	Numeric *bool `json:"numeric,omitempty"`
+
+	// Unit Of its values.
+	Unit *string `json:"unit,omitempty"`
+}
+
+// ReportFigure defines model for ReportFigure.
+type ReportFigure struct {
+	// Label What it is.
+	//
+	// Examples: Availability
+	Label string `json:"label"`
+
+	// Value Formatted.
+	//
+	// Examples: 99.95 %
+	Value string `json:"value"`
+}
+
+// ReportRow defines model for ReportRow.
+type ReportRow struct {
+	// Flagged The row is abnormal, or rests on incomplete data.
+	Flagged *bool `json:"flagged,omitempty"`
+
+	// Texts The same, formatted.
+	Texts []string `json:"texts"`
+
+	// Values Exact; null for an empty cell.
+	Values []Value `json:"values"`
+}
+
+// ReportTable defines model for ReportTable.
+type ReportTable struct {
+	// Columns In the order of the cells.
+	Columns []ReportColumn `json:"columns"`
+
+	// Rows In the order in which they are shown.
+	Rows []ReportRow `json:"rows"`
+
+	// Title Of the section.
+	Title string `json:"title"`
+}
+
 // Result defines model for Result.
 type Result struct {
 	// Name Of the result.
@@ -2598,7 +2683,7 @@ type Who struct {
 	// Examples: ["/** administer"]
 	Rules []string `json:"rules"`
 
-	// Scope Of a token: rules of the same form that narrow those.
+	// Scope Rules of the same form that narrow those: of a token, or of a session that must first set up TOTP.
 	Scope *[]string `json:"scope,omitempty"`
 
 	// Sessions All sessions of the user, and the tokens that were used since the node's start.
@@ -2867,6 +2952,63 @@ type ListKindsParams struct {
 type MoveContextParams struct {
 	// IdempotencyKey 32 hexadecimal digits that the client draws: sent again with the same digits within a day, by the same caller and with the same content, the request is not done twice, and is answered with what became of it.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+}
+
+// RunReportParams defines parameters for RunReport.
+type RunReportParams struct {
+	// Type table, availability, alerts, consumption or query. Give this or saved.
+	Type *string `form:"type,omitempty" json:"type,omitempty"`
+
+	// Saved The path of a saved table or report at this node. Other parameters replace its settings.
+	Saved *string `form:"saved,omitempty" json:"saved,omitempty"`
+
+	// Format json (the default), csv, xlsx, html or pdf.
+	Format *string `form:"format,omitempty" json:"format,omitempty"`
+
+	// Paths All types but query: patterns of contexts, separated by commas.
+	Paths *string `form:"paths,omitempty" json:"paths,omitempty"`
+
+	// Variables table, availability and consumption: names of variables, separated by commas.
+	Variables *string `form:"variables,omitempty" json:"variables,omitempty"`
+
+	// Period All types but table: like 24h, yesterday, last-month or 2026-11-01..2026-11-15.
+	Period *string `form:"period,omitempty" json:"period,omitempty"`
+
+	// Step alerts, consumption and query: hour, day, week, month or none.
+	Step *string `form:"step,omitempty" json:"step,omitempty"`
+
+	// Timezone Like Europe/Berlin; default the node's.
+	Timezone *string `form:"timezone,omitempty" json:"timezone,omitempty"`
+
+	// Where table: a CEL condition on the rows, like value > 80.
+	Where *string `form:"where,omitempty" json:"where,omitempty"`
+
+	// GroupBy table: node, kind, parent, tags.KEY or columns, separated by commas; all for one row.
+	GroupBy *string `form:"group_by,omitempty" json:"group_by,omitempty"`
+
+	// Aggregate table: sum, avg, min or max, separated by commas.
+	Aggregate *string `form:"aggregate,omitempty" json:"aggregate,omitempty"`
+
+	// Sort table: columns, separated by commas. A leading - sorts in descending order.
+	Sort *string `form:"sort,omitempty" json:"sort,omitempty"`
+
+	// Limit table: the maximum number of rows; 0 for all.
+	Limit *string `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Target availability: the percentage to reach.
+	Target *string `form:"target,omitempty" json:"target,omitempty"`
+
+	// Up availability, with variables: a CEL condition on value that holds while it is up.
+	Up *string `form:"up,omitempty" json:"up,omitempty"`
+
+	// Maintenance availability: patterns of maintenance windows whose time is left out, like /alerts/**.
+	Maintenance *string `form:"maintenance,omitempty" json:"maintenance,omitempty"`
+
+	// Rollover consumption: the reading at which the counters wrap to 0.
+	Rollover *string `form:"rollover,omitempty" json:"rollover,omitempty"`
+
+	// Query query: PromQL, in which $__interval is the length of the step.
+	Query *string `form:"query,omitempty" json:"query,omitempty"`
 }
 
 // ListRequestsParams defines parameters for ListRequests.
@@ -3372,6 +3514,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /node (the `GetNode` operationId).
 	GetNode(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RunReport Run a table or a report
+	//
+	// A saved or ad-hoc one, with the caller's rights. It is also served at /v1/report, without the prefix /api.
+	//
+	// Corresponds with GET /report (the `RunReport` operationId).
+	RunReport(ctx context.Context, params *RunReportParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListRequests List requests that are sent until they are answered
 	//
@@ -4044,6 +4193,23 @@ func (c *Client) MoveContext(ctx context.Context, params *MoveContextParams, bod
 // Corresponds with GET /node (the `GetNode` operationId).
 func (c *Client) GetNode(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetNodeRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RunReport Run a table or a report
+//
+// A saved or ad-hoc one, with the caller's rights. It is also served at /v1/report, without the prefix /api.
+//
+// Corresponds with GET /report (the `RunReport` operationId).
+func (c *Client) RunReport(ctx context.Context, params *RunReportParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRunReportRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -6180,6 +6346,264 @@ func NewGetNodeRequest(server string) (*http.Request, error) {
 	return req, nil
 }
 
+// NewRunReportRequest constructs an http.Request for the RunReport method
+func NewRunReportRequest(server string, params *RunReportParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/report")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Type != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "type", *params.Type, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Saved != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "saved", *params.Saved, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Format != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "format", *params.Format, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Paths != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "paths", *params.Paths, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Variables != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "variables", *params.Variables, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Period != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "period", *params.Period, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Step != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "step", *params.Step, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Timezone != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "timezone", *params.Timezone, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Where != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "where", *params.Where, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.GroupBy != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "group_by", *params.GroupBy, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Aggregate != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "aggregate", *params.Aggregate, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Sort != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "sort", *params.Sort, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Target != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "target", *params.Target, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Up != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "up", *params.Up, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Maintenance != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "maintenance", *params.Maintenance, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Rollover != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "rollover", *params.Rollover, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Query != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "query", *params.Query, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewListRequestsRequest constructs an http.Request for the ListRequests method
 func NewListRequestsRequest(server string, params *ListRequestsParams) (*http.Request, error) {
 	var err error
@@ -7723,6 +8147,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /node (the `GetNode` operationId).
 	GetNodeWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetNodeResponse, error)
 
+	// RunReportWithResponse Run a table or a report
+	//
+	// A saved or ad-hoc one, with the caller's rights. It is also served at /v1/report, without the prefix /api.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /report (the `RunReport` operationId).
+	RunReportWithResponse(ctx context.Context, params *RunReportParams, reqEditors ...RequestEditorFn) (*RunReportResponse, error)
+
 	// ListRequestsWithResponse List requests that are sent until they are answered
 	//
 	// Those of the caller, and those for what the caller may see.
@@ -9003,6 +9436,62 @@ func (r GetNodeResponse) ContentType() string {
 	return ""
 }
 
+// RunReportResponse200Headers the declared response headers of an HTTP 200 response for RunReport
+type RunReportResponse200Headers struct {
+	BanyanIncomplete   *string
+	BanyanMissingNodes *int
+}
+
+type RunReportResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Report
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *RunReportResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RunReportResponse) GetJSON200() *Report {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RunReportResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RunReportResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RunReportResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RunReportResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RunReportResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type ListRequestsResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -10256,6 +10745,21 @@ func (c *ClientWithResponses) GetNodeWithResponse(ctx context.Context, reqEditor
 	return ParseGetNodeResponse(rsp)
 }
 
+// RunReportWithResponse Run a table or a report
+//
+// A saved or ad-hoc one, with the caller's rights. It is also served at /v1/report, without the prefix /api.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /report (the `RunReport` operationId).
+func (c *ClientWithResponses) RunReportWithResponse(ctx context.Context, params *RunReportParams, reqEditors ...RequestEditorFn) (*RunReportResponse, error) {
+	rsp, err := c.RunReport(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRunReportResponse(rsp)
+}
+
 // ListRequestsWithResponse List requests that are sent until they are answered
 //
 // Those of the caller, and those for what the caller may see.
@@ -11458,6 +11962,62 @@ func ParseGetNodeResponse(rsp *http.Response) (*GetNodeResponse, error) {
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
+	}
+
+	return response, nil
+}
+
+// ParseRunReportResponse parses an HTTP response from a RunReportWithResponse call
+func ParseRunReportResponse(rsp *http.Response) (*RunReportResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RunReportResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Report
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	case rsp.StatusCode == 200:
+		// Content-type (text/html) unsupported
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers RunReportResponse200Headers
+		if values := rsp.Header.Values("Banyan-Incomplete"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Banyan-Incomplete", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.BanyanIncomplete = &value
+		}
+		if values := rsp.Header.Values("Banyan-Missing-Nodes"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Banyan-Missing-Nodes", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.BanyanMissingNodes = &value
+		}
+		response.Headers200 = &headers
 	}
 
 	return response, nil

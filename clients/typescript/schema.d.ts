@@ -380,6 +380,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/report": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Run a table or a report
+         * @description A saved or ad-hoc one, with the caller's rights. It is also served at /v1/report, without the prefix /api.
+         */
+        get: operations["runReport"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/requests": {
         parameters: {
             query?: never;
@@ -2080,6 +2100,72 @@ export interface components {
             /** @description Everything below it, too. */
             below?: boolean;
         };
+        Report: {
+            /** @description Headline numbers. */
+            figures?: components["schemas"]["ReportFigure"][];
+            /**
+             * Format: date-time
+             * @description The start of its period; absent for current values.
+             */
+            from?: string;
+            /** @description The nodes that did not answer. */
+            missing?: string[];
+            /** @description How the figures are calculated. */
+            notes?: string[];
+            /** @description Who made it, where and when. */
+            origin: string;
+            /** @description The time that it covers. */
+            subtitle: string;
+            /** @description The first is the main one. */
+            tables: components["schemas"]["ReportTable"][];
+            /** @description Of the report. */
+            title: string;
+            /**
+             * Format: date-time
+             * @description The end of its period.
+             */
+            until: string;
+            /** @description Other gaps in the data. */
+            warnings?: string[];
+        };
+        ReportColumn: {
+            /** @description Its values are meant to be drawn as bars. */
+            bar?: boolean;
+            /** @description Its heading. */
+            name: string;
+            /** @description Its values are numbers. */
+            numeric?: boolean;
+            /** @description Of its values. */
+            unit?: string;
+        };
+        ReportFigure: {
+            /**
+             * @description What it is.
+             * @example Availability
+             */
+            label: string;
+            /**
+             * @description Formatted.
+             * @example 99.95 %
+             */
+            value: string;
+        };
+        ReportRow: {
+            /** @description The row is abnormal, or rests on incomplete data. */
+            flagged?: boolean;
+            /** @description The same, formatted. */
+            texts: string[];
+            /** @description Exact; null for an empty cell. */
+            values: components["schemas"]["Value"][];
+        };
+        ReportTable: {
+            /** @description In the order of the cells. */
+            columns: components["schemas"]["ReportColumn"][];
+            /** @description In the order in which they are shown. */
+            rows: components["schemas"]["ReportRow"][];
+            /** @description Of the section. */
+            title: string;
+        };
         Result: {
             /**
              * @description Of the result.
@@ -2586,7 +2672,7 @@ export interface components {
              *     ]
              */
             rules: string[];
-            /** @description Of a token: rules of the same form that narrow those. */
+            /** @description Rules of the same form that narrow those: of a token, or of a session that must first set up TOTP. */
             scope?: string[];
             /** @description All sessions of the user, and the tokens that were used since the node's start. */
             sessions: components["schemas"]["Session"][];
@@ -4527,6 +4613,145 @@ export interface operations {
             };
             /** @description A defect of the node; its log has the detail. */
             500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    runReport: {
+        parameters: {
+            query?: {
+                /** @description table, availability, alerts, consumption or query. Give this or saved. */
+                type?: string;
+                /** @description The path of a saved table or report at this node. Other parameters replace its settings. */
+                saved?: string;
+                /** @description json (the default), csv, xlsx, html or pdf. */
+                format?: string;
+                /** @description All types but query: patterns of contexts, separated by commas. */
+                paths?: string;
+                /** @description table, availability and consumption: names of variables, separated by commas. */
+                variables?: string;
+                /** @description All types but table: like 24h, yesterday, last-month or 2026-11-01..2026-11-15. */
+                period?: string;
+                /** @description alerts, consumption and query: hour, day, week, month or none. */
+                step?: string;
+                /** @description Like Europe/Berlin; default the node's. */
+                timezone?: string;
+                /** @description table: a CEL condition on the rows, like value > 80. */
+                where?: string;
+                /** @description table: node, kind, parent, tags.KEY or columns, separated by commas; all for one row. */
+                group_by?: string;
+                /** @description table: sum, avg, min or max, separated by commas. */
+                aggregate?: string;
+                /** @description table: columns, separated by commas. A leading - sorts in descending order. */
+                sort?: string;
+                /** @description table: the maximum number of rows; 0 for all. */
+                limit?: string;
+                /** @description availability: the percentage to reach. */
+                target?: string;
+                /** @description availability, with variables: a CEL condition on value that holds while it is up. */
+                up?: string;
+                /** @description availability: patterns of maintenance windows whose time is left out, like /alerts/**. */
+                maintenance?: string;
+                /** @description consumption: the reading at which the counters wrap to 0. */
+                rollover?: string;
+                /** @description query: PromQL, in which $__interval is the length of the step. */
+                query?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The report, in the format that was asked for. */
+            200: {
+                headers: {
+                    /** @description Once for each of the first problems, percent-encoded. */
+                    "Banyan-Incomplete"?: string;
+                    /** @description How many nodes did not answer. */
+                    "Banyan-Missing-Nodes"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Report"];
+                    "application/pdf": string;
+                    "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet": string;
+                    "text/csv": string;
+                    "text/html": string;
+                };
+            };
+            /** @description The request cannot be read, or can never succeed as it stands. */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description No token, or one that is not valid (any more). */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Nothing is there that the caller may see. */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The report would exceed a limit. */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Too many requests, or a limit of the node is reached. Where the header Retry-After is there, it says after how many seconds to come again. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A defect of the node; its log has the detail. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The node cannot make it now. */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description It took too long. */
+            504: {
                 headers: {
                     [name: string]: unknown;
                 };

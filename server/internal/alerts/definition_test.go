@@ -100,7 +100,7 @@ func FuzzSettings(f *testing.F) {
 			}
 		}
 		if w, err := parseWindow(model.Root, settingsOf(&maintenanceSchema, settings)); err == nil {
-			w.open(model.Time(len(settings)) << 50)
+			w.Open(model.Time(len(settings)) << 50)
 		}
 	})
 }
@@ -131,8 +131,16 @@ func TestMaintenanceSchedule(t *testing.T) {
 		{"from=2027-01-01T00:00:00Z;until=2027-01-02T00:00:00Z", "2027-01-01T12:00:00Z", true},
 	} {
 		w, err := parseWindow(model.Root, settingsOf(&maintenanceSchema, "paths=/a;"+c.settings))
-		if at, _ := model.ParseTime(c.at); err != nil || w.open(at) != c.open {
+		if at, _ := model.ParseTime(c.at); err != nil || w.Open(at) != c.open {
 			t.Errorf("%s at %s: want open=%v; error %v", c.settings, c.at, c.open, err)
+		}
+		at, _ := time.Parse(time.RFC3339, c.at)
+		spanned := false
+		for start, end := range w.Spans(at.AddDate(0, -1, 0), at.Add(time.Second)) {
+			spanned = spanned || !start.After(at) && end.After(at)
+		}
+		if spanned != c.open {
+			t.Errorf("%s at %s: its spans say open=%v", c.settings, c.at, spanned)
 		}
 	}
 	for _, bad := range []string{"", "at=25:00;duration=1h", "at=02:00", "duration=1h", weekend + ";days=fry", weekend + ";timezone=Berlin", weekend + ";paths="} {

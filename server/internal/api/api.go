@@ -41,6 +41,7 @@ type API struct {
 	Streams   atomic.Int64
 	Follows   follows
 	Catalog   rest.Catalog // set before the API runs
+	Reports   http.Handler // likewise
 }
 
 var (

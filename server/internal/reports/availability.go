@@ -37,12 +37,24 @@ func (r *run) availability(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	windows, err := r.windows()
+	if err != nil {
+		return err
+	}
 	uptimes := make([]tally.Uptime, len(all))
-	if err := inParallel(ctx, len(all), func(ctx context.Context, i int) error { return r.observe(ctx, all[i], &uptimes[i]) }); err != nil {
+	err = inParallel(ctx, len(all), func(ctx context.Context, i int) error {
+		uptimes[i].Period = r.period
+		uptimes[i].Exclude(spansOf(windows, &all[i].Context))
+		return r.observe(ctx, all[i], &uptimes[i])
+	})
+	if err != nil {
 		return err
 	}
 	t := r.addTable("Availability", words("path"), words("node"), number("availability", "%"), number("observed", "%"),
 		bar("down", ""), number("unknown", ""), number("outages", ""), number("longest", ""), words("target"))
+	if len(r.maintenance) > 0 {
+		t.Columns = append(t.Columns, number("maintenance", ""))
+	}
 	var up, down, unknown float64 // in seconds: the nanoseconds of many devices overflow
 	var gaps []string
 	verdicts := map[string]int64{}
@@ -55,6 +67,9 @@ func (r *run) availability(ctx context.Context) error {
 		cells := []any{name, s.owner.Name, nil, share(observed, observed+u.Spent(tally.Unknown)), nil, u.Spent(tally.Unknown), nil, nil, verdict}
 		if observed > 0 {
 			cells[2], cells[4], cells[6], cells[7] = share(u.Spent(tally.Up), observed+u.Spent(tally.Unknown)), u.Spent(tally.Down), u.Outages, u.Longest
+		}
+		if len(r.maintenance) > 0 {
+			cells = append(cells, u.Excluded())
 		}
 		t.Add(verdict == "missed" || verdict == "unknown", cells...)
 		if u.Spent(tally.Unknown) > 0 {
@@ -77,11 +92,13 @@ func (r *run) availability(ctx context.Context) error {
 	r.doc.Title = "Availability"
 	r.doc.Notes = []string{"Availability is the time known to be up, as a share of the period without the time a device was disabled. " +
 		"The target is met or missed only if that holds whatever happened during the unknown time."}
+	if len(windows) > 0 {
+		r.doc.Notes = append(r.doc.Notes, "The time in maintenance windows, as they are defined now, is left out too.")
+	}
 	return nil
 }
 
 func (r *run) observe(ctx context.Context, s *series, u *tally.Uptime) error {
-	u.Period = r.period
 	end, err := r.replay(ctx, s, func(p archive.Point) error {
 		state := tally.Unknown
 		if p.Good() && r.condition == nil {

@@ -39,7 +39,7 @@ func (r *run) consumption(ctx context.Context) error {
 		return err
 	}
 	each := r.addTable("Consumption", words("counter"), words("node"), words("period"), bar("consumption", ""), words("unit"), words("status"))
-	perCounter := &document.Table{Title: "Totals by counter", Columns: slices.Delete(slices.Clone(each.Columns), 2, 3)}
+	perCounter := &document.Table{Title: "Totals by counter", Rows: []document.Row{}, Columns: slices.Delete(slices.Clone(each.Columns), 2, 3)}
 	perUnit, doubts := map[string][]tally.Usage{}, map[string][]string{}
 	for i, s := range all {
 		if perUnit[s.Unit] == nil {
@@ -77,7 +77,7 @@ func (r *run) consumption(ctx context.Context) error {
 
 // totals adds a figure for each unit, and returns its sums by step.
 func (r *run) totals(perUnit map[string][]tally.Usage) *document.Table {
-	t := &document.Table{Title: "Totals by period", Columns: []document.Column{words("period"), bar("consumption", ""), words("unit"), words("status")}}
+	t := &document.Table{Title: "Totals by period", Rows: []document.Row{}, Columns: []document.Column{words("period"), bar("consumption", ""), words("unit"), words("status")}}
 	for _, unit := range slices.Sorted(maps.Keys(perUnit)) {
 		var total tally.Usage
 		for j, u := range perUnit[unit] {

@@ -154,7 +154,9 @@ func refuse(w http.ResponseWriter, err error) {
 		model.KindInvalid: http.StatusBadRequest, model.KindUnsupported: http.StatusBadRequest, model.KindDenied: http.StatusForbidden,
 		model.KindNotFound: http.StatusNotFound, model.KindExhausted: http.StatusUnprocessableEntity, model.KindTimeout: http.StatusGatewayTimeout,
 	}[kind], http.StatusServiceUnavailable)
-	problem := map[string]any{"status": status, "title": http.StatusText(status), "kind": kind.String(), "detail": err.Error()}
+	problem := map[string]any{
+		"type": "urn:banyan:problem:" + kind.String(), "status": status, "title": http.StatusText(status), "kind": kind.String(), "detail": err.Error(),
+	}
 	if known := (*model.Error)(nil); errors.As(spelledOut(err), &known) {
 		bare := model.Error{Kind: kind, Detail: known.Detail, Err: known.Err}
 		problem["detail"], problem["remedy"] = bare.Error(), known.Remedy

@@ -18,24 +18,25 @@ const (
 
 // Settings.
 const (
-	settingPaths     = "paths"
-	settingVariables = "variables"
-	settingWhere     = "where"
-	settingGroupBy   = "group_by"
-	settingAggregate = "aggregate"
-	settingSort      = "sort"
-	settingLimit     = "limit"
-	settingPeriod    = "period"
-	settingStep      = "step"
-	settingTimezone  = "timezone"
-	settingTarget    = "target"
-	settingUp        = "up"
-	settingRollover  = "rollover"
-	settingQuery     = "query"
-	settingSchedule  = "schedule"
-	settingChannel   = "channel"
-	settingFormat    = "format"
-	settingEnabled   = "enabled"
+	settingPaths       = "paths"
+	settingVariables   = "variables"
+	settingWhere       = "where"
+	settingGroupBy     = "group_by"
+	settingAggregate   = "aggregate"
+	settingSort        = "sort"
+	settingLimit       = "limit"
+	settingPeriod      = "period"
+	settingStep        = "step"
+	settingTimezone    = "timezone"
+	settingTarget      = "target"
+	settingUp          = "up"
+	settingMaintenance = "maintenance"
+	settingRollover    = "rollover"
+	settingQuery       = "query"
+	settingSchedule    = "schedule"
+	settingChannel     = "channel"
+	settingFormat      = "format"
+	settingEnabled     = "enabled"
 )
 
 func option(name string, standard model.Value, description string) model.Setting {
@@ -92,7 +93,8 @@ var schemas = map[string]model.Schema{
 	"availability": schema(kindAvailability, "How long each device was up, down or not observed.", paths, period("24h"),
 		option(settingTarget, model.Float64(99.9), "The availability to reach, in percent."),
 		text(settingVariables, "The variables to judge, separated by commas. Empty is the state of each device."),
-		text(settingUp, "With variables: a CEL condition on value that holds while it is up, like value < 8.")),
+		text(settingUp, "With variables: a CEL condition on value that holds while it is up, like value < 8."),
+		text(settingMaintenance, "Patterns of this node's maintenance windows whose time is left out, like /alerts/**. Empty is none.")),
 	"alerts": schema(kindAlerts, "How many alerts were raised, by what, and how soon they were acknowledged.", paths, period("7d"), step),
 	"consumption": schema(kindConsumption, "What counters such as energy meters counted in each hour, day, week or month.", paths,
 		text(settingVariables, "The counters, separated by commas; * stands for any text."), period("this-month"), step,

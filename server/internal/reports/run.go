@@ -90,7 +90,7 @@ func (r *run) figure(label string, value any) {
 }
 
 func (r *run) addTable(title string, columns ...document.Column) *document.Table {
-	t := &document.Table{Title: title, Columns: columns}
+	t := &document.Table{Title: title, Columns: columns, Rows: []document.Row{}}
 	r.doc.Tables = append(r.doc.Tables, t)
 	return t
 }

@@ -40,6 +40,7 @@ type spec struct {
 	steps            []tally.Period
 	target, rollover float64
 	query            string
+	maintenance      []model.Pattern
 }
 
 func invalid(setting, hint, format string, args ...any) error {
@@ -81,9 +82,10 @@ func parseSpec(kind string, get settings, now time.Time) (*spec, error) {
 		kind: kind, at: now.Truncate(time.Millisecond).In(zone), limit: get(settingLimit).Int64(), query: get(settingQuery).Text(),
 		target: get(settingTarget).Float64(), rollover: get(settingRollover).Float64(),
 	}
-	var patterns []string
+	var patterns, windows []string
 	for name, list := range map[string]*[]string{
 		settingPaths: &patterns, settingVariables: &s.variables, settingGroupBy: &s.groupBy, settingAggregate: &s.aggregates, settingSort: &s.sort,
+		settingMaintenance: &windows,
 	} {
 		if *list = controller.SplitList(get(name).Text()); len(*list) > maxListed {
 			return nil, invalid(name, "remove some", "%d entries, at most %d are allowed", len(*list), maxListed)
@@ -95,6 +97,13 @@ func parseSpec(kind string, get settings, now time.Time) (*spec, error) {
 			return nil, inSetting(settingPaths, err)
 		}
 		s.paths = append(s.paths, pattern)
+	}
+	for _, text := range windows {
+		pattern, err := model.ParsePattern(text)
+		if err != nil {
+			return nil, inSetting(settingMaintenance, err)
+		}
+		s.maintenance = append(s.maintenance, pattern)
 	}
 	for _, name := range []string{settingWhere, settingUp} {
 		if text := get(name).Text(); text != "" {

@@ -183,3 +183,19 @@ func FuzzPeriodAndSchedule(f *testing.F) {
 		}
 	})
 }
+
+func TestUptimeLeavesOutMaintenance(t *testing.T) {
+	hour := func(n int) time.Time { return time.Date(2026, 3, 1, n, 0, 0, 0, time.UTC) }
+	u := Uptime{Period: Period{hour(0), hour(20)}}
+	u.Exclude([]Period{{hour(10), hour(12)}, {hour(2), hour(5)}, {hour(3), hour(4)}, {hour(4), hour(6)}, {hour(18), hour(20)}})
+	for _, change := range []struct {
+		at    int
+		state State
+	}{{0, Up}, {3, Down}, {5, Up}, {9, Down}, {13, Up}, {17, Unknown}, {20, Unknown}} {
+		u.Observe(hour(change.at), change.state)
+	}
+	got := [...]time.Duration{u.Excluded(), u.Spent(Up), u.Spent(Down), u.Spent(Unknown), u.Longest}
+	if want := [...]time.Duration{8 * time.Hour, 9 * time.Hour, 2 * time.Hour, time.Hour, 2 * time.Hour}; got != want || u.Outages != 1 {
+		t.Errorf("excluded, up, down, unknown and longest are %v, want %v; %d outages", got, want, u.Outages)
+	}
+}

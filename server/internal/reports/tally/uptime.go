@@ -1,6 +1,9 @@
 package tally
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // State is what is known of a device at some time.
 type State int
@@ -23,6 +26,44 @@ type Uptime struct {
 	state  State
 	since  time.Time
 	outage time.Duration // so far, of the one that has not ended
+
+	excluded time.Duration
+	ahead    []Period // the excluded times that Observe has not passed, in order and disjoint
+}
+
+// Exclude leaves parts of the period out of all states. They may overlap. It is called at most
+// once, before Observe, and keeps the slice.
+func (u *Uptime) Exclude(parts []Period) {
+	slices.SortFunc(parts, func(a, b Period) int { return a.From.Compare(b.From) })
+	u.ahead = parts[:0]
+	end := u.Period.From
+	for _, p := range parts {
+		if p.From.Before(end) {
+			p.From = end
+		}
+		if p.Length() > 0 {
+			u.ahead, u.excluded, end = append(u.ahead, p), u.excluded+p.Length(), p.Until
+		}
+	}
+}
+
+// Excluded is the time that was left out.
+func (u *Uptime) Excluded() time.Duration { return u.excluded }
+
+// pass returns how much is excluded between the previous call and a time.
+func (u *Uptime) pass(at time.Time) (d time.Duration) {
+	for ; len(u.ahead) > 0 && u.ahead[0].From.Before(at); u.ahead = u.ahead[1:] {
+		next := &u.ahead[0]
+		if next.Until.After(at) {
+			d, next.From = d+at.Sub(next.From), at
+			return d
+		}
+		d += next.Length()
+	}
+	if len(u.ahead) == 0 {
+		u.ahead = nil // a report holds thousands of these
+	}
+	return d
 }
 
 // Observe records that a state began. Times must not go back. The last call must be at the
@@ -35,10 +76,11 @@ func (u *Uptime) Observe(at time.Time, state State) {
 		u.since = u.Period.From
 	}
 	if d := at.Sub(u.since); d > 0 {
+		d -= u.pass(at)
 		u.spent[u.state], u.since = u.spent[u.state]+d, at
 		switch u.state {
 		case Down:
-			if u.outage == 0 {
+			if u.outage == 0 && d > 0 {
 				u.Outages++
 			}
 			u.outage += d
@@ -54,7 +96,7 @@ func (u *Uptime) Observe(at time.Time, state State) {
 // Spent is the time in a state.
 func (u *Uptime) Spent(state State) time.Duration {
 	if state == Unknown {
-		return u.Period.Length() - u.spent[Up] - u.spent[Down] - u.spent[Disabled]
+		return u.Period.Length() - u.excluded - u.spent[Up] - u.spent[Down] - u.spent[Disabled]
 	}
 	return u.spent[state]
 }
@@ -66,6 +108,8 @@ func (u *Uptime) Verdict(target float64) string {
 	expected := up + unknown + u.Spent(Down)
 	reaches := func(d time.Duration) bool { return float64(d)/float64(expected)*100 >= target-1e-9 }
 	switch {
+	case expected == 0 && u.excluded > 0:
+		return "maintenance"
 	case expected == 0:
 		return "disabled"
 	case up > 0 && reaches(up):

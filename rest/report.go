@@ -1,0 +1,100 @@
+package rest
+
+import (
+	"context"
+	"net/http"
+	"reflect"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
+)
+
+// Report is a table or a report in the format json.
+type Report struct {
+	Title    string         `json:"title" doc:"Of the report."`
+	Subtitle string         `json:"subtitle" doc:"The time that it covers."`
+	Origin   string         `json:"origin" doc:"Who made it, where and when."`
+	From     string         `json:"from,omitempty" format:"date-time" doc:"The start of its period; absent for current values."`
+	Until    string         `json:"until" format:"date-time" doc:"The end of its period."`
+	Figures  []ReportFigure `json:"figures,omitempty" nullable:"false" doc:"Headline numbers."`
+	Missing  []string       `json:"missing,omitempty" nullable:"false" doc:"The nodes that did not answer."`
+	Warnings []string       `json:"warnings,omitempty" nullable:"false" doc:"Other gaps in the data."`
+	Tables   []ReportTable  `json:"tables" nullable:"false" doc:"The first is the main one."`
+	Notes    []string       `json:"notes,omitempty" nullable:"false" doc:"How the figures are calculated."`
+}
+
+// ReportFigure is a headline number.
+type ReportFigure struct {
+	Label string `json:"label" example:"Availability" doc:"What it is."`
+	Value string `json:"value" example:"99.95 %" doc:"Formatted."`
+}
+
+// ReportTable is one section of a report.
+type ReportTable struct {
+	Title   string         `json:"title" doc:"Of the section."`
+	Columns []ReportColumn `json:"columns" nullable:"false" doc:"In the order of the cells."`
+	Rows    []ReportRow    `json:"rows" nullable:"false" doc:"In the order in which they are shown."`
+}
+
+// ReportColumn describes the cells at one position.
+type ReportColumn struct {
+	Name    string `json:"name" doc:"Its heading."`
+	Unit    string `json:"unit,omitempty" doc:"Of its values."`
+	Numeric bool   `json:"numeric,omitempty" doc:"Its values are numbers."`
+	Bar     bool   `json:"bar,omitempty" doc:"Its values are meant to be drawn as bars."`
+}
+
+// ReportRow has one cell for each column.
+type ReportRow struct {
+	Values  []Value  `json:"values" nullable:"false" doc:"Exact; null for an empty cell."`
+	Texts   []string `json:"texts" nullable:"false" doc:"The same, formatted."`
+	Flagged bool     `json:"flagged,omitempty" doc:"The row is abnormal, or rests on incomplete data."`
+}
+
+// reportQuery documents the parameters. Config.Reports reads them from the URL itself.
+type reportQuery struct {
+	Type        string `query:"type" example:"availability" doc:"table, availability, alerts, consumption or query. Give this or saved."`
+	Saved       string `query:"saved" doc:"The path of a saved table or report at this node. Other parameters replace its settings."`
+	Format      string `query:"format" doc:"json (the default), csv, xlsx, html or pdf."`
+	Paths       string `query:"paths" doc:"All types but query: patterns of contexts, separated by commas."`
+	Variables   string `query:"variables" doc:"table, availability and consumption: names of variables, separated by commas."`
+	Period      string `query:"period" doc:"All types but table: like 24h, yesterday, last-month or 2026-11-01..2026-11-15."`
+	Step        string `query:"step" doc:"alerts, consumption and query: hour, day, week, month or none."`
+	Timezone    string `query:"timezone" doc:"Like Europe/Berlin; default the node's."`
+	Where       string `query:"where" doc:"table: a CEL condition on the rows, like value > 80."`
+	GroupBy     string `query:"group_by" doc:"table: node, kind, parent, tags.KEY or columns, separated by commas; all for one row."`
+	Aggregate   string `query:"aggregate" doc:"table: sum, avg, min or max, separated by commas."`
+	Sort        string `query:"sort" doc:"table: columns, separated by commas. A leading - sorts in descending order."`
+	Limit       string `query:"limit" doc:"table: the maximum number of rows; 0 for all."`
+	Target      string `query:"target" doc:"availability: the percentage to reach."`
+	Up          string `query:"up" doc:"availability, with variables: a CEL condition on value that holds while it is up."`
+	Maintenance string `query:"maintenance" doc:"availability: patterns of maintenance windows whose time is left out, like /alerts/**."`
+	Rollover    string `query:"rollover" doc:"consumption: the reading at which the counters wrap to 0."`
+	Query       string `query:"query" doc:"query: PromQL, in which $__interval is the length of the step."`
+}
+
+func (h *Handler) addReport() {
+	content := map[string]*huma.MediaType{"application/json": {Schema: h.api.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[Report](), true, "Report")}}
+	for _, file := range []string{"text/csv", "text/html", "application/pdf", "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"} {
+		content[file] = &huma.MediaType{Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}
+	}
+	register(h, operation{
+		id: "runReport", tag: "values", method: http.MethodGet, path: "/report", summary: "Run a table or a report",
+		description: "A saved or ad-hoc one, with the caller's rights. It is also served at /v1/report, without the prefix /api.",
+		problems: []problemCase{
+			badRequest, notThere,
+			{http.StatusUnprocessableEntity, "The report would exceed a limit."},
+			{http.StatusServiceUnavailable, "The node cannot make it now."},
+			{http.StatusGatewayTimeout, "It took too long."},
+		},
+		success: &huma.Response{Description: "The report, in the format that was asked for.", Content: content, Headers: map[string]*huma.Param{
+			"Banyan-Missing-Nodes": {Description: "How many nodes did not answer.", Schema: &huma.Schema{Type: huma.TypeInteger}},
+			"Banyan-Incomplete":    {Description: "Once for each of the first problems, percent-encoded.", Schema: &huma.Schema{Type: huma.TypeString}},
+		}},
+	}, func(context.Context, *reportQuery) (*huma.StreamResponse, error) {
+		return &huma.StreamResponse{Body: func(ctx huma.Context) {
+			r, w := humago.Unwrap(ctx)
+			h.cfg.Reports.ServeHTTP(w, r)
+		}}, nil
+	})
+}
