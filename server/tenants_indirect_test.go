@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/model"
 	"banyan/server/internal/alerts"
 )
 
@@ -173,6 +174,53 @@ func TestTenantQueriesCoverOnlyTheTenant(t *testing.T) {
 			`query=label_replace(max(setpoint), "path", "/tenants/globex/devices/pump", "", "")`)
 		if a := c.alertOf(acme.home + "/alerts/forged"); a.Path != a.Definition {
 			t.Errorf("the alert is about %s", a.Path)
+		}
+	})
+}
+
+// TestTenantInheritsNothingOfItsName gives a new tenant the name of a removed one, and contexts at
+// the same paths.
+func TestTenantInheritsNothingOfItsName(t *testing.T) {
+	inBothPlacements(t, func(t *testing.T, c *cloud) {
+		former := c.addVictim("acme")
+		alert := c.alertOf(former.home + "/alerts/hot").ID
+		deliveries := func(of tenant) string {
+			return c.ok(of.token, "call "+of.home+"/channels/hook:deliveries")["deliveries"]
+		}
+		c.ok(former.token, "create "+former.home+"/routes/"+secretWord+" route", "channel=/tenants/acme/channels/hook", "group_wait=0s")
+		c.ok(former.token, "create "+former.home+"/alerts/later alert", "watch=/tenants/acme/devices/pump:setpoint", "when=value > 1000", "message="+secretWord)
+		c.eventually(func() string { return deliveries(former) }, func() bool { return strings.Contains(deliveries(former), "failed") })
+		queued := `{"path":"` + former.home + `/devices/hush","function":"poll_now","until":"1h"}`
+		if status, raw := c.post("/banyan.api.v1.TreeService/Call", former.token, queued); status != http.StatusOK {
+			t.Fatalf("%d %s", status, raw)
+		}
+		targets := []string{"/search", "/search?log=alert", "/alerts", "/alerts/" + alert, "/requests?ended=true", "/history" + former.home + "/devices/pump:setpoint"}
+		for _, target := range targets {
+			seen := func() string { return string(c.rest(former.token, "GET", target, "").raw) }
+			if target != "/search?log=alert" {
+				c.eventually(func() string { return target + " shows its owner " + seen() }, func() bool { return leaks(seen()) })
+			}
+		}
+		c.eventually(func() string { return "the request ends" }, func() bool { return len(c.router.Ledger.OpenBehind(nil)) == 0 })
+
+		c.ok(c.token, "call /tenants/acme:delete", "name=acme")
+		if c.worker == c.running { // on a worker, the front node retries
+			c.eventually(func() string { return "the former history is deleted" }, func() bool {
+				done, err := c.history.Forget(t.Context(), model.MustPath("/tenants/acme"))
+				return done && err == nil
+			})
+		}
+		acme := c.addTenant("acme")
+		c.ok(acme.token, "create "+acme.home+"/devices/pump simulator", "poll_interval=1h")
+		c.ok(acme.token, "create "+acme.home+"/channels/hook webhook", "url=http://127.0.0.1:1/", "enabled=false")
+		c.ok(acme.token, "create "+acme.home+"/alerts/hot alert", "watch=/tenants/acme/devices/pump:setpoint", "when=value > 1000")
+		if log := deliveries(acme); leaks(log) {
+			t.Errorf("the delivery log: %s", log)
+		}
+		for _, target := range append(targets, "/events", "/events?log=alert", "/alert-stats", "/report?type=alerts") {
+			if raw := string(c.rest(acme.token, "GET", target, "").raw); leaks(raw) || strings.Contains(raw, "/alerts/later") {
+				t.Errorf("%s: %.1000s", target, raw)
+			}
 		}
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"banyan/server/internal/auth"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
+	"banyan/server/internal/tenancy"
 	"banyan/store"
 )
 
@@ -213,7 +214,8 @@ func (a *API) maySee(ctx context.Context, k *router.Kept) bool {
 		return true
 	}
 	path, err := model.ParsePath(k.Path)
-	if err != nil || path.IsRoot() {
+	// A request that has ended may be from a former tenant of the same name.
+	if err != nil || path.IsRoot() || k.Fate.Ended() && tenancy.InHome(a.node.Tree, path) {
 		return false
 	}
 	entity := access.Entity{Path: path}

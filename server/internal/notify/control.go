@@ -118,12 +118,13 @@ func (s *Service) deliveries(ctx context.Context, path string, given controller.
 			return nil, invalid("limit", "use 1 to 1000", "%d is out of range", limit)
 		}
 	}
-	found := map[string]*delivery{}
+	found, tenant := map[string]*delivery{}, s.tenantOf(path)
 	// The log comes last: a delivery that finishes in between is then seen twice, and not missed.
 	for _, prefix := range []string{queuePrefix, logPrefix} {
 		err := s.cfg.Store.Records(ctx, space, prefix, func(_ string, value []byte) error {
 			d := &delivery{}
-			if json.Unmarshal(value, d) == nil && d.Channel == path && slices.ContainsFunc(d.AlertIDs, func(id string) bool { return strings.HasPrefix(id, alert) }) {
+			if json.Unmarshal(value, d) == nil && d.Channel == path && d.Tenant == tenant &&
+				slices.ContainsFunc(d.AlertIDs, func(id string) bool { return strings.HasPrefix(id, alert) }) {
 				d.Alerts, found[d.ID] = nil, d
 			}
 			return nil

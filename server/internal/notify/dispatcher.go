@@ -250,6 +250,9 @@ func (d *dispatcher) report(of *delivery) {
 	if of.Outcome != outcomeDelivered {
 		d.cfg.Log.Warn("a notification was not delivered", "channel", of.Channel, "outcome", of.Outcome, "alerts", len(of.AlertIDs), "error", of.Detail)
 	}
+	if of.Tenant != "" && of.Tenant != d.tenantOf(of.Channel) {
+		return // its tenant is gone, and what is at the path now belongs to another
+	}
 	var owner model.ContextID
 	if c := d.channels[of.Channel]; c != nil {
 		owner = c.context.ID

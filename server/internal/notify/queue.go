@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"crypto/rand"
 	"fmt"
 	mathrand "math/rand/v2"
@@ -33,6 +34,7 @@ type delivery struct {
 	Notification           // without its alerts once it is finished
 	AlertIDs     []string  `json:"alert_ids"`
 	Channel      string    `json:"channel"`
+	Tenant       string    `json:"tenant,omitempty"`   // ID of the channel's tenant, whose name can be reused
 	Fallback     string    `json:"fallback,omitempty"` // cleared once the fallback channel has a copy
 	FallbackAt   time.Time `json:"fallback_at,omitzero"`
 	NotBefore    time.Time `json:"not_before,omitzero"`
@@ -50,6 +52,7 @@ type delivery struct {
 type lane struct {
 	channel  *channel // nil if it cannot be used
 	unusable string   // why
+	tenant   string   // as in delivery
 
 	waiting   []*delivery
 	bytes     int
@@ -123,7 +126,8 @@ func (l *lane) split(d delivery) []*delivery {
 
 // add queues a notification.
 func (q *queue) add(d delivery, now time.Time) {
-	l := q.lane(d.Channel)
+	d.Tenant = cmp.Or(d.Tenant, q.lane(d.Channel).tenant)
+	l := q.laneOf(&d)
 	d.Time, d.Updated, d.Outcome = now.UTC(), now.UTC(), outcomeQueued
 	for _, part := range l.split(d) {
 		part.key = q.nextKey(queuePrefix)
@@ -173,6 +177,9 @@ func (q *queue) fallBack(d *delivery, now time.Time) {
 	}
 	q.fellBack(d)
 	copied := delivery{Notification: d.Notification, Channel: d.Fallback}
+	if samePlace(d.Channel, d.Fallback) {
+		copied.Tenant = d.Tenant
+	}
 	d.Fallback, d.FallbackAt = "", time.Time{}
 	q.journal[d.key] = marshal(d)
 	q.add(copied, now)
@@ -243,7 +250,7 @@ func (q *queue) attempted(l *lane, answer string, refused *failure, now time.Tim
 
 // restore puts a stored delivery back into its queue. A pause that the receiver asked for holds.
 func (q *queue) restore(key string, d *delivery, size int) {
-	l := q.lane(d.Channel)
+	l := q.laneOf(d)
 	d.key, d.size = key, size
 	l.waiting, l.bytes = append(l.waiting, d), l.bytes+size
 	if d.Attempts > 0 {

@@ -151,3 +151,27 @@ func FuzzIncoming(f *testing.F) {
 		}
 	})
 }
+
+func TestNewTenantGetsNothingFromTheFormerQueue(t *testing.T) {
+	const ops, spare = "/tenants/acme/channels/ops", "/tenants/acme/channels/spare"
+	q, reported := testQueue()
+	q.claim(ops, "former").channel = &channel{batch: maxAlerts, retryFor: time.Hour}
+	waiting := toOps(eventRaised, 1)
+	waiting.Channel, waiting.Fallback = ops, spare
+	q.add(waiting, noon)
+	for _, path := range []string{ops, spare} {
+		q.claim(path, "new").channel = &channel{batch: maxAlerts, retryFor: time.Hour}
+	}
+	waiting.Tenant, waiting.Fallback = "former", ""
+	q.restore("q/0", &waiting, 1)
+	q.expire(noon)
+	q.expire(noon) // for the fallback's copy
+	for _, path := range []string{ops, spare} {
+		if l := q.lane(path); l.take(noon) != nil || l.failed != 0 {
+			t.Errorf("%s: %+v", path, l)
+		}
+	}
+	if all := strings.Join(*reported, "\n"); strings.Count(all, outcomeFailed) != 3 {
+		t.Errorf("want three failures:\n%s", all)
+	}
+}

@@ -75,7 +75,7 @@ func (d *dispatcher) reconcileChannel(ctx context.Context, c *tree.Context) {
 	if was := d.channels[path]; was != nil && was.context.Change == c.Change {
 		return
 	}
-	b, l := &bound{context: *c}, d.queue.lane(path)
+	b, l := &bound{context: *c}, d.queue.claim(path, d.tenantOf(path))
 	d.channels[path] = b
 	l.notBefore = time.Time{} // the change may be the repair
 	var err error
