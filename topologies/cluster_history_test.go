@@ -62,6 +62,16 @@ links:
 	copied("hq")
 	c.kill("site", c.whole("site"))
 	shows("the copy precedes what the new leader has", "g{10}.*_.*g{3}$", 0)
+	c.at("hq", "what was not copied begins with a gap", func(client *Client) error {
+		var past struct{ Samples []struct{ Reason string } }
+		if err := c.rest(client, http.MethodGet, "/history/site/devices/sim:state", "", &past); err != nil {
+			return err
+		}
+		if len(past.Samples) < 2 || past.Samples[0].Reason != "not-leader" {
+			return fmt.Errorf("history is %v", past.Samples)
+		}
+		return nil
+	})
 	copied("site")
 	copied("hq")
 	c.kill("site", 0, 1, 2)

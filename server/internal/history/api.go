@@ -12,6 +12,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/auth"
 	"banyan/server/internal/history/archive"
+	"banyan/server/internal/router"
 	"banyan/tree"
 
 	"google.golang.org/protobuf/types/known/structpb"
@@ -32,10 +33,22 @@ func (h *History) recordable(who access.Principal, op, address string) (tree.Con
 	switch {
 	case at.Name == "":
 		err = invalid("it names no variable", "write PATH:NAME")
+	case model.KindOf(err) == model.KindNotFound && h.isSetting(who, at):
+		err = invalid("it is a setting, and only variables have a history", "changes of settings are in the audit log: banyan audit")
 	case err == nil && !archive.Recordable(v.Type):
 		err = invalid("values of type "+v.Type.String()+" are not recorded", "")
 	}
 	return c, v, err
+}
+
+// isSetting reports whether an address names a setting that a principal may see.
+func (h *History) isSetting(who access.Principal, at model.Address) bool {
+	c, err := h.cfg.Router.Look(who, "history", at)
+	if err != nil || c.Schema.SettingIndex(at.Name) < 0 {
+		return false
+	}
+	setting, _ := router.Settable(c.Schema, at.Name)
+	return h.cfg.Router.Decide(who, setting.Entity(&c, at.Name), model.RightView, false).Allowed
 }
 
 // History returns the past of one variable.

@@ -228,7 +228,7 @@ func (f *follower) fetchPart(ctx context.Context, from source, part []*followed,
 }
 
 func pageOf(s *followed, answer *Series, asked int64) page {
-	p := page{followed: s, points: answer.Points, through: cmp.Or(answer.Next, asked)}
+	p := page{followed: s, points: withoutTakeover(answer.Points), through: cmp.Or(answer.Next, asked)}
 	// An import or a sender may yet continue a series that ends in "no data", with samples older
 	// than that gap. The cursor must not pass it.
 	if n := len(p.points); n > 0 && answer.Next == 0 && p.points[n-1].Code == archive.GapNoData {

@@ -41,7 +41,7 @@ func (h *History) useCopies(ctx context.Context, q *Request, keys []archive.Key,
 
 // unknown reports whether a point says only that the node which answered has no history from then on.
 func unknown(p archive.Point) bool {
-	return p.Code == archive.GapStopped || p.Code == archive.GapNotCopied
+	return p.Code == archive.GapStopped || p.Code == archive.GapNotCopied || p.Code == archive.GapNotLeader
 }
 
 // hasHoles reports whether a copy could add to an answer.
@@ -57,6 +57,9 @@ func (s *Series) hasHoles(from int64) bool {
 
 // splicePoints returns the points before until, and of those before from only the last.
 func splicePoints(own, copied []archive.Point, from, until int64) (all []archive.Point) {
+	if len(copied) > 0 && copied[0].Time <= from {
+		own = withoutTakeover(own)
+	}
 	for known := false; len(own)+len(copied) > 0; {
 		var p archive.Point
 		if len(copied) == 0 || len(own) > 0 && own[0].Time <= copied[0].Time {
