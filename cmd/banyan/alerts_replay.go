@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"strings"
 
 	"banyan/model"
@@ -16,7 +17,8 @@ func newAlertsTest(c *cli) *cobra.Command {
 		Long: `List the alerts that a definition would have raised and cleared in the past, with its delays,
 hysteresis and baseline. Nothing is changed and nobody is notified. Settings given here replace
 the stored ones for this run. To try a definition before it goes live, create it with
-enabled=false. A long period may need a larger --timeout.`,
+enabled=false. A long period may need a larger --timeout. If a node does not answer, the result
+is incomplete and the exit code is 5.`,
 		Example: `  banyan alerts test /alerts/hot --since 7d
   banyan alerts test /alerts/hot --since 7d 'when=value > 85' delay=5m
   banyan alerts test /alerts/unusual --since 30d tolerance=4 --json`,
@@ -52,14 +54,18 @@ enabled=false. A long period may need a larger --timeout.`,
 				err = rows.print("raised", "cleared", "subject", "value").write(c.out)
 			}
 			c.note("alerts: %d, series with data: %s", len(rows.rows), result(answer, "series"))
+			missing := ""
 			for _, r := range answer.GetResults() {
+				if r.GetName() == "missing" {
+					missing = r.GetValue().GetStringValue()
+				}
 				for note := range strings.Lines(r.GetValue().GetStringValue()) {
 					if r.GetName() == "notes" {
 						c.note("%s", clean(strings.TrimSpace(note)))
 					}
 				}
 			}
-			return err
+			return cmp.Or(err, incomplete("alerts test", missing))
 		},
 	}
 	cmd.Flags().StringVar(&since, "since", "", "start of the period: a duration ago such as 7d, or an RFC 3339 `TIME` (default a day before the end)")

@@ -42,7 +42,11 @@ node are the last known. MANAGED says whether a site has opted in to assignments
 			for i := range rows.rows {
 				cell := func(name string) string { return orDash(rows.cell(i, name)) }
 				day, _, _ := strings.Cut(cell("certificate_expires"), "T")
-				t.add(cell("name"), cell("path"), cell("connection"), cell("status"), cell("version"), cell("platform"), day, cell("managed"), cell("addresses"))
+				status := cell("status")
+				if status == "down" { // the node itself is not: its devices or links are
+					status = strings.TrimPrefix(cell("down")+" down below", "0 ")
+				}
+				t.add(cell("name"), cell("path"), cell("connection"), status, cell("version"), cell("platform"), day, cell("managed"), cell("addresses"))
 			}
 			return t.write(c.out)
 		},

@@ -127,6 +127,14 @@ func (c *cli) showHistory(ctx context.Context, at *client, address model.Address
 	}
 }
 
+// incomplete is the error after a result that lacks some nodes; nil if none is named.
+func incomplete(op, nodes string) error {
+	if nodes == "" {
+		return nil
+	}
+	return model.Errorf(model.KindUnavailable, "%s: no answer from %s", op, nodes)
+}
+
 // absence says why a node's history is missing.
 func absence(m *apiv1.MissingNode) string {
 	why, known := map[string]string{

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -26,7 +27,8 @@ variable's name. The labels are path, kind, node (the owner's name) and node_id.
 
 Without --since it is an instant query. A value counts until the next sample, however old it is;
 a gap or a quality that is not good ends it. Nodes that do not answer are named on standard
-error; their series come from a copy or are left out. With --json, each line is one sample.`,
+error and the exit code is 5; their series come from a copy or are left out. With --json, each
+line is one sample.`,
 		Example: `  banyan query 'avg by (node) (cpu_percent)'
   banyan query 'max_over_time(cpu_percent{node="berlin"}[1h])' --since 1d --step 1h`,
 		Args: cobra.ExactArgs(1),
@@ -55,13 +57,15 @@ error; their series come from a copy or are left out. With --json, each line is 
 				return err
 			}
 			err = c.printQuery(answer)
+			var missing []string
 			for _, m := range answer.GetMissing() {
+				missing = append(missing, m.GetName())
 				c.note("Incomplete result: %s.", absence(m))
 			}
 			for _, warning := range answer.GetWarnings() {
 				c.note("%s", clean(warning))
 			}
-			return err
+			return cmp.Or(err, incomplete("query", strings.Join(missing, ", ")))
 		},
 	}
 	cmd.Flags().StringVar(&since, "since", "", "make it a range query from this `TIME`, or from a duration ago such as 1h")

@@ -34,6 +34,7 @@ var Function = model.Function{
 		{Name: "alerts", Type: model.TypeTable, Description: "subject, raised, cleared and the value that raised it, oldest first."},
 		{Name: "series", Type: model.TypeInt64, Description: "How many variables or series had data."},
 		{Name: "notes", Type: model.TypeString, Description: "What limits the result, one note a line."},
+		{Name: "missing", Type: model.TypeString, Description: "The nodes that did not answer, separated by commas."},
 	},
 }
 
@@ -83,10 +84,11 @@ type run struct {
 	*Definition
 	from, until time.Time
 	notes       map[string]bool
+	absent      map[string]bool // names of nodes
 }
 
 func newRun(d *Definition, from, until time.Time) *run {
-	return &run{player{policy: d.Policy, tracks: map[string]*track{}}, d, from, until, map[string]bool{}}
+	return &run{player{policy: d.Policy, tracks: map[string]*track{}}, d, from, until, map[string]bool{}, map[string]bool{}}
 }
 
 // Run answers a call of Function.
@@ -123,6 +125,7 @@ func (s *Source) Run(ctx context.Context, d *Definition, given controller.Argume
 	return []model.Argument{
 		{Name: "alerts", Value: model.TableValue(table)}, {Name: "series", Value: model.Int64(int64(len(r.tracks)))},
 		{Name: "notes", Value: model.String(strings.Join(slices.Sorted(maps.Keys(r.notes)), "\n"))},
+		{Name: "missing", Value: model.String(strings.Join(slices.Sorted(maps.Keys(r.absent)), ", "))},
 	}, err
 }
 
@@ -134,6 +137,7 @@ func valueText(v model.Value) string {
 }
 
 func (r *run) missing(node string) {
+	r.absent[node] = true
 	r.notes["the node "+node+" did not answer, so its history is incomplete"] = true
 }
 
