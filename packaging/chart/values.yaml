@@ -17,6 +17,8 @@ name: ""
 config: {}
 # Names and addresses by which clients and peers reach the node from outside Kubernetes.
 hosts: []
+# Addresses or networks of reverse proxies, such as an ingress, whose X-Forwarded-For is believed.
+trustedProxies: []
 clusterDomain: cluster.local
 
 admin:

@@ -31,5 +31,6 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
   "data" "/var/lib/banyan/node"
   "listeners" (dict "api" "0.0.0.0:8443" "links" "0.0.0.0:7443")
   "api" (dict "certificate" "/etc/banyan/tls/tls.crt" "key" "/etc/banyan/tls/tls.key") -}}
+{{- with .Values.trustedProxies }}{{ $_ := set $own.api "trusted_proxies" . }}{{ end -}}
 {{- merge $own .Values.config | toYaml -}}
 {{- end -}}
