@@ -24,7 +24,7 @@
       <p class="hint">It works once, within an hour, and is not shown again. Then start the member like any node.</p>
     </div>
   {:else}
-    <p class="soft">A new member copies this node while it runs. Whoever redeems the token gets all data and keys.</p>
+    <p class="soft">A new member copies this node while it runs. The token gives access to all data and keys.</p>
     <label class="row">
       <input type="checkbox" bind:checked={standby} />Standby: it copies everything, but does not vote
     </label>

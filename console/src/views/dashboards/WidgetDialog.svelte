@@ -179,7 +179,7 @@
         onchoose={([chosen]) => (draft.target = chosen && stored(root, chosen))}
       />
     </div>
-    <p class="hint">The button asks for confirmation, and runs with the rights of whoever presses it.</p>
+    <p class="hint">The button asks for confirmation, and runs with the rights of the user who presses it.</p>
   {:else}
     <div class="columns">
       <label class="field">
