@@ -211,3 +211,46 @@ func TestTOTPIsResetByAnAdministrator(t *testing.T) {
 		t.Errorf("the audit log has %q", rows)
 	}
 }
+
+func TestTOTPCanBeRequired(t *testing.T) {
+	t.Parallel()
+	n := startSignInNode(t, nil)
+	n.simulator("/devices/sim")
+	bob, secret, _ := n.enrolBob()
+	program := n.ok(n.token, "call /users/bob:create_token", "name=program")["token"]
+	const set, required = "set /devices/sim:setpoint", "requires two-factor authentication"
+	stream, err := n.api(n.token).Watch(t.Context(), &apiv1.WatchRequest{Addresses: []string{"/devices/sim:setpoint"}})
+	if err != nil || !stream.Receive() {
+		t.Fatal(err)
+	}
+	n.ok(n.token, "set /system:require_totp", "true")
+
+	n.ok(bob, set, "1")
+	n.ok(program, set, "2")
+	for stream.Receive() { // the administrator's stream ends
+	}
+	again := n.login(AdminName, n.password)
+	for _, token := range []string{n.token, again} {
+		n.refuses(required, token, set, "3")
+		n.refuses(required, token, "call /users/admin:create_token", "name=around")
+	}
+	if who := n.rest(again, http.MethodGet, "/session", "").raw; !strings.Contains(string(who), "/** none") {
+		t.Errorf("the session does not show its restriction: %s", who)
+	}
+	if answer := n.rest(again, http.MethodDelete, "/session", ""); answer.status != http.StatusOK {
+		t.Errorf("signing out: %s", answer.raw)
+	}
+
+	if _, err := n.totp(bob).RemoveTotp(t.Context(), &apiv1.RemoveTotpRequest{Password: "correct horse", Code: n.nextCode(secret)}); err != nil {
+		t.Fatal(err)
+	}
+	n.refuses(required, bob, set, "4")
+	begun, err := n.totp(bob).BeginTotp(t.Context(), &apiv1.BeginTotpRequest{Password: "correct horse"})
+	if err == nil {
+		_, err = n.totp(bob).ConfirmTotp(t.Context(), &apiv1.ConfirmTotpRequest{Code: n.nextCode(begun.GetSecret())})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.ok(bob, set, "5")
+}

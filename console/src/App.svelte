@@ -1,4 +1,5 @@
 <script lang="ts">
+  import Enrol from './frame/Enrol.svelte';
   import Frame from './frame/Frame.svelte';
   import SignIn from './frame/SignIn.svelte';
   import './state/preferences.svelte';
@@ -7,4 +8,10 @@
   void session.start();
 </script>
 
-{#if session.who}<Frame />{:else if session.who === null || session.forTerminal}<SignIn />{/if}
+{#if session.mustEnrol}
+  <Enrol />
+{:else if session.who}
+  <Frame />
+{:else if session.who === null || session.forTerminal}
+  <SignIn />
+{/if}

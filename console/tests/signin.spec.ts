@@ -156,3 +156,18 @@ test('streams, backups, gRPC and the address of the client pass nginx', async ({
   expect(status).toBe('16'); // unauthenticated
   expect(await office.cli(['audit', '--who', 'x', '--decisions'])).toContain('127.0.0.7');
 });
+
+// Keep it last: it locks the command line's session out too.
+test('a node that requires TOTP asks for it before anything else', async ({ browser, office }) => {
+  await office.cli(['set', '/system:require_totp', 'true']);
+  expect(await office.cli(['ls'])).toContain('banyan totp on');
+  const page = await open(browser, office.url);
+  await signIn(page, 'admin', office.password);
+  await button(page, 'Set up authenticator app').click();
+  await fill(page, { Password: office.password });
+  await submit(page, 'Next');
+  await fill(page, { 'Code from the app': oneTimeCode(await page.getByTestId('key').innerText()) });
+  await submit(page, 'Turn on');
+  await button(page, 'Done').click();
+  await expect(page.getByRole('navigation', { name: 'Views' })).toBeVisible();
+});

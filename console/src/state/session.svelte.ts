@@ -16,6 +16,8 @@ class Session {
   forTerminal = $state('');
   nodeName = $derived(this.node?.name ?? '');
   tenant = $derived(tenantOf(this.who?.rules ?? []));
+  /** The node gives a session a scope only while it requires TOTP and the user has none. */
+  mustEnrol = $derived(Boolean(this.who?.scope?.length));
 
   constructor() {
     whenSignedOut(() => {

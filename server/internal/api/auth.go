@@ -51,6 +51,9 @@ func (a *API) enter(ctx context.Context, requirement access.Requirement, header 
 	default:
 		return ctx, model.Errorf(model.KindDenied, "this answers nobody here")
 	}
+	if err == nil {
+		err = a.node.Auth.RequireTOTP(ctx, &caller, requirement)
+	}
 	if err != nil {
 		return ctx, err
 	}

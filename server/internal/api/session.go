@@ -39,7 +39,7 @@ func (a *API) Logout(ctx context.Context, q *apiv1.LogoutRequest) (*apiv1.Logout
 	case caller.Session == nil:
 		return nil, model.Errorf(model.KindUnsupported, "this is a token of a program: remove its context to end it")
 	}
-	if caller.Principal.Scope != nil {
+	if caller.Principal.Scope != nil && caller.Session == nil {
 		return nil, model.Errorf(model.KindDenied, "denied by %s: a token with a scope ends no sessions", a.node.Name)
 	}
 	ended := a.node.Auth.Sessions.EndWhere(meant)

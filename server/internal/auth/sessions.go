@@ -68,6 +68,8 @@ type Session struct {
 	password []byte // digest of the password hash that it was opened with
 
 	enrolling string // the TOTP secret that awaits confirmation; factors.mu guards it
+	// compliantAt is one more than factors.removals was when the user last met require_totp.
+	compliantAt atomic.Uint64
 }
 
 // sessions is who is logged in here.

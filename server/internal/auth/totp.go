@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 	"unicode"
 
@@ -87,7 +88,8 @@ type factors struct {
 	env    controller.Env
 	sealer *pki.Sealer
 
-	mu sync.Mutex // held from loading a factor to saving it
+	mu       sync.Mutex // held from loading a factor to saving it
+	removals atomic.Uint64
 }
 
 // load returns a user's factor, or nil if TOTP is off.
@@ -123,6 +125,9 @@ func (fs *factors) save(ctx context.Context, user model.ContextID, f *factor, ro
 		change = store.PutRecord{Space: totpSpace, Key: user.String(), Value: fs.sealer.Seal(plain, user, totpSpace)}
 	}
 	_, err := fs.env.Commits.Do(ctx, store.Commit{Changes: append(audit.AuditChanges(rows...), change)})
+	if f == nil {
+		fs.removals.Add(1)
+	}
 	return err
 }
 

@@ -24,7 +24,7 @@ var NodeSchema = model.Schema{
 		Name: controller.SettingHosts, Type: model.TypeString, Right: model.RightAdminister, Local: true, Default: model.String("localhost,127.0.0.1,::1"),
 		Description: "DNS names and IP addresses by which people reach the API, separated by commas: they stand in its certificate from the next start on.",
 	}}, audit.AuditSettings, backups.BackupSettings, backups.SendSettings, auth.LimitSettings(), logSettings, fleet.SystemSettings,
-		tenancy.SystemSettings),
+		tenancy.SystemSettings, auth.SignInSettings),
 	Functions: slices.Concat(audit.AuditFunctions, auth.SessionFunctions, router.ExplainFunctions, backups.BackupFunctions, doctorFunctions, identityFunctions,
 		cluster.Functions, fleet.SystemFunctions),
 	Variables: slices.Concat([]model.Variable{
