@@ -60,6 +60,7 @@ var roles = map[string]func(*options) error{
 	"nats-server":        runNATSServer,
 	"events-producer":    runEventsProducer,
 	"jetstream-producer": runJetStreamProducer,
+	"synced-jetstream":   runSyncedJetStream,
 	"nats-publisher":     func(o *options) error { return runNATSPublisher(o.address, o.rate, o.lasts) },
 	"mqtt-publisher":     runMQTTPublisher,
 	"mqtt-subscriber":    runMQTTSubscriber,
