@@ -3,6 +3,7 @@
   import { Action } from '../api/resource.svelte';
   import { session } from '../state/session.svelte';
   import Failure from '../ui/Failure.svelte';
+  import TotpOnDialog from '../views/signin/TotpOnDialog.svelte';
   import logo from './logo.svg';
 
   const action = new Action();
@@ -28,9 +29,7 @@
     <button class="button quiet" onclick={() => action.run(() => session.signOut())}>Sign out</button>
   </div>
 </main>
-{#if open}
-  {#await import('../views/signin/TotpOnDialog.svelte') then { default: TotpOnDialog }}<TotpOnDialog {close} />{/await}
-{/if}
+{#if open}<TotpOnDialog {close} />{/if}
 
 <style>
   main {
