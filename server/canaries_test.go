@@ -75,6 +75,10 @@ var withSecrets = map[string][]model.Argument{
 
 	"fleet-assignment": {textArgument("sites", "/sites/*"), textArgument("file", "contexts: {/a: {kind: folder}}")},
 
+	"kafka-sink":    {textArgument("address", "127.0.0.1:1"), textArgument("username", "u")},
+	"nats-sink":     {textArgument("address", "127.0.0.1:1"), textArgument("username", "u")},
+	"postgres-sink": {textArgument("address", "127.0.0.1:1"), textArgument("username", "u")},
+
 	// No route names these channels, so they connect to nothing.
 	"webhook":      {},
 	"alertmanager": {textArgument("url", "http://127.0.0.1:1")},
@@ -173,6 +177,8 @@ func (r *running) giveSecrets(t *testing.T, found canaries) {
 			path = model.MustPath("/users/canary")
 		case kind == "remote-write":
 			path = model.MustPath("/history/canary")
+		case strings.HasSuffix(kind, "-sink"):
+			path = model.MustPath("/sinks/" + kind)
 		case kind == "oidc":
 			path = model.MustPath("/system/sso/canary")
 		case withSecrets[kind] == nil:

@@ -36,6 +36,7 @@ import (
 	"banyan/server/internal/reports"
 	"banyan/server/internal/router"
 	"banyan/server/internal/search"
+	"banyan/server/internal/sinks"
 	"banyan/server/internal/sso"
 	"banyan/server/internal/status"
 	"banyan/server/internal/storedprofiles"
@@ -85,6 +86,7 @@ func (n *Node) list() []controller.Module {
 		n.status.Module(),
 		n.fleet.Module(),
 		n.tenants.Module(),
+		sinks.Module(sinks.Config{Env: n.env(), Router: n.router, Logs: n.logs, Searcher: n.searcher, History: n.history}),
 
 		n.system.Module(),
 		n.api.Module(),

@@ -1,0 +1,92 @@
+package sinks
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"banyan/model"
+	"banyan/store"
+)
+
+// space holds one record for each sink, under its ID. Records are replicated in a cluster.
+const space = "sinks"
+
+// position is how far a sink has come. The cursors of history are in history.db, as its samples are.
+type position struct {
+	Created model.Time `json:"created"`
+	// Key is the last event that was handled, and Count how many the log has held through it.
+	Key   model.EventKey `json:"key,omitzero"`
+	Count uint64         `json:"count,omitzero"`
+	// Complete is the time before which all samples were sent.
+	Complete model.Time `json:"complete,omitzero"`
+
+	Sent         int64      `json:"sent,omitzero"`
+	LastSent     model.Time `json:"last_sent,omitzero"`
+	Dropped      int64      `json:"dropped,omitzero"`
+	LastDrop     string     `json:"last_drop,omitzero"`
+	LastDropTime model.Time `json:"last_drop_time,omitzero"`
+}
+
+// drop counts what will never be sent.
+func (p *position) drop(now model.Time, count int64, format string, arguments ...any) {
+	p.Dropped, p.LastDrop, p.LastDropTime = p.Dropped+count, fmt.Sprintf(format, arguments...), now
+}
+
+// load returns the stored position, or stores the first one.
+func (r *runner) load(ctx context.Context) (p position, err error) {
+	stored, found, err := r.Store.Record(ctx, space, r.context.ID.String())
+	if err == nil && found {
+		err = json.Unmarshal(stored, &p)
+	}
+	if err != nil {
+		return p, fmt.Errorf("reading the position: %w", err)
+	}
+	if log := r.log(); log != nil {
+		stats, err := log.Stats(ctx)
+		switch {
+		case err != nil:
+			return p, err
+		case found: // a backup can restore the position without the events
+			p.Key, p.Count = min(p.Key, stats.Newest), min(p.Count, stats.Numbered.Sum())
+		case r.startsNow():
+			// The count is too high by what has come since. The reader corrects it when it catches up.
+			p.Key, p.Count = r.begun.keys[r.logName()], stats.Numbered.Sum()
+		default:
+			p.Count = stats.Dropped.Sum()
+		}
+	}
+	if found {
+		return p, nil
+	}
+	p.Created = r.begun.time
+	return p, r.save(ctx, p)
+}
+
+func (r *runner) save(ctx context.Context, p position) error {
+	encoded, err := json.Marshal(p)
+	if err == nil {
+		_, err = r.Commits.Do(ctx, store.Commit{Class: store.ClassEvents, Changes: []store.Change{store.PutRecord{Space: space, Key: r.context.ID.String(), Value: encoded}}})
+	}
+	if err != nil {
+		return fmt.Errorf("storing the position: %w", err)
+	}
+	return nil
+}
+
+func (r *runner) startsNow() bool { return r.context.SettingNamed("start").Text() == "now" }
+
+func (r *runner) logName() model.Log {
+	if r.context.SettingNamed("data").Text() == dataAlertLog {
+		return model.LogAlert
+	}
+	return model.LogEvent
+}
+
+// log is the event log that the sink reads; nil if it sends history.
+func (r *runner) log() *store.EventLog {
+	if r.context.SettingNamed("data").Text() == dataHistory {
+		return nil
+	}
+	return r.Logs.All[r.logName()].Kept
+}

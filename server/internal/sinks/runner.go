@@ -1,0 +1,231 @@
+package sinks
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"time"
+
+	"banyan/model"
+	"banyan/server/internal/authors"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/history"
+	"banyan/server/internal/sinks/destination"
+	"banyan/tree"
+)
+
+const (
+	minBackoff = 250 * time.Millisecond
+	maxBackoff = 30 * time.Second
+	// commitWithin is how long a sink that is being stopped may take to store what it has sent.
+	commitWithin = 3 * time.Second
+)
+
+// runner sends the records of one sink, in rounds. A round writes what is new, has the destination
+// confirm it, and only then stores the position. So a crash repeats records and never skips one.
+type runner struct {
+	*sinks
+	context tree.Context
+	begun   beginning
+	cancel  func()
+	done    chan struct{}
+
+	// Only the goroutine of run uses these.
+	*spec
+	secrets map[string]model.Value
+	author  *authors.Author
+	writer  destination.Writer // nil while not connected
+	feed    *history.Feed      // nil until the next round of history makes one
+	at      position           // ahead of status.stored during a round
+	// writeErr is the first failure of the writer in a round of history.
+	writeErr error
+
+	showing sync.Mutex // guards status, and orders its publication
+	status  status
+}
+
+// progress is how a round ended.
+type progress struct {
+	more       bool   // its time was up before all was sent
+	incomplete string // why some history could not be read
+}
+
+func (r *runner) run(ctx context.Context) {
+	var measuring sync.WaitGroup
+	defer measuring.Wait()
+	measuring.Go(func() {
+		for pause(ctx, time.Second) {
+			r.show(ctx, func(*status) {})
+		}
+	})
+	defer r.disconnect()
+	for backoff := minBackoff; ctx.Err() == nil; {
+		reused := r.writer != nil
+		done, err := r.round(ctx)
+		if err != nil {
+			r.disconnect()
+		}
+		switch {
+		case ctx.Err() != nil:
+		case errors.Is(err, errPaused):
+			r.report(ctx, stateDisabled, "")
+			<-ctx.Done()
+		case err != nil && reused: // servers and firewalls close idle connections: try a new one first
+		case err != nil:
+			r.report(ctx, stateFailing, r.redact(err.Error()))
+			pause(ctx, backoff/2+rand.N(backoff/2))
+			backoff = min(2*backoff, maxBackoff)
+		default:
+			state := stateOK
+			if done.incomplete != "" {
+				state = stateIncomplete
+			} else if done.more {
+				state = stateCatchingUp
+			}
+			r.report(ctx, state, done.incomplete)
+			if backoff = minBackoff; !done.more {
+				pause(ctx, r.every)
+			}
+		}
+	}
+}
+
+var errPaused = errors.New("the sink is paused")
+
+// prepare loads the position and the settings, unless it has done so before.
+func (r *runner) prepare(ctx context.Context) (err error) {
+	if r.spec != nil {
+		return nil
+	}
+	if r.at, err = r.load(ctx); err != nil {
+		return err
+	}
+	r.show(ctx, func(s *status) { s.stored, s.state = r.at, cmp.Or(s.state, stateStarting) })
+	if !r.context.SettingNamed("enabled").Bool() {
+		return errPaused
+	}
+	if r.author, err = authors.Parse(r.context.SettingNamed(authors.SettingPrincipal).Text()); err != nil {
+		return err
+	}
+	var get settings
+	if get, r.secrets, err = r.withSecrets(ctx, &r.context); err != nil {
+		return err
+	}
+	spec, err := r.specOf(r.context.Schema.Kind, r.context.Path, r.context.ID, get)
+	if err == nil {
+		r.spec = spec
+	}
+	return err
+}
+
+// authorized fails while the author is gone. The sink then waits, rather than pass over all that
+// nobody may see.
+func (r *runner) authorized() error {
+	if r.author.Present(r.Tree, r.Router.Decider(), r.context.Path, r.context.Schema.Kind) {
+		return nil
+	}
+	return &model.Error{Kind: model.KindDenied, Detail: "its author is removed, disabled or may no longer see it", Remedy: "set one of its settings again to become its author"}
+}
+
+func (r *runner) round(ctx context.Context) (done progress, err error) {
+	if err := r.prepare(ctx); err != nil {
+		return done, err
+	}
+	if err := r.authorized(); err != nil {
+		return done, err
+	}
+	if r.writer == nil {
+		if r.writer, err = r.destination.Open(ctx, layouts[r.data]); err != nil {
+			r.writer = nil
+			return done, err
+		}
+	}
+	before := r.at
+	if r.data == dataHistory {
+		done, err = r.sendHistory(ctx)
+	} else {
+		done.more, err = r.sendEvents(ctx)
+	}
+	// What was written before an error or a stop counts, so that it is not sent twice.
+	if uncommitted := r.commit(ctx, before); uncommitted != nil {
+		r.at, r.feed = before, nil
+		return done, cmp.Or(err, uncommitted)
+	}
+	return done, err
+}
+
+func (r *runner) commit(ctx context.Context, before position) error {
+	if err := r.writer.Flush(); err != nil {
+		return err
+	}
+	within, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(commitWithin, cancel) })()
+	// An idle sink commits nothing. The position goes first: a crash between the two may count a
+	// loss twice, but cannot hide one.
+	if before.Complete = r.at.Complete; r.at != before {
+		if err := r.save(within, r.at); err != nil {
+			return err
+		}
+	}
+	if r.feed != nil {
+		if err := r.feed.Commit(within); err != nil {
+			return err
+		}
+	}
+	if r.at.Dropped > before.Dropped {
+		r.Log.Warn("a sink has lost data", "sink", r.context.Path, "count", r.at.Dropped-before.Dropped, "last", r.at.LastDrop)
+	}
+	r.showing.Lock()
+	defer r.showing.Unlock()
+	r.status.stored = r.at
+	return nil
+}
+
+// write hands records to the destination, and counts them in p.
+func (r *runner) write(ctx context.Context, p *position, records []destination.Record) error {
+	if len(records) == 0 {
+		return nil
+	}
+	oversized, err := r.writer.Write(ctx, records)
+	if err != nil {
+		return err
+	}
+	now := model.TimeOf(r.Now())
+	p.Sent, p.LastSent = p.Sent+int64(len(records)-len(oversized)), now
+	for _, id := range oversized {
+		r.Log.Warn("a record is too large for a sink's destination", "sink", r.context.Path, "id", id)
+		p.drop(now, 1, "record %s is too large for the destination", id)
+	}
+	return nil
+}
+
+func (r *runner) disconnect() {
+	if r.writer != nil {
+		r.writer.Close()
+		r.writer = nil
+	}
+}
+
+// redact makes one line of an error, without the secrets that a server may have quoted.
+func (r *runner) redact(text string) string {
+	for _, secret := range r.secrets {
+		if secret.Text() != "" {
+			text = strings.ReplaceAll(text, secret.Text(), "(secret)")
+		}
+	}
+	return controller.Clip(strings.Join(strings.Fields(text), " "), 1000)
+}
+
+// pause waits, and reports whether ctx is still alive.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

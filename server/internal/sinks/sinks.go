@@ -1,0 +1,168 @@
+// Package sinks sends events, alerts and history to other systems. It has no queue of its own: the
+// logs and history are the queue, and each sink stores its position in them after the destination
+// has confirmed. It does not speak any protocol: package destination does.
+package sinks
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"banyan/access"
+	"banyan/doctor"
+	"banyan/model"
+	"banyan/server/internal/authors"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/eventlog"
+	"banyan/server/internal/history"
+	"banyan/server/internal/router"
+	"banyan/server/internal/search"
+	"banyan/store"
+	"banyan/tree"
+)
+
+var root = model.MustPath("/sinks")
+
+// Config is what the module needs of a node.
+type Config struct {
+	controller.Env
+	Router   *router.Router
+	Logs     *eventlog.Logs
+	Searcher *search.Searcher
+	History  *history.History
+}
+
+type sinks struct {
+	controller.Passive
+	Config
+	wake chan struct{}
+
+	mu sync.Mutex // guards seen
+	// seen is when each sink was first observed. It is taken during the commit, so that a sink that
+	// starts now misses nothing that is written after its creation was confirmed.
+	seen map[model.ContextID]beginning
+}
+
+// beginning is a moment, and the end of each log at that moment.
+type beginning struct {
+	time model.Time
+	keys [model.Logs]model.EventKey
+}
+
+// Module registers sinks with a node.
+func Module(cfg Config) controller.Module {
+	cfg.Log = cfg.Log.Named("sinks")
+	m := &sinks{Config: cfg, wake: make(chan struct{}, 1), seen: map[model.ContextID]beginning{}}
+	module := controller.Module{
+		Name: "sinks", Roots: []controller.Root{{Path: root, Label: "Sinks"}}, Observe: m.observe,
+		Tasks: []controller.Task{{Name: "sinks", Run: m.run}}, Checks: m.checks,
+	}
+	for _, schema := range schemas {
+		module.Kinds = append(module.Kinds, controller.Declaration{Schema: schema, Kind: controller.Kind{Controller: m, Implied: authors.Implied, Folder: root}})
+	}
+	return module
+}
+
+func (m *sinks) observe(changed []tree.Context, removed []tree.Tombstone) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for i := range removed {
+		if isSink(removed[i].Kind) {
+			delete(m.seen, removed[i].ID)
+			controller.Signal(m.wake)
+		}
+	}
+	for i := range changed {
+		if !isSink(changed[i].Schema.Kind) {
+			continue
+		}
+		if _, known := m.seen[changed[i].ID]; !known {
+			b := beginning{time: model.TimeOf(m.Now())}
+			for log := range b.keys {
+				b.keys[log] = m.Logs.All[log].Kept.Last()
+			}
+			m.seen[changed[i].ID] = b
+		}
+		controller.Signal(m.wake)
+	}
+}
+
+// run keeps one runner for each sink, and replaces it when the sink changes.
+func (m *sinks) run(ctx context.Context) error {
+	var all sync.WaitGroup
+	defer all.Wait()
+	runners := map[model.ContextID]*runner{}
+	for {
+		next := map[model.ContextID]*runner{}
+		for _, c := range sinksIn(m.Tree) {
+			m.mu.Lock()
+			begun, observed := m.seen[c.ID]
+			m.mu.Unlock()
+			before := runners[c.ID]
+			if before != nil && before.context.Change == c.Change {
+				next[c.ID] = before
+			} else if observed { // otherwise observe is about to wake this loop
+				within, cancel := context.WithCancel(ctx)
+				r := &runner{sinks: m, context: c, begun: begun, cancel: cancel, done: make(chan struct{})}
+				next[c.ID] = r
+				all.Go(func() {
+					defer close(r.done)
+					if before != nil {
+						<-before.done // it must not send or store anything after its successor
+					}
+					r.run(within)
+				})
+			}
+		}
+		for id, r := range runners {
+			if next[id] != r {
+				r.cancel()
+			}
+		}
+		runners = next
+		if err := m.forgetRemoved(ctx); err != nil && ctx.Err() == nil {
+			m.Log.Warn("the positions of removed sinks were not deleted", "error", err)
+		}
+		select {
+		case <-m.wake:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// forgetRemoved deletes the positions of sinks that are gone. One that a stopping runner stores
+// afterwards goes with the next change or start.
+func (m *sinks) forgetRemoved(ctx context.Context) error {
+	var changes []store.Change
+	err := m.Store.Records(ctx, space, "", func(key string, _ []byte) error {
+		if id, err := model.ParseContextID(key); err == nil && len(m.Tree.ByID(id)) == 0 {
+			changes = append(changes, store.DeleteRecord{Space: space, Key: key})
+		}
+		return nil
+	})
+	if len(changes) > 0 {
+		_, failed := m.Commits.Do(ctx, store.Commit{Class: store.ClassEvents, Changes: changes})
+		return errors.Join(err, failed)
+	}
+	return err
+}
+
+// checks reports only what is wrong.
+func (m *sinks) checks(_ context.Context, by access.Principal) (found []doctor.Finding) {
+	for _, c := range sinksIn(m.Tree) {
+		sees := func(name string) bool {
+			entity := access.Entity{Path: c.Path, Kind: c.Schema.Kind, Name: name, Sort: model.EntryVariable}
+			return m.Router.Sees(by, &c) && m.Router.Decide(by, entity, model.RightView, false).Allowed
+		}
+		if sees("detail") && m.Variable(c.Path, "state").Text() == stateFailing {
+			found = append(found, doctor.Found("sinks", doctor.Warning, "correct the cause; it continues where it stopped",
+				"%s is failing: %s", c.Path, m.Variable(c.Path, "detail").Text()))
+		}
+		if at := m.Variable(c.Path, "last_drop_time").Time(); at != 0 && sees("last_drop") && m.Now().Sub(at.Std()) < dropWarning {
+			found = append(found, doctor.Found("sinks", doctor.Warning, "see the sink's variable dropped; a longer retention bridges longer outages",
+				"%s has lost data: %s", c.Path, m.Variable(c.Path, "last_drop").Text()))
+		}
+	}
+	return found
+}
