@@ -75,10 +75,6 @@ var withSecrets = map[string][]model.Argument{
 
 	"fleet-assignment": {textArgument("sites", "/sites/*"), textArgument("file", "contexts: {/a: {kind: folder}}")},
 
-	"kafka-sink":    {textArgument("address", "127.0.0.1:1"), textArgument("username", "u")},
-	"nats-sink":     {textArgument("address", "127.0.0.1:1"), textArgument("username", "u")},
-	"postgres-sink": {textArgument("address", "127.0.0.1:1"), textArgument("username", "u")},
-
 	// No route names these channels, so they connect to nothing.
 	"webhook":      {},
 	"alertmanager": {textArgument("url", "http://127.0.0.1:1")},
@@ -189,6 +185,9 @@ func (r *running) giveSecrets(t *testing.T, found canaries) {
 			secrets[i].Value = model.String(beforeSecrets[secrets[i].Name] + secrets[i].Value.Text())
 		}
 		arguments := append(certified(t, secrets), withSecrets[kind]...)
+		if strings.HasSuffix(kind, "-sink") { // it fails at the node's own API, and shows the error
+			arguments = append(arguments, textArgument("address", r.APIAddress()), textArgument("username", "u"))
+		}
 		if kind == "exec" {
 			arguments = append(arguments, textArgument("program", addProgram(t, r.dir, "canary", "echo a=1")))
 		}

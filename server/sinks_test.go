@@ -107,7 +107,7 @@ func TestSinkSendsWhatItsAuthorSees(t *testing.T) {
 
 	for what, c := range map[string]struct {
 		err  error
-		kind model.Kind
+		kind model.ErrorKind
 	}{
 		"a directory without /system": {set(bob, "notes", "directory", model.String(t.TempDir())), model.KindDenied},
 		"a filter with configure":     {set(carol, "notes", "where", model.String("true")), model.KindDenied},

@@ -33,6 +33,8 @@ var confined = []struct {
 		"what is sealed to a recovery key has one form, and whatever opens it is checked in one place"},
 	{"github.com/xuri/excelize", []string{"yamlfile", "server/internal/reports/document"},
 		"workbooks are read in one place and written in one, so that the same rules hold for all tables"},
+	{"github.com/jackc/pgx", []string{"server/internal/sinks/destination"},
+		"PostgreSQL is a place that records are sent to; the node's own state never depends on it"},
 	{"github.com/hanwen/go-fuse", []string{"fault/disk"},
 		"a file system of our own is for tests"},
 	{module + "/fault/disk", nil,

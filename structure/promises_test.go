@@ -20,6 +20,7 @@ var promiseIDs = strings.Fields(`
 	A1 A2 A3 A4 A5 A6
 	H1 H2 H3 H4 H5 H6 H7 H8 H9
 	Q1 Q2
+	K1 K2 K3 K4
 	T1 T2 T3 T4 T5 T6 T7 T9
 	U1 U2 U3 U4 U5 U6 U7 U8 U9 U10
 	M1 M2 M3 M4

@@ -208,6 +208,11 @@ nodes:
     contexts:
       /alerts/hot: {kind: alert, watch: "/devices/sim:polls", when: value > 0, severity: critical}
 `))
+	p.at("hq", "making a token, since sessions end with a single node", func(client *Client) error {
+		made, err := client.call(t.Context(), model.MustPath("/users/admin"), "create_token", map[string]string{"name": "writer"})
+		p.tokens["hq"] = made["token"]
+		return err
+	})
 	p.addSink("wrong", "events", "guessed")
 	p.sinkShows("wrong:detail", "password authentication failed")
 	p.at("hq", "removing a sink", func(client *Client) error { return client.remove(t.Context(), model.MustPath("/sinks/wrong")) })

@@ -20,6 +20,10 @@
     ['Logs and events', 'logfile', 'Log file', 'Follow text files'],
     ['Logs and events', 'snmptrap', 'SNMP traps', 'Receive traps and informs'],
     ['Logs and events', 'flows', 'Flows', 'NetFlow, IPFIX and sFlow'],
+    ['Sinks', 'postgres-sink', 'PostgreSQL', 'A row for each record, exactly once'],
+    ['Sinks', 'kafka-sink', 'Kafka', 'JSON messages in a topic'],
+    ['Sinks', 'nats-sink', 'NATS JetStream', 'JSON messages in a stream'],
+    ['Sinks', 'parquet-sink', 'Parquet', 'Files on the node’s host'],
     ['For trying things out', 'plant', 'Plant', 'A simulated pump, meter or door'],
     ['For trying things out', 'simulator', 'Simulator', 'Test signals'],
   ] as const;

@@ -15,6 +15,7 @@ const ESSENTIAL = words(
 );
 
 const OF_PROVIDER = words('issuer client_id client_secret redirect_url groups');
+const OF_SINK = words('data directory address tls username password database table topic subject start');
 
 /** Settings that the node writes itself. */
 const INTERNAL = words(
@@ -22,7 +23,7 @@ const INTERNAL = words(
 );
 
 export const MULTILINE = words(
-  'ca certificate key template text body headers script points_yaml widgets formulas file device-profile:source',
+  'ca certificate key nats-sink:credentials template text body headers script points_yaml widgets formulas file device-profile:source',
 );
 export const CODE = words(
   'formulas query when clear unless where watch paths definitions template on_raise on_clear on_escalate',
@@ -63,7 +64,8 @@ export function arrange<T extends FieldSpec>(specs: T[]): { first: T[]; rest: T[
   const shown = specs.filter((s) => !INTERNAL.includes(s.name));
   // The few settings of a report are all essential, and in a useful order.
   if (['format', 'schedule'].every((name) => shown.some((s) => s.name === name))) return { first: shown, rest: [] };
-  const essential = specs.some((s) => s.name === 'redirect_url') ? OF_PROVIDER : ESSENTIAL;
+  const has = (name: string) => specs.some((s) => s.name === name);
+  const essential = has('redirect_url') ? OF_PROVIDER : has('data') && has('start') ? OF_SINK : ESSENTIAL;
   const first = essential.flatMap((name) => shown.filter((s) => s.name === name));
   const rest = shown.filter((s) => !first.includes(s));
   return rest.length <= 1 || first.length === 0 ? { first: [...first, ...rest], rest: [] } : { first, rest };
@@ -75,6 +77,9 @@ export function choices(spec: Pick<FieldSpec, 'name'>, kind = ''): string[] | un
   if (isReport(kind) && spec.name === 'step') return words('hour day week month none');
   if (isReport(kind) && spec.name === 'format') return words('pdf xlsx csv html');
   if (spec.name === 'severity') return kind === 'alert' ? [...SEVERITIES, 'event'] : SEVERITIES;
+  if (kind.endsWith('-sink') && spec.name === 'data') return words('events alerts history alert-log');
+  if (kind.endsWith('-sink') && spec.name === 'start') return words('oldest now');
+  if (kind === 'kafka-sink' && spec.name === 'mechanism') return words('scram-sha-512 scram-sha-256 plain');
   if (kind === 'email' && spec.name === 'tls') return words('starttls tls none');
   if (kind === 'webhook' && spec.name === 'preset') return words('banyan slack teams telegram ntfy pagerduty');
 }

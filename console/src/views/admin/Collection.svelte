@@ -33,6 +33,8 @@
   ]);
   /** A link keeps its last measurements while it is down. */
   const HEARTBEAT = ['lag', 'skew'];
+  /** A sink's lag is not a round trip. */
+  const ofSinks = $derived(spec.folder === '/sinks');
   let pages = $state(['']);
 
   const page = new Resource(async (signal): Promise<Page> => {
@@ -58,7 +60,7 @@
           <thead>
             <tr>
               <th>Name</th>{#each spec.columns as name (name)}<th class={{ right: numeric(name) }}>
-                  {CAPTIONS.get(name) ?? caption(name)}
+                  {(!ofSinks && CAPTIONS.get(name)) || caption(name)}
                 </th>{/each}
             </tr>
           </thead>
@@ -82,6 +84,8 @@
                   </span>
                   {#if child.kind === 'alert' && readings.get(child.path, 'warning')?.value}
                     <Status word="warning" text="Matches nothing" />
+                  {:else if ofSinks && Number(readings.get(child.path, 'dropped')?.value) > 0}
+                    <Status word="warning" text="Has lost data" />
                   {/if}
                 </th>
                 {#each spec.columns as name, i (name)}
@@ -96,7 +100,7 @@
                   >
                     {#if reading && isTable(reading.value)}{reading.value.rows.map((row) => row.join(' ')).join(', ') ||
                         '–'}
-                    {:else if HEARTBEAT.includes(name) && child.state !== 'up'}–
+                    {:else if HEARTBEAT.includes(name) && !ofSinks && child.state !== 'up'}–
                     {:else if reading}<Value {...reading} name={child.stale || name === 'severity' ? '' : name} />{/if}
                   </td>
                 {/each}

@@ -202,6 +202,13 @@ export const SECTIONS: Section[] = [
     kinds: ['metrics-receiver'],
     columns: ['series', 'samples', 'rejected', 'detail'],
   }),
+  folder('Node', 'Sinks', 'configure', 'Events, alerts and history sent to PostgreSQL, Kafka, NATS or Parquet files.', {
+    folder: '/sinks',
+    noun: 'sink',
+    icon: 'upload',
+    kinds: ['postgres-sink', 'kafka-sink', 'nats-sink', 'parquet-sink'],
+    columns: ['state', 'data', 'lag', 'pending', 'sent', 'dropped', 'last_error'],
+  }),
   {
     id: 'backup',
     group: 'Node',

@@ -106,24 +106,42 @@ func TestBadSettingsAreNamed(t *testing.T) {
 	}
 }
 
-func openKafka(t *testing.T, server Server) (Writer, error) {
-	d, err := Kafka(server, "events", "scram-sha-512")
+func openKafka(t *testing.T, server Server, mechanism string) (Writer, error) {
+	d, err := Kafka(server, "events", mechanism)
 	check(t, err)
 	return d.Open(t.Context(), &testLayout)
+}
+
+func TestKafkaSignIn(t *testing.T) {
+	t.Parallel()
+	for _, mechanism := range []string{"plain", "scram-sha-256", "scram-sha-512"} {
+		cluster, err := kfake.NewCluster(kfake.NumBrokers(1), kfake.SeedTopics(1, "events"), kfake.EnableSASL(), kfake.Superuser(strings.ToUpper(mechanism), "banyan", "hush"))
+		check(t, err)
+		t.Cleanup(cluster.Close)
+		server := Server{Addresses: cluster.ListenAddrs(), Username: "banyan", Password: "wrong"}
+		if _, err = openKafka(t, server, mechanism); err == nil {
+			t.Fatalf("%s: a wrong password was not reported", mechanism)
+		}
+		server.Password = "hush"
+		w, err := openKafka(t, server, mechanism)
+		check(t, err)
+		t.Cleanup(w.Close)
+		_, err = w.Write(t.Context(), testRecords(1))
+		check(t, err)
+	}
 }
 
 func TestKafkaReadByKcat(t *testing.T) {
 	t.Parallel()
 	config, ca := serverTLS()
-	cluster, err := kfake.NewCluster(kfake.NumBrokers(2), kfake.SeedTopics(4, "events"), kfake.TLS(config),
-		kfake.EnableSASL(), kfake.Superuser("SCRAM-SHA-512", "banyan", "hush"), kfake.Superuser("PLAIN", "reader", "hush"))
+	cluster, err := kfake.NewCluster(kfake.NumBrokers(2), kfake.SeedTopics(4, "events"), kfake.TLS(config))
 	check(t, err)
 	defer cluster.Close()
-	server := Server{Addresses: cluster.ListenAddrs(), TLS: true, Username: "banyan", Password: "hush"}
-	_, err = openKafka(t, server)
+	server := Server{Addresses: cluster.ListenAddrs(), TLS: true}
+	_, err = openKafka(t, server, "plain")
 	wantError(t, err, "certificate")
 	server.CA = ca
-	w, err := openKafka(t, server)
+	w, err := openKafka(t, server, "plain")
 	check(t, err)
 	defer w.Close()
 	const count = 2500
@@ -134,7 +152,7 @@ func TestKafkaReadByKcat(t *testing.T) {
 	caFile := filepath.Join(t.TempDir(), "ca.pem")
 	check(t, os.WriteFile(caFile, []byte(ca), 0o600))
 	kcat := exec.CommandContext(t.Context(), "kcat", "-C", "-b", server.Addresses[0], "-t", "events", "-e", "-q", "-f", `%k %h %s\n`,
-		"-X", "security.protocol=sasl_ssl", "-X", "ssl.ca.location="+caFile, "-X", "sasl.mechanism=PLAIN", "-X", "sasl.username=reader", "-X", "sasl.password=hush")
+		"-X", "security.protocol=ssl", "-X", "ssl.ca.location="+caFile)
 	var problems strings.Builder
 	kcat.Stderr = &problems
 	output, err := kcat.Output()
@@ -228,7 +246,7 @@ func TestParquetFilesAppearWhole(t *testing.T) {
 	dir := t.TempDir()
 	var full error
 	open := func() Writer {
-		d, err := Parquet(Files{Directory: dir, Name: "out", Owner: "one", Now: time.Now, Writable: func() error { return full }})
+		d, err := Parquet(Files{Directory: dir, Name: "out", Owner: "node/1", Now: time.Now, Writable: func() error { return full }})
 		check(t, err)
 		w, err := d.Open(t.Context(), &testLayout)
 		check(t, err)

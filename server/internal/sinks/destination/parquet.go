@@ -2,6 +2,7 @@ package destination
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"os"
@@ -45,7 +46,8 @@ func (f *Files) Open(_ context.Context, layout *Layout) (Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &parquetWriter{Files: f, schema: parquetSchema(*layout), prefix: "." + f.Owner + "-"}
+	owner := sha256.Sum256([]byte(f.Owner))
+	w := &parquetWriter{Files: f, schema: parquetSchema(*layout), prefix: fmt.Sprintf(".%x-", owner[:8])}
 	for _, entry := range entries {
 		if strings.HasPrefix(entry.Name(), w.prefix) && strings.HasSuffix(entry.Name(), ".tmp") {
 			if err := os.Remove(filepath.Join(f.Directory, entry.Name())); err != nil {
