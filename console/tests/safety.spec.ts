@@ -76,6 +76,7 @@ test('axe-core finds nothing serious in any view', async ({ net, visit }) => {
     'explore?q=flow&last=5m',
     'events',
     'reports',
+    'queues',
     'network',
     'network?section=links&context=/links/hamburg',
     'admin',

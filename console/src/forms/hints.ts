@@ -23,7 +23,7 @@ const INTERNAL = words(
 );
 
 export const MULTILINE = words(
-  'ca certificate key nats-sink:credentials template text body headers script points_yaml widgets formulas file device-profile:source',
+  'ca push_ca certificate key nats-sink:credentials template text body headers script points_yaml widgets formulas file device-profile:source',
 );
 export const CODE = words(
   'formulas query when clear unless where watch paths definitions template on_raise on_clear on_escalate',

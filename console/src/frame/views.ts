@@ -12,6 +12,7 @@ import Tree from '../views/tree/Tree.svelte';
 const Dashboards = onDemand(() => import('../views/dashboards/Dashboards.svelte'));
 const Explore = onDemand(() => import('../views/explore/Explore.svelte'));
 const Fleet = onDemand(() => import('../views/fleet/Fleet.svelte'));
+const Queues = onDemand(() => import('../views/queues/Queues.svelte'));
 const Reports = onDemand(() => import('../views/reports/Reports.svelte'));
 
 export interface View {
@@ -37,6 +38,7 @@ export const VIEWS: View[] = [
   { id: 'reports', title: 'Reports', key: 'r', group: 'Analyse', component: Reports },
 
   { id: 'network', title: 'Network', key: 'n', group: 'Manage', component: Network },
+  { id: 'queues', title: 'Queues', key: 'q', group: 'Manage', component: Queues },
   { id: 'fleet', title: 'Fleet', key: 'f', group: 'Manage', needs: 'configure', component: Fleet },
 
   { id: 'admin', title: 'Admin', key: 'd', group: 'Manage', needs: 'configure', component: Admin },

@@ -46,6 +46,7 @@ export const icons = {
   play: lucide.Play,
   refresh: lucide.RotateCw,
   remove: lucide.Trash2,
+  queues: lucide.Inbox,
   reports: lucide.FileText,
   right: lucide.ChevronRight,
   role: lucide.Shield,

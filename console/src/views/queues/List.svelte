@@ -1,0 +1,58 @@
+<script lang="ts">
+  import { Readings } from '../../api/readings.svelte';
+  import { Resource } from '../../api/resource.svelte';
+  import { find } from '../../api/tree';
+  import { title } from '../../format/paths';
+  import { route } from '../../state/route.svelte';
+  import Empty from '../../ui/Empty.svelte';
+  import Loaded from '../../ui/Loaded.svelte';
+  import Figure from './Figure.svelte';
+  import { FIGURES } from './figures';
+
+  let pages = $state(['']);
+  const page = new Resource((signal) => find({ kind: 'queue', limit: 100, after: pages.at(-1) }, signal), 10_000);
+  const readings = new Readings(() => page.value?.children.map((c) => c.path) ?? []);
+</script>
+
+<Loaded from={page}>
+  {#snippet children({ children: rows, next })}
+    {#if rows.length === 0 && pages.length === 1}
+      <Empty
+        icon="queues"
+        title="No queues"
+        text="A queue stores messages until an application takes and acknowledges them, or pushes them to a URL."
+      />
+    {:else}
+      <div class="scroll">
+        <table class="table">
+          <thead>
+            <tr>
+              <th>Queue</th><th>State</th>
+              {#each FIGURES as [name, caption] (name)}<th class="right">{caption}</th>{/each}
+              <th>Path</th>
+            </tr>
+          </thead>
+          <tbody>
+            {#each rows as queue (queue.path)}
+              {const link = $derived(route.to('queues', { queue: queue.path }))}
+              <tr class={['opens', { stale: queue.stale }]} onclick={() => route.go(link)}>
+                <th scope="row"><a href={link}>{title(queue)}</a></th>
+                <td><Figure {readings} path={queue.path} name="state" /></td>
+                {#each FIGURES as [name] (name)}<td class="right">
+                    <Figure {readings} path={queue.path} {name} />
+                  </td>{/each}
+                <td class="fill muted">{queue.path}</td>
+              </tr>
+            {/each}
+          </tbody>
+        </table>
+        {#if next || pages.length > 1}
+          <div class="row pad">
+            <button class="button" disabled={pages.length === 1} onclick={() => pages.pop()}>Previous</button>
+            <button class="button" disabled={!next} onclick={() => next && pages.push(next)}>Next</button>
+          </div>
+        {/if}
+      </div>
+    {/if}
+  {/snippet}
+</Loaded>
