@@ -75,6 +75,8 @@ var withSecrets = map[string][]model.Argument{
 
 	"fleet-assignment": {textArgument("sites", "/sites/*"), textArgument("file", "contexts: {/a: {kind: folder}}")},
 
+	"queue": {textArgument("push_url", "http://127.0.0.1:1/")}, // it stays empty, and pushes nothing
+
 	// No route names these channels, so they connect to nothing.
 	"webhook":      {},
 	"alertmanager": {textArgument("url", "http://127.0.0.1:1")},
@@ -82,7 +84,7 @@ var withSecrets = map[string][]model.Argument{
 }
 
 // beforeSecrets is what stands before a secret in settings that are more than the secret, by the setting's name.
-var beforeSecrets = map[string]string{"secrets": "a: ", "secret_headers": "X-Key: ", "secret_environment": "KEY=", "users": "v sha256 ", "secret_url": "http://127.0.0.1:1/"}
+var beforeSecrets = map[string]string{"secrets": "a: ", "secret_headers": "X-Key: ", "push_headers": "X-Key: ", "secret_environment": "KEY=", "users": "v sha256 ", "secret_url": "http://127.0.0.1:1/"}
 
 // certified gives a secret that is a private key in PEM one behind it, which may have any text before it, and adds the certificate to the settings.
 func certified(t *testing.T, secrets []model.Argument) []model.Argument {
