@@ -41,6 +41,7 @@ import (
 	"banyan/server/internal/status"
 	"banyan/server/internal/storedprofiles"
 	"banyan/server/internal/system"
+	"banyan/server/internal/tasks"
 	"banyan/server/internal/tenants"
 	"banyan/store"
 	"banyan/tree"
@@ -84,6 +85,7 @@ func (n *Node) list() []controller.Module {
 		dashboards.Module(dashboards.Config{CheckQuery: n.query.Check}),
 		queues.Module(n.env()),
 		n.status.Module(),
+		n.tasks.Module(),
 		n.fleet.Module(),
 		n.tenants.Module(),
 		sinks.Module(sinks.Config{Env: n.env(), Router: n.router, Logs: n.logs, Searcher: n.searcher, History: n.history}),
@@ -153,7 +155,9 @@ func (n *Node) compose(context.Context) error {
 		Announce: func() { n.peers.Hub.AnnounceMembers() },
 	})
 	n.fleet = fleet.New(fleet.Config{Env: env, Router: n.router, Status: n.status.Fill})
+	n.tasks = tasks.New(tasks.Config{Env: env, Router: n.router, Logs: n.logs, History: n.history, Query: n.query, Alerts: n.alerts})
 	calls := n.cluster.Calls()
+	maps.Copy(calls, n.tasks.Calls())
 	maps.Copy(calls, n.fleet.Calls())
 	n.system = system.New(system.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Authority: n.authority, Disk: n.committer, Audit: n.audit, Auth: n.auth,

@@ -33,6 +33,7 @@ import (
 	"banyan/server/internal/sso"
 	"banyan/server/internal/status"
 	"banyan/server/internal/system"
+	"banyan/server/internal/tasks"
 	"banyan/server/internal/tenants"
 	"banyan/store"
 	"banyan/tree"
@@ -79,6 +80,7 @@ type Node struct {
 	alerts      *alerts.Service
 	status      *status.Service
 	fleet       *fleet.Fleet
+	tasks       *tasks.Service
 	tenants     *tenants.Service
 	cluster     *cluster.Cluster
 	api         *api.API

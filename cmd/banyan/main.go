@@ -149,6 +149,7 @@ func newRoot(c *cli) *cobra.Command {
 	add(groupTree, newHistory(c), newQuery(c))
 	add(groupTree, newTable(c), newReport(c))
 	add(groupTree, newQueue(c))
+	add(groupTree, newTasks(c))
 	add(groupTree, newExport(c), newDiff(c), newApply(c))
 	add(groupPeople, newLinks(c), newInvite(c), newJoin(c), newInvitations(c), newNodes(c), newExports(c), newMounts(c), newUsers(c), newTokens(c), newLogin(c), newLogout(c))
 	add(groupPeople, newPasswd(c), newTotp(c))

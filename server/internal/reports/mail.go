@@ -11,9 +11,9 @@ import (
 	"banyan/model"
 	"banyan/server/internal/authors"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/cron"
 	"banyan/server/internal/notify"
 	"banyan/server/internal/reports/document"
-	"banyan/server/internal/reports/tally"
 	"banyan/tree"
 )
 
@@ -34,7 +34,7 @@ func checkDelivery(p *controller.Proposal, now time.Time) error {
 	}
 	schedule, channel := p.After(settingSchedule).Text(), p.After(settingChannel).Text()
 	if schedule != "" {
-		if _, err := tally.NextRun(schedule, now); err != nil {
+		if _, err := cron.Next(schedule, now); err != nil {
 			return inSetting(settingSchedule, err)
 		}
 	} else if channel == "" {

@@ -10,7 +10,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/controller"
-	"banyan/server/internal/reports/tally"
+	"banyan/server/internal/cron"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -153,7 +153,7 @@ func backlog(schedule string, done, now time.Time) (due []time.Time, skipped int
 		done = oldest
 	}
 	for {
-		next, err := tally.NextRun(schedule, done)
+		next, err := cron.Next(schedule, done)
 		if err != nil || next.After(now) {
 			return due, skipped, next
 		}

@@ -14,6 +14,7 @@ import (
 	"banyan/server/internal/controller"
 	"banyan/server/internal/fleet"
 	"banyan/server/internal/router"
+	"banyan/server/internal/tasks"
 	"banyan/server/internal/tenancy"
 	"banyan/tree"
 )
@@ -26,7 +27,7 @@ var NodeSchema = model.Schema{
 	}}, audit.AuditSettings, backups.BackupSettings, backups.SendSettings, auth.LimitSettings(), logSettings, fleet.SystemSettings,
 		tenancy.SystemSettings, auth.SignInSettings),
 	Functions: slices.Concat(audit.AuditFunctions, auth.SessionFunctions, router.ExplainFunctions, backups.BackupFunctions, doctorFunctions, identityFunctions,
-		cluster.Functions, fleet.SystemFunctions),
+		cluster.Functions, fleet.SystemFunctions, tasks.SystemFunctions),
 	Variables: slices.Concat([]model.Variable{
 		variableName:       {Name: "name", Type: model.TypeString, Description: "What people call the node."},
 		variableVersion:    {Name: "version", Type: model.TypeString, Description: "Of the program."},

@@ -1,4 +1,4 @@
-// Package tally has the arithmetic of reports: calendar periods and schedules in a time zone,
+// Package tally has the arithmetic of reports: calendar periods in a time zone,
 // availability, consumption from counters, and grouping of tables. It does no I/O and reads no clock.
 package tally
 
@@ -9,8 +9,6 @@ import (
 	_ "time/tzdata" // small devices often have no zone files
 
 	"banyan/model"
-
-	"github.com/adhocore/gronx"
 )
 
 // Limits of a period.
@@ -138,32 +136,4 @@ func (p Period) Name(unit string) string {
 func (p Period) String() string {
 	const layout = "2006-01-02 15:04"
 	return p.From.Format(layout) + " to " + p.Until.Format(layout)
-}
-
-// NextRun is the first time after a given one, in that one's zone, at which a cron expression of
-// five fields is due. It is calculated on the wall clock, so that a run in an hour that the clocks
-// skip or repeat happens once.
-func NextRun(schedule string, after time.Time) (time.Time, error) {
-	fields := strings.Fields(schedule)
-	named := len(fields) == 1 && strings.Contains(" @hourly @daily @weekly @monthly @yearly ", " "+fields[0]+" ")
-	if len(schedule) <= 200 && (len(fields) == 5 || named) && gronx.IsValid(schedule) {
-		wall := time.Date(after.Year(), after.Month(), after.Day(), after.Hour(), after.Minute(), 0, 0, time.UTC)
-		for range 200 { // more than the minutes of a repeated hour
-			var err error
-			if wall, err = gronx.NextTickAfter(schedule, wall, false); err != nil {
-				break
-			}
-			next := time.Date(wall.Year(), wall.Month(), wall.Day(), wall.Hour(), wall.Minute(), 0, 0, after.Location())
-			if next.Hour() == (wall.Hour()+23)%24 { // a skipped time, read as the hour before
-				next = next.Add(time.Hour)
-			}
-			if next.After(after) {
-				return next, nil
-			}
-		}
-	}
-	return time.Time{}, &model.Error{
-		Kind: model.KindInvalid, Detail: strconv.Quote(schedule[:min(len(schedule), 60)]) + " is not a schedule that ever runs",
-		Remedy: "write minute, hour, day, month and weekday, like 0 6 * * mon, or @daily",
-	}
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/server/internal/cron"
 )
 
 func at(t testing.TB, zone, text string) time.Time {
@@ -75,14 +77,14 @@ func TestAScheduleRunsOnceWhenTheClocksChange(t *testing.T) {
 			run := first
 			for day := range 3 {
 				var err error
-				if run, err = NextRun(schedule, run); err != nil || run.YearDay() != first.YearDay()+day || run.Minute() != 30 {
+				if run, err = cron.Next(schedule, run); err != nil || run.YearDay() != first.YearDay()+day || run.Minute() != 30 {
 					t.Fatalf("%v %s: run %d is at %v (%v)", start, schedule, day, run, err)
 				}
 			}
 		}
 	}
 	for _, schedule := range []string{"daily", "* * * * * *", "@everysecond", "0 0 30 2 *", "61 * * * *", "*/0 * * * *"} {
-		if next, err := NextRun(schedule, time.Unix(1e9, 0)); err == nil {
+		if next, err := cron.Next(schedule, time.Unix(1e9, 0)); err == nil {
 			t.Errorf("%q runs at %v", schedule, next)
 		}
 	}
@@ -178,7 +180,7 @@ func FuzzPeriodAndSchedule(f *testing.F) {
 				t.Errorf("%v has no days: %v", p, err)
 			}
 		}
-		if next, err := NextRun(text, now); err == nil && !next.After(now) {
+		if next, err := cron.Next(text, now); err == nil && !next.After(now) {
 			t.Errorf("the next run is at %v", next)
 		}
 	})

@@ -1,0 +1,74 @@
+package tasks
+
+import (
+	"context"
+	"crypto/sha256"
+	"sync"
+
+	"banyan/model"
+)
+
+// maxDepth is how often runs may trigger one another in a row. The depth travels with what a script
+// does: in the context of a call, in a field of an event, and beside a queue message in lineage.
+const maxDepth = 8
+
+// Events of tasks.
+const (
+	eventDefault = "task"
+	eventFailed  = "task_failed"
+	fieldRun     = "task_run"
+	fieldDepth   = "task_depth" // that a run has if the event triggers it
+)
+
+type depthKey struct{}
+
+// withDepth marks the requests of a script with the depth of the runs that they trigger.
+func withDepth(ctx context.Context, depth int) context.Context {
+	return context.WithValue(ctx, depthKey{}, depth)
+}
+
+// depthOf is 0 unless a script on this node made the request.
+func depthOf(ctx context.Context) int {
+	depth, _ := ctx.Value(depthKey{}).(int)
+	return depth
+}
+
+// maxLineage bounds the memory for messages that no task on this node ever takes.
+const maxLineage = 20_000
+
+// lineage remembers the depth of the messages that scripts have put. It goes by queue and body,
+// since a consumer can have a message before its producer learns the ID.
+type lineage struct {
+	mu     sync.Mutex // guards depths
+	depths map[[sha256.Size]byte][]int
+	size   int
+}
+
+func messageKey(queue model.Path, body string) [sha256.Size]byte {
+	return sha256.Sum256([]byte(queue.String() + " " + body))
+}
+
+func (l *lineage) note(queue model.Path, body string, depth int) {
+	key := messageKey(queue, body)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.depths == nil || l.size >= maxLineage {
+		l.depths, l.size = map[[sha256.Size]byte][]int{}, 0
+	}
+	l.depths[key], l.size = append(l.depths[key], depth), l.size+1
+}
+
+// take returns and forgets the depth of a message; 0 for one that no script has put.
+func (l *lineage) take(queue model.Path, body string) int {
+	key := messageKey(queue, body)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	depths := l.depths[key]
+	if len(depths) == 0 {
+		return 0
+	}
+	if l.depths[key], l.size = depths[1:], l.size-1; len(depths) == 1 {
+		delete(l.depths, key)
+	}
+	return depths[0]
+}
