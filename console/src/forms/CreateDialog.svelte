@@ -26,9 +26,11 @@
     /** Whether the user may choose another node. */
     anywhere?: boolean;
     preset?: Record<string, Draft>;
+    /** The link to follow afterwards. By default the context opens in the side panel. */
+    opens?: (path: string) => string;
     close: () => void;
   }
-  let { noun, site, folder, accepts, anywhere = false, preset = {}, close }: Props = $props();
+  let { noun, site, folder, accepts, anywhere = false, preset = {}, opens, close }: Props = $props();
 
   const sites = useSites();
   const action = new Action();
@@ -51,7 +53,7 @@
     const { via } = await create(path, kind.name, label, toInput(kind.settings, given(kind.settings, drafts)));
     toast(`Added ${label || name}${via?.length ? ` at ${via.at(-1)}` : ''}`);
     close();
-    route.go(route.view === 'tree' ? route.to('tree', { path }) : route.panel({ context: path }));
+    route.go(opens?.(path) ?? (route.view === 'tree' ? route.to('tree', { path }) : route.panel({ context: path })));
   }
 </script>
 

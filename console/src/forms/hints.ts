@@ -53,6 +53,7 @@ const REPORT_EXAMPLES = new Map([
 
 export function placeholder(spec: FieldSpec, kind: string): string {
   if (isReport(kind) && REPORT_EXAMPLES.has(spec.name)) return `e.g. ${REPORT_EXAMPLES.get(spec.name)}`;
+  if (kind === 'task' && spec.name === 'schedule') return 'e.g. 0 6 * * mon';
   if (kind === 'alert' && spec.name === 'when') return 'e.g. value > 80';
   const example =
     EXAMPLES.get(spec.name)?.replace(/\/(?=devices|channels)/, `${session.tenant?.path ?? ''}/`) ??
@@ -65,6 +66,7 @@ export function arrange<T extends FieldSpec>(specs: T[]): { first: T[]; rest: T[
   // The few settings of a report are all essential, and in a useful order.
   if (['format', 'schedule'].every((name) => shown.some((s) => s.name === name))) return { first: shown, rest: [] };
   const has = (name: string) => specs.some((s) => s.name === name);
+  if (has('on_event')) return { first: [], rest: shown }; // a task opens in its editor
   const essential = has('redirect_url') ? OF_PROVIDER : has('data') && has('start') ? OF_SINK : ESSENTIAL;
   const first = essential.flatMap((name) => shown.filter((s) => s.name === name));
   const rest = shown.filter((s) => !first.includes(s));

@@ -14,6 +14,7 @@ const Explore = onDemand(() => import('../views/explore/Explore.svelte'));
 const Fleet = onDemand(() => import('../views/fleet/Fleet.svelte'));
 const Queues = onDemand(() => import('../views/queues/Queues.svelte'));
 const Reports = onDemand(() => import('../views/reports/Reports.svelte'));
+const Tasks = onDemand(() => import('../views/tasks/Tasks.svelte'));
 
 export interface View {
   id: IconName;
@@ -40,8 +41,10 @@ export const VIEWS: View[] = [
   { id: 'network', title: 'Network', key: 'n', group: 'Manage', component: Network },
   { id: 'queues', title: 'Queues', key: 'q', group: 'Manage', component: Queues },
   { id: 'fleet', title: 'Fleet', key: 'f', group: 'Manage', needs: 'configure', component: Fleet },
+  { id: 'tasks', title: 'Tasks', key: 'k', group: 'Manage', needs: 'operate', component: Tasks },
 
   { id: 'admin', title: 'Admin', key: 'd', group: 'Manage', needs: 'configure', component: Admin },
 ];
 
-export const offeredViews = () => VIEWS.filter((view) => !view.needs || session.canAnywhere(view.needs));
+export const offeredViews = () =>
+  VIEWS.filter((view) => (!view.needs || session.canAnywhere(view.needs)) && !(view.id === 'tasks' && session.tenant));

@@ -162,6 +162,9 @@ func (h *host) call(ctx context.Context, address string, given script.Record) (a
 	return a, err
 }
 
+// nodeEvents are names of events that a script must not imitate, besides those of alerts.
+var nodeEvents = []string{eventlog.EventAct, eventFailed, "incident", "incident_end", "gap", "quarantine_settled", "state"}
+
 // emit stores an event of the task. Arguments other than name, severity and source become fields.
 func (h *host) emit(ctx context.Context, message string, given script.Record) (a script.Answer, err error) {
 	e := model.Event{Name: eventDefault, Severity: model.SeverityInfo, Source: h.cfg.Name, Message: message}
@@ -181,7 +184,7 @@ func (h *host) emit(ctx context.Context, message string, given script.Record) (a
 			e.Fields = append(e.Fields, model.Argument{Name: name, Value: v})
 		}
 	}
-	if e.Name == eventlog.EventAct || e.Name == eventFailed || strings.HasPrefix(e.Name, "alert_") {
+	if slices.Contains(nodeEvents, e.Name) || strings.HasPrefix(e.Name, "alert_") {
 		return a, fmt.Errorf("events named %s are written by the node", e.Name)
 	}
 	if err := e.Validate(); err != nil {

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"banyan/access"
@@ -75,6 +77,7 @@ func (h *host) find(pattern string) ([]script.Record, error) {
 	if len(found) > maxRecords {
 		return nil, fmt.Errorf("it matches more than %d variables", maxRecords)
 	}
+	slices.SortFunc(found, func(a, b script.Record) int { return strings.Compare(a["address"].Text(), b["address"].Text()) })
 	return found, nil
 }
 

@@ -1,0 +1,96 @@
+<!-- The tasks of all nodes, or the one that the route names. -->
+<script lang="ts">
+  import { Readings } from '../../api/readings.svelte';
+  import { Resource } from '../../api/resource.svelte';
+  import { find } from '../../api/tree';
+  import { title } from '../../format/paths';
+  import CreateDialog from '../../forms/CreateDialog.svelte';
+  import { openDialog } from '../../state/overlays.svelte';
+  import { route } from '../../state/route.svelte';
+  import { session } from '../../state/session.svelte';
+  import Empty from '../../ui/Empty.svelte';
+  import Icon from '../../ui/Icon.svelte';
+  import Loaded from '../../ui/Loaded.svelte';
+  import Status from '../../ui/Status.svelte';
+  import Time from '../../ui/Time.svelte';
+  import { TRIGGERS } from './task';
+  import Task from './Task.svelte';
+
+  const PAGE = 100;
+  let pages = $state(['']);
+  const page = new Resource((signal) => find({ kind: 'task', limit: PAGE, after: pages.at(-1) }, signal), 5000);
+  const readings = new Readings(() => (route.params.task ? [] : (page.value?.children.map((c) => c.path) ?? [])));
+  const text = (path: string, name: string) => String(readings.get(path, name)?.value ?? '');
+  const triggers = (path: string) =>
+    [...TRIGGERS].filter(([name]) => text(path, name)).map(([name, caption]) => `${caption} ${text(path, name)}`);
+
+  const add = () =>
+    openDialog(CreateDialog, {
+      noun: 'task',
+      site: '/',
+      folder: '/tasks',
+      anywhere: true,
+      accepts: (kind) => kind.name === 'task',
+      opens: (task) => route.to('tasks', { task }),
+    });
+</script>
+
+{#if route.params.task}
+  {#key route.params.task}<Task path={route.params.task} />{/key}
+{:else}
+  <div class="view">
+    <div class="bar">
+      <h1 class="grow">Tasks</h1>
+      {#if session.canAnywhere('configure')}
+        <button class="button primary" onclick={add}><Icon name="add" />Add task</button>
+      {/if}
+    </div>
+    <Loaded from={page}>
+      {#snippet children({ children: rows, next })}
+        {#if rows.length === 0}
+          <Empty
+            icon="tasks"
+            title="No tasks"
+            text="A task is a script that runs on request, on a schedule, or for each event, alert or queue message."
+          />
+        {:else}
+          <div class="scroll">
+            <table class="table">
+              <thead>
+                <tr><th>Task</th><th>State</th><th>Triggers</th><th>Last run</th><th>Next run</th><th>Detail</th></tr>
+              </thead>
+              <tbody>
+                {#each rows as task (task.path)}
+                  {const link = $derived(route.to('tasks', { task: task.path }))}
+                  {const state = $derived(task.stale ? 'stale' : text(task.path, 'state'))}
+                  <tr class={['opens', { stale: task.stale }]} onclick={() => route.go(link)}>
+                    <th scope="row"><a href={link}>{title(task)}</a> <span class="muted">{task.path}</span></th>
+                    <td>
+                      {#if state}<Status word={state} />{/if}
+                    </td>
+                    <td>{triggers(task.path).join(', ') || (state ? 'On request' : '')}</td>
+                    <td><Time at={text(task.path, 'last_run')} /></td>
+                    <td><Time at={text(task.path, 'next_run')} /></td>
+                    <td class="fill">
+                      {text(task.path, 'problem') ||
+                        ['running', 'waiting']
+                          .filter((name) => Number(text(task.path, name)))
+                          .map((name) => `${text(task.path, name)} ${name}`)
+                          .join(', ')}
+                    </td>
+                  </tr>
+                {/each}
+              </tbody>
+            </table>
+            {#if next || pages.length > 1}
+              <div class="row pad">
+                <button class="button" disabled={pages.length === 1} onclick={() => pages.pop()}>Previous</button>
+                <button class="button" disabled={!next} onclick={() => next && pages.push(next)}>Next</button>
+              </div>
+            {/if}
+          </div>
+        {/if}
+      {/snippet}
+    </Loaded>
+  </div>
+{/if}
