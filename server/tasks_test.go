@@ -47,6 +47,7 @@ func (u taskUser) create(path, kind string, settings ...string) {
 	if _, err := u.try(controller.OpCreate, path, kind, settings...); err != nil {
 		u.t.Fatal(err)
 	}
+	u.until(func() (string, bool) { _, there := u.node.Tree().Lookup(model.MustPath(path)); return "absent", there })
 }
 
 func (u taskUser) set(path, name string, v model.Value) {
