@@ -183,6 +183,8 @@ func forbiddenInside(e edge) string {
 		return "" // a package's own outside test; child to parent
 	case strings.HasPrefix(e.to, e.from+"/internal/"):
 		return "" // its own inside, which the Go tool closes to all others
+	case strings.HasPrefix(e.from, "devices/") && strings.HasPrefix(e.to, "devices/internal/"):
+		return "" // code that several drivers share, and that the scheduler does not need
 	case e.generated:
 		return "" // generated messages contain each other, and what converts them stands above them
 	case e.test && strings.HasPrefix(e.to, e.from+"/"):

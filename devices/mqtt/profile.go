@@ -1,11 +1,11 @@
 package mqtt
 
 import (
-	"encoding/json"
 	"slices"
 	"strings"
 	"time"
 
+	"banyan/devices/internal/mapping"
 	"banyan/model"
 	"banyan/profiles"
 
@@ -32,11 +32,6 @@ type (
 	}
 )
 
-const (
-	textPlace = "${value}"
-	jsonPlace = "${json}"
-)
-
 // layout is what a profile means to this driver.
 type layout struct {
 	points []*point
@@ -50,11 +45,9 @@ type tableLayout struct {
 }
 
 type point struct {
-	*profiles.Point
+	mapping.Point
 	keys  pointKeys
 	topic pattern
-	path  *jsonpath.Path
-	zone  *time.Location // nil where none is given
 }
 
 // Check reads the keys of MQTT in a profile.
@@ -113,17 +106,18 @@ func openLevels(topic string) []string {
 }
 
 func checkPoint(p *profiles.Point, o *optionKeys) *point {
-	made := &point{Point: p, zone: o.zone, keys: pointKeys{QoS: 1, Write: textPlace}}
+	made := &point{Point: mapping.Point{Point: p, Zone: o.zone}, keys: pointKeys{QoS: 1, Write: mapping.TextPlace}}
 	if !p.Source.Decode(&made.keys) {
 		return made
 	}
 	k := &made.keys
+	made.NoValue = k.NoValue
 	var err error
 	if made.topic, err = parsePattern(o.Prefix + k.Topic); err != nil || strings.ContainsAny(o.Prefix+k.Topic, "+#") {
 		p.Source.Fault("topic", "write a topic, like plant/press/temperature", "%.80q is no topic", o.Prefix+k.Topic)
 	}
 	if k.Path != "" {
-		if made.path, err = jsonpath.Parse(k.Path); err != nil {
+		if made.Path, err = jsonpath.Parse(k.Path); err != nil {
 			p.Source.Fault("path", "write a JSONPath, like $.temperature or $.values[0]", "%v", err)
 		}
 	}
@@ -154,11 +148,5 @@ func (p *point) checkWrite() {
 	if _, err := parsePattern(k.Set); err != nil || strings.ContainsAny(k.Set, "+#") {
 		p.Source.Fault("set", "write a topic", "%.80q is no topic", k.Set)
 	}
-	trial := strings.ReplaceAll(strings.ReplaceAll(k.Write, jsonPlace, "0"), textPlace, "0")
-	switch {
-	case !strings.Contains(k.Write, textPlace) && !strings.Contains(k.Write, jsonPlace):
-		p.Source.Fault("payload", "put ${value} or ${json} where the value is to stand", "the payload does not hold the value")
-	case strings.HasPrefix(strings.TrimSpace(k.Write), "{") && !json.Valid([]byte(trial)):
-		p.Source.Fault("payload", "write {\"name\": ${json}}", "the payload is no JSON")
-	}
+	p.CheckTemplate(k.Write)
 }

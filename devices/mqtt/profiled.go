@@ -1,13 +1,12 @@
 package mqtt
 
 import (
-	"encoding/json"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"banyan/devices"
+	"banyan/devices/internal/mapping"
 	"banyan/model"
 )
 
@@ -85,11 +84,11 @@ func (r *row) publish(readings []devices.Update) {
 }
 
 func (v *profiled) take(publish devices.Publisher, m message, _ func(send)) outcome {
-	content := &content{message: m}
+	content := &mapping.Content{Payload: m.payload, TooLarge: m.tooLarge()}
 	result := taken
 	var own []devices.Update
 	for i, p := range v.layout.points {
-		if _, fits := p.topic.match(m.topic); !fits || p.silent(content) {
+		if _, fits := p.topic.match(m.topic); !fits || p.Silent(content) {
 			continue
 		}
 		u, ok := p.reading(content, variablesOwn+i, m, v.last[i])
@@ -108,12 +107,12 @@ func (v *profiled) take(publish devices.Publisher, m message, _ func(send)) outc
 	return result
 }
 
-func (v *profiled) takeRow(t int, content *content, m message) outcome {
+func (v *profiled) takeRow(t int, content *mapping.Content, m message) outcome {
 	table := &v.layout.tables[t]
 	result := taken
 	for c, p := range table.columns {
 		name, fits := p.topic.match(m.topic)
-		if !fits || p.silent(content) {
+		if !fits || p.Silent(content) {
 			continue
 		}
 		key := table.name + "\x00" + name
@@ -188,11 +187,10 @@ func (v *profiled) write(at []string, variable string, index int, value model.Va
 }
 
 func (p *point) write(value model.Value, row string) (send, error) {
-	text, encoded, err := p.texts(value)
+	text, err := p.Render(p.keys.Write, value)
 	if err != nil {
 		return send{}, err
 	}
-	payload := strings.NewReplacer(jsonPlace, encoded, textPlace, text).Replace(p.keys.Write)
 	levels, names := strings.Split(p.keys.Set, "/"), strings.Split(row, "/")
 	for i, level := range levels {
 		if p.topic.open > 0 && len(openLevels(level)) > 0 && len(names) > 0 {
@@ -200,29 +198,7 @@ func (p *point) write(value model.Value, row string) (send, error) {
 		}
 	}
 	topic := strings.Join(levels, "/")
-	return send{topic: topic, payload: []byte(payload), qos: byte(p.keys.QoS), retain: p.keys.Retain}, nil
-}
-
-// texts are a value as text and as JSON, in the numbers of the device.
-func (p *point) texts(value model.Value) (text, encoded string, err error) {
-	switch {
-	case value.Type() == model.TypeBool:
-		text = strconv.FormatBool(value.Bool())
-		return text, text, nil
-	case value.Type() == model.TypeString && p.Values == nil:
-		quoted, err := json.Marshal(value.Text())
-		return value.Text(), string(quoted), err
-	case value.Type() == model.TypeString, value.Type() == model.TypeInt64 && p.Scale == 1 && p.Offset == 0:
-		raw, err := p.RawInt(value)
-		text = strconv.FormatInt(raw, 10)
-		return text, text, err
-	}
-	raw, err := p.Raw(value)
-	if err != nil {
-		return "", "", err
-	}
-	text = strconv.FormatFloat(raw, 'f', -1, 64)
-	return text, text, nil
+	return send{topic: topic, payload: []byte(text), qos: byte(p.keys.QoS), retain: p.keys.Retain}, nil
 }
 
 // forget keeps the rows that were told.

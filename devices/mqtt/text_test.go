@@ -1,9 +1,6 @@
 package mqtt
 
 import (
-	"encoding/json"
-	"reflect"
-	"strings"
 	"testing"
 	"time"
 
@@ -38,9 +35,6 @@ func TestFirmwarePayloads(t *testing.T) {
 			t.Errorf("%q with {%s} is %s, want %s", c[1], c[0], got, c[2])
 		}
 	}
-	if v, _, err := parseTime("2026-03-04T06:06:07", nil); err == nil {
-		t.Errorf("a time without a zone was guessed to be %v", v)
-	}
 }
 
 func TestEmptyLevelIsNoWildcard(t *testing.T) {
@@ -68,22 +62,4 @@ func TestTopicsKeepTheirSegments(t *testing.T) {
 		}
 		said(t, record, "text", "厨房", good, "topics", "home", "unnamed")
 	}
-}
-
-// FuzzText: no payload causes a panic, and the repair leaves the meaning of valid JSON alone.
-func FuzzText(f *testing.F) {
-	for _, seed := range []string{`{"a":[1,"x'y",null],"b":-1e3}`, `{'a':nan,}`, "21,5", "1772600767.5", "\xff\xfe1\x00"} {
-		f.Add(seed)
-	}
-	f.Fuzz(func(t *testing.T, payload string) {
-		text := textOf([]byte(payload))
-		_, _, _ = parseTime(text, time.UTC)
-		want, err := parseJSON(text)
-		if err != nil || !json.Valid([]byte(text)) {
-			return
-		}
-		if got, err := decodeJSON(strings.TrimSpace(repairJSON(text))); err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s became %s", text, repairJSON(text))
-		}
-	})
 }

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"banyan/devices"
+	"banyan/devices/internal/mapping"
 	"banyan/model"
 )
 
@@ -216,7 +217,7 @@ func readings(m message) []devices.Update {
 	case len(m.payload) > maxTextBytes:
 		text.Quality = model.Quality{Level: model.Uncertain, Reason: model.ReasonRange}
 	default:
-		if f, err := strconv.ParseFloat(plainNumber(textOf(m.payload)), 64); err == nil && !math.IsInf(f, 0) && !math.IsNaN(f) {
+		if f, err := strconv.ParseFloat(mapping.PlainNumber(mapping.Text(m.payload)), 64); err == nil && !math.IsInf(f, 0) && !math.IsNaN(f) {
 			number.Value, number.Quality = model.Float64(f), model.QualityGood
 		}
 	}

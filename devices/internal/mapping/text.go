@@ -1,4 +1,4 @@
-package mqtt
+package mapping
 
 import (
 	"encoding/json"
@@ -17,8 +17,8 @@ import (
 
 // Payloads as firmware writes them. Whatever could mean two things is refused, never guessed.
 
-// textOf is a payload as UTF-8, without a byte order mark, padding and the terminator of a C string.
-func textOf(payload []byte) string {
+// Text is a payload as UTF-8, without a byte order mark, padding and the terminator of a C string.
+func Text(payload []byte) string {
 	if decoded, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), payload); err == nil {
 		payload = decoded
 	}
@@ -39,9 +39,9 @@ var (
 	thousands    = regexp.MustCompile(`^[-+]?[1-9]\d{0,2},\d{3}$`)
 )
 
-// plainNumber rewrites a number for strconv: without quotes, with a decimal point, in base 10. It
+// PlainNumber rewrites a number for strconv: without quotes, with a decimal point, in base 10. It
 // leaves 1,234 alone, which may be a thousand times 1.234.
-func plainNumber(text string) string {
+func PlainNumber(text string) string {
 	text = unquoted(text)
 	if digits, hex := strings.CutPrefix(strings.ToLower(text), "0x"); hex {
 		if whole, err := strconv.ParseUint(digits, 16, 64); err == nil {
@@ -112,7 +112,7 @@ func repairJSON(text string) string {
 // parseTime reads ISO 8601, or a number since 1970 whose unit follows from its size. A time without an
 // offset needs a zone. One before 2000 is uncertain: the device's clock is not set, or it is an uptime.
 func parseTime(text string, zone *time.Location) (model.Value, model.Quality, error) {
-	t, ok := epoch(plainNumber(text))
+	t, ok := epoch(PlainNumber(text))
 	text = strings.Replace(unquoted(text), " ", "T", 1)
 	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05 Z07:00", "2006-01-02T15:04:05 Z0700"} {
 		if parsed, err := time.Parse(layout, text); err == nil {

@@ -1,0 +1,213 @@
+// Package mapping turns the messages of devices into values, for the drivers that receive text or
+// JSON. It does not know how a message arrived.
+package mapping
+
+import (
+	"encoding/json"
+	"errors"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"banyan/model"
+	"banyan/profiles"
+
+	"github.com/theory/jsonpath"
+)
+
+// Qualities of a point that could not be read, and of one that the device does not have.
+var (
+	Unreadable  = model.Quality{Level: model.Bad, Reason: model.ReasonFailed}
+	Unsupported = model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}
+)
+
+// Placeholders in the template of a payload that sets a point.
+const (
+	TextPlace = "${value}"
+	JSONPlace = "${json}"
+)
+
+// Content is a payload, parsed as JSON at most once.
+type Content struct {
+	Payload  []byte
+	TooLarge bool // the payload was dropped because of its size
+
+	parsed bool
+	value  any
+	err    error
+}
+
+func (c *Content) json() (any, error) {
+	switch {
+	case c.TooLarge:
+		return nil, errors.New("the payload is too large")
+	case !c.parsed:
+		c.value, c.err = parseJSON(Text(c.Payload))
+		c.parsed = true
+	}
+	return c.value, c.err
+}
+
+// Point is a point of a profile and its place in a payload.
+type Point struct {
+	*profiles.Point
+	Path    *jsonpath.Path // nil if the whole payload is the value
+	NoValue []string       // texts or numbers that mean "no value"
+	Zone    *time.Location // of times without an offset; nil refuses them
+}
+
+// Silent reports whether a payload omits the point. Devices leave unchanged fields out of their
+// JSON, or send several types of message.
+func (p *Point) Silent(c *Content) bool {
+	if p.Path == nil {
+		return false
+	}
+	parsed, err := c.json()
+	return err == nil && len(p.Path.Select(parsed)) == 0
+}
+
+// Value returns the point's value in a payload. It has none if the payload says so, or if it cannot
+// be understood, in which case ok is false.
+func (p *Point) Value(c *Content) (value model.Value, quality model.Quality, ok bool) {
+	text, found := p.find(c)
+	if !found || c.TooLarge || max(len(text), len(c.Payload)) > model.MaxValueBytes {
+		return model.Value{}, Unreadable, false
+	}
+	if p.isMarker(text) {
+		return model.Value{}, Unsupported, true
+	}
+	value, quality, err := p.parse(text, c.Payload)
+	if err != nil {
+		return model.Value{}, Unreadable, false
+	}
+	return value, quality, true
+}
+
+// Render fills a template with a value.
+func (p *Point) Render(template string, value model.Value) (string, error) {
+	text, encoded, err := p.texts(value)
+	return strings.NewReplacer(JSONPlace, encoded, TextPlace, text).Replace(template), err
+}
+
+// CheckTemplate reports the mistakes in the key payload of a profile's point.
+func (p *Point) CheckTemplate(template string) {
+	trial := strings.NewReplacer(JSONPlace, "0", TextPlace, "0").Replace(template)
+	switch {
+	case trial == template:
+		p.Source.Fault("payload", "put ${value} or ${json} where the value is to stand", "the payload does not hold the value")
+	case strings.HasPrefix(strings.TrimSpace(template), "{") && !json.Valid([]byte(trial)):
+		p.Source.Fault("payload", "write {\"name\": ${json}}", "the payload is no JSON")
+	}
+}
+
+// find is the text of a point: the payload, or what the path selects in it.
+func (p *Point) find(c *Content) (string, bool) {
+	if p.Path == nil {
+		return Text(c.Payload), true
+	}
+	parsed, err := c.json()
+	if err != nil {
+		return "", false
+	}
+	nodes := p.Path.Select(parsed)
+	if len(nodes) == 0 {
+		return "", false
+	}
+	switch v := nodes[0].(type) {
+	case string:
+		return v, true
+	case json.Number:
+		return v.String(), true
+	case bool:
+		return strconv.FormatBool(v), true
+	case nil:
+		return "", false
+	}
+	encoded, err := json.Marshal(nodes[0])
+	return string(encoded), err == nil
+}
+
+var truths = map[string]bool{
+	"true": true, "on": true, "1": true, "yes": true, "open": true, "online": true,
+	"false": false, "off": false, "0": false, "no": false, "closed": false, "offline": false,
+}
+
+// parse makes a value of a text.
+func (p *Point) parse(text string, payload []byte) (model.Value, model.Quality, error) {
+	switch p.Type {
+	case model.TypeBytes:
+		return model.Bytes(payload), model.QualityGood, nil
+	case model.TypeBool:
+		if truth, known := truths[strings.ToLower(unquoted(text))]; known {
+			return model.Bool(truth), model.QualityGood, nil
+		}
+	case model.TypeString:
+		if p.Values == nil {
+			return model.String(text), model.QualityGood, nil
+		}
+	case model.TypeTime:
+		return parseTime(text, p.Zone)
+	}
+	text = p.number(text)
+	if whole, err := strconv.ParseInt(text, 10, 64); err == nil {
+		return p.ConvertInt(whole)
+	}
+	number, err := strconv.ParseFloat(text, 64)
+	if err != nil || math.IsInf(number, 0) {
+		return model.Value{}, model.QualityGood, model.Errorf(model.KindInvalid, "%.80q is no number", text)
+	}
+	return p.Convert(number)
+}
+
+// number rewrites a text for strconv. It may be one of the point's named values, a switch position, or
+// followed by the point's unit.
+func (p *Point) number(text string) string {
+	text = unquoted(text)
+	if p.Unit != "" && p.Scale == 1 && p.Offset == 0 {
+		text = strings.TrimSuffix(text, p.Unit)
+	}
+	plain := PlainNumber(text)
+	if _, err := strconv.ParseFloat(plain, 64); err == nil {
+		return plain
+	}
+	if p.Values != nil {
+		if raw, err := p.RawInt(model.String(text)); err == nil {
+			return strconv.FormatInt(raw, 10)
+		}
+		return text
+	}
+	return map[string]string{"true": "1", "on": "1", "false": "0", "off": "0"}[strings.ToLower(text)]
+}
+
+// isMarker reports whether a text is one of the point's "no value" markers, as text or as a number.
+func (p *Point) isMarker(text string) bool {
+	return slices.ContainsFunc(p.NoValue, func(marker string) bool {
+		a, errA := strconv.ParseFloat(PlainNumber(marker), 64)
+		b, errB := strconv.ParseFloat(p.number(text), 64)
+		return marker == unquoted(text) || errA == nil && errB == nil && a == b
+	})
+}
+
+// texts are a value as text and as JSON, in the numbers of the device.
+func (p *Point) texts(value model.Value) (text, encoded string, err error) {
+	switch {
+	case value.Type() == model.TypeBool:
+		text = strconv.FormatBool(value.Bool())
+		return text, text, nil
+	case value.Type() == model.TypeString && p.Values == nil:
+		quoted, err := json.Marshal(value.Text())
+		return value.Text(), string(quoted), err
+	case value.Type() == model.TypeString, value.Type() == model.TypeInt64 && p.Scale == 1 && p.Offset == 0:
+		raw, err := p.RawInt(value)
+		text = strconv.FormatInt(raw, 10)
+		return text, text, err
+	}
+	raw, err := p.Raw(value)
+	if err != nil {
+		return "", "", err
+	}
+	text = strconv.FormatFloat(raw, 'f', -1, 64)
+	return text, text, nil
+}

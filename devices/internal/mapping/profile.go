@@ -1,0 +1,105 @@
+package mapping
+
+import (
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/profiles"
+
+	"github.com/theory/jsonpath"
+)
+
+// Profiles is where a driver finds device profiles.
+type Profiles interface {
+	Profile(kind, name string) (*profiles.Profile, error)
+}
+
+// Find returns the profile that a device's setting names.
+func Find(in Profiles, kind, name string) (*profiles.Profile, error) {
+	if in == nil {
+		return nil, devices.BadSetting(devices.SettingProfile, "this node has no profiles")
+	}
+	p, err := in.Profile(kind, name)
+	if err != nil {
+		return nil, &model.Error{Kind: model.KindInvalid, Name: devices.SettingProfile, Err: err}
+	}
+	return p, nil
+}
+
+// Keys are what a driver has read from a point of a profile.
+type Keys struct {
+	Key     string // of the messages that carry the point; empty for all
+	Path    string
+	NoValue []string
+	Expire  time.Duration
+}
+
+// Mapped is a point that a View reads.
+type Mapped struct {
+	Point
+	Key    string
+	expire time.Duration
+}
+
+// layout is what a profile means to a View.
+type layout struct {
+	points []*Mapped
+	time   *Point // the message's own timestamp; nil if it has none
+}
+
+// Check reads a profile for a View. keys decodes the driver's own keys of each point.
+func Check(p *profiles.Profile, keys func(*profiles.Point) Keys) {
+	var options struct {
+		Time     string `profile:"time"`
+		Timezone string `profile:"timezone"`
+	}
+	p.Options.Decode(&options)
+	var zone *time.Location
+	if options.Timezone != "" {
+		var err error
+		if zone, err = time.LoadLocation(options.Timezone); err != nil {
+			p.Options.Fault("timezone", "write a zone like Europe/Berlin or UTC", "there is no time zone %.80q", options.Timezone)
+		}
+	}
+	l := &layout{}
+	if options.Time != "" {
+		l.time = &Point{Point: &profiles.Point{Type: model.TypeTime}, Path: checkPath(&p.Options, "time", options.Time), Zone: zone}
+	}
+	for i := range p.Points {
+		point := &p.Points[i]
+		k := keys(point)
+		if point.Type == model.TypeNone {
+			point.Type = model.TypeFloat64
+		}
+		switch {
+		case point.Rate:
+			point.Source.Fault("rate", "leave it out", "this driver computes no rates")
+		case point.Type == model.TypeBytes && k.Path != "":
+			point.Source.Fault("type", "leave path out", "only a whole payload can be read as bytes")
+		case k.Expire < 0:
+			point.Source.Fault("expire", "write a duration, like 10m", "it is negative")
+		}
+		l.points = append(l.points, &Mapped{Point{point, checkPath(&point.Source, "path", k.Path), k.NoValue, zone}, k.Key, k.Expire})
+	}
+	RefuseTables(p)
+	p.Driver = l
+}
+
+// RefuseTables is for the Check of a driver that has no tables.
+func RefuseTables(p *profiles.Profile) {
+	for i := range p.Tables {
+		p.Tables[i].Source.Fault("columns", "use points", "the %s driver has no tables", p.Kind)
+	}
+}
+
+func checkPath(source *profiles.Source, key, text string) *jsonpath.Path {
+	if text == "" {
+		return nil
+	}
+	path, err := jsonpath.Parse(text)
+	if err != nil {
+		source.Fault(key, "write a JSONPath, like $.temperature or $.values[0]", "%v", err)
+	}
+	return path
+}
