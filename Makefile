@@ -100,6 +100,11 @@ peers-long:
 test: peers clients/typescript/node_modules/.package-lock.json ## run the everyday tests; first lists and installs the packages they need
 	@tools/run-tests short
 
+# The OPC UA server that the opcua driver is tested against.
+devices/opcua/testdata/server/node_modules/.package-lock.json: devices/opcua/testdata/server/package-lock.json
+	cd devices/opcua/testdata/server && npm ci && touch node_modules/.package-lock.json
+test-long: devices/opcua/testdata/server/node_modules/.package-lock.json
+
 .PHONY: test-long
 test-long: peers-long clients/typescript/node_modules/.package-lock.json faults ## run the long tests: power cuts, kills, attacks, browsers, injected bugs
 	@tools/run-tests long

@@ -1,0 +1,187 @@
+// Package opcua is a client of OPC UA servers: it browses, subscribes and writes. The binary protocol
+// and its cryptography are those of gopcua; whether a server is trusted is decided here.
+package opcua
+
+import (
+	"cmp"
+	"net/url"
+	"strings"
+	"time"
+
+	"banyan/devices"
+	"banyan/devices/internal/mapping"
+	"banyan/model"
+	"banyan/profiles"
+
+	"github.com/gopcua/opcua/ua"
+)
+
+// Kind is the driver's kind.
+const Kind = "opcua"
+
+const (
+	maxNodes      = 20_000
+	objectsFolder = "i=85"
+)
+
+const (
+	variableSecurity = iota
+	variableMonitored
+	variableTruncated
+	variablesOwn
+)
+
+const (
+	functionBrowse = iota
+	functionCertificates
+)
+
+func text(name, standard, description string) model.Setting {
+	return model.Setting{Name: name, Type: model.TypeString, Default: model.String(standard), Right: model.RightConfigure, Description: description}
+}
+
+var schema = &model.Schema{
+	Kind: Kind, Description: "An OPC UA server, such as a PLC.",
+	Settings: []model.Setting{
+		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "The server, like opc.tcp://plc.example.com:4840."},
+		text("security", "encrypt", "encrypt, sign or none."),
+		text("server_fingerprint", "", "SHA-256 fingerprint of the server's certificate. Until it is trusted, last_error shows it."),
+		text("user", "", "The user name; empty for anonymous access."),
+		{Name: "password", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "The user's password."},
+		text(devices.SettingProfile, "", "The device profile. Without one, the server's variables are discovered."),
+		text("nodes", "", "Without a profile: IDs of the objects to discover, separated by commas. Empty is the folder Objects."),
+		{Name: "max_nodes", Type: model.TypeInt64, Default: model.Int64(2000), Right: model.RightConfigure,
+			Description: "How many objects and variables are discovered at most, 1 to 20000."},
+		{Name: "interval", Type: model.TypeDuration, Default: model.Duration(time.Second), Right: model.RightConfigure,
+			Description: "How often the server samples values and reports changes, 10ms to 10s."},
+		text("security_policy", "auto", "auto takes the strongest of Aes256_Sha256_RsaPss, Basic256Sha256 and Aes128_Sha256_RsaOaep."),
+		text(devices.SettingCA, "", "Instead of server_fingerprint: PEM text of the authorities that may have signed the server's certificate."),
+		text(devices.SettingClientCertificate, "", "PEM text of an RSA application certificate; empty for one that the node generates."),
+		{Name: devices.SettingClientKey, Type: model.TypeString, Secret: true, Right: model.RightConfigure,
+			Description: "PEM text of that certificate's private key, not encrypted."},
+	},
+	Variables: []model.Variable{
+		variableSecurity:  {Name: "secured_by", Type: model.TypeString, Description: "The security policy and mode of the session."},
+		variableMonitored: {Name: "monitored", Type: model.TypeInt64, Description: "How many variables the server reports."},
+		variableTruncated: {Name: "truncated", Type: model.TypeBool, Description: "Whether discovery stopped at max_nodes or at its depth limit."},
+	},
+	Functions: []model.Function{
+		functionBrowse: {Name: "browse", Right: model.RightConfigure, Idempotent: true, Description: "Lists the children of a node of the server.",
+			Parameters: []model.Field{{Name: "node", Type: model.TypeString, Optional: true, Description: "Its ID; by default the folder Objects."}},
+			Results:    []model.Field{{Name: "children", Type: model.TypeTable, Description: "Name, class and node ID of each."}}},
+		functionCertificates: {Name: "certificates", Right: model.RightConfigure, Idempotent: true,
+			Description: "Shows the client certificate, for the server's trust list.",
+			Results: []model.Field{
+				{Name: "certificate", Type: model.TypeString, Description: "As PEM text."},
+				{Name: "thumbprint", Type: model.TypeString, Description: "Its SHA-1 thumbprint, by which servers list it."},
+			}},
+	},
+}
+
+// Driver opens OPC UA clients.
+type Driver struct {
+	Profiles mapping.Profiles
+	// Dir holds the generated client certificate. If it is empty, each device generates its own.
+	Dir string
+}
+
+var _ devices.Confidant = Driver{}
+
+// Kind is "opcua".
+func (Driver) Kind() string { return Kind }
+
+// Schema declares what all such devices have.
+func (Driver) Schema() *model.Schema { return schema }
+
+// SecretsGoBy names the settings that decide who receives the password.
+func (Driver) SecretsGoBy() []string {
+	return []string{"url", "security", "security_policy", "server_fingerprint", devices.SettingCA}
+}
+
+// Open validates the settings.
+func (d Driver) Open(s devices.Settings) (devices.Device, error) {
+	address := s["url"].Text()
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme != "opc.tcp" || u.User != nil {
+		return nil, devices.BadSetting("url", "write opc.tcp://HOST:PORT, and give credentials in user and password")
+	}
+	endpoint, err := devices.ParseEndpoint("url", u.Host, 4840)
+	if err != nil {
+		return nil, err
+	}
+	made := &device{
+		server: server{url: address, endpoint: endpoint}, shape: schema, turn: make(chan struct{}, 1),
+		interval: s["interval"].Duration(), maxNodes: int(s["max_nodes"].Int64()),
+	}
+	switch {
+	case made.interval < 10*time.Millisecond || made.interval > 10*time.Second:
+		return nil, devices.BadSetting("interval", "%s is outside of 10ms to 10s", made.interval)
+	case made.maxNodes < 1 || made.maxNodes > maxNodes:
+		return nil, devices.BadSetting("max_nodes", "%d is outside of 1 to %d", made.maxNodes, maxNodes)
+	}
+	if err := made.server.configure(s, d.Dir); err != nil {
+		return nil, err
+	}
+	return made, d.choosePoints(made, s[devices.SettingProfile].Text(), s["nodes"].Text())
+}
+
+func (d Driver) choosePoints(made *device, profile, nodes string) (err error) {
+	if profile != "" {
+		if nodes != "" {
+			return devices.BadSetting("nodes", "give either profile or nodes")
+		}
+		if made.profile, err = mapping.Find(d.Profiles, Kind, profile); err == nil {
+			made.shape = made.profile.Schema(schema)
+		}
+		return err
+	}
+	for root := range strings.SplitSeq(cmp.Or(nodes, objectsFolder), ",") {
+		root = strings.TrimSpace(root)
+		if err := checkNodeID(root); err != nil {
+			return devices.BadSetting("nodes", "%v", err)
+		}
+		made.roots = append(made.roots, root)
+	}
+	return nil
+}
+
+// Check reads the keys of this driver in a profile.
+func Check(p *profiles.Profile) {
+	p.Options.Decode(&struct{}{})
+	mapping.RefuseTables(p)
+	for i := range p.Points {
+		point := &p.Points[i]
+		var keys struct {
+			Node string `profile:"node,required"`
+		}
+		if point.Type == model.TypeNone {
+			point.Type = model.TypeFloat64
+		}
+		if !point.Source.Decode(&keys) {
+			continue
+		}
+		if err := checkNodeID(keys.Node); err != nil {
+			point.Source.Fault("node", "copy it from the function browse", "%v", err)
+		}
+		if point.Rate {
+			point.Source.Fault("rate", "leave it out", "this driver computes no rates")
+		}
+		point.Driver = keys.Node
+	}
+}
+
+// checkNodeID checks the syntax of a node ID without knowing the server's namespaces.
+func checkNodeID(text string) error {
+	namespace, _, _ := strings.Cut(strings.TrimPrefix(text, "nsu="), ";")
+	_, err := parseNodeID(text, []string{namespace})
+	return err
+}
+
+// parseNodeID reads a node ID whose namespace is an index (ns=) or a URI (nsu=).
+func parseNodeID(text string, namespaces []string) (*ua.NodeID, error) {
+	parsed, err := ua.ParseExpandedNodeID(text, namespaces)
+	if err != nil || !strings.Contains(text, "=") {
+		return nil, model.Errorf(model.KindInvalid, "%.120q is not a node ID like ns=2;s=Speed, ns=2;i=7 or nsu=URI;s=Speed with a URI of the server", text)
+	}
+	return ua.NewNodeIDFromExpandedNodeID(parsed), nil
+}

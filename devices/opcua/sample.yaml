@@ -1,0 +1,14 @@
+kind: opcua
+url: opc.tcp://plc.example.com:4840
+security: encrypt
+server_fingerprint: ""
+user: ""
+password: ""
+profile: ""
+nodes: ns=2;s=Boiler
+max_nodes: 2000
+interval: 1s
+security_policy: auto
+ca: ""
+client_certificate: ""
+client_key: ""

@@ -1,0 +1,3 @@
+kind: opcua
+url: opc.tcp://plc
+nodes: Boiler

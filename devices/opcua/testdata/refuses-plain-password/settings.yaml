@@ -1,0 +1,4 @@
+kind: opcua
+url: opc.tcp://plc
+security: none
+user: operator

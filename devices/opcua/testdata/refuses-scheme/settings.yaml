@@ -1,0 +1,2 @@
+kind: opcua
+url: http://plc
