@@ -1,0 +1,134 @@
+package coap
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/hex"
+	"errors"
+	"net"
+	"net/url"
+	"strings"
+	"time"
+
+	"banyan/devices"
+	"banyan/egress"
+
+	"github.com/pion/dtls/v3"
+	dtlsnet "github.com/pion/dtls/v3/pkg/net"
+	coapdtls "github.com/plgd-dev/go-coap/v3/dtls"
+	"github.com/plgd-dev/go-coap/v3/options"
+	"github.com/plgd-dev/go-coap/v3/udp"
+	"github.com/plgd-dev/go-coap/v3/udp/client"
+)
+
+// target is where a device is and how the connection is secured.
+type target struct {
+	endpoint devices.Endpoint
+	dtls     []dtls.ClientOption // nil for plain UDP
+}
+
+func targetOf(s devices.Settings) (to target, err error) {
+	u, err := url.Parse(s["url"].Text())
+	ports := map[string]uint16{"coap": 5683, "coaps": 5684}
+	if err != nil || ports[u.Scheme] == 0 || u.User != nil || len(u.Path) > 1 || u.RawQuery != "" {
+		return to, devices.BadSetting("url", "write coap://HOST:PORT or coaps://HOST:PORT, and give paths in resources")
+	}
+	if to.endpoint, err = devices.ParseEndpoint("url", u.Host, ports[u.Scheme]); err != nil {
+		return to, err
+	}
+	identity, key := s["psk_identity"].Text(), s["psk"].Text()
+	switch {
+	case u.Scheme == "coap" && identity+s[devices.SettingCA].Text()+s[devices.SettingClientCertificate].Text() != "":
+		err = devices.BadSetting("url", "keys and certificates need coaps://")
+	case u.Scheme == "coap":
+	case identity != "" || key != "":
+		to.dtls, err = preShared(identity, key)
+	default:
+		to.dtls, err = certified(s, to.endpoint.Host)
+	}
+	return to, err
+}
+
+func preShared(identity, text string) ([]dtls.ClientOption, error) {
+	key := []byte(text)
+	if digits, isHex := strings.CutPrefix(text, "hex:"); isHex {
+		var err error
+		if key, err = hex.DecodeString(digits); err != nil {
+			return nil, devices.BadSetting("psk", "hex: must be followed by pairs of hexadecimal digits")
+		}
+	}
+	if identity == "" || len(key) == 0 {
+		return nil, devices.BadSetting("psk", "set it together with psk_identity")
+	}
+	return []dtls.ClientOption{
+		dtls.WithPSK(func([]byte) ([]byte, error) { return key, nil }), dtls.WithPSKIdentityHint([]byte(identity)),
+		dtls.WithCipherSuites(dtls.TLS_PSK_WITH_AES_128_GCM_SHA256, dtls.TLS_PSK_WITH_AES_128_CCM, dtls.TLS_PSK_WITH_AES_128_CCM_8,
+			dtls.TLS_PSK_WITH_AES_128_CBC_SHA256),
+	}, nil
+}
+
+// certified verifies the device's certificate as the TLS drivers do, in place of pion's own check.
+func certified(s devices.Settings, host string) ([]dtls.ClientOption, error) {
+	config, err := devices.ClientTLS(s, host)
+	if err != nil {
+		return nil, err
+	}
+	list := []dtls.ClientOption{
+		dtls.WithServerName(host), dtls.WithInsecureSkipVerify(true),
+		dtls.WithVerifyPeerCertificate(func(raw [][]byte, _ [][]*x509.Certificate) error {
+			var state tls.ConnectionState
+			for _, der := range raw {
+				certificate, err := x509.ParseCertificate(der)
+				if err != nil {
+					return err
+				}
+				state.PeerCertificates = append(state.PeerCertificates, certificate)
+			}
+			if len(raw) == 0 {
+				return errors.New("the device has no certificate")
+			}
+			return config.VerifyConnection(state)
+		}),
+		dtls.WithCipherSuites(dtls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, dtls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,
+			dtls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, dtls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
+			dtls.TLS_ECDHE_ECDSA_WITH_AES_128_CCM, dtls.TLS_ECDHE_ECDSA_WITH_AES_128_CCM_8),
+	}
+	if config.GetClientCertificate != nil {
+		list = append(list, dtls.WithGetClientCertificate(func(*dtls.CertificateRequestInfo) (*tls.Certificate, error) { return config.GetClientCertificate(nil) }))
+	}
+	return list, nil
+}
+
+// dial opens a connection that outlives ctx.
+func (t *target) dial(ctx context.Context) (*client.Conn, error) {
+	socket, err := egress.Dial(ctx, "udp", t.endpoint.String())
+	if err != nil {
+		return nil, devices.NetworkError("connecting to "+t.endpoint.String(), err)
+	}
+	common := []udp.Option{options.WithCloseSocket(), options.WithErrors(func(error) {}), options.WithPeriodicRunner(retransmit)}
+	if t.dtls == nil {
+		return udp.Client(socket.(*net.UDPConn), common...), nil //nolint:forcetypeassert // it was dialled as UDP
+	}
+	secure, err := dtls.ClientWithOptions(dtlsnet.PacketConnFromConn(socket), socket.RemoteAddr(), t.dtls...)
+	if err == nil {
+		if err = secure.HandshakeContext(ctx); err != nil {
+			_ = secure.Close()
+		}
+	}
+	if err != nil {
+		_ = socket.Close()
+		return nil, devices.NetworkError("the DTLS handshake with "+t.endpoint.String(), err)
+	}
+	return coapdtls.Client(secure, common...), nil
+}
+
+// retransmit drives the library's timers. With its default of 4 s, a lost datagram would not be sent
+// again within the default timeout of a poll.
+func retransmit(check func(time.Time) bool) {
+	go func() {
+		for check(time.Now()) {
+			time.Sleep(250 * time.Millisecond)
+		}
+	}()
+}

@@ -1,0 +1,261 @@
+package coap
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"banyan/devices"
+	"banyan/devices/internal/mapping"
+	"banyan/model"
+
+	"github.com/plgd-dev/go-coap/v3/message"
+	"github.com/plgd-dev/go-coap/v3/message/codes"
+	"github.com/plgd-dev/go-coap/v3/message/pool"
+	"github.com/plgd-dev/go-coap/v3/udp/client"
+)
+
+// device reads every resource at each poll, even an observed one: over UDP nothing else shows that
+// a device is gone, or has forgotten its observers.
+type device struct {
+	target    target
+	view      *mapping.View
+	resources []string
+	observe   bool
+
+	stream        atomic.Pointer[devices.Publisher] // for notifications; nil while Stream is not running
+	notifications atomic.Int64
+
+	turn         chan struct{} // capacity 1; guards the rest
+	conn         *client.Conn
+	observations map[string]*observation
+}
+
+var (
+	_ devices.Streamer = (*device)(nil)
+	_ devices.Shaper   = (*device)(nil)
+)
+
+func (d *device) Shape() *model.Schema { return d.view.Shape() }
+
+// with runs an exchange on the connection. After a failure the next one starts a new DTLS session,
+// since the device may have restarted.
+func (d *device) with(ctx context.Context, exchange func() error) (err error) {
+	select {
+	case d.turn <- struct{}{}:
+		defer func() { <-d.turn }()
+	case <-ctx.Done():
+		return devices.NetworkError("waiting for "+d.target.endpoint.String(), ctx.Err())
+	}
+	if d.conn != nil && d.conn.Context().Err() != nil {
+		_ = d.Close()
+	}
+	if d.conn == nil {
+		if d.conn, err = d.target.dial(ctx); err != nil {
+			return err
+		}
+		d.observations = map[string]*observation{}
+	}
+	if err = exchange(); err == nil {
+		return nil
+	}
+	if d.conn.Context().Err() != nil { // the library closes it when the port is unreachable
+		err = model.Errorf(model.KindUnavailable, "%s does not listen, or has closed the session", d.target.endpoint)
+	}
+	_ = d.Close()
+	return devices.NetworkError("asking "+d.target.endpoint.String(), err)
+}
+
+// split returns the path of a resource and its query as options.
+func split(resource string) (string, []message.Option) {
+	path, query, _ := strings.Cut(resource, "?")
+	var list []message.Option
+	for part := range strings.FieldsFuncSeq(query, func(r rune) bool { return r == '&' }) {
+		list = append(list, message.Option{ID: message.URIQuery, Value: []byte(unescape(part))})
+	}
+	return unescape(path), list
+}
+
+func unescape(text string) string {
+	if plain, err := url.PathUnescape(text); err == nil {
+		return plain
+	}
+	return text
+}
+
+// textual are the content formats that are read: text, links, XML, bytes, and JSON with its SenML
+// and LwM2M forms. Others are refused: in CBOR, -18 is the byte that reads as the text "1".
+var textual = []message.MediaType{0, 40, 41, 42, 50, 110, 11543}
+
+// answer is a response or a notification.
+type answer struct {
+	code    codes.Code
+	body    []byte
+	problem error // why body is no value
+}
+
+func answerOf(m *pool.Message) answer {
+	a := answer{code: m.Code()}
+	a.body, a.problem = m.ReadBody()
+	if format, err := m.ContentFormat(); err == nil && !slices.Contains(textual, format) {
+		a.problem = fmt.Errorf("the content format %d is not supported", format)
+	}
+	if a.code>>5 != 2 {
+		a.problem = fmt.Errorf("the device answered %d.%02d %s", a.code>>5, a.code&31, a.code)
+	}
+	return a
+}
+
+func (d *device) get(ctx context.Context, resource string) (answer, error) {
+	path, query := split(resource)
+	response, err := d.conn.Get(ctx, path, query...)
+	if err != nil {
+		return answer{}, err
+	}
+	defer d.conn.ReleaseMessage(response)
+	return answerOf(response), nil
+}
+
+// take publishes an answer, and returns why it could not be read.
+func (d *device) take(publish devices.Publisher, resource string, a answer, at time.Time) error {
+	switch {
+	case a.code == codes.NotFound:
+		d.view.Mark(publish, resource, mapping.Unsupported)
+	case a.problem != nil:
+		d.view.Mark(publish, resource, mapping.Unreadable)
+	default:
+		return d.view.Take(publish, mapping.Message{Key: resource, Payload: a.body, At: model.TimeOf(at), Complete: true})
+	}
+	return a.problem
+}
+
+// Poll reads every resource. It fails if the device is silent or refuses them all.
+func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
+	var problem string
+	var observed, refused int
+	err := d.with(ctx, func() error {
+		if len(d.resources) == 0 { // any answer shows that the device is there
+			_, err := d.get(ctx, wellKnown)
+			return err
+		}
+		for _, resource := range d.resources {
+			asked := time.Now() // so that the response does not replace a notification that overtakes it
+			a, err := d.get(ctx, resource)
+			if err != nil {
+				return err
+			}
+			if err := d.take(publish, resource, a, asked); err != nil && problem == "" {
+				problem = resource + ": " + err.Error()
+			}
+			if a.problem != nil {
+				refused++
+			} else if d.observe && d.keepObserving(ctx, resource, a.body) {
+				observed++
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if refused > 0 && refused == len(d.resources) {
+		return errors.New(problem)
+	}
+	now := model.TimeOf(time.Now())
+	publish.Publish([]devices.Update{
+		{Variable: variableObserved, Value: model.Int64(int64(observed)), Source: now},
+		{Variable: variableNotifications, Value: model.Int64(d.notifications.Load()), Source: now},
+		{Variable: variableProblem, Value: model.String(problem), Source: now},
+	})
+	return nil
+}
+
+// Write sends a point's value to its resource, and reads the resource back.
+func (d *device) Write(ctx context.Context, variable int, value model.Value, publish devices.Publisher) error {
+	point := d.view.Points()[variable-variablesOwn]
+	keys, _ := point.Driver.(pointKeys)
+	body, err := point.Render(keys.Template, value)
+	if err != nil {
+		return err
+	}
+	format := message.TextPlain
+	if strings.Contains(keys.Template, mapping.JSONPlace) || strings.HasPrefix(keys.Template, "{") {
+		format = message.AppJSON
+	}
+	var sent, confirmed bool
+	var refusal error
+	err = d.with(ctx, func() error {
+		send := d.conn.Put
+		if keys.Method == "post" {
+			send = d.conn.Post
+		}
+		path, query := split(point.Key)
+		sent = true
+		response, err := send(ctx, path, format, strings.NewReader(body), query...)
+		if err != nil {
+			return err
+		}
+		defer d.conn.ReleaseMessage(response)
+		if confirmed = true; response.Code()>>5 != 2 {
+			refusal = model.Errorf(model.KindInvalid, "%v", answerOf(response).problem)
+		}
+		asked := time.Now()
+		a, err := d.get(ctx, point.Key)
+		if err == nil {
+			_ = d.take(publish, point.Key, a, asked) // it shows in the quality
+		}
+		return err
+	})
+	switch {
+	case confirmed:
+		return refusal
+	case sent:
+		return model.Errorf(model.KindUnknownFate, "the device did not confirm the value: %v", err)
+	}
+	return model.Errorf(model.KindUnavailable, "%v", err)
+}
+
+const wellKnown = "/.well-known/core"
+
+// link matches one entry of the CoRE link format (RFC 6690).
+var link = regexp.MustCompile(`<([^>]*)>;?((?:[^,"]|"[^"]*")*)`)
+
+func (d *device) Call(ctx context.Context, function int, _ []model.Argument, publish devices.Publisher) ([]model.Argument, error) {
+	if function == functionForget {
+		d.view.Forget(publish)
+		return nil, nil
+	}
+	var a answer
+	err := d.with(ctx, func() (err error) {
+		a, err = d.get(ctx, wellKnown)
+		return err
+	})
+	switch {
+	case err != nil:
+		return nil, model.Errorf(model.KindUnavailable, "%v", err)
+	case a.problem != nil:
+		return nil, model.Errorf(model.KindUnsupported, "%s: %v", wellKnown, a.problem)
+	case len(a.body) > mapping.MaxBytes/4:
+		return nil, model.Errorf(model.KindExhausted, "the list of resources is larger than 64 KiB")
+	}
+	table := &model.Table{Columns: []model.Column{{Name: "resource", Type: model.TypeString}, {Name: "attributes", Type: model.TypeString}}}
+	for _, found := range link.FindAllStringSubmatch(string(a.body), -1) {
+		table.Rows = append(table.Rows, []model.Value{model.String(found[1]), model.String(found[2])})
+	}
+	return []model.Argument{{Name: "resources", Value: model.TableValue(table)}}, nil
+}
+
+// Close sends no cancellations: a device drops an observer that does not acknowledge (RFC 7641, 4.5).
+func (d *device) Close() error {
+	if d.conn != nil {
+		_ = d.conn.Close() // it may have closed itself
+		d.conn = nil
+	}
+	return nil
+}

@@ -1,0 +1,141 @@
+// Package coap is a client of CoAP devices, over UDP or DTLS: it reads, observes and writes their
+// resources. It does not listen for requests.
+package coap
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+
+	"banyan/devices"
+	"banyan/devices/internal/mapping"
+	"banyan/model"
+	"banyan/profiles"
+)
+
+// Kind is the driver's kind.
+const Kind = "coap"
+
+const maxResources = 100
+
+const (
+	variableObserved = iota
+	variableNotifications
+	variableProblem
+	variablesOwn
+)
+
+const (
+	functionBrowse = iota
+	functionForget
+)
+
+func text(name, description string) model.Setting {
+	return model.Setting{Name: name, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure, Description: description}
+}
+
+var schema = &model.Schema{
+	Kind: Kind, Description: "A CoAP device, over UDP or DTLS.",
+	Settings: slices.Concat([]model.Setting{
+		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "The device: coap://HOST:PORT, or coaps://HOST:PORT for DTLS."},
+		text("resources", "Without a profile: paths like /sensors/temp, separated by commas. Each becomes a context."),
+		text(devices.SettingProfile, "The device profile: which resources are points."),
+		{Name: "observe", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
+			Description: "Whether the device is asked to report changes between polls."},
+		text("psk_identity", "For DTLS with a pre-shared key: the client's identity."),
+		{Name: "psk", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "The pre-shared key, as text or as hex:0a1b2c."},
+		text(devices.SettingCA, "For DTLS with certificates: PEM text of the authorities to trust instead of the system's."),
+	}, slices.DeleteFunc(devices.ClientTLSSettings(), func(s model.Setting) bool { return s.Name == devices.SettingLegacyTLS })),
+	Variables: []model.Variable{
+		variableObserved:      {Name: "observed", Type: model.TypeInt64, Description: "How many resources report their changes."},
+		variableNotifications: {Name: "notifications", Type: model.TypeInt64, Description: "Notifications received since the device was started."},
+		variableProblem:       {Name: "unreadable", Type: model.TypeString, Description: "The first resource that the last poll could not read, and why."},
+	},
+	Functions: []model.Function{
+		functionBrowse: {Name: "browse", Right: model.RightConfigure, Idempotent: true, Description: "Lists the resources that the device announces.",
+			Results: []model.Field{{Name: "resources", Type: model.TypeTable, Description: "The path and the attributes of each."}}},
+		functionForget: {Name: "forget", Right: model.RightConfigure, Idempotent: true, Description: "Removes the discovered variables."},
+	},
+}
+
+// Driver opens CoAP clients.
+type Driver struct{ Profiles mapping.Profiles }
+
+var _ devices.Confidant = Driver{}
+
+// Kind is "coap".
+func (Driver) Kind() string { return Kind }
+
+// Schema declares what all such devices have.
+func (Driver) Schema() *model.Schema { return schema }
+
+// SecretsGoBy names the settings that decide to whom the keys are proved.
+func (Driver) SecretsGoBy() []string {
+	return []string{"url", devices.SettingCA, devices.SettingInsecureSkipVerify}
+}
+
+// Open validates the settings.
+func (d Driver) Open(s devices.Settings) (devices.Device, error) {
+	to, err := targetOf(s)
+	if err != nil {
+		return nil, err
+	}
+	profile, listed := s[devices.SettingProfile].Text(), s["resources"].Text()
+	if profile != "" && listed != "" {
+		return nil, devices.BadSetting("resources", "give either profile or resources")
+	}
+	view, err := mapping.NewView(d.Profiles, schema, profile, 0)
+	if err != nil {
+		return nil, err
+	}
+	paths := strings.FieldsFunc(listed, func(r rune) bool { return r == ',' || r == ' ' || r == '\n' })
+	for _, p := range view.Points() {
+		paths = append(paths, p.Key)
+	}
+	slices.Sort(paths)
+	made := &device{target: to, view: view, observe: s["observe"].Bool(), turn: make(chan struct{}, 1)}
+	for _, path := range slices.Compact(paths) {
+		if !validResource(path) {
+			return nil, devices.BadSetting("resources", "%.80q is not a path like /sensors/temp", path)
+		}
+		made.resources = append(made.resources, path)
+	}
+	if len(made.resources) > maxResources {
+		return nil, devices.BadSetting("resources", "%d are given, at most %d are allowed", len(made.resources), maxResources)
+	}
+	return made, nil
+}
+
+func validResource(path string) bool {
+	_, err := url.ParseRequestURI(path)
+	return err == nil && strings.HasPrefix(path, "/") && len(path) <= 255
+}
+
+// pointKeys are the keys of a point in a profile.
+type pointKeys struct {
+	Resource string   `profile:"resource,required"`
+	Path     string   `profile:"path"`
+	NoValue  []string `profile:"no_value"`
+	Template string   `profile:"payload"`
+	Method   string   `profile:"method"`
+}
+
+// Check reads the keys of this driver in a profile.
+func Check(p *profiles.Profile) {
+	mapping.Check(p, func(point *profiles.Point) mapping.Keys {
+		k := pointKeys{Template: mapping.TextPlace, Method: "put"}
+		switch {
+		case !point.Source.Decode(&k):
+		case !validResource(k.Resource):
+			point.Source.Fault("resource", "write a path like /sensors/temp", "%.80q is no path", k.Resource)
+		case k.Method != "put" && k.Method != "post":
+			point.Source.Fault("method", "write put or post", "the method is %.80q", k.Method)
+		case point.Writable && k.Path != "" && !point.Source.Has("payload"):
+			point.Source.Fault("writable", `add payload: '{"name": ${json}}'`, "a bare value would replace the whole JSON resource")
+		default:
+			(&mapping.Point{Point: point}).CheckTemplate(k.Template)
+		}
+		point.Driver = k
+		return mapping.Keys{Key: k.Resource, Path: k.Path, NoValue: k.NoValue}
+	})
+}

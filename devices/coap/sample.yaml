@@ -1,0 +1,11 @@
+kind: coap
+url: coap://sensor.example.com
+resources: /temp
+profile: ""
+observe: true
+psk_identity: ""
+psk: ""
+ca: ""
+client_certificate: ""
+client_key: ""
+insecure_skip_verify: false

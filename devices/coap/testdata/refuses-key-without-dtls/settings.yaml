@@ -1,0 +1,4 @@
+kind: coap
+url: coap://sensor
+psk_identity: a
+psk: b

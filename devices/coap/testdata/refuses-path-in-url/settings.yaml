@@ -1,0 +1,2 @@
+kind: coap
+url: coap://sensor/temp
