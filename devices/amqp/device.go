@@ -1,0 +1,192 @@
+package amqp
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"banyan/devices"
+	"banyan/devices/internal/mapping"
+	"banyan/model"
+
+	amqp091 "github.com/rabbitmq/amqp091-go"
+)
+
+const (
+	// maxBatch messages share one write to the disk. Twice as many are prefetched, so that the next
+	// batch arrives meanwhile.
+	maxBatch      = 100
+	backlogPeriod = 5 * time.Second
+)
+
+// device acknowledges an event only after it is on disk. A crash between the two delivers it again.
+type device struct {
+	broker *broker
+	view   *mapping.View
+	events bool
+
+	consuming                  atomic.Bool
+	messages, refused, backlog atomic.Int64
+	lastRefused                atomic.Value // a string
+}
+
+var (
+	_ devices.Subscriber = (*device)(nil)
+	_ devices.Shaper     = (*device)(nil)
+)
+
+func (d *device) Shape() *model.Schema { return d.view.Shape() }
+
+func (*device) Subscribes() {}
+
+// Poll publishes the counters. While nothing is consumed, it finds out why.
+func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
+	if !d.consuming.Load() {
+		err := d.broker.with(ctx, func(channel *amqp091.Channel) error {
+			waiting, err := d.broker.prepare(channel)
+			d.backlog.Store(int64(waiting))
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+	d.report(publish)
+	return nil
+}
+
+func (d *device) report(publish devices.Publisher) {
+	now := model.TimeOf(time.Now())
+	why, _ := d.lastRefused.Load().(string)
+	publish.Publish([]devices.Update{
+		{Variable: variableMessages, Value: model.Int64(d.messages.Load()), Source: now},
+		{Variable: variableRefused, Value: model.Int64(d.refused.Load()), Source: now},
+		{Variable: variableLastRefused, Value: model.String(why), Source: now},
+		{Variable: variableBacklog, Value: model.Int64(d.backlog.Load()), Source: now},
+	})
+}
+
+// Stream consumes the queue.
+func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
+	return d.broker.with(ctx, func(channel *amqp091.Channel) error {
+		waiting, err := d.broker.prepare(channel)
+		if err == nil {
+			err = channel.Qos(2*maxBatch, 0, false)
+		}
+		if err != nil {
+			return err
+		}
+		deliveries, err := channel.Consume(d.broker.queue, "", false, false, false, false, nil)
+		if err != nil {
+			return err
+		}
+		d.backlog.Store(int64(waiting))
+		d.consuming.Store(true)
+		defer d.consuming.Store(false)
+		d.view.Outdate(publish)
+		d.report(publish)
+		return d.consume(ctx, publish, channel, deliveries, uint64(waiting)) //nolint:gosec // a count
+	})
+}
+
+// consume takes deliveries, of which the first old ones were waiting before the connection.
+func (d *device) consume(ctx context.Context, publish devices.Publisher, channel *amqp091.Channel, deliveries <-chan amqp091.Delivery, old uint64) (err error) {
+	expiry, measure := time.NewTicker(time.Second), time.NewTicker(backlogPeriod)
+	defer expiry.Stop()
+	defer measure.Stop()
+	for err == nil && ctx.Err() == nil {
+		select {
+		case first, open := <-deliveries:
+			switch {
+			case !open:
+				err = errors.New("the connection was lost, or the queue was deleted")
+			case d.events:
+				err = d.record(ctx, publish, gather(first, deliveries))
+			default:
+				err = d.take(publish, &first, first.DeliveryTag <= old)
+			}
+		case now := <-expiry.C:
+			d.view.Expire(publish, model.TimeOf(now))
+		case <-measure.C:
+			var waiting int
+			waiting, err = d.broker.backlog(channel)
+			d.backlog.Store(int64(waiting))
+		case <-ctx.Done():
+		}
+	}
+	return err
+}
+
+// gather adds the deliveries that follow at once.
+func gather(first amqp091.Delivery, more <-chan amqp091.Delivery) []amqp091.Delivery {
+	batch, linger := []amqp091.Delivery{first}, time.After(2*time.Millisecond)
+	for len(batch) < maxBatch {
+		select {
+		case next, open := <-more:
+			if !open {
+				return batch
+			}
+			batch = append(batch, next)
+		case <-linger:
+			return batch
+		}
+	}
+	return batch
+}
+
+// record stores a batch and then settles it. A message that is too large leaves an event that says so.
+func (d *device) record(ctx context.Context, publish devices.Publisher, batch []amqp091.Delivery) error {
+	events := make([]model.Event, len(batch))
+	for i := range batch {
+		events[i] = eventOf(&batch[i])
+	}
+	if err := publish.Record(ctx, events, nil); err != nil {
+		return model.Errorf(model.KindExhausted, "events cannot be stored, and stay in the queue: %v", err)
+	}
+	d.messages.Add(int64(len(batch)))
+	var last *amqp091.Delivery
+	for i := range batch {
+		if events[i].Name == eventMessage {
+			last = &batch[i]
+		} else if err := d.reject(&batch[i], events[i].Message); err != nil {
+			return err
+		}
+	}
+	if last == nil {
+		return nil
+	}
+	return last.Ack(true)
+}
+
+// take publishes the values of a message. Without a timestamp, one that has waited is stale.
+func (d *device) take(publish devices.Publisher, m *amqp091.Delivery, waited bool) error {
+	d.messages.Add(1)
+	at := timeOf(m.Timestamp)
+	err := d.view.Take(publish, mapping.Message{Key: cmp.Or(m.RoutingKey, "values"), Payload: m.Body, At: at, Stale: at == 0 && (waited || m.Redelivered)})
+	if err != nil {
+		return d.reject(m, err.Error())
+	}
+	return m.Ack(false)
+}
+
+// reject sends a message to the queue's dead letter exchange, or discards it if there is none.
+func (d *device) reject(m *amqp091.Delivery, why string) error {
+	d.refused.Add(1)
+	d.lastRefused.Store(fmt.Sprintf("%q: %s", m.RoutingKey, why))
+	return m.Reject(false)
+}
+
+// Call runs forget, the only function.
+func (d *device) Call(_ context.Context, _ int, _ []model.Argument, publish devices.Publisher) ([]model.Argument, error) {
+	d.view.Forget(publish)
+	return nil, nil
+}
+
+func (*device) Write(context.Context, int, model.Value, devices.Publisher) error {
+	return model.Errorf(model.KindUnsupported, "this driver only consumes")
+}
+
+func (*device) Close() error { return nil }

@@ -1,0 +1,119 @@
+// Package amqp consumes a queue of an AMQP 0-9-1 broker, such as RabbitMQ, as events or as values.
+// It does not publish.
+package amqp
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/devices"
+	"banyan/devices/internal/mapping"
+	"banyan/model"
+	"banyan/profiles"
+)
+
+// Kind is the driver's kind.
+const Kind = "amqp"
+
+const (
+	variableMessages = iota
+	variableRefused
+	variableLastRefused
+	variableBacklog
+)
+
+const (
+	eventMessage = "message"
+	eventRefused = "rejected"
+)
+
+func text(name, standard, description string) model.Setting {
+	return model.Setting{Name: name, Type: model.TypeString, Default: model.String(standard), Right: model.RightConfigure, Description: description}
+}
+
+var schema = &model.Schema{
+	Kind: Kind, Description: "Consumes a queue of an AMQP 0-9-1 broker, such as RabbitMQ.",
+	Settings: slices.Concat([]model.Setting{
+		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "The broker: amqp://HOST:PORT/VHOST, or amqps:// for TLS."},
+		{Name: "queue", Type: model.TypeString, Right: model.RightConfigure, Description: "The queue to consume."},
+		text("user", "", "The user name; empty to sign in with the client certificate."),
+		{Name: "password", Type: model.TypeString, Secret: true, Right: model.RightConfigure, Description: "The user's password."},
+		text("store_as", "events", "What messages become: events or values."),
+		text("exchange", "", "If given, the queue is created as a durable one and bound to this exchange."),
+		text("routing_keys", "#", "The keys of those bindings, separated by commas."),
+		text(devices.SettingProfile, "", "For values: the device profile. Without one, each routing key becomes a context."),
+		{Name: "stale_after", Type: model.TypeDuration, Default: model.Duration(5 * time.Minute), Right: model.RightConfigure,
+			Description: "For values: how long one stays good without being sent again; 0s for ever."},
+		text(devices.SettingCA, "", "PEM text of the authorities to trust instead of the system's."),
+	}, devices.ClientTLSSettings()),
+	Variables: []model.Variable{
+		variableMessages:    {Name: "messages", Type: model.TypeInt64, Description: "Messages consumed since the device was started."},
+		variableRefused:     {Name: "refused", Type: model.TypeInt64, Description: "How many of them were rejected."},
+		variableLastRefused: {Name: "last_refused_message", Type: model.TypeString, Description: "The routing key of the last of those, and why."},
+		variableBacklog:     {Name: "backlog", Type: model.TypeInt64, Description: "Messages that wait in the queue."},
+	},
+	Functions: []model.Function{{Name: "forget", Right: model.RightConfigure, Idempotent: true, Description: "Removes the discovered variables."}},
+	Events: []model.EventType{
+		{Name: eventMessage, Description: "A message of the queue."},
+		{Name: eventRefused, Description: "A message was too large for an event, and was rejected."},
+	},
+}
+
+// Check reads the keys of this driver in a profile.
+func Check(p *profiles.Profile) {
+	mapping.Check(p, func(point *profiles.Point) mapping.Keys {
+		var k struct {
+			Key     string        `profile:"routing_key"`
+			Path    string        `profile:"path"`
+			NoValue []string      `profile:"no_value"`
+			Expire  time.Duration `profile:"expire"`
+		}
+		point.Source.Decode(&k)
+		if point.Writable {
+			point.Source.Fault("writable", "leave it out", "this driver only consumes")
+		}
+		if strings.ContainsAny(k.Key, "*#") {
+			point.Source.Fault("routing_key", "write the whole key, or leave it out to read all messages", "it has a wildcard")
+		}
+		return mapping.Keys(k)
+	})
+}
+
+// Driver opens consumers.
+type Driver struct{ Profiles mapping.Profiles }
+
+var _ devices.Confidant = Driver{}
+
+// Kind is "amqp".
+func (Driver) Kind() string { return Kind }
+
+// Schema declares what all such devices have.
+func (Driver) Schema() *model.Schema { return schema }
+
+// SecretsGoBy names the settings that decide who receives the password.
+func (Driver) SecretsGoBy() []string {
+	return []string{"url", devices.SettingCA, devices.SettingInsecureSkipVerify, devices.SettingLegacyTLS}
+}
+
+// Open validates the settings.
+func (d Driver) Open(s devices.Settings) (devices.Device, error) {
+	b, err := brokerOf(s)
+	if err != nil {
+		return nil, err
+	}
+	as, profile, stale := s["store_as"].Text(), s[devices.SettingProfile].Text(), s["stale_after"].Duration()
+	switch {
+	case as != "events" && as != "values":
+		return nil, devices.BadSetting("store_as", "use events or values")
+	case as == "events" && profile != "":
+		return nil, devices.BadSetting(devices.SettingProfile, "a profile needs store_as=values")
+	case stale != 0 && stale < time.Second:
+		return nil, devices.BadSetting("stale_after", "use 0s or at least 1s")
+	}
+	view, err := mapping.NewView(d.Profiles, schema, profile, stale)
+	if err != nil {
+		return nil, err
+	}
+	return &device{broker: b, view: view, events: as == "events"}, nil
+}

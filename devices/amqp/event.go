@@ -1,0 +1,85 @@
+package amqp
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/devices/internal/mapping"
+	"banyan/model"
+
+	amqp091 "github.com/rabbitmq/amqp091-go"
+)
+
+// maxBody leaves room in an event for a message's properties.
+const maxBody = 250 << 10
+
+var severityAliases = map[string]string{"trace": "debug", "warn": "warning", "err": "error", "crit": "critical", "fatal": "critical"}
+
+// timeOf converts the timestamp property, in which many publishers put milliseconds for seconds.
+// It returns 0 for a missing or impossible one.
+func timeOf(t time.Time) model.Time {
+	if t.Unix() > 1e11 {
+		t = time.UnixMilli(t.Unix())
+	}
+	if t.Year() < 2000 || t.Year() > 2200 {
+		return 0
+	}
+	return model.TimeOf(t)
+}
+
+// eventOf makes a valid event of any message. It keeps the whole body, unless the event is eventRefused.
+func eventOf(m *amqp091.Delivery) model.Event {
+	e := model.Event{Name: eventMessage, Severity: model.SeverityInfo, Time: timeOf(m.Timestamp), Source: strings.ToValidUTF8(cmp.Or(m.AppId, m.RoutingKey), "")}
+	for _, property := range [][2]string{{"amqp.exchange", m.Exchange}, {"amqp.routing_key", m.RoutingKey}, {"amqp.message_id", m.MessageId}} {
+		if property[1] != "" {
+			e.Fields = append(e.Fields, model.Argument{Name: property[0], Value: model.String(property[1])})
+		}
+	}
+	if m.Redelivered {
+		e.Fields = append(e.Fields, model.Argument{Name: "amqp.redelivered", Value: model.Bool(true)})
+	}
+	if len(m.Body) > maxBody {
+		e.Name, e.Severity, e.Raw = eventRefused, model.SeverityWarning, m.Body[:16<<10]
+		e.Message = fmt.Sprintf("a message of %d bytes was rejected: at most %d are allowed", len(m.Body), maxBody)
+		return e
+	}
+	if e.Message = mapping.Text(m.Body); e.Message != string(m.Body) {
+		e.Raw = m.Body
+	}
+	if fields, object := mapping.Fields(&mapping.Content{Payload: m.Body}); object {
+		if parsed := withFields(e, fields, m.Body); parsed.Validate() == nil {
+			return parsed
+		}
+	}
+	if e.Validate() != nil { // the text and the bytes together are too large
+		e.Message = fmt.Sprintf("%d bytes that are not plain text", len(m.Body))
+	}
+	return e
+}
+
+// withFields takes the well-known members of a JSON object into the event, and the others as fields.
+func withFields(e model.Event, fields []model.Argument, body []byte) model.Event {
+	e.Fields = slices.Clone(e.Fields)
+	for _, f := range fields {
+		text := f.Value.Text()
+		severity, unknown := model.ParseSeverity(cmp.Or(severityAliases[strings.ToLower(text)], strings.ToLower(text)))
+		at, noTime := time.Parse(time.RFC3339, text)
+		switch {
+		case f.Value.IsNone():
+		case (f.Name == "message" || f.Name == "msg") && text != "":
+			e.Message, e.Raw = text, body
+		case (f.Name == "severity" || f.Name == "level") && unknown == nil:
+			e.Severity = severity
+		case f.Name == "source" && text != "":
+			e.Source = text
+		case (f.Name == "time" || f.Name == "timestamp") && noTime == nil && timeOf(at) != 0:
+			e.Time = timeOf(at)
+		default:
+			e.Fields = append(e.Fields, f)
+		}
+	}
+	return e
+}

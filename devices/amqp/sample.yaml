@@ -1,0 +1,15 @@
+kind: amqp
+url: amqp://broker.example.com
+queue: events
+user: guest
+password: guest
+store_as: events
+exchange: ""
+routing_keys: "#"
+profile: ""
+stale_after: 5m
+ca: ""
+client_certificate: ""
+client_key: ""
+insecure_skip_verify: false
+legacy_tls: false

@@ -1,0 +1,3 @@
+kind: amqp
+url: amqp://broker
+user: a

@@ -1,0 +1,3 @@
+kind: amqp
+url: amqp://a:b@broker
+queue: q
