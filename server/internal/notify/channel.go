@@ -80,6 +80,8 @@ func newChannel(kind string, get settings) (*channel, error) {
 		}
 	case KindEmail:
 		c.sender, err = newEmail(get)
+	case KindXMPP:
+		c.sender, err = newChat(get)
 	case KindAlertmanager:
 		c.sender, err = newAlertmanager(get)
 		c.stateful = true

@@ -24,7 +24,7 @@ var noon = time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC) // a Monday
 // settingsWith are the defaults of a kind, with "name=value" pairs over them.
 func settingsWith(t testing.TB, kind string, pairs ...string) settings {
 	t.Helper()
-	schema := map[string]*model.Schema{KindWebhook: &webhookSchema, KindEmail: &emailSchema, KindAlertmanager: &alertmanagerSchema, KindRoute: &routeSchema}[kind]
+	schema := map[string]*model.Schema{KindWebhook: &webhookSchema, KindEmail: &emailSchema, KindAlertmanager: &alertmanagerSchema, KindXMPP: &xmppSchema, KindRoute: &routeSchema}[kind]
 	values := map[string]model.Value{}
 	for _, s := range schema.Settings {
 		values[s.Name] = s.Default
@@ -233,6 +233,9 @@ func TestBadSettingsAreRefusedWithPositionAndHint(t *testing.T) {
 		{KindWebhook, []string{url, "text={{$a := .ID}}" + strings.Repeat("{{$a = print $a $a}}", 40)}, "longer than 65536 bytes"},
 		{KindWebhook, []string{url, "text={{$a := .ID}}" + strings.Repeat("{{$a = json $a}}", 40)}, "longer than"},
 		{KindWebhook, []string{url, `template={"a": {{.Sender}}}`}, "template: the result is not JSON at line 1, column 8"},
+		{KindXMPP, []string{"username=banyan", "to=b@c"}, "username: \"banyan\" is not an XMPP address"},
+		{KindXMPP, []string{"username=a@c", "to=b@c", "tls=none"}, "tls: there is no mode"},
+		{KindXMPP, []string{"username=a@c"}, "to: the channel needs a recipient"},
 		{KindAlertmanager, []string{"url=localhost:9093"}, "url: at character 1"},
 		{KindEmail, []string{"server=smtp://a.example"}, "server: character 6"},
 		{KindEmail, []string{"server=a.example:smtp"}, "server: at character 11: expected a port"},

@@ -12,11 +12,12 @@ const (
 	KindWebhook      = "webhook"
 	KindEmail        = "email"
 	KindAlertmanager = "alertmanager"
+	KindXMPP         = "xmpp"
 	KindRoute        = "route"
 )
 
 func isChannel(kind string) bool {
-	return kind == KindWebhook || kind == KindEmail || kind == KindAlertmanager
+	return kind == KindWebhook || kind == KindEmail || kind == KindAlertmanager || kind == KindXMPP
 }
 
 // Settings of channels.
@@ -40,6 +41,7 @@ const (
 	settingTLS         = "tls"
 	settingFrom        = "from"
 	settingUsername    = "username"
+	settingRooms       = "rooms"
 	settingPassword    = "password"
 )
 
@@ -175,6 +177,16 @@ var emailSchema = channelSchema(KindEmail, "A channel that sends notifications a
 		address(settingTo, "", "Up to 100 recipients, separated by commas."),
 		address(settingUsername, "", "For SMTP authentication, which needs TLS."),
 		secret(settingPassword, "For SMTP authentication."),
+	}, wordingSettings)...)
+
+var xmppSchema = channelSchema(KindXMPP, "A channel that sends notifications as XMPP (Jabber) messages to users and rooms.",
+	slices.Concat([]model.Setting{
+		address(settingUsername, "", "The account that sends, like banyan@example.com."),
+		secret(settingPassword, "The account's password."),
+		address(settingTo, "", "Up to 100 users, like ops@example.com, separated by commas."),
+		address(settingRooms, "", "Up to 100 group chats, like control@conference.example.com, separated by commas."),
+		address(settingServer, "", "HOST or HOST:PORT. Empty finds the server by the account's domain."),
+		address(settingTLS, tlsStartTLS, "starttls (required, not opportunistic) or tls (from the first byte)."),
 	}, wordingSettings)...)
 
 var alertmanagerSchema = channelSchema(KindAlertmanager, "A channel that posts alerts to Prometheus Alertmanager.",

@@ -60,6 +60,7 @@ func (s *Service) Module() controller.Module {
 		Name: "notify",
 		Kinds: []controller.Declaration{
 			{Schema: webhookSchema, Kind: channel}, {Schema: emailSchema, Kind: channel}, {Schema: alertmanagerSchema, Kind: channel},
+			{Schema: xmppSchema, Kind: channel},
 			{Schema: routeSchema, Kind: controller.Kind{Controller: routes{}, Folder: routesPath}},
 		},
 		Roots:   []controller.Root{{Path: channelsPath, Label: "Channels"}, {Path: routesPath, Label: "Routes"}},
