@@ -59,6 +59,9 @@ func (c canaries) searched(t *testing.T, where string, raw []byte) {
 
 // withSecrets are how a context of each kind that has secret settings is made. A kind that is not here fails the test.
 var withSecrets = map[string][]model.Argument{
+	"amqp":       {textArgument("url", "amqp://127.0.0.1:1"), textArgument("user", "u"), textArgument("queue", "q")},
+	"coap":       {textArgument("url", "coaps://127.0.0.1:1"), textArgument("psk_identity", "u")},
+	"opcua":      {textArgument("url", "opc.tcp://127.0.0.1:1"), textArgument("user", "u")},
 	"exec":       {textArgument("points", "a:int64")},
 	"http":       {textArgument("url", "http://127.0.0.1:1/"), textArgument("username", "u"), textArgument("proxy", "http://127.0.0.1:1"), textArgument("proxy_username", "u")},
 	"prometheus": {textArgument("url", "http://127.0.0.1:1/metrics"), textArgument("user", "u")},
@@ -78,6 +81,7 @@ var withSecrets = map[string][]model.Argument{
 	"queue": {textArgument("push_url", "http://127.0.0.1:1/")}, // it stays empty, and pushes nothing
 
 	// No route names these channels, so they connect to nothing.
+	"xmpp":         {textArgument("username", "a@example.com"), textArgument("server", "127.0.0.1:1"), textArgument("to", "b@example.com")},
 	"webhook":      {},
 	"alertmanager": {textArgument("url", "http://127.0.0.1:1")},
 	"email":        {textArgument("server", "127.0.0.1:1"), textArgument("from", "a@example.com"), textArgument("to", "b@example.com")},

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 
 	"banyan/devices"
+	"banyan/devices/amqp"
+	"banyan/devices/coap"
 	"banyan/devices/dns"
 	"banyan/devices/exec"
 	"banyan/devices/flows"
@@ -15,9 +17,11 @@ import (
 	"banyan/devices/logfile"
 	"banyan/devices/modbus"
 	"banyan/devices/mqtt"
+	"banyan/devices/opcua"
 	"banyan/devices/ping"
 	"banyan/devices/plant"
 	"banyan/devices/prometheus"
+	"banyan/devices/push"
 	"banyan/devices/simulator"
 	"banyan/devices/snmp"
 	"banyan/devices/snmptrap"
@@ -49,6 +53,8 @@ func Drivers(env DriverEnv) []devices.Driver {
 		programs = filepath.Join(env.Dir, programsFolder)
 	}
 	return []devices.Driver{
+		amqp.Driver{Profiles: env.Profiles},
+		coap.Driver{Profiles: env.Profiles},
 		dns.Driver{},
 		exec.New(programs),
 		flows.Driver{},
@@ -58,9 +64,11 @@ func Drivers(env DriverEnv) []devices.Driver {
 		simulator.Driver{},
 		modbus.Driver{Profiles: env.Profiles},
 		mqtt.Driver{Profiles: env.Profiles},
+		opcua.Driver{Profiles: env.Profiles, Dir: env.Dir},
 		ping.New(),
 		plant.Driver{},
 		prometheus.Driver{Profiles: env.Profiles},
+		push.Driver{Profiles: env.Profiles},
 		snmp.Driver{Profiles: env.Profiles},
 		snmptrap.Driver{Dir: env.Dir},
 		syslog.Driver{Certificate: env.Certificate, Listen: env.Listen},
@@ -71,9 +79,13 @@ func Drivers(env DriverEnv) []devices.Driver {
 // profileChecks are the kinds of devices that can have profiles, each with what its driver asks of them.
 func profileChecks() map[string]profiles.Check {
 	return map[string]profiles.Check{
+		amqp.Kind:       amqp.Check,
+		coap.Kind:       coap.Check,
+		opcua.Kind:      opcua.Check,
 		modbus.Kind:     modbus.Check,
 		mqtt.Kind:       mqtt.Check,
 		prometheus.Kind: prometheus.Check,
+		push.Kind:       push.Check,
 		snmp.Kind:       snmp.Check,
 	}
 }

@@ -30,6 +30,7 @@ import (
 	"banyan/server/internal/models"
 	"banyan/server/internal/notify"
 	"banyan/server/internal/proxies"
+	"banyan/server/internal/push"
 	"banyan/server/internal/query"
 	"banyan/server/internal/queues"
 	"banyan/server/internal/receiver"
@@ -64,6 +65,7 @@ func (n *Node) list() []controller.Module {
 		receiver.New(receiver.Config{Env: n.env(), Router: n.router, Archive: n.history.Archive()}).Module(),
 		storedprofiles.Module(n.env(), n.profiles), // before devices, which may use them
 		n.devices.Module(),
+		push.Module(push.Config{Router: n.router, Devices: n.devices, EnterStream: n.api.EnterStream}),
 		n.logs.Module(),
 		n.searcher.Module(),
 		n.correlation.Module(),

@@ -46,7 +46,7 @@
   const kind = $derived(offered.value?.length === 1 ? offered.value[0] : offered.value?.find((k) => k.name === chosen));
   const name = $derived(typedName ?? slug(label));
   const path = $derived(join(site, folder, name));
-  const fields = $derived(arrange(kind?.settings ?? []));
+  const fields = $derived(arrange(kind?.settings ?? [], kind?.name));
 
   async function add() {
     if (!kind) return;

@@ -17,13 +17,22 @@ const ESSENTIAL = words(
 const OF_PROVIDER = words('issuer client_id client_secret redirect_url groups');
 const OF_SINK = words('data directory address tls username password database table topic subject start');
 
+/** Replaces ESSENTIAL for these kinds. */
+const OF_KIND = new Map([
+  ['push', words('profile stale_after offline_after')],
+  ['opcua', words('url security server_fingerprint user password profile')],
+  ['coap', words('url resources profile psk_identity psk poll_interval')],
+  ['amqp', words('url queue user password store_as')],
+  ['xmpp', words('username password to rooms server')],
+]);
+
 /** Settings that the node writes itself. */
 const INTERNAL = words(
   'renewed author principal builtin roots hash invitation invitation_attempt peer_epoch peer_restores peer_left peer_members',
 );
 
 export const MULTILINE = words(
-  'ca push_ca certificate key nats-sink:credentials template text body headers script points_yaml widgets formulas file device-profile:source',
+  'ca push_ca certificate key client_certificate client_key nats-sink:credentials template text body headers script points_yaml widgets formulas file device-profile:source',
 );
 export const CODE = words(
   'formulas query when clear unless where watch paths definitions template on_raise on_clear on_escalate',
@@ -33,6 +42,12 @@ const EXAMPLES = new Map([
   ['watch', '/devices/*:temperature'],
   ['clear', 'value < 75'],
   ['formulas', 'power [kW] = sum(values("/devices/*:power")) / 1000'],
+  ['opcua:url', 'opc.tcp://plc.example.org:4840'],
+  ['coap:url', 'coaps://sensor.example.org'],
+  ['coap:resources', '/sensors/temp, /battery'],
+  ['amqp:url', 'amqps://broker.example.org'],
+  ['xmpp:username', 'banyan@example.org'],
+  ['xmpp:server', 'chat.example.org:5222'],
   ['subnet', '10.0.4.0/24'],
   ['server', 'mail.example.org:587'],
   ['schedule', 'mon-fri 08:00-18:00'],
@@ -56,18 +71,20 @@ export function placeholder(spec: FieldSpec, kind: string): string {
   if (kind === 'task' && spec.name === 'schedule') return 'e.g. 0 6 * * mon';
   if (kind === 'alert' && spec.name === 'when') return 'e.g. value > 80';
   const example =
+    EXAMPLES.get(`${kind}:${spec.name}`) ??
     EXAMPLES.get(spec.name)?.replace(/\/(?=devices|channels)/, `${session.tenant?.path ?? ''}/`) ??
     { duration: '30s, 5m, 2h', time: '2030-01-31T18:00:00Z' }[spec.type];
   return example ? `e.g. ${example}` : '';
 }
 
-export function arrange<T extends FieldSpec>(specs: T[]): { first: T[]; rest: T[] } {
+export function arrange<T extends FieldSpec>(specs: T[], kind = ''): { first: T[]; rest: T[] } {
   const shown = specs.filter((s) => !INTERNAL.includes(s.name));
   // The few settings of a report are all essential, and in a useful order.
   if (['format', 'schedule'].every((name) => shown.some((s) => s.name === name))) return { first: shown, rest: [] };
   const has = (name: string) => specs.some((s) => s.name === name);
   if (has('on_event')) return { first: [], rest: shown }; // a task opens in its editor
-  const essential = has('redirect_url') ? OF_PROVIDER : has('data') && has('start') ? OF_SINK : ESSENTIAL;
+  const essential =
+    OF_KIND.get(kind) ?? (has('redirect_url') ? OF_PROVIDER : has('data') && has('start') ? OF_SINK : ESSENTIAL);
   const first = essential.flatMap((name) => shown.filter((s) => s.name === name));
   const rest = shown.filter((s) => !first.includes(s));
   return rest.length <= 1 || first.length === 0 ? { first: [...first, ...rest], rest: [] } : { first, rest };
@@ -79,6 +96,9 @@ export function choices(spec: Pick<FieldSpec, 'name'>, kind = ''): string[] | un
   if (isReport(kind) && spec.name === 'step') return words('hour day week month none');
   if (isReport(kind) && spec.name === 'format') return words('pdf xlsx csv html');
   if (spec.name === 'severity') return kind === 'alert' ? [...SEVERITIES, 'event'] : SEVERITIES;
+  if (kind === 'opcua' && spec.name === 'security') return words('encrypt sign none');
+  if (kind === 'amqp' && spec.name === 'store_as') return words('events values');
+  if (kind === 'xmpp' && spec.name === 'tls') return words('starttls tls');
   if (kind.endsWith('-sink') && spec.name === 'data') return words('events alerts history alert-log');
   if (kind.endsWith('-sink') && spec.name === 'start') return words('oldest now');
   if (kind === 'kafka-sink' && spec.name === 'mechanism') return words('scram-sha-512 scram-sha-256 plain');

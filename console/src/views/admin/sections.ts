@@ -108,7 +108,7 @@ export const SECTIONS: Section[] = [
       folder: '/channels',
       noun: 'channel',
       icon: 'channel',
-      kinds: ['email', 'webhook', 'alertmanager'],
+      kinds: ['email', 'webhook', 'xmpp', 'alertmanager'],
       columns: ['state', 'delivered', 'failed', 'queued', 'last_delivery', 'detail'],
     },
   ),

@@ -1,0 +1,173 @@
+// Package push is the driver of devices that send their values to the node. It does not listen:
+// messages arrive as calls of the function push, for which the node has HTTP and WebSocket routes.
+package push
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"banyan/devices"
+	"banyan/devices/internal/mapping"
+	"banyan/model"
+	"banyan/profiles"
+)
+
+// Names that the node's routes use.
+const (
+	Kind     = "push"
+	Function = "push"
+	MaxBytes = mapping.MaxBytes
+)
+
+const (
+	variableMessages = iota
+	variableRefused
+	variableLastRefused
+)
+
+const (
+	functionPush = iota
+	functionForget
+)
+
+var schema = &model.Schema{
+	Kind: Kind, Description: "A device or program that sends its values to /v1/push, by HTTP or WebSocket.",
+	Settings: []model.Setting{
+		{Name: devices.SettingProfile, Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+			Description: "The device profile. Without one, each field of a message becomes a variable of the child context values."},
+		{Name: "stale_after", Type: model.TypeDuration, Default: model.Duration(5 * time.Minute), Right: model.RightConfigure,
+			Description: "How long a value stays good without being sent again; at least 1s."},
+		{Name: "offline_after", Type: model.TypeDuration, Default: model.Duration(time.Hour), Right: model.RightConfigure,
+			Description: "After this time without a message the state is no-response; 0s for never."},
+	},
+	Variables: []model.Variable{
+		variableMessages:    {Name: "messages", Type: model.TypeInt64, Description: "Messages received since the device was started."},
+		variableRefused:     {Name: "refused", Type: model.TypeInt64, Description: "How many of them could not be read in full."},
+		variableLastRefused: {Name: "last_refused_message", Type: model.TypeString, Description: "Why the last of those was refused."},
+	},
+	Functions: []model.Function{
+		functionPush: {Name: Function, Right: model.RightOperate, Description: "Takes one message.", Parameters: []model.Field{
+			{Name: "payload", Type: model.TypeString, Optional: true, Description: "A JSON object, or a single value."},
+			{Name: "binary", Type: model.TypeBytes, Optional: true, Description: "Instead of payload, for a message that is not UTF-8."},
+		}},
+		functionForget: {Name: "forget", Right: model.RightConfigure, Idempotent: true, Description: "Removes the discovered variables."},
+	},
+}
+
+// Check reads the keys of this driver in a profile.
+func Check(p *profiles.Profile) {
+	mapping.Check(p, func(point *profiles.Point) mapping.Keys {
+		var k struct {
+			Path    string        `profile:"path"`
+			NoValue []string      `profile:"no_value"`
+			Expire  time.Duration `profile:"expire"`
+		}
+		point.Source.Decode(&k)
+		if point.Writable {
+			point.Source.Fault("writable", "leave it out", "a device that pushes takes no commands")
+		}
+		return mapping.Keys{Path: k.Path, NoValue: k.NoValue, Expire: k.Expire}
+	})
+}
+
+// Driver opens push devices.
+type Driver struct{ Profiles mapping.Profiles }
+
+// Kind is "push".
+func (Driver) Kind() string { return Kind }
+
+// Schema declares what all such devices have.
+func (Driver) Schema() *model.Schema { return schema }
+
+// Open validates the settings.
+func (d Driver) Open(s devices.Settings) (devices.Device, error) {
+	stale, offline := s["stale_after"].Duration(), s["offline_after"].Duration()
+	if stale < time.Second {
+		return nil, devices.BadSetting("stale_after", "%s is less than 1s", stale)
+	}
+	if offline != 0 && offline < stale {
+		return nil, devices.BadSetting("offline_after", "it must be 0s or at least stale_after, which is %s", stale)
+	}
+	view, err := mapping.NewView(d.Profiles, schema, s[devices.SettingProfile].Text(), stale)
+	if err != nil {
+		return nil, err
+	}
+	return &device{view: view, offlineAfter: offline, heard: time.Now()}, nil
+}
+
+type device struct {
+	view         *mapping.View
+	offlineAfter time.Duration
+
+	mu                sync.Mutex // guards the rest
+	heard             time.Time  // the last message, or the start
+	messages, refused int64
+	lastRefused       string
+}
+
+var (
+	_ devices.Subscriber = (*device)(nil)
+	_ devices.Shaper     = (*device)(nil)
+)
+
+func (d *device) Shape() *model.Schema { return d.view.Shape() }
+
+func (*device) Subscribes() {}
+
+// Poll publishes the counters, and fails if the device has been silent for too long.
+func (d *device) Poll(_ context.Context, publish devices.Publisher) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.offlineAfter > 0 && time.Since(d.heard) > d.offlineAfter {
+		return model.Errorf(model.KindUnavailable, "nothing was pushed for more than %s", d.offlineAfter)
+	}
+	now := model.TimeOf(time.Now())
+	publish.Publish([]devices.Update{
+		{Variable: variableMessages, Value: model.Int64(d.messages), Source: now},
+		{Variable: variableRefused, Value: model.Int64(d.refused), Source: now},
+		{Variable: variableLastRefused, Value: model.String(d.lastRefused), Source: now},
+	})
+	return nil
+}
+
+// Stream marks values stale on time, whatever the poll interval.
+func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
+	tick := time.NewTicker(time.Second)
+	defer tick.Stop()
+	for {
+		select {
+		case now := <-tick.C:
+			d.view.Expire(publish, model.TimeOf(now))
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+func (d *device) Call(_ context.Context, function int, arguments []model.Argument, publish devices.Publisher) ([]model.Argument, error) {
+	if function == functionForget {
+		d.view.Forget(publish)
+		return nil, nil
+	}
+	body := []byte(devices.Argument(arguments, "payload").Text())
+	if binary := devices.Argument(arguments, "binary"); !binary.IsNone() {
+		body = binary.Bytes()
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.heard = time.Now()
+	d.messages++
+	err := d.view.Take(publish, mapping.Message{Key: "values", Payload: body})
+	if err != nil {
+		d.refused++
+		d.lastRefused = err.Error()
+	}
+	return nil, err
+}
+
+func (*device) Write(context.Context, int, model.Value, devices.Publisher) error {
+	return model.Errorf(model.KindUnsupported, "a device that pushes takes no commands")
+}
+
+func (*device) Close() error { return nil }

@@ -1,0 +1,4 @@
+kind: push
+profile: ""
+stale_after: 5m
+offline_after: 1h

@@ -1,0 +1,2 @@
+kind: push
+stale_after: 10ms

@@ -1,0 +1,101 @@
+package push
+
+import (
+	"context"
+	"net/http"
+	"sync"
+	"time"
+
+	driver "banyan/devices/push"
+	"banyan/model"
+
+	"github.com/coder/websocket"
+	"github.com/coder/websocket/wsjson"
+)
+
+// pingEvery is also how long a client may take to answer a ping or to accept an answer.
+const pingEvery = 30 * time.Second
+
+// answer reports what became of one message.
+type answer struct {
+	Message int64  `json:"message"`
+	Error   string `json:"error,omitempty"`
+}
+
+func (r routes) socket(w http.ResponseWriter, q *http.Request) {
+	if _, err := r.target(q); err != nil {
+		refuse(w, err)
+		return
+	}
+	ctx, leave, err := r.EnterStream(q.Context())
+	if err != nil {
+		refuse(w, err)
+		return
+	}
+	defer leave()
+	// Devices send arbitrary origins. Another site's page gains nothing from that: the session
+	// cookie is accepted only from the console's own origin.
+	conn, err := websocket.Accept(w, q, &websocket.AcceptOptions{InsecureSkipVerify: true})
+	if err != nil {
+		return // Accept has answered
+	}
+	conn.SetReadLimit(driver.MaxBytes)
+	ctx, stop := context.WithCancel(ctx)
+	var guard sync.WaitGroup
+	guard.Go(func() { keepAlive(ctx, conn) })
+	r.receive(ctx, conn, q)
+	stop()
+	guard.Wait()
+}
+
+// keepAlive closes the connection when the client stops answering or ctx ends.
+func keepAlive(ctx context.Context, conn *websocket.Conn) {
+	tick := time.NewTicker(pingEvery)
+	defer tick.Stop()
+	for err := error(nil); err == nil; {
+		select {
+		case <-tick.C:
+			within, cancel := context.WithTimeout(ctx, pingEvery)
+			err = conn.Ping(within)
+			cancel()
+		case <-ctx.Done():
+			err = ctx.Err()
+		}
+	}
+	if model.KindOf(context.Cause(ctx)) == model.KindUnauthenticated {
+		_ = conn.Close(websocket.StatusPolicyViolation, "the token has ended") // the client may be gone
+		return
+	}
+	_ = conn.CloseNow()
+}
+
+// receive delivers messages until the connection ends. Rights are checked for each.
+func (r routes) receive(ctx context.Context, conn *websocket.Conn, q *http.Request) {
+	acknowledge := q.URL.Query().Get("ack") == "true"
+	for number := int64(1); ; number++ {
+		_, body, err := conn.Read(context.WithoutCancel(ctx)) // cancelling would close without a reason
+		if err != nil || ctx.Err() != nil {
+			return
+		}
+		to, denied := r.target(q)
+		if err = denied; err == nil {
+			err = r.deliver(ctx, &to, body)
+		}
+		if err == nil && !acknowledge {
+			continue
+		}
+		reply := answer{Message: number}
+		if err != nil {
+			reply.Error = err.Error()
+		}
+		within, cancel := context.WithTimeout(ctx, pingEvery)
+		err = wsjson.Write(within, conn, reply)
+		cancel()
+		if denied != nil {
+			_ = conn.Close(websocket.StatusPolicyViolation, "pushing to this path is no longer allowed")
+		}
+		if err != nil || denied != nil {
+			return
+		}
+	}
+}
