@@ -70,9 +70,9 @@ const (
 	closeWithin   = time.Second
 )
 
-// with connects and runs use on a channel. The socket is closed when ctx ends, since the library's
-// calls take no context; the broker then requeues what was not acknowledged.
-func (b *broker) with(ctx context.Context, use func(*amqp091.Channel) error) error {
+// with connects and runs use on a channel. The library's calls take no context, so the socket is
+// closed a grace period after ctx ends; the broker then requeues what was not acknowledged.
+func (b *broker) with(ctx context.Context, grace time.Duration, use func(*amqp091.Channel) error) error {
 	dialing, cancel := context.WithTimeout(ctx, connectWithin)
 	defer cancel()
 	socket, err := egress.Dial(dialing, "tcp", b.endpoint.String())
@@ -80,8 +80,7 @@ func (b *broker) with(ctx context.Context, use func(*amqp091.Channel) error) err
 		return b.explain(ctx, err)
 	}
 	defer socket.Close()
-	// The delay lets the last acknowledgement out, so that a clean stop causes no duplicates.
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(closeWithin/5, func() { _ = socket.Close() }) })()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(grace, func() { _ = socket.Close() }) })()
 	_ = socket.SetDeadline(time.Now().Add(connectWithin)) // the library replaces it once it is connected
 	wire := socket
 	if b.tls != nil {

@@ -45,7 +45,7 @@ func (*device) Subscribes() {}
 // Poll publishes the counters. While nothing is consumed, it finds out why.
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	if !d.consuming.Load() {
-		err := d.broker.with(ctx, func(channel *amqp091.Channel) error {
+		err := d.broker.with(ctx, 0, func(channel *amqp091.Channel) error {
 			waiting, err := d.broker.prepare(channel)
 			d.backlog.Store(int64(waiting))
 			return err
@@ -69,9 +69,9 @@ func (d *device) report(publish devices.Publisher) {
 	})
 }
 
-// Stream consumes the queue.
+// Stream consumes the queue. It lets the last acknowledgement out, so that a stop causes no duplicates.
 func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
-	return d.broker.with(ctx, func(channel *amqp091.Channel) error {
+	return d.broker.with(ctx, closeWithin, func(channel *amqp091.Channel) error {
 		waiting, err := d.broker.prepare(channel)
 		if err == nil {
 			err = channel.Qos(2*maxBatch, 0, false)
@@ -146,7 +146,7 @@ func (d *device) record(ctx context.Context, publish devices.Publisher, batch []
 	if err := publish.Record(ctx, events, nil); err != nil {
 		return model.Errorf(model.KindExhausted, "events cannot be stored, and stay in the queue: %v", err)
 	}
-	d.messages.Add(int64(len(batch)))
+	defer d.messages.Add(int64(len(batch)))
 	var last *amqp091.Delivery
 	for i := range batch {
 		if events[i].Name == eventMessage {

@@ -24,7 +24,14 @@
   /** What each edited setting was when the user began to edit it. */
   let originals = $state<Record<string, unknown>>({});
 
-  const settings = $derived(Object.values(arrange(context.settings.filter((s) => only?.(s.name) ?? true), context.kind)).flat());
+  const settings = $derived(
+    Object.values(
+      arrange(
+        context.settings.filter((s) => only?.(s.name) ?? true),
+        context.kind,
+      ),
+    ).flat(),
+  );
   const edited = $derived(settings.filter((s) => Object.hasOwn(drafts, s.name)));
   const conflicts = $derived(action.busy ? [] : edited.filter((s) => !same(s.value, originals[s.name])));
   const owner = $derived(context.via?.at(-1));
