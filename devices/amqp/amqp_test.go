@@ -36,7 +36,7 @@ func must(t *testing.T, errs ...error) {
 // daemon runs a program in a process group, which the returned function and the end of the test kill.
 func daemon(t *testing.T, environment []string, program string, arguments ...string) (kill func()) {
 	var output strings.Builder
-	command := exec.Command(program, arguments...) //nolint:noctx // the whole group is killed
+	command := exec.Command(program, arguments...)
 	command.Env, command.Stdout, command.Stderr, command.WaitDelay = append(os.Environ(), environment...), &output, &output, 5*time.Second
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	must(t, command.Start())

@@ -88,7 +88,7 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 		defer d.consuming.Store(false)
 		d.view.Outdate(publish)
 		d.report(publish)
-		return d.consume(ctx, publish, channel, deliveries, uint64(waiting)) //nolint:gosec // a count
+		return d.consume(ctx, publish, channel, deliveries, uint64(waiting))
 	})
 }
 

@@ -3,7 +3,7 @@ package opcua
 import (
 	"cmp"
 	"context"
-	"crypto/sha1" //nolint:gosec // servers list certificates by it
+	"crypto/sha1"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -237,7 +237,7 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 	}
 	return []model.Argument{
 		{Name: "certificate", Value: model.String(string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: own.certificate.Raw})))},
-		{Name: "thumbprint", Value: model.String(fmt.Sprintf("%X", sha1.Sum(own.certificate.Raw)))}, //nolint:gosec // only shown
+		{Name: "thumbprint", Value: model.String(fmt.Sprintf("%X", sha1.Sum(own.certificate.Raw)))},
 	}, nil
 }
 

@@ -1,5 +1,5 @@
-// Package opcua is a client of OPC UA servers: it browses, subscribes and writes. The binary protocol
-// and its cryptography are those of gopcua; whether a server is trusted is decided here.
+// Package opcua is a client of OPC UA servers: it browses, subscribes and writes, and decides
+// whether a server is trusted. It does not implement the binary protocol, which gopcua does.
 package opcua
 
 import (

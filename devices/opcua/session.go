@@ -195,7 +195,7 @@ func (s *session) checkRunning(ctx context.Context) error {
 		return err
 	}
 	if state, known := contentOf(values[0]).(int32); known && state != int32(ua.ServerStateRunning) {
-		return fmt.Errorf("the server is in the state %s", strings.TrimPrefix(ua.ServerState(state).String(), "ServerState")) //nolint:gosec // only shown
+		return fmt.Errorf("the server is in the state %s", strings.TrimPrefix(ua.ServerState(state).String(), "ServerState"))
 	}
 	return nil
 }

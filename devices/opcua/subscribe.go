@@ -33,7 +33,7 @@ type subscription struct {
 
 // subscribe returns the subscription and how many items the server accepted. The others are bad.
 func subscribe(ctx context.Context, s *session, items []*item, interval time.Duration) (*subscription, int, error) {
-	count := uint32(max(1, keepAlive/interval)) //nolint:gosec // at most 300
+	count := uint32(max(1, keepAlive/interval))
 	created, err := send[*ua.CreateSubscriptionResponse](ctx, s, &ua.CreateSubscriptionRequest{
 		RequestedPublishingInterval: float64(interval.Milliseconds()), RequestedMaxKeepAliveCount: count, RequestedLifetimeCount: 100 * count,
 		MaxNotificationsPerPublish: perPublish, PublishingEnabled: true,

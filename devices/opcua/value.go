@@ -72,7 +72,7 @@ func builtinOf(dataType, value *ua.DataValue) ua.TypeID {
 	node, ok := contentOf(dataType).(*ua.NodeID)
 	switch {
 	case ok && node.Namespace() == 0 && node.IntID() >= 1 && node.IntID() <= uint32(ua.TypeIDExtensionObject):
-		return ua.TypeID(node.IntID()) //nolint:gosec // checked above
+		return ua.TypeID(node.IntID())
 	case contentOf(value) != nil:
 		return value.Value.Type()
 	}
@@ -125,7 +125,7 @@ func convert(p *profiles.Point, content any) (model.Value, model.Quality, error)
 	case v.CanInt():
 		return p.ConvertInt(v.Int())
 	case v.CanUint() && v.Uint() <= math.MaxInt64:
-		return p.ConvertInt(int64(v.Uint())) //nolint:gosec // checked above
+		return p.ConvertInt(int64(v.Uint()))
 	case v.CanUint():
 		return p.Convert(float64(v.Uint()))
 	case v.Kind() == reflect.Slice:

@@ -1,5 +1,5 @@
 // Package push serves the routes on which devices send their values, by HTTP and WebSocket. It
-// authorizes each message and hands it to the device; the driver devices/push reads it.
+// authorizes each message and hands it to the device. It does not read messages: devices/push does.
 package push
 
 import (
