@@ -75,7 +75,7 @@ func (s *Server) validate(example string) (*tls.Config, error) {
 	if s.Certificate != "" || s.Key != "" {
 		pair, err := tls.X509KeyPair([]byte(s.Certificate), []byte(s.Key))
 		if err != nil {
-			return nil, invalid("certificate", "certificate and key are not a matching pair in PEM", "give the content of both files")
+			return nil, invalid("certificate", "certificate and key are not a matching pair in PEM", "give the content of both files in one request")
 		}
 		config.Certificates = []tls.Certificate{pair}
 	}
