@@ -103,7 +103,7 @@ type parquetWriter struct {
 	prefix string
 
 	file     *os.File // nil between files
-	rows     *parquet.Writer
+	rows     *parquet.GenericWriter[any]
 	buffered int   // bytes in the row group
 	failed   error // of a write, which spoils the earlier ones to the same file
 }
@@ -112,7 +112,7 @@ func (w *parquetWriter) begin() (err error) {
 	if w.file, err = os.CreateTemp(w.Directory, w.prefix+"*.tmp"); err != nil {
 		return err
 	}
-	w.rows, w.buffered = parquet.NewWriter(w.file, w.schema, parquet.Compression(&parquet.Zstd)), 0
+	w.rows, w.buffered = parquet.NewGenericWriter[any](w.file, w.schema, parquet.Compression(&parquet.Zstd)), 0
 	return w.file.Chmod(0o640)
 }
 
