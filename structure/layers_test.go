@@ -66,6 +66,10 @@ var folders = []folder{
 		above:  "words mean the same whatever somebody asks of them",
 		beside: "it decides on what it is handed; what somebody may see was decided before, and where events come from is of no matter"},
 
+	{name: "columnar", layer: 2,
+		above:  "domain types do not depend on how events are compressed",
+		beside: "it turns rows into bytes and back; what a row means, and who may read it, is decided above"},
+
 	{name: "store", layer: 3,
 		above:  "the live tree, identity and decisions are pure and quick; with a database under them they would be neither, and their tests would need a disk",
 		beside: "what is followed is the live tree; what was kept comes into it first"},

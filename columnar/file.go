@@ -1,0 +1,166 @@
+package columnar
+
+import (
+	"errors"
+	"fmt"
+	"sort"
+	"sync"
+	"sync/atomic"
+	"weak"
+)
+
+// Source fetches a part into memory that it does not use again. For a part that is missing or can
+// never be read, the error wraps ErrDamaged. Any other error ends a scan.
+type Source func(id int64) ([]byte, error)
+
+// File is the directory of a set of blocks. It is safe for concurrent use.
+type File struct {
+	blocks  []summary
+	damaged atomic.Bool
+
+	mu sync.Mutex // guards recent
+	// recent are decoded blocks, for readers that go through one page by page. They last until the
+	// next garbage collection, so they need no limit in bytes.
+	recent [8]weak.Pointer[block]
+}
+
+// Open reads the directory.
+func Open(from Source) (*File, error) {
+	f := &File{}
+	content, err := f.contentOrSpare(from, directoryID)
+	if err == nil {
+		f.blocks, err = decodeDirectory(content)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+func decodeDirectory(content []byte) (blocks []summary, err error) {
+	in := input{left: content}
+	if found := in.uvarint(); !in.bad && found != version {
+		return nil, fmt.Errorf("%w: version %d", ErrVersion, found)
+	}
+	for last := int64(0); len(in.left) > 0; {
+		rows := in.varint()
+		b := summary{int(rows), in.varint(), in.varint(), in.varint(), in.varint(), in.varint()}
+		if rows < 1 || rows > MaxBlockRows || b.first <= last || b.last < b.first {
+			return nil, errMalformed
+		}
+		blocks, last = append(blocks, b), b.last
+	}
+	return blocks, in.end()
+}
+
+// Damaged reports whether a reader has met a damaged part, even one that it could do without.
+func (f *File) Damaged() bool { return f.damaged.Load() }
+
+// Blocks returns the blocks whose summaries admit rows of a query, in its order.
+func (f *File) Blocks(q *Query) (found []int) {
+	from := sort.Search(len(f.blocks), func(i int) bool { return f.blocks[i].last > q.After })
+	until := sort.Search(len(f.blocks), func(i int) bool { return f.blocks[i].first >= q.Before })
+	for n := range until - from {
+		i := from + n
+		if q.Newest {
+			i = until - 1 - n
+		}
+		if b := &f.blocks[i]; b.severity >= q.Severity && (!q.Timed || b.latest >= q.From && b.earliest <= q.To) {
+			found = append(found, i)
+		}
+	}
+	return found
+}
+
+// Keys returns the first and the last key of a block.
+func (f *File) Keys(block int) (first, last int64) {
+	return f.blocks[block].first, f.blocks[block].last
+}
+
+func (f *File) content(from Source, id int64) ([]byte, error) {
+	part, err := from(id)
+	if err == nil {
+		part, err = unpack(id, part)
+	}
+	if errors.Is(err, ErrDamaged) {
+		f.damaged.Store(true)
+	}
+	return part, err
+}
+
+func (f *File) contentOrSpare(from Source, id int64) ([]byte, error) {
+	content, err := f.content(from, id)
+	if err != nil {
+		if spare, failed := f.content(from, id+1); failed == nil {
+			return spare, nil
+		}
+	}
+	return content, err
+}
+
+// block has the columns that were decoded so far.
+type block struct {
+	index      int
+	identity   lazy[identity]
+	attributes lazy[attributes]
+	times      lazy[[]int64]
+	templates  [3]lazy[templateColumn]
+	digits     [3]lazy[digitColumn]
+}
+
+type identity struct{ keys, numbers, severities []int64 }
+
+type attributes struct{ late, contexts, sources, names []int64 }
+
+func (f *File) block(index int) *block {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	slot := &f.recent[index%len(f.recent)]
+	b := slot.Value()
+	if b == nil || b.index != index {
+		b = &block{index: index}
+		*slot = weak.Make(b)
+	}
+	return b
+}
+
+// lazy is a column that is decoded on first use. Two readers may both decode it.
+type lazy[T any] struct{ atomic.Pointer[T] }
+
+func (l *lazy[T]) get(fetch func() ([]byte, error), decode func([]byte) (*T, error)) (*T, error) {
+	if column := l.Load(); column != nil {
+		return column, nil
+	}
+	content, err := fetch()
+	if err != nil {
+		return nil, err
+	}
+	column, err := decode(content)
+	if err != nil {
+		return nil, err
+	}
+	l.Store(column)
+	return column, nil
+}
+
+func decodeIdentity(content []byte, of *summary) (*identity, error) {
+	in := input{left: content}
+	c := &identity{in.deltas(of.rows), in.deltas(of.rows), in.values(of.rows)}
+	for row := 1; row < of.rows; row++ {
+		in.bad = in.bad || c.keys[row] <= c.keys[row-1]
+	}
+	in.bad = in.bad || c.keys[0] != of.first || c.keys[of.rows-1] != of.last
+	return c, in.end()
+}
+
+func decodeAttributes(content []byte, rows int) (*attributes, error) {
+	in := input{left: content}
+	c := &attributes{in.deltas(rows), in.values(rows), in.values(rows), in.values(rows)}
+	return c, in.end()
+}
+
+func decodeTimes(content []byte, rows int) (*[]int64, error) {
+	in := input{left: content}
+	times := in.deltas(rows)
+	return &times, in.end()
+}

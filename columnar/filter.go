@@ -1,0 +1,88 @@
+package columnar
+
+// A Bloom filter with 8 bits a word and 5 probes lets about 2 % of the blocks without a word pass.
+const (
+	filterBytesPerWord = 1
+	filterProbes       = 5
+)
+
+// hashWord is FNV-1a with a final mix. It is part of the format.
+func hashWord[T string | []byte](word T) uint64 {
+	h := uint64(14695981039346656037)
+	for i := range len(word) {
+		h = (h ^ uint64(word[i])) * 1099511628211
+	}
+	h = (h ^ h>>32) * 0x9e3779b97f4a7c15
+	return h ^ h>>29 | 1 // 0 marks a free slot of wordSet
+}
+
+// probe is the nth bit of a word, in a filter of so many bytes.
+func probe(hash uint64, n, bytes int) uint64 {
+	h := hash + uint64(n)*0x9e3779b97f4a7c15
+	h = (h ^ h>>31) * 0xbf58476d1ce4e5b9
+	return h >> 32 * uint64(bytes) * 8 >> 32
+}
+
+func mayHave(filter []byte, word string) bool {
+	if len(filter) == 0 {
+		return false
+	}
+	hash := hashWord(word)
+	for n := range filterProbes {
+		if bit := probe(hash, n, len(filter)); filter[bit/8]&(1<<(bit%8)) == 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// wordSet has the hashes of distinct words, by open addressing. Their number sizes the filter.
+type wordSet struct {
+	slots []uint64
+	count int
+}
+
+// add takes words that each end with a space.
+func (s *wordSet) add(words []byte) {
+	from := 0
+	for at, c := range words {
+		if c == ' ' {
+			s.put(hashWord(words[from:at]))
+			from = at + 1
+		}
+	}
+}
+
+func (s *wordSet) put(hash uint64) {
+	if 2*s.count >= len(s.slots) {
+		old := s.slots
+		s.slots, s.count = make([]uint64, max(1024, 2*len(old))), 0
+		for _, known := range old {
+			if known != 0 {
+				s.put(known)
+			}
+		}
+	}
+	mask := uint64(len(s.slots) - 1)
+	for at := hash >> 8 & mask; s.slots[at] != hash; at = (at + 1) & mask {
+		if s.slots[at] == 0 {
+			s.slots[at] = hash
+			s.count++
+			return
+		}
+	}
+}
+
+// finish returns the filter, and empties the set.
+func (s *wordSet) finish() []byte {
+	filter := make([]byte, max(s.count*filterBytesPerWord, 8))
+	for _, hash := range s.slots {
+		for n := 0; hash != 0 && n < filterProbes; n++ {
+			bit := probe(hash, n, len(filter))
+			filter[bit/8] |= 1 << (bit % 8)
+		}
+	}
+	clear(s.slots)
+	s.count = 0
+	return filter
+}

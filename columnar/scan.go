@@ -1,0 +1,219 @@
+package columnar
+
+import (
+	"errors"
+	"slices"
+	"sort"
+	"unsafe"
+)
+
+// Query selects rows. Its functions must be safe for concurrent use, and not keep their arguments.
+type Query struct {
+	After, Before int64 // keys, both exclusive
+	Newest        bool  // in descending order
+	Severity      int64 // the minimum
+	Timed         bool  // whether From and To apply
+	From, To      int64 // commit times, both inclusive
+	// Words all occur in a matching message. They only skip blocks; the functions below decide.
+	Words []string
+	// Template reports whether a message with this template can match; nil if any can.
+	Template func(string) bool
+	// Message decides on a message whose template can match; nil if that is enough.
+	Message func(string) bool
+}
+
+// Columns is a set of the columns of a row. Key, Number and Severity are always read.
+type Columns uint8
+
+// The columns.
+const (
+	Message Columns = 1 << iota
+	Header
+	Fields
+	Attributes // Late, Context, Source and Name
+	Time
+	MessageTemplate // see Cursor.Template
+
+	All = Message | Header | Fields | Attributes | Time
+)
+
+// Cursor goes through the matching rows of one block, and decodes a column only when a row needs it.
+type Cursor struct {
+	// Row has the key, the number, the severity and what Load has added. Its texts are valid until
+	// the next call of Next.
+	Row Row
+	// Template is that of the message, once it is loaded. It needs no digits to be read.
+	Template string
+	// Damaged is set for a row that needs a damaged part, to be matched or to be loaded. Only its
+	// key, number and severity are valid.
+	Damaged bool
+
+	file   *File
+	from   Source
+	query  *Query
+	block  *block
+	err    error
+	broken uint16 // parts that are damaged
+
+	identity   *identity
+	row, step  int
+	left       int
+	loaded     Columns
+	buffers    [3][]byte
+	admissible []int8 // by template: 1 or -1, and 0 before Query.Template was asked
+}
+
+// Scan returns a cursor before the first row of a block.
+func (f *File) Scan(from Source, block int, q *Query) *Cursor {
+	c := &Cursor{file: f, from: from, query: q, block: f.block(block), step: 1}
+	if !c.mayHaveWords() {
+		return c
+	}
+	c.identity, c.err = c.block.identity.get(
+		func() ([]byte, error) { return f.contentOrSpare(from, partID(block, partIdentity)) },
+		func(content []byte) (*identity, error) { return decodeIdentity(content, &f.blocks[block]) })
+	if c.err != nil {
+		return c
+	}
+	keys := c.identity.keys
+	first := sort.Search(len(keys), func(i int) bool { return keys[i] > q.After })
+	until, _ := slices.BinarySearch(keys, q.Before)
+	if c.row, c.left = first-1, until-first; q.Newest {
+		c.row, c.step = until, -1
+	}
+	return c
+}
+
+func (c *Cursor) mayHaveWords() bool {
+	if len(c.query.Words) == 0 {
+		return true
+	}
+	filter, err := c.file.content(c.from, partID(c.block.index, partFilter))
+	if errors.Is(err, ErrDamaged) {
+		return true // the messages decide
+	}
+	c.err = err
+	return err == nil && !slices.ContainsFunc(c.query.Words, func(word string) bool { return !mayHave(filter, word) })
+}
+
+// Err returns why the cursor ended early. It wraps ErrDamaged if not even the keys can be read.
+func (c *Cursor) Err() error { return c.err }
+
+// Next moves to the next row that matches or is damaged.
+func (c *Cursor) Next() bool {
+	for c.left > 0 && c.err == nil {
+		c.left--
+		c.row += c.step
+		if c.identity.severities[c.row] < c.query.Severity {
+			continue
+		}
+		c.Row.Key, c.Damaged, c.loaded = c.identity.keys[c.row], false, 0
+		if (c.matches() || c.Damaged) && c.err == nil {
+			c.Row.Number, c.Row.Severity = c.identity.numbers[c.row], c.identity.severities[c.row]
+			return true
+		}
+	}
+	return false
+}
+
+func (c *Cursor) matches() bool {
+	q := c.query
+	if q.Template != nil && !c.admits() && !c.Damaged {
+		return false
+	}
+	if q.Timed && c.Load(Attributes) && (c.Row.Committed() < q.From || c.Row.Committed() > q.To) {
+		c.Damaged = false // whatever else is damaged, the row is not asked for
+		return false
+	}
+	return q.Message == nil || c.Load(Message) && q.Message(unsafe.String(unsafe.SliceData(c.Row.Message), len(c.Row.Message)))
+}
+
+// admits reports whether the template of the row's message can match.
+func (c *Cursor) admits() bool {
+	column := c.templates(0)
+	if column == nil {
+		return false
+	}
+	if c.admissible == nil {
+		c.admissible = make([]int8, len(column.templates))
+	}
+	id := column.rows[c.row]
+	if c.admissible[id] == 0 {
+		if c.admissible[id] = -1; c.query.Template(column.templates[id]) {
+			c.admissible[id] = 1
+		}
+	}
+	return c.admissible[id] > 0
+}
+
+// Load adds columns to Row. If it reports false, either Damaged or Err is set.
+func (c *Cursor) Load(columns Columns) bool {
+	columns &^= c.loaded
+	r, rows := &c.Row, len(c.identity.keys)
+	if columns&Attributes != 0 {
+		a := column(c, &c.block.attributes, partAttributes, func(content []byte) (*attributes, error) { return decodeAttributes(content, rows) })
+		if a == nil {
+			return false
+		}
+		r.Late, r.Context, r.Source, r.Name = a.late[c.row], a.contexts[c.row], a.sources[c.row], a.names[c.row]
+	}
+	if columns&Time != 0 {
+		times := column(c, &c.block.times, partTimes, func(content []byte) (*[]int64, error) { return decodeTimes(content, rows) })
+		if times == nil {
+			return false
+		}
+		r.Time = (*times)[c.row]
+	}
+	if columns&MessageTemplate != 0 {
+		messages := c.templates(0)
+		if messages == nil {
+			return false
+		}
+		c.Template = messages.templates[messages.rows[c.row]]
+	}
+	if columns&Message != 0 && !c.text(0, &r.Message) || columns&Header != 0 && !c.text(1, &r.Header) || columns&Fields != 0 && !c.text(2, &r.Fields) {
+		return false
+	}
+	c.loaded |= columns
+	return true
+}
+
+func (c *Cursor) templates(text int) *templateColumn {
+	return column(c, &c.block.templates[text], partMessage+2*text, func(content []byte) (*templateColumn, error) {
+		return decodeTemplates(content, len(c.identity.keys))
+	})
+}
+
+func (c *Cursor) text(text int, to *[]byte) bool {
+	templates := c.templates(text)
+	if templates == nil {
+		return false
+	}
+	digits := column(c, &c.block.digits[text], partMessageDigits+2*text, func(content []byte) (*digitColumn, error) { return decodeDigits(content, templates) })
+	if digits == nil {
+		return false
+	}
+	c.buffers[text] = digits.text(c.buffers[text], templates, c.row)
+	*to = c.buffers[text]
+	return true
+}
+
+// column returns a decoded part. If it returns nil, it has marked the row as damaged or ended the cursor.
+func column[T any](c *Cursor, of *lazy[T], part int, decode func([]byte) (*T, error)) *T {
+	if decoded := of.Load(); decoded != nil {
+		return decoded
+	}
+	if c.broken&(1<<part) == 0 {
+		decoded, err := of.get(func() ([]byte, error) { return c.file.content(c.from, partID(c.block.index, part)) }, decode)
+		if !errors.Is(err, ErrDamaged) {
+			if err != nil {
+				c.err = err
+			}
+			return decoded
+		}
+		c.broken |= 1 << part
+		c.file.damaged.Store(true)
+	}
+	c.Damaged = true
+	return nil
+}

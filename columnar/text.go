@@ -1,0 +1,165 @@
+package columnar
+
+import (
+	"encoding/binary"
+	"strings"
+	"unsafe"
+)
+
+func isDigit(c byte) bool { return c-'0' <= 9 }
+
+// Template returns a text with each ASCII digit replaced by 0. If one text contains another, its
+// template contains the other's template.
+func Template(text string) string {
+	template := []byte(text)
+	for i, c := range template {
+		if isDigit(c) {
+			template[i] = '0'
+		}
+	}
+	return string(template)
+}
+
+// textWriter collects a text column.
+type textWriter struct {
+	ids       map[string]int64
+	templates []string
+	widths    []int // how many digits each template has
+	uses      []int // how many rows have each template
+	rows      []int64
+	digits    []byte // in the order of rows
+	scratch   []byte
+}
+
+func (t *textWriter) add(text []byte) {
+	template, before := append(t.scratch[:0], text...), len(t.digits)
+	digits := t.digits
+	for i, c := range template {
+		if isDigit(c) {
+			digits, template[i] = append(digits, c), '0'
+		}
+	}
+	t.scratch, t.digits = template, digits
+	id, known := t.ids[string(template)]
+	if !known {
+		if t.ids == nil {
+			t.ids = map[string]int64{}
+		}
+		id = int64(len(t.templates))
+		t.templates, t.widths, t.uses = append(t.templates, string(template)), append(t.widths, len(digits)-before), append(t.uses, 0)
+		t.ids[t.templates[id]] = id
+	}
+	t.uses[id]++
+	t.rows = append(t.rows, id)
+}
+
+// finish returns the content of the two parts, and empties the writer.
+func (t *textWriter) finish() (templates, digits []byte) {
+	templates = binary.AppendUvarint(nil, uint64(len(t.templates)))
+	next, total := make([]int, len(t.templates)), 0
+	for id, template := range t.templates {
+		templates = binary.AppendUvarint(templates, uint64(len(template)))
+		next[id], total = total, total+t.widths[id]*t.uses[id]
+	}
+	// Each row that brings a new template is written as 0, so a column of unique texts costs nothing here.
+	refs, seen := make([]int64, len(t.rows)), int64(0)
+	digits = make([]byte, total)
+	left := t.digits
+	for row, id := range t.rows {
+		if refs[row] = id + 1; id == seen {
+			refs[row], seen = 0, seen+1
+		}
+		at, step := next[id], t.uses[id]
+		for _, c := range left[:t.widths[id]] {
+			digits[at] = c
+			at += step
+		}
+		next[id]++
+		left = left[t.widths[id]:]
+	}
+	templates = appendValues(templates, refs)
+	for _, template := range t.templates {
+		templates = append(templates, template...)
+	}
+	clear(t.ids)
+	t.templates, t.widths, t.uses, t.rows, t.digits = t.templates[:0], t.widths[:0], t.uses[:0], t.rows[:0], t.digits[:0]
+	return templates, digits
+}
+
+// templateColumn is the first part of a text column.
+type templateColumn struct {
+	templates []string
+	rows      []int64 // the template of each row
+}
+
+func decodeTemplates(content []byte, rows int) (*templateColumn, error) {
+	in := input{left: content}
+	count := in.uvarint()
+	if count > uint64(rows) {
+		return nil, errMalformed
+	}
+	lengths := make([]uint64, count)
+	for id := range lengths {
+		lengths[id] = in.uvarint()
+	}
+	c := &templateColumn{templates: make([]string, count), rows: in.values(rows)}
+	seen := int64(0)
+	for row, ref := range c.rows {
+		if ref == 0 {
+			seen++
+			ref = seen
+		}
+		if c.rows[row] = ref - 1; ref < 1 || uint64(ref) > count {
+			return nil, errMalformed
+		}
+	}
+	for id, length := range lengths {
+		if length > uint64(len(in.left)) {
+			return nil, errMalformed
+		}
+		// The content is never written to again.
+		c.templates[id], in.left = unsafe.String(unsafe.SliceData(in.left), length), in.left[length:]
+	}
+	return c, in.end()
+}
+
+// digitColumn is the second part of a text column.
+type digitColumn struct {
+	digits []byte
+	first  []int32 // of each row: where its first digit is
+	steps  []int32 // of each template: how far apart the digits of one row are
+}
+
+func decodeDigits(content []byte, of *templateColumn) (*digitColumn, error) {
+	c := &digitColumn{digits: content, first: make([]int32, len(of.rows)), steps: make([]int32, len(of.templates))}
+	for row, id := range of.rows {
+		c.first[row] = c.steps[id]
+		c.steps[id]++
+	}
+	begin, total := make([]int32, len(of.templates)), int64(0)
+	for id, template := range of.templates {
+		begin[id] = int32(total)
+		total += int64(strings.Count(template, "0")) * int64(c.steps[id])
+	}
+	if total != int64(len(content)) {
+		return nil, errMalformed
+	}
+	for row, id := range of.rows {
+		c.first[row] += begin[id]
+	}
+	return c, nil
+}
+
+// text rebuilds the text of a row in a buffer.
+func (c *digitColumn) text(buffer []byte, of *templateColumn, row int) []byte {
+	id := of.rows[row]
+	buffer = append(buffer[:0], of.templates[id]...)
+	at, step := c.first[row], c.steps[id]
+	for i, b := range buffer {
+		if b == '0' {
+			buffer[i] = c.digits[at]
+			at += step
+		}
+	}
+	return buffer
+}
