@@ -35,6 +35,10 @@ type Condition struct {
 	least   severities
 	matches bool // it has a pattern
 	paths   bool // it names path
+
+	names      map[string]bool
+	substrings []string
+	anyDigits  bool
 }
 
 // Names are what an expression can name, with a word on each, in the order in which people are told.
@@ -102,7 +106,10 @@ func Parse(text string) (*Condition, error) {
 	}
 	q := quickly{ast: checked.NativeRep()}
 	quick := q.all()
-	return &Condition{text: text, quick: quick, matches: q.matches > 0, paths: namesPath(q.ast), program: program, term: q.term(q.ast.Expr()), least: q.severities(q.ast.Expr())}, nil
+	return &Condition{
+		names: namesIn(q.ast), anyDigits: q.ignoresDigits(), substrings: q.substrings(q.ast.Expr()),
+		text: text, quick: quick, matches: q.matches > 0, paths: namesPath(q.ast), program: program, term: q.term(q.ast.Expr()), least: q.severities(q.ast.Expr()),
+	}, nil
 }
 
 func namesPath(of *ast.AST) bool {
