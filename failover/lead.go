@@ -42,15 +42,15 @@ func (g *Group) lead(ctx, life context.Context) error {
 	return g.err()
 }
 
-// follow keeps the full-text indexes up to date until this member is the leader. It reports false
+// follow compacts and indexes events until this member is the leader. It reports false
 // if the member is to stop instead.
 func (g *Group) follow(ctx context.Context) bool {
 	following, stop := g.while(ctx, func() bool { return g.raft.State() != raft.Leader })
 	defer stop()
 	for pause(following, indexEvery) {
 		for _, log := range g.logs {
-			if err := log.IndexText(following); err != nil && following.Err() == nil {
-				g.log.Warn("the full-text index cannot be written", "error", err)
+			if err := log.Maintain(following); err != nil && following.Err() == nil {
+				g.log.Warn("events cannot be compacted or indexed", "error", err)
 				pause(following, time.Minute)
 			}
 		}

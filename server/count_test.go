@@ -74,9 +74,11 @@ func TestCountIsAsByHand(t *testing.T) {
 	if os.Getenv("TRIALS") == "full" {
 		questions = 1500
 	}
-	for range 15 {
+	for round := range 15 {
 		for _, n := range p.nodes() {
-			p.drip(n)
+			if p.drip(n); round == 9 {
+				n.compactEvents()
+			}
 		}
 	}
 	for range questions {

@@ -266,9 +266,11 @@ func TestSearchIsAsByHand(t *testing.T) {
 	if os.Getenv("TRIALS") == "full" {
 		questions = 3400
 	}
-	for range 20 {
+	for round := range 20 {
 		for _, n := range p.nodes() {
-			p.drip(n)
+			if p.drip(n); round == 9 {
+				n.compactEvents()
+			}
 		}
 	}
 	for range questions {

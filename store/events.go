@@ -26,6 +26,8 @@ type EventLogConfig struct {
 	// SegmentBytes is how long a file gets before the next one is begun, default 256 MiB. Retention drops whole files: less lets the log stay closer
 	// to its limits, more makes searches over long times open fewer files.
 	SegmentBytes int64
+	// BlockRows is how many events a block of a compacted segment has at most, default 8,192.
+	BlockRows int
 	// Fault is asked before each step that writes, and an error from it is taken for the disk's. Nil outside of tests.
 	Fault func(step string) error
 }
@@ -63,7 +65,11 @@ type EventLog struct {
 	segments []*segment   // the oldest first; the last one is written to
 	damaged  numbers      // own ones; see lose
 
-	texts textWriter // for the goroutine that indexes
+	background chan struct{} // held while something is compacted or indexed; guards texts and forgot
+	texts      textWriter
+	forgot     time.Time    // see forgetWords
+	urgent     atomic.Int32 // how many wait in Compact
+	compacting atomic.Bool  // there may be a compactingFile
 
 	last     atomic.Int64  // key of the newest event
 	numbered atomic.Uint64 // number of the newest own one
@@ -84,6 +90,7 @@ type EventLog struct {
 func (s *Store) OpenEvents(ctx context.Context, cfg EventLogConfig) (*EventLog, error) {
 	cfg.validate()
 	l := &EventLog{cfg: cfg, dir: filepath.Join(s.cfg.Dir, cfg.Log.String()+"s"), node: s.cfg.Node, epoch: s.Epoch(), log: s.log.Named(cfg.Log.String() + "s"), opened: time.Now()}
+	l.background = make(chan struct{}, 1)
 	if err := l.open(ctx); err != nil {
 		full := isFullAt(s.cfg.Dir, err)
 		return nil, errors.Join(cannotOpen(l.dir, err, full), l.Close())
@@ -100,8 +107,22 @@ func (l *EventLog) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := removeIfThere(filepath.Join(l.dir, compactingFile)); err != nil {
+		return err
+	}
 	for l.active == nil && len(ordinals) > 0 {
 		newest := ordinals[len(ordinals)-1]
+		compacted, err := isCompacted(l.file(newest))
+		if err == nil && compacted {
+			l.active, err = l.resumeBehind(ctx, newest)
+			ordinals = append(ordinals, newest+1)
+		}
+		if err != nil {
+			return err
+		}
+		if compacted {
+			break
+		}
 		if l.active, err = l.resume(ctx, newest); err != nil {
 			return err
 		}

@@ -158,7 +158,9 @@ func (s *stretch) numbers(ctx context.Context, first, last uint64, found map[uin
 			return err
 		}
 	}
-	s.mu.RLock()
+	if !s.lockRows() {
+		return s.compactedNumbers(ctx, from, false, first, last, found)
+	}
 	defer s.mu.RUnlock()
 	rows, err := s.db.QueryContext(ctx, "SELECT number FROM events WHERE key >= ?1 AND key <= ?2 ORDER BY key LIMIT ?3", int64(from), int64(s.to), last-s.first+1)
 	if err != nil {
@@ -176,7 +178,11 @@ func (s *stretch) numbers(ctx context.Context, first, last uint64, found map[uin
 
 // numbersAround is numbers for a run that cannot be read as a whole: it comes from both ends up to what is damaged.
 func (s *stretch) numbersAround(ctx context.Context, first, last uint64, found map[uint64]bool) {
-	s.mu.RLock()
+	if !s.lockRows() {
+		_ = s.compactedNumbers(ctx, s.from, false, first, last, found) // that these fail is known
+		_ = s.compactedNumbers(ctx, s.from, true, first, last, found)
+		return
+	}
 	defer s.mu.RUnlock()
 	for _, order := range []string{"ASC", "DESC"} {
 		_ = s.numbersUntil(ctx, order, first, last, found) // that this fails is known

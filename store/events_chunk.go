@@ -48,7 +48,9 @@ func (s *segment) chunk(ctx context.Context, q *EventQuery, page *EventPage) err
 }
 
 func (s *segment) rows(ctx context.Context, q *EventQuery, page *EventPage) error {
-	s.mu.RLock()
+	if !s.lockRows() {
+		return s.blockRows(ctx, q, page)
+	}
 	defer s.mu.RUnlock()
 	if s.db == nil {
 		return errSegmentGone
@@ -95,6 +97,9 @@ func (s *segment) rows(ctx context.Context, q *EventQuery, page *EventPage) erro
 
 // take puts the event of a row that is whole on a page, where it is wanted. words is memory for its words, which is returned.
 func (s *segment) take(ctx context.Context, q *EventQuery, page *EventPage, r *eventRow, details, words []byte) ([]byte, error) {
+	if !(messageTest{contains: q.Pushdown.Contains}).holds(r.message) {
+		return words, nil
+	}
 	anywhere := q.Words.IsAnywhere()
 	if len(q.Words) > 0 && !anywhere {
 		var has bool

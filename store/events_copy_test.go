@@ -29,6 +29,7 @@ func fetchWished(t *testing.T, random *rand.Rand, from, to *eventLog, wish Wish,
 	t.Helper()
 	least := wish.Least
 	for round := 0; ; round++ {
+		from.compactSome()
 		offers, _, err := from.Offers(t.Context(), least, 0)
 		if err != nil {
 			t.Fatal(err)
@@ -73,7 +74,7 @@ func TestEventsThroughTiers(t *testing.T) {
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	open := func(node byte) *eventLog {
-		return openEventsOf(t, openNode(t, Config{Dir: t.TempDir(), Node: model.NodeID{node}}), EventLogConfig{SegmentBytes: 64 << 10})
+		return openEventsOf(t, openNode(t, Config{Dir: t.TempDir(), Node: model.NodeID{node}}), EventLogConfig{SegmentBytes: 64 << 10, BlockRows: 100})
 	}
 	site, left, right, top := open(1), open(2), open(3), open(4)
 	accepted, severities := 0, []model.Severity{0}

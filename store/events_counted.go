@@ -189,7 +189,9 @@ func (l *EventLog) countOn(ctx context.Context, of model.EventSource, at counted
 
 // count adds so many events behind a key, and returns the number of the last one.
 func (s *stretch) count(ctx context.Context, from model.EventKey, most uint64, to *countedTo) (number uint64, err error) {
-	s.mu.RLock()
+	if !s.lockRows() {
+		return s.compactedCount(ctx, from, most, to)
+	}
 	defer s.mu.RUnlock()
 	if s.db == nil {
 		return 0, errSegmentGone

@@ -85,7 +85,9 @@ func (s *stretch) onlyHere(left numbers) numbers {
 
 // spans are the numbers that events of a run have.
 func (s *stretch) spans(ctx context.Context) (spans []span, err error) {
-	s.mu.RLock()
+	if !s.lockRows() {
+		return s.compactedSpans(ctx)
+	}
 	defer s.mu.RUnlock()
 	rows, err := s.db.QueryContext(ctx, "SELECT number FROM events WHERE key >= ?1 AND key <= ?2 ORDER BY key", int64(s.from), int64(s.to))
 	if err != nil {

@@ -26,8 +26,14 @@ func (w *textWriter) close() error {
 	return err
 }
 
-// IndexText adds all events to the index of words that are not in it, the newest segment first. It is for one goroutine, beside everything else.
+// IndexText adds all events to the index of words that are not in it, the newest segment first. It runs beside everything else. Compacted segments need no index.
 func (l *EventLog) IndexText(ctx context.Context) error {
+	return l.inBackground(ctx, func() error { return l.indexText(ctx, false) })
+}
+
+// indexText is IndexText in the background. If compacting is set it leaves out segments that await
+// compaction, and gives way to them in a flood.
+func (l *EventLog) indexText(ctx context.Context, compacting bool) error {
 	l.mu.RLock()
 	segments := slices.Clone(l.segments)
 	l.mu.RUnlock()
@@ -37,14 +43,17 @@ func (l *EventLog) IndexText(ctx context.Context) error {
 		if t := &segments[i].text; t.whole.Load() && !t.damaged.Load() {
 			continue
 		}
-		if err := l.indexSegment(ctx, &worker, &segments[i].text, i < len(segments)-1); err != nil && !errors.Is(err, errSegmentGone) {
+		if segments[i].blocks.Load() != nil || compacting && segments[i].awaitsCompaction() {
+			continue
+		}
+		if err := l.indexSegment(ctx, &worker, &segments[i].text, i < len(segments)-1, compacting); err != nil && !errors.Is(err, errSegmentGone) {
 			return errors.Join(err, l.texts.close())
 		}
 	}
 	return nil
 }
 
-func (l *EventLog) indexSegment(ctx context.Context, worker *aside.Worker, t *textIndex, sealed bool) error {
+func (l *EventLog) indexSegment(ctx context.Context, worker *aside.Worker, t *textIndex, sealed, compacting bool) error {
 	w := &l.texts
 	if damaged := t.damaged.Load(); damaged || w.index != t {
 		if damaged {
@@ -69,6 +78,9 @@ func (l *EventLog) indexSegment(ctx context.Context, worker *aside.Worker, t *te
 			return err
 		}
 		flood := l.total.Load()-before > uint64(n)/floodShare
+		if l.urgent.Load() > 0 || compacting && (t.of.awaitsCompaction() || flood && l.nextToCompact() != nil) {
+			return nil
+		}
 		worker.Busy(flood && n == indexedAtOnce)
 		if flood && l.Last().Time()-model.EventKey(t.reached.Load()).Time() < mostBehind {
 			// In a flood the processor is for those who write: nobody waits for the index.
@@ -122,7 +134,7 @@ func (s *segment) unindexed() model.EventKey {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	first, last := s.runs.bounds()
-	if first == 0 || reached > 0 && s.text.whole.Load() || reached >= last {
+	if first == 0 || s.blocks.Load() != nil || reached > 0 && s.text.whole.Load() || reached >= last {
 		return 0
 	}
 	return max(reached, first)

@@ -144,6 +144,7 @@ func (l *EventLog) seal(ctx context.Context, old *segmentWriter) (sealed bool, e
 	old.length.settle(old.file)
 	old.words = nil // read anew when somebody asks
 	old.runs.ended()
+	old.sealed.Store(true)
 	return true, errors.Join(err, old.db.PingContext(context.WithoutCancel(ctx)))
 }
 

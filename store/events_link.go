@@ -17,8 +17,8 @@ func (l *EventLog) LinkTo(ctx context.Context, dir string) error {
 	return l.linkTo(ctx, dir)
 }
 
-// linkTo is LinkTo with writing held.
-func (l *EventLog) linkTo(ctx context.Context, dir string) error {
+// sealActive begins a new segment unless the newest is empty, and seals all before it. writing is held.
+func (l *EventLog) sealActive(ctx context.Context) error {
 	if l.active == nil {
 		return model.Errorf(model.KindUnavailable, "the event log is closed")
 	}
@@ -32,6 +32,14 @@ func (l *EventLog) linkTo(ctx context.Context, dir string) error {
 	}
 	if len(l.unsealed) > 0 {
 		return &model.Error{Kind: model.KindUnavailable, Detail: "another program reads a file of the event log, which cannot be ended", Remedy: "try again, or end that program"}
+	}
+	return nil
+}
+
+// linkTo is LinkTo with writing held.
+func (l *EventLog) linkTo(ctx context.Context, dir string) error {
+	if err := l.sealActive(ctx); err != nil {
+		return err
 	}
 	if err := durable.MakeDirs(dir, 0o700); err != nil {
 		return err

@@ -169,7 +169,9 @@ func (s *stretch) seek(ctx context.Context, number uint64) (model.EventKey, erro
 
 // at is the first event from a key on.
 func (s *stretch) at(ctx context.Context, from model.EventKey) (key model.EventKey, number uint64, err error) {
-	s.mu.RLock()
+	if !s.lockRows() {
+		return s.compactedAt(ctx, from)
+	}
 	defer s.mu.RUnlock()
 	if s.db == nil {
 		return 0, 0, errSegmentGone

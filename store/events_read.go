@@ -20,7 +20,8 @@ type EventQuery struct {
 	// Wanted reports whether an event counts; nil where all do. It is asked in the order of reading, and must be quick.
 	Wanted func(*model.KeptEvent) bool
 	// Where is the same for what may take long: nobody waits for it, and it is asked of those that are wanted.
-	Where func(*model.KeptEvent) bool
+	Where    func(*model.KeptEvent) bool
+	Pushdown Pushdown
 
 	committedFrom, committedTo int64            // between these microseconds, both included; both 0 for any time
 	among                      []model.EventKey // these only; nil for all
@@ -110,7 +111,7 @@ func (l *EventLog) between(after, before model.EventKey) (found []*segment) {
 
 // read reads on until the page is full or the segment ends.
 func (s *segment) read(ctx context.Context, q EventQuery, page *EventPage) error {
-	if len(q.Words) == 0 || q.Words.IsAnywhere() {
+	if len(q.Words) == 0 || q.Words.IsAnywhere() || s.blocks.Load() != nil {
 		return s.scan(ctx, q, page)
 	}
 	// What the index has not reached is gone through.

@@ -19,7 +19,8 @@ type EventScan struct {
 	// Numbers says of a source below which number its events count: 0 is none, AllNumbers all of them.
 	Numbers func(model.EventSource) uint64
 	// Alike has events told together that are of one context, source, name and severity, and were committed within the same Period since 1970, in whole microseconds and 0 for
-	// all time; there may be more than one of each. Such an event has no message, fields and time of its own, and is not compared with how it was written. It is for searches without Words and Where.
+	// all time; there may be more than one of each. Such an event has no message, fields and time of its own, and is not compared with how it was written. With Words, or a Where that Pushdown does not
+	// decide, events may be told one by one all the same.
 	Alike  bool
 	Period time.Duration
 	// Damaged is told of each event that does not count, since it is not as it was written; nil for nobody. Sums have such an event still.
@@ -46,6 +47,7 @@ func (l *EventLog) Scan(ctx context.Context, q EventScan, do func(e *model.KeptE
 		first, end := s.keys(q.From, until)
 		scan := EventQuery{
 			After: max(first, 1) - 1, Before: min(end, last) + 1, Least: q.Least, Words: q.Words, Limit: readAtOnce, Bytes: mostRanked, Wanted: q.Wanted, Where: q.Where,
+			Pushdown:      q.Pushdown,
 			committedFrom: int64(q.From+999) / 1000, committedTo: int64(until-1) / 1000,
 		}
 		if err := s.count(ctx, scan, i == len(segments)-1, &q, do); err != nil && !errors.Is(err, errSegmentGone) {
@@ -58,7 +60,8 @@ func (l *EventLog) Scan(ctx context.Context, q EventScan, do func(e *model.KeptE
 // count goes through the events of a question, but for those that were summed up where that answers.
 func (s *segment) count(ctx context.Context, scan EventQuery, written bool, q *EventScan, do func(*model.KeptEvent, uint64)) (err error) {
 	rest := []keyRange{{from: scan.After + 1, to: scan.Before - 1}}
-	if q.Alike {
+	summable := q.Alike && len(q.Words) == 0 && q.Where == nil
+	if summable {
 		if rest, err = s.summed(ctx, &scan, q, do); err != nil {
 			return err
 		}
@@ -66,9 +69,12 @@ func (s *segment) count(ctx context.Context, scan EventQuery, written bool, q *E
 	for _, part := range rest {
 		for _, k := range s.between(part.from, part.to, q.Numbers) {
 			scan.After, scan.Before = k.from-1, k.to+1
-			if q.Alike && k.whole {
+			switch {
+			case s.blocks.Load() != nil:
+				err = s.scanBlocks(ctx, scan, q, do)
+			case summable && k.whole:
 				err = s.alike(ctx, scan, k.events, written, q, do)
-			} else {
+			default:
 				err = s.each(ctx, scan, q, do)
 			}
 			if err != nil {
@@ -166,7 +172,7 @@ func (s *segment) alike(ctx context.Context, q EventQuery, events uint64, writte
 		groups, err := s.groups(ctx, part, scan.Period)
 		mu.Lock()
 		defer mu.Unlock()
-		if model.KindOf(err) == model.KindCorrupt {
+		if model.KindOf(err) == model.KindCorrupt || errors.Is(err, errCompacted) {
 			return s.each(ctx, *part, scan, do)
 		}
 		for i := range groups {
@@ -195,7 +201,9 @@ func (s *segment) alike(ctx context.Context, q EventQuery, events uint64, writte
 
 // cut lets a question end where so many rows were looked at.
 func (s *segment) cut(ctx context.Context, q *EventQuery) error {
-	s.mu.RLock()
+	if !s.lockRows() {
+		return nil
+	}
 	defer s.mu.RUnlock()
 	if s.db == nil {
 		return errSegmentGone
@@ -219,7 +227,9 @@ type group struct {
 
 // groups counts the rows of a question.
 func (s *segment) groups(ctx context.Context, q *EventQuery, period time.Duration) (groups []group, err error) {
-	s.mu.RLock()
+	if !s.lockRows() {
+		return nil, errCompacted
+	}
 	defer s.mu.RUnlock()
 	if s.db == nil {
 		return nil, errSegmentGone

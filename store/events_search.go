@@ -18,6 +18,7 @@ type EventSearch struct {
 	Limit       int // how many at most, default 1,000
 	Wanted      func(*model.KeptEvent) bool
 	Where       func(*model.KeptEvent) bool // as those of EventQuery
+	Pushdown    Pushdown
 }
 
 // Meant reports whether an event fulfils everything but Wanted and Where.
@@ -126,7 +127,7 @@ func (r *ranking) enough(all []model.KeptEvent) int {
 
 // rank goes through a segment, a page at a time: each makes it less what could still count.
 func (s *segment) rank(ctx context.Context, r *ranking) error {
-	q := EventQuery{Newest: r.Newest, Least: r.Least, Words: r.Words, Limit: r.Limit, Bytes: mostRanked, Wanted: r.counts, Where: r.Where}
+	q := EventQuery{Newest: r.Newest, Least: r.Least, Words: r.Words, Limit: r.Limit, Bytes: mostRanked, Wanted: r.counts, Where: r.Where, Pushdown: r.Pushdown}
 	after, before := s.span()
 	before = min(before, r.last+1)
 	for {

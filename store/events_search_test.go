@@ -51,6 +51,7 @@ func scattered(t testing.TB, random *rand.Rand, l *eventLog, total int) (all []m
 		if err := l.Tend(t.Context(), now, Retention{}); err != nil {
 			t.Fatal(err)
 		}
+		l.compactSome()
 	}
 	all = slices.DeleteFunc(all, func(e model.KeptEvent) bool { return e.Name == "" })
 	return append(all, l.all(EventQuery{Wanted: func(e *model.KeptEvent) bool { return e.Origin == l.EventLog.node }})...)
@@ -61,7 +62,7 @@ func TestSearchInOrderOfCommit(t *testing.T) {
 	seed := rand.Uint64()
 	random := rand.New(rand.NewPCG(seed, 0))
 	t.Logf("seed %d", seed)
-	l := openEvents(t, EventLogConfig{SegmentBytes: 100_000})
+	l := openEvents(t, EventLogConfig{SegmentBytes: 100_000, BlockRows: 50})
 	all := scattered(t, random, l, 4000)
 	slices.SortFunc(all, func(a, b model.KeptEvent) int { return a.Place().Compare(b.Place()) })
 	if n := len(l.segments); n < 4 {
@@ -160,7 +161,7 @@ func TestScanCountsEachOnce(t *testing.T) {
 	seed := rand.Uint64()
 	random := rand.New(rand.NewPCG(seed, 0))
 	t.Logf("seed %d", seed)
-	l := openEvents(t, EventLogConfig{SegmentBytes: 150_000})
+	l := openEvents(t, EventLogConfig{SegmentBytes: 100_000, BlockRows: 50})
 	all := scattered(t, random, l, 4000)
 	type class struct {
 		context  model.ContextID

@@ -8,7 +8,9 @@ import (
 	"hash/crc32"
 	"os"
 	"sync"
+	"sync/atomic"
 
+	"banyan/columnar"
 	"banyan/durable"
 	"banyan/model"
 )
@@ -24,6 +26,9 @@ type segment struct {
 	length  fileLength
 	// unreadable is of one that was damaged when it was opened: it has a place and a length, and no more.
 	unreadable bool
+	sealed     atomic.Bool                   // all of it is in its file, which is not written to any more
+	damaged    atomic.Bool                   // compaction or a reader of blocks has met damage
+	blocks     atomic.Pointer[columnar.File] // nil until it is compacted; set with mu held
 
 	mu    sync.RWMutex // guards the rest; held for reading while something is read, so that the file is not closed under it
 	db    *sql.DB      // nil once it is closed
@@ -50,6 +55,11 @@ func newSegment(ordinal uint64, file string) *segment {
 // openSealed opens a segment that is not written to any more. Where it was not sealed, it is now, or later if another program reads it. writing is held.
 func (l *EventLog) openSealed(ctx context.Context, ordinal uint64) (*segment, error) {
 	s := newSegment(ordinal, l.file(ordinal))
+	if compacted, err := isCompacted(s.file); err != nil {
+		return nil, err
+	} else if compacted {
+		return l.openCompacted(ctx, s)
+	}
 	if _, err := os.Stat(s.file + "-wal"); err == nil {
 		if err := rewriteLog(s.file + "-wal"); err != nil {
 			return nil, err
@@ -73,6 +83,7 @@ func (l *EventLog) openSealed(ctx context.Context, ordinal uint64) (*segment, er
 	}
 	s.db = openCopy(s.file)
 	s.length.settle(s.file)
+	s.sealed.Store(true)
 	if err := s.loadSealed(ctx); err != nil {
 		return nil, errors.Join(err, s.close())
 	}

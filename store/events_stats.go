@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"sync/atomic"
 
 	"banyan/model"
@@ -15,7 +16,12 @@ func (l *EventLog) Bytes() int64 {
 	defer l.mu.RUnlock()
 	var sum int64
 	for _, s := range l.segments {
-		sum += s.length.of(s.file) + s.text.length.of(s.text.file())
+		if sum += s.length.of(s.file); s.blocks.Load() == nil {
+			sum += s.text.length.of(s.text.file())
+		}
+	}
+	if l.compacting.Load() {
+		sum += sizeOf(filepath.Join(l.dir, compactingFile))
 	}
 	return sum
 }
@@ -51,7 +57,11 @@ type EventStats struct {
 	Numbered, Dropped model.SeverityCounts
 	Segments          int
 	Bytes             int64
-	Oldest, Newest    model.EventKey // 0 where there is none
+	// Compacted is how many events are in compacted segments, and CompactedBytes the size of those.
+	Compacted, CompactedBytes int64
+	// Backlog is the size of the sealed segments that await compaction.
+	Backlog        int64
+	Oldest, Newest model.EventKey // 0 where there is none
 }
 
 // Stats are figures of the log.
@@ -70,6 +80,12 @@ func (l *EventLog) Stats(ctx context.Context) (EventStats, error) {
 				stats.Dropped[severity] += n - s.begin.counts[severity]
 			}
 			continue
+		}
+		if s.blocks.Load() != nil && i+1 < len(segments) {
+			stats.Compacted += int64(segments[i+1].begin.counts.Sum() - s.begin.counts.Sum())
+			stats.CompactedBytes += s.length.of(s.file)
+		} else if s.awaitsCompaction() {
+			stats.Backlog += s.length.of(s.file)
 		}
 		s.mu.RLock()
 		if stats.Oldest == 0 {

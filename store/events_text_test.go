@@ -187,7 +187,7 @@ func TestDroppedSegmentsHaveNoIndex(t *testing.T) {
 	l.mustWrite(sampleEvents(10, 0, l.node.NewID())...)
 	dropped, file := &l.segments[0].text, textFile(l.file(1))
 	l.dropAllButNewest()
-	if err := l.indexSegment(t.Context(), &aside.Worker{}, dropped, true); !errors.Is(err, errSegmentGone) {
+	if err := l.indexSegment(t.Context(), &aside.Worker{}, dropped, true, false); !errors.Is(err, errSegmentGone) {
 		t.Errorf("its turn came: %v", err)
 	}
 	if _, err := os.Stat(file); err == nil {

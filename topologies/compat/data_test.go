@@ -69,6 +69,18 @@ func TestStoredData(t *testing.T) {
 	restored.cli("restore", site.file("site.banyan"), "--dir", "data", "--key-file", site.file("key"), "--api", anyPort, "--links", anyPort)
 	restored.start(current)
 	checkSite(restored)
+
+	// The release's segments, compacted, and a backup that has nothing else.
+	restored.cli("call", "/events:compact")
+	restored.cli("call", "/events/alerts:compact")
+	restored.await(`^[1-9]`, "get", "/events:compacted")
+	checkSite(restored)
+	restored.cli("backup", "--events", "--out", "compacted.banyan")
+	restored.stop()
+	again := &node{t: t, home: t.TempDir(), password: site.password, version: current}
+	again.cli("restore", restored.file("compacted.banyan"), "--dir", "data", "--key-file", site.file("key"), "--api", anyPort, "--links", anyPort)
+	again.start(current)
+	checkSite(again)
 }
 
 func takeSnapshot(n *node) snapshot {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -17,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/columnar"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server"
@@ -200,6 +202,13 @@ type keptRow struct {
 func (t *trial) keptEvents(node string, after int64, each func(keptRow) error) error {
 	t.Helper()
 	return t.eventTables(node, func(db *sql.DB) error {
+		var compacted bool
+		if err := db.QueryRowContext(t.Context(), "SELECT count(*) FROM sqlite_schema WHERE name = 'parts'").Scan(&compacted); err != nil {
+			return err
+		}
+		if compacted {
+			return t.compactedEvents(db, after, each)
+		}
 		rows, err := db.QueryContext(t.Context(), `SELECT e.key, lower(hex(r.origin)), r.ordinal, e.number, e.severity, e.message FROM events e
 			JOIN runs r ON r.first_key = (SELECT max(first_key) FROM runs WHERE first_key <= e.key) WHERE e.key > ?1 ORDER BY e.key`, after)
 		if err != nil {
@@ -219,6 +228,40 @@ func (t *trial) keptEvents(node string, after int64, each func(keptRow) error) e
 	})
 }
 
+// compactedEvents is keptEvents for one compacted segment.
+func (t *trial) compactedEvents(db *sql.DB, after int64, each func(keptRow) error) error {
+	parts := func(id int64) (part []byte, err error) {
+		err = db.QueryRowContext(t.Context(), "SELECT data FROM parts WHERE id = ?1", id).Scan(&part)
+		return part, err
+	}
+	file, err := columnar.Open(parts)
+	if err != nil {
+		return err
+	}
+	var e keptRow
+	var runEnd int64
+	q := &columnar.Query{After: after, Before: math.MaxInt64}
+	for _, block := range file.Blocks(q) {
+		c := file.Scan(parts, block, q)
+		for err == nil && c.Next() && c.Load(columnar.Message) {
+			if e.key, e.number, e.severity, e.message = c.Row.Key, uint64(c.Row.Number), int(c.Row.Severity), string(c.Row.Message); e.key > runEnd {
+				err = db.QueryRowContext(t.Context(), "SELECT lower(hex(origin)), ordinal, last_key FROM runs WHERE first_key <= ?1 ORDER BY first_key DESC LIMIT 1", e.key).
+					Scan(&e.origin, &e.ordinal, &runEnd)
+			}
+			if err == nil {
+				err = each(e)
+			}
+		}
+		if c.Damaged {
+			err = columnar.ErrDamaged
+		}
+		if err := errors.Join(err, c.Err()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // eventTables opens the files of a node's event log, the oldest first.
 func (t *trial) eventTables(node string, do func(*sql.DB) error) error {
 	t.Helper()
@@ -231,6 +274,7 @@ func (t *trial) eventTables(node string, do func(*sql.DB) error) error {
 		if err != nil {
 			return err
 		}
+		db.SetMaxOpenConns(1) // another connection may find the file compacted
 		err = errors.Join(do(db), db.Close())
 		if _, gone := os.Stat(file); err != nil && gone == nil && !strings.Contains(err.Error(), "no such table") { // it is being begun or dropped
 			return err

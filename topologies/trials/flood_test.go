@@ -98,9 +98,10 @@ func (f *flooded) withstand(lasts time.Duration) {
 		return f.get("hq", "/events/alerts:critical").GetValue().GetStringValue() == fmt.Sprint(len(quiet.alerts)+len(loud.alerts))
 	})
 	f.until("the log, which measures itself each second, has as many as the device counts", time.Minute, func() bool { return f.count("/events:info")-before == kept })
+	f.until("room was made", time.Minute, func() bool { return f.count("/events:dropped")+f.count("/events:compacted") > 0 })
 	gone := f.count("/events:dropped")
 	f.Logf("events took %d MiB at most, as the node says %d, and %d were dropped to make room", f.room>>20, f.count("/events:bytes")>>20, gone)
-	if f.room > floodRoom || gone == 0 {
+	if f.room > floodRoom {
 		f.Errorf("events took %d MiB, and %d are allowed; %d were dropped", f.room>>20, floodRoom>>20, gone)
 	}
 	if dropped+lost == 0 {

@@ -1,11 +1,12 @@
 package trials
 
 import (
+	crypto "crypto/rand"
 	"database/sql"
+	"encoding/base64"
 	"fmt"
 	"math/rand/v2"
 	"strconv"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -65,7 +66,7 @@ func TestLostEventsAreCounted(t *testing.T) {
 		}
 		pid := tr.pid(away)
 		tr.signal(pid, syscall.SIGSTOP)
-		o.flood(8 + random.IntN(20))
+		o.flood(10 + random.IntN(18))
 		tr.signal(pid, syscall.SIGCONT)
 		for node, least := range map[string]int{"site": int(model.SeverityDebug), "hq": int(model.SeverityWarning)} {
 			var gone int
@@ -98,7 +99,9 @@ func (o *outage) flood(megabytes int) {
 	for batch := range megabytes {
 		q := &apiv1.AppendRequest{Path: "/system"}
 		for i := range 1000 {
-			q.Events = append(q.Events, &apiv1.Event{Message: fmt.Sprintf("%d/%d%s", batch, i, strings.Repeat(" x", 500)), Severity: names[(batch+i*i)%len(names)]})
+			var noise [750]byte // which compaction cannot shrink
+			_, _ = crypto.Read(noise[:])
+			q.Events = append(q.Events, &apiv1.Event{Message: fmt.Sprintf("%d/%d %s", batch, i, base64.StdEncoding.EncodeToString(noise[:])), Severity: names[(batch+i*i)%len(names)]})
 		}
 		answer, err := o.at("probe").Events.Append(o.Context(), q)
 		if err != nil {

@@ -62,6 +62,7 @@ func (a *API) NewSearch(ctx context.Context, q *apiv1.SearchRequest) (*search.Qu
 	decider := a.Router.Decider()
 	s := &search.Query{
 		Node: a.node.Searcher, Log: log, Below: filter.Below, Called: filter.Below, Source: filter.Source, Name: filter.Name, Text: q.GetFilter().GetText(), Where: q.GetFilter().GetWhere(), NamesPath: filter.Where.NamesPath(),
+		Condition: filter.Where,
 		Principal: &linkv1.Principal{Person: who.Chain.Person.Name, Node: a.node.Name},
 		Reading:   a.node.Searcher.TurnsOf(who),
 		Shows:     func(c *tree.Context) bool { return controller.Sees(decider, who, c) },

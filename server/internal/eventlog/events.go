@@ -2,6 +2,7 @@ package eventlog
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -44,7 +45,8 @@ type Log struct {
 	Came controller.Bell  // something was kept
 	any  *controller.Bell // the same of any log
 
-	counted, at uint64 // events, and when they were counted, nanoseconds: for the rate
+	publishing  sync.Mutex // guards counted and at
+	counted, at uint64     // events, and when they were counted, nanoseconds: for the rate
 }
 
 // observeLogs takes over what is set for the logs.
@@ -161,10 +163,13 @@ const measureEvents = time.Second
 func (e *Log) Run(ctx context.Context) error {
 	ticker := time.NewTicker(measureEvents)
 	defer ticker.Stop()
-	last, idle, refused := model.EventKey(-1), 0, false
+	last, idle, refused, size := model.EventKey(-1), 0, false, int64(0)
 	for {
 		if now := e.tellRoom(ctx, refused); now != refused {
 			refused, idle = now, 0
+		}
+		if now := e.Kept.Bytes(); now != size { // compaction changes it without a new event
+			size, idle = now, 0
 		}
 		// One more after the last event, for the rate, and one now and then for what goes by itself.
 		if now := e.Kept.Last(); now != last || idle == 1 || idle%30 == 0 {
@@ -185,6 +190,8 @@ func (e *Log) Run(ctx context.Context) error {
 
 // publish publishes how the log is.
 func (e *Log) publish(ctx context.Context) {
+	e.publishing.Lock()
+	defer e.publishing.Unlock()
 	c, there := e.tree.Lookup(e.Path())
 	if !there || len(c.Schema.Variables) != len(EventsSchema.Variables) {
 		return
@@ -217,6 +224,9 @@ func (e *Log) publish(ctx context.Context) {
 	add(variableEventsLost, model.Int64(int64(e.Kept.Lost(nil))))
 	add(variableEventsRefused, controller.InstantOrNone(model.Time(e.refusedSince.Load())))
 	add(variableEventsUnindexed, model.Duration(time.Duration(e.Kept.Unindexed(now))))
+	add(variableEventsCompacted, model.Int64(stats.Compacted))
+	add(variableEventsCompactedBytes, model.Int64(stats.CompactedBytes))
+	add(variableEventsBacklog, model.Int64(stats.Backlog))
 	e.tree.Publish(&batch)
 }
 

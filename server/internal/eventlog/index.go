@@ -11,16 +11,17 @@ const (
 	indexAgain = time.Minute
 )
 
-// index keeps the index of words behind the log, until ctx ends. Without it everything is found all the same, by going through the log.
+// index compacts sealed segments and keeps the index of words behind the log, until ctx ends. Without it everything is found all the same, by going through the log.
 func (e *Log) index(ctx context.Context) error {
 	for ctx.Err() == nil {
 		came, rest := e.Came.Next(), indexRest
-		if err := e.Kept.IndexText(ctx); err != nil && ctx.Err() == nil {
-			e.Log.Warn("the index of words cannot be written; searches go through all events meanwhile", "error", err)
+		if err := e.Kept.Maintain(ctx); err != nil && ctx.Err() == nil {
+			e.Log.Warn("events cannot be compacted or indexed; searches are slower meanwhile", "error", err)
 			rest = indexAgain
 		}
 		select {
 		case <-came:
+		case <-time.After(indexAgain): // a backup seals a segment, too
 		case <-ctx.Done():
 			return nil
 		}

@@ -35,6 +35,9 @@ const (
 	variableEventsUnindexed
 	variableEventsLost
 	variableEventsRefused
+	variableEventsCompacted
+	variableEventsCompactedBytes
+	variableEventsBacklog
 )
 
 var EventsSchema = model.Schema{
@@ -63,8 +66,11 @@ var EventsSchema = model.Schema{
 			Description: "How many events of other nodes will never come here, since those had dropped them before. The function gaps says which."},
 		variableEventsRefused: {Name: "refused", Type: model.TypeTime,
 			Description: "Since when events are refused, as what is left of the disk is kept for alerts and settings; no value while they are taken."},
+		variableEventsCompacted:      {Name: "compacted", Type: model.TypeInt64, Description: "How many of the stored events are compacted."},
+		variableEventsCompactedBytes: {Name: "compacted_bytes", Type: model.TypeInt64, Unit: "B", Description: "The disk space that the compacted events take."},
+		variableEventsBacklog:        {Name: "compaction_backlog", Type: model.TypeInt64, Unit: "B", Description: "The size of the full files that wait to be compacted."},
 	},
-	Functions: append(quarantineFunctions, gapsFunction),
+	Functions: append(quarantineFunctions, gapsFunction, compactFunction),
 }
 
 // eventLogs is the controller of the contexts of logs.
@@ -91,6 +97,8 @@ func (c eventLogs) Call(ctx context.Context, at *tree.Context, function string, 
 		log = c.logs[model.LogAlert]
 	}
 	switch function {
+	case functionCompact:
+		return log.compact(ctx)
 	case functionGaps:
 		return log.gaps(ctx)
 	case FunctionQuarantine:

@@ -20,12 +20,14 @@ var (
 	metricEventsDropped = controller.Describe("events_dropped_total", "Events that are gone since they were too old or took too much room.", "log")
 	metricEventsLost    = controller.Describe("events_lost_total", "Events of other nodes that will never come, since those had dropped them before.", "log")
 	metricEventBytes    = controller.Describe("event_log_bytes", "Room that a log takes, with the index of its words.", "log")
+	metricCompacted     = controller.Describe("event_log_compacted_bytes", "Size of the compacted segments of a log.", "log")
+	metricBacklog       = controller.Describe("event_log_compaction_backlog_bytes", "Size of the sealed segments that wait to be compacted.", "log")
 	metricUnindexed     = controller.Describe("events_unindexed_seconds", "How old the oldest event is that the index of words has not reached.", "log")
 )
 
 // Describe names the metrics.
 func (*eventMetrics) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{metricEvents, metricEventsDropped, metricEventsLost, metricEventBytes, metricUnindexed} {
+	for _, d := range []*prometheus.Desc{metricEvents, metricEventsDropped, metricEventsLost, metricEventBytes, metricCompacted, metricBacklog, metricUnindexed} {
 		to <- d
 	}
 }
@@ -48,6 +50,8 @@ func (m *eventMetrics) Collect(to chan<- prometheus.Metric) {
 		tell(metricEventsDropped, prometheus.CounterValue, float64(dropped))
 		tell(metricEventsLost, prometheus.CounterValue, float64(log.Kept.Lost(nil)))
 		tell(metricEventBytes, prometheus.GaugeValue, float64(stats.Bytes))
+		tell(metricCompacted, prometheus.GaugeValue, float64(stats.CompactedBytes))
+		tell(metricBacklog, prometheus.GaugeValue, float64(stats.Backlog))
 		tell(metricUnindexed, prometheus.GaugeValue, time.Duration(log.Kept.Unindexed(model.TimeOf(log.Now()))).Seconds())
 	}
 }

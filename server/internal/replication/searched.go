@@ -90,7 +90,7 @@ func (x *eventExports) question(link string, e *EventExport, q *linkv1.SearchReq
 		telling.within = below
 		return &consumerSight{s, telling, where, map[model.ContextID][]string{}}
 	}
-	s.NamesPath = where.NamesPath()
+	s.Condition, s.NamesPath = where, where.NamesPath()
 	return s, s.Take(q, root)
 }
 

@@ -108,7 +108,8 @@ func (c *Census) Run(ctx context.Context, timeout time.Duration) countAnswer {
 func (c *Census) Here(ctx context.Context, q store.EventScan) (p CountedPart) {
 	sight, left := c.Sight(c.Below), q.Wanted
 	q.EventSearch, q.Period = c.EventSearch, c.Every
-	q.Alike = q.Alike && c.Where == "" && c.Text == "" && c.Of == "" && !strings.HasPrefix(c.By, fieldPrefix)
+	q.Alike = q.Alike && c.Of == "" && !strings.HasPrefix(c.By, fieldPrefix)
+	q.Pushdown = pushdown(c.Source, c.Name, c.Condition, c.Blind)
 	q.Wanted = func(e *model.KeptEvent) bool { return (left == nil || left(e)) && sight.Wanted(e) }
 	if c.Where != "" {
 		q.Where = sight.Holds

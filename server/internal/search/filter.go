@@ -79,6 +79,7 @@ func (f *Filter) Holds(e *model.KeptEvent) bool {
 // Query is how the log is asked for what is meant.
 func (f *Filter) Query() store.EventQuery {
 	q := store.EventQuery{Least: f.Least, Words: f.Words, Wanted: f.Wanted, Bytes: eventlog.MostFetched}
+	q.Pushdown = pushdown(f.Source, f.Name, f.Where, f.Blind)
 	if f.Where != nil {
 		q.Where = f.Holds
 	}

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"banyan/condition"
 	"banyan/model"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/eventlog"
@@ -38,8 +39,9 @@ type Query struct {
 	Below        model.Path // of contexts at and below it
 	Called       model.Path // what below is called by who asked first
 	Source, Name string
-	Text, Where  string // as they were given, for other nodes
-	NamesPath    bool   // the condition does
+	Text, Where  string               // as they were given, for other nodes
+	Condition    *condition.Condition // Where, parsed; nil for none
+	NamesPath    bool                 // the condition does
 	Asked        []model.NodeID
 	Principal    *linkv1.Principal // as other nodes are told who asks
 	Reading      Turns             // that it has to wait for before it goes through the log
@@ -109,6 +111,7 @@ func (s *Query) here() askBranch {
 	return func(ctx context.Context, after model.EventPlace, limit int) branchAnswer {
 		q := s.EventSearch
 		q.After, q.Limit, q.Wanted = after, limit, sight.Wanted
+		q.Pushdown = pushdown(s.Source, s.Name, s.Condition, s.Blind)
 		if s.Where != "" {
 			q.Where = sight.Holds
 		}

@@ -82,6 +82,10 @@ func (n *System) LogsFound() []doctor.Finding {
 			found = append(found, doctor.Found("events", doctor.Failed, "look at the disk; stop the node and put the file of a backup in its place, or let it go in time",
 				"damaged, so that nothing in them is found: %s", strings.Join(files, ", ")))
 		}
+		if files := log.Kept.Damaged(); len(files) > 0 {
+			found = append(found, doctor.Found("events", doctor.Failed, "check the disk; stop the node and replace the file from a backup, or let retention drop it",
+				"partly damaged, so that some of their events may be left out: %s", strings.Join(files, ", ")))
+		}
 		if ahead := log.Ahead(); ahead > 0 {
 			found = append(found, doctor.Found("clock", doctor.Warning, "keep the clock right; rules go on by themselves then",
 				"it was ahead: the newest %s was kept at %s, and for rules no time goes by until then", log.Of, ahead))

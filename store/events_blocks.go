@@ -1,0 +1,206 @@
+package store
+
+import (
+	"context"
+	"database/sql"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"os"
+
+	"banyan/columnar"
+	"banyan/model"
+)
+
+// A compacted segment has both marks in its SQLite header, and either one identifies it. The layout
+// is far above that of any segment of rows, so that no version opens it for writing.
+const (
+	compactedApplication = 0x426e4543 // "BnEC"
+	compactedLayout      = 1 << 16
+)
+
+// isCompacted looks at the header of a segment that is not open yet.
+func isCompacted(file string) (bool, error) {
+	f, err := os.Open(file)
+	if err != nil {
+		return false, err
+	}
+	defer f.Close()
+	if info, err := f.Stat(); err != nil || info.Size() < pageBytes {
+		return false, err
+	}
+	var header [72]byte
+	if _, err := f.ReadAt(header[:], 0); err != nil {
+		return false, err
+	}
+	return binary.BigEndian.Uint32(header[60:]) == compactedLayout || binary.BigEndian.Uint32(header[68:]) == compactedApplication, nil
+}
+
+// openCompacted opens a compacted segment, and removes what a crash may have left of its rows.
+func (l *EventLog) openCompacted(ctx context.Context, s *segment) (*segment, error) {
+	s.db = openCopy(s.file)
+	s.length.settle(s.file)
+	blocks, err := columnar.Open(s.parts(ctx))
+	if err = s.blockError(err); err == nil {
+		s.blocks.Store(blocks)
+		err = s.loadSealed(ctx)
+	}
+	if err == nil {
+		err = s.text.remove()
+	}
+	if err != nil {
+		return nil, errors.Join(err, s.close())
+	}
+	return s, nil
+}
+
+// resumeBehind begins the segment that follows a compacted one. The newest segment is compacted only
+// after a restore, as a backup has none that is written to.
+func (l *EventLog) resumeBehind(ctx context.Context, ordinal uint64) (next *segmentWriter, err error) {
+	old := newWriter(&session{db: openCopy(l.file(ordinal)), statements: map[string]*sql.Stmt{}})
+	if old.session.conn, err = old.session.db.Conn(ctx); err == nil {
+		old.now, err = readTally(ctx, old.session.conn, 1)
+	}
+	if err == nil {
+		err = old.load()
+	}
+	if err := errors.Join(err, old.session.close()); err != nil {
+		return nil, fmt.Errorf("segment %d: %w", ordinal, err)
+	}
+	return l.begin(ctx, ordinal+1, old)
+}
+
+// parts fetches parts of a compacted segment. mu is held only while one is read, so a slow scan does
+// not delay the writer that drops the segment.
+func (s *segment) parts(ctx context.Context) columnar.Source {
+	return func(id int64) ([]byte, error) {
+		s.mu.RLock()
+		defer s.mu.RUnlock()
+		if s.db == nil {
+			return nil, errSegmentGone
+		}
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		part, err := partOf(s.db, id)
+		if isDamaged(err) {
+			// This stays an error, rather than events that count as lost: SQLite says the same of a
+			// page that the disk failed to read once.
+			s.damaged.Store(true)
+		}
+		return part, err
+	}
+}
+
+func partOf(db *sql.DB, id int64) (part []byte, err error) {
+	err = db.QueryRowContext(context.Background(), "SELECT data FROM parts WHERE id = ?1", id).Scan(&part)
+	if errors.Is(err, sql.ErrNoRows) {
+		err = fmt.Errorf("%w: part %d is missing", columnar.ErrDamaged, id)
+	}
+	return part, err
+}
+
+// blockError gives an error of package columnar its kind.
+func (s *segment) blockError(err error) error {
+	switch {
+	case errors.Is(err, columnar.ErrDamaged):
+		return model.Errorf(model.KindCorrupt, "segment %d of the event log: %w", s.ordinal, err)
+	case errors.Is(err, columnar.ErrVersion):
+		return &model.Error{Kind: model.KindUnsupported, Detail: err.Error(), Remedy: "use the newer version of the program"}
+	}
+	return err
+}
+
+// lockRows takes mu for reading, unless the segment is compacted: then it has no table of rows, now
+// or later, and mu is not held.
+func (s *segment) lockRows() bool {
+	s.mu.RLock()
+	if s.blocks.Load() != nil {
+		s.mu.RUnlock()
+		return false
+	}
+	return true
+}
+
+// errCompacted ends a count by SQL in a segment that was compacted after it began.
+var errCompacted = errors.New("the segment was compacted")
+
+// identities calls do with the key, number and severity of the compacted events between two keys,
+// both included, until it returns false.
+func (s *segment) identities(ctx context.Context, first, last model.EventKey, newest bool, do func(*columnar.Row) bool) error {
+	blocks, parts := s.blocks.Load(), s.parts(ctx)
+	q := &columnar.Query{After: int64(first - 1), Before: int64(last + 1), Newest: newest}
+	for _, block := range blocks.Blocks(q) {
+		c := blocks.Scan(parts, block, q)
+		for c.Next() {
+			if !do(&c.Row) {
+				return nil
+			}
+		}
+		if err := c.Err(); err != nil {
+			return s.blockError(err)
+		}
+	}
+	return nil
+}
+
+// compactedAt is stretch.at for a compacted segment.
+func (s *stretch) compactedAt(ctx context.Context, from model.EventKey) (key model.EventKey, number uint64, err error) {
+	err = s.identities(ctx, from, s.to, false, func(r *columnar.Row) bool {
+		key, number = model.EventKey(r.Key), uint64(r.Number)
+		return false
+	})
+	if err == nil && key == 0 {
+		err = model.Errorf(model.KindCorrupt, "the event log ends before key %d, which it says to have", from)
+	}
+	return key, number, err
+}
+
+// compactedCount is stretch.count for a compacted segment.
+func (s *stretch) compactedCount(ctx context.Context, from model.EventKey, most uint64, to *countedTo) (number uint64, err error) {
+	err = s.identities(ctx, from+1, s.to, false, func(r *columnar.Row) bool {
+		if most == 0 {
+			return false
+		}
+		most--
+		to.counts[min(r.Severity, int64(model.SeverityCritical))]++
+		to.key, number = max(to.key, model.EventKey(r.Key)), uint64(r.Number)
+		return true
+	})
+	return number, err
+}
+
+// compactedSpans is stretch.spans for a compacted segment.
+func (s *stretch) compactedSpans(ctx context.Context) (spans []span, err error) {
+	err = s.identities(ctx, s.from, s.to, false, func(r *columnar.Row) bool {
+		if number, last := uint64(r.Number), len(spans)-1; last >= 0 && spans[last].last+1 == number {
+			spans[last].last = number
+		} else {
+			spans = append(spans, span{number, number})
+		}
+		return true
+	})
+	return spans, err
+}
+
+// compactedNumbers finds the numbers between two that a run has from a key on, from either end.
+func (s *stretch) compactedNumbers(ctx context.Context, from model.EventKey, newest bool, first, last uint64, found map[uint64]bool) error {
+	return s.identities(ctx, from, s.to, newest, func(r *columnar.Row) bool {
+		number := uint64(r.Number)
+		if number >= first && number <= last {
+			found[number] = true
+		}
+		return newest && number > first || !newest && number < last
+	})
+}
+
+// runOf is the run that a key belongs to.
+func (s *segment) runOf(key model.EventKey) (run, error) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	of, known := s.runs.of(key)
+	if !known {
+		return run{}, model.Errorf(model.KindCorrupt, "segment %d of the event log does not say whose event %d is", s.ordinal, key)
+	}
+	return of, nil
+}

@@ -1,0 +1,213 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"banyan/aside"
+	"banyan/columnar"
+	"banyan/durable"
+	"banyan/model"
+)
+
+// compactingFile is where a segment is compacted, one at a time. The start removes one that is left.
+const compactingFile = "compacting.tmp"
+
+// wordsKept is how long the words of a compacted segment stay in memory at least.
+const wordsKept = time.Minute
+
+// Maintain compacts the sealed segments, the newest first, and brings the full-text index of the
+// others up to date. It runs beside everything else. After an error all events are still there.
+func (l *EventLog) Maintain(ctx context.Context) error {
+	for more := true; more; more = l.nextToCompact() != nil {
+		err := l.inBackground(ctx, func() error {
+			l.forgetWords()
+			var compacting error
+			if s := l.nextToCompact(); s != nil {
+				if compacting = l.compact(ctx, s); s.damaged.Load() {
+					compacting = nil // it was logged, and the segment is left alone from now on
+				}
+			}
+			return errors.Join(compacting, l.indexText(ctx, true))
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Compact seals the segment that is written to, and returns once all events that were stored before
+// are compacted.
+func (l *EventLog) Compact(ctx context.Context) error {
+	l.writing.Lock()
+	err := l.sealActive(ctx)
+	sealed := slices.Clone(l.segments)
+	l.writing.Unlock()
+	if err != nil {
+		return err
+	}
+	l.urgent.Add(1)
+	defer l.urgent.Add(-1)
+	return l.inBackground(ctx, func() (problems error) {
+		for _, s := range slices.Backward(sealed[:len(sealed)-1]) {
+			if s.blocks.Load() != nil || s.unreadable {
+				continue
+			}
+			s.damaged.Store(false) // the disk may read it now
+			err := l.compact(ctx, s)
+			if problems = errors.Join(problems, err); err != nil && !s.damaged.Load() {
+				break
+			}
+		}
+		return problems
+	})
+}
+
+// inBackground runs what compacts or indexes, one at a time.
+func (l *EventLog) inBackground(ctx context.Context, do func() error) error {
+	select {
+	case l.background <- struct{}{}:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	defer func() { <-l.background }()
+	return do()
+}
+
+// awaitsCompaction reports whether a segment is sealed, has rows, and is not known to be damaged.
+func (s *segment) awaitsCompaction() bool {
+	return s.sealed.Load() && s.blocks.Load() == nil && !s.damaged.Load()
+}
+
+func (l *EventLog) nextToCompact() *segment {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	for _, s := range slices.Backward(l.segments) {
+		if s.awaitsCompaction() {
+			return s
+		}
+	}
+	return nil
+}
+
+// forgetWords frees the words that searches have loaded from compacted segments.
+func (l *EventLog) forgetWords() {
+	if time.Since(l.forgot) < wordsKept {
+		return
+	}
+	l.forgot = time.Now()
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	for _, s := range l.segments {
+		if s.blocks.Load() != nil && s.mu.TryLock() {
+			s.words = nil
+			s.mu.Unlock()
+		}
+	}
+}
+
+// compact replaces the file of a sealed segment by its compacted form. That is written under another
+// name, fsynced and read back first, so a crash at any step leaves one whole form of the segment.
+func (l *EventLog) compact(ctx context.Context, s *segment) (err error) {
+	var worker aside.Worker
+	defer worker.Done()
+	worker.Busy(true)
+	file, began, before := filepath.Join(l.dir, compactingFile), time.Now(), sizeOf(s.file)
+	l.compacting.Store(true)
+	defer l.compacting.Store(false)
+	blocks, err := l.writeCompacted(ctx, s, file)
+	if err == nil {
+		err = l.replace(s, file, blocks)
+	}
+	if err == nil {
+		l.log.Debug("a segment was compacted", "file", s.file, "from", before, "to", sizeOf(s.file), "took", time.Since(began))
+		return nil
+	}
+	removing := removeIfThere(file)
+	s.mu.RLock()
+	gone := s.db == nil
+	s.mu.RUnlock()
+	switch {
+	case gone:
+		return removing
+	case ctx.Err() != nil:
+		return errors.Join(ctx.Err(), removing)
+	case IsFull(err):
+		return &model.Error{Kind: model.KindExhausted, Op: "compact events", Detail: "the disk is full", Err: err, Remedy: "free some space; compaction is retried"}
+	case isUnreadable(err):
+		// Compacting would give damaged rows a valid checksum, or lose what could still be rescued.
+		s.damaged.Store(true)
+		l.log.Error("a segment is damaged and stays uncompacted", "file", s.file, "error", err, "remedy", "check the disk; a backup may have the file intact")
+		return model.Errorf(model.KindCorrupt, "segment %d of the event log is damaged and stays uncompacted: %w", s.ordinal, err)
+	}
+	return errors.Join(err, removing)
+}
+
+// replace puts the compacted file in the place of a segment's. Readers wait meanwhile, as they open
+// connections by its name.
+func (l *EventLog) replace(s *segment, file string, blocks *columnar.File) error {
+	if l.texts.index == &s.text {
+		_ = l.texts.close() // the index is about to be removed
+	}
+	// A program that reads the segment may have left a write-ahead log. All of it is in the file, and
+	// SQLite would apply it to the new one.
+	err := errors.Join(removeIfThere(s.file+"-wal"), removeIfThere(s.file+"-shm"), durable.SyncDir(l.dir), l.cfg.Fault("events compact replace"))
+	if err != nil {
+		return err
+	}
+	old, err := l.rename(s, file, blocks)
+	if err != nil {
+		return err
+	}
+	defer old.Close() // this frees the space, which takes a while, so no lock is held
+	if err := errors.Join(l.cfg.Fault("events compact finish"), durable.SyncDir(l.dir)); err != nil {
+		return err
+	}
+	return s.text.remove()
+}
+
+func (l *EventLog) rename(s *segment, file string, blocks *columnar.File) (old *os.File, err error) {
+	l.writing.Lock() // keeps out dropping, linking and closing
+	defer l.writing.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.db == nil {
+		return nil, errSegmentGone
+	}
+	if old, err = os.Open(s.file); err != nil {
+		return nil, err
+	}
+	if err := os.Rename(file, s.file); err != nil {
+		return nil, errors.Join(err, old.Close())
+	}
+	_ = s.db.Close() // it was only read
+	s.db, s.words = openCopy(s.file), nil
+	s.blocks.Store(blocks)
+	s.length.last.Store(sizeOf(s.file))
+	return old, nil
+}
+
+func removeIfThere(file string) error {
+	if err := os.Remove(file); !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// Damaged are the files in which compaction or a reader has met damage since the log was opened. Their
+// other events can be read.
+func (l *EventLog) Damaged() (files []string) {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	for _, s := range l.segments {
+		if blocks := s.blocks.Load(); s.damaged.Load() || blocks != nil && blocks.Damaged() {
+			files = append(files, filepath.Join(filepath.Base(l.dir), filepath.Base(s.file)))
+		}
+	}
+	return files
+}

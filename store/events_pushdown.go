@@ -1,0 +1,96 @@
+package store
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+
+	"banyan/columnar"
+	"banyan/model"
+)
+
+// Pushdown restates parts of a query's Wanted and Where in a form that compacted segments check on
+// single columns, and on all CPUs. It must admit every event that those admit; they still decide.
+// The zero value admits all.
+type Pushdown struct {
+	Source, Name string   // of the event; empty for any
+	Contains     []string // texts that the message has
+	// Test is safe for concurrent use and does not keep the event. The event has no context and no
+	// raw bytes, and of message, fields, count and time only those that are named below.
+	Test                         func(*model.KeptEvent) bool
+	Message, Fields, Count, Time bool
+	// AnyDigits says that Test decides alike whichever digits the message has.
+	AnyDigits bool
+	// Exact says that Where holds for every wanted event that Test admits, so counts need not ask it.
+	Exact bool
+}
+
+// columns are those that Test needs.
+func (p *Pushdown) columns() (columns columnar.Columns) {
+	for column, needed := range map[columnar.Columns]bool{
+		columnar.Message: p.Message && !p.AnyDigits, columnar.MessageTemplate: p.Message && p.AnyDigits,
+		columnar.Fields: p.Fields, columnar.Header: p.Count, columnar.Time: p.Time,
+	} {
+		if needed {
+			columns |= column
+		}
+	}
+	return columns
+}
+
+// blockQuery is what package columnar can decide of a query.
+func (q *EventQuery) blockQuery() *columnar.Query {
+	b := &columnar.Query{
+		After: int64(q.After), Before: int64(q.Before), Newest: q.Newest, Severity: int64(q.Least),
+		Timed: q.committedTo != 0, From: q.committedFrom, To: q.committedTo,
+	}
+	exact := messageTest{contains: slices.Clone(q.Pushdown.Contains)}
+	if !q.Words.IsAnywhere() {
+		exact.words = q.Words
+	}
+	for _, word := range exact.words {
+		if !isMarked(word) && !strings.HasSuffix(word, "*") {
+			b.Words = append(b.Words, word)
+		}
+		// Folding leaves a number or an address as it is, and a substring is found much faster than a word.
+		if text := strings.Trim(word, literalMark+"*"); !strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII || r == ' ' || unicode.IsLetter(r) }) {
+			exact.contains = append(exact.contains, text)
+		}
+	}
+	terms := slices.Concat(exact.contains, exact.words)
+	if len(terms) == 0 {
+		return b
+	}
+	// Digits are word characters, so a template has its words where the message has them.
+	b.Template = messageTest{templates(exact.contains), templates(exact.words)}.holds
+	if slices.ContainsFunc(terms, func(term string) bool { return strings.ContainsAny(term, "0123456789") }) {
+		b.Message = exact.holds
+	}
+	return b
+}
+
+func templates(texts []string) (all []string) {
+	for _, text := range texts {
+		all = append(all, columnar.Template(text))
+	}
+	return all
+}
+
+type messageTest struct {
+	contains []string
+	words    Words
+}
+
+func (t messageTest) holds(message string) bool {
+	for _, text := range t.contains {
+		if !strings.Contains(message, text) {
+			return false
+		}
+	}
+	if len(t.words) == 0 {
+		return true
+	}
+	var scratch [512]byte
+	has, _ := t.words.in(message, scratch[:0])
+	return has
+}
