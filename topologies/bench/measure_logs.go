@@ -24,6 +24,7 @@ const (
 	logLines     = 3_000_000
 	logWord      = "Failed"
 	logSubstring = "nvalid user"
+	releaseLines = 300_000 // the search that is compared takes as long in any number of lines
 	logsWithin   = 15 * time.Minute
 
 	maxBytesPerEvent  = 60
@@ -39,6 +40,11 @@ type logsResult struct {
 	grep                []float64
 	ours, release       loadedLogs
 	substring, bySource []float64
+	uncompacted         []float64     // the substring count before the newest segment is compacted too
+	substringCPU        time.Duration // of one count
+	peak                string        // resident memory of the node
+	peer                victoriaLogs
+	peerProblem         error
 }
 
 // loadedLogs is what is measured of both programs.
@@ -66,10 +72,14 @@ func measureLogs(ctx context.Context, o *options) (*logsResult, error) {
 		if r.grep, err = timeRuns(3, func() error { return r.runGrep(ctx, text) }); err != nil {
 			return err
 		}
-		if r.ours, err = r.load(ctx, dir, "current", current, text, r.timeCounts); err != nil {
+		if r.ours, err = r.load(ctx, dir, "current", current, text, r.lines, r.timeCounts); err != nil {
 			return err
 		}
-		r.release, err = r.load(ctx, dir, "release", release, text, func(context.Context, *node) error { return nil })
+		r.peer, r.peerProblem = r.loadVictoriaLogs(ctx, dir, text)
+		if err := writeLogLines(text, messages, min(r.lines, releaseLines)); err != nil {
+			return err
+		}
+		r.release, err = r.load(ctx, dir, "release", release, text, min(r.lines, releaseLines), func(context.Context, *node) error { return nil })
 		return err
 	})
 }
@@ -94,17 +104,20 @@ func (r *logsResult) runGrep(ctx context.Context, text string) error {
 	return err
 }
 
-// load has a program store the text, times the search by a word, and runs more queries.
-func (r *logsResult) load(ctx context.Context, dir, name, program, text string, more func(context.Context, *node) error) (l loadedLogs, err error) {
+// load has a program store the text, runs more, and times the search by a word.
+func (r *logsResult) load(ctx context.Context, dir, name, program, text string, lines int, more func(context.Context, *node) error) (l loadedLogs, err error) {
 	n, err := startProduct(ctx, dir, name, program)
 	if err != nil {
 		return l, err
 	}
 	defer n.stop()
-	if l.stored, l.indexed, err = sendLogs(ctx, n, text, r.lines); err != nil {
+	if l.stored, l.indexed, err = sendLogs(ctx, n, text, lines); err != nil {
 		return l, err
 	}
 	fmt.Fprintf(os.Stderr, "  %s: stored after %.1f s, indexed after %.1f s\n", name, l.stored.Seconds(), l.indexed.Seconds())
+	if err := more(ctx, n); err != nil {
+		return l, err
+	}
 	l.newest, err = timeRuns(9, func() error {
 		found, err := n.events.Search(ctx, &apiv1.SearchRequest{Filter: &apiv1.EventFilter{Text: logWord}, Newest: true, Limit: 100})
 		if err == nil && len(found.GetEvents()) != 100 {
@@ -112,7 +125,7 @@ func (r *logsResult) load(ctx context.Context, dir, name, program, text string, 
 		}
 		return err
 	})
-	if err := errors.Join(err, more(ctx, n)); err != nil {
+	if err != nil {
 		return l, err
 	}
 	n.stop() // checkpoints the write-ahead logs, which are not part of the lasting size
@@ -173,10 +186,10 @@ func sendFile(name, address string) error {
 	return errors.Join(err, conn.Close())
 }
 
-// timeCounts times the two counts. A wrong or partial count is an error, however fast it was.
+// timeCounts compacts the log and times the two counts. A wrong or partial count is an error, however fast it was.
 func (r *logsResult) timeCounts(ctx context.Context, n *node) (err error) {
-	count := func(want uint64, by, where string) ([]float64, error) {
-		return timeRuns(3, func() error {
+	count := func(runs int, want uint64, by, where string) ([]float64, error) {
+		return timeRuns(runs, func() error {
 			answer, err := n.events.Count(ctx, &apiv1.CountRequest{Filter: &apiv1.EventFilter{Name: "message", Where: where}, By: by, Timeout: "60s"})
 			if err == nil && answer.GetTotal() != want {
 				err = fmt.Errorf("counted %d events by %q where %q, not %d", answer.GetTotal(), by, where, want)
@@ -184,10 +197,23 @@ func (r *logsResult) timeCounts(ctx context.Context, n *node) (err error) {
 			return err
 		})
 	}
-	if r.bySource, err = count(uint64(r.lines), "source", ""); err != nil {
+	contains := fmt.Sprintf("message.contains(%q)", logSubstring)
+	if r.uncompacted, err = count(1, r.matches, "", contains); err != nil {
 		return err
 	}
-	r.substring, err = count(r.matches, "", fmt.Sprintf("message.contains(%q)", logSubstring))
+	if _, err := n.trees.Call(ctx, &apiv1.CallRequest{Path: "/events", Function: "compact"}); err != nil {
+		return err
+	}
+	if r.bySource, err = count(5, uint64(r.lines), "source", ""); err != nil {
+		return err
+	}
+	before, _ := cpu(n.pid())
+	r.substring, err = count(5, r.matches, "", contains)
+	after, _ := cpu(n.pid())
+	r.substringCPU = (after - before) / 5
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.pid())) // only Linux has it
+	_, peak, _ := strings.Cut(string(status), "VmHWM:")
+	r.peak, _, _ = strings.Cut(strings.TrimSpace(peak), "\n")
 	return err
 }
 
@@ -208,8 +234,8 @@ func sizeOf(dir string) (total int64, err error) {
 func (r *logsResult) report() {
 	lines, grep := float64(r.lines), median(r.grep)
 	size := float64(r.ours.bytes) / lines
-	fmt.Printf("P6  %d syslog lines on disk: %.0f bytes each, the release %.0f (target: at most %d): %s\n",
-		r.lines, size, float64(r.release.bytes)/lines, maxBytesPerEvent, verdictOf(size <= maxBytesPerEvent))
+	fmt.Printf("P6  %d syslog lines on disk, compacted: %.0f bytes each, the release %.0f (target: at most %d): %s\n",
+		r.lines, size, float64(r.release.bytes)/min(lines, releaseLines), maxBytesPerEvent, verdictOf(size <= maxBytesPerEvent))
 	compare := func(what string, seconds []float64, limit float64) {
 		ratio := median(seconds) / grep
 		fmt.Printf("P6  count by %s: %.0f ms, %.2f times the %.0f ms of grep -cF (target: at most %g): %s\n",
@@ -222,4 +248,12 @@ func (r *logsResult) report() {
 	share := r.ours.stored.Seconds() / r.ours.indexed.Seconds()
 	fmt.Printf("P6  stored %.0f/s, indexed %.0f/s: %.0f %% of the storing rate (target: at least %.0f %%): %s\n",
 		lines/r.ours.stored.Seconds(), lines/r.ours.indexed.Seconds(), 100*share, 100*minIndexedShare, verdictOf(share >= minIndexedShare))
+	fmt.Printf("P6  count by a substring: %.0f ns of CPU a line; before /events:compact %.0f ms; peak resident memory: %s\n",
+		float64(r.substringCPU)/lines, 1e3*median(r.uncompacted), r.peak)
+	if v := &r.peer; r.peerProblem == nil {
+		fmt.Printf("P6  VictoriaLogs, without fsync: %.0f bytes each, stored %.0f/s, count by a substring %.0f ms, by source %.0f ms, newest 100 by a word %.0f ms\n",
+			float64(v.bytes)/lines, lines/v.stored.Seconds(), 1e3*median(v.substring), 1e3*median(v.bySource), 1e3*median(v.newest))
+	} else {
+		fmt.Printf("P6  VictoriaLogs was not measured: %v\n", r.peerProblem)
+	}
 }
