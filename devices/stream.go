@@ -48,7 +48,7 @@ func (l *life) stream(ctx context.Context, s Streamer) {
 
 // streamOnce is one run; ended is false where the run was left behind or could not begin, which both mean that the life ends.
 func (l *life) streamOnce(ctx context.Context, s Streamer) (err error, ended bool) {
-	runCtx, cancel := context.WithCancel(ctx)
+	runCtx, cancel := context.WithCancel(context.WithValue(ctx, lifeKey{}, l))
 	defer cancel()
 	l.stopStream.Store(&cancel)
 	defer l.stopStream.Store(nil)

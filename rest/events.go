@@ -33,6 +33,9 @@ type EventField struct {
 	Value Value    `json:"value" doc:"In the JSON form of its type."`
 }
 
+// EventOf is an event in the JSON form of the REST API.
+func EventOf(e *apiv1.Event) Event { return eventOf(e) }
+
 func eventOf(e *apiv1.Event) Event {
 	out := Event{
 		Key: e.GetKey(), Node: e.GetNode(), Position: e.GetPosition(), Path: e.GetPath(), Time: e.GetTime(), Committed: e.GetCommitted(), Source: e.GetSource(),

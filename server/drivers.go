@@ -28,6 +28,7 @@ import (
 	"banyan/devices/syslog"
 	"banyan/devices/tcp"
 	"banyan/profiles"
+	"banyan/server/internal/broker"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -44,6 +45,8 @@ type DriverEnv struct {
 	Listen func(address string) (net.Listener, error)
 	// Log is for what concerns no single device.
 	Log hclog.Logger
+
+	broker func() broker.Node // nil where there is no node
 }
 
 // Drivers are the kinds of devices that come with the program.
@@ -65,6 +68,7 @@ func Drivers(env DriverEnv) []devices.Driver {
 		modbus.Driver{Profiles: env.Profiles},
 		mqtt.Driver{Profiles: env.Profiles},
 		opcua.Driver{Profiles: env.Profiles, Dir: env.Dir},
+		broker.Driver{Profiles: env.Profiles, Certificate: env.Certificate, Listen: env.Listen, Node: env.broker},
 		ping.New(),
 		plant.Driver{},
 		prometheus.Driver{Profiles: env.Profiles},
@@ -119,6 +123,9 @@ func (n *Node) openProfiles(context.Context) error {
 	})
 	if err == nil && n.cfg.Drivers == nil {
 		env := DriverEnv{Profiles: n.profiles, Dir: n.cfg.Data, Certificate: n.certificate, Log: n.log.Named("devices")}
+		env.broker = func() broker.Node {
+			return broker.Node{Env: n.env(), Auth: n.auth, Audit: n.audit, Router: n.router, API: n.api, Alerts: n.alerts, Look: n.peers.Look}
+		}
 		if n.term != nil {
 			env.Listen = n.term.Listen
 		}

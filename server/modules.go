@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"banyan/server/internal/audit"
 	"banyan/server/internal/auth"
 	"banyan/server/internal/backups"
+	"banyan/server/internal/broker"
 	"banyan/server/internal/browser"
 	"banyan/server/internal/catalog"
 	"banyan/server/internal/cluster"
@@ -108,7 +110,7 @@ func (n *Node) compose(context.Context) error {
 	n.router = router.New(router.Config{
 		Env: env, Auth: n.auth, Audit: n.audit, Sealer: n.sealer, Reached: n.cfg.Reached,
 		Part: func(c *tree.Context) (controller.Kind, bool) { return n.devices.Part(c) },
-		Gate: func(p *controller.Proposal) error { return n.cluster.Gate(p) },
+		Gate: func(p *controller.Proposal) error { return cmp.Or(n.cluster.Gate(p), broker.Gate(p)) },
 	})
 	n.searcher = search.New(env, n.router)
 	n.history = history.New(history.Config{

@@ -64,6 +64,7 @@ type message struct {
 	payload  []byte
 	retained bool
 	at       model.Time
+	will     bool // known only at the node's own broker
 }
 
 // handlers are what run calls. take may run at the same time as the others.

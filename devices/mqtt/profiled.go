@@ -14,6 +14,7 @@ import (
 type profiled struct {
 	layout *layout
 	most   int
+	first  int // index of the first point among the variables
 
 	last []devices.Update // of points, by index; without a source time where nothing was told
 	rows map[string]*row  // by table and name
@@ -33,7 +34,7 @@ type row struct {
 }
 
 func newProfiled(l *layout, most int) *profiled {
-	return &profiled{layout: l, most: most, last: make([]devices.Update, len(l.points)), rows: map[string]*row{}, namers: map[int]*devices.Namer{}}
+	return &profiled{layout: l, most: most, first: variablesOwn, last: make([]devices.Update, len(l.points)), rows: map[string]*row{}, namers: map[int]*devices.Namer{}}
 }
 
 // filters are the topics of all points, each once.
@@ -91,7 +92,7 @@ func (v *profiled) take(publish devices.Publisher, m message, _ func(send)) outc
 		if _, fits := p.topic.match(m.topic); !fits || p.Silent(content) {
 			continue
 		}
-		u, ok := p.reading(content, variablesOwn+i, m, v.last[i])
+		u, ok := p.reading(content, v.first+i, m, v.last[i])
 		if !ok {
 			result = refused
 		}
@@ -166,7 +167,7 @@ func (v *profiled) place(r *row) error {
 // write is the message that sets a point.
 func (v *profiled) write(at []string, variable string, index int, value model.Value) (send, error) {
 	if len(at) == 0 {
-		i := index - variablesOwn
+		i := index - v.first
 		if i < 0 || i >= len(v.layout.points) || !v.layout.points[i].Writable {
 			return send{}, model.Errorf(model.KindUnsupported, "this cannot be written")
 		}

@@ -1,0 +1,206 @@
+package mqtt
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+)
+
+// GatewayConfig is what a Gateway needs.
+type GatewayConfig struct {
+	Mapping *Mapping
+	// Publisher is that of the broker's own context.
+	Publisher devices.Publisher
+	// Send publishes a command, and fails if no client receives it. It must not call the gateway.
+	Send func(topic string, payload []byte, qos byte, retain bool) error
+	// MaxDevices bounds the devices, and the rows or Sparkplug devices of each.
+	MaxDevices int
+	// Expire is how long a discovered value stays good without a new message; 0 is for ever.
+	Expire time.Duration
+}
+
+// Gateway turns the messages that clients publish at the node's own broker into contexts below the
+// broker. It checks no rights. Its methods may be called concurrently; devices do not wait for each
+// other, except while a context is being stored.
+type Gateway struct {
+	cfg GatewayConfig
+
+	refused, leftOut atomic.Int64
+	lastRefused      atomic.Value // a string
+
+	making sync.Mutex // guards the branches
+	root   branch
+
+	mu      sync.RWMutex       // guards members
+	members map[string]*member // by their segments, joined with slashes
+}
+
+// branch is a context on the way to a device, or the device's own.
+type branch struct {
+	name   string
+	to     devices.Publisher
+	schema *model.Schema // that it had when it was first reached
+	below  map[string]*branch
+	stored map[string]*model.Schema // of the children from before this run; nil until needed
+}
+
+// member is one device: a discovered topic, a device with a profile, or a Sparkplug edge node.
+type member struct {
+	names  []string
+	prefix string // of its topics
+	to     devices.Publisher
+
+	mu     sync.Mutex // guards the rest
+	view   memberView
+	sender *Sender // of its latest message; nil once that connection has ended
+}
+
+// memberView is the part of a view that the gateway uses, and what a lost connection means to it.
+type memberView interface {
+	take(publish devices.Publisher, m message, tell func(send)) outcome
+	tick(now time.Time, tell func(send))
+	write(at []string, variable string, index int, value model.Value) (send, error)
+	forget(publish devices.Publisher) error
+	ended(how Ending, at model.Time)
+}
+
+// Ending is how a client's connection ended.
+type Ending uint8
+
+// The endings.
+const (
+	Disconnected Ending = iota // by a DISCONNECT packet
+	Broken                     // without one, and without a last will
+	Died                       // so that its last will is published
+)
+
+// Sender is one connection. The zero value is ready; it is for one goroutine.
+type Sender struct{ members map[*member]bool }
+
+var clientOnline = model.Variable{Name: "online", Type: model.TypeBool, Description: "False since the last will of the client that published here."}
+
+// NewGateway makes a gateway without devices.
+func NewGateway(cfg GatewayConfig) *Gateway {
+	return &Gateway{cfg: cfg, root: branch{to: cfg.Publisher}, members: map[string]*member{}}
+}
+
+// Route is a topic with its place. It remembers the device, and is for one goroutine.
+type Route struct {
+	Topic  string
+	Place  Place
+	member *member
+}
+
+// Take publishes what a message says. The sender is nil for a last will. An error means that the
+// device could not be added; a payload that is not understood is counted instead.
+func (g *Gateway) Take(from *Sender, r *Route, payload []byte) error {
+	if r.Place.names == nil || len(payload) == 0 && r.member == nil && !r.Place.edge {
+		return nil // a command, or the removal of a retained message
+	}
+	if r.member == nil {
+		var err error
+		if r.member, err = g.member(&r.Place); err != nil {
+			g.leftOut.Add(1)
+			return err
+		}
+	}
+	m := r.member
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if from != nil && m.sender != from {
+		if from.members == nil {
+			from.members = map[*member]bool{}
+		}
+		m.sender, from.members[m] = from, true
+	}
+	heard := message{topic: strings.TrimPrefix(r.Topic, m.prefix), payload: payload, at: model.TimeOf(time.Now()), will: from == nil}
+	switch m.view.take(m.to, heard, g.tell) {
+	case refused:
+		g.refused.Add(1)
+		g.lastRefused.Store(r.Topic)
+	case leftOut:
+		g.leftOut.Add(1)
+	}
+	return nil
+}
+
+// End marks the devices whose latest message came over a connection that has ended.
+func (g *Gateway) End(from *Sender, how Ending) {
+	now := model.TimeOf(time.Now())
+	for m := range from.members {
+		m.mu.Lock()
+		if m.sender == from {
+			m.sender = nil
+			m.view.ended(how, now)
+		}
+		m.mu.Unlock()
+	}
+	from.members = nil
+}
+
+func (g *Gateway) tell(m send) {
+	_ = g.cfg.Send(m.topic, m.payload, m.qos, m.retain) // a request for a rebirth is repeated
+}
+
+func (g *Gateway) all() []*member {
+	g.mu.RLock()
+	defer g.mu.RUnlock()
+	return slices.Collect(maps.Values(g.members))
+}
+
+// Tick expires values and repeats requests for a rebirth. Call it about once a second.
+func (g *Gateway) Tick(now time.Time) {
+	for _, m := range g.all() {
+		m.mu.Lock()
+		m.view.tick(now, g.tell)
+		m.mu.Unlock()
+	}
+}
+
+// GatewayCounts are a gateway's figures since it was made.
+type GatewayCounts struct {
+	Devices, Refused, LeftOut int64
+	LastRefused               string // a topic
+}
+
+// Counts returns the current figures.
+func (g *Gateway) Counts() GatewayCounts {
+	g.mu.RLock()
+	defer g.mu.RUnlock()
+	last, _ := g.lastRefused.Load().(string)
+	return GatewayCounts{int64(len(g.members)), g.refused.Load(), g.leftOut.Load(), last}
+}
+
+// Write sends the command that sets a variable of the context at these segments below the broker.
+func (g *Gateway) Write(at []string, variable string, value model.Value) error {
+	for n := len(at); n > 0; n-- {
+		m := g.lookup(strings.Join(at[:n], "/"))
+		if m == nil {
+			continue
+		}
+		m.mu.Lock()
+		command, err := m.view.write(at[n:], variable, 0, value)
+		m.mu.Unlock()
+		if err != nil {
+			return err
+		}
+		return g.cfg.Send(m.prefix+command.topic, command.payload, command.qos, command.retain)
+	}
+	return errNotHeard()
+}
+
+func errNotHeard() error {
+	return model.Errorf(model.KindUnavailable, "the device has not published since the broker started")
+}
+
+func (g *Gateway) lookup(key string) *member {
+	g.mu.RLock()
+	defer g.mu.RUnlock()
+	return g.members[key]
+}

@@ -1,0 +1,192 @@
+package mqtt
+
+import (
+	"slices"
+	"strings"
+
+	"banyan/devices"
+	"banyan/model"
+)
+
+// The folders below a broker, beside topicsFolder.
+const (
+	sparkplugFolder = "sparkplug"
+	profilesFolder  = "profiles"
+)
+
+// commandLevel is the last level of the topic that sets the fields of a discovered device.
+const commandLevel = "set"
+
+// Mapping says which context below a broker each topic belongs to. It is immutable, and its answers
+// depend on the topic alone, so that rights can be checked before a context exists.
+type Mapping struct{ rules []*rule }
+
+// rule applies a profile to the devices whose topics begin with a prefix.
+type rule struct {
+	prefix []string // "+" matches any level; empty for one device with the profile's own topics
+	name   string
+	layout *layout
+	schema *model.Schema
+
+	topics   []pattern
+	commands []command
+}
+
+type command struct {
+	topic pattern
+	right model.Right
+}
+
+// NewMapping makes a mapping from a comma-separated list of PREFIX=PROFILE and PROFILE.
+func NewMapping(list string, from Profiles) (*Mapping, error) {
+	m := &Mapping{}
+	for entry := range strings.SplitSeq(list, ",") {
+		if entry = strings.TrimSpace(entry); entry == "" {
+			continue
+		}
+		r, err := newRule(entry, from)
+		if err != nil {
+			return nil, &model.Error{Kind: model.KindInvalid, Name: "profiles", Err: err}
+		}
+		if m.rules = append(m.rules, r); len(m.rules) > maxFilters {
+			return nil, devices.BadSetting("profiles", "more than %d are given", maxFilters)
+		}
+	}
+	return m, nil
+}
+
+func newRule(entry string, from Profiles) (*rule, error) {
+	r := &rule{name: entry}
+	if prefix, name, both := strings.Cut(entry, "="); both {
+		prefix = strings.TrimSuffix(strings.TrimSpace(prefix), "/")
+		if checkFilter(prefix) != nil || strings.Contains(prefix, "#") {
+			return nil, model.Errorf(model.KindInvalid, "%.80q is not a topic prefix; write one like plant/+=press", prefix)
+		}
+		r.prefix, r.name = strings.Split(prefix, "/"), strings.TrimSpace(name)
+	}
+	p, err := from.Profile(Kind, r.name)
+	if err != nil {
+		return nil, err
+	}
+	var ok bool
+	if r.layout, ok = p.Driver.(*layout); !ok {
+		return nil, model.Errorf(model.KindInvalid, "the profile %s is not for MQTT", r.name)
+	}
+	online := clientOnline
+	if slices.ContainsFunc(r.layout.points, func(p *point) bool { return p.Name == online.Name }) {
+		online.Name = "connected" // which no profile of this kind can have
+	}
+	r.schema = p.Schema(&model.Schema{Kind: Kind + ".device", Description: "A client of the broker.", Variables: []model.Variable{online}})
+	points := slices.Clone(r.layout.points)
+	for i := range r.layout.tables {
+		points = append(points, r.layout.tables[i].columns...)
+	}
+	for _, p := range points {
+		r.topics = append(r.topics, p.topic)
+		if set, err := parsePattern(p.keys.Set); p.Writable && err == nil {
+			r.commands = append(r.commands, command{set, p.Right})
+		}
+	}
+	return r, nil
+}
+
+// Place is where a topic belongs.
+type Place struct {
+	// Segments lead from the broker to the context whose rights apply.
+	Segments []string
+	// Need is the right that publishing needs: operate, or more for a command.
+	Need model.Right
+	// Public is set if every client may receive the topic.
+	Public bool
+
+	names  []string // of the contexts down to the device; nil if messages are only passed on
+	rule   *rule    // of a device with a profile
+	prefix string   // of its topics
+	edge   bool     // the device is a Sparkplug edge node
+}
+
+// Place finds the place of a topic. It refuses topics that are too long or too deep for a path.
+func (m *Mapping) Place(topic string) (Place, error) {
+	if err := checkTopic(topic); err != nil {
+		return Place{}, err
+	}
+	levels := strings.Split(topic, "/")
+	if len(levels) > maxLevels {
+		return Place{}, model.Errorf(model.KindInvalid, "a topic has at most %d levels", maxLevels)
+	}
+	if levels[0] == sparkplugVersion {
+		return sparkplugPlace(levels), nil
+	}
+	for _, r := range m.rules {
+		if p, ok := r.place(topic, levels); ok {
+			return p, nil
+		}
+	}
+	if last := len(levels) - 1; last > 0 && levels[last] == commandLevel {
+		return Place{Segments: segmentsOf(topicsFolder, levels[:last]), Need: model.RightConfigure}, nil
+	}
+	return Place{Segments: segmentsOf(topicsFolder, levels), Need: model.RightOperate, names: append([]string{topicsFolder}, levels...)}, nil
+}
+
+func (r *rule) place(topic string, levels []string) (Place, bool) {
+	n := len(r.prefix)
+	if len(levels) < n || !slices.EqualFunc(r.prefix, levels[:n], func(want, got string) bool { return want == "+" || want == got }) {
+		return Place{}, false
+	}
+	p := Place{Need: model.RightOperate, rule: r, names: []string{profilesFolder, r.name}}
+	if n > 0 {
+		p.names, p.prefix = append([]string{topicsFolder}, levels[:n]...), strings.Join(levels[:n], "/")+"/"
+	}
+	p.Segments = segmentsOf(p.names[0], p.names[1:])
+	own, isCommand := strings.TrimPrefix(topic, p.prefix), false
+	for _, c := range r.commands {
+		if _, fits := c.topic.match(own); fits {
+			p.Need, isCommand = max(p.Need, c.right), true
+		}
+	}
+	isData := slices.ContainsFunc(r.topics, func(t pattern) bool { _, fits := t.match(own); return fits })
+	if !isData {
+		p.names = nil
+	}
+	return p, n > 0 || isData || isCommand
+}
+
+// sparkplugPlace takes the levels of spBv1.0/GROUP/VERB/EDGE[/DEVICE] or spBv1.0/STATE/HOST.
+func sparkplugPlace(levels []string) Place {
+	if len(levels) != 4 && len(levels) != 5 || slices.Contains(levels, "") {
+		state := len(levels) == 3 && levels[1] == "STATE"
+		return Place{Segments: []string{sparkplugFolder}, Need: model.RightConfigure, Public: state}
+	}
+	group, verb, edge := levels[1], levels[2], levels[3]
+	p := Place{Segments: segmentsOf(sparkplugFolder, []string{group, edge}), Need: model.RightConfigure}
+	if len(levels) == 4 {
+		p.Segments = append(p.Segments, nodeSegment)
+	} else {
+		p.Segments = append(p.Segments, devicesFolder, new(devices.Namer).Segment(levels[4]))
+	}
+	verbs := []string{"NBIRTH", "NDATA", "NDEATH"}
+	if len(levels) == 5 {
+		verbs = []string{"DBIRTH", "DDATA", "DDEATH"}
+	}
+	if slices.Contains(verbs, verb) {
+		p.Need, p.names, p.edge = model.RightOperate, []string{sparkplugFolder, group, edge}, true
+	}
+	return p
+}
+
+func segmentsOf(folder string, levels []string) []string {
+	segments := append(make([]string, 0, len(levels)+3), folder)
+	for _, level := range levels {
+		segments = append(segments, segmentOf(level))
+	}
+	return segments
+}
+
+// segmentOf is a topic level as a path segment. One that has to be rewritten always gets a hash, so
+// that a right on "a-b" is no right on "a b".
+func segmentOf(level string) string {
+	if model.CheckSegment(level) == nil {
+		return level
+	}
+	return new(devices.Namer).Segment(level) + "-" + hashOf(level, 0)
+}

@@ -1,0 +1,168 @@
+package mqtt
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"banyan/devices"
+	"banyan/model"
+)
+
+var folderLabels = map[string]string{topicsFolder: "Topics", sparkplugFolder: "Sparkplug", profilesFolder: "Profiles"}
+
+// member finds the device of a place, or adds it.
+func (g *Gateway) member(p *Place) (*member, error) {
+	segments := p.Segments[:len(p.names)]
+	key := strings.Join(segments, "/")
+	if m := g.lookup(key); m != nil && slices.Equal(m.names, p.names) {
+		return m, nil
+	}
+	g.making.Lock()
+	defer g.making.Unlock()
+	known := g.lookup(key)
+	if known == nil && g.Counts().Devices >= int64(g.cfg.MaxDevices) {
+		return nil, model.Errorf(model.KindExhausted, "the broker has %d devices, which is its max_devices", g.cfg.MaxDevices)
+	}
+	above, at := &g.root, &g.root
+	for i, segment := range segments {
+		var err error
+		above = at
+		if at, err = above.child(segment, p.names[i], i == 0); err != nil {
+			return nil, err
+		}
+	}
+	if known != nil {
+		return known, nil
+	}
+	rebind := func(schema *model.Schema) (devices.Publisher, error) {
+		return above.to.Child(segments[len(segments)-1], cmp.Or(at.name, "(empty)"), schema)
+	}
+	m := &member{names: p.names, prefix: p.prefix, to: at.to}
+	if err := g.open(m, p, at.schema, rebind); err != nil {
+		return nil, err
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.members[key] = m
+	return m, nil
+}
+
+func (g *Gateway) open(m *member, p *Place, stored *model.Schema, rebind func(*model.Schema) (devices.Publisher, error)) error {
+	switch {
+	case p.edge:
+		s, err := newSparkplug(p.names[1]+"/"+p.names[2], "", g.cfg.MaxDevices)
+		if err != nil {
+			return err
+		}
+		s.begin(m.to)
+		s.rebirth.possible, m.view = true, s
+	case p.rule != nil:
+		if _, err := rebind(p.rule.schema); err != nil {
+			return err
+		}
+		v := &profiledClient{profiled: newProfiled(p.rule.layout, g.cfg.MaxDevices), schema: p.rule.schema}
+		v.first = 1
+		v.begin(m.to)
+		m.view = v
+	default:
+		m.view = newDiscovered(strings.Join(p.names[1:], "/"), m.to, stored, rebind, g.cfg.Expire)
+	}
+	return nil
+}
+
+// child reaches a context below. One from before a restart keeps its schema; a new one is a folder.
+func (b *branch) child(segment, name string, top bool) (*branch, error) {
+	if next := b.below[segment]; next != nil {
+		if next.name != name {
+			return nil, model.Errorf(model.KindConflict, "another topic level already has the context %s", segment)
+		}
+		return next, nil
+	}
+	if b.below == nil {
+		b.below, b.stored = map[string]*branch{}, storedSchemas(b.to)
+	}
+	label := cmp.Or(name, "(empty)")
+	if top {
+		label = folderLabels[segment]
+	}
+	next := &branch{name: name, schema: cmp.Or(b.stored[segment], devices.FolderSchema)}
+	var err error
+	if next.to, err = b.to.Child(segment, label, next.schema); err != nil {
+		return nil, err
+	}
+	delete(b.stored, segment)
+	b.below[segment] = next
+	return next, nil
+}
+
+// Forget removes the contexts that have had no message since the gateway was made.
+func (g *Gateway) Forget() error {
+	g.making.Lock()
+	defer g.making.Unlock()
+	return g.prune(&g.root, "")
+}
+
+func (g *Gateway) prune(b *branch, key string) (err error) {
+	if m := g.lookup(strings.TrimPrefix(key, "/")); m != nil {
+		if _, hasOnlyTopicsBelow := m.view.(*discovered); !hasOnlyTopicsBelow {
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			return m.view.forget(m.to)
+		}
+	}
+	b.to.Keep(slices.Collect(maps.Keys(b.below)))
+	clear(b.stored)
+	for segment, next := range b.below {
+		err = errors.Join(err, g.prune(next, key+"/"+segment))
+	}
+	return err
+}
+
+// ended marks an edge node offline. It reports by exception, so nothing holds without a connection.
+func (s *sparkplug) ended(_ Ending, at model.Time) { s.die(&payload{}, at) }
+
+// profiledClient is a device with a profile. Its first variable says whether it is online.
+type profiledClient struct {
+	*profiled
+	schema *model.Schema
+	online bool // was published as true and good
+}
+
+func (v *profiledClient) take(publish devices.Publisher, m message, tell func(send)) outcome {
+	result := v.profiled.take(publish, m, tell)
+	if !v.online || m.will {
+		v.online = !m.will
+		v.to.Publish([]devices.Update{{Value: model.Bool(v.online), Source: m.at}})
+	}
+	return result
+}
+
+func (v *profiledClient) write(at []string, variable string, _ int, value model.Value) (send, error) {
+	return v.profiled.write(at, variable, v.schema.VariableIndex(variable), value)
+}
+
+func (v *profiledClient) ended(how Ending, at model.Time) {
+	if how == Disconnected {
+		return
+	}
+	quality, online := afterEnding(how, at)
+	v.online, v.last = false, marked(v.last, quality)
+	v.to.Publish(append(slices.DeleteFunc(slices.Clone(v.last), func(u devices.Update) bool { return u.Source == 0 }), online))
+	for _, r := range v.rows {
+		if r.last = marked(r.last, quality); r.to != nil {
+			r.publish(r.last)
+		}
+	}
+}
+
+// afterEnding returns the quality of a device's values, and its variable online, after a connection
+// was lost. Without a will the device may only be asleep.
+func afterEnding(how Ending, at model.Time) (model.Quality, devices.Update) {
+	if how == Died {
+		return model.QualityNoReply, devices.Update{Value: model.Bool(false), Source: at}
+	}
+	return model.QualityStale, devices.Update{Value: model.Bool(true), Quality: model.QualityStale, Source: at}
+}

@@ -1,0 +1,17 @@
+package devices
+
+import (
+	"context"
+
+	"banyan/model"
+)
+
+type lifeKey struct{}
+
+// PathOf returns the path of the device whose Stream was given ctx, or the root for another context.
+func PathOf(ctx context.Context) model.Path {
+	if l, ok := ctx.Value(lifeKey{}).(*life); ok {
+		return *l.path.Load()
+	}
+	return model.Root
+}
