@@ -32,7 +32,7 @@ type discovered struct {
 	bound     int              // how many of the variables the context has
 	last      []devices.Update // by variable; without a source time if not heard in this run
 
-	fields []field // buffers
+	fields []jsonField // buffers
 	batch  []devices.Update
 }
 
@@ -92,7 +92,7 @@ func (d *discovered) take(_ devices.Publisher, m message, _ func(send)) outcome 
 }
 
 // variableOf returns the variable of a field, adding it if need be, or 0 if it cannot have one.
-func (d *discovered) variableOf(f *field) int {
+func (d *discovered) variableOf(f *jsonField) int {
 	at := d.whole
 	if !f.whole {
 		at = d.index[string(f.pointer)]

@@ -12,8 +12,8 @@ import (
 	"banyan/model"
 )
 
-// field is one value of a payload.
-type field struct {
+// jsonField is one value of a payload.
+type jsonField struct {
 	pointer []byte      // RFC 6901, without the first slash
 	whole   bool        // the payload is not an object
 	value   model.Value // no value for null
@@ -26,20 +26,20 @@ var (
 
 // decodeFields appends the fields of a JSON object, or else the payload as a number, truth value or
 // text. It reports false for binary data and broken objects.
-func decodeFields(payload []byte, fields []field) ([]field, bool) {
+func decodeFields(payload []byte, fields []jsonField) ([]jsonField, bool) {
 	if flat, ok := flatFields(payload, fields); ok {
 		return flat, true
 	}
 	return anyFields(payload, fields)
 }
 
-func anyFields(payload []byte, fields []field) ([]field, bool) {
+func anyFields(payload []byte, fields []jsonField) ([]jsonField, bool) {
 	text := textOf(payload)
 	if len(payload) > maxPayload || strings.ContainsRune(text, 0) || strings.ContainsRune(text, '\uFFFD') && !strings.HasPrefix(text, "{") {
 		return fields, false
 	}
 	if !strings.HasPrefix(text, "{") {
-		return append(fields, field{whole: true, value: scalarOf(text)}), true
+		return append(fields, jsonField{whole: true, value: scalarOf(text)}), true
 	}
 	parsed, err := parseJSON(text)
 	object, ok := parsed.(map[string]any)
@@ -50,14 +50,14 @@ func anyFields(payload []byte, fields []field) ([]field, bool) {
 }
 
 // appendObject flattens nested objects. Arrays, and objects nested too deeply, stay JSON text.
-func appendObject(fields []field, prefix string, object map[string]any, depth int) []field {
+func appendObject(fields []jsonField, prefix string, object map[string]any, depth int) []jsonField {
 	for _, key := range slices.Sorted(maps.Keys(object)) {
 		pointer := prefix + pointerEscaper.Replace(key)
 		if inner, nested := object[key].(map[string]any); nested && depth < maxTemplating {
 			fields = appendObject(fields, pointer+"/", inner, depth+1)
 			continue
 		}
-		f := field{pointer: []byte(pointer)}
+		f := jsonField{pointer: []byte(pointer)}
 		switch v := object[key].(type) {
 		case nil:
 		case bool:
@@ -97,7 +97,7 @@ func scalarOf(text string) model.Value {
 }
 
 // as converts a field to the type of its variable.
-func (f *field) as(t model.Type) (model.Value, model.Quality) {
+func (f *jsonField) as(t model.Type) (model.Value, model.Quality) {
 	v := f.value
 	switch {
 	case v.IsNone():
@@ -116,7 +116,7 @@ func (f *field) as(t model.Type) (model.Value, model.Quality) {
 
 // flatFields is the fast path for the most common payload, a compact object of short decimal
 // numbers such as {"t":21.5,"rh":40}. It allocates nothing, and reports false for anything else.
-func flatFields(payload []byte, fields []field) ([]field, bool) {
+func flatFields(payload []byte, fields []jsonField) ([]jsonField, bool) {
 	if len(payload) < 2 || len(payload) > 1024 || payload[0] != '{' || payload[len(payload)-1] != '}' {
 		return nil, false
 	}
@@ -130,7 +130,7 @@ func flatFields(payload []byte, fields []field) ([]field, bool) {
 		if err != nil {
 			return nil, false
 		}
-		fields = append(fields, field{pointer: key[1:], value: model.Float64(number)})
+		fields = append(fields, jsonField{pointer: key[1:], value: model.Float64(number)})
 	}
 	return fields, true
 }

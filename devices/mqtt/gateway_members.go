@@ -38,7 +38,14 @@ func (g *Gateway) member(p *Place) (*member, error) {
 		return known, nil
 	}
 	rebind := func(schema *model.Schema) (devices.Publisher, error) {
-		return above.to.Child(segments[len(segments)-1], cmp.Or(at.name, "(empty)"), schema)
+		segment, label := segments[len(segments)-1], cmp.Or(at.name, "(empty)")
+		if _, err := above.to.Child(segment, label, schema); err != nil {
+			return nil, err
+		}
+		// Another device may just be storing all new siblings, and this one as a folder. Publishing
+		// waits for that, and the second call corrects it.
+		at.to.Publish(nil)
+		return above.to.Child(segment, label, schema)
 	}
 	m := &member{names: p.names, prefix: p.prefix, to: at.to}
 	if err := g.open(m, p, at.schema, rebind); err != nil {

@@ -76,7 +76,7 @@ func (s *session3) read(take func(message)) error {
 		}
 		switch p := packet.(type) {
 		case *packets.PublishPacket:
-			take(message{p.TopicName, p.Payload, p.Retain, model.TimeOf(time.Now())})
+			take(message{topic: p.TopicName, payload: p.Payload, retained: p.Retain, at: model.TimeOf(time.Now())})
 			if p.Qos > 0 {
 				ack := packets.NewControlPacket(packets.Puback).(*packets.PubackPacket)
 				ack.MessageID = p.MessageID

@@ -32,7 +32,7 @@ func (b *broker) connect5(ctx context.Context, conn *bounded, will *send, take f
 			fail(errors.New("the broker disconnected: " + (&packets.Disconnect{ReasonCode: d.ReasonCode}).Reason()))
 		},
 		OnPublishReceived: []func(paho.PublishReceived) (bool, error){func(p paho.PublishReceived) (bool, error) {
-			take(message{p.Packet.Topic, p.Packet.Payload, p.Packet.Retain, model.TimeOf(time.Now())})
+			take(message{topic: p.Packet.Topic, payload: p.Packet.Payload, retained: p.Packet.Retain, at: model.TimeOf(time.Now())})
 			return true, nil
 		}},
 	})

@@ -35,12 +35,16 @@ type mqttConn struct {
 	to   *bufio.Writer
 }
 
+func newMQTTConn(conn net.Conn, buffer int) *mqttConn {
+	return &mqttConn{conn, bufio.NewReaderSize(conn, buffer), bufio.NewWriterSize(conn, buffer)}
+}
+
 func dialMQTT(address, client string) (*mqttConn, error) {
 	conn, err := net.Dial("tcp", address)
 	if err != nil {
 		return nil, err
 	}
-	c := &mqttConn{conn, bufio.NewReaderSize(conn, 64<<10), bufio.NewWriterSize(conn, 64<<10)}
+	c := newMQTTConn(conn, 64<<10)
 	body := append(mqttText("MQTT"), 4, 2, 0, 0) // version 3.1.1, a clean session, no keep-alive
 	if err := c.ask(mqttConnect, append(body, mqttText(client)...), mqttConnected); err != nil {
 		return nil, errors.Join(err, conn.Close())

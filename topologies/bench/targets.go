@@ -49,6 +49,7 @@ var targets = []target{
 	{"P10", "idle memory and start-up time", measuredBy(measureStart)},
 	{"P11", "updates with 1,000 alert definitions, and a storm of alerts", measuredBy(measureAlerts)},
 	{"P12", "history: remote write and queries beside Prometheus, size on disk, a chart of a year", measuredBy(measureHistory)},
+	{"P13", "the MQTT broker beside mosquitto, and queues beside JetStream", measureP13},
 	{"R3", "a link beside a noisy one", measuredBy(measureNoise)},
 }
 
@@ -58,6 +59,7 @@ var extras = []target{
 	{"R8", "a monitoring server behind a reporting server", func(ctx context.Context, o *options) (reporter, error) {
 		return measureRoles(ctx, o.lasts, o.profile)
 	}},
+	{"BROKER", "the broker's part of P13 alone", measuredBy(measureBroker)},
 	{"X50", "one export with fifty consumers", func(_ context.Context, o *options) (reporter, error) { return measureFifty(o.profile) }},
 	{"TENANTS", "a thousand tenants with 100,000 devices on three workers", measuredBy(measureTenants)},
 	{"SEARCH", "searches across four nodes", measuredBy(measureSearch)},

@@ -35,7 +35,7 @@ type variable struct {
 	sent    model.Reading
 	known   bool // the client has a reading
 	current bool // its first reading is the state at the time of subscribing
-	ahead   bool // the client has a newer sample than the watcher has delivered
+	ahead   bool // the watcher's next sample may not be the one after the client's
 	kind    string
 }
 
@@ -118,12 +118,15 @@ func (v *valueFeed) reselect(ctx context.Context, d *access.Decider) error {
 	if err := v.drain(ctx, old, oldWatched); err != nil {
 		return err
 	}
-	addresses := make(map[model.Address]bool, len(watched))
+	successors := make(map[model.Address]*variable, len(watched))
 	for _, w := range watched {
-		addresses[w.address()] = true
+		successors[w.address()] = w
 	}
 	for _, slot := range oldSlots {
-		if w := oldWatched[slot]; w.known && !addresses[w.address()] {
+		w := oldWatched[slot]
+		if next := successors[w.address()]; next != nil { // in other slots, if the schema has changed
+			next.sent.Sample, next.known = w.sent.Sample, w.known
+		} else if w.known {
 			if err := v.sendGone(ctx, w); err != nil {
 				return err
 			}
@@ -219,7 +222,7 @@ func (v *valueFeed) reread(ctx context.Context, w *variable) error {
 	if err := v.to.Wait(ctx); err != nil {
 		return err
 	}
-	if now, there := v.broker.Tree.Read(w.address()); there && w.known && sameSample(&now.Sample, &w.sent.Sample) {
+	if now, there := v.broker.Tree.Read(w.address()); there && (w.ahead || w.known && sameSample(&now.Sample, &w.sent.Sample)) {
 		return v.send(w, &now)
 	}
 	return nil
@@ -234,6 +237,7 @@ func (v *valueFeed) send(w *variable, r *model.Reading) error {
 		return err
 	}
 	if !v.has(d, model.RightView, access.Entity{Path: r.Path, Kind: w.kind}) {
+		w.ahead = true // so that it catches up if the right comes back
 		return nil
 	}
 	r.Sample.Value = v.broker.Router.Shown(v.caller.Principal, r.Sample.Value)
