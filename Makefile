@@ -109,6 +109,11 @@ test-long: devices/opcua/testdata/server/node_modules/.package-lock.json
 test-long: peers-long clients/typescript/node_modules/.package-lock.json faults ## run the long tests: power cuts, kills, attacks, browsers, injected bugs
 	@tools/run-tests long
 
+# The Sparkplug B edge node that the broker is tested with.
+topologies/mqtt/edge/node_modules/.package-lock.json: topologies/mqtt/edge/package-lock.json
+	cd topologies/mqtt/edge && npm ci && touch node_modules/.package-lock.json
+test-long: topologies/mqtt/edge/node_modules/.package-lock.json
+
 # DATA is a folder with recordings of real devices, in snmpsim's format, below snmp and snmp-vendors.
 .PHONY: realdata
 realdata: ## read the recordings of real devices in DATA and compare

@@ -73,6 +73,8 @@ var withSecrets = map[string][]model.Argument{
 	"snmptrap": {textArgument("listen", "127.0.0.1:0"), textArgument("user", "u"), textArgument("auth_protocol", "sha256"), textArgument("priv_protocol", "aes")},
 	"syslog":   {textArgument("tls", "127.9.9.9:6514")},
 
+	"mqtt-broker": {textArgument("listen_tls", "127.0.0.1:0")},
+
 	"remote-write": {textArgument("url", "http://127.0.0.1:1"), textArgument("username", "u")},
 	"oidc":         {textArgument("issuer", "http://127.0.0.1:1"), textArgument("client_id", "c"), textArgument("redirect_url", "http://127.0.0.1:1/")},
 

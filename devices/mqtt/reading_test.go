@@ -85,7 +85,7 @@ tables:
 `)
 	hear := func(topic, payload string, retained bool, at model.Time) {
 		t.Helper()
-		if got := v.take(v.record, message{topic, []byte(payload), retained, at}, nil); got != taken {
+		if got := v.take(v.record, message{topic: topic, payload: []byte(payload), retained: retained, at: at}, nil); got != taken {
 			t.Errorf("%s: the outcome is %d", payload, got)
 		}
 	}

@@ -29,7 +29,7 @@ const (
 )
 
 // p13Parts are measured one after the other.
-var p13Parts = []measureFunc{measuredBy(measureBroker)}
+var p13Parts = []measureFunc{measuredBy(measureBroker), measuredBy(measureQueues)}
 
 type reporters []reporter
 
@@ -126,7 +126,7 @@ func withBroker(ctx context.Context, dir, name, profile string, do func(n *node,
 	if _, err := n.trees.Create(ctx, &apiv1.CreateRequest{Path: brokerPath, Kind: "mqtt-broker", Texts: map[string]string{"listen": address}}); err != nil {
 		return err
 	}
-	made, err := n.call(ctx, "/users/"+n.user, "create_token", nil)
+	made, err := n.call(ctx, "/users/"+n.user, "create_token", map[string]string{"name": "bench"})
 	if err = cmp.Or(err, reachable(address)); err != nil {
 		return err
 	}

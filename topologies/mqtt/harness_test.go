@@ -57,6 +57,7 @@ type site struct {
 	t         *testing.T
 	network   *topologies.Simulation
 	addresses map[string]string // HOST:PORT by scheme
+	lastToken string            // the path of the token that was made last
 }
 
 func single(t *testing.T, settings ...string) *site {
@@ -137,8 +138,9 @@ func (s *site) user(name string, rules ...string) string {
 
 func (s *site) token(user string) string {
 	s.t.Helper()
-	answer, err := s.Tree.Call(s.t.Context(), &apiv1.CallRequest{Path: "/users/" + user, Function: "create_token"})
+	answer, err := s.Tree.Call(s.t.Context(), &apiv1.CallRequest{Path: "/users/" + user, Function: "create_token", Texts: map[string]string{"name": "mqtt"}})
 	check(s.t, err)
+	s.lastToken = answer.GetResults()[2].GetValue().GetStringValue()
 	return answer.GetResults()[0].GetValue().GetStringValue()
 }
 

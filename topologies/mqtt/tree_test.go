@@ -2,6 +2,7 @@ package mqtt
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"banyan/proto/apiv1"
@@ -53,9 +54,10 @@ links:
 	app.expect("banyan/values"+oven+"/target", `"value":220`, `"quality":"uncertain"`, `"reason":"stale"`)
 
 	outsider.publish("own", "1")
-	if m := outsider.next(); m.Topic != "own" && m.Topic != "banyan/values"+topics+"/own/value" && m.Topic != "banyan/values"+topics+"/own/online" &&
-		m.Topic != "banyan/replies" {
-		t.Fatalf("a client without a right got %s", m.Topic)
+	for m := outsider.next(); m.Topic != "banyan/values"+topics+"/own/value" || !strings.Contains(string(m.Payload), `"good"`); m = outsider.next() {
+		if !strings.Contains(m.Topic, "own") && m.Topic != "banyan/replies" {
+			t.Fatalf("a client without a right got %s", m.Topic)
+		}
 	}
 }
 
@@ -85,7 +87,7 @@ func TestRevocationWhileConnected(t *testing.T) {
 		t.Fatalf("a will on a forbidden topic is answered with %v", ack)
 	}
 
-	_, err := s.Tree.Remove(t.Context(), &apiv1.RemoveRequest{Path: "/users/eve/tokens", Below: true})
+	_, err := s.Tree.Remove(t.Context(), &apiv1.RemoveRequest{Path: s.lastToken})
 	check(t, err)
 	raw.expectEnd(0x87, "no longer valid")
 	values.expectEnd(0x87, "no longer valid")

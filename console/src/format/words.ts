@@ -1,4 +1,5 @@
 const ACRONYMS = /\b(amqp|api|ca|cpu|dns|http|id|ip|json|mqtt|oid|psk|qos|rtt|smtp|snmp|tcp|tls|udp|url|xmpp)\b/g;
+const ACRONYMS = /\b(api|ca|cpu|dns|http|id|ip|json|mqtt|oid|qos|rtt|smtp|snmp|tcp|tls|udp|url|ws|wss)\b/g;
 
 export const capital = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
 

@@ -12,6 +12,8 @@
     ['Equipment', 'opcua', 'OPC UA', 'PLCs and SCADA servers'],
     ['Equipment', 'coap', 'CoAP', 'Sensors, over UDP or DTLS'],
     ['Equipment', 'push', 'Push', 'Sends values by HTTP or WebSocket'],
+    ['Equipment', 'mqtt', 'MQTT', 'Topics and Sparkplug B, at another broker'],
+    ['Equipment', 'mqtt-broker', 'MQTT broker', 'Devices and applications connect to the node'],
     ['Servers', 'host', 'Host', 'The machine that the node runs on'],
     ['Servers', 'prometheus', 'Prometheus', 'Any exporter’s metrics'],
     ['Servers', 'exec', 'Exec', 'The output of a program'],

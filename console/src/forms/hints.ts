@@ -16,6 +16,13 @@ const ESSENTIAL = words(
 
 const OF_PROVIDER = words('issuer client_id client_secret redirect_url groups');
 const OF_SINK = words('data directory address tls username password database table topic subject start');
+const OF_BROKER = words('listen listen_tls profiles');
+
+const BROKER_EXAMPLES = new Map([
+  ['listen', '127.0.0.1:1883'],
+  ['listen_tls', '0.0.0.0:8883'],
+  ['profiles', 'plant/+=press'],
+]);
 
 /** Replaces ESSENTIAL for these kinds. */
 const OF_KIND = new Map([
@@ -33,6 +40,7 @@ const INTERNAL = words(
 
 export const MULTILINE = words(
   'ca push_ca certificate key client_certificate client_key nats-sink:credentials template text body headers script points_yaml widgets formulas file device-profile:source',
+  'ca client_ca push_ca certificate key nats-sink:credentials template text body headers script points_yaml widgets formulas file device-profile:source',
 );
 export const CODE = words(
   'formulas query when clear unless where watch paths definitions template on_raise on_clear on_escalate',
@@ -69,6 +77,7 @@ const REPORT_EXAMPLES = new Map([
 export function placeholder(spec: FieldSpec, kind: string): string {
   if (isReport(kind) && REPORT_EXAMPLES.has(spec.name)) return `e.g. ${REPORT_EXAMPLES.get(spec.name)}`;
   if (kind === 'task' && spec.name === 'schedule') return 'e.g. 0 6 * * mon';
+  if (kind === 'mqtt-broker' && BROKER_EXAMPLES.has(spec.name)) return `e.g. ${BROKER_EXAMPLES.get(spec.name)}`;
   if (kind === 'alert' && spec.name === 'when') return 'e.g. value > 80';
   const example =
     EXAMPLES.get(`${kind}:${spec.name}`) ??
@@ -86,6 +95,9 @@ export function arrange<T extends FieldSpec>(specs: T[], kind = ''): { first: T[
   const essential =
     OF_KIND.get(kind) ?? (has('redirect_url') ? OF_PROVIDER : has('data') && has('start') ? OF_SINK : ESSENTIAL);
   const first = essential.flatMap((name) => shown.filter((s) => s.name === name));
+  const essential = has('redirect_url') ? OF_PROVIDER : has('data') && has('start') ? OF_SINK : ESSENTIAL;
+  const names = has('listen_wss') ? OF_BROKER : essential;
+  const first = names.flatMap((name) => shown.filter((s) => s.name === name));
   const rest = shown.filter((s) => !first.includes(s));
   return rest.length <= 1 || first.length === 0 ? { first: [...first, ...rest], rest: [] } : { first, rest };
 }
