@@ -3,6 +3,7 @@
 //
 // It owns the connection to the broker (broker.go, transport.go, session3.go, session5.go), what becomes
 // of messages (profiled.go, topics.go, sparkplug.go), and the decoding of payloads (text.go, payload.go,
-// complex.go). Gateway applies the same mapping to the clients of the node's own broker (gateway*.go). A value is published when it arrives; a poll says whether the
+// complex.go). It does not own a broker; Gateway applies the same mapping to the clients of the
+// node's own (gateway*.go). A value is published when it arrives; a poll says whether the
 // broker is there.
 package mqtt

@@ -1,6 +1,6 @@
 // Package broker provides the device kind mqtt-broker. It owns the settings, sign-in, the rights on
-// topics, and the topics below banyan/ that serve the tree. The protocol is in broker/engine, and
-// the mapping of device messages in devices/mqtt.
+// topics, and the topics below banyan/ that serve the tree. It does not own the protocol
+// (broker/engine) or the mapping of device messages (devices/mqtt).
 package broker
 
 import (
