@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"banyan/devices/internal/mapping"
 	"banyan/model"
 )
 
@@ -34,16 +35,15 @@ func decodeFields(payload []byte, fields []jsonField) ([]jsonField, bool) {
 }
 
 func anyFields(payload []byte, fields []jsonField) ([]jsonField, bool) {
-	text := textOf(payload)
+	text := mapping.Text(payload)
 	if len(payload) > maxPayload || strings.ContainsRune(text, 0) || strings.ContainsRune(text, '\uFFFD') && !strings.HasPrefix(text, "{") {
 		return fields, false
 	}
 	if !strings.HasPrefix(text, "{") {
 		return append(fields, jsonField{whole: true, value: scalarOf(text)}), true
 	}
-	parsed, err := parseJSON(text)
-	object, ok := parsed.(map[string]any)
-	if err != nil || !ok {
+	object, ok := mapping.Object(text)
+	if !ok {
 		return fields, false
 	}
 	return appendObject(fields, "", object, 1), true
@@ -85,11 +85,11 @@ func scalarOf(text string) model.Value {
 	case "null":
 		return model.Value{}
 	}
-	plain := plainNumber(text)
+	plain := mapping.PlainNumber(text)
 	number, err := strconv.ParseFloat(plain, 64)
 	switch {
 	case err != nil || math.Abs(number) >= 1<<53 && strings.Trim(plain, "+-0123456789") == "":
-		return model.String(unquoted(text))
+		return model.String(mapping.Unquoted(text))
 	case math.IsNaN(number) || math.IsInf(number, 0):
 		return model.Value{}
 	}

@@ -1,5 +1,4 @@
-const ACRONYMS = /\b(amqp|api|ca|cpu|dns|http|id|ip|json|mqtt|oid|psk|qos|rtt|smtp|snmp|tcp|tls|udp|url|xmpp)\b/g;
-const ACRONYMS = /\b(api|ca|cpu|dns|http|id|ip|json|mqtt|oid|qos|rtt|smtp|snmp|tcp|tls|udp|url|ws|wss)\b/g;
+const ACRONYMS = /\b(amqp|api|ca|cpu|dns|http|id|ip|json|mqtt|oid|psk|qos|rtt|smtp|snmp|tcp|tls|udp|url|wss?|xmpp)\b/g;
 
 export const capital = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
 

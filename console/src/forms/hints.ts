@@ -16,16 +16,10 @@ const ESSENTIAL = words(
 
 const OF_PROVIDER = words('issuer client_id client_secret redirect_url groups');
 const OF_SINK = words('data directory address tls username password database table topic subject start');
-const OF_BROKER = words('listen listen_tls profiles');
-
-const BROKER_EXAMPLES = new Map([
-  ['listen', '127.0.0.1:1883'],
-  ['listen_tls', '0.0.0.0:8883'],
-  ['profiles', 'plant/+=press'],
-]);
 
 /** Replaces ESSENTIAL for these kinds. */
 const OF_KIND = new Map([
+  ['mqtt-broker', words('listen listen_tls profiles')],
   ['push', words('profile stale_after offline_after')],
   ['opcua', words('url security server_fingerprint user password profile')],
   ['coap', words('url resources profile psk_identity psk poll_interval')],
@@ -39,8 +33,7 @@ const INTERNAL = words(
 );
 
 export const MULTILINE = words(
-  'ca push_ca certificate key client_certificate client_key nats-sink:credentials template text body headers script points_yaml widgets formulas file device-profile:source',
-  'ca client_ca push_ca certificate key nats-sink:credentials template text body headers script points_yaml widgets formulas file device-profile:source',
+  'ca client_ca push_ca certificate key client_certificate client_key nats-sink:credentials template text body headers script points_yaml widgets formulas file device-profile:source',
 );
 export const CODE = words(
   'formulas query when clear unless where watch paths definitions template on_raise on_clear on_escalate',
@@ -60,6 +53,12 @@ const EXAMPLES = new Map([
   ['server', 'mail.example.org:587'],
   ['schedule', 'mon-fri 08:00-18:00'],
   ['escalate', '15m /channels/on-call'],
+]);
+
+const BROKER_EXAMPLES = new Map([
+  ['listen', '127.0.0.1:1883'],
+  ['listen_tls', '0.0.0.0:8883'],
+  ['profiles', 'plant/+=press'],
 ]);
 
 const isReport = (kind: string) => kind === 'table' || kind.endsWith('-report');
@@ -95,9 +94,6 @@ export function arrange<T extends FieldSpec>(specs: T[], kind = ''): { first: T[
   const essential =
     OF_KIND.get(kind) ?? (has('redirect_url') ? OF_PROVIDER : has('data') && has('start') ? OF_SINK : ESSENTIAL);
   const first = essential.flatMap((name) => shown.filter((s) => s.name === name));
-  const essential = has('redirect_url') ? OF_PROVIDER : has('data') && has('start') ? OF_SINK : ESSENTIAL;
-  const names = has('listen_wss') ? OF_BROKER : essential;
-  const first = names.flatMap((name) => shown.filter((s) => s.name === name));
   const rest = shown.filter((s) => !first.includes(s));
   return rest.length <= 1 || first.length === 0 ? { first: [...first, ...rest], rest: [] } : { first, rest };
 }

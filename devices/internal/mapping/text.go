@@ -54,6 +54,16 @@ func PlainNumber(text string) string {
 	return text
 }
 
+// Object decodes a JSON object, with the repairs that all payloads get.
+func Object(text string) (map[string]any, bool) {
+	parsed, err := parseJSON(text)
+	object, ok := parsed.(map[string]any)
+	return object, ok && err == nil
+}
+
+// Unquoted returns a text without the quotes of a JSON string around it.
+func Unquoted(text string) string { return unquoted(text) }
+
 // parseJSON decodes JSON, or failing that what repairJSON makes of it.
 func parseJSON(text string) (any, error) {
 	value, err := decodeJSON(text)
