@@ -6,7 +6,6 @@ test('add an MQTT broker, and see a sensor appear below it', async ({ net, visit
   await button(page, 'Add device').click();
   await button(page, /^MQTT broker /).click();
   await fill(page, { Label: 'Dock bus', Listen: '127.0.0.1:0' });
-  await page.screenshot({ path: '/tmp/wt/broker-1.png' });
   await submit(page, 'Add device');
   const addresses = page.getByRole('row', { name: /^Addresses/ });
   await expect(addresses).toContainText('mqtt://127.0.0.1:');
@@ -14,8 +13,6 @@ test('add an MQTT broker, and see a sensor appear below it', async ({ net, visit
   const token = /btk_\S+/.exec(await net.at('hq', 'tokens', 'add', 'dock-sensor'))?.[0] ?? '';
   const login = ['-h', '127.0.0.1', '-p', port, '-u', 'any', '-P', token];
   execFileSync('mosquitto_pub', [...login, '-q', '1', '-t', 'quay', '-m', '{"tide": 3.25}']);
-  await page.screenshot({ path: '/tmp/wt/broker-2.png' });
   await go(page, 'tree?path=/devices/dock-bus/topics/quay');
   await expect(page.getByRole('row', { name: /^Tide/ })).toContainText('3.25');
-  await page.screenshot({ path: '/tmp/wt/broker-3.png' });
 });
