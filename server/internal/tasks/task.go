@@ -187,7 +187,7 @@ func instant(t time.Time) model.Value {
 	if t.IsZero() {
 		return model.Value{}
 	}
-	return model.Instant(model.TimeOf(t))
+	return model.Instant(model.TimeOf(t.Truncate(time.Millisecond)))
 }
 
 // describe says how a run ended without the script's own error, which may quote what only its

@@ -18,7 +18,6 @@
     const line = area.value.slice(0, area.selectionStart).split('\n').at(-1) ?? '';
     const margin = `${/^\s*/.exec(line)?.[0] ?? ''}${line.trimEnd().endsWith(':') ? '    ' : ''}`;
     // Only this way of inserting keeps the browser's undo history.
-    // eslint-disable-next-line @typescript-eslint/no-deprecated
     if (document.execCommand('insertText', false, `\n${margin}`)) event.preventDefault();
   }
 </script>

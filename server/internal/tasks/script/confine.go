@@ -41,7 +41,7 @@ func confine(job Job) (*memoryGuard, error) {
 	if err != nil {
 		return nil, err
 	}
-	time.Now().Zone() // loads the local time zone
+	_ = time.Local.String() // loads the local time zone
 
 	g := &memoryGuard{limit: memoryOf(heapObjects) + uint64(job.Memory)}
 	debug.SetMemoryLimit(int64(g.limit) + 16<<20)
