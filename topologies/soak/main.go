@@ -30,6 +30,7 @@ func main() {
 	flag.Uint64Var(&cfg.seed, "seed", 0, "what the network and its fate are made from; drawn when 0")
 	flag.StringVar(&cfg.dir, "dir", "", "where the network lies; a temporary directory when empty, which stays where something is wrong")
 	flag.DurationVar(&cfg.leaf, "leaf", 10*time.Minute, "how long certificates of links live")
+	flag.BoolVar(&cfg.still, "still", false, "load without faults, so that each node keeps one process whose heap profiles can be compared")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
 	defer stop()
