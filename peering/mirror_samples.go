@@ -67,6 +67,9 @@ func (m *Mirror) bindWaiting() error {
 			c.key, c.defined = told.key, told.defined
 		}
 	}
+	if len(m.waiting) == 0 {
+		m.waiting = nil // an idle link need not keep the array
+	}
 	return nil
 }
 

@@ -72,6 +72,8 @@ type Mirror struct {
 	full    bool // the disk had no room at the last attempt
 	wake    chan struct{}
 
+	turns chan struct{} // shared by all mirrors of a store; see inTurn
+
 	// io guards the file. It is taken before mu.
 	io       sync.Mutex
 	session  *session // nil once the file was given up, and while it rests
@@ -97,6 +99,8 @@ type mirrorSet struct {
 	byID map[model.ContextID]*Mirror
 	lost bool // a file was damaged at the start: what was removed below its mount is not known
 	led  bool // between Lead and CloseCaches
+
+	turns chan struct{} // made with the first mirror
 }
 
 func (s *mirrorSet) all() []*Mirror {
@@ -198,9 +202,12 @@ func (m *Mirror) remove() (err error) {
 
 // openMirror opens a mirror's file. A damaged one is set aside, and a new one begun: lost says so.
 func (s *Store) openMirror(ctx context.Context, id model.ContextID) (m *Mirror, lost bool, err error) {
+	if s.mirrors.turns == nil {
+		s.mirrors.turns = make(chan struct{}, maxBusyMirrors)
+	}
 	m = &Mirror{
 		id: id, file: filepath.Join(s.cfg.Dir, "mirrors", mirrorFile(id)), log: s.log.Named("mirror").With("mount", id.Number),
-		wake: make(chan struct{}, 1),
+		wake: make(chan struct{}, 1), turns: s.mirrors.turns,
 	}
 	path := model.Root
 	m.path.Store(&path)

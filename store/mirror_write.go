@@ -26,6 +26,8 @@ const (
 	mostMirrorTombstones = 100_000
 	// mostMirrorLog is how long a mirror's write-ahead log may get before it is moved into the file, bytes.
 	mostMirrorLog = 4 << 20
+	// maxBusyMirrors is how many mirrors work on their files at once.
+	maxBusyMirrors = 8
 )
 
 // mirrorBatch is what waits to be written, in this order: removals; of each path the latest row; the state.
@@ -98,10 +100,10 @@ func (m *Mirror) Run(ctx context.Context) error {
 		select {
 		case <-m.wake:
 		case <-m.scrubIn():
-			m.scrub()
+			m.inTurn(m.scrub)
 			continue
 		case <-m.restIn():
-			m.rest()
+			m.inTurn(m.rest)
 			continue
 		case <-ctx.Done():
 			m.flush()
@@ -113,9 +115,9 @@ func (m *Mirror) Run(ctx context.Context) error {
 			case <-ctx.Done():
 			}
 		}
-		m.flush()
+		m.inTurn(m.flush)
 		if m.scrubDue() { // also where something comes all the time
-			m.scrub()
+			m.inTurn(m.scrub)
 		}
 		if m.waitsForRoom() {
 			select {
@@ -125,6 +127,14 @@ func (m *Mirror) Run(ctx context.Context) error {
 			signal(m.wake)
 		}
 	}
+}
+
+// inTurn waits until fewer than maxBusyMirrors are busy. A call into SQLite that waits for the disk
+// takes an OS thread, and threads never end: after a start, 1,000 mirrors at once left 300 behind.
+func (m *Mirror) inTurn(work func()) {
+	m.turns <- struct{}{}
+	defer func() { <-m.turns }()
+	work()
 }
 
 func signal(wake chan struct{}) {

@@ -62,7 +62,11 @@ func micros(d time.Duration) float64 { return float64(d.Nanoseconds()) / 1e3 }
 func keepEvents(ctx context.Context, dir string, above bool, lasts time.Duration, profile string) (k kept, err error) {
 	c := &chain{}
 	defer c.stop()
-	for _, name := range []string{"edge", "centre"}[:1+count(above)] {
+	names := []string{"single"} // so that its profile is not overwritten by that of the edge
+	if above {
+		names = []string{"edge", "centre"}
+	}
+	for _, name := range names {
 		n, err := startNode(ctx, dir, name, profile)
 		if err != nil {
 			return k, err
@@ -95,13 +99,6 @@ func keepEvents(ctx context.Context, dir string, above bool, lasts time.Duration
 		_, _ = fmt.Sscan(there, &n)
 		return false, n >= sent, err
 	})
-}
-
-func count(yes bool) int {
-	if yes {
-		return 1
-	}
-	return 0
 }
 
 // variable is the value of a variable as text.
