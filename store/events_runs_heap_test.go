@@ -61,7 +61,7 @@ func liveHeapBytes() int64 {
 }
 
 // TestHeavyRunsKeepHeapBounded copies a million runs from 1,000 providers. On the heap they would take
-// 11 MiB; what may grow is the list of providers in each segment.
+// about 8 bytes each; what may grow is the list of providers in each segment.
 func TestHeavyRunsKeepHeapBounded(t *testing.T) {
 	const each, inSegment, inWrite, allowed = 1000, 100, 20, 2 << 20
 	l := openEvents(t, EventLogConfig{})
