@@ -206,3 +206,32 @@ func TestSegmentDroppedDuringCompaction(t *testing.T) {
 		t.Errorf("%v are left: %v", left, err)
 	}
 }
+
+// TestRetentionOverCompactedSegments: the limit holds for compacted files and for the one that is being
+// made, and the newest events stay without a gap.
+func TestRetentionOverCompactedSegments(t *testing.T) {
+	l, random := openEvents(t, EventLogConfig{}), rand.NewChaCha8([32]byte{})
+	l.EventLog.cfg.Fault = func(string) error {
+		if size := l.Bytes(); size > leastEventBytes {
+			t.Errorf("the log takes %d bytes", size)
+		}
+		return nil
+	}
+	const batches, each = 30, 100
+	for range batches {
+		events := sampleEvents(each, 0, l.node.NewID())
+		for i := range events {
+			events[i].Raw = make([]byte, 4000)
+			_, _ = random.Read(events[i].Raw)
+		}
+		l.mustWrite(events...)
+		if err := errors.Join(l.Tend(t.Context(), arrival, Retention{Bytes: leastEventBytes}), l.Maintain(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+	}
+	stats, err := l.Stats(t.Context())
+	left := l.all(EventQuery{})
+	if dropped := stats.Dropped.Sum(); err != nil || dropped == 0 || stats.Compacted == 0 || left[0].Position.Number != dropped+1 || int(dropped)+len(left) != batches*each {
+		t.Errorf("%d events are left: %+v, %v", len(left), stats, err)
+	}
+}
