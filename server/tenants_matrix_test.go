@@ -229,6 +229,8 @@ var (
 	// volatile is what differs from one answer to the next: times, IDs, counters and encoded details.
 	volatile  = regexp.MustCompile(`[A-Za-z0-9+/_-]*[0-9][A-Za-z0-9+/_.-]*|[A-Z]{20,}`)
 	malformed = regexp.MustCompile(`"code":"(invalid_argument|unimplemented|resource_exhausted)"`)
+	// openStreams counts the streams of the probes that run meanwhile. It is left out when it is 0.
+	openStreams = regexp.MustCompile(`,"streams":"?[0-9]+"?|"streams":"?[0-9]+"?,?`)
 )
 
 // TestTenantSeesNoOtherByAnyWayIn asks every method and route as one tenant about another. No
@@ -302,6 +304,10 @@ func TestTenantSeesNoOtherByAnyWayIn(t *testing.T) {
 	})
 }
 
+func steady(body string) string {
+	return volatile.ReplaceAllString(openStreams.ReplaceAllString(body, ""), "0")
+}
+
 func leaks(body string) bool {
 	return strings.Contains(body, secretWord) || strings.Contains(body, "4711.25")
 }
@@ -321,8 +327,8 @@ func (c *cloud) checkProbe(token string, p probe, alert string) (status int, bod
 			return status, body
 		}
 		twinStatus, twinBody, twinCut := c.send(token, twin)
-		got = fmt.Sprint(status, volatile.ReplaceAllString(absent.Replace(body), "0"))
-		want = fmt.Sprint(twinStatus, volatile.ReplaceAllString(twinBody, "0"))
+		got = fmt.Sprint(status, steady(absent.Replace(body)))
+		want = fmt.Sprint(twinStatus, steady(twinBody))
 		if got == want || status == twinStatus && (cut || twinCut) && !strings.Contains(twinBody, "globex") {
 			return status, body
 		}
