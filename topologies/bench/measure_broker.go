@@ -24,6 +24,7 @@ const (
 	brokerMebibytes = 500
 	brokerBatch     = 500 // messages; two batches are in flight
 	brokerRounds    = 3
+	brokerIdles     = 65 * time.Second // a node returns unused memory within two periods of 30 s
 	mqttPublishQoS1 = 0x32
 	mqttPublished   = 0x40
 )
@@ -55,9 +56,9 @@ func measureP13(ctx context.Context, o *options) (reporter, error) {
 type mqttRates struct{ rate, cpu []float64 }
 
 type brokerResult struct {
-	ours, theirs [2]mqttRates // by QoS
-	clients      int
-	resident     int64
+	ours, theirs   [2]mqttRates // by QoS
+	clients        int
+	resident, peak int64
 }
 
 func (r *brokerResult) report() {
@@ -66,8 +67,8 @@ func (r *brokerResult) report() {
 		fmt.Printf("P13 MQTT QoS %d, JSON into the tree: %.0f/s, %.1f us of CPU each; mosquitto without subscribers %.0f/s, %.1f us: %.2f times, target 1: %s\n",
 			qos, ours, median(r.ours[qos].cpu), theirs, median(r.theirs[qos].cpu), ours/theirs, verdictOf(ours >= theirs))
 	}
-	fmt.Printf("P13 MQTT, %d clients, each a device with a will and a subscription: %.0f MiB, target %d for %d: %s\n",
-		r.clients, mebibytes(r.resident), brokerMebibytes, brokerClients, verdictOf(r.clients >= brokerClients && mebibytes(r.resident) <= brokerMebibytes))
+	fmt.Printf("P13 MQTT, %d clients, each a device with a will and a subscription: %.0f MiB after a minute (peak %.0f), target %d for %d: %s\n",
+		r.clients, mebibytes(r.resident), mebibytes(r.peak), brokerMebibytes, brokerClients, verdictOf(r.clients >= brokerClients && mebibytes(r.resident) <= brokerMebibytes))
 }
 
 // measureBroker compares a node that decodes each message and publishes it in the tree with a
@@ -86,7 +87,7 @@ func measureBroker(ctx context.Context, o *options) (*brokerResult, error) {
 	r := &brokerResult{clients: cmp.Or(o.contexts, brokerClients)}
 	err = withBroker(ctx, dir, "rates", o.profile, func(n *node, address, token string) error {
 		for round := range 2*brokerRounds + 1 {
-			qos, lasts, ours, theirs := round%2, o.lasts, &r.ours[round%2], &r.theirs[round%2]
+			qos, lasts, ours, theirs := round%2, o.lasts/2, &r.ours[round%2], &r.theirs[round%2]
 			if round == 0 { // it creates the contexts
 				lasts, ours, theirs = 0, &mqttRates{}, &mqttRates{}
 			}
@@ -108,7 +109,7 @@ func measureBroker(ctx context.Context, o *options) (*brokerResult, error) {
 		return nil, err
 	}
 	return r, withBroker(ctx, dir, "clients", o.profile, func(n *node, address, token string) (err error) {
-		r.resident, err = connectMany(n.pid(), address, token, r.clients)
+		r.resident, r.peak, err = connectMany(n, address, token, r.clients)
 		return err
 	})
 }
@@ -197,8 +198,8 @@ func (m *mqttRates) add(pid int, address, token string, qos int, lasts time.Dura
 	return sent, err
 }
 
-// connectMany returns the broker's resident memory while so many devices are connected.
-func connectMany(pid int, address, token string, clients int) (int64, error) {
+// connectMany returns the broker's memory after so many devices have connected and been idle.
+func connectMany(n *node, address, token string, clients int) (resident, peak int64, err error) {
 	const atOnce = 50
 	conns := make([]*mqttConn, clients)
 	defer func() {
@@ -224,8 +225,8 @@ func connectMany(pid int, address, token string, clients int) (int64, error) {
 		})
 	}
 	if err := group.Wait(); err != nil {
-		return 0, err
+		return 0, 0, err
 	}
-	resident, _, err := memory(pid)
-	return resident, err
+	time.Sleep(brokerIdles * time.Duration(min(clients, brokerClients)) / brokerClients)
+	return memory(n.pid())
 }

@@ -41,9 +41,11 @@ type conn struct {
 	outbound  reflect.Value // the library's queue for this client
 	keepAlive time.Duration
 
-	// For the reading goroutine.
+	// For whichever goroutine reads.
 	lifetime      func() context.Context
-	head          []byte // read before the library took over
+	input         []byte       // read, but not yet by the library
+	buffer        *inputBuffer // during a burst
+	oversized     bool
 	will          *Message
 	emptyWill     bool
 	alias         struct{ theirs, ours uint16 }
@@ -80,30 +82,13 @@ func connOf(cl *mochi.Client) *conn {
 	return c
 }
 
-// SetDeadline does nothing. The library calls it for every packet; Read applies the keep-alive.
+// SetDeadline does nothing, since fill applies the keep-alive.
 func (c *conn) SetDeadline(time.Time) error { return nil }
 
 // Close leaves time to say why the connection ends; serve closes the transport.
 func (c *conn) Close() error {
 	time.AfterFunc(closeTimeout, func() { _ = c.socket.Close() })
 	return nil
-}
-
-// Read first sends the acknowledgements for what was read before.
-func (c *conn) Read(p []byte) (int, error) {
-	if len(c.head) > 0 {
-		n := copy(p, c.head)
-		c.head = c.head[n:]
-		return n, nil
-	}
-	c.flushSoon()
-	if c.keepAlive > 0 {
-		_ = c.SetReadDeadline(time.Now().Add(c.keepAlive)) // it fails only if the read does
-	}
-	if c.ended.Load() {
-		return 0, net.ErrClosed
-	}
-	return c.Conn.Read(p)
 }
 
 // Write queues one packet.
@@ -120,7 +105,7 @@ func (c *conn) Write(p []byte) (int, error) {
 	case kind == packets.Publish && (len(c.held) > 0 || !c.admit(p)):
 		c.held, c.heldBytes = append(c.held, slices.Clone(p)), c.heldBytes+len(p)
 	case kind == packets.Puback:
-		c.out = append(c.out, p...) // until the next Read
+		c.out = append(c.out, p...) // until the next fill
 	default:
 		c.out = append(c.out, p...)
 		c.flushLocked()

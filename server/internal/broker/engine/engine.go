@@ -26,7 +26,7 @@ const (
 	maxRetained      = 20_000
 	maxRetainedBytes = 64 << 20
 	sessionExpiry    = 24 * time.Hour
-	checkInterval    = 250 * time.Millisecond
+	checkInterval    = 500 * time.Millisecond
 )
 
 // Credentials are what a client presents.
@@ -118,7 +118,7 @@ func New(cfg Config) (*Server, error) {
 	s.mochi = mochi.New(&mochi.Options{
 		Capabilities: can, InlineClient: true, Logger: slog.New(slog.DiscardHandler),
 		ClientNetWriteBufferSize: 1, // so that each Write of a conn is one packet
-		ClientNetReadBufferSize:  4096,
+		ClientNetReadBufferSize:  libraryBuffer,
 		SysTopicResendInterval:   1 << 30, // $SYS is not served, and updating it stops the world
 	})
 	return s, s.mochi.AddHook(&hooks{s: s}, nil)

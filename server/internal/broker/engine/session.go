@@ -27,9 +27,8 @@ func (s *Server) serve(running context.Context, c *conn) {
 	stop := context.AfterFunc(running, func() { c.disconnect(packets.ErrServerShuttingDown, "the broker is stopping") })
 	err := s.establish(c)
 	stop()
-	if errors.Is(err, packets.ErrPacketTooLarge) {
-		s.refused.Add(1)
-		c.refuseOversized()
+	if c.oversized || errors.Is(err, packets.ErrPacketTooLarge) {
+		c.discardInput()
 	}
 	c.end()
 	cancel()
@@ -46,12 +45,7 @@ func (s *Server) serve(running context.Context, c *conn) {
 // establish hands the connection to the library, if it begins with a CONNECT of a sensible size.
 // The library would allocate whatever size an unauthenticated client announces.
 func (s *Server) establish(c *conn) (err error) {
-	defer func() {
-		if cause := recover(); cause != nil {
-			s.cfg.Log.Error("an MQTT connection failed", "client", c.socket.RemoteAddr(), "panic", cause)
-			err = errors.New("the connection failed")
-		}
-	}()
+	defer c.recoverInto(&err)
 	var head [5]byte
 	for n := 1; n <= len(head) && (n <= 2 || head[n-2] >= 0x80); n++ {
 		if _, err := io.ReadFull(c.Conn, head[n-1:n]); err != nil {
@@ -61,9 +55,9 @@ func (s *Server) establish(c *conn) (err error) {
 			}
 			return err
 		}
-		c.head = head[:n]
+		c.input = head[:n]
 	}
-	size, _, err := packets.DecodeLength(bytes.NewReader(c.head[1:]))
+	size, _, err := packets.DecodeLength(bytes.NewReader(c.input[1:]))
 	if err != nil || head[0] != packets.Connect<<4 || size > doorstep.Bytes {
 		s.refusedClients.Add(1)
 		c.note(fmt.Sprintf("the first packet is not an MQTT CONNECT of at most %d bytes; check that both sides use TLS, or neither", doorstep.Bytes))
@@ -72,11 +66,9 @@ func (s *Server) establish(c *conn) (err error) {
 	return s.mochi.EstablishConnection("", c)
 }
 
-// refuseOversized discards input for a moment, or the client would fail in its write and never read
-// the reason.
-func (c *conn) refuseOversized() {
-	reason := fmt.Sprintf("the packet is larger than %d bytes, which is the broker's max_packet", c.server.cfg.MaxPacket)
-	c.disconnect(packets.ErrPacketTooLarge, reason)
+// discardInput reads on for a moment after an oversized packet, or the client would fail in its
+// write and never see the reason.
+func (c *conn) discardInput() {
 	c.await(nil, func() bool { return !c.flushing })
 	_ = c.SetReadDeadline(time.Now().Add(closeTimeout / 4))
 	_, _ = io.Copy(io.Discard, c.Conn)
@@ -205,9 +197,15 @@ func (h *hooks) OnSessionEstablish(cl *mochi.Client, _ packets.Packet) {
 	}
 }
 
-// OnSessionEstablished resumes the subscriptions of a stored session.
+// OnSessionEstablished serves the client. The library's own read loop then finds the connection ended.
 func (h *hooks) OnSessionEstablished(cl *mochi.Client, _ packets.Packet) {
 	c := connOf(cl)
+	c.resume(cl)
+	c.receive()
+}
+
+// resume restarts the subscriptions of a stored session.
+func (c *conn) resume(cl *mochi.Client) {
 	before := c.subscriptions
 	c.subscriptions = nil
 	for filter, sub := range cl.State.Subscriptions.GetAll() {
