@@ -48,7 +48,7 @@ var schema = &model.Schema{
 	},
 	Functions: []model.Function{
 		functionPush: {Name: Function, Right: model.RightOperate, Description: "Takes one message.", Parameters: []model.Field{
-			{Name: "payload", Type: model.TypeString, Optional: true, Description: "A JSON object, or a single value."},
+			{Name: "payload", Type: model.TypeString, Optional: true, Description: "One or more JSON objects, or a single value."},
 			{Name: "binary", Type: model.TypeBytes, Optional: true, Description: "Instead of payload, for a message that is not UTF-8."},
 		}},
 		functionForget: {Name: "forget", Right: model.RightConfigure, Idempotent: true, Description: "Removes the discovered variables."},
@@ -101,7 +101,7 @@ type device struct {
 	offlineAfter time.Duration
 
 	mu                sync.Mutex // guards the rest
-	heard             time.Time  // the last message, or the start
+	heard             time.Time  // the last message that was stored, or the start
 	messages, refused int64
 	lastRefused       string
 }
@@ -156,9 +156,11 @@ func (d *device) Call(_ context.Context, function int, arguments []model.Argumen
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.heard = time.Now()
 	d.messages++
-	err := d.view.Take(publish, mapping.Message{Key: "values", Payload: body})
+	stored, err := d.view.TakeRequest(publish, "values", body)
+	if stored {
+		d.heard = time.Now()
+	}
 	if err != nil {
 		d.refused++
 		d.lastRefused = err.Error()

@@ -193,6 +193,7 @@ func (v *View) discover(publish devices.Publisher, m Message, now model.Time) er
 				problem = model.Errorf(model.KindInvalid, "%.80q was a %s and is now %.80q; call forget to change its type", f.Name, typ, f.Value.String())
 			}
 			advance(&g.last[i], value, quality, m, now, v.staleAfter)
+			m.taken.note(g.schema.Variables[i].Name, g.last[i].Quality)
 			changed[i] = true
 		}
 	}

@@ -19,6 +19,8 @@ type Message struct {
 	At       model.Time // when it was measured; 0 for now
 	Stale    bool       // it has waited for an unknown time
 	Complete bool       // the device does not have what the message omits
+
+	taken receipt // nil unless the sender is told what was stored
 }
 
 // View publishes the values in messages: as the points of a profile or, without one, as variables
@@ -106,6 +108,7 @@ func (v *View) takePoints(publish devices.Publisher, m Message, content *Content
 			err = model.Errorf(model.KindInvalid, "the message has no valid %s for the point %s", p.Type, p.Name)
 		}
 		batch = append(batch, advance(&v.last[i], value, quality, m, now, cmp.Or(p.expire, v.staleAfter)))
+		m.taken.note(p.Name, v.last[i].Quality)
 	}
 	if len(batch) == 0 {
 		return model.Errorf(model.KindInvalid, "the message has none of the profile's points")
