@@ -54,4 +54,10 @@ fi
 /usr/share/zsh/site-functions/_banyan
 %doc /usr/share/man/man1/banyan*.1.gz
 %dir /usr/share/doc/banyan
-%license /usr/share/doc/banyan/*
+%license /usr/share/doc/banyan/*LICENSE*
+%doc /usr/share/doc/banyan/clients
+%doc /usr/share/doc/banyan/devices
+%doc /usr/share/doc/banyan/docs
+%doc /usr/share/doc/banyan/packaging
+%doc /usr/share/doc/banyan/proto
+%doc /usr/share/doc/banyan/rest
