@@ -159,6 +159,7 @@ func newRoot(c *cli) *cobra.Command {
 	add(groupNodes, newDemo(c), newTopology(c), newInit(c), newServe(c), newCluster(c), newDoctor(c), newIdentity(c), newBackup(c), newRestore(c), newRecovery(c), newRecover(c), newVersion(c), newCompletion())
 	add(groupNodes, newSetup(c, systemdService), newBootstrap(c), newMan())
 	explainArguments(root)
+	acceptDays(root)
 	return root
 }
 

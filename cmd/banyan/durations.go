@@ -1,0 +1,37 @@
+package main
+
+import (
+	"banyan/model"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// acceptDays lets all duration flags of a command and its subcommands take days and weeks.
+func acceptDays(cmd *cobra.Command) {
+	widen := func(f *pflag.Flag) {
+		if f.Value.Type() != "duration" {
+			return
+		}
+		f.Value = longDuration{f.Value}
+		if f.DefValue == "0s" {
+			f.DefValue = "0" // which help omits for any type
+		}
+	}
+	cmd.Flags().VisitAll(widen)
+	cmd.PersistentFlags().VisitAll(widen)
+	for _, sub := range cmd.Commands() {
+		acceptDays(sub)
+	}
+}
+
+// longDuration is a duration flag that is spelled like a duration setting.
+type longDuration struct{ pflag.Value }
+
+func (d longDuration) Set(text string) error {
+	parsed, err := model.ParseDuration(text)
+	if err != nil {
+		return err
+	}
+	return d.Value.Set(parsed.String())
+}
