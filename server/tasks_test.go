@@ -105,6 +105,19 @@ func (u taskUser) until(holds func() (string, bool)) {
 	}
 }
 
+func TestTaskKeepsTheScopeOfItsAuthor(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	writer := taskUser{t, n.Node, n.user("writer", rule("/**", model.RightConfigure))}
+	scoped := writer
+	var err error
+	if scoped.who.Scope, err = access.NewScope("token deploy", []access.Rule{rule("/tasks/**", model.RightConfigure)}); err != nil {
+		t.Fatal(err)
+	}
+	scoped.create("/tasks/narrow", "task", "shared=true", `script=get("/devices/sim:setpoint")`)
+	writer.expect("limited to the scope of token deploy", "/tasks/narrow", "run")
+}
+
 func TestTaskRights(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
@@ -188,13 +201,20 @@ result = input["active"]`)
 			t.Fatal(err)
 		}
 		defer response.Body.Close()
-		var answer struct{ Run, Result any }
+		var answer struct {
+			Run, Result any
+			Detail      string
+		}
 		_ = json.NewDecoder(response.Body).Decode(&answer)
+		if strings.Contains(answer.Detail, "Idempotency-Key") {
+			answer.Result = "key"
+		}
 		return fmt.Sprint(response.StatusCode, " ", answer.Run, " ", answer.Result)
 	}
 	for _, test := range [][4]string{
 		{"path=/tasks/hook&wait=true", "k", `{"to": 950}`, "200 1 webhook"},
 		{"path=/tasks/hook&wait=true", "k", `{"to": 950}`, "200 1 webhook"},
+		{"path=/tasks/hook&wait=true", "k", `{"to": 951}`, "400 <nil> key"},
 		{"path=/tasks/hook&wait=true", "", `to=1`, "422 2 <nil>"},
 		{"path=/tasks/hook", "", strings.Repeat("x", 256<<10+1), "400 <nil> <nil>"},
 		{"path=/tasks/tick", "", "", "404 <nil> <nil>"},

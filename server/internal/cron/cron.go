@@ -34,8 +34,20 @@ func Next(schedule string, after time.Time) (time.Time, error) {
 			}
 		}
 	}
+	problem := " is not a schedule that ever runs"
+	switch {
+	case named:
+	case strings.HasPrefix(strings.TrimSpace(schedule), "@"):
+		problem = " is not a known schedule"
+	case len(fields) != 5:
+		problem = " must have 5 fields, but has " + strconv.Itoa(len(fields))
+	case len(schedule) > 200:
+		problem = " is longer than 200 characters"
+	case !gronx.IsValid(schedule):
+		problem = " is not a schedule: one of its fields is not valid"
+	}
 	return time.Time{}, &model.Error{
-		Kind: model.KindInvalid, Detail: strconv.Quote(schedule[:min(len(schedule), 60)]) + " is not a schedule that ever runs",
+		Kind: model.KindInvalid, Detail: strconv.Quote(schedule[:min(len(schedule), 60)]) + problem,
 		Remedy: "write minute, hour, day, month and weekday, like 0 6 * * mon, or @daily",
 	}
 }

@@ -55,6 +55,9 @@ func (h *host) answer(ctx context.Context, q script.Request) (script.Answer, err
 	if known := (*model.Error)(nil); err != nil && (!errors.As(err, &known) || known.Op == "") {
 		err = fmt.Errorf("%s %s: %w", q.Op, controller.Clip(q.Target, 200), err)
 	}
+	if err != nil && model.KindOf(err) == model.KindNotFound && h.who.Scope != nil {
+		err = fmt.Errorf("%w; the script is limited to the scope of %s", err, h.who.Scope.Name)
+	}
 	return a, err
 }
 

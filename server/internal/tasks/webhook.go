@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"io"
 	"net/http"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -76,12 +77,20 @@ func (s *Service) webhook(r *http.Request) (controller.Arguments, error) {
 	q := router.Request{Op: controller.OpCall, Path: path, Name: functionRun, Arguments: []model.Argument{
 		{Name: "input", Value: model.String(string(body))}, {Name: "async", Value: model.Bool(!wait)}, {Name: "webhook", Value: model.Bool(true)},
 	}}
-	if key := r.Header.Get("Idempotency-Key"); key != "" {
+	key := r.Header.Get("Idempotency-Key")
+	if key != "" {
 		sum := sha256.Sum256([]byte(who.Chain.String() + "\n" + c.ID.String() + "\n" + key))
 		q.ID = [16]byte(sum[:16])
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), webhookWait)
 	defer cancel()
 	done, err := s.cfg.Router.Execute(ctx, who, q)
+	// The error may come from another node, so only its text identifies it.
+	if key != "" && model.KindOf(err) == model.KindInvalid && strings.Contains(err.Error(), "the ID of this request was used") {
+		return nil, &model.Error{
+			Kind: model.KindInvalid, Detail: "this Idempotency-Key was already used with another body or another value of wait",
+			Remedy: "repeat the request unchanged, or use a new key",
+		}
+	}
 	return controller.ArgumentsOf(done.Results), err
 }

@@ -103,6 +103,11 @@ func (s *session) run(job Job, checkMemory func()) Outcome {
 	}
 	select {
 	case <-s.expired:
+		// Starlark records places only for operations that can fail. The place of a script that is
+		// stopped while it computes may be that of an earlier line.
+		if !errors.Is(err, errExpired) {
+			return Outcome{Status: Timeout, Error: overTime(job.Timeout)}
+		}
 		return Outcome{Status: Timeout, Error: position(err) + overTime(job.Timeout)}
 	default:
 		text := capped{limit: maxError}

@@ -17,7 +17,7 @@ import (
 const (
 	// startWithin bounds the start of the process, which does not count against the script's time.
 	startWithin = 30 * time.Second
-	// killAfter is how long a script may take to stop by itself, which tells the line it was at.
+	// killAfter is how long a script may take to stop by itself, which tells the line it waited at.
 	killAfter = time.Second
 )
 

@@ -35,6 +35,7 @@ func TestRun(t *testing.T) {
 		status, want        string // want is in the result, the error or the output
 	}{
 		{"JSON input", `result = input["n"] + 1`, `{"n": 9007199254740992}`, long, OK, "9007199254740993"},
+		{"JSON with a BOM", `result = input["n"]`, "\ufeff{\"n\": 12}", long, OK, "12"},
 		{"text input", `result = [input, trigger.text]`, "a=b", long, OK, `["a=b","a=b"]`},
 		{"types", `result = call("/echo:f", d=time.second, f=1.5, l=[1], n=None, t=time.from_timestamp(86400))`, "", long, OK,
 			`{"d":"1s","f":1.5,"l":"[1]","n":null,"t":"1970-01-02T00:00:00Z"}`},
@@ -73,5 +74,19 @@ func TestCancel(t *testing.T) {
 	})
 	if o.Status != Canceled || o.Output != "begun\n" {
 		t.Errorf("got %+v", o)
+	}
+}
+
+func TestTimeoutNamesNoWrongLine(t *testing.T) {
+	const limit = 300 * time.Millisecond
+	for source, place := range map[string]string{
+		"print('hi')\nx = 0\nwhile True:\n  x += 1": "",
+		"print('hi')\nsleep(60)":                    "line 2, column 6: ",
+	} {
+		// On a busy machine the script may be stopped before it sleeps, and then has no place.
+		o := Run(t.Context(), Job{Source: source, Timeout: limit, Memory: 32 << 20}, echo)
+		if strings.TrimPrefix(o.Error, place) != overTime(limit) {
+			t.Errorf("%q: got %q, want the place %q", source, o.Error, place)
+		}
 	}
 }

@@ -84,7 +84,7 @@ func fromText(thread *starlark.Thread, text string) starlark.Value {
 	if text == "" {
 		return starlark.None
 	}
-	v, err := starlark.Call(thread, json.Module.Members["decode"], starlark.Tuple{starlark.String(text)}, nil)
+	v, err := starlark.Call(thread, json.Module.Members["decode"], starlark.Tuple{starlark.String(withoutBOM(text))}, nil)
 	if err != nil {
 		return starlark.String(text)
 	}
