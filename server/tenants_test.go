@@ -304,6 +304,7 @@ func TestTenantCreatesNothingOnAnUnmarkedNode(t *testing.T) {
 	}
 	c.ok(c.token, "create /tenants/acme tenant", "worker=w1")
 	unplaced()
+	c.refuses("w1 is not marked as a worker (set /system:tenant_worker", c.token, "call /tenants/acme/users:add", "name=admin")
 	worker.ok(worker.token, "set /system:tenant_worker", "true")
 	c.until("/tenants/acme:state", "ok")
 	c.ok(c.token, "call /tenants/acme/users:add", "name=admin", "right=administer")

@@ -131,6 +131,18 @@ func newFleetStatus(c *cli) *cobra.Command {
 	return cmd
 }
 
+// noteNoSites says what can keep an assignment from matching any site.
+func (c *cli) noteNoSites(ctx context.Context, at *client, path model.Path) {
+	c.note("%s reaches no site. Check its pattern with `banyan get %[1]s:sites`, and that the sites export their /system.", path)
+	info, err := at.describe(ctx, path)
+	if err != nil {
+		return // the first note stands by itself
+	}
+	if tags, _ := readingOf(info, "site_tags"); tags.GetValue().GetStringValue() != "" {
+		c.note("It is only for sites whose tags match %s. To tag one, run there: `banyan tags /system KEY=VALUE`.", clean(tags.GetValue().GetStringValue()))
+	}
+}
+
 func (c *cli) printFleetStatus(ctx context.Context, at *client, assignments []model.Path, diff bool) error {
 	t := &table{}
 	t.add("ASSIGNMENT", "SITE", "STATE", "DETAIL")
@@ -141,7 +153,7 @@ func (c *cli) printFleetStatus(ctx context.Context, at *client, assignments []mo
 			return err
 		}
 		if len(rows.rows) == 0 {
-			c.note("%s reaches no site. Check its pattern with `banyan get %[1]s:sites`, and that the sites export their /system.", path)
+			c.noteNoSites(ctx, at, path)
 		}
 		for _, row := range rows.rows {
 			form := map[string]string{"assignment": path.Base()}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -15,6 +16,9 @@ import (
 )
 
 var tenantsPath = model.MustPath("/tenants")
+
+// tenantUserName is the node's rule. Checking it here keeps a bad name from leaving a tenant without a user.
+var tenantUserName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$`)
 
 func newTenants(c *cli) *cobra.Command {
 	count := func(r reading, _ time.Time) string { return valueText(r.GetType(), r.GetValue()) }
@@ -98,6 +102,9 @@ NAME.admin, whose password is printed once, on standard output. If nodes are mou
 	onTenant(c, cmd, func(ctx context.Context, at *client, tenant model.Path, args []string) error {
 		if storage < 1 || storage > 1<<40 {
 			return usagef(cmd, "--max-storage is a number of MiB, at least 1")
+		}
+		if !tenantUserName.MatchString(strings.TrimPrefix(admin, args[0]+".")) {
+			return usagef(cmd, "--admin is a user's name: up to 64 letters, digits, dots, hyphens and underscores, starting with a letter or digit")
 		}
 		settings := texts("allow", strings.Join(allow, ", "), "max_devices", strconv.FormatInt(devices, 10),
 			"max_events", strconv.FormatInt(events, 10), "max_storage", strconv.FormatInt(storage<<20, 10))

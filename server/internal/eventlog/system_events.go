@@ -294,6 +294,9 @@ func (w *witness) act(row *store.Audit) seenEvent {
 		}
 	}
 	path, err := model.ParsePath(row.Path)
+	if _, ofTenant := tenancy.At(w.tree, path); ofTenant {
+		return seenEvent{event: e} // its users read all events of its contexts, and must not read the audit log
+	}
 	if c, there := w.tree.Lookup(path); err == nil && row.Path != "" && there && controller.Own(&c) {
 		return seenEvent{c.ID, e}
 	}

@@ -161,7 +161,7 @@ func (f *Fleet) planSite(a *assignment, s *site, contexts map[model.Path]tree.Co
 	for i := range a.files {
 		edits, err := a.plan(&a.files[i], state, renewSecrets)
 		if err != nil {
-			return &plan{}, err
+			return &plan{}, f.explainPlan(err)
 		}
 		var batch []router.Edit
 		for _, e := range edits {

@@ -258,6 +258,7 @@ func (r *reconciler) start(ctx context.Context, a *assignment, p *progress) {
 		defer cancel()
 		for _, edits := range batches {
 			if _, running.err = r.cfg.Router.Execute(ctx, a.author.Principal, router.Request{Op: controller.OpApply, Edits: slices.Clone(edits)}); running.err != nil {
+				running.err = r.explainRefusal(running.err)
 				return
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/tenancy"
 	"banyan/tree"
 	"banyan/yamlfile"
 )
@@ -193,7 +194,7 @@ func checkChannel(p *controller.Proposal, use use) error {
 	}
 	switch {
 	case !decision.Visible:
-		return invalid(use.setting, "create it first; `banyan ls /channels` lists them", "there is no channel %s", path)
+		return invalid(use.setting, tenancy.ChannelRemedy(p.Tree, p.Path, path), "there is no channel %s", path)
 	case !isChannel(c.Schema.Kind):
 		return invalid(use.setting, "name a context of kind webhook, email or alertmanager", "%s is of kind %s", path, c.Schema.Kind)
 	case !controller.Own(&c):

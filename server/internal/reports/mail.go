@@ -14,6 +14,7 @@ import (
 	"banyan/server/internal/cron"
 	"banyan/server/internal/notify"
 	"banyan/server/internal/reports/document"
+	"banyan/server/internal/tenancy"
 	"banyan/tree"
 )
 
@@ -40,12 +41,12 @@ func checkDelivery(p *controller.Proposal, now time.Time) error {
 	} else if channel == "" {
 		return nil
 	}
-	_, err := mailChannel(p.Tree, p.Rights, p.By, channel)
+	_, err := mailChannel(p.Tree, p.Rights, p.By, p.Path, channel)
 	return err
 }
 
-// mailChannel finds an own email channel that a user may operate.
-func mailChannel(view controller.View, rights *access.Decider, who access.Principal, text string) (tree.Context, error) {
+// mailChannel finds an own email channel that a user may operate, for a report.
+func mailChannel(view controller.View, rights *access.Decider, who access.Principal, report model.Path, text string) (tree.Context, error) {
 	path, err := model.ParsePath(text)
 	if err != nil {
 		return tree.Context{}, invalid(settingChannel, "write the path of an email channel, like /channels/mail", "mail needs a channel")
@@ -57,7 +58,7 @@ func mailChannel(view controller.View, rights *access.Decider, who access.Princi
 	}
 	switch {
 	case !decision.Visible:
-		return c, invalid(settingChannel, "create it first; `banyan ls /channels` lists them", "there is no channel %s", path)
+		return c, invalid(settingChannel, tenancy.ChannelRemedy(view, report, path), "there is no channel %s", path)
 	case c.Schema.Kind != notify.KindEmail || !controller.Own(&c):
 		return c, invalid(settingChannel, "name a channel of kind email on this node", "%s cannot send this node's mail", path)
 	}
@@ -70,7 +71,7 @@ func (s *Service) mail(ctx context.Context, c *tree.Context, at time.Time, remar
 	if err != nil {
 		return "", err
 	}
-	channel, err := mailChannel(s.cfg.Tree, s.cfg.Router.Decider(), who, c.SettingNamed(settingChannel).Text())
+	channel, err := mailChannel(s.cfg.Tree, s.cfg.Router.Decider(), who, c.Path, c.SettingNamed(settingChannel).Text())
 	if err != nil {
 		return "", spelledOut(err)
 	}

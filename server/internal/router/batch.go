@@ -9,6 +9,7 @@ import (
 	"banyan/model"
 	"banyan/proto"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/tenancy"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -222,6 +223,9 @@ func (b *batch) mayChange(one *Request, e *Edit, c *tree.Context) error {
 		}
 		if err := checkSet(&Request{Value: a.Value}, &found); err != nil {
 			return controller.About(err, one.Op.String(), at)
+		}
+		if err := tenancy.AdmitForwardSet(b.router.tree, c.Path, a.Name); err != nil {
+			return err
 		}
 	}
 	if !e.annotates() {

@@ -33,6 +33,9 @@ func (r *Router) set(ctx context.Context, who access.Principal, q *Request) (Res
 	if err := checkSet(q, &e); err != nil {
 		return Response{}, err
 	}
+	if err := tenancy.AdmitForwardSet(r.tree, c.Path, q.Name); err != nil {
+		return Response{}, err
+	}
 	switch {
 	case !controller.Own(&c):
 		shown := func(s *Response) bool { return s.Revision.IsZero() || r.reached(q.Path, s.Revision) }

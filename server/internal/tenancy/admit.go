@@ -117,6 +117,23 @@ func admitWatch(p *controller.Proposal, tenant model.Path) error {
 	return nil
 }
 
+// ChannelRemedy tells what to do if the context at a path names a channel that it cannot find.
+func ChannelRemedy(in controller.View, path, channel model.Path) string {
+	tenant, inside := Above(in, path)
+	if !inside {
+		return "create it first; `banyan ls /channels` lists them"
+	}
+	if tenant.Path.Contains(channel) {
+		return "create it first; the tenant's folder channels lists them"
+	}
+	own := tenant.Path.String() + "/"
+	_, below, found := strings.Cut(channel.String(), own) // as the front node shows it
+	if !found {
+		below = "channels/" + channel.Base()
+	}
+	return "write it like " + own + below
+}
+
 // admitLoad bounds the work that one device causes.
 func admitLoad(p *controller.Proposal, tenant *tree.Context) error {
 	_, given := p.Given(devices.SettingPollInterval)

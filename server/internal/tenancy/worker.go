@@ -48,6 +48,18 @@ func AdmitForward(in controller.View, path model.Path) error {
 	return &model.Error{Kind: model.KindUnavailable, Detail: "the tenant is not on its worker yet", Remedy: "see banyan tenants"}
 }
 
+// AdmitForwardSet refuses to change a setting of a worker's copy of a tenant, which the front node
+// would overwrite at once.
+func AdmitForwardSet(in controller.View, path model.Path, setting string) error {
+	if home, found := placedHome(in, path); !found || home != path {
+		return nil
+	}
+	return &model.Error{
+		Kind: model.KindInvalid, Name: setting, Detail: "this is the worker's copy of the tenant's settings",
+		Remedy: "set " + Root.String() + "/" + path.Base() + ":" + setting + " instead",
+	}
+}
+
 // InHome reports whether a path is at or below the home of an own tenant, here or on a worker.
 func InHome(in controller.View, path model.Path) bool {
 	_, here := At(in, path)

@@ -75,6 +75,20 @@ func (s *Service) reachable(worker string) bool {
 	return err == nil && s.Router.Forward.Mounted(point) && (!stale || overlay.Before != 0) && hasAnything(s.Tree, point)
 }
 
+// unplaced is the refusal for a tenant that its worker does not have, with the cause.
+func (s *Service) unplaced(tenant *tree.Context) error {
+	const detail = "the tenant is not on its worker yet"
+	worker := tenant.SettingNamed(tenancy.SettingWorker).Text()
+	point, _ := tenancy.Workers.Child(worker) // it was checked when the tenant was created
+	system, _ := point.Join(controller.SystemPath)
+	if s.reachable(worker) && s.Router.Has(system) && !tenancy.IsWorker(s.Tree, point) {
+		return &model.Error{Kind: model.KindUnavailable, Detail: detail + ": " + worker + " is not marked as a worker", Remedy: tenancy.MarkRemedy}
+	}
+	address := model.Address{Path: tenant.Path, Name: tenantSchema.Variables[variableDetail].Name}
+	cause, _ := s.Tree.Read(address)
+	return &model.Error{Kind: model.KindUnavailable, Detail: detail + controller.Because(cause.Sample.Value.Text()), Remedy: "see " + address.String()}
+}
+
 // missing returns the requests that would make the worker's tenant match the front node's.
 func (s *Service) missing(tenant *tree.Context) (requests []router.Request) {
 	home := homeOf(tenant)

@@ -123,7 +123,7 @@ func (s *Service) addUser(ctx context.Context, tenant *tree.Context, path model.
 		home, there := s.Tree.Lookup(homeOf(tenant))
 		return there && home.Schema.Kind == tenancy.Kind
 	}) {
-		return nil, &model.Error{Kind: model.KindUnavailable, Detail: "the tenant is not on its worker yet", Remedy: "see " + tenant.Path.String() + ":detail"}
+		return nil, s.unplaced(tenant)
 	}
 	s.placing.Lock()
 	defer s.placing.Unlock()
