@@ -154,7 +154,7 @@ func TestQueueLimits(t *testing.T) {
 			{"column text", "put", "messages=text\na"}, {"message 2 of the batch", "put", "messages=body,delay\na,1s\nb,soon"},
 			{"not 1500", "put", batch + strings.Repeat("x\n", 750)}, {"dedup_id is at most", "put", "body=a", "dedup_id=" + large},
 			{"count must be", "take", "count=0"}, {"wait must be", "take", "wait=1m"}, {"timeout must be", "take", "timeout=0s"},
-			{"not a receipt", "ack", "receipt=1"}, {"no state", "purge", "state=daed"}, {"at least 1", "purge", "id=0"},
+			{"not a receipt", "ack", "receipt=1"}, {"no state", "purge", "state=buried"}, {"at least 1", "purge", "id=0"},
 		} {
 			q.refused(model.KindInvalid, bad[0], bad[1], bad[2:]...)
 		}
