@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -149,7 +150,7 @@ func readLines(from *bufio.Reader, pattern *apiv1.Event) (events []*apiv1.Event,
 		if text := strings.TrimSuffix(line, "\n"); text != "" {
 			e := &apiv1.Event{
 				Severity: pattern.GetSeverity(), Name: pattern.GetName(), Source: pattern.GetSource(), Time: pattern.GetTime(), Fields: pattern.GetFields(),
-				Message: strings.ToValidUTF8(text, "\uFFFD"),
+				Message: strings.ToValidUTF8(cmp.Or(strings.TrimSuffix(text, "\r"), text), "\uFFFD"),
 			}
 			if e.GetMessage() != text {
 				e.Raw = []byte(text)

@@ -55,6 +55,13 @@ func FuzzArguments(f *testing.F) {
 	})
 }
 
+func TestWindowsLineEndsAreNotPartOfTheMessage(t *testing.T) {
+	events, _, err := readLines(bufio.NewReader(strings.NewReader("door opened\r\n")), &apiv1.Event{})
+	if err != nil || len(events) != 1 || events[0].GetMessage() != "door opened" || string(events[0].GetRaw()) != "door opened\r" {
+		t.Errorf("got %v, %v", events, err)
+	}
+}
+
 // FuzzLines: whatever comes on the standard input is there line by line, byte for byte, in the message or beside it.
 func FuzzLines(f *testing.F) {
 	for _, seed := range []string{"a\nb", "", "\n\n", "\xff\n\x00", "a\r\n"} {
