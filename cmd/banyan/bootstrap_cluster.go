@@ -123,7 +123,8 @@ func (b *bootstrap) inviteSelf(ctx context.Context) (token string, err error) {
 		case m.Up:
 			return "", model.Errorf(model.KindConflict, "a member named %s is running", m.Member)
 		}
-		if _, err := at.system(ctx, "cluster_remove", texts("member", m.Member)); err != nil {
+		// The removal that an earlier attempt began may have ended since the status was read.
+		if _, err := at.system(ctx, "cluster_remove", texts("member", m.Member)); err != nil && model.KindOf(err) != model.KindNotFound {
 			return "", err
 		}
 		return "", model.Errorf(model.KindConflict, "the earlier member %s, whose data is lost, is being removed", m.Member)
