@@ -18,7 +18,7 @@ import (
 const (
 	probesBack      = 120 * time.Second // a thousand
 	probesBackLeast = 20 * time.Second
-	peakAlone       = 120 << 20
+	peakAlone       = 90 << 20
 	peakForEach     = 400 << 10
 	dialsForEach    = 3 // on the average: who is sent away since too many stand at the door comes again
 	probeContexts   = 10
@@ -93,24 +93,27 @@ func (p *probed) back(since time.Time, what string) {
 	}
 }
 
-var peakLine = regexp.MustCompile(`VmHWM:\s+(\d+) kB`)
+var peakLines = regexp.MustCompile(`(?s)VmHWM:\s+(\d+) kB.*RssFile:\s+(\d+) kB`)
 
-// peak is what was resident of the centre at most.
+// peak is the centre's highest resident memory without the pages of the program file. Their number
+// depends on the program's size and on the page cache, not on the probes.
 func (p *probed) peak() int64 {
 	p.Helper()
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid("hq")))
 	if err != nil {
 		p.Fatal(err)
 	}
-	found := peakLine.FindSubmatch(status)
+	found := peakLines.FindSubmatch(status)
 	if found == nil {
 		p.Fatal("the process does not say what it took")
 	}
-	kib, err := strconv.ParseInt(string(found[1]), 10, 64)
-	if err != nil {
-		p.Fatal(err)
+	var kib [2]int64
+	for i := range kib {
+		if kib[i], err = strconv.ParseInt(string(found[i+1]), 10, 64); err != nil {
+			p.Fatal(err)
+		}
 	}
-	return kib << 10
+	return (kib[0] - kib[1]) << 10
 }
 
 // All probes of a centre that is killed and started again are back in time, and what they have is good again; so they are when all their connections break in
