@@ -60,6 +60,7 @@ type Reader struct {
 	behind   atomic.Uint64 // oldest position still needed: the last run's start, which Unread may restore
 	wake     chan struct{}
 	idle     atomic.Bool
+	holds    atomic.Bool
 	seen     uint64 // value of Tree.happened when the reader last checked
 }
 
@@ -106,14 +107,22 @@ func (r *Reader) Through() bool {
 	return r.position == r.tree.ring.head.Load() && r.seen == r.tree.happened.Load()
 }
 
-// wanted returns the oldest position that any reader still needs. Earlier samples can be dropped,
-// however recent they are.
-func (t *Tree) wanted() uint64 {
-	first := t.ring.head.Load()
+// Hold makes the ring keep this reader's unread samples for 30 s instead of RingFor, within the
+// ring's limits on size. It is for a reader to which a conflated sample is a loss.
+func (r *Reader) Hold() { r.holds.Store(true) }
+
+// wanted returns the oldest position that any reader still needs, and the same for the readers that
+// have called Hold. Earlier samples can be dropped, however recent they are.
+func (t *Tree) wanted() (first, held uint64) {
+	first = t.ring.head.Load()
+	held = first
 	for _, r := range *t.readers.Load() {
-		first = min(first, r.behind.Load())
+		behind := r.behind.Load()
+		if first = min(first, behind); r.holds.Load() {
+			held = min(held, behind)
+		}
 	}
-	return first
+	return first, held
 }
 
 // Wake is signalled after samples, contexts or overlays change. Signals may be spurious.

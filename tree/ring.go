@@ -101,6 +101,7 @@ type ring struct {
 const (
 	keepChunks = 16
 	maxSpare   = 16
+	holdFor    = 30 * time.Second // see Reader.Hold
 )
 
 // firstPosition is that of the first sample, so that 0 can mean none.
@@ -115,17 +116,19 @@ func (r *ring) oldest() uint64 {
 
 // current returns the chunk to write to, starting a new one if the last is full. of is the
 // publisher's quota, or nil.
-func (r *ring) current(now model.Time, wanted func() uint64, of *Share) *chunk {
+func (r *ring) current(now model.Time, wanted func() (first, held uint64), of *Share) *chunk {
 	if n := len(r.chunks); n > 0 && r.chunks[n-1].filled.Load() < chunkSamples {
 		return r.chunks[n-1]
 	}
-	drop, first := 0, wanted()
+	drop := 0
+	first, held := wanted()
 	for ; r.bytes > maxRingBytes && drop < len(r.chunks); drop++ {
 		r.release(r.chunks[drop])
 	}
 	for len(r.chunks)-drop >= keepChunks {
 		old := r.chunks[drop]
-		young := time.Duration(now-old.began) < r.keepFor && old.first+chunkSamples > first
+		age, end := time.Duration(now-old.began), old.first+chunkSamples
+		young := age < r.keepFor && end > first || age < holdFor && end > held
 		if young && len(r.chunks)-drop < r.maxChunks && !of.over() {
 			break
 		}

@@ -1,13 +1,18 @@
 package tree
 
-import "testing"
+import (
+	"testing"
+	"time"
+
+	"banyan/model"
+)
 
 // What a publisher has in the ring is counted right also in chunks that are used again: else its bound would soon hold nothing.
 func TestShareInUsedChunks(t *testing.T) {
 	var r ring
 	var neighbour, other Share
 	neighbour.Bound(1 << 40)
-	wanted := func() uint64 { return r.head.Load() }
+	wanted := func() (first, held uint64) { return r.head.Load(), r.head.Load() }
 	for round := range 5 * keepChunks {
 		c := r.current(0, wanted, &neighbour)
 		c.count(&neighbour, chunkSamples-1)
@@ -24,5 +29,34 @@ func TestShareInUsedChunks(t *testing.T) {
 		if len(c.parts) != 1 {
 			t.Errorf("a chunk counts samples of %d publishers, and has those of one", len(c.parts))
 		}
+	}
+}
+
+// A reader that stalls for ten seconds is lapped, unless it holds the ring. After 30 s it is lapped too.
+func TestHold(t *testing.T) {
+	for _, c := range []struct {
+		holds   bool
+		seconds int
+		lapped  bool
+	}{{false, 10, true}, {true, 10, false}, {true, 32, true}} {
+		now := time.Unix(1000, 0)
+		tr := New(Config{Now: func() time.Time { return now }})
+		tr.Apply([]Put{put(1, "/d", schemaOf("one", model.TypeFloat64))}, nil)
+		reader := tr.NewReader()
+		if c.holds {
+			reader.Hold()
+		}
+		var b Batch
+		for range 4 * chunkSamples {
+			b.Add(0, model.Sample{Value: model.Float64(1)})
+		}
+		for range c.seconds {
+			tr.Publish(&b)
+			now = now.Add(time.Second)
+		}
+		if run, _ := reader.Next(); run.Lapped != c.lapped {
+			t.Errorf("%+v: lapped is %v", c, run.Lapped)
+		}
+		reader.Close()
 	}
 }
