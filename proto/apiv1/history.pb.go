@@ -467,10 +467,14 @@ func (x *HistoryRollup) GetUntil() string {
 }
 
 type ImportHistoryRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Address       string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
-	Samples       []*HistorySample       `protobuf:"bytes,2,rep,name=samples,proto3" json:"samples,omitempty"` // at most 20,000; an empty quality is good
-	Hold          string                 `protobuf:"bytes,3,opt,name=hold,proto3" json:"hold,omitempty"`       // how long a sample is valid if no other follows; default 15m
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Address string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
+	Samples []*HistorySample       `protobuf:"bytes,2,rep,name=samples,proto3" json:"samples,omitempty"` // at most 20,000; an empty quality is good
+	Hold    string                 `protobuf:"bytes,3,opt,name=hold,proto3" json:"hold,omitempty"`       // how long a sample is valid if no other follows; default 15m
+	// In place of samples: these are checked as an import would, and not stored. It is no flag,
+	// because a node that does not know it must store nothing.
+	DryRunSamples []*HistorySample `protobuf:"bytes,4,rep,name=dry_run_samples,json=dryRunSamples,proto3" json:"dry_run_samples,omitempty"`
+	Following     int64            `protobuf:"varint,5,opt,name=following,proto3" json:"following,omitempty"` // samples of the same import in later requests, which have to fit on disk too
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -526,11 +530,26 @@ func (x *ImportHistoryRequest) GetHold() string {
 	return ""
 }
 
+func (x *ImportHistoryRequest) GetDryRunSamples() []*HistorySample {
+	if x != nil {
+		return x.DryRunSamples
+	}
+	return nil
+}
+
+func (x *ImportHistoryRequest) GetFollowing() int64 {
+	if x != nil {
+		return x.Following
+	}
+	return 0
+}
+
 type ImportHistoryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Added         int32                  `protobuf:"varint,1,opt,name=added,proto3" json:"added,omitempty"`
-	Skipped       int32                  `protobuf:"varint,2,opt,name=skipped,proto3" json:"skipped,omitempty"`         // the variable already has a sample of that time
-	Conflicting   int32                  `protobuf:"varint,3,opt,name=conflicting,proto3" json:"conflicting,omitempty"` // of the skipped: that sample has another value
+	Skipped       int32                  `protobuf:"varint,2,opt,name=skipped,proto3" json:"skipped,omitempty"`             // the variable already has a sample of that time
+	Conflicting   int32                  `protobuf:"varint,3,opt,name=conflicting,proto3" json:"conflicting,omitempty"`     // of the skipped: that sample has another value
+	DryRun        bool                   `protobuf:"varint,4,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"` // the numbers say what an import of dry_run_samples would do
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -584,6 +603,13 @@ func (x *ImportHistoryResponse) GetConflicting() int32 {
 		return x.Conflicting
 	}
 	return 0
+}
+
+func (x *ImportHistoryResponse) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
 }
 
 type DeleteHistoryRequest struct {
@@ -1043,15 +1069,18 @@ const file_banyan_api_v1_history_proto_rawDesc = "" +
 	"\x05_meanB\a\n" +
 	"\x05_lastB\x15\n" +
 	"\x13_time_weighted_meanB\v\n" +
-	"\t_coverage\"|\n" +
+	"\t_coverage\"\xe0\x01\n" +
 	"\x14ImportHistoryRequest\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x126\n" +
 	"\asamples\x18\x02 \x03(\v2\x1c.banyan.api.v1.HistorySampleR\asamples\x12\x12\n" +
-	"\x04hold\x18\x03 \x01(\tR\x04hold\"i\n" +
+	"\x04hold\x18\x03 \x01(\tR\x04hold\x12D\n" +
+	"\x0fdry_run_samples\x18\x04 \x03(\v2\x1c.banyan.api.v1.HistorySampleR\rdryRunSamples\x12\x1c\n" +
+	"\tfollowing\x18\x05 \x01(\x03R\tfollowing\"\x82\x01\n" +
 	"\x15ImportHistoryResponse\x12\x14\n" +
 	"\x05added\x18\x01 \x01(\x05R\x05added\x12\x18\n" +
 	"\askipped\x18\x02 \x01(\x05R\askipped\x12 \n" +
-	"\vconflicting\x18\x03 \x01(\x05R\vconflicting\"Z\n" +
+	"\vconflicting\x18\x03 \x01(\x05R\vconflicting\x12\x17\n" +
+	"\adry_run\x18\x04 \x01(\bR\x06dryRun\"Z\n" +
 	"\x14DeleteHistoryRequest\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x14\n" +
@@ -1134,24 +1163,25 @@ var file_banyan_api_v1_history_proto_depIdxs = []int32{
 	14, // 3: banyan.api.v1.HistoryResponse.missing:type_name -> banyan.api.v1.MissingNode
 	15, // 4: banyan.api.v1.HistorySample.value:type_name -> google.protobuf.Value
 	2,  // 5: banyan.api.v1.ImportHistoryRequest.samples:type_name -> banyan.api.v1.HistorySample
-	11, // 6: banyan.api.v1.QueryResponse.series:type_name -> banyan.api.v1.QuerySeries
-	14, // 7: banyan.api.v1.QueryResponse.missing:type_name -> banyan.api.v1.MissingNode
-	10, // 8: banyan.api.v1.QueryResponse.gaps:type_name -> banyan.api.v1.QueryGap
-	12, // 9: banyan.api.v1.QueryGap.labels:type_name -> banyan.api.v1.QueryGap.LabelsEntry
-	13, // 10: banyan.api.v1.QuerySeries.labels:type_name -> banyan.api.v1.QuerySeries.LabelsEntry
-	0,  // 11: banyan.api.v1.HistoryService.History:input_type -> banyan.api.v1.HistoryRequest
-	4,  // 12: banyan.api.v1.HistoryService.ImportHistory:input_type -> banyan.api.v1.ImportHistoryRequest
-	6,  // 13: banyan.api.v1.HistoryService.DeleteHistory:input_type -> banyan.api.v1.DeleteHistoryRequest
-	8,  // 14: banyan.api.v1.QueryService.Query:input_type -> banyan.api.v1.QueryRequest
-	1,  // 15: banyan.api.v1.HistoryService.History:output_type -> banyan.api.v1.HistoryResponse
-	5,  // 16: banyan.api.v1.HistoryService.ImportHistory:output_type -> banyan.api.v1.ImportHistoryResponse
-	7,  // 17: banyan.api.v1.HistoryService.DeleteHistory:output_type -> banyan.api.v1.DeleteHistoryResponse
-	9,  // 18: banyan.api.v1.QueryService.Query:output_type -> banyan.api.v1.QueryResponse
-	15, // [15:19] is the sub-list for method output_type
-	11, // [11:15] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	2,  // 6: banyan.api.v1.ImportHistoryRequest.dry_run_samples:type_name -> banyan.api.v1.HistorySample
+	11, // 7: banyan.api.v1.QueryResponse.series:type_name -> banyan.api.v1.QuerySeries
+	14, // 8: banyan.api.v1.QueryResponse.missing:type_name -> banyan.api.v1.MissingNode
+	10, // 9: banyan.api.v1.QueryResponse.gaps:type_name -> banyan.api.v1.QueryGap
+	12, // 10: banyan.api.v1.QueryGap.labels:type_name -> banyan.api.v1.QueryGap.LabelsEntry
+	13, // 11: banyan.api.v1.QuerySeries.labels:type_name -> banyan.api.v1.QuerySeries.LabelsEntry
+	0,  // 12: banyan.api.v1.HistoryService.History:input_type -> banyan.api.v1.HistoryRequest
+	4,  // 13: banyan.api.v1.HistoryService.ImportHistory:input_type -> banyan.api.v1.ImportHistoryRequest
+	6,  // 14: banyan.api.v1.HistoryService.DeleteHistory:input_type -> banyan.api.v1.DeleteHistoryRequest
+	8,  // 15: banyan.api.v1.QueryService.Query:input_type -> banyan.api.v1.QueryRequest
+	1,  // 16: banyan.api.v1.HistoryService.History:output_type -> banyan.api.v1.HistoryResponse
+	5,  // 17: banyan.api.v1.HistoryService.ImportHistory:output_type -> banyan.api.v1.ImportHistoryResponse
+	7,  // 18: banyan.api.v1.HistoryService.DeleteHistory:output_type -> banyan.api.v1.DeleteHistoryResponse
+	9,  // 19: banyan.api.v1.QueryService.Query:output_type -> banyan.api.v1.QueryResponse
+	16, // [16:20] is the sub-list for method output_type
+	12, // [12:16] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_banyan_api_v1_history_proto_init() }
