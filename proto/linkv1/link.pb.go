@@ -7048,10 +7048,12 @@ func (x *RemovedRequest) GetAfter() string {
 }
 
 type RemovedResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Series        []*RemovedSeries       `protobuf:"bytes,1,rep,name=series,proto3" json:"series,omitempty"` // in the order of their addresses as text
-	More          bool                   `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
-	Partial       bool                   `protobuf:"varint,3,opt,name=partial,proto3" json:"partial,omitempty"` // a node behind the provider did not answer
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Series  []*RemovedSeries       `protobuf:"bytes,1,rep,name=series,proto3" json:"series,omitempty"` // in the order of their addresses as text
+	More    bool                   `protobuf:"varint,2,opt,name=more,proto3" json:"more,omitempty"`
+	Partial bool                   `protobuf:"varint,3,opt,name=partial,proto3" json:"partial,omitempty"` // a node behind the provider did not answer
+	// The paths of the nodes among those that are linked, below the export's root.
+	Unlisted      []string `protobuf:"bytes,4,rep,name=unlisted,proto3" json:"unlisted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7105,6 +7107,13 @@ func (x *RemovedResponse) GetPartial() bool {
 		return x.Partial
 	}
 	return false
+}
+
+func (x *RemovedResponse) GetUnlisted() []string {
+	if x != nil {
+		return x.Unlisted
+	}
+	return nil
 }
 
 type RemovedSeries struct {
@@ -8376,11 +8385,12 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	" \x01(\x03R\thoursFrom\"<\n" +
 	"\x0eRemovedRequest\x12\x14\n" +
 	"\x05below\x18\x01 \x01(\tR\x05below\x12\x14\n" +
-	"\x05after\x18\x02 \x01(\tR\x05after\"v\n" +
+	"\x05after\x18\x02 \x01(\tR\x05after\"\x92\x01\n" +
 	"\x0fRemovedResponse\x125\n" +
 	"\x06series\x18\x01 \x03(\v2\x1d.banyan.link.v1.RemovedSeriesR\x06series\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x18\n" +
-	"\apartial\x18\x03 \x01(\bR\apartial\"\xf3\x02\n" +
+	"\apartial\x18\x03 \x01(\bR\apartial\x12\x1a\n" +
+	"\bunlisted\x18\x04 \x03(\tR\bunlisted\"\xf3\x02\n" +
 	"\rRemovedSeries\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x12\n" +
