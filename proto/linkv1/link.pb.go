@@ -7128,7 +7128,7 @@ type RemovedSeries struct {
 	RouteIds      []string               `protobuf:"bytes,8,rep,name=route_ids,json=routeIds,proto3" json:"route_ids,omitempty"` // the nodes behind the provider, with the owner last
 	RouteNames    []string               `protobuf:"bytes,9,rep,name=route_names,json=routeNames,proto3" json:"route_names,omitempty"`
 	Label         string                 `protobuf:"bytes,10,opt,name=label,proto3" json:"label,omitempty"`                                                                         // that its context had
-	Tags          map[string]string      `protobuf:"bytes,11,rep,name=tags,proto3" json:"tags,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // of its context, and of those above it that were removed too
+	Tags          map[string]string      `protobuf:"bytes,11,rep,name=tags,proto3" json:"tags,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // that its context had itself
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
