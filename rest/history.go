@@ -69,6 +69,8 @@ type HistoryImport struct {
 	_       struct{}        `additionalProperties:"false"`
 	Samples []HistorySample `json:"samples" maxItems:"20000" doc:"In any order."`
 	Hold    string          `json:"hold,omitempty" example:"15m" doc:"How long a sample is valid if no other follows; default 15m."`
+
+	DryRun bool `json:"dry_run,omitempty" doc:"Check the samples, and count what would be added, without storing anything."`
 }
 
 // HistoryImported is the outcome of an import.
@@ -124,6 +126,9 @@ func (h *Handler) addHistory() {
 		q := &apiv1.ImportHistoryRequest{Address: in.address(), Hold: in.Body.Hold}
 		for _, s := range in.Body.Samples {
 			q.Samples = append(q.Samples, &apiv1.HistorySample{Time: s.Time, Value: s.Value.of, Quality: s.Quality, Reason: s.Reason})
+		}
+		if in.Body.DryRun {
+			q.Samples, q.DryRunSamples = nil, q.GetSamples()
 		}
 		done, err := h.cfg.History.ImportHistory(ctx, q)
 		if err != nil {

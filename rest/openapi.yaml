@@ -1359,6 +1359,9 @@ components:
     HistoryImport:
       additionalProperties: false
       properties:
+        dry_run:
+          description: Check the samples, and count what would be added, without storing anything.
+          type: boolean
         hold:
           description: How long a sample is valid if no other follows; default 15m.
           examples:

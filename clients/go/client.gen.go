@@ -1591,6 +1591,9 @@ type HistoryDeleted struct {
 
 // HistoryImport defines model for HistoryImport.
 type HistoryImport struct {
+	// DryRun Check the samples, and count what would be added, without storing anything.
+	DryRun *bool `json:"dry_run,omitempty"`
+
 	// Hold How long a sample is valid if no other follows; default 15m.
 	//
 	// Examples: 15m

@@ -1610,6 +1610,8 @@ export interface components {
             deleted: number;
         };
         HistoryImport: {
+            /** @description Check the samples, and count what would be added, without storing anything. */
+            dry_run?: boolean;
             /**
              * @description How long a sample is valid if no other follows; default 15m.
              * @example 15m

@@ -31,7 +31,8 @@ values and, optionally, one of qualities: words, or the codes of OPC DA or UA. A
 a gap. Of a file with many variables, --column chooses a column and --tag chooses rows.
 
 The whole file is checked before anything is sent. Where it is ambiguous, the error names the
-line and the flag that settles it. --dry-run shows how the file is read.
+line and the flag that settles it. --dry-run shows how the file is read, and has the node check
+rights, retention and disk space.
 
 Stored samples are never replaced, so an import can be repeated. It needs the right configure.`,
 		Example: `  banyan history import /devices/meter:power power-2025.csv --zone Europe/Berlin --dry-run
@@ -39,7 +40,7 @@ Stored samples are never replaced, so an import can be repeated. It needs the ri
 		Args: cobra.ExactArgs(2),
 	}
 	flags := cmd.Flags()
-	flags.BoolVar(&dryRun, "dry-run", false, "check the file and show how it is read, without storing anything")
+	flags.BoolVar(&dryRun, "dry-run", false, "show how the file is read and what would be added, without storing anything")
 	flags.StringVar(&zone, "zone", "UTC", "time `ZONE` of times that name none, like Europe/Berlin or +01:00")
 	flags.StringVar(&hold, "hold", "", "how long a sample is valid if no other follows, as a `DURATION` (default three times their median interval)")
 	flags.StringVar(&o.Column, "column", "", "`NAME` or number of the column with the values (default value, the variable's name, or the only one)")
@@ -114,7 +115,7 @@ func (c *cli) importFile(ctx context.Context, address model.Address, name string
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	if hold = cmp.Or(hold, historyfile.DefaultHold(file.Samples).String()); dryRun {
-		return c.printDryImport(file, hold)
+		return c.dryImport(ctx, at, address, file, hold)
 	}
 	for _, note := range file.Notes {
 		c.note("%s", clean(note))
@@ -122,8 +123,8 @@ func (c *cli) importFile(ctx context.Context, address model.Address, name string
 	return c.importHistory(ctx, at, address, file.Samples, hold)
 }
 
-// printDryImport shows how a file was read, with its first and last samples.
-func (c *cli) printDryImport(file *historyfile.File, hold string) error {
+// dryImport shows how a file was read, with its first and last samples, and what the node would do.
+func (c *cli) dryImport(ctx context.Context, at *client, address model.Address, file *historyfile.File, hold string) error {
 	const ends = 5
 	type sample struct {
 		Time    string          `json:"time"`
@@ -134,11 +135,12 @@ func (c *cli) printDryImport(file *historyfile.File, hold string) error {
 		return model.Errorf(model.KindInvalid, "--hold %q is not a duration like 15m", hold)
 	}
 	form := struct {
-		Samples   int            `json:"samples"`
-		Qualities map[string]int `json:"qualities"`
-		Hold      string         `json:"hold"`
-		Notes     []string       `json:"notes"`
-		Preview   []sample       `json:"preview"`
+		Samples      int            `json:"samples"`
+		Qualities    map[string]int `json:"qualities"`
+		Hold         string         `json:"hold"`
+		Notes        []string       `json:"notes"`
+		Preview      []sample       `json:"preview"`
+		*importTotal                // absent if the node cannot tell
 	}{Samples: len(file.Samples), Qualities: map[string]int{}, Hold: hold, Notes: file.Notes}
 	t := &table{}
 	t.add("TIME", "VALUE", "QUALITY")
@@ -152,7 +154,15 @@ func (c *cli) printDryImport(file *historyfile.File, hold string) error {
 			t.add("...", "", "")
 		}
 	}
-	if c.json {
+	total, refusal := sendImport(ctx, at, address, file.Samples, hold, true)
+	if refusal == nil && total.checked {
+		form.importTotal = &total
+	} else if refusal == nil {
+		file.Notes = append(file.Notes, "The node is too old to check retention, disk space and what is stored already.")
+	}
+	if c.json && refusal != nil {
+		return refusal
+	} else if c.json {
 		return c.printJSON(form)
 	}
 	for _, note := range file.Notes {
@@ -162,37 +172,62 @@ func (c *cli) printDryImport(file *historyfile.File, hold string) error {
 		return err
 	}
 	q := form.Qualities
-	return c.printf("%d rows read (%d good, %d uncertain, %d bad, %d gaps), each valid for at most %s; nothing was stored\n", form.Samples, q["good"], q["uncertain"], q["bad"], q["gap"], hold)
+	err := c.printf("%d rows read (%d good, %d uncertain, %d bad, %d gaps), each valid for at most %s; nothing was stored\n", form.Samples, q["good"], q["uncertain"], q["bad"], q["gap"], hold)
+	if err != nil || form.importTotal == nil {
+		return cmp.Or(err, refusal)
+	}
+	c.noteSkipped(total)
+	return c.printf("%d samples would be added, %d skipped\n", total.Added, total.Skipped)
 }
 
-func (c *cli) importHistory(ctx context.Context, at *client, address model.Address, samples []historyfile.Sample, hold string) error {
-	var total struct {
-		Added       int32 `json:"added"`
-		Skipped     int32 `json:"skipped"`
-		Conflicting int32 `json:"conflicting,omitempty"`
-	}
+// importTotal is what became of the samples of a file.
+type importTotal struct {
+	Added       int32 `json:"added"`
+	Skipped     int32 `json:"skipped"`
+	Conflicting int32 `json:"conflicting,omitempty"`
+
+	checked bool // the node knows dry runs
+}
+
+func sendImport(ctx context.Context, at *client, address model.Address, samples []historyfile.Sample, hold string, dryRun bool) (total importTotal, err error) {
 	for len(samples) > 0 {
-		q := &apiv1.ImportHistoryRequest{Address: address.String(), Hold: hold}
+		var batch []*apiv1.HistorySample
 		for _, s := range samples[:historyfile.FirstBatch(samples)] {
-			q.Samples = append(q.Samples, s.Wire)
+			batch = append(batch, s.Wire)
+		}
+		samples = samples[len(batch):]
+		q := &apiv1.ImportHistoryRequest{Address: address.String(), Hold: hold, Samples: batch, Following: int64(len(samples))}
+		if dryRun {
+			q.Samples, q.DryRunSamples = nil, batch
 		}
 		done, err := askPage(ctx, at, "history import", address, at.history().ImportHistory, q)
 		if err != nil {
-			if total.Added > 0 {
-				c.note("%d samples were added before the error. The import can be repeated.", total.Added)
-			}
-			return err
+			return total, err
 		}
-		total.Conflicting += done.GetConflicting()
-		total.Added, total.Skipped, samples = total.Added+done.GetAdded(), total.Skipped+done.GetSkipped(), samples[len(q.GetSamples()):]
+		total = importTotal{total.Added + done.GetAdded(), total.Skipped + done.GetSkipped(), total.Conflicting + done.GetConflicting(), done.GetDryRun()}
+	}
+	return total, nil
+}
+
+func (c *cli) importHistory(ctx context.Context, at *client, address model.Address, samples []historyfile.Sample, hold string) error {
+	total, err := sendImport(ctx, at, address, samples, hold, false)
+	if err != nil {
+		if total.Added > 0 {
+			c.note("%d samples were added before the error. The import can be repeated.", total.Added)
+		}
+		return err
 	}
 	if c.json {
 		return c.printJSON(total)
 	}
+	c.noteSkipped(total)
+	return c.printf("%d samples added, %d skipped\n", total.Added, total.Skipped)
+}
+
+func (c *cli) noteSkipped(total importTotal) {
 	if total.Conflicting > 0 {
 		c.note("%d of the skipped samples differ from what is stored at their time, which stays. To replace it, delete that range first.", total.Conflicting)
 	} else if total.Skipped > 0 {
 		c.note("Skipped samples have the time of a stored one.")
 	}
-	return c.printf("%d samples added, %d skipped\n", total.Added, total.Skipped)
 }

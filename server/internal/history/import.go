@@ -16,7 +16,7 @@ import (
 	"banyan/store"
 )
 
-const maxImported = 20_000
+const maxImported, maxFollowing = 20_000, 1_000_000_000
 
 // ImportHistory adds past samples to an own variable. All are checked before any is stored.
 func (h *History) ImportHistory(ctx context.Context, wire *apiv1.ImportHistoryRequest) (*apiv1.ImportHistoryResponse, error) {
@@ -26,10 +26,15 @@ func (h *History) ImportHistory(ctx context.Context, wire *apiv1.ImportHistoryRe
 	if err != nil {
 		return nil, err
 	}
-	at := model.Address{Path: c.Path, Name: v.Name}
+	at, given, dryRun := model.Address{Path: c.Path, Name: v.Name}, wire.GetSamples(), len(wire.GetDryRunSamples()) > 0
+	if dryRun && len(given) > 0 || wire.GetFollowing() < 0 || wire.GetFollowing() > maxFollowing {
+		return nil, model.Errorf(model.KindInvalid, "a request has either samples or dry_run_samples, and up to %d can follow", maxFollowing)
+	} else if dryRun {
+		given = wire.GetDryRunSamples()
+	}
 	row := store.Audit{
 		Who: audit.Text(caller.Principal.Chain.String()), From: audit.Text(caller.From), Operation: "import", Path: c.Path.String(),
-		What: fmt.Sprintf("%d past samples of %s", len(wire.GetSamples()), v.Name), Outcome: audit.OutcomeBegun,
+		What: fmt.Sprintf("%d past samples of %s", len(given), v.Name), Outcome: audit.OutcomeBegun,
 	}
 	if err := h.cfg.Router.Decide(caller.Principal, entity(&c, v.Name), model.RightConfigure, true).Err(op, at); err != nil {
 		row.Outcome = audit.Text(audit.FailedText(err))
@@ -46,24 +51,28 @@ func (h *History) ImportHistory(ctx context.Context, wire *apiv1.ImportHistoryRe
 	if err != nil {
 		return nil, err
 	}
-	points, err := parseSamples(v.Type, wire.GetSamples(), h.cfg.Now().UnixMilli())
+	points, err := parseSamples(v.Type, given, h.cfg.Now().UnixMilli())
 	if err != nil {
 		return nil, err
 	}
-	if err := h.cfg.Audit.Write(ctx, row); err != nil {
-		return nil, err
+	if !dryRun {
+		if err := h.cfg.Audit.Write(ctx, row); err != nil {
+			return nil, err
+		}
 	}
-	imported, err := h.archive.ImportSamples(ctx, archive.KeyOf(&c, v), points, hold)
+	imported, err := h.archive.ImportPart(ctx, archive.KeyOf(&c, v), archive.Part{Samples: points, Hold: hold, Following: wire.GetFollowing(), DryRun: dryRun})
 	if err != nil {
 		return nil, err
 	}
 	samples := 0
-	for _, s := range wire.GetSamples() {
+	for _, s := range given {
 		if s.GetQuality() != "gap" {
 			samples++
 		}
 	}
-	return &apiv1.ImportHistoryResponse{Added: int32(imported.Added), Skipped: int32(samples - imported.Added), Conflicting: int32(imported.Conflicting)}, nil
+	return &apiv1.ImportHistoryResponse{
+		Added: int32(imported.Added), Skipped: int32(samples - imported.Added), Conflicting: int32(imported.Conflicting), DryRun: dryRun,
+	}, nil
 }
 
 func parseSamples(t model.Type, samples []*apiv1.HistorySample, now int64) ([]archive.Point, error) {

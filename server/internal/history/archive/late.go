@@ -140,11 +140,24 @@ func (a *Archive) Import(ctx context.Context, key Key, samples []Point, hold int
 
 // ImportSamples stores past samples durably, also among recorded ones. Each is valid until the next
 // sample, and for hold at most. It closes the gaps that it fills, and never replaces a sample. If one
-// is beyond retention, none is stored.
+// is beyond retention, or the disk budget would have to break a retention for them, none is stored.
 func (a *Archive) ImportSamples(ctx context.Context, key Key, samples []Point, hold int64) (imported Imported, err error) {
-	now, rule := a.now(), a.settings.Load().RuleOf(key)
-	readings := make([]fill.Reading, len(samples))
-	for i, p := range samples {
+	return a.ImportPart(ctx, key, Part{Samples: samples, Hold: hold})
+}
+
+// Part is one request of an import.
+type Part struct {
+	Samples   []Point
+	Hold      int64
+	Following int64 // samples in later parts, which need room too
+	DryRun    bool  // nothing is stored
+}
+
+// ImportPart is ImportSamples for a part of an import.
+func (a *Archive) ImportPart(ctx context.Context, key Key, part Part) (imported Imported, err error) {
+	now, rule, hold := a.now(), a.settings.Load().RuleOf(key), part.Hold
+	readings := make([]fill.Reading, len(part.Samples))
+	for i, p := range part.Samples {
 		if err := rule.checkAge(key.Type, p.Time, now); err != nil {
 			return imported, err
 		}
@@ -152,17 +165,31 @@ func (a *Archive) ImportSamples(ctx context.Context, key Key, samples []Point, h
 	}
 	a.intake.turn.Lock()
 	defer a.intake.turn.Unlock()
-	add, f, err := a.plan(ctx, key, readings, true)
+	add, f, err := a.fit(ctx, key, readings, true)
+	if err == nil && f.Fresh > 0 {
+		err = a.checkRoom(ctx, add, 1+float64(part.Following)/float64(len(readings)))
+	}
 	if err != nil {
 		return imported, err
+	} else if part.DryRun {
+		return Imported{f.Fresh, f.Conflicting}, a.cfg.Writable()
 	}
+	a.fenceOff(add)
 	imported.Conflicting = f.Conflicting
 	imported.Added, err = a.insertEverywhere(ctx, []Addition{add})
 	return imported, err
 }
 
-// plan works out the addition that stores late readings of a series.
+// plan works out the addition that stores late readings of a series, and reserves its times.
 func (a *Archive) plan(ctx context.Context, key Key, readings []fill.Reading, imported bool) (add Addition, f fill.Filling, err error) {
+	if add, f, err = a.fit(ctx, key, readings, imported); err == nil {
+		a.fenceOff(add)
+	}
+	return add, f, err
+}
+
+// fit is plan without any effect.
+func (a *Archive) fit(ctx context.Context, key Key, readings []fill.Reading, imported bool) (add Addition, f fill.Filling, err error) {
 	times := make([]Point, len(readings))
 	for i := range readings {
 		times[i].Time = readings[i].Time
@@ -180,7 +207,6 @@ func (a *Archive) plan(ctx context.Context, key Key, readings []fill.Reading, im
 	f = fill.Filling{Stored: stored, Imported: imported}
 	add.Key = &key
 	add.Points, add.Through = f.Fill(f.Place(readings))
-	a.fenceOff(add)
 	return add, f, err
 }
 
