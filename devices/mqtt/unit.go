@@ -274,7 +274,7 @@ func (r *report) remember(b *birthMetric, u devices.Update, historical bool) {
 		r.result = r.message.refuse(err)
 		return
 	}
-	if u.Source = when.At; r.past == nil {
+	if u.Source = min(when.At, r.message.at); r.past == nil { // like the live value, which must stay the newest
 		r.past = map[*page][]devices.Reading{}
 	}
 	r.past[b.page] = append(r.past[b.page], devices.Reading{Update: u, Standing: devices.Superseded, Timed: true})

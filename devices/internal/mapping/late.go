@@ -10,7 +10,8 @@ import (
 )
 
 const (
-	// MaxSkew is how far a device's clock may be ahead. Such a reading gets the time of its arrival.
+	// MaxSkew is how far a device's clock may be ahead. Such a reading keeps its time, so that a
+	// repetition is recognized.
 	MaxSkew = time.Minute
 	// lateAfter is the age at which a reading that would never expire is too old to count as current.
 	lateAfter = 5 * time.Minute
@@ -33,13 +34,13 @@ type When struct {
 	Present bool
 }
 
-// Own returns w with a time that the sender has given. It refuses one in the future.
+// Own returns w with a time that the sender has given. It refuses one more than MaxSkew ahead.
 func (w When) Own(at, now model.Time) (When, error) {
 	if time.Duration(at-now) > MaxSkew {
 		return w, model.Errorf(model.KindInvalid, "the time %s is in the future: check the clocks of the device and the node, and the time zone",
 			at.Std().UTC().Format(time.RFC3339))
 	}
-	w.At, w.Timed = min(at, now), at <= now
+	w.At, w.Timed = at, true
 	return w, nil
 }
 
@@ -64,7 +65,8 @@ func (w When) Advance(to devices.Publisher, last *devices.Update, u devices.Upda
 	if newest == 0 && w.Timed && !w.Present {
 		newest = devices.Newest(to, u.Variable)
 	}
-	if w.At < newest && newest <= now { // newest is in the future if the node's clock was set back
+	// newest is in the future if the device's clock is ahead, or the node's was set back.
+	if w.At < newest && (newest <= now || w.Timed && time.Duration(newest-now) <= MaxSkew) {
 		r.Standing = devices.Superseded
 		return r
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/devices"
 	"banyan/devices/devicetest"
 	"banyan/model"
 )
@@ -38,6 +39,25 @@ func TestBacklogGoesToHistory(t *testing.T) {
 	const want = "100 good outdated 100m, 200 good superseded 200m, 20 good current 20m, 30 good superseded 30m, 25 good superseded 25m"
 	if got := r.History("t", now); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+func TestAReadingAheadOfTheClockKeepsItsTime(t *testing.T) {
+	in, now := devicetest.Profile(t, check, "kind: test\noptions: {time: $.at}\npoints:\n  t: {path: $.t}\n"), model.TimeOf(time.Now())
+	v, _ := NewView(in, base, "p", time.Hour)
+	r, last := devicetest.NewRecorder(v.Shape()), devices.Update{}
+	for _, c := range []struct {
+		ahead time.Duration
+		want  devices.Standing
+	}{{40 * time.Second, devices.Current}, {20 * time.Second, devices.Superseded}, {-time.Second, devices.Superseded}, {40 * time.Second, devices.Current}} {
+		at := now + model.Time(c.ahead)
+		when, err := When{}.Own(at, now)
+		if got := when.Advance(r, &last, devices.Update{}, time.Hour, now); err != nil || !got.Timed || got.Source != at || got.Standing != c.want {
+			t.Errorf("%s ahead: got %+v, %v", c.ahead, got, err)
+		}
+	}
+	if got := (When{At: now}).Advance(r, &last, devices.Update{}, time.Hour, now); got.Standing != devices.Current {
+		t.Errorf("a reading without a time is %v", got.Standing)
 	}
 }
 

@@ -107,6 +107,7 @@ type series struct {
 
 	taken uint64 // Take has dealt with its samples before this position of the ring
 	fence int64  // late readings may still change it up to this time, so nothing is appended before
+	ahead int64  // see clock
 
 	journaled int32     // how much of the buffer is in the journal
 	base      int32     // where the code and the value of the buffer's last point begin; 0 if it cannot be repeated

@@ -20,6 +20,18 @@ type claimed struct {
 	lead     int64        // how far its series is ahead of the clock
 }
 
+// maxAhead is how far a series can be ahead of the clock: by a sender's clock, and by a burst.
+const maxAhead = 60_000 + 2*maxLead
+
+// clock returns the present for a series. It stands still at a point that is ahead of the node's
+// clock, so that what happens next is stored after that point.
+func (s *series) clock(now int64) int64 {
+	if s.ahead > now && s.ahead-now <= maxAhead {
+		return s.ahead
+	}
+	return now
+}
+
 // claim takes a reading over from the recorder, which will find it in the ring before head. One that
 // continues its series goes straight into the buffer. mu is held.
 func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimed, err error) {
@@ -40,7 +52,10 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimed, err erro
 	if len(p.Text) > MaxText {
 		p = Point{Time: p.Time, Code: GapTooLong}
 	}
-	if r.Current {
+	if r.Timed && p.Time > s.clock(now) {
+		s.ahead = p.Time
+	}
+	if now = s.clock(now); r.Current {
 		c = a.claimCurrent(s, rule, r, p, head, now)
 		c.late.Hold = hold
 		return c, nil
@@ -79,10 +94,12 @@ func (a *Archive) claimCurrent(s *series, rule *Rule, r *Reading, p Point, head 
 	}
 	// The first reading of a backlog may show that nothing was missed since the last mark of silence.
 	backlog := r.Timed && s.last.Silent() && p.Time < now-2*maxLead
+	// A burst of the previous run may have used this millisecond, which only the journal can tell.
+	contested := !a.recovered && (a.recorder.started == 0 || now < a.recorder.started+2*maxLead)
 	switch {
 	case p.Time > end && rule.thins(s, p):
 		return c
-	case p.Time > end && !backlog:
+	case p.Time > end && !backlog && !contested:
 		a.buffer(s, p)
 		a.status.Samples++
 		c.lead = p.Time - now

@@ -173,6 +173,7 @@ func pointAt(run *tree.Run, i int) Point {
 // Otherwise it is the time of publication, as for a failure, which repeats the old source time.
 func (r *recorder) record(s *series, p Point, source model.Time, published int64) {
 	r.credit -= skippedCost
+	published = s.clock(published)
 	newest := s.last
 	if s.withheld.Time != 0 {
 		newest = s.withheld

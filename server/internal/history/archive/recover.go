@@ -48,8 +48,13 @@ func (a *Archive) recoverFrom(ctx context.Context, db *disk.DB, continues bool) 
 	}
 	var open []openEnd
 	var text string
-	var last int64
-	err = disk.EachRow(ctx, db.SQL, "SELECT key, last FROM series WHERE open", nil, []any{&text, &last}, func() error {
+	var last Point
+	var sampled bool
+	const ends = "SELECT key, last, open FROM series WHERE open OR last >= ?"
+	err = disk.EachRow(ctx, db.SQL, ends, []any{a.now()}, []any{&text, &last.Time, &sampled}, func() error {
+		if last.Code = 0; !sampled {
+			last.Code = GapStopped
+		}
 		key, err := locator.Parse(text)
 		if err == nil && key.Via == "" { // an appended series ends by itself
 			open = append(open, openEnd{key, last})
@@ -62,10 +67,10 @@ func (a *Archive) recoverFrom(ctx context.Context, db *disk.DB, continues bool) 
 	return err
 }
 
-// openEnd is a stored series whose newest point is a sample.
+// openEnd is a stored series whose newest point is a sample, or is ahead of the clock.
 type openEnd struct {
 	key  Key
-	last int64
+	last Point // without its value
 }
 
 // restore makes a series of what the journal has. Its pulse has only an ID so far.
@@ -110,14 +115,19 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 			a.enter(s)
 			found = append(found, s)
 		}
-		if end.last > s.last.Time {
-			s.last = Point{Time: end.last}
+		if end.last.Time > s.last.Time {
+			s.last = end.last
 		}
 	}
+	now := a.now()
 	for _, s := range found {
 		sampled := s.last.Time != 0 && !s.last.IsGap()
 		if sampled && !continues {
-			a.buffer(s, Point{Time: max(alive, s.last.Time+1), Code: GapStopped})
+			s.last = Point{Time: max(alive, s.last.Time+1), Code: GapStopped}
+			a.buffer(s, s.last)
+		}
+		if s.last.Time >= now && s.last.Time-now < maxAhead { // the restart took less time than it was ahead
+			s.fence, s.ahead = s.last.Time, s.last.Time+1
 		}
 		if s.last, s.reserved = (Point{}), s.reserved || sampled; s.reserved {
 			a.reserved++
@@ -127,6 +137,7 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 		if old := a.inMemory(s.key); old != nil && !s.displaced && early[old.slot()] != old {
 			s.buffer, s.journaled, s.number = append(old.buffer, s.buffer...), old.journaled, old.number
 			s.pulse, s.runsFrom, s.through = old.pulse, old.runsFrom, max(s.through, old.through)
+			s.fence, s.ahead = max(s.fence, old.fence), max(s.ahead, old.ahead)
 			if s.reserved = old.reserved && s.bindings == 0; old.reserved && !s.reserved {
 				a.reserved--
 			}
