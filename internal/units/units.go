@@ -97,6 +97,9 @@ func Convert(value float64, from, to string) (converted float64, ok bool) {
 	return (value*a.scale + (a.offset - b.offset)) / b.scale, true
 }
 
+// Known reports whether a text is a unit that can be converted.
+func Known(unit string) bool { return table()[unit].quantity != "" }
+
 // Compatible reports whether values can be converted between two units.
 func Compatible(a, b string) bool {
 	_, ok := Convert(0, a, b)

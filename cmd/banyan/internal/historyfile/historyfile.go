@@ -69,6 +69,8 @@ type reader struct {
 
 	// The indexes of columns, or -1. A clock and an offset complete the column of times.
 	time, clock, offset, value, quality, unit, tag int
+
+	flags []int // the columns that stand in for one of qualities
 }
 
 func refuse(format string, args ...any) error {

@@ -16,14 +16,17 @@ import (
 // The usual names of columns, as fold returns them.
 var (
 	timeNames = strings.Fields(`time timestamp datetime date dateandtime ts tstamp sourcetimestamp sourcetime eventtime localtime timeutc utc timestamputc
+		clock timestring lastchanged
 		zeit zeitstempel zeitpunkt datum uhrzeit datumzeit datumuhrzeit heure horodatage dateheure fecha hora fechahora ora dataora tijd tijdstip czas tid дата время 日時 日付 時刻 时间 日期`)
 	offsetNames  = strings.Fields(`timezone tz utcoffset zeitzone`)
-	valueNames   = strings.Fields(`value val reading wert messwert valeur valor valore waarde wartość värde значение 値 值`)
-	qualityNames = strings.Fields(`quality opcquality qualitycode qualität qualité calidad qualità kwaliteit качество`)
+	valueNames   = strings.Fields(`value val varvalue reading wert messwert valeur valor valore waarde wartość värde значение 値 值`)
+	qualityNames = strings.Fields(`quality opcquality qualitycode dataintegrity qualität qualité calidad qualità kwaliteit качество`)
 	statusNames  = strings.Fields(`status statuscode`)
 	unitNames    = strings.Fields(`unit units uom engunits einheit unité unidad`)
 	tagNames     = strings.Fields(`tag tagname tagid tagindex tagpath name point pointname pointid item itemid itemname nodeid variable varname signal sensor
-		sensorid metric channel series parameter measurement field path device deviceid meter meterid datapoint datenpunkt messstelle zähler kanal`)
+		sensorid entityid metric channel series parameter measurement field path device deviceid meter meterid datapoint datenpunkt messstelle zähler kanal`)
+
+	totalNames = strings.Fields(`total totals grandtotal sum summe gesamt somme totale totaal итого 合計 合计`)
 
 	bracketed = regexp.MustCompile(`\s*[(\[]([^()\[\]]*)[)\]]\s*$`)
 )
@@ -75,6 +78,10 @@ func (r *reader) open(source []byte) error {
 			return refuse("line %d has %d fields, the header %d", row[0].Line, len(row), len(r.table.Header))
 		}
 	}
+	if last := r.rows[len(r.rows)-1]; len(r.rows) > 1 && slices.Contains(totalNames, fold(last[0].Text)) && isTime(r.rows[len(r.rows)-2][0].Text) {
+		r.note(fmt.Sprintf("Line %d is a total, and is left out.", last[0].Line))
+		r.rows = r.rows[:len(r.rows)-1]
+	}
 	isData := func(c model.Cell) bool { return c.Text != "" && unicode.IsDigit(rune(c.Text[0])) || isTime(c.Text) }
 	if len(r.rows) > 1 && !slices.ContainsFunc(r.rows[0], isData) {
 		r.note(fmt.Sprintf("Line %d has the units.", r.rows[0][0].Line))
@@ -90,7 +97,7 @@ func (r *reader) open(source []byte) error {
 // where returns the columns that have no role yet and pass a test.
 func (r *reader) where(test func(column int) bool) (found []int) {
 	for i := range r.table.Header {
-		if !slices.Contains([]int{r.time, r.clock, r.offset, r.value, r.quality, r.unit, r.tag}, i) && test(i) {
+		if !slices.Contains([]int{r.time, r.clock, r.offset, r.value, r.quality, r.unit, r.tag}, i) && !slices.Contains(r.flags, i) && test(i) {
 			found = append(found, i)
 		}
 	}
@@ -212,13 +219,15 @@ func (r *reader) findValues() (err error) {
 			return err
 		}
 	} else {
-		for _, found := range [][]int{others, r.named([]string{fold(r.Variable)}), r.named(valueNames), r.table.Find("value")} {
+		for _, found := range [][]int{others, r.stateOfEntity(), r.named([]string{fold(r.Variable)}), r.named(valueNames), r.table.Find("value")} {
 			if len(found) == 1 {
 				r.value = found[0]
 			}
 		}
 	}
-	if r.value < 0 || r.value == r.time {
+	if r.value < 0 && len(others) == 0 {
+		return refuseRow(r.table.Header, "the file has no column with values: name one with --column")
+	} else if r.value < 0 || r.value == r.time {
 		return refuseRow(r.table.Header, "it is unclear which column has the values of %s: choose one of %s with --column", r.Variable, r.names(others))
 	}
 	times := r.name(r.time)
@@ -230,6 +239,14 @@ func (r *reader) findValues() (err error) {
 		r.unit = units[0]
 	}
 	return r.findQuality()
+}
+
+// stateOfEntity returns the column of values in an export of Home Assistant.
+func (r *reader) stateOfEntity() []int {
+	if r.table.Find("entity_id") == nil {
+		return nil
+	}
+	return r.table.Find("state")
 }
 
 // companions returns the columns with one of the names that belong to the values: those named after
@@ -270,7 +287,7 @@ func (r *reader) distinct(column int) (texts []string, second []model.Cell) {
 
 // isWide reports whether the column of values is named after its variable, as it is among several.
 func (r *reader) isWide() bool {
-	return !slices.Contains(valueNames, fold(r.table.Header[r.value].Text))
+	return !slices.Contains(valueNames, fold(r.table.Header[r.value].Text)) && !slices.Contains(r.stateOfEntity(), r.value)
 }
 
 // tagColumns returns the columns that may say which variable a row is of: by their name, or beside

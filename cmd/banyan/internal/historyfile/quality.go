@@ -1,6 +1,7 @@
 package historyfile
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -78,8 +79,23 @@ func (r *reader) findQuality() (err error) {
 	} else if len(found) == 1 {
 		r.quality = found[0]
 		r.note("Qualities are from " + r.name(r.quality) + ".")
+	} else if r.flags = r.companions([]string{"questionable", "validity"}); len(r.flags) > 0 {
+		r.note("Qualities are from " + r.names(r.flags) + ".")
 	}
 	return nil
+}
+
+// flagged returns the quality that the PI System and WinCC state in columns of their own.
+func (r *reader) flagged(row []model.Cell) (level string) {
+	for _, i := range r.flags {
+		switch fold(r.table.Header[i].Text) + "=" + strings.ToLower(row[i].Text) {
+		case "questionable=true", "questionable=1":
+			level = cmp.Or(level, uncertain)
+		case "validity=0":
+			level = bad
+		}
+	}
+	return level
 }
 
 // chooseCodes finds out from all rows, those of other variables too, which standard the codes follow.
@@ -99,7 +115,7 @@ func (r *reader) chooseCodes() error {
 
 func (r *reader) readQuality(row []model.Cell) (level, reason string, err error) {
 	if r.quality < 0 || row[r.quality].Text == "" {
-		return "", "", nil
+		return r.flagged(row), "", nil
 	}
 	text := row[r.quality].Text
 	code, isCode := qualityCode(text)

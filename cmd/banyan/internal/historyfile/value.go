@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"banyan/internal/units"
 	"banyan/model"
@@ -18,7 +19,7 @@ const maxText = 1024
 
 // What spreadsheets and historians write in the place of a number, in lower case.
 var (
-	noValues  = []string{"-", "--", "---", "–", "n/a", "na", "nan", "#n/a", "#nv", "null", "(null)", `\n`, "no data", "pt created"}
+	noValues  = []string{"-", "--", "---", "–", "n/a", "na", "nan", "#n/a", "#nv", "null", "(null)", `\n`, "no data", "pt created", "unavailable", "unknown"}
 	badValues = []string{"#div/0!", "#value!", "#wert!", "#ref!", "#num!", "bad", "bad input", "i/o timeout", "comm fail", "shutdown", "scan off", "intf shut", "calc failed", "out of serv", "not connect"}
 )
 
@@ -65,8 +66,13 @@ func (r *reader) convert(row []model.Cell, value model.Value) (model.Value, erro
 		unit = strings.Trim(r.unitRow[r.value].Text, "[]()")
 	} else if m := bracketed.FindStringSubmatch(r.table.Header[r.value].Text); unit == "" && m != nil {
 		unit = m[1]
+	} else if unit == "" {
+		var certain bool
+		if unit, certain = unitInName(r.table.Header[r.value].Text, r.Variable, r.VariableUnit); unit != "" && !certain {
+			return value, refuseRow(row, "the column %s may be in %s, and the variable is in %s: give the unit of the numbers with --unit", r.name(r.value), unit, r.VariableUnit)
+		}
 	}
-	if unit == "" || r.VariableUnit == "" || unit == r.VariableUnit {
+	if unit == "" || unit == "-" || r.VariableUnit == "" || unit == r.VariableUnit {
 		return value, nil
 	}
 	n, ok := units.Convert(value.Float64()+float64(value.Int64()), unit, r.VariableUnit)
@@ -80,4 +86,26 @@ func (r *reader) convert(row []model.Cell, value model.Value) (model.Value, erro
 		return value, refuseRow(row, "%s %s is not a whole number of %s that can be stored exactly", value, unit, r.VariableUnit)
 	}
 	return model.Int64(int64(math.Round(n))), nil
+}
+
+// unitInName returns the unit that ends the name of a column, as in "Energy_Wh" or "Energie in MWh", if
+// it is not the variable's. It is not certain if it may be a word, as in "Phase W" or "Level min".
+func unitInName(name, variable, own string) (unit string, certain bool) {
+	before := strings.LastIndexAny(name, " _,/")
+	if slash := strings.LastIndexAny(name, " _,"); units.Known(name[slash+1:]) { // such as m³/h
+		before = slash
+	}
+	if unit = name[before+1:]; !units.Known(unit) {
+		unit = map[string]string{"wh": "Wh", "kwh": "kWh", "mwh": "MWh", "kw": "kW"}[strings.ToLower(unit)]
+	}
+	if own == "" || unit == "" || fold(name) == fold(variable) {
+		return "", false
+	} else if same, _ := units.Convert(1, unit, own); same == 1 {
+		return "", false
+	}
+	word := utf8.RuneCountInString(unit) == 1 || unit == "min" || unit == "in"
+	if word && !units.Compatible(unit, own) {
+		return "", false
+	}
+	return unit, !word || strings.HasSuffix(name[:before+1], " in ")
 }
