@@ -19,6 +19,7 @@ var doubtTexts = [][2]string{
 	{"reset", "The counter was reset, and counts from 0 again"},
 	{"dip", "Readings that were too low were ignored"}, {"spike", "Readings that were too high were ignored"},
 	{"jump", "The reading jumped; if the meter was replaced, record a meter change"},
+	{"falling", "The value keeps falling, so it is no counter, and the amount is the end reading less the start reading"},
 }
 
 var readingColumns = []document.Column{words("start time"), number("start reading", ""), words("end time"), number("end reading", "")}
@@ -91,7 +92,7 @@ func (r *run) listUsage(all []*series, usage [][]tally.Usage) *document.Table {
 	doubts := map[string][]string{}
 	var removed []string
 	for i, s := range all {
-		var total tally.Usage
+		total, steps := tally.Sum(usage[i]), tally.Usage{}
 		name := s.address().String()
 		for j, u := range usage[i] {
 			cells := []any{name, s.owner.Name, r.steps[j].Name(r.step), amount(&u), s.Unit, u.Status()}
@@ -99,12 +100,12 @@ func (r *run) listUsage(all []*series, usage [][]tally.Usage) *document.Table {
 				cells = append(cells, readingCells(&u)...)
 			}
 			each.Add(u.Status() != tally.Complete, cells...)
-			total.Add(u)
+			steps.Add(u)
 		}
 		flagged, who, what := total.Status() != tally.Complete, []any{name, s.owner.Name}, []any{amount(&total), s.Unit, total.Status()}
 		perCounter.Add(flagged, slices.Concat(who, what)...)
 		readings.Add(flagged, slices.Concat(who, readingCells(&total), what)...)
-		for status := range strings.SplitSeq(total.Status(), ", ") {
+		for status := range strings.SplitSeq(steps.Status(), ", ") {
 			doubts[status] = append(doubts[status], name)
 		}
 		if !s.removed.IsZero() {
@@ -128,20 +129,26 @@ func (r *run) totals(all []*series, usage [][]tally.Usage) *document.Table {
 	for _, s := range all {
 		names = append(names, s.Unit)
 	}
-	common, perUnit := units.Common(names...), map[string][]tally.Usage{}
+	common, perUnit, wholes := units.Common(names...), map[string][]tally.Usage{}, map[string]*tally.Usage{}
 	for i, s := range all {
 		unit := common[s.Unit]
 		if perUnit[unit] == nil {
-			perUnit[unit] = make([]tally.Usage, len(r.steps))
+			perUnit[unit], wholes[unit] = make([]tally.Usage, len(r.steps)), &tally.Usage{}
 		}
+		whole := tally.Sum(usage[i])
+		whole.Amount, _ = units.Convert(whole.Amount, s.Unit, unit) // Common has chosen one that fits
+		wholes[unit].Add(whole)
 		for j, u := range usage[i] {
-			u.Amount, _ = units.Convert(u.Amount, s.Unit, unit) // Common has chosen one that fits
+			u.Amount, _ = units.Convert(u.Amount, s.Unit, unit)
 			perUnit[unit][j].Add(u)
 		}
 	}
 	t := &document.Table{Title: "Totals by period", Rows: []document.Row{}, Columns: []document.Column{words("period"), bar("consumption", ""), words("unit"), words("status")}}
 	for _, unit := range slices.Sorted(maps.Keys(perUnit)) {
-		var total tally.Usage
+		total := wholes[unit]
+		if r.lacksSeries {
+			total.Doubts |= tally.Partial
+		}
 		for j, u := range perUnit[unit] {
 			if u.Length == 0 {
 				continue // all its counters had been removed
@@ -150,7 +157,6 @@ func (r *run) totals(all []*series, usage [][]tally.Usage) *document.Table {
 				u.Doubts |= tally.Partial
 			}
 			t.Add(u.Status() != tally.Complete, r.steps[j].Name(r.step), amount(&u), unit, u.Status())
-			total.Add(u)
 		}
 		if label := "Total"; total.Covered != 0 {
 			if total.Status() != tally.Complete {

@@ -17,26 +17,85 @@ const (
 	// fast and dipShare of the reading, or jumpSize times as fast and among wrong readings.
 	jumpSize, jumpSpeed, leftOutSpeed = 30, 3, 100
 	maxJumps, minRises                = 3, 5
+	// A counter is steady if it has steadyRises, and none is jumpSpeed times as fast as a usual one. Of
+	// such a counter, a rise is a jump already if it is jumpSpeed times as large and as fast.
+	steadyRises = 200
+	// A variable is no counter if minFalls of its changes, and one in fallShare, are falls after a fall.
+	minFalls, fallShare = 20, 10
 	// changeSlack is how far the recorded time of a meter change may be from where the readings show it.
 	changeSlack = 24 * time.Hour
 )
 
 // clean removes wrong readings, adds those of recorded changes, and sets the offsets and doubts.
-func clean(all []reading, changes []Change, rollover float64) (cleaned []reading) {
+func clean(all []reading, changes []Change, rollover float64) []reading {
 	c := cleaner{pace: paceOf(all), rollover: rollover, budget: searchBudget}
 	if len(changes) == 0 { // across a change, the readings of one meter could pass for wrong ones of the other
 		all = c.dropExcursions(c.dropStrays(all), false)
 		c.pace = paceOf(all) // which they have distorted
 	}
-	for _, meter := range split(all, changes) {
+	return joined(c.dropUnread(all), changes, func(meter []reading) []reading {
 		meter = c.dropExcursions(c.dropExcursions(c.dropStrays(meter), false), true)
-		if n := len(cleaned); n > 0 {
-			meter[0].offset = cleaned[n-1].value + cleaned[n-1].offset - meter[0].value
-		}
 		c.bridge(meter)
-		cleaned = append(cleaned, meter...)
+		return meter
+	})
+}
+
+// joined prepares the readings of each meter alone, and lets each count on from the one before.
+func joined(all []reading, changes []Change, prepare func([]reading) []reading) (whole []reading) {
+	for _, meter := range split(all, changes) {
+		meter = prepare(meter)
+		if n := len(whole); n > 0 {
+			offset := whole[n-1].value + whole[n-1].offset - meter[0].value
+			for i := range meter {
+				meter[i].offset += offset
+			}
+		}
+		whole = append(whole, meter...)
 	}
-	return cleaned
+	return whole
+}
+
+// keepsFalling tells a net meter, a level or a power from a counter, whose falls are single events.
+func keepsFalling(all []reading) bool {
+	changes, falls, fell := 0, 0, false
+	for i := 1; i < len(all); i++ {
+		if all[i].value == all[i-1].value {
+			continue
+		}
+		falling := all[i].value < all[i-1].value
+		if changes++; falling && fell {
+			falls++
+		}
+		fell = falling
+	}
+	return falls >= minFalls && falls*fallShare >= changes
+}
+
+// dropUnread removes the zeros that a gateway reports until it has first read its meter. A few are
+// left to count as a jump.
+func (c *cleaner) dropUnread(all []reading) []reading {
+	first := slices.IndexFunc(all, func(r reading) bool { return r.value != 0 })
+	if first < 1 || brief(all[:first]) {
+		return all
+	}
+	if _, jumped := c.jumps(all)[first]; !jumped || rate(all[first-1], all[first]) <= leftOutSpeed*c.rate {
+		return all
+	}
+	return all[first:]
+}
+
+// setBack reports whether a counter fell once, by more than a usual rise, and counted on from there.
+// After rounding or a wrong reading it is back at once.
+func (c *cleaner) setBack(top reading, rest []reading) bool {
+	rises := 0
+	for i := 1; i < len(rest) && rest[i].value < top.value && c.budget > 0; i++ {
+		if c.budget--; rest[i].value < rest[i-1].value {
+			return false
+		} else if rest[i].value > rest[i-1].value {
+			rises++
+		}
+	}
+	return c.known && !top.rough && rises >= 2 && top.value-rest[0].value > c.rise
 }
 
 // split returns the readings of each meter, with the recorded ones at its ends.
@@ -98,7 +157,7 @@ func (c *cleaner) bridge(all []reading) {
 		case jumped:
 			b.doubts |= Jump
 		case fall <= 0:
-		case fall <= math.Abs(a.value)*dipShare && !c.implausible(fall, max(elapsed, time.Hour)):
+		case fall <= math.Abs(a.value)*dipShare && !c.implausible(fall, max(elapsed, time.Hour)) && !c.setBack(a, all[i:]):
 			b.value, b.rough, b.doubts = a.value, true, b.doubts|Dip // it counts again once it is back
 		case wraps && c.known && wrapped > max(jumpSize*c.rise, jumpSpeed*c.rate*elapsed.Seconds()):
 			count(wrapped, Jump)
@@ -149,10 +208,13 @@ func (c *cleaner) jumps(all []reading) map[int]bool {
 	slices.SortFunc(rises, func(a, b rise) int { return cmp.Compare(b.fast, a.fast) })
 	found := map[int]bool{}
 	for n := 1; n <= min(maxJumps, len(rises)-minRises); n++ {
-		peak := rises[n].fast
+		peak, least := rises[n].fast, jumpSize*c.rise
+		if len(rises) >= steadyRises && peak <= jumpSpeed*c.rate {
+			least = jumpSpeed * c.rise
+		}
 		for _, r := range rises[:n] {
 			previous := all[r.index-1].value
-			if size := all[r.index].value - previous; r.slow > jumpSpeed*peak && size > jumpSize*c.rise {
+			if size := all[r.index].value - previous; r.slow > jumpSpeed*peak && size > least {
 				amidWrong := all[r.index].doubts&(Dip|Spike) != 0
 				found[r.index] = amidWrong && r.slow > jumpSize*peak || r.slow > leftOutSpeed*peak && size >= math.Abs(previous)*dipShare
 			}

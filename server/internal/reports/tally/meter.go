@@ -107,7 +107,12 @@ func (m *Meter) redundant(a, b, c reading) bool {
 
 // Usage returns the consumption of each step. Call Gap first, at the time where the data ends.
 func (m *Meter) Usage() []Usage {
-	c := curve{readings: clean(slices.Clone(m.readings), m.Changes, m.Rollover)}
+	c := curve{falling: m.Rollover == 0 && keepsFalling(m.readings)}
+	if c.falling {
+		c.readings = joined(slices.Clone(m.readings), m.Changes, func(meter []reading) []reading { return meter })
+	} else {
+		c.readings = clean(slices.Clone(m.readings), m.Changes, m.Rollover)
+	}
 	for _, step := range m.Steps {
 		c.near = max(c.near, min(step.Length()/nearShare, maxNear))
 	}
@@ -126,6 +131,7 @@ func (m *Meter) Usage() []Usage {
 type curve struct {
 	readings        []reading
 	near, heldUntil time.Duration
+	falling         bool // they are no counter's, and were not cleaned
 }
 
 // position is the state of a counter at the start or end of a step.
@@ -178,9 +184,13 @@ func (c *curve) usage(step Period) Usage {
 		u.Doubts |= Estimated
 	}
 	for _, r := range c.readings[start.before+1 : end.after+1] {
-		u.Doubts |= r.doubts
+		u.Doubts, u.guessed = u.Doubts|r.doubts, u.guessed || r.doubts&Estimated != 0
 	}
-	u.Amount = max(0, end.value-start.value+(end.offset-start.offset))
+	if u.Amount = rounded(end.value-start.value+(end.offset-start.offset), start.value, end.value); c.falling {
+		u.Doubts |= Falling
+	} else {
+		u.Amount = max(0, u.Amount)
+	}
 	if next := start.before + 1; next < len(c.readings) && c.readings[next].at == start.at && !start.rough {
 		start.reading = c.readings[next] // the step begins with a new meter
 	}

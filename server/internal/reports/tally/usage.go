@@ -1,6 +1,7 @@
 package tally
 
 import (
+	"math"
 	"strings"
 	"time"
 )
@@ -16,9 +17,10 @@ const (
 	Dip                          // readings that were too low were ignored
 	Spike                        // readings that were too high were ignored
 	Jump                         // the reading jumped and stayed there, as after a meter change
+	Falling                      // it is no counter, and the amount is the difference of its readings
 )
 
-var doubtWords = []string{"partial", "estimated", "reset", "dip", "spike", "jump"}
+var doubtWords = []string{"partial", "estimated", "reset", "dip", "spike", "jump", "falling"}
 
 // Complete is the status of an exact amount.
 const Complete = "complete"
@@ -32,6 +34,36 @@ type Usage struct {
 	// Covered is the time that the amount accounts for, of Length. In a sum over many meters they may
 	// overflow, and only tell whether there is any data.
 	Covered, Length time.Duration
+
+	guessed bool // it is Estimated for another reason than its start or its end
+}
+
+// Sum is the consumption of one meter in consecutive steps. What was interpolated between two of them
+// does not change it, so that leaves it exact.
+func Sum(steps []Usage) (total Usage) {
+	for _, u := range steps {
+		total.Add(u)
+	}
+	if !total.guessed && !total.Start.At.IsZero() && !total.End.At.IsZero() {
+		total.Doubts &^= Estimated
+	}
+	total.Amount = rounded(total.Amount, total.Start.Value, total.End.Value)
+	return total
+}
+
+// rounded drops the digits of an amount that come only from subtracting binary fractions.
+func rounded(amount float64, readings ...float64) float64 {
+	const digits = 14
+	size := math.Abs(amount)
+	for _, r := range readings {
+		size = max(size, math.Abs(r))
+	}
+	decimals := digits - math.Ceil(math.Log10(size))
+	if decimals <= 0 || decimals > 22 { // beyond that, powers of ten are not exact
+		return amount
+	}
+	scale := math.Pow10(int(decimals))
+	return math.Round(amount*scale) / scale
 }
 
 // Add includes the next step, or another meter.
@@ -43,7 +75,7 @@ func (u *Usage) Add(other Usage) {
 		u.End = other.End
 	}
 	u.Amount, u.Covered, u.Length = u.Amount+other.Amount, u.Covered+other.Covered, u.Length+other.Length
-	u.Doubts |= other.Doubts
+	u.Doubts, u.guessed = u.Doubts|other.Doubts, u.guessed || other.guessed
 }
 
 // Status is "complete", or says why the amount is not exact.
