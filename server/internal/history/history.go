@@ -53,6 +53,7 @@ type History struct {
 	archive *archive.Archive
 	serving sync.Map // for each link by name, a channel with an element for each request being served
 	removed removedLists
+	former  formerContexts
 
 	configured  map[model.ContextID]tree.Context // all that is directly below /history; only observe uses it
 	copies      atomic.Pointer[copyRules]
@@ -70,6 +71,9 @@ type History struct {
 func New(cfg Config) *History {
 	h := &History{cfg: cfg, configured: map[model.ContextID]tree.Context{}, jobsChanged: make(chan struct{}, 1)}
 	h.limitsChanged = make(chan struct{}, 1)
+	h.former = formerContexts{
+		present: map[model.ContextID]described{}, changed: make(chan struct{}, 1), known: map[string]formerContext{}, unsaved: map[string]bool{},
+	}
 	h.forecast.Store(&plan.Forecast{})
 	settings, rules := settingsOf(nil)
 	h.copies.Store(&rules)
@@ -104,7 +108,7 @@ func (h *History) Module() controller.Module {
 		Observe: h.observe,
 		Tasks: []controller.Task{
 			{Name: "history", Run: h.runArchive}, {Name: "history-jobs", Run: h.runJobs}, {Name: "history-recent", Run: h.recent.Run},
-			{Name: "history-status", Run: h.runStatus}, {Name: "history-forecast", Run: h.runForecasts},
+			{Name: "history-status", Run: h.runStatus}, {Name: "history-forecast", Run: h.runForecasts}, {Name: "history-removed", Run: h.runFormer},
 		},
 		Metrics: append(h.metrics(), h.storageMetrics()...),
 		Checks:  h.checks,
@@ -123,6 +127,7 @@ func (h *History) Module() controller.Module {
 }
 
 func (h *History) observe(changed []tree.Context, removed []tree.Tombstone) {
+	h.noteFormer(changed, removed)
 	reconfigure := false
 	for _, gone := range removed {
 		if _, was := h.configured[gone.ID]; was {

@@ -40,6 +40,7 @@ func (h *History) askRemoved(ctx context.Context, point router.MountPoint, below
 			}
 			if q.After = wire.GetAddress(); !slices.ContainsFunc(route, func(hop tree.Hop) bool { return hop.Node == h.cfg.ID }) {
 				found = appendRemoved(found, e, route)
+				takeDescription(found[len(found)-1].Context, wire)
 			}
 		}
 		if partial = partial || answer.GetRemoved().GetPartial(); !answer.GetRemoved().GetMore() {
@@ -98,5 +99,6 @@ func (h *History) serveRemoved(ctx context.Context, who access.Principal, root m
 		}
 		answer.Series = append(answer.Series, wire)
 	}
+	addDescriptions(answer, found)
 	return &linkv1.HistoryResponse{Revision: linkRevision, Removed: answer}, nil
 }

@@ -39,7 +39,7 @@ const (
 
 // Removed is the series of a variable that no longer exists. Times are Unix milliseconds.
 type Removed struct {
-	Context     *tree.Context   // has only ID, Path, Route and the kind of its schema
+	Context     *tree.Context   // has only ID, Path, Route, Label, its tags and the kind of its schema
 	Variable    *model.Variable // has only Name, Type and Unit
 	From, Until int64
 }
@@ -283,7 +283,7 @@ func (h *History) ownRemoved(ctx context.Context, paths []model.Path) (found []R
 			}
 		}
 	}
-	return found, nil
+	return found, h.describeRemoved(ctx, found)
 }
 
 // appendRemoved adds a series, which shares its context with the one before if it can.

@@ -235,9 +235,9 @@ func (e *Engine) find(who access.Principal, limit int, selectors ...[]*labels.Ma
 	return found.list, nil
 }
 
-// eachRemoved visits the removed variables that match and have history in a time. They have only
-// the tags that their paths inherit now. doubtful is set for one that lacks a tag which it needs to
-// match, because it may have had that tag itself.
+// eachRemoved visits the removed variables that match and have history in a time. They have the
+// tags of their own contexts, and those that their paths inherit now. doubtful is set for one that lacks
+// a tag which it needs to match, because it may have had that from a context that was removed too.
 func (e *Engine) eachRemoved(ctx context.Context, who access.Principal, matchers []*labels.Matcher, from, until int64, visit func(v *variable, doubtful bool)) error {
 	s, below := selectorOf(matchers), model.Root
 	if text, one := only(s.path); one {
@@ -252,7 +252,7 @@ func (e *Engine) eachRemoved(ctx context.Context, who access.Principal, matchers
 	for i, r := range removed {
 		if v.Variable = r.Variable; i == 0 || r.Context != removed[i-1].Context {
 			v.origin = new(e.originOf(r.Context))
-			v.tags = reader.At(v.path)
+			v.tags = reader.OfRemoved(r.Context)
 		}
 		refuted := slices.ContainsFunc(s.tags, func(m *labels.Matcher) bool { return v.tags[m.Name] != "" && !m.Matches(v.tags[m.Name]) })
 		if v.matches(s.context) && !refuted {

@@ -2,6 +2,7 @@ package reports
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/history"
 	"banyan/server/internal/reports/document"
 	"banyan/server/internal/reports/tally"
 	"banyan/tree"
@@ -18,7 +20,7 @@ import (
 var pathColumns = []string{"path", "counter", "about", "definition", "parent"}
 
 // present adds to the tables what people need: labels, marks, charts and the logo.
-func (r *run) present() {
+func (r *run) present(ctx context.Context) {
 	var texts []string
 	for _, t := range r.doc.Tables {
 		markInexact(r.kind, t)
@@ -31,13 +33,42 @@ func (r *run) present() {
 			}
 		}
 	}
-	r.label(append(texts, document.PathsIn(strings.Join(slices.Concat(r.doc.Warnings, r.doc.Notes), " "))...))
+	removed := r.removedAmong(ctx, texts)
+	r.label(append(texts, document.PathsIn(strings.Join(slices.Concat(r.doc.Warnings, r.doc.Notes), " "))...), removed)
 	r.doc.Charts = chartsOf(r.kind, r.doc.Tables)
 	r.addLogo()
 }
 
+// removedAmong returns the labelled contexts that were at or above some paths and addresses, if the
+// user could see them. Without one, its path will do.
+func (r *run) removedAmong(ctx context.Context, texts []string) map[model.Path]tree.Context {
+	wanted, found := map[model.Path]bool{}, map[model.Path]tree.Context{}
+	for _, text := range texts {
+		path, _, _ := strings.Cut(text, ":")
+		for at, err := model.ParsePath(path); err == nil && !at.IsRoot(); at = at.Parent() {
+			if _, there := r.cfg.Tree.Lookup(at); there {
+				break
+			}
+			wanted[at] = true
+		}
+	}
+	if len(wanted) == 0 {
+		return nil
+	}
+	list, _, _ := r.cfg.History.RemovedWhere(ctx, r.who, model.Root, func(gone *history.Removed) bool { return gone.Context.Label != "" && wanted[gone.Context.Path] })
+	for _, gone := range list {
+		c, known := found[gone.Context.Path]
+		if !known {
+			c = *gone.Context
+			c.Schema = &model.Schema{Kind: c.Schema.Kind}
+		}
+		c.Schema.Variables, found[c.Path] = append(c.Schema.Variables, *gone.Variable), c
+	}
+	return found
+}
+
 // label finds the labels of paths and addresses. A variable is named too, if there are several.
-func (r *run) label(texts []string) {
+func (r *run) label(texts []string, removed map[model.Path]tree.Context) {
 	addresses, variables := map[string]model.Address{}, map[string]bool{}
 	for _, text := range texts {
 		path, name, _ := strings.Cut(text, ":")
@@ -49,7 +80,7 @@ func (r *run) label(texts []string) {
 	}
 	r.doc.Labels = map[string]string{}
 	for text, at := range addresses {
-		if label := r.labelOf(at.Path); label != "" && at.Name != "" && len(variables) > 1 {
+		if label := r.labelOf(at.Path, removed); label != "" && at.Name != "" && len(variables) > 1 {
 			r.doc.Labels[text] = document.Text(label + ": " + at.Name)
 		} else if label != "" {
 			r.doc.Labels[text] = document.Text(label)
@@ -58,8 +89,11 @@ func (r *run) label(texts []string) {
 }
 
 // labelOf is the label of a context, after that of the device that it is a part of.
-func (r *run) labelOf(path model.Path) string {
+func (r *run) labelOf(path model.Path, removed map[model.Path]tree.Context) string {
 	visible := func(at model.Path) (tree.Context, bool) {
+		if c, was := removed[at]; was {
+			return c, true
+		}
 		c, there := r.cfg.Tree.Lookup(at)
 		return c, there && controller.Sees(r.decider, r.who, &c)
 	}

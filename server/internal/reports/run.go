@@ -75,7 +75,7 @@ func (s *Service) render(ctx context.Context, who access.Principal, sp *spec, fo
 		at, _ := model.ParsePath(m.GetPath())
 		r.used(at, "", "", model.EntryUnknown)
 	}
-	if r.present(); sp.traced && sp.kind == kindQuery {
+	if r.present(ctx); sp.traced && sp.kind == kindQuery {
 		if err := r.usedByQuery(ctx); err != nil {
 			return nil, nil, err
 		}

@@ -47,6 +47,14 @@ func NewNodeReader(t controller.View) *Reader {
 // nodes mounted on it. The result is shared and must not be modified.
 func (r *Reader) At(path model.Path) model.Tags { return r.resolve(path).tags }
 
+// OfRemoved is At for a context that is no longer in the tree, and that the user may see.
+func (r *Reader) OfRemoved(c *tree.Context) model.Tags {
+	all := model.Tags{}
+	maps.Copy(all, r.At(c.Path))
+	maps.Copy(all, proto.TagsOf(c.Extra))
+	return all
+}
+
 // Sources returns for each key of At the path of the context that sets it.
 func (r *Reader) Sources(path model.Path) map[string]string { return r.resolve(path).from }
 
