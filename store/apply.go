@@ -79,7 +79,7 @@ func (t *Transaction) set(c *Set) error {
 	return t.touch(row)
 }
 
-// touch gives a context the revision of this commit.
+// touch sets a context's revision to that of this commit.
 func (t *Transaction) touch(row *contextRow) error {
 	t.put(row.key, row.path)
 	return t.exec("UPDATE contexts SET revision_epoch = ?1, revision = ?2 WHERE key = ?3", t.now.Epoch.Ordinal, t.now.Number, row.key)

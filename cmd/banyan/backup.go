@@ -16,7 +16,7 @@ import (
 
 var systemPath = model.MustPath("/system")
 
-// backupJSON is what is told of a backup.
+// backupJSON describes a backup in --json output.
 type backupJSON struct {
 	File      string         `json:"file"`
 	Size      int64          `json:"size"`
@@ -27,7 +27,7 @@ type backupJSON struct {
 	Contexts  int            `json:"contexts"`
 	Program   string         `json:"program"`
 	Recipient string         `json:"recipient"`
-	// Verified is header, of a backup that was not opened, or whole.
+	// Verified is "whole" if the backup was decrypted and checked, and otherwise "header".
 	Verified string        `json:"verified"`
 	Parts    []backup.Part `json:"parts,omitempty"`
 	Audit    string        `json:"audit_problem,omitempty"`
@@ -88,7 +88,7 @@ func mayReplace(op, what, out string, force bool) error {
 	return nil
 }
 
-// takeTime lets a command that takes as long as it takes do so, unless --timeout was given.
+// takeTime removes the default timeout from a long-running command. An explicit --timeout stays.
 func (c *cli) takeTime(cmd *cobra.Command) {
 	if !cmd.Flags().Changed("timeout") {
 		c.timeout = 0
@@ -138,7 +138,7 @@ func (c *cli) backup(ctx context.Context, out string, events, history bool) erro
 	return c.printBackup("backed up", out, header, nil)
 }
 
-// followBackup shows how far the node is with a backup, until ctx ends or it is taken.
+// followBackup shows the progress of the node's backup, until ctx ends or taking is closed.
 func (at *client) followBackup(ctx context.Context, taking <-chan struct{}, shown *progress) {
 	if shown.to == nil {
 		return
@@ -162,7 +162,7 @@ func (at *client) followBackup(ctx context.Context, taking <-chan struct{}, show
 	}
 }
 
-// printBackup prints what a backup is.
+// printBackup prints a summary of a backup file. whole is nil if only its header was read.
 func (c *cli) printBackup(done, file string, h backup.Header, whole *backup.Manifest) error {
 	info, err := os.Stat(file)
 	if err != nil {

@@ -146,7 +146,7 @@ func (c *cli) completeAddress(kind nameKind) complete {
 	}
 }
 
-// namesFor are the names of a context that begin with what was typed, as addresses.
+// namesFor returns the completions PATH:NAME for a context's names that begin with typed.
 func (at *client) namesFor(ctx context.Context, context, typed string, kind nameKind) []cobra.Completion {
 	path, err := model.ParsePath(context)
 	if err != nil {

@@ -116,7 +116,7 @@ func samples(h *apiv1.FreshnessHop) string {
 	return "every " + h.GetInterval()
 }
 
-// hopsJSON is the hops with the keys of the API.
+// hopsJSON encodes the hops with the same JSON keys as the API.
 func hopsJSON(f *apiv1.Freshness) json.RawMessage {
 	parts := []string{}
 	for _, h := range f.GetHops() {

@@ -198,7 +198,7 @@ type contextJSON struct {
 	Functions   []functionJSON `json:"functions,omitempty"`
 }
 
-// contextForm is a context in JSON, with the keys of the API in the order of the API.
+// contextForm converts a context for --json output, with the same keys and order as the API.
 func contextForm(info *apiv1.ContextInfo) contextJSON {
 	form := contextJSON{
 		Path: info.GetPath(), ID: info.GetId(), Kind: info.GetKind(), Label: info.GetLabel(), Revision: info.GetRevision(),

@@ -13,7 +13,7 @@ import (
 // pageSize is the API's maximum number of entries per request.
 const pageSize = 1000
 
-// entryJSON is an entry in JSON, with the keys of the API in the order of the API.
+// entryJSON is an entry in --json output, with the same keys and order as the API.
 type entryJSON struct {
 	Path    string   `json:"path"`
 	Kind    string   `json:"kind,omitempty"`

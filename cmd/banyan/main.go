@@ -1,10 +1,8 @@
-// Command banyan is the one program of a banyan network: it runs a node and
-// it is the command line with which people and scripts use one.
+// Command banyan runs a node, and is the command-line client for users and scripts.
 //
-// It owns the command line: names and flags of commands, how results and
-// errors are shown, and exit codes. It does not own what the commands do;
-// that lives in the packages below and is reached through the API that every
-// program can use, so that no feature exists on the command line only.
+// It owns the names and flags of commands, the output of results and errors, and exit codes. It does
+// not own what the commands do: they call the public API, so that no feature exists on the command
+// line only.
 package main
 
 import (

@@ -80,7 +80,8 @@ func (c *cli) renewRecovery(ctx context.Context, out string) error {
 	return c.printKey(key, out, err)
 }
 
-// printKey shows a recovery key once, or in which file it is. lost is why nobody knows whether backups are sealed to it, nil where they are; it is returned.
+// printKey prints a recovery key once, or the name of the file that holds it. A non-nil lost means
+// that the node's reply was lost, so that backups may or may not use the key; it is returned.
 func (c *cli) printKey(key backup.Key, file string, lost error) error {
 	if lost != nil {
 		c.note("The answer is lost: backups may be sealed to %s now, to which this is the key. `banyan get /system:recovery_recipient` tells.", key.Recipient())
@@ -105,8 +106,8 @@ func (c *cli) printKey(key backup.Key, file string, lost error) error {
 	return cmp.Or(lost, c.printf("%s\n", key.Reveal()))
 }
 
-// keepKey writes a recovery key to a file that is not there yet: one that is may hold the key of older backups. It may lie on a stick, whose file system
-// knows no links.
+// keepKey writes a recovery key to a new file. It never overwrites one, which may hold the key of
+// older backups. It uses no hard link, since the file may be on a USB stick that lacks them.
 func keepKey(name string, key backup.Key) error {
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {

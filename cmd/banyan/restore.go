@@ -80,7 +80,8 @@ The API certificate keeps its names and gains the address that the node listens 
 	return cmd
 }
 
-// restore restores from a file, or from a token: the backup is fetched then, and removed after.
+// restore restores from a file or from a token. With a token, it downloads the backup first and
+// deletes it afterwards.
 func (c *cli) restore(cmd *cobra.Command, file string, fetch *server.Fetch, r backup.Restoring) error {
 	shown := c.progress()
 	r.Tell = shown.of
@@ -126,8 +127,8 @@ func (c *cli) restore(cmd *cobra.Command, file string, fetch *server.Fetch, r ba
 		clean(done.Name), done.Node.Short(), done.Made.Std().Format(time.RFC3339), clean(r.Dir), clean(r.Dir))
 }
 
-// fetchDir makes a directory for the backup of a node that is restored to dir, on the disk that has room for it: in dir where that is there, since the user of a
-// service may write nowhere else, and beside it where it is not, as long as nothing may be in it.
+// fetchDir creates a temporary directory for downloading a backup, on the same disk as dir. It is
+// inside dir if that exists, since a service user may not write elsewhere, and otherwise beside it.
 func fetchDir(dir string) (string, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -142,7 +143,7 @@ func fetchDir(dir string) (string, error) {
 	return os.MkdirTemp(dir, ".banyan-fetched-*")
 }
 
-// about says of an error what was being done, where it does not say so itself.
+// about adds the operation to an error that names none.
 func about(op string, err error) error {
 	var e *model.Error
 	if !errors.As(err, &e) {
@@ -155,7 +156,7 @@ func about(op string, err error) error {
 	return &told
 }
 
-// recoveryKey reads the recovery key: from a file, from a person who types it unseen, or from standard input.
+// recoveryKey reads the recovery key from a file, from a prompt without echo, or from standard input.
 func (c *cli) recoveryKey(file string) (backup.Key, error) {
 	if file != "" {
 		return readKeyFile(file)
@@ -188,7 +189,7 @@ func readKeyFile(name string) (backup.Key, error) {
 
 var tokenForm = regexp.MustCompile(`^banyan[0-9]+\.`)
 
-// fetch is how the backup is fetched that a token is for; nil where it is a file.
+// fetch returns the download settings if from is a token, and nil if it is a file.
 func (p *proxyFlags) fetch(c *cli, cmd *cobra.Command, from string) (*server.Fetch, error) {
 	if _, err := os.Stat(from); err == nil || !tokenForm.MatchString(from) {
 		return nil, nil //nolint:nilnil // there is nothing to fetch

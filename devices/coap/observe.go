@@ -24,7 +24,8 @@ type observation struct {
 	notified atomic.Value // the last payload, as a string
 }
 
-// Stream lends its publisher to notifications. Polls register for them.
+// Stream makes its publisher available to notifications until ctx ends. Poll registers the
+// observations.
 func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	d.stream.Store(&publish)
 	defer d.stream.Store(nil)

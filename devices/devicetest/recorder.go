@@ -117,7 +117,7 @@ func (r *Recorder) take(u devices.Update) {
 	}
 }
 
-// Schema is what the recorder records for.
+// Schema returns the schema of the recorded context.
 func (r *Recorder) Schema() *model.Schema {
 	defer r.lock()()
 	return r.schema
@@ -171,7 +171,8 @@ func (r *Recorder) Child(segment, label string, schema *model.Schema) (devices.P
 	return child, nil
 }
 
-// rename takes another label. A thing may learn its name late, or get a new one; two things that share a segment take turns.
+// rename changes a child's label. Returning to an earlier label is reported, since it suggests that
+// two children share one segment.
 func (r *Recorder) rename(above *Recorder, segment, label string) {
 	if r.label == label {
 		return
@@ -182,7 +183,8 @@ func (r *Recorder) rename(above *Recorder, segment, label string) {
 	r.labels, r.label = append(r.labels, r.label), label
 }
 
-// rebind takes another schema, which must say something else: one that says the same would be encoded again at every poll.
+// rebind changes a child's schema. An equal schema at a new address is reported, since it would be
+// encoded again at every poll.
 func (r *Recorder) rebind(above *Recorder, segment string, schema *model.Schema) {
 	if r.schema == schema {
 		return

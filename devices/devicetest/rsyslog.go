@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// Rsyslog runs a real one that takes what logger says to its socket, and sends it on. It returns the socket.
+// Rsyslog starts rsyslogd with the given configuration, and returns the socket that logger can write
+// to.
 func Rsyslog(t testing.TB, global, actions string) string {
 	t.Helper()
 	dir := t.TempDir()

@@ -18,7 +18,8 @@ func (s *suite) shapeOf(d devices.Device) *model.Schema {
 	return s.own
 }
 
-// keepsItsShape opens a device twice: its shape is valid, that of its kind, and the same both times, since another one is another commit.
+// keepsItsShape checks that a device's shape is valid, matches its kind, and is the same when it is
+// opened again. Each change of shape costs a commit.
 func (s *suite) keepsItsShape(t *testing.T, sample devices.Settings) {
 	first, shaped := s.open(t, sample).(devices.Shaper)
 	if !shaped {
@@ -79,7 +80,7 @@ func (s *suite) childrenAreGuarded(t *testing.T, sample devices.Settings) {
 	}
 }
 
-// each calls visit for all children, theirs included.
+// each calls visit for all descendants.
 func (r *Recorder) each(above []string, visit func(at []string, schema *model.Schema)) {
 	for _, segment := range r.Children() {
 		child, at := r.At(segment), append(above[:len(above):len(above)], segment)

@@ -57,7 +57,7 @@ func (d *device) Poll(_ context.Context, publish devices.Publisher) error {
 	return nil
 }
 
-// publishNews publishes the counters where they have changed.
+// publishNews publishes the counters if they have changed.
 func (d *device) publishNews(publish devices.Publisher) {
 	d.mu.Lock()
 	c := d.collector.counts

@@ -36,7 +36,7 @@ func (w *window) events() []model.Event {
 	return events
 }
 
-// event is the event for a sum, whose fields begin with those that are given.
+// event converts a sum to an event. The given fields come first.
 func (s *sum) event(name, source, what string, fields []model.Argument) model.Event {
 	count := func(name string, n uint64) {
 		fields = append(fields, model.Argument{Name: name, Value: model.Int64(int64(n))})

@@ -105,7 +105,8 @@ func (w *window) other(g *group) {
 	w.others[from].merge(&g.sum)
 }
 
-// complain notes what could not be read.
+// complain counts a datagram that could not be decoded, and keeps each sender's first one as an
+// example.
 func (w *window) complain(from netip.Addr, data []byte, why string) {
 	c := w.complaints[from]
 	if c == nil && len(w.complaints) >= maxComplaints {

@@ -20,7 +20,7 @@ type found struct {
 // maxThings bounds how many disks, and how many interfaces, are shown: a container host can have thousands of interfaces.
 const maxThings = 1000
 
-// thing is a disk or an interface, as it was read.
+// thing holds the readings of one disk or network interface.
 type thing struct {
 	name  string
 	batch batch

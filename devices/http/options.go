@@ -209,5 +209,5 @@ func (o *options) isExpected(status int) bool {
 	return slices.ContainsFunc(o.expected, func(r statusRange) bool { return status >= r.from && status <= r.to })
 }
 
-// judges reports whether the body matters.
+// judges reports whether the body is checked against contains or a pattern.
 func (o *options) judges() bool { return o.contains != "" || o.pattern != nil }

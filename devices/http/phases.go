@@ -94,7 +94,7 @@ func (p *phases) trace(host string) *httptrace.ClientTrace {
 	}
 }
 
-// read notes that the body was read, as far as it was to be.
+// read records the time spent reading the body.
 func (p *phases) read() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -103,7 +103,7 @@ func (p *phases) read() {
 	}
 }
 
-// now is what is being done.
+// now returns the name of the current phase.
 func (p *phases) now() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()

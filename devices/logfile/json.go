@@ -7,7 +7,7 @@ import (
 	"banyan/model"
 )
 
-// role is what a key of a log line is for.
+// role is the meaning of a key in a JSON log line, such as the time or the level.
 type role uint8
 
 const (

@@ -34,7 +34,7 @@ const (
 // path.
 const maxPast = 2
 
-// files are all files of the trail, the oldest first.
+// files returns the rotated files and the current one, oldest first.
 func (t *trail) files() []*file {
 	all := slices.Clone(t.past)
 	if t.now != nil {

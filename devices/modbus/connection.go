@@ -61,7 +61,8 @@ func newConnection() *connection {
 	return &connection{turn: make(chan struct{}, 1), suspects: make(chan struct{}, 1)}
 }
 
-// acquireConnection returns the line of an address, and the function that gives it back. It opens nothing.
+// acquireConnection returns the connection for an address, and a function that releases it. It does
+// not connect.
 func acquireConnection(address string, shared bool) (l *connection, release func()) {
 	openConnections.mu.Lock()
 	defer openConnections.mu.Unlock()

@@ -167,7 +167,8 @@ func bytesOnly(order string) string {
 	return orderBig
 }
 
-// publish hands over what was read, rows into children of their own.
+// publish publishes the results of a poll: the device's points, and a child context for each table
+// row.
 func (d *device) publish(publish devices.Publisher, found [][]devices.Update) error {
 	now := model.TimeOf(time.Now())
 	d.publishPolled(publish, append(found[0],

@@ -20,7 +20,7 @@ type span struct {
 // transient failure is over by then.
 const lastingRefusals = 3
 
-// splits reports whether the places are to be read one by one now that the device has refused them together.
+// splits reports whether the values of a span should be read one by one after this exception.
 func (s *span) splits(why *Exception) bool {
 	return len(s.places) > 1 && (why.ofRegisters() || s.refused >= lastingRefusals)
 }

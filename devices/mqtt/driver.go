@@ -41,7 +41,7 @@ func (Driver) Kind() string { return Kind }
 // Schema declares what all such devices have.
 func (Driver) Schema() *model.Schema { return schema }
 
-// SecretsGoBy names the settings by which secrets find their way.
+// SecretsGoBy names the settings that decide who receives the credentials.
 func (Driver) SecretsGoBy() []string {
 	return []string{"url", "ca", devices.SettingInsecureSkipVerify, devices.SettingLegacyTLS}
 }

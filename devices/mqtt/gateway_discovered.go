@@ -161,7 +161,8 @@ func (d *discovered) tick(now time.Time, _ func(send)) {
 	}
 }
 
-// write is a message to TOPIC/set that has the form of the device's own, with this field alone.
+// write builds the command that sets a variable: a message to TOPIC/set, in the device's own format,
+// with only that field.
 func (d *discovered) write(at []string, variable string, _ int, value model.Value) (send, error) {
 	i := slices.IndexFunc(d.variables, func(v model.Variable) bool { return v.Name == variable })
 	if len(at) > 0 || i < 1 {

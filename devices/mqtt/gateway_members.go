@@ -80,7 +80,8 @@ func (g *Gateway) open(m *member, p *Place, stored *model.Schema, rebind func(*m
 	return nil
 }
 
-// child reaches a context below. One from before a restart keeps its schema; a new one is a folder.
+// child finds or creates the branch for a topic level. A stored context keeps its schema, and a new
+// one is a folder.
 func (b *branch) child(segment, name string, top bool) (*branch, error) {
 	if next := b.below[segment]; next != nil {
 		if next.name != name {

@@ -39,7 +39,8 @@ func (r *rebirth) due(now time.Time) bool {
 
 func (r *rebirth) postpone(now time.Time) { r.next = now.Add(unreadablePause) }
 
-// miss wants a birth for something unknown, once: if that birth does not declare it, no other will.
+// miss requests a rebirth for an unknown metric or device. It does so once per name: if that birth
+// does not declare it, later ones will not either.
 func (r *rebirth) miss(name string) {
 	if r.missed[name] || len(r.missed) >= maxMissed {
 		return
@@ -50,5 +51,5 @@ func (r *rebirth) miss(name string) {
 	r.missed[name], r.wanted = true, true
 }
 
-// forget notes that a device was born after all.
+// forget removes a device from the missed names, once its birth has arrived.
 func (r *rebirth) forget(device string) { delete(r.missed, device) }

@@ -187,8 +187,8 @@ func (s *sparkplug) message(verb, device string, p *payload, m *message) outcome
 	return result
 }
 
-// bear takes the birth of the node. Its devices are stale until their own births follow. A retained
-// birth may be months old, and its node long dead.
+// bear handles an edge node's birth message. Its devices are stale until their own births follow. A
+// retained birth may be months old, so it triggers a rebirth request.
 func (s *sparkplug) bear(p *payload, m message) outcome {
 	s.seq, s.bdSeq, s.doubted = p.seq, p.bdSeq(), time.Time{}
 	s.synced, s.rebirth.wanted = !m.retained, m.retained
@@ -228,7 +228,7 @@ func (s *sparkplug) born(u *unit, p *payload, m *message) outcome {
 	return result
 }
 
-// above is the publisher that a unit's context is a child of.
+// above returns the publisher of a unit's parent context.
 func (s *sparkplug) above(u *unit) (devices.Publisher, error) {
 	if u == s.node {
 		return s.to, nil
@@ -285,7 +285,7 @@ func (s *sparkplug) write(at []string, variable string, _ int, value model.Value
 	return send{topic: topic, payload: p.encode()}, err
 }
 
-// forget keeps the devices that were born.
+// forget removes the contexts of devices that have sent no birth message.
 func (s *sparkplug) forget(publish devices.Publisher) error {
 	folder, err := publish.Child(devicesFolder, "Devices", devices.FolderSchema)
 	if err != nil {

@@ -118,7 +118,7 @@ func (l *level) stale(above devices.Publisher) {
 	}
 }
 
-// marked are readings with another quality.
+// marked returns a copy of readings, with q in place of any better quality.
 func marked(readings []devices.Update, q model.Quality) []devices.Update {
 	list := make([]devices.Update, len(readings))
 	for i, u := range readings {
@@ -225,7 +225,7 @@ func readings(m message) []devices.Update {
 	return []devices.Update{text, number, {Variable: topicRetained, Value: model.Bool(m.retained), Source: m.at}}
 }
 
-// shown is a payload as text, of a long one the beginning.
+// shown returns a payload as valid UTF-8, truncated to maxTextBytes.
 func shown(payload []byte) string {
 	if len(payload) > maxTextBytes {
 		end := maxTextBytes
@@ -254,7 +254,7 @@ func (t *topics) forget(publish devices.Publisher) error {
 	return nil
 }
 
-// reach is the folder for a call, which has a publisher of its own.
+// reach returns the topics folder through the publisher of a function call.
 func (t *topics) reach(publish devices.Publisher) (devices.Publisher, error) {
 	return publish.Child(topicsFolder, "Topics", devices.FolderSchema)
 }

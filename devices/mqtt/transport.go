@@ -26,7 +26,7 @@ var schemes = map[string]scheme{
 	"ws": {port: "80", webSocket: true}, "wss": {port: "443", secure: true, webSocket: true},
 }
 
-// brokerOf reads where the broker is and how it is spoken to.
+// brokerOf parses the broker's address and connection options from the settings.
 func brokerOf(s devices.Settings) (*broker, error) {
 	u, err := url.Parse(s["url"].Text())
 	if err != nil || u.Hostname() == "" || schemes[u.Scheme].port == "" || !schemes[u.Scheme].webSocket && strings.Trim(u.Path, "/") != "" {
@@ -105,7 +105,7 @@ func (b *broker) upgrade(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	return websocket.NetConn(context.WithoutCancel(ctx), socket, websocket.MessageBinary), nil
 }
 
-// layered is a connection with its layers, of which no write or close waits for the peer for long.
+// layered is a connection through TLS or WebSocket whose writes and closes never block for long.
 type layered struct {
 	net.Conn
 	raw net.Conn

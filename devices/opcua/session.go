@@ -142,7 +142,7 @@ func (s *session) close(ctx context.Context) {
 	_ = s.client.Close(ctx) // it always returns nil
 }
 
-// explain gives an error the words and the kind that a device's state needs.
+// explain converts an error of gopcua to one whose text and kind suit a device's state.
 func explain(what string, err error) error {
 	if errors.Is(err, ua.StatusBadTimeout) {
 		err = context.DeadlineExceeded

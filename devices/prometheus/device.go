@@ -22,8 +22,8 @@ type device struct {
 
 // view makes contexts and readings of a scrape. It is used by one poll at a time.
 type view interface {
-	// take publishes the readings and returns those of the device itself, and how many series are not shown. Contexts that are new take their time;
-	// what ctx leaves no time for is made by the next poll.
+	// take publishes the series as child contexts. It returns the device's own readings and the number of
+	// series left out. Contexts that it cannot create before ctx ends are created by the next poll.
 	take(ctx context.Context, publish devices.Publisher, all *scraped, now model.Time) (own []devices.Update, leftOut int, err error)
 }
 

@@ -214,7 +214,7 @@ func (p *point) number(m match) float64 {
 	return m.value
 }
 
-// table makes rows of the series of all its columns: those with the same values of the labels are one.
+// table publishes one row for each combination of label values in the series of its columns.
 func (r *round) table(publish devices.Publisher, t *tablePlan, placed *devices.Rows) error {
 	cells := map[string][][]match{}
 	for c, p := range t.columns {

@@ -179,7 +179,8 @@ func (d *device) Write(ctx context.Context, variable int, value model.Value, pub
 // Close does nothing: the device holds no resources.
 func (d *device) Close() error { return nil }
 
-// children makes the contexts of the points, once for each publisher: a poll's and a stream's are different ones.
+// children creates the child contexts of the points for polls, once. A stream has its own publisher,
+// and creates its own.
 func (p *points) children(publish devices.Publisher) ([]devices.Publisher, error) {
 	p.mu.Lock()
 	known := p.pollChildren

@@ -106,10 +106,10 @@ func parse(s devices.Settings) (options, error) {
 	return o, nil
 }
 
-// expects reports whether what comes back is judged.
+// expects reports whether the reply is checked against a text or a pattern.
 func (o *options) expects() bool { return o.expect != "" || o.pattern != nil }
 
-// met reports whether text is all that is expected.
+// met reports whether text satisfies both the expected text and the pattern.
 func (o *options) met(text []byte) bool {
 	return contains(text, o.expect) && (o.pattern == nil || o.pattern.Match(text))
 }

@@ -173,7 +173,7 @@ func readQuestion(address, right string) (model.Address, model.Right, error) {
 	return at, need, err
 }
 
-// personAsked is somebody who logs in here, or somebody of another node as a link with it would name them.
+// personAsked resolves a name to a local user or, if it contains @, to a user of a linked node.
 func (r *Router) personAsked(text string) (access.Principal, error) {
 	if !strings.Contains(text, "@") {
 		path, err := controller.UsersPath.Child(text)
