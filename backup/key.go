@@ -24,7 +24,7 @@ type Key struct{ identity func() *age.X25519Identity }
 func NewKey() (Key, error) {
 	drawn, err := age.GenerateX25519Identity()
 	if err != nil {
-		return Key{}, model.Errorf(model.KindInternal, "a recovery key cannot be drawn: %w", err)
+		return Key{}, model.Errorf(model.KindInternal, "cannot generate a recovery key: %w", err)
 	}
 	return keyOf(drawn), nil
 }
@@ -149,7 +149,7 @@ func (k Key) Answer(sealed []byte, asker, asked model.NodeID) ([]byte, error) {
 	plain, err := io.ReadAll(io.LimitReader(opened, MaxChallenge))
 	number, ours := strings.CutPrefix(string(plain), challengeWords)
 	if err != nil || !ours || len(number) != sha256.Size {
-		return nil, model.Errorf(model.KindCorrupt, "what the other node sent is no challenge")
+		return nil, model.Errorf(model.KindCorrupt, "the other node sent an invalid challenge")
 	}
 	return answerOf([]byte(number), asker, asked), nil
 }

@@ -160,7 +160,7 @@ func produce(ctx context.Context, s Source, file string, tell Tell) (Manifest, e
 func (s *Source) manifest(ctx context.Context, copied string) (Manifest, error) {
 	contents, err := store.Inspect(ctx, copied)
 	if err == nil && contents.Node != s.Node {
-		err = model.Errorf(model.KindCorrupt, "the copy of the database is of the node %s", contents.Node.Short())
+		err = model.Errorf(model.KindCorrupt, "the copied database belongs to node %s", contents.Node.Short())
 	}
 	return Manifest{
 		Header: Header{
@@ -322,7 +322,7 @@ func (s *Source) verifyWritten(ctx context.Context, written *os.File, m *Manifes
 		return err
 	}
 	if found.Header != m.Header || !slices.Equal(found.Parts, m.Parts) {
-		return model.Errorf(model.KindCorrupt, "what was written is not what was to be written")
+		return model.Errorf(model.KindCorrupt, "the written backup differs from its source")
 	}
 	return nil
 }

@@ -144,7 +144,7 @@ func checkOwn(dir string) error {
 		return nil
 	}
 	if err != nil {
-		return model.Errorf(model.KindInvalid, "the node's directory cannot be looked at: %w", err)
+		return model.Errorf(model.KindInvalid, "cannot read the node's directory: %w", err)
 	}
 	other, expected := "", beforeNode(dir)
 	for _, e := range entries {
@@ -167,10 +167,10 @@ func private(dir string) error {
 		return err
 	}
 	if err := durable.MakeDirs(dir, 0o700); err != nil {
-		return model.Errorf(model.KindInvalid, "the node's directory cannot be made: %w", err)
+		return model.Errorf(model.KindInvalid, "cannot create the node's directory: %w", err)
 	}
 	if err := os.Chmod(dir, 0o700); err != nil {
-		return model.Errorf(model.KindInvalid, "the node's directory cannot be closed to others: %w", err)
+		return model.Errorf(model.KindInvalid, "cannot restrict access to the node's directory: %w", err)
 	}
 	return nil
 }

@@ -105,7 +105,7 @@ func TestSetRefusals(t *testing.T) {
 		"no operation":           {router.Request{Op: 9}, model.KindUnsupported, ""},
 		"missing parameter":      {router.Request{Op: controller.OpCall, Path: model.MustPath("/devices/sim"), Name: "sleep"}, model.KindInvalid, "duration"},
 		"device elsewhere":       {router.Request{Op: controller.OpCreate, Path: model.MustPath("/sim"), Kind: "simulator"}, model.KindInvalid, "/devices"},
-		"below a device":         {router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/sim/x"), Kind: controller.KindFolder}, model.KindUnsupported, "made by it"},
+		"below a device":         {router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/sim/x"), Kind: controller.KindFolder}, model.KindUnsupported, "below it by itself"},
 		"over another":           {router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: "simulator"}, model.KindConflict, "part of it"},
 		"there already":          {router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/sim"), Kind: "simulator"}, model.KindExists, ""},
 		"folder among users":     {router.Request{Op: controller.OpCreate, Path: model.MustPath("/users/x"), Kind: controller.KindFolder}, model.KindUnsupported, "/users"},

@@ -42,7 +42,7 @@ func (t *Transaction) create(c *Create) error {
 		if err != nil {
 			return err
 		}
-		return model.Errorf(model.KindExists, "there is something of that name")
+		return model.Errorf(model.KindExists, "a context with that name already exists")
 	}
 	var key int64
 	err = t.query(func(rows *sql.Rows) error { return rows.Scan(&key) },

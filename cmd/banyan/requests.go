@@ -112,7 +112,7 @@ prefix of at least four digits.`,
 		ValidArgsFunction: c.completeRequest,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if args[0] == "" { // an empty ID would list all
-				return usagef(cmd, "which request? Give its ID")
+				return usagef(cmd, "the ID of the request is missing")
 			}
 			ctx, at, stop, err := c.connect(cmd.Context())
 			if err != nil {

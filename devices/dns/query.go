@@ -165,7 +165,7 @@ func (q *query) overStream(ctx context.Context) error {
 	q.latency = time.Since(began)
 	answer, err := read(packet, question)
 	if answer == nil && err == nil {
-		err = errors.New("what came is no answer to the query")
+		err = errors.New("the response does not match the query")
 	}
 	q.answer = answer
 	return q.problem("asking", err)

@@ -116,7 +116,7 @@ func TestPrograms(t *testing.T) {
 		{"bytes", with(of(`printf 'a=\377'`), "a:string"), "failed", "not UTF-8", nil},
 		{"code", with(of("echo a=1; echo first >&2; printf 'no\\033 sensor\\n' >&2; exit 3"), "a:int64"), "failed", "exit status 3: no  sensor", map[string]string{"exit_code": `"3"`, "a": "null"}},
 		{"signal", with(of("kill -9 $$"), "a:int64"), "failed", "signal: killed", map[string]string{"exit_code": `"-1"`}},
-		{"hangs", with(of("sleep 60"), "a:int64", "timeout", short), "no-response", "no response within 300ms: the program had not ended and was killed", nil},
+		{"hangs", with(of("sleep 60"), "a:int64", "timeout", short), "no-response", "no response within 300ms: the program timed out and was killed", nil},
 		{"will not be ended", with(of("trap '' TERM INT HUP; sleep 60; sleep 60"), "a:int64", "timeout", short), "no-response", "was killed", nil},
 		{"flood", with(of("while :; do echo aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa; done"), "a:int64"), "failed", "more than 65536 bytes", nil},
 		{"complains for ever", with(of("i=0; while [ $i -lt 20000 ]; do echo complaint $i >&2; i=$((i+1)); done; echo a=1"), "a:int64"), "ok", "", nil},
@@ -388,7 +388,7 @@ func TestHangingProgramsLeavePlaces(t *testing.T) {
 
 func TestNothingRunsWithoutAFolder(t *testing.T) {
 	p := devicetest.Poll(t, New(""), with("/bin/true", "a:int64"))
-	if p.State != "failed" || !strings.Contains(p.Text, "no program runs here") {
+	if p.State != "failed" || !strings.Contains(p.Text, "this node runs no programs") {
 		t.Errorf("%s, %q", p.State, p.Text)
 	}
 }

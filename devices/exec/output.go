@@ -24,7 +24,7 @@ func read(output []byte, points []point) (map[string]model.Value, error) {
 	text := bytes.TrimSpace(output)
 	switch {
 	case !utf8.Valid(text):
-		return nil, errors.New("what it printed is not UTF-8")
+		return nil, errors.New("the program's output is not UTF-8")
 	case len(text) == 0:
 		return nil, errors.New("it printed nothing")
 	case text[0] == '{':
@@ -136,7 +136,7 @@ func (r *reader) readJSON(text []byte) error {
 			return err
 		}
 		if _, nested := value.(json.Delim); nested {
-			return fmt.Errorf("the value of %.64q is no single value", name)
+			return fmt.Errorf("the value of %.64q is not a single value", name)
 		}
 		r.take(name.(string), func(kind model.Type) (model.Value, error) { return fromJSON(kind, value) })
 	}
@@ -144,7 +144,7 @@ func (r *reader) readJSON(text []byte) error {
 		return err
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("there is something behind it")
+		return errors.New("extra text follows the JSON object")
 	}
 	return nil
 }

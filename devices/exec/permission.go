@@ -27,7 +27,7 @@ func absolute(dir string) string {
 // therefore swap the program between the check and the run.
 func (o *options) mayRun(dir string) error {
 	if dir == "" {
-		return model.Errorf(model.KindUnsupported, "no program runs here: there is no folder for them")
+		return model.Errorf(model.KindUnsupported, "this node runs no programs: no folder is configured for them")
 	}
 	inside, err := filepath.Rel(dir, o.program)
 	if err != nil || !filepath.IsLocal(inside) {

@@ -95,7 +95,7 @@ func run(ctx context.Context, o *options) (result, error) {
 	case <-out.full:
 		err = fmt.Errorf("it printed more than %d bytes and was killed", maxOutput)
 	case <-ctx.Done():
-		err = model.Errorf(model.KindTimeout, "the program had not ended and was killed")
+		err = model.Errorf(model.KindTimeout, "the program timed out and was killed")
 	}
 	end(cmd.Process.Pid, name)
 	<-ended

@@ -202,7 +202,7 @@ func readCPU(ctx context.Context) (cpuTime, error) {
 		return cpuTime{}, err
 	}
 	if len(all) == 0 {
-		return cpuTime{}, model.Errorf(model.KindUnsupported, "the system tells no CPU times")
+		return cpuTime{}, model.Errorf(model.KindUnsupported, "the operating system reports no CPU times")
 	}
 	t := all[0]
 	// User time already includes guest time, and nice includes guest nice. I/O wait counts as idle,

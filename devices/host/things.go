@@ -13,7 +13,7 @@ import (
 	"banyan/model"
 )
 
-var errNotTold = errors.New("the system does not tell")
+var errNotTold = errors.New("the operating system does not report it")
 
 // readDisks reads the mounted file systems on local devices. It skips network file systems, because
 // querying one whose server is down can block forever. A device with several mount points is shown

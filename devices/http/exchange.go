@@ -226,7 +226,7 @@ func (x *exchange) problem(err error) error {
 	what := x.phases.now()
 	var timeout net.Error
 	if x.answered && errors.As(err, &timeout) && timeout.Timeout() {
-		return model.Errorf(model.KindTimeout, "%s: after the status %d and %d bytes of the body there came no more in time", what, x.status, x.size)
+		return model.Errorf(model.KindTimeout, "%s: timed out after the status %d and %d bytes of the body", what, x.status, x.size)
 	}
 	if x.answered && errors.Is(err, io.ErrUnexpectedEOF) {
 		return fmt.Errorf("%s: the connection was cut after %d bytes of the body", what, x.size)

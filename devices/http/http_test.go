@@ -229,7 +229,7 @@ func TestBadServers(t *testing.T) {
 		{"slow body", with("http://"+raw(t, nil, func(c net.Conn) {
 			_, _ = io.WriteString(c, "HTTP/1.1 200 OK\r\nContent-Length: 1000\r\n\r\nhalf")
 			hang(c)
-		}), "timeout", short), "no-response", "after the status 200 and 4 bytes of the body there came no more in time", map[string]string{"status": `"200"`, "size": `"4"`}},
+		}), "timeout", short), "no-response", "timed out after the status 200 and 4 bytes of the body", map[string]string{"status": `"200"`, "size": `"4"`}},
 		{"garbage", with("http://" + raw(t, nil, say("\x00\x01\x02 what?\r\n\r\n"))), "failed", "malformed HTTP", nil},
 		{"endless status line", with("http://" + raw(t, nil, func(c net.Conn) {
 			for {

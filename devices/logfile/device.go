@@ -57,7 +57,7 @@ func (d *device) readable() error {
 			return explain(o.folder, err)
 		}
 		if names = names[:0]; len(all) > maxFiles {
-			return model.Errorf(model.KindUnavailable, "%d files match the path, and %d at most are followed: give a narrower one", len(all), maxFiles)
+			return model.Errorf(model.KindUnavailable, "%d files match the path, but at most %d are followed: use a narrower pattern", len(all), maxFiles)
 		}
 		for _, e := range all {
 			names = append(names, e.name)
@@ -79,7 +79,7 @@ func (d *device) readable() error {
 func explain(path string, err error) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return model.Errorf(model.KindUnavailable, "%s is not there; it is followed as soon as it is", path)
+		return model.Errorf(model.KindUnavailable, "%s does not exist; it will be followed when it appears", path)
 	case errors.Is(err, fs.ErrPermission):
 		return model.Errorf(model.KindUnavailable, "the node may not read %s: grant its user read access, for example through the file's group", path)
 	}

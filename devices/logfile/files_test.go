@@ -84,7 +84,7 @@ func TestLater(t *testing.T) {
 	r := newRecorder()
 	d, stop := start(t, settingsOf(path), r)
 	marked(t, r)
-	if err := d.Poll(t.Context(), r); model.KindOf(err) != model.KindUnavailable || !strings.Contains(err.Error(), "is not there") {
+	if err := d.Poll(t.Context(), r); model.KindOf(err) != model.KindUnavailable || !strings.Contains(err.Error(), "does not exist") {
 		t.Errorf("a poll without a file says %v", err)
 	}
 	stop()

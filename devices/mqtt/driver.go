@@ -80,7 +80,7 @@ var schema = &model.Schema{
 		{Name: "sparkplug", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
 			Description: "GROUP/EDGE-NODE of a Sparkplug B edge node, in place of a profile and topics."},
 		{Name: "host_id", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
-			Description: "Sparkplug host application ID that this device is to announce, where edge nodes wait for one."},
+			Description: "Sparkplug host application ID to announce, for edge nodes that wait for a primary host."},
 		{Name: "mqtt_version", Type: model.TypeString, Default: model.String("auto"), Right: model.RightConfigure,
 			Description: "5, 3.1.1 or 3.1; auto tries 5 and then 3.1.1."},
 	}, devices.ClientTLSSettings()),

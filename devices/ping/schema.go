@@ -125,7 +125,7 @@ func usable(at netip.Addr, network string) error {
 	case at.IsUnspecified(), at.IsMulticast(), at == netip.AddrFrom4([4]byte{255, 255, 255, 255}):
 		return model.Errorf(model.KindInvalid, "%s is not the address of one host", at)
 	case network == "ip4" && !at.Is4(), network == "ip6" && !at.Is6():
-		return model.Errorf(model.KindInvalid, "%s is not of the family that is wanted", at)
+		return model.Errorf(model.KindInvalid, "%s is not in the chosen address family", at)
 	}
 	return nil
 }

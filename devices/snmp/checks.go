@@ -77,8 +77,8 @@ type candidateState struct {
 	hold   int  // polls for which a fallback still applies because of such a fault
 }
 
-// confirmPolls is the number of polls that other sources get to show a fault of a fallback as well,
-// and that its alert gets to clear.
+// confirmPolls is how many polls a fallback source must report a fault that no other source explains
+// before its check applies. The check stays for as many polls afterwards, so that its alert can clear.
 const confirmPolls = 2
 
 // Checks returns the checks as of the last complete poll.

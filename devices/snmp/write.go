@@ -109,7 +109,7 @@ func (s *session) set(ctx context.Context, v gosnmp.SnmpPDU) error {
 	})
 	switch kind := model.KindOf(err); {
 	case err != nil && sent && (kind == model.KindTimeout || kind == model.KindCanceled || kind == model.KindCorrupt):
-		return model.Errorf(model.KindUnknownFate, "it may or may not have been done: %w", err)
+		return model.Errorf(model.KindUnknownFate, "the write may or may not have taken effect: %w", err)
 	case err != nil:
 		return err
 	case answer.Error == gosnmp.NoError:

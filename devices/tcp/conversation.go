@@ -149,7 +149,7 @@ func (c *conversation) listen(ctx context.Context, conn net.Conn) error {
 		case err != nil:
 			return c.unmet(err)
 		case len(c.text) == maxText:
-			return fmt.Errorf("what is expected is not within the first %d bytes from %s", maxText, c.options.endpoint)
+			return fmt.Errorf("the expected text is not within the first %d bytes from %s", maxText, c.options.endpoint)
 		}
 	}
 }

@@ -52,7 +52,7 @@ type protobufLogs struct {
 	broken      bool
 }
 
-var errProtobuf = model.Errorf(model.KindInvalid, "the body is no ExportLogsServiceRequest in protobuf")
+var errProtobuf = model.Errorf(model.KindInvalid, "the body is not a protobuf ExportLogsServiceRequest")
 
 func decodeProtobuf(text string, into *batch) error {
 	d := protobufLogs{batch: into}

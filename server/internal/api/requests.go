@@ -179,7 +179,7 @@ func isPrefix(text string) bool {
 // CancelRequest cancels a request that originates here and has not been sent.
 func (a *API) CancelRequest(ctx context.Context, q *apiv1.CancelRequestRequest) (*apiv1.RequestInfo, error) {
 	if q.GetId() == "" {
-		return nil, model.Errorf(model.KindInvalid, "which request? Give its ID")
+		return nil, model.Errorf(model.KindInvalid, "the ID of the request is missing")
 	}
 	k, err := a.requestNamed(ctx, q.GetId())
 	if err != nil {

@@ -23,7 +23,7 @@ var copySchema = model.Schema{
 	Variables: jobVariables,
 	Functions: []model.Function{{
 		Name: "resync", Right: model.RightConfigure, Idempotent: true,
-		Description: "Reads the last backfill again, to fetch what was imported at the owners after it had been copied.",
+		Description: "Copies the backfill period again, to fetch values that were imported at the sites after the first copy.",
 	}},
 }
 

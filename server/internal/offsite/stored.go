@@ -33,17 +33,17 @@ const (
 
 var KeepSettings = []model.Setting{
 	{Name: SettingBackupUp, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
-		Description: "Of a provider with a recovery key: whether the consumer is sent sealed backups of this node, which it cannot open, so that this node can be replaced from there."},
+		Description: "On a provider with a recovery key: whether to send the consumer encrypted backups of this node. The consumer cannot read them, but this node can be restored from there."},
 	{Name: SettingKeepBackups, Type: model.TypeInt64, Unit: "B", Default: model.Int64(defaultKeepBackups), Right: model.RightAdminister,
-		Description: "Of a consumer: how large a sealed backup of the other node is kept here, 0 for none. The newest two are."},
+		Description: "On a consumer: maximum size of an encrypted backup of the other node that is stored here; 0 stores none. The newest two are kept."},
 }
 
 var KeepVariables = []model.Variable{
-	{Name: variableKeptBackup, Type: model.TypeTime, Description: "Of a consumer: when the newest backup of the other node was made that is kept here."},
+	{Name: variableKeptBackup, Type: model.TypeTime, Description: "On a consumer: time of the other node's newest backup that is stored here."},
 	{Name: variableKeptSize, Type: model.TypeInt64, Unit: "B", Description: "Its size."},
-	{Name: variableKeptRevision, Type: model.TypeString, Description: "The last revision in it."},
-	{Name: VariableSentBackup, Type: model.TypeTime, Description: "Of a provider: when the newest backup of this node was made that the other node keeps."},
-	{Name: VariableSentProblem, Type: model.TypeString, Description: "Why the other node does not keep the newest one."},
+	{Name: variableKeptRevision, Type: model.TypeString, Description: "Last revision in the newest stored backup."},
+	{Name: VariableSentBackup, Type: model.TypeTime, Description: "On a provider: time of this node's newest backup that the other node stores."},
+	{Name: VariableSentProblem, Type: model.TypeString, Description: "Why the other node has not stored this node's newest backup."},
 }
 
 // KeptShelf stores the backups of this node's providers, by link.
@@ -95,7 +95,7 @@ func (s *KeptShelf) Take(link string, sum []byte, size int64) (peering.Taking, e
 	c, peer, ok := s.links.Provider(link)
 	offer := backup.Offer{Size: size}
 	if !ok || copy(offer.Sum[:], sum) != len(offer.Sum) || len(sum) != len(offer.Sum) {
-		return nil, model.Errorf(model.KindInvalid, "what is offered is no backup")
+		return nil, model.Errorf(model.KindInvalid, "the offered file is not a backup")
 	}
 	incoming, err := s.Shelf.Take(peer, offer, c.SettingNamed(SettingKeepBackups).Int64())
 	if err != nil {

@@ -90,7 +90,7 @@ func (b *batch) once(e *Edit) error {
 	}
 	return &model.Error{
 		Kind: model.KindInvalid, Detail: "the batch names this context twice",
-		Err: model.Errorf(model.KindInvalid, "edit %d is about it already", before.edit+1), Remedy: "put both into one edit",
+		Err: model.Errorf(model.KindInvalid, "edit %d already changes this context", before.edit+1), Remedy: "put both into one edit",
 	}
 }
 
@@ -131,7 +131,7 @@ func (b *batch) create(ctx context.Context, one *Request, e *Edit) error {
 		return err
 	}
 	if r.Has(e.Path) {
-		return model.Errorf(model.KindExists, "there is something of that name")
+		return model.Errorf(model.KindExists, "a context with that name already exists")
 	}
 	if _, err := model.Tags(nil).With(e.Tags); err != nil {
 		return err

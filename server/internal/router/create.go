@@ -36,7 +36,7 @@ func (r *Router) mayCreate(who access.Principal, q *Request) error {
 		return err
 	}
 	if q.Path.IsRoot() {
-		return model.Errorf(model.KindExists, "the root is always there")
+		return model.Errorf(model.KindExists, "the root cannot be created")
 	}
 	return tenancy.AdmitForward(r.tree, q.Path)
 }
@@ -157,7 +157,7 @@ func (r *Router) checkPlace(path model.Path) error {
 			continue
 		}
 		if kind, known := r.Kinds[c.Schema.Kind]; !known || kind.Whole {
-			return model.Errorf(model.KindUnsupported, "what is below %s is made by it", above)
+			return model.Errorf(model.KindUnsupported, "%s creates the contexts below it by itself", above)
 		}
 	}
 	return nil

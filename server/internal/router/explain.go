@@ -18,7 +18,7 @@ const FunctionExplainRight = "explain_right"
 
 var ExplainFunctions = []model.Function{{
 	Name: FunctionExplainRight, Right: model.RightAdminister, Local: true, Idempotent: true,
-	Description: "Says whether somebody may do something, and by which rule: at this node, and at each further one up to the owner, which are asked.",
+	Description: "Explains whether a user may do something, and by which rule, at this node and at each node on the way to the owner.",
 	Parameters: []model.Field{
 		{Name: "user", Type: model.TypeString, Description: "Somebody who logs in here, or alice@hq for somebody of a node that is linked with this one."},
 		{Name: "address", Type: model.TypeString, Description: "PATH, or PATH:NAME of a setting, a variable or a function."},

@@ -64,7 +64,7 @@ func (l *ledger) checkUntil(q *Request) error {
 	now := model.TimeOf(l.now())
 	switch {
 	case q.Until <= now:
-		return model.Errorf(model.KindInvalid, "until is over: it is %s now", now)
+		return model.Errorf(model.KindInvalid, "until is in the past: it is %s now", now)
 	case q.Until > now+model.Time(MostUntil):
 		return model.Errorf(model.KindInvalid, "a request is kept for %s at most", MostUntil)
 	}
@@ -81,7 +81,7 @@ func (l *ledger) judge(ctx context.Context, who access.Principal, q *Request) er
 		return nil
 	}
 	if err == nil {
-		err = model.Errorf(model.KindInternal, "a request was done while it was judged")
+		err = model.Errorf(model.KindInternal, "a request was executed while it was being validated")
 	}
 	return err
 }

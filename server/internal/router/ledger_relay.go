@@ -128,7 +128,7 @@ func (l *ledger) PrincipalOf(ctx context.Context, row *store.Ledger) (access.Pri
 	who := auth.Principal(row.Person, l.router.node)
 	c, enabled := auth.EnabledUser(l.tree, row.Person)
 	if !enabled {
-		return who, model.Errorf(model.KindDenied, "denied by %s: the user %s is not there any more, or not enabled", l.router.node, row.Person)
+		return who, model.Errorf(model.KindDenied, "denied by %s: the user %s no longer exists or is disabled", l.router.node, row.Person)
 	}
 	user, by, byToken := strings.Cut(row.Account, " ")
 	if c.ID.String() == user && !byToken {
@@ -137,14 +137,14 @@ func (l *ledger) PrincipalOf(ctx context.Context, row *store.Ledger) (access.Pri
 	if id, err := model.ParseContextID(by); err == nil && c.ID.String() == user {
 		token, err := l.tokens.ByID(ctx, id)
 		if err != nil {
-			return who, model.Errorf(model.KindUnavailable, "the token by which it was asked for cannot be read: %w", err) // retried, whatever the cause
+			return who, model.Errorf(model.KindUnavailable, "cannot read the token that made the request: %w", err) // retried, whatever the cause
 		}
 		if token != nil && token.User == row.Person && model.TimeOf(l.now()) < token.Expires {
 			who.Scope = token.Scope
 			return who, nil
 		}
 	}
-	return who, model.Errorf(model.KindDenied, "denied by %s: the user or the token by which it was asked for is not there any more", l.router.node)
+	return who, model.Errorf(model.KindDenied, "denied by %s: the user or token that made the request no longer exists", l.router.node)
 }
 
 // asError converts any error to a model.Error.

@@ -73,7 +73,7 @@ func (r *Router) checkDestination(who access.Principal, c *tree.Context, to mode
 	}
 	switch {
 	case to.IsRoot():
-		return model.Errorf(model.KindExists, "the root is always there")
+		return model.Errorf(model.KindExists, "the root cannot be created")
 	case to == c.Path:
 		return model.Errorf(model.KindInvalid, "the new path is the same as the old one")
 	case c.Path.Contains(to):

@@ -55,7 +55,7 @@ func (r *Router) set(ctx context.Context, who access.Principal, q *Request) (Res
 func checkSet(q *Request, e *Entry) error {
 	switch {
 	case q.Value.IsNone() && e.sort != model.EntrySetting:
-		return model.Errorf(model.KindInvalid, "a variable is set to a value, a %s", e.Typ)
+		return model.Errorf(model.KindInvalid, "the variable needs a value of type %s", e.Typ)
 	case !q.Value.IsNone() && q.Value.Type() != e.Typ:
 		return model.Errorf(model.KindInvalid, "it is a %s, not a %s", e.Typ, q.Value.Type())
 	case !q.Expected.IsZero() && e.sort != model.EntrySetting:
@@ -138,7 +138,7 @@ func (r *Router) controlled(c *tree.Context) (controller.Kind, error) {
 	}
 	kind, known := r.Kinds[c.Schema.Kind]
 	if !known {
-		return controller.Kind{}, model.Errorf(model.KindUnsupported, "contexts of the kind %s only show what was found", c.Schema.Kind)
+		return controller.Kind{}, model.Errorf(model.KindUnsupported, "contexts of the kind %s are discovered, and cannot be removed", c.Schema.Kind)
 	}
 	return kind, nil
 }

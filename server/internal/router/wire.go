@@ -71,7 +71,7 @@ func ReadRequest(wire *linkv1.ExecuteRequest, root model.Path, inward func(model
 	}
 	copy(q.ID[:], wire.GetId())
 	if q.extra = wire.ProtoReflect().GetUnknown(); len(q.extra) > maxExtraBytes {
-		return q, model.Errorf(model.KindExhausted, "the request has %d bytes that this version does not know, at most %d are handed on", len(q.extra), maxExtraBytes)
+		return q, model.Errorf(model.KindExhausted, "the request has %d bytes that this version does not know, at most %d are forwarded", len(q.extra), maxExtraBytes)
 	}
 	switch operation := wire.GetOperation().(type) {
 	case *linkv1.ExecuteRequest_Set:
