@@ -106,7 +106,7 @@ devices/opcua/testdata/server/node_modules/.package-lock.json: devices/opcua/tes
 test-long: devices/opcua/testdata/server/node_modules/.package-lock.json
 
 .PHONY: test-race test-race-nodes
-test-race: peers ## run the everyday tests under the race detector, except those that start whole nodes
+test-race: peers ## run the everyday tests under the race detector, except networks of processes
 	@tools/run-tests race
 test-race-nodes: peers ## run those under the race detector too; not part of CI
 	@tools/run-tests race-nodes
