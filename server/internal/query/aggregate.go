@@ -146,7 +146,8 @@ func (s *source) collect(a *aggregation, g *groups, found []variable, members []
 	}
 	for n, i := range members {
 		m := &result.members[n]
-		s.lacks.note(found[i], m.gaps, m.failure)
+		m.gaps = s.markBrief(m.gaps, a.from, a.until)
+		s.lacks.noteMember(found[i], *m)
 		if key := (groupUnit{g.of[i], found[i].Unit}); key.unit != "" && !m.empty && !g.units[key] {
 			g.units[key], s.units[a.position] = true, append(s.units[a.position], measure{metric: g.metrics[key.group], unit: key.unit})
 		}

@@ -43,7 +43,7 @@ func (e *Engine) ForRule(ctx context.Context, at model.Path) context.Context {
 }
 
 // ForAlert is ForRule, and selects only variables that still exist: the alert about one that is
-// removed is withdrawn, and must not be raised again by its history.
+// removed is withdrawn, and must not be raised again by its history. Gaps may be ReasonBrief.
 func (e *Engine) ForAlert(ctx context.Context, at model.Path) context.Context {
 	return context.WithValue(e.ForRule(ctx, at), existingKey{}, true)
 }

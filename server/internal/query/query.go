@@ -128,6 +128,7 @@ func (e *Engine) run(ctx context.Context, who access.Principal, q question, use 
 	if err != nil {
 		return model.Errorf(model.KindInvalid, "%w", err)
 	}
+	from.lenient = ctx.Value(existingKey{}) != nil && !tallies(written)
 	leave, err := e.admit(ctx)
 	if err != nil {
 		return err

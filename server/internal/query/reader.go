@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -19,6 +20,9 @@ import (
 const maxSeriesGaps = 16
 
 var staleMarker = math.Float64frombits(value.StaleNaN)
+
+// failures are the reasons of a quality that say that a value exists, but could not be read.
+var failures = []string{model.ReasonNoReply.String(), model.ReasonFailed.String(), model.ReasonParent.String()}
 
 // reader fetches the samples of one query.
 type reader struct {
@@ -130,6 +134,9 @@ func (s *series) add(page *history.Series, w window) int {
 		if s.inGap {
 			s.endGap(p.Time, w)
 		}
+		if s.inBad || !p.Good() {
+			s.noteFailure(p, w)
+		}
 		number := staleMarker
 		if p.Good() {
 			number = p.Number(page.Type)
@@ -139,6 +146,19 @@ func (s *series) add(page *history.Series, w window) int {
 		s.floats = append(s.floats, promql.FPoint{T: p.Time, F: number})
 	}
 	return len(s.floats) - before
+}
+
+// noteFailure follows the times in which a device did not answer, or answered with an error.
+func (s *series) noteFailure(p *archive.Point, w window) {
+	if s.inBad {
+		if s.bad.until = p.Time; p.Time <= w.from {
+			s.bad = gap{}
+		}
+	}
+	_, reason := p.Quality()
+	if s.inBad = !p.IsGap() && slices.Contains(failures, reason); s.inBad {
+		s.bad = gap{reasonBad, cmp.Or(s.bad.from, p.Time), w.until}
+	}
 }
 
 func (s *series) beginGap(p *archive.Point, w window) {
@@ -174,6 +194,9 @@ func (r *reader) complete(ctx context.Context, at model.Address, w window, s *se
 		s.gaps = append(s.gaps, gap{reasonLimit, w.from, w.until})
 	case off && r.quality(at).Level == model.Good:
 		s.gaps = append(s.gaps, gap{reasonOff, w.from, w.until})
+	}
+	if s.bad.reason != "" && s.failure == "" {
+		s.gaps = append(s.gaps, s.bad)
 	}
 	if w.from >= s.state.SamplesFrom {
 		return nil

@@ -17,6 +17,7 @@ type series struct {
 	floats []promql.FPoint
 
 	gaps    []gap
+	bad     gap    // from the first to the last time in which its device failed; without a reason if it never did
 	failure string // why its owner is missing
 	state   archive.Result
 	next    int64 // where the next page begins
@@ -24,6 +25,7 @@ type series struct {
 
 	found, removed bool
 	inGap          bool // its last point begins the last of gaps
+	inBad          bool // its last point is one of those
 	holes          bool // a copy could add to it
 }
 

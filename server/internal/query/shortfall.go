@@ -14,9 +14,12 @@ import (
 	"banyan/tree"
 )
 
+// ReasonLimit is the reason of a gap that is a whole series, which its owner has no room to record.
+const ReasonLimit = "series-limit"
+
 // The reasons of gaps, apart from those that history stores. They are sent over links.
 const (
-	reasonLimit       = "series-limit"
+	reasonLimit       = ReasonLimit
 	reasonDeleted     = "deleted"
 	reasonTags        = "tags-unknown"
 	reasonUnlisted    = "removed-unknown"
@@ -26,6 +29,8 @@ const (
 	reasonOff = "off"
 	// reasonRollups marks an estimate rather than a gap.
 	reasonRollups = "rollups"
+	// reasonBad is for a device that failed. History has recorded that, so it is a warning but no gap.
+	reasonBad = "bad"
 )
 
 const (
@@ -67,7 +72,15 @@ type shortfall struct {
 	off      []outage
 }
 
-// note takes what was found for one selected variable.
+// noteMember takes what was found for one selected variable. One of which nothing at all was found
+// does not show that its like is recorded.
+func (s *shortfall) noteMember(v variable, m member) {
+	if !m.empty || len(m.gaps) > 0 || m.failure != "" {
+		s.note(v, m.gaps, m.failure)
+	}
+}
+
+// note takes a variable that has samples or gaps, or whose owner has failed.
 func (s *shortfall) note(v variable, gaps []gap, failure string) {
 	if failure != "" && !slices.ContainsFunc(s.missing, func(m *apiv1.MissingNode) bool { return m.GetId() == v.owner.Node.String() }) {
 		s.missing = append(s.missing, history.Missing(v.owner, v.path, failure))
@@ -100,7 +113,7 @@ func (s *shortfall) add(v variable, gaps []gap) {
 	for _, g := range gaps {
 		c := cause{v.owner, g.reason}
 		list := s.outages[c]
-		i := slices.IndexFunc(list, func(o outage) bool { return o.from < g.until && g.from < o.until })
+		i := slices.IndexFunc(list, func(o outage) bool { return g.reason == reasonBad || o.from < g.until && g.from < o.until })
 		if i < 0 && len(list) <= maxGapWarnings {
 			list = append(list, outage{gap: g, example: v})
 			s.outages[c] = list
@@ -110,7 +123,7 @@ func (s *shortfall) add(v variable, gaps []gap) {
 		}
 		list[i].from, list[i].until = min(list[i].from, g.from), max(list[i].until, g.until)
 		switch list[i].series++; {
-		case g.reason == reasonRollups:
+		case g.reason == reasonRollups, g.reason == reasonBad:
 		case len(s.listed) < maxListedGaps:
 			s.listed = append(s.listed, &apiv1.QueryGap{Labels: v.labels().Map(), Reason: g.reason, From: g.from, Until: g.until})
 		default:
@@ -126,7 +139,12 @@ func (s *shortfall) estimated() bool {
 // all returns the outages, those that concern whole series first.
 func (s *shortfall) all() []outage {
 	all := slices.Concat(slices.Collect(maps.Values(s.outages))...)
-	rank := func(o outage) int { return slices.Index([]string{reasonRollups, reasonDeleted, reasonLimit}, o.reason) }
+	rank := func(o outage) int {
+		if o.reason == reasonBad {
+			return -2
+		}
+		return slices.Index([]string{reasonRollups, reasonDeleted, reasonLimit}, o.reason)
+	}
 	slices.SortFunc(all, func(a, b outage) int {
 		return cmp.Or(rank(b)-rank(a), cmp.Compare(a.from, b.from), strings.Compare(a.example.owner.Name, b.example.owner.Name), strings.Compare(a.reason, b.reason))
 	})
@@ -148,7 +166,9 @@ func (s *shortfall) warnings() (texts []string) {
 	for _, o := range all[:min(len(all), maxGapWarnings)] {
 		texts = append(texts, o.String())
 	}
-	if len(all) > maxGapWarnings {
+	if len(all) > maxGapWarnings && all[maxGapWarnings].reason == reasonBad {
+		texts = append(texts, "left out: more nodes than are listed could not read some series")
+	} else if len(all) > maxGapWarnings {
 		texts = append(texts, "incomplete: there are more gaps than are listed")
 	}
 	return texts
@@ -167,6 +187,8 @@ func (o outage) String() string {
 		return fmt.Sprintf("incomplete: the result leaves out %s, because the tags of removed devices are not known", which)
 	case reasonUnlisted:
 		return fmt.Sprintf("incomplete: the result leaves out any removed devices of node %s, which has not listed them", node)
+	case reasonBad:
+		return fmt.Sprintf("left out: node %s could not read %s between %s and %s", node, which, at(o.from), at(o.until))
 	case reasonRollups:
 		return fmt.Sprintf("estimated: node %s has only rollups of %s before %s", node, which, at(o.until))
 	default:

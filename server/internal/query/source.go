@@ -34,6 +34,7 @@ type source struct {
 	*reader
 	question question
 	cost     *cost
+	lenient  bool // gaps may be brief
 	// Select is given only the matchers of a selector, so these two find it by the first of them.
 	positions    map[*labels.Matcher]posrange.Pos
 	aggregations map[*labels.Matcher]*aggregation
@@ -136,7 +137,7 @@ func (s *source) selectSamples(ctx context.Context, w window, matchers []*labels
 	}
 	kept := all[:0]
 	for i, one := range all {
-		if s.lacks.note(found[i], one.gaps, one.failure); !one.empty() {
+		if s.lacks.noteMember(found[i], member{gaps: s.markBrief(one.gaps, w.from, w.until), failure: one.failure, empty: one.empty()}); !one.empty() {
 			one.metric = found[i].labels()
 			if kept = append(kept, one); found[i].Unit != "" {
 				s.units[at] = append(s.units[at], measure{metric: one.metric, unit: found[i].Unit})

@@ -9,6 +9,7 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerts/lifecycle"
+	"banyan/server/internal/query"
 )
 
 const (
@@ -39,8 +40,8 @@ type Evaluator struct {
 }
 
 // NewEvaluator returns an evaluator without baselines.
-func NewEvaluator(r *Rule, query Range) *Evaluator {
-	return &Evaluator{rule: r, query: query, baselines: map[string]*baseline{}, gaps: true}
+func NewEvaluator(r *Rule, run Range) *Evaluator {
+	return &Evaluator{rule: r, query: run, baselines: map[string]*baseline{}, gaps: true}
 }
 
 // scan runs the query over a period, in as few parts as its limits allow, and visits each step.
@@ -146,7 +147,8 @@ func (e *Evaluator) Evaluate(ctx context.Context, clock func() time.Time) (resul
 	err = e.scan(ctx, now, now, time.Second, func(at time.Time, samples []Sample) error {
 		result = samples
 		for i := range samples {
-			if e.Doubt(samples[i].Labels, nil) != "" {
+			lacks := func(gap *apiv1.QueryGap) bool { return agree(samples[i].Labels, gap.GetLabels()) }
+			if e.Doubt(samples[i].Labels, nil) != "" || slices.ContainsFunc(e.lacking, lacks) {
 				samples[i].Caveat = " (from incomplete data)"
 			} else if e.estimated {
 				samples[i].Caveat = " (estimated)"
@@ -198,7 +200,7 @@ func (e *Evaluator) Doubt(labels map[string]string, notGood []map[string]string)
 		return "a variable that its query selects is stale or bad"
 	}
 	for _, gap := range e.lacking {
-		if agree(labels, gap.GetLabels()) {
+		if gap.GetReason() != query.ReasonBrief && agree(labels, gap.GetLabels()) {
 			return "the history that its query reads is incomplete (" + gap.GetReason() + ")"
 		}
 	}
