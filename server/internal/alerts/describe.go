@@ -56,6 +56,9 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 			return valueText(e.neighbours(in, model.EntrySetting, []string{member})[member])
 		}
 	})
+	if in.isEstimate() {
+		r.Message += " (from incomplete data)"
+	}
 	if !in.missing {
 		return
 	}

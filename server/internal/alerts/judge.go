@@ -80,6 +80,9 @@ var statefulKinds = slices.Concat([]string{"link", "route"}, builtin.ChannelKind
 func (e *engine) noEvidence(in *instance) string {
 	state := in.value.Text()
 	switch {
+	case in.isEstimate():
+		in.recheck = in.Active()
+		return "its variable is " + in.quality.String()
 	case in.value.IsNone() && !in.def.expectsNull:
 		return "its variable has no value"
 	case in.hasState() && (state == devices.StateStarting || state == "idle"):
@@ -97,6 +100,12 @@ func (e *engine) noEvidence(in *instance) string {
 	return ""
 }
 
+// isEstimate reports whether the variable is a model's result from current but incomplete data. Like
+// such a result of a query, it can raise an alert but not clear one.
+func (in *instance) isEstimate() bool {
+	return in.kind == "model" && in.check == nil && !in.missing && in.quality == model.Quality{Level: model.Uncertain}
+}
+
 // unusable says why the latest sample cannot be judged, or is empty.
 func (e *engine) unusable(in *instance) string {
 	switch {
@@ -109,7 +118,7 @@ func (e *engine) unusable(in *instance) string {
 		in.recheck = true
 		return "no data has arrived for " + in.def.missingFor.String()
 	case in.missing:
-	case in.quality.Level != model.Good:
+	case in.quality.Level != model.Good && !in.isEstimate():
 		in.recheck = in.Active()
 		return "its variable is " + in.quality.String()
 	case in.typ == model.TypeFloat64 && math.IsNaN(in.value.Float64()):

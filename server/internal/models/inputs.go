@@ -116,7 +116,7 @@ func (r *runner) list(found []model.Address, onlyGood bool, units *[]string) (an
 		if s.Quality.Reason == model.ReasonUnsupported || onlyGood && s.Quality.Level != model.Good {
 			continue
 		}
-		if quality = quality.Worse(s.Quality); !s.Value.IsNone() {
+		if quality = worse(quality, s.Quality); !s.Value.IsNone() {
 			list, *units = append(list, number(s.Value)), append(*units, unit)
 		}
 	}
@@ -141,6 +141,15 @@ func number(v model.Value) float64 {
 	return float64(int64(v.Bits()))
 }
 
+// worse is Quality.Worse, but of two equal levels prefers one with a reason. Alerts are raised by a
+// result that is uncertain without one, so a gap must not hide that another input is stale.
+func worse(a, b model.Quality) model.Quality {
+	if a.Reason == model.NoReason {
+		return b.Worse(a)
+	}
+	return a.Worse(b)
+}
+
 // ask runs a query. Its result is uncertain if a node is missing, a selected variable is not good,
 // or it lacks series or time, rests on rollups, or mixes units.
 func (r *runner) ask(ctx context.Context, in *input) (any, model.Quality, error) {
@@ -161,7 +170,7 @@ func (r *runner) ask(ctx context.Context, in *input) (any, model.Quality, error)
 		quality = quality.Worse(model.Quality{Level: model.Uncertain})
 	}
 	for i := range notGood {
-		quality = quality.Worse(notGood[i].Quality)
+		quality = worse(quality, notGood[i].Quality)
 	}
 	switch series := answer.GetSeries(); {
 	case len(series) > 1:
@@ -169,7 +178,7 @@ func (r *runner) ask(ctx context.Context, in *input) (any, model.Quality, error)
 	case len(series) == 0 && count == 0:
 		return nil, misconfigured, errors.New("the query selects no variable that the author may see")
 	case len(series) == 0 || math.IsNaN(series[0].GetValues()[0]):
-		return nil, quality.Worse(model.QualityNotRead), nil
+		return nil, worse(quality, model.QualityNotRead), nil
 	default:
 		quality.Level = min(quality.Level, model.Uncertain)
 		return series[0].GetValues()[0], quality, nil

@@ -163,7 +163,7 @@ func (r *runner) compute(ctx context.Context, index int, earlier []model.Sample)
 		if err != nil {
 			return model.Sample{Quality: misconfigured}, err
 		}
-		values[i], quality = value, quality.Worse(q)
+		values[i], quality = value, worse(quality, q)
 	}
 	if quality.Level == model.Bad || slices.ContainsFunc(values, func(v any) bool { return v == nil }) {
 		return model.Sample{Quality: quality}, nil

@@ -89,6 +89,7 @@ var Definitions = map[string]map[string]model.Value{
 	"history-left-out": {
 		"watch": model.String("/history/*:left_out, /sinks/*:left_out, /metrics/*:left_out"), "when": model.String("value > 0"),
 		"message": model.String("{path} leaves out {value} variables: {vars.detail}"), "delay": model.Duration(time.Minute),
+		"clear_delay": model.Duration(2 * time.Minute), // after a start, sinks and receivers count from 0
 	},
 	"clock-skew": {
 		"watch": model.String("/links/*:skew"), "when": model.String(`settings.role == "consumer" && (value > duration("30s") || value < duration("-30s"))`),
