@@ -40,7 +40,7 @@ func (h *host) answer(ctx context.Context, q script.Request) (script.Answer, err
 	case script.OpHistory:
 		a.Records, err = h.history(ctx, q.Target, q.Arguments)
 	case script.OpQuery:
-		a.Records, err = h.query(ctx, q.Target, q.Arguments["partial"].Bool())
+		a.Records, err = h.query(ctx, q.Target, q.Arguments["partial"].Bool(), q.Arguments["strict"].Bool())
 	case script.OpSet:
 		a, err = h.set(ctx, q.Target, q.Arguments["value"].Value)
 	case script.OpCall:

@@ -136,8 +136,9 @@ func (h *host) history(ctx context.Context, address string, given script.Record)
 }
 
 // query evaluates PromQL now. PromQL leaves out what is stale without notice, which would make a
-// sum too small, so that is an error unless the script accepts a partial result.
-func (h *host) query(ctx context.Context, text string, partial bool) ([]script.Record, error) {
+// sum too small, so that is an error unless the script accepts a partial result. What only the past
+// lacks is an error if the script is strict, and otherwise makes the result not good.
+func (h *host) query(ctx context.Context, text string, partial, strict bool) ([]script.Record, error) {
 	selectors, err := h.cfg.Query.Selectors(text)
 	if err != nil {
 		return nil, err
@@ -146,20 +147,15 @@ func (h *host) query(ctx context.Context, text string, partial bool) ([]script.R
 	if err != nil {
 		return nil, err
 	}
-	if !partial {
-		_, notGood, err := h.cfg.Query.Inputs(h.who, selectors)
-		if err != nil {
-			return nil, err
-		}
-		if err = unanswered(answer.GetMissing()); err == nil && len(notGood) > 0 {
-			err = fmt.Errorf("%s:%s is %s", notGood[0].Labels["path"], notGood[0].Labels["__name__"], notGood[0].Quality)
-		}
-		if err == nil && (answer.GetIncomplete() || answer.GetEstimated()) {
-			err = fmt.Errorf("%s", answer.GetWarnings()[0])
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%w (partial=True accepts an incomplete result)", err)
-		}
+	_, notGood, err := h.cfg.Query.Inputs(h.who, selectors)
+	if err != nil {
+		return nil, err
+	}
+	lack, present := lackOf(answer, notGood)
+	if lack != "" && strict {
+		return nil, errors.New(lack)
+	} else if present && !partial {
+		return nil, fmt.Errorf("%s (partial=True accepts an incomplete result)", lack)
 	}
 	if len(answer.GetSeries()) > maxRecords {
 		return nil, fmt.Errorf("it gives more than %d series", maxRecords)
@@ -170,7 +166,23 @@ func (h *host) query(ctx context.Context, text string, partial bool) ([]script.R
 		for name, value := range s.GetLabels() {
 			labels[name] = value
 		}
-		found = append(found, script.RecordOf(map[string]model.Value{"labels": model.String(encode(labels)), "value": model.Float64(s.GetValues()[0])}))
+		found = append(found, script.RecordOf(map[string]model.Value{
+			"labels": model.String(encode(labels)), "value": model.Float64(s.GetValues()[0]), "good": model.Bool(lack == ""), "reason": model.String(lack),
+		}))
 	}
 	return found, nil
+}
+
+// lackOf says why the answer to a query is not good, and whether that is because series are left out now.
+func lackOf(answer *apiv1.QueryResponse, notGood []query.Input) (lack string, present bool) {
+	if err := unanswered(answer.GetMissing()); err != nil {
+		return err.Error(), true
+	}
+	if len(notGood) > 0 {
+		return fmt.Sprintf("%s:%s is %s", notGood[0].Labels["path"], notGood[0].Labels["__name__"], notGood[0].Quality), true
+	}
+	if answer.GetIncomplete() || answer.GetEstimated() {
+		return answer.GetWarnings()[0], slices.ContainsFunc(answer.GetGaps(), func(g *apiv1.QueryGap) bool { return g.GetReason() == query.ReasonLimit })
+	}
+	return "", false
 }

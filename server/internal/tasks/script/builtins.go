@@ -129,11 +129,11 @@ func (c *invocation) history() (starlark.Value, error) {
 
 func (c *invocation) query() (starlark.Value, error) {
 	var text string
-	var partial bool
-	if err := c.unpack("query", &text, "partial?", &partial); err != nil {
+	var partial, strict bool
+	if err := c.unpack("query", &text, "partial?", &partial, "strict?", &strict); err != nil {
 		return nil, err
 	}
-	found, err := c.send(OpQuery, text, starlark.StringDict{"partial": starlark.Bool(partial)})
+	found, err := c.send(OpQuery, text, starlark.StringDict{"partial": starlark.Bool(partial), "strict": starlark.Bool(strict)})
 	return listOf(found, func(r Record) starlark.Value {
 		fields := fieldsOf(r)
 		fields["labels"] = fromText(c.thread, r["labels"].Text())
