@@ -15,6 +15,12 @@ nodes:
   hq: {members: 3, devices: {/devices/sim: {kind: simulator, points: 1, poll_interval: 200ms}}}
 `))
 	const polls = " FROM banyan_history WHERE path = '/devices/sim' AND variable = 'polls'"
+	// The count of polls begins anew at the new leader: a gap must lie between the two runs.
+	separated := func() {
+		p.answers("SELECT string_agg(DISTINCT before, ',') FROM (SELECT value, lag(quality) OVER (ORDER BY time) AS before, "+
+			"max(value) OVER (ORDER BY time ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS highest, lag(value) OVER (ORDER BY time) AS last"+polls+
+			" AND quality IN ('good', 'gap')) AS rows WHERE value < highest AND (last IS NULL OR value < last)", "gap")
+	}
 	flowing := func() {
 		p.answers(fmt.Sprintf("SELECT count(*) > 10%s AND quality = 'good' AND time > to_timestamp(%d)", polls, time.Now().Unix()+1), "t")
 	}
@@ -24,6 +30,7 @@ nodes:
 	p.kill("hq", leader)
 	flowing()
 	p.answers("SELECT count(*) > 0"+polls+" AND reason = 'failover'", "t")
+	separated()
 
 	// What the former leader brings back reaches the table too.
 	p.revive("hq")
@@ -47,8 +54,5 @@ nodes:
 		}
 		return err
 	})
-	// The count of polls begins anew at the new leader: a gap must lie between the two runs.
-	p.answers("SELECT string_agg(DISTINCT before, ',') FROM (SELECT value, lag(quality) OVER (ORDER BY time) AS before, "+
-		"max(value) OVER (ORDER BY time ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS highest, lag(value) OVER (ORDER BY time) AS last"+polls+
-		" AND quality IN ('good', 'gap')) AS rows WHERE value < highest AND (last IS NULL OR value < last)", "gap")
+	separated()
 }

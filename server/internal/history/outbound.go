@@ -39,7 +39,8 @@ func (o *jobOptions) forTransfer() transfer.Options {
 func (h *History) newOutbound() *transfer.Node {
 	return &transfer.Node{
 		Env: h.cfg.Env, Archive: h.archive, Router: h.cfg.Router, Owner: h.Owner, Fetch: h.fetchForJob, Changes: h.changesForJob,
-		PointOf: func(path model.Path) (router.MountPoint, bool) { return h.cfg.Links().PointOf(path) },
+		CopiedUntil: func() int64 { return h.archive.Replica().CopiedUntil() },
+		PointOf:     func(path model.Path) (router.MountPoint, bool) { return h.cfg.Links().PointOf(path) },
 	}
 }
 

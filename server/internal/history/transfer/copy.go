@@ -3,6 +3,7 @@ package transfer
 import (
 	"context"
 	"slices"
+	"sort"
 	"time"
 
 	"banyan/model"
@@ -49,11 +50,19 @@ func (c *copier) begin(ctx context.Context, series []*followed) (err error) {
 }
 
 func (c *copier) take(ctx context.Context, pages []page) error {
-	var additions []archive.Addition
+	var additions, again []archive.Addition
 	for _, p := range pages {
-		if points := p.joined(); len(points) > 0 || p.tail.Open {
+		points := p.joined()
+		// What is read again may be from before a change of unit.
+		if n := sort.Search(len(points), func(i int) bool { return points[i].Time > p.tail.Time }); n > 0 {
+			again, points = append(again, archive.Addition{Key: &p.key, Points: points[:n]}), points[n:]
+		}
+		if len(points) > 0 || p.tail.Open {
 			additions = append(additions, archive.Addition{Key: &p.key, Points: points, Through: p.through})
 		}
+	}
+	if err := c.Archive.InsertCopied(ctx, again); err != nil {
+		return err
 	}
 	if err := c.Archive.Append(ctx, additions); err != nil {
 		return err
@@ -90,7 +99,7 @@ func (c *copier) amend(ctx context.Context, pages []page) error {
 		}
 		additions = append(additions, archive.Addition{Key: &p.key, Points: points, Through: p.through})
 	}
-	err := c.Archive.Insert(ctx, additions)
+	err := c.Archive.InsertCopied(ctx, additions)
 	for _, p := range pages {
 		if err == nil && p.through > p.tail.Time {
 			p.tail, err = c.Archive.Tail(ctx, p.key)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -112,6 +113,7 @@ type source struct {
 	damaged   bool         // the owner could not read some series
 	more      bool         // the owner has further revisions
 	complete  time.Time    // all that was recorded before has been transferred
+	withheld  time.Time    // samples after it wait for the next pass; zero if none do
 	confirmed time.Time    // when a copy last noted that its unchanged series are complete
 	noted     time.Time    // and up to when
 }
@@ -173,6 +175,9 @@ func (f *Job) progress(began time.Time) Progress {
 	for _, src := range f.sources {
 		if p.More = p.More || src.passing || src.more; src.complete.Before(p.Complete) {
 			p.Complete = src.complete
+		}
+		if !src.withheld.IsZero() && src.withheld.Before(p.Complete) {
+			p.Complete = src.withheld
 		}
 		for _, c := range src.contexts {
 			for _, s := range c.series {
@@ -256,11 +261,14 @@ func (f *Job) readNew(ctx context.Context, src *source, pace *pacer) (failure st
 			part, from = append(part, s), append(from, s.from)
 		}
 	}
-	answers := f.fetchPart(ctx, src, pace, part, from, until)
+	answers, copied := f.fetchPart(ctx, src, pace, part, from, until), int64(math.MaxInt64)
+	if len(part) > 0 && !part[0].context.base.IsCopy() {
+		copied = f.CopiedUntil()
+	}
 	var pages []page
 	var done []*followed
 	for i := range answers {
-		s, answer := part[i], &answers[i]
+		s, answer, withheld := part[i], &answers[i], false
 		switch {
 		case answer.Failure == notFound: // it stays pending, until the tree shows what became of it
 			continue
@@ -271,6 +279,7 @@ func (f *Job) readNew(ctx context.Context, src *source, pace *pacer) (failure st
 			failure = answer.Failure
 			continue
 		case answer.Next != s.from: // else the limit was used up before it
+			withheld = src.withhold(answer, copied)
 			pages = append(pages, pageOf(s, answer, now))
 			if s.unrecorded = answer.Unrecorded; !src.tells {
 				pages[len(pages)-1].samplesFrom = -1
@@ -278,7 +287,7 @@ func (f *Job) readNew(ctx context.Context, src *source, pace *pacer) (failure st
 		}
 		if answer.Next != 0 {
 			src.queue = append(src.queue, s)
-		} else {
+		} else if !withheld {
 			done = append(done, s)
 		}
 	}
@@ -297,6 +306,19 @@ func (f *Job) readNew(ctx context.Context, src *source, pace *pacer) (failure st
 		s.pending = false
 	}
 	return failure, nil
+}
+
+// withhold takes the points after a time out of an answer, and reports whether there were any. A
+// destination cannot go back: if it had them, the gap of a failover would come too early to end them.
+func (src *source) withhold(answer *Answer, after int64) bool {
+	n := slices.IndexFunc(answer.Points, func(p archive.Point) bool { return p.Time > after })
+	if n < 0 {
+		return false
+	}
+	if answer.Points, answer.Next = answer.Points[:n], 0; src.withheld.IsZero() {
+		src.withheld = time.UnixMilli(after)
+	}
+	return true
 }
 
 func (src *source) widthWithin(pace *pacer) int {

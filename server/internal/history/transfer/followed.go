@@ -75,15 +75,66 @@ type selected struct {
 }
 
 // reselect brings the followed series up to date with the tree. A series keeps its place when
-// max_series is reached.
+// max_series is reached, also over a restart.
 func (f *Job) reselect(ctx context.Context) error {
 	head, rules := f.Tree.ChangeHead(), f.sink.rules()
 	if f.current && head == f.head && rules == f.rules {
 		return nil
 	}
-	var found []*followedContext
-	var added []*followed
-	from, overflow := max(1, f.Now().Add(-f.Backfill).UnixMilli()), 0
+	found, added, overflow := f.choose(rules, false)
+	grown := len(added) > 0
+	if overflow > 0 && grown {
+		found, added, _ = f.choose(rules, true)
+		if err := f.follow(ctx, found, added); err != nil {
+			return err
+		}
+		found, added, overflow = f.choose(rules, false)
+	}
+	before := f.count + len(added)
+	if err := f.follow(ctx, found, added); err != nil {
+		return err
+	}
+	if overflow > 0 && (f.overflow == 0 || grown) {
+		f.notePlaces()
+	}
+	// Places that have just become free are filled next time.
+	f.head, f.rules, f.overflow, f.current = head, rules, overflow, f.current && (overflow == 0 || f.count == before)
+	return nil
+}
+
+// follow is replace for a list that has new series.
+func (f *Job) follow(ctx context.Context, found []*followedContext, added []*followed) error {
+	if len(added) > 0 {
+		if err := f.sink.begin(ctx, added); err != nil {
+			f.current = false
+			return err
+		}
+	}
+	f.replace(found)
+	return nil
+}
+
+// notePlaces gives each series of a copy a position, which only says that it has a place. Those of
+// other jobs have their cursors.
+func (f *Job) notePlaces() {
+	if _, isCopy := f.sink.(*copier); isCopy {
+		for _, c := range f.contexts {
+			for _, s := range c.series {
+				f.positions.raise(s.key().Identity(), markOffset)
+			}
+		}
+	}
+}
+
+func (f *Job) hasPosition(key seriesKey) bool {
+	_, known := f.positions.get(key.Identity())
+	return known
+}
+
+// choose finds the contexts to follow, the series that are new among theirs, and how many have no
+// place. With returning, only series that the job has had before are new.
+func (f *Job) choose(rules any, returning bool) (found []*followedContext, added []*followed, overflow int) {
+	from := max(1, f.Now().Add(-f.Backfill).UnixMilli())
 	f.Tree.Walk(model.Root, f.Reaches, func(c *tree.Context) bool {
 		old := f.contexts[c.Path]
 		if old != nil && old.Change == c.Change && old.whole && rules == f.rules {
@@ -103,6 +154,9 @@ func (f *Job) reselect(ctx context.Context) error {
 			s := &followed{from: from, pending: true}
 			if was := old.named(key.Name, len(next.series)); was != nil && was.key() == key {
 				*s = *was
+			} else if returning && !f.hasPosition(key) {
+				next.whole = false
+				continue
 			} else if f.count+len(added) < f.MaxSeries {
 				added = append(added, s)
 			} else {
@@ -120,16 +174,7 @@ func (f *Job) reselect(ctx context.Context) error {
 		}
 		return true
 	})
-	if len(added) > 0 {
-		if err := f.sink.begin(ctx, added); err != nil {
-			return err
-		}
-	}
-	before := f.count + len(added)
-	f.replace(found)
-	// Places that have just become free are filled next time.
-	f.head, f.rules, f.overflow, f.current = head, rules, overflow, f.current && (overflow == 0 || f.count == before)
-	return nil
+	return found, added, overflow
 }
 
 // replace makes a list the followed contexts, and sorts them by source.

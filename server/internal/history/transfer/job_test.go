@@ -3,6 +3,7 @@ package transfer
 import (
 	"context"
 	"fmt"
+	"math"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -41,11 +42,12 @@ func newRig(t *testing.T, variables int) *rig {
 	live.Apply([]tree.Put{{ID: model.ContextID{Number: 1}, Path: model.MustPath("/d"), Schema: schema}}, nil)
 	r.context, _ = live.Lookup(model.MustPath("/d"))
 	node := &Node{
-		Env:     controller.Env{Tree: live, Now: time.Now},
-		Archive: archive.New(archive.Config{File: filepath.Join(t.TempDir(), "history.db"), Tree: live, Now: time.Now, Log: hclog.NewNullLogger()}, &archive.Settings{}),
-		Owner:   func(*tree.Context) tree.Hop { return tree.Hop{Name: "site"} },
-		Fetch:   r.fetch,
-		Changes: func(context.Context, router.MountPoint, bool, ChangesQuery) (*Changes, string) { return r.changes, "" },
+		Env:         controller.Env{Tree: live, Now: time.Now},
+		Archive:     archive.New(archive.Config{File: filepath.Join(t.TempDir(), "history.db"), Tree: live, Now: time.Now, Log: hclog.NewNullLogger()}, &archive.Settings{}),
+		Owner:       func(*tree.Context) tree.Hop { return tree.Hop{Name: "site"} },
+		Fetch:       r.fetch,
+		CopiedUntil: func() int64 { return math.MaxInt64 },
+		Changes:     func(context.Context, router.MountPoint, bool, ChangesQuery) (*Changes, string) { return r.changes, "" },
 	}
 	r.Job = newJob(node, model.ContextID{}, Options{Matches: func(model.Address) bool { return true }, Backfill: 100 * 365 * 24 * time.Hour, MaxSeries: variables}, maxSamples)
 	r.sink = r
@@ -142,4 +144,34 @@ func TestDamagedSeriesHoldsUpNoOther(t *testing.T) {
 	if done := r.pass(); !slices.Equal(r.got, []string{"v1@100:good"}) || done.Incomplete != "" {
 		t.Errorf("afterwards %q: %+v", r.got, done)
 	}
+}
+
+func TestOnlyWhatFollowersHaveIsSent(t *testing.T) {
+	r, copied := newRig(t, 1), int64(250)
+	r.CopiedUntil = func() int64 { return copied }
+	r.changes, r.points["v0"] = &Changes{All: true, Revision: 1}, []archive.Point{{Time: 100}, {Time: 200}, {Time: 300}}
+	if done := r.pass(); done.Complete.UnixMilli() != copied {
+		t.Errorf("it claims to be complete until %v", done.Complete)
+	}
+	r.expect("sent", r.got, "v0@100:good v0@200:good")
+	r.changes, copied = &Changes{Revision: 1}, 350
+	r.pass()
+	r.expect("sent without a further change", r.got, "v0@300:good")
+}
+
+func TestSeriesKeepTheirPlacesOverARestart(t *testing.T) {
+	r := newRig(t, 2)
+	r.MaxSeries = 1
+	r.pass()
+	r.expect("asked", r.asked, "v0")
+	restarted := newJob(r.Node, model.ContextID{}, r.Options, maxSamples)
+	r.Job, restarted.sink = restarted, r
+	if err := r.positions.load(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	r.positions.raise(archive.KeyOf(&r.context, &r.context.Schema.Variables[1]).Identity(), 50)
+	if done := r.pass(); done.LeftOut != 1 {
+		t.Errorf("%d are left out", done.LeftOut)
+	}
+	r.expect("asked when the second has a cursor", r.asked, "v1")
 }

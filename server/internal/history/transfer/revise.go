@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"banyan/model"
 	"banyan/server/internal/history/archive"
@@ -36,7 +37,7 @@ func (f *Job) beginPass(ctx context.Context, src *source) (failure string) {
 	if src.tells, src.more = changed != nil, false; src.tells {
 		f.note(src, changed)
 	}
-	src.passing, src.queue = true, nil
+	src.passing, src.queue, src.withheld = true, nil, time.Time{}
 	for _, c := range src.contexts {
 		all := !src.tells || changed.All || !c.removed.IsZero()
 		for _, s := range c.series {

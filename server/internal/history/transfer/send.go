@@ -123,6 +123,12 @@ func (s *sender) write(ctx context.Context, pages []page, pointsOf func(*page) [
 		}
 		all = append(all, prompb.TimeSeries{Labels: classicLabels(labelsOf(&p.context.Context, p.variable())), Samples: samples})
 	}
+	// A crash must not take back samples that were sent: the store would refuse the gap before them.
+	if len(all) > 0 && !pages[0].key.IsCopy() {
+		if err := s.Archive.Sync(ctx); err != nil {
+			return err
+		}
+	}
 	refused, err := s.client.Deliver(ctx, all)
 	if err == nil && refused.Samples > 0 {
 		s.Rejected.Add(int64(refused.Samples))

@@ -36,6 +36,8 @@ type Node struct {
 	Fetch func(ctx context.Context, point router.MountPoint, keys []archive.Key, from []int64, r archive.Range) []Answer
 	// Changes asks this node or, if mounted, a provider. It returns nothing if that cannot tell.
 	Changes func(ctx context.Context, point router.MountPoint, mounted bool, q ChangesQuery) (changes *Changes, failure string)
+	// CopiedUntil returns the time after which a failover can still take back own samples.
+	CopiedUntil func() int64
 
 	owing atomic.Int64
 }

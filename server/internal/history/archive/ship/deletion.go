@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"banyan/internal/backoff"
+	"banyan/server/internal/history/archive/runs"
 )
 
 // Deletion is a deleted range of one series, or of all below a path. Members store deletions for
@@ -35,7 +36,9 @@ const confirmWithin = 10 * time.Second
 // Asker is the connection on which another member asks for offers.
 type Asker struct {
 	log *Log
-	has atomic.Pointer[Digest] // nil until it has asked
+	// Both are nil until it has asked.
+	has  atomic.Pointer[Digest]
+	runs atomic.Pointer[runs.List]
 }
 
 // NewAsker makes deletions wait for a member until Close is called.
@@ -46,7 +49,10 @@ func (l *Log) NewAsker() *Asker {
 }
 
 // Asked notes what the member has.
-func (a *Asker) Asked(want *Want) { a.has.Store(&want.Deletions) }
+func (a *Asker) Asked(want *Want) {
+	a.has.Store(&want.Deletions)
+	a.runs.Store(&want.Runs)
+}
 
 // Close says that the connection has ended.
 func (a *Asker) Close() { a.log.askers.Delete(a) }
