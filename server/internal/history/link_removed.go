@@ -17,10 +17,11 @@ import (
 const maxUnitBytes = 256
 
 // askRemoved lists the removed series below a path of a mount. A provider of 0.2.0 has none.
-func (h *History) askRemoved(ctx context.Context, point router.MountPoint, below model.Path) (found []Removed, partial bool, err error) {
+// unlisted is as in Unlisted.
+func (h *History) askRemoved(ctx context.Context, point router.MountPoint, below model.Path) (found []Removed, partial bool, unlisted []model.Path, err error) {
 	link, peer, known := h.cfg.Links().Provider(point.Link)
 	if !known {
-		return nil, true, nil
+		return nil, true, nil, nil
 	}
 	provider := tree.Hop{Node: peer, Name: link.SettingNamed(links.SettingPeerName).Text()}
 	relative, _ := point.Path.Below(below)
@@ -29,25 +30,34 @@ func (h *History) askRemoved(ctx context.Context, point router.MountPoint, below
 		page, cancel := context.WithTimeout(ctx, listWithin)
 		answer, err := h.exchange(page, nodeItself, point, &linkv1.HistoryRequest{Removed: q, Limit: 1})
 		if cancel(); model.KindOf(err) == model.KindUnsupported {
-			return nil, false, nil
+			return nil, false, nil, nil
 		} else if err != nil {
-			return nil, true, err
+			return nil, true, nil, err
 		}
 		for _, wire := range answer.GetRemoved().GetSeries() {
 			e, route, err := decodeRemoved(wire, point.Path, provider)
 			if err != nil || !below.Contains(e.Key.Path) {
-				return nil, true, errBadAnswer
+				return nil, true, nil, errBadAnswer
 			}
 			if q.After = wire.GetAddress(); !slices.ContainsFunc(route, func(hop tree.Hop) bool { return hop.Node == h.cfg.ID }) {
 				found = appendRemoved(found, e, route)
 				takeDescription(found[len(found)-1].Context, wire)
 			}
 		}
+		for _, text := range answer.GetRemoved().GetUnlisted() {
+			at, err := addressFrom(point.Path, text)
+			if err != nil || !below.Contains(at.Path) {
+				return nil, true, nil, errBadAnswer
+			}
+			if partial = true; len(unlisted) < MaxAddresses && !slices.Contains(unlisted, at.Path) {
+				unlisted = append(unlisted, at.Path)
+			}
+		}
 		if partial = partial || answer.GetRemoved().GetPartial(); !answer.GetRemoved().GetMore() {
-			return found, partial, nil
+			return found, partial, unlisted, nil
 		}
 	}
-	return found, true, nil
+	return found, true, unlisted, nil
 }
 
 func decodeRemoved(wire *linkv1.RemovedSeries, root model.Path, provider tree.Hop) (e archive.Ended, route tree.Route, err error) {
@@ -87,6 +97,14 @@ func (h *History) serveRemoved(ctx context.Context, who access.Principal, root m
 		return nil, err
 	}
 	answer := &linkv1.RemovedResponse{More: len(found) > MaxAddresses, Partial: partial}
+	for _, path := range h.unlisted(partial) {
+		if path.Contains(below) {
+			path = below
+		}
+		if below.Contains(path) && len(answer.Unlisted) < MaxAddresses && h.seesAnyOf(who, path) {
+			answer.Unlisted = append(answer.Unlisted, addressBelow(root, model.Address{Path: path}))
+		}
+	}
 	for _, r := range found[:min(len(found), MaxAddresses)] {
 		wire := &linkv1.RemovedSeries{
 			Address: addressBelow(root, r.Address()), Kind: r.Context.Schema.Kind, Type: uint32(r.Variable.Type), Unit: r.Variable.Unit, From: r.From, Until: r.Until,
@@ -101,4 +119,14 @@ func (h *History) serveRemoved(ctx context.Context, who access.Principal, root m
 	}
 	addDescriptions(answer, found)
 	return &linkv1.HistoryResponse{Revision: linkRevision, Removed: answer}, nil
+}
+
+// seesAnyOf reports whether a principal may see a context at or below a path.
+func (h *History) seesAnyOf(who access.Principal, path model.Path) (sees bool) {
+	decider := h.cfg.Router.Decider()
+	h.cfg.Tree.Walk(path, func(p model.Path) bool { return decider.MayMatchBelow(who, p) }, func(c *tree.Context) bool {
+		sees = sees || h.cfg.Router.Decide(who, access.Entity{Path: c.Path, Kind: c.Schema.Kind}, model.RightView, false).Allowed
+		return !sees
+	})
+	return sees
 }

@@ -74,7 +74,8 @@ type removedList struct {
 	stale        map[model.Path]time.Time
 	due, retryAt time.Time
 	partial      bool
-	failed       bool // the provider is linked, but did not list them
+	failed       bool         // the provider is linked, but did not list them
+	unlisted     []model.Path // of the nodes behind the provider of which it says the same
 }
 
 // hasPast reports whether the removal of a context of this kind can leave series behind. The labels
@@ -212,6 +213,7 @@ func (h *History) relist(ctx context.Context, l *removedList) (err error) {
 		return nil
 	}
 	var found []Removed
+	var unlisted []model.Path
 	partial := false
 	if l.point.Link == "" {
 		// On a large node the first listing can outlast a consumer's request. The next one needs it.
@@ -219,7 +221,7 @@ func (h *History) relist(ctx context.Context, l *removedList) (err error) {
 		defer cancel()
 		found, err = h.ownRemoved(listing, paths)
 	} else {
-		found, partial, err = h.askRemoved(ctx, l.point, paths[0])
+		found, partial, unlisted, err = h.askRemoved(ctx, l.point, paths[0])
 	}
 	if err != nil && (l.point.Link == "" || ctx.Err() != nil) {
 		return err
@@ -230,6 +232,7 @@ func (h *History) relist(ctx context.Context, l *removedList) (err error) {
 	h.removed.mu.Lock()
 	defer h.removed.mu.Unlock()
 	whole := paths[0] == l.point.Path
+	l.unlisted = append(slices.DeleteFunc(l.unlisted, paths[0].Contains), unlisted...)
 	if l.series, l.partial = series, partial || l.partial && !whole; l.point.Link != "" && len(series) > maxRemoved {
 		l.series, l.partial = series[:maxRemoved], true
 	}
@@ -331,14 +334,19 @@ func (h *History) RemovedWhere(ctx context.Context, who access.Principal, below 
 	return found, slices.Contains(partials, true), nil
 }
 
-// Unlisted returns the mounts whose providers are linked, but have just failed to list their
-// removed series.
-func (h *History) Unlisted() (mounts []model.Path) {
+// Unlisted returns the paths of the nodes, at any tier below, that are linked but have just failed to
+// list their removed series.
+func (h *History) Unlisted() []model.Path { return h.unlisted(false) }
+
+// unlisted includes, with asked, the providers whose answer is being waited for.
+func (h *History) unlisted(asked bool) (mounts []model.Path) {
 	h.removed.mu.Lock()
 	defer h.removed.mu.Unlock()
 	for point, list := range h.removed.of {
-		if list.failed || point.Link != "" && len(list.series) == maxRemoved {
+		if list.failed || point.Link != "" && (len(list.series) == maxRemoved || asked && len(list.listing) > 0) {
 			mounts = append(mounts, point.Path)
+		} else {
+			mounts = append(mounts, list.unlisted...)
 		}
 	}
 	return mounts
