@@ -82,7 +82,9 @@ func New(cfg Config) *History {
 		Role: roleOf(&cfg.Env),
 	}, settings)
 	h.listing = make(chan struct{}, 1)
-	h.outbound, h.recent = h.newOutbound(), recent.New(recent.Config{Tree: cfg.Tree, Now: cfg.Now, Budget: h.recentBudget})
+	h.outbound, h.recent = h.newOutbound(), recent.New(recent.Config{
+		Tree: cfg.Tree, Now: cfg.Now, Log: cfg.Log.Named("history"), Budget: h.recentBudget, File: filepath.Join(cfg.Dir, "history.recent"), Writable: h.writable,
+	})
 	return h
 }
 

@@ -23,6 +23,7 @@ type log struct {
 	time   int64    // of the last record
 	oldest int64    // of the first record that expiry would remove; 0 if there is none
 	data   []byte
+	stored bool // the file has samples of it
 }
 
 // newest is the last point of a variable; its time is 0 if there is none.
@@ -68,6 +69,9 @@ func (l *log) inherit(old *log) {
 func (l *log) add(variable int, p archive.Point) {
 	last, t := &l.last[variable], l.schema.Variables[variable].Type
 	if !archive.Numeric(t) || p.Time <= 0 || last.time != 0 && p.Bits == last.bits && p.Code == last.code {
+		return
+	}
+	if last.code == archive.GapNotCopied && p.Time <= last.time { // the last value before a restart
 		return
 	}
 	if p.Time = max(p.Time, last.time+1); last.time != 0 && (l.oldest == 0 || p.Time < l.oldest) {

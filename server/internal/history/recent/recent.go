@@ -1,10 +1,11 @@
-// Package recent keeps a thinned copy of the last day of mounted numbers, in memory, so that the
-// chart of a site that is down is not blank. It takes the live values that arrive anyway, and asks
+// Package recent keeps a thinned copy of the last day of mounted numbers, in memory and in a file,
+// so that the chart of a site that is down is not blank. It takes the live values that arrive anyway, and asks
 // no provider for anything. It knows nothing of rights, and is no substitute for history: samples
 // between two looks at the tree are missed, and older ones are thinned out to fit.
 package recent
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -14,6 +15,8 @@ import (
 	"banyan/model"
 	"banyan/server/internal/history/archive"
 	"banyan/tree"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 const (
@@ -33,6 +36,10 @@ const (
 type Config struct {
 	Tree *tree.Tree
 	Now  func() time.Time
+	Log  hclog.Logger
+	// File carries the copy over a restart. It is not written while Writable fails.
+	File     string
+	Writable func() error
 	// Budget returns the bytes that the copy may take; 0 while there is to be none.
 	Budget func() int64
 }
@@ -45,6 +52,7 @@ type Copy struct {
 	position, overlays uint64
 	swept              time.Time
 	sweptAt            uint64 // change number
+	file               file
 
 	mu      sync.Mutex // guards the fields below and the logs
 	budget  int64
@@ -53,6 +61,7 @@ type Copy struct {
 	// fixed is the bytes that the logs take without their samples.
 	fixed, variables int64
 	leftOut          int
+	started          int64 // the time of the first look
 }
 
 // outage is a time in which no live values arrived. until is 0 while it lasts.
@@ -63,11 +72,12 @@ func New(cfg Config) *Copy { return &Copy{cfg: cfg} }
 
 // Run takes samples until ctx ends.
 func (c *Copy) Run(ctx context.Context) error {
-	for pause := minPause; backoff.Sleep(ctx, pause); {
+	for pause := time.Duration(0); backoff.Sleep(ctx, pause); {
 		began := time.Now()
 		c.Look(ctx)
 		pause = min(max(minPause, restFactor*time.Since(began)), maxPause)
 	}
+	c.save(c.cfg.Now())
 	return nil
 }
 
@@ -81,17 +91,21 @@ func (c *Copy) LeftOut() int {
 // Look takes the values that have arrived since the last call. Run calls it.
 func (c *Copy) Look(ctx context.Context) {
 	budget, now := c.cfg.Budget(), c.cfg.Now()
+	if budget == 0 && (c.budget != 0 || c.logs == nil) {
+		c.discard()
+	}
 	c.mu.Lock()
-	if budget != c.budget {
+	if budget != c.budget || c.logs == nil {
 		if c.logs == nil || c.fixed > budget/2 || budget == 0 {
 			c.logs, c.outages, c.fixed, c.variables, c.leftOut, c.overlays = map[model.Path]*log{}, map[model.Path][]outage{}, 0, 0, 0, 0
 		}
-		c.budget, c.position, c.swept = budget, 0, time.Time{}
+		c.budget, c.position, c.swept, c.started = budget, 0, time.Time{}, cmp.Or(c.started, now.UnixMilli())
 	}
 	c.mu.Unlock()
 	if budget == 0 {
 		return
 	}
+	c.restore(now)
 	c.noteOutages(now.UnixMilli())
 	if head := c.cfg.Tree.Head(); head != c.position {
 		c.scan(ctx, now.UnixMilli())
@@ -100,6 +114,9 @@ func (c *Copy) Look(ctx context.Context) {
 	if now.Sub(c.swept) >= sweepEvery {
 		c.sweep(now.UnixMilli())
 		c.swept = now
+	}
+	if c.file.looked = now.UnixMilli(); c.file.due(now) {
+		c.save(now)
 	}
 }
 
@@ -177,6 +194,7 @@ func (c *Copy) logOf(of *tree.Context) (l *log, fits bool) {
 func (c *Copy) drop(path model.Path) {
 	l := c.logs[path]
 	c.fixed, c.variables = c.fixed-fixedSize(l.schema), c.variables-int64(len(l.last))
+	c.file.outdated = c.file.outdated || l.stored
 	delete(c.logs, path)
 }
 
@@ -195,6 +213,8 @@ func (c *Copy) sweep(now int64) {
 			if current, there := c.cfg.Tree.Lookup(path); !there || !l.isOf(&current) {
 				c.drop(path)
 				c.position = 0 // a context that was left out may fit now
+				continue
+			} else if l, _ = c.logOf(&current); l == nil { // it may have lost variables
 				continue
 			}
 		}
@@ -230,6 +250,7 @@ func (c *Copy) noteOutages(now int64) {
 				list[1].since, list[1].noticed, list = list[0].since, list[0].noticed, list[1:]
 			}
 			c.outages[o.Path] = append(list, outage{since: int64(o.Since) / 1e6, noticed: now})
+			c.file.urgent = true
 		}
 	}
 	for path, list := range c.outages {
@@ -257,11 +278,18 @@ func (c *Copy) Points(of *tree.Context, name string) []archive.Point {
 	for path := of.Path; !path.IsRoot(); path = path.Parent() {
 		outages = append(outages, c.outages[path]...)
 	}
+	started, end := c.started, c.cfg.Now().UnixMilli()
 	c.mu.Unlock()
+	if stale, is := c.cfg.Tree.Staleness(of.Path); is {
+		end = int64(stale.Since) / 1e6
+	}
 	if latest := c.cfg.Tree.Latest([]tree.SlotRun{{First: of.Slots.First + tree.Slot(index), Count: 1}}); len(latest.Slots) == 1 {
 		// The slot may have gone to another context meanwhile.
 		if current, _ := c.cfg.Tree.Lookup(of.Path); current.ID == of.ID && current.Slots == of.Slots {
 			if p := pointAt(&latest, 0); p.Time > 0 && (len(points) == 0 || p.Time > points[len(points)-1].Time) {
+				points = append(points, p)
+			} else if n := len(points); p.Good() && n > 0 && points[n-1].IsGap() && points[n-1].Time < started && started < end {
+				p.Time = started // it has not changed since before the restart
 				points = append(points, p)
 			}
 		}
@@ -274,9 +302,8 @@ func (c *Copy) Points(of *tree.Context, name string) []archive.Point {
 			points = interrupt(points, o)
 		}
 	}
-	end := c.cfg.Now().UnixMilli()
-	if stale, is := c.cfg.Tree.Staleness(of.Path); is {
-		end = int64(stale.Since) / 1e6
+	if points[len(points)-1].IsGap() {
+		return points
 	}
 	return append(points, archive.Point{Time: max(end, points[len(points)-1].Time+1), Code: archive.GapNotCopied})
 }

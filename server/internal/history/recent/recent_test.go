@@ -3,6 +3,7 @@ package recent
 import (
 	"fmt"
 	"math/rand/v2"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -10,6 +11,8 @@ import (
 	"banyan/model"
 	"banyan/server/internal/history/archive"
 	"banyan/tree"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 const start = 1_700_000_000_000
@@ -39,7 +42,10 @@ func newRig(t *testing.T, contexts, variables int, budget int64) *rig {
 		c, _ := r.tree.Lookup(path)
 		r.contexts = append(r.contexts, c)
 	}
-	r.Copy = New(Config{Tree: r.tree, Now: now, Budget: func() int64 { return r.budget }})
+	r.Copy = New(Config{
+		Tree: r.tree, Now: now, Budget: func() int64 { return r.budget },
+		Log: hclog.NewNullLogger(), File: filepath.Join(t.TempDir(), "recent"), Writable: func() error { return nil },
+	})
 	return r
 }
 
