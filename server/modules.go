@@ -169,7 +169,7 @@ func (n *Node) compose(context.Context) error {
 	n.api.Catalog = n.catalog
 	n.cluster = cluster.New(cluster.Config{
 		Env: env, Options: &n.cfg, Doors: n.doors, Auth: n.auth, Term: n.term, Found: n.found, HostsChanged: n.api.CoverMembers,
-		Announce: func() { n.peers.Hub.AnnounceMembers() },
+		Announce: func() { n.peers.Hub.AnnounceMembers() }, HistoryBehind: n.replica.Behind,
 	})
 	n.fleet = fleet.New(fleet.Config{Env: env, Router: n.router, Status: n.status.Fill})
 	n.tasks = tasks.New(tasks.Config{Env: env, Router: n.router, Logs: n.logs, History: n.history, Query: n.query, Alerts: n.alerts})

@@ -44,6 +44,17 @@ type memberJSON struct {
 	State   string `json:"state"`
 	Problem string `json:"problem,omitempty"`
 	Hint    string `json:"hint,omitempty"`
+	// These are empty with --dir, and from an older leader.
+	HistoryBehind string `json:"history_behind,omitempty"`
+	HistoryState  string `json:"history_state,omitempty"`
+}
+
+// history says how much history the member lacks, or else why that is not known.
+func (m *memberJSON) history() string {
+	if m.HistoryState == "copying" {
+		return m.HistoryBehind
+	}
+	return m.HistoryState
 }
 
 func (s *clusterStatus) add(m memberJSON) {
@@ -68,7 +79,8 @@ func newClusterStatus(c *cli) *cobra.Command {
 		Use:   "status",
 		Short: "List the members of a cluster",
 		Long: `List the members of a cluster, and how many more may fail. BEHIND counts log entries that a
-member lacks. STATE is up, starting, down, disk-hung, diverged, disputed, damaged or rebuilding; each
+member lacks, and HISTORY is the time of recorded history that it lacks: normally a few seconds.
+STATE is up, starting, down, disk-hung, diverged, disputed, damaged or rebuilding; each
 problem is followed by what to do. The profile remembers the members' addresses, and uses them
 when the address that you logged in to does not answer.
 
@@ -91,7 +103,7 @@ to ask the members directly.`,
 			status.Problem, status.Hint = failover.NoLeader(members)
 			for _, m := range members {
 				problem, hint := m.Problem()
-				status.add(memberJSON{m.Name, m.Role, m.Voter, m.Up, m.Behind, m.Version, m.Address, m.API, m.Links, m.State, problem, hint})
+				status.add(memberJSON{m.Name, m.Role, m.Voter, m.Up, m.Behind, m.Version, m.Address, m.API, m.Links, m.State, problem, hint, "", ""})
 			}
 			return c.printCluster(status)
 		},
@@ -144,7 +156,7 @@ func (at *client) clusterStatus(ctx context.Context) (*clusterStatus, error) {
 		behind, _ := strconv.ParseUint(cell("behind"), 10, 64)
 		status.add(memberJSON{
 			cell("member"), cell("role"), cell("voter") == "true", cell("up") == "true", behind, cell("version"), cell("address"), cell("api"), cell("links"),
-			cell("state"), cell("problem"), cell("hint"),
+			cell("state"), cell("problem"), cell("hint"), cell("history_behind"), cell("history_state"),
 		})
 	}
 	return status, nil
@@ -172,13 +184,13 @@ func (c *cli) printCluster(s *clusterStatus) error {
 		return c.printf("a single node, not a cluster\n")
 	}
 	out := &table{}
-	out.add("MEMBER", "ROLE", "STATE", "BEHIND", "VERSION", "ADDRESS", "API")
+	out.add("MEMBER", "ROLE", "STATE", "BEHIND", "VERSION", "ADDRESS", "API", "HISTORY")
 	for _, m := range s.Members {
 		behind := ""
 		if m.Up && m.State != failover.StateDiverged {
 			behind = strconv.FormatUint(m.Behind, 10)
 		}
-		out.add(m.Member, m.Role, m.State, behind, m.Version, m.Address, m.API)
+		out.add(m.Member, m.Role, m.State, behind, m.Version, m.Address, m.API, m.history())
 	}
 	err := out.write(c.out)
 	if s.Version != "" && slices.ContainsFunc(s.Members, func(m memberJSON) bool { return m.Up && m.Version != s.Version }) {

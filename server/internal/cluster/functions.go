@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"time"
 
 	"banyan/access"
 	"banyan/backup"
@@ -207,6 +208,7 @@ var memberColumns = []model.Column{
 	{Name: "behind", Type: model.TypeInt64}, {Name: "version", Type: model.TypeString},
 	{Name: "address", Type: model.TypeString}, {Name: "api", Type: model.TypeString}, {Name: "links", Type: model.TypeString},
 	{Name: "state", Type: model.TypeString}, {Name: "problem", Type: model.TypeString}, {Name: "hint", Type: model.TypeString},
+	{Name: "history_behind", Type: model.TypeDuration}, {Name: "history_state", Type: model.TypeString},
 }
 
 func (c *Cluster) status(ctx context.Context, _ access.Principal, _ controller.Arguments) ([]model.Argument, error) {
@@ -216,9 +218,11 @@ func (c *Cluster) status(ctx context.Context, _ access.Principal, _ controller.A
 		tolerance = failover.Tolerance(members)
 		for _, m := range members {
 			problem, next := m.Problem()
+			lacks, copying := c.cfg.HistoryBehind(m.Name)
 			table.Rows = append(table.Rows, []model.Value{
 				model.String(m.Name), model.String(m.Role), model.Bool(m.Voter), model.Bool(m.Up), model.Int64(int64(m.Behind)), model.String(m.Version),
 				model.String(m.Address), model.String(m.API), model.String(m.Links), model.String(m.State), model.String(problem), model.String(next),
+				model.Duration(lacks.Round(time.Second)), model.String(copying),
 			})
 		}
 	}

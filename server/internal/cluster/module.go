@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"banyan/failover"
 	"banyan/model"
@@ -30,6 +31,8 @@ type Config struct {
 	HostsChanged func(context.Context) error
 	// Announce makes peers learn the members' link addresses.
 	Announce func()
+	// HistoryBehind returns how much of the leader's history a member lacks, and the state of its copy.
+	HistoryBehind func(member string) (time.Duration, string)
 }
 
 // Cluster is the module.

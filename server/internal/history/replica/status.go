@@ -75,3 +75,44 @@ func (s status) findings(name string, mine runs.List) (found []doctor.Finding) {
 	}
 	return found
 }
+
+// The states of a member's history.
+const (
+	stateCopying     = "copying"
+	stateCatchingUp  = "catching-up" // it lacks what was recorded before it was a member
+	stateUnsupported = "unsupported"
+	stateUnknown     = "unknown"
+)
+
+// Behind returns how much of this leader's history the member with a name lacks, and a word for its
+// state. Unless that is "copying", the member may lack more.
+func (m *Member) Behind(name string) (lacks time.Duration, state string) {
+	m.mu.Lock()
+	x := m.current
+	m.mu.Unlock()
+	if x == nil {
+		return 0, stateUnknown
+	}
+	for _, other := range x.peers.Others() {
+		if other.Name == name {
+			if seen, known := x.seen.Load(other.Key); known {
+				return seen.(status).behind(x.replica.Runs())
+			}
+			return 0, stateUnknown
+		}
+	}
+	return 0, stateCopying // the leader itself
+}
+
+func (s status) behind(mine runs.List) (lacks time.Duration, state string) {
+	switch millis, earlier := s.runs.Behind(mine); {
+	case model.KindOf(s.err) == model.KindUnsupported:
+		return 0, stateUnsupported
+	case s.err != nil:
+		return 0, stateUnknown
+	case earlier:
+		return time.Duration(millis) * time.Millisecond, stateCatchingUp
+	default:
+		return time.Duration(millis) * time.Millisecond, stateCopying
+	}
+}
