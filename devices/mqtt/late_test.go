@@ -63,6 +63,19 @@ tables:
 	hasHistory(t, v.record.At("sensors", "s1"), "value", now, "2 good current 2m, 3 good superseded 3m")
 }
 
+func TestABacklogInOneMessage(t *testing.T) {
+	for _, format := range []string{`[{"ts":%d,"v":3},{"ts":%d,"v":1},{"ts":%d,"v":2}]`, "{\"ts\":%d,\"v\":3}\n{\"ts\":%d,\"v\":1}\n{\"ts\":%d,\"v\":2}"} {
+		v, now := tell(t, "options: {time: $.ts}\npoints:\n  level: {topic: tank, path: $.v}\n"), time.Now()
+		ago := func(minutes time.Duration) int64 { return now.Add(-minutes * time.Minute).UnixMilli() }
+		m := message{topic: "tank", payload: fmt.Appendf(nil, format, ago(30), ago(2), ago(20)), at: model.TimeOf(now), receipt: &receipt{}}
+		if result := v.take(v.record, m, nil); result != taken {
+			t.Errorf("%s: the outcome is %d", m.payload, result)
+		}
+		v.says(t, "level", "1", good)
+		hasHistory(t, v.record, "level", now, "1 good current 2m, 2 good superseded 20m, 3 good superseded 30m")
+	}
+}
+
 func TestSparkplugHistory(t *testing.T) {
 	r := newRig(t)
 	ago := func(minutes int) uint64 { return uint64(r.now.Add(-time.Duration(minutes) * time.Minute).UnixMilli()) }

@@ -88,6 +88,37 @@ func (r *row) publish(readings []devices.Update) {
 
 func (v *profiled) take(publish devices.Publisher, m message, _ func(send)) outcome {
 	content := &mapping.Content{Payload: m.payload, TooLarge: m.tooLarge()}
+	stamp := v.stampAt(m.topic)
+	objects := mapping.Objects(content, stamp)
+	if objects == nil {
+		return v.takeObject(publish, content, m)
+	}
+	result := taken
+	for _, i := range mapping.Order(objects, stamp, m.at) {
+		result = max(result, v.takeObject(publish, objects[i], m))
+	}
+	return result
+}
+
+// stampAt returns the field with the time of a topic's messages, or nil.
+func (v *profiled) stampAt(topic string) *mapping.Point {
+	lists := [][]*point{v.layout.points}
+	for t := range v.layout.tables {
+		lists = append(lists, v.layout.tables[t].columns)
+	}
+	for _, points := range lists {
+		for _, p := range points {
+			if p.stamp == nil {
+				continue
+			} else if _, fits := p.topic.match(topic); fits {
+				return p.stamp
+			}
+		}
+	}
+	return nil
+}
+
+func (v *profiled) takeObject(publish devices.Publisher, content *mapping.Content, m message) outcome {
 	result := taken
 	var own batch
 	for i, p := range v.layout.points {

@@ -42,6 +42,19 @@ func TestBacklogGoesToHistory(t *testing.T) {
 	}
 }
 
+func TestAnArrayOfTimedObjectsIsABacklog(t *testing.T) {
+	now := time.Now()
+	payload := fmt.Appendf(nil, `[{"at":%d,"t":30},{"at":%d,"t":10}]`, now.Add(-30*time.Minute).UnixMilli(), now.Add(-10*time.Minute).UnixMilli())
+	for root, want := range map[string]string{"$": "10 good current 10m, 30 good superseded 30m", "$[0]": "30 good current 30m"} {
+		in := devicetest.Profile(t, check, fmt.Sprintf("kind: test\noptions: {time: '%s.at'}\npoints:\n  t: {path: '%[1]s.t'}\n", root))
+		v, _ := NewView(in, base, "p", time.Hour)
+		r := devicetest.NewRecorder(v.Shape())
+		if _, err := v.TakeRequest(r, "k", payload, nil); err != nil || r.History("t", now) != want {
+			t.Errorf("%s: got %s, %v, want %s", root, r.History("t", now), err, want)
+		}
+	}
+}
+
 func TestAReadingAheadOfTheClockKeepsItsTime(t *testing.T) {
 	in, now := devicetest.Profile(t, check, "kind: test\noptions: {time: $.at}\npoints:\n  t: {path: $.t}\n"), model.TimeOf(time.Now())
 	v, _ := NewView(in, base, "p", time.Hour)

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"banyan/devices"
 	"banyan/model"
@@ -18,41 +17,19 @@ import (
 // maxListed is how many names of variables an error lists.
 const maxListed = 20
 
-// backlogAge is the age from which the objects of a request are a backlog.
-const backlogAge = time.Minute
-
 // TakeRequest is Take for a sender that gets an answer. The payload may hold several JSON objects.
 // A malformed payload changes nothing. If only some of its values cannot be read or stored, the
 // others are, and the error lists both.
 func (v *View) TakeRequest(publish devices.Publisher, key string, payload []byte, delivery *devices.Delivery) (stored bool, err error) {
 	parts, err := v.split(payload)
-	taken, messages := receipt{}, make([]Message, len(parts))
+	taken, objects := receipt{}, make([]*Content, len(parts))
 	for i, part := range parts {
-		messages[i] = Message{Key: key, Payload: part, Delivery: delivery, content: &Content{Payload: part}, taken: taken}
+		objects[i] = &Content{Payload: part}
 	}
-	problems := make([]error, len(parts))
-	for _, i := range v.order(messages) {
-		problems[i] = v.Take(publish, messages[i])
-	}
-	if err = cmp.Or(err, summary(problems)); err != nil {
+	if err = cmp.Or(err, v.takeEach(publish, Message{Key: key, Delivery: delivery, taken: taken}, objects)); err != nil {
 		return len(taken) > 0, model.Errorf(model.KindOf(err), "%s; %s", err, taken)
 	}
 	return true, nil
-}
-
-// order returns the indexes of a request's messages: recent ones as they came, and then the backlog,
-// newest first. So the old readings go to history without passing through the live value.
-func (v *View) order(messages []Message) []int {
-	now := model.TimeOf(time.Now())
-	indexes, rank := make([]int, len(messages)), make([]model.Time, len(messages))
-	for i := range messages {
-		indexes[i], rank[i] = i, now
-		if w, err := v.when(&messages[i], now); err == nil && time.Duration(now-w.At) > backlogAge {
-			rank[i] = w.At
-		}
-	}
-	slices.SortStableFunc(indexes, func(a, b int) int { return cmp.Compare(rank[b], rank[a]) })
-	return indexes
 }
 
 // summary returns the first problem of a request's objects. One that sending them again can solve

@@ -76,6 +76,10 @@ func (v *View) Points() []*Mapped {
 // Take publishes what it can read in a message, and hands it to history. The error names the first
 // thing that it cannot read or store; its kind is unavailable if sending the message again can help.
 func (v *View) Take(publish devices.Publisher, m Message) (err error) {
+	m.content = cmp.Or(m.content, &Content{Payload: m.Payload, TooLarge: len(m.Payload) > MaxBytes})
+	if objects := Objects(m.content, v.stamp()); objects != nil {
+		return v.takeEach(publish, m, objects)
+	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if len(m.Payload) > MaxBytes {
@@ -83,7 +87,6 @@ func (v *View) Take(publish devices.Publisher, m Message) (err error) {
 		return model.Errorf(model.KindInvalid, "the message has %d bytes, at most %d are allowed", len(m.Payload), MaxBytes)
 	}
 	now := model.TimeOf(time.Now())
-	m.content = cmp.Or(m.content, &Content{Payload: m.Payload})
 	if m.when, err = v.when(&m, now); err != nil {
 		if m.Complete {
 			v.mark(publish, m.Key, Unreadable) // nothing else would end the last values
