@@ -29,7 +29,7 @@ const (
 	listWithin, listRetryAfter = 5 * time.Second, 30 * time.Second
 	// maxStalePaths is how many changed paths are remembered. Beyond it, everything is listed again.
 	maxStalePaths = 256
-	// maxOwnListings is how many subtrees are listed one by one. Each visits all series in memory.
+	// maxOwnListings is how many subtrees are listed one by one. Each visits all unbound series in memory.
 	maxOwnListings = 8
 	listOwnWithin  = 30 * time.Second
 	// maxRemoved bounds the removed series of one mount.

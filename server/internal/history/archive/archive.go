@@ -75,6 +75,7 @@ type Archive struct {
 	pulses    map[uint64]*pulse
 	dirty     []*series // those that have changed since they were in the journal
 	beating   []*pulse  // likewise
+	unbound   []*series // includes all series without a binding; see noteUnbound
 	rewrite   bool      // the next flush is a checkpoint
 	recovered bool      // the journal of the previous run was read
 	buffered  int       // bytes in all buffers
@@ -120,6 +121,7 @@ type series struct {
 	displaced    bool // another series has taken its slot
 	reserved     bool // it was recorded in the previous run, and keeps its place for a while
 	waiting      bool // it is in recorder.withholding
+	noted        bool // it is in Archive.unbound
 	// unitDue means that the buffer lacks a mark for the unit, and formerUnit that the sample being
 	// recorded was published before the unit changed.
 	hasUnit, unitDue, formerUnit bool

@@ -311,6 +311,7 @@ func (r *recorder) release() {
 				r.gap(s, r.now(), GapDisabled)
 			}
 			r.status.Series--
+			r.noteUnbound(s)
 			r.unplaced(s)
 		}
 	}

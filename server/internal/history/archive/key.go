@@ -53,4 +53,5 @@ func (a *Archive) enter(s *series) {
 		a.series[other.slot()] = other
 	}
 	a.series[s.slot()] = s
+	a.noteUnbound(s)
 }

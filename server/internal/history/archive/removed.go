@@ -34,13 +34,30 @@ func (a *Archive) Removed(ctx context.Context, below model.Path) ([]Ended, error
 	return list, err
 }
 
+// noteUnbound lists a series that may have no binding. Queries look for removed series after each
+// change of the tree, and visiting all series in memory would stop the recorder each time. mu is held.
+func (a *Archive) noteUnbound(s *series) {
+	if !s.noted {
+		s.noted, a.unbound = true, append(a.unbound, s)
+	}
+}
+
+// pruneUnbound returns the series in memory that have no binding. mu is held.
+func (a *Archive) pruneUnbound() []*series {
+	a.unbound = slices.DeleteFunc(a.unbound, func(s *series) bool {
+		s.noted = s.bindings == 0 && a.series[s.slot()] == s
+		return !s.noted
+	})
+	return a.unbound
+}
+
 func (a *Archive) removedKeys(ctx context.Context, below model.Path) ([]Key, error) {
 	// Memory comes first, because series move from there to the file.
 	var unbound []Key
 	err := a.withReader(ctx, func(*disk.DB) error { return nil })
 	a.mu.Lock()
-	for _, s := range a.series {
-		if s.bindings == 0 && below.Contains(s.key.Path) {
+	for _, s := range a.pruneUnbound() {
+		if below.Contains(s.key.Path) {
 			unbound = append(unbound, s.key)
 		}
 	}

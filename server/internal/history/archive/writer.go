@@ -135,6 +135,7 @@ func (a *Archive) chooseBuffers() (chosen []*series) {
 	if now-a.recorder.started >= reserveFor {
 		a.unreserve(func(*series) bool { return true })
 	}
+	a.pruneUnbound()
 	var others []*series
 	for _, s := range a.series {
 		first, _ := binary.Uvarint(s.buffer)
