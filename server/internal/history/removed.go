@@ -214,8 +214,11 @@ func (h *History) relist(ctx context.Context, l *removedList) (err error) {
 	}
 	var found []Removed
 	var unlisted []model.Path
-	partial := false
+	partial, settle := false, settleWithin
 	if l.point.Link == "" {
+		if h.archive.Settled() {
+			settle = 0
+		}
 		// On a large node the first listing can outlast a consumer's request. The next one needs it.
 		listing, cancel := context.WithTimeout(context.WithoutCancel(ctx), listOwnWithin)
 		defer cancel()
@@ -247,7 +250,7 @@ func (h *History) relist(ctx context.Context, l *removedList) (err error) {
 	case whole:
 		l.due = now.Add(relistAfter)
 	}
-	maps.DeleteFunc(l.stale, func(_ model.Path, since time.Time) bool { return now.Sub(since) > settleWithin })
+	maps.DeleteFunc(l.stale, func(_ model.Path, since time.Time) bool { return now.Sub(since) > settle })
 	return nil
 }
 

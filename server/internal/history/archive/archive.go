@@ -61,6 +61,8 @@ type Archive struct {
 	crowded  chan struct{} // wakes the writer when the buffers should be compacted
 
 	opened atomic.Pointer[disk.DB] // db, for those who do not take the disk lock
+	// filling is set during the first compaction since the start, when only some series may have blocks.
+	filling atomic.Bool
 
 	// disk is a lock that can be waited for with a context. It is taken before mu, and guards the
 	// fields below. Reads do without it; see withViews.

@@ -14,9 +14,10 @@ import (
 // binder knows which slot of the tree is recorded into which series.
 type binder struct {
 	applied   *Settings
-	seen      uint64      // change number
-	roomFreed atomic.Bool // variables beyond MaxSeries may fit now
-	admitting bool        // and are to be tried
+	seen      uint64        // change number
+	released  atomic.Uint64 // what seen was when no binding was last retired
+	roomFreed atomic.Bool   // variables beyond MaxSeries may fit now
+	admitting bool          // and are to be tried
 	leftOut   map[model.ContextID]leftOut
 	excess    int // series that must give up their places, since MaxSeries was lowered
 	settled   time.Time

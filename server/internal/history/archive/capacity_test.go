@@ -269,7 +269,12 @@ func TestRemovedSeriesAreListed(t *testing.T) {
 	r.cfg.Tree.Apply([]tree.Put{{ID: contextID(4), Path: model.MustPath("/devices/c"), Schema: ports(1, "")}}, []tree.Removal{{Path: moved[0].Path}})
 	r.put(3, "/devices/a/b", ports(1, "W"))
 	r.cfg.Tree.Apply(nil, []tree.Removal{{Path: gone[0].Path}})
-	r.notice()
+	if r.Settled() {
+		t.Error("it is settled before the recorder has seen the removal")
+	}
+	if r.notice(); !r.Settled() {
+		t.Error("it is not settled after that")
+	}
 	for range 2 {
 		for below, want := range map[string]int{"/": 2, "/devices/a": 2, "/devices/a/b": 1, "/devices/ab": 0} {
 			if list, err := r.Removed(t.Context(), model.MustPath(below)); err != nil || len(list) != want {

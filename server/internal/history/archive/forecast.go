@@ -2,6 +2,7 @@ package archive
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"banyan/server/internal/history/archive/disk"
@@ -25,6 +26,9 @@ type survey struct {
 // Forecast measures how far back each level reaches, and predicts how far it will. It reads the list
 // of all series, which can take seconds.
 func (a *Archive) Forecast(ctx context.Context) (f plan.Forecast, err error) {
+	if a.filling.Load() {
+		return f, errors.New("the first compaction is running") // a forecast would count too few series
+	}
 	f.Time = a.cfg.Now()
 	s := &survey{settings: a.settings.Load(), now: a.now(), busy: map[int64]bool{}}
 	err = a.withReader(ctx, func(db *disk.DB) error {

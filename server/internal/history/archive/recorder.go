@@ -265,6 +265,9 @@ func (r *recorder) settle(stopping bool) {
 	if r.reader.Position() >= r.retiredAt {
 		r.release()
 	}
+	if len(r.retired) == 0 {
+		r.released.Store(r.seen)
+	}
 	now := r.now()
 	if stopping {
 		now = math.MaxInt64

@@ -34,6 +34,10 @@ func (a *Archive) Removed(ctx context.Context, below model.Path) ([]Ended, error
 	return list, err
 }
 
+// Settled reports whether Removed knows of every removal so far. The recorder follows the tree with
+// a short delay.
+func (a *Archive) Settled() bool { return a.recorder.released.Load() >= a.cfg.Tree.ChangeHead() }
+
 // noteUnbound lists a series that may have no binding. Queries look for removed series after each
 // change of the tree, and visiting all series in memory would stop the recorder each time. mu is held.
 func (a *Archive) noteUnbound(s *series) {

@@ -35,7 +35,8 @@ func (a *Archive) maintain(ctx context.Context) {
 	ticker := time.NewTicker(a.cfg.FlushEvery)
 	defer ticker.Stop()
 	compacted, swept := time.Now(), a.settings.Load()
-	for crowded := a.crowded; ; {
+	// The first round comes early on a large node too, so that frequent restarts do not prevent expiry.
+	for crowded, first := a.crowded, true; ; {
 		select {
 		case <-ctx.Done():
 			return
@@ -44,7 +45,7 @@ func (a *Archive) maintain(ctx context.Context) {
 		}
 		a.mu.Lock()
 		since, settings := time.Since(compacted), a.settings.Load()
-		due := since >= compactManyEvery || since >= compactEvery && len(a.series) <= manySeries
+		due := since >= compactManyEvery || since >= compactEvery && (first || len(a.series) <= manySeries)
 		compact := due || a.isCrowded() || settings != swept || a.status.WriteErr != nil
 		a.mu.Unlock()
 		err := a.flush(ctx, false)
@@ -55,7 +56,7 @@ func (a *Archive) maintain(ctx context.Context) {
 		if due || settings != swept {
 			// Also after an error: deleting may be what makes room.
 			err = errors.Join(err, a.expire(ctx, settings))
-			compacted, swept = time.Now(), settings
+			compacted, swept, first = time.Now(), settings, false
 		}
 		err = errors.Join(err, stop())
 		a.report(ctx, err)
@@ -91,9 +92,11 @@ func (a *Archive) keepFlushing(ctx context.Context, ticker *time.Ticker) (stop f
 func (a *Archive) compact(ctx context.Context) error {
 	var list []*series
 	none := false
+	defer a.filling.Store(false)
 	err := a.withDisk(ctx, false, func() error {
 		if none = a.db == nil; !none {
 			list = a.chooseBuffers()
+			a.filling.Store(a.stored == 0 && len(list) > fewSeries)
 			slices.SortFunc(list, byNumber)
 		}
 		return nil
