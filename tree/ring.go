@@ -127,8 +127,9 @@ func (r *ring) current(now model.Time, wanted func() (first, held uint64), of *S
 	}
 	for len(r.chunks)-drop >= keepChunks {
 		old := r.chunks[drop]
-		age, end := time.Duration(now-old.began), old.first+chunkSamples
-		young := age < r.keepFor && end > first || age < holdFor && end > held
+		// A chunk may have taken long to fill. Its last samples are as new as the next chunk.
+		end, filled := old.first+chunkSamples, r.chunks[drop+1].began
+		young := time.Duration(now-old.began) < r.keepFor && end > first || time.Duration(now-filled) < holdFor && end > held
 		if young && len(r.chunks)-drop < r.maxChunks && !of.over() {
 			break
 		}

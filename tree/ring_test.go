@@ -60,3 +60,24 @@ func TestHold(t *testing.T) {
 		reader.Close()
 	}
 }
+
+// A burst after a quiet minute begins in a chunk that is old, although its unread samples are not.
+func TestHoldAfterAQuietTime(t *testing.T) {
+	now := time.Unix(1000, 0)
+	tr := New(Config{Now: func() time.Time { return now }})
+	tr.Apply([]Put{put(1, "/d", schemaOf("one", model.TypeFloat64))}, nil)
+	var b Batch
+	b.Add(0, model.Sample{Value: model.Float64(1)})
+	tr.Publish(&b)
+	reader := tr.NewReader()
+	defer reader.Close()
+	reader.Hold()
+	now = now.Add(time.Minute)
+	for range 2 * keepChunks * chunkSamples {
+		b.Add(0, model.Sample{Value: model.Float64(2)})
+	}
+	tr.Publish(&b)
+	if run, _ := reader.Next(); run.Lapped {
+		t.Error("the reader was lapped")
+	}
+}
