@@ -1,11 +1,15 @@
 package archive
 
 import (
+	"bytes"
 	"context"
 	"database/sql"
 	"errors"
+	"maps"
 	"math"
 	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"banyan/model"
@@ -104,11 +108,21 @@ func (a *Archive) Cursors(ctx context.Context, sink string) (map[Identity]int64,
 
 // SaveCursors stores the cursors that have changed.
 func (a *Archive) SaveCursors(ctx context.Context, sink string, changed map[Identity]int64) error {
+	const cursorsPerStatement = 10
 	a.shipCursors(sink, changed)
+	identities := slices.SortedFunc(maps.Keys(changed), func(a, b Identity) int { return bytes.Compare(a[:], b[:]) })
 	return a.withDisk(ctx, true, func() error {
 		return a.write(ctx, a.db, func(ctx context.Context, tx *disk.Tx) error {
-			for identity, at := range changed {
-				if _, err := tx.ExecContext(ctx, "REPLACE INTO cursors (sink, identity, time) VALUES (?, ?, ?)", sink, identity[:], at); err != nil {
+			// Several jobs of a large site must save all their cursors within the time that a stop has.
+			tx.KeepsRows = true
+			for some := range slices.Chunk(identities, cursorsPerStatement) {
+				values := make([]any, 0, 3*len(some))
+				for i := range some {
+					values = append(values, sink, some[i][:], changed[some[i]])
+				}
+				statement := "INSERT INTO cursors (sink, identity, time) VALUES (?, ?, ?)" + strings.Repeat(", (?, ?, ?)", len(some)-1) +
+					" ON CONFLICT DO UPDATE SET time = excluded.time"
+				if _, err := tx.ExecContext(ctx, statement, values...); err != nil {
 					return err
 				}
 			}
