@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -163,7 +164,9 @@ func TestRealData(t *testing.T) {
 			}
 		}
 	}
-	if size := bytesPerSample(t, all); size > 4.5 {
-		t.Errorf("%.2f bytes a sample, want at most 4.5", size)
+	// With so few samples, each empty table would count as 0.02 bytes a sample.
+	samples, empty := len(slices.Concat(all...)), bytesPerSample(t, [][]Point{all[0][:1]})
+	if size := bytesPerSample(t, all) - empty/float64(samples); size > 4.23 {
+		t.Errorf("%.2f bytes a sample beyond the empty file, want at most 4.23", size)
 	}
 }
