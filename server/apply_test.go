@@ -316,7 +316,7 @@ func TestBatchOverLinks(t *testing.T) {
 		t.Errorf("the label is %q", c.Label)
 	}
 	_, err = hq.execute(batchOf(create(below+"/devices/g", "simulator"), create(below+"/devices/f", controller.KindFolder), create(below+"/devices/h", "thing")))
-	if told := refusals(err); len(told) != 2 || !strings.Contains(told[2], below+"/devices/f: there is something") || !strings.Contains(told[3], "thing") {
+	if told := refusals(err); len(told) != 2 || !strings.Contains(told[2], below+"/devices/f: a context with that name already exists") || !strings.Contains(told[3], "thing") {
 		t.Errorf("the owner's refusal: %v", told)
 	}
 	if berlin.read("/devices/g:step") != "absent" {

@@ -103,7 +103,7 @@ func TestOTLPAnswers(t *testing.T) {
 		t.Errorf("to a request that is partly good: %+v", a)
 	}
 	a = post(h, inProtobuf, "", strings.NewReader("\x0a\xff"))
-	if message, n := protowire.ConsumeBytes([]byte(a.body)[1:]); a.status != 400 || a.body[0] != 0x12 || n+1 != len(a.body) || !strings.Contains(string(message), "no ExportLogsServiceRequest") {
+	if message, n := protowire.ConsumeBytes([]byte(a.body)[1:]); a.status != 400 || a.body[0] != 0x12 || n+1 != len(a.body) || !strings.Contains(string(message), "not a protobuf ExportLogsServiceRequest") {
 		t.Errorf("to what is no message: %+v", a)
 	}
 	if a := post(h, inJSON, "", strings.NewReader(`{"resourceLogs":7}`)); a.status != 400 || a.body != `{"message":"byte 17 of the JSON is '7' where an array is expected"}` {
