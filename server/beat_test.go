@@ -1,8 +1,7 @@
-//go:build !race
-
 package server
 
 import "time"
 
-// testBeat is the heartbeat of links in tests. It is short, so that a cut link is noticed soon.
-const testBeat = 300 * time.Millisecond
+// testBeat is the heartbeat of links in tests. It is short, so that a cut link is noticed soon. But
+// a link ends after two silent beats, and parallel tests can stall a node for most of a second.
+const testBeat = time.Second

@@ -80,9 +80,9 @@ func TestALookReachesTheOwner(t *testing.T) {
 	north.waits("/mounts/berlin:wanted", is("never good"))
 
 	// The settings of links: heartbeats are as far apart as one of the two wants them, and what passes is counted.
-	hq.set("/links/north", links.SettingBeat, model.Duration(time.Second))
-	hq.waits("/links/north:detection", is("2s good"))
-	north.waits("/links/hq:detection", is("2s good"))
+	hq.set("/links/north", links.SettingBeat, model.Duration(2*testBeat))
+	hq.waits("/links/north:detection", is("4s good"))
+	north.waits("/links/hq:detection", is("4s good"))
 	if _, err := hq.execute(router.Request{Op: controller.OpSet, Path: model.MustPath("/links/north"), Name: links.SettingBeat, Value: model.Duration(time.Hour)}); err == nil {
 		t.Error("heartbeats every hour are taken")
 	}
