@@ -23,7 +23,7 @@ func TestHeavyARemovedMeterKeepsItsLabelAndTags(t *testing.T) {
 	if _, err := site.execute(parsedCreation(path.String(), "simulator", "poll_interval=1h")); err != nil {
 		t.Fatal(err)
 	}
-	edit := router.Edit{Op: controller.OpSet, Path: path, Label: new("Old hall"), Tags: model.Tags{"building": "north"}}
+	edit := router.Edit{Op: controller.OpSet, Path: path, Label: new("Old hall"), Tags: model.Tags{"building": "north", "floor": "1"}}
 	if _, err := site.execute(router.Request{Op: controller.OpApply, Edits: []router.Edit{edit}}); err != nil {
 		t.Fatal(err)
 	}

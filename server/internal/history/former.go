@@ -123,15 +123,15 @@ func addDescriptions(page *linkv1.RemovedResponse, found []Removed) {
 			return
 		}
 		if c := found[i].Context; i == 0 || c != found[i-1].Context {
-			wire.Label, wire.Tags, size = c.Label, proto.TagsOf(c.Extra), size+len(c.Label)+len(c.Extra)
+			wire.Label, wire.Tags, size = c.Label, proto.TagsOf(c.Extra).Encode(), size+len(c.Label)+len(c.Extra)
 		}
 	}
 }
 
 // takeDescription ignores a label and tags that no context can have.
 func takeDescription(c *tree.Context, wire *linkv1.RemovedSeries) {
-	label, tags := wire.GetLabel(), model.Tags(wire.GetTags())
-	if (label != "" || len(tags) > 0) && len(label) <= store.MaxLabelBytes && tags.Check() == nil {
+	tags, err := model.ParseTags(wire.GetTags())
+	if label := wire.GetLabel(); err == nil && (label != "" || len(tags) > 0) && len(label) <= store.MaxLabelBytes && tags.Check() == nil {
 		describe(c, label, tags)
 	}
 }
