@@ -141,7 +141,9 @@ export class Values {
     const { value, problem } = this.#answer;
     if (problem) return unknown(value ? 'Out of date' : 'Query failed', problem.message, value?.time);
     if (value && clock.now - value.time > OUTDATED) return unknown('Out of date', undefined, value.time);
-    if (value?.warnings.length) return unknown('Incomplete', value.warnings.join('\n'));
+    // The node warns of devices without a good value by their paths; below they get their labels.
+    const warnings = value?.warnings.filter((text) => !value.absent.length || !text.startsWith('left out: '));
+    if (warnings?.length) return unknown('Incomplete', warnings.join('\n'));
     if (value?.absent.length) {
       const paths = [...new Set(value.absent.map((labels) => labels.path ?? ''))];
       const more = paths.length > 3 ? ` and ${paths.length - 3} more` : '';
