@@ -14,6 +14,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/porttest"
 	"banyan/model"
 
 	amqp091 "github.com/rabbitmq/amqp091-go"
@@ -56,7 +57,9 @@ func daemon(t *testing.T, environment []string, program string, arguments ...str
 func startRabbit(t *testing.T) *rabbit {
 	devicetest.Program(t, "rabbitmq-server", "rabbitmq-server")
 	dir, authority := t.TempDir(), devicetest.NewAuthority(t)
-	plain, secure, mapper := devicetest.FreePort(t), devicetest.FreePort(t), devicetest.FreePort(t)
+	// RabbitMQ takes seconds to bind them, and another test would be given a port that is merely free.
+	port := func() string { return strings.TrimPrefix(porttest.Reserve(t), "127.0.0.1:") }
+	plain, secure, mapper := port(), port(), port()
 	certificate, key := authority.Issue(time.Now().Add(-time.Hour), time.Now().Add(time.Hour), "127.0.0.1")
 	for name, content := range map[string]string{
 		"cert.pem": certificate, "key.pem": key, "plugins": "[].", "env.conf": "",
@@ -71,7 +74,7 @@ func startRabbit(t *testing.T) *rabbit {
 	devicetest.Eventually(t, func() error { return exec.CommandContext(t.Context(), "epmd", "-port", mapper, "-names").Run() })
 	r := &rabbit{plain: "amqp://127.0.0.1:" + plain, secure: "amqps://127.0.0.1:" + secure, ca: authority.PEM}
 	// The script in the PATH would switch to the system's user and directories.
-	r.kill = daemon(t, append(environment, "HOME="+dir, "RABBITMQ_NODENAME=test@localhost", "RABBITMQ_DIST_PORT="+devicetest.FreePort(t),
+	r.kill = daemon(t, append(environment, "HOME="+dir, "RABBITMQ_NODENAME=test@localhost", "RABBITMQ_DIST_PORT="+port(),
 		"RABBITMQ_CONFIG_FILE="+dir+"/rabbitmq.conf", "RABBITMQ_CONF_ENV_FILE="+dir+"/env.conf", "RABBITMQ_ENABLED_PLUGINS_FILE="+dir+"/plugins",
 		"RABBITMQ_MNESIA_BASE="+dir+"/data", "RABBITMQ_LOG_BASE="+dir, "RABBITMQ_LOGS=-", "ERL_CRASH_DUMP_SECONDS=0",
 		"RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS=+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none",
