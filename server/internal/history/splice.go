@@ -49,6 +49,11 @@ func unknown(p archive.Point) bool {
 	return p.Code == archive.GapStopped || p.Code == archive.GapNotCopied || p.Code == archive.GapNotLeader || p.Code == archive.GapFailover
 }
 
+// lostByCluster reports whether a point begins a time that a cluster's leader lacks, and a former one had.
+func lostByCluster(p archive.Point) bool {
+	return p.Code == archive.GapFailover || p.Code == archive.GapNotLeader
+}
+
 // hasHoles reports whether a copy could add to an answer.
 func (s *Series) hasHoles(from int64) bool {
 	switch {
@@ -72,11 +77,15 @@ func splicePoints(own, copied []archive.Point, from, until int64) (all []archive
 			p, own, known = own[0], own[1:], !unknown(own[0])
 			// The copy may have got further before a failover than the new leader has.
 			goesOn := len(copied) > 0 && (len(own) == 0 || copied[0].Time < own[0].Time)
-			if n := len(all); p.Code == archive.GapFailover && goesOn && n > 0 && all[n-1] == lastCopied {
+			if n := len(all); lostByCluster(p) && goesOn && n > 0 && all[n-1] == lastCopied {
 				continue
 			}
-		} else if p, lastCopied, copied = copied[0], copied[0], copied[1:]; known {
-			continue
+		} else {
+			p, lastCopied, copied = copied[0], copied[0], copied[1:]
+			// A sample that was still on its way to the recorder can be older than the gap that it was lost in.
+			if lost := !p.IsGap() && len(own) > 0 && lostByCluster(own[0]); known && !lost {
+				continue
+			}
 		}
 		switch n := len(all); {
 		case p.Time >= until:

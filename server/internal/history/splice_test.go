@@ -2,6 +2,7 @@ package history
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"banyan/server/internal/history/archive"
@@ -26,5 +27,18 @@ func TestCopyFillsOnlyWhatTheOwnerDoesNotKnow(t *testing.T) {
 	// A page makes progress even when the limit is used up.
 	if s.trim(5, 0); describe() != "4:2 7:2 " || s.Next != 10 {
 		t.Errorf("trimmed to %s, next %d", describe(), s.Next)
+	}
+}
+
+func TestCopyBridgesWhatANewLeaderLacks(t *testing.T) {
+	copied := []archive.Point{{Time: 10}, {Time: 20}, {Time: 30}, {Time: 35, Code: archive.GapNotCopied}, {Time: 90}}
+	for name, own := range map[string][]archive.Point{
+		"the gap follows the last sample":  {{Time: 10}, {Time: 15, Code: archive.GapFailover}, {Time: 90}},
+		"a lost sample precedes the gap":   {{Time: 10}, {Time: 21, Code: archive.GapFailover}, {Time: 90}},
+		"another member has yet to answer": {{Time: 10}, {Time: 11, Code: archive.GapNotLeader}, {Time: 90}},
+	} {
+		if got := splicePoints(own, copied, 1, 100); !slices.Equal(got, copied) {
+			t.Errorf("%s: got %v, want %v", name, got, copied)
+		}
 	}
 }

@@ -21,7 +21,7 @@ import (
 
 const (
 	retention = 24 * archive.Hour
-	// The tree is looked at every second, or so seldom that it takes a hundredth of one CPU.
+	// The tree is looked at every second, or less often if that would take over a hundredth of one CPU.
 	minPause, maxPause = time.Second, 2 * time.Minute
 	restFactor         = 100
 	sweepEvery         = time.Minute

@@ -85,7 +85,11 @@ func (c *copier) amend(ctx context.Context, pages []page) error {
 		if p.previous.Time != 0 { // so that a gap which the owner has closed is closed here too
 			points = slices.Insert(points, 0, p.previous)
 		}
-		if len(points) == 0 {
+		before, points, err := c.cutAtCoveredGaps(ctx, &p.key, points)
+		if err != nil {
+			return err
+		}
+		if additions = append(additions, before...); len(points) == 0 {
 			continue
 		}
 		if !points[len(points)-1].IsGap() && p.through != p.tail.Time+1 {
@@ -108,6 +112,26 @@ func (c *copier) amend(ctx context.Context, pages []page) error {
 	return err
 }
 
+// cutAtCoveredGaps leaves out the gaps by which a cluster's new leader says that it lacks a time that
+// the copy has from the former one. The points before each become an addition that ends there, so
+// that the copy's own gap, which follows later, stays.
+func (c *copier) cutAtCoveredGaps(ctx context.Context, key *archive.Key, points []archive.Point) (before []archive.Addition, rest []archive.Point, err error) {
+	start := 0
+	for i, p := range points {
+		if p.Code != archive.GapFailover && p.Code != archive.GapNotLeader {
+			continue
+		}
+		held, err := c.Archive.Read(ctx, *key, archive.Range{From: p.Time, Until: p.Time + 1, Limit: 1})
+		if err != nil {
+			return nil, nil, err
+		}
+		if n := len(held.Points); n > 0 && !held.Points[n-1].IsGap() {
+			before, start = append(before, archive.Addition{Key: key, Points: points[start:i], Through: p.Time}), i+1
+		}
+	}
+	return before, points[start:], nil
+}
+
 func (c *copier) erase(ctx context.Context, ranges []*lateRange) error {
 	for _, r := range ranges {
 		if _, err := c.Archive.Delete(ctx, r.key(), r.from, r.until); err != nil {
@@ -123,7 +147,7 @@ func (c *copier) erase(ctx context.Context, ranges []*lateRange) error {
 }
 
 // settle notes that the series which have not changed still have their last values. A large copy
-// does so seldom, but at once when the owner stops answering, since that is when it is read.
+// does so less often, but at once when the owner stops answering, since that is when it is read.
 func (c *copier) settle(ctx context.Context, src *source) error {
 	if err := c.positions.commit(ctx, 0); err != nil {
 		return err

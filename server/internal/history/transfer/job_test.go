@@ -43,7 +43,7 @@ func newRig(t *testing.T, variables int) *rig {
 	r.context, _ = live.Lookup(model.MustPath("/d"))
 	node := &Node{
 		Env:         controller.Env{Tree: live, Now: time.Now},
-		Archive:     archive.New(archive.Config{File: filepath.Join(t.TempDir(), "history.db"), Tree: live, Now: time.Now, Log: hclog.NewNullLogger()}, &archive.Settings{}),
+		Archive:     archive.New(archive.Config{File: filepath.Join(t.TempDir(), "history.db"), Tree: live, Now: time.Now, Log: hclog.NewNullLogger(), Writable: func() error { return nil }}, &archive.Settings{}),
 		Owner:       func(*tree.Context) tree.Hop { return tree.Hop{Name: "site"} },
 		Fetch:       r.fetch,
 		CopiedUntil: func() int64 { return math.MaxInt64 },
