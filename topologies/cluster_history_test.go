@@ -59,6 +59,22 @@ links:
 		})
 	}
 	shows("the site records", "g{10}$", 0)
+	// A leader that is killed in its first seconds may leave nothing for a gap to follow.
+	recorded := time.Now()
+	c.at("site", "the followers have the first samples", func(client *Client) error {
+		members, err := queueCall(client, "/system", "cluster_status")
+		if err != nil {
+			return err
+		}
+		states := queueColumn(members, "history_state")
+		for i, text := range queueColumn(members, "history_behind") {
+			// The figure is rounded, and counts from the leader's last write.
+			if lacks, err := time.ParseDuration(text); err != nil || states[i] != "copying" || lacks+2*time.Second > time.Since(recorded) {
+				return fmt.Errorf("member %d is %s, and lacks %s", i+1, states[i], text)
+			}
+		}
+		return nil
+	})
 	copied("hq")
 	c.kill("site", c.whole("site"))
 	shows("the new leader continues", "g{10}.*_.*g{3}$", 0)
