@@ -22,7 +22,8 @@ func Reserve(t testing.TB) string {
 	}
 	t.Cleanup(func() { _ = syscall.Close(fd) })
 	reuse := syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1)
-	bind := syscall.Bind(fd, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}})
+	// On all addresses: tests also use 127.0.0.2 and others, and RabbitMQ wants its port free on every one.
+	bind := syscall.Bind(fd, &syscall.SockaddrInet4{})
 	name, err := syscall.Getsockname(fd)
 	if err = errors.Join(reuse, bind, err); err != nil {
 		t.Fatal(err)

@@ -17,12 +17,13 @@ func TestReserve(t *testing.T) {
 		}
 		reserved[address] = true
 	}
-	for range 500 {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+	for i := range 1000 {
+		l, err := net.Listen("tcp", []string{"127.0.0.1:0", "127.0.0.2:0"}[i%2])
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _ = l.Close(); reserved[l.Addr().String()] {
+		_, port, _ := net.SplitHostPort(l.Addr().String())
+		if _ = l.Close(); reserved["127.0.0.1:"+port] {
 			t.Fatalf("%s was given to another listener", l.Addr())
 		}
 	}
