@@ -132,6 +132,17 @@ func TestOneConsumerNarrowsNothingForOthers(t *testing.T) {
 	linkUp(north, other, "north", "/regions/north", "view")
 	linkUp(berlin, north, "berlin", "/sites/berlin", "view")
 	peers := north.peers
+	// The test speaks for the consumers. Their own policies, sent at each connection, would replace its.
+	north.until("both consumers have sent their policies", func() bool {
+		peers.Mu.RLock()
+		defer peers.Mu.RUnlock()
+		return len(peers.Permits) == 2
+	})
+	for name, consumer := range map[string]*linkedNode{"hq": hq, "other": other} {
+		north.waits("/links/"+name+":state", is("up good"))
+		consumer.stop()
+		north.waits("/links/"+name+":state", func(state string) bool { return state != "up good" })
+	}
 	c, _ := north.tree.Lookup(model.MustPath("/mounts/berlin"))
 	told := func() *linkv1.Permit {
 		return peers.Permission(&c, model.MustPath("/sites/berlin"), peers.PermitsTold(controller.DirectlyBelow(peers.Tree, controller.LinksPath))).Told
