@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/peering"
 	"banyan/proto"
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
@@ -78,6 +79,10 @@ func TestExportSpeaksForItself(t *testing.T) {
 	}})
 	hq.until("both are mounted", func() bool {
 		return hq.has("/berlin/devices/a") && hq.has("/second/devices/b") && !hq.has("/berlin/devices/b")
+	})
+	hq.until("both feeds are up", func() bool { // a mount that came before its export is withdrawn until then
+		status, _ := hq.peers.Hub.Status("berlin")
+		return len(status.Feeds) == 2 && status.State == peering.StateUp
 	})
 	if found, counted, missing := hq.dripping(&apiv1.EventFilter{}, ""); found != 3 || counted != 3 || len(missing) > 0 {
 		t.Errorf("while all is well %d are found and %d counted, missing are %v", found, counted, missing)
