@@ -49,14 +49,17 @@ func (d Driver) Open(settings devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &device{options: o, driver: d, shape: shapeOf(o.points)}, nil
+	idle := make(chan struct{})
+	close(idle)
+	return &device{options: o, driver: d, shape: shapeOf(o.points), idle: idle}, nil
 }
 
 type device struct {
 	options options
 	driver  Driver
 	shape   *model.Schema
-	hung    bool // the last run timed out; used only by Poll
+	hung    bool          // the last run timed out; used only by Poll
+	idle    chan struct{} // closed when nothing is left of the last run; used only by Poll and Close
 }
 
 var _ devices.Shaper = (*device)(nil)
@@ -66,15 +69,20 @@ func (d *device) Shape() *model.Schema { return d.shape }
 
 // Poll runs the program once. It publishes the valid points even if others are invalid.
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
+	select {
+	case <-d.idle:
+	case <-ctx.Done():
+		return model.Errorf(model.KindTimeout, "the program could not start in time: its previous run has not ended")
+	}
 	release := d.driver.places.Take(ctx, d.hung)
 	if release == nil {
 		return model.Errorf(model.KindTimeout, "the program could not start in time: this node is already running the maximum number of programs")
 	}
-	defer release()
 	if err := d.options.mayRun(d.driver.dir); err != nil {
+		release()
 		return err
 	}
-	r, err := run(ctx, &d.options)
+	r, err := d.run(ctx, release)
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return ctx.Err()
 	}
@@ -89,6 +97,27 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	values, err := read(r.output, d.options.points)
 	publish.Publish(d.options.updates(values, now))
 	return err
+}
+
+// run runs the program, and calls release when nothing is left of it. It returns as soon as ctx
+// ends, without waiting for the cleanup: the search for leftover children reads every process of the
+// machine, which can take longer than the node waits for a cancelled poll.
+func (d *device) run(ctx context.Context, release func()) (result, error) {
+	var r result
+	var err error
+	idle := make(chan struct{})
+	d.idle = idle
+	go func() {
+		defer close(idle)
+		defer release()
+		r, err = run(ctx, &d.options)
+	}()
+	select {
+	case <-idle:
+		return r, err
+	case <-ctx.Done():
+		return result{}, errTimedOut()
+	}
 }
 
 // updates converts the parsed values. A point that the program printed without a value is bad.
@@ -118,5 +147,8 @@ func (d *device) Write(context.Context, int, model.Value, devices.Publisher) err
 	return model.Errorf(model.KindUnsupported, "an exec device has no writable variable")
 }
 
-// Close does nothing: between polls nothing runs.
-func (d *device) Close() error { return nil }
+// Close waits until nothing is left of the last run.
+func (d *device) Close() error {
+	<-d.idle
+	return nil
+}

@@ -306,7 +306,38 @@ func opened(t *testing.T, driver Driver, program string) devices.Device {
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(func() { _ = d.Close() })
 	return d
+}
+
+// TestTimeoutDoesNotWaitForCleanup: a poll ends at its timeout however slow the search for leftover
+// children is. The next run and Close wait for that search.
+func TestTimeoutDoesNotWaitForCleanup(t *testing.T) {
+	t.Cleanup(func() { goleak.VerifyNone(t) })
+	list, proceed := processes, make(chan struct{})
+	t.Cleanup(func() { processes = list })
+	processes = func() ([]os.DirEntry, error) {
+		select {
+		case <-proceed:
+		case <-time.After(10 * time.Second):
+			t.Error("the poll waits for the search")
+		}
+		return list()
+	}
+	dir, before := t.TempDir(), workingDirectories(t)
+	d := opened(t, New(dir), script(t, dir, "hangs", "sleep 60"))
+	for _, want := range []string{"timed out and was killed", "previous run has not ended"} {
+		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+		err := d.Poll(ctx, &devicetest.Recorder{})
+		cancel()
+		if model.KindOf(err) != model.KindTimeout || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v; expected %q", err, want)
+		}
+	}
+	close(proceed)
+	if err := d.Close(); err != nil || workingDirectories(t) != before {
+		t.Errorf("Close returned %v, with %d working directories left", err, workingDirectories(t)-before)
+	}
 }
 
 // TestPlaces: no more programs run at once than there are places, and who gets none in time is told.

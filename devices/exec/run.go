@@ -30,10 +30,10 @@ const maxErrorText = 200
 // the pipe, but a leftover child may hold it open.
 const outputWait = 100 * time.Millisecond
 
-// killWithin limits the search for leftover children, so that it ends before the node counts the
-// device as hanging. killPause is the time between two scans, which is longer than an exec takes.
+// killWithin limits the search for leftover children that keep forking. killPause is the time
+// between two scans, which is longer than an exec takes.
 const (
-	killWithin = 150 * time.Millisecond
+	killWithin = 2 * time.Second
 	killPause  = 5 * time.Millisecond
 )
 
@@ -95,7 +95,7 @@ func run(ctx context.Context, o *options) (result, error) {
 	case <-out.full:
 		err = fmt.Errorf("it printed more than %d bytes and was killed", maxOutput)
 	case <-ctx.Done():
-		err = model.Errorf(model.KindTimeout, "the program timed out and was killed")
+		err = errTimedOut()
 	}
 	end(cmd.Process.Pid, name)
 	<-ended
@@ -106,6 +106,10 @@ func run(ctx context.Context, o *options) (result, error) {
 	out.wait(outputWait)
 	complaints.wait(outputWait)
 	return judge(cmd, out, complaints, exit)
+}
+
+func errTimedOut() error {
+	return model.Errorf(model.KindTimeout, "the program timed out and was killed")
 }
 
 // judge converts a program's exit to a result and an error.
@@ -159,11 +163,14 @@ func end(group int, name string) {
 	}
 }
 
+// processes lists the machine's processes. A test replaces it.
+var processes = func() ([]os.DirEntry, error) { return os.ReadDir("/proc") }
+
 // killMarked kills each process that has the mark, together with its whole group, because a process
 // that keeps forking cannot be caught one at a time. It reports whether it found any that it had
 // not killed before; those may just need a moment to exit.
 func killMarked(name string, killed map[int]bool) (found bool) {
-	entries, err := os.ReadDir("/proc")
+	entries, err := processes()
 	if err != nil {
 		return false
 	}
