@@ -133,7 +133,12 @@ func TestCopyEqualsTheOwnersHistoryAfterAnOutage(t *testing.T) {
 	same := func(when string, n *Node, path string, missing bool, names ...string) {
 		t.Helper()
 		for name, past := range want {
-			if got := pastOf(t, n, path, name, healed, 0); (names == nil || slices.Contains(names, name)) &&
+			got := pastOf(t, n, path, name, healed, 0)
+			// A copy cannot tell what its owner has lost before the copy begins.
+			if len(got.Points) > 1 && got.Points[0].Code == archive.GapLost && when == "the site has lost its history" {
+				got.Points = got.Points[1:]
+			}
+			if (names == nil || slices.Contains(names, name)) &&
 				(!slices.Equal(got.Points, past.Points) || (got.Missing.GetName() == "site") != missing) {
 				t.Fatalf("%s: %s has %d points, want the site's %d; missing: %v", when, name, len(got.Points), len(past.Points), got.Missing)
 			}
@@ -209,6 +214,10 @@ func TestHistoryInBackups(t *testing.T) {
 		if has := len(got) >= len(want) && slices.Equal(got[:len(want)], want); has != included {
 			t.Errorf("backup=%v: %d of %d points were restored", included, len(got), len(want))
 		}
+		waitForHistory(t, "only a restore without history has lost it", func() bool {
+			points := pastOf(t, restored.Node, "/devices/sim", "setpoint", time.Now(), 0).Points
+			return len(points) > 0 && (points[0].Code == archive.GapLost) != included
+		})
 		restored.stop()
 	}
 }

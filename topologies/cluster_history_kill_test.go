@@ -132,3 +132,29 @@ func (c *clusterTrial) warningsOf(client *Client, query string) (string, error) 
 	err = json.NewDecoder(response.Body).Decode(&answer)
 	return strings.Join(answer.Warnings, "; "), err
 }
+
+func TestHeavyClusterThatLosesAllHistoryNamesTheGap(t *testing.T) {
+	t.Parallel()
+	c := upClusters(t, `
+network: emptied
+nodes:
+  site: {members: 3, devices: {/devices/sim: {kind: simulator, poll_interval: 200ms}}}
+`)
+	c.whole("site")
+	for member := range 3 {
+		c.kill("site", member)
+	}
+	for member := range 3 {
+		for _, suffix := range []string{"", "-wal", "-shm"} {
+			c.must(os.RemoveAll(filepath.Join(c.dir("site", member), "history.db"+suffix)))
+		}
+	}
+	c.whole("site")
+	c.at("site", "a query names the loss", func(client *Client) error {
+		warnings, err := c.warningsOf(client, `count_over_time(polls{path="/devices/sim"}[1h])`)
+		if err == nil && !strings.Contains(warnings, "(lost)") {
+			err = fmt.Errorf("the warnings are %q", warnings)
+		}
+		return err
+	})
+}

@@ -54,6 +54,7 @@ type History struct {
 	serving sync.Map // for each link by name, a channel with an element for each request being served
 	removed removedLists
 	former  formerContexts
+	origin  origin // only startOrigin and then runOrigin use it
 
 	configured  map[model.ContextID]tree.Context // all that is directly below /history; only observe uses it
 	copies      atomic.Pointer[copyRules]
@@ -108,9 +109,11 @@ func (h *History) Module() controller.Module {
 			{Schema: remoteWriteSchema, Kind: controller.Kind{Controller: remoteWrites{}, Folder: folder}},
 		},
 		Observe: h.observe,
+		Start:   h.startOrigin,
 		Tasks: []controller.Task{
 			{Name: "history", Run: h.runArchive}, {Name: "history-jobs", Run: h.runJobs}, {Name: "history-recent", Run: h.recent.Run},
 			{Name: "history-status", Run: h.runStatus}, {Name: "history-forecast", Run: h.runForecasts}, {Name: "history-removed", Run: h.runFormer},
+			{Name: "history-origin", Run: h.runOrigin},
 		},
 		Metrics: append(h.metrics(), h.storageMetrics()...),
 		Checks:  h.checks,

@@ -208,6 +208,8 @@ func encodeAnswer(q *Request, series []Series, revision uint32) *linkv1.HistoryR
 			wire.Data = archive.EncodeBuckets(s.Buckets)
 		case q.Step != 0:
 			wire.Data = archive.EncodeRollups(s.Buckets)
+		case revision == 0:
+			wire.Data = archive.EncodePoints(s.Type, lostAsStopped(s.Points))
 		default:
 			wire.Data = archive.EncodePoints(s.Type, s.Points)
 		}

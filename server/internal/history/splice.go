@@ -46,7 +46,7 @@ func (h *History) useCopies(ctx context.Context, q *Request, keys []archive.Key,
 
 // unknown reports whether a point says only that the node which answered has no history from then on.
 func unknown(p archive.Point) bool {
-	return p.Code == archive.GapStopped || p.Code == archive.GapNotCopied || p.Code == archive.GapNotLeader || p.Code == archive.GapFailover
+	return p.Code == archive.GapStopped || p.Code == archive.GapNotCopied || p.Code == archive.GapLost || lostByCluster(p)
 }
 
 // lostByCluster reports whether a point begins a time that a cluster's leader lacks, and a former one had.
@@ -79,6 +79,9 @@ func splicePoints(own, copied []archive.Point, from, until int64) (all []archive
 			goesOn := len(copied) > 0 && (len(own) == 0 || copied[0].Time < own[0].Time)
 			if n := len(all); lostByCluster(p) && goesOn && n > 0 && all[n-1] == lastCopied {
 				continue
+			}
+			if n := len(all); p.Code == archive.GapLost && n > 0 && all[n-1] == lastCopied {
+				continue // the copy has what the owner has lost
 			}
 		} else {
 			p, lastCopied, copied = copied[0], copied[0], copied[1:]

@@ -42,3 +42,14 @@ func TestCopyBridgesWhatANewLeaderLacks(t *testing.T) {
 		}
 	}
 }
+
+func TestCopyFillsWhatTheOwnerHasLost(t *testing.T) {
+	own := []archive.Point{{Time: 15, Code: archive.GapLost}, {Time: 90}}
+	copied := []archive.Point{{Time: 10}, {Time: 20}, {Time: 30, Code: archive.GapNotCopied}}
+	if got := splicePoints(own, copied, 1, 100); !slices.Equal(got, append(copied, own[1])) {
+		t.Errorf("got %v", got)
+	}
+	if got := splicePoints(own, copied[1:], 1, 100); !slices.Equal(got, []archive.Point{own[0], copied[1], copied[2], own[1]}) {
+		t.Errorf("with a copy that begins later: %v", got)
+	}
+}

@@ -55,6 +55,7 @@ type Archive struct {
 	cfg      Config
 	replica  replica
 	settings atomic.Pointer[Settings]
+	losses   atomic.Pointer[[]Loss]
 	recorder recorder
 	keeper   keeper
 	intake   intake

@@ -40,6 +40,7 @@ const (
 	GapFailover  = codec.GapFailover
 	GapOtherUnit = codec.GapOtherUnit
 	GapDeleted   = codec.GapDeleted
+	GapLost      = codec.GapLost
 )
 
 // EncodeBuckets is codec.EncodeBuckets.

@@ -84,6 +84,7 @@ func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Resul
 	}
 	a.describe(v, r, result)
 	a.markHoles(key, r, result)
+	a.markLost(key, r, result)
 	return err
 }
 

@@ -350,6 +350,9 @@ func (f *Job) fetchPart(ctx context.Context, src *source, pace *pacer, part []*f
 
 func pageOf(s *followed, answer *Answer, asked int64) page {
 	p := page{followed: s, key: s.key(), points: answer.Points, through: cmp.Or(answer.Next, asked), samplesFrom: answer.SamplesFrom}
+	if p.points, p.lost = withoutLost(p.points); p.lost.Time >= s.from-1 {
+		p.lost = archive.Point{}
+	}
 	if len(p.points) > 0 && p.points[0].Code == archive.GapNotLeader && p.points[0].Time == s.from {
 		p.lost, p.points = p.points[0], p.points[1:] // it begins wherever the question does
 	}
@@ -366,6 +369,20 @@ func pageOf(s *followed, answer *Answer, asked int64) page {
 		p.lost = p.previous
 	}
 	return p
+}
+
+// withoutLost returns points as their owner stores them, and the gap that it has put before them for a
+// lost history.db. A destination may have all of that time.
+func withoutLost(points []archive.Point) (stored []archive.Point, first archive.Point) {
+	if len(points) > 0 && points[0].Code == archive.GapLost {
+		first, points = points[0], points[1:]
+	}
+	for i := range points {
+		if points[i].Code == archive.GapLost {
+			points[i].Code = archive.GapNoData
+		}
+	}
+	return points, first
 }
 
 // outgoing returns the points for a destination that cannot go back. After a crash or a failover

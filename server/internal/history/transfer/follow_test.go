@@ -20,6 +20,8 @@ func TestGapBeforeTheCursorIsSent(t *testing.T) {
 		"the new leader has less":   {points{gap(90, archive.GapFailover), sample(200)}, points{gap(101, archive.GapFailover), sample(200)}},
 		"it has not recorded yet":   {points{gap(90, archive.GapFailover)}, nil},
 		"the new leader has none":   {points{gap(101, archive.GapNotLeader), sample(200)}, points{gap(101, archive.GapNotLeader), sample(200)}},
+		"the history was lost":      {points{gap(10, archive.GapLost), sample(200)}, points{gap(101, archive.GapLost), sample(200)}},
+		"so was the cursor":         {points{gap(110, archive.GapLost), sample(200)}, points{sample(200)}},
 		"the gap was the last sent": {points{gap(100, archive.GapStopped), sample(200)}, points{sample(200)}},
 	} {
 		in := &followedContext{Context: tree.Context{Schema: &model.Schema{Variables: make([]model.Variable, 1)}}}

@@ -50,13 +50,14 @@ const (
 	GapFailover                   // between two leaders of a cluster
 	GapOtherUnit                  // the values have another unit than the variable has now; added to answers, never stored
 	GapDeleted                    // a user deleted the history of this time
+	GapLost                       // the node has lost its history.db; added to answers, never stored
 )
 
 // MarkThrough is the code of Addition.Through in a buffer. It is never stored in a block.
 const MarkThrough = gapFlag + 0xff
 
 var gapNames = [...]string{
-	"node-stopped", "overload", "storage", "not-recorded", "too-long", "no-data", "not-copied", "not-leader", "failover", "other-unit", "deleted",
+	"node-stopped", "overload", "storage", "not-recorded", "too-long", "no-data", "not-copied", "not-leader", "failover", "other-unit", "deleted", "lost",
 }
 
 // PointOf converts a sample; it ignores the sample's times.
