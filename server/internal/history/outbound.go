@@ -13,7 +13,7 @@ import (
 	"banyan/server/internal/router"
 )
 
-// saveWithin is how long a node that stops waits for large jobs to store their positions.
+// saveWithin is how long a node that stops waits for jobs to store their positions.
 const saveWithin = 4 * time.Second
 
 // nodeItself asks providers for history. They decide by the export, whatever the name.
@@ -25,11 +25,14 @@ func CheckFeed(setting func(string) model.Value) error {
 	return cmp.Or(checkMaxSeries(setting("max_series").Int64()), err)
 }
 
-// NewFeed makes a feed with those settings, and rounds at an interval.
+// NewFeed makes a feed with those settings, and rounds at an interval. It must be closed.
 func (h *History) NewFeed(setting func(string) model.Value, every time.Duration, cfg transfer.FeedConfig) (*transfer.Feed, error) {
 	selected, err := selectionOf(setting)
+	if err != nil {
+		return nil, err
+	}
 	options := jobOptions{selection: selected, every: every, maxSeries: int(setting("max_series").Int64())}
-	return transfer.NewFeed(h.outbound, options.forTransfer(), cfg), err
+	return transfer.NewFeed(h.outbound, options.forTransfer(), cfg), nil
 }
 
 func (o *jobOptions) forTransfer() transfer.Options {
@@ -76,7 +79,7 @@ func (h *History) changesForJob(ctx context.Context, point router.MountPoint, mo
 	return changes, ""
 }
 
-// runArchive runs the archive until ctx ends and large jobs have stored their positions.
+// runArchive runs the archive until ctx ends and all jobs have stored their positions.
 func (h *History) runArchive(ctx context.Context) error {
 	within, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()

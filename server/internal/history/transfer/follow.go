@@ -85,12 +85,16 @@ type Job struct {
 
 func newJob(node *Node, id model.ContextID, options Options, pageLimit int) *Job {
 	f := &Job{Node: node, Options: options, pageLimit: pageLimit, pacers: map[string]*pacer{}}
-	f.positions.archive, f.positions.job, f.positions.owing = node.Archive, id.String(), &node.owing
+	f.positions.archive, f.positions.job = node.Archive, id.String()
+	node.open.Add(1)
 	return f
 }
 
-// Close stores the positions that a large job has put off.
-func (f *Job) Close(ctx context.Context) error { return f.positions.save(ctx, 0) }
+// Close stores the positions that are not stored yet. It must be called once for each job.
+func (f *Job) Close(ctx context.Context) error {
+	defer f.open.Add(-1)
+	return f.positions.save(ctx, 0)
+}
 
 // origin is an owner behind a mount.
 type origin struct {

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"banyan/server/internal/history/archive"
@@ -34,11 +33,9 @@ func writeDue(series int, last time.Time) bool {
 type positions struct {
 	archive *archive.Archive
 	job     string
-	owing   *atomic.Int64 // counts the jobs of the node that have put off a write
 
-	saving sync.Mutex // orders the writes, and guards saved and owes
+	saving sync.Mutex // orders the writes, and guards saved
 	saved  time.Time
-	owes   bool
 
 	mu  sync.Mutex // guards the fields below
 	all map[archive.Identity]int64
@@ -103,15 +100,7 @@ func (p *positions) save(ctx context.Context, series int) error {
 	p.saving.Lock()
 	defer p.saving.Unlock()
 	if !writeDue(series, p.saved) {
-		if !p.owes {
-			p.owing.Add(1)
-		}
-		p.owes = true
 		return nil
-	}
-	if p.owes {
-		p.owes = false
-		defer p.owing.Add(-1)
 	}
 	p.mu.Lock()
 	rest := p.unsaved

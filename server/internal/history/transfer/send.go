@@ -19,6 +19,9 @@ import (
 	"github.com/prometheus/prometheus/prompb"
 )
 
+// answerWithin is how long a remote write that is being stopped waits for the answer to its last request.
+const answerWithin = 2 * time.Second
+
 // sender is the sink of a remote-write.
 type sender struct {
 	*Job
@@ -129,7 +132,14 @@ func (s *sender) write(ctx context.Context, pages []page, pointsOf func(*page) [
 			return err
 		}
 	}
-	refused, err := s.client.Deliver(ctx, all)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	// The store may take a request that is cancelled, and would get it again after the restart.
+	within, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(answerWithin, cancel) })()
+	refused, err := s.client.Deliver(within, all)
 	if err == nil && refused.Samples > 0 {
 		s.Rejected.Add(int64(refused.Samples))
 		s.lose("%v", refused.Reason)

@@ -39,11 +39,11 @@ type Node struct {
 	// CopiedUntil returns the time after which a failover can still take back own samples.
 	CopiedUntil func() int64
 
-	owing atomic.Int64
+	open atomic.Int64 // jobs
 }
 
-// Owing reports whether a large job has put off storing its positions. Job.Close does that.
-func (n *Node) Owing() bool { return n.owing.Load() > 0 }
+// Owing reports whether a job has not been closed, and so may yet have to store positions.
+func (n *Node) Owing() bool { return n.open.Load() > 0 }
 
 // Answer is a part of one series. If the limit was used up before it, Next is the time asked for.
 type Answer struct {
