@@ -9,6 +9,7 @@ import (
 	"banyan/internal/backoff"
 	"banyan/model"
 	"banyan/server/internal/history/archive"
+	"banyan/server/internal/history/archive/runs"
 	"banyan/server/internal/history/transfer"
 	"banyan/server/internal/router"
 )
@@ -43,6 +44,7 @@ func (h *History) newOutbound() *transfer.Node {
 	return &transfer.Node{
 		Env: h.cfg.Env, Archive: h.archive, Router: h.cfg.Router, Owner: h.Owner, Fetch: h.fetchForJob, Changes: h.changesForJob,
 		CopiedUntil: func() int64 { return h.archive.Replica().CopiedUntil() },
+		Holes:       func() []runs.Hole { return h.archive.Replica().Holes() },
 		PointOf:     func(path model.Path) (router.MountPoint, bool) { return h.cfg.Links().PointOf(path) },
 	}
 }

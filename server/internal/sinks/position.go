@@ -20,6 +20,8 @@ type position struct {
 	Count uint64         `json:"count,omitzero"`
 	// Complete is the time before which all samples were sent.
 	Complete model.Time `json:"complete,omitzero"`
+	// Newest is the time of the newest own sample that was sent. A new leader may lack that sample.
+	Newest model.Time `json:"newest,omitzero"`
 
 	Sent         int64      `json:"sent,omitzero"`
 	LastSent     model.Time `json:"last_sent,omitzero"`

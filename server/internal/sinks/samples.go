@@ -12,7 +12,7 @@ import (
 // sendHistory sends the new samples of all selected variables.
 func (r *runner) sendHistory(ctx context.Context) (done progress, err error) {
 	if r.feed == nil {
-		cfg := transfer.FeedConfig{ID: r.context.ID, Who: r.author.Principal, Created: r.at.Created, Send: r.sendRuns}
+		cfg := transfer.FeedConfig{ID: r.context.ID, Who: r.author.Principal, Created: r.at.Created, Newest: r.at.Newest, Complete: r.at.Complete, Send: r.sendRuns}
 		if r.startsNow() {
 			cfg.Since = r.at.Created
 		}
@@ -64,6 +64,9 @@ func (r *runner) sendRuns(ctx context.Context, runs []transfer.Run) error {
 		for _, p := range run.Points {
 			quality, reason := p.Quality()
 			records = append(records, series.record(p, quality, reason))
+			if run.Own && !p.IsGap() {
+				next.Newest = max(next.Newest, timeOf(p.Time))
+			}
 		}
 	}
 	if r.writeErr = r.write(ctx, &next, records); r.writeErr == nil {

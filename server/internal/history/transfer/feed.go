@@ -11,6 +11,8 @@ import (
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/history/archive"
+	"banyan/server/internal/history/archive/codec"
+	"banyan/server/internal/history/archive/runs"
 )
 
 // FeedConfig selects the samples of a Feed, and says where they go.
@@ -21,6 +23,9 @@ type FeedConfig struct {
 	Since model.Time
 	// Created is when the reader came to be. What retention deleted of earlier times is no loss.
 	Created model.Time
+	// Newest is the time of the newest own sample that an earlier feed has sent, and Complete the time
+	// before which it had sent all. They may be ahead of the cursors and samples of a new leader.
+	Newest, Complete model.Time
 	// Send gets new samples, one call at a time. After an error they are read again.
 	Send func(ctx context.Context, runs []Run) error
 }
@@ -31,6 +36,7 @@ type Run struct {
 	Type    model.Type
 	Unit    string
 	Node    string // the owner's name
+	Own     bool   // that is this node
 	// Expired, if not 0, is the time from which samples were deleted before they could be read.
 	Expired int64
 	// Deleted, if its Until is not 0, is a range that was deleted. The run then has no points.
@@ -100,7 +106,28 @@ func milliseconds(t model.Time) int64 { return int64(t) / int64(time.Millisecond
 
 func (f *Feed) runOf(s *followed, points []archive.Point) Run {
 	key := s.key()
-	return Run{Address: key.Address, Type: key.Type, Unit: s.variable().Unit, Node: f.Owner(&s.context.Context).Name, Points: points}
+	if !key.IsCopy() {
+		points = f.afterDelivered(points)
+	}
+	return Run{Address: key.Address, Type: key.Type, Unit: s.variable().Unit, Node: f.Owner(&s.context.Context).Name, Own: !key.IsCopy(), Points: points}
+}
+
+// afterDelivered moves the gap of a failover behind the samples that the former leader has sent and
+// this one lacks. The cursor stays, so that samples which are brought back are not passed over.
+func (f *Feed) afterDelivered(points []archive.Point) []archive.Point {
+	newest := milliseconds(f.feed.Newest)
+	i := codec.FirstFrom(points, newest+2) - 1 // the last one that is not after the moved gap
+	if i < 0 || points[i].Code != archive.GapFailover && points[i].Code != archive.GapNotLeader {
+		return points
+	}
+	for _, hole := range runs.Between(f.Holes(), newest+1, newest+1) {
+		// If not all was sent when the hole began, this series may really lack that time.
+		if hole.From <= min(points[i].Time, milliseconds(f.feed.Complete)) {
+			points = slices.Clone(points)
+			points[i].Time = newest + 1
+		}
+	}
+	return points
 }
 
 func (f *Feed) take(ctx context.Context, pages []page) error {

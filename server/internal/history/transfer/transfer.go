@@ -11,6 +11,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/history/archive"
+	"banyan/server/internal/history/archive/runs"
 	"banyan/server/internal/router"
 	"banyan/tree"
 )
@@ -38,6 +39,8 @@ type Node struct {
 	Changes func(ctx context.Context, point router.MountPoint, mounted bool, q ChangesQuery) (changes *Changes, failure string)
 	// CopiedUntil returns the time after which a failover can still take back own samples.
 	CopiedUntil func() int64
+	// Holes returns the times for which the leader of a cluster has no samples.
+	Holes func() []runs.Hole
 
 	open atomic.Int64 // jobs
 }
