@@ -8,6 +8,7 @@
   import Failure from '../ui/Failure.svelte';
   import Icon from '../ui/Icon.svelte';
   import logo from './logo.svg';
+  import Silence from './Silence.svelte';
 
   const action = new Action();
   const offered = new Resource(providers);
@@ -112,6 +113,7 @@
       {/each}
     {/if}
   </form>
+  {#if session.ended}<Silence />{/if}
   {#if !session.forTerminal && code === undefined && !offered.value?.length}
     <p class="hint">First time here? <code>banyan init</code> printed the password of <code>admin</code>.</p>
   {/if}

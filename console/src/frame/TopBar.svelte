@@ -13,6 +13,7 @@
   import Menu, { type MenuItem } from '../ui/Menu.svelte';
   import PasswordDialog from '../views/admin/PasswordDialog.svelte';
   import Palette from './Palette.svelte';
+  import Silence from './Silence.svelte';
   import { enterWall } from './wall';
 
   let { wall }: { wall: boolean } = $props();
@@ -47,6 +48,7 @@
     </button>
   {/if}
   <span class="grow"></span>
+  <Silence />
   <div class={['row counts', { lost: live.lostSince }]}>
     {#each counts.filter((c) => c.count) as { tone, word, count, link } (word)}
       <a class="badge number" data-tone={tone} href={link}>

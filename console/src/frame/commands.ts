@@ -1,4 +1,4 @@
-import { toggleSound } from '../state/announce';
+import { toggleSound } from '../state/alarm.svelte';
 import { openDialog, toastFailure } from '../state/overlays.svelte';
 import { toggleTheme } from '../state/preferences.svelte';
 import { route } from '../state/route.svelte';

@@ -22,6 +22,10 @@ const byUrgency = (a: Alert, b: Alert) =>
 const isNews = (alert: Alert, before?: Alert) =>
   !before || (alert.worsened ?? 0) > (before.worsened ?? 0) || isSuppressed(before);
 
+/** Whether a silenced alert sounds again: it is news, was raised again, or has been escalated. */
+const endsSilence = (alert: Alert, before?: Alert) =>
+  isNews(alert, before) || (alert.active && !before?.active) || (alert.escalated && !before?.escalated);
+
 /** The open alerts of all tiers, kept current for every view. */
 class Alerts implements Loading<Alert[]> {
   value = $state.raw<Alert[]>();
@@ -30,6 +34,9 @@ class Alerts implements Loading<Alert[]> {
   /** An outage does not end the alerts behind it, so they still count. */
   active = $derived(this.value?.filter((alert) => alert.active && !isParked(alert)) ?? []);
   unacknowledged = $derived(this.value?.filter(needsAttention) ?? []);
+  /** The IDs of the unacknowledged alerts that were silenced in this tab. */
+  #silenced = $state.raw(new Set<string>());
+  unsilenced = $derived(this.unacknowledged.filter((alert) => !this.#silenced.has(alert.id)));
   /** The alerts that another one explains, by the ID of that one. */
   consequences = $derived(Map.groupBy(this.value ?? [], (alert) => alert.cause ?? ''));
 
@@ -47,6 +54,10 @@ class Alerts implements Loading<Alert[]> {
           if (!change.synced) return;
           const before = this.value && this.byId;
           [this.value, this.problem] = [[...open.values()].sort(byUrgency), undefined];
+          const silent = this.unacknowledged.filter(
+            (a) => this.#silenced.has(a.id) && !endsSilence(a, before?.get(a.id)),
+          );
+          this.silence(silent);
           if (before)
             announce(this.unacknowledged.filter((alert) => alert.active && isNews(alert, before.get(alert.id))));
         },
@@ -57,6 +68,11 @@ class Alerts implements Loading<Alert[]> {
       unsubscribe();
       this.value = this.problem = undefined;
     };
+  }
+
+  /** Makes these the silenced alerts. */
+  silence(silent = this.unacknowledged): void {
+    this.#silenced = new Set(silent.map((alert) => alert.id));
   }
 
   count(severity: string): number {

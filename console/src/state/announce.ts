@@ -1,4 +1,4 @@
-// Sound and desktop notifications for new alerts.
+// Desktop notifications for new alerts.
 import type { Alert } from '../api/types';
 import { isAbnormal, toneOf } from '../format/tones';
 import { capital, plural } from '../format/words';
@@ -6,26 +6,10 @@ import { toastFailure } from './overlays.svelte';
 import { preferences } from './preferences.svelte';
 import { route } from './route.svelte';
 
-let audio: AudioContext | undefined;
-
-function beep(times: number): void {
-  audio ??= new AudioContext();
-  void audio.resume();
-  for (let i = 0; i < times; i++) {
-    const start = audio.currentTime + i * 0.25;
-    const [note, volume] = [new OscillatorNode(audio, { frequency: 880 }), new GainNode(audio)];
-    volume.gain.setValueAtTime(0.25, start).exponentialRampToValueAtTime(0.001, start + 0.2);
-    note.connect(volume).connect(audio.destination);
-    note.start(start);
-    note.stop(start + 0.2);
-  }
-}
-
-/** Announces new alerts, given most urgent first. A flood is one sound and one notification. */
+/** Announces new alerts, given most urgent first. A flood is one notification. */
 export function announce(raised: Alert[]): void {
   const [first, ...others] = raised.filter((alert) => isAbnormal(toneOf(alert.severity)));
   if (!first) return;
-  if (preferences.sound) beep(first.severity === 'critical' ? 3 : 1);
   if (!preferences.notifications || document.hasFocus() || globalThis.Notification?.permission !== 'granted') return;
   const more = others.length ? `\nand ${plural(others.length, 'more alert')}` : '';
   try {
@@ -39,11 +23,6 @@ export function announce(raised: Alert[]): void {
   } catch {
     // Phones allow notifications from service workers only.
   }
-}
-
-export function toggleSound(): void {
-  preferences.sound = !preferences.sound;
-  if (preferences.sound) beep(1);
 }
 
 export async function toggleNotifications(): Promise<void> {

@@ -10,6 +10,8 @@ class Session {
   node = $state.raw<NodeInfo>();
   /** Why the sign-in page is shown, where that is not obvious. */
   notice = $state('');
+  /** The node has ended the session, and nobody has signed in since. */
+  ended = $state(false);
   /** Why a sign-in through an identity provider failed. */
   refusal = $state.raw<Problem>();
   /** A provider's response to `banyan login --sso`, for the user to copy. */
@@ -21,7 +23,7 @@ class Session {
 
   constructor() {
     whenSignedOut(() => {
-      if (this.who) this.notice = 'Your session has ended. Sign in to continue where you were.';
+      if (this.who) [this.ended, this.notice] = [true, 'Your session has ended. Sign in to continue where you were.'];
       this.who = null;
     });
   }
@@ -50,7 +52,7 @@ class Session {
   async load(): Promise<void> {
     this.node = await api<NodeInfo>('GET', 'node');
     this.who = await api<Who>('GET', 'session');
-    [this.notice, this.refusal] = ['', undefined];
+    [this.ended, this.notice, this.refusal] = [false, '', undefined];
   }
 
   async signIn(name: string, password: string, code?: string): Promise<void> {

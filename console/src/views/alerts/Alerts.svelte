@@ -6,8 +6,9 @@
   import { SEVERITIES, severityRank } from '../../format/tones';
   import { capital } from '../../format/words';
   import SitePicker from '../../forms/SitePicker.svelte';
+  import { toggleSound } from '../../state/alarm.svelte';
   import { alerts } from '../../state/alerts.svelte';
-  import { toggleNotifications, toggleSound } from '../../state/announce';
+  import { toggleNotifications } from '../../state/announce';
   import { openDialog } from '../../state/overlays.svelte';
   import { preferences } from '../../state/preferences.svelte';
   import { route } from '../../state/route.svelte';
@@ -103,7 +104,7 @@
       class="button icon wide-only"
       aria-pressed={preferences.sound}
       aria-label="Sound"
-      title="Play a sound for new alerts"
+      title="Play a sound until alerts are acknowledged"
       onclick={toggleSound}
     >
       <Icon name={preferences.sound ? 'sound' : 'mute'} />
