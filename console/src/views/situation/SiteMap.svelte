@@ -3,7 +3,7 @@
   import { Resource } from '../../api/resource.svelte';
   import { find } from '../../api/tree';
   import { title } from '../../format/paths';
-  import { isAbnormal, toneOf } from '../../format/tones';
+  import { isAbnormal, toneOf, type Tone } from '../../format/tones';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
   import Empty from '../../ui/Empty.svelte';
@@ -14,6 +14,9 @@
 
   /** Only what is at or below `path` is shown. */
   let { path }: { path?: string } = $props();
+
+  /** Where pins overlap, the later tone is drawn on top. All others lie below these. */
+  const LAYERS: Tone[] = ['unknown', 'warning', 'error', 'critical'];
 
   const sites = useSites();
   const placed = new Resource((signal) => find({ path, positioned: true, limit: 1000 }, signal), 3000);
@@ -139,6 +142,7 @@
             },
           ]}
           data-tone={tone}
+          style:--layer={LAYERS.indexOf(tone) + 1}
           style:left="{left}px"
           style:max-width={small ? `${Math.max(Math.min(left, width - left) + 8, 96)}px` : undefined}
           style:top="{top}px"
@@ -165,6 +169,7 @@
     position: relative;
     flex: 1;
     overflow: hidden;
+    isolation: isolate;
     background: var(--canvas);
   }
   .map > * {
@@ -183,6 +188,7 @@
     stroke: var(--line);
   }
   .pin {
+    z-index: var(--layer);
     height: 24px;
     border: 1px solid var(--line-strong);
     border-radius: 12px;
@@ -206,16 +212,15 @@
     stroke-dasharray: 4 4;
   }
   .pin.abnormal {
-    z-index: 1;
     border-color: var(--tone-mark);
   }
-  .pin:hover {
-    z-index: 2;
+  .pin:is(:hover, :focus-visible) {
+    z-index: 5;
   }
   .zoom {
     top: 12px;
     right: 12px;
-    z-index: 3;
+    z-index: 6;
     gap: 4px;
   }
   .ruler {
