@@ -1,8 +1,10 @@
 import { untrack } from 'svelte';
-import { asProblem, type Problem } from './http';
+import { asProblem, Problem } from './http';
 
 /** A slow answer postpones the next timed refresh by this multiple, which spares a busy node. */
 const REST = 5;
+/** A timed refresh that takes this many milliseconds longer than its interval marks the value as outdated. */
+const OVERDUE = 10_000;
 
 const refreshers = new Set<() => void>();
 
@@ -41,7 +43,8 @@ export class Resource<T> implements Loading<T> {
         again = running;
         if (running) return;
         running = true;
-        const began = Date.now();
+        const began = performance.now();
+        const overdue = every && this.#flagAfter(every + OVERDUE, ended.signal);
         try {
           const value = await load(ended.signal);
           if (ended.signal.aborted) return;
@@ -50,9 +53,11 @@ export class Resource<T> implements Loading<T> {
           if (ended.signal.aborted) return;
           this.problem = asProblem(error);
           if (['not-found', 'denied'].includes(this.problem.kind)) this.value = undefined;
+        } finally {
+          clearTimeout(overdue);
         }
         running = false;
-        restUntil = Date.now() + Math.min(REST * (Date.now() - began), 15_000);
+        restUntil = performance.now() + Math.min(REST * (performance.now() - began), 15_000);
         if (again) void run();
       };
       const refresh = (this.refresh = () => untrack(() => void run()));
@@ -60,7 +65,7 @@ export class Resource<T> implements Loading<T> {
       void run();
       refreshers.add(refresh);
       const timer = every
-        ? setInterval(() => document.hidden || running || Date.now() < restUntil || refresh(), every)
+        ? setInterval(() => document.hidden || running || performance.now() < restUntil || refresh(), every)
         : undefined;
       return () => {
         ended.abort();
@@ -68,6 +73,13 @@ export class Resource<T> implements Loading<T> {
         refreshers.delete(refresh);
       };
     });
+  }
+
+  #flagAfter(ms: number, ended: AbortSignal) {
+    return setTimeout(() => {
+      if (ended.aborted || this.value === undefined) return;
+      this.problem ??= new Problem({ kind: 'timeout', detail: 'The node is slow to answer' });
+    }, ms);
   }
 }
 

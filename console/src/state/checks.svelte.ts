@@ -43,12 +43,14 @@ async function load(notifying: Record<string, number>, signal: AbortSignal): Pro
     after = page.next;
   } while (after);
   const nodes = found.map(({ path }) => ({ path, root: parent(path), quiet: false }));
-  const due = nodes.filter(({ path }) => nodes.length <= FEW || Date.now() - (notifying[path] ?? 0) > 5 * MINUTE);
+  const due = nodes.filter(
+    ({ path }) => nodes.length <= FEW || performance.now() - (notifying[path] ?? -Infinity) > 5 * MINUTE,
+  );
   await eachNode(due, async (node) => {
     // The setting may be hidden. The node's checks can still be listed, and its alerts are marked.
     const reading = await api<Reading>('GET', at('values', `${node.path}:notify`), { signal }).catch(() => undefined);
     node.quiet = reading?.value === false;
-    notifying[node.path] = reading?.value === true ? Date.now() : 0;
+    notifying[node.path] = reading?.value === true ? performance.now() : -Infinity;
   });
   return nodes;
 }

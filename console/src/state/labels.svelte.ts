@@ -9,10 +9,10 @@ let version = $state(0);
 /** The label of a context, fetched on first use. Until then, and without one, it is its name. */
 export function labelOf(path: string): string {
   void version;
-  const entry = known.get(path) ?? { label: '', asked: 0 };
-  if (path && Date.now() - entry.asked > 5 * MINUTE) {
+  const entry = known.get(path) ?? { label: '', asked: -Infinity };
+  if (path && performance.now() - entry.asked > 5 * MINUTE) {
     if (known.size >= MAX) known.clear();
-    entry.asked = Date.now();
+    entry.asked = performance.now();
     known.set(path, entry);
     api<{ label?: string }>('GET', at('settings', path)).then(
       ({ label = '' }) => {

@@ -1,6 +1,8 @@
 <!-- In place of an empty alert list: the first steps on a new node, else what is still not OK. -->
 <script lang="ts">
+  import { live } from '../../api/live.svelte';
   import { plural } from '../../format/words';
+  import { alerts } from '../../state/alerts.svelte';
   import { openDialog } from '../../state/overlays.svelte';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
@@ -14,7 +16,11 @@
   const troubled = $derived(sites.value?.problems.length ?? 0);
 </script>
 
-{#if fresh}
+{#if sites.problem || alerts.problem || live.lostSince}
+  <Empty icon="offline" title="No open alerts are known" text="The current state could not be loaded." />
+{:else if !sites.value}
+  <Empty icon="info" title="No open alerts are known" />
+{:else if fresh}
   <Empty
     icon="device"
     title="Nothing is monitored yet"

@@ -1,5 +1,6 @@
 <!-- The counts at the top of Situation. What is unknown is counted as unknown, never as OK. -->
 <script lang="ts">
+  import { live } from '../../api/live.svelte';
   import type { Site } from '../../api/types';
   import { toneOf, type Tone } from '../../format/tones';
   import { alerts } from '../../state/alerts.svelte';
@@ -26,16 +27,23 @@
   );
   const lesser = $derived(alerts.active.length - severities.reduce((sum, part) => sum + part.count, 0));
   const oldest = $derived(alerts.unacknowledged.map((alert) => alert.since).sort()[0]);
+  const oldAlerts = $derived(Boolean(alerts.problem || live.lostSince));
+  const oldSites = $derived(Boolean(sites.problem || live.lostSince));
   const known = (loaded: unknown, count: number) => (loaded ? count.toLocaleString('en') : '–');
 </script>
 
-{#snippet breakdown(parts: Part[], calm: string)}
+{#snippet outdated()}
+  <span class="row toned" data-tone="unknown"><Mark tone="unknown" size={10} />Out of date</span>
+{/snippet}
+
+{#snippet breakdown(parts: Part[], calm: string, old: boolean)}
   {const abnormal = $derived(parts.filter((part) => part.count && part.word))}
   <span class="parts small">
+    {#if old}{@render outdated()}{/if}
     {#each abnormal as { tone, count, word } (word)}<span class="row toned" data-tone={tone}>
         <Mark {tone} size={10} />{count}
         {word}
-      </span>{:else}<span class="muted">{calm}</span>{/each}
+      </span>{:else}{#if !old}<span class="muted">{calm}</span>{/if}{/each}
   </span>
   <span class="meter" aria-hidden="true">
     {#each parts.filter((part) => part.count) as part, i (i)}<i data-tone={part.tone} style:flex-grow={part.count}
@@ -44,23 +52,29 @@
 {/snippet}
 
 <div class="figures">
-  <a class="card" href={route.to('alerts')}>
+  <a class={['card', { old: oldAlerts }]} href={route.to('alerts')}>
     <span class="soft">Active alerts</span>
     <span class="big number">{known(alerts.value, alerts.active.length)}</span>
-    {@render breakdown([...severities, { tone: 'notice', count: lesser, word: 'other' }], alerts.value ? 'None' : '')}
+    {@render breakdown(
+      [...severities, { tone: 'notice', count: lesser, word: 'other' }],
+      alerts.value ? 'None' : '',
+      oldAlerts,
+    )}
   </a>
-  <a class="card" href={route.to('alerts', { show: 'unacknowledged' })}>
+  <a class={['card', { old: oldAlerts }]} href={route.to('alerts', { show: 'unacknowledged' })}>
     <span class="soft">Unacknowledged</span>
     <span class="big number">{known(alerts.value, alerts.unacknowledged.length)}</span>
     <span class="parts small muted">
-      {#if oldest}<span>Oldest waiting <Time at={oldest} bare /></span>{:else if alerts.value}Nothing is waiting{/if}
+      {#if oldAlerts}{@render outdated()}{:else if oldest}<span>
+          Oldest waiting <Time at={oldest} bare />
+        </span>{:else if alerts.value}Nothing is waiting{/if}
     </span>
     <span class="meter" aria-hidden="true">
       {#each alerts.unacknowledged.slice(0, 24) as alert (alert.id)}<i class="unit" data-tone={toneOf(alert.severity)}
         ></i>{/each}<i class="blank"></i>
     </span>
   </a>
-  <a class="card" href={route.to('network')}>
+  <a class={['card', { old: oldSites }]} href={route.to('network')}>
     <span class="soft">Nodes reachable</span>
     <span class="big number">
       {known(sites.value, reachable)} <small>of {known(sites.value, sites.all.length)}</small>
@@ -71,9 +85,10 @@
         { tone: 'unknown', count: sites.unreachable.length, word: 'unreachable' },
       ],
       sites.value ? 'All reachable' : '',
+      oldSites,
     )}
   </a>
-  <a class="card" href={route.to('tree', { abnormal: ok < devices ? '1' : '' })}>
+  <a class={['card', { old: oldSites }]} href={route.to('tree', { abnormal: ok < devices ? '1' : '' })}>
     <span class="soft">Devices responding</span>
     <span class="big number">{known(sites.value, ok)} <small>of {known(sites.value, devices)}</small></span>
     {@render breakdown(
@@ -83,6 +98,7 @@
         { tone: 'unknown', count: unknown, word: 'unknown' },
       ],
       devices ? 'None down' : sites.value ? 'None added yet' : '',
+      oldSites,
     )}
   </a>
 </div>
@@ -97,6 +113,9 @@
   }
   .card {
     padding: 12px 16px 16px;
+  }
+  .old {
+    background-image: var(--hatch);
   }
   .card:hover {
     border-color: var(--line-strong);

@@ -105,7 +105,8 @@
     event.buttons && (moved = { x: x - event.movementX / scale, y: y - event.movementY / scale, scale });
 </script>
 
-<Loaded from={placed}>
+<!-- The status of a site's pin comes from `sites`. -->
+<Loaded from={{ value: placed.value, problem: placed.problem ?? (placed.value && sites.problem) }}>
   {#if pins.length === 0}
     <Empty
       icon="map"
