@@ -28,7 +28,7 @@ func (s *source) markBrief(gaps []gap, from, until int64) []gap {
 	}
 	var lacking int64
 	for _, g := range gaps {
-		if g.reason == reasonBad {
+		if g.reason == ReasonBad {
 			continue
 		}
 		if g.until >= until || g.reason == reasonRollups {
@@ -37,7 +37,7 @@ func (s *source) markBrief(gaps []gap, from, until int64) []gap {
 		lacking += g.until - max(g.from, from)
 	}
 	for i := 0; i < len(gaps) && lacking <= (until-from)/briefShare; i++ {
-		if gaps[i].reason != reasonBad {
+		if gaps[i].reason != ReasonBad {
 			gaps[i].reason = ReasonBrief
 		}
 	}

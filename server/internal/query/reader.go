@@ -11,6 +11,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/history"
 	"banyan/server/internal/history/archive"
+	"banyan/tree"
 
 	"github.com/prometheus/prometheus/model/value"
 	"github.com/prometheus/prometheus/promql"
@@ -20,9 +21,6 @@ import (
 const maxSeriesGaps = 16
 
 var staleMarker = math.Float64frombits(value.StaleNaN)
-
-// failures are the reasons of a quality that say that a value exists, but could not be read.
-var failures = []string{model.ReasonNoReply.String(), model.ReasonFailed.String(), model.ReasonParent.String()}
 
 // reader fetches the samples of one query.
 type reader struct {
@@ -131,11 +129,11 @@ func (s *series) add(page *history.Series, w window) int {
 		if n := len(s.floats); n > 0 && p.Time <= s.floats[n-1].T {
 			continue // each page begins with the sample before it
 		}
-		if s.inGap {
-			s.endGap(p.Time, w)
-		}
 		if s.inBad || !p.Good() {
 			s.noteFailure(p, w)
+		}
+		if s.inGap {
+			s.endGap(p.Time, w)
 		}
 		number := staleMarker
 		if p.Good() {
@@ -148,16 +146,21 @@ func (s *series) add(page *history.Series, w window) int {
 	return len(s.floats) - before
 }
 
-// noteFailure follows the times in which a device did not answer, or answered with an error.
+// noteFailure follows the times in which a value exists, but is not good. The wait for a first
+// reading counts only if it outlasts the window: otherwise every new device would leave a gap.
 func (s *series) noteFailure(p *archive.Point, w window) {
 	if s.inBad {
-		if s.bad.until = p.Time; p.Time <= w.from {
+		if s.bad.until = p.Time; p.Time <= w.from || s.unread {
 			s.bad = gap{}
 		}
 	}
-	_, reason := p.Quality()
-	if s.inBad = !p.IsGap() && slices.Contains(failures, reason); s.inBad {
-		s.bad = gap{reasonBad, cmp.Or(s.bad.from, p.Time), w.until}
+	q := model.QualityFromCode(p.Code &^ tree.NoValue)
+	// A device reports so what it does not have, such as the certificate of a check without TLS.
+	none := q.Reason == model.ReasonUnsupported || q.Level == model.Uncertain && q.Reason == model.ReasonNotSet && !p.HasValue()
+	if s.inBad = !p.IsGap() && q.Level != model.Good && !none; s.inBad {
+		restored := q.Reason == model.ReasonStale && s.inGap && p.Time > w.from // the restart is named as a gap
+		s.unread = s.bad.reason == "" && (q.Reason == model.ReasonNotRead || restored)
+		s.bad = gap{ReasonBad, cmp.Or(s.bad.from, p.Time), w.until}
 	}
 }
 
@@ -184,6 +187,9 @@ func (r *reader) complete(ctx context.Context, at model.Address, w window, s *se
 	if s.removed && s.inGap && s.gaps[len(s.gaps)-1].reason == reasonNotRecorded { // nothing is lacking after its end
 		s.gaps = s.gaps[:len(s.gaps)-1]
 	}
+	if s.bad.reason != "" {
+		s.gaps = append(s.gaps, s.bad)
+	}
 	switch off := !s.state.Recording && !s.removed && s.failure == "" && len(s.floats) == 0 && s.state.SamplesFrom == 0; {
 	case s.failure != "": // the owner is named as missing
 		s.gaps = nil
@@ -194,9 +200,6 @@ func (r *reader) complete(ctx context.Context, at model.Address, w window, s *se
 		s.gaps = append(s.gaps, gap{reasonLimit, w.from, w.until})
 	case off && r.quality(at).Level == model.Good:
 		s.gaps = append(s.gaps, gap{reasonOff, w.from, w.until})
-	}
-	if s.bad.reason != "" && s.failure == "" {
-		s.gaps = append(s.gaps, s.bad)
 	}
 	if w.from >= s.state.SamplesFrom {
 		return nil

@@ -17,7 +17,7 @@ type series struct {
 	floats []promql.FPoint
 
 	gaps    []gap
-	bad     gap    // from the first to the last time in which its device failed; without a reason if it never did
+	bad     gap    // from the first to the last time in which it was not good; without a reason if it always was
 	failure string // why its owner is missing
 	state   archive.Result
 	next    int64 // where the next page begins
@@ -26,6 +26,7 @@ type series struct {
 	found, removed bool
 	inGap          bool // its last point begins the last of gaps
 	inBad          bool // its last point is one of those
+	unread         bool // bad is only the wait for its first reading
 	holes          bool // a copy could add to it
 }
 

@@ -17,6 +17,10 @@ import (
 // ReasonLimit is the reason of a gap that is a whole series, which its owner has no room to record.
 const ReasonLimit = "series-limit"
 
+// ReasonBad is the reason of a gap in which history has samples that are not good, such as those of
+// a device that did not answer. It spans from the first such time of a series to the last.
+const ReasonBad = "bad"
+
 // The reasons of gaps, apart from those that history stores. They are sent over links.
 const (
 	reasonLimit       = ReasonLimit
@@ -29,12 +33,10 @@ const (
 	reasonOff = "off"
 	// reasonRollups marks an estimate rather than a gap.
 	reasonRollups = "rollups"
-	// reasonBad is for a device that failed. History has recorded that, so it is a warning but no gap.
-	reasonBad = "bad"
 )
 
 const (
-	maxListedGaps  = 1000 // with the labels of their series
+	maxListedGaps  = 1000 // with the labels of their series; and as many again of ReasonBad
 	maxGapWarnings = 50
 )
 
@@ -65,6 +67,7 @@ type shortfall struct {
 	missing  []*apiv1.MissingNode
 	outages  map[cause][]outage
 	listed   []*apiv1.QueryGap
+	bad      []*apiv1.QueryGap // apart, so that dead devices do not take the places of other gaps
 	unlisted map[cause]bool
 
 	// Of the selector that is being read.
@@ -113,7 +116,7 @@ func (s *shortfall) add(v variable, gaps []gap) {
 	for _, g := range gaps {
 		c := cause{v.owner, g.reason}
 		list := s.outages[c]
-		i := slices.IndexFunc(list, func(o outage) bool { return g.reason == reasonBad || o.from < g.until && g.from < o.until })
+		i := slices.IndexFunc(list, func(o outage) bool { return g.reason == ReasonBad || o.from < g.until && g.from < o.until })
 		if i < 0 && len(list) <= maxGapWarnings {
 			list = append(list, outage{gap: g, example: v})
 			s.outages[c] = list
@@ -122,10 +125,14 @@ func (s *shortfall) add(v variable, gaps []gap) {
 			i = len(list) - 1
 		}
 		list[i].from, list[i].until = min(list[i].from, g.from), max(list[i].until, g.until)
+		listed := &s.listed
+		if g.reason == ReasonBad {
+			listed = &s.bad
+		}
 		switch list[i].series++; {
-		case g.reason == reasonRollups, g.reason == reasonBad:
-		case len(s.listed) < maxListedGaps:
-			s.listed = append(s.listed, &apiv1.QueryGap{Labels: v.labels().Map(), Reason: g.reason, From: g.from, Until: g.until})
+		case g.reason == reasonRollups:
+		case len(*listed) < maxListedGaps:
+			*listed = append(*listed, &apiv1.QueryGap{Labels: v.labels().Map(), Reason: g.reason, From: g.from, Until: g.until})
 		default:
 			s.unlisted[c] = true
 		}
@@ -140,7 +147,7 @@ func (s *shortfall) estimated() bool {
 func (s *shortfall) all() []outage {
 	all := slices.Concat(slices.Collect(maps.Values(s.outages))...)
 	rank := func(o outage) int {
-		if o.reason == reasonBad {
+		if o.reason == ReasonBad {
 			return -2
 		}
 		return slices.Index([]string{reasonRollups, reasonDeleted, reasonLimit}, o.reason)
@@ -152,7 +159,7 @@ func (s *shortfall) all() []outage {
 }
 
 func (s *shortfall) gaps() []*apiv1.QueryGap {
-	gaps := slices.Clip(s.listed)
+	gaps := slices.Concat(s.listed, s.bad)
 	for _, o := range s.all() {
 		if owner := o.example.owner; s.unlisted[cause{owner, o.reason}] {
 			gaps = append(gaps, &apiv1.QueryGap{Labels: map[string]string{labelNode: owner.Name, labelNodeID: owner.Node.String()}, Reason: o.reason, From: o.from, Until: o.until})
@@ -166,8 +173,8 @@ func (s *shortfall) warnings() (texts []string) {
 	for _, o := range all[:min(len(all), maxGapWarnings)] {
 		texts = append(texts, o.String())
 	}
-	if len(all) > maxGapWarnings && all[maxGapWarnings].reason == reasonBad {
-		texts = append(texts, "left out: more nodes than are listed could not read some series")
+	if len(all) > maxGapWarnings && all[maxGapWarnings].reason == ReasonBad {
+		texts = append(texts, "left out: more nodes than are listed have series without a good value")
 	} else if len(all) > maxGapWarnings {
 		texts = append(texts, "incomplete: there are more gaps than are listed")
 	}
@@ -187,8 +194,8 @@ func (o outage) String() string {
 		return fmt.Sprintf("incomplete: the result leaves out %s, because the tags of removed devices are not known", which)
 	case reasonUnlisted:
 		return fmt.Sprintf("incomplete: the result leaves out any removed devices of node %s, which has not listed them", node)
-	case reasonBad:
-		return fmt.Sprintf("left out: node %s could not read %s between %s and %s", node, which, at(o.from), at(o.until))
+	case ReasonBad:
+		return fmt.Sprintf("left out: node %s has no good value of %s at times between %s and %s", node, which, at(o.from), at(o.until))
 	case reasonRollups:
 		return fmt.Sprintf("estimated: node %s has only rollups of %s before %s", node, which, at(o.until))
 	default:

@@ -200,8 +200,9 @@ func (e *Evaluator) Doubt(labels map[string]string, notGood []map[string]string)
 		return "a variable that its query selects is stale or bad"
 	}
 	for _, gap := range e.lacking {
-		if gap.GetReason() != query.ReasonBrief && agree(labels, gap.GetLabels()) {
-			return "the history that its query reads is incomplete (" + gap.GetReason() + ")"
+		// A device that has recovered must clear an alert such as absent_over_time at once.
+		if reason := gap.GetReason(); reason != query.ReasonBrief && reason != query.ReasonBad && agree(labels, gap.GetLabels()) {
+			return "the history that its query reads is incomplete (" + reason + ")"
 		}
 	}
 	return ""

@@ -46,3 +46,15 @@ func TestIncompleteHistoryIsNoRecovery(t *testing.T) {
 		t.Errorf("the series with the gap: %q, a total: %q, another series: %q", e.Doubt(a, nil), e.Doubt(nil, nil), e.Doubt(b, nil))
 	}
 }
+
+func TestBadSamplesMarkAnAlertButLetItClear(t *testing.T) {
+	e := NewEvaluator(&Rule{Query: "sum(increase(errors[1h])) > 0"}, func(_ context.Context, at, _ time.Time, _ time.Duration) (*apiv1.QueryResponse, error) {
+		return &apiv1.QueryResponse{
+			Series: []*apiv1.QuerySeries{{Times: []int64{at.UnixMilli()}, Values: []float64{1}}},
+			Gaps:   []*apiv1.QueryGap{{Labels: map[string]string{"path": "/devices/a"}, Reason: "bad"}},
+		}, nil
+	})
+	if samples, err := e.Evaluate(t.Context(), time.Now); err != nil || len(samples) != 1 || samples[0].Caveat == "" || e.Doubt(nil, nil) != "" {
+		t.Errorf("got %+v, %v, and the doubt %q", samples, err, e.Doubt(nil, nil))
+	}
+}
