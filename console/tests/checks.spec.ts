@@ -85,6 +85,11 @@ test('review the checks of a site, override and accept them, and switch notifica
       await inspect(page, 'folder');
       await button(page, 'Next').click();
       await patiently(page.getByText('101–200 of')).toBeVisible();
+      // A sort begun on the second page covers all checks, and shows its first page.
+      await button(page, 'Check').click();
+      await patiently(page.getByText(/1–100 of\s+\d/)).toBeVisible();
+      await expect(button(page, 'Check')).toBeFocused();
+      await expect(page.getByText('Sorted: only')).toHaveCount(0);
       await filter.fill('ups-01 ups-on-battery');
       await patiently(rows).toHaveText([/OK\s*UPS on battery/]);
     });
@@ -94,7 +99,7 @@ test('review the checks of a site, override and accept them, and switch notifica
       await go(viewer, `tree?path=${SWITCH}&tab=checks`);
       const table = viewer.getByRole('region', { name: 'Checks', exact: true });
       await patiently(table).toContainText('Fan 2');
-      await expect(table.getByRole('button')).toHaveCount(0);
+      await expect(table.locator('tbody').getByRole('button')).toHaveCount(0);
       await button(viewer, 'Review…').click();
       await expect(viewer.getByRole('dialog')).toContainText('Needs configure');
       await viewer.context().close();

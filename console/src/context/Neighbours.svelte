@@ -2,11 +2,13 @@
 <script lang="ts">
   import { send } from '../api/http';
   import { Resource } from '../api/resource.svelte';
+  import { natural } from '../format/order';
   import { capital } from '../format/words';
   import { labelOf } from '../state/labels.svelte';
   import Empty from '../ui/Empty.svelte';
   import Icon from '../ui/Icon.svelte';
   import Loaded from '../ui/Loaded.svelte';
+  import SortedTable from '../ui/SortedTable.svelte';
   import Status from '../ui/Status.svelte';
 
   let { path, stale, link }: { path: string; stale: boolean; link: (path: string) => string } = $props();
@@ -22,7 +24,6 @@
     sites: { state: string; detail: string }[];
   }
 
-  const natural = new Intl.Collator('en', { numeric: true }).compare;
   /** A cable with this device as its end a. */
   const turned = (c: Cable): Cable =>
     c.a === path
@@ -55,30 +56,35 @@
   {#snippet children({ cables, notes })}
     {#if cables.length}
       <div class="scroll">
-        <table class="table" aria-label="Cables">
-          <thead>
-            <tr><th>Port</th><th>Neighbour</th><th>State</th><th class="wide-only">Protocol</th></tr>
-          </thead>
-          <tbody>
-            {#each cables as cable, i (i)}
-              {const state = $derived(stale ? 'stale' : cable.state)}
-              <tr class={{ stale: state !== 'seen' }}>
-                <th scope="row">{@render port(cable.a_port, cable.a_interface)}</th>
-                <td class="prose">
-                  {#if cable.b_monitored}<a class="link" href={link(cable.b)}>
-                      {labelOf(cable.b)}
-                    </a>{:else}{cable.b}{/if}
-                  <span class="soft port">{@render port(cable.b_port, cable.b_interface)}</span>
-                  {#if !cable.b_monitored}<span class="badge">Not monitored</span>{/if}
-                </td>
-                <td title={state === 'remembered' ? 'No device that answers reports this cable now' : undefined}>
-                  <Status word={state} tone={state === 'seen' ? 'normal' : 'unknown'} />
-                </td>
-                <td class="muted wide-only">{cable.protocols.toUpperCase().replace(',', ', ')}</td>
-              </tr>
-            {/each}
-          </tbody>
-        </table>
+        <SortedTable
+          label="Cables"
+          rows={cables}
+          key={(r) => `${r.a_port} ${r.b} ${r.b_port}`}
+          columns={[
+            { title: 'Port', by: (r) => r.a_port },
+            { title: 'Neighbour', by: (r) => `${r.b_monitored ? labelOf(r.b) : r.b} ${r.b_port}` },
+            { title: 'State', by: (r) => r.state },
+            { title: 'Protocol', by: (r) => r.protocols, class: 'wide-only' },
+          ]}
+        >
+          {#snippet children(cable)}
+            {const state = $derived(stale ? 'stale' : cable.state)}
+            <tr class={{ stale: state !== 'seen' }}>
+              <th scope="row">{@render port(cable.a_port, cable.a_interface)}</th>
+              <td class="prose">
+                {#if cable.b_monitored}<a class="link" href={link(cable.b)}>
+                    {labelOf(cable.b)}
+                  </a>{:else}{cable.b}{/if}
+                <span class="soft port">{@render port(cable.b_port, cable.b_interface)}</span>
+                {#if !cable.b_monitored}<span class="badge">Not monitored</span>{/if}
+              </td>
+              <td title={state === 'remembered' ? 'No device that answers reports this cable now' : undefined}>
+                <Status word={state} tone={state === 'seen' ? 'normal' : 'unknown'} />
+              </td>
+              <td class="muted wide-only">{cable.protocols.toUpperCase().replace(',', ', ')}</td>
+            </tr>
+          {/snippet}
+        </SortedTable>
       </div>
     {:else}
       <Empty
@@ -97,7 +103,7 @@
 </Loaded>
 
 <style>
-  .table td.prose {
+  .scroll td.prose {
     min-width: 120px;
     padding-block: 4px;
   }

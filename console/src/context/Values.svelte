@@ -2,6 +2,7 @@
   import { Readings } from '../api/readings.svelte';
   import { isTable } from '../api/tree';
   import type { Context, Reading } from '../api/types';
+  import { ageKey, readingKey, stateKey } from '../format/order';
   import { caption, plural } from '../format/words';
   import WriteDialog from '../forms/WriteDialog.svelte';
   import HistoryLink from '../history/HistoryLink.svelte';
@@ -14,6 +15,7 @@
   import DataTable from '../ui/DataTable.svelte';
   import Icon from '../ui/Icon.svelte';
   import Mark from '../ui/Mark.svelte';
+  import SortedTable from '../ui/SortedTable.svelte';
   import Status from '../ui/Status.svelte';
   import Time from '../ui/Time.svelte';
   import Value from '../ui/Value.svelte';
@@ -34,6 +36,7 @@
   /** The first measurements get a tile. A unit tells them from counters and bookkeeping. */
   const headline = $derived(context.variables.filter((v) => v.type === 'float64' && v.unit && !v.writable).slice(0, 4));
   const raised = $derived(alerts.value?.filter((a) => a.active && a.path === context.path) ?? []);
+  const current = (variable: Context['variables'][number]) => readings.get(context.path, variable.name) ?? variable;
   const unread = (reading: Reading) => reading.value === null && reading.reason === 'not-yet-read';
 
   /** Alerts are defined at the owner, where they keep working while the link is down. */
@@ -61,73 +64,75 @@
     <div class="tiles">
       {#each headline as variable (variable.name)}
         <Tile
-          reading={readings.get(context.path, variable.name) ?? variable}
+          reading={current(variable)}
           trail={readings.trail(context.path, variable.name)}
           severity={raised.find((a) => a.variable === variable.name)?.severity}
         />
       {/each}
     </div>
   {/if}
-  <table class="table">
-    <thead>
-      <tr>
-        <th>Name</th><th class="right">Value</th><th>Trend and quality</th><th class="right wide-only">Age</th><th>
-          <span class="unseen">Actions</span>
+  <SortedTable
+    rows={matching}
+    key={(r) => r.name}
+    {limit}
+    columns={[
+      { title: 'Name', by: (r) => caption(r.name) },
+      { title: 'Value', by: (r) => readingKey(current(r)), class: 'right' },
+      { title: 'Trend and quality', by: (r) => (unread(current(r)) ? undefined : stateKey(current(r).quality)) },
+      { title: 'Age', by: (r) => ageKey(current(r).time), class: 'right wide-only' },
+      { title: 'Actions' },
+    ]}
+  >
+    {#snippet children(variable)}
+      {const reading = $derived(current(variable))}
+      {const doubtful = $derived(reading.quality !== 'good' && !unread(reading))}
+      {const alert = $derived(raised.find((a) => a.variable === variable.name))}
+      <tr class={{ stale: doubtful }}>
+        <th scope="row" title="{variable.name}: {variable.description ?? ''}">
+          <HistoryLink path={context.path} name={variable.name} type={variable.type} />
         </th>
+        <td class={['right value', { toned: alert }]} data-tone={alert && toneOf(alert.severity)}>
+          {#if alert}<Mark tone={toneOf(alert.severity)} label={alert.severity} size={10} />{/if}
+          <Value {...reading} name={doubtful ? '' : reading.name} />
+        </td>
+        <td class="trend">
+          {#if doubtful}<Status word={reading.reason ?? reading.quality} tone={toneOf(reading.quality)} />
+          {:else if unread(reading)}<span class="muted">No value yet</span>
+          {:else if reading.type === 'float64' || reading.unit}<Trend
+              address="{context.path}:{variable.name}"
+              trail={readings.trail(context.path, variable.name)}
+            />{/if}
+        </td>
+        <td class="right muted wide-only"><Time at={reading.time} bare /></td>
+        <td class="right actions">
+          {#if variable.writable && session.can(context.path, variable.right ?? 'operate')}
+            <button
+              class="button compact"
+              aria-label="Write {caption(variable.name)}"
+              onclick={() => openDialog(WriteDialog, { context, variable: { ...variable, value: reading.value } })}
+            >
+              Write
+            </button>
+          {/if}
+          {#if session.can(context.path, 'configure')}
+            <button
+              class="button compact quiet on-hover wide-only"
+              aria-label="Define an alert on {caption(variable.name)}"
+              title="Define an alert"
+              onclick={() => alertOn(variable.name)}
+            >
+              <Icon name="alerts" size={13} />
+            </button>
+          {/if}
+        </td>
       </tr>
-    </thead>
-    <tbody>
-      {#each matching.slice(0, limit) as variable (variable.name)}
-        {const reading = $derived(readings.get(context.path, variable.name) ?? variable)}
-        {const doubtful = $derived(reading.quality !== 'good' && !unread(reading))}
-        {const alert = $derived(raised.find((a) => a.variable === variable.name))}
+      {#if isTable(reading.value) && reading.value.rows.length}
         <tr class={{ stale: doubtful }}>
-          <th scope="row" title="{variable.name}: {variable.description ?? ''}">
-            <HistoryLink path={context.path} name={variable.name} type={variable.type} />
-          </th>
-          <td class={['right value', { toned: alert }]} data-tone={alert && toneOf(alert.severity)}>
-            {#if alert}<Mark tone={toneOf(alert.severity)} label={alert.severity} size={10} />{/if}
-            <Value {...reading} name={doubtful ? '' : reading.name} />
-          </td>
-          <td class="trend">
-            {#if doubtful}<Status word={reading.reason ?? reading.quality} tone={toneOf(reading.quality)} />
-            {:else if unread(reading)}<span class="muted">No value yet</span>
-            {:else if reading.type === 'float64' || reading.unit}<Trend
-                address="{context.path}:{variable.name}"
-                trail={readings.trail(context.path, variable.name)}
-              />{/if}
-          </td>
-          <td class="right muted wide-only"><Time at={reading.time} bare /></td>
-          <td class="right actions">
-            {#if variable.writable && session.can(context.path, variable.right ?? 'operate')}
-              <button
-                class="button compact"
-                aria-label="Write {caption(variable.name)}"
-                onclick={() => openDialog(WriteDialog, { context, variable: { ...variable, value: reading.value } })}
-              >
-                Write
-              </button>
-            {/if}
-            {#if session.can(context.path, 'configure')}
-              <button
-                class="button compact quiet on-hover wide-only"
-                aria-label="Define an alert on {caption(variable.name)}"
-                title="Define an alert"
-                onclick={() => alertOn(variable.name)}
-              >
-                <Icon name="alerts" size={13} />
-              </button>
-            {/if}
-          </td>
+          <td class="nested" colspan="5"><DataTable table={reading.value} label={caption(variable.name)} boxed /></td>
         </tr>
-        {#if isTable(reading.value) && reading.value.rows.length}
-          <tr class={{ stale: doubtful }}>
-            <td class="nested" colspan="5"><DataTable table={reading.value} label={caption(variable.name)} boxed /></td>
-          </tr>
-        {/if}
-      {/each}
-    </tbody>
-  </table>
+      {/if}
+    {/snippet}
+  </SortedTable>
   {#if matching.length > limit}
     <div class="pad">
       <button class="button" onclick={() => (limit += PAGE)}>
@@ -145,32 +150,32 @@
     padding: 16px;
     border-bottom: 1px solid var(--line);
   }
-  .table {
+  .scroll > :global(.table) {
     table-layout: fixed;
   }
-  .table tbody th {
+  .scroll th {
     overflow: hidden;
     color: var(--text-2);
     font-weight: 400;
     text-overflow: ellipsis;
   }
-  thead th:nth-child(3) {
+  .scroll > :global(table > thead th:nth-child(3)) {
     width: 27%;
     padding-left: 20px;
   }
-  thead th:nth-child(4) {
+  .scroll > :global(table > thead th:nth-child(4)) {
     width: 68px;
   }
-  thead th:nth-child(5) {
+  .scroll > :global(table > thead th:nth-child(5)) {
     width: 96px;
   }
   .value {
     font-weight: 500;
   }
-  .table .trend {
+  .scroll .trend {
     padding-left: 20px;
   }
-  .table .actions {
+  .scroll .actions {
     padding: 0 8px 0 0;
     text-overflow: clip;
   }
@@ -180,14 +185,14 @@
   tr:not(:hover) .on-hover:not(:focus) {
     opacity: 0;
   }
-  .table .nested {
+  .scroll .nested {
     padding-block: 8px;
   }
   @media (max-width: 760px) {
-    thead th:nth-child(3) {
+    .scroll > :global(table > thead th:nth-child(3)) {
       font-size: 0;
     }
-    thead th:nth-child(5) {
+    .scroll > :global(table > thead th:nth-child(5)) {
       width: 60px;
     }
   }

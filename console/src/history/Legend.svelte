@@ -1,6 +1,7 @@
 <!-- The series of a chart. Clicking one hides it. With `table` it also gives their statistics. -->
 <script lang="ts">
   import type { SvelteSet } from 'svelte/reactivity';
+  import SortedTable from '../ui/SortedTable.svelte';
   import type { Line } from './draw';
   import { formatted } from './names';
   import { summary } from './series';
@@ -23,26 +24,28 @@
 
 {#if table}
   <div class="statistics">
-    <table class="table" aria-label="Series">
-      <thead>
+    <SortedTable
+      label="Series"
+      rows={lines}
+      columns={[
+        { title: 'Series', by: (r) => r.name },
+        { title: 'Min', by: (r) => summary(r).min, class: 'right' },
+        { title: 'Mean', by: (r) => (r.unit === 'bool' ? null : summary(r).mean), class: 'right wide-only' },
+        { title: 'Max', by: (r) => summary(r).max, class: 'right' },
+        { title: 'At the end', by: (r) => summary(r).last, class: 'right wide-only', hint: "Of the chart's last step" },
+      ]}
+    >
+      {#snippet children(line)}
+        {const { min, mean, max, last } = $derived(summary(line))}
         <tr>
-          <th>Series</th><th class="right">Min</th><th class="right wide-only">Mean</th><th class="right">Max</th>
-          <th class="right wide-only" title="Of the chart's last step">At the end</th>
+          <td class="fill">{@render name(line)}</td>
+          <td class="right number">{formatted(min, line.unit)}</td>
+          <td class="right number wide-only">{formatted(line.unit === 'bool' ? null : mean, line.unit)}</td>
+          <td class="right number">{formatted(max, line.unit)}</td>
+          <td class="right number wide-only">{formatted(last, line.unit)}</td>
         </tr>
-      </thead>
-      <tbody>
-        {#each lines as line, i (i)}
-          {const { min, mean, max, last } = $derived(summary(line))}
-          <tr>
-            <td class="fill">{@render name(line)}</td>
-            <td class="right number">{formatted(min, line.unit)}</td>
-            <td class="right number wide-only">{formatted(line.unit === 'bool' ? null : mean, line.unit)}</td>
-            <td class="right number">{formatted(max, line.unit)}</td>
-            <td class="right number wide-only">{formatted(last, line.unit)}</td>
-          </tr>
-        {/each}
-      </tbody>
-    </table>
+      {/snippet}
+    </SortedTable>
   </div>
 {:else if lines.length > 1}
   <div class="keys small soft">
@@ -61,7 +64,7 @@
   .statistics .right {
     min-width: 88px;
   }
-  tbody tr:last-child > td {
+  tr:last-child > td {
     border-bottom: 0;
   }
   .keys {

@@ -2,6 +2,7 @@
 <script lang="ts">
   import { api, at } from '../api/http';
   import { Resource } from '../api/resource.svelte';
+  import { valueKey, type Key } from '../format/order';
   import { duration, exact, SECOND } from '../format/time';
   import { isAbnormal, toneOf } from '../format/tones';
   import { display } from '../format/values';
@@ -9,6 +10,7 @@
   import { clock } from '../state/clock.svelte';
   import Empty from '../ui/Empty.svelte';
   import Loaded from '../ui/Loaded.svelte';
+  import SortedTable from '../ui/SortedTable.svelte';
   import { iso, rangeOf, type Period } from './period';
   import { absence, type History } from './series';
 
@@ -19,7 +21,7 @@
     const { from, until } = rangeOf(period, clock.read());
     const query = { from: iso(from), until: iso(until), limit: 40_000 };
     const history = await api<History>('GET', at('history', address), { query, signal });
-    const states: { from: number; until: number; text: string; good: boolean }[] = [];
+    const states: { from: number; until: number; text: string; good: boolean; key: Key; time: string }[] = [];
     const samples = [...(history.previous ? [history.previous] : []), ...history.samples];
     // Nothing is known beyond a full page, or beyond a copy whose owner does not answer.
     const cut = history.next ?? (history.missing.length ? samples.at(-1)?.time : undefined);
@@ -29,7 +31,7 @@
       const text = good ? display(value, history.type) : `No good value: ${caption(reason || quality || 'gap')}`;
       if (last?.text === text) continue;
       if (last) last.until = start;
-      states.push({ from: start, until: end, text, good });
+      states.push({ from: start, until: end, text, good, time, key: valueKey(value, history.type) });
     }
     return { history, states, from, length: until - from };
   }, 15 * SECOND);
@@ -61,19 +63,26 @@
       </div>
       <!-- svelte-ignore a11y_no_noninteractive_tabindex (a scrolling region must be reachable by keyboard) -->
       <div class="scroll" role="region" aria-label="Changes" tabindex="0">
-        <table class="table">
-          <thead><tr><th>Since</th><th>Value</th><th class="right">For</th></tr></thead>
-          <tbody>
-            {#each states.slice(-ROWS).reverse() as state, i (i)}
-              <tr class={{ stale: !state.good }}>
-                <td class="number soft">{exact(state.from)}</td>
-                <td class="fill" title={state.text}>{state.text}</td>
-                <td class="right number">{duration(state.until - state.from)}</td>
-              </tr>
-            {/each}
-          </tbody>
-        </table>
-        {#if states.length > ROWS}<p class="pad muted">These are the last {ROWS} of {states.length} changes.</p>{/if}
+        <SortedTable
+          rows={states.toReversed()}
+          key={(r) => r.time}
+          limit={ROWS}
+          partial={Boolean(history.next)}
+          columns={[
+            { title: 'Since', by: (r) => r.from },
+            { title: 'Value', by: (r) => (r.good ? r.key : undefined) },
+            { title: 'For', by: (r) => r.until - r.from, class: 'right' },
+          ]}
+        >
+          {#snippet children(state)}
+            <tr class={{ stale: !state.good }}>
+              <td class="number soft">{exact(state.from)}</td>
+              <td class="fill" title={state.text}>{state.text}</td>
+              <td class="right number">{duration(state.until - state.from)}</td>
+            </tr>
+          {/snippet}
+        </SortedTable>
+        {#if states.length > ROWS}<p class="pad muted">The table shows {ROWS} of {states.length} changes.</p>{/if}
       </div>
     {:else if !history.missing.length}
       <Empty

@@ -3,9 +3,11 @@
   import type { Snippet } from 'svelte';
   import { records } from '../api/tree';
   import type { Table } from '../api/types';
+  import { stateKey, valueKey } from '../format/order';
   import { isAbnormal, toneOf } from '../format/tones';
   import { isNumeric } from '../format/values';
   import { caption } from '../format/words';
+  import SortedTable from './SortedTable.svelte';
   import Value from './Value.svelte';
 
   interface Props {
@@ -32,33 +34,35 @@
       Number(isAbnormal(toneOf(String(row[all.findIndex((c) => c.name === 'state')]))));
     return boxed ? table.rows : table.rows.toSorted((a, b) => abnormal(b) - abnormal(a));
   });
-  const texts = $derived(actions ? records({ ...table, rows }) : []);
+  /** A name in the first column identifies a row. A number there may change with every update. */
+  const key = (row: unknown[]) => (all[0]?.type === 'string' ? String(row[0]) : '');
 </script>
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex (a scrolling region must be reachable by keyboard) -->
 <div class={boxed ? 'boxed' : 'scroll'} role="region" aria-label={label} tabindex="0">
-  <table class="table">
-    <thead>
+  <SortedTable
+    {rows}
+    {key}
+    empty="No rows"
+    columns={[
+      ...columns.map(({ name, type, index }) => ({
+        title: CAPTIONS.get(name) ?? caption(name),
+        by: (row: unknown[]) =>
+          name === 'state' || name === 'severity' ? stateKey(String(row[index] ?? '')) : valueKey(row[index], type),
+        class: isNumeric(type) ? 'right' : undefined,
+      })),
+      ...(actions ? [{ title: 'Actions' }] : []),
+    ]}
+  >
+    {#snippet children(row)}
       <tr>
-        {#each columns as column (column.index)}
-          <th class={{ right: isNumeric(column.type) }}>{CAPTIONS.get(column.name) ?? caption(column.name)}</th>
+        {#each columns as { name, type, index } (index)}
+          <td class={{ right: isNumeric(type), prose: PROSE.includes(name) }}>
+            <Value value={row[index]} {type} {name} />
+          </td>
         {/each}
-        {#if actions}<th><span class="unseen">Actions</span></th>{/if}
+        {#if actions}<td class="right">{@render actions(records({ ...table, rows: [row] })[0] ?? {})}</td>{/if}
       </tr>
-    </thead>
-    <tbody>
-      {#each rows as row, i (i)}
-        <tr>
-          {#each columns as { name, type, index } (index)}
-            <td class={{ right: isNumeric(type), prose: PROSE.includes(name) }}>
-              <Value value={row[index]} {type} {name} />
-            </td>
-          {/each}
-          {#if actions}<td class="right">{@render actions(texts[i] ?? {})}</td>{/if}
-        </tr>
-      {:else}
-        <tr><td class="muted" colspan={columns.length + 1}>No rows</td></tr>
-      {/each}
-    </tbody>
-  </table>
+    {/snippet}
+  </SortedTable>
 </div>

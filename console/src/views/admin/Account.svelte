@@ -2,10 +2,12 @@
   import { api } from '../../api/http';
   import { changing, Resource } from '../../api/resource.svelte';
   import type { Who } from '../../api/types';
+  import { timeKey } from '../../format/order';
   import { toastFailure } from '../../state/overlays.svelte';
   import { preferences } from '../../state/preferences.svelte';
   import { capital } from '../../format/words';
   import Loaded from '../../ui/Loaded.svelte';
+  import SortedTable from '../../ui/SortedTable.svelte';
   import Time from '../../ui/Time.svelte';
   import Credentials from '../signin/Credentials.svelte';
 
@@ -38,32 +40,33 @@
       </dl>
       <h2>Your sessions</h2>
       <div class="boxed">
-        <table class="table">
-          <thead>
+        <SortedTable
+          rows={sessions.filter((s) => s.kind === 'session')}
+          key={(r) => r.id}
+          columns={[
+            { title: 'From', by: (r) => r.from },
+            { title: 'Signed in', by: (r) => timeKey(r.since) },
+            { title: 'Last used', by: (r) => timeKey(r.used) },
+            { title: 'Expires', by: (r) => timeKey(r.expires) },
+            { title: 'Actions' },
+          ]}
+        >
+          {#snippet children(one)}
             <tr>
-              <th>From</th><th>Signed in</th><th>Last used</th><th>Expires</th><th>
-                <span class="unseen">Actions</span>
-              </th>
+              <td>{one.from?.replace(/:\d+$/, '')}</td><td><Time at={one.since} /></td><td>
+                <Time at={one.used} />
+              </td><td><Time at={one.expires} /></td>
+              <td class="right">
+                {#if one.current}<span class="muted">This browser</span>{:else}<button
+                    class="button compact"
+                    onclick={() => end(one.id)}
+                  >
+                    End
+                  </button>{/if}
+              </td>
             </tr>
-          </thead>
-          <tbody>
-            {#each sessions.filter((s) => s.kind === 'session') as one (one.id)}
-              <tr>
-                <td>{one.from?.replace(/:\d+$/, '')}</td><td><Time at={one.since} /></td><td>
-                  <Time at={one.used} />
-                </td><td><Time at={one.expires} /></td>
-                <td class="right">
-                  {#if one.current}<span class="muted">This browser</span>{:else}<button
-                      class="button compact"
-                      onclick={() => end(one.id)}
-                    >
-                      End
-                    </button>{/if}
-                </td>
-              </tr>
-            {/each}
-          </tbody>
-        </table>
+          {/snippet}
+        </SortedTable>
       </div>
     </div>
   {/snippet}

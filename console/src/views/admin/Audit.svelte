@@ -1,10 +1,13 @@
 <script lang="ts">
   import { Resource } from '../../api/resource.svelte';
   import { ask, records } from '../../api/tree';
+  import { timeKey } from '../../format/order';
   import { toneOf } from '../../format/tones';
   import { toast, toastFailure } from '../../state/overlays.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import { Sort } from '../../ui/sort.svelte';
+  import SortedTable from '../../ui/SortedTable.svelte';
   import Status from '../../ui/Status.svelte';
   import Time from '../../ui/Time.svelte';
 
@@ -13,6 +16,7 @@
 
   let who = $state('');
   let outcome = $state('');
+  const sort = new Sort();
   let pages = $state(['']);
 
   const log = new Resource(async (signal) => {
@@ -56,24 +60,32 @@
     {:else}
       <!-- svelte-ignore a11y_no_noninteractive_tabindex (a scrolling region must be reachable by keyboard) -->
       <div class="scroll" role="region" aria-label="Audit log" tabindex="0">
-        <table class="table">
-          <thead><tr><th>When</th><th>Who</th><th>Outcome</th><th>What</th></tr></thead>
-          <tbody>
-            {#each rows as row (row.seq)}
-              {const word = $derived(/^\w*/.exec(row.outcome ?? '')?.[0] ?? '')}
-              <tr>
-                <td class="muted"><Time at={row.time} /></td>
-                <td title={row.from}>{row.who}</td>
-                <td title={row.outcome}><Status {word} tone={word === 'refused' ? 'warning' : toneOf(word)} /></td>
-                <td class="prose fill">
-                  {row.operation}
-                  <code>{path === row.path ? row.name : [row.path, row.name].filter(Boolean).join(':')}</code>
-                  <span class="muted">{row.what}</span>
-                </td>
-              </tr>
-            {/each}
-          </tbody>
-        </table>
+        <SortedTable
+          {rows}
+          key={(r) => r.seq}
+          partial={Boolean(more) || pages.length > 1}
+          {sort}
+          columns={[
+            { title: 'When', by: (r) => timeKey(r.time) },
+            { title: 'Who', by: (r) => r.who },
+            { title: 'Outcome', by: (r) => r.outcome },
+            { title: 'What', by: (r) => `${r.operation} ${r.path} ${r.name}` },
+          ]}
+        >
+          {#snippet children(row)}
+            {const word = $derived(/^\w*/.exec(row.outcome ?? '')?.[0] ?? '')}
+            <tr>
+              <td class="muted"><Time at={row.time} /></td>
+              <td title={row.from}>{row.who}</td>
+              <td title={row.outcome}><Status {word} tone={word === 'refused' ? 'warning' : toneOf(word)} /></td>
+              <td class="prose fill">
+                {row.operation}
+                <code>{path === row.path ? row.name : [row.path, row.name].filter(Boolean).join(':')}</code>
+                <span class="muted">{row.what}</span>
+              </td>
+            </tr>
+          {/snippet}
+        </SortedTable>
         {#if more || pages.length > 1}
           <div class="row pad">
             <button class="button" disabled={pages.length === 1} onclick={() => pages.pop()}>Newer</button>

@@ -2,6 +2,7 @@
 <script lang="ts">
   import { Resource } from '../../api/resource.svelte';
   import { ask, call, describe, records } from '../../api/tree';
+  import { numberKey, stateKey } from '../../format/order';
   import type { Tone } from '../../format/tones';
   import { caption } from '../../format/words';
   import CallDialog from '../../forms/CallDialog.svelte';
@@ -10,6 +11,7 @@
   import Empty from '../../ui/Empty.svelte';
   import Icon from '../../ui/Icon.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import SortedTable from '../../ui/SortedTable.svelte';
   import Status from '../../ui/Status.svelte';
   import MemberDialog from './MemberDialog.svelte';
   import RebuildDialog from './RebuildDialog.svelte';
@@ -86,40 +88,49 @@
         </button>
       </div>
       <div class="scroll">
-        <table class="table">
-          <thead>
+        <SortedTable
+          rows={members}
+          key={(r) => r.member}
+          columns={[
+            { title: 'Member', by: (r) => r.member },
+            { title: 'State', by: (r) => stateKey(r.state, TONES[r.state ?? '']) },
+            { title: 'Role', by: (r) => r.role },
+            {
+              title: 'Entries behind',
+              by: (r) => (r.up === 'true' && r.state !== 'diverged' ? numberKey(r.behind) : undefined),
+              class: 'right',
+            },
+            { title: 'Version', by: (r) => r.version },
+            { title: 'Cluster address', by: (r) => r.address },
+            { title: 'API', by: (r) => r.api },
+            { title: 'Actions' },
+          ]}
+        >
+          {#snippet children({ member = '', role = '', state = '', up, behind, version: runs, address, api })}
             <tr>
-              <th>Member</th><th>State</th><th>Role</th><th class="right">Entries behind</th><th>Version</th>
-              <th>Cluster address</th><th>API</th><th><span class="unseen">Actions</span></th>
+              <td><strong>{member}</strong></td>
+              <td><Status word={state} tone={TONES[state]} /></td>
+              <td class={{ muted: role !== 'leader' }}>{caption(role)}</td>
+              <td class="right">{up === 'true' && state !== 'diverged' ? behind : ''}</td>
+              <td>{runs}</td>
+              <td><code>{address}</code></td>
+              <td><code>{api}</code></td>
+              <td class="right">
+                {#if (state === 'diverged' || state === 'disputed') && role !== 'leader'}
+                  <button class="button compact" onclick={() => openDialog(RebuildDialog, { member })}>
+                    Compare and rebuild
+                  </button>
+                {/if}
+                {#if (state === 'up' || state === 'disputed') && (role === 'voter' || role === 'standby')}
+                  <button class="button compact" onclick={() => transfer(member)}>Make leader</button>
+                {/if}
+                {#if role !== 'leaving'}
+                  <button class="button compact" onclick={() => remove(member, members.length === 1)}>Remove</button>
+                {/if}
+              </td>
             </tr>
-          </thead>
-          <tbody>
-            {#each members as { member = '', role = '', state = '', up, behind, version: runs, address, api } (member)}
-              <tr>
-                <td><strong>{member}</strong></td>
-                <td><Status word={state} tone={TONES[state]} /></td>
-                <td class={{ muted: role !== 'leader' }}>{caption(role)}</td>
-                <td class="right">{up === 'true' && state !== 'diverged' ? behind : ''}</td>
-                <td>{runs}</td>
-                <td><code>{address}</code></td>
-                <td><code>{api}</code></td>
-                <td class="right">
-                  {#if (state === 'diverged' || state === 'disputed') && role !== 'leader'}
-                    <button class="button compact" onclick={() => openDialog(RebuildDialog, { member })}>
-                      Compare and rebuild
-                    </button>
-                  {/if}
-                  {#if (state === 'up' || state === 'disputed') && (role === 'voter' || role === 'standby')}
-                    <button class="button compact" onclick={() => transfer(member)}>Make leader</button>
-                  {/if}
-                  {#if role !== 'leaving'}
-                    <button class="button compact" onclick={() => remove(member, members.length === 1)}>Remove</button>
-                  {/if}
-                </td>
-              </tr>
-            {/each}
-          </tbody>
-        </table>
+          {/snippet}
+        </SortedTable>
       </div>
     {/if}
   {/snippet}

@@ -5,7 +5,8 @@
   import { Readings } from '../../api/readings.svelte';
   import { Resource } from '../../api/resource.svelte';
   import { children as list, find, isTable } from '../../api/tree';
-  import type { Page } from '../../api/types';
+  import type { Child, Page, Table } from '../../api/types';
+  import { readingKey, stateKey } from '../../format/order';
   import { base, title } from '../../format/paths';
   import { isNumeric } from '../../format/values';
   import { caption } from '../../format/words';
@@ -13,6 +14,8 @@
   import { route } from '../../state/route.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import { Sort } from '../../ui/sort.svelte';
+  import SortedTable from '../../ui/SortedTable.svelte';
   import Status from '../../ui/Status.svelte';
   import Value from '../../ui/Value.svelte';
   import type { CollectionSpec } from './sections';
@@ -35,6 +38,7 @@
   const HEARTBEAT = ['lag', 'skew'];
   /** A sink's lag is not a round trip. */
   const ofSinks = $derived(spec.folder === '/sinks');
+  const sort = new Sort();
   let pages = $state(['']);
 
   const page = new Resource(async (signal): Promise<Page> => {
@@ -47,7 +51,24 @@
   /** An alert definition has either a watch or a query. */
   const shown = (path: string, name: string) =>
     readings.get(path, name === 'watch' && readings.get(path, 'query')?.value ? 'query' : name);
+  const nameOf = (child: Child) => (child.label || child.kind !== 'alert' ? title(child) : caption(title(child)));
+  const isBlank = (child: Child, name: string) => HEARTBEAT.includes(name) && !ofSinks && child.state !== 'up';
+  const listed = (table: Table) => table.rows.map((row) => row.join(' ')).join(', ');
   const numeric = (name: string) => page.value?.children.some((c) => isNumeric(readings.get(c.path, name)?.type ?? ''));
+
+  function keyOf(child: Child, name: string) {
+    const reading = isBlank(child, name) ? undefined : shown(child.path, name);
+    if (isTable(reading?.value)) return listed(reading.value);
+    return name === 'state' || name === 'severity' ? stateKey(String(reading?.value ?? '')) : readingKey(reading);
+  }
+  const columns = $derived([
+    { title: 'Name', by: nameOf },
+    ...spec.columns.map((name) => ({
+      title: (!ofSinks && CAPTIONS.get(name)) || caption(name),
+      by: (child: Child) => keyOf(child, name),
+      class: numeric(name) ? 'right' : undefined,
+    })),
+  ]);
 </script>
 
 <Loaded from={page}>
@@ -56,58 +77,48 @@
       <Empty icon={spec.icon} title="No {spec.noun}s here" text={spec.empty} children={actions} />
     {:else}
       <div class="scroll">
-        <table class="table">
-          <thead>
-            <tr>
-              <th>Name</th>{#each spec.columns as name (name)}<th class={{ right: numeric(name) }}>
-                  {(!ofSinks && CAPTIONS.get(name)) || caption(name)}
-                </th>{/each}
+        <SortedTable {rows} key={(r) => r.path} partial={Boolean(next) || pages.length > 1} {sort} {columns}>
+          {#snippet children(child)}
+            {const link = $derived(route.panel({ context: child.path }))}
+            <tr
+              class={['opens', { stale: child.stale, selected: child.path === route.params.context }]}
+              onclick={() => route.go(link)}
+            >
+              <th scope="row">
+                <a href={link}>{nameOf(child)}</a>
+                <span class="muted also">
+                  {kind
+                    ? child.path.split('/')[2]
+                    : Number(spec.kinds?.length) > 1
+                      ? child.kind
+                      : spec.noun === 'user' && child.label
+                        ? base(child.path)
+                        : ''}
+                </span>
+                {#if child.kind === 'alert' && readings.get(child.path, 'warning')?.value}
+                  <Status word="warning" text="Matches nothing" />
+                {:else if ofSinks && Number(readings.get(child.path, 'dropped')?.value) > 0}
+                  <Status word="warning" text="Has lost data" />
+                {/if}
+              </th>
+              {#each spec.columns as name, i (name)}
+                {const reading = $derived(shown(child.path, name))}
+                <td
+                  class={{
+                    right: numeric(name),
+                    fill: i === spec.columns.length - 1,
+                    stale: reading && reading.value !== null && reading.quality !== 'good',
+                    mono: CODE.includes(name) || name === 'rules',
+                  }}
+                >
+                  {#if reading && isTable(reading.value)}{listed(reading.value) || '–'}
+                  {:else if isBlank(child, name)}–
+                  {:else if reading}<Value {...reading} name={child.stale || name === 'severity' ? '' : name} />{/if}
+                </td>
+              {/each}
             </tr>
-          </thead>
-          <tbody>
-            {#each rows as child (child.path)}
-              {const link = $derived(route.panel({ context: child.path }))}
-              <tr
-                class={['opens', { stale: child.stale, selected: child.path === route.params.context }]}
-                onclick={() => route.go(link)}
-              >
-                <th scope="row">
-                  <a href={link}>{child.label || child.kind !== 'alert' ? title(child) : caption(title(child))}</a>
-                  <span class="muted also">
-                    {kind
-                      ? child.path.split('/')[2]
-                      : Number(spec.kinds?.length) > 1
-                        ? child.kind
-                        : spec.noun === 'user' && child.label
-                          ? base(child.path)
-                          : ''}
-                  </span>
-                  {#if child.kind === 'alert' && readings.get(child.path, 'warning')?.value}
-                    <Status word="warning" text="Matches nothing" />
-                  {:else if ofSinks && Number(readings.get(child.path, 'dropped')?.value) > 0}
-                    <Status word="warning" text="Has lost data" />
-                  {/if}
-                </th>
-                {#each spec.columns as name, i (name)}
-                  {const reading = $derived(shown(child.path, name))}
-                  <td
-                    class={{
-                      right: numeric(name),
-                      fill: i === spec.columns.length - 1,
-                      stale: reading && reading.value !== null && reading.quality !== 'good',
-                      mono: CODE.includes(name) || name === 'rules',
-                    }}
-                  >
-                    {#if reading && isTable(reading.value)}{reading.value.rows.map((row) => row.join(' ')).join(', ') ||
-                        '–'}
-                    {:else if HEARTBEAT.includes(name) && !ofSinks && child.state !== 'up'}–
-                    {:else if reading}<Value {...reading} name={child.stale || name === 'severity' ? '' : name} />{/if}
-                  </td>
-                {/each}
-              </tr>
-            {/each}
-          </tbody>
-        </table>
+          {/snippet}
+        </SortedTable>
         {#if next || pages.length > 1}
           <div class="row pad">
             <button class="button" disabled={pages.length === 1} onclick={() => pages.pop()}>Previous</button>
@@ -124,7 +135,7 @@
     margin-left: 4px;
     font-weight: 400;
   }
-  .table :is(th, td):not(:last-child) {
+  .scroll :global(:is(th, td):not(:last-child)) {
     padding-right: 20px;
   }
 </style>

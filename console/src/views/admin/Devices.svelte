@@ -1,7 +1,10 @@
 <script lang="ts">
+  import { untrack } from 'svelte';
   import { Resource } from '../../api/resource.svelte';
   import { find } from '../../api/tree';
+  import type { Child } from '../../api/types';
   import Health from '../../context/Health.svelte';
+  import { healthKey, timeKey } from '../../format/order';
   import { title } from '../../format/paths';
   import { plural } from '../../format/words';
   import { openDialog } from '../../state/overlays.svelte';
@@ -9,8 +12,11 @@
   import { route } from '../../state/route.svelte';
   import { session } from '../../state/session.svelte';
   import Empty from '../../ui/Empty.svelte';
+  import { Held } from '../../ui/held.svelte';
   import Icon from '../../ui/Icon.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import { Sort, type Column } from '../../ui/sort.svelte';
+  import SortHeaders from '../../ui/SortHeaders.svelte';
   import Time from '../../ui/Time.svelte';
   import VirtualList from '../../ui/VirtualList.svelte';
   import DiscoverDialog from './DiscoverDialog.svelte';
@@ -21,10 +27,52 @@
   const sites = useSites();
   let text = $state('');
   let pages = $state(['']);
-  const page = new Resource(
-    (signal) => find({ kind: 'device', path: site, text, limit: 1000, after: pages.at(-1) }, signal),
-    3000,
+  let pointed = $state(false);
+  const sort = new Sort(() => {
+    pointed = false;
+    page.refresh();
+  });
+
+  /** One page, or all of them while the list is sorted. */
+  const page = new Resource(async (signal) => {
+    const query = { kind: 'device', path: site, text, limit: 1000 };
+    const [after, all] = [pages.at(-1), untrack(() => sort.column)];
+    const found = await find({ ...query, after: all ? '' : after }, signal);
+    while (all && found.next) {
+      const { children, next } = await find({ ...query, after: found.next }, signal);
+      found.children.push(...children);
+      found.next = next;
+    }
+    return { ...found, whole: !found.next && Boolean(all || !after) };
+  }, 3000);
+
+  const nodeOf = (device: Child) => device.via?.at(-1) ?? session.nodeName;
+  function pathOf({ path }: Child): string {
+    const root = sites.of(path)?.path ?? '/';
+    return root === '/' ? path : path.slice(root.length);
+  }
+  const columns: Column<Child>[] = [
+    { title: 'Device', by: title },
+    { title: 'Status', by: healthKey },
+    { title: 'Kind', by: (r) => r.kind, class: 'wide-only' },
+    { title: 'Node', by: nodeOf },
+    { title: 'Path', by: pathOf, class: 'wide-only' },
+    { title: 'Updated', by: (r) => timeKey(r.newest), class: 'right wide-only' },
+  ];
+  const sorted = $derived(sort.apply(page.value?.children ?? [], columns));
+  const present = $derived(new Set(sorted.map((device) => device.path)));
+  const loading = $derived(Boolean(sort.column) && !page.value?.whole);
+  const held = new Held(
+    () => sorted,
+    (device) => device.path,
+    () => pointed,
   );
+  // Another filter, site or page applies at once, even while the pointer rests on the list.
+  const whole = $derived(page.value?.whole);
+  $effect.pre(() => {
+    void whole;
+    pointed = false;
+  });
 </script>
 
 <div class="bar">
@@ -39,7 +87,7 @@
       oninput={() => (pages = [''])}
     />
   </label>
-  {#if page.value?.next || pages.length > 1}
+  {#if !sort.column && page.value?.whole === false}
     <button class="button" disabled={pages.length === 1} onclick={() => pages.pop()}>Previous</button>
     <button class="button" disabled={!page.value?.next} onclick={() => pages.push(page.value?.next ?? '')}>Next</button>
   {/if}
@@ -60,34 +108,35 @@
       />
     {:else}
       <div class="view devices">
-        <div class="grid-row head">
-          <span>Device</span><span>Status</span><span class="wide-only">Kind</span><span>Node</span><span
-            class="wide-only"
-          >
-            Path
-          </span><span class="right wide-only">Updated</span>
+        <div role="table" aria-label="Columns">
+          <div class="grid-row head" role="row"><SortHeaders {columns} {sort} grid /></div>
         </div>
         <VirtualList
-          items={devices}
+          items={held.rows}
+          bind:pointed
           key={(d) => d.path}
           label="Devices"
           selected={(d) => d.path === route.params.context}
           onopen={(d) => route.go(route.panel({ context: d.path }))}
         >
           {#snippet row(device)}
-            {const root = $derived(sites.of(device.path)?.path ?? '/')}
-            <div class={['grid-row', { stale: device.stale }]}>
-              <span role="gridcell" class="clip name">{title(device)}</span>
-              <span role="gridcell"><Health of={device} /></span>
-              <span role="gridcell" class="soft clip wide-only">{device.kind}</span>
-              <span role="gridcell" class="soft clip">{device.via?.at(-1) ?? session.nodeName}</span>
-              <span role="gridcell" class="muted clip wide-only" title={device.path}>
-                {root === '/' ? device.path : device.path.slice(root.length)}
-              </span>
-              <span role="gridcell" class="muted right wide-only"><Time at={device.newest} /></span>
-            </div>
+            {#if present.has(device.path)}
+              <div class={['grid-row', { stale: device.stale }]}>
+                <span role="gridcell" class="clip name">{title(device)}</span>
+                <span role="gridcell"><Health of={device} /></span>
+                <span role="gridcell" class="soft clip wide-only">{device.kind}</span>
+                <span role="gridcell" class="soft clip">{nodeOf(device)}</span>
+                <span role="gridcell" class="muted clip wide-only" title={device.path}>
+                  {pathOf(device)}
+                </span>
+                <span role="gridcell" class="muted right wide-only"><Time at={device.newest} /></span>
+              </div>
+            {:else}<div class="grid-row"><span role="gridcell" class="muted">No longer listed</span></div>{/if}
           {/snippet}
         </VirtualList>
+        {#if loading}<p class="partly-sorted" role="status">
+            Only these {devices.length} devices are sorted until the rest have loaded.
+          </p>{/if}
       </div>
     {/if}
   {/snippet}

@@ -5,6 +5,7 @@
   import { toast } from '../../state/overlays.svelte';
   import Dialog from '../../ui/Dialog.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import SortedTable from '../../ui/SortedTable.svelte';
 
   let { member, close }: { member: string; close: () => void } = $props();
 
@@ -32,19 +33,25 @@
       {:else}
         <!-- svelte-ignore a11y_no_noninteractive_tabindex (a scrolling region must be reachable by keyboard) -->
         <div class="boxed" role="region" aria-label="Differences" tabindex="0">
-          <table class="table">
-            <thead><tr><th>Kind</th><th>Name</th><th>On {member}</th><th>On the leader</th></tr></thead>
-            <tbody>
-              {#each differences as row, i (i)}
-                <tr>
-                  <td>{row.kind}</td>
-                  <td class="prose"><code>{row.name}</code></td>
-                  <td class="prose">{row.member || '–'}</td>
-                  <td class="prose">{row.leader || '–'}</td>
-                </tr>
-              {/each}
-            </tbody>
-          </table>
+          <SortedTable
+            rows={differences}
+            partial={total > differences.length}
+            columns={[
+              { title: 'Kind', by: (r) => r.kind },
+              { title: 'Name', by: (r) => r.name },
+              { title: `On ${member}`, by: (r) => r.member },
+              { title: 'On the leader', by: (r) => r.leader },
+            ]}
+          >
+            {#snippet children(row)}
+              <tr>
+                <td>{row.kind}</td>
+                <td class="prose"><code>{row.name}</code></td>
+                <td class="prose">{row.member || '–'}</td>
+                <td class="prose">{row.leader || '–'}</td>
+              </tr>
+            {/snippet}
+          </SortedTable>
         </div>
         {#if total > differences.length}<p class="muted">
             And {(total - differences.length).toLocaleString('en')} more.
@@ -55,7 +62,7 @@
 </Dialog>
 
 <style>
-  .table td.prose {
+  .boxed td.prose {
     min-width: 88px;
   }
 </style>

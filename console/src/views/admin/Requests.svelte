@@ -2,9 +2,11 @@
   import { api } from '../../api/http';
   import { changing, Resource } from '../../api/resource.svelte';
   import type { KeptRequest } from '../../api/types';
+  import { stateKey, timeKey } from '../../format/order';
   import { toastFailure } from '../../state/overlays.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import SortedTable from '../../ui/SortedTable.svelte';
   import Status from '../../ui/Status.svelte';
   import Time from '../../ui/Time.svelte';
 
@@ -25,34 +27,38 @@
       />
     {:else}
       <div class="scroll">
-        <table class="table">
-          <thead>
+        <SortedTable
+          rows={requests}
+          key={(r) => r.id + r.role}
+          partial={more}
+          columns={[
+            { title: 'Outcome', by: (r) => stateKey(r.fate) },
+            { title: 'Made', by: (r) => timeKey(r.made) },
+            { title: 'Who', by: (r) => r.who },
+            { title: 'Request', by: (r) => `${r.operation} ${r.path} ${r.name ?? ''}` },
+            { title: 'Actions' },
+          ]}
+        >
+          {#snippet children(request)}
             <tr>
-              <th>Outcome</th><th>Made</th><th>Who</th><th>Request</th><th><span class="unseen">Actions</span></th>
+              <td><Status word={request.fate} /></td>
+              <td class="muted"><Time at={request.made} /></td>
+              <td>{request.who}</td>
+              <td class="prose fill">
+                {request.operation} <code>{request.path}{request.name ? `:${request.name}` : ''}</code>
+                <span class="muted">{request.problem}</span>
+              </td>
+              <td>
+                {#if request.fate === 'pending' && request.role === 'made'}<button
+                    class="button compact"
+                    onclick={() => cancel(request)}
+                  >
+                    Cancel
+                  </button>{/if}
+              </td>
             </tr>
-          </thead>
-          <tbody>
-            {#each requests as request (request.id + request.role)}
-              <tr>
-                <td><Status word={request.fate} /></td>
-                <td class="muted"><Time at={request.made} /></td>
-                <td>{request.who}</td>
-                <td class="prose fill">
-                  {request.operation} <code>{request.path}{request.name ? `:${request.name}` : ''}</code>
-                  <span class="muted">{request.problem}</span>
-                </td>
-                <td>
-                  {#if request.fate === 'pending' && request.role === 'made'}<button
-                      class="button compact"
-                      onclick={() => cancel(request)}
-                    >
-                      Cancel
-                    </button>{/if}
-                </td>
-              </tr>
-            {/each}
-          </tbody>
-        </table>
+          {/snippet}
+        </SortedTable>
         {#if more}<p class="pad muted">
             These are the newest {requests.length}. <code>banyan requests --all</code> lists all.
           </p>{/if}

@@ -3,7 +3,8 @@
   import { MediaQuery, SvelteSet } from 'svelte/reactivity';
   import { needsAttention } from '../../api/alerts';
   import type { Alert } from '../../api/types';
-  import { toneOf } from '../../format/tones';
+  import { ageKey } from '../../format/order';
+  import { severityRank, toneOf } from '../../format/tones';
   import { plural } from '../../format/words';
   import { alerts } from '../../state/alerts.svelte';
   import { labelOf } from '../../state/labels.svelte';
@@ -12,6 +13,8 @@
   import { route } from '../../state/route.svelte';
   import { Held } from '../../ui/held.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import { Sort, type Column } from '../../ui/sort.svelte';
+  import SortHeaders from '../../ui/SortHeaders.svelte';
   import Status from '../../ui/Status.svelte';
   import Time from '../../ui/Time.svelte';
   import VirtualList from '../../ui/VirtualList.svelte';
@@ -33,8 +36,17 @@
     alert,
     ...(expanded.has(alert.id) ? (alerts.consequences.get(alert.id) ?? []).flatMap(withConsequences) : []),
   ];
+  const sort = new Sort(() => (pointed = false));
+  const columns: Column<Alert>[] = [
+    { title: 'Severity', by: (r) => severityRank(r.severity) },
+    { title: 'Alert', by: (r) => r.message },
+    { title: 'Where', by: (r) => `${sites.titleOf(r.node)} ${labelOf(r.path)}` },
+    { title: 'Age', by: (r) => ageKey(r.since), class: 'right' },
+    { title: 'Handled by', by: (r) => (r.acknowledged && r.acknowledged_by) || r.assigned_to, class: 'handling' },
+  ];
+  const causes = $derived(items.filter((alert) => !isNested(alert)));
   const held = new Held(
-    () => items.filter((alert) => !isNested(alert)).flatMap(withConsequences),
+    () => sort.apply(causes, table ? columns : []).flatMap(withConsequences),
     (alert) => alert.id,
     () => pointed && !route.params.wall,
   );
@@ -73,16 +85,17 @@
 
 <div class={['alerts', { table }]}>
   {#if table && checked}
-    <div class="grid-row head">
-      <input
-        type="checkbox"
-        aria-label="Select all"
-        checked={checked.size > 0 && checked.size >= items.length}
-        onchange={(e) => checkAll(e.currentTarget.checked)}
-      />
-      <span>Severity</span><span>Alert</span><span>Where</span><span class="right">Age</span><span class="handling">
-        Handled by
-      </span>
+    <div role="table" aria-label="Columns">
+      <div class="grid-row head" role="row">
+        <span role="columnheader" class="row">
+          <input
+            type="checkbox"
+            aria-label="Select all"
+            checked={checked.size > 0 && checked.size >= items.length}
+            onchange={(e) => checkAll(e.currentTarget.checked)}
+          />
+        </span><SortHeaders {columns} {sort} grid />
+      </div>
     </div>
   {/if}
   <VirtualList
@@ -197,7 +210,7 @@
     background: var(--sunken);
     color: var(--text-2);
   }
-  .table .handling {
+  .table :global(.grid-row > .handling) {
     padding-left: 12px;
   }
   .new {

@@ -9,6 +9,7 @@
   import { useSites } from '../../state/overview.svelte';
   import Dialog from '../../ui/Dialog.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import SortedTable from '../../ui/SortedTable.svelte';
   import Time from '../../ui/Time.svelte';
 
   let { path, close }: { path: string; close: () => void } = $props();
@@ -53,26 +54,31 @@
           </div>{/each}
       </dl>
       <div class="boxed">
-        <table class="table">
-          <thead><tr><th>Most frequent</th><th>Where</th><th class="right">Raised</th></tr></thead>
-          <tbody>
-            {#each s.top as source, i (i)}
-              <tr>
-                <td>
-                  {labelOf(source.definition)}
-                  {#if s.chattering.some((c) => c.definition === source.definition && c.path === source.path)}<span
-                      class="badge"
-                      data-tone="warning"
-                    >
-                      Chattering
-                    </span>{/if}
-                </td>
-                <td class="soft">{sites.title(sites.of(source.path))} · {labelOf(source.path)}</td>
-                <td class="right number">{source.raised}</td>
-              </tr>
-            {:else}<tr><td class="muted" colspan="3">No alerts were raised</td></tr>{/each}
-          </tbody>
-        </table>
+        <SortedTable
+          rows={s.top}
+          empty="No alerts were raised"
+          columns={[
+            { title: 'Most frequent', by: (r) => labelOf(r.definition) },
+            { title: 'Where', by: (r) => `${sites.title(sites.of(r.path))} ${labelOf(r.path)}` },
+            { title: 'Raised', by: (r) => r.raised, class: 'right' },
+          ]}
+        >
+          {#snippet children(source)}
+            <tr>
+              <td>
+                {labelOf(source.definition)}
+                {#if s.chattering.some((c) => c.definition === source.definition && c.path === source.path)}<span
+                    class="badge"
+                    data-tone="warning"
+                  >
+                    Chattering
+                  </span>{/if}
+              </td>
+              <td class="soft">{sites.title(sites.of(source.path))} · {labelOf(source.path)}</td>
+              <td class="right number">{source.raised}</td>
+            </tr>
+          {/snippet}
+        </SortedTable>
       </div>
     {/snippet}
   </Loaded>

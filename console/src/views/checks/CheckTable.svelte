@@ -1,5 +1,6 @@
 <!-- One page of checks. Where it is narrow, as in the side panel, thresholds move below the name. -->
 <script lang="ts">
+  import { stateKey } from '../../format/order';
   import { toneOf } from '../../format/tones';
   import { capital } from '../../format/words';
   import { within } from '../../format/paths';
@@ -8,24 +9,32 @@
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
   import { session } from '../../state/session.svelte';
-  import { Held } from '../../ui/held.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import type { Sort } from '../../ui/sort.svelte';
+  import SortedTable from '../../ui/SortedTable.svelte';
   import Status from '../../ui/Status.svelte';
   import { accept, mayAccept } from './accept';
-  import { amount, isAcceptable, isProblem, nameOf, sourceOf, threshold, type Check } from './checks';
+  import { amount, amountKey, isAcceptable, isProblem, nameOf, sourceOf, threshold, type Check } from './checks';
   import OverrideDialog from './OverrideDialog.svelte';
 
-  let { checks, path }: { checks: Check[]; path: string } = $props();
+  interface Props {
+    checks: Check[];
+    path: string;
+    sort: Sort;
+    first: number;
+    limit: number;
+    partial: boolean;
+  }
+  let { checks, path, sort, first, limit, partial }: Props = $props();
 
   const sites = useSites();
-  let pointed = $state(false);
-  const held = new Held(
-    () => checks,
-    (check) => check.key,
-    () => pointed,
-  );
-  /** A held row that has left the page is no longer refreshed, so it must not be shown. */
-  const rows = $derived(held.rows.filter((row) => checks.some((check) => check.key === row.key)));
+  let region = $state<HTMLElement>();
+  $effect(() => {
+    void first;
+    region?.scrollTo(0, 0);
+  });
+
+  const toneOfCheck = (check: Check) => (check.state === 'unused' ? 'off' : toneOf(check.state));
 
   /** Names a part by as much as the page's own path leaves open. */
   const where = (check: Check) =>
@@ -47,80 +56,80 @@
 </script>
 
 <!-- svelte-ignore a11y_no_noninteractive_tabindex (a scrolling region must be reachable by keyboard) -->
-<div
-  class="scroll"
-  role="region"
-  aria-label="Checks"
-  tabindex="0"
-  onpointerenter={(event) => (pointed = event.pointerType === 'mouse')}
-  onpointerleave={() => (pointed = false)}
->
-  <table class="table">
-    <thead>
-      <tr>
-        <th>State</th><th>Check</th><th class="right roomy">Value</th><th class="right roomy">Warning</th>
-        <th class="right roomy">Critical</th><th class="roomy">Source</th>
-        <th><span class="unseen">Actions</span></th>
+<div class="scroll" role="region" aria-label="Checks" tabindex="0" bind:this={region}>
+  <SortedTable
+    rows={checks}
+    key={(r) => r.key}
+    {sort}
+    {first}
+    {limit}
+    {partial}
+    columns={[
+      { title: 'State', by: (r) => stateKey(r.state, toneOfCheck(r)) },
+      { title: 'Check', by: (r) => `${nameOf(r)} ${where(r)}` },
+      { title: 'Value', by: (r) => amountKey(r.value), class: 'right roomy' },
+      { title: 'Warning', by: (r) => amountKey(r.warning), class: 'right roomy' },
+      { title: 'Critical', by: (r) => amountKey(r.critical), class: 'right roomy' },
+      { title: 'Source', by: sourceOf, class: 'roomy' },
+      { title: 'Actions' },
+    ]}
+  >
+    {#snippet children(check)}
+      {const name = $derived(`${nameOf(check)}, ${where(check)}`)}
+      {const tone = $derived(toneOfCheck(check))}
+      <tr class={{ stale: check.state === 'unknown' }}>
+        <td>
+          {#if check.alert}
+            <a class="alert" href={route.panel({ alert: check.alert, tab: 'checks' })} title="Open its alert">
+              <Status word={check.state} {tone} />
+            </a>
+          {:else}<Status word={check.state} {tone} />{/if}
+        </td>
+        <td class="fill">
+          <div class="row wrapping title">
+            <span class="name" title={check.description}>{nameOf(check)}</span>
+            <a class="soft" href={route.panel({ context: check.path, tab: 'checks' })} title={check.path}>
+              {where(check)}
+            </a>
+          </div>
+          {#if check.value || summary(check) || check.overrides}
+            <p class="hint narrow">
+              {#if check.value}<strong class="soft">{amount(check.value, check.unit)}</strong>{/if}
+              {#if summary(check) || check.overrides}
+                {check.value ? '·' : ''} {[summary(check), sourceOf(check)].filter(Boolean).join(' · ')}
+              {/if}
+            </p>
+          {/if}
+          {#if check.detail && isProblem(check)}<p class="hint">{capital(check.detail)}</p>{/if}
+        </td>
+        <td class="right number roomy value" title={check.value}>{amount(check.value, check.unit)}</td>
+        <td class="right number roomy soft">{threshold(check, 'warning') || '–'}</td>
+        <td class="right number roomy soft">{threshold(check, 'critical') || '–'}</td>
+        <td class={['roomy', { muted: !check.overrides }]} title={check.overrides}>{sourceOf(check)}</td>
+        <td class="right actions">
+          {#if isAcceptable(check) && mayAccept(check.node, check.path)}
+            <button
+              class="button compact"
+              aria-label="Accept {name}"
+              onclick={() => accept(check.node, check.path, check.label)}
+            >
+              Accept
+            </button>
+          {/if}
+          {#if check.check && session.can(check.node.path, 'configure') && session.can(check.path, 'configure')}
+            <button
+              class="button compact quiet"
+              aria-label="Override {name}"
+              title="Override thresholds, or switch it off"
+              onclick={() => openDialog(OverrideDialog, { check })}
+            >
+              <Icon name="edit" size={13} />
+            </button>
+          {/if}
+        </td>
       </tr>
-    </thead>
-    <tbody>
-      {#each rows as check (check.key)}
-        {const name = $derived(`${nameOf(check)}, ${where(check)}`)}
-        {const tone = $derived(check.state === 'unused' ? 'off' : toneOf(check.state))}
-        <tr class={{ stale: check.state === 'unknown' }}>
-          <td>
-            {#if check.alert}
-              <a class="alert" href={route.panel({ alert: check.alert, tab: 'checks' })} title="Open its alert">
-                <Status word={check.state} {tone} />
-              </a>
-            {:else}<Status word={check.state} {tone} />{/if}
-          </td>
-          <td class="fill">
-            <div class="row wrapping title">
-              <span class="name" title={check.description}>{nameOf(check)}</span>
-              <a class="soft" href={route.panel({ context: check.path, tab: 'checks' })} title={check.path}>
-                {where(check)}
-              </a>
-            </div>
-            {#if check.value || summary(check) || check.overrides}
-              <p class="hint narrow">
-                {#if check.value}<strong class="soft">{amount(check.value, check.unit)}</strong>{/if}
-                {#if summary(check) || check.overrides}
-                  {check.value ? '·' : ''} {[summary(check), sourceOf(check)].filter(Boolean).join(' · ')}
-                {/if}
-              </p>
-            {/if}
-            {#if check.detail && isProblem(check)}<p class="hint">{capital(check.detail)}</p>{/if}
-          </td>
-          <td class="right number roomy value" title={check.value}>{amount(check.value, check.unit)}</td>
-          <td class="right number roomy soft">{threshold(check, 'warning') || '–'}</td>
-          <td class="right number roomy soft">{threshold(check, 'critical') || '–'}</td>
-          <td class={['roomy', { muted: !check.overrides }]} title={check.overrides}>{sourceOf(check)}</td>
-          <td class="right actions">
-            {#if isAcceptable(check) && mayAccept(check.node, check.path)}
-              <button
-                class="button compact"
-                aria-label="Accept {name}"
-                onclick={() => accept(check.node, check.path, check.label)}
-              >
-                Accept
-              </button>
-            {/if}
-            {#if check.check && session.can(check.node.path, 'configure') && session.can(check.path, 'configure')}
-              <button
-                class="button compact quiet"
-                aria-label="Override {name}"
-                title="Override thresholds, or switch it off"
-                onclick={() => openDialog(OverrideDialog, { check })}
-              >
-                <Icon name="edit" size={13} />
-              </button>
-            {/if}
-          </td>
-        </tr>
-      {/each}
-    </tbody>
-  </table>
+    {/snippet}
+  </SortedTable>
 </div>
 
 <style>
@@ -128,14 +137,13 @@
     position: relative;
     container-type: inline-size;
   }
-  .table th,
-  .table td {
+  .scroll :global(:is(th, td)) {
     padding-inline: 8px;
   }
-  .table tr > :first-child {
+  .scroll :global(tr > :first-child) {
     padding-left: 16px;
   }
-  .table .fill {
+  .scroll .fill {
     min-width: 120px;
     padding-block: 4px;
     white-space: normal;
@@ -147,7 +155,7 @@
   .name {
     font-weight: 500;
   }
-  .table .value {
+  .scroll .value {
     max-width: 140px;
     font-weight: 500;
   }
@@ -159,7 +167,7 @@
   a:hover :global(span) {
     text-decoration: underline;
   }
-  .table td.actions {
+  .scroll td.actions {
     padding: 0 8px 0 0;
   }
   .actions > * {
@@ -169,7 +177,7 @@
     display: none;
   }
   @container (max-width: 720px) {
-    .roomy {
+    .scroll :global(.roomy) {
       display: none;
     }
     .narrow {

@@ -9,6 +9,7 @@
   import Empty from '../../ui/Empty.svelte';
   import Icon from '../../ui/Icon.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import { Sort } from '../../ui/sort.svelte';
   import Status from '../../ui/Status.svelte';
   import { accept, mayAccept } from './accept';
   import { isAcceptable, isProblem, listChecks, nameOf, partOf, PROBLEMS, type Check } from './checks';
@@ -20,6 +21,10 @@
   const [sites, all] = [useSites(), useCheckNodes()];
   let filter = $state('');
   let first = $state(0);
+  const sort = new Sort(() => {
+    first = 0;
+    if (!listing.value?.complete) listing.refresh();
+  });
 
   const nodes = $derived(all.at(path));
   const unreachable = $derived(sites.unreachable.filter((site) => within(site.path, path) || site === sites.of(path)));
@@ -35,7 +40,8 @@
     const text = `${check.state} ${check.check} ${nameOf(check)} ${check.label} ${where} ${check.overrides && 'override'}`;
     return words.every((word) => text.toLowerCase().includes(word));
   }
-  const enough = (checks: Check[]) => checks.filter(matches).length > first + PAGE;
+  /** Any check may belong on the first page of a sorted table. */
+  const enough = (checks: Check[]) => !sort.column && checks.filter(matches).length > first + PAGE;
 
   const identity = $derived(asked.map((node) => node.path).join(' '));
   const listing = new Resource((signal) => {
@@ -112,7 +118,7 @@
         </div>
       {/if}
       {#if shown.length > first}
-        {#key `${first} ${filter}`}<CheckTable checks={shown.slice(first, first + PAGE)} {path} />{/key}
+        {#key filter}<CheckTable checks={shown} {path} {sort} {first} limit={PAGE} partial={!complete} />{/key}
       {:else}
         <Empty icon="search" title={searching ? 'Searching…' : 'No checks match'} />
       {/if}

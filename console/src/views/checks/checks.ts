@@ -1,6 +1,7 @@
 // The rows of a node's function `list`, and how they are loaded and worded.
 import { asProblem } from '../../api/http';
 import { ask, records } from '../../api/tree';
+import { natural, valueKey } from '../../format/order';
 import { join, within } from '../../format/paths';
 import { duration, parseDuration } from '../../format/time';
 import { quantity } from '../../format/values';
@@ -40,7 +41,6 @@ async function page(node: CheckNode, path: string, offset: string, problems: boo
 }
 
 const ORDER = [...PROBLEMS, 'ok', 'disabled', 'unused'];
-const natural = new Intl.Collator('en', { numeric: true }).compare;
 
 /** Loads every problem at or below a path, and of the other checks only as many as are `enough`. */
 export async function listChecks(
@@ -83,10 +83,16 @@ export async function listChecks(
 
 export const nameOf = (check: Check) => (check.check ? caption(check.check) : 'All checks');
 
+const DURATION = /^(\d+h)?(\d+m)?[\d.]+s$/;
+
+/** What a value or a threshold is sorted by. */
+export const amountKey = (text: string) =>
+  valueKey(text, DURATION.test(text) ? 'duration' : Number.isFinite(Number(text)) ? 'float64' : 'string');
+
 /** A value or a threshold with its unit. A state, such as "down", stays as it is. */
 export function amount(text: string, unit: string): string {
   if (text === '') return '–';
-  if (/^(\d+h)?(\d+m)?[\d.]+s$/.test(text)) return duration(parseDuration(text));
+  if (DURATION.test(text)) return duration(parseDuration(text));
   return Number.isFinite(Number(text)) ? quantity(Number(text), unit) : text;
 }
 

@@ -1,13 +1,16 @@
 <script lang="ts">
   import type { LogEvent } from '../../api/types';
+  import { timeKey } from '../../format/order';
   import { DAY, exact, monthAndDay, timeOfDay } from '../../format/time';
-  import { toneOf } from '../../format/tones';
-  import { caption } from '../../format/words';
+  import { severityRank, toneOf } from '../../format/tones';
+  import { caption, plural } from '../../format/words';
   import { clock } from '../../state/clock.svelte';
   import { useSites } from '../../state/overview.svelte';
   import { session } from '../../state/session.svelte';
   import { Held } from '../../ui/held.svelte';
   import Mark from '../../ui/Mark.svelte';
+  import { Sort, type Column } from '../../ui/sort.svelte';
+  import SortHeaders from '../../ui/SortHeaders.svelte';
   import Status from '../../ui/Status.svelte';
   import Time from '../../ui/Time.svelte';
   import VirtualList from '../../ui/VirtualList.svelte';
@@ -34,10 +37,21 @@
     newest = Date.parse(events[0]?.committed ?? '') || Infinity;
     return events;
   });
+  const nodeOf = (event: LogEvent) =>
+    event.node === session.node?.id ? session.nodeName : event.path && sites.of(event.path)?.name;
+  const sourceOf = (event: LogEvent) => (event.name?.startsWith('alert_') ? caption(event.name) : event.source);
+  const sort = new Sort(() => (pointed = scrolled = false));
+  const columns: Column<LogEvent>[] = [
+    { title: 'Time', by: (r) => timeKey(r.committed) },
+    { title: 'Severity', by: (r) => severityRank(r.severity) },
+    { title: 'Node', by: nodeOf, class: 'wide-only' },
+    { title: 'Source', by: sourceOf, class: 'wide-only' },
+    { title: 'Message', by: (r) => r.message || r.name },
+  ];
   const held = new Held(
-    () => rows,
+    () => sort.apply(rows, columns),
     eventKey,
-    () => scrolled,
+    () => scrolled || (pointed && Boolean(sort.column)),
   );
   const waiting = $derived(events.length - rows.length);
   const stamp = (time: string) =>
@@ -45,7 +59,8 @@
 
   function onwindow(visible: LogEvent[], atEnd: boolean) {
     scrolled = visible.length > 0 && visible[0] !== held.rows[0];
-    if (atEnd) onend?.();
+    // Older events would belong anywhere in a sorted list, and not at its end.
+    if (atEnd && !sort.column) onend?.();
   }
 
   function showNewest(event: MouseEvent) {
@@ -55,49 +70,51 @@
 </script>
 
 <div class={['events', { short }]}>
-  {#if !short}<div class="grid-row head">
-      <span>Time</span><span>Severity</span><span class="wide-only">Node</span><span class="wide-only">
-        Source
-      </span><span>Message</span>
-    </div>{/if}
-  <VirtualList
-    items={held.rows}
-    key={eventKey}
-    label="Events"
-    height={short ? 32 : 28}
-    bind:pointed
-    {onopen}
-    {onwindow}
-    onmove={selected ? onopen : undefined}
-    selected={(event) => eventKey(event) === selected}
-  >
-    {#snippet row(event)}
-      {const node = $derived(
-        event.node === session.node?.id ? session.nodeName : event.path && sites.of(event.path)?.name,
-      )}
-      <div class="grid-row">
-        {#if short}
-          <span role="gridcell" class="row"><Mark tone={toneOf(event.severity)} label={event.severity} /></span>
-          <span role="gridcell" class="clip" title={event.message}>{event.message}</span>
-          <span role="gridcell" class="muted clip wide-only">{node}</span>
-          <span role="gridcell" class="muted right"><Time at={event.committed} bare /></span>
-        {:else}
-          <span role="gridcell" class="muted number" title={exact(event.committed)}>{stamp(event.committed)}</span>
-          <span role="gridcell">
-            <Status word={event.severity} tone={event.severity === 'info' ? 'normal' : undefined} />
-          </span>
-          <span role="gridcell" class="soft clip wide-only">{node}</span>
-          <span role="gridcell" class="soft clip wide-only">
-            {event.name?.startsWith('alert_') ? caption(event.name) : event.source}
-          </span>
-          <span role="gridcell" class="clip">
-            {#if event.count}<span class="badge">{event.count}×</span>{/if}
-            {event.message || event.name}
-          </span>
-        {/if}
-      </div>
-    {/snippet}
-  </VirtualList>
+  {#if !short}<div role="table" aria-label="Columns">
+      <div class="grid-row head" role="row"><SortHeaders {columns} {sort} grid /></div>
+    </div>
+  {/if}
+  {#key `${sort.column} ${sort.descending}`}
+    <VirtualList
+      items={held.rows}
+      key={eventKey}
+      label="Events"
+      height={short ? 32 : 28}
+      bind:pointed
+      {onopen}
+      {onwindow}
+      onmove={selected ? onopen : undefined}
+      selected={(event) => eventKey(event) === selected}
+    >
+      {#snippet row(event)}
+        {const node = $derived(nodeOf(event))}
+        <div class="grid-row">
+          {#if short}
+            <span role="gridcell" class="row"><Mark tone={toneOf(event.severity)} label={event.severity} /></span>
+            <span role="gridcell" class="clip" title={event.message}>{event.message}</span>
+            <span role="gridcell" class="muted clip wide-only">{node}</span>
+            <span role="gridcell" class="muted right"><Time at={event.committed} bare /></span>
+          {:else}
+            <span role="gridcell" class="muted number" title={exact(event.committed)}>{stamp(event.committed)}</span>
+            <span role="gridcell">
+              <Status word={event.severity} tone={event.severity === 'info' ? 'normal' : undefined} />
+            </span>
+            <span role="gridcell" class="soft clip wide-only">{node}</span>
+            <span role="gridcell" class="soft clip wide-only">
+              {sourceOf(event)}
+            </span>
+            <span role="gridcell" class="clip">
+              {#if event.count}<span class="badge">{event.count}×</span>{/if}
+              {event.message || event.name}
+            </span>
+          {/if}
+        </div>
+      {/snippet}
+    </VirtualList>
+  {/key}
+  {#if sort.column}<p class="partly-sorted" role="status">
+      Sorted: only the {plural(held.rows.length, 'event')} loaded here. The search may match more.
+    </p>{/if}
   {#if waiting}<button class="button compact waiting" onclick={showNewest}>{waiting} newer</button>{/if}
 </div>
 

@@ -3,11 +3,13 @@
   import { Readings } from '../../api/readings.svelte';
   import { Resource } from '../../api/resource.svelte';
   import { call } from '../../api/tree';
+  import { stateKey } from '../../format/order';
   import { base } from '../../format/paths';
   import type { Tone } from '../../format/tones';
   import { toast, toastFailure } from '../../state/overlays.svelte';
   import { route } from '../../state/route.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import SortedTable from '../../ui/SortedTable.svelte';
   import Status from '../../ui/Status.svelte';
   import { allRows } from './pages';
 
@@ -61,28 +63,35 @@
     {#if value('problem')}<p class="pad"><Status word="failed" /> {value('problem')}</p>
     {:else if rows.length === 0}<p class="pad muted">No site matches yet. A site must export its /system.</p>
     {:else}
-      <table class="table">
-        <thead><tr><th>Site</th><th>State</th><th>Detail</th><th aria-label="Actions"></th></tr></thead>
-        <tbody>
-          {#each all ? rows : rows.slice(0, FIRST) as { site, state, tone, text } (site.site)}
-            <tr>
-              <th scope="row">{site.node} <span class="muted">{site.site}</span></th>
-              <td><Status word={state} {tone} {text} /></td>
-              <td class="detail">
-                {#if site.differences}
-                  <details>
-                    <summary>{site.detail}</summary>
-                    <pre class="mono">{site.differences}</pre>
-                  </details>
-                {:else}{site.detail}{/if}
-              </td>
-              <td>
-                {#if repairable(state)}<button class="button compact" onclick={() => sync(site.site)}>Sync</button>{/if}
-              </td>
-            </tr>
-          {/each}
-        </tbody>
-      </table>
+      <SortedTable
+        {rows}
+        key={(r) => r.site.site}
+        limit={all ? Infinity : FIRST}
+        columns={[
+          { title: 'Site', by: (r) => r.site.node || r.site.site },
+          { title: 'State', by: (r) => stateKey(r.state, r.tone) },
+          { title: 'Detail', by: (r) => r.site.detail },
+          { title: 'Actions' },
+        ]}
+      >
+        {#snippet children({ site, state, tone, text })}
+          <tr>
+            <th scope="row">{site.node} <span class="muted">{site.site}</span></th>
+            <td><Status word={state} {tone} {text} /></td>
+            <td class="detail">
+              {#if site.differences}
+                <details>
+                  <summary>{site.detail}</summary>
+                  <pre class="mono">{site.differences}</pre>
+                </details>
+              {:else}{site.detail}{/if}
+            </td>
+            <td>
+              {#if repairable(state)}<button class="button compact" onclick={() => sync(site.site)}>Sync</button>{/if}
+            </td>
+          </tr>
+        {/snippet}
+      </SortedTable>
       {#if !all && rows.length > FIRST}
         <p class="pad"><button class="button" onclick={() => (all = true)}>Show all {rows.length} sites</button></p>
       {/if}

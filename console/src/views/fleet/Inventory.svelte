@@ -1,8 +1,10 @@
 <script lang="ts">
   import { Resource } from '../../api/resource.svelte';
+  import { stateKey, timeKey } from '../../format/order';
   import { join } from '../../format/paths';
   import { route } from '../../state/route.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import SortedTable from '../../ui/SortedTable.svelte';
   import Status from '../../ui/Status.svelte';
   import Time from '../../ui/Time.svelte';
   import { allRows } from './pages';
@@ -33,43 +35,46 @@
       <span class="muted count">{shown.length} of {all.length} nodes</span>
     </div>
     <div class="scroll">
-      <table class="table">
-        <thead>
-          <tr>
-            <th>Node</th><th>Health</th><th>Version</th>
-            {#each ['Platform', 'Addresses', 'Certificate expires', 'Managed', 'Tags'] as title (title)}
-              <th class="wide-only">{title}</th>
-            {/each}
+      <SortedTable
+        rows={shown}
+        key={(r) => r.id}
+        columns={[
+          { title: 'Node', by: (r) => r.name },
+          { title: 'Health', by: (r) => stateKey(r.offline_since ? 'unreachable' : r.status || 'unknown') },
+          { title: 'Version', by: (r) => r.version },
+          { title: 'Platform', by: (r) => r.platform, class: 'wide-only' },
+          { title: 'Addresses', by: (r) => r.addresses, class: 'wide-only' },
+          { title: 'Certificate expires', by: (r) => timeKey(r.certificate_expires), class: 'wide-only' },
+          { title: 'Managed', by: (r) => r.managed, class: 'wide-only' },
+          { title: 'Tags', by: (r) => r.tags, class: 'wide-only' },
+        ]}
+      >
+        {#snippet children(node)}
+          {const expires = $derived(node.certificate_expires ?? '')}
+          <tr class={{ stale: node.offline_since }}>
+            <th scope="row">
+              <a href={route.panel({ context: node.version ? join(node.path ?? '/', 'system') : node.path })}>
+                {node.name}
+              </a>
+              <span class="muted">{node.connection === 'local' ? 'This node' : node.path}</span>
+            </th>
+            <td>
+              {#if node.offline_since}
+                <Status word="unreachable" /> <span class="muted">for <Time at={node.offline_since} bare /></span>
+              {:else}<Status word={node.status || 'unknown'} />{/if}
+            </td>
+            <td>{node.version || '–'}</td>
+            <td class="wide-only">{node.platform || '–'}</td>
+            <td class="wide-only mono">{node.addresses || '–'}</td>
+            <td class="wide-only">
+              {#if Date.parse(expires) - Date.now() < SOON}<Status word="warning" text={expires.slice(0, 10)} />
+              {:else}{expires.slice(0, 10) || '–'}{/if}
+            </td>
+            <td class="wide-only">{{ true: 'Yes', false: 'No' }[node.managed ?? ''] ?? '–'}</td>
+            <td class="wide-only mono fill">{node.tags}</td>
           </tr>
-        </thead>
-        <tbody>
-          {#each shown as node (node.id)}
-            {const expires = $derived(node.certificate_expires ?? '')}
-            <tr class={{ stale: node.offline_since }}>
-              <th scope="row">
-                <a href={route.panel({ context: node.version ? join(node.path ?? '/', 'system') : node.path })}>
-                  {node.name}
-                </a>
-                <span class="muted">{node.connection === 'local' ? 'This node' : node.path}</span>
-              </th>
-              <td>
-                {#if node.offline_since}
-                  <Status word="unreachable" /> <span class="muted">for <Time at={node.offline_since} bare /></span>
-                {:else}<Status word={node.status || 'unknown'} />{/if}
-              </td>
-              <td>{node.version || '–'}</td>
-              <td class="wide-only">{node.platform || '–'}</td>
-              <td class="wide-only mono">{node.addresses || '–'}</td>
-              <td class="wide-only">
-                {#if Date.parse(expires) - Date.now() < SOON}<Status word="warning" text={expires.slice(0, 10)} />
-                {:else}{expires.slice(0, 10) || '–'}{/if}
-              </td>
-              <td class="wide-only">{{ true: 'Yes', false: 'No' }[node.managed ?? ''] ?? '–'}</td>
-              <td class="wide-only mono fill">{node.tags}</td>
-            </tr>
-          {/each}
-        </tbody>
-      </table>
+        {/snippet}
+      </SortedTable>
     </div>
   {/snippet}
 </Loaded>

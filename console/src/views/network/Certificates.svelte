@@ -2,9 +2,11 @@
   import { asProblem } from '../../api/http';
   import { Resource } from '../../api/resource.svelte';
   import { ask } from '../../api/tree';
+  import { stateKey, timeKey } from '../../format/order';
   import { join } from '../../format/paths';
   import { useSites } from '../../state/overview.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import SortedTable from '../../ui/SortedTable.svelte';
   import Status from '../../ui/Status.svelte';
   import Time from '../../ui/Time.svelte';
 
@@ -30,29 +32,31 @@
 <Loaded from={identities}>
   {#snippet children(rows)}
     <div class="scroll">
-      <table class="table">
-        <thead>
+      <SortedTable
+        {rows}
+        key={(r) => r.path}
+        columns={[
+          { title: 'Node', by: (r) => sites.of(r.path)?.name },
+          { title: 'State', by: (r) => stateKey(r.refused ? 'unknown' : r.problem ? 'warning' : 'ok') },
+          { title: 'Link certificate expires', by: (r) => timeKey(r.links_until) },
+          { title: 'Root renews', by: (r) => timeKey(r.due) },
+          { title: 'Root expires', by: (r) => timeKey(r.until) },
+          { title: 'Fingerprint', by: (r) => r.root },
+        ]}
+      >
+        {#snippet children(row)}
           <tr>
-            <th>Node</th><th>State</th><th>Link certificate expires</th><th>Root renews</th><th>Root expires</th><th>
-              Fingerprint
-            </th>
+            <th scope="row">{sites.of(row.path)?.name}</th>
+            {#if row.refused}
+              <td><Status word="unknown" /></td><td class="muted" colspan="4">{row.refused}</td>
+            {:else}
+              <td><Status word={row.problem ? 'warning' : 'ok'} text={row.problem || undefined} /></td>
+              <td><Time at={row.links_until} /></td><td><Time at={row.due} /></td><td><Time at={row.until} /></td>
+              <td class="mono muted" title={row.root}>{row.root?.slice(0, 16)}</td>
+            {/if}
           </tr>
-        </thead>
-        <tbody>
-          {#each rows as row (row.path)}
-            <tr>
-              <th scope="row">{sites.of(row.path)?.name}</th>
-              {#if row.refused}
-                <td><Status word="unknown" /></td><td class="muted" colspan="4">{row.refused}</td>
-              {:else}
-                <td><Status word={row.problem ? 'warning' : 'ok'} text={row.problem || undefined} /></td>
-                <td><Time at={row.links_until} /></td><td><Time at={row.due} /></td><td><Time at={row.until} /></td>
-                <td class="mono muted" title={row.root}>{row.root?.slice(0, 16)}</td>
-              {/if}
-            </tr>
-          {/each}
-        </tbody>
-      </table>
+        {/snippet}
+      </SortedTable>
       <p class="hint pad">
         Certificates renew themselves. A remote node answers here if its export grants the right to administer.
       </p>

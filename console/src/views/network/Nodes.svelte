@@ -3,10 +3,13 @@
   import { Resource } from '../../api/resource.svelte';
   import { find } from '../../api/tree';
   import type { Site } from '../../api/types';
+  import { natural, readingKey, stateKey } from '../../format/order';
   import { base, join } from '../../format/paths';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import { Sort } from '../../ui/sort.svelte';
+  import SortedTable from '../../ui/SortedTable.svelte';
   import Status from '../../ui/Status.svelte';
   import Time from '../../ui/Time.svelte';
   import Value from '../../ui/Value.svelte';
@@ -35,6 +38,9 @@
         readings.get(p, 'role')?.value === 'consumer',
     );
   }
+
+  const sort = new Sort();
+  const keyOf = (path: string | undefined, name: string) => path && readingKey(readings.get(path, name));
 </script>
 
 {#snippet cell(path: string | undefined, name: string)}
@@ -47,56 +53,57 @@
 <Loaded from={sites}>
   <div class="graph"><Tiers /></div>
   <div class="scroll">
-    <table class="table">
-      <thead>
-        <tr>
-          <th>Node</th><th>Connection</th><th class="right">Devices</th><th class="right">Alerts</th>
-          {#each ['Round trip', 'Received today', 'Uptime', 'Free disk', 'Version'] as title (title)}<th
-              class="right wide-only"
+    <SortedTable
+      rows={sites.all.toSorted((a, b) => natural(a.via?.join(' ') ?? '', b.via?.join(' ') ?? ''))}
+      key={(r) => r.via?.join() ?? ''}
+      {sort}
+      columns={[
+        { title: 'Node', by: (r) => sites.title(r) },
+        { title: 'Connection', by: (r) => stateKey(r.stale ? 'unreachable' : 'up') },
+        { title: 'Devices', by: (r) => r.devices, class: 'right' },
+        { title: 'Alerts', by: (r) => r.alerts, class: 'right' },
+        { title: 'Round trip', by: (r) => keyOf(r.stale ? undefined : uplink(r), 'lag'), class: 'right wide-only' },
+        { title: 'Received today', by: (r) => keyOf(uplink(r), 'bytes_in'), class: 'right wide-only' },
+        { title: 'Uptime', by: (r) => keyOf(join(r.path, 'system'), 'uptime'), class: 'right wide-only' },
+        { title: 'Free disk', by: (r) => keyOf(join(r.path, 'system'), 'disk_free'), class: 'right wide-only' },
+        { title: 'Version', by: (r) => keyOf(join(r.path, 'system'), 'version'), class: 'right wide-only' },
+      ]}
+    >
+      {#snippet children(site)}
+        {const link = $derived(uplink(site))}
+        {const system = $derived(join(site.path, 'system'))}
+        <tr class={{ stale: site.stale }}>
+          <th scope="row">
+            <a
+              class="name"
+              style:margin-left="{sort.column ? 0 : (site.via?.length ?? 0) * 16}px"
+              href={route.panel({ context: paths.includes(system) ? system : site.path })}
             >
-              {title}
-            </th>{/each}
+              {sites.title(site)}
+            </a>
+          </th>
+          <td>
+            <span class="row">
+              {#if site.stale}<Status word="unreachable" /><span class="muted">
+                  for <Time at={site.stale} bare />
+                </span>
+              {:else if site.via?.length}<Status word="up" />{:else}<span class="muted">This node</span>{/if}
+              {#if link}<a
+                  class="link small"
+                  href={route.panel({ context: link })}
+                  aria-label="Details of the link to {site.name}"
+                >
+                  Details
+                </a>{/if}
+            </span>
+          </td>
+          <td class="right number">{site.devices}</td>
+          <td class={['right number', { muted: !site.alerts }]}>{site.alerts}</td>
+          {@render cell(site.stale ? undefined : link, 'lag')}{@render cell(link, 'bytes_in')}
+          {@render cell(system, 'uptime')}{@render cell(system, 'disk_free')}{@render cell(system, 'version')}
         </tr>
-      </thead>
-      <tbody>
-        {#each sites.all.toSorted((a, b) => (a.via ?? [])
-            .join(' ')
-            .localeCompare((b.via ?? []).join(' '))) as site (site.via?.join() ?? '')}
-          {const link = $derived(uplink(site))}
-          {const system = $derived(join(site.path, 'system'))}
-          <tr class={{ stale: site.stale }}>
-            <th scope="row">
-              <a
-                class="name"
-                style:margin-left="{(site.via?.length ?? 0) * 16}px"
-                href={route.panel({ context: paths.includes(system) ? system : site.path })}
-              >
-                {sites.title(site)}
-              </a>
-            </th>
-            <td>
-              <span class="row">
-                {#if site.stale}<Status word="unreachable" /><span class="muted">
-                    for <Time at={site.stale} bare />
-                  </span>
-                {:else if site.via?.length}<Status word="up" />{:else}<span class="muted">This node</span>{/if}
-                {#if link}<a
-                    class="link small"
-                    href={route.panel({ context: link })}
-                    aria-label="Details of the link to {site.name}"
-                  >
-                    Details
-                  </a>{/if}
-              </span>
-            </td>
-            <td class="right number">{site.devices}</td>
-            <td class={['right number', { muted: !site.alerts }]}>{site.alerts}</td>
-            {@render cell(site.stale ? undefined : link, 'lag')}{@render cell(link, 'bytes_in')}
-            {@render cell(system, 'uptime')}{@render cell(system, 'disk_free')}{@render cell(system, 'version')}
-          </tr>
-        {/each}
-      </tbody>
-    </table>
+      {/snippet}
+    </SortedTable>
   </div>
 </Loaded>
 

@@ -1,6 +1,9 @@
 <script lang="ts">
+  import { valueKey } from '../../format/order';
   import { caption } from '../../format/words';
   import { route } from '../../state/route.svelte';
+  import type { Column } from '../../ui/sort.svelte';
+  import SortedTable from '../../ui/SortedTable.svelte';
   import Chart from './Chart.svelte';
   import type { Report, Section } from './report';
 
@@ -14,6 +17,16 @@
   const size = (value: unknown) => (typeof value === 'number' ? Math.max(value, 0) : 0);
   const largest = ({ columns, rows }: Section) =>
     columns.map((_, i) => rows.reduce((most, row) => Math.max(most, size(row.values[i])), Number.MIN_VALUE));
+  const columnsOf = (section: Section) =>
+    section.columns.flatMap(({ name, unit, numeric, bar }, i): Column<Section['rows'][number]>[] => [
+      {
+        title: caption(name) + (unit ? ` (${unit})` : ''),
+        by: ({ values, texts }) => (PATHS.includes(name) && labels.get(texts[i] ?? '')) || valueKey(values[i]),
+        class: numeric ? 'right' : undefined,
+        hint: name,
+      },
+      ...(bar ? [{ title: 'Bar' }] : []),
+    ]);
 </script>
 
 <div class="pad stack">
@@ -43,34 +56,22 @@
   {#if report.tables.length > 1}<h2 class="pad">{section.title}</h2>{/if}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex (a scrolling region must be reachable by keyboard) -->
   <div class="across" role="region" aria-label={section.title} tabindex="0">
-    <table class="table">
-      <thead>
-        <tr>
-          {#each section.columns as { name, unit, numeric, bar }, i (i)}
-            <th class={{ right: numeric }} title={name}>{caption(name)}{unit ? ` (${unit})` : ''}</th>
-            {#if bar}<th><span class="unseen">Bar</span></th>{/if}
+    <SortedTable rows={section.rows} limit={SHOWN} empty="No rows" columns={columnsOf(section)}>
+      {#snippet children({ values, texts, flagged })}
+        <tr class={{ flagged }} data-tone={flagged ? 'warning' : undefined}>
+          {#each section.columns as { name, numeric, bar }, i (i)}
+            <td class={{ right: numeric, number: numeric }}>
+              {#if PATHS.includes(name) && texts[i]?.startsWith('/')}
+                <a href={route.panel({ context: texts[i].split(':')[0] })} title={texts[i]}>
+                  {labels.get(texts[i]) ?? texts[i]}
+                </a>
+              {:else}{texts[i] || '–'}{/if}
+            </td>
+            {#if bar}<td><i style:width="{(size(values[i]) / (scale[i] ?? 1)) * 120}px"></i></td>{/if}
           {/each}
         </tr>
-      </thead>
-      <tbody>
-        {#each section.rows.slice(0, SHOWN) as { values, texts, flagged }, row (row)}
-          <tr class={{ flagged }} data-tone={flagged ? 'warning' : undefined}>
-            {#each section.columns as { name, numeric, bar }, i (i)}
-              <td class={{ right: numeric, number: numeric }}>
-                {#if PATHS.includes(name) && texts[i]?.startsWith('/')}
-                  <a href={route.panel({ context: texts[i].split(':')[0] })} title={texts[i]}>
-                    {labels.get(texts[i]) ?? texts[i]}
-                  </a>
-                {:else}{texts[i] || '–'}{/if}
-              </td>
-              {#if bar}<td><i style:width="{(size(values[i]) / (scale[i] ?? 1)) * 120}px"></i></td>{/if}
-            {/each}
-          </tr>
-        {:else}
-          <tr><td class="muted" colspan={section.columns.length}>No rows</td></tr>
-        {/each}
-      </tbody>
-    </table>
+      {/snippet}
+    </SortedTable>
   </div>
   {#if section.rows.length > SHOWN}
     <p class="pad muted">The first {SHOWN} of {section.rows.length} rows. A download has all of them.</p>

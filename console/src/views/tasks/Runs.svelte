@@ -2,6 +2,7 @@
 <script lang="ts">
   import { Resource } from '../../api/resource.svelte';
   import { ask, call, records } from '../../api/tree';
+  import { numberKey, stateKey, timeKey, valueKey } from '../../format/order';
   import { display } from '../../format/values';
   import { caption } from '../../format/words';
   import { toastFailure } from '../../state/overlays.svelte';
@@ -9,6 +10,7 @@
   import { session } from '../../state/session.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import SortedTable from '../../ui/SortedTable.svelte';
   import Status from '../../ui/Status.svelte';
   import Time from '../../ui/Time.svelte';
   import Outcome from './Outcome.svelte';
@@ -30,28 +32,32 @@
         {#if rows.length === 0}<Empty icon="play" title="No runs yet" />
         {:else}
           <div class="scroll">
-            <table class="table">
-              <thead>
-                <tr>
-                  <th>Run</th><th>Status</th><th>Triggered</th><th>By</th>
-                  <th class="right">Attempts</th><th class="right">Duration</th><th>Error</th>
+            <SortedTable
+              {rows}
+              key={(r) => r.run}
+              columns={[
+                { title: 'Run', by: (r) => r.run },
+                { title: 'Status', by: (r) => stateKey(r.status, runTone(r.status ?? '')) },
+                { title: 'Triggered', by: (r) => timeKey(r.time) },
+                { title: 'By', by: (r) => `${r.trigger} ${r.by}` },
+                { title: 'Attempts', by: (r) => numberKey(r.attempts), class: 'right' },
+                { title: 'Duration', by: (r) => valueKey(r.duration, 'duration'), class: 'right' },
+                { title: 'Error', by: (r) => r.error },
+              ]}
+            >
+              {#snippet children({ run, status = '', time, trigger = '', by, attempts, duration, error })}
+                {const link = $derived(route.with({ run }))}
+                <tr class={['opens', { selected: run === selected }]} onclick={() => route.go(link)}>
+                  <th scope="row"><a href={link}>{run}</a></th>
+                  <td><Status word={status} tone={runTone(status)} /></td>
+                  <td><Time at={time} /></td>
+                  <td>{caption(trigger)} <span class="muted">{by}</span></td>
+                  <td class="right">{attempts}</td>
+                  <td class="right">{duration ? display(duration, 'duration') : ''}</td>
+                  <td class="fill">{error}</td>
                 </tr>
-              </thead>
-              <tbody>
-                {#each rows as { run, status = '', time, trigger = '', by, attempts, duration, error } (run)}
-                  {const link = $derived(route.with({ run }))}
-                  <tr class={['opens', { selected: run === selected }]} onclick={() => route.go(link)}>
-                    <th scope="row"><a href={link}>{run}</a></th>
-                    <td><Status word={status} tone={runTone(status)} /></td>
-                    <td><Time at={time} /></td>
-                    <td>{caption(trigger)} <span class="muted">{by}</span></td>
-                    <td class="right">{attempts}</td>
-                    <td class="right">{duration ? display(duration, 'duration') : ''}</td>
-                    <td class="fill">{error}</td>
-                  </tr>
-                {/each}
-              </tbody>
-            </table>
+              {/snippet}
+            </SortedTable>
           </div>
         {/if}
       {/snippet}

@@ -3,6 +3,7 @@
   import { Readings } from '../../api/readings.svelte';
   import { Resource } from '../../api/resource.svelte';
   import { find } from '../../api/tree';
+  import { stateKey, timeKey } from '../../format/order';
   import { title } from '../../format/paths';
   import CreateDialog from '../../forms/CreateDialog.svelte';
   import { openDialog } from '../../state/overlays.svelte';
@@ -11,18 +12,27 @@
   import Empty from '../../ui/Empty.svelte';
   import Icon from '../../ui/Icon.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import { Sort } from '../../ui/sort.svelte';
+  import SortedTable from '../../ui/SortedTable.svelte';
   import Status from '../../ui/Status.svelte';
   import Time from '../../ui/Time.svelte';
   import { TRIGGERS } from './task';
   import Task from './Task.svelte';
 
   const PAGE = 100;
+  const sort = new Sort();
   let pages = $state(['']);
   const page = new Resource((signal) => find({ kind: 'task', limit: PAGE, after: pages.at(-1) }, signal), 5000);
   const readings = new Readings(() => (route.params.task ? [] : (page.value?.children.map((c) => c.path) ?? [])));
   const text = (path: string, name: string) => String(readings.get(path, name)?.value ?? '');
   const triggers = (path: string) =>
     [...TRIGGERS].filter(([name]) => text(path, name)).map(([name, caption]) => `${caption} ${text(path, name)}`);
+  const detail = (path: string) =>
+    text(path, 'problem') ||
+    ['running', 'waiting']
+      .filter((name) => Number(text(path, name)))
+      .map((name) => `${text(path, name)} ${name}`)
+      .join(', ');
 
   const add = () =>
     openDialog(CreateDialog, {
@@ -55,33 +65,35 @@
           />
         {:else}
           <div class="scroll">
-            <table class="table">
-              <thead>
-                <tr><th>Task</th><th>State</th><th>Triggers</th><th>Last run</th><th>Next run</th><th>Detail</th></tr>
-              </thead>
-              <tbody>
-                {#each rows as task (task.path)}
-                  {const link = $derived(route.to('tasks', { task: task.path }))}
-                  {const state = $derived(task.stale ? 'stale' : text(task.path, 'state'))}
-                  <tr class={['opens', { stale: task.stale }]} onclick={() => route.go(link)}>
-                    <th scope="row"><a href={link}>{title(task)}</a> <span class="muted">{task.path}</span></th>
-                    <td>
-                      {#if state}<Status word={state} />{/if}
-                    </td>
-                    <td>{triggers(task.path).join(', ') || (state ? 'On request' : '')}</td>
-                    <td><Time at={text(task.path, 'last_run')} /></td>
-                    <td><Time at={text(task.path, 'next_run')} /></td>
-                    <td class="fill">
-                      {text(task.path, 'problem') ||
-                        ['running', 'waiting']
-                          .filter((name) => Number(text(task.path, name)))
-                          .map((name) => `${text(task.path, name)} ${name}`)
-                          .join(', ')}
-                    </td>
-                  </tr>
-                {/each}
-              </tbody>
-            </table>
+            <SortedTable
+              {rows}
+              key={(r) => r.path}
+              partial={Boolean(next) || pages.length > 1}
+              {sort}
+              columns={[
+                { title: 'Task', by: title },
+                { title: 'State', by: (r) => stateKey(r.stale ? 'stale' : text(r.path, 'state')) },
+                { title: 'Triggers', by: (r) => triggers(r.path).join(', ') || 'On request' },
+                { title: 'Last run', by: (r) => timeKey(text(r.path, 'last_run')) },
+                { title: 'Next run', by: (r) => timeKey(text(r.path, 'next_run')) },
+                { title: 'Detail', by: (r) => detail(r.path) },
+              ]}
+            >
+              {#snippet children(task)}
+                {const link = $derived(route.to('tasks', { task: task.path }))}
+                {const state = $derived(task.stale ? 'stale' : text(task.path, 'state'))}
+                <tr class={['opens', { stale: task.stale }]} onclick={() => route.go(link)}>
+                  <th scope="row"><a href={link}>{title(task)}</a> <span class="muted">{task.path}</span></th>
+                  <td>
+                    {#if state}<Status word={state} />{/if}
+                  </td>
+                  <td>{triggers(task.path).join(', ') || (state ? 'On request' : '')}</td>
+                  <td><Time at={text(task.path, 'last_run')} /></td>
+                  <td><Time at={text(task.path, 'next_run')} /></td>
+                  <td class="fill">{detail(task.path)}</td>
+                </tr>
+              {/snippet}
+            </SortedTable>
             {#if next || pages.length > 1}
               <div class="row pad">
                 <button class="button" disabled={pages.length === 1} onclick={() => pages.pop()}>Previous</button>

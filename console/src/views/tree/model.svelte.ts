@@ -3,6 +3,7 @@
 import { asProblem, type Problem } from '../../api/http';
 import { children } from '../../api/tree';
 import type { Child } from '../../api/types';
+import { byTitle } from '../../format/order';
 import { base, lineage, parent } from '../../format/paths';
 import { preferences } from '../../state/preferences.svelte';
 
@@ -136,6 +137,8 @@ export class TreeModel {
       const [end, depth] = [page.last, lineage(page.folder).length];
       page.rows = answer.children.filter((c) => !end || base(c.path) <= end).map((child) => ({ child, depth, page }));
       page.last ??= answer.next;
+      // A folder of several pages keeps the node's order, so that a further page only appends.
+      if (!page.after && !page.last) page.rows.sort((a, b) => byTitle(a.child, b.child));
       const follows = page.after === (pages.length ? pages.at(-1)?.last : '');
       if (follows && this.#expanded.has(page.folder)) this.#folders.set(page.folder, [...pages, page]);
       this.problem = undefined;

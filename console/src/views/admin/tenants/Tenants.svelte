@@ -3,6 +3,7 @@
   import { Readings } from '../../../api/readings.svelte';
   import { Resource } from '../../../api/resource.svelte';
   import { call, find } from '../../../api/tree';
+  import { readingKey, stateKey } from '../../../format/order';
   import { base, title } from '../../../format/paths';
   import { plural } from '../../../format/words';
   import { openDialog } from '../../../state/overlays.svelte';
@@ -13,6 +14,8 @@
   import Icon from '../../../ui/Icon.svelte';
   import Loaded from '../../../ui/Loaded.svelte';
   import Menu, { type MenuItem } from '../../../ui/Menu.svelte';
+  import { Sort } from '../../../ui/sort.svelte';
+  import SortedTable from '../../../ui/SortedTable.svelte';
   import Status from '../../../ui/Status.svelte';
   import Usage from './Usage.svelte';
   import UsersDialog from './UsersDialog.svelte';
@@ -20,6 +23,7 @@
   const QUOTAS = ['devices', 'events', 'storage'];
 
   let text = $state('');
+  const sort = new Sort();
   let pages = $state(['']);
   const page = new Resource(
     (signal) => find({ path: '/tenants', kind: 'tenant', text, limit: 100, after: pages.at(-1) }, signal),
@@ -71,7 +75,7 @@
   </div>
 {/if}
 <Loaded from={page}>
-  {#snippet children({ children: tenants })}
+  {#snippet children({ children: tenants, next })}
     {#if tenants.length === 0}
       <Empty
         icon="tenant"
@@ -80,45 +84,49 @@
       />
     {:else}
       <div class="scroll">
-        <table class="table">
-          <thead>
-            <tr>
-              <th>Tenant</th><th>State</th><th>Worker</th><th>Devices</th><th>Events a minute</th><th>History</th>
-              <th>May connect to</th><th><span class="unseen">Actions</span></th>
+        <SortedTable
+          rows={tenants}
+          key={(r) => r.path}
+          partial={Boolean(next) || pages.length > 1}
+          {sort}
+          columns={[
+            { title: 'Tenant', by: title },
+            { title: 'State', by: (r) => stateKey(textOf(r.path, 'state')) },
+            { title: 'Worker', by: (r) => textOf(r.path, 'worker') || session.nodeName },
+            { title: 'Devices', by: (r) => readingKey(readings.get(r.path, 'devices')) },
+            { title: 'Events a minute', by: (r) => readingKey(readings.get(r.path, 'events')) },
+            { title: 'History', by: (r) => readingKey(readings.get(r.path, 'storage')) },
+            { title: 'May connect to', by: (r) => textOf(r.path, 'allow') },
+            { title: 'Actions' },
+          ]}
+        >
+          {#snippet children(tenant)}
+            {const path = $derived(tenant.path)}
+            {const condition = $derived(textOf(path, 'state'))}
+            <tr class={{ selected: path === route.params.context }}>
+              <th scope="row">
+                <a href={route.panel({ context: path })}>{title(tenant)}</a>
+                {#if tenant.label}<span class="muted name">{base(path)}</span>{/if}
+              </th>
+              <td title={textOf(path, 'detail')}>
+                {#if condition}<Status word={condition} />{/if}
+              </td>
+              <td>{condition && (textOf(path, 'worker') || session.nodeName)}</td>
+              {#each QUOTAS as name (name)}
+                <td><Usage used={readings.get(path, name)} quota={readings.get(path, `max_${name}`)} /></td>
+              {/each}
+              <td class="fill mono">{condition && (textOf(path, 'allow') || 'nothing')}</td>
+              <td>
+                <div class="row">
+                  <button class="button compact" onclick={() => openDialog(UsersDialog, { path, name: title(tenant) })}>
+                    Users
+                  </button>
+                  <Menu label="Actions for {title(tenant)}" items={actions(path, title(tenant))} />
+                </div>
+              </td>
             </tr>
-          </thead>
-          <tbody>
-            {#each tenants as tenant (tenant.path)}
-              {const path = $derived(tenant.path)}
-              {const condition = $derived(textOf(path, 'state'))}
-              <tr class={{ selected: path === route.params.context }}>
-                <th scope="row">
-                  <a href={route.panel({ context: path })}>{title(tenant)}</a>
-                  {#if tenant.label}<span class="muted name">{base(path)}</span>{/if}
-                </th>
-                <td title={textOf(path, 'detail')}>
-                  {#if condition}<Status word={condition} />{/if}
-                </td>
-                <td>{condition && (textOf(path, 'worker') || session.nodeName)}</td>
-                {#each QUOTAS as name (name)}
-                  <td><Usage used={readings.get(path, name)} quota={readings.get(path, `max_${name}`)} /></td>
-                {/each}
-                <td class="fill mono">{condition && (textOf(path, 'allow') || 'nothing')}</td>
-                <td>
-                  <div class="row">
-                    <button
-                      class="button compact"
-                      onclick={() => openDialog(UsersDialog, { path, name: title(tenant) })}
-                    >
-                      Users
-                    </button>
-                    <Menu label="Actions for {title(tenant)}" items={actions(path, title(tenant))} />
-                  </div>
-                </td>
-              </tr>
-            {/each}
-          </tbody>
-        </table>
+          {/snippet}
+        </SortedTable>
       </div>
     {/if}
   {/snippet}
@@ -129,7 +137,7 @@
     margin-left: 4px;
     font-weight: 400;
   }
-  .table :is(th, td):not(:last-child) {
+  .scroll :global(:is(th, td):not(:last-child)) {
     padding-right: 20px;
   }
 </style>

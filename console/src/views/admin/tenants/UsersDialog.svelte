@@ -4,6 +4,7 @@
   import { caption } from '../../../format/words';
   import Dialog from '../../../ui/Dialog.svelte';
   import Loaded from '../../../ui/Loaded.svelte';
+  import SortedTable from '../../../ui/SortedTable.svelte';
   import Credentials, { generate, type Login } from './Credentials.svelte';
 
   let { path, name, close }: { path: string; name: string; close: () => void } = $props();
@@ -34,27 +35,34 @@
 <Dialog title="Users of {name}" submit="Add user" onsubmit={add} {action} {close}>
   <Loaded from={users}>
     {#snippet children(all)}
-      <table class="table">
-        <tbody>
-          {#each all as row (row.user)}
-            {const user = $derived(row.user ?? '')}
-            <tr>
-              <th scope="row" class="fill">{user}</th>
-              <td>{row.enabled === 'true' ? caption(row.right ?? '') : 'Disabled'}</td>
-              <td><button type="button" class="button compact" onclick={() => reset(user)}>New password</button></td>
-              <td>
-                <button
-                  type="button"
-                  class={['button compact', { danger: doomed === user }]}
-                  onclick={() => remove(user)}
-                >
-                  {doomed === user ? 'Confirm' : 'Remove'}
-                </button>
-              </td>
-            </tr>
-          {/each}
-        </tbody>
-      </table>
+      <SortedTable
+        rows={all}
+        key={(r) => r.user}
+        columns={[
+          { title: 'User', by: (r) => r.user },
+          { title: 'Right', by: (r) => (r.enabled === 'true' ? r.right : 'disabled') },
+          { title: 'Password' },
+          { title: 'Removal' },
+        ]}
+      >
+        {#snippet children(row)}
+          {const user = $derived(row.user ?? '')}
+          <tr>
+            <th scope="row" class="fill">{user}</th>
+            <td>{row.enabled === 'true' ? caption(row.right ?? '') : 'Disabled'}</td>
+            <td><button type="button" class="button compact" onclick={() => reset(user)}>New password</button></td>
+            <td>
+              <button
+                type="button"
+                class={['button compact', { danger: doomed === user }]}
+                onclick={() => remove(user)}
+              >
+                {doomed === user ? 'Confirm' : 'Remove'}
+              </button>
+            </td>
+          </tr>
+        {/snippet}
+      </SortedTable>
     {/snippet}
   </Loaded>
   {#if login}<Credentials {login} />{/if}

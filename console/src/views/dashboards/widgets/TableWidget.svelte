@@ -3,6 +3,7 @@
   import { useSites } from '../../../state/overview.svelte';
   import { route } from '../../../state/route.svelte';
   import Mark from '../../../ui/Mark.svelte';
+  import SortedTable from '../../../ui/SortedTable.svelte';
   import type { Widget } from '../model';
   import { Values } from '../values.svelte';
   import Verdict from './Verdict.svelte';
@@ -27,24 +28,28 @@
 {/if}
 <!-- svelte-ignore a11y_no_noninteractive_tabindex (a scrolling region must be reachable by keyboard) -->
 <div class="scroll" role="region" aria-label="Values" tabindex="0">
-  <table class="table">
-    <tbody>
-      {#each rows as row, i (i)}
-        <tr class={{ stale: row.doubt }}>
-          <td class="fill soft" title={names[i]}>
-            {#if row.labels.path}<a href={route.panel({ context: row.labels.path })}>{names[i]}</a>{:else}{names[
-                i
-              ]}{/if}
-          </td>
-          <td class={['right number', { toned: row.alarm }]} data-tone={row.alarm?.tone}>
-            {#if row.alarm}<Mark tone={row.alarm.tone} label={row.alarm.word} size={10} />{/if}
-            {#if row.doubt && !values.doubt}<Verdict of={{ doubt: row.doubt }} />{/if}
-            {row.text}
-          </td>
-        </tr>
-      {/each}
-    </tbody>
-  </table>
+  <SortedTable
+    rows={rows.map((row, i) => ({ row, name: names[i] }))}
+    key={(r) => r.name}
+    partial={all.length > ROWS}
+    columns={[
+      { title: 'Name', by: (r) => r.name },
+      { title: 'Value', by: (r) => r.row.number ?? (r.row.text === '–' ? undefined : r.row.text), class: 'right' },
+    ]}
+  >
+    {#snippet children({ row, name })}
+      <tr class={{ stale: row.doubt }}>
+        <td class="fill soft" title={name}>
+          {#if row.labels.path}<a href={route.panel({ context: row.labels.path })}>{name}</a>{:else}{name}{/if}
+        </td>
+        <td class={['right number', { toned: row.alarm }]} data-tone={row.alarm?.tone}>
+          {#if row.alarm}<Mark tone={row.alarm.tone} label={row.alarm.word} size={10} />{/if}
+          {#if row.doubt && !values.doubt}<Verdict of={{ doubt: row.doubt }} />{/if}
+          {row.text}
+        </td>
+      </tr>
+    {/snippet}
+  </SortedTable>
   {#if all.length > ROWS}<p class="pad hint">These are the first {ROWS} of {all.length} series.</p>{/if}
 </div>
 
@@ -56,7 +61,7 @@
   .doubt > :global(:first-child) {
     flex: none;
   }
-  .table .fill {
+  .scroll .fill {
     min-width: 64px;
     padding-right: 0;
   }
