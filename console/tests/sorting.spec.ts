@@ -148,3 +148,22 @@ test('sort alerts, and the events that are loaded', async ({ net, visit }) => {
       await net.at('hq', 'remove', '--below', path).catch(() => {});
   }
 });
+
+test('the Tree hides built-in folders while they are empty', async ({ net, visit }) => {
+  const page = await visit('tree?path=/sites/hamburg/devices');
+  // Only hamburg is open at this depth.
+  const folder = (name: string) => page.getByRole('treeitem', { name, level: 3 });
+  try {
+    await net.at('hamburg', 'create', '/sorted-own', 'folder');
+    await expect(folder('sorted-own')).toBeVisible();
+    await expect(folder('Queues')).toHaveCount(0);
+    await page.getByLabel('Show system folders').check();
+    await expect(folder('Queues')).toBeVisible();
+    await page.getByLabel('Show system folders').uncheck();
+    await expect(folder('Queues')).toHaveCount(0);
+    await net.at('hamburg', 'create', '/queues/sorted', 'queue');
+    await expect(folder('Queues')).toBeVisible();
+  } finally {
+    for (const path of ['/sorted-own', '/queues/sorted']) await net.at('hamburg', 'remove', path).catch(() => {});
+  }
+});

@@ -17,6 +17,9 @@ const SYSTEM = new Set(
   ),
 );
 
+/** Built-in folders that are worth a row only once something is in them. */
+const OPTIONAL = new Set(['models', 'queues', 'reports', 'sinks', 'tasks']);
+
 export interface Row {
   child: Child;
   depth: number;
@@ -50,7 +53,7 @@ export class TreeModel {
         for (const row of page.rows) {
           const { path, kind } = row.child;
           if (kind === 'open-alert' || (isNode && SYSTEM.has(base(path)) && !this.#revealed.includes(path))) continue;
-          if (isNode && base(path) === 'models' && !row.child.parent && !this.#revealed.includes(path)) continue;
+          if (isNode && OPTIONAL.has(base(path)) && !row.child.parent && !this.#revealed.includes(path)) continue;
           rows.push(row);
           if (this.#expanded.has(path)) walk(path);
         }
