@@ -35,6 +35,7 @@ four characters are enough if they are unique.`,
 	}
 	cmd.Flags().StringVar(&q.Path, "path", "", "only alerts about contexts, or of definitions, at or below this `PATH`")
 	cmd.Flags().StringVar(&q.Severity, "severity", "", "only alerts of at least this `SEVERITY`")
+	c.sortable(cmd)
 	cmd.AddCommand(newAlertsShow(c), newAlertsStats(c), newAlertsTest(c))
 	cmd.AddCommand(alertActionCommands(c)...)
 	return cmd
@@ -71,7 +72,7 @@ func (c *cli) listAlerts(cmd *cobra.Command, q *apiv1.ListAlertsRequest) error {
 	for _, a := range all {
 		t.add(a.GetId(), a.GetSeverity(), alertState(a), age(a.GetSince(), now), a.GetNode(), a.GetPath(), a.GetMessage(), orDash(alertNotes(a)))
 	}
-	return t.write(c.out)
+	return c.printListing(cmd, t)
 }
 
 func alertState(a *apiv1.Alert) string {

@@ -56,12 +56,13 @@ limits, or an override. A check is unused while its part, such as a port, has ne
 			case listed == 0 && err == nil:
 				c.note("There are no checks. They come with the drivers and profiles of devices.")
 			case listed > 0 && !c.json:
-				err = cmp.Or(t.write(c.out), err)
+				err = cmp.Or(c.printListing(cmd, t), err)
 			}
 			return err
 		},
 	}
 	cmd.Flags().BoolVar(&problems, "problems", false, "only the states warning, critical and unknown")
+	c.sortable(cmd)
 	cmd.AddCommand(newChecksSet(c), newChecksUnset(c), newChecksAccept(c), newChecksOverrides(c))
 	return cmd
 }

@@ -42,7 +42,7 @@ path or label, in any case, and it meets every flag. With --json, each match is 
 			if err != nil {
 				return err
 			}
-			return c.printMatches(found)
+			return c.printMatches(cmd, found)
 		},
 	}
 	flags := cmd.Flags()
@@ -53,6 +53,7 @@ path or label, in any case, and it meets every flag. With --json, each match is 
 	flags.StringVar(&request.Tags, "tags", "", "only contexts whose tags match this `SELECTOR`, like env=prod,floor!=2")
 	flags.StringVar(&request.After, "after", "", "continue after this `PATH`")
 	flags.IntVar(&limit, "limit", 1000, "maximum number of matches")
+	c.sortable(cmd)
 	completeWords(cmd, "status", "ok", "warning", "unknown", "error", "critical", "down")
 	_ = cmd.RegisterFlagCompletionFunc("path", c.completePath)
 	return cmd
@@ -75,11 +76,11 @@ func (at *client) find(ctx context.Context, path model.Path, request *apiv1.Find
 	}
 }
 
-func (c *cli) printMatches(found *apiv1.FindResponse) (err error) {
+func (c *cli) printMatches(cmd *cobra.Command, found *apiv1.FindResponse) (err error) {
 	entries := found.GetEntries()
 	switch {
 	case c.json:
-		err = c.printEntries(entries)
+		err = c.printEntries(cmd, entries)
 	case len(entries) == 0:
 		c.note("No context matches.")
 	default:
@@ -88,10 +89,11 @@ func (c *cli) printMatches(found *apiv1.FindResponse) (err error) {
 		for _, e := range entries {
 			t.add(append([]string{e.GetPath()}, freshColumns(e, now)...)...)
 		}
-		err = t.write(c.out)
+		err = c.printListing(cmd, t)
 	}
 	if found.GetNext() != "" {
 		c.note("%d of %d matches; continue with --after %s", len(entries), found.GetTotal(), clean(found.GetNext()))
+		c.noteUnsorted()
 	}
 	return err
 }

@@ -48,9 +48,10 @@ node are the last known. MANAGED says whether a site has opted in to assignments
 				}
 				t.add(cell("name"), cell("path"), cell("connection"), status, cell("version"), cell("platform"), day, cell("managed"), cell("addresses"))
 			}
-			return t.write(c.out)
+			return c.printListing(cmd, t)
 		},
 	}
+	c.sortable(cmd)
 	cmd.AddCommand(newFleetAssign(c), newFleetStatus(c), newFleetSync(c))
 	return cmd
 }

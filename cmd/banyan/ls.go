@@ -76,7 +76,7 @@ is one line.`,
 			if err != nil {
 				return err
 			}
-			if err := c.printEntries(entries); err != nil {
+			if err := c.printEntries(cmd, entries); err != nil {
 				return err
 			}
 			if len(entries) == 0 && !c.json {
@@ -85,12 +85,14 @@ is one line.`,
 			if more && len(entries) > 0 {
 				last, _ := model.ParsePath(entries[len(entries)-1].GetPath())
 				c.note("There are more: continue with --after %s", clean(last.Base()))
+				c.noteUnsorted()
 			}
 			return nil
 		},
 	}
 	cmd.Flags().StringVar(&after, "after", "", "continue after the entry with this name")
 	cmd.Flags().IntVar(&limit, "limit", 1000, "maximum number of entries")
+	c.sortable(cmd)
 	return cmd
 }
 
@@ -142,7 +144,7 @@ func freshColumns(e *apiv1.Entry, now time.Time) []string {
 	return append(columns, e.GetLabel())
 }
 
-func (c *cli) printEntries(entries []*apiv1.Entry) error {
+func (c *cli) printEntries(cmd *cobra.Command, entries []*apiv1.Entry) error {
 	if c.json {
 		for _, e := range entries {
 			if err := c.printJSON(entryForm(e)); err != nil {
@@ -166,5 +168,5 @@ func (c *cli) printEntries(entries []*apiv1.Entry) error {
 		}
 		t.add(append([]string{name}, freshColumns(e, now)...)...)
 	}
-	return t.write(c.out)
+	return c.printListing(cmd, t)
 }

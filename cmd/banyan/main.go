@@ -36,6 +36,7 @@ type cli struct {
 	user    string
 	profile string
 	json    bool
+	sort    string        // the column of --sort, after a minus if it is reversed
 	timeout time.Duration // 0: none
 }
 
