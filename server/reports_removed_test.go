@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/auth"
@@ -73,4 +74,57 @@ func TestHeavyADryRunChecksAndStoresNothing(t *testing.T) {
 	if _, err := n.history.ImportHistory(auth.WithCaller(t.Context(), auth.Caller{Principal: bob}), request(24)); model.KindOf(err) != model.KindDenied {
 		t.Errorf("a user who may only view: %v", err)
 	}
+}
+
+func TestHeavyPartsOfARemovedDeviceKeepInheritedTags(t *testing.T) {
+	t.Parallel()
+	hq, narrow, site := makeNode(t, "hq"), makeNode(t, "narrow"), makeNode(t, "site")
+	const device = "/devices/hall/rack"
+	tag := func(path string, tags model.Tags) {
+		t.Helper()
+		if _, err := site.execute(router.Request{Op: controller.OpApply, Edits: []router.Edit{{Op: controller.OpSet, Path: model.MustPath(path), Tags: tags}}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	createFromText(t, site.Node, "/devices/hall", "folder")
+	createFromText(t, site.Node, device, "simulator", "points=4", "group_size=2", "poll_interval=100ms")
+	tag("/devices/hall", model.Tags{"building": "north", "role": "any"})
+	tag(device, model.Tags{"role": "core"})
+	const text = `count(last_over_time({__name__=~"p00.",building="north",role="core"}[1h]))`
+	waitForAnswer(t, site.Node, text, time.Now, "4")
+	then := time.Now()
+	at := func() time.Time { return then }
+	if _, err := site.execute(router.Request{Op: controller.OpRemove, Path: model.MustPath("/devices/hall"), Below: true}); err != nil {
+		t.Fatal(err)
+	}
+	waitUntil(t, "the tags are stored", func() bool {
+		_, found, _ := site.env().Store.Record(t.Context(), "history-removed", device+"/group-001")
+		return found
+	})
+	site.stop()
+	site.start("site")
+	createFromText(t, site.Node, "/devices/hall", "folder")
+	tag("/devices/hall", model.Tags{"building": "south"})
+	linkUp(site, hq, "site", "/site", "view")
+	waitForAnswer(t, site.Node, text, at, "4")
+	waitForAnswer(t, hq.Node, text, at, "4")
+
+	// The tags of a context are only for those who may see it: users, and consumers.
+	for prefix, n := range map[string]*linkedNode{"": site, "/site": hq} {
+		who := administrator
+		var err error
+		if who.Scope, err = access.NewScope("part", []access.Rule{{Pattern: model.MustPattern(prefix + device + "/group-000"), Right: model.RightView}}); err != nil {
+			t.Fatal(err)
+		}
+		waitForHistory(t, "who sees only a part gets it without tags", func() bool {
+			got := queryAt(t, n.Node, who, "p000", then).GetSeries()
+			return len(got) == 1 && got[0].GetLabels()["role"]+got[0].GetLabels()["building"] == ""
+		})
+	}
+	invitation := narrow.call("/links", "invite", textArgument("name", "site"), textArgument("role", "consumer"), textArgument("mount", "/site"))
+	site.call("/links", "join", textArgument("token", invitation["token"].Text()), textArgument("paths", device+"/group-000"))
+	waitForHistory(t, "a consumer of only a part gets it without tags", func() bool {
+		got := queryAt(t, narrow.Node, administrator, "p000", then).GetSeries()
+		return len(got) == 1 && got[0].GetLabels()["role"]+got[0].GetLabels()["building"] == ""
+	})
 }

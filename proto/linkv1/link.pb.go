@@ -7129,6 +7129,7 @@ type RemovedSeries struct {
 	RouteNames    []string               `protobuf:"bytes,9,rep,name=route_names,json=routeNames,proto3" json:"route_names,omitempty"`
 	Label         string                 `protobuf:"bytes,10,opt,name=label,proto3" json:"label,omitempty"` // that its context had
 	Tags          string                 `protobuf:"bytes,11,opt,name=tags,proto3" json:"tags,omitempty"`   // that its context had itself, one KEY=VALUE a line
+	Above         []*RemovedAncestor     `protobuf:"bytes,12,rep,name=above,proto3" json:"above,omitempty"` // outermost first; only those that are exported
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7240,6 +7241,75 @@ func (x *RemovedSeries) GetTags() string {
 	return ""
 }
 
+func (x *RemovedSeries) GetAbove() []*RemovedAncestor {
+	if x != nil {
+		return x.Above
+	}
+	return nil
+}
+
+// A context from which a removed one inherited tags, as it was then. The tags are not merged, because
+// a user gets only those of the contexts that the user may see.
+type RemovedAncestor struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Path          string                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"` // below the export's root
+	Kind          string                 `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
+	Tags          string                 `protobuf:"bytes,3,opt,name=tags,proto3" json:"tags,omitempty"` // one KEY=VALUE a line
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemovedAncestor) Reset() {
+	*x = RemovedAncestor{}
+	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemovedAncestor) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemovedAncestor) ProtoMessage() {}
+
+func (x *RemovedAncestor) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemovedAncestor.ProtoReflect.Descriptor instead.
+func (*RemovedAncestor) Descriptor() ([]byte, []int) {
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{85}
+}
+
+func (x *RemovedAncestor) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *RemovedAncestor) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *RemovedAncestor) GetTags() string {
+	if x != nil {
+		return x.Tags
+	}
+	return ""
+}
+
 // Evaluates PromQL for each of some variables alone, and combines the results by group. The consumer
 // selects and groups, because paths, tags and rights differ from node to node.
 type AggregateRequest struct {
@@ -7258,7 +7328,7 @@ type AggregateRequest struct {
 
 func (x *AggregateRequest) Reset() {
 	*x = AggregateRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7270,7 +7340,7 @@ func (x *AggregateRequest) String() string {
 func (*AggregateRequest) ProtoMessage() {}
 
 func (x *AggregateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7283,7 +7353,7 @@ func (x *AggregateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateRequest.ProtoReflect.Descriptor instead.
 func (*AggregateRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{85}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *AggregateRequest) GetAddresses() []string {
@@ -7355,7 +7425,7 @@ type AggregateResponse struct {
 
 func (x *AggregateResponse) Reset() {
 	*x = AggregateResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7367,7 +7437,7 @@ func (x *AggregateResponse) String() string {
 func (*AggregateResponse) ProtoMessage() {}
 
 func (x *AggregateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7380,7 +7450,7 @@ func (x *AggregateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateResponse.ProtoReflect.Descriptor instead.
 func (*AggregateResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{86}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *AggregateResponse) GetGroups() []*AggregateGroup {
@@ -7429,7 +7499,7 @@ type AggregateGroup struct {
 
 func (x *AggregateGroup) Reset() {
 	*x = AggregateGroup{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7441,7 +7511,7 @@ func (x *AggregateGroup) String() string {
 func (*AggregateGroup) ProtoMessage() {}
 
 func (x *AggregateGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7454,7 +7524,7 @@ func (x *AggregateGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateGroup.ProtoReflect.Descriptor instead.
 func (*AggregateGroup) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{87}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *AggregateGroup) GetGroup() uint32 {
@@ -7490,7 +7560,7 @@ type AggregateGap struct {
 
 func (x *AggregateGap) Reset() {
 	*x = AggregateGap{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7502,7 +7572,7 @@ func (x *AggregateGap) String() string {
 func (*AggregateGap) ProtoMessage() {}
 
 func (x *AggregateGap) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7515,7 +7585,7 @@ func (x *AggregateGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateGap.ProtoReflect.Descriptor instead.
 func (*AggregateGap) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{88}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *AggregateGap) GetIndex() uint32 {
@@ -7561,7 +7631,7 @@ type HistoryChangesRequest struct {
 
 func (x *HistoryChangesRequest) Reset() {
 	*x = HistoryChangesRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7573,7 +7643,7 @@ func (x *HistoryChangesRequest) String() string {
 func (*HistoryChangesRequest) ProtoMessage() {}
 
 func (x *HistoryChangesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7586,7 +7656,7 @@ func (x *HistoryChangesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChangesRequest.ProtoReflect.Descriptor instead.
 func (*HistoryChangesRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{89}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *HistoryChangesRequest) GetPath() string {
@@ -7633,7 +7703,7 @@ type HistoryChanges struct {
 
 func (x *HistoryChanges) Reset() {
 	*x = HistoryChanges{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7645,7 +7715,7 @@ func (x *HistoryChanges) String() string {
 func (*HistoryChanges) ProtoMessage() {}
 
 func (x *HistoryChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7658,7 +7728,7 @@ func (x *HistoryChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChanges.ProtoReflect.Descriptor instead.
 func (*HistoryChanges) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{90}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *HistoryChanges) GetScope() string {
@@ -7729,7 +7799,7 @@ type HistoryChange struct {
 
 func (x *HistoryChange) Reset() {
 	*x = HistoryChange{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7741,7 +7811,7 @@ func (x *HistoryChange) String() string {
 func (*HistoryChange) ProtoMessage() {}
 
 func (x *HistoryChange) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7754,7 +7824,7 @@ func (x *HistoryChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChange.ProtoReflect.Descriptor instead.
 func (*HistoryChange) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{91}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *HistoryChange) GetPath() string {
@@ -7792,7 +7862,7 @@ type HistoryRevision struct {
 
 func (x *HistoryRevision) Reset() {
 	*x = HistoryRevision{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7804,7 +7874,7 @@ func (x *HistoryRevision) String() string {
 func (*HistoryRevision) ProtoMessage() {}
 
 func (x *HistoryRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7817,7 +7887,7 @@ func (x *HistoryRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRevision.ProtoReflect.Descriptor instead.
 func (*HistoryRevision) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{92}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *HistoryRevision) GetAddress() string {
@@ -8390,7 +8460,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x06series\x18\x01 \x03(\v2\x1d.banyan.link.v1.RemovedSeriesR\x06series\x12\x12\n" +
 	"\x04more\x18\x02 \x01(\bR\x04more\x12\x18\n" +
 	"\apartial\x18\x03 \x01(\bR\apartial\x12\x1a\n" +
-	"\bunlisted\x18\x04 \x03(\tR\bunlisted\"\x91\x02\n" +
+	"\bunlisted\x18\x04 \x03(\tR\bunlisted\"\xc8\x02\n" +
 	"\rRemovedSeries\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x12\n" +
@@ -8404,7 +8474,12 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"routeNames\x12\x14\n" +
 	"\x05label\x18\n" +
 	" \x01(\tR\x05label\x12\x12\n" +
-	"\x04tags\x18\v \x01(\tR\x04tags\"\xe1\x01\n" +
+	"\x04tags\x18\v \x01(\tR\x04tags\x125\n" +
+	"\x05above\x18\f \x03(\v2\x1f.banyan.link.v1.RemovedAncestorR\x05above\"M\n" +
+	"\x0fRemovedAncestor\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04tags\x18\x03 \x01(\tR\x04tags\"\xe1\x01\n" +
 	"\x10AggregateRequest\x12\x1c\n" +
 	"\taddresses\x18\x01 \x03(\tR\taddresses\x12\x16\n" +
 	"\x06groups\x18\x02 \x03(\rR\x06groups\x12\x1e\n" +
@@ -8515,7 +8590,7 @@ func file_banyan_link_v1_link_proto_rawDescGZIP() []byte {
 }
 
 var file_banyan_link_v1_link_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 93)
+var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 94)
 var file_banyan_link_v1_link_proto_goTypes = []any{
 	(Resume)(0),                   // 0: banyan.link.v1.Resume
 	(LaneKind)(0),                 // 1: banyan.link.v1.LaneKind
@@ -8607,24 +8682,25 @@ var file_banyan_link_v1_link_proto_goTypes = []any{
 	(*RemovedRequest)(nil),        // 87: banyan.link.v1.RemovedRequest
 	(*RemovedResponse)(nil),       // 88: banyan.link.v1.RemovedResponse
 	(*RemovedSeries)(nil),         // 89: banyan.link.v1.RemovedSeries
-	(*AggregateRequest)(nil),      // 90: banyan.link.v1.AggregateRequest
-	(*AggregateResponse)(nil),     // 91: banyan.link.v1.AggregateResponse
-	(*AggregateGroup)(nil),        // 92: banyan.link.v1.AggregateGroup
-	(*AggregateGap)(nil),          // 93: banyan.link.v1.AggregateGap
-	(*HistoryChangesRequest)(nil), // 94: banyan.link.v1.HistoryChangesRequest
-	(*HistoryChanges)(nil),        // 95: banyan.link.v1.HistoryChanges
-	(*HistoryChange)(nil),         // 96: banyan.link.v1.HistoryChange
-	(*HistoryRevision)(nil),       // 97: banyan.link.v1.HistoryRevision
-	(*modelv1.Epoch)(nil),         // 98: banyan.model.v1.Epoch
-	(*modelv1.Chain)(nil),         // 99: banyan.model.v1.Chain
-	(*modelv1.Error)(nil),         // 100: banyan.model.v1.Error
-	(*modelv1.Value)(nil),         // 101: banyan.model.v1.Value
-	(*modelv1.Samples)(nil),       // 102: banyan.model.v1.Samples
-	(*modelv1.Position)(nil),      // 103: banyan.model.v1.Position
-	(*modelv1.ContextId)(nil),     // 104: banyan.model.v1.ContextId
-	(*modelv1.Argument)(nil),      // 105: banyan.model.v1.Argument
-	(*modelv1.Location)(nil),      // 106: banyan.model.v1.Location
-	(modelv1.Right)(0),            // 107: banyan.model.v1.Right
+	(*RemovedAncestor)(nil),       // 90: banyan.link.v1.RemovedAncestor
+	(*AggregateRequest)(nil),      // 91: banyan.link.v1.AggregateRequest
+	(*AggregateResponse)(nil),     // 92: banyan.link.v1.AggregateResponse
+	(*AggregateGroup)(nil),        // 93: banyan.link.v1.AggregateGroup
+	(*AggregateGap)(nil),          // 94: banyan.link.v1.AggregateGap
+	(*HistoryChangesRequest)(nil), // 95: banyan.link.v1.HistoryChangesRequest
+	(*HistoryChanges)(nil),        // 96: banyan.link.v1.HistoryChanges
+	(*HistoryChange)(nil),         // 97: banyan.link.v1.HistoryChange
+	(*HistoryRevision)(nil),       // 98: banyan.link.v1.HistoryRevision
+	(*modelv1.Epoch)(nil),         // 99: banyan.model.v1.Epoch
+	(*modelv1.Chain)(nil),         // 100: banyan.model.v1.Chain
+	(*modelv1.Error)(nil),         // 101: banyan.model.v1.Error
+	(*modelv1.Value)(nil),         // 102: banyan.model.v1.Value
+	(*modelv1.Samples)(nil),       // 103: banyan.model.v1.Samples
+	(*modelv1.Position)(nil),      // 104: banyan.model.v1.Position
+	(*modelv1.ContextId)(nil),     // 105: banyan.model.v1.ContextId
+	(*modelv1.Argument)(nil),      // 106: banyan.model.v1.Argument
+	(*modelv1.Location)(nil),      // 107: banyan.model.v1.Location
+	(modelv1.Right)(0),            // 108: banyan.model.v1.Right
 }
 var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	9,   // 0: banyan.link.v1.ConsumerFrame.hello:type_name -> banyan.link.v1.Hello
@@ -8646,11 +8722,11 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	17,  // 16: banyan.link.v1.ProviderFrame.freshness:type_name -> banyan.link.v1.Freshness
 	26,  // 17: banyan.link.v1.Bindings.origins:type_name -> banyan.link.v1.Origin
 	8,   // 18: banyan.link.v1.Bindings.paths:type_name -> banyan.link.v1.BindingPath
-	98,  // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
-	99,  // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
+	99,  // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
+	100, // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
 	14,  // 21: banyan.link.v1.Hello.interest:type_name -> banyan.link.v1.Interest
-	98,  // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
-	99,  // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
+	99,  // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
+	100, // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
 	0,   // 24: banyan.link.v1.Welcome.resume:type_name -> banyan.link.v1.Resume
 	26,  // 25: banyan.link.v1.Known.origins:type_name -> banyan.link.v1.Origin
 	12,  // 26: banyan.link.v1.Known.contexts:type_name -> banyan.link.v1.KnownContext
@@ -8660,18 +8736,18 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	27,  // 30: banyan.link.v1.HopFreshness.to:type_name -> banyan.link.v1.Hop
 	19,  // 31: banyan.link.v1.HopFreshness.lanes:type_name -> banyan.link.v1.LaneLag
 	1,   // 32: banyan.link.v1.LaneLag.kind:type_name -> banyan.link.v1.LaneKind
-	100, // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
+	101, // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
 	24,  // 34: banyan.link.v1.Beat.lanes:type_name -> banyan.link.v1.Lane
 	1,   // 35: banyan.link.v1.Lane.kind:type_name -> banyan.link.v1.LaneKind
-	98,  // 36: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
+	99,  // 36: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
 	27,  // 37: banyan.link.v1.Route.hops:type_name -> banyan.link.v1.Hop
 	26,  // 38: banyan.link.v1.Delta.origins:type_name -> banyan.link.v1.Origin
 	28,  // 39: banyan.link.v1.Delta.routes:type_name -> banyan.link.v1.Route
 	30,  // 40: banyan.link.v1.Delta.definitions:type_name -> banyan.link.v1.Definition
 	32,  // 41: banyan.link.v1.Delta.removals:type_name -> banyan.link.v1.Removal
 	31,  // 42: banyan.link.v1.Definition.settings:type_name -> banyan.link.v1.SettingValue
-	101, // 43: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
-	102, // 44: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
+	102, // 43: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
+	103, // 44: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
 	35,  // 45: banyan.link.v1.Overlays.stale:type_name -> banyan.link.v1.Stale
 	37,  // 46: banyan.link.v1.ExecuteRequest.principal:type_name -> banyan.link.v1.Principal
 	38,  // 47: banyan.link.v1.ExecuteRequest.set:type_name -> banyan.link.v1.SetOperation
@@ -8679,13 +8755,13 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	40,  // 49: banyan.link.v1.ExecuteRequest.create:type_name -> banyan.link.v1.CreateOperation
 	41,  // 50: banyan.link.v1.ExecuteRequest.remove:type_name -> banyan.link.v1.RemoveOperation
 	42,  // 51: banyan.link.v1.ExecuteRequest.apply:type_name -> banyan.link.v1.ApplyOperation
-	103, // 52: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
-	104, // 53: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
-	101, // 54: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
-	103, // 55: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
-	105, // 56: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
-	105, // 57: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
-	103, // 58: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
+	104, // 52: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
+	105, // 53: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
+	102, // 54: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
+	104, // 55: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
+	106, // 56: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
+	106, // 57: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
+	104, // 58: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
 	43,  // 59: banyan.link.v1.ApplyOperation.edits:type_name -> banyan.link.v1.Edit
 	40,  // 60: banyan.link.v1.Edit.create:type_name -> banyan.link.v1.CreateOperation
 	47,  // 61: banyan.link.v1.Edit.change:type_name -> banyan.link.v1.ChangeOperation
@@ -8697,43 +8773,43 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	47,  // 67: banyan.link.v1.TagOperation.change:type_name -> banyan.link.v1.ChangeOperation
 	45,  // 68: banyan.link.v1.TagOperation.locate:type_name -> banyan.link.v1.LocateOperation
 	47,  // 69: banyan.link.v1.LocateOperation.change:type_name -> banyan.link.v1.ChangeOperation
-	106, // 70: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
-	103, // 71: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
-	105, // 72: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
-	103, // 73: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
-	100, // 74: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
-	103, // 75: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
-	105, // 76: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
+	107, // 70: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
+	104, // 71: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
+	106, // 72: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
+	104, // 73: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
+	101, // 74: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
+	104, // 75: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
+	106, // 76: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
 	2,   // 77: banyan.link.v1.ExecuteResponse.fate:type_name -> banyan.link.v1.Fate
-	103, // 78: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
-	104, // 79: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
+	104, // 78: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
+	105, // 79: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
 	50,  // 80: banyan.link.v1.RedeemRequest.terms:type_name -> banyan.link.v1.ExportTerms
-	107, // 81: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
-	100, // 82: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
+	108, // 81: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
+	101, // 82: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
 	50,  // 83: banyan.link.v1.RedeemResponse.terms:type_name -> banyan.link.v1.ExportTerms
-	100, // 84: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
-	99,  // 85: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
-	100, // 86: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
-	99,  // 87: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
+	101, // 84: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
+	100, // 85: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
+	101, // 86: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
+	100, // 87: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
 	55,  // 88: banyan.link.v1.KeepRequest.keeping:type_name -> banyan.link.v1.Keeping
 	56,  // 89: banyan.link.v1.KeepRequest.answer:type_name -> banyan.link.v1.KeepAnswer
-	100, // 90: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
+	101, // 90: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
 	58,  // 91: banyan.link.v1.KeepResponse.offer:type_name -> banyan.link.v1.KeepOffer
 	58,  // 92: banyan.link.v1.RecoverResponse.backup:type_name -> banyan.link.v1.KeepOffer
-	100, // 93: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
+	101, // 93: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
 	37,  // 94: banyan.link.v1.ExplainRequest.principal:type_name -> banyan.link.v1.Principal
-	107, // 95: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
-	100, // 96: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
+	108, // 95: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
+	101, // 96: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
 	63,  // 97: banyan.link.v1.ExplainResponse.hops:type_name -> banyan.link.v1.ExplainedHop
-	107, // 98: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
-	107, // 99: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
+	108, // 98: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
+	108, // 99: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
 	65,  // 100: banyan.link.v1.InspectRequest.consumer:type_name -> banyan.link.v1.InspectResponse
 	66,  // 101: banyan.link.v1.InspectResponse.exports:type_name -> banyan.link.v1.InspectedExport
-	107, // 102: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
-	98,  // 103: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
+	108, // 102: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
+	99,  // 103: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
 	68,  // 104: banyan.link.v1.OfferEventsRequest.logs:type_name -> banyan.link.v1.LogWish
 	3,   // 105: banyan.link.v1.LogWish.log:type_name -> banyan.link.v1.EventLog
-	98,  // 106: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
+	99,  // 106: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
 	70,  // 107: banyan.link.v1.OfferEventsResponse.logs:type_name -> banyan.link.v1.LogOffer
 	3,   // 108: banyan.link.v1.LogOffer.log:type_name -> banyan.link.v1.EventLog
 	71,  // 109: banyan.link.v1.LogOffer.ranges:type_name -> banyan.link.v1.EventRange
@@ -8741,11 +8817,11 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	71,  // 111: banyan.link.v1.FetchEventsRequest.ranges:type_name -> banyan.link.v1.EventRange
 	3,   // 112: banyan.link.v1.FetchEventsRequest.log:type_name -> banyan.link.v1.EventLog
 	74,  // 113: banyan.link.v1.FetchEventsResponse.pieces:type_name -> banyan.link.v1.EventPiece
-	104, // 114: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
+	105, // 114: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
 	71,  // 115: banyan.link.v1.EventPiece.range:type_name -> banyan.link.v1.EventRange
 	75,  // 116: banyan.link.v1.EventPiece.events:type_name -> banyan.link.v1.CopiedEvent
 	76,  // 117: banyan.link.v1.CopiedEvent.fields:type_name -> banyan.link.v1.CopiedField
-	101, // 118: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
+	102, // 118: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
 	37,  // 119: banyan.link.v1.SearchRequest.principal:type_name -> banyan.link.v1.Principal
 	3,   // 120: banyan.link.v1.SearchRequest.log:type_name -> banyan.link.v1.EventLog
 	78,  // 121: banyan.link.v1.SearchRequest.after:type_name -> banyan.link.v1.EventPlace
@@ -8755,58 +8831,59 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	80,  // 125: banyan.link.v1.SearchResponse.nodes:type_name -> banyan.link.v1.SearchedNode
 	4,   // 126: banyan.link.v1.SearchedNode.outcome:type_name -> banyan.link.v1.SearchOutcome
 	77,  // 127: banyan.link.v1.CountRequest.search:type_name -> banyan.link.v1.SearchRequest
-	104, // 128: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
+	105, // 128: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
 	83,  // 129: banyan.link.v1.CountResponse.sources:type_name -> banyan.link.v1.CountedSource
 	80,  // 130: banyan.link.v1.CountResponse.nodes:type_name -> banyan.link.v1.SearchedNode
 	26,  // 131: banyan.link.v1.CountedSource.source:type_name -> banyan.link.v1.Origin
 	37,  // 132: banyan.link.v1.HistoryRequest.principal:type_name -> banyan.link.v1.Principal
 	87,  // 133: banyan.link.v1.HistoryRequest.removed:type_name -> banyan.link.v1.RemovedRequest
-	90,  // 134: banyan.link.v1.HistoryRequest.aggregate:type_name -> banyan.link.v1.AggregateRequest
-	94,  // 135: banyan.link.v1.HistoryRequest.changes:type_name -> banyan.link.v1.HistoryChangesRequest
+	91,  // 134: banyan.link.v1.HistoryRequest.aggregate:type_name -> banyan.link.v1.AggregateRequest
+	95,  // 135: banyan.link.v1.HistoryRequest.changes:type_name -> banyan.link.v1.HistoryChangesRequest
 	86,  // 136: banyan.link.v1.HistoryResponse.series:type_name -> banyan.link.v1.HistorySeries
 	88,  // 137: banyan.link.v1.HistoryResponse.removed:type_name -> banyan.link.v1.RemovedResponse
-	91,  // 138: banyan.link.v1.HistoryResponse.aggregate:type_name -> banyan.link.v1.AggregateResponse
-	95,  // 139: banyan.link.v1.HistoryResponse.changes:type_name -> banyan.link.v1.HistoryChanges
+	92,  // 138: banyan.link.v1.HistoryResponse.aggregate:type_name -> banyan.link.v1.AggregateResponse
+	96,  // 139: banyan.link.v1.HistoryResponse.changes:type_name -> banyan.link.v1.HistoryChanges
 	89,  // 140: banyan.link.v1.RemovedResponse.series:type_name -> banyan.link.v1.RemovedSeries
-	92,  // 141: banyan.link.v1.AggregateResponse.groups:type_name -> banyan.link.v1.AggregateGroup
-	93,  // 142: banyan.link.v1.AggregateResponse.gaps:type_name -> banyan.link.v1.AggregateGap
-	96,  // 143: banyan.link.v1.HistoryChanges.contexts:type_name -> banyan.link.v1.HistoryChange
-	97,  // 144: banyan.link.v1.HistoryChanges.revisions:type_name -> banyan.link.v1.HistoryRevision
-	5,   // 145: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
-	5,   // 146: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
-	36,  // 147: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
-	36,  // 148: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
-	52,  // 149: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
-	61,  // 150: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
-	64,  // 151: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
-	67,  // 152: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
-	72,  // 153: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
-	77,  // 154: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
-	81,  // 155: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
-	84,  // 156: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
-	54,  // 157: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
-	49,  // 158: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
-	59,  // 159: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
-	6,   // 160: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
-	6,   // 161: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
-	48,  // 162: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
-	48,  // 163: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
-	53,  // 164: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
-	62,  // 165: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
-	65,  // 166: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
-	69,  // 167: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
-	73,  // 168: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
-	79,  // 169: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
-	82,  // 170: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
-	85,  // 171: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
-	57,  // 172: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
-	51,  // 173: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
-	60,  // 174: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
-	160, // [160:175] is the sub-list for method output_type
-	145, // [145:160] is the sub-list for method input_type
-	145, // [145:145] is the sub-list for extension type_name
-	145, // [145:145] is the sub-list for extension extendee
-	0,   // [0:145] is the sub-list for field type_name
+	90,  // 141: banyan.link.v1.RemovedSeries.above:type_name -> banyan.link.v1.RemovedAncestor
+	93,  // 142: banyan.link.v1.AggregateResponse.groups:type_name -> banyan.link.v1.AggregateGroup
+	94,  // 143: banyan.link.v1.AggregateResponse.gaps:type_name -> banyan.link.v1.AggregateGap
+	97,  // 144: banyan.link.v1.HistoryChanges.contexts:type_name -> banyan.link.v1.HistoryChange
+	98,  // 145: banyan.link.v1.HistoryChanges.revisions:type_name -> banyan.link.v1.HistoryRevision
+	5,   // 146: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
+	5,   // 147: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
+	36,  // 148: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
+	36,  // 149: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
+	52,  // 150: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
+	61,  // 151: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
+	64,  // 152: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
+	67,  // 153: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
+	72,  // 154: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
+	77,  // 155: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
+	81,  // 156: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
+	84,  // 157: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
+	54,  // 158: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
+	49,  // 159: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
+	59,  // 160: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
+	6,   // 161: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
+	6,   // 162: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
+	48,  // 163: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
+	48,  // 164: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
+	53,  // 165: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
+	62,  // 166: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
+	65,  // 167: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
+	69,  // 168: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
+	73,  // 169: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
+	79,  // 170: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
+	82,  // 171: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
+	85,  // 172: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
+	57,  // 173: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
+	51,  // 174: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
+	60,  // 175: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
+	161, // [161:176] is the sub-list for method output_type
+	146, // [146:161] is the sub-list for method input_type
+	146, // [146:146] is the sub-list for extension type_name
+	146, // [146:146] is the sub-list for extension extendee
+	0,   // [0:146] is the sub-list for field type_name
 }
 
 func init() { file_banyan_link_v1_link_proto_init() }
@@ -8877,7 +8954,7 @@ func file_banyan_link_v1_link_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_link_v1_link_proto_rawDesc), len(file_banyan_link_v1_link_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   93,
+			NumMessages:   94,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

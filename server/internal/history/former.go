@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"banyan/access"
 	"banyan/internal/backoff"
 	"banyan/model"
 	"banyan/proto"
@@ -19,8 +20,8 @@ import (
 )
 
 const (
-	// spaceFormer has a record for each removed context that had a label or tags, by its path. Records
-	// are in backups and on all members of a cluster.
+	// spaceFormer has a record for each removed context that had a label or tags, own or inherited,
+	// by its path. Records are in backups and on all members of a cluster.
 	spaceFormer = "history-removed"
 	// maxFormer bounds them. Those that were removed first give way.
 	maxFormer       = 50_000
@@ -29,15 +30,34 @@ const (
 
 // formerContext is what a context was called when it was removed.
 type formerContext struct {
-	ID      string     `json:"id"`
-	Label   string     `json:"label,omitempty"`
-	Tags    model.Tags `json:"tags,omitempty"`
-	Removed int64      `json:"removed"`
+	ID      string           `json:"id"`
+	Label   string           `json:"label,omitempty"`
+	Tags    model.Tags       `json:"tags,omitempty"`
+	Above   []formerAncestor `json:"above,omitempty"` // outermost first
+	Removed int64            `json:"removed"`
+}
+
+// formerAncestor is a context from which a removed one inherited tags. They are not merged, because a
+// user gets only the tags of contexts that the user may see.
+type formerAncestor struct {
+	Path string     `json:"path"`
+	Kind string     `json:"kind"`
+	Tags model.Tags `json:"tags"`
+}
+
+// appendTo ignores what no context above a path can have been.
+func (a formerAncestor) appendTo(above []*tree.Context, root, below model.Path) []*tree.Context {
+	at, err := addressFrom(root, a.Path)
+	if err != nil || at.Path == below || !at.Path.Contains(below) || len(a.Kind) > maxUnitBytes || a.Tags.Check() != nil {
+		return above
+	}
+	return append(above, &tree.Context{Path: at.Path, Schema: &model.Schema{Kind: a.Kind}, Extra: proto.TagsExtra(a.Tags.Encode())})
 }
 
 // formerContexts keeps the labels and tags of removed contexts, whose history outlives them.
 type formerContexts struct {
-	present map[model.ContextID]described // only observe uses it
+	present map[model.ContextID]described  // only observe uses these two
+	byPath  map[model.Path]model.ContextID // of those that are present
 	changed chan struct{}
 
 	mu      sync.Mutex               // guards the fields below
@@ -46,7 +66,29 @@ type formerContexts struct {
 	loaded  bool
 }
 
-type described struct{ label, extra string }
+type described struct {
+	path        model.Path
+	kind, label string
+	tags        model.Tags
+}
+
+// above returns the contexts from which a path inherits tags.
+func (f *formerContexts) above(path model.Path) (found []formerAncestor) {
+	for path = path.Parent(); !path.IsRoot(); path = path.Parent() {
+		if d := f.present[f.byPath[path]]; len(d.tags) > 0 {
+			found = append(found, formerAncestor{path.String(), d.kind, d.tags})
+		}
+	}
+	slices.Reverse(found)
+	return found
+}
+
+func (f *formerContexts) forget(id model.ContextID) {
+	if path := f.present[id].path; f.byPath[path] == id {
+		delete(f.byPath, path)
+	}
+	delete(f.present, id)
+}
 
 // noteFormer follows the labels and tags of own contexts, because a tombstone has neither.
 func (h *History) noteFormer(changed []tree.Context, removed []tree.Tombstone) {
@@ -58,19 +100,25 @@ func (h *History) noteFormer(changed []tree.Context, removed []tree.Tombstone) {
 		moved[changed[i].ID] = true
 	}
 	for _, gone := range removed {
-		was, has := f.present[gone.ID]
-		delete(f.present, gone.ID)
-		if has && !moved[gone.ID] && h.archive.Reaches(gone.Path) {
+		if moved[gone.ID] || !hasPast(gone.Kind) || !h.archive.Reaches(gone.Path) {
+			continue
+		}
+		if was, above := f.present[gone.ID], f.above(gone.Path); was.label != "" || len(was.tags)+len(above) > 0 {
 			path := gone.Path.String()
-			f.known[path], f.unsaved[path] = formerContext{gone.ID.String(), was.label, proto.TagsOf(was.extra), h.cfg.Now().UnixMilli()}, true
+			f.known[path], f.unsaved[path] = formerContext{gone.ID.String(), was.label, was.tags, above, h.cfg.Now().UnixMilli()}, true
 			controller.Signal(f.changed)
 		}
 	}
+	for _, gone := range removed { // only now: a device and its parts go together
+		f.forget(gone.ID)
+	}
 	for i := range changed {
-		if c := &changed[i]; len(c.Schema.Variables) > 0 && hasPast(c.Schema.Kind) && (c.Label != "" || len(proto.TagsOf(c.Extra)) > 0) {
-			f.present[c.ID] = described{c.Label, c.Extra}
-		} else {
-			delete(f.present, c.ID)
+		c := &changed[i]
+		if f.forget(c.ID); !hasPast(c.Schema.Kind) {
+			continue
+		}
+		if tags := proto.TagsOf(c.Extra); len(tags) > 0 || c.Label != "" && len(c.Schema.Variables) > 0 {
+			f.present[c.ID], f.byPath[c.Path] = described{c.Path, c.Schema.Kind, c.Label, tags}, c.ID
 		}
 	}
 }
@@ -100,9 +148,15 @@ func (h *History) describeRemoved(ctx context.Context, list []Removed) error {
 	h.former.mu.Lock()
 	defer h.former.mu.Unlock()
 	err := h.loadFormer(ctx)
-	for _, r := range list {
-		if was, has := h.former.known[r.Context.Path.String()]; has && was.ID == r.Context.ID.String() {
+	for i := range list {
+		r := &list[i]
+		if i > 0 && r.Context == list[i-1].Context {
+			r.Above = list[i-1].Above
+		} else if was, has := h.former.known[r.Context.Path.String()]; has && was.ID == r.Context.ID.String() {
 			describe(r.Context, was.Label, was.Tags)
+			for _, a := range was.Above {
+				r.Above = a.appendTo(r.Above, model.Root, r.Context.Path)
+			}
 		}
 	}
 	return err
@@ -114,7 +168,7 @@ func describe(c *tree.Context, label string, tags model.Tags) {
 
 // addDescriptions adds labels and tags to a page of removed series, once for each context. It ends the
 // page early if they are large.
-func addDescriptions(page *linkv1.RemovedResponse, found []Removed) {
+func (h *History) addDescriptions(who access.Principal, root model.Path, page *linkv1.RemovedResponse, found []Removed) {
 	const maxBytes = 256 << 10
 	size := 0
 	for i, wire := range page.GetSeries() {
@@ -124,15 +178,30 @@ func addDescriptions(page *linkv1.RemovedResponse, found []Removed) {
 		}
 		if c := found[i].Context; i == 0 || c != found[i-1].Context {
 			wire.Label, wire.Tags, size = c.Label, proto.TagsOf(c.Extra).Encode(), size+len(c.Label)+len(c.Extra)
+			for _, a := range found[i].Above {
+				if root.Contains(a.Path) && h.cfg.Router.Decide(who, access.Entity{Path: a.Path, Kind: a.Schema.Kind}, model.RightView, false).Allowed {
+					path := addressBelow(root, model.Address{Path: a.Path})
+					wire.Above = append(wire.Above, &linkv1.RemovedAncestor{Path: path, Kind: a.Schema.Kind, Tags: proto.TagsOf(a.Extra).Encode()})
+					size += len(path) + len(a.Schema.Kind) + len(a.Extra)
+				}
+			}
 		}
 	}
 }
 
 // takeDescription ignores a label and tags that no context can have.
-func takeDescription(c *tree.Context, wire *linkv1.RemovedSeries) {
+func takeDescription(r *Removed, root model.Path, wire *linkv1.RemovedSeries) {
+	if len(wire.GetAbove()) > 0 {
+		r.Above = nil // each page repeats them
+	}
+	for _, a := range wire.GetAbove() {
+		if tags, err := model.ParseTags(a.GetTags()); err == nil {
+			r.Above = formerAncestor{a.GetPath(), a.GetKind(), tags}.appendTo(r.Above, root, r.Context.Path)
+		}
+	}
 	tags, err := model.ParseTags(wire.GetTags())
 	if label := wire.GetLabel(); err == nil && (label != "" || len(tags) > 0) && len(label) <= store.MaxLabelBytes && tags.Check() == nil {
-		describe(c, label, tags)
+		describe(r.Context, label, tags)
 	}
 }
 

@@ -73,7 +73,7 @@ func New(cfg Config) *History {
 	h := &History{cfg: cfg, configured: map[model.ContextID]tree.Context{}, jobsChanged: make(chan struct{}, 1)}
 	h.limitsChanged = make(chan struct{}, 1)
 	h.former = formerContexts{
-		present: map[model.ContextID]described{}, changed: make(chan struct{}, 1), known: map[string]formerContext{}, unsaved: map[string]bool{},
+		present: map[model.ContextID]described{}, byPath: map[model.Path]model.ContextID{}, changed: make(chan struct{}, 1), known: map[string]formerContext{}, unsaved: map[string]bool{},
 	}
 	h.forecast.Store(&plan.Forecast{})
 	settings, rules := settingsOf(nil)

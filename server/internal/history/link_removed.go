@@ -41,7 +41,7 @@ func (h *History) askRemoved(ctx context.Context, point router.MountPoint, below
 			}
 			if q.After = wire.GetAddress(); !slices.ContainsFunc(route, func(hop tree.Hop) bool { return hop.Node == h.cfg.ID }) {
 				found = appendRemoved(found, e, route)
-				takeDescription(found[len(found)-1].Context, wire)
+				takeDescription(&found[len(found)-1], point.Path, wire)
 			}
 		}
 		for _, text := range answer.GetRemoved().GetUnlisted() {
@@ -117,7 +117,7 @@ func (h *History) serveRemoved(ctx context.Context, who access.Principal, root m
 		}
 		answer.Series = append(answer.Series, wire)
 	}
-	addDescriptions(answer, found)
+	h.addDescriptions(who, root, answer, found)
 	return &linkv1.HistoryResponse{Revision: linkRevision, Removed: answer}, nil
 }
 

@@ -41,6 +41,7 @@ const (
 type Removed struct {
 	Context     *tree.Context   // has only ID, Path, Route, Label, its tags and the kind of its schema
 	Variable    *model.Variable // has only Name, Type and Unit
+	Above       []*tree.Context // from which it inherited tags, outermost first, whoever may see them
 	From, Until int64
 }
 
@@ -296,10 +297,10 @@ func (h *History) ownRemoved(ctx context.Context, paths []model.Path) (found []R
 func appendRemoved(to []Removed, e archive.Ended, route tree.Route) []Removed {
 	r := Removed{Variable: &model.Variable{Name: e.Key.Name, Type: e.Key.Type, Unit: e.Unit}, From: e.From, Until: e.Until}
 	if n := len(to); n > 0 {
-		r.Context = to[n-1].Context
+		r.Context, r.Above = to[n-1].Context, to[n-1].Above
 	}
 	if c := r.Context; c == nil || c.Path != e.Key.Path || c.ID != e.Key.Context || c.Schema.Kind != e.Key.Kind {
-		r.Context = &tree.Context{ID: e.Key.Context, Path: e.Key.Path, Route: route, Schema: &model.Schema{Kind: e.Key.Kind}}
+		r.Context, r.Above = &tree.Context{ID: e.Key.Context, Path: e.Key.Path, Route: route, Schema: &model.Schema{Kind: e.Key.Kind}}, nil
 	}
 	return append(to, r)
 }

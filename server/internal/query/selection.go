@@ -236,8 +236,8 @@ func (e *Engine) find(who access.Principal, limit int, selectors ...[]*labels.Ma
 }
 
 // eachRemoved visits the removed variables that match and have history in a time. They have the
-// tags of their own contexts, and those that their paths inherit now. doubtful is set for one that lacks
-// a tag which it needs to match, because it may have had that from a context that was removed too.
+// tags that they had then, and others that their paths inherit now. doubtful is set for one that lacks
+// a tag which it needs to match, because the record of its tags may be missing.
 func (e *Engine) eachRemoved(ctx context.Context, who access.Principal, matchers []*labels.Matcher, from, until int64, visit func(v *variable, doubtful bool)) error {
 	s, below := selectorOf(matchers), model.Root
 	if text, one := only(s.path); one {
@@ -252,7 +252,7 @@ func (e *Engine) eachRemoved(ctx context.Context, who access.Principal, matchers
 	for i, r := range removed {
 		if v.Variable = r.Variable; i == 0 || r.Context != removed[i-1].Context {
 			v.origin = new(e.originOf(r.Context))
-			v.tags = reader.OfRemoved(r.Context)
+			v.tags = reader.OfRemoved(r.Context, r.Above)
 		}
 		refuted := slices.ContainsFunc(s.tags, func(m *labels.Matcher) bool { return v.tags[m.Name] != "" && !m.Matches(v.tags[m.Name]) })
 		if v.matches(s.context) && !refuted {

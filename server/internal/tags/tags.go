@@ -47,10 +47,16 @@ func NewNodeReader(t controller.View) *Reader {
 // nodes mounted on it. The result is shared and must not be modified.
 func (r *Reader) At(path model.Path) model.Tags { return r.resolve(path).tags }
 
-// OfRemoved is At for a context that is no longer in the tree, and that the user may see.
-func (r *Reader) OfRemoved(c *tree.Context) model.Tags {
+// OfRemoved is At for a context that is no longer in the tree, and that the user may see. above are
+// the contexts that it inherited from then, outermost first. Their tags win over today's.
+func (r *Reader) OfRemoved(c *tree.Context, above []*tree.Context) model.Tags {
 	all := model.Tags{}
 	maps.Copy(all, r.At(c.Path))
+	for _, a := range above {
+		if r.sees(a) {
+			maps.Copy(all, proto.TagsOf(a.Extra))
+		}
+	}
 	maps.Copy(all, proto.TagsOf(c.Extra))
 	return all
 }
