@@ -89,6 +89,7 @@ type injection struct {
 	now    string
 	lease  *time.Timer
 	cancel context.CancelCauseFunc
+	begun  chan struct{} // closed when its first faults are in effect
 	done   chan struct{}
 }
 
@@ -117,10 +118,15 @@ func (r *Rehearsals) Start(at *tree.Context, g controller.Arguments, who access.
 		plan.Seed = plan.Seed<<8 | uint64(b)
 	}
 	one := &injection{
-		id: hex.EncodeToString(random[:]), by: who.Chain.String(), plan: plan, until: model.TimeOf(r.links.Config.Now().Add(plan.For).Truncate(time.Second)), done: make(chan struct{}),
+		id: hex.EncodeToString(random[:]), by: who.Chain.String(), plan: plan, until: model.TimeOf(r.links.Config.Now().Add(plan.For).Truncate(time.Second)),
+		begun: make(chan struct{}), done: make(chan struct{}),
 	}
 	if err := r.begin(at.Path, one); err != nil {
 		return nil, err
+	}
+	select { // so that nothing the caller sends next gets past the faults
+	case <-one.begun:
+	case <-one.done:
 	}
 	r.publish(at.Path) // publish now, so that the state is visible before the call returns
 	return []model.Argument{
@@ -156,7 +162,9 @@ func (r *Rehearsals) run(ctx context.Context, path model.Path, one *injection) {
 	defer close(one.done)
 	link := path.Base()
 	r.links.Log.Warn("an outage is rehearsed", "link", link, "by", one.by, "plan", one.plan.String(), "until", one.until)
+	begun := sync.OnceFunc(func() { close(one.begun) })
 	err := r.lines.Line(link).Run(ctx, one.plan, func(e rehearsal.Effects) {
+		begun()
 		r.mu.Lock()
 		one.now = e.String()
 		r.mu.Unlock()
