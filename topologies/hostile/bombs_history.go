@@ -45,6 +45,11 @@ func historyBombs() []*Bomb {
 			Aims: []string{"RemovedResponse", "RemovedSeries"}, past: func(answer *linkv1.HistoryResponse) {
 				answer.Removed = &linkv1.RemovedResponse{Series: slices.Repeat([]*linkv1.RemovedSeries{{}}, 100_000)}
 			}},
+		{Name: "too many ancestors of a removed series", Sends: "more ancestors than a path can have", Asks: AskHistory,
+			Aims: []string{"RemovedAncestor"}, past: func(answer *linkv1.HistoryResponse) {
+				above := slices.Repeat([]*linkv1.RemovedAncestor{{}}, 100_000)
+				answer.Removed = &linkv1.RemovedResponse{Series: []*linkv1.RemovedSeries{{Above: above}}}
+			}},
 		{Name: "too many aggregates", Sends: "more groups and gaps than an answer may have", Asks: AskHistory,
 			Aims: []string{"AggregateResponse", "AggregateGroup", "AggregateGap"}, past: func(answer *linkv1.HistoryResponse) {
 				answer.Aggregate = &linkv1.AggregateResponse{
