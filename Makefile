@@ -108,7 +108,7 @@ test-long: devices/opcua/testdata/server/node_modules/.package-lock.json
 .PHONY: test-race test-race-nodes
 test-race: peers ## run the everyday tests under the race detector, except networks of processes
 	@tools/run-tests race
-test-race-nodes: peers ## run those under the race detector too; not part of CI
+test-race-nodes: peers ## run those under the race detector too; not part of test-long
 	@tools/run-tests race-nodes
 
 .PHONY: test-long
@@ -217,7 +217,7 @@ compat: build bin/tools/buf ## check that programs, data and nodes of each relea
 	@tools/compat $(RELEASES)
 
 .PHONY: check
-check: lint gen-check compat test ## all that must hold before a commit; CI adds test-long
+check: lint gen-check compat test ## all that must hold before a commit; CI runs the same
 
 .PHONY: lint
 lint: bin/tools/golangci-lint bin/tools/buf ## check format, vet, lint

@@ -30,7 +30,7 @@ const patiently = expect.configure({ timeout: 120_000 });
 
 /** The walk of a real switch where the real-world data is at hand, and else a made-up one. */
 function recordedSwitch() {
-  const beside = resolve(import.meta.dirname, '../../..'); // where .ci/run looks for it
+  const beside = resolve(import.meta.dirname, '../../..'); // the folder that holds this checkout
   const folders = process.env.BANYAN_REALDATA
     ? [process.env.BANYAN_REALDATA]
     : readdirSync(beside).map((name) => join(beside, name, 'data'));
