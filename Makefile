@@ -208,9 +208,10 @@ faults: ## inject each known bug and check that its test fails
 	@go test -tags=sqlite_fts5,faults ./fault
 	tools/planted-faults
 
-# Released commits that must stay compatible, the oldest first: 0.1.0 and 0.2.0.
+# Released commits that must stay compatible, the oldest first: 0.1.0, 0.2.0 and 0.3.0.
 RELEASES += cab39bd
 RELEASES += 07674a17
+RELEASES += d471d61f
 
 .PHONY: compat
 compat: build bin/tools/buf ## check that programs, data and nodes of each release still work
