@@ -305,6 +305,9 @@ func TestBatchOverLinks(t *testing.T) {
 	linkUp(berlin, north, "berlin", "/sites/berlin", "configure")
 	const below = "/regions/north/sites/berlin"
 	hq.waits(below+"/system:name", func(got string) bool { return got != "absent" })
+	hq.until("the folders that the batches use are mirrored", func() bool {
+		return hq.router.Has(model.MustPath(below+"/devices")) && hq.router.Has(model.MustPath("/regions/north/devices"))
+	})
 	done, err := hq.execute(batchOf(create(below+"/devices/f", controller.KindFolder), create(below+"/devices/f/sim", "simulator", hourly()), relabel(below+"/devices", "D")))
 	if err != nil || strings.Join(done.Via, " ") != "north berlin" || !done.Mirrored {
 		t.Fatalf("%+v, %v", done, err)
