@@ -21,7 +21,8 @@ var modules = strings.Fields(`
 	checks alerts storedprofiles fleet status notify browser
 	tasks topology cluster api system`)
 
-// Size limits in lines, without tests.
+// Size limits in lines, without tests. That of a module is a warning, since a hard limit gets
+// lines packed to fit.
 const (
 	maxServerLines = 2500
 	maxModuleLines = 4500
@@ -78,7 +79,7 @@ func TestModuleOrder(t *testing.T) {
 	}
 }
 
-// TestServerOnlyWires keeps features out of package server, and each module readable.
+// TestServerOnlyWires keeps features out of package server, and warns of large modules.
 func TestServerOnlyWires(t *testing.T) {
 	lines := map[string]int{}
 	for _, file := range readModule(t) {
@@ -90,12 +91,11 @@ func TestServerOnlyWires(t *testing.T) {
 		t.Fatal("package server was not found")
 	}
 	for dir, count := range lines {
-		limit := maxModuleLines
-		if dir == "server" {
-			limit = maxServerLines
-		}
-		if count > limit {
-			t.Errorf("%s has %d lines outside tests, the limit is %d: move a part into a package of its own", dir, count, limit)
+		switch {
+		case dir == "server" && count > maxServerLines:
+			t.Errorf("server has %d lines outside tests, the limit is %d: move a part into a module", count, maxServerLines)
+		case count > maxModuleLines:
+			fmt.Printf("WARNING %s has %d lines outside tests, more than %d: consider splitting it\n", dir, count, maxModuleLines)
 		}
 	}
 }
