@@ -83,50 +83,45 @@ chart-check: peers-long build
 install-check: package ## as root: try the packages in a fresh Debian root and under qemu
 	@tools/check-install
 
-test-long: package-check chart-check
-
 # ---- testing --------------------------------------------------------------
 
 # Real agents, servers and clients that the product is tested against. The script lists what it is
 # about to install, so it comes first among a target's prerequisites.
-.PHONY: peers peers-long
+.PHONY: peers peers-browser peers-long
 peers:
 	@tools/peers
+peers-browser:
+	@tools/peers browser
 peers-long:
 	@tools/peers long
 
-# tools/long-tests.txt says which tests are long. Between them the two targets run every test.
-.PHONY: test
-test: peers clients/typescript/node_modules/.package-lock.json ## run the everyday tests; first lists and installs the packages they need
-	@tools/run-tests short
+# tools/suites.yaml says which tests are in the gate, and which in each suite.
+TESTRUN := go run ./internal/testrun
 
-# The OPC UA server that the opcua driver is tested against.
-devices/opcua/testdata/server/node_modules/.package-lock.json: devices/opcua/testdata/server/package-lock.json
-	cd devices/opcua/testdata/server && npm ci && touch node_modules/.package-lock.json
-test-long: devices/opcua/testdata/server/node_modules/.package-lock.json
+# npm packages: the TypeScript client's tools, an OPC UA server and a Sparkplug B edge node.
+SUITE_PACKAGES := $(addsuffix /node_modules/.package-lock.json,clients/typescript devices/opcua/testdata/server topologies/mqtt/edge)
 
-.PHONY: test-race test-race-nodes
-test-race: peers ## run the everyday tests under the race detector, except networks of processes
-	@tools/run-tests race
-test-race-nodes: peers ## run those under the race detector too; not part of test-long
-	@tools/run-tests race-nodes
+.PHONY: test test-long test-due test-race
+test: peers ## run the everyday tests; first lists and installs the packages they need
+	@$(TESTRUN) tests gate $(ARGS)
 
-.PHONY: test-long
-test-long: peers-long clients/typescript/node_modules/.package-lock.json faults ## run the long tests: power cuts, kills, attacks, browsers, injected bugs, races
-	@tools/run-tests long
-	tools/run-tests race
+test-long: peers-long $(SUITE_PACKAGES) ## run all long suites, or those in SUITE, and record the results
+	@$(TESTRUN) suites $(SUITE)
 
-# The Sparkplug B edge node that the broker is tested with.
-topologies/mqtt/edge/node_modules/.package-lock.json: topologies/mqtt/edge/package-lock.json
-	cd topologies/mqtt/edge && npm ci && touch node_modules/.package-lock.json
-test-long: topologies/mqtt/edge/node_modules/.package-lock.json
+test-due: peers-long $(SUITE_PACKAGES) ## run the suites that failed, or else the two that ran longest ago
+	@$(TESTRUN) due
 
-# DATA is a folder with recordings of real devices, in snmpsim's format, below snmp and snmp-vendors.
+test-race: peers-long $(SUITE_PACKAGES) ## run the Go tests of one SUITE (race) under the race detector, unrecorded
+	@$(TESTRUN) tests $(or $(SUITE),race) -race
+
+# DATA has recordings of real devices, logs and series; see docs/testing.md.
+DATA ?= ../shared/data
+
 .PHONY: realdata
 realdata: ## read the recordings of real devices in DATA and compare
-	@[ -n "$(DATA)" ] || { echo 'realdata: say where the recordings are: make realdata DATA=folder' >&2; exit 1; }
-	BANYAN_REALDATA="$$(realpath '$(DATA)')" go test -v -count 1 -timeout 30m -run '^TestRealData(Checks)?$$' ./devices/... ./topologies/trials ./server/internal/history/archive ./server/internal/alerts/replay
-	BANYAN_SERIES="$$(realpath '$(DATA)')/series" go test -v -count 1 -run '^TestQueriesThroughALink$$' ./server
+	@[ -d '$(DATA)' ] || { echo 'SKIPPED real data: there is no folder $(DATA); name one with DATA=folder'; exit 0; }
+	data=$$(realpath '$(DATA)')
+	BANYAN_REALDATA="$$data" BANYAN_SERIES="$$data/series" $(TESTRUN) tests realdata
 
 # Each with one worker, so that it can run beside other work; tools/fuzz --table makes a table of all runs.
 .PHONY: fuzz
@@ -164,9 +159,6 @@ bench: ## measure speed against the targets; ONLY=P1,P2 chooses some, ARGS=-list
 
 CONSOLE_TOOLS := console/node_modules/.package-lock.json
 
-$(CONSOLE_TOOLS): console/package.json console/package-lock.json
-	cd console && npm ci && touch node_modules/.package-lock.json
-
 .PHONY: console
 console: $(CONSOLE_TOOLS) ## rebuild console/dist from console/src; commit the result
 	cd console && npm run --silent format && npm run --silent build
@@ -180,13 +172,15 @@ console-check: $(CONSOLE_TOOLS)
 	cd console && npm run --silent build -- --check
 
 # The OpenID Connect provider that a story signs in at.
-console/tests/provider/node_modules/.package-lock.json: console/tests/provider/package-lock.json
-	cd console/tests/provider && npm ci && touch node_modules/.package-lock.json
 console-stories: console/tests/provider/node_modules/.package-lock.json
 
 .PHONY: console-stories
 console-stories: peers-long build $(CONSOLE_TOOLS) ## run the console's stories in Chromium; ONLY=pattern chooses some
 	cd console && npx playwright test --project stories $(if $(ONLY),--grep '$(ONLY)')
+
+.PHONY: console-gate
+console-gate: peers-browser build $(CONSOLE_TOOLS)
+	cd console && npx playwright test --project stories --grep @gate
 
 .PHONY: console-bench
 console-bench: peers-long build $(CONSOLE_TOOLS)
@@ -198,14 +192,12 @@ screenshots: peers-long console ## capture every view of the console into bin/sc
 	cd console && npx playwright test --project screenshots
 
 lint: console-lint
-gen-check: console-check
-test-long: console-stories
 
 # ---- checking -------------------------------------------------------------
 
 .PHONY: faults
 faults: ## inject each known bug and check that its test fails
-	@go test -tags=sqlite_fts5,faults ./fault
+	@go test -count 1 -tags=sqlite_fts5,faults ./fault
 	tools/planted-faults
 
 # Released commits that must stay compatible, the oldest first: 0.1.0, 0.2.0 and 0.3.0.
@@ -213,54 +205,64 @@ RELEASES += cab39bd
 RELEASES += 07674a17
 RELEASES += d471d61f
 
-.PHONY: compat
-compat: build bin/tools/buf ## check that programs, data and nodes of each release still work
+.PHONY: compat compat-all
+compat: build bin/tools/buf ## check that programs, data and nodes of the newest release still work
+	@tools/compat --newest $(RELEASES)
+
+compat-all: build bin/tools/buf
 	@tools/compat $(RELEASES)
 
 .PHONY: check
-check: lint gen-check compat test ## all that must hold before a commit; CI runs the same
+check: ## run the gate: all that must hold before a change reaches main
+	@.ci/run
 
-.PHONY: lint
-lint: bin/tools/golangci-lint bin/tools/buf ## check format, vet, lint
+# Separate targets, so that `make --keep-going lint` reports the findings of all.
+.PHONY: lint lint-format lint-vet lint-go lint-proto
+lint: lint-format lint-vet lint-go lint-proto ## check format, vet, lint
+
+lint-format:
 	@unformatted=$$(gofmt -l .)
 	[ -z "$$unformatted" ] || { echo "not formatted (run 'make fmt'): $$unformatted" >&2; exit 1; }
-	echo 'go vet, golangci-lint, buf lint'
+
+lint-vet:
 	go vet ./...
 	go vet -tags=sqlite_fts5,faults ./...
-	bin/tools/golangci-lint run
-	if [ -n "$$(find proto -name '*.proto' -print -quit 2>/dev/null)" ]; then bin/tools/buf lint; fi
 
-.PHONY: gen-check
-gen-check: $(GENERATORS) ## fail if something generated is stale
+lint-go: bin/tools/golangci-lint
+	bin/tools/golangci-lint run
+
+lint-proto: bin/tools/buf
+	bin/tools/buf lint
+
+.PHONY: gen-check code-check
+gen-check: code-check console-check ## fail if something generated is stale
+
+code-check: $(GENERATORS)
 	tools/generate --check
 
 # ---- tools ----------------------------------------------------------------
 
 # Each tool has a module of its own under tools/, so that its dependencies and
-# ours do not choose each other's versions. `touch` because the Go tool leaves
-# a program alone that is already right, and make would ask again each time.
-INSTALL_TOOL = GOFLAGS= GOBIN='$(CURDIR)/bin/tools' go -C tools/$(1) install tool && touch $@
-
+# ours do not choose each other's versions.
 .PHONY: tools
 tools: bin/tools/golangci-lint bin/tools/buf bin/tools/protoc-gen-go bin/tools/oapi-codegen bin/tools/benchstat ## build the pinned tools into bin/tools
 
 bin/tools/golangci-lint: tools/golangci/go.mod tools/golangci/go.sum
-	$(call INSTALL_TOOL,golangci)
+	@tools/build-tool golangci
 
 bin/tools/buf: tools/buf/go.mod tools/buf/go.sum
-	$(call INSTALL_TOOL,buf)
+	@tools/build-tool buf
 
 # One module and one rule for the three plugins, which are installed together.
 bin/tools/protoc-gen-go: tools/protoc/go.mod tools/protoc/go.sum
-	$(call INSTALL_TOOL,protoc)
+	@tools/build-tool protoc
 
 bin/tools/benchstat: tools/benchstat/go.mod tools/benchstat/go.sum
-	$(call INSTALL_TOOL,benchstat)
+	@tools/build-tool benchstat
 
 bin/tools/oapi-codegen: tools/oapi/go.mod tools/oapi/go.sum
-	$(call INSTALL_TOOL,oapi)
+	@tools/build-tool oapi
 
-# The TypeScript client's tools, at the versions in its lock file. No script of a
-# package is run. npm writes the file last.
-clients/typescript/node_modules/.package-lock.json: clients/typescript/package.json clients/typescript/package-lock.json
-	cd clients/typescript && npm ci && touch node_modules/.package-lock.json
+# npm packages, at the versions in their lock file. npm writes the target last.
+%/node_modules/.package-lock.json: %/package.json %/package-lock.json
+	cd $* && npm ci && touch node_modules/.package-lock.json

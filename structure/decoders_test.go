@@ -31,6 +31,8 @@ var unfuzzed = map[string]string{
 	"devices/devicetest.suite.read":           "reads test cases that lie beside it",
 	"failover/failovertest.ParseConfirmation": "reads the ledger of a test",
 	"fault.readOffset":                        "is there only where faults can be planted",
+	"internal/testplan.Pattern.UnmarshalText": "reads this repository's own list of suites",
+	"internal/testrun.report.read":            "reads the output of go test",
 	"profiles.Registry.read":                  "reads a file for Parse, which is fuzzed",
 	"profiles.readFile":                       "reads a file for Parse, which is fuzzed",
 	"topologies/bench.readProfile":            "reads what the program itself has measured",

@@ -40,6 +40,12 @@ var folders = []folder{
 
 	{name: "internal/porttest", layer: 1, shared: true,
 		above: "the tests of fault open no port"},
+	{name: "internal/seedtest", layer: 1, shared: true,
+		above: "the tests of fault are not randomized"},
+	{name: "internal/waittest", layer: 1, shared: true,
+		above: "the tests of fault wait for nothing"},
+	{name: "internal/testplan", layer: 1, shared: true,
+		above: "injecting a bug does not depend on which tests run"},
 	{name: "internal/units", layer: 1, shared: true,
 		above: "injecting a bug converts no values"},
 	{name: "internal/backoff", layer: 1, shared: true,
@@ -159,8 +165,8 @@ var folders = []folder{
 
 // outside lists top-level folders that are no part of the product.
 var outside = map[string]string{
-	"internal/testreport": "summarizes test runs",
-	"structure":           "looks at the source of the others",
+	"internal/testrun": "runs the gate's tests and the suites",
+	"structure":        "looks at the source of the others",
 }
 
 // folderOf finds the folder that a package's folder lies in.
@@ -247,7 +253,9 @@ func TestLayers(t *testing.T) {
 				continue
 			}
 			if outside[file.dir] != "" {
-				t.Errorf("%s imports %s: %s reads the source and uses none of it", file.path, imported, file.dir)
+				if to != "internal/testplan" {
+					t.Errorf("%s imports %s: %s uses no part of the product", file.path, imported, file.dir)
+				}
 				continue
 			}
 			if reason := forbidden(edge{file.dir, to, file.test, generated[to]}); reason != "" {

@@ -26,24 +26,43 @@ func TestDocs(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, page := range pages {
-		source, err := os.ReadFile(page)
-		if err != nil {
-			t.Fatal(err)
+		if page != gettingStarted {
+			runPage(t, page)
 		}
-		steps := stepsOf(string(source))
-		if len(steps) == 0 {
-			continue
-		}
-		t.Run(strings.TrimSuffix(filepath.Base(page), ".md"), func(t *testing.T) {
-			t.Parallel()
-			sh := startShell(t)
-			for _, s := range steps {
-				if !sh.do(t, s) {
-					t.Fatalf("%s:%d: the page does not go on from here", page, s.line)
-				}
-			}
-		})
 	}
+}
+
+const gettingStarted = "../../docs/getting-started.md"
+
+// TestGettingStarted runs the one page that is part of the gate.
+func TestGettingStarted(t *testing.T) {
+	t.Parallel()
+	if !runPage(t, gettingStarted) {
+		t.Error("the page has no examples")
+	}
+}
+
+// runPage starts a parallel subtest for a page's examples, and reports whether it has any.
+func runPage(t *testing.T, page string) bool {
+	source, err := os.ReadFile(page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	steps := stepsOf(string(source))
+	if len(steps) == 0 {
+		return false
+	}
+
+	t.Run(strings.TrimSuffix(filepath.Base(page), ".md"), func(t *testing.T) {
+		t.Parallel()
+		sh := startShell(t)
+		for _, s := range steps {
+			if !sh.do(t, s) {
+				t.Fatalf("%s:%d: the page does not go on from here", page, s.line)
+			}
+		}
+	})
+	return true
 }
 
 // step is a command of a page, or a file.

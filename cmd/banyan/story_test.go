@@ -37,14 +37,15 @@ func TestMain(m *testing.M) {
 	}})
 }
 
+var storyCommands = map[string]func(*testscript.TestScript, bool, []string){
+	"code": expectCode, "until": untilDone, "mode": expectMode, "keep": keepOutput, "within": within, "terminate": terminate, "agree": agree,
+}
+
 // TestStories tells what people do, in processes of their own: those in testdata/fake with a node that misbehaves on purpose, those in
 // testdata/real with real ones.
 func TestStories(t *testing.T) {
-	commands := map[string]func(*testscript.TestScript, bool, []string){
-		"code": expectCode, "until": untilDone, "mode": expectMode, "keep": keepOutput, "within": within, "terminate": terminate, "agree": agree,
-	}
 	t.Run("fake", func(t *testing.T) {
-		testscript.Run(t, testscript.Params{Dir: "testdata/fake", Cmds: commands, Setup: func(e *testscript.Env) error {
+		testscript.Run(t, testscript.Params{Dir: "testdata/fake", Cmds: storyCommands, Setup: func(e *testscript.Env) error {
 			f := startFake(e.T().(testing.TB))
 			e.Setenv("API", f.server.URL)
 			return errors.Join(
@@ -54,18 +55,26 @@ func TestStories(t *testing.T) {
 			)
 		}})
 	})
-	t.Run("real", func(t *testing.T) {
-		testscript.Run(t, testscript.Params{Dir: "testdata/real", Cmds: commands, Setup: func(e *testscript.Env) error {
-			for _, name := range []string{"API_A", "LINKS_A", "API_B", "LINKS_B"} {
-				e.Setenv(name, porttest.Reserve(e.T().(testing.TB)))
-			}
-			e.Defer(func() { // a story that failed in the middle leaves a network that outlives its commands
-				down := exec.Command("banyan", "topology", "down", "--dir", filepath.Join(e.WorkDir, "D"))
-				_ = down.Run() // mostly there is none
-			})
-			return surroundings(e)
-		}})
-	})
+	t.Run("real", func(t *testing.T) { runRealStories(t, "testdata/real") })
+}
+
+// TestCoreStories runs the stories that are part of the gate: rights, and a backup with its restore.
+func TestCoreStories(t *testing.T) {
+	t.Parallel()
+	runRealStories(t, "testdata/core")
+}
+
+func runRealStories(t *testing.T, dir string) {
+	testscript.Run(t, testscript.Params{Dir: dir, Cmds: storyCommands, Setup: func(e *testscript.Env) error {
+		for _, name := range []string{"API_A", "LINKS_A", "API_B", "LINKS_B"} {
+			e.Setenv(name, porttest.Reserve(e.T().(testing.TB)))
+		}
+		e.Defer(func() { // a story that failed in the middle leaves a network that outlives its commands
+			down := exec.Command("banyan", "topology", "down", "--dir", filepath.Join(e.WorkDir, "D"))
+			_ = down.Run() // mostly there is none
+		})
+		return surroundings(e)
+	}})
 }
 
 // strangersCA is the root of a node that is none of the test's.

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { BERLIN, button, expect, fill, go, submit, test } from './fixtures';
 
-test('add a probe and watch it arrive', async ({ net, visit }) => {
+test('add a probe and watch it arrive', { tag: '@gate' }, async ({ net, visit }) => {
   const page = await visit('network');
   await button(page, 'Add a probe').click();
   await fill(page, { Name: 'bremen' });

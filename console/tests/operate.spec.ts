@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { atOwner, BERLIN, button, expect, go, overheat, submit, test } from './fixtures';
 
-test('the alert workflow works by keyboard alone', async ({ net, visit }) => {
+test('the alert workflow works by keyboard alone', { tag: '@gate' }, async ({ net, visit }) => {
   const page = await visit('alerts', 'alice');
   await overheat(net, page, 'kiln', 'Kiln');
   await go(page, 'situation');
@@ -50,7 +50,7 @@ test('a link is cut while watching, and an acknowledgement waits for the owner',
   await expect(flow).not.toContainText('Stale');
 });
 
-test('a node that stops answering is unmistakable, and the page heals', async ({ net, visit }) => {
+test('a node that stops answering is unmistakable, and the page heals', { tag: '@gate' }, async ({ net, visit }) => {
   const page = await visit('tree?path=/system');
   await expect(page.getByRole('rowheader', { name: 'Uptime' })).toBeVisible();
   const banner = page.getByText('Connection to hq lost');

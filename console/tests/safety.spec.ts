@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { BERLIN, expect, go, overheat, test } from './fixtures';
 
-test('markup from a provider stays text', async ({ net, visit }) => {
+test('markup from a provider stays text', { tag: '@gate' }, async ({ net, visit }) => {
   const markup = '<img src=x onerror=alert(1)><b id=injected>';
   const page = await visit('alerts');
   const row = await overheat(net, page, 'marked', markup);

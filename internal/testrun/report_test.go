@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -18,21 +19,24 @@ func TestSummarize(t *testing.T) {
 		"failed test": {`{"Action":"output","Package":"b","Test":"TestBad","Output":"got 1\n"}
 {"Action":"fail","Package":"b","Test":"TestBad"}`, "got 1\n", "b TestBad"},
 		"timeout": {`{"Action":"output","Package":"b","Test":"TestHangs","Output":"panic: test timed out\n"}
-{"Action":"fail","Package":"b"}`, "panic: test timed out\n", "  b"},
+{"Action":"fail","Package":"b"}`, "panic: test timed out\n", "b"},
 		"failed build": {`{"Action":"build-output","Output":"undefined: x\n"}
-{"Action":"fail","Package":"b"}`, "undefined: x\n", "  b"},
-		"plain text": {"go: no such flag", "go: no such flag\n", ""},
+{"Action":"fail","Package":"b"}`, "undefined: x\n", "b"},
+		"plain text": {"go: no such flag\n", "go: no such flag\n", ""},
+		"warning":    {`{"Action":"output","Package":"b","Test":"TestSize","Output":"WARNING too long\n"}`, "WARNING too long\n", ""},
 	} {
-		var out, times strings.Builder
-		err := summarize(strings.NewReader(passing+test.events), &out, &times)
-		if (err != nil) != (test.failed != "") || err != nil && !strings.HasSuffix(err.Error(), test.failed) {
-			t.Errorf("%s: error %v, want %q", name, err, test.failed)
+		var out strings.Builder
+		r := newReport(&out)
+		r.read(strings.NewReader(passing + test.events))
+		times := string(r.times())
+		if fmt.Sprint(r.failures) != "["+test.failed+"]" {
+			t.Errorf("%s: failures %v, want %q", name, r.failures, test.failed)
 		}
 		if !strings.Contains(out.String(), test.shown) || strings.Contains(out.String(), "chatter") {
 			t.Errorf("%s: the report is\n%s", name, &out)
 		}
-		if !strings.HasPrefix(times.String(), "9.00\tpass\ta\tTestSlow\n0.10\tpass\ta\tTestQuick\n") {
-			t.Errorf("%s: the times are\n%s", name, &times)
+		if !strings.HasPrefix(times, "9.00\tpass\ta\tTestSlow\n0.10\tpass\ta\tTestQuick\n") {
+			t.Errorf("%s: the times are\n%s", name, times)
 		}
 	}
 }

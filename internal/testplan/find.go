@@ -1,0 +1,67 @@
+package testplan
+
+import (
+	"go/build"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// Test is a top-level test, fuzz function or example.
+type Test struct {
+	Dir    string // the package's folder, from the root of the repository
+	Name   string
+	Tagged bool // an ordinary build leaves its file out
+}
+
+var declaration = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Example)[^\s(]*)\(`)
+
+// Find lists the tests of the module at root. It reads the source, because `go test -list` would
+// link every test binary and miss the files behind build tags.
+func Find(root string) ([]Test, error) {
+	var tests []Test
+	err := fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && name != "." && outsideModule(root, name):
+			return fs.SkipDir
+		case !strings.HasSuffix(name, "_test.go"):
+			return nil
+		}
+
+		found, err := testsIn(root, name)
+		tests = append(tests, found...)
+		return err
+	})
+	return tests, err
+}
+
+func outsideModule(root, dir string) bool {
+	base := path.Base(dir)
+	ignored := base == "testdata" || base == "node_modules" || base[0] == '.' || base[0] == '_'
+	_, err := os.Stat(filepath.Join(root, dir, "go.mod"))
+	return ignored || dir == "bin" || err == nil
+}
+
+func testsIn(root, file string) ([]Test, error) {
+	source, err := os.ReadFile(filepath.Join(root, file))
+	if err != nil {
+		return nil, err
+	}
+	built, err := build.Default.MatchFile(filepath.Split(filepath.Join(root, file)))
+	if err != nil {
+		return nil, err
+	}
+
+	var tests []Test
+	for _, match := range declaration.FindAllSubmatch(source, -1) {
+		if name := string(match[1]); name != "TestMain" {
+			tests = append(tests, Test{Dir: path.Dir(file), Name: name, Tagged: !built})
+		}
+	}
+	return tests, nil
+}

@@ -1,0 +1,83 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"banyan/internal/testplan"
+)
+
+const (
+	// recordsFolder has a file for each suite, so that runs of different suites merge cleanly.
+	recordsFolder = "tools/records"
+
+	// oldestDue is how many suites are due when none has failed.
+	oldestDue = 2
+)
+
+type result string
+
+const (
+	passed  result = "passed"
+	failed  result = "failed"
+	skipped result = "skipped" // nothing failed, but some or all of the suite did not run
+)
+
+// record is the last run of a suite. A suite that never ran has only its name.
+type record struct {
+	suite   string
+	Commit  string    `json:"commit"`
+	Result  result    `json:"result"`
+	Started time.Time `json:"started"`
+	Seconds int       `json:"seconds"`
+	Seed    string    `json:"seed"`
+	Notes   []string  `json:"notes,omitempty"`
+}
+
+func (r record) file() string { return filepath.Join(recordsFolder, r.suite+".json") }
+
+func (r record) write() error {
+	text, err := json.MarshalIndent(r, "", "  ")
+	if err != nil {
+		return err
+	}
+	return errors.Join(os.MkdirAll(recordsFolder, 0o750), os.WriteFile(r.file(), append(text, '\n'), 0o644))
+}
+
+func readRecords(plan testplan.Plan) ([]record, error) {
+	var records []record
+	for _, suite := range plan.Suites {
+		r := record{suite: suite.Name}
+		text, err := os.ReadFile(r.file())
+		if err == nil {
+			err = json.Unmarshal(text, &r)
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, fmt.Errorf("reading %s: %w", r.file(), err)
+		}
+		records = append(records, r)
+	}
+	return records, nil
+}
+
+// due names the suites that failed, or else those that ran longest ago.
+func due(records []record) []string {
+	oldestFirst := func(a, b record) int { return a.Started.Compare(b.Started) }
+	var all, red []string
+	for _, r := range slices.SortedStableFunc(slices.Values(records), oldestFirst) {
+		all = append(all, r.suite)
+		if r.Result == failed {
+			red = append(red, r.suite)
+		}
+	}
+	if len(red) > 0 {
+		return red
+	}
+	return all[:min(oldestDue, len(all))]
+}

@@ -1,0 +1,56 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"banyan/internal/testplan"
+)
+
+func TestSuitesAreRecorded(t *testing.T) {
+	enter(t, map[string]string{testplan.File: `
+suites:
+  - {name: red, command: "echo SKIPPED part; false"}
+  - {name: green, command: 'test -n "$BANYAN_SEED" -a -z "$PACKAGES"'}
+  - {name: unlucky, command: echo FLAKY a Test0}
+  - {name: no-data, command: "echo SKIPPED data: no folder"}
+`})
+	t.Setenv("PACKAGES", "a")
+	if err := run([]string{"suites", "gren"}, io.Discard); !strings.Contains(fmt.Sprint(err), "red, green") {
+		t.Errorf("a misspelt suite: %v", err)
+	}
+	if err := run([]string{"suites"}, io.Discard); !strings.Contains(fmt.Sprint(err), "FAILED suite red") {
+		t.Errorf("a failed suite: %v", err)
+	}
+
+	plan, _ := testplan.Load(".")
+	records, err := readRecords(plan)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range []string{"failed [SKIPPED part]", "passed []", "passed [FLAKY a Test0]", "skipped [SKIPPED data]"} {
+		if got := fmt.Sprintf("%s %s", records[i].Result, records[i].Notes); got != want {
+			t.Errorf("%s: got %s, want %s", records[i].suite, got, want)
+		}
+	}
+
+	var out strings.Builder
+	if err := run([]string{"due"}, &out); err == nil || strings.Count(out.String(), "==== suite") != 1 {
+		t.Errorf("only the failed suite is due: %v\n%s", err, &out)
+	}
+}
+
+func TestOldestSuitesAreDue(t *testing.T) {
+	records := []record{
+		{suite: "recent", Result: passed, Started: time.Unix(3, 0)},
+		{suite: "old", Result: passed, Started: time.Unix(1, 0)},
+		{suite: "skipped", Result: skipped, Started: time.Unix(2, 0)},
+		{suite: "new"},
+	}
+	if got := fmt.Sprint(due(records)); got != "[new old]" {
+		t.Errorf("due are %s", got)
+	}
+}

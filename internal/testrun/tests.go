@@ -1,0 +1,161 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strconv"
+
+	"golang.org/x/sync/errgroup"
+
+	"banyan/internal/testplan"
+)
+
+const (
+	// maxFlaky is how many failed tests get a second run. More than that are not bad luck.
+	maxFlaky = 3
+
+	// gateSeed is the seed of randomized tests unless BANYAN_SEED is set, as it is in a suite.
+	gateSeed = "1"
+
+	timesFolder = "bin/test-times"
+	racesFolder = "bin/races"
+)
+
+// goTest runs `go test` with the flags and the environment of one set of tests.
+type goTest struct {
+	flags, env []string
+	out        io.Writer
+}
+
+// runTests runs the Go tests of the gate or of a suite.
+func runTests(plan testplan.Plan, name string, flags []string, out io.Writer) error {
+	// The gate's tests wait part of the time, so more of them run at once than there are CPUs.
+	suite := testplan.Suite{Name: testplan.Gate, Parallel: runtime.NumCPU() + 1}
+	if name != testplan.Gate {
+		var err error
+		if suite, err = plan.Suite(name); err != nil {
+			return err
+		}
+	}
+	phases, err := selectTests(plan, suite, os.Getenv("PACKAGES"))
+	if err != nil {
+		return err
+	}
+
+	races, err := filepath.Abs(filepath.Join(racesFolder, name))
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(os.RemoveAll(races), os.MkdirAll(races, 0o750), os.MkdirAll(timesFolder, 0o750)); err != nil {
+		return err
+	}
+
+	g, first := newGoTest(suite, flags, races, out), newReport(out)
+	return errors.Join(
+		g.runPhases(first, phases),
+		os.WriteFile(filepath.Join(timesFolder, name+".tsv"), first.times(), 0o600),
+		g.retry(first.failures),
+		checkRaces(races, out),
+	)
+}
+
+func newGoTest(suite testplan.Suite, flags []string, races string, out io.Writer) goTest {
+	// The timeout applies to each package. `make lint` runs go vet.
+	common := []string{"-json", "-timeout=30m", "-vet=off", "-race=" + strconv.FormatBool(suite.Race)}
+	if suite.Parallel > 0 {
+		common = append(common, "-p", strconv.Itoa(suite.Parallel), "-parallel", strconv.Itoa(suite.Parallel))
+	}
+	if suite.Name != testplan.Gate {
+		common = append(common, "-count=1")
+	}
+
+	// Race reports go to files, so that a race in a node that a test has started is noticed too.
+	env := append(os.Environ(),
+		fmt.Sprintf("GORACE=log_path=%q atexit_sleep_ms=0", filepath.Join(races, "report")),
+		"BANYAN_SEED="+cmp.Or(os.Getenv("BANYAN_SEED"), gateSeed))
+	return goTest{flags: append(common, flags...), env: env, out: out}
+}
+
+func (g goTest) runPhases(r *report, phases []phase) (err error) {
+	for _, commands := range phases {
+		var group errgroup.Group
+		group.SetLimit(runtime.NumCPU())
+		for _, args := range commands {
+			group.Go(func() error { return g.run(r, args...) })
+		}
+		err = errors.Join(err, group.Wait())
+	}
+	return err
+}
+
+// run adds one command's results to a report. It returns an error only for a failure that the
+// report does not have.
+func (g goTest) run(r *report, args ...string) error {
+	command := exec.Command("go", slices.Concat([]string{"test"}, g.flags, args)...)
+	command.Env = g.env
+	output, err := command.StdoutPipe()
+	if err != nil {
+		return err
+	}
+	command.Stderr = command.Stdout
+	if err := command.Start(); err != nil {
+		return err
+	}
+
+	reported := r.read(output)
+	err = command.Wait()
+	if err == nil || (reported && command.ProcessState.Exited()) {
+		return nil
+	}
+	return fmt.Errorf("FAILED go test: %w", err)
+}
+
+// retry runs each failed test once more, alone and with the same seed. It prints those that then
+// pass as flaky, and returns an error that names the others.
+func (g goTest) retry(failures []failure) error {
+	var errs []error
+	for _, f := range failures {
+		switch {
+		case f.final():
+			errs = append(errs, fmt.Errorf("FAILED %s: a crash, a race or a build error gets no second run", f))
+		case len(failures) > maxFlaky:
+			errs = append(errs, fmt.Errorf("FAILED %s: one of more than %d failures", f, maxFlaky))
+		case g.passesAlone(f):
+			fmt.Fprintf(g.out, "FLAKY %s\nIt passed alone. Its first run printed:\n%s", f, f.output)
+		default:
+			errs = append(errs, fmt.Errorf("FAILED %s: twice", f))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (g goTest) passesAlone(f failure) bool {
+	fmt.Fprintf(g.out, "\nRunning %s once more, alone.\n", f)
+	second := newReport(g.out)
+	err := g.run(second, "-count=1", "-run=^"+f.test+"$", f.pkg)
+	return err == nil && len(second.failures) == 0 && second.passed(f.test)
+}
+
+// checkRaces prints the race detector's reports, and fails if there are any.
+func checkRaces(folder string, out io.Writer) error {
+	reports, err := os.ReadDir(folder)
+	if err != nil || len(reports) == 0 {
+		return err
+	}
+
+	for _, entry := range reports {
+		text, err := os.ReadFile(filepath.Join(folder, entry.Name()))
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(out, "%s", text)
+	}
+	return fmt.Errorf("FAILED the race detector: its reports are above, and in %s", folder)
+}

@@ -1,0 +1,88 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"banyan/internal/testplan"
+)
+
+// enter makes a module with these files the working directory.
+func enter(t *testing.T, files map[string]string) {
+	module := fstest.MapFS{"go.mod": {Data: []byte("module sample\ngo 1.26\n")}}
+	for name, text := range files {
+		module[name] = &fstest.MapFile{Data: []byte(text)}
+	}
+	t.Chdir(t.TempDir())
+	if err := os.CopyFS(".", module); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PACKAGES", "")
+	t.Setenv("BANYAN_SEED", "")
+}
+
+// source returns a package with the tests Test0, Test1 and so on. In their bodies, first(t) is true
+// only in a test's first run.
+func source(bodies ...string) string {
+	text := `package a
+import ("os"; "testing")
+func first(t *testing.T) bool { return os.Mkdir(t.Name(), 0o700) == nil }
+`
+	for i, body := range bodies {
+		text += fmt.Sprintf("func Test%d(t *testing.T) { %s }\n", i, body)
+	}
+	return text
+}
+
+func TestGateVerdicts(t *testing.T) {
+	const once = `if first(t) { t.Run("part", func(t *testing.T) { t.Error("unlucky") }) }`
+	for name, c := range map[string]struct{ source, shown, failure string }{
+		"passes":         {source(`if os.Getenv("BANYAN_SEED") != "1" { t.Fail() }`), "ok  \tsample/a", ""},
+		"skips":          {source(`t.Skip()`), "SKIPPED sample/a Test0", ""},
+		"fails once":     {source(once), "FLAKY sample/a Test0\nIt passed alone. Its first run printed:\n    a_test.go:4: unlucky", ""},
+		"three fail":     {source(once, once, once), "FLAKY sample/a Test2", ""},
+		"four fail":      {source(once, once, once, once), "unlucky", "Test3: one of more than 3"},
+		"always fails":   {source(`t.Error("wrong")`), "wrong", "Test0: twice"},
+		"fails or skips": {source(`if first(t) { t.Fatal("wrong") }; t.Skip()`), "wrong", "Test0: twice"},
+		"panics once":    {source(`if first(t) { panic("boom") }`), "boom", "no second run"},
+		"node panics":    {source(`if first(t) { t.Error("its log:\npanic: boom") }`), "boom", "no second run"},
+		"exits early":    {source(once, `os.Exit(1)`), "unlucky", "FAILED sample/a: "},
+		"does not build": {source(`missing()`), "undefined: missing", "FAILED sample/a: "},
+		"node races":     {source(`os.WriteFile("../bin/races/gate/report.7", []byte("two writes"), 0o600)`), "two writes", "race detector"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			enter(t, map[string]string{testplan.File: "suites: []", "a/a_test.go": c.source})
+
+			var out strings.Builder
+			err := run([]string{"tests", "gate", "-count=1"}, &out)
+			if (err != nil) != (c.failure != "") || !strings.Contains(fmt.Sprint(err), c.failure) {
+				t.Errorf("got the error %v, want %q", err, c.failure)
+			}
+			if !strings.Contains(out.String(), c.shown) {
+				t.Errorf("the output lacks %q:\n%s", c.shown, &out)
+			}
+		})
+	}
+}
+
+func TestEachTestRunsWhereItBelongs(t *testing.T) {
+	enter(t, map[string]string{
+		testplan.File: "suites: [{name: long, tests: [a Test1]}]",
+		"a/a_test.go": source("", ""),
+		"b/b_test.go": source("", ""),
+	})
+	for set, want := range map[string][]string{"gate": {"a Test0", "b Test0", "b Test1"}, "long": {"a Test1"}} {
+		var out strings.Builder
+		if err := run([]string{"tests", set}, &out); err != nil {
+			t.Fatal(err)
+		}
+		for _, text := range append(want, fmt.Sprintf("of %d tests", len(want))) {
+			if !strings.Contains(out.String(), text) {
+				t.Errorf("the output of %s lacks %q:\n%s", set, text, &out)
+			}
+		}
+	}
+}

@@ -1,0 +1,40 @@
+package structure
+
+import (
+	"regexp"
+	"testing"
+
+	"banyan/internal/testplan"
+)
+
+// TestEveryTestRuns fails for a test that is neither in the gate, nor in a suite, nor exempt.
+func TestEveryTestRuns(t *testing.T) {
+	plan, err := testplan.Load(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	tests, err := testplan.Find(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	owners := map[string]string{}
+	for _, test := range tests {
+		owners[test.Dir+"."+test.Name] = plan.Owner(test)
+	}
+
+	// The parser's list is independent of the runner's, so a test that the runner misses counts too.
+	testName := regexp.MustCompile(`^(Test|Fuzz|Example)`)
+	for _, file := range readModule(t) {
+		for _, name := range file.functions {
+			isTest := file.test && testName.MatchString(name) && name != "TestMain"
+			if isTest && owners[file.dir+"."+name] == "" {
+				t.Errorf("%s: nothing runs %s; add it to a suite in %s", file.path, name, testplan.File)
+			}
+		}
+	}
+
+	for _, pattern := range plan.Unused(tests) {
+		t.Errorf("%s: %q matches no test", testplan.File, pattern)
+	}
+}

@@ -1,0 +1,132 @@
+# Which tests run in the gate (`make test`) and which in each suite (`make test-long SUITE=name`).
+#
+# A pattern is "FOLDER NAME": two regular expressions, for a package and a top-level test. A test
+# belongs to the first list that matches it: exempt, gate, then the suites in order. Any other test
+# is in the gate, unless it needs a build tag or its name begins with TestHeavy, TestBrowser,
+# TestSoak or TestRealData. structure.TestEveryTestRuns fails until such a test is listed.
+#
+# A suite has a name and any of:
+#   tests     the Go tests that belong to it
+#   repeats   tests that belong elsewhere and run here too, less those in except
+#   race      true runs its Go tests under the race detector
+#   parallel  how many tests of a package run at once; by default, one for each CPU
+#   command   what to run instead of `go run ./internal/testrun tests NAME`
+
+exempt:
+  - .* TestSoak.* # make soak
+  - failover TestEventProcess|TestKilledProcess # helper processes of other tests
+  - server/internal/history/archive TestGrowthOfASite # a helper process of make bench
+
+gate:
+  # One short trial through real processes for each of the main promises.
+  - topologies/trials TestTreeOutlivesTheTierBetween # links
+  - topologies/trials TestNotificationsSurviveAKill # paging
+  - topologies TestHeavyClusterKeepsTOTP # a killed leader
+  - cmd/banyan TestCoreStories # rights and a restore
+  - cmd/banyan TestGettingStarted
+  # Rules, in a package that otherwise belongs to the suites.
+  - topologies Fuzz.*|TestWire.*|TestBroken|TestMerge|TestClip|TestThreeTier|TestDrawnPortsDoNotRepeat
+  - topologies TestSmallWindowShowsDevices|TestOutageKeepsItsBeginningOverARestart
+
+suites:
+  - name: compat
+    command: make compat-all
+    parallel: 4
+    tests:
+      - topologies/compat .*
+
+  - name: realdata
+    command: make realdata
+    tests:
+      - .* TestRealData.*
+    repeats:
+      - server TestQueriesThroughALink
+
+  - name: faults
+    command: make faults
+    tests:
+      - fault TestEverythingIsHeard|TestChosenFaultIsTheOnlyOne|TestMisspeltFaultStopsTheProgram
+      - fault TestClockIsOffByWhatItsFileSays
+
+  - name: packages
+    command: make --keep-going package-check chart-check
+
+  - name: console
+    command: make console-stories
+
+  - name: cluster
+    tests:
+      - topologies TestHeavyCluster.*|TestHeavySingleNode.*|TestHeavy.*(Failovers?|KilledLeaders)
+      - failover TestDamagedMemberIsRebuilt|TestRevertedMemberDoesNotSplitTheData
+      - cmd/banyan TestHeavyBootstrapCluster
+
+  - name: storage
+    tests:
+      - .* TestPowerCuts.*|TestKillLoop.*
+      - failover TestEachFailingStep
+      - store TestHeavy.*
+      - cmd/banyan TestApplySurvivesKills|TestConfirmedOutlivesAPowerCut
+      - topologies TestHeavy(Queue|PostgresSink)SurvivesKills
+      - topologies/trials Test.*(Backup|Disk).*|TestKilledAtEachStep|TestConfirmedSetOutlivesItsOwner
+      - topologies/trials TestFindingsSurviveKills|TestHeavyAcknowledgedReadingsSurviveKills
+
+  - name: attacks
+    tests:
+      - topologies/hostile TestHostilePeers
+      - topologies/siege .*
+      - topologies/soak TestShortSoak|TestLeaksAreFound|TestPlantedFaultIsFound
+      - topologies/trials TestGuessedPasswords|TestNothingHiddenArrives|TestFloodIsAccountedFor
+
+  - name: cli
+    parallel: 3
+    tests:
+      - cmd/banyan TestDocs|TestStories|TestHeavy.*
+      - cmd/banyan TestSetup|TestBootstrapResumesAndLinks
+      - cmd/banyan TestApplyThatFailsChangesNothing|TestExportedAndAppliedNodesAreEqual
+      - topologies TestDemo.*|TestEverythingArrives|TestHeavyIoTCloud
+
+  # Package topologies has many kinds of tests, most of them about alerts and checks.
+  - name: alerts
+    parallel: 3
+    tests:
+      - topologies .*
+      - topologies/trials TestAlert.*|TestHeavy.*|TestRingWithASpur
+
+  - name: links
+    tests:
+      - topologies/trials .*
+      - peering/graphs TestGraphs
+      - peering TestSimulation
+
+  - name: server
+    tests:
+      - server(/.*)? TestHeavy.*
+      - server TestPreviewIsWhatThePeerSees|TestGatewayIsReplaced|TestTypeScriptClient|TestDocumentIsValid
+      - topologies/mqtt .*
+
+  # The drivers' trials against heavy servers run only here.
+  - name: race
+    race: true
+    tests:
+      - devices/.* TestHeavy.*
+    repeats:
+      - .* .*
+    except:
+      - server(/.*)? .* # in race-server
+      - topologies(/(bench|compat|hostile|mqtt|siege|soak|trials))? .* # networks of processes
+      # Too slow under the detector, for code that other tests reach.
+      - .* TestHeavy.*|TestRealData.*|TestPowerCuts.*
+      - failover TestDamagedMemberIsRebuilt|TestRevertedMemberDoesNotSplitTheData|TestEachFailingStep|TestKillLoop
+      - cmd/banyan TestApplySurvivesKills|TestConfirmedOutlivesAPowerCut
+      - cmd/banyan TestDocs|TestGettingStarted|Test(Core)?Stories
+      # They measure memory, CPU time or response times, which the detector distorts.
+      - &measuring .* TestBombsAreNotUnpacked|TestHiddenTakesAsLong|TestMemoryOfMirrorsIsGivenBack|TestSlowRuleIsStopped
+
+  - name: race-server
+    race: true
+    repeats:
+      - server(/.*)? .*
+    except:
+      - .* TestHeavy.*|TestRealData.*
+      - server TestDocumentIsValid|TestTypeScriptClient # run another language's tools
+      - *measuring
