@@ -10,7 +10,7 @@ MAKEFLAGS   += --no-builtin-rules
 # One set of flags for building, testing, vetting and linting: SQLite is C code
 # that takes about 45 s to compile, and each set of flags compiles it anew.
 #   sqlite_fts5      full text search in SQLite
-#   -trimpath        no path of this machine in the program, so that two builds are the same
+#   -trimpath        no local paths in the program, and one build cache for all worktrees
 #   -buildvcs=false  the version is given by VERSION below, and by nothing else
 export GOFLAGS := -tags=sqlite_fts5 -trimpath -buildvcs=false
 
@@ -28,7 +28,7 @@ help: ## show this
 # ---- building -------------------------------------------------------------
 
 .PHONY: build
-build: ## build bin/banyan; two builds of one commit are the same bytes
+build: ## build bin/banyan, stripped and without local paths
 	go build -ldflags '-s -w -X main.version=$(VERSION)' -o bin/banyan ./cmd/banyan
 
 # exec: make passes SIGTERM on to the shell, which would end and leave the program behind.
