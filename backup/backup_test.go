@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto"
@@ -206,9 +207,7 @@ func TestDamage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 1))
+	random := seedtest.Rand(t)
 	parent := t.TempDir()
 	try := func(what string, content []byte) error {
 		t.Helper()
@@ -350,10 +349,11 @@ func (f *fixture) fill2(contexts int) {
 		f.t.Fatal(err)
 	}
 	c := store.Commit{Class: store.ClassSettings, Changes: []store.Change{store.PutSchema{Schema: schema}}}
+	random := seedtest.Rand(f.t)
 	for i := range contexts {
 		note := make([]byte, 256)
 		for j := range note {
-			note[j] = byte(rand.Uint32())
+			note[j] = byte(random.Uint32())
 		}
 		c.Changes = append(c.Changes, store.Create{
 			ID: f.store.NewID(), Path: model.MustPath(fmt.Sprintf("/l%d", i)), Schema: schema.Hash,

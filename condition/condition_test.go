@@ -2,12 +2,12 @@ package condition
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -149,9 +149,7 @@ func BenchmarkHolds(b *testing.B) {
 
 // TestQuickIsWhatCELSays: expressions drawn from all that is decided quickly, on values of all types, are what CEL's interpreter says.
 func TestQuickIsWhatCELSays(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	draw := rand.New(rand.NewPCG(seed, 1))
+	draw := seedtest.Rand(t)
 	one := func(of ...string) string { return of[draw.IntN(len(of))] }
 	var expression func(depth int) string
 	expression = func(depth int) string {

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"banyan/internal/seedtest"
 )
 
 // frame is one with a payload of zeros.
@@ -32,7 +34,7 @@ func TestFramesAreCounted(t *testing.T) {
 		sent.Write(frame(f.kind, f.flags, f.length))
 		want += f.cost
 	}
-	seed := rand.Uint64()
+	seed := seedtest.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 1))
 	for range 200 {
 		for _, begin := range []string{clientPreface, ""} {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"banyan/fault/disk"
+	"banyan/internal/seedtest"
 	"banyan/store"
 )
 
@@ -27,9 +27,7 @@ var smallSegments = store.EventLogConfig{SegmentBytes: 128 << 10}
 // confirmed, once and with its number, unless it was dropped. It turns red for the planted fault synchronous-normal.
 func TestPowerCutsOfEvents(t *testing.T) {
 	cuts := int(number(t, "CUTS", 20))
-	seed := number(t, "BANYAN_SEED", rand.Uint64())
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := seedtest.Rand(t)
 	var l *lossy
 	var confirmed map[string]uint64 // numbers by message
 	all, dropped := 0, uint64(0)

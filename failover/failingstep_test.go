@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"banyan/fault/disk"
+	"banyan/internal/seedtest"
 )
 
 // failing makes one step of a life fail, the nth of its kind, or also all that follow.
@@ -78,9 +79,7 @@ var shortLife = []string{killOps + "=6", killLog + "=32768"}
 // confirmed is there after a restart, after a power cut, and after a power cut that follows what the node did after the restart: the memory of the machine
 // shows that what a failed fsync has lost.
 func TestEachFailingStep(t *testing.T) {
-	seed := number(t, "BANYAN_SEED", rand.Uint64())
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := seedtest.Rand(t)
 	kinds, order := stepsOfALife(t, random)
 	tried, ended := 0, 0
 	for _, kind := range order {

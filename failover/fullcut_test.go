@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/fault/disk"
+	"banyan/internal/seedtest"
 )
 
 // TestPowerCutsOfAFullDisk: a disk that has room for a while and none for a while, under writers that try again what it refused, and then the power goes.
@@ -15,8 +16,7 @@ import (
 // variable CUTS says; more where a quick machine was through with them before anything was refused.
 func TestPowerCutsOfAFullDisk(t *testing.T) {
 	cuts := int(number(t, "CUTS", 6))
-	seed := number(t, "BANYAN_SEED", rand.Uint64())
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	var l *lossy
 	confirmed, refused := 0, 0

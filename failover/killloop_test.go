@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"banyan/failover/failovertest"
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/store"
 )
@@ -38,9 +39,7 @@ const refusedLine = "refused"
 //	BANYAN_FAULT=answer-before-commit go test -tags sqlite_fts5,faults -run TestKillLoop ./failover
 func TestKillLoop(t *testing.T) {
 	kills := int(number(t, "KILLS", 20))
-	seed := number(t, "BANYAN_SEED", rand.Uint64())
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := seedtest.Rand(t)
 	dir, ledger := t.TempDir(), failovertest.NewLedger(killWriters)
 	for kill := range kills {
 		killOnce(t, dir, ledger, random)

@@ -13,6 +13,7 @@ import (
 
 	"banyan/failover/failovertest"
 	"banyan/fault/disk"
+	"banyan/internal/seedtest"
 )
 
 // lossy is a machine whose disk loses what was not fsynced, with the ledger of what was confirmed on it.
@@ -129,9 +130,7 @@ func (l *lossy) copy() (dir string) {
 // is what was confirmed. It turns red for the planted faults synchronous-normal and names-not-kept.
 func TestPowerCuts(t *testing.T) {
 	cuts := int(number(t, "CUTS", 20))
-	seed := number(t, "BANYAN_SEED", rand.Uint64())
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := seedtest.Rand(t)
 	var l *lossy
 	confirmed, starts, steps, cut := 0, 0, 0, 0
 	for ; cut < cuts || starts < cuts/2 && cut < 3*cuts; cut++ { // more where chance has put most of them before the first commit

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/follow"
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
@@ -294,7 +295,7 @@ func compareStories(t *testing.T, stories int, views bool, having ...string) {
 	if testing.Short() {
 		stories = 10
 	}
-	first, kinds := rand.Uint64(), map[string]int{}
+	first, kinds := seedtest.Seed(t), map[string]int{}
 	for i := range uint64(stories) {
 		seed := first + i
 		without, with := tellStory(t, seed, false, views), tellStory(t, seed, true, views)

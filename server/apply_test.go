@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/auth"
@@ -223,9 +224,7 @@ func TestDryRunDoesNothing(t *testing.T) {
 func TestBatchEqualsSingleRequests(t *testing.T) {
 	t.Parallel()
 	batched, single := startNode(t), startNode(t)
-	seed := time.Now().UnixNano()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(uint64(seed), 1))
+	random := seedtest.Rand(t)
 	for range 150 {
 		one := randomEdit(random)
 		if random.IntN(2) == 0 { // half of the batches have something true before the edit that is tried

@@ -1,12 +1,12 @@
 package server
 
 import (
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/server/internal/alerts"
 	"banyan/server/internal/history/archive"
@@ -37,9 +37,10 @@ func TestHeavyHistoryLimitsRaiseAlerts(t *testing.T) {
 	// for blocks, and rollups get a little over half of that, which leaves about 15 hours of samples.
 	// All values have one exponent, so that their compressed size does not vary by chance.
 	key := archive.Key{Address: model.Address{Path: model.MustPath("/devices/mill"), Name: "vibration"}, Kind: "test", Type: model.TypeFloat64}
+	random := seedtest.Rand(t)
 	var points []archive.Point
 	for at, end := time.Now().Add(-time.Hour).UnixMilli(), time.Now().UnixMilli(); at < end; at += 100 {
-		points = append(points, archive.PointOf(at, model.Float64(1+rand.Float64()), model.QualityGood))
+		points = append(points, archive.PointOf(at, model.Float64(1+random.Float64()), model.QualityGood))
 	}
 	if _, err := n.history.Archive().Import(t.Context(), key, points, 1000); err != nil {
 		t.Fatal(err)

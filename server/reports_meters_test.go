@@ -7,13 +7,13 @@ import (
 	"math"
 	"math/rand/v2"
 	"net/http"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/auth"
@@ -233,9 +233,7 @@ func newRandomMeter(rng *rand.Rand, start time.Time, faulty bool) *randomMeter {
 // between, and compares each day with what the meter counted, before and after the samples expire.
 func TestHeavyConsumptionIsExactOrMarked(t *testing.T) {
 	t.Parallel()
-	seed, _ := strconv.ParseUint(cmp.Or(os.Getenv("BANYAN_SEED"), "1"), 10, 64)
-	t.Log("BANYAN_SEED =", seed)
-	n, rng := startNode(t), rand.New(rand.NewPCG(seed, 34))
+	n, rng := startNode(t), seedtest.Rand(t)
 	start := time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, -60)
 	meters := map[string]*randomMeter{}
 	var sendings, tooLate []func()

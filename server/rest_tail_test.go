@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -62,7 +63,7 @@ func TestRESTTailGoesOn(t *testing.T) {
 		for range written { //nolint:revive // until it ends
 		}
 	}()
-	seed := uint64(time.Now().UnixNano())
+	seed := seedtest.Seed(t)
 	random, cuts := rand.New(rand.NewPCG(seed, 0)), 0
 	for next, there := 0, -1; next < all; cuts++ {
 		for away := min(next+random.IntN(10), all-1); there < away; { // some come meanwhile

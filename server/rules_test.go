@@ -6,7 +6,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +15,7 @@ import (
 
 	"banyan/condition"
 	"banyan/events/rules"
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/controller"
@@ -120,9 +120,7 @@ func TestFindingLeadsToItsEvents(t *testing.T) {
 // TestFindingsAreKeptOnce: whatever was saved last of what rules remember, and wherever the node ended, its log has each finding once, and all of them.
 func TestFindingsAreKeptOnce(t *testing.T) {
 	t.Parallel() // it waits most of the time
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	draw := rand.New(rand.NewPCG(seed, 1))
+	draw := seedtest.Rand(t)
 	n := makeNode(t, "berlin")
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
 	set := map[string]map[string]any{

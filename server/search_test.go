@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/auth"
@@ -39,9 +40,7 @@ type plumbing struct {
 
 func layPipes(t *testing.T) *plumbing {
 	t.Helper()
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	p := &plumbing{T: t, random: rand.New(rand.NewPCG(seed, 0))}
+	p := &plumbing{T: t, random: seedtest.Rand(t)}
 	p.hq, p.north, p.south, p.berlin, p.munich = makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "south"), makeNode(t, "berlin"), makeNode(t, "munich")
 	for _, n := range p.nodes() {
 		for _, device := range []string{"/devices/a", "/devices/b"} {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 
 	"github.com/google/go-cmp/cmp"
@@ -257,9 +258,7 @@ func randomChange(n *node, r *rand.Rand, schemas []*model.Schema) Change {
 // TestRandomCommits: whatever is done, a restart shows the tree that was shown before, and an equal database that gets the same
 // commits through their encoded form has the same rows.
 func TestRandomCommits(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
+	r := seedtest.Rand(t)
 	random := func() uint64 { return 4 }
 	n := openNode(t, Config{Dir: t.TempDir(), Random: random})
 	twin := openNode(t, Config{Dir: t.TempDir(), Random: random})

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"banyan/fault/disk"
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -64,8 +65,7 @@ func TestHeavyPowerCutDuringCompaction(t *testing.T) {
 	if err := errors.Join(made.IndexText(t.Context()), made.Close()); err != nil {
 		t.Fatal(err)
 	}
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	for cut, done := 1, false; !done; cut++ {
 		d, dir := disk.New(seed+uint64(cut)), t.TempDir()
 		unmount, err := d.Mount(dir)
@@ -153,7 +153,7 @@ func TestFlippedBitsInCompactedSegment(t *testing.T) {
 	if err := errors.Join(err, reading); err != nil {
 		t.Fatal(err)
 	}
-	random, withLoss := rand.New(rand.NewPCG(rand.Uint64(), 0)), 0
+	random, withLoss := seedtest.Rand(t), 0
 	for i, part := range parts {
 		changed, bit := []byte(part), random.IntN(8*len(part))
 		changed[bit/8] ^= 1 << (bit % 8)

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 
 	"github.com/google/go-cmp/cmp"
@@ -214,9 +215,7 @@ func compareWithOracle(t *testing.T, random *rand.Rand, l *eventLog, all []model
 // TestSearchOracleOverCompactedSegments compares every way of reading with a filter over all events:
 // in a mix of segments, and while they are compacted.
 func TestSearchOracleOverCompactedSegments(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := seedtest.Rand(t)
 	l, all := mixed(t, 600)
 	var compacting sync.WaitGroup
 	defer compacting.Wait()

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -70,9 +71,7 @@ func fetchWished(t *testing.T, random *rand.Rand, from, to *eventLog, wish Wish,
 // TestEventsThroughTiers: what three nodes have is at a fourth one exactly once, by two ways between them, over restarts and segments that were dropped, first those of
 // a severity and then all; and received, left out and lost are what was accepted.
 func TestEventsThroughTiers(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := seedtest.Rand(t)
 	open := func(node byte) *eventLog {
 		return openEventsOf(t, openNode(t, Config{Dir: t.TempDir(), Node: model.NodeID{node}}), EventLogConfig{SegmentBytes: 64 << 10, BlockRows: 100})
 	}
@@ -215,9 +214,7 @@ func TestNextNodeHasLess(t *testing.T) {
 // TestWishesThatChange: two tiers change again and again which events they wish, by severity and by conditions. Each time they have all of them that the tier below has,
 // and none twice, also over restarts.
 func TestWishesThatChange(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := seedtest.Rand(t)
 	open := func(node byte) *eventLog {
 		return openEventsOf(t, openNode(t, Config{Dir: t.TempDir(), Node: model.NodeID{node}}), EventLogConfig{SegmentBytes: 64 << 10})
 	}

@@ -1,9 +1,9 @@
 package store
 
 import (
-	"math/rand/v2"
 	"testing"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -133,7 +133,7 @@ func TestDroppedInFewPieces(t *testing.T) {
 	if last := whole[len(whole)-1]; len(whole) != maxDropped || whole[0] != (span{1, 6*maxDropped + 1}) || last != gone[len(gone)-1] {
 		t.Errorf("%d pieces, from %v to %v", len(whole), whole[0], last)
 	}
-	if random := rand.Uint64N(3*maxDropped - 1); len(gone[random:random+2].across(numbers{{1, 10 * maxDropped}}, nil)) != 1 || len(gone[random:random+2].across(nil, nil)) != 2 {
+	if random := seedtest.Rand(t).Uint64N(3*maxDropped - 1); len(gone[random:random+2].across(numbers{{1, 10 * maxDropped}}, nil)) != 1 || len(gone[random:random+2].across(nil, nil)) != 2 {
 		t.Error("it is taken together where something is not known, or left apart where all is")
 	}
 }

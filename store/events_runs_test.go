@@ -7,14 +7,13 @@ import (
 	"slices"
 	"testing"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
 // TestRunsArePacked: packed runs are those that were put, from whichever key they are asked for, and take little room where each event is a run of its own.
 func TestRunsArePacked(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := seedtest.Rand(t)
 	for _, total := range []int{0, 1, runsInBlock, runsInBlock + 1, 5000} {
 		list := runList{scratch: filepath.Join(t.TempDir(), "runs")}
 		var plain []run

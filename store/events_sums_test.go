@@ -2,18 +2,16 @@ package store
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"testing"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
 // TestSumsAreAsCounted: what was summed up behind the events says the same of each question as the events themselves, whatever counts of each source.
 func TestSumsAreAsCounted(t *testing.T) {
-	seed := rand.Uint64()
-	random := rand.New(rand.NewPCG(seed, 0))
-	t.Logf("seed %d", seed)
+	random := seedtest.Rand(t)
 	l := openEvents(t, EventLogConfig{SegmentBytes: 400 << 10})
 	all := scattered(t, random, l, 2*summedAtOnce)
 	summed := uint64(0)

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"banyan/aside"
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -27,9 +28,7 @@ func texts(random *rand.Rand) string {
 
 // TestWordsAreFound: the index and going through all find the same, wherever the index is: nowhere, behind, at the end, damaged, in earlier segments.
 func TestWordsAreFound(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 1))
+	random := seedtest.Rand(t)
 	l := openEvents(t, EventLogConfig{SegmentBytes: 64 << 10})
 	var all []string
 	write := func(n int) {

@@ -19,6 +19,7 @@ import (
 
 	"banyan/failover"
 	"banyan/fault/disk"
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -92,10 +93,10 @@ func TestHeavyClusterIsLinearizableOnBadDisks(t *testing.T) {
 	}
 	slow := func(indexes ...int) {
 		for _, i := range indexes {
-			disks[i].sync.Store(int64(50*time.Millisecond + rand.N(300*time.Millisecond)))
+			disks[i].sync.Store(int64(50*time.Millisecond + durationBelow(seedtest.Rand(t), 300*time.Millisecond)))
 		}
-		holdFault()
-		holdFault()
+		c.holdFault()
+		c.holdFault()
 		for _, i := range indexes {
 			disks[i].sync.Store(0)
 		}
@@ -220,9 +221,7 @@ func TestHeavyClusterAgreesOrReportsAfterARevert(t *testing.T) {
 	t.Parallel()
 	c := upClusters(t, threeMembers)
 	c.mayDiverge = true
-	seed := uint64(trialSize(t, "BANYAN_SEED", int(time.Now().UnixNano())))
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 1))
+	random := seedtest.Rand(t)
 	var confirmed []model.Path
 	write := func() {
 		for range 1 + random.IntN(6) {

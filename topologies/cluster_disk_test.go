@@ -14,6 +14,7 @@ import (
 	"banyan/backup"
 	"banyan/failover"
 	"banyan/fault/disk"
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -29,8 +30,7 @@ type memberDisk struct {
 // moveToDisks stops the members of hq and gives each a simulated disk.
 func (c *clusterTrial) moveToDisks() []*memberDisk {
 	c.kill("hq", 0, 1, 2)
-	seed := uint64(trialSize(c.T, "BANYAN_SEED", int(time.Now().UnixNano())))
-	c.Logf("seed %d", seed)
+	seed := seedtest.Seed(c.T)
 	var disks []*memberDisk
 	for i := range 3 {
 		d, dir, aside := &memberDisk{Disk: disk.New(seed + uint64(i))}, c.dir("hq", i), filepath.Join(c.TempDir(), "files")

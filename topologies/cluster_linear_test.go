@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 
@@ -48,12 +49,13 @@ var registerModel = porcupine.Model{
 
 // registerClient works through one member at a time until ctx ends.
 func (c *clusterTrial) registerClient(ctx context.Context, began time.Time, values *atomic.Int64) (history []porcupine.Operation) {
-	client := c.clientAt("hq", rand.N(3))
-	for ; ctx.Err() == nil; sleep(ctx, rand.N(20*time.Millisecond)) {
-		op := registerOp{register: rand.N(registers), write: rand.N(2) == 0}
+	random := seedtest.Rand(c.T)
+	client := c.clientAt("hq", random.IntN(3))
+	for ; ctx.Err() == nil; sleep(ctx, durationBelow(random, 20*time.Millisecond)) {
+		op := registerOp{register: random.IntN(registers), write: random.IntN(2) == 0}
 		path, call := model.MustPath(fmt.Sprint("/devices/r", op.register)), time.Since(began)
 		// Long enough to outlast a pause, so that a resumed leader gets to answer.
-		request, cancel := context.WithTimeout(ctx, time.Second+rand.N(4*time.Second))
+		request, cancel := context.WithTimeout(ctx, time.Second+durationBelow(random, 4*time.Second))
 		var err error
 		if op.write {
 			op.value = time.Hour + time.Duration(values.Add(1))*time.Millisecond
@@ -71,7 +73,7 @@ func (c *clusterTrial) registerClient(ctx context.Context, began time.Time, valu
 			}
 			done.Return = math.MaxInt64
 			client.Close()
-			client = c.clientAt("hq", rand.N(3))
+			client = c.clientAt("hq", random.IntN(3))
 		}
 		if err == nil || op.write {
 			history = append(history, done)
@@ -81,7 +83,14 @@ func (c *clusterTrial) registerClient(ctx context.Context, began time.Time, valu
 	return history
 }
 
-func holdFault() { time.Sleep(time.Second + rand.N(1500*time.Millisecond)) }
+// durationBelow returns a random duration that is shorter than limit.
+func durationBelow(random *rand.Rand, limit time.Duration) time.Duration {
+	return time.Duration(random.Int64N(int64(limit)))
+}
+
+func (c *clusterTrial) holdFault() {
+	time.Sleep(time.Second + durationBelow(seedtest.Rand(c.T), 1500*time.Millisecond))
+}
 
 // partition cuts the leader off in one direction or both.
 func (c *clusterTrial) partition(outgoing, incoming bool) func(leader int) {
@@ -94,7 +103,7 @@ func (c *clusterTrial) partition(outgoing, incoming bool) func(leader int) {
 			c.cut("hq", others[0], leader)
 			c.cut("hq", others[1], leader)
 		}
-		holdFault()
+		c.holdFault()
 		for i := range 3 {
 			c.cut("hq", i)
 		}
@@ -104,15 +113,15 @@ func (c *clusterTrial) partition(outgoing, incoming bool) func(leader int) {
 // faults are each injected at the leader, whose index they get, and healed before they return.
 func (c *clusterTrial) faults() []func(leader int) {
 	return []func(int){
-		func(leader int) { c.kill("hq", leader); holdFault() },
+		func(leader int) { c.kill("hq", leader); c.holdFault() },
 		func(leader int) {
 			c.signal("hq", leader, syscall.SIGSTOP)
-			holdFault()
+			c.holdFault()
 			c.signal("hq", leader, syscall.SIGCONT)
 		},
 		c.partition(true, true), c.partition(true, false), c.partition(false, true),
 		func(leader int) { c.replace("hq", max(leader, 1)) },
-		func(leader int) { c.signal("hq", leader, syscall.SIGTERM); holdFault() },
+		func(leader int) { c.signal("hq", leader, syscall.SIGTERM); c.holdFault() },
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -20,6 +19,7 @@ import (
 	"time"
 
 	"banyan/internal/porttest"
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 
@@ -229,7 +229,7 @@ nodes:
 	done := p.keepWriting("hq", 50, 10*time.Millisecond)
 	for round := range trialSize(t, "BANYAN_SINK_KILLS", 10) {
 		p.flowing(done)
-		time.Sleep(rand.N(100 * time.Millisecond)) // to hit each step of a round
+		time.Sleep(durationBelow(seedtest.Rand(t), 100*time.Millisecond)) // to hit each step of a round
 		if round == 3 {
 			p.stop()
 			p.sinkShows("events:state", "failing")

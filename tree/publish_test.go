@@ -1,11 +1,11 @@
 package tree
 
 import (
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -21,9 +21,7 @@ type published struct {
 // Batches of all forms (slots in a row or not, across pages and chunks, beyond the last slot, of other types in between, watched, with and without the
 // columns that may be left out) are found again as they were published, each sample in the ring and the latest of each slot.
 func TestPublishInAnyForm(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 1))
+	r := seedtest.Rand(t)
 	now := time.Unix(1000, 0)
 	tr := New(Config{Now: func() time.Time { return now }})
 	types := make([]model.Type, 100)

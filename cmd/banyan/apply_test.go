@@ -19,6 +19,7 @@ import (
 	"banyan/access"
 	"banyan/devices"
 	"banyan/devices/simulator"
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/server"
 
@@ -156,9 +157,7 @@ func (everything) Close() error { return nil }
 // file, again and again.
 func TestExportedAndAppliedNodesAreEqual(t *testing.T) {
 	t.Setenv("BANYAN_CONFIG", t.TempDir())
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 3))
+	random := seedtest.Rand(t)
 	from, to := startFileNode(t, "from"), startFileNode(t, "to")
 	secrets := ""
 	for round := range 12 {
@@ -404,9 +403,7 @@ func TestTwoPeopleApply(t *testing.T) {
 // confirmed.
 func TestApplySurvivesKills(t *testing.T) {
 	t.Setenv("BANYAN_CONFIG", t.TempDir())
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 4))
+	random := seedtest.Rand(t)
 	files := &fileNode{t: t, name: "files", dir: t.TempDir()}
 	file := files.thousand(0)
 	fates := map[string]int{}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"banyan/fault/disk"
+	"banyan/internal/seedtest"
 )
 
 // outage is a machine on which one command is done, and then the power goes.
@@ -68,12 +69,11 @@ func (o *outage) starts(from, password string) {
 // had said is done is there, whole, in directories that it made for that; a node starts without a hand.
 func TestConfirmedOutlivesAPowerCut(t *testing.T) {
 	t.Setenv("BANYAN_CONFIG", t.TempDir())
-	seed := rand.Uint64()
+	seed := seedtest.Seed(t)
 	rounds := 4
 	if os.Getenv("TRIALS") == "full" {
 		rounds = 100
 	}
-	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	keep := t.TempDir()
 	key, saved := filepath.Join(keep, "key"), filepath.Join(keep, "saved.banyan")

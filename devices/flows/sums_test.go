@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -12,9 +13,7 @@ var router = netip.MustParseAddr("203.0.113.1")
 
 // seeded is a source of numbers that can be had again.
 func seeded(t testing.TB) *rand.Rand {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	return rand.New(rand.NewPCG(seed, 0))
+	return seedtest.Rand(t)
 }
 
 func field(e *model.Event, name string) model.Value {

@@ -2,7 +2,6 @@ package logfile
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -182,8 +182,9 @@ func TestCopyTruncateUnderLoad(t *testing.T) {
 			r := newRecorder()
 			l := newLedger(t, path)
 			_, stop := start(t, settingsOf(filepath.Join(dir, name), "from_beginning", true), r)
+			random := seedtest.Rand(t)
 			for range 10 {
-				time.Sleep(time.Duration(rand.IntN(60)) * time.Millisecond)
+				time.Sleep(time.Duration(random.IntN(60)) * time.Millisecond)
 				rotate(t, path, "copytruncate")
 			}
 			l.stop(t)

@@ -18,6 +18,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -131,11 +132,12 @@ func newLedger(t testing.TB, path string) *ledger {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.done.Go(func() { l.write(f) })
+	random := seedtest.Rand(t)
+	l.done.Go(func() { l.write(f, random) })
 	return l
 }
 
-func (l *ledger) write(f *os.File) {
+func (l *ledger) write(f *os.File, random *rand.Rand) {
 	defer func() { l.err = errors.Join(l.err, f.Close()) }()
 	for {
 		select {
@@ -151,12 +153,12 @@ func (l *ledger) write(f *os.File) {
 			return
 		default:
 			var text bytes.Buffer
-			for range 1 + rand.IntN(40) {
-				fmt.Fprintf(&text, "line %d %s\n", l.lines, strings.Repeat("x", rand.IntN(200)))
+			for range 1 + random.IntN(40) {
+				fmt.Fprintf(&text, "line %d %s\n", l.lines, strings.Repeat("x", random.IntN(200)))
 				l.lines++
 			}
 			whole := text.Bytes()
-			for half := rand.IntN(len(whole)); len(whole) > 0; half = len(whole) { // a line may come in two pieces
+			for half := random.IntN(len(whole)); len(whole) > 0; half = len(whole) { // a line may come in two pieces
 				if _, err := f.Write(whole[:half]); err != nil {
 					l.err = errors.Join(l.err, err)
 				}
@@ -260,8 +262,9 @@ func TestLogrotate(t *testing.T) {
 			record := devicetest.NewRecorder(devices.Complete(schema))
 			l := newLedger(t, path)
 			_, stop := start(t, settingsOf(filepath.Join(dir, c.name), "from_beginning", true), record)
+			random := seedtest.Rand(t)
 			for range 15 {
-				time.Sleep(time.Duration(rand.IntN(60)) * time.Millisecond) // how long a file is written is drawn
+				time.Sleep(time.Duration(random.IntN(60)) * time.Millisecond) // how long a file is written is drawn
 				rotate(t, path, c.mode)
 				l.rename()
 			}
@@ -278,9 +281,7 @@ func TestRestarts(t *testing.T) {
 	for _, name := range []string{"app.log", "*.log", "app*"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			seed := uint64(time.Now().UnixNano())
-			t.Logf("seed %d", seed)
-			random := rand.New(rand.NewPCG(seed, 0))
+			random := seedtest.Rand(t)
 			dir := t.TempDir()
 			path := filepath.Join(dir, "app.log")
 			record := devicetest.NewRecorder(devices.Complete(schema))

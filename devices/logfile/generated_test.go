@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -160,8 +161,7 @@ func makerOf(format string) *maker {
 
 // TestGenerated makes 1000 lines of each format, and looks for all that they were made of. What nobody has to be told, auto finds in them, too.
 func TestGenerated(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	for _, format := range formats {
 		d, m, auto := draw{rand.New(rand.NewPCG(seed, 1))}, makerOf(format), makerOf(formatAuto)
 		for range 1000 {

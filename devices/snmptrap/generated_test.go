@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/internal/seedtest"
 )
 
 // What follows writes BER by itself, as text that grows from its end, and knows nothing of the decoder.
@@ -131,9 +133,7 @@ func inventValue(random *rand.Rand) (element, json string) {
 
 // TestInvented sends a thousand traps that were made up and looks whether each becomes the event that it should, in their order.
 func TestInvented(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := seedtest.Rand(t)
 	r := start(t, "", settings("communities", "cloudberry"))
 	conn, err := net.Dial("udp", r.at())
 	if err != nil {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/internal/seedtest"
 )
 
 // framed are the messages in a stream that comes in parts of these sizes, pieces joined by "+".
@@ -64,7 +66,7 @@ func TestFraming(t *testing.T) {
 		{"70 <1>" + strings.Repeat("a", 67) + "4 <2>b", []string{"<1>" + strings.Repeat("a", 29) + "+" + strings.Repeat("a", 32) + "+" + strings.Repeat("a", 6), "<2>b"}},
 		{strings.Repeat("a", 32) + "\n" + strings.Repeat("b", 33) + "\n" + "c\n", []string{strings.Repeat("a", 32), strings.Repeat("b", 32) + "+b", "c"}},
 	} {
-		seed := rand.Uint64()
+		seed := seedtest.Seed(t)
 		random := rand.New(rand.NewPCG(seed, 0))
 		for _, part := range []func() int{func() int { return 1 << 20 }, func() int { return 1 }, func() int { return random.IntN(9) }} {
 			if got := framed(t, test.stream, 32, part); !slices.Equal(got, test.want) {

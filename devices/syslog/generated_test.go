@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -68,9 +69,7 @@ type generator struct {
 }
 
 func seeded(t testing.TB, now time.Time) generator {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	return generator{rand.New(rand.NewPCG(seed, 0)), now}
+	return generator{seedtest.Rand(t), now}
 }
 
 func (g generator) of(alphabet string, least, most int) string {

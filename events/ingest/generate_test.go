@@ -13,6 +13,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -30,9 +31,7 @@ type generator struct {
 }
 
 func newGenerator(t *testing.T) *generator {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	return &generator{Rand: rand.New(rand.NewPCG(seed, 1))}
+	return &generator{Rand: seedtest.Rand(t)}
 }
 
 func (g *generator) text() string {

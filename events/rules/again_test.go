@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/condition"
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -48,9 +49,7 @@ func drawn(draw *rand.Rand, count int) []*condition.Subject {
 
 // TestFindingsDependOnEventsAlone: an engine that was saved and restored anywhere finds what one finds that never stopped, however often either is told the time.
 func TestFindingsDependOnEventsAlone(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	draw := rand.New(rand.NewPCG(seed, 2))
+	draw := seedtest.Rand(t)
 	for range 100 {
 		events := drawn(draw, 300)
 		run := func(restless bool) (all []model.Event) {
@@ -91,9 +90,7 @@ func TestFindingsDependOnEventsAlone(t *testing.T) {
 // TestBehindFindings: what a finding stands for is found again, all of it and nothing else. Where events did not come in the order in which they happened, one can be
 // found that came when the finding was over; and those that a rule waits for are found as well where they came before it did.
 func TestBehindFindings(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	draw := rand.New(rand.NewPCG(seed, 3))
+	draw := seedtest.Rand(t)
 	rules := everyKind()
 	checked := 0
 	for round := range 30 {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/condition"
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -179,9 +180,7 @@ func drawnRule(draw *rand.Rand) Rule {
 // TestFinalWordsAreTheSame: whether events come at once, after an outage, or then in pieces of any order, the last word about each group and window is the same, and is not
 // said again; also where the node was killed in between.
 func TestFinalWordsAreTheSame(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	draw := rand.New(rand.NewPCG(seed, 4))
+	draw := seedtest.Rand(t)
 	changed, found := 0, 0
 	for range 300 {
 		rule := drawnRule(draw)

@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -106,8 +107,7 @@ func rehearse(t *testing.T, l *Line, what, schedule string, lasts time.Duration)
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.Seed = rand.Uint64()
-	t.Logf("seed %d", p.Seed)
+	p.Seed = seedtest.Seed(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { defer close(done); _ = l.Run(ctx, p, func(Effects) {}) }()
@@ -183,8 +183,7 @@ func TestEffects(t *testing.T) {
 
 // TestNothingIsLostOrOvertakes: whatever is done to a line, a stream stays that stream, also while effects come and go, from begin to end.
 func TestNothingIsLostOrOvertakes(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	for round := range 20 {
 		synctest.Test(t, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, uint64(round)))

@@ -6,13 +6,13 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"banyan/backup"
+	"banyan/internal/seedtest"
 	"banyan/pki"
 	"banyan/proto/apiv1"
 	"banyan/server"
@@ -238,15 +238,7 @@ func chosen(t *testing.T) []*Bomb {
 	if full() || os.Getenv("AIMS") != "" {
 		return Bombs()
 	}
-	seed := rand.Uint64()
-	if text := os.Getenv("BANYAN_SEED"); text != "" {
-		var err error
-		if seed, err = strconv.ParseUint(text, 10, 64); err != nil {
-			t.Fatal(err)
-		}
-	}
-	t.Logf("BANYAN_SEED=%d", seed)
-	return drawn(rand.New(rand.NewPCG(seed, 0)))
+	return drawn(seedtest.Rand(t))
 }
 
 // Neighbours that are let in and then send what no node sends are refused with a reason, each one in little memory, while the API answers and the link of the

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"banyan/columnar"
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server"
@@ -97,8 +98,7 @@ func (l *eventLedger) produce(ctx context.Context, tr *trial, node string) {
 // and as it was, in tables that plain SQL reads.
 func TestEventsReachEveryTierOnce(t *testing.T) {
 	t.Setenv("TRIAL_RECONNECT", "300ms")
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	tr := start(t, eventTiers, nil)
 	ids := map[string]string{} // names of the probes by ID
 	ledger := &eventLedger{confirmed: map[string]string{}, open: map[string]bool{}}

@@ -5,12 +5,12 @@ import (
 	"database/sql"
 	"encoding/base64"
 	"fmt"
-	"math/rand/v2"
 	"strconv"
 	"syscall"
 	"testing"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 
@@ -42,9 +42,7 @@ type outage struct {
 // all that the probe has taken, at each tier above it.
 func TestLostEventsAreCounted(t *testing.T) {
 	t.Setenv("TRIAL_RECONNECT", "300ms")
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 1))
+	random := seedtest.Rand(t)
 	tr := start(t, forgetful, nil)
 	info, err := tr.at("probe").Node.Info(t.Context(), &apiv1.InfoRequest{})
 	if err != nil {

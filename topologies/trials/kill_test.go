@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/proto/apiv1"
 	"banyan/proto/modelv1"
 
@@ -104,8 +105,7 @@ func TestKillLoopOverTheAPI(t *testing.T) {
 		text += fmt.Sprintf("      /devices/w%d: {kind: simulator, poll_interval: 1h}\n", w)
 	}
 	tr := start(t, text, nil)
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 1))
 	l := &ledger{confirmed: make([]int64, writers), tried: make([]int64, writers), revisions: map[string]int64{}}
 	kills, lives := times(20, 500), 0 // of the node, and those of its lives in which something was confirmed

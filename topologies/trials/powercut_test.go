@@ -3,6 +3,7 @@ package trials
 import (
 	"banyan/backup"
 	"banyan/fault/disk"
+	"banyan/internal/seedtest"
 	"banyan/proto/apiv1"
 	"context"
 	"maps"
@@ -19,14 +20,7 @@ import (
 // has left, and while settings, contexts, roots and backups are written by them and over the link. They start again by themselves, and all that was
 // confirmed is there: also keys and backups, which are files; the audit log is whole up to where it was seen, and the link comes up.
 func TestPowerCutsOfANetwork(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	if text := os.Getenv("BANYAN_SEED"); text != "" {
-		var err error
-		if seed, err = strconv.ParseUint(text, 10, 64); err != nil {
-			t.Fatal(err)
-		}
-	}
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	r := startRack(t, seed)
 	least, cuts := times(2, 300), 0
 	for ; cuts < least || cuts < 4*least && len(r.writers.revisions) < least; cuts++ { // a cut may come before anything is confirmed

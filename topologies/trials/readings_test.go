@@ -3,13 +3,13 @@ package trials
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/proto/apiv1"
 
 	"github.com/eclipse/paho.golang/packets"
@@ -115,7 +115,7 @@ func TestHeavyAcknowledgedReadingsSurviveKills(t *testing.T) {
 				})
 			}
 		}
-		more := 20 + rand.IntN(100)
+		more := 20 + seedtest.Rand(t).IntN(100)
 		enoughPushed, enoughPublished := pushed.count()+more, published.count()+more
 		tr.until("readings are acknowledged", 2*time.Minute, func() bool { return pushed.count() >= enoughPushed && published.count() >= enoughPublished })
 		tr.kill(pid)

@@ -2,19 +2,17 @@ package trials
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"sync"
 	"testing"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/proto/apiv1"
 )
 
 // TestFindingsSurviveKills: a node that finds each message that is new is killed while they come. Each is found once, however often it came and wherever the node was.
 func TestFindingsSurviveKills(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 1))
+	random := seedtest.Rand(t)
 	tr := start(t, `network: finding
 nodes:
   site:

@@ -3,15 +3,14 @@ package trials
 import (
 	"context"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 )
@@ -19,14 +18,7 @@ import (
 // TestSearchesAreAsByHand asks the top of a network for events, in searches page by page and in counts, and compares each answer with what the nodes have confirmed: while all is well, while a node
 // is dead, stands still or is cut off, and while events come. What only nodes have that are away is left out, they are named, and the answer comes in time. Nobody finds or counts what is not for them.
 func TestSearchesAreAsByHand(t *testing.T) {
-	seed := rand.Uint64()
-	if text := os.Getenv("BANYAN_SEED"); text != "" {
-		var err error
-		if seed, err = strconv.ParseUint(text, 10, 64); err != nil {
-			t.Fatal(err)
-		}
-	}
-	t.Logf("BANYAN_SEED=%d", seed)
+	seed := seedtest.Seed(t)
 	s := startSearched(t, seed)
 	for range times(1, 17) {
 		since := time.Now()

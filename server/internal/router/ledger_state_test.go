@@ -3,8 +3,8 @@ package router
 import (
 	"math/rand/v2"
 	"testing"
-	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -150,8 +150,7 @@ func (w *courseWorld) disturb(now sendState) sendState {
 // TestCourses takes requests through networks and owners that lose, die, are put back and refuse. Whatever happens the effect comes once at most, and the
 // fate says what became of it.
 func TestCourses(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := seedtest.Seed(t)
 	fates := map[model.Fate]int{}
 	for walk := range 20_000 {
 		random := rand.New(rand.NewPCG(seed, uint64(walk)))

@@ -3,11 +3,11 @@ package search
 import (
 	"fmt"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -34,9 +34,7 @@ func TestSizesOfNumbers(t *testing.T) {
 
 // TestSizesAreAsByHand: of numbers of every size as many are not greater than what is told as is said of it, to one in a hundred.
 func TestSizesAreAsByHand(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := seedtest.Rand(t)
 	for range 300 {
 		numbers, of := make([]float64, 1+random.IntN(500)), &group{sizes: map[int32]uint64{}}
 		for i := range numbers {

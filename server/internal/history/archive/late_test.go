@@ -2,12 +2,12 @@ package archive
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 	"banyan/tree"
 )
@@ -143,9 +143,7 @@ func TestReadingsWithOneTimeAreAllStored(t *testing.T) {
 }
 
 func TestOrderOfArrivalDoesNotMatter(t *testing.T) {
-	seed := rand.Uint64()
-	t.Log("seed", seed)
-	rng := rand.New(rand.NewPCG(seed, 0))
+	rng := seedtest.Rand(t)
 	for range 3 {
 		s := newSender(t)
 		s.clock.Store(s.minute(1000))

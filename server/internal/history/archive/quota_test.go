@@ -1,17 +1,18 @@
 package archive
 
 import (
-	"math/rand/v2"
 	"testing"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
 func TestTrimDeletesTheOldestBelowAPath(t *testing.T) {
 	r := newRig(t)
+	random := seedtest.Rand(t)
 	for range 20 {
 		for range 1000 {
-			r.number(10, rand.Float64())
+			r.number(10, random.Float64())
 		}
 		r.store()
 	}

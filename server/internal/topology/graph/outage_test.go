@@ -2,11 +2,11 @@ package graph
 
 import (
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
+	"banyan/internal/seedtest"
 	"banyan/model"
 )
 
@@ -48,9 +48,7 @@ func paths(cables [][2]int, path []int, goal int, visit func([]int)) {
 // TestOutageAgainstAllPaths kills random switches of random networks, and compares the verdicts with
 // an enumeration of all paths. A switch that is cut off is silent, and looks dead too.
 func TestOutageAgainstAllPaths(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random, hidden := rand.New(rand.NewPCG(seed, 0)), 0
+	random, hidden := seedtest.Rand(t), 0
 	for range 3000 {
 		nodes := 2 + random.IntN(7)
 		cables := make([][2]int, random.IntN(nodes+4))
