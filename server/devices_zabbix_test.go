@@ -13,7 +13,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -27,20 +26,10 @@ import (
 	"banyan/server/internal/router"
 )
 
-var lowPorts atomic.Int64
-
-// lowPort returns a free loopback address. The agent accepts no port above 32767, which is where the
-// kernel takes free ones from, so no other test can get this one by chance.
+// lowPort reserves a loopback address for the agent, which accepts no port above 32767.
 func lowPort(t *testing.T) string {
-	for range 100 {
-		address := fmt.Sprint("127.0.0.1:", 21000+(int64(os.Getpid())*16+lowPorts.Add(1))%4000)
-		if listener, err := net.Listen("tcp", address); err == nil {
-			listener.Close()
-			return address
-		}
-	}
-	t.Fatal("no port is free")
-	return ""
+	t.Helper()
+	return fmt.Sprint("127.0.0.1:", porttest.ReserveLow(t, 1))
 }
 
 // agentCertificate is self-signed, and serves both sides. The agent's default cipher suites need RSA.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"banyan/cmd/banyan/internal/setup"
+	"banyan/internal/porttest"
 )
 
 const firstPassword = "correct horse battery"
@@ -83,16 +84,11 @@ func (m machine) finished(dir string) {
 	m.t.Fatalf("the first start in %s does not end", dir)
 }
 
-// unusedAddresses are on a loopback address of the test's own, so that other tests cannot take a
-// port while a node restarts.
-func unusedAddresses(t *testing.T, host string, n int) (all []string) {
+// reserveAddresses reserves n ports on a loopback host.
+func reserveAddresses(t *testing.T, host string, n int) (all []string) {
+	t.Helper()
 	for range n {
-		l, err := net.Listen("tcp", host+":0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		all = append(all, l.Addr().String())
+		all = append(all, net.JoinHostPort(host, porttest.ReservePort(t)))
 	}
 	return all
 }
@@ -107,7 +103,7 @@ func (m machine) startHeadquarters(api, links string) (token string, stop func()
 
 func TestBootstrapResumesAndLinks(t *testing.T) {
 	t.Parallel()
-	m, at := newMachine(t), unusedAddresses(t, "127.25.0.1", 4)
+	m, at := newMachine(t), reserveAddresses(t, "127.25.0.1", 4)
 	token, stopHQ := m.startHeadquarters(at[0], at[1])
 	stopHQ()
 	if err := os.WriteFile(filepath.Join(m.dir, "password"), []byte("\uFEFF"+firstPassword+"\r\n"), 0o600); err != nil {
@@ -136,7 +132,7 @@ func TestBootstrapResumesAndLinks(t *testing.T) {
 }
 
 func TestHeavyBootstrapCluster(t *testing.T) {
-	m, at := newMachine(t), unusedAddresses(t, "127.25.0.2", 9)
+	m, at := newMachine(t), reserveAddresses(t, "127.25.0.2", 9)
 	start := func(i int, through int) func() {
 		name := string(rune('a' + i))
 		return m.start([]string{
@@ -189,7 +185,7 @@ func TestBootstrapRefusesMistakes(t *testing.T) {
 
 // TestSetup replaces systemd with a process of the test. tools/check-install runs the real paths.
 func TestSetup(t *testing.T) {
-	m, at := newMachine(t), unusedAddresses(t, "127.25.0.3", 4)
+	m, at := newMachine(t), reserveAddresses(t, "127.25.0.3", 4)
 	t.Setenv("BANYAN_CONFIG", filepath.Join(m.dir, "config"))
 	token, stopHQ := m.startHeadquarters(at[0], at[1])
 	stopHQ()

@@ -12,6 +12,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/porttest"
 	"banyan/model"
 )
 
@@ -24,7 +25,7 @@ type libcoap struct {
 }
 
 func startServer(t *testing.T, arguments ...string) *libcoap {
-	port, _ := strconv.Atoi(devicetest.FreePort(t)) // DTLS takes the next one
+	port := porttest.ReserveLow(t, 2) // DTLS takes the next one
 	s := &libcoap{
 		t: t, plain: fmt.Sprint("coap://127.0.0.1:", port), secure: fmt.Sprint("coaps://127.0.0.1:", port+1),
 		arguments: append([]string{"-A", "127.0.0.1", "-p", strconv.Itoa(port), "-d", "10"}, arguments...),

@@ -17,6 +17,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	driver "banyan/devices/dns"
+	"banyan/internal/porttest"
 	"banyan/model"
 )
 
@@ -91,7 +92,7 @@ func TestAgainstNSD(t *testing.T) {
 // udp answers datagrams at an address of its own; tcp likewise at the same port, where it is not nil.
 func serve(t *testing.T, udp func(query []byte, reply func([]byte)), tcp func(net.Conn)) string {
 	t.Helper()
-	address := freePort(t)
+	address := porttest.ReserveUDP(t)
 	u, err := net.ListenPacket("udp", address)
 	if err != nil {
 		t.Fatal(err)
@@ -177,8 +178,8 @@ func TestBadServers(t *testing.T) {
 	}
 	hang := func(c net.Conn) { _, _ = io.Copy(io.Discard, c) }
 	check(t, []expectation{
-		{"refused", with(freePort(t)), "no-response", "refused: nothing listens there", nil},
-		{"refused over tcp", with(freePort(t), "transport", "tcp"), "no-response", "refused: nothing listens there", nil},
+		{"refused", with(porttest.ReserveUDP(t)), "no-response", "refused: nothing listens there", nil},
+		{"refused over tcp", with(porttest.ReserveUDP(t), "transport", "tcp"), "no-response", "refused: nothing listens there", nil},
 		{"silent", with(serve(t, nil, nil), "timeout", short), "no-response", "no answer in time", map[string]string{"attempts_used": `"2"`}},
 		{"silent over tcp", with(serve(t, nil, hang), "transport", "tcp", "timeout", short), "no-response", "waiting for the answer of", nil},
 		{"silent over tls", with(serve(t, nil, hang), "transport", "tls", "timeout", short), "no-response", "TLS with", nil},
@@ -243,7 +244,7 @@ func TestDiscover(t *testing.T) {
 	if err != nil || !is || found.Settings["server"].Text() != n.plain || found.Description != "answers DNS queries, this one with REFUSED" {
 		t.Errorf("found %+v, %v, %v", found, is, err)
 	}
-	_, port, _ = net.SplitHostPort(freePort(t))
+	_, port, _ = net.SplitHostPort(porttest.ReserveUDP(t))
 	if _, is, err := (driver.Driver{}).Discover(ctx, at, devices.Settings{"server": model.String(":" + port)}); is || err != nil {
 		t.Errorf("where nothing listens: %v, %v", is, err)
 	}

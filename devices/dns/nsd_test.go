@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
+	"banyan/internal/porttest"
 )
 
 // nsd is a real name server of the test's own, which has the zones example.org and 2.0.192.in-addr.arpa.
@@ -47,7 +48,7 @@ func startNSD(t *testing.T) *nsd {
 	t.Helper()
 	program := devicetest.Program(t, "nsd", "nsd")
 	dir := t.TempDir()
-	n := &nsd{authority: devicetest.NewAuthority(t), plain: freePort(t), secure: freePort(t)}
+	n := &nsd{authority: devicetest.NewAuthority(t), plain: porttest.ReserveUDP(t), secure: porttest.ReserveUDP(t)}
 	certificate, key := n.authority.Issue(time.Now().Add(-time.Hour), time.Now().Add(48*time.Hour), "127.0.0.1")
 	write := func(name, text string) {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
@@ -123,22 +124,4 @@ zone:
 		}
 	}
 	return n
-}
-
-// freePort is an address where nothing listens just now, neither over udp nor over tcp.
-func freePort(t *testing.T) string {
-	t.Helper()
-	for range 100 {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		if u, err := net.ListenPacket("udp", l.Addr().String()); err == nil {
-			u.Close()
-			return l.Addr().String()
-		}
-	}
-	t.Fatal("no port is free")
-	return ""
 }

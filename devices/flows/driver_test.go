@@ -5,9 +5,10 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/porttest"
 	"banyan/model"
 )
 
 func TestDriver(t *testing.T) {
-	devicetest.Run(t, Driver{}, devices.Settings{"listen": model.String("127.0.0.1:" + freePort(t))})
+	devicetest.Run(t, Driver{}, devices.Settings{"listen": model.String(porttest.ReserveUDP(t))})
 }

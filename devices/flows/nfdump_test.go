@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
+	"banyan/internal/porttest"
 	"banyan/model"
 )
 
@@ -52,7 +53,7 @@ func TestNfdump(t *testing.T) {
 // nfdump has a collector of nfdump take datagrams, and reads back what it made of them.
 func nfdump(t *testing.T, collector string, datagrams [][]byte) map[groupOf]total {
 	t.Helper()
-	dir, port := t.TempDir(), freePort(t)
+	dir, port := t.TempDir(), strconv.Itoa(porttest.ReserveLow(t, 1))
 	run := exec.Command(collector, "-b", "127.0.0.1", "-p", port, "-w", dir, "-t", "3600")
 	log := &strings.Builder{}
 	run.Stdout, run.Stderr = log, log

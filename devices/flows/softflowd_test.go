@@ -9,31 +9,15 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/porttest"
 	"banyan/model"
 )
-
-// freePort is a port of UDP that nobody has at the moment.
-func freePort(t testing.TB) string {
-	t.Helper()
-	// A process that another test starts meanwhile would hold the socket until its exec, and so seem
-	// to listen on the port.
-	syscall.ForkLock.RLock()
-	defer syscall.ForkLock.RUnlock()
-	c, err := net.ListenPacket("udp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = c.Close() }()
-	return strconv.Itoa(c.LocalAddr().(*net.UDPAddr).Port)
-}
 
 // running is a device that listens.
 type running struct {
@@ -46,7 +30,7 @@ type running struct {
 
 func run(t testing.TB, settings devices.Settings) *running {
 	t.Helper()
-	r := &running{t: t, address: "127.0.0.1:" + freePort(t), record: devicetest.NewRecorder(devices.Complete(schema))}
+	r := &running{t: t, address: porttest.ReserveUDP(t), record: devicetest.NewRecorder(devices.Complete(schema))}
 	given := devices.Settings{"listen": model.String(r.address), "window": model.Duration(time.Hour)}
 	for name, v := range settings {
 		given[name] = v

@@ -22,6 +22,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	"banyan/devices/http"
+	"banyan/internal/porttest"
 	"banyan/model"
 )
 
@@ -208,7 +209,7 @@ func TestBadServers(t *testing.T) {
 		return func(c net.Conn) { _, _ = io.WriteString(c, text) }
 	}
 	hang := func(c net.Conn) { _, _ = io.Copy(io.Discard, c) }
-	closed := freePort(t)
+	closed := porttest.Reserve(t)
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // connects, and reads nothing
 	if err != nil {
 		t.Fatal(err)
@@ -382,7 +383,7 @@ func TestDiscover(t *testing.T) {
 	if err != nil || !is || found.Settings["url"].Text() != "https://"+n.secure+"/" || found.Description != "answers over HTTP/2.0 with the status 200" {
 		t.Errorf("found %+v, %v, %v", found, is, err)
 	}
-	_, port, _ = net.SplitHostPort(freePort(t))
+	_, port, _ = net.SplitHostPort(porttest.Reserve(t))
 	if _, is, err := (http.Driver{}).Discover(ctx, at, devices.Settings{"url": model.String("http://:" + port)}); is || err != nil {
 		t.Errorf("where nothing listens: %v, %v", is, err)
 	}

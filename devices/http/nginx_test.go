@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
+	"banyan/internal/porttest"
 )
 
 // nginx is a real web server of the test's own.
@@ -24,7 +25,7 @@ func startNginx(t *testing.T) *nginx {
 	t.Helper()
 	program := devicetest.Program(t, "nginx", "nginx-light")
 	dir := t.TempDir()
-	n := &nginx{authority: devicetest.NewAuthority(t), plain: freePort(t), secure: freePort(t)}
+	n := &nginx{authority: devicetest.NewAuthority(t), plain: porttest.Reserve(t), secure: porttest.Reserve(t)}
 	certificate, key := n.authority.Issue(time.Now().Add(-time.Hour), time.Now().Add(48*time.Hour), "127.0.0.1")
 	write := func(name, text string) {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
@@ -85,15 +86,4 @@ http {
 		}
 	}
 	return n
-}
-
-// freePort is an address at which nothing listens just now.
-func freePort(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }

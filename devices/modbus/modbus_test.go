@@ -20,6 +20,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/porttest"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -585,12 +586,7 @@ func TestDeadlineOfTheRequestBefore(t *testing.T) {
 }
 
 func TestRefusedConnection(t *testing.T) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := listener.Addr().String()
-	_ = listener.Close()
+	address := porttest.Reserve(t)
 	d := open(t, Driver{Profiles: registry(t, nil)}, at(address))
 	if err := d.Poll(t.Context(), devicetest.NewRecorder(d.shape)); model.KindOf(err) != model.KindUnavailable {
 		t.Errorf("nobody listens: %v", err)

@@ -16,6 +16,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/porttest"
 	"banyan/model"
 
 	"github.com/gopcua/opcua/ua"
@@ -58,7 +59,7 @@ points:
 `
 
 func TestHeavyNodeOPCUA(t *testing.T) {
-	p := &plc{dir: t.TempDir(), port: devicetest.FreePort(t)}
+	p := &plc{dir: t.TempDir(), port: porttest.ReservePort(t)}
 	driver := Driver{Profiles: devicetest.Profile(t, Check, boilerProfile), Dir: t.TempDir()}
 	own, err := storedIdentity(filepath.Join(driver.Dir, identityFile))
 	trusted := filepath.Join(p.dir, "pki/trusted/certs")

@@ -18,6 +18,7 @@ import (
 	"banyan/condition"
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/porttest"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -44,7 +45,7 @@ func exporter(t *testing.T, profile, url string) (*device, *devicetest.Recorder)
 
 // TestNodeExporterAgreesWithTheKernel scrapes the real exporter.
 func TestNodeExporterAgreesWithTheKernel(t *testing.T) {
-	address := "127.0.0.1:" + devicetest.FreePort(t)
+	address := porttest.Reserve(t)
 	process := exec.CommandContext(t.Context(), devicetest.Program(t, "prometheus-node-exporter", "prometheus-node-exporter"),
 		"--web.listen-address="+address, "--collector.disable-defaults", "--collector.cpu", "--collector.meminfo", "--collector.stat", "--collector.time",
 		"--collector.uname", "--collector.loadavg", "--collector.netdev", "--collector.netclass", "--collector.filesystem",

@@ -18,6 +18,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/internal/porttest"
 )
 
 // recording is what a device answered to a full walk, in snmpsim's format.
@@ -150,7 +152,7 @@ func recorded(tag, value string) reading {
 // snmpsim serves the recordings of a folder; the community r0 means the first.
 func startSnmpsim(t *testing.T, folder string) (address string) {
 	t.Helper()
-	address = fmt.Sprintf("127.0.0.1:%d", freePort(t))
+	address = porttest.ReserveUDP(t)
 	cache := filepath.Join(folder, "cache")
 	if err := os.Mkdir(cache, 0o777); err != nil {
 		t.Fatal(err)

@@ -3,8 +3,6 @@ package snmp
 import (
 	"context"
 	"errors"
-	"fmt"
-	"net"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -16,6 +14,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/porttest"
 )
 
 // program is the path of a program that a Debian package has. A machine without it fails the test: what was not tried does not hold.
@@ -28,17 +27,6 @@ func program(t testing.TB, name, pkg string) string {
 	}
 	t.Fatalf("%s is missing: install the Debian package %s", name, pkg)
 	return ""
-}
-
-// freePort is a port of UDP that nobody has at the moment.
-func freePort(t testing.TB) int {
-	t.Helper()
-	c, err := net.ListenPacket("udp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = c.Close() }()
-	return c.LocalAddr().(*net.UDPAddr).Port
 }
 
 // snmpd is a real agent of net-snmp with a configuration of its own.
@@ -64,7 +52,7 @@ rouser older priv
 
 func startSnmpd(t testing.TB) *snmpd {
 	t.Helper()
-	s := &snmpd{address: fmt.Sprintf("127.0.0.1:%d", freePort(t)), dir: t.TempDir()}
+	s := &snmpd{address: porttest.ReserveUDP(t), dir: t.TempDir()}
 	s.config = filepath.Join(s.dir, "snmpd.conf")
 	if err := os.WriteFile(s.config, []byte(snmpdConfig), 0o600); err != nil {
 		t.Fatal(err)

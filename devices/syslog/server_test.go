@@ -9,25 +9,15 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/porttest"
 	"banyan/model"
 )
 
 func TestDriver(t *testing.T) {
-	udp, tcp, tls := freePort(t), freePort(t), freePort(t)
+	udp, tcp, tls := porttest.ReserveUDP(t), porttest.Reserve(t), porttest.Reserve(t)
 	own := devicetest.NewAuthority(t).Server(time.Now().Add(-time.Hour), time.Now().Add(time.Hour), "127.0.0.1")
 	devicetest.Run(t, Driver{Certificate: func(*cryptotls.ClientHelloInfo) (*cryptotls.Certificate, error) { return &own.Certificates[0], nil }},
 		devices.Settings{"udp": model.String(udp), "tcp": model.String(tcp), "tls": model.String(tls)})
-}
-
-// freePort is an address that nobody listens on at the moment.
-func freePort(t testing.TB) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = l.Close() }()
-	return l.Addr().String()
 }
 
 // server is a running device.

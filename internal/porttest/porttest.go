@@ -1,9 +1,10 @@
-// Package porttest reserves TCP ports for tests that run side by side. The product does not use it.
+// Package porttest reserves ports for tests that run side by side. The product does not use it.
 package porttest
 
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"syscall"
 	"testing"
 )
@@ -29,4 +30,10 @@ func Reserve(t testing.TB) string {
 		t.Fatal(err)
 	}
 	return fmt.Sprintf("127.0.0.1:%d", name.(*syscall.SockaddrInet4).Port)
+}
+
+// ReservePort is like Reserve, but returns only the port, which is reserved on every IPv4 address.
+func ReservePort(t testing.TB) string {
+	t.Helper()
+	return strings.TrimPrefix(Reserve(t), "127.0.0.1:")
 }

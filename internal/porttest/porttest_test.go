@@ -2,6 +2,7 @@ package porttest
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"syscall"
 	"testing"
@@ -36,5 +37,23 @@ func TestReserve(t *testing.T) {
 			t.Fatal(err)
 		}
 		_ = l.Close()
+	}
+}
+
+func TestReserveLow(t *testing.T) {
+	t.Parallel()
+	first := ReserveLow(t, 2)
+	for _, port := range []int{first, first + 1} {
+		address := fmt.Sprint("127.0.0.1:", port)
+		tcp, tcpErr := net.Listen("tcp", address)
+		udp, udpErr := net.ListenPacket("udp", address)
+		if err := errors.Join(tcpErr, udpErr); err != nil {
+			t.Fatal(err)
+		}
+		_, _ = tcp.Close(), udp.Close()
+
+		if err := lock(t, port); !errors.Is(err, syscall.EADDRINUSE) {
+			t.Errorf("reserving %d again: %v", port, err)
+		}
 	}
 }

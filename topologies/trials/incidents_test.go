@@ -7,11 +7,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"banyan/devices/devicetest"
+	"banyan/internal/porttest"
 	"banyan/proto/apiv1"
 )
 
@@ -56,13 +58,8 @@ func guessed(t *testing.T, log string) {
 	var nodes, links, actions strings.Builder
 	sites := []string{"north", "south", "west"}
 	for _, site := range sites {
-		free, err := net.Listen("tcp", "127.0.0.2:0") // where no node takes the port meanwhile
-		if err != nil {
-			t.Fatal(err)
-		}
-		address := free.Addr().String()
-		_ = free.Close()
-		host, port, _ := net.SplitHostPort(address)
+		host, port := "127.0.0.2", porttest.ReservePort(t)
+		address := net.JoinHostPort(host, port)
 		fmt.Fprintf(&nodes, `  %s:
     devices: {/devices/syslog: {kind: syslog, tcp: "%s"}}
     rules:
@@ -199,18 +196,9 @@ func TestEventManagement(t *testing.T) {
 		t.Fatal(err)
 	}
 	text, ports := string(source), map[string]string{}
-	var held []net.Listener
 	for _, fixed := range []string{"15140", "15141", "11620"} {
-		free, err := net.Listen("tcp", "127.0.0.2:0") // where no node takes the port meanwhile
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, ports[fixed], _ = net.SplitHostPort(free.Addr().String())
-		held = append(held, free) // or the next one could be the same
-		text = strings.ReplaceAll(text, "127.0.0.1:"+fixed, free.Addr().String())
-	}
-	for _, free := range held {
-		_ = free.Close()
+		ports[fixed] = strconv.Itoa(porttest.ReserveLow(t, 1)) // traps use UDP
+		text = strings.ReplaceAll(text, "127.0.0.1:"+fixed, "127.0.0.2:"+ports[fixed])
 	}
 	tr := start(t, text, nil)
 	for site, port := range map[string]string{"events-north": ports["15140"], "events-south": ports["15141"]} {

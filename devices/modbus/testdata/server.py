@@ -41,4 +41,4 @@ unit = ModbusSlaveContext(
     ir=ModbusSequentialDataBlock(0, inputs),
     zero_mode=True,
 )
-StartTcpServer(context=ModbusServerContext(slaves={7: unit}, single=False), address=(sys.argv[1], int(sys.argv[2])))
+StartTcpServer(context=ModbusServerContext(slaves={7: unit}, single=False), allow_reuse_address=True, address=(sys.argv[1], int(sys.argv[2])))

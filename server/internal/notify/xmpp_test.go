@@ -13,6 +13,7 @@ import (
 
 	"banyan/devices/devicetest"
 	"banyan/internal/httpclient"
+	"banyan/internal/porttest"
 
 	"github.com/xmppo/go-xmpp"
 )
@@ -36,7 +37,7 @@ Component "rooms.plant.test" "muc"
 
 func TestHeavyProsody(t *testing.T) {
 	dir, authority := t.TempDir(), devicetest.NewAuthority(t)
-	port, direct := devicetest.FreePort(t), devicetest.FreePort(t)
+	port, direct := porttest.ReservePort(t), porttest.ReservePort(t)
 	certificate, key := authority.Issue(time.Now().Add(-time.Hour), time.Now().Add(time.Hour), "plant.test")
 	const account = `return { ["password"] = "sesame" };`
 	for name, content := range map[string]string{

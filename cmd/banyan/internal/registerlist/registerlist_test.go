@@ -10,6 +10,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	"banyan/devices/modbus"
+	"banyan/internal/porttest"
 	"banyan/model"
 
 	"github.com/xuri/excelize/v2"
@@ -175,7 +176,7 @@ func TestImportedListReadsPymodbus(t *testing.T) {
 	if asked != "" || len(result.Notes) > 0 {
 		t.Fatal(asked, text)
 	}
-	port := devicetest.FreePort(t)
+	port := porttest.ReservePort(t)
 	address := net.JoinHostPort("127.0.0.1", port)
 	server := exec.CommandContext(t.Context(), "/usr/bin/python3", "../../../../devices/modbus/testdata/server.py", "127.0.0.1", port)
 	if err := server.Start(); err != nil {
