@@ -16,6 +16,7 @@ import (
 
 	"banyan/failover"
 	"banyan/failover/failovertest"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/store"
@@ -53,13 +54,7 @@ type leader struct {
 
 func eventually(t *testing.T, what string, try func() error) {
 	t.Helper()
-	err := try()
-	for deadline := time.Now().Add(2 * time.Minute); err != nil && time.Now().Before(deadline); err = try() {
-		time.Sleep(20 * time.Millisecond)
-	}
-	if err != nil {
-		t.Fatalf("%s: %v", what, err)
-	}
+	waittest.Eventually(t, waittest.Described(what, try))
 }
 
 func check(t *testing.T, err error) {

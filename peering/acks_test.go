@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/tree"
@@ -48,7 +49,7 @@ func TestAcknowledgementsLetASessionGoOn(t *testing.T) {
 	hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, true, berlin.address)})
 	berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, false)})
 	berlin.publish("/a", 1, "one", 1)
-	until(t, "the first value is there", hq.reads("/m/a:load", "1 good"))
+	waittest.Until(t, "the first value is there", hq.reads("/m/a:load", "1 good"))
 	c, _ := berlin.tree.Lookup(model.MustPath("/a"))
 	var b tree.Batch
 	for i := range 4096 {
@@ -62,8 +63,8 @@ func TestAcknowledgementsLetASessionGoOn(t *testing.T) {
 			path := fmt.Sprintf("/d%d", i)
 			berlin.put(path)
 			berlin.publish(path, 7, "seven", 2)
-			until(t, "a definition and its sample are there", hq.reads("/m"+path+":load", "7 good"))
+			waittest.Until(t, "a definition and its sample are there", hq.reads("/m"+path+":load", "7 good"))
 		}
 	}
-	until(t, "all is there", hq.reads("/m/a:load", fmt.Sprintf("%d good", batches-1)))
+	waittest.Until(t, "all is there", hq.reads("/m/a:load", fmt.Sprintf("%d good", batches-1)))
 }

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"testing"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto/linkv1"
@@ -140,7 +141,7 @@ func TestBackupsGoUp(t *testing.T) {
 		hq.hub.cfg.Shelf, berlin.hub.cfg.Backups = shelf, backups
 		hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, !providerDials, berlin.address)})
 		berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, providerDials, hq.address)})
-		until(t, "both are up", func() bool {
+		waittest.Until(t, "both are up", func() bool {
 			a, _ := hq.hub.Status("down")
 			b, _ := berlin.hub.Status("up")
 			return a.State == StateUp && b.State == StateUp
@@ -148,16 +149,16 @@ func TestBackupsGoUp(t *testing.T) {
 		for round, size := range []int{1, 300_000, 1 << 20} {
 			content := bytes.Repeat([]byte{byte(round + 1)}, size)
 			backups.put(content)
-			until(t, "the backup is kept", func() bool {
+			waittest.Until(t, "the backup is kept", func() bool {
 				berlin.hub.BackupReady("up")
 				shelf.mu.Lock()
 				defer shelf.mu.Unlock()
 				return bytes.Equal(shelf.kept, content)
 			})
-			until(t, "the provider knows", func() bool { return backups.last() == "kept" })
+			waittest.Until(t, "the provider knows", func() bool { return backups.last() == "kept" })
 		}
 		backups.put(make([]byte, 1<<20+1))
-		until(t, "the provider is told", func() bool {
+		waittest.Until(t, "the provider is told", func() bool {
 			berlin.hub.BackupReady("up")
 			return strings.Contains(backups.last(), "too many")
 		})
@@ -292,7 +293,7 @@ func TestMeetRefuses(t *testing.T) {
 	}
 	hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, false)})
 	berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, true, hq.address)})
-	until(t, "the value is there", hq.reads("/m/a:interval", "1s good"))
+	waittest.Until(t, "the value is there", hq.reads("/m/a:interval", "1s good"))
 	mu.Lock()
 	refuse = true
 	if m := meetings[0]; m.Link != "down" || m.Told.Chain.Last().Epoch != berlin.epoch || m.Live || len(m.Known) != 0 {
@@ -300,13 +301,13 @@ func TestMeetRefuses(t *testing.T) {
 	}
 	mu.Unlock()
 	berlin.hub.Reconcile([]LinkConfig{off(provide(berlin, hq, true, hq.address))})
-	until(t, "it is stale", hq.reads("/m/a:interval", "1s uncertain/stale"))
+	waittest.Until(t, "it is stale", hq.reads("/m/a:interval", "1s uncertain/stale"))
 	berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, true, hq.address)})
-	until(t, "the provider shows why", func() bool {
+	waittest.Until(t, "the provider shows why", func() bool {
 		s, _ := berlin.hub.Status("up")
 		return s.State == StateRefused && strings.Contains(s.Detail, "not this one") && !strings.Contains(s.Detail, "\x1b")
 	})
-	until(t, "the consumer shows it", func() bool {
+	waittest.Until(t, "the consumer shows it", func() bool {
 		s, _ := hq.hub.Status("down")
 		return s.State == StateRefused
 	})
@@ -319,7 +320,7 @@ func TestMeetRefuses(t *testing.T) {
 		t.Errorf("it met %+v, and knows another", m)
 	}
 	mu.Unlock()
-	until(t, "it comes back", hq.reads("/m/a:interval", "1s good"))
+	waittest.Until(t, "it comes back", hq.reads("/m/a:interval", "1s good"))
 }
 
 // FuzzLife: whatever a provider tells of its lives, reading it neither panics nor takes more than the bounds.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/linkv1"
 	"banyan/proto/modelv1"
@@ -24,11 +25,11 @@ func TestAnswerThatUnfoldsEndsTheLink(t *testing.T) {
 	}
 	hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, true, berlin.address)})
 	berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, false)})
-	until(t, "the context is listed", func() bool { contexts, _ := hq.tree.Count(); return contexts == 1 })
+	waittest.Until(t, "the context is listed", func() bool { contexts, _ := hq.tree.Count(); return contexts == 1 })
 	if _, err := hq.hub.Ask(t.Context(), "down", &linkv1.ExecuteRequest{Path: "/pump"}); model.KindOf(err) != model.KindUnknownFate || !strings.Contains(err.Error(), "more than") {
 		t.Errorf("who asked is told %v", err)
 	}
-	until(t, "the link says why it was ended", func() bool {
+	waittest.Until(t, "the link says why it was ended", func() bool {
 		status, _ := hq.hub.Status("down")
 		return strings.Contains(status.Problem, "more than")
 	})

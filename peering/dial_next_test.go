@@ -4,6 +4,7 @@ import (
 	"context"
 	"testing"
 
+	"banyan/internal/waittest"
 	"banyan/pki"
 )
 
@@ -23,5 +24,5 @@ func TestRefusedLinkTriesNextAddress(t *testing.T) {
 	berlin.publish("/a", 1, "one", 1)
 	berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, false)})
 	hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, true, first, second)})
-	until(t, "the value comes over the second address", hq.reads("/m/a:load", "1 good"))
+	waittest.Until(t, "the value comes over the second address", hq.reads("/m/a:load", "1 good"))
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"testing"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/linkv1"
 )
@@ -22,7 +23,7 @@ func TestConnectionThatEndsInARequestLeavesItsFateOpen(t *testing.T) {
 	hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, true, berlin.address)})
 	up := provide(berlin, hq, false)
 	berlin.hub.Reconcile([]LinkConfig{up})
-	until(t, "the context is listed", func() bool { contexts, _ := hq.tree.Count(); return contexts == 1 })
+	waittest.Until(t, "the context is listed", func() bool { contexts, _ := hq.tree.Count(); return contexts == 1 })
 	answered := make(chan error, 1)
 	go func() {
 		_, err := hq.hub.Ask(t.Context(), "down", &linkv1.ExecuteRequest{Export: "", Path: "/pump"})
@@ -33,7 +34,7 @@ func TestConnectionThatEndsInARequestLeavesItsFateOpen(t *testing.T) {
 	if err := <-answered; model.KindOf(err) != model.KindUnknownFate || NotSent(err) {
 		t.Errorf("got %v (%s), wanted an unknown fate", err, model.KindOf(err))
 	}
-	until(t, "the link is down", func() bool { status, _ := hq.hub.Status("down"); return status.State != StateUp })
+	waittest.Until(t, "the link is down", func() bool { status, _ := hq.hub.Status("down"); return status.State != StateUp })
 	if _, err := hq.hub.Ask(t.Context(), "down", &linkv1.ExecuteRequest{Path: "/pump"}); model.KindOf(err) != model.KindUnavailable || !NotSent(err) {
 		t.Errorf("a request over a link that is down: %v", err)
 	}

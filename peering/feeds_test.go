@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/follow"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/tree"
@@ -74,8 +75,8 @@ func parts(t *testing.T, providerDials bool) (hq, berlin *linked, down, up LinkC
 	up.Exports = []Export{berlin.part("a", "/a"), berlin.part("b", "/b")}
 	hq.hub.Reconcile([]LinkConfig{down})
 	berlin.hub.Reconcile([]LinkConfig{up})
-	until(t, "both parts are there", func() bool { return hq.reads("/x/one:load", "1 good")() && hq.reads("/y/d0007:load", "7 good")() })
-	until(t, "both ends are up", func() bool { return hq.in("down", StateUp)() && berlin.in("up", StateUp)() })
+	waittest.Until(t, "both parts are there", func() bool { return hq.reads("/x/one:load", "1 good")() && hq.reads("/y/d0007:load", "7 good")() })
+	waittest.Until(t, "both ends are up", func() bool { return hq.in("down", StateUp)() && berlin.in("up", StateUp)() })
 	return hq, berlin, down, up, p
 }
 
@@ -96,11 +97,11 @@ func TestFeedsShareAConnection(t *testing.T) {
 			berlin.hub.Reconcile([]LinkConfig{up})
 			down.Mounts = append(slices.Clone(down.Mounts), hq.mounting("z", "c", berlin))
 			hq.hub.Reconcile([]LinkConfig{down})
-			until(t, "the third is there", hq.reads("/z/one:load", "1 good"))
+			waittest.Until(t, "the third is there", hq.reads("/z/one:load", "1 good"))
 			down.Mounts = down.Mounts[1:]
 			down.Mounts = append(down.Mounts, hq.mounting("x2", "a", berlin))
 			hq.hub.Reconcile([]LinkConfig{down})
-			until(t, "the export is mounted elsewhere", hq.reads("/x2/one:load", "1 good"))
+			waittest.Until(t, "the export is mounted elsewhere", hq.reads("/x2/one:load", "1 good"))
 			if y := hq.sessionOf("y"); x == nil || y == nil || time.Duration(y.feed.link.hub.now()-y.began) <= 0 || y.began > hq.sessionOf("z").began {
 				t.Error("a session began anew for another one's sake")
 			}
@@ -108,10 +109,10 @@ func TestFeedsShareAConnection(t *testing.T) {
 			p.reset(func(*proxied) bool { return true })
 			berlin.publish("/b/d0007", 8, "eight", 2)
 			berlin.publish("/a/one", 2, "two", 2)
-			until(t, "all is back", func() bool {
+			waittest.Until(t, "all is back", func() bool {
 				return hq.reads("/y/d0007:load", "8 good")() && hq.reads("/x2/one:load", "2 good")() && hq.reads("/z/one:load", "2 good")()
 			})
-			until(t, "the link is up", hq.in("down", StateUp))
+			waittest.Until(t, "the link is up", hq.in("down", StateUp))
 		})
 	}
 }
@@ -123,7 +124,7 @@ func TestFeedWithoutRoom(t *testing.T) {
 	x, y := hq.sessionOf("x"), hq.sessionOf("y")
 	down.Mounts[0].Mirror.Bound(1)
 	berlin.put("/a/two")
-	until(t, "the mount says that it has no room", func() bool {
+	waittest.Until(t, "the mount says that it has no room", func() bool {
 		f := hq.feed("down", "x")
 		return f.State == StateStarting && strings.Contains(f.Detail, "exceeds this mount's memory limit")
 	})
@@ -132,7 +133,7 @@ func TestFeedWithoutRoom(t *testing.T) {
 		t.Errorf("the link is %s: %s", s.State, s.Detail)
 	}
 	down.Mounts[0].Mirror.Bound(0)
-	until(t, "the new context is there", hq.reads("/x/two:interval", "1s good"))
+	waittest.Until(t, "the new context is there", hq.reads("/x/two:interval", "1s good"))
 	if hq.sessionOf("y") != y || hq.sessionOf("x") == x {
 		t.Error("the rest began anew")
 	}
@@ -163,24 +164,24 @@ func TestWithdrawnIsPurged(t *testing.T) {
 	up.Exports = all[1:]
 	berlin.hub.Reconcile([]LinkConfig{up})
 	gone := func() bool { _, there := hq.tree.Lookup(model.MustPath("/x/one")); return !there }
-	until(t, "what was withdrawn is gone", gone)
-	until(t, "the mount says so", func() bool {
+	waittest.Until(t, "what was withdrawn is gone", gone)
+	waittest.Until(t, "the mount says so", func() bool {
 		f := hq.feed("down", "x")
 		return f.State == StateWithdrawn && strings.Contains(f.Detail, "no export of this name")
 	})
-	until(t, "the link says so", func() bool {
+	waittest.Until(t, "the link says so", func() bool {
 		s, _ := hq.hub.Status("down")
 		return s.State == StatePartial && strings.HasPrefix(s.Detail, "x is withdrawn: ")
 	})
 	berlin.publish("/b/d0007", 9, "nine", 3)
-	until(t, "the rest goes on", hq.reads("/y/d0007:load", "9 good"))
+	waittest.Until(t, "the rest goes on", hq.reads("/y/d0007:load", "9 good"))
 	if hq.sessionOf("y") != y {
 		t.Error("the rest began anew")
 	}
 	up.Exports = all
 	berlin.hub.Reconcile([]LinkConfig{up})
-	until(t, "it is mounted again", hq.reads("/x/one:load", "1 good"))
-	until(t, "the link is up", hq.in("down", StateUp))
+	waittest.Until(t, "it is mounted again", hq.reads("/x/one:load", "1 good"))
+	waittest.Until(t, "the link is up", hq.in("down", StateUp))
 }
 
 // Who was cut while a link was revoked or an export withdrawn learns so at the next contact, whichever end dials. One that is switched off is only stale.
@@ -192,7 +193,7 @@ func TestWithdrawnWhileCut(t *testing.T) {
 				hq, berlin, _, up, p := parts(t, providerDials)
 				p.set(drop, drop)
 				p.reset(func(*proxied) bool { return true })
-				until(t, "hq is cut", func() bool { return hq.feed("down", "x").State != StateUp })
+				waittest.Until(t, "hq is cut", func() bool { return hq.feed("down", "x").State != StateUp })
 				switch what {
 				case "withdrawn":
 					up.Exports = up.Exports[1:]
@@ -211,18 +212,18 @@ func TestWithdrawnWhileCut(t *testing.T) {
 				}
 				switch what {
 				case "withdrawn":
-					until(t, "it is gone", func() bool { return !has("/x/one")() })
-					until(t, "the rest is good", hq.reads("/y/d0007:load", "7 good"))
+					waittest.Until(t, "it is gone", func() bool { return !has("/x/one")() })
+					waittest.Until(t, "the rest is good", hq.reads("/y/d0007:load", "7 good"))
 				case "revoked":
-					until(t, "all is gone", func() bool { return !has("/x/one")() && !has("/y/d0007")() })
-					until(t, "the mounts say so", func() bool { return hq.feed("down", "y").State == StateWithdrawn })
+					waittest.Until(t, "all is gone", func() bool { return !has("/x/one")() && !has("/y/d0007")() })
+					waittest.Until(t, "the mounts say so", func() bool { return hq.feed("down", "y").State == StateWithdrawn })
 				case "disabled":
 					if !providerDials { // else nobody dials, and hq hears nothing before the link is switched on again
-						until(t, "hq is refused", hq.in("down", StateRefused))
+						waittest.Until(t, "hq is refused", hq.in("down", StateRefused))
 					}
 					up.Refused, up.Refusal = false, 0
 					berlin.hub.Reconcile([]LinkConfig{up})
-					until(t, "all is good again", func() bool { return hq.reads("/x/one:load", "1 good")() && hq.reads("/y/d0007:load", "7 good")() })
+					waittest.Until(t, "all is good again", func() bool { return hq.reads("/x/one:load", "1 good")() && hq.reads("/y/d0007:load", "7 good")() })
 					if purged := hq.tree.Withdrawn(); purged != 0 {
 						t.Errorf("%d contexts were purged of a link that was only switched off", purged)
 					}
@@ -243,22 +244,22 @@ func TestLinkWithoutFeeds(t *testing.T) {
 	down.Mounts, up.Exports = nil, nil
 	hq.hub.Reconcile([]LinkConfig{down})
 	berlin.hub.Reconcile([]LinkConfig{up})
-	until(t, "both ends say that it carries nothing", func() bool { return hq.in("down", StateIdle)() && berlin.in("up", StateIdle)() })
+	waittest.Until(t, "both ends say that it carries nothing", func() bool { return hq.in("down", StateIdle)() && berlin.in("up", StateIdle)() })
 	p.set(freeze, freeze)
 	began := time.Now()
-	until(t, "hq sees the cut", func() bool { return !hq.in("down", StateIdle)() })
+	waittest.Until(t, "hq sees the cut", func() bool { return !hq.in("down", StateIdle)() })
 	if took := time.Since(began); took > 2*idleCheckInterval+2*time.Second {
 		t.Errorf("that took %v", took)
 	}
 	p.set(pass, pass)
 	p.reset(func(*proxied) bool { return true })
-	until(t, "it stands again", func() bool { return hq.in("down", StateIdle)() && berlin.in("up", StateIdle)() })
+	waittest.Until(t, "it stands again", func() bool { return hq.in("down", StateIdle)() && berlin.in("up", StateIdle)() })
 	berlin.put("/a")
 	down.Mounts, up.Exports = mounts, exports
 	hq.hub.Reconcile([]LinkConfig{down})
 	berlin.hub.Reconcile([]LinkConfig{up})
-	until(t, "what is mounted is there", hq.reads("/m/a:interval", "1s good"))
-	until(t, "both ends are up", func() bool { return hq.in("down", StateUp)() && berlin.in("up", StateUp)() })
+	waittest.Until(t, "what is mounted is there", hq.reads("/m/a:interval", "1s good"))
+	waittest.Until(t, "both ends are up", func() bool { return hq.in("down", StateUp)() && berlin.in("up", StateUp)() })
 }
 
 // A provider of version 1 shows one thing, and does not know what it is called.
@@ -272,8 +273,8 @@ func TestProviderOfVersion1ShowsOneThing(t *testing.T) {
 	down.Mounts = []Mount{hq.mounting("x", "", berlin), hq.mounting("y", "", berlin), hq.mounting("z", "up", berlin)}
 	hq.hub.Reconcile([]LinkConfig{down})
 	berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, false)})
-	until(t, "the first is there", hq.reads("/x/a/one:interval", "1s good"))
-	until(t, "the others say why not", func() bool {
+	waittest.Until(t, "the first is there", hq.reads("/x/a/one:interval", "1s good"))
+	waittest.Until(t, "the others say why not", func() bool {
 		y, z := hq.feed("down", "y"), hq.feed("down", "z")
 		return y.State == StateRefused && z.State == StateRefused && strings.Contains(y.Detail, "only one export")
 	})

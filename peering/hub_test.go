@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/tree"
@@ -79,18 +80,6 @@ func newLinkedBeating(t *testing.T, name string, known pins, beat time.Duration)
 	return n
 }
 
-// until waits for something that other goroutines bring about.
-func until(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(20 * time.Second)
-	for !holds() {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain until %s", what)
-		}
-		<-time.After(5 * time.Millisecond)
-	}
-}
-
 func (n *linked) reads(address, expected string) func() bool {
 	return func() bool { return readingOf(n.node, address) == expected }
 }
@@ -125,11 +114,11 @@ func TestEitherEndDials(t *testing.T) {
 			down := consume(hq, berlin, !providerDials, "127.0.0.1:1", berlin.address)
 			hq.hub.Reconcile([]LinkConfig{down})
 			berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, providerDials, "127.0.0.1:1", hq.address)})
-			until(t, "everything is listed", func() bool { contexts, _ := hq.tree.Count(); return contexts == count })
-			until(t, "the value is there and good", hq.reads("/m/d0007:load", "7 good"))
+			waittest.Until(t, "everything is listed", func() bool { contexts, _ := hq.tree.Count(); return contexts == count })
+			waittest.Until(t, "the value is there and good", hq.reads("/m/d0007:load", "7 good"))
 			berlin.publish("/d0008", 8, "eight", 2)
-			until(t, "a live sample is there", hq.reads("/m/d0008:text", "eight good"))
-			until(t, "both ends are up", func() bool {
+			waittest.Until(t, "a live sample is there", hq.reads("/m/d0008:text", "eight good"))
+			waittest.Until(t, "both ends are up", func() bool {
 				a, _ := hq.hub.Status("down")
 				b, _ := berlin.hub.Status("up")
 				return a.State == StateUp && b.State == StateUp
@@ -168,7 +157,7 @@ func TestRecordsOfLinksGoOutTogether(t *testing.T) {
 	berlin.publish("/d", 7, strings.Repeat("long ", 20_000), 1)
 	hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, false)})
 	berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, true, hq.address)})
-	until(t, "the value is there", hq.reads("/m/d:load", "7 good"))
+	waittest.Until(t, "the value is there", hq.reads("/m/d:load", "7 good"))
 	if most := written.bytes.Load(); most < 17<<10 {
 		t.Errorf("the longest piece has %d bytes", most)
 	}
@@ -182,15 +171,15 @@ func TestRevokingEndsTheStreamAndTellsWhy(t *testing.T) {
 	hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, true, berlin.address)})
 	up := provide(berlin, hq, false)
 	berlin.hub.Reconcile([]LinkConfig{up})
-	until(t, "the listing is there", hq.reads("/m/a:interval", "1s good"))
+	waittest.Until(t, "the listing is there", hq.reads("/m/a:interval", "1s good"))
 
 	up.Refused, up.Refusal = true, pki.Revoked
 	berlin.hub.Reconcile([]LinkConfig{up})
-	until(t, "hq says that it was revoked", func() bool {
+	waittest.Until(t, "hq says that it was revoked", func() bool {
 		s, _ := hq.hub.Status("down")
 		return s.State == StateRefused && strings.Contains(s.Detail, "revoked")
 	})
-	until(t, "what was granted is gone", func() bool { contexts, _ := hq.tree.Count(); return contexts == 0 })
+	waittest.Until(t, "what was granted is gone", func() bool { contexts, _ := hq.tree.Count(); return contexts == 0 })
 }
 
 func TestRefusedStrangers(t *testing.T) {
@@ -198,7 +187,7 @@ func TestRefusedStrangers(t *testing.T) {
 	hq, berlin := newLinked(t, "hq", known), newLinked(t, "berlin", known)
 	berlin.put("/a")
 	hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, true, berlin.address)})
-	until(t, "hq is refused", func() bool {
+	waittest.Until(t, "hq is refused", func() bool {
 		s, _ := hq.hub.Status("down")
 		return s.State == StateRefused
 	})
@@ -214,10 +203,10 @@ func TestRestartOfEitherEnd(t *testing.T) {
 	berlin.publish("/a", 1, "one", 1)
 	hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, false)})
 	berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, true, hq.address)})
-	until(t, "the value is there", hq.reads("/m/a:load", "1 good"))
+	waittest.Until(t, "the value is there", hq.reads("/m/a:load", "1 good"))
 	berlin.hub.Reconcile([]LinkConfig{off(provide(berlin, hq, true, hq.address))})
-	until(t, "it is stale", hq.reads("/m/a:load", "1 uncertain/stale"))
+	waittest.Until(t, "it is stale", hq.reads("/m/a:load", "1 uncertain/stale"))
 	berlin.publish("/a", 2, "two", 2)
 	berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, true, hq.address)})
-	until(t, "the new value is there", hq.reads("/m/a:load", "2 good"))
+	waittest.Until(t, "the new value is there", hq.reads("/m/a:load", "2 good"))
 }

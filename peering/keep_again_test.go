@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 )
 
@@ -58,7 +59,7 @@ func TestNextBackupIsKept(t *testing.T) {
 	hq.hub.cfg.Shelf, berlin.hub.cfg.Backups = shelf, backups
 	hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, true, berlin.address)})
 	berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, false)})
-	until(t, "the value is there", hq.reads("/m/a:interval", "1s good"))
+	waittest.Until(t, "the value is there", hq.reads("/m/a:interval", "1s good"))
 	steps := []struct {
 		limit, room int64
 		told        string
@@ -72,7 +73,7 @@ func TestNextBackupIsKept(t *testing.T) {
 		shelf.limit.Store(step.limit)
 		shelf.room.Store(step.room)
 		backups.put(bytes.Repeat([]byte{byte(i + 1)}, 1<<20))
-		until(t, "the provider is told: "+step.told, func() bool {
+		waittest.Until(t, "the provider is told: "+step.told, func() bool {
 			berlin.hub.BackupReady("up")
 			return strings.HasSuffix(backups.last(), step.told)
 		})
@@ -109,7 +110,7 @@ func TestBackupsGoOnAfterAStream(t *testing.T) {
 	hq.hub.cfg.Shelf, berlin.hub.cfg.Backups = shelf, backups
 	hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, true, berlin.address)})
 	berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, false)})
-	until(t, "the backup is kept", func() bool {
+	waittest.Until(t, "the backup is kept", func() bool {
 		berlin.hub.BackupReady("up")
 		return backups.last() == "kept"
 	})

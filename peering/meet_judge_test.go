@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 )
 
@@ -32,7 +33,7 @@ func TestWhoCannotJudgeRefusesNobody(t *testing.T) {
 		}
 		hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, true, berlin.address)})
 		berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, false)})
-		until(t, "it was tried twice", func() bool {
+		waittest.Until(t, "it was tried twice", func() bool {
 			s, _ := hq.hub.Status("down")
 			return met.Load() > 1 && strings.Contains(s.Problem, "the disk is full")
 		})
@@ -42,7 +43,7 @@ func TestWhoCannotJudgeRefusesNobody(t *testing.T) {
 			}
 		}
 		full.Store(false)
-		until(t, "the value is there", hq.reads("/m/a:interval", "1s good"))
+		waittest.Until(t, "the value is there", hq.reads("/m/a:interval", "1s good"))
 		hq.stop()
 		berlin.stop()
 	}

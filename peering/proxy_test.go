@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/tree"
 )
@@ -182,14 +183,14 @@ func TestCutsAreNoticedAtBothEndsAndHeal(t *testing.T) {
 			up := func(n *linked, link string) func() bool {
 				return func() bool { s, _ := n.hub.Status(link); return s.State == StateUp }
 			}
-			until(t, "the link is up at hq", up(hq, "down"))
-			until(t, "the link is up at berlin", up(berlin, "up"))
-			until(t, "the value is there", hq.reads("/m/a:load", "1 good"))
+			waittest.Until(t, "the link is up at hq", up(hq, "down"))
+			waittest.Until(t, "the link is up at berlin", up(berlin, "up"))
+			waittest.Until(t, "the value is there", hq.reads("/m/a:load", "1 good"))
 
 			began := time.Now()
 			cut(p)
-			until(t, "the value is stale", hq.reads("/m/a:load", "1 uncertain/stale"))
-			until(t, "berlin shows it", func() bool { return !up(berlin, "up")() })
+			waittest.Until(t, "the value is stale", hq.reads("/m/a:load", "1 uncertain/stale"))
+			waittest.Until(t, "berlin shows it", func() bool { return !up(berlin, "up")() })
 			if took := time.Since(began); took > 2*300*time.Millisecond+margin {
 				t.Errorf("noticed after %v", took)
 			}
@@ -199,8 +200,8 @@ func TestCutsAreNoticedAtBothEndsAndHeal(t *testing.T) {
 			}
 			berlin.publish("/a", 2, "two", 2)
 			p.set(pass, pass)
-			until(t, "the new value is there", hq.reads("/m/a:load", "2 good"))
-			until(t, "the link is up again", up(hq, "down"))
+			waittest.Until(t, "the new value is there", hq.reads("/m/a:load", "2 good"))
+			waittest.Until(t, "the link is up again", up(hq, "down"))
 		})
 	}
 }
@@ -216,9 +217,9 @@ func TestAProviderTellsACutPlainly(t *testing.T) {
 			hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, false)})
 			berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, true, p.address())})
 			status := func() Status { s, _ := berlin.hub.Status("up"); return s }
-			until(t, "the link is up", func() bool { return status().State == StateUp })
+			waittest.Until(t, "the link is up", func() bool { return status().State == StateUp })
 			cuts[name](p)
-			until(t, "berlin shows it", func() bool { return status().State != StateUp })
+			waittest.Until(t, "berlin shows it", func() bool { return status().State != StateUp })
 			if s := status(); strings.Contains(s.Problem+s.Detail, "rpc error") {
 				t.Errorf("berlin says %q, and the problem is %q", s.Detail, s.Problem)
 			}
@@ -250,8 +251,8 @@ func TestListingSurvivesTheBulkConnection(t *testing.T) {
 			}
 			hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, !providerDials, p.address())})
 			berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, providerDials, p.address())})
-			until(t, "everything is listed", func() bool { contexts, _ := hq.tree.Count(); return contexts == count })
-			until(t, "the value is there and good", hq.reads("/m/d0007:load", "7 good"))
+			waittest.Until(t, "everything is listed", func() bool { contexts, _ := hq.tree.Count(); return contexts == count })
+			waittest.Until(t, "the value is there and good", hq.reads("/m/d0007:load", "7 good"))
 		})
 	}
 }
@@ -268,14 +269,14 @@ func TestListingSurvivesItsEnds(t *testing.T) {
 	some := func() bool { contexts, _ := hq.tree.Count(); return contexts > 100 }
 	hq.hub.Reconcile([]LinkConfig{down})
 	berlin.hub.Reconcile([]LinkConfig{up})
-	until(t, "the listing has begun", some)
+	waittest.Until(t, "the listing has begun", some)
 	hq.hub.Reconcile(nil)
 	hq.hub.Reconcile([]LinkConfig{down})
 	berlin.hub.Reconcile(nil)
 	berlin.hub.Reconcile([]LinkConfig{up})
 	berlin.tree.Apply(nil, []tree.Removal{{Path: model.MustPath("/d00001")}})
-	until(t, "everything is listed", func() bool { contexts, _ := hq.tree.Count(); return contexts == count-1 })
-	until(t, "it is good", hq.reads("/m/d19999:interval", "1s good"))
+	waittest.Until(t, "everything is listed", func() bool { contexts, _ := hq.tree.Count(); return contexts == count-1 })
+	waittest.Until(t, "it is good", hq.reads("/m/d19999:interval", "1s good"))
 }
 
 // A consumer that does not read any more does not hold up another one.
@@ -291,19 +292,19 @@ func TestFrozenConsumerHoldsUpNobody(t *testing.T) {
 	second := provide(berlin, other, false)
 	second.Name = "second"
 	berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, false), second})
-	until(t, "both have the value", func() bool { return hq.reads("/m/a:load", "1 good")() && other.reads("/m/a:load", "1 good")() })
+	waittest.Until(t, "both have the value", func() bool { return hq.reads("/m/a:load", "1 good")() && other.reads("/m/a:load", "1 good")() })
 	p.set(pass, freeze)
 	for i := range 50 {
 		value := float64(i + 2)
 		berlin.publish("/a", value, "more", model.Time(i+2))
 		began := time.Now()
-		until(t, "the other one has it", other.reads("/m/a:load", fmt.Sprint(value, " good")))
+		waittest.Until(t, "the other one has it", other.reads("/m/a:load", fmt.Sprint(value, " good")))
 		if took := time.Since(began); took > time.Second {
 			t.Fatalf("a value took %v", took)
 		}
 	}
 	p.set(pass, pass)
-	until(t, "the frozen one has caught up", hq.reads("/m/a:load", "51 good"))
+	waittest.Until(t, "the frozen one has caught up", hq.reads("/m/a:load", "51 good"))
 }
 
 // A connection that the peer opens beside the one in use takes over: the peer has given up the old one, or is about to.
@@ -315,16 +316,16 @@ func TestSecondConnectionTakesOver(t *testing.T) {
 	berlin.publish("/a", 1, "one", 1)
 	hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, false)})
 	berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, true, hq.address)})
-	until(t, "the value is there", hq.reads("/m/a:load", "1 good"))
+	waittest.Until(t, "the value is there", hq.reads("/m/a:load", "1 good"))
 	l := berlin.hub.all()[0].link
 	conn, err := l.dial(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	l.adopt(conn)
-	until(t, "the second connection is in use", func() bool { return l.uses(conn) })
+	waittest.Until(t, "the second connection is in use", func() bool { return l.uses(conn) })
 	berlin.publish("/a", 2, "two", 2)
-	until(t, "values come over it", hq.reads("/m/a:load", "2 good"))
+	waittest.Until(t, "values come over it", hq.reads("/m/a:load", "2 good"))
 }
 
 // A mirror and a view are in use by one link at a time, however many reconcile.
@@ -347,5 +348,5 @@ func TestReconcileAtOnce(t *testing.T) {
 		})
 	}
 	work.Wait()
-	until(t, "the listing is there", hq.reads("/m/a:interval", "1s good"))
+	waittest.Until(t, "the listing is there", hq.reads("/m/a:interval", "1s good"))
 }

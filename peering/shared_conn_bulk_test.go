@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"banyan/internal/waittest"
+
 	"github.com/hashicorp/go-hclog"
 )
 
@@ -44,7 +46,7 @@ func TestListingWithoutRoom(t *testing.T) {
 	down.Mounts[0].Mirror.Bound(2 << 20)
 	hq.hub.Reconcile([]LinkConfig{down})
 	berlin.hub.Reconcile([]LinkConfig{provide(berlin, hq, false)})
-	until(t, "the mount says that it has no room", func() bool {
+	waittest.Until(t, "the mount says that it has no room", func() bool {
 		return strings.Contains(hq.feed("down", "down").Detail, "exceeds this mount's memory limit")
 	})
 	if f := hq.feed("down", "down"); strings.Contains(f.Detail, "broke") {

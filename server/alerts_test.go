@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"banyan/access"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerts"
@@ -20,7 +21,7 @@ func TestAlertFeed(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/sim")
-	waitUntil(t, "the device runs", func() bool { return n.system.Variable(model.MustPath("/devices/sim"), "state").Text() == "ok" })
+	waittest.Until(t, "the device runs", func() bool { return n.system.Variable(model.MustPath("/devices/sim"), "state").Text() == "ok" })
 	n.must(router.Request{Op: controller.OpSet, Path: model.MustPath("/alerts/external"), Name: "on_escalate", Value: model.String("set {path}:setpoint 7")})
 	changes := n.alerts.Subscribe()
 	defer changes.Close()
@@ -41,7 +42,7 @@ func TestAlertFeed(t *testing.T) {
 	if err := n.alerts.Escalate(t.Context(), access.Principal{}, id, "step 2"); err != nil {
 		t.Fatal(err)
 	}
-	waitUntil(t, "the action has run", func() bool { a, _ := n.alerts.Lookup(id); return len(a.Timeline) == 3 })
+	waittest.Until(t, "the action has run", func() bool { a, _ := n.alerts.Lookup(id); return len(a.Timeline) == 3 })
 	folder, _ := n.tree.Lookup(alerts.Root)
 	if err := n.alerts.Note(t.Context(), folder.ID, alerts.Note{Alert: id, Entry: alerts.Entry{Text: "sent"}}); err != nil {
 		t.Fatal(err)
@@ -81,7 +82,7 @@ func TestTransitionIsLoggedAfterACrash(t *testing.T) {
 		}
 		return len(page.GetEvents())
 	}
-	waitUntil(t, "the alert is logged", func() bool { return logged("alert_raised") == 1 })
+	waittest.Until(t, "the alert is logged", func() bool { return logged("alert_raised") == 1 })
 	c, _ := n.tree.Lookup(n.alerts.Open()[0].Context)
 	entry := `,{"n":2,"alert":"` + n.alerts.Open()[0].ID + `","kind":"commented","text":"not logged yet"}]}`
 	state := model.String(strings.TrimSuffix(c.SettingNamed("state").Text(), "]}") + entry)
@@ -93,7 +94,7 @@ func TestTransitionIsLoggedAfterACrash(t *testing.T) {
 			t.Fatal(err)
 		}
 		n = runNode(t, dir, made.Password)
-		waitUntil(t, "the comment is logged", func() bool { return logged("alert_commented") > 0 })
+		waittest.Until(t, "the comment is logged", func() bool { return logged("alert_commented") > 0 })
 	}
 	if raised, commented := logged("alert_raised"), logged("alert_commented"); raised != 1 || commented != 1 {
 		t.Errorf("raising is logged %d times and the comment %d times", raised, commented)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/rest"
@@ -19,7 +20,7 @@ func TestWatchKeepsTheOrder(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/sim", model.Argument{Name: auth.SettingEnabled, Value: model.Bool(false)})
 	at := address("/devices/sim", "setpoint")
-	waitUntil(t, "the device has said its last word", func() bool {
+	waittest.Until(t, "the device has said its last word", func() bool {
 		r, _ := n.tree.Read(address("/devices/sim", "state"))
 		return r.Sample.Value.Text() == "disabled"
 	})

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/auth"
@@ -141,7 +142,7 @@ func TestFindByStatus(t *testing.T) {
 	n.simulator("/devices/fine")
 	n.expectREST(n.token, http.MethodPost, "/contexts", `{"path":"/devices/dead","kind":"simulator","texts":{"fail_ratio":"1","poll_interval":"100ms"}}`, 201)
 	const down = "/find?kind=device&status=critical,down"
-	waitUntil(t, "the device is down", func() bool {
+	waittest.Until(t, "the device is down", func() bool {
 		return strings.Contains(string(n.rest(n.token, http.MethodGet, down, "").raw), "/devices/dead")
 	})
 	n.expectREST(n.token, http.MethodGet, down, "", 200, `"status":"down"`, `"total":1`)

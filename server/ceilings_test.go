@@ -10,6 +10,7 @@ import (
 
 	"banyan/devices"
 	"banyan/doctor"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/config"
 	"banyan/server/internal/controller"
@@ -78,7 +79,7 @@ func TestConnectionsAreCounted(t *testing.T) {
 		return status, string(raw)
 	}
 	n.client.CloseIdleConnections()
-	waitUntil(t, "nobody is inside", func() bool { return n.doors[config.DoorAPI].Stats().Inside == 0 })
+	waittest.Within(t, 10*time.Second, waittest.Condition("nobody is inside", func() bool { return n.doors[config.DoorAPI].Stats().Inside == 0 }))
 	for range 12 {
 		conn, err := net.Dial("tcp", n.APIAddress())
 		if err != nil {
@@ -101,15 +102,5 @@ func TestConnectionsAreCounted(t *testing.T) {
 		t.Errorf("one more than there may be: %d, %s", status, said)
 	}
 	all[0].CloseIdleConnections()
-	waitUntil(t, "there is room", func() bool { status, _ := ask(n.client); return status == http.StatusOK })
-}
-
-// waitUntil waits ten seconds at most.
-func waitUntil(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for began := time.Now(); !holds(); <-time.After(5 * time.Millisecond) {
-		if time.Since(began) > 10*time.Second {
-			t.Fatalf("not within 10 s: %s", what)
-		}
-	}
+	waittest.Within(t, 10*time.Second, waittest.Condition("there is room", func() bool { status, _ := ask(n.client); return status == http.StatusOK }))
 }

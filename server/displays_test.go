@@ -15,6 +15,7 @@ import (
 
 	"banyan/access"
 	"banyan/backup"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/rest"
 	"banyan/server/internal/api"
@@ -137,7 +138,7 @@ func TestDisplaySeesItsPathsWithinItsIssuersRights(t *testing.T) {
 		textArgument("watch", "/devices/*:state"), textArgument("when", "true"),
 	}})
 	alertsOf := func(token string) string { return n.expectStatus("alerts", http.StatusOK, token, "/api/v1/alerts") }
-	waitUntil(t, "all devices have an alert", func() bool {
+	waittest.Until(t, "all devices have an alert", func() bool {
 		all := alertsOf(n.token)
 		return strings.Contains(all, "/always/devices/a/") && strings.Contains(all, "/always/devices/b/") && strings.Contains(all, "/always/devices/secret/")
 	})
@@ -251,7 +252,7 @@ func TestDisplayChangesNothing(t *testing.T) {
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/alerts/always"), Kind: access.KindAlert, Arguments: []model.Argument{
 		textArgument("watch", "/devices/sim:state"), textArgument("when", "true"),
 	}})
-	waitUntil(t, "an alert is open", func() bool { return len(n.alerts.Open()) > 0 })
+	waittest.Until(t, "an alert is open", func() bool { return len(n.alerts.Open()) > 0 })
 	n.must(setRequest("/system", auth.SettingAPIRate, model.Int64(0)))
 	n.must(displayRequest(lobby, "/"))
 	token := n.issue(n.admin(), lobby)

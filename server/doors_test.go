@@ -26,6 +26,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/waittest"
 	"banyan/peering"
 	"banyan/pki"
 	"banyan/proto"
@@ -264,7 +265,7 @@ func TestDoorMatrix(t *testing.T) {
 			if n, err := conn.Read(make([]byte, 1)); err == nil {
 				t.Errorf("after a refusal %d bytes came", n)
 			}
-			waitUntil(t, "the log names "+row.want, func() bool { return strings.Contains(hq.log.String()[before:], "refusal="+row.want+" ") })
+			waittest.Until(t, "the log names "+row.want, func() bool { return strings.Contains(hq.log.String()[before:], "refusal="+row.want+" ") })
 		},
 		config.DoorAPI: func(t *testing.T, protocol string, row badCard) {
 			asked := false

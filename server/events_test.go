@@ -11,6 +11,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/simulator"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
@@ -221,7 +222,7 @@ func TestTheNodeTellsWhatItSees(t *testing.T) {
 	n.user("alice", rule("/devices/**", model.RightOperate))
 	n.user("metrics", rule("/system", model.RightView))
 	// A device's first state is not reported, so the node must have seen one before it is disabled.
-	waitForHistory(t, "the log has a later action", func() bool {
+	waittest.Until(t, "the log has a later action", func() bool {
 		page, err := n.eventsAPI(n.token).Read(t.Context(), &apiv1.ReadRequest{Limit: 1000})
 		return err == nil && strings.Contains(messagesOf(page.GetEvents()), "create /users/metrics")
 	})

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/rest"
@@ -187,7 +188,7 @@ func TestEveryAnswerHidesAlike(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
 	n.simulator("/devices/open")
-	waitUntil(t, "what is open was read, and says the same from then on", func() bool {
+	waittest.Until(t, "what is open was read, and says the same from then on", func() bool {
 		return n.system.Variable(model.MustPath("/devices/open"), "state").Text() == "ok" && !n.system.Variable(controller.DevicesPath, "polls").IsNone()
 	})
 	n.user("eve", rule("/devices/hall/**", model.RightNone), rule("/devices/**", model.RightConfigure))

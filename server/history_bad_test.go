@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/auth"
@@ -36,7 +37,7 @@ func TestHeavyDeadDeviceMarksTotalsAndBlindsNoAlert(t *testing.T) {
 	for _, value := range []float64{90, 10} {
 		site.set("/devices/a", "setpoint", model.Float64(value))
 		for _, n := range nodes {
-			waitForHistory(t, fmt.Sprint("the alert follows ", value), func() bool { return n.alertsOf("high", "") == (value > 80) })
+			waittest.Until(t, fmt.Sprint("the alert follows ", value), func() bool { return n.alertsOf("high", "") == (value > 80) })
 		}
 	}
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/backup"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/auth"
@@ -61,19 +62,9 @@ func pastOf(t *testing.T, n *Node, path, name string, until time.Time, step time
 	return past
 }
 
-// waitForHistory waits longer than waitUntil: links reconnect with a backoff, and copies are paced.
-func waitForHistory(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for began := time.Now(); !holds(); <-time.After(20 * time.Millisecond) {
-		if time.Since(began) > 90*time.Second {
-			t.Fatalf("not within 90 s: %s", what)
-		}
-	}
-}
-
 func waitComplete(t *testing.T, n *Node, job string, until time.Time) {
 	t.Helper()
-	waitForHistory(t, job+" has caught up", func() bool {
+	waittest.Until(t, job+" has caught up", func() bool {
 		r, _ := n.Tree().Read(model.Address{Path: model.MustPath(job), Name: "complete_until"})
 		return !r.Sample.Value.IsNone() && int64(r.Sample.Value.Bits()) > until.UnixNano()
 	})
@@ -108,12 +99,12 @@ func TestCopyEqualsTheOwnersHistoryAfterAnOutage(t *testing.T) {
 		}
 		site.Tree().Publish(&batch)
 	}
-	waitForHistory(t, "the site has polled on", func() bool { return len(pastOf(t, site.Node, own, "polls", time.Now(), 0).Points) > polls+5 })
+	waittest.Until(t, "the site has polled on", func() bool { return len(pastOf(t, site.Node, own, "polls", time.Now(), 0).Points) > polls+5 })
 	hq.startAt("hq", hqLinks)
 	region.startAt("region", regionLinks)
 	healed := time.Now()
 	// A sample is in history some time after its own: wait until the site has recorded later ones.
-	waitForHistory(t, "the site has recorded the outage", func() bool {
+	waittest.Until(t, "the site has recorded the outage", func() bool {
 		return len(pastOf(t, site.Node, own, "polls", time.Now(), 0).Points) > len(pastOf(t, site.Node, own, "polls", healed, 0).Points)+1
 	})
 	waitComplete(t, hq.Node, "/history/copy", time.Now())
@@ -167,7 +158,7 @@ func TestCopyEqualsTheOwnersHistoryAfterAnOutage(t *testing.T) {
 	site.start("site")
 	waitComplete(t, hq.Node, "/history/copy", time.Now())
 	same("the site has lost its history", hq.Node, atHQ, false)
-	waitForHistory(t, "a gap separates the two histories", func() bool {
+	waittest.Until(t, "a gap separates the two histories", func() bool {
 		points := pastOf(t, hq.Node, atHQ, "polls", time.Now(), 0).Points[len(want["polls"].Points):]
 		return slices.ContainsFunc(points, archive.Point.IsGap) && points[len(points)-1].Good()
 	})
@@ -193,7 +184,7 @@ func TestHistoryInBackups(t *testing.T) {
 	n := makeNode(t, "site")
 	createFromText(t, n.Node, "/devices/sim", "simulator", "points=1", "poll_interval=1h")
 	importMinutes(t, n.Node, "/devices/sim:setpoint", 100, time.Now().Add(-time.Hour))
-	waitForHistory(t, "the first poll is recorded", func() bool { return len(pastOf(t, n.Node, "/devices/sim", "setpoint", time.Now(), 0).Points) > 101 })
+	waittest.Until(t, "the first poll is recorded", func() bool { return len(pastOf(t, n.Node, "/devices/sim", "setpoint", time.Now(), 0).Points) > 101 })
 	want := pastOf(t, n.Node, "/devices/sim", "setpoint", time.Now(), 0).Points
 	n.call("/system", "set_recovery", textArgument("recipient", key.Recipient()))
 	n.set("/system", backups.SettingBackupEvery, model.Duration(0))
@@ -214,7 +205,7 @@ func TestHistoryInBackups(t *testing.T) {
 		if has := len(got) >= len(want) && slices.Equal(got[:len(want)], want); has != included {
 			t.Errorf("backup=%v: %d of %d points were restored", included, len(got), len(want))
 		}
-		waitForHistory(t, "only a restore without history has lost it", func() bool {
+		waittest.Until(t, "only a restore without history has lost it", func() bool {
 			points := pastOf(t, restored.Node, "/devices/sim", "setpoint", time.Now(), 0).Points
 			return len(points) > 0 && (points[0].Code == archive.GapLost) != included
 		})

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/auth"
@@ -26,10 +27,10 @@ func TestHeavyShortGapBlindsNoAlertOrTask(t *testing.T) {
 
 	n.set("/devices/pump", "setpoint", model.Float64(90))
 	for _, name := range []string{"plain", "total", "modelled"} {
-		waitForHistory(t, name+" is raised", func() bool { return n.alertsOf(name, "(from incomplete data)") })
+		waittest.Until(t, name+" is raised", func() bool { return n.alertsOf(name, "(from incomplete data)") })
 	}
 	n.set("/devices/pump", "setpoint", model.Float64(10))
-	waitForHistory(t, "the alerts on queries clear", func() bool { return !n.alertsOf("plain", "") && !n.alertsOf("total", "") })
+	waittest.Until(t, "the alerts on queries clear", func() bool { return !n.alertsOf("plain", "") && !n.alertsOf("total", "") })
 	n.waits("/models/m:latest", is("10 uncertain"))
 	if !n.alertsOf("modelled", "") {
 		t.Error("an uncertain value has cleared an alert")
@@ -50,9 +51,9 @@ func TestHeavyChartOfADarkSiteSurvivesARestart(t *testing.T) {
 	samples := func() int { return strings.Count(chartOf(t, hq.Node, "/site/devices/sim:polls"), "good") }
 	before := 0
 	// How often HQ looks at its tree depends on the load, so the site goes dark until that was enough.
-	waitForHistory(t, "the chart has a line", func() bool {
+	waittest.Until(t, "the chart has a line", func() bool {
 		polls := len(pastOf(t, site.Node, "/devices/sim", "polls", time.Now(), 0).Points)
-		waitForHistory(t, "the site has polled on", func() bool {
+		waittest.Until(t, "the site has polled on", func() bool {
 			return len(pastOf(t, site.Node, "/devices/sim", "polls", time.Now(), 0).Points) > polls+40
 		})
 		site.stop()
@@ -65,7 +66,7 @@ func TestHeavyChartOfADarkSiteSurvivesARestart(t *testing.T) {
 	})
 	hq.stop()
 	hq.start("hq")
-	waitForHistory(t, "the chart is back", func() bool { return hq.has("/site/devices/sim") && samples() >= before-1 })
+	waittest.Until(t, "the chart is back", func() bool { return hq.has("/site/devices/sim") && samples() >= before-1 })
 	if chart := chartOf(t, hq.Node, "/site/devices/sim:polls"); !strings.HasSuffix(chart, "gap") {
 		t.Errorf("its last value looks current: %s", chart)
 	}

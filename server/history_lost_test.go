@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/waittest"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/history/archive"
 	"banyan/store"
@@ -16,7 +17,7 @@ func TestLostHistoryIsAGap(t *testing.T) {
 	t.Parallel()
 	n := makeNode(t, "site")
 	recorded := func(path string, after time.Time) {
-		waitForHistory(t, path+" is recorded", func() bool {
+		waittest.Until(t, path+" is recorded", func() bool {
 			points := pastOf(t, n.Node, path, "setpoint", time.Now(), 0).Points
 			return len(points) > 0 && points[len(points)-1].Good() && points[len(points)-1].Time >= after.UnixMilli()
 		})

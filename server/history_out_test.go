@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
@@ -86,7 +87,7 @@ func TestHeavyLateDataAndDeletionsReachEveryWayOut(t *testing.T) {
 	}(time.Now().Truncate(time.Second))
 	for _, path := range []string{own, hidden} {
 		createFromText(t, site.Node, path, "simulator", "points=1", "poll_interval=1h")
-		waitForHistory(t, "the first poll is recorded", func() bool { return len(pastOf(t, site.Node, path, "setpoint", time.Now(), 0).Points) > 0 })
+		waittest.Until(t, "the first poll is recorded", func() bool { return len(pastOf(t, site.Node, path, "setpoint", time.Now(), 0).Points) > 0 })
 	}
 	importMinutes(t, site.Node, own+":setpoint", 4, ago(2))
 	linkUp(site, region, "site", "/site", "view")
@@ -128,7 +129,7 @@ func TestHeavyLateDataAndDeletionsReachEveryWayOut(t *testing.T) {
 	waitForSink(t, hq.Node, "lake", "sent", "15")
 	importMinutes(t, site.Node, own+":setpoint", 1, ago(2))
 	var then, ids []string
-	waitForHistory(t, "the sink has the right reading", func() bool {
+	waittest.Until(t, "the sink has the right reading", func() bool {
 		then, ids = nil, nil
 		for _, row := range sinkRows(t, dir, "lake", "id", "value", "reason") {
 			if id, rest, _ := strings.Cut(row, " "); strings.Contains(id, fmt.Sprint("@", ago(2).UnixMilli())) {
@@ -177,7 +178,7 @@ func TestHeavySinkEndsTheSeriesOfARemovedDevice(t *testing.T) {
 	}
 	site.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/devices/sim"), Below: true})
 	for _, name := range []string{"own", "mounted"} {
-		waitForHistory(t, "the sink has the end", func() bool { return slices.Contains(sinkRows(t, dir, name, "quality", "reason"), "gap not-recorded") })
+		waittest.Until(t, "the sink has the end", func() bool { return slices.Contains(sinkRows(t, dir, name, "quality", "reason"), "gap not-recorded") })
 	}
 }
 
@@ -193,13 +194,13 @@ func TestHeavyChartOfADarkSiteIsNotBlank(t *testing.T) {
 		return hq.history.History(auth.WithCaller(t.Context(), auth.Caller{Principal: administrator}), &apiv1.HistoryRequest{Address: path + ":polls", Step: step})
 	}
 	// How often HQ looks at its tree depends on the load, so the site goes dark until that was enough.
-	waitForHistory(t, "the chart has a line", func() bool {
+	waittest.Until(t, "the chart has a line", func() bool {
 		polls := len(pastOf(t, site.Node, "/devices/sim", "polls", time.Now(), 0).Points)
-		waitForHistory(t, "the site has polled on", func() bool {
+		waittest.Until(t, "the site has polled on", func() bool {
 			return len(pastOf(t, site.Node, "/devices/sim", "polls", time.Now(), 0).Points) > polls+30
 		})
 		site.set("/exports/hq", links.SettingPaths, model.String("/devices/sim"))
-		waitForHistory(t, "the export is narrowed", func() bool { return !hq.has("/site/devices/withdrawn") })
+		waittest.Until(t, "the export is narrowed", func() bool { return !hq.has("/site/devices/withdrawn") })
 		site.stop()
 		hq.waits("/site/devices/sim:all_bool", func(v string) bool { return strings.Contains(v, "stale") })
 		got, err := chart("/site/devices/sim", "")

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/linkv1"
@@ -60,7 +61,7 @@ func waitForAnswer(t *testing.T, n *Node, text string, at func() time.Time, want
 			t.Logf("the last answer was %q", got)
 		}
 	}()
-	waitForHistory(t, text+" gives "+want, func() bool {
+	waittest.Until(t, text+" gives "+want, func() bool {
 		got = summaryOf(queryAt(t, n, administrator, text, at()))
 		return got == want
 	})
@@ -87,7 +88,7 @@ func TestHeavyQueriesThroughTwoLinks(t *testing.T) {
 			for _, inner := range []string{"setpoint", "rate(setpoint[10m]) * 8", "setpoint offset 1h > 500", "max_over_time(setpoint[1h:7m])", fmt.Sprint("setpoint @ ", end.Unix())} {
 				var answers [2]*apiv1.QueryResponse
 				for i, text := range []string{"%s (%s)", "%s ((%[2]s) and (%[2]s))"} { // the second needs all series at once
-					waitForHistory(t, "the answer is complete", func() bool { // a link drops when the machine is busy
+					waittest.Until(t, "the answer is complete", func() bool { // a link drops when the machine is busy
 						var err error
 						if answers[i], err = hq.query.Range(t.Context(), administrator, fmt.Sprintf(text, operation, inner), end.Add(-60*time.Hour), end.Add(20*time.Minute), 10*time.Minute); err != nil {
 							t.Fatal(err)
@@ -109,7 +110,7 @@ func TestHeavyQueriesThroughTwoLinks(t *testing.T) {
 		sum := func(addresses ...string) *linkv1.AggregateRequest {
 			return &linkv1.AggregateRequest{Addresses: addresses, Groups: make([]uint32, max(1, len(addresses))), Expression: "x", Operation: "sum", Start: end.UnixMilli(), End: end.UnixMilli()}
 		}
-		waitForHistory(t, "a sum comes through two links", func() bool {
+		waittest.Until(t, "a sum comes through two links", func() bool {
 			answer, _ := hq.history.AskAggregate(t.Context(), administrator, []model.Address{a}, sum())
 			return len(answer.GetGroups()) == 1 && answer.GetGroups()[0].GetValues()[0] == 3000
 		})
@@ -130,7 +131,7 @@ func TestHeavyQueriesThroughTwoLinks(t *testing.T) {
 			from := end.Add(-100 * time.Hour).UnixMilli()
 			until := archive.Periods{Step: archive.Day, Zone: zone}.Start(end.UnixMilli())
 			var series []history.Series
-			waitForHistory(t, "the owner answers", func() bool {
+			waittest.Until(t, "the owner answers", func() bool {
 				q := &history.Request{Addresses: []model.Address{at}, From: []int64{from}, Until: until, Step: archive.Day, Zone: zone, Limit: 1}
 				if series, err = n.history.Fetch(t.Context(), administrator, q); err != nil {
 					t.Fatal(err)
@@ -154,7 +155,7 @@ func TestHeavyQueriesThroughTwoLinks(t *testing.T) {
 			}
 		}
 		waitForAnswer(t, hq.Node, "count(setpoint)", time.Now, "2")
-		waitForHistory(t, "hq lists the removed series", func() bool {
+		waittest.Until(t, "hq lists the removed series", func() bool {
 			_, _, removed, _ := hq.history.Resolve(t.Context(), administrator, "history", a)
 			return removed
 		})
@@ -169,7 +170,7 @@ func TestHeavyQueriesThroughTwoLinks(t *testing.T) {
 		if narrow.Scope, err = access.NewScope("narrow", []access.Rule{{Pattern: model.MustPattern(devices + "/b"), Right: model.RightView}}); err != nil {
 			t.Fatal(err)
 		}
-		waitForHistory(t, "who sees only b gets its value", func() bool { return summaryOf(queryAt(t, hq.Node, narrow, "sum(setpoint)", end)) == "2000" })
+		waittest.Until(t, "who sees only b gets its value", func() bool { return summaryOf(queryAt(t, hq.Node, narrow, "sum(setpoint)", end)) == "2000" })
 		if _, _, _, err := hq.history.Resolve(t.Context(), narrow, "history", a); model.KindOf(err) != model.KindNotFound {
 			t.Errorf("who sees only b finds a: %v", err)
 		}
@@ -209,7 +210,7 @@ func TestHeavyQueryNamesWhatLimitsAndRetentionTook(t *testing.T) {
 
 	createFromText(t, n.Node, "/history/storage", "history-storage", "max_series=80")
 	createFromText(t, n.Node, "/devices/plant", "simulator", "points=100", "group_size=1", "poll_interval=1s")
-	waitForHistory(t, "the count is named as incomplete", func() bool {
+	waittest.Until(t, "the count is named as incomplete", func() bool {
 		got := summaryOf(queryAt(t, n.Node, administrator, "count(p000)", time.Now()))
 		return strings.HasSuffix(got, " series-limit") && !strings.HasPrefix(got, "101 ")
 	})

@@ -21,6 +21,7 @@ import (
 
 	"banyan/access"
 	"banyan/internal/porttest"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
@@ -64,7 +65,7 @@ func TestRemoteWriteToVictoriaMetrics(t *testing.T) {
 		body, _ := io.ReadAll(response.Body)
 		return body
 	}
-	waitForHistory(t, "VictoriaMetrics answers", func() bool { return get("/health") != nil })
+	waittest.Until(t, "VictoriaMetrics answers", func() bool { return get("/health") != nil })
 	var refusal atomic.Int64
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if code := int(refusal.Load()); code != 0 || r.Header.Get("Authorization") != "Bearer hush-hush" {
@@ -83,7 +84,7 @@ func TestRemoteWriteToVictoriaMetrics(t *testing.T) {
 	createFromText(t, hq.Node, "/history/out", "remote-write", "url="+front.URL+"/api/v1/write", "token=hush-hush", "variables=setpoint", "every=100ms", "backfill=100h")
 	set := func(v float64) {
 		site.set("/devices/sim", "setpoint", model.Float64(v))
-		waitForHistory(t, "the value is recorded", func() bool {
+		waittest.Until(t, "the value is recorded", func() bool {
 			points := pastOf(t, site.Node, "/devices/sim", "setpoint", time.Now(), 0).Points
 			return points[len(points)-1].Number(model.TypeFloat64) == v
 		})
@@ -115,7 +116,7 @@ func TestRemoteWriteToVictoriaMetrics(t *testing.T) {
 	}
 	var gotTimes []int64
 	var gotValues []float64
-	waitForHistory(t, "VictoriaMetrics has the last sample", func() bool {
+	waittest.Until(t, "VictoriaMetrics has the last sample", func() bool {
 		get("/internal/force_flush")
 		// Depending on its version, it exports a stale marker as NaN or as null.
 		got.Values, gotTimes, gotValues = nil, nil, nil
@@ -244,7 +245,7 @@ func TestPushedMetrics(t *testing.T) {
 
 	(&linkedNode{Node: n.Node, t: t}).set("/metrics/default", "stale_after", model.Duration(time.Second))
 	(&linkedNode{Node: n.Node, t: t}).set("/metrics/default", "forget_after", model.Duration(time.Second))
-	waitForHistory(t, "a silent series is forgotten", func() bool { return query("by_http", start) == "[]" })
+	waittest.Until(t, "a silent series is forgotten", func() bool { return query("by_http", start) == "[]" })
 	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/metrics/default")})
 }
 
@@ -266,13 +267,13 @@ func TestRemoteWriteFromPrometheus(t *testing.T) {
 		t.Fatal(err)
 	}
 	runPeer(t, "prometheus", "--config.file", filepath.Join(dir, "config.yml"), "--storage.tsdb.path", dir, "--web.listen-address", "127.0.0.1:0")
-	waitForHistory(t, "the histogram has arrived", func() bool {
+	waittest.Until(t, "the histogram has arrived", func() bool {
 		answer, err := n.query.Range(t.Context(), administrator, `histogram_quantile(0.5, sum by (le) (wait_bucket{job="pump"}))`, n.started, time.Now(), 100*time.Millisecond)
 		return err == nil && len(answer.GetSeries()) == 1 && slices.Contains(answer.GetSeries()[0].GetValues(), 2)
 	})
 	silent.Store(true)
 	bucket := controller.OwnWhere(n.Tree(), func(c *tree.Context) bool { return c.Path.Parent().Base() == "wait_bucket" })[0]
-	waitForHistory(t, "a series that has vanished is stale", func() bool {
+	waittest.Until(t, "a series that has vanished is stale", func() bool {
 		r, _ := n.Tree().Read(model.Address{Path: bucket.Path, Name: "wait_bucket"})
 		return r.Sample.Quality == model.QualityStale && !r.Sample.Value.IsNone()
 	})

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/history/archive"
 )
@@ -31,7 +32,7 @@ func TestHeavySiteTwoLinksAwayThatCannotListRemovedDevicesIsNamed(t *testing.T) 
 	for _, name := range []string{"berlin", "hamburg"} {
 		hq.waits("/north/"+name+"/devices/sim:all_bool", is("true good"))
 	}
-	waitForHistory(t, "berlin is named, and no other", func() bool {
+	waittest.Until(t, "berlin is named, and no other", func() bool {
 		var named []string
 		for _, gap := range queryAt(t, hq.Node, administrator, "count(count_over_time(setpoint[1h]))", time.Now()).GetGaps() {
 			if gap.GetReason() == "removed-unknown" {
@@ -52,7 +53,7 @@ func TestHeavyCopyThatLeavesVariablesOutRaisesAnAlert(t *testing.T) {
 	createFromText(t, site.Node, "/devices/a", "simulator", "poll_interval=1h")
 	hq.waits("/history/copy:left_out", is("1 good"))
 	hq.set("/alerts/history-left-out", "delay", model.Duration(0))
-	waitForHistory(t, "the alert is raised", func() bool { return hq.alertsOf("history-left-out", "leaves out 1 variables") })
+	waittest.Until(t, "the alert is raised", func() bool { return hq.alertsOf("history-left-out", "leaves out 1 variables") })
 
 	// The new device comes first in the tree, but must not take the place of the one that has a copy.
 	address := hq.LinksAddress()
@@ -61,7 +62,7 @@ func TestHeavyCopyThatLeavesVariablesOutRaisesAnAlert(t *testing.T) {
 	hq.waits("/history/copy:left_out", is("1 good"))
 	changed := time.Now().UnixMilli()
 	site.set("/devices/b", "setpoint", model.Float64(42))
-	waitForHistory(t, "the copy goes on", func() bool {
+	waittest.Until(t, "the copy goes on", func() bool {
 		c, _ := hq.Tree().Lookup(model.MustPath("/site/devices/b"))
 		tail, err := hq.history.Archive().Tail(t.Context(), archive.KeyOf(&c, &c.Schema.Variables[c.Schema.VariableIndex("setpoint")]))
 		return err == nil && tail.Time >= changed

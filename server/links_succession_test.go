@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/backup"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/pki"
 	"banyan/server/internal/config"
@@ -40,13 +41,7 @@ func (n *linkedNode) root() model.NodeID { return pki.Fingerprint(n.authority.Ro
 // until waits for something that is not in the tree.
 func (n *linkedNode) until(what string, holds func() bool) {
 	n.t.Helper()
-	deadline := time.Now().Add(20 * time.Second)
-	for !holds() {
-		if time.Now().After(deadline) {
-			n.t.Fatalf("waited in vain until %s", what)
-		}
-		<-time.After(10 * time.Millisecond)
-	}
+	waittest.Until(n.t, what, holds)
 }
 
 // copyOf is a copy of a node's directory.

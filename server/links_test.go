@@ -12,6 +12,7 @@ import (
 	"banyan/access"
 	"banyan/devices"
 	"banyan/internal/porttest"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/pki"
@@ -150,13 +151,12 @@ func (n *linkedNode) read(address string) string {
 
 func (n *linkedNode) waits(address string, holds func(string) bool) {
 	n.t.Helper()
-	deadline := time.Now().Add(20 * time.Second)
-	for !holds(n.read(address)) {
-		if time.Now().After(deadline) {
-			n.t.Fatalf("%s stays %q", address, n.read(address))
+	waittest.Eventually(n.t, func() error {
+		if got := n.read(address); !holds(got) {
+			return fmt.Errorf("%s stays %q", address, got)
 		}
-		<-time.After(10 * time.Millisecond)
-	}
+		return nil
+	})
 }
 
 func is(want string) func(string) bool { return func(got string) bool { return got == want } }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/rest"
 	"banyan/server/internal/api"
@@ -163,7 +164,7 @@ func TestEveryWayInByEveryRole(t *testing.T) {
 	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/alerts/always"), Kind: access.KindAlert, Arguments: []model.Argument{
 		textArgument("watch", "/devices/sim:state"), textArgument("when", "true"),
 	}})
-	waitUntil(t, "an alert is open", func() bool { return len(n.alerts.Open()) > 0 })
+	waittest.Until(t, "an alert is open", func() bool { return len(n.alerts.Open()) > 0 })
 	asked := 0
 	try := func(what string, requirement access.Requirement, of ask, a asker, do func(body string, number int) string) {
 		t.Helper()

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/store"
 )
@@ -45,7 +46,7 @@ func TestProfilesAreForAdministrators(t *testing.T) {
 			t.Errorf("%s: %d %.200q, %v", test.route, response.StatusCode, body, err)
 		}
 	}
-	waitUntil(t, "the audit log has the download and the denial", func() bool {
+	waittest.Until(t, "the audit log has the download and the denial", func() bool {
 		rows, _, err := n.store.Audit(t.Context(), store.AuditQuery{Limit: 1000})
 		fetched, denied := false, false
 		for _, row := range rows {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"banyan/devices"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/config"
 )
@@ -83,7 +84,7 @@ func TestPointsKeepTheirNames(t *testing.T) {
 	n.refuses("do not form a valid schema", n.token, "create /devices/unit modbus", "address=127.0.0.1:1", "profile=reserved")
 
 	n.ok(n.token, "set /devices/prometheus:poll_interval", "100ms")
-	waitForHistory(t, "the first scrape has ended", func() bool {
+	waittest.Until(t, "the first scrape has ended", func() bool {
 		_, there := n.Tree().Lookup(model.MustPath("/devices/prometheus/" + devices.SegmentScrapeTarget))
 		return there
 	})

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"banyan/internal/promrules"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/alerts"
 	"banyan/server/internal/config"
@@ -116,7 +117,7 @@ func (n *ruleNode) step(input map[string]string) []apiRule {
 		n.importRules()
 	}
 	var rules []apiRule
-	waitForHistory(n.t, "the evaluation of all rules", func() bool {
+	waittest.Until(n.t, "the evaluation of all rules", func() bool {
 		rules = n.listRules(n.token, "")
 		return len(rules) == strings.Count(n.rules, "expr:") && !slices.ContainsFunc(rules, func(r apiRule) bool { return r.LastEvaluation.UnixMilli() != at })
 	})
@@ -254,7 +255,7 @@ func TestHeavyRulesWithMissingInput(t *testing.T) {
 		if minute != 5 {
 			continue
 		}
-		waitForHistory(t, "the stored alerts", func() bool { return len(n.alerts.Open()) >= 5 })
+		waittest.Until(t, "the stored alerts", func() bool { return len(n.alerts.Open()) >= 5 })
 		if err := n.stop(); err != nil {
 			t.Fatal(err)
 		}
@@ -267,7 +268,7 @@ func TestHeavyRulesWithMissingInput(t *testing.T) {
 		}
 	}
 	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/models/prometheus/rules/rooms")})
-	waitForHistory(t, "the end of the recorded series", func() bool {
+	waittest.Until(t, "the end of the recorded series", func() bool {
 		answer, err := n.query.Instant(t.Context(), administrator, "all:temp:sum", time.UnixMilli(n.clock.Load()+1))
 		return err == nil && len(answer.GetSeries()) == 0
 	})
@@ -285,7 +286,7 @@ func TestRuleAlertIsAboutItsTarget(t *testing.T) {
 	createFromText(t, n.Node, "/devices/web", "prometheus", "url="+exporter.URL, "poll_interval=200ms")
 	n.importRules()
 	about := map[string]string{}
-	waitForHistory(t, "both alerts", func() bool {
+	waittest.Until(t, "both alerts", func() bool {
 		for _, a := range n.alerts.Open() {
 			about[a.Labels["alertname"]] = fmt.Sprint(a.Path, " ", a.Severity)
 		}
@@ -317,7 +318,7 @@ func TestRulesWaitForTheFirstScrapes(t *testing.T) {
 	for _, name := range []string{"early", "late"} {
 		createFromText(t, n.Node, "/devices/"+name, "prometheus", "url="+exporter.URL+"/"+name, "poll_interval=200ms", "timeout=1m")
 	}
-	waitForHistory(t, "both targets", func() bool {
+	waittest.Until(t, "both targets", func() bool {
 		answer, err := n.query.Instant(t.Context(), administrator, "count(backup) + count(load) == 4", time.Now())
 		return err == nil && len(answer.GetSeries()) == 1
 	})
@@ -328,10 +329,10 @@ func TestRulesWaitForTheFirstScrapes(t *testing.T) {
 	restarted.Store(true)
 	began := time.Now()
 	n.running = runNodeWith(t, n.dir, n.password, func(*config.Config) {})
-	waitForHistory(t, "the alert on the load", func() bool { return strings.Contains(states(n.listRules(n.token, "")), "Load") })
+	waittest.Until(t, "the alert on the load", func() bool { return strings.Contains(states(n.listRules(n.token, "")), "Load") })
 	scraped := time.Now()
 	var rules []apiRule
-	waitForHistory(t, "the next evaluations", func() bool {
+	waittest.Until(t, "the next evaluations", func() bool {
 		rules = n.listRules(n.token, "")
 		return !slices.ContainsFunc(rules, func(r apiRule) bool { return !r.LastEvaluation.After(scraped) })
 	})
@@ -377,7 +378,7 @@ func TestRulesAreListedByRights(t *testing.T) {
 	}}); err != nil {
 		t.Fatal(err)
 	}
-	waitForHistory(t, "the refusal", func() bool {
+	waittest.Until(t, "the refusal", func() bool {
 		return slices.ContainsFunc(n.listRules(token, ""), func(r apiRule) bool { return strings.Contains(r.LastError, "operate") })
 	})
 }

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"banyan/internal/porttest"
+	"banyan/internal/waittest"
 )
 
 // promRig is a Prometheus that scrapes recordings of a node_exporter, a node that scrapes them too,
@@ -69,7 +70,7 @@ func newPromRig(t *testing.T, rounds int, more func(round int) string, exporterF
 	r.await("up", 1)
 	for round := range rounds {
 		var scrape string
-		waitForHistory(t, "node_exporter answers", func() bool {
+		waittest.Until(t, "node_exporter answers", func() bool {
 			scrape = fetchText("http://" + exporter + "/metrics")
 			return strings.Contains(scrape, "node_cpu_seconds_total")
 		})
@@ -141,7 +142,7 @@ func (a promAnswer) agrees(b promAnswer) bool {
 func (r *promRig) await(text string, value float64) {
 	r.t.Helper()
 	request := "query?query=" + url.QueryEscape(text)
-	waitForHistory(r.t, fmt.Sprint(text, " is ", value), func() bool {
+	waittest.Until(r.t, fmt.Sprint(text, " is ", value), func() bool {
 		want, _ := r.ask(nil, request)
 		same := len(want) == 1 && slices.Collect(maps.Values(want))[0][0] == value
 		for _, n := range r.nodes {

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto"
 	"banyan/server/internal/controller"
@@ -155,7 +156,7 @@ func TestScrapedSeriesHaveTheirPrometheusNames(t *testing.T) {
 	}
 
 	before := time.Now()
-	waitForHistory(t, "a query can look for removed series", func() bool { return time.Since(before) > time.Second })
+	waittest.Until(t, "a query can look for removed series", func() bool { return time.Since(before) > time.Second })
 	replace(strings.Replace(appMetrics, "wait_bucket{le=\"1\"} 0\n", "", 1))
 	for _, n := range []*Node{berlin.Node, hq.Node} {
 		awaitResults(t, n, `queue`, ``, `count(wait_bucket)`, `{} 2`,
@@ -189,7 +190,7 @@ func TestListingsIncludeSeriesThatHaveGone(t *testing.T) {
 	awaitResults(t, n.Node, `count_over_time(queue[1h]) > bool 1`, `{instance=w,job=app,name=mail} 1`)
 	before := time.Now()
 	replace(appMetrics)
-	waitForHistory(t, "the series is removed", func() bool {
+	waittest.Until(t, "the series is removed", func() bool {
 		return strings.Contains(n.promAPI(http.MethodGet, "series?match[]=queue", nil), `"data":[]`)
 	})
 	awaitResults(t, n.Node, `last_over_time(queue[1h])`, `{__name__=queue,instance=w,job=app,name=mail} 7`)
@@ -281,7 +282,7 @@ func TestPrometheusNamesCanBeSwitchedOff(t *testing.T) {
 		}))
 		t.Cleanup(remote.Close)
 		createFromText(t, n.Node, "/history/"+name, "remote-write", "url="+remote.URL, "paths=/devices/app/**", "every=100ms")
-		waitForHistory(t, want+" is sent", func() bool { _, has := seen.Load(want); return has })
+		waittest.Until(t, want+" is sent", func() bool { _, has := seen.Load(want); return has })
 	}
 	sent("on", `{__name__="wait_bucket",instance="w",job="app",le="+Inf",node="berlin"}`)
 

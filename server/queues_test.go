@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
@@ -26,7 +27,7 @@ func TestRemovedQueueLeavesNoRecords(t *testing.T) {
 	put("/queues/goes", 500)
 	put("/queues/stays", 2)
 	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/queues/goes")})
-	waitUntil(t, "only the head and the messages of the other queue", func() bool {
+	waittest.Until(t, "only the head and the messages of the other queue", func() bool {
 		count := 0
 		err := n.store.Records(t.Context(), "queues", "", func(string, []byte) error {
 			count++

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/config"
@@ -77,7 +78,7 @@ func TestInterruptedPutIsStoredOnce(t *testing.T) {
 					}
 				}
 				if until != 0 {
-					waitUntil(t, "the queued request is done", func() bool {
+					waittest.Until(t, "the queued request is done", func() bool {
 						row, _, err := n.router.Ledger.Row(t.Context(), q.ID)
 						return err == nil && row.Fate == model.FateDone
 					})
@@ -142,7 +143,7 @@ func TestRepeatedCreateReturnsItsOutcome(t *testing.T) {
 	q := creation("/devices/machine", "host")
 	q.ID = [16]byte{1}
 	first := n.must(q)
-	waitUntil(t, "the device has children", func() bool {
+	waittest.Until(t, "the device has children", func() bool {
 		children, _ := n.tree.Children(q.Path, "", 1)
 		return len(children) > 0
 	})
@@ -277,7 +278,7 @@ func TestStopIsNoClientError(t *testing.T) {
 			})
 		}
 	}
-	waitUntil(t, "the clients are busy", func() bool { return answered.Load() > 100 })
+	waittest.Until(t, "the clients are busy", func() bool { return answered.Load() > 100 })
 	if err := n.stop(); err != nil {
 		t.Error(err)
 	}

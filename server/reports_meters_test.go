@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"banyan/internal/seedtest"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/auth"
@@ -142,7 +143,7 @@ func TestHeavyConsumptionOfASitesMeters(t *testing.T) {
 		if _, err := site.execute(router.Request{Op: controller.OpRemove, Path: path}); err != nil {
 			t.Fatal(err)
 		}
-		waitUntil(t, "the removal has arrived", func() bool { _, there := hq.env().Tree.Lookup(model.MustPath("/site" + path.String())); return !there })
+		waittest.Until(t, "the removal has arrived", func() bool { _, there := hq.env().Tree.Lookup(model.MustPath("/site" + path.String())); return !there })
 	}
 	hq.reportHas(exact, meters...)
 	hq.reportHas(sinceNoon, available...)

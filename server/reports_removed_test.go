@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/auth"
@@ -34,14 +35,14 @@ func TestHeavyARemovedMeterKeepsItsLabelAndTags(t *testing.T) {
 	if _, err := site.execute(router.Request{Op: controller.OpRemove, Path: path}); err != nil {
 		t.Fatal(err)
 	}
-	waitUntil(t, "the label is stored", func() bool {
+	waittest.Until(t, "the label is stored", func() bool {
 		_, found, _ := site.env().Store.Record(t.Context(), "history-removed", path.String())
 		return found
 	})
 	invitation := (&linkedNode{Node: hq.Node, t: t}).call("/links", "invite", textArgument("name", "site"), textArgument("role", "consumer"), textArgument("mount", "/site"))
 	site.call("/links", "join", textArgument("token", invitation["token"].Text()), textArgument("paths", "/**"))
 
-	waitUntil(t, "the report has the label and an exact total", func() bool {
+	waittest.Until(t, "the report has the label and an exact total", func() bool {
 		got := string(hq.rest(hq.token, http.MethodGet, "/report?type=consumption&variables=setpoint&period=2025-11-03..2025-11-04&timezone=UTC", "").raw)
 		return strings.Contains(got, `"/site/devices/meter:setpoint":"Old hall"`) && strings.Contains(got, `{"label":"Total","value":"48"}`) && strings.Contains(got, `"estimated"`)
 	})
@@ -97,7 +98,7 @@ func TestHeavyPartsOfARemovedDeviceKeepInheritedTags(t *testing.T) {
 	if _, err := site.execute(router.Request{Op: controller.OpRemove, Path: model.MustPath("/devices/hall"), Below: true}); err != nil {
 		t.Fatal(err)
 	}
-	waitUntil(t, "the tags are stored", func() bool {
+	waittest.Until(t, "the tags are stored", func() bool {
 		_, found, _ := site.env().Store.Record(t.Context(), "history-removed", device+"/group-001")
 		return found
 	})
@@ -116,14 +117,14 @@ func TestHeavyPartsOfARemovedDeviceKeepInheritedTags(t *testing.T) {
 		if who.Scope, err = access.NewScope("part", []access.Rule{{Pattern: model.MustPattern(prefix + device + "/group-000"), Right: model.RightView}}); err != nil {
 			t.Fatal(err)
 		}
-		waitForHistory(t, "who sees only a part gets it without tags", func() bool {
+		waittest.Until(t, "who sees only a part gets it without tags", func() bool {
 			got := queryAt(t, n.Node, who, "p000", then).GetSeries()
 			return len(got) == 1 && got[0].GetLabels()["role"]+got[0].GetLabels()["building"] == ""
 		})
 	}
 	invitation := narrow.call("/links", "invite", textArgument("name", "site"), textArgument("role", "consumer"), textArgument("mount", "/site"))
 	site.call("/links", "join", textArgument("token", invitation["token"].Text()), textArgument("paths", device+"/group-000"))
-	waitForHistory(t, "a consumer of only a part gets it without tags", func() bool {
+	waittest.Until(t, "a consumer of only a part gets it without tags", func() bool {
 		got := queryAt(t, narrow.Node, administrator, "p000", then).GetSeries()
 		return len(got) == 1 && got[0].GetLabels()["role"]+got[0].GetLabels()["building"] == ""
 	})

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/config"
 	"banyan/server/internal/controller"
@@ -59,17 +60,17 @@ func TestHeavyScheduledReportsAreStoredWithoutMail(t *testing.T) {
 		n = runNodeWith(t, n.dir, n.password, func(cfg *config.Config) { cfg.Now = func() time.Time { return time.Now().Add(ahead) } })
 	}
 	for report := range states {
-		waitUntil(t, "the report is scheduled", func() bool { return variable(report, "state").Text() == "ok" })
+		waittest.Until(t, "the report is scheduled", func() bool { return variable(report, "state").Text() == "ok" })
 	}
 	restart(30 * time.Minute)
 	for report, state := range states {
-		waitUntil(t, report+" has stored both runs", func() bool {
+		waittest.Until(t, report+" has stored both runs", func() bool {
 			return variable(report, "stored_runs").Int64() == 2 && variable(report, "state").Text() == state
 		})
 	}
 
 	restart(55 * time.Minute)
-	waitUntil(t, "the retention has ended", func() bool { return len(n.storedRuns(n.admin(), "/reports/plain")) == 0 })
+	waittest.Until(t, "the retention has ended", func() bool { return len(n.storedRuns(n.admin(), "/reports/plain")) == 0 })
 	ids := n.storedRuns(n.admin(), "/reports/mailed")
 	if len(ids) != 2 || ids[0] <= ids[1] {
 		t.Fatalf("after a restart, the runs are %v", ids)
@@ -79,7 +80,7 @@ func TestHeavyScheduledReportsAreStoredWithoutMail(t *testing.T) {
 		t.Errorf("the download: %d %.200s", answer.status, answer.raw)
 	}
 	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/reports/mailed")})
-	waitUntil(t, "the files of a removed report are deleted", func() bool {
+	waittest.Until(t, "the files of a removed report are deleted", func() bool {
 		left := 0
 		return n.env().Store.Records(t.Context(), "report-files", "", func(string, []byte) error { left++; return nil }) == nil && left == 0
 	})
@@ -112,7 +113,7 @@ func TestHeavyStoredReportsAreOnlyForThoseWhoMaySeeTheirContent(t *testing.T) {
 	}{{hq.admin(), hq.token, "a open query"}, {bob, hq.login("bob", "correct horse"), "a"}} {
 		for name, id := range ids {
 			report, want := "/site/reports/"+name, slices.Contains(strings.Fields(c.allowed), name)
-			waitUntil(t, "the report is mounted", func() bool {
+			waittest.Until(t, "the report is mounted", func() bool {
 				_, err := hq.execute(c.who, router.Request{Op: controller.OpCall, Path: model.MustPath(report), Name: "stored"})
 				return err == nil
 			})

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/auth"
@@ -192,7 +193,7 @@ func TestReportsAreMailedWithTheirAuthorsRights(t *testing.T) {
 		t.Fatal(err)
 	}
 	variable := func(name string) model.Value { env := n.env(); return env.Variable(path, name) }
-	waitUntil(t, "the report is scheduled", func() bool { return variable("state").Text() == "ok" })
+	waittest.Until(t, "the report is scheduled", func() bool { return variable("state").Text() == "ok" })
 
 	// The two runs that fall into an outage are sent after it, each for its own period, and once.
 	restart := func() {
@@ -207,9 +208,9 @@ func TestReportsAreMailedWithTheirAuthorsRights(t *testing.T) {
 		!strings.HasSuffix(first.Headers["Subject"], "(incomplete)") || first.Headers["Subject"] == second.Headers["Subject"] {
 		t.Errorf("got %v and %v", first, second)
 	}
-	waitUntil(t, "the next run is ahead", func() bool { return variable("next_run").Time().Std().After(n.cfg.Now()) })
+	waittest.Until(t, "the next run is ahead", func() bool { return variable("next_run").Time().Std().After(n.cfg.Now()) })
 	restart()
-	waitUntil(t, "the schedule is loaded", func() bool { return !variable("last_sent").IsNone() })
+	waittest.Until(t, "the schedule is loaded", func() bool { return !variable("last_sent").IsNone() })
 	send := router.Request{Op: controller.OpCall, Path: path, Name: "send"}
 	n.must(send)
 	if third := receive(); third.Headers["Subject"] == first.Headers["Subject"] || third.Headers["Subject"] == second.Headers["Subject"] || strings.Contains(fmt.Sprint(third.Files), "secret") {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/rest"
 )
@@ -29,7 +30,7 @@ func TestRESTCreatedIDs(t *testing.T) {
 			if err := json.Unmarshal(answer.raw, &created); err != nil || answer.status != http.StatusCreated {
 				t.Fatalf("%s: %d %s", at, answer.status, answer.raw)
 			}
-			waitUntil(t, path+" shows", func() bool { return n.router.Has(model.MustPath(path)) })
+			waittest.Until(t, path+" shows", func() bool { return n.router.Has(model.MustPath(path)) })
 			if c, _ := n.tree.Lookup(model.MustPath(path)); created.ID != c.ID.String() {
 				t.Errorf("%s: created %q, and the tree has %s", at, created.ID, c.ID)
 			}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/internal/waittest"
 	"banyan/server/internal/config"
 )
 
@@ -35,7 +36,7 @@ func TestSignOutOnAFullDisk(t *testing.T) {
 	n.expectStatus("another session", http.StatusOK, stays, who)
 
 	disk.refuses.Store(false)
-	waitUntil(t, "the sign-out is stored", func() bool { return stored() == before-1 })
+	waittest.Until(t, "the sign-out is stored", func() bool { return stored() == before-1 })
 	if err := n.stop(); err != nil {
 		t.Fatal(err)
 	}

@@ -19,6 +19,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/waittest"
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/config"
 
@@ -61,13 +62,7 @@ func loopbackListener(t *testing.T) net.Listener {
 
 func withinAMinute(t *testing.T, what string, try func() error) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); ; <-time.After(50 * time.Millisecond) {
-		if err := try(); err == nil {
-			return
-		} else if time.Now().After(end) {
-			t.Fatalf("%s: %v", what, err)
-		}
-	}
+	waittest.Within(t, time.Minute, waittest.Described(what, try))
 }
 
 func startPebble(t *testing.T, apiPort int) *pebble {

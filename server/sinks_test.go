@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/controller"
@@ -103,7 +104,7 @@ func TestSinkSendsWhatItsAuthorSees(t *testing.T) {
 	}
 	notes := []string{"node", "path", "message"}
 	waitForRows(t, dir, "notes", notes, "berlin /devices/open one")
-	waitForHistory(t, "a sample is sent", func() bool { return len(sinkRows(t, dir, "samples", "path")) > 0 })
+	waittest.Until(t, "a sample is sent", func() bool { return len(sinkRows(t, dir, "samples", "path")) > 0 })
 
 	for what, c := range map[string]struct {
 		err  error
@@ -130,7 +131,7 @@ func TestSinkSendsWhatItsAuthorSees(t *testing.T) {
 		t.Errorf("samples were sent of %v", paths)
 	}
 	env := n.env()
-	waitForHistory(t, "the lag shows", func() bool {
+	waittest.Until(t, "the lag shows", func() bool {
 		return env.Variable(model.MustPath("/sinks/notes"), "lag").Duration() > 0 && env.Variable(model.MustPath("/sinks/notes"), "pending").Int64() > 0
 	})
 	must(set(n.admin(), "notes", "every", model.Duration(101*time.Millisecond)))
@@ -153,7 +154,7 @@ func TestSinkSendsWhatItsAuthorSees(t *testing.T) {
 	}
 
 	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/sinks/samples")})
-	waitForHistory(t, "the position of a removed sink is deleted", func() bool {
+	waittest.Until(t, "the position of a removed sink is deleted", func() bool {
 		count := 0
 		must(n.store.Records(t.Context(), "sinks", "", func(string, []byte) error { count++; return nil }))
 		return count == 3
@@ -177,7 +178,7 @@ func TestHeavySinkResumesAndReportsExpiredSamples(t *testing.T) {
 	}
 	record := func(v float64) {
 		site.set("/devices/sim", "setpoint", model.Float64(v))
-		waitForHistory(t, fmt.Sprint(v, " is recorded"), func() bool { return has(v) })
+		waittest.Until(t, fmt.Sprint(v, " is recorded"), func() bool { return has(v) })
 		for now := time.Now().UnixMilli(); time.Now().UnixMilli() < now+2; { // samples are a millisecond apart
 			<-time.After(time.Millisecond)
 		}
@@ -203,7 +204,7 @@ func TestHeavySinkResumesAndReportsExpiredSamples(t *testing.T) {
 	record(3)
 	record(4)
 	createFromText(t, site.Node, "/history/short", "history-policy", "retention=1ms")
-	waitForHistory(t, "the samples expire", func() bool { return !has(3) })
+	waittest.Until(t, "the samples expire", func() bool { return !has(3) })
 	site.must(router.Request{Op: controller.OpRemove, Path: model.MustPath("/history/short")})
 	record(5)
 	hq.startAt("hq", address)

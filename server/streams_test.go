@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/internal/waittest"
 	"banyan/model"
 	wire "banyan/proto"
 	"banyan/proto/apiv1"
@@ -49,7 +50,7 @@ func TestAllWaysToReadAgree(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/sim")
 	n.must(router.Request{Op: controller.OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"})
-	waitUntil(t, "it was polled by itself, too", func() bool { return n.system.Variable(model.MustPath("/devices/sim"), "polls").Int64() == 2 })
+	waittest.Until(t, "it was polled by itself, too", func() bool { return n.system.Variable(model.MustPath("/devices/sim"), "polls").Int64() == 2 })
 	c, _ := n.Tree().Lookup(model.MustPath("/devices/sim"))
 	plain, ctx := n.plainGRPC()
 	viaConnect := n.api(n.token, connect.WithGRPC())

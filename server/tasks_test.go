@@ -6,9 +6,9 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"banyan/access"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
@@ -96,13 +96,12 @@ func (u taskUser) awaitValue(path, name, want string) {
 
 func (u taskUser) until(holds func() (string, bool)) {
 	u.t.Helper()
-	for deadline := time.Now().Add(time.Minute); ; <-time.After(10 * time.Millisecond) {
-		if got, ok := holds(); ok {
-			return
-		} else if time.Now().After(deadline) {
-			u.t.Fatalf("it stays %q", got)
+	waittest.Eventually(u.t, func() error {
+		if got, ok := holds(); !ok {
+			return fmt.Errorf("it stays %q", got)
 		}
-	}
+		return nil
+	})
 }
 
 func TestTaskKeepsTheScopeOfItsAuthor(t *testing.T) {

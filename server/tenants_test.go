@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/config"
 	"banyan/server/internal/tenancy"
@@ -159,13 +159,19 @@ func (r *running) textAt(address string) string {
 	return reading.Sample.Value.String()
 }
 
+// lazyError builds its message only if it is reported.
+type lazyError func() string
+
+func (e lazyError) Error() string { return e() }
+
 func (r *running) eventually(what func() string, holds func() bool) {
 	r.t.Helper()
-	for deadline := time.Now().Add(time.Minute); !holds(); <-time.After(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			r.t.Fatalf("not within a minute: %s", what())
+	waittest.Eventually(r.t, func() error {
+		if !holds() {
+			return lazyError(what)
 		}
-	}
+		return nil
+	})
 }
 
 func (r *running) until(address, want string) {

@@ -21,6 +21,7 @@ import (
 	"banyan/devices/host"
 	"banyan/durable"
 	"banyan/failover"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server"
 )
@@ -194,13 +195,7 @@ func (c *clusterTrial) must(err error) {
 
 func (c *clusterTrial) until(what string, try func() error) {
 	c.Helper()
-	err := try()
-	for deadline := time.Now().Add(c.patience); err != nil && time.Now().Before(deadline); err = try() {
-		time.Sleep(20 * time.Millisecond)
-	}
-	if err != nil {
-		c.Fatalf("%s: %v", what, err)
-	}
+	waittest.Within(c.T, c.patience, waittest.Described(what, try))
 }
 
 // clientAt connects through one member, or through the first that listens if index is negative.

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -15,6 +17,7 @@ import (
 
 	"banyan/cmd/banyan/internal/setup"
 	"banyan/internal/porttest"
+	"banyan/internal/waittest"
 )
 
 const firstPassword = "correct horse battery"
@@ -58,18 +61,17 @@ func (m machine) start(env []string, args ...string) (stop func()) {
 // eventually repeats a command until it succeeds and prints want.
 func (m machine) eventually(want string, args ...string) string {
 	m.t.Helper()
-	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
+	var out []byte
+	waittest.Eventually(m.t, func() (err error) {
 		var problem bytes.Buffer
 		cmd := m.banyan(nil, args...)
 		cmd.Stderr = &problem
-		out, err := cmd.Output()
-		if err == nil && strings.Contains(string(out), want) {
-			return strings.TrimSpace(string(out))
+		if out, err = cmd.Output(); err != nil || !strings.Contains(string(out), want) {
+			return errors.Join(fmt.Errorf("banyan %v never printed %q:\n%s%s", args, want, out, &problem), err)
 		}
-		if time.Now().After(end) {
-			m.t.Fatalf("banyan %v never printed %q: %v\n%s%s", args, want, err, out, &problem)
-		}
-	}
+		return nil
+	})
+	return strings.TrimSpace(string(out))
 }
 
 // finished waits for the end of the first start in dir.

@@ -6,7 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
+
+	"banyan/internal/waittest"
 )
 
 // TestHeavyReferenceNetworks runs the page of each reference network on real processes. Like a
@@ -35,16 +36,14 @@ func TestHeavyReferenceNetworks(t *testing.T) {
 func (s *shell) eventually(t *testing.T, step step) {
 	t.Helper()
 	fails := len(step.prints) > 0 && strings.HasPrefix(step.prints[len(step.prints)-1], "banyan:")
-	for deadline := time.Now().Add(90 * time.Second); ; time.Sleep(200 * time.Millisecond) {
+	waittest.Eventually(t, func() error {
 		if _, err := fmt.Fprintf(s.in, "{ %s\n} </dev/null; code=$?; echo; echo '%s' $code\n", step.command, endMark); err != nil {
 			t.Fatal(err)
 		}
 		printed, code := s.read(t, step)
 		if (code != "0") == fails && matches(step.prints, printed) {
-			return
+			return nil
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("line %d: %s\nended with %s and printed\n%s\nthe page says\n%s", step.line, step.command, code, printed, strings.Join(step.prints, "\n"))
-		}
-	}
+		return fmt.Errorf("line %d: %s\nended with %s and printed\n%s\nthe page says\n%s", step.line, step.command, code, printed, strings.Join(step.prints, "\n"))
+	})
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -96,14 +97,5 @@ func Await(t testing.TB, r *Recorder, readings ...string) {
 // Eventually calls try until it succeeds, for up to five minutes: some servers start slowly.
 func Eventually(t testing.TB, try func() error) {
 	t.Helper()
-	deadline := time.Now().Add(5 * time.Minute)
-	for err, rounds := try(), 1; err != nil; err, rounds = try(), rounds+1 {
-		if time.Now().After(deadline) {
-			t.Fatal(err)
-		}
-		if rounds%400 == 0 {
-			t.Log("still waiting:", err)
-		}
-		time.Sleep(25 * time.Millisecond)
-	}
+	waittest.Within(t, 5*time.Minute, try)
 }

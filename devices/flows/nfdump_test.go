@@ -9,10 +9,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"banyan/devices/devicetest"
 	"banyan/internal/porttest"
+	"banyan/internal/waittest"
 	"banyan/model"
 )
 
@@ -64,7 +64,7 @@ func nfdump(t *testing.T, collector string, datagrams [][]byte) map[groupOf]tota
 	go func() { over <- run.Wait() }()
 	t.Cleanup(func() { _ = run.Process.Kill() })
 	address := "127.0.0.1:" + port
-	eventually(t, "it listens", func() bool { return listens(address) })
+	waittest.Until(t, "it listens", func() bool { return listens(address) })
 	conn, err := net.Dial("udp", address)
 	if err != nil {
 		t.Fatal(err)
@@ -74,7 +74,7 @@ func nfdump(t *testing.T, collector string, datagrams [][]byte) map[groupOf]tota
 		if _, err := conn.Write(d); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "it has read", func() bool { return queued(port) == 0 })
+		waittest.Until(t, "it has read", func() bool { return queued(port) == 0 })
 	}
 	_ = run.Process.Signal(syscall.SIGTERM)
 	if err := <-over; err != nil {
@@ -94,15 +94,6 @@ func nfdump(t *testing.T, collector string, datagrams [][]byte) map[groupOf]tota
 		sums[groupOf{f[0], f[1], map[string]string{"6": "tcp", "17": "udp"}[f[2]], int64(n(3))}] = total{n(6), n(4), n(5)}
 	}
 	return sums
-}
-
-func eventually(t testing.TB, what string, is func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(8 * time.Second); !is(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain until %s", what)
-		}
-	}
 }
 
 // queued is how many bytes wait at a port of UDP.

@@ -16,6 +16,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	"banyan/internal/porttest"
+	"banyan/internal/waittest"
 	"banyan/model"
 )
 
@@ -59,7 +60,7 @@ func run(t testing.TB, settings devices.Settings) *running {
 		}
 	}
 	t.Cleanup(r.stop)
-	eventually(t, "it listens", func() bool { return listens(r.address) })
+	waittest.Until(t, "it listens", func() bool { return listens(r.address) })
 	return r
 }
 
@@ -157,7 +158,7 @@ func TestSoftflowd(t *testing.T) {
 			if err != nil {
 				t.Fatalf("%v: %s", err, out)
 			}
-			eventually(t, "all records have come", func() bool { return r.counts().received >= int64(len(conversations)) })
+			waittest.Until(t, "all records have come", func() bool { return r.counts().received >= int64(len(conversations)) })
 			r.stop()
 			if c := r.counts(); c.received != int64(len(conversations)) || c.kept != c.received || c.unparsed+c.refused+c.lost+c.missed != 0 {
 				t.Errorf("%+v\n%s", c, out)

@@ -10,6 +10,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/waittest"
 	"banyan/model"
 )
 
@@ -32,17 +33,17 @@ func TestWindow(t *testing.T) {
 	r := run(t, devices.Settings{"window": model.Duration(time.Second)})
 	all := netFlow5(someFlows(seeded(t), 60, false), 0)
 	r.send(all[:1])
-	eventually(t, "the first window is recorded", func() bool { return records(r.record.Events()) == 30 })
+	waittest.Until(t, "the first window is recorded", func() bool { return records(r.record.Events()) == 30 })
 	r.send(all[1:])
-	eventually(t, "the second window is recorded", func() bool { return records(r.record.Events()) == 60 })
-	eventually(t, "it is published", func() bool { return r.record.Named("received").Value.Equal(model.Int64(60)) })
+	waittest.Until(t, "the second window is recorded", func() bool { return records(r.record.Events()) == 60 })
+	waittest.Until(t, "it is published", func() bool { return r.record.Named("received").Value.Equal(model.Int64(60)) })
 }
 
 // TestEnd: what was not recorded is recorded when the device is stopped.
 func TestEnd(t *testing.T) {
 	r := run(t, nil)
 	r.send(netFlow5(someFlows(seeded(t), 300, false), 0))
-	eventually(t, "all have come", func() bool { return r.counts().received == 300 })
+	waittest.Until(t, "all have come", func() bool { return r.counts().received == 300 })
 	if n := len(r.record.Events()); n != 0 {
 		t.Errorf("there are %d events before the window ends", n)
 	}
@@ -62,18 +63,18 @@ func TestFullDisk(t *testing.T) {
 	r.record.Refuse(model.Errorf(model.KindExhausted, "the disk is full"))
 	all := netFlow5(someFlows(seeded(t), 90, false), 0)
 	r.send(all[:1])
-	eventually(t, "the first window has ended", func() bool {
+	waittest.Until(t, "the first window has ended", func() bool {
 		r.device.mu.Lock()
 		defer r.device.mu.Unlock()
 		return r.device.collector.received == 30 && len(r.device.collector.window.groups) == 0
 	})
 	r.send(all[1:2])
-	eventually(t, "more has come", func() bool { return r.counts().received == 60 })
+	waittest.Until(t, "more has come", func() bool { return r.counts().received == 60 })
 	r.record.Refuse(nil)
-	eventually(t, "all of it is recorded", func() bool { return records(r.record.Events()) == 60 })
+	waittest.Until(t, "all of it is recorded", func() bool { return records(r.record.Events()) == 60 })
 	r.record.Refuse(model.Errorf(model.KindExhausted, "the disk is full"))
 	r.send(all[2:])
-	eventually(t, "the rest has come", func() bool { return r.counts().received == 90 })
+	waittest.Until(t, "the rest has come", func() bool { return r.counts().received == 90 })
 	r.stop()
 	if c := r.counts(); c.lost != 30 || records(r.record.Events()) != 60 {
 		t.Errorf("%+v", c)
@@ -105,7 +106,7 @@ func TestTaken(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- d.(devices.Streamer).Stream(ctx, record) }()
-	eventually(t, "it listens", func() bool { return d.Poll(t.Context(), record) == nil })
+	waittest.Until(t, "it listens", func() bool { return d.Poll(t.Context(), record) == nil })
 	cancel()
 	if err := <-ended; err != nil && !errors.Is(err, context.Canceled) {
 		t.Error(err)
@@ -120,12 +121,12 @@ func TestKernelLoss(t *testing.T) {
 	r.device.mu.Lock() // nothing is read meanwhile
 	r.send(slices.Repeat(datagram, all))
 	r.device.mu.Unlock()
-	eventually(t, "all that there is has been read", func() bool {
+	waittest.Until(t, "all that there is has been read", func() bool {
 		_, port, _ := net.SplitHostPort(r.address)
 		return queued(port) == 0
 	})
 	r.send(datagram) // with which the kernel tells how many it has dropped
-	eventually(t, "the numbers add up", func() bool { c := r.counts(); return c.received+c.lostByKernel == all+1 })
+	waittest.Until(t, "the numbers add up", func() bool { c := r.counts(); return c.received+c.lostByKernel == all+1 })
 	if r.counts().lostByKernel == 0 {
 		t.Error("nothing was lost")
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode/utf16"
 
+	"banyan/internal/waittest"
 	"banyan/model"
 )
 
@@ -174,7 +175,7 @@ func TestFraming(t *testing.T) {
 					}
 					_, stop := start(t, s, to)
 					marked(t, to)
-					until(t, "the events", func() bool { return end == half || len(to.Events()) >= len(c.want) })
+					waittest.Until(t, "the events", func() bool { return end == half || len(to.Events()) >= len(c.want) })
 					stop()
 				}
 				var got []string

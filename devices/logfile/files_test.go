@@ -11,6 +11,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	"banyan/internal/seedtest"
+	"banyan/internal/waittest"
 	"banyan/model"
 )
 
@@ -38,7 +39,7 @@ func truncate(t testing.TB, path string) {
 // marked waits until something was kept, so that the next start is not the first.
 func marked(t testing.TB, r *devicetest.Recorder) {
 	t.Helper()
-	until(t, "a mark", func() bool { mark, _ := r.Mark(t.Context()); return mark != nil })
+	waittest.Until(t, "a mark", func() bool { mark, _ := r.Mark(t.Context()); return mark != nil })
 }
 
 func newRecorder() *devicetest.Recorder { return devicetest.NewRecorder(devices.Complete(schema)) }
@@ -140,7 +141,7 @@ func TestLastLine(t *testing.T) {
 	remove(t, path)
 	expect(t, r, "1|2| late|3|4")
 	remove(t, path+".1")
-	until(t, "closed files", func() bool { return d.counts.files.Load() == 0 })
+	waittest.Until(t, "closed files", func() bool { return d.counts.files.Load() == 0 })
 }
 
 func TestCopyTruncate(t *testing.T) {
@@ -165,7 +166,7 @@ func TestCopyTruncate(t *testing.T) {
 		_, stop = start(t, settingsOf(filepath.Join(dir, name)), r)
 		expect(t, r, "1 is there|2|3|4 goes on|5")
 		truncate(t, path)
-		until(t, "a truncated file", func() bool { return d.counts.truncated.Load() == 0 })
+		waittest.Until(t, "a truncated file", func() bool { return d.counts.truncated.Load() == 0 })
 		write(t, path, "6\n")
 		expect(t, r, "1 is there|2|3|4 goes on|5|6")
 		stop()
@@ -189,7 +190,7 @@ func TestCopyTruncateUnderLoad(t *testing.T) {
 			}
 			l.stop(t)
 			there := linesOf(t, path+"*")
-			until(t, "what is in the files", func() bool {
+			waittest.Until(t, "what is in the files", func() bool {
 				seen, _ := numbers(recorded(r))
 				for n := range there {
 					if seen[n] == 0 {
@@ -239,7 +240,7 @@ func TestCutOff(t *testing.T) {
 	marked(t, r)
 	write(t, path, "2\nhalf")
 	expect(t, r, "2")
-	until(t, "half a line", func() bool { return d.counts.waiting.Load() == 4 })
+	waittest.Until(t, "half a line", func() bool { return d.counts.waiting.Load() == 4 })
 	truncate(t, path)
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
@@ -272,7 +273,7 @@ func TestMultiline(t *testing.T) {
 	many := "5\n" + strings.Repeat(" at\n", maxLines+9) + "6\n"
 	write(t, path, many)
 	start(t, settingsOf(path, "multiline", `^\d`), r)
-	until(t, "two events", func() bool { return len(r.Events()) == 9 })
+	waittest.Until(t, "two events", func() bool { return len(r.Events()) == 9 })
 	if text := r.Events()[6].Message + "\n" + r.Events()[7].Message + "\n" + r.Events()[8].Message + "\n"; text != many || strings.Count(r.Events()[6].Message, "\n") != maxLines-1 {
 		t.Errorf("many lines became %d bytes of %d", len(text), len(many))
 	}
@@ -287,11 +288,11 @@ func TestLongLine(t *testing.T) {
 	marked(t, r)
 	long := strings.Repeat("0123456789ä", 20_000) + "\xff\xfe"
 	write(t, path, long[:100_000])
-	until(t, "a part", func() bool { return len(r.Events()) == 1 })
+	waittest.Until(t, "a part", func() bool { return len(r.Events()) == 1 })
 	stop()
 	write(t, path, long[100_000:]+"\nnext\n")
 	start(t, settingsOf(path), r)
-	until(t, "the last part", func() bool { return strings.HasSuffix(messages(r), "next") })
+	waittest.Until(t, "the last part", func() bool { return strings.HasSuffix(messages(r), "next") })
 	text := ""
 	for i, e := range r.Events()[:len(r.Events())-1] {
 		if part := devices.Argument(e.Fields, "part").Int64(); part != int64(i+1) {
@@ -320,14 +321,14 @@ func TestFullDisk(t *testing.T) {
 	marked(t, r)
 	r.Refuse(model.Errorf(model.KindExhausted, "the disk is full"))
 	write(t, path, "1\n")
-	until(t, "trouble", func() bool { return d.counts.trouble.Load() != nil })
+	waittest.Until(t, "trouble", func() bool { return d.counts.trouble.Load() != nil })
 	if err := d.Poll(t.Context(), r); model.KindOf(err) != model.KindUnavailable || !strings.Contains(err.Error(), "the disk is full") {
 		t.Errorf("a poll says %v", err)
 	}
 	write(t, path, "2\n")
 	r.Refuse(nil)
 	expect(t, r, "1|2")
-	until(t, "no trouble", func() bool { return d.counts.trouble.Load() == nil })
+	waittest.Until(t, "no trouble", func() bool { return d.counts.trouble.Load() == nil })
 }
 
 // TestManyNames: files that were moved away make room for others.
@@ -342,7 +343,7 @@ func TestManyNames(t *testing.T) {
 		for i := range maxFiles {
 			write(t, filepath.Join(dir, fmt.Sprintf("%s%d.log", day, i)), "line\n")
 		}
-		until(t, day, func() bool { return len(r.Events()) == before+maxFiles })
+		waittest.Until(t, day, func() bool { return len(r.Events()) == before+maxFiles })
 		for i := range maxFiles {
 			path := filepath.Join(dir, fmt.Sprintf("%s%d.log", day, i))
 			rename(t, path, path+".done")

@@ -19,6 +19,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	"banyan/internal/seedtest"
+	"banyan/internal/waittest"
 	"banyan/model"
 )
 
@@ -67,15 +68,6 @@ func start(t testing.TB, s devices.Settings, to devices.Publisher) (d *device, s
 	stop = func() { once.Do(func() { cancel(); done.Wait() }) }
 	t.Cleanup(stop)
 	return d, stop
-}
-
-func until(t testing.TB, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(8 * time.Second); !done(); time.Sleep(2 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%s: it did not come about", what)
-		}
-	}
 }
 
 func write(t testing.TB, path, text string) {
@@ -288,7 +280,7 @@ func TestRestarts(t *testing.T) {
 			s := settingsOf(filepath.Join(dir, name), "from_beginning", true)
 			l := newLedger(t, path)
 			_, stop := start(t, s, record)
-			until(t, "the first mark", func() bool { mark, _ := record.Mark(t.Context()); return mark != nil })
+			waittest.Until(t, "the first mark", func() bool { mark, _ := record.Mark(t.Context()); return mark != nil })
 			stop()
 			errs := []error{nil, nil, model.Errorf(model.KindExhausted, "the disk is full"), model.Errorf(model.KindUnknownFate, "who knows")}
 			for range 25 {

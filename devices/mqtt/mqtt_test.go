@@ -15,6 +15,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/profiles"
 )
@@ -193,18 +194,8 @@ func stream(t *testing.T, d *device, record *devicetest.Recorder) (stop func() e
 		return result
 	}
 	t.Cleanup(func() { _ = stop() })
-	eventually(t, "a connection", func() bool { return d.broker.open() != nil })
+	waittest.Until(t, "a connection", func() bool { return d.broker.open() != nil })
 	return stop
-}
-
-// eventually waits for what another process does.
-func eventually(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); !holds(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("there is no %s", what)
-		}
-	}
 }
 
 // said waits until a variable is what it should be.
@@ -321,14 +312,14 @@ func TestTopics(t *testing.T) {
 	said(t, record, "number", model.Value{}.String(), model.QualityNotRead, "topics", "a", "b")
 	b.publish(t, "other", "x")
 	b.publish(t, "z", strings.Repeat("ä", maxTextBytes))
-	eventually(t, "topic z", func() bool {
+	waittest.Until(t, "topic z", func() bool {
 		return record.At("topics", "z") != nil && record.At("topics", "z").Named("text").Source != 0
 	})
 	if n := len(record.At("topics", "z").Named("text").Value.Text()); n < maxTextBytes-4 || n > maxTextBytes {
 		t.Errorf("of a long text %d bytes are shown", n)
 	}
 	b.publish(t, "a/more", "x")
-	eventually(t, "message left out", func() bool { return d.leftOut.Load() == 1 })
+	waittest.Until(t, "message left out", func() bool { return d.leftOut.Load() == 1 })
 	if record.At("topics", "other") != nil || record.At("topics", "a", "more") != nil {
 		t.Error("there is what was not asked for, or more than allowed")
 	}
@@ -358,7 +349,7 @@ func TestBrokerGoesAway(t *testing.T) {
 	b.publish(t, "plant/press/temperature", "20")
 	said(t, record, "temperature", "20", good)
 	b.stop()
-	eventually(t, "end of the connection", func() bool { return d.broker.open() == nil })
+	waittest.Until(t, "end of the connection", func() bool { return d.broker.open() == nil })
 	if err := stop(); model.KindOf(err) != model.KindUnavailable {
 		t.Errorf("the stream ended with %v", err)
 	}

@@ -5,12 +5,12 @@ import (
 	"encoding/hex"
 	"strings"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/waittest"
 	"banyan/model"
 )
 
@@ -87,20 +87,10 @@ func resume(t testing.TB, d *device, record *devicetest.Recorder) *running {
 
 func (r *running) at() string { return r.record.Named("address").Value.Text() }
 
-// eventually waits for what another process, or another goroutine, does.
-func eventually(t testing.TB, what string, holds func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(9 * time.Second); !holds(); time.Sleep(2 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("there is no %s", what)
-		}
-	}
-}
-
 // events waits until there are so many.
 func (r *running) events(t testing.TB, count int) []model.Event {
 	t.Helper()
-	eventually(t, "event that was sent", func() bool { return len(r.record.Events()) >= count })
+	waittest.Until(t, "event that was sent", func() bool { return len(r.record.Events()) >= count })
 	all := r.record.Events()
 	if len(all) != count {
 		t.Errorf("there are %d events, expected %d", len(all), count)

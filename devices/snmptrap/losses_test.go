@@ -12,6 +12,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/internal/waittest"
 	"banyan/model"
 )
 
@@ -47,12 +48,12 @@ func TestLossesAreCounted(t *testing.T) {
 		send(all[5])
 	}
 	r := resume(t, d, record)
-	eventually(t, "datagram that was sent after the flood", func() bool { // the kernel tells of losses with what comes after them
+	waittest.Until(t, "datagram that was sent after the flood", func() bool { // the kernel tells of losses with what comes after them
 		send(all[8])
 		events := record.Events()
 		return len(events) > 0 && events[len(events)-1].Message == all[8].message
 	})
-	eventually(t, "way to account for every datagram", func() bool { return r.kept.Load()+r.lostByKernel.Load() == sent })
+	waittest.Until(t, "way to account for every datagram", func() bool { return r.kept.Load()+r.lostByKernel.Load() == sent })
 	t.Logf("%d were kept, %d lost", r.kept.Load(), r.lostByKernel.Load())
 	if r.lostByKernel.Load() == 0 {
 		t.Error("nothing was lost: the flood was too small")

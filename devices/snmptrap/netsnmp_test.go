@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
+	"banyan/internal/waittest"
 	"banyan/model"
 )
 
@@ -133,7 +134,7 @@ func TestRefused(t *testing.T) {
 		if out, err := netSNMP(t, "snmptrap", append(c.how, what...)...); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
-		eventually(t, "refusal: "+c.says, func() bool { return r.refused.Load() == int64(i+1) })
+		waittest.Until(t, "refusal: "+c.says, func() bool { return r.refused.Load() == int64(i+1) })
 		if said := *r.refusal.Load(); !strings.Contains(said, c.says) || !strings.HasPrefix(said, "127.0.0.1: ") {
 			t.Errorf("%v: %q, expected %q", c.how, said, c.says)
 		}
@@ -151,13 +152,13 @@ func TestInformWaitsForTheDisk(t *testing.T) {
 	if err == nil || !strings.Contains(out, "Timeout") {
 		t.Errorf("it was answered although nothing was kept: %v, %s", err, out)
 	}
-	eventually(t, "trouble", func() bool { return r.trouble.Load() != nil })
+	waittest.Until(t, "trouble", func() bool { return r.trouble.Load() != nil })
 	if err := r.Poll(t.Context(), r.record); model.KindOf(err) != model.KindUnavailable || !strings.Contains(err.Error(), "the disk is full") {
 		t.Errorf("the poll says %v", err)
 	}
 	r.record.Refuse(nil)
 	r.events(t, 1)
-	eventually(t, "repetition", func() bool { return r.repeated.Load() == 1 })
+	waittest.Until(t, "repetition", func() bool { return r.repeated.Load() == 1 })
 	if out, err := netSNMP(t, "snmpinform", "-v2c", "-c", "cloudberry", "-r", "0", "-t", "3", r.at(), "1", oidDemo); err != nil {
 		t.Errorf("it is not answered again: %v, %s", err, out)
 	}

@@ -3,6 +3,7 @@ package syslog
 import (
 	"context"
 	cryptotls "crypto/tls"
+	"fmt"
 	"net"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/devicetest"
 	"banyan/internal/porttest"
+	"banyan/internal/waittest"
 	"banyan/model"
 )
 
@@ -83,14 +85,15 @@ func (s *server) await(t testing.TB, events int) []model.Event {
 }
 
 // until waits for something that other goroutines and the kernel do.
-func (s *server) until(t testing.TB, true func() bool) {
+func (s *server) until(t testing.TB, holds func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(8 * time.Second); !true(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain: %d events; received %d, kept %d, lost %d, by the kernel %d, refused %d", len(s.Events()),
+	waittest.Eventually(t, func() error {
+		if !holds() {
+			return fmt.Errorf("%d events; received %d, kept %d, lost %d, by the kernel %d, refused %d", len(s.Events()),
 				s.counts.received.Load(), s.counts.kept.Load(), s.counts.lost.Load(), s.kernel.now(), s.counts.refused.Load())
 		}
-	}
+		return nil
+	})
 }
 
 func dial(t testing.TB, network string, to net.Addr) net.Conn {

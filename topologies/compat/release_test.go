@@ -12,9 +12,11 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/internal/waittest"
 )
 
-// timeout bounds each command and each wait. It is generous because only a failure reaches it.
+// timeout bounds each command and request. It is generous because only a failure reaches it.
 const timeout = 90 * time.Second
 
 // version is one of the two sides of a comparison.
@@ -96,16 +98,8 @@ func requireKept(t *testing.T, released, current surface, minimum int) {
 	t.Logf("compared %d released facts", len(released))
 }
 
-// eventually retries check until it succeeds, and fails with its last error after the timeout.
+// eventually retries check until it succeeds.
 func eventually(t *testing.T, check func() error) {
 	t.Helper()
-	for deadline := time.Now().Add(timeout); ; time.Sleep(100 * time.Millisecond) {
-		err := check()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatal(err)
-		}
-	}
+	waittest.Eventually(t, check)
 }

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/waittest"
 	"banyan/proto/apiv1"
 	"banyan/server"
 	"banyan/topologies"
@@ -221,11 +222,7 @@ func (s *scene) text(address string) string { return s.get(address).GetValue().G
 // until waits for something, at most so long.
 func (s *scene) until(what string, most time.Duration, holds func() bool) {
 	s.Helper()
-	for began := time.Now(); !holds(); <-time.After(20 * time.Millisecond) {
-		if time.Since(began) > most {
-			s.Fatalf("not within %s: %s", most, what)
-		}
-	}
+	waittest.Within(s.T, most, waittest.Condition(what, holds))
 }
 
 // memory is a figure of the victim's process in bytes, like VmHWM.

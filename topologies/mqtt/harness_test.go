@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"banyan/devices/devicetest"
+	"banyan/internal/waittest"
 	"banyan/proto/apiv1"
 	"banyan/server"
 	"banyan/topologies"
@@ -28,15 +29,6 @@ func check(t *testing.T, err error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-}
-
-func eventually(t *testing.T, try func() error) {
-	t.Helper()
-	err := try()
-	for deadline := time.Now().Add(patience); err != nil && time.Now().Before(deadline); err = try() {
-		time.Sleep(20 * time.Millisecond)
-	}
-	check(t, err)
 }
 
 func simulate(t *testing.T, source string) *topologies.Simulation {
@@ -115,7 +107,7 @@ func (s *site) findBroker() {
 // await waits until a value contains a text and has a quality, and returns the value.
 func (s *site) await(address, text, quality string) (value string) {
 	s.t.Helper()
-	eventually(s.t, func() error {
+	waittest.Eventually(s.t, func() error {
 		r, err := s.Tree.Get(s.t.Context(), &apiv1.GetRequest{Address: address})
 		if value = fmt.Sprint(r.GetValue().AsInterface()); err == nil && (!strings.Contains(value, text) || r.GetQuality() != quality) {
 			return fmt.Errorf("%s is %s and %s, want %s and %s", address, value, r.GetQuality(), text, quality)

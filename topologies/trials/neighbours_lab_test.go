@@ -8,7 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
+
+	"banyan/internal/waittest"
 )
 
 // switches are Linux bridges with spanning tree, each in a namespace with its own lldpd and snmpd.
@@ -97,7 +98,7 @@ func (s *switches) ip(space, command string) {
 
 func (s *switches) await(what string, holds func() bool) {
 	s.t.Helper()
-	(&trial{T: s.t}).until(what, 2*time.Minute, holds)
+	waittest.Until(s.t, what, holds)
 }
 
 func (s *switches) write(name, text string) string {

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/internal/waittest"
 	"banyan/proto/apiv1"
 	"banyan/server"
 	"banyan/topologies"
@@ -249,12 +250,7 @@ func quality(r *apiv1.Reading) string {
 func (t *trial) until(what string, most time.Duration, holds func() bool) time.Duration {
 	t.Helper()
 	began := time.Now()
-	for !holds() {
-		if time.Since(began) > most {
-			t.Fatalf("not within %s: %s", most, what)
-		}
-		<-time.After(20 * time.Millisecond)
-	}
+	waittest.Within(t.T, most, waittest.Condition(what, holds))
 	return time.Since(began)
 }
 
