@@ -13,6 +13,7 @@ import (
 // TestBuiltinAlertsFire publishes a bad value into the variable that each definition watches.
 func TestBuiltinAlertsFire(t *testing.T) {
 	t.Parallel()
+	useShortBeat(t)
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
 	lost := int64(0)

@@ -28,7 +28,7 @@ func clockedAt(t *testing.T, dir, name, links string, off *atomic.Int64) *linked
 	file := config.File{Name: name, Data: dir}
 	file.Listeners.API, file.Listeners.Links = "127.0.0.1:0", links
 	made, err := New(context.Background(), config.Config{
-		File: file, Beat: testBeat, Logger: hclog.New(&hclog.LoggerOptions{Output: &n.log}),
+		File: file, Beat: beatOf(t), Logger: hclog.New(&hclog.LoggerOptions{Output: &n.log}),
 		Now: func() time.Time { return time.Now().Add(time.Duration(off.Load())) },
 	})
 	if err != nil {

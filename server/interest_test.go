@@ -65,6 +65,7 @@ func (n *linkedNode) still(path string) {
 // Through three tiers on which nobody looks nothing is told, a look at the top makes what it is about live, and its end ends that.
 func TestALookReachesTheOwner(t *testing.T) {
 	t.Parallel()
+	useShortBeat(t)
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
 	linkUp(north, hq, "north", "/regions/north", "view")
 	linkUp(berlin, north, "berlin", "/sites/berlin", "view")
@@ -80,7 +81,7 @@ func TestALookReachesTheOwner(t *testing.T) {
 	north.waits("/mounts/berlin:wanted", is("never good"))
 
 	// The settings of links: heartbeats are as far apart as one of the two wants them, and what passes is counted.
-	hq.set("/links/north", links.SettingBeat, model.Duration(2*testBeat))
+	hq.set("/links/north", links.SettingBeat, model.Duration(2*shortBeat))
 	hq.waits("/links/north:detection", is("4s good"))
 	north.waits("/links/hq:detection", is("4s good"))
 	if _, err := hq.execute(router.Request{Op: controller.OpSet, Path: model.MustPath("/links/north"), Name: links.SettingBeat, Value: model.Duration(time.Hour)}); err == nil {

@@ -84,8 +84,6 @@ func TestKeptRequestIsDoneWhenTheOwnerIsBack(t *testing.T) {
 	n := makeTiers(t)
 	n.berlin.stop()
 	n.hq.waits(farDevice+":all_bool", is("true uncertain/stale"))
-	n.hq.set("/links/north", links.SettingBeat, model.Duration(steadyBeat))
-	n.north.set("/links/berlin", links.SettingBeat, model.Duration(steadyBeat))
 	set, err := n.hq.execute(farSet("step", model.Float64(7), time.Minute))
 	if err != nil || set.Fate != model.FatePending {
 		t.Fatalf("%+v, %v", set, err)

@@ -118,7 +118,7 @@ func (n *linkedNode) startUnder(name string, cfg config.Config) {
 	n.t.Helper()
 	cfg.File = config.File{Name: name, Data: n.dir}
 	cfg.Listeners.API, cfg.Listeners.Links = "127.0.0.1:0", "127.0.0.1:0"
-	cfg.Beat, cfg.Logger = testBeat, hclog.New(&hclog.LoggerOptions{Output: &n.log})
+	cfg.Beat, cfg.Logger = beatOf(n.t), hclog.New(&hclog.LoggerOptions{Output: &n.log})
 	made, err := New(context.Background(), cfg)
 	if err != nil {
 		n.t.Fatal(err)
@@ -188,6 +188,7 @@ func deaf(t *testing.T) string {
 
 // TestExplainLink plants a problem each, and wants it named with its remedy.
 func TestExplainLink(t *testing.T) {
+	useShortBeat(t)
 	for name, plant := range map[string]func(p *pair){
 		"nothing is wrong": func(p *pair) {
 			p.berlin.explains("hq", true, "nothing is wrong")

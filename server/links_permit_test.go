@@ -213,6 +213,7 @@ func TestRevokedAtOnce(t *testing.T) {
 // Where a link is cut, the mount names it and says why, and the list of nodes says of each behind it how the line is and since when.
 func TestCutLinkIsNamed(t *testing.T) {
 	t.Parallel()
+	useShortBeat(t)
 	n := makeTiers(t)
 	lines := func() map[string]string {
 		lines := map[string]string{}

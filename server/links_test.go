@@ -85,7 +85,7 @@ func (n *linkedNode) openedAt(name, address string) *Node {
 	file := config.File{Name: name, Data: n.dir, Certificates: n.certificates}
 	file.Listeners.API, file.Listeners.Links = "127.0.0.1:0", address
 	made, err := New(context.Background(), config.Config{
-		Drivers: n.drivers, File: file, Beat: testBeat, Logger: hclog.New(&hclog.LoggerOptions{Output: &n.log}),
+		Drivers: n.drivers, File: file, Beat: beatOf(n.t), Logger: hclog.New(&hclog.LoggerOptions{Output: &n.log}),
 	})
 	if err != nil {
 		n.t.Fatal(err)

@@ -62,6 +62,7 @@ func runNode(t *testing.T, dir, password string) *running {
 func runNodeWith(t *testing.T, dir, password string, change func(*config.Config), prepare ...func(*Node)) *running {
 	t.Helper()
 	cfg := testConfig(dir)
+	cfg.Beat = beatOf(t)
 	change(&cfg)
 	n, err := New(t.Context(), cfg)
 	if err != nil {

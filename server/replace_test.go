@@ -74,7 +74,7 @@ func startCounted(t *testing.T, name, dir string, devices int) (*linkedNode, *co
 	file := config.File{Name: name, Data: dir}
 	file.Listeners.API, file.Listeners.Links = "127.0.0.1:0", porttest.Reserve(t)
 	made, err := New(context.Background(), config.Config{
-		File: file, Beat: testBeat, Logger: hclog.New(&hclog.LoggerOptions{Output: &n.log}), Dial: by.dial,
+		File: file, Beat: beatOf(t), Logger: hclog.New(&hclog.LoggerOptions{Output: &n.log}), Dial: by.dial,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -188,7 +188,6 @@ func TestGatewayIsReplaced(t *testing.T) {
 		t.Fatal(err)
 	}
 	hq.set("/links/berlin", offsite.SettingKeepBackups, model.Int64(0)) // what is counted is the tree
-	hq.set("/links/berlin", links.SettingBeat, model.Duration(steadyBeat))
 	before := hq.tree.ChangeHead()
 	again, crossed := startCounted(t, "berlin", fresh, devices)
 	if again.ID() != berlin.ID() || again.store.Epoch() == was || again.store.Epoch().Ordinal != was.Ordinal+1 {
@@ -255,6 +254,7 @@ func TestGatewayIsReplaced(t *testing.T) {
 // Two machines run copies of one directory: the one that is linked stays, the other is refused at once, and nothing is mixed.
 func TestCloneIsFenced(t *testing.T) {
 	t.Parallel()
+	useShortBeat(t)
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
 	hq.waits("/sites/berlin/system:name", is("berlin good"))
@@ -343,6 +343,7 @@ func TestKeepBackupsIsGranted(t *testing.T) {
 // the provider, until somebody says that it is the one.
 func TestConsumersCloneIsFenced(t *testing.T) {
 	t.Parallel()
+	useShortBeat(t)
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	invitation := berlin.call("/links", "invite", textArgument("name", "hq"), textArgument("role", "provider"))
 	hq.call("/links", "join", textArgument("token", invitation["token"].Text()), textArgument("mount", "/sites/berlin"))

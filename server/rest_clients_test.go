@@ -26,7 +26,7 @@ func startNamed(t *testing.T, name string) *running {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return runNodeWith(t, dir, made.Password, func(c *config.Config) { c.Name, c.Beat = name, testBeat })
+	return runNodeWith(t, dir, made.Password, func(c *config.Config) { c.Name = name })
 }
 
 // TestTypeScriptClient compiles the client that is made from the document, and does every task of the README with it.

@@ -319,6 +319,7 @@ func TestLookAtLateEventsEndsWithTheNode(t *testing.T) {
 // TestAbsenceIsDoubted: that something has not happened is said with a doubt while a node is away where it may have, and revoked when it turns out that it had.
 func TestAbsenceIsDoubted(t *testing.T) {
 	t.Parallel() // it waits most of the time
+	useShortBeat(t)
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
 	hq.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
@@ -354,6 +355,7 @@ func TestAbsenceIsDoubted(t *testing.T) {
 // TestAbsentNodes: nodes are absent whose events may be missing, also those far away and those that are behind, and no others.
 func TestAbsentNodes(t *testing.T) {
 	t.Parallel() // it waits most of the time
+	useShortBeat(t)
 	hq, north, berlin := makeNode(t, "hq"), makeNode(t, "north"), makeNode(t, "berlin")
 	linkUp(berlin, north, "berlin", "/berlin", "view")
 	linkUp(north, hq, "north", "/north", "view")
@@ -381,6 +383,7 @@ func TestAbsentNodes(t *testing.T) {
 // TestLagOfEvents: events are behind while older ones are missing than the newest.
 func TestLagOfEvents(t *testing.T) {
 	t.Parallel()
+	useShortBeat(t)
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/berlin", "view")
 	var log *replication.CopiedLog

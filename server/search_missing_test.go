@@ -20,6 +20,7 @@ import (
 
 // TestSearchEndsInTime: over a line that says nothing any more the answer comes when the time is over, with what was copied, and names who is behind it.
 func TestSearchEndsInTime(t *testing.T) {
+	useShortBeat(t)
 	// Not parallel: it has a time limit of a second or two.
 	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
 	linkUp(berlin, hq, "berlin", "/sites/berlin", "configure")
