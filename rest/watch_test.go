@@ -66,7 +66,8 @@ func (r *recorder) text() string {
 }
 
 // watching runs a watch in fake time; test gets what it wrote so far whenever it asks.
-func watching(t *testing.T, core watches, test func(w *recorder, cancel func())) {
+// It returns how long the handler ran. The core ends the watch after a minute.
+func watching(t *testing.T, core watches, test func(w *recorder, cancel func())) (lasted time.Duration) {
 	synctest.Test(t, func(t *testing.T) {
 		core.send = make(chan *apiv1.WatchResponse)
 		w := &recorder{answer: httptest.NewRecorder()}
@@ -75,7 +76,9 @@ func watching(t *testing.T, core watches, test func(w *recorder, cancel func()))
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
+			began := time.Now()
 			New(Config{Core: core, Enter: letIn}).ServeHTTP(w, request)
+			lasted = time.Since(began)
 		}()
 		go func() {
 			core.send <- &apiv1.WatchResponse{Readings: []*apiv1.Reading{{Path: "/a", Name: "b", Type: "int64", Quality: "good"}}}
@@ -88,6 +91,7 @@ func watching(t *testing.T, core watches, test func(w *recorder, cancel func()))
 		for range core.send {
 		}
 	})
+	return lasted
 }
 
 // TestEvents: their form, their numbers, and the comments between them where nothing else comes.
@@ -113,16 +117,23 @@ func TestEvents(t *testing.T) {
 
 // TestStreamOfNobody ends, whether its reader says so or takes nothing more.
 func TestStreamOfNobody(t *testing.T) {
-	watching(t, watches{}, func(w *recorder, cancel func()) {
+	lasted := watching(t, watches{}, func(w *recorder, cancel func()) {
 		time.Sleep(time.Second)
 		cancel()
 	})
-	watching(t, watches{}, func(w *recorder, _ func()) {
+	if lasted != time.Second {
+		t.Errorf("the stream ended after %s, want 1s, when its reader disconnected", lasted)
+	}
+
+	lasted = watching(t, watches{}, func(w *recorder, _ func()) {
 		time.Sleep(time.Second)
 		w.mu.Lock()
 		w.stalled = true
 		w.mu.Unlock()
 	})
+	if lasted != 15*time.Second {
+		t.Errorf("the stream ended after %s, want 15s, when the first heartbeat could not be written", lasted)
+	}
 }
 
 // TestWatchOfNothing is an ordinary problem, since nothing was sent yet.
