@@ -66,3 +66,59 @@ func TestOneOfEachHelper(t *testing.T) {
 		}
 	}
 }
+
+// testHelpers are the same for tests. Their patterns may span lines.
+var testHelpers = []struct {
+	use     string
+	copy    *regexp.Regexp
+	example string   // of a copy
+	except  []string // files
+}{
+	{
+		use: "internal/seedtest", copy: regexp.MustCompile(`"BANYAN_SEED"`),
+		example: `os.Getenv("BANYAN_SEED")`,
+	},
+	{
+		use: "internal/seedtest", copy: regexp.MustCompile(`seed :?= (uint64\()?(rand\.|time\.Now)`),
+		example: "seed := uint64(time.Now().UnixNano())",
+	},
+	{
+		use: "internal/seedtest", copy: regexp.MustCompile(`rand\.New(PCG|Source)\((uint64\()?(rand\.|time\.Now)`),
+		example: "rand.NewPCG(rand.Uint64(), 0)",
+	},
+	{
+		use: "internal/porttest", copy: regexp.MustCompile(`func (free|unused)\w*(Port|Addr).*\n(\t.*\n|\n)*?\t.*net\.Listen`),
+		example: "func freePort() int {\n\tl, err := net.Listen(",
+		except:  []string{"topologies/compat/cluster_test.go"}, // uses loopback hosts of its own
+	},
+	{
+		use:     "internal/waittest",
+		copy:    regexp.MustCompile(`func (\(.*\) )?(eventually|until|wait\w*)\(.*func\(\) (bool|error)\).*\{\n(\t.*\n|\n)*?\t.*time\.(Sleep|After)\(`),
+		example: "func until(holds func() bool) {\n\tfor !holds() {\n\t\ttime.Sleep(",
+	},
+}
+
+// TestOneOfEachTestHelper keeps out three causes of flaky tests: a seed that cannot be set, a port
+// that another test can take, and a wait that is too short for a busy machine.
+func TestOneOfEachTestHelper(t *testing.T) {
+	for _, h := range testHelpers {
+		if !h.copy.MatchString(h.example) {
+			t.Errorf("the rule for %s misses %s", h.use, h.example)
+		}
+	}
+
+	for _, file := range readModule(t) {
+		if !file.test || outside[file.dir] != "" {
+			continue
+		}
+		source, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(file.path)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, h := range testHelpers {
+			if found := h.copy.Find(source); found != nil && file.dir != h.use && !slices.Contains(h.except, file.path) {
+				t.Errorf("%s has %q: use %s", file.path, found, h.use)
+			}
+		}
+	}
+}
