@@ -17,6 +17,7 @@ import (
 var listens = map[string]string{
 	"server/internal/config/listeners.go":      "opens the rows of the table",
 	"server/internal/system/doctor_offline.go": "looks whether a port is free, and closes it at once",
+	"devices/devicetest/port.go":               "finds a free port for a test, and closes it at once",
 	"internal/porttest/*.go":                   "reserves a port for a test, without listening",
 	"server/internal/broker/engine/listen.go":  "takes MQTT clients, behind the same limits for unauthenticated connections",
 	"devices/flows/*.go":                       "takes datagrams of exporters, which nobody can connect to",
