@@ -71,8 +71,7 @@ func TestOneOfEachHelper(t *testing.T) {
 var testHelpers = []struct {
 	use     string
 	copy    *regexp.Regexp
-	example string   // of a copy
-	except  []string // files
+	example string // of a copy
 }{
 	{
 		use: "internal/seedtest", copy: regexp.MustCompile(`"BANYAN_SEED"`),
@@ -89,7 +88,10 @@ var testHelpers = []struct {
 	{
 		use: "internal/porttest", copy: regexp.MustCompile(`func (free|unused)\w*(Port|Addr).*\n(\t.*\n|\n)*?\t.*net\.Listen`),
 		example: "func freePort() int {\n\tl, err := net.Listen(",
-		except:  []string{"topologies/compat/cluster_test.go"}, // uses loopback hosts of its own
+	},
+	{
+		use: "internal/porttest", copy: regexp.MustCompile(`devicetest\.FreePort`),
+		example: "devicetest.FreePort(t)",
 	},
 	{
 		use:     "internal/waittest",
@@ -116,7 +118,7 @@ func TestOneOfEachTestHelper(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, h := range testHelpers {
-			if found := h.copy.Find(source); found != nil && file.dir != h.use && !slices.Contains(h.except, file.path) {
+			if found := h.copy.Find(source); found != nil && file.dir != h.use {
 				t.Errorf("%s has %q: use %s", file.path, found, h.use)
 			}
 		}

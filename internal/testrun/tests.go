@@ -76,10 +76,11 @@ func newGoTest(suite testplan.Suite, flags []string, races string, out io.Writer
 		common = append(common, "-count=1")
 	}
 
+	seed := cmp.Or(os.Getenv("BANYAN_SEED"), gateSeed)
+	env := append(os.Environ(), "BANYAN_SEED="+seed, "RAPID_SEED="+seed)
+
 	// Race reports go to files, so that a race in a node that a test has started is noticed too.
-	env := append(os.Environ(),
-		fmt.Sprintf("GORACE=log_path=%q atexit_sleep_ms=0", filepath.Join(races, "report")),
-		"BANYAN_SEED="+cmp.Or(os.Getenv("BANYAN_SEED"), gateSeed))
+	env = append(env, fmt.Sprintf("GORACE=log_path=%q atexit_sleep_ms=0", filepath.Join(races, "report")))
 	return goTest{flags: append(common, flags...), env: env, out: out}
 }
 

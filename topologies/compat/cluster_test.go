@@ -17,6 +17,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"banyan/internal/porttest"
 )
 
 // TestRollingUpgrade upgrades a cluster of the release one member at a time, while clients create
@@ -31,7 +33,7 @@ func TestRollingUpgrade(t *testing.T) {
 	}
 	c := newCluster(t, release)
 	c.cli("create", "/queues/jobs", "queue")
-	c.cli("create", "/devices/syslog", "syslog", "udp="+freeAddresses(t, "127.0.77.4", 1)[0]) // a newer leader writes heartbeats for it
+	c.cli("create", "/devices/syslog", "syslog", "udp="+porttest.ReserveUDP(t)) // a newer leader writes heartbeats for it
 	c.cli("create", pump, "simulator", "poll_interval=200ms")
 	var recorded []string // a sample of each term
 	load := c.startLoad()
@@ -96,7 +98,7 @@ func newCluster(t *testing.T, v version) *cluster {
 	c := &cluster{node: &node{t: t, home: t.TempDir(), version: v}}
 	for i, name := range []string{"data", "b", "c"} {
 		// Ports must outlast restarts. Each member has an address that no other test uses.
-		at := freeAddresses(t, fmt.Sprint("127.0.77.", i+1), 3)
+		at := reserveAddresses(t, fmt.Sprint("127.0.77.", i+1), 3)
 		c.members = append(c.members, &member{name: name, address: at[0], api: at[1], links: at[2]})
 	}
 	first := c.members[0]
@@ -116,14 +118,9 @@ func newCluster(t *testing.T, v version) *cluster {
 	return c
 }
 
-func freeAddresses(t *testing.T, host string, count int) (addresses []string) {
+func reserveAddresses(t *testing.T, host string, count int) (addresses []string) {
 	for range count {
-		listener, err := net.Listen("tcp", host+":0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer listener.Close()
-		addresses = append(addresses, listener.Addr().String())
+		addresses = append(addresses, net.JoinHostPort(host, porttest.ReservePort(t)))
 	}
 	return addresses
 }
