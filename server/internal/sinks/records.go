@@ -78,7 +78,7 @@ func alertRecord(e *model.KeptEvent, at place) to.Record {
 		}
 	}
 	transition := transitionOf(e)
-	if transition == lifecycle.Raised { // the events of the others are all info
+	if transition == lifecycle.Raised || transition == lifecycle.Worsened { // the events of the others are all info
 		severity = model.String(e.Severity.String())
 	}
 	return to.Record{Key: e.Source, Values: []model.Value{
