@@ -5644,12 +5644,12 @@ paths:
           schema:
             description: "availability, with variables: a CEL condition on value that holds while it is up."
             type: string
-        - description: "availability: patterns of maintenance windows whose time is left out, like /alerts/**."
+        - description: "availability: patterns of maintenance windows whose time is left out, like /maintenance/**."
           explode: false
           in: query
           name: maintenance
           schema:
-            description: "availability: patterns of maintenance windows whose time is left out, like /alerts/**."
+            description: "availability: patterns of maintenance windows whose time is left out, like /maintenance/**."
             type: string
         - description: "consumption: the reading at which the counters wrap to 0."
           explode: false

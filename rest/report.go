@@ -91,7 +91,7 @@ type reportQuery struct {
 	Limit       string `query:"limit" doc:"table: the maximum number of rows; 0 for all."`
 	Target      string `query:"target" doc:"availability: the percentage to reach."`
 	Up          string `query:"up" doc:"availability, with variables: a CEL condition on value that holds while it is up."`
-	Maintenance string `query:"maintenance" doc:"availability: patterns of maintenance windows whose time is left out, like /alerts/**."`
+	Maintenance string `query:"maintenance" doc:"availability: patterns of maintenance windows whose time is left out, like /maintenance/**."`
 	Rollover    string `query:"rollover" doc:"consumption: the reading at which the counters wrap to 0."`
 	Readings    string `query:"readings" doc:"consumption: true adds the start and end reading to each row."`
 	Query       string `query:"query" doc:"query: PromQL, in which $__interval is the length of the step."`

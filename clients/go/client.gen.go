@@ -3354,7 +3354,7 @@ type RunReportParams struct {
 	// Up availability, with variables: a CEL condition on value that holds while it is up.
 	Up *string `form:"up,omitempty" json:"up,omitempty"`
 
-	// Maintenance availability: patterns of maintenance windows whose time is left out, like /alerts/**.
+	// Maintenance availability: patterns of maintenance windows whose time is left out, like /maintenance/**.
 	Maintenance *string `form:"maintenance,omitempty" json:"maintenance,omitempty"`
 
 	// Rollover consumption: the reading at which the counters wrap to 0.

@@ -5060,7 +5060,7 @@ export interface operations {
                 target?: string;
                 /** @description availability, with variables: a CEL condition on value that holds while it is up. */
                 up?: string;
-                /** @description availability: patterns of maintenance windows whose time is left out, like /alerts/**. */
+                /** @description availability: patterns of maintenance windows whose time is left out, like /maintenance/**. */
                 maintenance?: string;
                 /** @description consumption: the reading at which the counters wrap to 0. */
                 rollover?: string;

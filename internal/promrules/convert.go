@@ -164,7 +164,7 @@ func checkQuery(text string) error {
 	}
 	parser.Inspect(expression, func(node parser.Node, _ []parser.Node) error {
 		if s, is := node.(*parser.VectorSelector); is && (s.Name == "ALERTS" || s.Name == "ALERTS_FOR_STATE") {
-			err = fmt.Errorf("expr reads %s, but alerts are not series here: use a definition with log=alert", s.Name)
+			err = fmt.Errorf("expr reads %s, but alerts are not series here: use a correlation rule on alert_raised events", s.Name)
 		}
 		if c, is := node.(*parser.Call); is && slices.Contains(nativeOnly, c.Func.Name) {
 			err = fmt.Errorf("expr uses %s, but native histograms are not stored", c.Func.Name)
