@@ -58,7 +58,7 @@ func TestFileHasOnlyWhatIsMountedAndIntact(t *testing.T) {
 		t.Fatalf("it has %d logs", n)
 	}
 	r.tree.Apply([]tree.Put{{ID: model.ContextID{Number: 2}, Path: r.contexts[1].Path, Schema: &model.Schema{Kind: "test", Hash: [32]byte{1}}, Route: r.contexts[1].Route}}, nil)
-	r.now += 2 * sweepEvery.Milliseconds()
+	r.now += 120_000
 	if r.Look(t.Context()); logs() != 1 {
 		t.Error("it keeps a variable that is no longer exported")
 	}

@@ -24,7 +24,7 @@ const (
 	// The tree is looked at every second, or less often if that would take over a hundredth of one CPU.
 	minPause, maxPause = time.Second, 2 * time.Minute
 	restFactor         = 100
-	sweepEvery         = time.Minute
+	sweepEvery         = 30 * time.Second // withdrawn contexts must be gone within a minute
 	contextsAtOnce     = 256
 	// maxShare is the bytes for a variable where there is plenty of memory: some 300 samples.
 	maxShare = 2048

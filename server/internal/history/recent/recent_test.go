@@ -108,7 +108,7 @@ func TestWithdrawnContextsAreDropped(t *testing.T) {
 	r := newRig(t, 2, 1, 1<<20)
 	r.poll(1, func(int) float64 { return 1 })
 	r.tree.Apply(nil, []tree.Removal{{Path: r.contexts[0].Path, Withdrawn: true}})
-	r.now += sweepEvery.Milliseconds()
+	r.now += 30_000 // half of the minute in which a withdrawal must reach every tier
 	r.Look(t.Context())
 	if r.shows("v0", ""); len(r.logs) != 1 {
 		t.Errorf("%d contexts are kept, want the one that is mounted", len(r.logs))
