@@ -348,15 +348,19 @@ func TestNothingHiddenArrives(t *testing.T) {
 	forgotten := heard.now()
 	h.connectAnew("region", "site")
 	h.connectAnew("hq", "region")
+	withdrawn := []string{words[1] + "site", words[2] + "site", words[3] + "site"}
+	forgot := func(node string) bool {
+		heap := h.reachable(node)
+		return !slices.ContainsFunc(withdrawn, func(word string) bool { return bytes.Contains(heap, []byte(word)) })
+	}
+
+	// The nodes take turns, so that neither uses up the other's time. One dump is not enough: a
+	// pooled write buffer outlives it if a heartbeat is sent between its two collections.
+	for waiting := []string{"region", "hq"}; len(waiting) > 0 && time.Since(began) < goneWithin; {
+		time.Sleep(time.Second) // each dump stops the node
+		waiting = slices.DeleteFunc(waiting, forgot)
+	}
 	for _, node := range []string{"region", "hq"} {
-		withdrawn := []string{words[1] + "site", words[2] + "site", words[3] + "site"}
-		for time.Since(began) < goneWithin { // and where it is not gone by then, it is said where it is
-			time.Sleep(time.Second) // each dump stops the node
-			heap := h.reachable(node)
-			if !slices.ContainsFunc(withdrawn, func(word string) bool { return bytes.Contains(heap, []byte(word)) }) {
-				break
-			}
-		}
 		h.nothingOf(node, h.reachable, withdrawn...)
 		for _, file := range h.files(node, actedWord+"site") {
 			if !strings.HasPrefix(file, "node.db") && (node != "hq" || !strings.HasPrefix(file, "00000001.")) {
