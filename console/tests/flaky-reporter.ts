@@ -1,6 +1,20 @@
-import type { FullConfig, FullResult, Reporter, Suite } from '@playwright/test/reporter';
+import type { FullConfig, FullResult, Reporter, Suite, TestCase } from '@playwright/test/reporter';
 
 const MAX_FLAKY = 3;
+
+/** What the Go runtime prints when a node crashes. */
+export const CRASH = /\bpanic: |\bfatal error: /;
+
+/** A second run excuses a failure only if it passed, and no node had crashed. */
+function verdict(story: TestCase): string | undefined {
+  const outcome = story.outcome();
+  if (outcome === 'expected') return undefined;
+  if (outcome === 'skipped') return 'SKIPPED';
+
+  const output = story.results.flatMap((run) => [...run.errors.map((error) => error.message), ...run.stderr]);
+  const excused = outcome === 'flaky' && story.results.at(-1)?.status === 'passed' && !CRASH.test(output.join('\n'));
+  return excused ? 'FLAKY' : 'FAILED';
+}
 
 /** Reports stories as internal/testrun reports Go tests. The list reporter prints their output. */
 export default class FlakyReporter implements Reporter {
@@ -11,16 +25,16 @@ export default class FlakyReporter implements Reporter {
   }
 
   async onEnd(result: FullResult): Promise<Pick<FullResult, 'status'>> {
-    const words = { flaky: 'FLAKY', unexpected: 'FAILED', skipped: 'SKIPPED' };
-    const stories = this.suite?.allTests() ?? [];
-    for (const story of stories) {
-      const outcome = story.outcome();
-      if (outcome !== 'expected') console.log(`${words[outcome]} console ${story.title}`);
+    const verdicts: string[] = [];
+    for (const story of this.suite?.allTests() ?? []) {
+      const word = verdict(story);
+      if (!word) continue;
+      verdicts.push(word);
+      console.log(`${word} console ${story.title}`);
     }
 
-    const flaky = stories.filter((story) => story.outcome() === 'flaky');
-    if (flaky.length <= MAX_FLAKY) return result;
-    console.log(`FAILED console: more than ${MAX_FLAKY} stories needed a second run`);
-    return { status: 'failed' };
+    const tooMany = verdicts.filter((word) => word === 'FLAKY').length > MAX_FLAKY;
+    if (tooMany) console.log(`FAILED console: more than ${MAX_FLAKY} stories needed a second run`);
+    return tooMany || verdicts.includes('FAILED') ? { status: 'failed' } : result;
   }
 }

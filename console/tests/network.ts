@@ -1,10 +1,11 @@
 // Real nodes for browser tests: `banyan topology` starts them as processes in a temporary directory.
 import { type Browser, type BrowserContextOptions, type Page } from '@playwright/test';
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
+import { CRASH } from './flaky-reporter';
 
 export const program = process.env.BANYAN ?? resolve(import.meta.dirname, '../../bin/banyan');
 
@@ -29,8 +30,17 @@ export class Network {
     return network;
   }
 
+  /** Stops and deletes the network. It throws if a node has crashed, which no second run may excuse. */
   async down(): Promise<void> {
-    await this.topology('down').finally(() => rmSync(this.home, { recursive: true, force: true }));
+    try {
+      await this.topology('down', '--keep');
+      for (const file of readdirSync(this.home, { recursive: true, encoding: 'utf8' })) {
+        const log = file.endsWith('node.log') ? readFileSync(join(this.home, file), 'utf8') : '';
+        if (CRASH.test(log)) throw new Error(`${file}: ${log.slice(log.search(CRASH))}`);
+      }
+    } finally {
+      rmSync(this.home, { recursive: true, force: true });
+    }
   }
 
   /** Runs `banyan topology stop`, `start` and the like. */

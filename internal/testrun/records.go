@@ -42,7 +42,12 @@ type record struct {
 
 func (r record) file() string { return filepath.Join(recordsFolder, r.suite+".json") }
 
+// write stores the record. It refuses to replace a failure with a skip, which proves nothing.
 func (r record) write() error {
+	if last, err := lastRecord(r.suite); err == nil && last.Result == failed && r.Result == skipped {
+		return fmt.Errorf("FAILED suite %s: its last failure stands until it runs without skips", r.suite)
+	}
+
 	text, err := json.MarshalIndent(r, "", "  ")
 	if err != nil {
 		return err
@@ -50,16 +55,24 @@ func (r record) write() error {
 	return errors.Join(os.MkdirAll(recordsFolder, 0o750), os.WriteFile(r.file(), append(text, '\n'), 0o644))
 }
 
+func lastRecord(suite string) (record, error) {
+	r := record{suite: suite}
+	text, err := os.ReadFile(r.file())
+	if err == nil {
+		err = json.Unmarshal(text, &r)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return r, fmt.Errorf("reading %s: %w", r.file(), err)
+	}
+	return r, nil
+}
+
 func readRecords(plan testplan.Plan) ([]record, error) {
 	var records []record
 	for _, suite := range plan.Suites {
-		r := record{suite: suite.Name}
-		text, err := os.ReadFile(r.file())
-		if err == nil {
-			err = json.Unmarshal(text, &r)
-		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("reading %s: %w", r.file(), err)
+		r, err := lastRecord(suite.Name)
+		if err != nil {
+			return nil, err
 		}
 		records = append(records, r)
 	}

@@ -59,7 +59,7 @@ func runSuite(suite testplan.Suite, out io.Writer) record {
 	var output strings.Builder
 	command := exec.Command("sh", "-c", cmp.Or(suite.Command, "go run ./internal/testrun tests "+suite.Name))
 	// A record is about the whole suite, so no filter gets through, even as an argument of make.
-	command.Env = append(os.Environ(), "BANYAN_SEED="+r.Seed, "PACKAGES=", "ONLY=", "MAKEFLAGS=")
+	command.Env = append(os.Environ(), "BANYAN_SEED="+r.Seed, "PACKAGES=", "ONLY=", "BOMB=", "SIEGE=", "PAGING_SEEDS=", "MAKEFLAGS=")
 	command.Stdout = io.MultiWriter(out, &output)
 	command.Stderr = command.Stdout
 	err := command.Run()

@@ -43,6 +43,17 @@ suites:
 	}
 }
 
+func TestSkipDoesNotEraseAFailure(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, step := range []struct{ run, stored result }{{failed, failed}, {skipped, failed}, {passed, passed}, {skipped, skipped}} {
+		refusal := record{suite: "a", Result: step.run}.write()
+		last, err := lastRecord("a")
+		if err != nil || last.Result != step.stored || (refusal == nil) != (step.run == step.stored) {
+			t.Errorf("%+v: stored %s, with the errors %v and %v", step, last.Result, refusal, err)
+		}
+	}
+}
+
 func TestOldestSuitesAreDue(t *testing.T) {
 	records := []record{
 		{suite: "recent", Result: passed, Started: time.Unix(3, 0)},

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
@@ -18,15 +19,15 @@ import (
 )
 
 const (
-	// maxFlaky is how many failed tests get a second run. More than that are not bad luck.
-	maxFlaky = 3
-
 	// gateSeed is the seed of randomized tests unless BANYAN_SEED is set, as it is in a suite.
 	gateSeed = "1"
 
 	timesFolder = "bin/test-times"
 	racesFolder = "bin/races"
 )
+
+// narrowing matches the flags of `go test` with which a caller leaves tests out on purpose.
+var narrowing = regexp.MustCompile(`^-(run|skip|list|race)\b`)
 
 // goTest runs `go test` with the flags and the environment of one set of tests.
 type goTest struct {
@@ -44,9 +45,12 @@ func runTests(plan testplan.Plan, name string, flags []string, out io.Writer) er
 			return err
 		}
 	}
-	phases, err := selectTests(plan, suite, os.Getenv("PACKAGES"))
+	chosen, err := selectTests(plan, suite, os.Getenv("PACKAGES"))
 	if err != nil {
 		return err
+	}
+	if slices.ContainsFunc(flags, narrowing.MatchString) {
+		chosen.owned = nil
 	}
 
 	races, err := filepath.Abs(filepath.Join(racesFolder, name))
@@ -59,9 +63,10 @@ func runTests(plan testplan.Plan, name string, flags []string, out io.Writer) er
 
 	g, first := newGoTest(suite, flags, races, out), newReport(out)
 	return errors.Join(
-		g.runPhases(first, phases),
+		g.runPhases(first, chosen.phases()),
 		os.WriteFile(filepath.Join(timesFolder, name+".tsv"), first.times(), 0o600),
-		g.retry(first.failures),
+		g.retry(first, chosen),
+		chosen.checkAllRan(first),
 		checkRaces(races, out),
 	)
 }
@@ -116,32 +121,6 @@ func (g goTest) run(r *report, args ...string) error {
 		return nil
 	}
 	return fmt.Errorf("FAILED go test: %w", err)
-}
-
-// retry runs each failed test once more, alone and with the same seed. It prints those that then
-// pass as flaky, and returns an error that names the others.
-func (g goTest) retry(failures []failure) error {
-	var errs []error
-	for _, f := range failures {
-		switch {
-		case f.final():
-			errs = append(errs, fmt.Errorf("FAILED %s: a crash, a race or a build error gets no second run", f))
-		case len(failures) > maxFlaky:
-			errs = append(errs, fmt.Errorf("FAILED %s: one of more than %d failures", f, maxFlaky))
-		case g.passesAlone(f):
-			fmt.Fprintf(g.out, "FLAKY %s\nIt passed alone. Its first run printed:\n%s", f, f.output)
-		default:
-			errs = append(errs, fmt.Errorf("FAILED %s: twice", f))
-		}
-	}
-	return errors.Join(errs...)
-}
-
-func (g goTest) passesAlone(f failure) bool {
-	fmt.Fprintf(g.out, "\nRunning %s once more, alone.\n", f)
-	second := newReport(g.out)
-	err := g.run(second, "-count=1", "-run=^"+f.test+"$", f.pkg)
-	return err == nil && len(second.failures) == 0 && second.passed(f.test)
 }
 
 // checkRaces prints the race detector's reports, and fails if there are any.

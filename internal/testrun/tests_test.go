@@ -37,8 +37,11 @@ func first(t *testing.T) bool { return os.Mkdir(t.Name(), 0o700) == nil }
 	return text
 }
 
+const leakCheck = "var leaked bool // stands in for goleak.VerifyTestMain(m)\n" +
+	"func TestMain(m *testing.M) { if m.Run() != 0 || leaked { os.Exit(1) } }"
+
 func TestGateVerdicts(t *testing.T) {
-	const once = `if first(t) { t.Run("part", func(t *testing.T) { t.Error("unlucky") }) }`
+	const once = `f := first(t); t.Run("part", func(t *testing.T) { if f { t.Error("unlucky") } })`
 	for name, c := range map[string]struct{ source, shown, failure string }{
 		"passes":         {source(`if os.Getenv("BANYAN_SEED") != "1" { t.Fail() }`), "ok  \tsample/a", ""},
 		"skips":          {source(`t.Skip()`), "SKIPPED sample/a Test0", ""},
@@ -47,6 +50,10 @@ func TestGateVerdicts(t *testing.T) {
 		"four fail":      {source(once, once, once, once), "unlucky", "Test3: one of more than 3"},
 		"always fails":   {source(`t.Error("wrong")`), "wrong", "Test0: twice"},
 		"fails or skips": {source(`if first(t) { t.Fatal("wrong") }; t.Skip()`), "wrong", "Test0: twice"},
+		"part skips":     {source(`f := first(t); t.Run("p", func(t *testing.T) { if f { t.Fatal("wrong") }; t.Skip() })`), "wrong", "Test0: twice"},
+		"never runs":     {source("") + "func TestMain(*testing.M) {}", "of 0 tests", "a Test0: it did not run"},
+		"hides a leak":   {source(once, "leaked = true") + leakCheck, "unlucky", "its package failed again"},
+		"hides no leak":  {source(once, "") + leakCheck, "FLAKY sample/a Test0", ""},
 		"panics once":    {source(`if first(t) { panic("boom") }`), "boom", "no second run"},
 		"node panics":    {source(`if first(t) { t.Error("its log:\npanic: boom") }`), "boom", "no second run"},
 		"exits early":    {source(once, `os.Exit(1)`), "unlucky", "FAILED sample/a: "},
