@@ -176,7 +176,7 @@ console-stories: console/tests/provider/node_modules/.package-lock.json
 
 .PHONY: console-stories
 console-stories: peers-long build $(CONSOLE_TOOLS) ## run the console's stories in Chromium; ONLY=pattern chooses some
-	cd console && npx playwright test --project stories $(if $(ONLY),--grep '$(ONLY)')
+	cd console && npx playwright test --project stories $(if $(ONLY),--grep '$(ONLY)') $(if $(SHARD),--shard $(SHARD))
 
 .PHONY: console-gate
 console-gate: peers-browser build $(CONSOLE_TOOLS)

@@ -51,8 +51,11 @@ suites:
   - name: packages
     command: make --keep-going package-check chart-check
 
-  - name: console
-    command: make console-stories
+  - name: console-1
+    command: make console-stories SHARD=1/2
+
+  - name: console-2
+    command: make console-stories SHARD=2/2
 
   - name: cluster
     tests:
@@ -112,7 +115,7 @@ suites:
     repeats:
       - .* .*
     except:
-      - server(/.*)? .* # in race-server
+      - server(/.*)? .* # in the suites below
       - topologies(/(bench|compat|hostile|mqtt|siege|soak|trials))? .* # networks of processes
       # Too slow under the detector, for code that other tests reach.
       - .* TestHeavy.*|TestRealData.*|TestPowerCuts.*
@@ -122,11 +125,23 @@ suites:
       # They measure memory, CPU time or response times, which the detector distorts.
       - &measuring .* TestBombsAreNotUnpacked|TestHiddenTakesAsLong|TestMemoryOfMirrorsIsGivenBack|TestSlowRuleIsStopped
 
-  - name: race-server
+  - name: race-modules
     race: true
     repeats:
-      - server(/.*)? .*
-    except:
+      - server/.* .*
+    except: &not-in-server
       - .* TestHeavy.*|TestRealData.*
       - server TestDocumentIsValid|TestTypeScriptClient # run another language's tools
       - *measuring
+
+  - name: race-server-1
+    race: true
+    repeats:
+      - server Test[A-Q].*
+    except: *not-in-server
+
+  - name: race-server-2
+    race: true
+    repeats:
+      - server Test[^A-Q].*|Fuzz.*|Example.*
+    except: *not-in-server
