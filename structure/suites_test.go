@@ -23,7 +23,7 @@ func TestEveryTestRuns(t *testing.T) {
 		owners[test.Dir+"."+test.Name] = plan.Owner(test)
 	}
 
-	// The parser's list is independent of the runner's, so a test that the runner misses counts too.
+	// This list is independent of the runner's, so a test that the runner misses counts too.
 	testName := regexp.MustCompile(`^(Test|Fuzz|Example)`)
 	for _, file := range readModule(t) {
 		for _, name := range file.functions {

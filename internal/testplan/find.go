@@ -1,7 +1,10 @@
 package testplan
 
 import (
+	"go/ast"
 	"go/build"
+	"go/parser"
+	"go/token"
 	"io/fs"
 	"os"
 	"path"
@@ -17,7 +20,7 @@ type Test struct {
 	Tagged bool // an ordinary build leaves its file out
 }
 
-var declaration = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Example)[^\s(]*)\(`)
+var testName = regexp.MustCompile(`^(Test|Fuzz|Example)`)
 
 // Find lists the tests of the module at root. It reads the source, because `go test -list` would
 // link every test binary and miss the files behind build tags.
@@ -48,7 +51,7 @@ func outsideModule(root, dir string) bool {
 }
 
 func testsIn(root, file string) ([]Test, error) {
-	source, err := os.ReadFile(filepath.Join(root, file))
+	source, err := parser.ParseFile(token.NewFileSet(), filepath.Join(root, file), nil, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err
 	}
@@ -58,8 +61,12 @@ func testsIn(root, file string) ([]Test, error) {
 	}
 
 	var tests []Test
-	for _, match := range declaration.FindAllSubmatch(source, -1) {
-		if name := string(match[1]); name != "TestMain" {
+	for _, declaration := range source.Decls {
+		function, ok := declaration.(*ast.FuncDecl)
+		if !ok || function.Recv != nil {
+			continue
+		}
+		if name := function.Name.Name; testName.MatchString(name) && name != "TestMain" {
 			tests = append(tests, Test{Dir: path.Dir(file), Name: name, Tagged: !built})
 		}
 	}

@@ -79,7 +79,7 @@ func TestEachTestRunsWhereItBelongs(t *testing.T) {
 	enter(t, map[string]string{
 		testplan.File: "suites: [{name: long, tests: [a Test1]}]",
 		"a/a_test.go": source("", ""),
-		"b/b_test.go": source("", ""),
+		"b/b_test.go": source("", "") + "const quoted = `\nfunc TestQuoted(t *testing.T) {}`",
 	})
 	for set, want := range map[string][]string{"gate": {"a Test0", "b Test0", "b Test1"}, "long": {"a Test1"}} {
 		var out strings.Builder
