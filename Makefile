@@ -224,9 +224,12 @@ lint-format:
 	@unformatted=$$(gofmt -l .)
 	[ -z "$$unformatted" ] || { echo "not formatted (run 'make fmt'): $$unformatted" >&2; exit 1; }
 
+# vet reads a cgo package's source from the worktree that filled the build cache, which may be gone.
+# -D has no effect on such a package, but gives it a cache entry for each worktree.
 lint-vet:
-	go vet ./...
-	go vet -tags=sqlite_fts5,faults ./...
+	mapfile -t own < <(go list -f '{{if .CgoFiles}}-gcflags={{.ImportPath}}=-D={{urlquery .Dir}}{{end}}' ./...)
+	go vet "$${own[@]}" ./...
+	go vet "$${own[@]}" -tags=sqlite_fts5,faults ./...
 
 lint-go: bin/tools/golangci-lint
 	bin/tools/golangci-lint run
