@@ -256,7 +256,7 @@ func TestLogrotate(t *testing.T) {
 			_, stop := start(t, settingsOf(filepath.Join(dir, c.name), "from_beginning", true), record)
 			random := seedtest.Rand(t)
 			for range 15 {
-				time.Sleep(time.Duration(random.IntN(60)) * time.Millisecond) // how long a file is written is drawn
+				time.Sleep(time.Duration(random.IntN(60)) * time.Millisecond) // each file is written for a random time
 				rotate(t, path, c.mode)
 				l.rename()
 			}
