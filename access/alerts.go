@@ -43,6 +43,11 @@ func EveryAlert(definition, root model.Path) Entity {
 	return Entity{Path: definition, Kind: KindOpenAlert, Subject: &Subject{Kind: KindOpenAlert, Root: root, every: true}}
 }
 
+// EveryFinding returns an entity that is visible only if no finding of a rule can be hidden.
+func EveryFinding(rule, root model.Path) Entity {
+	return Entity{Path: rule, Kind: KindRule, Subject: &Subject{Kind: KindRule, Root: root, every: true}}
+}
+
 // SeesAllAlerts reports whether no alert of the definition at path can be hidden from a principal.
 func (d *Decider) SeesAllAlerts(who Principal, path model.Path) bool {
 	root, definition := model.Root, Entity{Path: path}

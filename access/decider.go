@@ -89,6 +89,8 @@ type Entity struct {
 	Local  bool            // the schema marks it as usable only on the node itself
 	// Subject is what the context is about. Leave it nil for a context that is in the tree.
 	Subject *Subject
+	// Severity is that of one event, or 0. An export may leave out minor events.
+	Severity model.Severity
 }
 
 // healthChecks reports whether the entity is a node's function doctor. It changes nothing, and is

@@ -72,6 +72,8 @@ func (rules ruleList) decide(e *Entity, ahead ruleList, own verdict) verdict {
 	switch {
 	case fault.Planted(fault.SubjectIgnored):
 		return own
+	case s.Kind == KindRule:
+		return rules.onFinding(s, own)
 	case s.every:
 		return rules.onEveryAlert(e)
 	case s.Kind == KindOpenAlert:
@@ -95,6 +97,12 @@ func (rules ruleList) decide(e *Entity, ahead ruleList, own verdict) verdict {
 // onAlert decides for an alert or one of its transitions.
 func (rules ruleList) onAlert(e *Entity, own verdict) verdict {
 	s := e.Subject
+	for _, path := range s.Named {
+		if r := rules.at(textOf(path)); r.denies() || max(r.right, own.right) == model.RightNone {
+			return verdict{rule: r.number}
+		}
+	}
+
 	subject := rules.at(textOf(s.Path))
 	best := own.or(subject.carries(e))
 	if subject.denies() {
@@ -121,6 +129,22 @@ func (rules ruleList) onAlert(e *Entity, own verdict) verdict {
 		return verdict{rule: rules.at(textOf(s.Sites[0])).number}
 	}
 	return best
+}
+
+// onFinding decides for a finding of a correlation rule, which is hidden with anything that it names.
+func (rules ruleList) onFinding(s *Subject, own verdict) verdict {
+	if s.every {
+		r := rules.first(func(r *policyRule) bool {
+			return r.includesBelow(s.Root) || r.denies() && r.pattern.MayMatchBelow(s.Root)
+		})
+		return verdict{min(r.right, own.right), r.number}
+	}
+	for _, path := range s.Named {
+		if r := rules.at(textOf(path)); r.right == model.RightNone {
+			return verdict{rule: r.number}
+		}
+	}
+	return own
 }
 
 // onEveryAlert gives view if no alert of the definition at e.Path can be hidden.

@@ -218,6 +218,9 @@ func (s *Selection) rightOn(e *Entity) model.Right {
 	if !s.SelectsEntity(e) || e.Name != "" && s.HidesEntity(e.Kind, e.Sort, e.Name, e.Secret) {
 		return model.RightNone
 	}
+	if e.Severity != 0 && e.Severity < s.LeastEvent() {
+		return model.RightNone
+	}
 	if e.Subject == nil {
 		return s.right
 	}

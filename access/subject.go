@@ -14,6 +14,9 @@ const (
 	KindOverride    = "check-override"
 )
 
+// KindRule is the kind of a correlation rule. Its findings have a subject, but it has none itself.
+const KindRule = "rule"
+
 // HasSubject reports whether contexts of a kind are about other contexts.
 func HasSubject(kind string) bool {
 	switch kind {
@@ -34,9 +37,11 @@ type Subject struct {
 	Sites []model.Path
 	// Patterns are what a window covers, an override applies to or a definition watches.
 	Patterns []model.Pattern
+	// Named are further contexts whose paths stand in a finding, or in the message of an alert.
+	Named []model.Path
 
 	unborn bool // a window or override that is yet to be created; its controller asks again
-	every  bool // stands for all alerts of a definition
+	every  bool // stands for all alerts of a definition, or all findings of a rule
 }
 
 // Subjects finds the subjects of a tree's contexts. It is called during walks, so it must not call

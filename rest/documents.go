@@ -189,6 +189,8 @@ type Child struct {
 	Tags     map[string]string `json:"tags,omitempty" doc:"Its own and inherited tags."`
 
 	Device *DeviceSummary `json:"device,omitempty" doc:"Only from a search for devices."`
+
+	AlertsLeftOut bool `json:"alerts_left_out,omitempty" doc:"An export or the caller's rules leave out alerts of its devices, so its status may be too good."`
 }
 
 // Children is one page of a path's children.
@@ -204,7 +206,7 @@ func childrenOf(l *apiv1.ListResponse) Children {
 			Path: e.GetPath(), Kind: e.GetKind(), Label: e.GetLabel(), Parent: e.GetParent(), Via: e.GetVia(), Stale: e.GetStale(),
 			Newest: e.GetNewest(), Quality: Quality(e.GetQuality()), Reason: e.GetReason(), State: e.GetState(),
 			Status: e.GetStatus(), StatusCause: e.GetStatusCause(), Down: e.GetDown(), Unknown: e.GetUnknown(), Alerts: e.GetAlerts(),
-			Position: PositionOf(e.GetPosition()), Tags: e.GetTags(), Device: DeviceSummaryOf(e.GetDevice()),
+			Position: PositionOf(e.GetPosition()), Tags: e.GetTags(), Device: DeviceSummaryOf(e.GetDevice()), AlertsLeftOut: e.GetAlertsLeftOut(),
 		})
 	}
 	if l.GetMore() && len(out.Children) > 0 {

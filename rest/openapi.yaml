@@ -568,6 +568,9 @@ components:
           description: Active alerts at or below the path.
           format: int32
           type: integer
+        alerts_left_out:
+          description: An export or the caller's rules leave out alerts of its devices, so its status may be too good.
+          type: boolean
         device:
           $ref: "#/components/schemas/DeviceSummary"
           description: Only from a search for devices.

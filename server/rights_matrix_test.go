@@ -118,6 +118,9 @@ func (p *placement) furnish() {
 	admin := func(line string, arguments ...string) { p.site.ok(p.site.token, line, arguments...) }
 	admin("create /channels/void webhook", p.fill("url=http://{inbox}"))
 	admin("create /alerts/hot alert", "watch=/devices/*:setpoint", "when=value > 80")
+	admin("create /alerts/failing alert", "watch=/devices/*:setpoint", "when=value > 1000.0 && 1 / int(value - value) > 0")
+	admin("create /rules/worn rule", `when=message == "worn"`, "by=path", "message={path} is worn", "log=alert")
+	p.untilText(func() string { return p.site.textAt("/rules/worn:state") }, "active")
 	for device, value := range map[string]string{hiddenDevice: "4711.25", "/devices/pump": "91"} {
 		admin("create "+device+" simulator", "points=0", "poll_interval=1h")
 		admin("call " + device + ":poll_now")
@@ -275,7 +278,7 @@ func (p *placement) tryRoutes() {
 	before, root := p.site.revisionsBelow(hiddenDevice), p.fill("{root}")
 	hidden := aimsAt(root+hiddenDevice, root+"/devices/new/x", p.awaitAlert(hiddenDevice, func(*alerts.Alert) bool { return true }).ID)
 	var visible []aim
-	for _, path := range []string{cmp.Or(root, "/"), root + "/devices/pump", root + "/alerts/hot", root + "/checks", root + "/maintenance"} {
+	for _, path := range []string{cmp.Or(root, "/"), root + "/devices/pump", root + "/alerts/hot", root + "/alerts/failing", root + "/rules/worn", root + "/checks", root + "/maintenance"} {
 		visible = append(visible, aimsAt(path, path, p.fill("{id}"))[:2]...)
 	}
 

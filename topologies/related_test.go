@@ -41,14 +41,17 @@ func (n *alertNetwork) sitesAt(place string) []*apiv1.SiteStatus {
 	return status.GetSites()
 }
 
-// expectLeftOut checks that the list, the statistics and the status all say so, or none does.
+// expectLeftOut checks that the list, the statistics, the status and the tree all say so, or none does.
 func (n *alertNetwork) expectLeftOut(place string, want bool) {
 	n.Helper()
 	page, err := n.at(place).Alerts.ListAlerts(n.Context(), &apiv1.ListAlertsRequest{})
 	n.must(err)
+	top, err := n.at(place).Tree.List(n.Context(), &apiv1.ListRequest{Path: "/"})
+	n.must(err)
 	got := []bool{
 		len(page.GetLeftOut()) > 0, n.summaryOf(place, &apiv1.GetAlertStatsRequest{}).GetRestricted(),
 		slices.ContainsFunc(n.sitesAt(place), (*apiv1.SiteStatus).GetAlertsLeftOut),
+		slices.ContainsFunc(top.GetEntries(), (*apiv1.Entry).GetAlertsLeftOut),
 	}
 	if slices.Contains(got, !want) {
 		n.Errorf("%s says that alerts are left out: %v, want %v", place, got, want)

@@ -976,8 +976,11 @@ type Arguments struct {
 // Child defines model for Child.
 type Child struct {
 	// Alerts Active alerts at or below the path.
-	Alerts *int32         `json:"alerts,omitempty"`
-	Device *DeviceSummary `json:"device,omitempty"`
+	Alerts *int32 `json:"alerts,omitempty"`
+
+	// AlertsLeftOut An export or the caller's rules leave out alerts of its devices, so its status may be too good.
+	AlertsLeftOut *bool          `json:"alerts_left_out,omitempty"`
+	Device        *DeviceSummary `json:"device,omitempty"`
 
 	// Down Devices and links at or below the path that are down.
 	Down *int32 `json:"down,omitempty"`

@@ -1053,6 +1053,8 @@ export interface components {
              * @description Active alerts at or below the path.
              */
             alerts?: number;
+            /** @description An export or the caller's rules leave out alerts of its devices, so its status may be too good. */
+            alerts_left_out?: boolean;
             /** @description Only from a search for devices. */
             device?: components["schemas"]["DeviceSummary"];
             /**

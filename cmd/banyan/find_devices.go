@@ -38,7 +38,13 @@ func (c *cli) printDevices(ctx context.Context, cmd *cobra.Command, at *client, 
 	}
 	c.noteMoreMatches(found)
 	for _, site := range status.GetSites() {
-		if root, _ := model.ParsePath(site.GetPath()); site.GetStale() != "" && (path.Contains(root) || root.Contains(path)) {
+		if root, _ := model.ParsePath(site.GetPath()); !path.Contains(root) && !root.Contains(path) {
+			continue
+		}
+		if site.GetAlertsLeftOut() {
+			c.noteLeftOut([]string{site.GetName()})
+		}
+		if site.GetStale() != "" {
 			c.note("%s has not answered for %s; its devices are listed as last known.", clean(site.GetName()), age(site.GetStale(), now))
 		}
 	}

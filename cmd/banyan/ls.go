@@ -33,6 +33,7 @@ type entryJSON struct {
 	Down        int32         `json:"down,omitempty"`
 	Unknown     int32         `json:"unknown,omitempty"`
 	Alerts      int32         `json:"alerts,omitempty"`
+	LeftOut     bool          `json:"alerts_left_out,omitempty"`
 
 	Tags map[string]string `json:"tags,omitempty"`
 
@@ -43,7 +44,7 @@ func entryForm(e *apiv1.Entry) entryJSON {
 	return entryJSON{
 		e.GetPath(), e.GetKind(), e.GetLabel(), e.GetParent(), e.GetVia(), e.GetStale(), e.GetNewest(), e.GetQuality(), e.GetReason(), e.GetState(),
 		positionForm(e.GetPosition()),
-		e.GetStatus(), e.GetStatusCause(), e.GetDown(), e.GetUnknown(), e.GetAlerts(), e.GetTags(),
+		e.GetStatus(), e.GetStatusCause(), e.GetDown(), e.GetUnknown(), e.GetAlerts(), e.GetAlertsLeftOut(), e.GetTags(),
 		rest.DeviceSummaryOf(e.GetDevice()),
 	}
 }

@@ -167,6 +167,9 @@ func statusText(status string, down, unknown, alerts int32) string {
 
 // entryStatus leaves out the count of devices where it would only count the entry itself.
 func entryStatus(e *apiv1.Entry) string {
+	if e.GetStatus() == "ok" && e.GetAlertsLeftOut() {
+		return "ok (alerts left out)"
+	}
 	if e.GetStatusCause() == e.GetPath() && e.GetDown()+e.GetUnknown() <= 1 {
 		return statusText(e.GetStatus(), 0, 0, e.GetAlerts())
 	}

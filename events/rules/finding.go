@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"maps"
+	"slices"
 	"strings"
 
 	"banyan/model"
@@ -47,6 +49,9 @@ func (m *matcher) finding(g *group, name string, number uint64) model.Event {
 	if len(g.values) > 0 {
 		f.Fields = append(f.Fields, model.Argument{Name: FieldDistinct, Value: model.String(valid(g.different()))})
 	}
+	if paths := m.pathsIn(g); len(paths) > 0 {
+		f.Fields = append(f.Fields, model.Argument{Name: FieldPaths, Value: model.String(valid(strings.Join(paths, ", ")))})
+	}
 	if name == EventEnded {
 		f.Fields = append(f.Fields, model.Argument{Name: FieldTold, Value: model.Int64(int64(g.told))})
 	}
@@ -54,6 +59,35 @@ func (m *matcher) finding(g *group, name string, number uint64) model.Event {
 		f.Source = cutSource(valid(g.key[0]))
 	}
 	return f
+}
+
+// pathsIn returns the paths of contexts that a group's finding shows.
+func (m *matcher) pathsIn(g *group) (paths []string) {
+	for i, p := range m.parts {
+		if p.of != "path" && p.of != "fields.context" { // a processor adds that field
+			continue
+		}
+		if i < len(g.key) {
+			paths = append(paths, g.key[i])
+		} else {
+			all := slices.Sorted(maps.Keys(g.values))
+			paths = append(paths, all[:min(len(all), strings.Count(g.different(), ",")+1)]...)
+		}
+	}
+	return slices.DeleteFunc(paths, func(text string) bool { return !strings.HasPrefix(text, "/") })
+}
+
+// FieldPaths lists the contexts that a finding names, so that it can be hidden with any of them.
+const FieldPaths = "rule_paths"
+
+// PathsOf returns those contexts, as paths of the rule's node.
+func PathsOf(finding *model.Event) []string {
+	return strings.FieldsFunc(textOf(finding, FieldPaths), func(r rune) bool { return r == ',' || r == ' ' })
+}
+
+// IsFinding reports whether a rule's events with this name are findings.
+func IsFinding(name string) bool {
+	return name == EventIncident || name == EventEnded || name == EventRevoked
 }
 
 // FieldFinding holds a finding's sequence number within its rule.
@@ -98,7 +132,7 @@ func depthOf(e *model.Event) int {
 // IsAbout reports whether a field is metadata of a finding, rather than part of its group's key.
 func IsAbout(field string) bool {
 	switch field {
-	case FieldFinding, FieldDepth, FieldDistinct, FieldTold, FieldVersion, FieldLate, FieldCorrects:
+	case FieldFinding, FieldDepth, FieldDistinct, FieldTold, FieldVersion, FieldLate, FieldCorrects, FieldPaths:
 		return true
 	}
 	return false

@@ -1183,6 +1183,7 @@ type Entry struct {
 	Position      *GeoPosition      `protobuf:"bytes,16,opt,name=position,proto3" json:"position,omitempty"`                                                                   // its own, or an inherited one
 	Tags          map[string]string `protobuf:"bytes,17,rep,name=tags,proto3" json:"tags,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // own and inherited
 	Device        *DeviceSummary    `protobuf:"bytes,18,opt,name=device,proto3" json:"device,omitempty"`                                                                       // only from Find with devices
+	AlertsLeftOut bool              `protobuf:"varint,19,opt,name=alerts_left_out,json=alertsLeftOut,proto3" json:"alerts_left_out,omitempty"`                                 // the caller does not get all alerts of its devices, so its status may be too good
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1341,6 +1342,13 @@ func (x *Entry) GetDevice() *DeviceSummary {
 		return x.Device
 	}
 	return nil
+}
+
+func (x *Entry) GetAlertsLeftOut() bool {
+	if x != nil {
+		return x.AlertsLeftOut
+	}
+	return false
 }
 
 // What a list of devices shows of one. The texts are the last known ones, and empty if unknown.
@@ -6287,7 +6295,7 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x05limit\x18\x03 \x01(\x05R\x05limit\"R\n" +
 	"\fListResponse\x12.\n" +
 	"\aentries\x18\x01 \x03(\v2\x14.banyan.api.v1.EntryR\aentries\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xc1\x04\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xe9\x04\n" +
 	"\x05Entry\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x14\n" +
@@ -6307,7 +6315,8 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x06alerts\x18\x0f \x01(\x05R\x06alerts\x126\n" +
 	"\bposition\x18\x10 \x01(\v2\x1a.banyan.api.v1.GeoPositionR\bposition\x122\n" +
 	"\x04tags\x18\x11 \x03(\v2\x1e.banyan.api.v1.Entry.TagsEntryR\x04tags\x124\n" +
-	"\x06device\x18\x12 \x01(\v2\x1c.banyan.api.v1.DeviceSummaryR\x06device\x1a7\n" +
+	"\x06device\x18\x12 \x01(\v2\x1c.banyan.api.v1.DeviceSummaryR\x06device\x12&\n" +
+	"\x0falerts_left_out\x18\x13 \x01(\bR\ralertsLeftOut\x1a7\n" +
 	"\tTagsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xed\x01\n" +

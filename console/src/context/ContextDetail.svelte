@@ -102,6 +102,7 @@
 <Loaded from={loaded}>
   {#snippet children({ context, below })}
     <Heading {path} {context} {faults} {link} />
+    {#if tab !== 'alerts' && segments(path).includes('devices')}<LeftOut {path} />{/if}
     <Tabs label="Parts of the context" {tabs} current={tab} link={(id) => route.with({ tab: id })} />
     {#if context && (['overview', 'ports', 'tables'].includes(tab) || (tab === 'contents' && table))}
       {#await import('../device/DeviceTab.svelte')}

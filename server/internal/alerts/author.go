@@ -48,13 +48,13 @@ func (a *author) present(t *tree.Tree, d *access.Decider, path model.Path, kind 
 }
 
 // seesEvent reports whether the author may read an event. As in the event log, one whose context
-// is gone (an empty kind) is for administrators, and what users do here is not for other nodes.
-func (a *author) seesEvent(d *access.Decider, path model.Path, kind string, event *model.KeptEvent) bool {
+// is gone is for administrators, and what users do here is not for other nodes.
+func (a *author) seesEvent(d *access.Decider, event access.Entity, there bool) bool {
 	switch {
 	case a == nil:
 		return true
-	case kind == "":
+	case !there:
 		return a.Principal.Link == "" && a.may(d, access.Entity{Path: controller.EventsPath}, model.RightAdminister)
 	}
-	return (a.Principal.Link == "" || event.Name != "act") && a.sees(d, path, kind, model.EntryEvent, event.Name)
+	return (a.Principal.Link == "" || event.Name != "act") && a.may(d, event, model.RightView)
 }

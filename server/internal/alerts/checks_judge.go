@@ -1,7 +1,6 @@
 package alerts
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -61,7 +60,7 @@ func (e *engine) readCheck(in *instance) (lifecycle.Verdict, string) {
 		return lifecycle.Unknown, undecided
 	case err != nil:
 		if e.Checks.Quiet(in.path).IsRoot() && c.Enabled { // definition-failing would notify
-			in.def.failing, in.def.failure = in, lifecycle.Shorten(fmt.Sprintf("%s on %s: %v", c.Name, in.path, err), lifecycle.MaxValueBytes)
+			in.def.fail(in, "the check "+c.Name, err)
 		}
 		return lifecycle.Unknown, lifecycle.Shorten("its check cannot be evaluated: "+err.Error(), lifecycle.MaxValueBytes)
 	case c.reading.Excluded:

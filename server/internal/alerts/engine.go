@@ -3,6 +3,9 @@ package alerts
 import (
 	"container/heap"
 	"context"
+	"fmt"
+	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -255,6 +258,7 @@ func (t *timers) Pop() any {
 type report struct {
 	watched          int
 	problem, warning string
+	at               model.Address // not in problem, whose readers may not see it
 }
 
 // publish updates the variables of the definitions, where they changed.
@@ -265,22 +269,41 @@ func (e *engine) publish() {
 		if d.running() && d.builtin == "" && !d.onEvents && d.watched == 0 && d.selected == 0 {
 			now.warning = "it matches no variable that its author may see"
 		}
+		if d.failing != nil && now.problem == d.failure {
+			now.at = model.Address{Path: d.failing.path, Name: d.failing.variable}
+		}
 		// Before its first run, an empty problem would say that a failing query has recovered.
 		if d.reported != nil && now == *d.reported || d.running() && d.selected < 0 {
 			continue
 		}
 		c, there := e.Tree.Lookup(d.path)
-		if !there || c.ID != d.id || c.Slots.Count <= variableWarning {
+		if !there || c.ID != d.id || c.Slots.Count <= variableProblemAt {
 			continue
 		}
 		d.reported = &now
 		batch.Add(c.Slots.First+variableWatched, model.Sample{Value: model.Int64(int64(now.watched)), Source: e.now})
 		batch.Add(c.Slots.First+variableProblem, model.Sample{Value: model.String(now.problem), Source: e.now})
 		batch.Add(c.Slots.First+variableWarning, model.Sample{Value: model.String(now.warning), Source: e.now})
+		at := model.Sample{Source: e.now}
+		if now.at.Name != "" {
+			at.Value = model.Ref(now.at)
+		}
+		batch.Add(c.Slots.First+variableProblemAt, at)
 	}
 	if len(batch.Slots) > 0 {
 		e.Tree.Publish(&batch)
 	}
+}
+
+// fail notes that what was evaluated for an instance has failed. The definition's readers may not
+// see the instance, so the text has neither its path nor its value.
+func (d *definition) fail(in *instance, what string, err error) {
+	reason := err.Error()
+	if in.value.Type() == model.TypeString {
+		reason = strings.ReplaceAll(reason, strconv.Quote(in.value.Text()), "value")
+	}
+	d.failing = in
+	d.failure = lifecycle.Shorten(fmt.Sprintf("%s fails on the %s that problem_at names: %s", what, in.typ, reason), lifecycle.MaxValueBytes)
 }
 
 func (d *definition) problem() string {

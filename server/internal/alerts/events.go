@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"banyan/access"
 	"banyan/condition"
 	"banyan/internal/backoff"
 	"banyan/model"
@@ -66,6 +67,7 @@ type match struct {
 	subject *condition.Subject
 	node    string
 	raises  bool
+	entity  access.Entity // of the event
 }
 
 // readPage handles the next events. used is false if no definition reads the log.
@@ -108,8 +110,11 @@ func (e *engine) readPage(ctx context.Context, log model.Log) (more, used bool, 
 				continue
 			}
 			clears := s.clearEvent != nil && s.clearEvent.Holds(subject)
-			if (clears || s.whenEvent.Holds(subject)) && s.author.seesEvent(decider, c.Path, kind, event) {
-				matches = append(matches, match{d, subject, ownerName(&c, e.Name), !clears})
+			if !clears && !s.whenEvent.Holds(subject) {
+				continue
+			}
+			if entity := e.Subjects.OfEvent(c.Path, kind, event); s.author.seesEvent(decider, entity, there) {
+				matches = append(matches, match{d, subject, ownerName(&c, e.Name), !clears, entity})
 			}
 		}
 	}
@@ -146,6 +151,23 @@ func (m *match) part(name string) string {
 	}
 }
 
+// describe sets an alert's message, and notes which contexts it names besides the alert's subject.
+func (m *match) describe(in *instance, r *lifecycle.Record) {
+	if in.key == overflowKey {
+		r.Message = overflowMessage(m.def)
+		return
+	}
+
+	r.Message = m.def.message.Render(m.part)
+	paths := []model.Path{m.entity.Path}
+	if finding := m.entity.Subject; finding != nil {
+		paths = append(paths, finding.Named...)
+	}
+	r.Named = slices.DeleteFunc(paths, func(path model.Path) bool {
+		return path.IsRoot() || path == in.path || !strings.Contains(r.Message, "/"+path.Base())
+	})
+}
+
 func (e *engine) applyEvent(m match) {
 	d, event := m.def, m.subject.KeptEvent
 	parts := make([]string, len(d.by))
@@ -161,10 +183,8 @@ func (e *engine) applyEvent(m match) {
 		return
 	}
 	step := e.step(in, func(r *lifecycle.Record) {
-		r.Severity, r.Message, r.Clearable = cmp.Or(d.severity, event.Severity, model.SeverityWarning), d.message.Render(m.part), true
-		if in.key == overflowKey {
-			r.Message = overflowMessage(d)
-		}
+		r.Severity, r.Clearable = cmp.Or(d.severity, event.Severity, model.SeverityWarning), true
+		m.describe(in, r)
 	})
 	if m.raises {
 		count := int(min(max(event.Count, 1), 1<<30))
@@ -172,9 +192,7 @@ func (e *engine) applyEvent(m match) {
 		if !in.Occur(step) {
 			count += in.Record.Count
 			if d.severity == 0 && event.Severity > in.Record.Severity {
-				if in.key != overflowKey {
-					in.Record.Message = d.message.Render(m.part)
-				}
+				m.describe(in, in.Record)
 				e.regrade(in, event.Severity)
 			}
 		}

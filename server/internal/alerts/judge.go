@@ -1,7 +1,6 @@
 package alerts
 
 import (
-	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -152,7 +151,7 @@ func (e *engine) verdict(in *instance) (lifecycle.Verdict, string) {
 		return lifecycle.Unknown, "its variable has no value"
 	case err != nil:
 		if !in.lacking && in.path != d.path {
-			d.failing, d.failure = in, lifecycle.Shorten(fmt.Sprintf("on %s, a %s: %v", in.key, in.typ, err), lifecycle.MaxValueBytes)
+			d.fail(in, "its condition", err)
 		}
 		return lifecycle.Unknown, "its condition cannot be evaluated"
 	case raise && d.rootCause && in.device && !in.Active() && e.parentInDoubt(in):

@@ -96,7 +96,7 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 		defer func() { e.observed = 0 }()
 	}
 	if err != nil {
-		o.Samples, d.failure = nil, lifecycle.Shorten(err.Error(), lifecycle.MaxValueBytes)
+		o.Samples, d.failure = nil, lifecycle.Shorten(series.WithoutLabels(err), lifecycle.MaxValueBytes)
 	}
 	judged := map[*instance]*series.Sample{}
 	starting := d.loaded && time.Duration(e.now-e.started) < firstScrapeWithin

@@ -43,6 +43,7 @@ const (
 	variableWatched = iota
 	variableProblem
 	variableWarning
+	variableProblemAt
 )
 
 // severityOfEvent as a definition's severity takes that of the event.
@@ -98,9 +99,10 @@ var definitionSchema = model.Schema{
 	}, series.Settings, authors.Settings, levelSettings, series.AlertingSettings),
 	Functions: []model.Function{replay.Function},
 	Variables: []model.Variable{
-		variableWatched: {Name: "watched", Type: model.TypeInt64, Description: "How many variables it watches."},
-		variableProblem: {Name: "problem", Type: model.TypeString, Description: "Why it cannot be evaluated; empty if it can."},
-		variableWarning: {Name: "warning", Type: model.TypeString, Description: "Says so if its watch or query matches no variable."},
+		variableWatched:   {Name: "watched", Type: model.TypeInt64, Description: "How many variables it watches."},
+		variableProblem:   {Name: "problem", Type: model.TypeString, Description: "Why it cannot be evaluated; empty if it can."},
+		variableWarning:   {Name: "warning", Type: model.TypeString, Description: "Says so if its watch or query matches no variable."},
+		variableProblemAt: {Name: "problem_at", Type: model.TypeRef, Description: "The variable on which it cannot be evaluated, if there is one."},
 	},
 }
 

@@ -22,12 +22,9 @@ func (t *transition) event(node string) model.Event {
 	}
 	e.Fields = append(e.Fields, model.Argument{Name: lifecycle.FieldSerial, Value: model.Int64(int64(t.Serial))})
 	if r.Definition.String() == subjects.LinkDown {
-		sites := make([]string, len(r.Covers))
-		for i, site := range r.Covers {
-			sites[i] = site.String()
-		}
-		e.Fields = append(e.Fields, lifecycle.TextFields(subjects.FieldSites, strings.Join(sites, ","))...)
+		e.Fields = append(e.Fields, pathsField(subjects.FieldSites, r.Covers)...)
 	}
+	e.Fields = append(e.Fields, pathsField(subjects.FieldNamed, r.Named)...)
 	switch {
 	case t.Kind == lifecycle.Raised:
 		e.Severity, e.Message = r.Severity, r.Message
@@ -45,6 +42,15 @@ func (t *transition) event(node string) model.Event {
 		e.Message = t.Kind + " by " + t.By + ": " + r.Message
 	}
 	return e
+}
+
+// pathsField returns a field that lists paths, or none for an empty list.
+func pathsField(name string, paths []model.Path) []model.Argument {
+	texts := make([]string, len(paths))
+	for i, path := range paths {
+		texts[i] = path.String()
+	}
+	return lifecycle.TextFields(name, strings.Join(texts, ","))
 }
 
 // Note adds entries to the timelines of alerts.

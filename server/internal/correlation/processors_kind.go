@@ -1,6 +1,7 @@
 package correlation
 
 import (
+	"cmp"
 	"context"
 	"strings"
 
@@ -94,7 +95,7 @@ func (processorControl) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
-	if err := belowRules(p); err != nil {
+	if err := cmp.Or(belowRules(p), checkSight(p)); err != nil {
 		return err
 	}
 	return checkProcessor(p.Tree, p.After)

@@ -1,7 +1,9 @@
 package correlation
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"banyan/access"
@@ -15,7 +17,7 @@ import (
 
 // KindRule is the kind of a correlation rule.
 const (
-	KindRule = "rule"
+	KindRule = access.KindRule
 )
 
 // Settings of a rule.
@@ -156,7 +158,7 @@ func (ruleControl) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove || p.Schema.Kind == controller.KindRules {
 		return nil
 	}
-	if err := belowRules(p); err != nil {
+	if err := cmp.Or(belowRules(p), checkSight(p)); err != nil {
 		return err
 	}
 	_, _, err := RuleOf(model.ContextID{}, p.After)
@@ -170,8 +172,35 @@ func belowRules(p *controller.Proposal) error {
 	return nil
 }
 
+// checkSight refuses the settings of a rule or processor from a user who does not see all events.
+// Switching it on or off reveals nothing.
+func checkSight(p *controller.Proposal) error {
+	if !slices.ContainsFunc(p.Settings, func(s model.Argument) bool {
+		return s.Name != auth.SettingEnabled && p.Schema.SettingIndex(s.Name) >= 0
+	}) {
+		return nil
+	}
+	return requireSight(p.Rights, p.By, p.Schema.Kind)
+}
+
+func requireSight(d *access.Decider, who access.Principal, what string) error {
+	if d.Covers(who, model.Everything, model.RightView) {
+		return nil
+	}
+	return &model.Error{
+		Kind: model.KindDenied, Detail: "a " + what + " reads all events of this node, so it needs view on /**",
+		Remedy: "an alert definition on events reads only those that you may see",
+	}
+}
+
 // Call runs a function of a rule.
 func (c ruleControl) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
+	if function == FunctionTry || function == FunctionTryProcessor {
+		if err := requireSight(c.node.Router.Decider(), by, "dry run"); err != nil {
+			return nil, err
+		}
+	}
+
 	switch function {
 	case FunctionBehind:
 		return c.node.behind(ctx, at, controller.ArgumentsOf(arguments), by)

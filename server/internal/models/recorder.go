@@ -61,7 +61,7 @@ func (r *recorder) run(ctx context.Context) {
 			if err := r.record(ctx, i, at.Add(-r.records.offset)); ctx.Err() != nil {
 				return
 			} else if err != nil {
-				latest.Problem = controller.Clip(err.Error(), maxProblem)
+				latest.Problem = controller.Clip(series.WithoutLabels(err), maxProblem)
 				problem = cmp.Or(problem, r.records.rules[i].Name+": "+latest.Problem)
 			}
 			latest.Took = time.Since(began)

@@ -10,6 +10,7 @@ import (
 
 	"banyan/model"
 	"banyan/proto"
+	"banyan/server/internal/alerts/series"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/models/formula"
 	"banyan/store"
@@ -155,7 +156,7 @@ func (r *runner) evaluate(ctx context.Context) (results []model.Sample, problem 
 			results[i], err = r.compute(ctx, i, results)
 		}
 		if err != nil {
-			problem = cmp.Or(problem, v.Name+": "+err.Error())
+			problem = cmp.Or(problem, v.Name+": "+series.WithoutLabels(err))
 		}
 	}
 	return results, problem

@@ -247,8 +247,7 @@ func (t *eventFilter) allows(e *model.KeptEvent) bool {
 	if c == nil || !t.export.selected.ShowsEvent(c.Schema.Kind, e.Name, e.Severity) {
 		return false
 	}
-	mayBeDefinition := c.Schema.Kind == access.KindAlert || c.Schema.Kind == "" // a restart forgets the kinds of removed contexts
-	if mayBeDefinition && !t.allowsOfDefinition(c, e) {
+	if (c.Schema.Kind == access.KindAlert || subjects.MayHaveSubject(e.Name)) && !t.allowsSubject(c, e) {
 		return false
 	}
 	if e.Name == eventlog.EventState && !t.allowsState(c) {
@@ -261,14 +260,11 @@ func (t *eventFilter) allows(e *model.KeptEvent) bool {
 	return t.where.Holds(&condition.Subject{KeptEvent: e, Path: below.String()})
 }
 
-// allowsOfDefinition reports whether an event of an alert definition is exported. A transition goes
-// with its alert.
-func (t *eventFilter) allowsOfDefinition(c *tree.Context, e *model.KeptEvent) bool {
+// allowsSubject reports whether what an event is about is exported. A transition goes with its
+// alert, and a finding with what it names.
+func (t *eventFilter) allowsSubject(c *tree.Context, e *model.KeptEvent) bool {
 	at := func(c tree.Context) bool {
-		entity := access.Entity{Path: c.Path, Kind: c.Schema.Kind}
-		if subjects.IsTransition(access.KindAlert, e) {
-			entity = t.exports.links.Config.Subjects.AlertOf(c.Path, e)
-		}
+		entity := t.exports.links.Config.Subjects.OfEvent(c.Path, c.Schema.Kind, e)
 		return t.export.selected.SelectsEntity(&entity)
 	}
 	return at(*c) || len(c.Route) > 0 && slices.ContainsFunc(t.shownContexts(c.ID), at) // it may be mounted twice
@@ -288,7 +284,7 @@ func (t *eventFilter) removedContext(id model.ContextID) *tree.Context {
 	if !removed || stone.Withdrawn || !t.export.view.Root.Contains(stone.Path) {
 		return nil
 	}
-	if stone.Kind != access.KindAlert && !t.export.selected.Selects(stone.Path, stone.Kind) { // see allowsOfDefinition
+	if stone.Kind != access.KindAlert && !t.export.selected.Selects(stone.Path, stone.Kind) { // see allowsSubject
 		return nil
 	}
 	had := &model.Schema{Kind: stone.Kind} // the removed context's variables are unknown: assume those that state events repeat

@@ -3,7 +3,6 @@ package search
 import (
 	"context"
 	"maps"
-	"strings"
 
 	"banyan/access"
 	"banyan/model"
@@ -12,7 +11,8 @@ import (
 )
 
 // A transition is visible with its alert, which a count does not name. Unless the caller sees all
-// alerts of a definition, its transitions are therefore read to be counted.
+// alerts of a definition, its transitions are therefore read to be counted. The same goes for the
+// findings of a correlation rule.
 
 // partlySeen returns a test for whether the events of a context with some name are such transitions.
 func (c *Census) partlySeen(sight EventSight) func(model.ContextID, string) bool {
@@ -22,13 +22,15 @@ func (c *Census) partlySeen(sight EventSight) func(model.ContextID, string) bool
 	}
 	known := map[named]bool{}
 	return func(id model.ContextID, name string) bool {
-		if !strings.HasPrefix(name, subjects.EventPrefix) || c.Name != "" && c.Name != name {
+		if !subjects.MayHaveSubject(name) || c.Name != "" && c.Name != name {
 			return false
 		}
 		partly, asked := known[named{id, name}]
 		if !asked {
 			all := &model.KeptEvent{Event: model.Event{Context: id, Name: name, Severity: model.SeverityCritical}}
-			partly = !sight.Knows(all) && c.maySeeAlerts(id)
+			one := *all
+			one.Fields = make([]model.Argument, 1) // a finding that names nothing
+			partly = !sight.Knows(all) && (c.maySeeAlerts(id) || sight.Knows(&one))
 			known[named{id, name}] = partly
 		}
 		return partly
@@ -66,7 +68,7 @@ func (c *Census) scan(ctx context.Context, q store.EventScan, sight EventSight, 
 	q.Alike = false
 	q.Wanted = func(e *model.KeptEvent) bool { return partly(e.Context, e.Name) && wanted(e) }
 	q.Pushdown.Test = func(e *model.KeptEvent) bool {
-		return strings.HasPrefix(e.Name, subjects.EventPrefix) && (test == nil || test(e))
+		return subjects.MayHaveSubject(e.Name) && (test == nil || test(e))
 	}
 	return c.Log.Kept.Scan(ctx, q, do)
 }

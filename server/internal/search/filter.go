@@ -30,8 +30,9 @@ type Filter struct {
 
 // Places is where a context is within a filter's subtree.
 type Places struct {
-	visible     []string
-	definitions []model.Path // if it is an alert definition: all of them, visible or not
+	visible []string
+	all     []model.Path // visible or not
+	kind    string
 }
 
 // ParseFilter parses the part of a filter that does not depend on the caller.
@@ -105,11 +106,15 @@ func (f *Filter) PathOf(e *model.KeptEvent) string {
 // pathsOf returns all such paths, since a context can be mounted more than once.
 func (f *Filter) pathsOf(e *model.KeptEvent) (found []string) {
 	places := f.placesOf(e.Context)
-	if len(places.definitions) == 0 || !subjects.IsTransition(access.KindAlert, e) {
+	overLink := f.Who.Link != "" // an export can leave out single events
+	if len(places.all) == 0 || !overLink && !subjects.MayHaveSubject(e.Name) {
 		return places.visible
 	}
-	for _, path := range places.definitions {
-		if f.Node.Router.Decide(f.Who, f.Node.Subjects.AlertOf(path, e), model.RightView, false).Allowed {
+	if overLink && e.Name == eventlog.EventAct {
+		return nil // what users do here is not for other nodes
+	}
+	for _, path := range places.all {
+		if f.Node.Router.Decide(f.Who, f.Node.Subjects.OfEvent(path, places.kind, e), model.RightView, false).Allowed {
 			found = append(found, path.String())
 		}
 	}
@@ -122,8 +127,11 @@ func (f *Filter) countedPath(id model.ContextID) string {
 	if len(places.visible) > 0 {
 		return places.visible[0]
 	}
-	for _, path := range places.definitions {
-		if len(places.definitions) == 1 || f.Node.Router.Decider().MayMatchBelow(f.Who, path) {
+	if places.kind != access.KindAlert {
+		return ""
+	}
+	for _, path := range places.all {
+		if len(places.all) == 1 || f.Node.Router.Decider().MayMatchBelow(f.Who, path) {
 			return path.String()
 		}
 	}
@@ -146,9 +154,8 @@ func (f *Filter) placesOf(id model.ContextID) (found Places) {
 		if controller.Sees(decider, f.Who, &c) {
 			found.visible = append(found.visible, path.String())
 		}
-		if c.Schema.Kind == access.KindAlert {
-			found.definitions = append(found.definitions, path)
-		}
+		found.all = append(found.all, path)
+		found.kind = c.Schema.Kind
 	}
 	if len(paths) == 0 && f.Below.IsRoot() && !f.Node.Withdrawn(id) {
 		entity := access.Entity{Path: controller.EventsPath, Kind: controller.KindEvents}

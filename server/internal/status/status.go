@@ -101,18 +101,35 @@ var (
 	anyWindow = model.MustPath("/maintenance/00000000-000000-000000")
 )
 
+// partOfDevice returns the context at path if it is below a device.
+func (v *view) partOfDevice(path model.Path) (tree.Context, bool) {
+	for at := path.Parent(); !at.IsRoot(); at = at.Parent() {
+		if c, there := v.cfg.Tree.Lookup(at); there && roleOf(c.Schema) == roleDevice {
+			return v.cfg.Tree.Lookup(path)
+		}
+	}
+	return tree.Context{}, false
+}
+
 // Fill sets the status of each entry to the worst at or below its path. An alert counts where its
 // subject is and where its definition is, and once in a folder that has both.
 func (s *Service) Fill(who access.Principal, entries []*apiv1.Entry) {
 	v, tallies := s.viewOf(who), make(map[model.Path]*tally, len(entries))
 	paths := make([]model.Path, len(entries))
+	coverage := s.cfg.Subjects.Coverage(v.decider, who)
 	for i, e := range entries {
 		paths[i], _ = model.ParsePath(e.GetPath()) // the node wrote it
 		t := &tally{}
 		tallies[paths[i]] = t
+		if part, is := v.partOfDevice(paths[i]); is {
+			e.AlertsLeftOut = !coverage.Includes(&part)
+		}
 		v.survey(paths[i], func(c *tree.Context, _ *tree.Summary, r role, l level) {
 			if l != levelOK && controller.Sees(v.decider, who, c) {
 				t.addContext(c.Path, r, l)
+			}
+			if r == roleDevice && !e.GetAlertsLeftOut() && !coverage.Includes(c) {
+				e.AlertsLeftOut = controller.Sees(v.decider, who, c)
 			}
 		})
 	}

@@ -160,7 +160,7 @@ func (x *Index) rootOf(path model.Path, of *entry) model.Path {
 		if builtin := x.entries[below(at.Parent(), LinkDown)]; builtin != nil && builtin.owner == of.owner {
 			return at.Parent()
 		}
-		if root == point && (at.Base() == "alerts" || at.Base() == "maintenance") {
+		if root == point && slices.Contains([]string{"alerts", "maintenance", "rules"}, at.Base()) {
 			root = at.Parent()
 		}
 	}

@@ -40,7 +40,7 @@ func (x *Index) read(c *tree.Context, root model.Path) access.Subject {
 func (x *Index) readAlert(c *tree.Context, root model.Path) access.Subject {
 	var record struct {
 		Definition, Path string
-		Covers           []string
+		Covers, Named    []string
 	}
 	state := c.SettingNamed("state").Text()
 	if head, _, found := strings.Cut(state, `,"key":`); found && !strings.Contains(head, LinkDown) {
@@ -49,7 +49,7 @@ func (x *Index) readAlert(c *tree.Context, root model.Path) access.Subject {
 	if json.Unmarshal([]byte(state), &record) != nil {
 		definition := x.definitionAbove(c.Path, root)
 		subject, _ := definition.Below(c.Path.Parent())
-		return x.alert(root, definition, subject.String(), nil)
+		return x.alert(root, definition, subject.String(), nil, nil)
 	}
 
 	if prefix, whole := strings.CutSuffix(c.Path.Parent().String(), record.Definition+record.Path); whole {
@@ -57,7 +57,7 @@ func (x *Index) readAlert(c *tree.Context, root model.Path) access.Subject {
 			root = exact
 		}
 	}
-	return x.alert(root, below(root, record.Definition), record.Path, record.Covers)
+	return x.alert(root, below(root, record.Definition), record.Path, record.Covers, record.Named)
 }
 
 func (x *Index) definitionAbove(path, root model.Path) model.Path {
@@ -67,15 +67,13 @@ func (x *Index) definitionAbove(path, root model.Path) model.Path {
 	return path
 }
 
-// alert returns the subject of an alert. subject and covers are paths of its owner.
-func (x *Index) alert(root, definition model.Path, subject string, covers []string) access.Subject {
-	s := access.Subject{Kind: access.KindOpenAlert, Root: root, Path: below(root, subject)}
+// alert returns the subject of an alert. subject, covers and named are paths of its owner.
+func (x *Index) alert(root, definition model.Path, subject string, covers, named []string) access.Subject {
+	s := access.Subject{Kind: access.KindOpenAlert, Root: root, Path: below(root, subject), Named: allBelow(root, named)}
 	if definition != below(root, LinkDown) {
 		return s
 	}
-	for _, site := range covers {
-		s.Sites = append(s.Sites, below(root, site))
-	}
+	s.Sites = allBelow(root, covers)
 	if len(covers) == 0 {
 		s.Sites = x.mountedOver(s.Path)
 	}

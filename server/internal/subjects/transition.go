@@ -15,15 +15,11 @@ const EventPrefix = "alert_"
 const (
 	FieldSubject = "subject"
 	FieldSites   = "sites" // of link-down: the mount points, separated by commas
+	FieldNamed   = "named" // further contexts in its message, separated by commas
 )
 
 // anyKey stands for the last segment of an alert's path, which transitions do not record.
 const anyKey = "/0000000000000000"
-
-// IsTransition reports whether an event of a context of this kind belongs to one alert.
-func IsTransition(kind string, e *model.KeptEvent) bool {
-	return kind == access.KindAlert && strings.HasPrefix(e.Name, EventPrefix)
-}
 
 // AlertOf returns the alert that a transition belongs to. Whoever may see that, and nobody else,
 // may see the event. An event without fields, as counting makes them, stands for all alerts of the
@@ -33,13 +29,15 @@ func (x *Index) AlertOf(definition model.Path, e *model.KeptEvent) access.Entity
 		return access.EveryAlert(definition, model.Root)
 	}
 	var subject string
-	var sites []string
+	var sites, named []string
 	for _, f := range e.Fields {
 		switch f.Name {
 		case FieldSubject:
 			subject = f.Value.Text()
 		case FieldSites:
 			sites = strings.Split(f.Value.Text(), ",")
+		case FieldNamed:
+			named = strings.Split(f.Value.Text(), ",")
 		}
 	}
 
@@ -49,7 +47,7 @@ func (x *Index) AlertOf(definition model.Path, e *model.KeptEvent) access.Entity
 	if subject == "" {
 		return access.EveryAlert(definition, root)
 	}
-	return entityOf(definition, x.alert(root, definition, subject, sites))
+	return entityOf(definition, x.alert(root, definition, subject, sites, named))
 }
 
 func entityOf(definition model.Path, s access.Subject) access.Entity {

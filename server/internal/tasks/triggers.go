@@ -16,7 +16,6 @@ import (
 	"banyan/server/internal/alerts"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/eventlog"
-	"banyan/server/internal/subjects"
 	"banyan/store"
 )
 
@@ -164,12 +163,7 @@ func (s *Service) placeOf(who access.Principal, e *model.KeptEvent) (path string
 		if !there {
 			continue
 		}
-		entity := access.Entity{Path: at, Kind: c.Schema.Kind}
-		if subjects.IsTransition(c.Schema.Kind, e) {
-			entity = s.cfg.Subjects.AlertOf(at, e)
-		}
-		entity.Sort, entity.Name = model.EntryEvent, e.Name
-		if s.cfg.Router.Decide(who, entity, model.RightView, false).Allowed {
+		if s.cfg.Router.Decide(who, s.cfg.Subjects.OfEvent(at, c.Schema.Kind, e), model.RightView, false).Allowed {
 			return at.String(), true
 		}
 	}

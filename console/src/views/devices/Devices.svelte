@@ -17,6 +17,7 @@
   import Loaded from '../../ui/Loaded.svelte';
   import { Sort } from '../../ui/sort.svelte';
   import { addDevice } from '../admin/sections';
+  import LeftOut from '../alerts/LeftOut.svelte';
   import DeviceList, { columnsOf } from './DeviceList.svelte';
   import { atSite, hasTags, loadDevices, sheet, STATUSES, tagsOf } from './devices';
   import TagsDialog from './TagsDialog.svelte';
@@ -133,6 +134,7 @@
     {/each}
   </div>
   <Unreachable {site} />
+  <LeftOut path={site || '/'} />
   <Loaded from={current}>
     {#if items.length}
       {#key filter}<DeviceList {items} {columns} {sort} {siteOf} bind:checked />{/key}

@@ -40,6 +40,7 @@ type Alert struct {
 	Description, Runbook string
 	Thresholds           lifecycle.Thresholds
 	Covers               []model.Path // the subtrees for which it is the root cause
+	Named                []model.Path // further contexts in its message
 
 	Current   string // the latest value of a series, at most a minute old
 	Missing   bool   // it was raised because no data arrived

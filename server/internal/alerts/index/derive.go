@@ -17,7 +17,7 @@ func (x *Index) derive(s *stored, now model.Time) *Alert {
 		AcknowledgedBy: s.AcknowledgedBy, AcknowledgedAt: s.AcknowledgedAt, AssignedTo: s.AssignedTo, Pending: x.queued.of(s), record: s,
 		Root: s.root, Label: s.Label, Unit: s.Unit, Limit: s.Limit, Description: s.Description, Runbook: s.Runbook,
 		Covers: s.Covers, Worsened: s.Worsened, Quiet: s.Quiet, Current: lifecycle.Shorten(s.Current, lifecycle.MaxValueBytes), Missing: s.Missing,
-		Thresholds: s.Thresholds,
+		Thresholds: s.Thresholds, Named: s.Named,
 	}
 	end := s.End()
 	a.Active, a.EndReason = s.Active || end.Withdrawn, lifecycle.Shorten(end.Reason, lifecycle.MaxMessageBytes)

@@ -219,8 +219,10 @@ func (s *stored) translate(point model.Path) {
 			*path = below(*path)
 		}
 	}
-	for i := range s.Covers {
-		s.Covers[i] = below(s.Covers[i])
+	for _, paths := range [][]model.Path{s.Covers, s.Named} {
+		for i := range paths {
+			paths[i] = below(paths[i])
+		}
 	}
 }
 

@@ -45,11 +45,12 @@ var Kinds = []string{
 // sent to other nodes, so fields may be added but never renamed. Paths are in the owner's tree.
 // Slices and maps are replaced rather than modified, so a shallow copy is a snapshot.
 type Record struct {
-	ID         string     `json:"id"`
-	Definition model.Path `json:"definition"`
-	Path       model.Path `json:"path"`
-	Variable   string     `json:"variable,omitempty"`
-	Key        string     `json:"key"` // identifies the alert within its definition
+	ID         string       `json:"id"`
+	Definition model.Path   `json:"definition"`
+	Path       model.Path   `json:"path"`
+	Variable   string       `json:"variable,omitempty"`
+	Named      []model.Path `json:"named,omitempty"` // further contexts in its message; package subjects reads only up to the key
+	Key        string       `json:"key"`             // identifies the alert within its definition
 
 	Severity  model.Severity    `json:"severity"`
 	Message   string            `json:"message"`

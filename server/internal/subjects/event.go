@@ -1,0 +1,52 @@
+package subjects
+
+import (
+	"strings"
+
+	"banyan/access"
+	"banyan/events/rules"
+	"banyan/model"
+)
+
+// MayHaveSubject reports whether events with this name can be about something besides their context.
+func MayHaveSubject(name string) bool {
+	return strings.HasPrefix(name, EventPrefix) || rules.IsFinding(name)
+}
+
+// OfEvent returns what a reader must be allowed to view, to see an event of the context with this
+// path and kind. The kind is empty if it is no longer known.
+func (x *Index) OfEvent(path model.Path, kind string, e *model.KeptEvent) access.Entity {
+	entity := access.Entity{Path: path, Kind: kind}
+	switch {
+	case (kind == access.KindAlert || kind == "") && strings.HasPrefix(e.Name, EventPrefix):
+		entity = x.AlertOf(path, e)
+	case (kind == access.KindRule || kind == "") && rules.IsFinding(e.Name):
+		entity = x.finding(path, e)
+	}
+	entity.Sort, entity.Name, entity.Severity = model.EntryEvent, e.Name, e.Severity
+	return entity
+}
+
+// finding returns the entity for a finding of a correlation rule. An event without fields, as
+// counting makes them, stands for all of them.
+func (x *Index) finding(rule model.Path, e *model.KeptEvent) access.Entity {
+	root := model.Root
+	if x != nil {
+		x.mu.RLock()
+		root = x.rootOf(rule, &entry{owner: e.Origin})
+		x.mu.RUnlock()
+	}
+	if len(e.Fields) == 0 {
+		return access.EveryFinding(rule, root)
+	}
+	subject := &access.Subject{Kind: access.KindRule, Root: root, Named: allBelow(root, rules.PathsOf(&e.Event))}
+	return access.Entity{Path: rule, Kind: access.KindRule, Subject: subject}
+}
+
+// allBelow translates paths of the node whose tree is at root.
+func allBelow(root model.Path, texts []string) (paths []model.Path) {
+	for _, text := range texts {
+		paths = append(paths, below(root, text))
+	}
+	return paths
+}
