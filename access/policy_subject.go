@@ -51,6 +51,13 @@ func (r *policyRule) carries(e *Entity) verdict {
 	return verdict{e.carried(r.right), r.number}
 }
 
+// limitsToView reports whether a rule makes a subject a view-only exception to a later rule, which
+// matches its alert too. Without Related in either, the later rule decides, as in older releases.
+func (r *policyRule) limitsToView(later *policyRule, subject model.Path) bool {
+	exception := r.right == model.RightView && r.number < later.number && later.matches(textOf(subject))
+	return exception && (r.related || later.related)
+}
+
 // MatchEntity is Match for an entity that may have a subject. A rule for the subject counts unless
 // a rule for the entity's own path comes before it.
 func (p *Policy) MatchEntity(e *Entity) (right model.Right, rule int) {
@@ -107,6 +114,8 @@ func (rules ruleList) onAlert(e *Entity, own verdict) verdict {
 	best := own.or(subject.carries(e))
 	if subject.denies() {
 		best = verdict{rule: subject.number}
+	} else if subject.limitsToView(rules.at(textOf(e.Path)), s.Path) {
+		best = verdict{min(best.right, model.RightView), subject.number}
 	}
 
 	hidden := 0
@@ -117,6 +126,9 @@ func (rules ruleList) onAlert(e *Entity, own verdict) verdict {
 			hidden++
 		}
 		best = best.or(r.carries(e))
+		if len(s.Sites) == 1 && r.limitsToView(rules.at(textOf(e.Path)), site) {
+			best = verdict{min(best.right, model.RightView), r.number}
+		}
 
 		// Whoever views a site sees that it is unreachable, unless a rule for the alert says otherwise.
 		for _, folder := range []string{"", "/alerts", "/devices"} {
@@ -173,6 +185,9 @@ func (rules ruleList) onAnyBelow(e *Entity, path model.Path) (best verdict) {
 func (rules ruleList) onPatterns(e *Entity) (least verdict) {
 	for i, pattern := range e.Subject.Patterns {
 		v := rules.first(func(r *policyRule) bool { return r.includes(pattern) }).carries(e)
+		if r := rules.first(func(r *policyRule) bool { return r.related && !r.denies() && r.touches(pattern) }); r.related {
+			v = v.or(verdict{model.RightView, r.number}) // it affects that rule's devices, among others
+		}
 		if i == 0 || v.right < least.right {
 			least = v
 		}

@@ -247,6 +247,8 @@ func (p *planner) settings(w *wanted, present *Context, kind *Kind, e *Edit) {
 			if v, ok = (reading{p.File, w.with}).value(what.value, s); !ok {
 				continue
 			}
+		} else if present != nil && holdsOutside(present.value(s)) {
+			continue // an exported file lacks it, and the caller could not set it again
 		}
 		p.compare(present, s, v, e)
 	}

@@ -309,3 +309,18 @@ func TestSanitisedPictureIsNoChange(t *testing.T) {
 		}
 	}
 }
+
+func TestHiddenReferenceIsKeptUnlessItIsNamed(t *testing.T) {
+	kind := &Kind{Name: "pump", Settings: []Setting{{Name: "parent", Type: model.TypeRef}}}
+	for given, edits := range map[string]int{"": 0, "parent: ~": 1, "parent: /devices/b": 1} {
+		state := empty()
+		state.put(&Context{Path: model.MustPath("/devices/a"), Kind: kind, Values: map[string]model.Value{"parent": model.RefOutside()}})
+		file, err := Read("f.yaml", []byte("contexts: {/devices/a: {kind: pump, settings: {"+given+"}}}"), readNothing)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if plan, err := file.Plan(state, Options{}); err != nil || plan.Edits() != edits {
+			t.Errorf("%q: %v, %v", given, plan, err)
+		}
+	}
+}

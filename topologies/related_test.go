@@ -246,3 +246,22 @@ func TestHeavyPortDownThroughEachExport(t *testing.T) {
 		})
 	}
 }
+
+// To its consumer, a site that exports chosen devices is those devices.
+func TestHeavyMaintenanceOfAPartlyExportedSite(t *testing.T) {
+	t.Parallel()
+	inAlertNetwork(t, hiddenSimulator, func(n *alertNetwork) {
+		n.relate("berlin", "/exports/north", "/devices/sim/**")
+		n.create("hq", berlinAtHQ+"/maintenance/work", "maintenance", "paths=/", farAhead)
+		if got := n.get("hq", berlinAtHQ+"/maintenance/work:paths"); got != "/devices/sim" {
+			n.Errorf("the window covers %v", got)
+		}
+
+		n.setRelatedRule("hq", "local", berlinAtHQ+"/**")
+		n.create("hq", "/alerts/central", "alert", "watch="+berlinAtHQ+"/devices/sim:setpoint", "when=true")
+		time.Sleep(5 * time.Second)
+		if sites := n.sitesAt("local@hq"); sites[0].GetPath() != "/" {
+			n.Errorf("the operator has the sites %v", sites)
+		}
+	})
+}

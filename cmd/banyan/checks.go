@@ -145,7 +145,7 @@ func (c *cli) checkNodes(ctx context.Context, at *client, path model.Path) ([]ch
 		nodes = append(nodes, owner)
 	}
 	if len(nodes) == 0 {
-		return nil, &model.Error{Kind: model.KindNotFound, Detail: "no node shows you its checks", Remedy: "the node must be newer than 0.2.0, and you need the right view on its /checks, or +related in your rule for the devices"}
+		return nil, &model.Error{Kind: model.KindNotFound, Detail: "no node shows you its checks", Remedy: "the node must be newer than 0.2.0, and you need the right view on its /checks, or related for the devices, in your rule and in each export on the way"}
 	}
 	slices.SortFunc(nodes, func(a, b checkNode) int { return a.checks.Parent().Compare(b.checks.Parent()) })
 	return nodes, nil

@@ -83,6 +83,12 @@ only if every node has it.`,
 
 func (at *client) createWindow(ctx context.Context, q *apiv1.CreateRequest, via []string, o *windowOutcomes) {
 	done, err := askPage(ctx, at, "create", model.Address{}, at.trees.Create, q)
+	if model.KindOf(err) == model.KindNotFound {
+		err = &model.Error{
+			Kind: model.KindNotFound, Detail: "you may not create windows on this node",
+			Remedy: "your rule and each export on the way need operate and related; an export of only alerts allows none",
+		}
+	}
 	if err == nil && done.GetRevision() != "" && !slices.Equal(done.GetVia(), via) { // its patterns mean something else there
 		_, err = askPage(ctx, at, "remove", model.Address{}, at.trees.Remove, &apiv1.RemoveRequest{Path: q.GetPath()})
 		err = cmp.Or[error](err, model.Errorf(model.KindUnsupported, "the export of its node does not include it"))
@@ -99,6 +105,14 @@ type windowTarget struct {
 
 // belowRoot is what Status appends to the root of a site of which only a part is visible.
 var belowRoot = regexp.MustCompile(`(.)/(devices|alerts|system|tenants|maintenance)(/.*)?$`)
+
+// rootOfSite returns where a site has its tree on this node.
+func rootOfSite(site *apiv1.SiteStatus) string {
+	if len(site.GetVia()) == 0 {
+		return "/"
+	}
+	return belowRoot.ReplaceAllString(site.GetPath(), "$1")
+}
 
 func (at *client) windowTargets(ctx context.Context, cmd *cobra.Command, args []string) ([]windowTarget, error) {
 	var paths []model.Path
@@ -120,7 +134,7 @@ func (at *client) windowTargets(ctx context.Context, cmd *cobra.Command, args []
 	targets := []windowTarget{{root: "/"}}
 	for _, site := range status.GetSites() {
 		if len(site.GetVia()) > 0 {
-			targets = append(targets, windowTarget{root: belowRoot.ReplaceAllString(site.GetPath(), "$1"), via: site.GetVia()})
+			targets = append(targets, windowTarget{root: rootOfSite(site), via: site.GetVia()})
 		}
 	}
 	for _, site := range status.GetSites() {

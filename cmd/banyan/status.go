@@ -134,7 +134,7 @@ func sitesTable(sites []*apiv1.SiteStatus, limit int, now time.Time) *table {
 		if s.GetAlertsLeftOut() {
 			alerts += " (some left out)"
 		}
-		t.add(s.GetName(), s.GetPath(), status, fmt.Sprint(s.GetDevices()), fmt.Sprint(s.GetDown()), fmt.Sprint(s.GetUnknown()), alerts)
+		t.add(s.GetName(), rootOfSite(s), status, fmt.Sprint(s.GetDevices()), fmt.Sprint(s.GetDown()), fmt.Sprint(s.GetUnknown()), alerts)
 	}
 	return andMore(t, len(sites)-shown)
 }

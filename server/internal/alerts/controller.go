@@ -102,10 +102,8 @@ func (windows) Check(_ context.Context, p *controller.Proposal) error {
 	if err != nil {
 		return err
 	}
-	proposed := access.Entity{Path: p.Path, Kind: KindMaintenance, Subject: &access.Subject{Kind: KindMaintenance, Patterns: w.patterns}}
-	place := access.Entity{Path: p.Path, Kind: controller.KindFolder} // a right on the path itself allows any window
-	if by := (&author{Principal: p.By}); !by.may(p.Rights, proposed, model.RightConfigure) && !by.may(p.Rights, place, model.RightConfigure) {
-		return &model.Error{Kind: model.KindDenied, Name: "paths", Detail: "the window covers more than you may put into maintenance", Remedy: "name only devices and sites that you may operate"}
+	if err := w.fitRights(p); err != nil {
+		return err
 	}
 	return authors.Sign(p)
 }

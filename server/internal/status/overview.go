@@ -125,7 +125,7 @@ func (s subtrees) has(path model.Path) bool {
 
 // addAlert counts an alert at its owner. subject is the site whose context it is about.
 func (o *overview) addAlert(a *alerts.Alert, subject *site) {
-	at := o.siteOf(a.Via, a.Path)
+	at := o.siteOf(a.Via, a.Root)
 	at.addAlert(a, a.Path)
 	o.total.addAlert(a, a.Path)
 	if !a.InWindow {

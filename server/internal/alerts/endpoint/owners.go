@@ -95,8 +95,9 @@ func (s *Server) noteCoverage(stats *apiv1.AlertStats, f *filter, p period, all 
 		if !o.visible {
 			continue
 		}
+		// Whoever reads transitions from a log may know how far back it reaches.
 		log, _ := o.root.Join(controller.EventsPath)
-		dropped, oldest := s.logVariable(f, log, "dropped"), s.logVariable(f, log, "oldest")
+		dropped, oldest := s.Variable(log, "dropped"), s.Variable(log, "oldest")
 		switch {
 		case dropped.IsNone():
 			stats.RetentionUnknown = append(stats.RetentionUnknown, o.name)
@@ -109,13 +110,4 @@ func (s *Server) noteCoverage(stats *apiv1.AlertStats, f *filter, p period, all 
 	}
 	slices.Sort(stats.RetentionUnknown)
 	slices.SortFunc(stats.Expired, func(a, b *apiv1.AlertExpiry) int { return cmp.Compare(a.GetNode(), b.GetNode()) })
-}
-
-// logVariable returns a variable of an event log, or no value if the caller may not read it.
-func (s *Server) logVariable(f *filter, log model.Path, name string) model.Value {
-	entity := access.Entity{Path: log, Kind: controller.KindEvents, Name: name, Sort: model.EntryVariable}
-	if !f.decider.Decide(access.Question{Principal: f.who, Entity: entity, Need: model.RightView}).Allowed {
-		return model.Value{}
-	}
-	return s.Variable(log, name)
 }
