@@ -143,12 +143,20 @@ suites:
       - .* TestHeavy.*|TestRealData.*|TestPowerCuts.*
       - *measuring
 
+  - name: race-peering
+    race: true
+    repeats:
+      - peering(/.*)?|follow .*
+    except:
+      - .* TestHeavy.*|TestRealData.*
+      - *measuring
+
   - name: race
     race: true
     repeats:
       - .* .*
     except:
-      - (devices|server)(/.*)?|store .* # in the other race suites
+      - (devices|server|peering)(/.*)?|store|follow .* # in the other race suites
       - structure .* # reads source code, and runs none of the product
       - topologies(/(bench|compat|hostile|mqtt|siege|soak|trials))? .* # networks of processes
       # Too slow under the detector, for code that other tests reach.

@@ -99,6 +99,9 @@ func (r *report) finishTest(e event) {
 
 	top, _, isSubtest := strings.Cut(e.Test, "/")
 	switch {
+	case e.Action == "pass" && crash.MatchString(output):
+		// A timeout's stack traces are attributed to whichever test reported last.
+		tests[""] = append(tests[""], output...)
 	case e.Action == "skip":
 		fmt.Fprintf(r.out, "SKIPPED %s %s\n%s", e.Package, e.Test, output)
 	case e.Action == "fail" && isSubtest:
@@ -116,7 +119,7 @@ func (r *report) failPackage(pkg string) {
 	own := string(tests[""])
 	delete(tests, "")
 	for _, name := range slices.Sorted(maps.Keys(tests)) {
-		fmt.Fprintf(r.out, "%s", tests[name])
+		fmt.Fprintf(r.out, "UNFINISHED %s\n%s", name, tests[name])
 	}
 	fmt.Fprint(r.out, own)
 

@@ -19,6 +19,9 @@ func TestSummarize(t *testing.T) {
 		"failed test": {`{"Action":"output","Package":"b","Test":"TestBad","Output":"got 1\n"}
 {"Action":"fail","Package":"b","Test":"TestBad"}`, "got 1\n", "b TestBad"},
 		"timeout": {`{"Action":"output","Package":"b","Test":"TestHangs","Output":"panic: test timed out\n"}
+{"Action":"fail","Package":"b"}`, "UNFINISHED TestHangs\npanic: test timed out\n", "b"},
+		"timeout after a pass": {`{"Action":"output","Package":"b","Test":"TestOther","Output":"panic: test timed out\n"}
+{"Action":"pass","Package":"b","Test":"TestOther"}
 {"Action":"fail","Package":"b"}`, "panic: test timed out\n", "b"},
 		"failed build": {`{"Action":"build-output","Output":"undefined: x\n"}
 {"Action":"fail","Package":"b"}`, "undefined: x\n", "b"},
