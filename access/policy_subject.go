@@ -21,6 +21,8 @@ func (v verdict) or(other verdict) verdict {
 	return v
 }
 
+func (v verdict) viewOnly() verdict { return verdict{min(v.right, model.RightView), v.rule} }
+
 // ruleList is rules in evaluation order.
 type ruleList []policyRule
 
@@ -112,6 +114,9 @@ func (rules ruleList) onAlert(e *Entity, own verdict) verdict {
 
 	subject := rules.at(textOf(s.Path))
 	best := own.or(subject.carries(e))
+	for _, watched := range s.Patterns { // it is about a definition, whose failure concerns those devices
+		best = best.or(rules.onPart(watched))
+	}
 	if subject.denies() {
 		best = verdict{rule: subject.number}
 	} else if subject.limitsToView(rules.at(textOf(e.Path)), s.Path) {
@@ -129,6 +134,8 @@ func (rules ruleList) onAlert(e *Entity, own verdict) verdict {
 		if len(s.Sites) == 1 && r.limitsToView(rules.at(textOf(e.Path)), site) {
 			best = verdict{min(best.right, model.RightView), r.number}
 		}
+
+		best = best.or(rules.onAnyBelow(e, site).viewOnly())
 
 		// Whoever views a site sees that it is unreachable, unless a rule for the alert says otherwise.
 		for _, folder := range []string{"", "/alerts", "/devices"} {
@@ -181,13 +188,18 @@ func (rules ruleList) onAnyBelow(e *Entity, path model.Path) (best verdict) {
 	return best
 }
 
+// onPart gives view if a rule with Related applies to some of what a pattern covers.
+func (rules ruleList) onPart(pattern model.Pattern) verdict {
+	r := rules.first(func(r *policyRule) bool {
+		return r.includes(pattern) && r.denies() || r.related && !r.denies() && r.touches(pattern)
+	})
+	return verdict{r.right, r.number}.viewOnly()
+}
+
 // onPatterns returns the least that follows from the rights on each of the subject's patterns.
 func (rules ruleList) onPatterns(e *Entity) (least verdict) {
 	for i, pattern := range e.Subject.Patterns {
-		v := rules.first(func(r *policyRule) bool { return r.includes(pattern) }).carries(e)
-		if r := rules.first(func(r *policyRule) bool { return r.related && !r.denies() && r.touches(pattern) }); r.related {
-			v = v.or(verdict{model.RightView, r.number}) // it affects that rule's devices, among others
-		}
+		v := rules.first(func(r *policyRule) bool { return r.includes(pattern) }).carries(e).or(rules.onPart(pattern))
 		if i == 0 || v.right < least.right {
 			least = v
 		}

@@ -35,7 +35,8 @@ type Subject struct {
 	Path model.Path
 	// Sites are the mount points that the alert link-down reports as unreachable.
 	Sites []model.Path
-	// Patterns are what a window covers, an override applies to or a definition watches.
+	// Patterns are what a window covers, an override applies to or a definition watches. An alert
+	// about a definition has those of that definition.
 	Patterns []model.Pattern
 	// Named are further contexts whose paths stand in a finding, or in the message of an alert.
 	Named []model.Path

@@ -77,6 +77,8 @@ func TestRightsFollowTheSubject(t *testing.T) {
 		{"/sites/a/** operate", linkAlert, "", "view"},
 		{"/sites/a/** operate+", linkAlert, "", "operate"},
 		{"/sites/a/devices/** operate+", linkAlert, "", "view"},
+		{"/sites/a/halls/1/** operate+", linkAlert, "", "view"},
+		{"/sites/a/** none, /sites/*/halls/** view+", linkAlert, "", "none"},
 		{"/sites/b/** operate+", linkAlert, "", "none"},
 		{"/sites/a/** none, /** view", linkAlert, "", "none"},
 		{"/devices/pump/** configure+", "/checks", "", "view"},

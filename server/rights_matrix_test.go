@@ -192,6 +192,9 @@ func (p *placement) tryKinds() {
 		case !known:
 			p.t.Errorf("add the kind %s to matrixKinds", kind)
 		case entry.at != "":
+			if kind == "rules" { // its list shows the state of the rule that was just made
+				p.untilText(func() string { return p.site.textAt("/rules/their-rule:state") }, "active")
+			}
 			p.tryFunctions(kind, entry.at)
 		case entry.only == "":
 			p.tryKind(kind, entry)

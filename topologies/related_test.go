@@ -265,3 +265,38 @@ func TestHeavyMaintenanceOfAPartlyExportedSite(t *testing.T) {
 		}
 	})
 }
+
+// No fault that leaves a confined user's devices unwatched passes for an all-clear.
+func TestHeavyHiddenCausesGiveNoAllClear(t *testing.T) {
+	t.Parallel()
+	inAlertNetwork(t, hiddenSimulator, func(n *alertNetwork) {
+		n.expectLeftOut("local@hq", false)
+		n.create("hq", "/alerts/cut-off", "alert", "watch="+berlinAtHQ+"/devices/**:state", `when=device && value == "suspended"`, "message=cut off")
+		n.expectLeftOut("local@hq", true)
+		n.setRelatedRule("hq", "local", berlinAtHQ+"/devices/sim/**")
+		n.expectLeftOut("local@hq", false)
+		expectAlert := func(text string) {
+			t.Helper()
+			time.Sleep(2 * time.Minute)
+			if open := fmt.Sprint(n.alerts("local@hq")); !strings.Contains(open, text) || strings.Contains(open, "hidden") {
+				t.Errorf("no %q in %s", text, open)
+			}
+		}
+
+		n.create("hq", berlinAtHQ+"/alerts/ours", "alert", "watch=/devices/*:setpoint", "when=false")
+		n.create("hq", berlinAtHQ+"/alerts/hidden", "alert", "watch=/devices/hidden:setpoint", "when=false")
+		n.relate("berlin", "/exports/north", "/devices/sim/**")
+		expectAlert("/alerts/ours cannot be evaluated")
+		if found := n.invoke("berlin", "/system", "doctor").String(); !strings.Contains(found, "/alerts/ours has stopped") {
+			t.Errorf("doctor finds %s", found)
+		}
+
+		n.set("berlin", "/devices/sim:parent", "/devices/hidden")
+		n.set("berlin", "/devices/hidden:fail_ratio", "1")
+		expectAlert("cut off")
+		n.expectLeftOut("hq", true)
+
+		n.must(n.Kill("north"))
+		expectAlert("the link to north is down")
+	})
+}

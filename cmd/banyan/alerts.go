@@ -96,7 +96,7 @@ func (c *cli) noteLeftOut(nodes []string) {
 	if len(nodes) > listed {
 		names += fmt.Sprintf(" and %d more", len(nodes)-listed)
 	}
-	c.note("Alerts and checks of devices at %s are left out by an export or your rules. An administrator can switch on \"related\" there.", clean(names))
+	c.note("Alerts and checks of devices at %s are left out by an export or your rules. Both need \"related\", and must include the devices' parents.", clean(names))
 }
 
 func alertState(a *apiv1.Alert) string {

@@ -11,7 +11,7 @@ const words = (text: string) => text.split(' ');
 /** Settings that are shown first, in this order. The others are folded away when adding. */
 const ESSENTIAL = words(
   'sites file profiles address host url broker server listen path program profile preset version community formulas watch query when warning_at critical_at direction hysteresis clear channel severity ' +
-    'message paths from until to tls username password roles rules links link right count window points poll_interval',
+    'message paths related from until to tls username password roles rules links link right count window points poll_interval',
 );
 
 const OF_PROVIDER = words('issuer client_id client_secret redirect_url groups');

@@ -149,13 +149,11 @@ func (l *Enrolment) addSide(commit *store.Commit, role, name string, g controlle
 	if g[links.SettingSecrets].Bool() {
 		settings[links.SettingSecrets] = model.Bool(true)
 	}
-	// The default is stored only where it adds something, since earlier releases cannot open it.
-	adds := g.Text("paths", "/**") != "/**" || g.Text("right", "view") == "operate"
 	related, storable := g[links.SettingRelated], l.Config.Storable(controller.KindExport, links.SettingRelated)
 	if related.Bool() && !storable {
 		return &model.Error{Kind: model.KindConflict, Detail: "related is newer than the cluster version", Remedy: "upgrade all members first"}
 	}
-	if related.Bool() || related.IsNone() && adds && storable {
+	if related.Bool() || related.IsNone() && storable {
 		settings[links.SettingRelated] = model.Bool(true)
 	}
 	schema := l.Kinds[controller.KindExport].Schema

@@ -2,6 +2,7 @@ package subjects
 
 import (
 	"maps"
+	"slices"
 
 	"banyan/access"
 	"banyan/model"
@@ -20,12 +21,13 @@ type Coverage struct {
 	index   *Index
 	decider *access.Decider
 	who     access.Principal
-	whole   map[model.NodeID]bool // owners of which the user sees all such alerts, through any mount
+	whole   map[model.NodeID]bool                // owners of which the user sees all such alerts, through any mount
+	partly  map[model.Path]map[model.Path]*entry // the part of Index.central whose alerts may be hidden; filled on demand
 }
 
 // Coverage returns the current coverage of a user.
 func (x *Index) Coverage(d *access.Decider, who access.Principal) *Coverage {
-	c := &Coverage{index: x, decider: d, who: who, whole: map[model.NodeID]bool{}}
+	c := &Coverage{index: x, decider: d, who: who, whole: map[model.NodeID]bool{}, partly: map[model.Path]map[model.Path]*entry{}}
 	if x == nil {
 		return c
 	}
@@ -38,18 +40,62 @@ func (x *Index) Coverage(d *access.Decider, who access.Principal) *Coverage {
 	return c
 }
 
-// Includes reports whether the user would see an alert about a device.
+// Includes reports whether the user would see the alerts about a device: those of its owner, those
+// of the nodes above, and that of its parent, which stands in for its own.
 func (c *Coverage) Includes(device *tree.Context) bool {
 	owner := OwnerOf(device).Node
-	if whole, defined := c.whole[owner]; whole || c.index == nil || !defined && owner.IsZero() {
+	if c.index == nil {
 		return true
 	}
-	for _, alert := range c.index.builtinAlerts(device.Path, owner) {
-		if c.decider.Decide(access.Question{Principal: c.who, Entity: alert, Need: model.RightView}).Allowed {
-			return true
+	if !owner.IsZero() && !c.includesCentral(device.Path, owner) {
+		return false
+	}
+	if whole, defined := c.whole[owner]; whole || !defined && owner.IsZero() {
+		return true
+	}
+
+	includes := func(path model.Path) bool { return slices.ContainsFunc(c.index.builtinAlerts(path, owner), c.sees) }
+	if setting := device.SettingNamed("parent"); setting.Type() == model.TypeRef {
+		if parent, inside := setting.Ref(); !inside || !includes(parent.Path) {
+			return false
 		}
 	}
-	return false
+	return includes(device.Path)
+}
+
+func (c *Coverage) sees(alert access.Entity) bool {
+	return c.decider.Decide(access.Question{Principal: c.who, Entity: alert, Need: model.RightView}).Allowed
+}
+
+// includesCentral reports whether the user would see what nodes above a device's owner raise about it.
+func (c *Coverage) includesCentral(device model.Path, owner model.NodeID) bool {
+	for root := device; !root.IsRoot(); {
+		root = root.Parent()
+		for path, e := range c.partlySeen(root) {
+			watches := e.owner != owner && slices.ContainsFunc(e.Patterns, func(p model.Pattern) bool { return p.MayMatchBelow(device) })
+			if watches && !c.sees(entityOf(path, access.Subject{Kind: access.KindOpenAlert, Root: root, Path: device})) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func (c *Coverage) partlySeen(root model.Path) map[model.Path]*entry {
+	definitions, known := c.partly[root]
+	if !known {
+		c.index.mu.RLock()
+		definitions = maps.Clone(c.index.central[root])
+		c.index.mu.RUnlock()
+		maps.DeleteFunc(definitions, func(path model.Path, _ *entry) bool { return c.sees(access.EveryAlert(path, root)) })
+		c.partly[root] = definitions
+	}
+	return definitions
+}
+
+// watchesMounts reports whether a context is a running definition that is not limited to own contexts.
+func watchesMounts(c *tree.Context) bool {
+	return c.Schema.Kind == access.KindAlert && c.SettingNamed("enabled").Bool() && c.SettingNamed("mounted").Bool()
 }
 
 // builtinAlerts returns the alerts that the owner's built-in definitions would raise for a device.

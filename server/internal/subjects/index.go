@@ -22,7 +22,8 @@ type Index struct {
 	mounts  map[model.Path]mount // by the path of the mount's context, at every tier
 	points  map[model.Path]int   // how many of this node's mounts are at each path
 
-	deviceDown map[model.Path]model.NodeID // each definition of that name, with its owner
+	deviceDown map[model.Path]model.NodeID          // each definition of that name, with its owner
+	central    map[model.Path]map[model.Path]*entry // definitions that may watch mounted devices, by their owner's root
 }
 
 var (
@@ -47,6 +48,7 @@ const kindMount = "mount"
 func New() *Index {
 	return &Index{
 		entries: map[model.Path]*entry{}, mounts: map[model.Path]mount{}, points: map[model.Path]int{}, deviceDown: map[model.Path]model.NodeID{},
+		central: map[model.Path]map[model.Path]*entry{},
 	}
 }
 
@@ -82,6 +84,12 @@ func (x *Index) Put(c tree.Context) {
 	}
 	e.Subject = x.read(&c, x.rootOf(c.Path, e))
 	x.entries[c.Path] = e
+	if watchesMounts(&c) {
+		if x.central[e.Root] == nil {
+			x.central[e.Root] = map[model.Path]*entry{}
+		}
+		x.central[e.Root][c.Path] = e
+	}
 }
 
 // Loaded derives all subjects again. A tree is loaded in the order of its changes, in which a mount
@@ -108,6 +116,11 @@ func (x *Index) remove(path model.Path) {
 	if m := x.mounts[path]; m.own {
 		if x.points[m.point]--; x.points[m.point] == 0 {
 			delete(x.points, m.point)
+		}
+	}
+	if e := x.entries[path]; e != nil {
+		if delete(x.central[e.Root], path); len(x.central[e.Root]) == 0 {
+			delete(x.central, e.Root)
 		}
 	}
 	delete(x.mounts, path)

@@ -12,6 +12,9 @@ import (
 // LinkDown is the built-in definition whose alerts are also about the sites behind a link.
 const LinkDown = "/alerts/link-down"
 
+// DefinitionFailing is the one whose alerts also concern the devices that go unwatched.
+const DefinitionFailing = "/alerts/definition-failing"
+
 // read derives a subject from the settings that every release stores, so that it works for the
 // contexts of older providers too. root is where the owner's tree is.
 func (x *Index) read(c *tree.Context, root model.Path) access.Subject {
@@ -70,6 +73,9 @@ func (x *Index) definitionAbove(path, root model.Path) model.Path {
 // alert returns the subject of an alert. subject, covers and named are paths of its owner.
 func (x *Index) alert(root, definition model.Path, subject string, covers, named []string) access.Subject {
 	s := access.Subject{Kind: access.KindOpenAlert, Root: root, Path: below(root, subject), Named: allBelow(root, named)}
+	if about := x.entries[s.Path]; about != nil && definition == below(root, DefinitionFailing) {
+		s.Patterns = about.Patterns
+	}
 	if definition != below(root, LinkDown) {
 		return s
 	}

@@ -12,7 +12,7 @@
   const nodes = $derived(sites.leftOut(path));
   const names = $derived(nodes.length > 3 ? plural(nodes.length, 'node') : nodes.map((n) => sites.title(n)).join(', '));
   const text = $derived(
-    `An export or your rules leave out the alerts of devices at ${names}. An administrator can switch on “Related” there.`,
+    `An export or your rules leave out the alerts of devices at ${names}. Both need “Related”, and must include the devices’ parents.`,
   );
 </script>
 

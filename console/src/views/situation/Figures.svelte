@@ -29,6 +29,7 @@
   const oldest = $derived(alerts.unacknowledged.map((alert) => alert.since).sort()[0]);
   const oldAlerts = $derived(Boolean(alerts.problem || live.lostSince));
   const oldSites = $derived(Boolean(sites.problem || live.lostSince));
+  const orLeftOut = (calm: string) => (sites.leftOut('/').length ? 'Some are left out' : calm);
   const known = (loaded: unknown, count: number) => (loaded ? count.toLocaleString('en') : '–');
 </script>
 
@@ -57,7 +58,7 @@
     <span class="big number">{known(alerts.value, alerts.active.length)}</span>
     {@render breakdown(
       [...severities, { tone: 'notice', count: lesser, word: 'other' }],
-      alerts.value ? 'None' : '',
+      alerts.value ? orLeftOut('None') : '',
       oldAlerts,
     )}
   </a>
@@ -67,7 +68,7 @@
     <span class="parts small muted">
       {#if oldAlerts}{@render outdated()}{:else if oldest}<span>
           Oldest waiting <Time at={oldest} bare />
-        </span>{:else if alerts.value}Nothing is waiting{/if}
+        </span>{:else if alerts.value}{orLeftOut('Nothing is waiting')}{/if}
     </span>
     <span class="meter" aria-hidden="true">
       {#each alerts.unacknowledged.slice(0, 24) as alert (alert.id)}<i class="unit" data-tone={toneOf(alert.severity)}

@@ -39,8 +39,9 @@ type Alert struct {
 	Unit, Limit          string     // Limit is the condition that raises it
 	Description, Runbook string
 	Thresholds           lifecycle.Thresholds
-	Covers               []model.Path // the subtrees for which it is the root cause
-	Named                []model.Path // further contexts in its message
+	Covers               []model.Path    // the subtrees for which it is the root cause
+	Named                []model.Path    // further contexts in its message
+	unwatched            []model.Pattern // of an alert about a failing definition
 
 	Current   string // the latest value of a series, at most a minute old
 	Missing   bool   // it was raised because no data arrived

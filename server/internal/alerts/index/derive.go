@@ -19,6 +19,9 @@ func (x *Index) derive(s *stored, now model.Time) *Alert {
 		Covers: s.Covers, Worsened: s.Worsened, Quiet: s.Quiet, Current: lifecycle.Shorten(s.Current, lifecycle.MaxValueBytes), Missing: s.Missing,
 		Thresholds: s.Thresholds, Named: s.Named,
 	}
+	if subject := x.Subjects.Of(s.context); subject != nil {
+		a.unwatched = subject.Patterns
+	}
 	end := s.End()
 	a.Active, a.EndReason = s.Active || end.Withdrawn, lifecycle.Shorten(end.Reason, lifecycle.MaxMessageBytes)
 	if s.AcknowledgedBy != "" {

@@ -10,7 +10,7 @@ import (
 
 // Visible reports whether somebody may see an alert, whose context may be gone.
 func Visible(d *access.Decider, who access.Principal, a *Alert) bool {
-	subject := &access.Subject{Kind: access.KindOpenAlert, Root: a.Root, Path: a.Path, Named: a.Named}
+	subject := &access.Subject{Kind: access.KindOpenAlert, Root: a.Root, Path: a.Path, Named: a.Named, Patterns: a.unwatched}
 	if a.isLinkDown() {
 		subject.Sites = a.Covers
 	}
