@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/condition"
+	"banyan/devices"
 	"banyan/internal/invalid"
 	"banyan/model"
 	"banyan/server/internal/alerts/builtin"
@@ -30,6 +31,8 @@ const (
 
 // spec is the parsed settings of a definition. It is immutable.
 type spec struct {
+	onSuspended bool // its condition names that state of a device, which otherwise makes an alert unknown
+
 	enabled, mounted, local, rootCause bool
 	builtin                            string
 	author                             *author // nil for a built-in definition that nobody has changed
@@ -82,7 +85,8 @@ func parseSpec(get func(string) model.Value) (*spec, error) {
 		}
 	}
 	s := &spec{
-		enabled: get(settingEnabled).Bool(), mounted: get("mounted").Bool(), local: get("local").Bool(), rootCause: get("root_cause").Bool(),
+		onSuspended: strings.Contains(get(settingWhen).Text(), devices.StateSuspended),
+		enabled:     get(settingEnabled).Bool(), mounted: get("mounted").Bool(), local: get("local").Bool(), rootCause: get("root_cause").Bool(),
 		builtin: get(settingBuiltin).Text(), missingFor: get("missing_for").Duration(),
 		policy: lifecycle.Policy{
 			Delay: get("delay").Duration(), ClearDelay: get("clear_delay").Duration(), ClearAfter: get("clear_after").Duration(),

@@ -136,6 +136,11 @@ func (e *engine) verdict(in *instance) (lifecycle.Verdict, string) {
 	if in.check != nil {
 		return e.checkVerdict(in)
 	}
+	if d.onSuspended && !in.cut && in.quality.Level == model.Good && in.suspended() {
+		if raise, err := e.holds(in, d.when); err == nil && raise {
+			return lifecycle.Raise, ""
+		}
+	}
 	if reason := e.unusable(in); reason != "" {
 		return lifecycle.Unknown, reason
 	} else if in.missing {

@@ -34,8 +34,8 @@ func (x *Index) Coverage(d *access.Decider, who access.Principal) *Coverage {
 	x.mu.RLock()
 	all := maps.Clone(x.deviceDown)
 	x.mu.RUnlock()
-	for path, owner := range all {
-		c.whole[owner] = c.whole[owner] || d.SeesAllAlerts(who, path)
+	for path, e := range all {
+		c.whole[e.owner] = c.whole[e.owner] || !e.outline && d.SeesAllAlerts(who, path)
 	}
 	return c
 }

@@ -22,7 +22,7 @@ type Index struct {
 	mounts  map[model.Path]mount // by the path of the mount's context, at every tier
 	points  map[model.Path]int   // how many of this node's mounts are at each path
 
-	deviceDown map[model.Path]model.NodeID          // each definition of that name, with its owner
+	deviceDown map[model.Path]*entry                // each definition of that name
 	central    map[model.Path]map[model.Path]*entry // definitions that may watch mounted devices, by their owner's root
 }
 
@@ -33,8 +33,9 @@ var (
 
 type entry struct {
 	access.Subject
-	owner model.NodeID // zero for this node
-	hops  int
+	owner   model.NodeID // zero for this node
+	hops    int
+	outline bool // only some of this definition's alerts are exported
 }
 
 type mount struct {
@@ -47,7 +48,7 @@ const kindMount = "mount"
 // New makes an empty index.
 func New() *Index {
 	return &Index{
-		entries: map[model.Path]*entry{}, mounts: map[model.Path]mount{}, points: map[model.Path]int{}, deviceDown: map[model.Path]model.NodeID{},
+		entries: map[model.Path]*entry{}, mounts: map[model.Path]mount{}, points: map[model.Path]int{}, deviceDown: map[model.Path]*entry{},
 		central: map[model.Path]map[model.Path]*entry{},
 	}
 }
@@ -78,9 +79,9 @@ func (x *Index) Put(c tree.Context) {
 		return
 	}
 
-	e := &entry{hops: len(c.Route), owner: OwnerOf(&c).Node}
+	e := &entry{hops: len(c.Route), owner: OwnerOf(&c).Node, outline: len(c.Schema.Settings) == 0}
 	if strings.HasSuffix(c.Path.String(), deviceDown) {
-		x.deviceDown[c.Path] = e.owner
+		x.deviceDown[c.Path] = e
 	}
 	e.Subject = x.read(&c, x.rootOf(c.Path, e))
 	x.entries[c.Path] = e
