@@ -20,5 +20,5 @@ links:
   - {provider: office, consumer: noc, dials: provider, export: {paths: ["/**"], right: configure}, mount: /segments/office}
   # Alerts only: the centre sees and acknowledges them, and learns nothing else about the plant.
   - {provider: plant, consumer: noc, dials: provider, export: {kinds: [alert], right: operate}, mount: /segments/plant}
-  # A custom set, read-only. The centre dials, because nothing may connect inwards from the DMZ.
-  - {provider: dmz, consumer: noc, dials: consumer, export: {paths: ["/devices/web/**"], right: view}, mount: /segments/dmz}
+  # One device and its alerts, read-only. The centre dials, because nothing may connect inwards from the DMZ.
+  - {provider: dmz, consumer: noc, dials: consumer, export: {paths: ["/devices/web/**"], right: view, related: true}, mount: /segments/dmz}
