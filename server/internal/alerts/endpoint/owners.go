@@ -95,7 +95,7 @@ func (s *Server) noteCoverage(stats *apiv1.AlertStats, f *filter, p period, all 
 		if !o.visible {
 			continue
 		}
-		// Whoever reads transitions from a log may know how far back it reaches.
+		// A user who reads transitions from a log may know how far back it reaches.
 		log, _ := o.root.Join(controller.EventsPath)
 		dropped, oldest := s.Variable(log, "dropped"), s.Variable(log, "oldest")
 		switch {
