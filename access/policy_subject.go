@@ -137,7 +137,7 @@ func (rules ruleList) onAlert(e *Entity, own verdict) verdict {
 
 		best = best.or(rules.onAnyBelow(e, site).viewOnly())
 
-		// Whoever views a site sees that it is unreachable, unless a rule for the alert says otherwise.
+		// A user who views a site sees that it is unreachable, unless a rule for the alert says otherwise.
 		for _, folder := range []string{"", "/alerts", "/devices"} {
 			if r := rules.at(text + folder); r.related || own.rule == 0 && !r.exported {
 				best = best.or(verdict{min(r.right, model.RightView), r.number})
@@ -191,7 +191,10 @@ func (rules ruleList) onAnyBelow(e *Entity, path model.Path) (best verdict) {
 // onPart gives view if a rule with Related applies to some of what a pattern covers.
 func (rules ruleList) onPart(pattern model.Pattern) verdict {
 	r := rules.first(func(r *policyRule) bool {
-		return r.includes(pattern) && r.denies() || r.related && !r.denies() && r.touches(pattern)
+		if r.denies() {
+			return r.includes(pattern)
+		}
+		return r.related && r.touches(pattern)
 	})
 	return verdict{r.right, r.number}.viewOnly()
 }

@@ -54,3 +54,32 @@ func (p *part) maySelectAlerts(definition model.Path, watched *Subject) bool {
 	}
 	return false
 }
+
+// LeavesOutAlerts reports whether the selection may have devices without all their alerts. root is
+// where a node or tenant has its folders of devices and alerts. A selection without devices may be
+// mounted beside one that has them, so it needs the alerts of all.
+func (s *Selection) LeavesOutAlerts(root model.Path) bool {
+	folder, err := root.Join(model.MustPath("/devices"))
+	return err != nil || !forAll(s.parts, func(p *part) bool { return p.hasAlertsOf(folder) })
+}
+
+func (p *part) hasAlertsOf(folder model.Path) bool {
+	var devices []model.Pattern
+	for i := range p.rules {
+		devices = append(devices, below(p.rules[i].pattern, folder)...)
+	}
+	switch {
+	case p.omitsKind(folder, KindOpenAlert) != "":
+		return false
+	case len(devices) == 0:
+		devices = []model.Pattern{model.Everything}
+	case p.source.Related:
+		return true
+	}
+
+	alerts := append(segmentsOfPath(folder.Parent()), "alerts", "*", folder.Base())
+	return forAll(devices, func(device model.Pattern) bool {
+		all := slices.Concat(alerts, segmentsOf(device), []string{"*"})
+		return slices.ContainsFunc(p.rules, func(r policyRule) bool { return compare(segmentsOf(r.pattern), all, false) })
+	})
+}

@@ -44,15 +44,22 @@ func (v *View) entry(c *tree.Context) (Entry, bool) {
 	}
 	below, _ := v.Root.Below(c.Path)
 	entry := Entry{Context: *c, Path: below, Schema: m.schema, Defined: m.definedAt}
-	if v.outlines(c) {
+	outline := v.outlines(c)
+	switch {
+	case outline:
 		entry.Context.Label = ""
-		return entry, true
-	}
-	if m.schema == m.full {
+	case m.schema == m.full:
 		entry.Extra = c.Extra
-	} else {
+	default:
 		entry.Extra = proto.LocationExtra(proto.LocationOf(c.Extra)) + proto.TagsExtra(proto.TagsOf(c.Extra).Encode()) // location and tags are as visible as the label
 	}
+	if v.partial(c) && !proto.IsPartial(entry.Extra) {
+		entry.Extra += proto.PartialExtra()
+	}
+	if outline {
+		return entry, true
+	}
+
 	for i := range c.Settings {
 		definition := &m.full.Settings[i]
 		if c.Settings[i].IsNone() || definition.Secret && !fault.Planted(fault.SecretTold) {

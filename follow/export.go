@@ -36,6 +36,13 @@ func (e export) Outlines(path model.Path, kind string) bool {
 	return kind == access.KindAlert && !e.Selection.Selects(path, kind)
 }
 
+// Partial is true for the definitions that apply to every device, if alerts of devices are left out.
+// A consumer cannot see the export, and would take no alert for no fault.
+func (e export) Partial(path model.Path, kind string) bool {
+	ofEveryDevice := kind == access.KindAlert && (path.Base() == "device-down" || path.Base() == "checks")
+	return ofEveryDevice && e.LeavesOutAlerts(path.Parent().Parent())
+}
+
 // Schema returns the part of a schema that the export shows.
 func (e export) Schema(full *model.Schema) (*model.Schema, error) {
 	secret := make(map[string]bool)

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"banyan/model"
+	"banyan/proto"
 	"banyan/tree"
 )
 
@@ -21,6 +22,8 @@ type Outlining interface {
 	Selection
 	// Outlines reports whether a context is one of those.
 	Outlines(path model.Path, kind string) bool
+	// Partial reports whether a context is to be marked with proto.PartialExtra.
+	Partial(path model.Path, kind string) bool
 }
 
 // placed is a context at one of its paths.
@@ -37,6 +40,12 @@ func (v *View) varies(kind string) bool {
 func (v *View) outlines(c *tree.Context) bool {
 	s, some := v.selection.(Outlining)
 	return some && s.Outlines(c.Path, c.Schema.Kind)
+}
+
+// partial reports whether this selection, or one on the context's way here, marks it as partial.
+func (v *View) partial(c *tree.Context) bool {
+	s, some := v.selection.(Outlining)
+	return some && (s.Partial(c.Path, c.Schema.Kind) || proto.IsPartial(c.Extra))
 }
 
 // remember notes that followers may have a context of a varying kind. Once it is changed or removed,

@@ -37,20 +37,13 @@ func LocationExtra(l model.Location) string {
 // LocationOf finds the position in the extra fields of a context. One that is malformed or not on
 // the globe counts as none.
 func LocationOf(extra string) model.Location {
-	for rest := []byte(extra); len(rest) > 0; {
-		number, typ, size := protowire.ConsumeField(rest)
-		if size < 0 {
-			break
-		}
-		if number == locationField && typ == protowire.BytesType {
-			_, _, tag := protowire.ConsumeTag(rest)
-			body, _ := protowire.ConsumeBytes(rest[tag:])
-			var wire modelv1.Location
-			if Unmarshal(body, &wire) == nil && ToLocation(&wire).Check() == nil {
-				return ToLocation(&wire)
-			}
-		}
-		rest = rest[size:]
+	body, found := extraField(extra, locationField)
+	if !found {
+		return model.Location{}
 	}
-	return model.Location{}
+	var wire modelv1.Location
+	if Unmarshal(body, &wire) != nil || ToLocation(&wire).Check() != nil {
+		return model.Location{}
+	}
+	return ToLocation(&wire)
 }

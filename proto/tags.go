@@ -20,19 +20,11 @@ func TagsExtra(encoded string) string {
 
 // TagsOf finds the tags in the extra fields of a context. Malformed tags count as none.
 func TagsOf(extra string) model.Tags {
-	for rest := []byte(extra); len(rest) > 0; {
-		number, typ, size := protowire.ConsumeField(rest)
-		if size < 0 {
-			break
-		}
-		if number == tagsField && typ == protowire.BytesType {
-			_, _, tag := protowire.ConsumeTag(rest)
-			body, _ := protowire.ConsumeString(rest[tag:])
-			tags, _ := model.ParseTags(body)
-			tags, _ = model.Tags(nil).With(tags) // drops empty values, and enforces the limit
-			return tags
-		}
-		rest = rest[size:]
+	body, found := extraField(extra, tagsField)
+	if !found {
+		return nil
 	}
-	return nil
+	tags, _ := model.ParseTags(string(body))
+	tags, _ = model.Tags(nil).With(tags) // drops empty values, and enforces the limit
+	return tags
 }

@@ -300,3 +300,59 @@ func TestHeavyHiddenCausesGiveNoAllClear(t *testing.T) {
 		expectAlert("the link to north is down")
 	})
 }
+
+func TestHeavyAlertsOfSomeDevicesGiveNoAllClear(t *testing.T) {
+	t.Parallel()
+	inAlertNetwork(t, hiddenSimulator, func(n *alertNetwork) {
+		for _, c := range []struct {
+			paths   string
+			leftOut bool
+		}{
+			{"/devices/**, /alerts/*/devices/sim/**", true},
+			{"/devices/sim/**, /system, /alerts/*/devices/sim/**", false},
+			{"/devices/**, /alerts/device-down/**", true},
+			{"/devices/**, /alerts/**", false},
+			{"/devices/**, /alerts/*", true},
+		} {
+			t.Log(c.paths)
+			n.set("north", "/exports/hq:related", "false")
+			n.set("north", "/exports/hq:paths", "/sites/*"+strings.ReplaceAll(c.paths, " ", " /sites/*"))
+			n.relate("berlin", "/exports/north", "/**")
+			n.expectLeftOut("hq", c.leftOut)
+
+			n.set("berlin", "/exports/north:related", "false")
+			n.set("berlin", "/exports/north:paths", c.paths)
+			n.relate("north", "/exports/hq", "/sites/berlin/devices/**")
+			n.expectLeftOut("north", c.leftOut)
+			n.expectLeftOut("hq", c.leftOut)
+		}
+	})
+}
+
+func TestHeavyHiddenDevicesAreNotAffected(t *testing.T) {
+	t.Parallel()
+	inAlertNetwork(t, hiddenSimulator, func(n *alertNetwork) {
+		expectAffected := func(place, definition string, want int64) {
+			t.Helper()
+			open := n.alerts(place)
+			i := slices.IndexFunc(open, func(a *apiv1.Alert) bool { return strings.HasSuffix(a.GetDefinition(), definition) })
+			if i < 0 || open[i].GetAffected() != want {
+				t.Errorf("%s has %v, want a %s that affects %d", place, open, definition, want)
+			}
+		}
+		n.setRelatedRule("hq", "local", berlinAtHQ+"/devices/sim/**")
+		n.set("berlin", "/devices/hidden:parent", "/devices/sim")
+		n.set("berlin", "/devices/sim:fail_ratio", "1")
+		time.Sleep(2 * time.Minute)
+		expectAffected("hq", "device-down", 1)
+		expectAffected("local@hq", "device-down", 0)
+
+		n.must(n.Kill("berlin"))
+		time.Sleep(2 * time.Minute)
+		expectAffected("hq", "link-down", 2)
+		expectAffected("local@hq", "link-down", 1)
+
+		n.setRelatedRule("hq", "local", berlinAtHQ+"/devices/**")
+		expectAffected("local@hq", "device-down", 1)
+	})
+}

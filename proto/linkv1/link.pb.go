@@ -8512,7 +8512,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\athrough\x18\x06 \x01(\x04R\athrough\x12\x12\n" +
 	"\x04head\x18\a \x01(\x04R\x04head\x12\x12\n" +
 	"\x04live\x18\b \x01(\bR\x04live\x12\x12\n" +
-	"\x04anew\x18\t \x01(\bR\x04anew\"\xcb\x02\n" +
+	"\x04anew\x18\t \x01(\bR\x04anew\"\xd1\x02\n" +
 	"\n" +
 	"Definition\x12\x16\n" +
 	"\x06origin\x18\x01 \x01(\rR\x06origin\x12\x16\n" +
@@ -8526,7 +8526,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x05route\x18\t \x01(\rR\x05route\x128\n" +
 	"\bsettings\x18\n" +
 	" \x03(\v2\x1c.banyan.link.v1.SettingValueR\bsettings\x12\x18\n" +
-	"\adefined\x18\v \x01(\x04R\adefinedJ\x04\bd\x10eJ\x04\be\x10f\"R\n" +
+	"\adefined\x18\v \x01(\x04R\adefinedJ\x04\bd\x10eJ\x04\be\x10fJ\x04\bf\x10g\"R\n" +
 	"\fSettingValue\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\rR\x05index\x12,\n" +
 	"\x05value\x18\x02 \x01(\v2\x16.banyan.model.v1.ValueR\x05value\"\x83\x01\n" +

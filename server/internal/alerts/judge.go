@@ -136,7 +136,8 @@ func (e *engine) verdict(in *instance) (lifecycle.Verdict, string) {
 	if in.check != nil {
 		return e.checkVerdict(in)
 	}
-	if d.onSuspended && !in.cut && in.quality.Level == model.Good && in.suspended() {
+	current := !in.cut && in.quality.Level == model.Good
+	if d.onSuspended && current && in.suspended() {
 		if raise, err := e.holds(in, d.when); err == nil && raise {
 			return lifecycle.Raise, ""
 		}

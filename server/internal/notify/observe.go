@@ -81,6 +81,9 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 	if a.Suppressed == alerts.SuppressedRootCause {
 		o.cause = a.Cause
 	}
+	if a.Affected > 0 {
+		o.affected = func(r *route) int { return a.AffectedFor(s.cfg.Tree, s.cfg.Router.Decider(), r.author.Principal) }
+	}
 	if len(a.Covers) > 0 {
 		covers := sync.OnceValue(func() []model.Path { return s.withDependents(a) })
 		o.reaches = func(r *route) bool { return s.reaches(r, covers()) }

@@ -13,6 +13,7 @@ import (
 type observed struct {
 	Alert
 	sight            func(*route) sight // nil if every route may send it
+	affected         func(*route) int   // as the route's author may know it; nil if the alert has no count
 	path, definition model.Path
 	severity         model.Severity
 	silenced, closed bool // silenced by shelving or maintenance
@@ -155,6 +156,9 @@ func (t *tracker) observe(state *observed, adopt bool, now time.Time) {
 		return
 	}
 	o, a := *state, t.alerts[state.ID]
+	if o.affected != nil && t.route.author != nil {
+		o.Affected = o.affected(t.route)
+	}
 	if a != nil && a.announced() { // it keeps the tags it was routed by, so that its end is sent even if its context is gone
 		if o.Tags = a.Alert.Tags; !t.route.labels.Matches(o.Labels) {
 			o.Labels = a.Alert.Labels // another system can change them

@@ -35,7 +35,9 @@ func (x *Index) Coverage(d *access.Decider, who access.Principal) *Coverage {
 	all := maps.Clone(x.deviceDown)
 	x.mu.RUnlock()
 	for path, e := range all {
-		c.whole[e.owner] = c.whole[e.owner] || !e.outline && d.SeesAllAlerts(who, path)
+		exported := !e.outline && !e.partial
+		visible := d.SeesAllAlerts(who, path) && c.sees(access.EveryAlert(below(e.Root, checks), e.Root))
+		c.whole[e.owner] = c.whole[e.owner] || exported && visible
 	}
 	return c
 }
@@ -54,7 +56,9 @@ func (c *Coverage) Includes(device *tree.Context) bool {
 		return true
 	}
 
-	includes := func(path model.Path) bool { return slices.ContainsFunc(c.index.builtinAlerts(path, owner), c.sees) }
+	includes := func(path model.Path) bool {
+		return slices.ContainsFunc(c.index.builtinAlerts(path, owner), c.seesAll)
+	}
 	if setting := device.SettingNamed("parent"); setting.Type() == model.TypeRef {
 		if parent, inside := setting.Ref(); !inside || !includes(parent.Path) {
 			return false
@@ -65,6 +69,10 @@ func (c *Coverage) Includes(device *tree.Context) bool {
 
 func (c *Coverage) sees(alert access.Entity) bool {
 	return c.decider.Decide(access.Question{Principal: c.who, Entity: alert, Need: model.RightView}).Allowed
+}
+
+func (c *Coverage) seesAll(alerts []access.Entity) bool {
+	return !slices.ContainsFunc(alerts, func(alert access.Entity) bool { return !c.sees(alert) })
 }
 
 // includesCentral reports whether the user would see what nodes above a device's owner raise about it.
@@ -98,19 +106,24 @@ func watchesMounts(c *tree.Context) bool {
 	return c.Schema.Kind == access.KindAlert && c.SettingNamed("enabled").Bool() && c.SettingNamed("mounted").Bool()
 }
 
-// builtinAlerts returns the alerts that the owner's built-in definitions would raise for a device.
-func (x *Index) builtinAlerts(device model.Path, owner model.NodeID) (alerts []access.Entity) {
+// builtinAlerts returns the alerts that the owner's built-in definitions would raise for a device:
+// one list for the node, and one for the tenant.
+func (x *Index) builtinAlerts(device model.Path, owner model.NodeID) (lists [][]access.Entity) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
 	for at := device; !at.IsRoot(); at = at.Parent() {
+		var alerts []access.Entity
 		for _, name := range []string{deviceDown, checks} {
 			definition := below(at.Parent(), name)
-			if e := x.entries[definition]; e != nil && e.owner == owner {
+			if e := x.entries[definition]; e != nil && e.owner == owner && !e.partial {
 				alerts = append(alerts, entityOf(definition, access.Subject{Kind: access.KindOpenAlert, Root: e.Root, Path: device}))
 			}
 		}
+		if len(alerts) > 0 {
+			lists = append(lists, alerts)
+		}
 	}
-	return alerts
+	return lists
 }
 
 // OwnerOf returns the node that owns a mounted context, and zero for an own one.

@@ -11,6 +11,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/proto"
 	"banyan/tree"
 )
 
@@ -36,6 +37,7 @@ type entry struct {
 	owner   model.NodeID // zero for this node
 	hops    int
 	outline bool // only some of this definition's alerts are exported
+	partial bool // an export has devices without their alerts
 }
 
 type mount struct {
@@ -79,7 +81,7 @@ func (x *Index) Put(c tree.Context) {
 		return
 	}
 
-	e := &entry{hops: len(c.Route), owner: OwnerOf(&c).Node, outline: len(c.Schema.Settings) == 0}
+	e := &entry{hops: len(c.Route), owner: OwnerOf(&c).Node, outline: len(c.Schema.Settings) == 0, partial: proto.IsPartial(c.Extra)}
 	if strings.HasSuffix(c.Path.String(), deviceDown) {
 		x.deviceDown[c.Path] = e
 	}

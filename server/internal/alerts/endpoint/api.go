@@ -70,6 +70,7 @@ func (f *filter) selects(a *index.Alert) bool {
 // message shows an alert to the caller.
 func (f *filter) message(a *index.Alert) *apiv1.Alert {
 	m := messageOf(a)
+	m.Affected = int64(a.AffectedFor(f.tree, f.decider, f.who))
 	if !a.SuppressedFor(f.decider, f.who) {
 		m.Suppressed, m.Cause = "", ""
 	}

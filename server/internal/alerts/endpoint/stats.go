@@ -85,7 +85,7 @@ func (s *Server) GetAlertStats(ctx context.Context, q *apiv1.GetAlertStatsReques
 	}
 	slices.SortFunc(stale, func(a, b *index.Alert) int { return cmp.Compare(a.Since, b.Since) })
 	for _, a := range stale[:min(len(stale), maxListed)] {
-		stats.Stale = append(stats.Stale, messageOf(a))
+		stats.Stale = append(stats.Stale, f.message(a))
 	}
 	return stats, nil
 }
