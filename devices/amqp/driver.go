@@ -43,6 +43,7 @@ var schema = &model.Schema{
 		text("exchange", "", "If set, the queue is declared as durable and bound to this exchange."),
 		text("routing_keys", "#", "Comma-separated binding keys for exchange."),
 		text(devices.SettingProfile, "", "For values: the device profile. Without one, each routing key becomes a context."),
+		mapping.FormatSetting,
 		{Name: "stale_after", Type: model.TypeDuration, Default: model.Duration(5 * time.Minute), Right: model.RightConfigure,
 			Description: "For values: how long a value stays good without a new message. 0s means forever."},
 		text(devices.SettingCA, "", "Trusted CA certificates for the broker, as PEM text. Empty uses the system's CAs."),
@@ -66,6 +67,7 @@ func Check(p *profiles.Profile) {
 		var k struct {
 			Key     string        `profile:"routing_key"`
 			Path    string        `profile:"path"`
+			Series  string        `profile:"series"`
 			NoValue []string      `profile:"no_value"`
 			Expire  time.Duration `profile:"expire"`
 		}
@@ -108,10 +110,12 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 		return nil, devices.BadSetting("store_as", "use events or values")
 	case as == "events" && profile != "":
 		return nil, devices.BadSetting(devices.SettingProfile, "a profile needs store_as=values")
+	case as == "events" && !slices.Contains([]string{"", "auto"}, s[mapping.FormatSetting.Name].Text()):
+		return nil, devices.BadSetting(mapping.FormatSetting.Name, "a format needs store_as=values")
 	case stale != 0 && stale < time.Second:
 		return nil, devices.BadSetting("stale_after", "use 0s or at least 1s")
 	}
-	view, err := mapping.NewView(d.Profiles, schema, profile, stale)
+	view, err := mapping.OpenView(d.Profiles, schema, s, stale)
 	if err != nil {
 		return nil, err
 	}

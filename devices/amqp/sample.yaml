@@ -7,6 +7,7 @@ store_as: events
 exchange: ""
 routing_keys: "#"
 profile: ""
+payload_format: auto
 stale_after: 5m
 ca: ""
 client_certificate: ""

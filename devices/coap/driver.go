@@ -40,6 +40,7 @@ var schema = &model.Schema{
 		{Name: "url", Type: model.TypeString, Right: model.RightConfigure, Description: "The device: coap://HOST:PORT, or coaps://HOST:PORT for DTLS."},
 		text("resources", "Without a profile: paths like /sensors/temp, separated by commas. Each becomes a context."),
 		text(devices.SettingProfile, "The device profile: which resources are points."),
+		mapping.FormatSetting,
 		{Name: "observe", Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 			Description: "Whether the device is asked to report changes between polls."},
 		text("psk_identity", "For DTLS with a pre-shared key: the client's identity."),
@@ -84,7 +85,7 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if profile != "" && listed != "" {
 		return nil, devices.BadSetting("resources", "give either profile or resources")
 	}
-	view, err := mapping.NewView(d.Profiles, schema, profile, 0)
+	view, err := mapping.OpenView(d.Profiles, schema, s, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -115,6 +116,7 @@ func validResource(path string) bool {
 type pointKeys struct {
 	Resource string   `profile:"resource,required"`
 	Path     string   `profile:"path"`
+	Series   string   `profile:"series"`
 	NoValue  []string `profile:"no_value"`
 	Template string   `profile:"payload"`
 	Method   string   `profile:"method"`
@@ -136,6 +138,6 @@ func Check(p *profiles.Profile) {
 			(&mapping.Point{Point: point}).CheckTemplate(k.Template)
 		}
 		point.Driver = k
-		return mapping.Keys{Key: k.Resource, Path: k.Path, NoValue: k.NoValue}
+		return mapping.Keys{Key: k.Resource, Path: k.Path, Series: k.Series, NoValue: k.NoValue}
 	})
 }

@@ -2,6 +2,7 @@ kind: coap
 url: coap://sensor.example.com
 resources: /temp
 profile: ""
+payload_format: auto
 observe: true
 psk_identity: ""
 psk: ""

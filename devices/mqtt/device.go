@@ -142,6 +142,8 @@ func (d *device) take(publish devices.Publisher, m message) {
 			why = fmt.Sprintf("larger than %d bytes", d.broker.maxPayload)
 		} else if m.receipt != nil && m.receipt.err != nil {
 			why = m.receipt.err.Error()
+		} else if m.receipt != nil && m.receipt.unread != nil {
+			why += ": " + m.receipt.unread.Error()
 		}
 		d.refuse(m.topic, why)
 		return

@@ -1,6 +1,7 @@
 package mqtt
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -110,10 +111,14 @@ func (g *Gateway) Take(from *Sender, r *Route, payload []byte) error {
 // TakeInto is Take for a message whose acknowledgement waits for a delivery. unstored says why one of
 // its readings will not be in history; its kind is unavailable if sending it again can help.
 func (g *Gateway) TakeInto(delivery *devices.Delivery, from *Sender, r *Route, payload []byte) (unstored, err error) {
-	if r.Place.names == nil || len(payload) == 0 && r.member == nil && !r.Place.edge {
-		return nil, nil // a command, or the removal of a retained message
+	if r.Place.names == nil {
+		return nil, nil // a command
 	}
 	if r.member == nil {
+		removesRetained := len(payload) == 0 && !r.Place.edge
+		if removesRetained && g.lookup(strings.Join(r.Place.Segments, "/")) == nil {
+			return nil, nil // that adds no device
+		}
 		if r.member, err = g.member(&r.Place); err != nil {
 			g.leftOut.Add(1)
 			return nil, err
@@ -122,11 +127,8 @@ func (g *Gateway) TakeInto(delivery *devices.Delivery, from *Sender, r *Route, p
 	m := r.member
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if from != nil && m.sender != from {
-		if from.members == nil {
-			from.members = map[*member]bool{}
-		}
-		m.sender, from.members[m] = from, true
+	if len(payload) > 0 || r.Place.edge { // any client may remove a retained message
+		m.heardFrom(from)
 	}
 	heard := message{topic: strings.TrimPrefix(r.Topic, m.prefix), payload: payload, at: model.TimeOf(time.Now()), will: from == nil}
 	if from != nil {
@@ -134,19 +136,33 @@ func (g *Gateway) TakeInto(delivery *devices.Delivery, from *Sender, r *Route, p
 		heard.receipt = &from.receipt
 	}
 	result := m.view.take(m.to, heard, g.tell)
+	var why error
 	if from != nil {
 		unstored = from.receipt.err
+		why = cmp.Or(unstored, from.receipt.unread)
 	}
 	switch result {
 	case refused:
 		g.refused.Add(1)
-		if g.lastRefused.Store(r.Topic); unstored != nil {
-			g.lastRefused.Store(r.Topic + ": " + unstored.Error())
+		if g.lastRefused.Store(r.Topic); why != nil {
+			g.lastRefused.Store(r.Topic + ": " + why.Error())
 		}
 	case leftOut:
 		g.leftOut.Add(1)
 	}
 	return unstored, nil
+}
+
+// heardFrom notes the sender of the latest message, unless it is nil. The caller holds m.mu.
+func (m *member) heardFrom(from *Sender) {
+	if from == nil || m.sender == from {
+		return
+	}
+	if from.members == nil {
+		from.members = map[*member]bool{}
+	}
+	m.sender = from
+	from.members[m] = true
 }
 
 // End marks the devices whose latest message came over a connection that has ended.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/devices/internal/mapping"
 	"banyan/model"
 )
 
@@ -18,16 +19,20 @@ const (
 	wholePayload = "The payload."
 )
 
-// discovered is a topic without a profile. Each field of its JSON objects becomes a variable, with
-// the type of its first value.
+// discovered is a topic without a profile, or one of its series. Each field of its records becomes a
+// variable, with the type of its first value.
 type discovered struct {
-	topic  string
+	topic  string // empty for a series, which takes no commands
+	format mapping.Format
+	stamp  *mapping.Point // the field with a record's time, or nil
+	series *seriesSet     // nil for a series
 	expire time.Duration
 	to     devices.Publisher
 	rebind func(*model.Schema) (devices.Publisher, error)
 
 	variables []model.Variable // the online variable, followed by the payload's fields
 	index     map[string]int   // by JSON pointer, without its first slash
+	nesting   mapping.Nesting
 	whole     int              // the variable of wholePayload, 0 if there is none
 	bound     int              // how many of the variables are in the context's schema so far
 	last      []devices.Update // last update per variable; no source time if none arrived in this run
@@ -36,8 +41,10 @@ type discovered struct {
 	batch  []devices.Update
 }
 
-func newDiscovered(topic string, to devices.Publisher, stored *model.Schema, rebind func(*model.Schema) (devices.Publisher, error), expire time.Duration) *discovered {
-	d := &discovered{topic: topic, expire: expire, to: to, rebind: rebind, variables: []model.Variable{clientOnline}, index: map[string]int{}}
+// restore begins with the variables that the context had before.
+func (d *discovered) restore(stored *model.Schema) {
+	d.variables = []model.Variable{clientOnline}
+	d.index = map[string]int{}
 	if stored.Kind == discoveredKind {
 		d.variables, d.bound = slices.Clone(stored.Variables), len(stored.Variables)
 	}
@@ -45,25 +52,71 @@ func newDiscovered(topic string, to devices.Publisher, stored *model.Schema, reb
 	for i := range d.variables {
 		if pointer, isField := strings.CutPrefix(d.variables[i].Description, "/"); isField {
 			d.index[pointer] = i
+			d.nesting.Add(d.variables[i].Description, i)
 		} else if d.variables[i].Description == wholePayload {
 			d.whole = i
+			d.nesting.Add("", i)
 		}
 	}
-	return d
+
+	if d.format.IsText() && d.whole > 0 && d.variables[d.whole].Type != model.TypeString {
+		d.variables[d.whole].Type = model.TypeString
+		d.bound = 0
+	}
 }
 
 func (d *discovered) take(_ devices.Publisher, m message, _ func(send)) outcome {
-	if len(m.payload) == 0 {
-		return taken // an empty payload only removes a retained message
+	if len(m.payload) == 0 { // it removes a retained message
+		d.markAll(&m, model.QualityStale)
+		return taken
 	}
-	var understood bool
-	d.fields, understood = decodeFields(m.payload, d.fields[:0])
-	defer clear(d.fields) // the fields point into the payload, so do not keep them
-	if !understood {
+	if d.format.IsAuto() && d.nesting.IsFlat() {
+		if fields, flat := flatFields(m.payload, d.fields[:0]); flat {
+			d.fields = fields
+			return max(d.convert(), d.publish(&m, mapping.When{At: m.at}))
+		}
+	}
+
+	records, err := d.format.SplitDiscovered(&mapping.Content{Payload: m.payload, TooLarge: len(m.payload) > maxPayload})
+	if err != nil && len(records) == 0 {
+		d.markAll(&m, qualityUnreadable)
+	}
+
+	result := m.unreadable(err)
+	for _, i := range mapping.Order(records, d.stamp, m.at) {
+		if records[i].Series != nil {
+			result = max(result, d.series.take(records[i], &m))
+		} else {
+			result = max(result, d.takeRecord(records[i], &m))
+		}
+	}
+	return result
+}
+
+func (d *discovered) takeRecord(record *mapping.Content, m *message) outcome {
+	found, err := d.format.Discover(record)
+	if err != nil {
 		d.mark(qualityUnreadable)
-		return refused
+		return m.unreadable(err)
 	}
-	result := taken
+	when, err := mapping.When{At: m.at}.In(record, d.stamp, m.at)
+	if err != nil {
+		d.mark(model.QualityStale) // the device has said something newer
+		return m.refuse(err)
+	}
+
+	d.fields = appendFields(d.fields[:0], found)
+	result := d.convert()
+	for _, i := range d.nesting.Displaced(found) {
+		if d.last[i].Quality.Level != model.Bad {
+			d.batch = append(d.batch, devices.Update{Variable: i, Quality: mapping.Unsupported})
+		}
+	}
+	return max(result, d.publish(m, when))
+}
+
+// convert makes the batch of the fields.
+func (d *discovered) convert() (result outcome) {
 	d.batch = d.batch[:0]
 	for i := range d.fields {
 		f := &d.fields[i]
@@ -74,20 +127,48 @@ func (d *discovered) take(_ devices.Publisher, m message, _ func(send)) outcome 
 			}
 			continue
 		}
-		u := devices.Update{Variable: at, Source: m.at}
+		u := devices.Update{Variable: at}
 		if u.Value, u.Quality = f.as(d.variables[at].Type); u.Quality == qualityUnreadable {
 			result = max(result, refused)
 		}
-		d.last[at], d.batch = u, append(d.batch, u)
+		d.batch = append(d.batch, u)
 	}
+
+	clear(d.fields) // they point into the payload
+	return result
+}
+
+// publish publishes the batch, apart from readings that are older than the live values.
+func (d *discovered) publish(m *message, when mapping.When) (result outcome) {
+	var readings []devices.Reading
+	live := d.batch[:0]
+	for _, u := range d.batch {
+		last := &d.last[u.Variable]
+		if when.Timed {
+			r := when.Advance(d.to, last, u, d.expire, m.at)
+			if readings = append(readings, r); r.Standing == devices.Superseded {
+				continue
+			}
+		} else {
+			u.Source = m.at
+			*last = u
+		}
+		live = append(live, *last)
+	}
+
 	if online := &d.last[unitOnline]; online.Source == 0 || online.Value.Bool() == m.will || online.Quality != model.QualityGood {
 		*online = devices.Update{Value: model.Bool(!m.will), Source: m.at}
-		d.batch = append(d.batch, *online)
+		live = append(live, *online)
 	}
 	if d.bound < len(d.variables) {
-		return max(result, d.bind(&m))
+		result = d.bind()
+		live = d.known()
 	}
-	return max(result, m.publish(d.to, d.batch))
+
+	if when.Timed {
+		return max(result, m.deliver(d.to, live, readings))
+	}
+	return max(result, m.publish(d.to, live))
 }
 
 // variableOf returns the variable of a field, adding it if need be, or 0 if it cannot have one.
@@ -100,13 +181,19 @@ func (d *discovered) variableOf(f *jsonField) int {
 		return at
 	}
 	at = len(d.variables)
-	v := model.Variable{Type: f.value.Type(), Description: wholePayload, Writable: true, Right: model.RightConfigure}
+	v := model.Variable{Type: f.value.Type(), Description: wholePayload}
+	if d.topic != "" {
+		v.Writable = true
+		v.Right = model.RightConfigure
+	}
 	name := "value"
 	if f.whole {
 		d.whole = at
+		d.nesting.Add("", at)
 	} else {
 		name = string(f.pointer)
 		d.index[name], v.Description = at, "/"+name
+		d.nesting.Add(v.Description, at)
 	}
 	taken := func(other model.Variable) bool { return other.Name == v.Name }
 	v.Name = plainName(name)
@@ -117,14 +204,14 @@ func (d *discovered) variableOf(f *jsonField) int {
 	return at
 }
 
-// bind gives the context its new variables. That drops its samples, so all are published again.
-func (d *discovered) bind(m *message) outcome {
+// bind gives the context its new variables. That drops its samples, so all must be published again.
+func (d *discovered) bind() outcome {
 	schema := &model.Schema{Kind: discoveredKind, Description: "An MQTT topic, with a variable for each field of its messages.", Variables: slices.Clone(d.variables)}
 	result := leftOut
 	if _, err := d.rebind(schema); err == nil {
 		d.bound, result = len(d.variables), taken
 	}
-	return max(result, m.publish(d.to, d.known()))
+	return result
 }
 
 func (d *discovered) known() []devices.Update {
@@ -135,6 +222,14 @@ func (d *discovered) known() []devices.Update {
 func (d *discovered) mark(q model.Quality) {
 	copy(d.last[1:], marked(d.last[1:], q))
 	d.to.Publish(d.known())
+}
+
+// markAll is mark for a topic and its series.
+func (d *discovered) markAll(m *message, q model.Quality) {
+	d.mark(q)
+	if !m.will { // a will does not concern the series of other clients
+		d.series.mark(q)
+	}
 }
 
 func (d *discovered) ended(how Ending, at model.Time) {
@@ -165,7 +260,7 @@ func (d *discovered) tick(now time.Time, _ func(send)) {
 // with only that field.
 func (d *discovered) write(at []string, variable string, _ int, value model.Value) (send, error) {
 	i := slices.IndexFunc(d.variables, func(v model.Variable) bool { return v.Name == variable })
-	if len(at) > 0 || i < 1 {
+	if len(at) > 0 || i < 1 || d.topic == "" {
 		return send{}, errNotHeard()
 	}
 	command := send{topic: d.topic + "/" + commandLevel, payload: []byte(value.String()), qos: 1}

@@ -2,8 +2,6 @@ package mqtt
 
 import (
 	"bytes"
-	"encoding/json"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -18,80 +16,35 @@ type jsonField struct {
 	pointer []byte      // RFC 6901, without the first slash
 	whole   bool        // the payload is not an object
 	value   model.Value // no value for null
+	text    []byte      // the value as it was written
 }
 
-var (
-	pointerEscaper   = strings.NewReplacer("~", "~0", "/", "~1")
-	pointerUnescaper = strings.NewReplacer("~1", "/", "~0", "~")
-)
+var pointerUnescaper = strings.NewReplacer("~1", "/", "~0", "~")
 
-// decodeFields appends the fields of a JSON object, or else the payload as a number, truth value or
-// text. It reports false for binary data and broken objects.
-func decodeFields(payload []byte, fields []jsonField) ([]jsonField, bool) {
-	if flat, ok := flatFields(payload, fields); ok {
-		return flat, true
-	}
-	return anyFields(payload, fields)
-}
-
-func anyFields(payload []byte, fields []jsonField) ([]jsonField, bool) {
-	text := mapping.Text(payload)
-	if len(payload) > maxPayload || strings.ContainsRune(text, 0) || strings.ContainsRune(text, '\uFFFD') && !strings.HasPrefix(text, "{") {
-		return fields, false
-	}
-	if !strings.HasPrefix(text, "{") {
-		return append(fields, jsonField{whole: true, value: scalarOf(text)}), true
-	}
-	object, ok := mapping.Object(text)
-	if !ok {
-		return fields, false
-	}
-	return appendObject(fields, "", object, 1), true
-}
-
-// appendObject flattens nested objects. Arrays, and objects nested too deeply, stay JSON text.
-func appendObject(fields []jsonField, prefix string, object map[string]any, depth int) []jsonField {
-	for _, key := range slices.Sorted(maps.Keys(object)) {
-		pointer := prefix + pointerEscaper.Replace(key)
-		if inner, nested := object[key].(map[string]any); nested && depth < maxTemplating {
-			fields = appendObject(fields, pointer+"/", inner, depth+1)
-			continue
-		}
-		f := jsonField{pointer: []byte(pointer)}
-		switch v := object[key].(type) {
-		case nil:
-		case bool:
-			f.value = model.Bool(v)
-		case string:
-			f.value = model.String(v)
-		case json.Number:
-			f.value = scalarOf(v.String())
-		default:
-			encoded, _ := json.Marshal(v) // cannot fail: v was decoded from JSON
-			f.value = model.String(string(encoded))
-		}
-		fields = append(fields, f)
+// appendFields appends what discovery has found.
+func appendFields(fields []jsonField, found []mapping.Field) []jsonField {
+	for _, f := range found {
+		pointer, isMember := strings.CutPrefix(f.Pointer, "/")
+		fields = append(fields, jsonField{pointer: []byte(pointer), whole: !isMember, value: asFloat(f.Value, f.Text), text: []byte(f.Text)})
 	}
 	return fields
 }
 
-// scalarOf gives a text its type. An integer that a float64 would round stays text.
-func scalarOf(text string) model.Value {
-	switch strings.ToLower(text) {
-	case "true":
-		return model.Bool(true)
-	case "false":
-		return model.Bool(false)
-	case "null":
-		return model.Value{}
+// scalarOf gives a text its type.
+func scalarOf(text string) model.Value { return asFloat(mapping.Scalar(text), text) }
+
+// asFloat makes a float64 of an integer. One that would be rounded stays text.
+func asFloat(value model.Value, text string) model.Value {
+	if value.Type() != model.TypeInt64 {
+		return value
 	}
-	plain := mapping.PlainNumber(text)
-	number, err := strconv.ParseFloat(plain, 64)
+
+	number := float64(value.Int64())
 	switch {
-	case err != nil || math.Abs(number) >= 1<<53 && strings.Trim(plain, "+-0123456789") == "":
-		return model.String(mapping.Unquoted(text))
-	case math.IsNaN(number) || math.IsInf(number, 0):
-		return model.Value{}
+	case math.Abs(number) >= 1<<53:
+		return model.String(text)
+	case text == "-0": // as flatFields reads it
+		number = math.Copysign(0, -1)
 	}
 	return model.Float64(number)
 }
@@ -104,7 +57,7 @@ func (f *jsonField) as(t model.Type) (model.Value, model.Quality) {
 		return v, model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}
 	case v.Type() == t:
 	case t == model.TypeString:
-		v = model.String(v.String())
+		v = model.String(string(f.text))
 	case v.Type() == model.TypeString:
 		v = scalarOf(v.Text())
 	}
@@ -130,7 +83,7 @@ func flatFields(payload []byte, fields []jsonField) ([]jsonField, bool) {
 		if err != nil {
 			return nil, false
 		}
-		fields = append(fields, jsonField{pointer: key[1:], value: model.Float64(number)})
+		fields = append(fields, jsonField{pointer: key[1:], value: model.Float64(number), text: digits})
 	}
 	return fields, true
 }

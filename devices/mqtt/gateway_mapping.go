@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"banyan/devices"
+	"banyan/devices/internal/mapping"
 	"banyan/model"
 )
 
@@ -19,7 +20,10 @@ const commandLevel = "set"
 
 // Mapping says which context below a broker each topic belongs to. It is immutable, and its answers
 // depend on the topic alone, so that rights can be checked before a context exists.
-type Mapping struct{ rules []*rule }
+type Mapping struct {
+	rules   []*rule
+	formats []formatRule
+}
 
 // rule applies a profile to the devices whose topics begin with a prefix.
 type rule struct {
@@ -103,6 +107,9 @@ type Place struct {
 	rule   *rule    // the matching rule, for a device with a profile
 	prefix string   // prefix of the device's topics
 	edge   bool     // the device is a Sparkplug edge node
+
+	format mapping.Format // of a discovered device
+	series bool           // the device is a series in the messages of a topic
 }
 
 // Place finds the place of a topic. It refuses topics that are too long or too deep for a path.
@@ -125,7 +132,8 @@ func (m *Mapping) Place(topic string) (Place, error) {
 	if last := len(levels) - 1; last > 0 && levels[last] == commandLevel {
 		return Place{Segments: segmentsOf(topicsFolder, levels[:last]), Need: model.RightConfigure}, nil
 	}
-	return Place{Segments: segmentsOf(topicsFolder, levels), Need: model.RightOperate, names: append([]string{topicsFolder}, levels...)}, nil
+	names := append([]string{topicsFolder}, levels...)
+	return Place{Segments: segmentsOf(topicsFolder, levels), Need: model.RightOperate, names: names, format: m.formatOf(levels)}, nil
 }
 
 func (r *rule) place(topic string, levels []string) (Place, bool) {

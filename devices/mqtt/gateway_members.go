@@ -75,7 +75,13 @@ func (g *Gateway) open(m *member, p *Place, stored *model.Schema, rebind func(*m
 		v.begin(m.to)
 		m.view = v
 	default:
-		m.view = newDiscovered(strings.Join(p.names[1:], "/"), m.to, stored, rebind, g.cfg.Expire)
+		d := &discovered{format: p.format, stamp: p.format.Stamp(nil), expire: g.cfg.Expire, to: m.to, rebind: rebind}
+		if !p.series {
+			d.topic = strings.Join(p.names[1:], "/")
+			d.series = &seriesSet{gateway: g, topic: m, segments: p.Segments, format: p.format}
+		}
+		d.restore(stored)
+		m.view = d
 	}
 	return nil
 }
@@ -141,7 +147,7 @@ type profiledClient struct {
 
 func (v *profiledClient) take(publish devices.Publisher, m message, tell func(send)) outcome {
 	result := v.profiled.take(publish, m, tell)
-	if !v.online || m.will {
+	if m.will || !v.online && len(m.payload) > 0 {
 		v.online = !m.will
 		v.to.Publish([]devices.Update{{Value: model.Bool(v.online), Source: m.at}})
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"banyan/devices/internal/mapping"
 	"banyan/model"
 )
 
@@ -40,6 +41,19 @@ func fieldsOf(fields []jsonField) map[string]string {
 		all[string(f.pointer)] = f.value.Type().String() + " " + f.value.String()
 	}
 	return all
+}
+
+// decodeFields takes the fast path if it can, and anyFields never does.
+func decodeFields(payload []byte, fields []jsonField) ([]jsonField, bool) {
+	if flat, ok := flatFields(payload, fields); ok {
+		return flat, true
+	}
+	return anyFields(payload, fields)
+}
+
+func anyFields(payload []byte, fields []jsonField) ([]jsonField, bool) {
+	found, err := mapping.Format{}.Discover(&mapping.Content{Payload: payload})
+	return appendFields(fields, found), err == nil
 }
 
 func TestDecodeFields(t *testing.T) {

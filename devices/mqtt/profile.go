@@ -19,14 +19,18 @@ type (
 		Prefix   string `profile:"prefix"`   // prefix of all topics
 		Timezone string `profile:"timezone"` // time zone for timestamps without an offset
 		Time     string `profile:"time"`     // JSONPath of the time in a payload
+		Format   string `profile:"format"`   // how a payload divides into records
 
-		zone  *time.Location
-		stamp *mapping.Point
+		format mapping.Format
+		zone   *time.Location
+		stamp  *mapping.Point
 	}
 	pointKeys struct {
 		Topic   string        `profile:"topic,required"`
 		Path    string        `profile:"path"`    // JSONPath (RFC 9535) into the payload; without one the payload is the value
 		Time    string        `profile:"time"`    // instead of the option
+		Format  string        `profile:"format"`  // instead of the option
+		Series  string        `profile:"series"`  // selects the records that have the point
 		Expire  time.Duration `profile:"expire"`  // how long a value stays good without a new message
 		Set     string        `profile:"set"`     // topic to publish to when the value is set
 		Write   string        `profile:"payload"` // what is sent: ${value} as text, ${json} as JSON
@@ -38,8 +42,9 @@ type (
 
 // layout is the driver's parsed data for a profile.
 type layout struct {
-	points []*point
-	tables []tableLayout
+	points   []*point
+	tables   []tableLayout
+	withPath []*point // the points and columns that have a path
 }
 
 type tableLayout struct {
@@ -50,9 +55,10 @@ type tableLayout struct {
 
 type point struct {
 	mapping.Point
-	keys  pointKeys
-	topic pattern
-	stamp *mapping.Point // where its messages have their time; nil if nowhere
+	keys   pointKeys
+	topic  pattern
+	format mapping.Format
+	stamp  *mapping.Point // where its messages have their time; nil if nowhere
 }
 
 // Check reads the keys of MQTT in a profile.
@@ -66,6 +72,7 @@ func Check(p *profiles.Profile) {
 		}
 	}
 	o.stamp = mapping.CheckTime(&p.Options, o.Time, o.zone)
+	o.format = mapping.CheckFormat(&p.Options, o.Format)
 	l := &layout{}
 	for i := range p.Points {
 		made := checkPoint(&p.Points[i], &o)
@@ -80,7 +87,37 @@ func Check(p *profiles.Profile) {
 	for i := range p.Tables {
 		l.tables[i].schema = p.Tables[i].Schema(Kind)
 	}
+	l.checkFormats()
 	p.Driver = l
+}
+
+// checkFormats lists the points that have a path, and checks that each topic has one format.
+func (l *layout) checkFormats() {
+	all := slices.Clone(l.points)
+	for i := range l.tables {
+		all = append(all, l.tables[i].columns...)
+	}
+	l.withPath = slices.DeleteFunc(all, func(p *point) bool { return p.Path == nil })
+
+	for i, p := range l.withPath {
+		conflicts := func(other *point) bool { return other.keys.Format != p.keys.Format && other.topic.overlaps(&p.topic) }
+		if j := slices.IndexFunc(l.withPath[:i], conflicts); j >= 0 {
+			p.Source.Fault("topic", "give both the same format", "%s reads this topic in another format", l.withPath[j].Name)
+		}
+	}
+}
+
+// checkRecords reads the keys that find a point with a path among the records of a message.
+func (p *point) checkRecords(o *optionKeys) {
+	k := &p.keys
+	own := mapping.CheckFormat(&p.Source, k.Format)
+	p.format = o.format
+	if k.Format != "" {
+		p.format = own
+	}
+	k.Format = cmp.Or(k.Format, o.Format, "auto")
+
+	p.stamp = cmp.Or(mapping.CheckTime(&p.Source, k.Time, o.zone), own.Stamp(o.zone), o.stamp, p.format.Stamp(o.zone))
 }
 
 func checkTable(t *profiles.Table, o *optionKeys) tableLayout {
@@ -126,10 +163,13 @@ func checkPoint(p *profiles.Point, o *optionKeys) *point {
 		if made.Path, err = jsonpath.Parse(k.Path); err != nil {
 			p.Source.Fault("path", "write a JSONPath, like $.temperature or $.values[0]", "%v", err)
 		}
-		made.stamp = cmp.Or(mapping.CheckTime(&p.Source, k.Time, o.zone), o.stamp)
+		made.checkRecords(o)
 	} else if k.Time != "" {
 		p.Source.Fault("time", "give path too", "a payload that is only the value has no time")
+	} else if k.Format != "" {
+		p.Source.Fault("format", "give path too", "a payload that is only the value has no format")
 	}
+	made.CheckSeries(k.Series, made.format)
 	if p.Type == model.TypeNone {
 		p.Type = model.TypeFloat64
 	}

@@ -88,34 +88,38 @@ func (r *row) publish(readings []devices.Update) {
 
 func (v *profiled) take(publish devices.Publisher, m message, _ func(send)) outcome {
 	content := &mapping.Content{Payload: m.payload, TooLarge: m.tooLarge()}
-	stamp := v.stampAt(m.topic)
-	objects := mapping.Objects(content, stamp)
-	if objects == nil {
+	reader := v.readerOf(m.topic)
+	if reader == nil {
 		return v.takeObject(publish, content, m)
 	}
-	result := taken
-	for _, i := range mapping.Order(objects, stamp, m.at) {
-		result = max(result, v.takeObject(publish, objects[i], m))
+
+	records, err := reader.format.Split(content, reader.stamp)
+	if err != nil && len(records) == 0 {
+		records = []*mapping.Content{mapping.Unread(content, err)}
+	}
+
+	result := m.unreadable(err)
+	for _, i := range mapping.Order(records, reader.stamp, m.at) {
+		result = max(result, v.takeObject(publish, records[i], m))
 	}
 	return result
 }
 
-// stampAt returns the field with the time of a topic's messages, or nil.
-func (v *profiled) stampAt(topic string) *mapping.Point {
-	lists := [][]*point{v.layout.points}
-	for t := range v.layout.tables {
-		lists = append(lists, v.layout.tables[t].columns)
-	}
-	for _, points := range lists {
-		for _, p := range points {
-			if p.stamp == nil {
-				continue
-			} else if _, fits := p.topic.match(topic); fits {
-				return p.stamp
-			}
+// readerOf returns a point with a path into a topic's messages, if possible one that knows their
+// time. It returns nil if only whole payloads are read.
+func (v *profiled) readerOf(topic string) (reader *point) {
+	for _, p := range v.layout.withPath {
+		if reader != nil && p.stamp == nil {
+			continue
+		}
+		if _, fits := p.topic.match(topic); !fits {
+			continue
+		}
+		if reader = p; p.stamp != nil {
+			break
 		}
 	}
-	return nil
+	return reader
 }
 
 func (v *profiled) takeObject(publish devices.Publisher, content *mapping.Content, m message) outcome {
@@ -147,6 +151,9 @@ func (v *profiled) takeRow(t int, content *mapping.Content, m message) outcome {
 		key := table.name + "\x00" + name
 		r := v.rows[key]
 		if r == nil {
+			if p.Absent(content) {
+				continue
+			}
 			if len(v.rows) >= v.most {
 				return leftOut
 			}

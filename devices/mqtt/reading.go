@@ -28,6 +28,11 @@ func (p *point) read(b *batch, to devices.Publisher, c *mapping.Content, variabl
 			b.live = append(b.live, *last)
 		}
 		return m.refuse(err)
+	case p.stamp != nil && !c.IsJSON() && last.Source != 0:
+		// The time of arrival would make the timed readings that follow look superseded.
+		last.Quality = quality
+		b.live = append(b.live, *last)
+		return m.unreadable(p.Problem(c))
 	case when.Timed:
 		r = when.Advance(to, last, u, p.keys.Expire, m.at)
 	case !value.IsNone() && m.retained && p.keys.Expire > 0:
@@ -44,7 +49,7 @@ func (p *point) read(b *batch, to devices.Publisher, c *mapping.Content, variabl
 		b.live = append(b.live, *last)
 	}
 	if !ok {
-		return refused
+		return m.unreadable(p.Problem(c))
 	}
 	return taken
 }

@@ -11,6 +11,7 @@ import (
 type receipt struct {
 	delivery *devices.Delivery // nil unless the message is acknowledged
 	err      error             // why one of them is not stored
+	unread   error             // why the payload was not understood, which does not fail the acknowledgement
 	unstored func(error)       // called if the write to the disk fails; may be nil
 }
 
@@ -21,6 +22,17 @@ func (m *message) refuse(err error) outcome {
 	}
 	if m.receipt != nil {
 		m.receipt.err = cmp.Or(m.receipt.err, err)
+	}
+	return refused
+}
+
+// unreadable notes why a part of the payload is not understood.
+func (m *message) unreadable(err error) outcome {
+	if err == nil {
+		return taken
+	}
+	if m.receipt != nil {
+		m.receipt.unread = cmp.Or(m.receipt.unread, err)
 	}
 	return refused
 }

@@ -1,6 +1,7 @@
 package mqtt
 
 import (
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -56,6 +57,11 @@ func parsePattern(text string) (pattern, error) {
 func (p *pattern) filter() string { return strings.Join(p.levels, "/") }
 
 func (p *pattern) isOpen(i int) bool { return p.levels[i] == "+" }
+
+// overlaps reports whether some topic matches both patterns.
+func (p *pattern) overlaps(other *pattern) bool {
+	return slices.EqualFunc(p.levels, other.levels, func(a, b string) bool { return a == b || a == "+" || b == "+" })
+}
 
 // match returns the name of a topic's row: the levels that match the placeholders.
 func (p *pattern) match(topic string) (row string, ok bool) {

@@ -2,8 +2,6 @@ package mqtt
 
 import (
 	"cmp"
-	"math"
-	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -212,14 +210,15 @@ func (l *level) child(above devices.Publisher) (devices.Publisher, error) {
 func readings(m message) []devices.Update {
 	text := devices.Update{Variable: topicText, Source: m.at, Value: model.String(shown(m.payload))}
 	number := devices.Update{Variable: topicNumber, Source: m.at, Quality: model.QualityNotRead}
+	plain, isText := (&mapping.Content{Payload: m.payload}).PlainText()
 	switch {
 	case m.tooLarge():
 		text.Value, text.Quality = model.Value{}, qualityUnreadable
-	case len(m.payload) > maxTextBytes:
+	case len(m.payload) > maxTextBytes, !isText:
 		text.Quality = model.Quality{Level: model.Uncertain, Reason: model.ReasonRange}
 	default:
-		if f, err := strconv.ParseFloat(mapping.PlainNumber(mapping.Text(m.payload)), 64); err == nil && !math.IsInf(f, 0) && !math.IsNaN(f) {
-			number.Value, number.Quality = model.Float64(f), model.QualityGood
+		if value := scalarOf(plain); value.Type() == model.TypeFloat64 {
+			number.Value, number.Quality = value, model.QualityGood
 		}
 	}
 	return []devices.Update{text, number, {Variable: topicRetained, Value: model.Bool(m.retained), Source: m.at}}

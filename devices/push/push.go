@@ -41,6 +41,7 @@ var schema = &model.Schema{
 			Description: "How long a value stays good without being sent again; at least 1s."},
 		{Name: "offline_after", Type: model.TypeDuration, Default: model.Duration(time.Hour), Right: model.RightConfigure,
 			Description: "After this time without a message the state is no-response; 0s for never."},
+		mapping.FormatSetting,
 	},
 	Variables: []model.Variable{
 		variableMessages:    {Name: "messages", Type: model.TypeInt64, Description: "Messages received since the device was started."},
@@ -61,6 +62,7 @@ func Check(p *profiles.Profile) {
 	mapping.Check(p, func(point *profiles.Point) mapping.Keys {
 		var k struct {
 			Path    string        `profile:"path"`
+			Series  string        `profile:"series"`
 			NoValue []string      `profile:"no_value"`
 			Expire  time.Duration `profile:"expire"`
 		}
@@ -68,9 +70,12 @@ func Check(p *profiles.Profile) {
 		if point.Writable {
 			point.Source.Fault("writable", "leave it out", "a device that pushes takes no commands")
 		}
-		return mapping.Keys{Path: k.Path, NoValue: k.NoValue, Expire: k.Expire}
+		return mapping.Keys{Path: k.Path, Series: k.Series, NoValue: k.NoValue, Expire: k.Expire}
 	})
 }
+
+// IsIdentifier reports whether a value without a type, as in a form, only looks like a number.
+func IsIdentifier(text string) bool { return mapping.IsIdentifier(text) }
 
 // Driver opens push devices.
 type Driver struct{ Profiles mapping.Profiles }
@@ -90,7 +95,7 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if offline != 0 && offline < stale {
 		return nil, devices.BadSetting("offline_after", "it must be 0s or at least stale_after, which is %s", stale)
 	}
-	view, err := mapping.NewView(d.Profiles, schema, s[devices.SettingProfile].Text(), stale)
+	view, err := mapping.OpenView(d.Profiles, schema, s, stale)
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,5 @@
 kind: push
 profile: ""
+payload_format: auto
 stale_after: 5m
 offline_after: 1h

@@ -3,60 +3,93 @@ package mapping
 import (
 	"cmp"
 	"encoding/json"
-	"regexp"
+	"errors"
+	"io"
 	"slices"
 	"strings"
 	"time"
 
-	"banyan/devices"
 	"banyan/model"
 )
 
 // backlogAge is the age from which the objects of a message are a backlog.
 const backlogAge = time.Minute
 
-// nextObject spares most messages a second pass of the JSON parser.
-var nextObject = regexp.MustCompile(`}\s*{`)
+// jsonValues returns the JSON values at the start of a payload, and an error if they are not all of it.
+func jsonValues(c *Content) (values []*Content, err error) {
+	if c.IsJSON() {
+		return []*Content{c}, nil
+	}
+	text, isText := c.text()
+	bracketed := !c.Opaque && strings.IndexAny(text, "{[") == 0
+	switch {
+	case !bracketed && !isText:
+		return nil, errBinary
+	case !bracketed:
+		return nil, errNotJSON
+	}
 
-// Objects returns the objects of a payload that is a JSON array or a sequence of them, as a gateway
-// sends what it has buffered. It returns nil unless they have the field stamp, rather than the array.
-func Objects(c *Content, stamp *Point) (objects []*Content) {
-	if stamp == nil || c.TooLarge {
-		return nil
-	}
-	text := Text(c.Payload)
-	isArray := strings.HasPrefix(text, "[") && stamp.Silent(c)
-	if !isArray && (!strings.HasPrefix(text, "{") || !nextObject.MatchString(text)) {
-		return nil
-	}
-	parts, ok := jsonSequence(text)
-	if !ok {
-		parts, ok = jsonSequence(repairJSON(text))
-	}
-	var elements []json.RawMessage
-	if ok && len(parts) == 1 && json.Unmarshal(parts[0], &elements) == nil {
-		parts = nil
-		for _, element := range elements {
-			parts = append(parts, element)
-		}
-	} else if !ok || len(parts) < 2 {
-		return nil
+	parts, complete := jsonSequence(text)
+	if !complete {
+		parts, complete = jsonSequence(repairJSON(text))
 	}
 	for _, part := range parts {
-		if part[0] != '{' {
-			return nil
+		values = append(values, &Content{Payload: part})
+	}
+
+	switch {
+	case len(values) == 0:
+		err = errNotJSON
+	case !complete:
+		err = invalid("what follows object %d of the message is not a valid JSON object", len(values))
+	}
+	return values, err
+}
+
+// jsonSequence returns the JSON values at the start of a text, and whether they are all of it. They
+// are either all objects or all arrays.
+func jsonSequence(text string) (parts [][]byte, ok bool) {
+	for decoder := json.NewDecoder(strings.NewReader(text)); ; {
+		var part json.RawMessage
+		if err := decoder.Decode(&part); err != nil {
+			return parts, errors.Is(err, io.EOF)
 		}
-		objects = append(objects, &Content{Payload: part})
+		if len(parts) > 0 && (part[0] != text[0] || part[0] != '{' && part[0] != '[') {
+			return parts, false
+		}
+		parts = append(parts, part)
 	}
-	if !slices.ContainsFunc(objects, func(object *Content) bool { return !stamp.Silent(object) }) {
-		return nil
+}
+
+// backlogIn returns the elements of an array of objects, as a gateway sends what it has buffered, if
+// they have the field stamp and the array has not. Anything else is one record.
+func backlogIn(c *Content, stamp *Point) (records []*Content) {
+	whole := []*Content{c}
+	parsed, _ := c.json()
+	elements, isArray := parsed.([]any)
+	if !isArray || stamp == nil || !stamp.Absent(c) {
+		return whole
 	}
-	return objects
+
+	for _, element := range elements {
+		if _, isObject := element.(map[string]any); !isObject {
+			return whole
+		}
+		records = append(records, recordOf(element))
+	}
+	isTimed := slices.ContainsFunc(records, func(record *Content) bool { return !stamp.Absent(record) })
+	if !isTimed {
+		return whole
+	}
+	return records
 }
 
 // Order returns the indexes of a message's objects: recent ones as they came, and then the backlog,
 // newest first. So the old readings go to history without passing through the live value.
 func Order(objects []*Content, stamp *Point, now model.Time) []int {
+	if len(objects) == 1 {
+		return []int{0}
+	}
 	indexes, rank := make([]int, len(objects)), make([]model.Time, len(objects))
 	for i, object := range objects {
 		indexes[i], rank[i] = i, now
@@ -66,22 +99,4 @@ func Order(objects []*Content, stamp *Point, now model.Time) []int {
 	}
 	slices.SortStableFunc(indexes, func(a, b int) int { return cmp.Compare(rank[b], rank[a]) })
 	return indexes
-}
-
-// stamp is the field with a message's time, or nil.
-func (v *View) stamp() *Point {
-	if v.layout == nil {
-		return nil
-	}
-	return v.layout.time
-}
-
-// takeEach takes the objects of a message as messages of their own.
-func (v *View) takeEach(publish devices.Publisher, m Message, objects []*Content) error {
-	problems := make([]error, len(objects))
-	for _, i := range Order(objects, v.stamp(), model.TimeOf(time.Now())) {
-		m.Payload, m.content = objects[i].Payload, objects[i]
-		problems[i] = v.Take(publish, m)
-	}
-	return summary(problems)
 }

@@ -46,7 +46,7 @@ func (w When) Own(at, now model.Time) (When, error) {
 
 // In returns w with the time that a payload has in the field stamp, which may be nil or left out.
 func (w When) In(c *Content, stamp *Point, now model.Time) (When, error) {
-	if stamp == nil || stamp.Silent(c) {
+	if stamp == nil || stamp.Absent(c) {
 		return w, nil
 	}
 	at, quality, _ := stamp.Value(c)

@@ -4,7 +4,6 @@ package mapping
 
 import (
 	"encoding/json"
-	"errors"
 	"math"
 	"slices"
 	"strconv"
@@ -29,56 +28,25 @@ const (
 	JSONPlace = "${json}"
 )
 
-// Content is a payload, parsed as JSON at most once.
-type Content struct {
-	Payload  []byte
-	TooLarge bool // the payload was dropped because of its size
-
-	parsed bool
-	value  any
-	err    error
-}
-
-func (c *Content) json() (any, error) {
-	switch {
-	case c.TooLarge:
-		return nil, errors.New("the payload is too large")
-	case !c.parsed:
-		c.value, c.err = parseJSON(Text(c.Payload))
-		c.parsed = true
-	}
-	return c.value, c.err
-}
-
-// IsJSON reports whether the payload can be parsed.
-func (c *Content) IsJSON() bool {
-	_, err := c.json()
-	return err == nil
-}
-
 // Point is a point of a profile and its place in a payload.
 type Point struct {
 	*profiles.Point
 	Path    *jsonpath.Path // nil if the whole payload is the value
 	NoValue []string       // texts or numbers that mean "no value"
 	Zone    *time.Location // time zone for timestamps without an offset; nil rejects them
-}
 
-// Silent reports whether a payload omits the point. Devices leave unchanged fields out of their
-// JSON, or send several types of message.
-func (p *Point) Silent(c *Content) bool {
-	if p.Path == nil {
-		return false
-	}
-	parsed, err := c.json()
-	return err == nil && len(p.Path.Select(parsed)) == 0
+	series *Series // selects the records that have the point; nil for all
 }
 
 // Value returns the point's value in a payload. It has none if the payload says so, or if it cannot
 // be understood, in which case ok is false.
 func (p *Point) Value(c *Content) (value model.Value, quality model.Quality, ok bool) {
 	text, found := p.find(c)
-	if !found || c.TooLarge || max(len(text), len(c.Payload)) > model.MaxValueBytes {
+	if !found && p.presenceIn(c) == withdrawn {
+		return model.Value{}, Unsupported, true
+	}
+	tooLarge := c.TooLarge || max(len(text), len(c.Payload)) > model.MaxValueBytes
+	if !found || tooLarge || p.isAmbiguous(c) {
 		return model.Value{}, Unreadable, false
 	}
 	if p.IsMarker(text) {
@@ -89,6 +57,14 @@ func (p *Point) Value(c *Content) (value model.Value, quality model.Quality, ok 
 		return model.Value{}, Unreadable, false
 	}
 	return value, quality, true
+}
+
+// Problem says why Value does not understand a record.
+func (p *Point) Problem(c *Content) error {
+	if p.isAmbiguous(c) {
+		return invalid("several series match the point %s: add tags to its series", p.Name)
+	}
+	return invalid("the message has no valid %s for the point %s", p.Type, p.Name)
 }
 
 // Render fills a template with a value.
@@ -111,7 +87,8 @@ func (p *Point) CheckTemplate(template string) {
 // find is the text of a point: the payload, or what the path selects in it.
 func (p *Point) find(c *Content) (string, bool) {
 	if p.Path == nil {
-		return Text(c.Payload), true
+		text, ok := c.text()
+		return text, ok || p.Type == model.TypeBytes
 	}
 	parsed, err := c.json()
 	if err != nil {

@@ -1,6 +1,7 @@
 package mapping
 
 import (
+	"cmp"
 	"time"
 
 	"banyan/devices"
@@ -31,6 +32,7 @@ func Find(in Profiles, kind, name string) (*profiles.Profile, error) {
 type Keys struct {
 	Key     string // key of the messages that carry the point; empty for all messages
 	Path    string
+	Series  string
 	NoValue []string
 	Expire  time.Duration
 }
@@ -42,21 +44,26 @@ type Mapped struct {
 	expire time.Duration
 }
 
+func (p *Mapped) isIn(key string) bool { return p.Key == "" || p.Key == key }
+
 // layout is what a profile means to a View.
 type layout struct {
 	points []*Mapped
+	format Format
 	time   *Point // the message's own timestamp; nil if it has none
 }
 
 // Check reads a profile for a View. keys decodes the driver's own keys of each point.
 func Check(p *profiles.Profile, keys func(*profiles.Point) Keys) {
 	var options struct {
+		Format   string `profile:"format"`
 		Time     string `profile:"time"`
 		Timezone string `profile:"timezone"`
 	}
 	p.Options.Decode(&options)
 	zone := checkZone(p, options.Timezone)
-	l := &layout{time: CheckTime(&p.Options, options.Time, zone)}
+	format := CheckFormat(&p.Options, options.Format)
+	l := &layout{format: format, time: cmp.Or(CheckTime(&p.Options, options.Time, zone), format.Stamp(zone))}
 	for i := range p.Points {
 		point := &p.Points[i]
 		k := keys(point)
@@ -71,7 +78,9 @@ func Check(p *profiles.Profile, keys func(*profiles.Point) Keys) {
 		case k.Expire < 0:
 			point.Source.Fault("expire", "write a duration, like 10m", "it is negative")
 		}
-		l.points = append(l.points, &Mapped{Point{point, CheckPath(&point.Source, "path", k.Path), k.NoValue, zone}, k.Key, k.Expire})
+		mapped := &Mapped{Point{Point: point, Path: CheckPath(&point.Source, "path", k.Path), NoValue: k.NoValue, Zone: zone}, k.Key, k.Expire}
+		mapped.CheckSeries(k.Series, format)
+		l.points = append(l.points, mapped)
 	}
 	RefuseTables(p)
 	p.Driver = l

@@ -1,11 +1,7 @@
 package mapping
 
 import (
-	"cmp"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -21,12 +17,12 @@ const maxListed = 20
 // A malformed payload changes nothing. If only some of its values cannot be read or stored, the
 // others are, and the error lists both.
 func (v *View) TakeRequest(publish devices.Publisher, key string, payload []byte, delivery *devices.Delivery) (stored bool, err error) {
-	parts, err := v.split(payload)
-	taken, objects := receipt{}, make([]*Content, len(parts))
-	for i, part := range parts {
-		objects[i] = &Content{Payload: part}
+	taken := receipt{}
+	records, err := v.wellFormed(key, payload)
+	if err == nil {
+		err = v.takeEach(publish, Message{Key: key, Delivery: delivery, taken: taken}, records)
 	}
-	if err = cmp.Or(err, v.takeEach(publish, Message{Key: key, Delivery: delivery, taken: taken}, objects)); err != nil {
+	if err != nil {
 		return len(taken) > 0, model.Errorf(model.KindOf(err), "%s; %s", err, taken)
 	}
 	return true, nil
@@ -55,48 +51,19 @@ func summary(problems []error) error {
 	return fmt.Errorf("object %d of %d: %w; %d objects have problems", first+1, len(problems), problems[first], count)
 }
 
-// split returns the messages in a payload, or an error if any of it is malformed.
-func (v *View) split(payload []byte) ([][]byte, error) {
-	if len(payload) > MaxBytes {
-		return nil, model.Errorf(model.KindInvalid, "the message has %d bytes, at most %d are allowed", len(payload), MaxBytes)
+// wellFormed returns the records of a payload, or an error if any of it is malformed.
+func (v *View) wellFormed(key string, payload []byte) ([]*Content, error) {
+	isBinary := !v.hasPaths(key) && slices.ContainsFunc(v.Points(), func(p *Mapped) bool { return p.Type == model.TypeBytes })
+	if len(payload) == 0 || Text(payload) == "" && !isBinary {
+		return nil, errEmpty
 	}
-	text := Text(payload)
-	isJSON := slices.ContainsFunc(v.Points(), func(p *Mapped) bool { return p.Path != nil })
-	isBinary := slices.ContainsFunc(v.Points(), func(p *Mapped) bool { return p.Type == model.TypeBytes })
-	switch {
-	case len(payload) == 0 || text == "" && (isJSON || !isBinary):
-		return nil, model.Errorf(model.KindInvalid, "the message is empty")
-	case !isJSON && (v.layout != nil || text[0] != '{'): // the whole payload is one value
-		return [][]byte{payload}, nil
-	}
-	parts, ok := jsonSequence(text)
-	if !ok && strings.IndexAny(text, "{[") == 0 {
-		parts, ok = jsonSequence(repairJSON(text))
-	}
-	switch {
-	case !ok && len(parts) == 0:
-		return nil, model.Errorf(model.KindInvalid, "the message is not valid JSON")
-	case !ok:
-		return nil, model.Errorf(model.KindInvalid, "what follows object %d of the message is not a valid JSON object", len(parts))
-	case len(parts) == 1:
-		return [][]byte{payload}, nil
-	}
-	return parts, nil
-}
 
-// jsonSequence returns the JSON values at the start of a text, and whether they are all of it. They
-// are either all objects or all arrays.
-func jsonSequence(text string) (parts [][]byte, ok bool) {
-	for decoder := json.NewDecoder(strings.NewReader(text)); ; {
-		var part json.RawMessage
-		if err := decoder.Decode(&part); err != nil {
-			return parts, errors.Is(err, io.EOF)
-		}
-		if len(parts) > 0 && (part[0] != text[0] || part[0] != '{' && part[0] != '[') {
-			return parts, false
-		}
-		parts = append(parts, part)
+	records, err := v.split(key, &Content{Payload: payload})
+	isBare := len(records) == 1 && !records[0].parsed
+	if err == nil && v.layout == nil && isBare {
+		_, err = v.format.Discover(records[0])
 	}
+	return records, err
 }
 
 // receipt holds the variables that a request has set, and whether each is bad now.

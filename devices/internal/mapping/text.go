@@ -54,16 +54,6 @@ func PlainNumber(text string) string {
 	return text
 }
 
-// Object decodes a JSON object, with the repairs that all payloads get.
-func Object(text string) (map[string]any, bool) {
-	parsed, err := parseJSON(text)
-	object, ok := parsed.(map[string]any)
-	return object, ok && err == nil
-}
-
-// Unquoted returns a text without the quotes of a JSON string around it.
-func Unquoted(text string) string { return unquoted(text) }
-
 // parseJSON decodes JSON, or failing that what repairJSON makes of it.
 func parseJSON(text string) (any, error) {
 	value, err := decodeJSON(text)
@@ -79,8 +69,7 @@ func decodeJSON(text string) (value any, err error) {
 	if err := decoder.Decode(&value); err != nil {
 		return nil, err
 	}
-	// Text after an object or array is harmless, but "21,5" must not be read as the number 21.
-	if text[0] != '{' && text[0] != '[' && strings.TrimSpace(text[decoder.InputOffset():]) != "" {
+	if strings.TrimSpace(text[decoder.InputOffset():]) != "" {
 		return nil, errors.New("text follows the JSON value")
 	}
 	return value, nil

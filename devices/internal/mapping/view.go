@@ -16,6 +16,7 @@ const MaxBytes = 256 << 10
 type Message struct {
 	Key      string // where it arrived: a routing key or a resource
 	Payload  []byte
+	Opaque   bool       // see Content
 	At       model.Time // when it was measured; 0 for now
 	Timed    bool       // At is the sender's
 	Stale    bool       // the message was queued for an unknown time
@@ -24,8 +25,9 @@ type Message struct {
 	Delivery *devices.Delivery
 
 	when    When
-	content *Content // nil unless it has been parsed
-	taken   receipt  // nil unless the sender is told what was stored
+	content *Content      // the record that is being taken
+	seen    map[slot]bool // what its records have set; nil unless it is complete and not a single record
+	taken   receipt       // nil unless the sender is told what was stored
 }
 
 // View publishes the values in messages: as the points of a profile or, without one, as variables
@@ -33,6 +35,8 @@ type Message struct {
 type View struct {
 	shape      *model.Schema
 	layout     *layout // nil without a profile
+	format     Format
+	stamp      *Point // the field with a record's time, or nil
 	staleAfter time.Duration
 
 	mu     sync.Mutex       // guards the rest, and keeps publications in order
@@ -55,11 +59,30 @@ func NewView(in Profiles, base *model.Schema, profile string, staleAfter time.Du
 	if v.layout, ok = p.Driver.(*layout); !ok {
 		return nil, devices.BadSetting(devices.SettingProfile, "the profile %s was not made for this driver", profile)
 	}
+	v.format = v.layout.format
+	v.stamp = v.layout.time
 	v.shape, v.last = p.Schema(base), make([]devices.Update, len(v.layout.points))
 	for i := range v.last {
 		v.last[i].Variable = len(base.Variables) + i
 	}
 	return v, nil
+}
+
+// OpenView is NewView for the profile and the FormatSetting of a device.
+func OpenView(in Profiles, base *model.Schema, s devices.Settings, staleAfter time.Duration) (*View, error) {
+	format, err := ParseFormat(s[FormatSetting.Name].Text())
+	if err != nil {
+		return nil, devices.BadSetting(FormatSetting.Name, "%v", err)
+	}
+
+	profile := s[devices.SettingProfile].Text()
+	switch {
+	case format.IsAuto():
+		return NewView(in, base, profile, staleAfter)
+	case profile != "":
+		return nil, devices.BadSetting(FormatSetting.Name, "with a profile, use the profile's option format")
+	}
+	return &View{shape: base, format: format, stamp: format.Stamp(nil), staleAfter: staleAfter}, nil
 }
 
 // Shape is the driver's schema with the profile's points.
@@ -71,101 +94,6 @@ func (v *View) Points() []*Mapped {
 		return nil
 	}
 	return v.layout.points
-}
-
-// Take publishes what it can read in a message, and hands it to history. The error names the first
-// thing that it cannot read or store; its kind is unavailable if sending the message again can help.
-func (v *View) Take(publish devices.Publisher, m Message) (err error) {
-	m.content = cmp.Or(m.content, &Content{Payload: m.Payload, TooLarge: len(m.Payload) > MaxBytes})
-	if objects := Objects(m.content, v.stamp()); objects != nil {
-		return v.takeEach(publish, m, objects)
-	}
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	if len(m.Payload) > MaxBytes {
-		v.mark(publish, m.Key, Unreadable)
-		return model.Errorf(model.KindInvalid, "the message has %d bytes, at most %d are allowed", len(m.Payload), MaxBytes)
-	}
-	now := model.TimeOf(time.Now())
-	if m.when, err = v.when(&m, now); err != nil {
-		if m.Complete {
-			v.mark(publish, m.Key, Unreadable) // nothing else would end the last values
-		}
-		return err
-	}
-	if v.layout == nil {
-		return v.discover(publish, m, now)
-	}
-	return v.takePoints(publish, m, now)
-}
-
-// when returns the time in the payload, or else that of the message.
-func (v *View) when(m *Message, now model.Time) (When, error) {
-	w := When{At: now, Present: m.Complete}
-	switch {
-	case v.layout != nil && v.layout.time != nil && !v.layout.time.Silent(m.content):
-		m.Stale = false
-		return w.In(m.content, v.layout.time, now)
-	case m.Timed:
-		return w.Own(m.At, now)
-	}
-	w.At = min(cmp.Or(m.At, now), now)
-	return w, nil
-}
-
-func (v *View) takePoints(publish devices.Publisher, m Message, now model.Time) (err error) {
-	b := batch{to: publish, m: &m, now: now}
-	for i, p := range v.layout.points {
-		if p.Key != "" && p.Key != m.Key {
-			continue
-		}
-		value, quality, ok := model.Value{}, Unsupported, true
-		if !p.Silent(m.content) {
-			value, quality, ok = p.Value(m.content)
-		} else if !m.Complete {
-			continue
-		}
-		if !ok && err == nil {
-			err = model.Errorf(model.KindInvalid, "the message has no valid %s for the point %s", p.Type, p.Name)
-		}
-		b.add(p.Name, &v.last[i], value, quality, cmp.Or(p.expire, v.staleAfter))
-	}
-	if len(b.names) == 0 {
-		return model.Errorf(model.KindInvalid, "the message has none of the profile's points")
-	}
-	return cmp.Or(b.deliver(), err)
-}
-
-// batch is the readings that a message has for one context.
-type batch struct {
-	to  devices.Publisher
-	m   *Message
-	now model.Time
-
-	live     []devices.Update
-	readings []devices.Reading
-	names    []string // of the readings
-}
-
-func (b *batch) add(name string, last *devices.Update, value model.Value, quality model.Quality, valid time.Duration) {
-	if b.m.Stale {
-		quality = quality.Worse(model.QualityStale)
-	}
-	r := b.m.when.Advance(b.to, last, devices.Update{Variable: last.Variable, Value: value, Quality: quality}, valid, b.now)
-	b.readings, b.names = append(b.readings, r), append(b.names, name)
-	if r.Standing != devices.Superseded || b.m.Complete { // the answer to a poll also ends a failure
-		b.live = append(b.live, *last)
-	}
-}
-
-func (b *batch) deliver() error {
-	if err := b.m.Delivery.Publish(b.to, b.live, b.readings); err != nil {
-		return err
-	}
-	for i, name := range b.names {
-		b.m.taken.note(name, b.readings[i].Quality)
-	}
-	return nil
 }
 
 // expire marks a reading stale if it is older than valid, and reports whether that changed it.
@@ -181,14 +109,14 @@ func expire(u *devices.Update, now model.Time, valid time.Duration) bool {
 func (v *View) Expire(publish devices.Publisher, now model.Time) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.revise(publish, func(_ string, u *devices.Update, valid time.Duration) bool { return expire(u, now, valid) })
+	v.revise(publish, func(_ string, _ *group, u *devices.Update, valid time.Duration) bool { return expire(u, now, valid) })
 }
 
 // Outdate publishes all values as stale, after a gap in which messages may have been missed.
 func (v *View) Outdate(publish devices.Publisher) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.revise(publish, func(_ string, u *devices.Update, _ time.Duration) bool {
+	v.revise(publish, func(_ string, _ *group, u *devices.Update, _ time.Duration) bool {
 		u.Quality = model.QualityStale.Worse(u.Quality)
 		return u.Source != 0
 	})
@@ -202,9 +130,13 @@ func (v *View) Mark(publish devices.Publisher, key string, quality model.Quality
 }
 
 func (v *View) mark(publish devices.Publisher, key string, quality model.Quality) {
+	v.markWhere(publish, key, quality, func(slot) bool { return true })
+}
+
+func (v *View) markWhere(publish devices.Publisher, key string, quality model.Quality, affected func(slot) bool) {
 	now := model.TimeOf(time.Now())
-	v.revise(publish, func(of string, u *devices.Update, _ time.Duration) bool {
-		if of != "" && of != key {
+	v.revise(publish, func(of string, g *group, u *devices.Update, _ time.Duration) bool {
+		if of != "" && of != key || !affected(slot{g, u.Variable}) {
 			return false
 		}
 		u.Quality, u.Source = quality, cmp.Or(u.Source, now)
@@ -213,10 +145,10 @@ func (v *View) mark(publish devices.Publisher, key string, quality model.Quality
 }
 
 // revise calls change for every reading, and publishes those for which it returns true.
-func (v *View) revise(publish devices.Publisher, change func(key string, u *devices.Update, valid time.Duration) bool) {
+func (v *View) revise(publish devices.Publisher, change func(key string, g *group, u *devices.Update, valid time.Duration) bool) {
 	var batch []devices.Update
 	for i, p := range v.Points() {
-		if change(p.Key, &v.last[i], cmp.Or(p.expire, v.staleAfter)) {
+		if change(p.Key, nil, &v.last[i], cmp.Or(p.expire, v.staleAfter)) {
 			batch = append(batch, v.last[i])
 		}
 	}
@@ -226,7 +158,7 @@ func (v *View) revise(publish devices.Publisher, change func(key string, u *devi
 	for _, g := range v.groups {
 		batch = batch[:0]
 		for i := range g.last {
-			if g.last[i].Source != 0 && change(g.key, &g.last[i], v.staleAfter) {
+			if g.last[i].Source != 0 && change(g.key, g, &g.last[i], v.staleAfter) {
 				batch = append(batch, g.last[i])
 			}
 		}

@@ -16,10 +16,11 @@ var base = &model.Schema{Kind: "test"}
 func check(p *profiles.Profile) {
 	Check(p, func(point *profiles.Point) Keys {
 		var k struct {
-			Path string `profile:"path"`
+			Path   string `profile:"path"`
+			Series string `profile:"series"`
 		}
 		point.Source.Decode(&k)
-		return Keys{Path: k.Path}
+		return Keys{Path: k.Path, Series: k.Series}
 	})
 }
 
@@ -40,10 +41,10 @@ func TestDiscovery(t *testing.T) {
 	take(t, v, r, `{t: "21,5", 'new': 'x',}`, "", "k:t 21.5 good", "k:new x good", "k:door.open true good")
 	take(t, v, r, `{"t":nan}`, "", "k:t - bad/not-supported")
 	take(t, v, r, `{"t":"warm","new":"y"}`, `"t" was a float64`, "k:t - bad/device-error", "k:new y good")
-	take(t, v, r, "7,5\r\n", "", "k:value 7.5 good")
-	take(t, v, r, `{"温度":1,"湿度":2}`, "", "k:"+Name("温度")+" 1 good", "k:"+Name("湿度")+" 2 good")
+	take(t, v, r, "7,5\r\n", "", "k:value 7.5 good", "k:new - bad/not-supported")
+	take(t, v, r, `{"温度":1,"湿度":2,"new":"y"}`, "", "k:"+Name("温度")+" 1 good", "k:"+Name("湿度")+" 2 good")
 	v.Expire(r, model.TimeOf(time.Now().Add(time.Hour)))
-	devicetest.Await(t, r, "k:value 7.5 uncertain/stale", "k:t - bad/device-error")
+	devicetest.Await(t, r, "k:new y uncertain/stale", "k:value - bad/not-supported", "k:t - bad/device-error")
 
 	restarted, _ := NewView(nil, base, "", time.Minute)
 	take(t, restarted, r, `{"t":"3"}`, "", "k:t 3 good", "k:new y uncertain/stale")

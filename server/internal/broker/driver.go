@@ -80,6 +80,7 @@ var schema = &model.Schema{
 		setting("listen_ws", model.String(""), "Address and port for MQTT over WebSocket without encryption."),
 		setting("listen_wss", model.String(""), "Address and port for MQTT over WebSocket and TLS."),
 		setting("profiles", model.String(""), "Device profiles, separated by commas. plant/+=press applies the profile press below each such topic prefix; other topics are discovered."),
+		setting(mqtt.SettingFormats, model.String(""), "Formats of discovered topics, separated by commas, like telegraf/#=influx. The formats are auto, text, array, telegraf and influx."),
 		setting("expire", model.Duration(0), "How long a discovered value stays good without a new message; 0 is no limit."),
 		setting("host_id", model.String(""), "Sparkplug host application ID to announce, for edge nodes that wait for a primary host."),
 		setting("certificate", model.String(""), "PEM text of the broker's TLS certificate, with its chain; empty for the node's own."),
@@ -166,6 +167,9 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 		return nil, err
 	}
 	if o.mapping, err = mqtt.NewMapping(s["profiles"].Text(), d.Profiles); err != nil {
+		return nil, err
+	}
+	if o.mapping, err = o.mapping.WithFormats(s[mqtt.SettingFormats].Text()); err != nil {
 		return nil, err
 	}
 	return newDevice(d, o), nil

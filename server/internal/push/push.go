@@ -129,7 +129,7 @@ func formAsJSON(body []byte) []byte {
 	object := map[string]any{}
 	for name, values := range form {
 		value := values[len(values)-1]
-		if object[name] = value; json.Valid([]byte(value)) {
+		if object[name] = value; json.Valid([]byte(value)) && !driver.IsIdentifier(value) {
 			object[name] = json.RawMessage(value)
 		}
 	}

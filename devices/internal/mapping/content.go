@@ -1,0 +1,87 @@
+package mapping
+
+import (
+	"bytes"
+	"encoding/json"
+	"strings"
+	"unicode/utf8"
+
+	"banyan/model"
+)
+
+// MaxNumberBytes is the size of the widest binary number.
+const MaxNumberBytes = 8
+
+var (
+	errBinary   = invalid("the message is binary data, not text")
+	errEmpty    = invalid("the message is empty")
+	errNotJSON  = invalid("the message is not valid JSON")
+	errTooLarge = invalid("the message is too large")
+)
+
+func invalid(format string, arguments ...any) error {
+	return model.Errorf(model.KindInvalid, format, arguments...)
+}
+
+// Content is a payload, or one record of it. It is parsed as JSON at most once.
+type Content struct {
+	Payload  []byte
+	TooLarge bool    // the payload was dropped because of its size
+	Opaque   bool    // the protocol says that it is binary, even if it looks like text
+	Series   *Series // what the record is about, if its format says so
+
+	siblings *siblings // nil without a series
+
+	parsed bool
+	value  any
+	err    error
+}
+
+// recordOf makes a record of a decoded JSON value.
+func recordOf(value any) *Content {
+	encoded, err := json.Marshal(value)
+	return &Content{Payload: encoded, parsed: true, value: value, err: err}
+}
+
+func (c *Content) json() (any, error) {
+	switch {
+	case c.TooLarge:
+		return nil, errTooLarge
+	case c.Opaque:
+		return nil, errBinary
+	case !c.parsed:
+		c.value, c.err = parseJSON(Text(c.Payload))
+		c.parsed = true
+	}
+	return c.value, c.err
+}
+
+// IsJSON reports whether the payload is exactly one JSON value.
+func (c *Content) IsJSON() bool {
+	_, err := c.json()
+	return err == nil
+}
+
+// text returns the payload as text, and false if it cannot be text.
+func (c *Content) text() (string, bool) {
+	text := Text(c.Payload)
+	damaged := strings.ContainsRune(text, utf8.RuneError) && !utf8.Valid(c.Payload)
+	return text, !c.Opaque && !damaged && !strings.ContainsRune(text, 0)
+}
+
+// PlainText returns a payload of unknown type as text, and false if it may as well be binary.
+func (c *Content) PlainText() (string, bool) {
+	text, ok := c.text()
+	return text, ok && !IsPadded(c.Payload) && !strings.ContainsFunc(text, isControl)
+}
+
+// isControl excludes white space, and the escape and separators that terminals and bar codes use.
+func isControl(r rune) bool { return r < '\t' || r > '\r' && r < 0x1b }
+
+// IsPadded reports whether a payload looks like a small little-endian integer. The bytes 32 00 are
+// both the number 50 and the C string "2".
+func IsPadded(payload []byte) bool {
+	size := len(payload)
+	isWord := size == 2 || size == 4 || size == MaxNumberBytes
+	return isWord && len(bytes.TrimRight(payload, "\x00")) <= size/2
+}

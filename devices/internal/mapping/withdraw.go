@@ -1,0 +1,118 @@
+package mapping
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/theory/jsonpath/spec"
+)
+
+// maxPointers exceeds maxFields because {"a.b":1} and {"a":{"b":1}} can set the same variable.
+const maxPointers = 4 * maxFields
+
+// Nesting knows where in their messages discovered variables are. The zero value is ready.
+type Nesting struct {
+	at    map[string]int   // by JSON pointer
+	below map[string][]int // by the JSON pointers of all objects around them
+}
+
+// Add notes the JSON pointer of a variable.
+func (n *Nesting) Add(pointer string, variable int) {
+	if _, known := n.at[pointer]; known || len(n.at) >= maxPointers {
+		return
+	}
+	if n.at == nil {
+		n.at = map[string]int{}
+		n.below = map[string][]int{}
+	}
+
+	n.at[pointer] = variable
+	for pointer != "" {
+		pointer = parentOf(pointer)
+		n.below[pointer] = append(n.below[pointer], variable)
+	}
+}
+
+// Displaced returns the variables that cannot exist beside the fields of a record: the members of
+// what is no longer an object, and the values that have become objects.
+func (n *Nesting) Displaced(fields []Field) (variables []int) {
+	if whole, known := n.at[""]; known && len(fields) == 0 {
+		return []int{whole}
+	}
+	for _, f := range fields {
+		variables = append(variables, n.below[f.Pointer]...)
+		for pointer := f.Pointer; pointer != ""; {
+			pointer = parentOf(pointer)
+			if variable, known := n.at[pointer]; known {
+				variables = append(variables, variable)
+			}
+		}
+	}
+	slices.Sort(variables)
+	return slices.Compact(variables)
+}
+
+// IsFlat reports whether all variables are members of the outermost object.
+func (n *Nesting) IsFlat() bool { return len(n.below) <= 1 && len(n.below[""]) == len(n.at) }
+
+func parentOf(pointer string) string { return pointer[:strings.LastIndexByte(pointer, '/')] }
+
+// presence is what a record says of a point.
+type presence uint8
+
+const (
+	present   presence = iota // it has the point, or cannot be read at all
+	omitted                   // it says nothing of the point
+	withdrawn                 // what held the point is null or empty, or a list no longer has it
+	reshaped                  // what held the point has another type
+)
+
+// Silent reports whether a record omits the point. Devices leave unchanged fields out of their JSON,
+// or send several types of message.
+func (p *Point) Silent(c *Content) bool { return p.presenceIn(c) == omitted }
+
+// Absent reports whether a record omits or withdraws the point.
+func (p *Point) Absent(c *Content) bool { return p.presenceIn(c) != present }
+
+func (p *Point) presenceIn(c *Content) presence {
+	if p.Path == nil {
+		return present
+	}
+	if p.series != nil && c.Series != nil && !p.series.selects(c.Series) {
+		return omitted
+	}
+	root, err := c.json()
+	if err != nil {
+		return present
+	}
+
+	nodes := []any{root}
+	for depth, segment := range p.Path.Query().Segments() {
+		var next []any
+		for _, node := range nodes {
+			next = append(next, segment.Select(node, root)...)
+		}
+		if len(next) == 0 {
+			return missingFrom(nodes, segment, depth == 0)
+		}
+		nodes = next
+	}
+	return present
+}
+
+// missingFrom says what it means that a segment of a path selects nothing in nodes.
+func missingFrom(nodes []any, segment *spec.Segment, outermost bool) presence {
+	_, byName := segment.Selectors()[0].(spec.Name)
+	if isSearch := !byName || segment.IsDescendant() || len(nodes) > 1; isSearch {
+		return withdrawn
+	}
+
+	object, isObject := nodes[0].(map[string]any)
+	switch {
+	case isObject && (len(object) > 0 || outermost):
+		return omitted
+	case isObject, nodes[0] == nil:
+		return withdrawn
+	}
+	return reshaped
+}
