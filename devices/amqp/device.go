@@ -168,11 +168,8 @@ func (d *device) take(ctx context.Context, publish devices.Publisher, batch []am
 	var unstored error
 	problems := make([]error, len(batch))
 	for i := range batch {
-		m, at := &batch[i], timeOf(batch[i].Timestamp)
-		problems[i] = d.view.Take(publish, mapping.Message{
-			Key: cmp.Or(m.RoutingKey, "values"), Payload: m.Body, At: at, Timed: at != 0, Stale: at == 0 && (m.DeliveryTag <= old || m.Redelivered),
-			Delivery: &delivery,
-		})
+		waited := batch[i].DeliveryTag <= old || batch[i].Redelivered
+		problems[i] = d.takeMessage(publish, &batch[i], waited, &delivery)
 		if problems[i] != nil && model.KindOf(problems[i]) == model.KindUnavailable {
 			unstored = problems[i]
 		}
@@ -196,6 +193,18 @@ func (d *device) take(ctx context.Context, publish devices.Publisher, batch []am
 		return nil
 	}
 	return last.Ack(true)
+}
+
+func (d *device) takeMessage(publish devices.Publisher, m *amqp091.Delivery, waited bool, delivery *devices.Delivery) error {
+	key := cmp.Or(m.RoutingKey, "values")
+	body, err := decompressed(m, mapping.MaxBytes)
+	if err != nil {
+		d.view.Mark(publish, key, mapping.Unreadable)
+		return err
+	}
+
+	at := timeOf(m.Timestamp)
+	return d.view.Take(publish, mapping.Message{Key: key, Payload: body, At: at, Timed: at != 0, Stale: at == 0 && waited, Delivery: delivery})
 }
 
 // reject sends a message to the queue's dead letter exchange, or discards it if there is none.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"banyan/devices/internal/mapping"
 	"banyan/internal/severity"
@@ -40,21 +41,27 @@ func eventOf(m *amqp091.Delivery) model.Event {
 	if m.Redelivered {
 		e.Fields = append(e.Fields, model.Argument{Name: "amqp.redelivered", Value: model.Bool(true)})
 	}
-	if len(m.Body) > maxBody {
-		e.Name, e.Severity, e.Raw = eventRefused, model.SeverityWarning, m.Body[:16<<10]
-		e.Message = fmt.Sprintf("a message of %d bytes was rejected: at most %d are allowed", len(m.Body), maxBody)
+
+	body, err := decompressed(m, maxBody)
+	if err != nil {
+		body = m.Body // it is stored as it came
+	}
+	if len(body) > maxBody {
+		e.Name, e.Severity, e.Raw = eventRefused, model.SeverityWarning, body[:16<<10]
+		e.Message = fmt.Sprintf("a message of %d bytes was rejected: at most %d are allowed", len(body), maxBody)
 		return e
 	}
-	if e.Message = mapping.Text(m.Body); e.Message != string(m.Body) {
-		e.Raw = m.Body
+	if e.Message = mapping.Text(body); e.Message != string(body) {
+		e.Raw = body
 	}
-	if fields, object := mapping.Fields(&mapping.Content{Payload: m.Body}); object {
-		if parsed := withFields(e, fields, m.Body); parsed.Validate() == nil {
+	if fields, object := mapping.Fields(&mapping.Content{Payload: body}); object {
+		if parsed := withFields(e, fields, body); parsed.Validate() == nil {
 			return parsed
 		}
 	}
-	if e.Validate() != nil { // the text and the bytes together are too large
-		e.Message = fmt.Sprintf("%d bytes that are not plain text", len(m.Body))
+	isBinary := strings.ContainsRune(e.Message, 0) && !utf8.Valid(body)
+	if isBinary || e.Validate() != nil { // the text and the bytes together may be too large
+		e.Message = fmt.Sprintf("%d bytes that are not plain text", len(body))
 	}
 	return e
 }
