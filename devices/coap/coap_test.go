@@ -67,6 +67,7 @@ points:
   omitted: {resource: /room, path: $.other}
   missing: {resource: /missing}
   binary: {resource: /cbor}
+  log: {resource: /example_data, type: string, writable: true}
   fixed: {resource: /, type: string, writable: true}
 `
 
@@ -83,6 +84,9 @@ func TestHeavyLibcoap(t *testing.T) {
 	devicetest.Await(t, observer.Recorder, "temp:value 21.5 good", "room:note "+long+" good", "observed 2")
 	s.put("/temp", "22,5")
 	devicetest.Await(t, observer.Recorder, "temp:value 22.5 good")
+	long += "y"
+	s.put("/room", `{"rh":455,"note":"`+long+`"}`)
+	devicetest.Await(t, observer.Recorder, "room:note "+long+" good")
 	listed, err := observer.Manager.Call(t.Context(), observer.ID, "browse", nil)
 	if err != nil || !strings.Contains(string(listed[0].Value.JSON()), `"/room"`) {
 		t.Errorf("browse: %v, %v", listed, err)
@@ -101,6 +105,11 @@ func TestHeavyLibcoap(t *testing.T) {
 		}
 	}
 	devicetest.Await(t, observer.Recorder, "room:rh 500 good", "room:note "+long+" bad/not-supported")
+
+	if err := room.Manager.Write(t.Context(), room.ID, "log", model.String(long)); err != nil {
+		t.Error(err)
+	}
+	devicetest.Await(t, room.Recorder, "log "+long+" good")
 
 	wrong := devicetest.Start(t, driver, "url="+s.secure, "psk_identity=banyan", "psk=other", "resources=/temp", "timeout=1s")
 	devicetest.Await(t, wrong.Recorder, "last_error the DTLS handshake")

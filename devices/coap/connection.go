@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"errors"
+	"math"
 	"net"
 	"net/url"
 	"strings"
@@ -106,7 +107,11 @@ func (t *target) dial(ctx context.Context) (*client.Conn, error) {
 	if err != nil {
 		return nil, devices.NetworkError("connecting to "+t.endpoint.String(), err)
 	}
-	common := []udp.Option{options.WithCloseSocket(), options.WithErrors(func(error) {}), options.WithPeriodicRunner(retransmit)}
+	common := []udp.Option{
+		options.WithCloseSocket(), options.WithErrors(func(error) {}), options.WithPeriodicRunner(retransmit),
+		options.WithBlockwise(false, maxExponent, 0),
+		options.WithMTU(math.MaxUint16), // the library drops larger datagrams silently
+	}
 	if t.dtls == nil {
 		return udp.Client(socket.(*net.UDPConn), common...), nil //nolint:forcetypeassert // it was dialled as UDP
 	}

@@ -3,10 +3,8 @@ package coap
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/url"
 	"regexp"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -17,7 +15,6 @@ import (
 
 	"github.com/plgd-dev/go-coap/v3/message"
 	"github.com/plgd-dev/go-coap/v3/message/codes"
-	"github.com/plgd-dev/go-coap/v3/message/pool"
 	"github.com/plgd-dev/go-coap/v3/udp/client"
 )
 
@@ -28,8 +25,11 @@ type device struct {
 	view      *mapping.View
 	resources []string
 	observe   bool
+	timeout   time.Duration // of a follow-up
+	grace     time.Duration // before an observation that has expired or ended is renewed
 
 	stream        atomic.Pointer[devices.Publisher] // for notifications; nil while Stream is not running
+	followUps     *followUps
 	notifications atomic.Int64
 	unstored      atomic.Value // why a notification since the last poll was not stored, as a string
 
@@ -54,14 +54,8 @@ func (d *device) with(ctx context.Context, exchange func() error) (err error) {
 	case <-ctx.Done():
 		return devices.NetworkError("waiting for "+d.target.endpoint.String(), ctx.Err())
 	}
-	if d.conn != nil && d.conn.Context().Err() != nil {
-		_ = d.Close()
-	}
-	if d.conn == nil {
-		if d.conn, err = d.target.dial(ctx); err != nil {
-			return err
-		}
-		d.observations = map[string]*observation{}
+	if err = d.connect(ctx); err != nil {
+		return err
 	}
 	if err = exchange(); err == nil {
 		return nil
@@ -71,6 +65,20 @@ func (d *device) with(ctx context.Context, exchange func() error) (err error) {
 	}
 	_ = d.Close()
 	return devices.NetworkError("asking "+d.target.endpoint.String(), err)
+}
+
+// connect dials unless the connection is open. The caller has the turn.
+func (d *device) connect(ctx context.Context) (err error) {
+	if d.conn != nil && d.conn.Context().Err() != nil {
+		_ = d.Close()
+	}
+	if d.conn == nil {
+		if d.conn, err = d.target.dial(ctx); err != nil {
+			return err
+		}
+		d.observations = map[string]*observation{}
+	}
+	return nil
 }
 
 // split returns the path of a resource and its query as options.
@@ -90,39 +98,6 @@ func unescape(text string) string {
 	return text
 }
 
-// textual are the content formats that are read: text, links, XML, bytes, and JSON with its SenML
-// and LwM2M forms. Others are refused: in CBOR, -18 is the byte that reads as the text "1".
-var textual = []message.MediaType{0, 40, 41, 42, 50, 110, 11543}
-
-// answer is a response or a notification.
-type answer struct {
-	code    codes.Code
-	body    []byte
-	problem error // why the body cannot be used as a value
-}
-
-func answerOf(m *pool.Message) answer {
-	a := answer{code: m.Code()}
-	a.body, a.problem = m.ReadBody()
-	if format, err := m.ContentFormat(); err == nil && !slices.Contains(textual, format) {
-		a.problem = fmt.Errorf("the content format %d is not supported", format)
-	}
-	if a.code>>5 != 2 {
-		a.problem = fmt.Errorf("the device answered %d.%02d %s", a.code>>5, a.code&31, a.code)
-	}
-	return a
-}
-
-func (d *device) get(ctx context.Context, resource string) (answer, error) {
-	path, query := split(resource)
-	response, err := d.conn.Get(ctx, path, query...)
-	if err != nil {
-		return answer{}, err
-	}
-	defer d.conn.ReleaseMessage(response)
-	return answerOf(response), nil
-}
-
 // take publishes an answer, and returns why it could not be read.
 func (d *device) take(publish devices.Publisher, resource string, a answer, at time.Time, delivery *devices.Delivery) error {
 	switch {
@@ -131,7 +106,7 @@ func (d *device) take(publish devices.Publisher, resource string, a answer, at t
 	case a.problem != nil:
 		d.view.Mark(publish, resource, mapping.Unreadable)
 	default:
-		return d.view.Take(publish, mapping.Message{Key: resource, Payload: a.body, At: model.TimeOf(at), Complete: true, Delivery: delivery})
+		return d.view.Take(publish, mapping.Message{Key: resource, Payload: a.body, Opaque: a.opaque, At: model.TimeOf(at), Complete: true, Delivery: delivery})
 	}
 	return a.problem
 }
@@ -195,19 +170,17 @@ func (d *device) Write(ctx context.Context, variable int, value model.Value, pub
 	var sent, confirmed bool
 	var refusal error
 	err = d.with(ctx, func() error {
-		send := d.conn.Put
+		method := codes.PUT
 		if keys.Method == "post" {
-			send = d.conn.Post
+			method = codes.POST
 		}
-		path, query := split(point.Key)
 		sent = true
-		response, err := send(ctx, path, format, strings.NewReader(body), query...)
+		response, err := d.send(ctx, method, point.Key, format, body)
 		if err != nil {
 			return err
 		}
-		defer d.conn.ReleaseMessage(response)
-		if confirmed = true; response.Code()>>5 != 2 {
-			refusal = model.Errorf(model.KindInvalid, "%v", answerOf(response).problem)
+		if confirmed = true; !response.succeeded() {
+			refusal = model.Errorf(model.KindInvalid, "%v", response.problem)
 		}
 		asked := time.Now()
 		a, err := d.get(ctx, point.Key)

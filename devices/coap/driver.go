@@ -3,6 +3,8 @@
 package coap
 
 import (
+	"cmp"
+	"math/rand/v2"
 	"net/url"
 	"slices"
 	"strings"
@@ -94,7 +96,10 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 		paths = append(paths, p.Key)
 	}
 	slices.Sort(paths)
-	made := &device{target: to, view: view, observe: s["observe"].Bool(), turn: make(chan struct{}, 1)}
+	made := &device{
+		target: to, view: view, observe: s["observe"].Bool(), turn: make(chan struct{}, 1),
+		timeout: cmp.Or(s[devices.SettingTimeout].Duration(), devices.DefaultTimeout), grace: minGrace + rand.N(maxGrace-minGrace), followUps: newFollowUps(),
+	}
 	for _, path := range slices.Compact(paths) {
 		if !validResource(path) {
 			return nil, devices.BadSetting("resources", "%.80q is not a path like /sensors/temp", path)

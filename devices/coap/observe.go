@@ -17,20 +17,18 @@ import (
 // renewAfter is the age at which a registration is repeated although nothing seems wrong with it.
 const renewAfter = 5 * time.Minute
 
+// The range of the random wait before an observation is renewed between polls (RFC 7641, 3.3.1).
+const (
+	minGrace = 5 * time.Second
+	maxGrace = 15 * time.Second
+)
+
 // observation is the registration for one resource (RFC 7641).
 type observation struct {
 	handle   netclient.Observation // nil if the resource cannot be observed
 	since    time.Time
+	accepted atomic.Bool  // the device has confirmed it
 	notified atomic.Value // the last payload, as a string
-}
-
-// Stream makes its publisher available to notifications until ctx ends. Poll registers the
-// observations.
-func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
-	d.stream.Store(&publish)
-	defer d.stream.Store(nil)
-	<-ctx.Done()
-	return nil
 }
 
 // keepObserving registers for a resource where that is due, and reports whether it is observed. A
@@ -45,22 +43,18 @@ func (d *device) keepObserving(ctx context.Context, resource string, polled []by
 			return true
 		}
 	}
+	return d.register(ctx, resource)
+}
+
+// register replaces the observation of a resource, and reports whether the device accepts it.
+func (d *device) register(ctx context.Context, resource string) bool {
 	path, query := split(resource)
-	if old != nil && old.handle != nil {
+	if old := d.observations[resource]; old != nil && old.handle != nil {
 		_ = old.handle.Cancel(ctx, query...) // the device may not know it any more
 	}
 	delete(d.observations, resource)
 	o := &observation{since: time.Now()}
-	handle, err := d.conn.Observe(ctx, path, func(m *pool.Message) {
-		a := answerOf(m)
-		if o.notified.Swap(string(a.body)) == nil && a.problem != nil {
-			return // the registration was refused, which says nothing about the value
-		}
-		d.notifications.Add(1)
-		if publish := d.stream.Load(); publish != nil {
-			d.notified(*publish, resource, a, m.Type() == message.Confirmable)
-		}
-	}, query...)
+	handle, err := d.conn.Observe(ctx, path, func(m *pool.Message) { d.receive(resource, o, m) }, query...)
 	if err == nil && !handle.Canceled() {
 		o.handle = handle
 	}
@@ -68,6 +62,36 @@ func (d *device) keepObserving(ctx context.Context, resource string, polled []by
 		d.observations[resource] = o
 	}
 	return o.handle != nil
+}
+
+// receive handles the response to a registration, and the notifications after it.
+func (d *device) receive(resource string, o *observation, m *pool.Message) {
+	a := answerOf(m)
+	continues := a.succeeded() && m.HasOption(message.Observe)
+	if continues {
+		o.accepted.Store(true)
+	}
+	if !o.accepted.Load() {
+		d.followUps.set(resource, nil)
+		return // the registration was refused, and the resource has just been read
+	}
+	o.notified.Store(string(a.body))
+	d.notifications.Add(1)
+
+	switch {
+	case a.isPartial() && continues:
+		d.followUps.set(resource, &followUp{due: time.Now(), of: o, first: &a})
+	case a.isPartial():
+		d.followUps.set(resource, &followUp{due: time.Now(), of: o})
+	case continues:
+		d.followUps.set(resource, d.expiryOf(o, a))
+	default: // the device has ended the observation (RFC 7641, 3.2)
+		d.followUps.set(resource, &followUp{due: time.Now().Add(a.maxAge + d.grace), of: o})
+	}
+
+	if publish := d.stream.Load(); publish != nil && !a.isPartial() {
+		d.notified(*publish, resource, a, m.Type() == message.Confirmable)
+	}
 }
 
 // notified takes a notification. The library acknowledges a confirmable one when this has returned,
@@ -81,7 +105,7 @@ func (d *device) notified(publish devices.Publisher, resource string, a answer, 
 	if confirmable {
 		err = cmp.Or(delivery.Wait(context.Background()), err) // history limits the wait
 	}
-	if err != nil && a.problem == nil {
-		d.unstored.Store(resource + ": " + err.Error())
+	if a.problem == nil {
+		d.report(resource, err)
 	}
 }

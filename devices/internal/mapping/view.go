@@ -122,7 +122,7 @@ func (v *View) Outdate(publish devices.Publisher) {
 	})
 }
 
-// Mark gives a bad quality to the values that messages with a key carry.
+// Mark gives a quality to the values that messages with a key carry, unless theirs is worse.
 func (v *View) Mark(publish devices.Publisher, key string, quality model.Quality) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -136,7 +136,8 @@ func (v *View) mark(publish devices.Publisher, key string, quality model.Quality
 func (v *View) markWhere(publish devices.Publisher, key string, quality model.Quality, affected func(slot) bool) {
 	now := model.TimeOf(time.Now())
 	v.revise(publish, func(of string, g *group, u *devices.Update, _ time.Duration) bool {
-		if of != "" && of != key || !affected(slot{g, u.Variable}) {
+		carried := of == "" || of == key
+		if !carried || u.Quality.Level > quality.Level || !affected(slot{g, u.Variable}) {
 			return false
 		}
 		u.Quality, u.Source = quality, cmp.Or(u.Source, now)

@@ -1,0 +1,152 @@
+package coap
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+)
+
+// followUp is the requests that a notification calls for. They cannot be made by its handler, because
+// a device may answer nothing until the notification is acknowledged.
+type followUp struct {
+	due   time.Time
+	of    *observation
+	first *answer // the block to complete; nil to read the resource and register again
+}
+
+// followUps holds the latest follow-up of each resource.
+type followUps struct {
+	wake chan struct{} // capacity 1
+
+	mu      sync.Mutex // guards pending
+	pending map[string]*followUp
+}
+
+func newFollowUps() *followUps {
+	return &followUps{wake: make(chan struct{}, 1), pending: map[string]*followUp{}}
+}
+
+// set replaces the follow-up of a resource; nil cancels it.
+func (q *followUps) set(resource string, f *followUp) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.pending[resource] = f
+	select {
+	case q.wake <- struct{}{}:
+	default:
+	}
+}
+
+// finish replaces done with next, unless a notification has replaced it. It returns what was pending.
+func (q *followUps) finish(resource string, done, next *followUp) *followUp {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	pending := q.pending[resource]
+	if pending == done {
+		q.pending[resource] = next
+	}
+	return pending
+}
+
+// earliest returns the follow-up that is due first, or nil.
+func (q *followUps) earliest() (resource string, first *followUp) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for name, f := range q.pending {
+		if f != nil && (first == nil || f.due.Before(first.due)) {
+			resource, first = name, f
+		}
+	}
+	return resource, first
+}
+
+// Stream makes its publisher available to notifications, and follows them up, until ctx ends. Poll
+// registers the observations.
+func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
+	d.stream.Store(&publish)
+	defer d.stream.Store(nil)
+
+	for ctx.Err() == nil {
+		var due <-chan time.Time
+		resource, f := d.followUps.earliest()
+		if f != nil {
+			due = time.After(time.Until(f.due))
+		}
+
+		select {
+		case <-due:
+			d.follow(ctx, publish, resource, f)
+		case <-d.followUps.wake:
+		case <-ctx.Done():
+		}
+	}
+	return nil
+}
+
+// follow runs a follow-up. Unlike a poll it keeps the connection after a failure, and with it the
+// other observations.
+func (d *device) follow(running context.Context, publish devices.Publisher, resource string, f *followUp) {
+	select {
+	case d.turn <- struct{}{}:
+		defer func() { <-d.turn }()
+	case <-running.Done():
+		return
+	}
+	ctx, cancel := context.WithTimeout(running, d.timeout)
+	defer cancel()
+
+	asked := time.Now()
+	a, err := d.fetch(ctx, resource, f.first)
+	pending := d.followUps.finish(resource, f, d.expiryOf(f.of, a))
+	overtaken := pending != f
+	switch {
+	case running.Err() != nil:
+	case overtaken && (pending == nil || pending.first == nil): // a newer state has been published
+	case err != nil:
+		d.view.Mark(publish, resource, model.QualityNoReply)
+		d.report(resource, devices.NetworkError("asking "+d.target.endpoint.String(), err))
+	case overtaken && a.etag == "" && a.isPartial(): // its blocks may be of two states
+		d.view.Mark(publish, resource, model.QualityStale)
+	case f.first != nil:
+		f.of.notified.Store(string(a.body))
+		d.report(resource, d.take(publish, resource, a, f.due, nil))
+	default:
+		d.report(resource, d.take(publish, resource, a, asked, nil))
+		if a.problem == nil {
+			d.register(ctx, resource)
+		}
+	}
+}
+
+// fetch reads a resource, of which the first block may be known. The caller has the turn.
+func (d *device) fetch(ctx context.Context, resource string, first *answer) (answer, error) {
+	if err := d.connect(ctx); err != nil {
+		return answer{}, err
+	}
+	if first != nil {
+		if a, err := d.getRest(ctx, resource, *first); err != nil || !errors.Is(a.problem, errChanged) {
+			return a, err
+		}
+	}
+	return d.get(ctx, resource)
+}
+
+// expiryOf returns the renewal that is due if no notification follows an answer within its Max-Age
+// (RFC 7641, 3.3.1), or nil. The default of 60 s is not applied: it would wake devices on batteries.
+func (d *device) expiryOf(o *observation, a answer) *followUp {
+	if a.maxAge == 0 {
+		return nil
+	}
+	return &followUp{due: time.Now().Add(a.maxAge + d.grace), of: o}
+}
+
+// report keeps a problem for the next poll.
+func (d *device) report(resource string, err error) {
+	if err != nil {
+		d.unstored.Store(resource + ": " + err.Error())
+	}
+}
