@@ -108,7 +108,7 @@ func (d *discovered) takeRecord(record *mapping.Content, m *message) outcome {
 	d.fields = appendFields(d.fields[:0], found)
 	result := d.convert()
 	for _, i := range d.nesting.Displaced(found) {
-		if d.last[i].Quality.Level != model.Bad {
+		if when.Withdraws(&d.last[i]) {
 			d.batch = append(d.batch, devices.Update{Variable: i, Quality: mapping.Unsupported})
 		}
 	}

@@ -186,7 +186,7 @@ func (g *group) read(b *batch, fields []Field, valid time.Duration) (problem err
 		case given[i]:
 		case b.m.isWholeState():
 			b.add(g.schema.Variables[i].Name, u, u.Value, Unsupported, 0)
-		case u.Quality.Level != model.Bad && slices.Contains(displaced, i):
+		case b.m.when.Withdraws(u) && slices.Contains(displaced, i):
 			b.add(g.schema.Variables[i].Name, u, model.Value{}, Unsupported, 0)
 		}
 	}

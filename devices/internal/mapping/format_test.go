@@ -65,6 +65,13 @@ func TestWithdrawnValues(t *testing.T) {
 	})
 }
 
+func TestLateReadingDoesNotUndoAWithdrawal(t *testing.T) {
+	withView(t, "array time=$.t", "", func(t *testing.T, v *View, r *devicetest.Recorder) {
+		take(t, v, r, `[{"t":1772599991,"o":{"v":1}},{"t":1772599992,"o":null},{"t":1772599994,"o":null}]`, "")
+		take(t, v, r, `[{"t":1772599993,"o":{"v":2}}]`, "", "k:o.v - bad")
+	})
+}
+
 func TestIdentifiersStayText(t *testing.T) {
 	for text := range strings.FieldsSeq("0004512E10 4512e10 007 +4917012345 0x00158d0001a2 1_000 0x1p4 89490200001234567890") {
 		withView(t, "", "", func(t *testing.T, v *View, r *devicetest.Recorder) {

@@ -56,6 +56,10 @@ func (w When) In(c *Content, stamp *Point, now model.Time) (When, error) {
 	return w.Own(at.Time(), now)
 }
 
+// Withdraws reports whether a displaced variable needs an update. One that is bad already needs only
+// the sender's time, so that an older reading cannot make it good again.
+func (w When) Withdraws(last *devices.Update) bool { return w.Timed || last.Quality.Level != model.Bad }
+
 // Advance makes a reading the live value last, unless a newer one is known, and returns it as history
 // is to get it. One that is older than valid is stale at once, so that no alert takes it for current.
 func (w When) Advance(to devices.Publisher, last *devices.Update, u devices.Update, valid time.Duration, now model.Time) devices.Reading {
