@@ -41,7 +41,7 @@ func jsonValues(c *Content) (values []*Content, err error) {
 	case len(values) == 0:
 		err = errNotJSON
 	case !complete:
-		err = invalid("what follows object %d of the message is not a valid JSON object", len(values))
+		err = model.Errorf(model.KindInvalid, "what follows object %d of the message is not a valid JSON object", len(values))
 	}
 	return values, err
 }

@@ -13,15 +13,11 @@ import (
 const MaxNumberBytes = 8
 
 var (
-	errBinary   = invalid("the message is binary data, not text")
-	errEmpty    = invalid("the message is empty")
-	errNotJSON  = invalid("the message is not valid JSON")
-	errTooLarge = invalid("the message is too large")
+	errBinary   = model.Errorf(model.KindInvalid, "the message is binary data, not text")
+	errEmpty    = model.Errorf(model.KindInvalid, "the message is empty")
+	errNotJSON  = model.Errorf(model.KindInvalid, "the message is not valid JSON")
+	errTooLarge = model.Errorf(model.KindInvalid, "the message is too large")
 )
-
-func invalid(format string, arguments ...any) error {
-	return model.Errorf(model.KindInvalid, format, arguments...)
-}
 
 // Content is a payload, or one record of it. It is parsed as JSON at most once.
 type Content struct {

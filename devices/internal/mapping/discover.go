@@ -173,7 +173,7 @@ func (g *group) read(b *batch, fields []Field, valid time.Duration) (problem err
 		variable := &g.schema.Variables[i]
 		value, quality := f.as(variable.Type)
 		if quality == Unreadable && problem == nil {
-			problem = invalid("%.80q was a %s and is now %.80q; call forget to change its type", f.name(), variable.Type, f.Text)
+			problem = model.Errorf(model.KindInvalid, "%.80q was a %s and is now %.80q; call forget to change its type", f.name(), variable.Type, f.Text)
 		}
 		b.add(variable.Name, &g.last[i], value, quality, valid)
 		g.nesting.Add(f.Pointer, i)

@@ -48,7 +48,7 @@ func ParseFormat(text string) (Format, error) {
 	}
 	kind := slices.Index(formatNames, words[0])
 	if kind < 0 {
-		return Format{}, invalid("%.40q is not a payload format; use one of %s", words[0], strings.Join(formatNames, ", "))
+		return Format{}, model.Errorf(model.KindInvalid, "%.40q is not a payload format; use one of %s", words[0], strings.Join(formatNames, ", "))
 	}
 
 	f := Format{kind: formatKind(kind)}
@@ -60,11 +60,11 @@ func ParseFormat(text string) (Format, error) {
 	for _, word := range words[1:] {
 		key, value, _ := strings.Cut(word, "=")
 		if f.kind != formatArray || parameters[key] == nil {
-			return Format{}, invalid("unexpected %.40q: only array has parameters, which are path, name and time", word)
+			return Format{}, model.Errorf(model.KindInvalid, "unexpected %.40q: only array has parameters, which are path, name and time", word)
 		}
 		path, err := jsonpath.Parse(value)
 		if err != nil || path.Query().Singular() == nil {
-			return Format{}, invalid("%.40q is not the JSONPath of one field; write one like %s=$.field", word, key)
+			return Format{}, model.Errorf(model.KindInvalid, "%.40q is not the JSONPath of one field; write one like %s=$.field", word, key)
 		}
 		*parameters[key] = path
 	}
@@ -152,13 +152,13 @@ func (f Format) recordsIn(c *Content, stamp *Point) (records []*Content, err err
 	if _, isObject := node.(map[string]any); isObject {
 		elements = []any{node}
 	} else if !isArray {
-		return nil, invalid("the message has no array of readings")
+		return nil, model.Errorf(model.KindInvalid, "the message has no array of readings")
 	}
 
 	for i, element := range elements {
 		series, problem := f.seriesOf(element)
 		if problem != nil {
-			err = cmp.Or(err, invalid("reading %d of %d %v", i+1, len(elements), problem))
+			err = cmp.Or[error](err, model.Errorf(model.KindInvalid, "reading %d of %d %v", i+1, len(elements), problem))
 			continue
 		}
 		record := recordOf(element)
@@ -173,13 +173,13 @@ func (f Format) seriesOf(element any) (series *Series, err error) {
 	object, isObject := element.(map[string]any)
 	switch {
 	case !isObject:
-		return nil, invalid("is not an object")
+		return nil, model.Errorf(model.KindInvalid, "is not an object")
 	case f.kind == formatTelegraf:
 		return metricSeries(object)
 	case f.name != nil:
 		name, _ := TextOf(selectOne(f.name, object))
 		if name == "" {
-			return nil, invalid("has no name at %s", f.name)
+			return nil, model.Errorf(model.KindInvalid, "has no name at %s", f.name)
 		}
 		series = &Series{name: name}
 	}

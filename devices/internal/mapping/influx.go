@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"banyan/model"
 )
 
 // influxRecords reads InfluxDB line protocol into records that have the form of Telegraf's JSON. A
@@ -19,7 +21,7 @@ func influxRecords(c *Content) (records []*Content, err error) {
 	case text == "":
 		return nil, errEmpty
 	case text[0] == '{':
-		return nil, invalid("the message is JSON or a form, not line protocol")
+		return nil, model.Errorf(model.KindInvalid, "the message is JSON or a form, not line protocol")
 	}
 
 	for s := (lineScanner{rest: text}); s.rest != ""; {
@@ -33,7 +35,7 @@ func influxRecords(c *Content) (records []*Content, err error) {
 				continue
 			}
 			if err == nil {
-				err = invalid("line %d: %v", strings.Count(text[:len(text)-len(line)], "\n")+1, record.err)
+				err = model.Errorf(model.KindInvalid, "line %d: %v", strings.Count(text[:len(text)-len(line)], "\n")+1, record.err)
 			}
 		}
 		_, s.rest, _ = strings.Cut(line, "\n")
@@ -95,7 +97,7 @@ func (s *lineScanner) record() *Content {
 	line := s.rest
 	series := s.series()
 	if series == nil || !s.skip(" ") {
-		return &Content{parsed: true, err: invalid("expected a measurement, tags like ,key=value, and a space")}
+		return &Content{parsed: true, err: model.Errorf(model.KindInvalid, "expected a measurement, tags like ,key=value, and a space")}
 	}
 
 	record := &Content{Series: series, parsed: true}
@@ -111,10 +113,10 @@ func (s *lineScanner) metric(series *Series) (map[string]any, error) {
 	for more := true; more; more = s.skip(",") {
 		key, ok := s.key()
 		if !ok {
-			return nil, invalid("expected a field like key=value")
+			return nil, model.Errorf(model.KindInvalid, "expected a field like key=value")
 		}
 		if fields[key], ok = s.value(); !ok {
-			return nil, invalid("the field %.40q has no valid value", key)
+			return nil, model.Errorf(model.KindInvalid, "the field %.40q has no valid value", key)
 		}
 	}
 
@@ -127,7 +129,7 @@ func (s *lineScanner) metric(series *Series) (map[string]any, error) {
 	separated := s.skip(" ")
 	if stamp := strings.TrimSpace(s.until("\n", "")); stamp != "" {
 		if _, err := strconv.ParseInt(stamp, 10, 64); err != nil || !separated {
-			return nil, invalid("%.40q is not a timestamp", stamp)
+			return nil, model.Errorf(model.KindInvalid, "%.40q is not a timestamp", stamp)
 		}
 		metric["timestamp"] = json.Number(stamp)
 	}

@@ -62,9 +62,9 @@ func (p *Point) Value(c *Content) (value model.Value, quality model.Quality, ok 
 // Problem says why Value does not understand a record.
 func (p *Point) Problem(c *Content) error {
 	if p.isAmbiguous(c) {
-		return invalid("several series match the point %s: add tags to its series", p.Name)
+		return model.Errorf(model.KindInvalid, "several series match the point %s: add tags to its series", p.Name)
 	}
-	return invalid("the message has no valid %s for the point %s", p.Type, p.Name)
+	return model.Errorf(model.KindInvalid, "the message has no valid %s for the point %s", p.Type, p.Name)
 }
 
 // Render fills a template with a value.

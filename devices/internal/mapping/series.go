@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"banyan/model"
 )
 
 // Series identifies what a record is about: a measurement with its tags, or the name of a reading.
@@ -56,11 +58,11 @@ func (s *Series) selects(other *Series) bool {
 func metricSeries(metric map[string]any) (*Series, error) {
 	name, _ := metric["name"].(string)
 	if _, hasFields := metric["fields"].(map[string]any); name == "" || !hasFields {
-		return nil, invalid("lacks the name or the fields of a Telegraf metric")
+		return nil, model.Errorf(model.KindInvalid, "lacks the name or the fields of a Telegraf metric")
 	}
 	tags, hasTags := metric["tags"].(map[string]any)
 	if !hasTags && metric["tags"] != nil {
-		return nil, invalid("has tags that are not an object")
+		return nil, model.Errorf(model.KindInvalid, "has tags that are not an object")
 	}
 
 	s := &Series{name: name, tags: map[string]string{}}

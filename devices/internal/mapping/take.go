@@ -34,7 +34,7 @@ func (v *View) Take(publish devices.Publisher, m Message) error {
 func (v *View) split(key string, c *Content) ([]*Content, error) {
 	switch {
 	case len(c.Payload) > MaxBytes:
-		return nil, invalid("the message has %d bytes, at most %d are allowed", len(c.Payload), MaxBytes)
+		return nil, model.Errorf(model.KindInvalid, "the message has %d bytes, at most %d are allowed", len(c.Payload), MaxBytes)
 	case v.layout == nil:
 		return v.format.SplitDiscovered(c)
 	case v.hasPaths(key):
