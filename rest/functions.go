@@ -2,8 +2,10 @@ package rest
 
 import (
 	"context"
+	"encoding/json"
 	"net/http"
 
+	"banyan/internal/validtext"
 	"banyan/proto/apiv1"
 )
 
@@ -12,6 +14,15 @@ type Arguments struct {
 	_         struct{}          `additionalProperties:"false"`
 	Arguments map[string]Value  `json:"arguments,omitempty" example:"{\"name\":\"backup\",\"lifetime\":\"24h0m0s\"}" doc:"By name, each in the JSON form of its type."`
 	Texts     map[string]string `json:"texts,omitempty" doc:"Arguments by name as text, as on the command line. An alternative to arguments."`
+}
+
+// UnmarshalJSON refuses arguments that decoding would alter.
+func (a *Arguments) UnmarshalJSON(raw []byte) error {
+	if err := validtext.JSON(string(raw)); err != nil {
+		return err
+	}
+	type plain Arguments
+	return json.Unmarshal(raw, (*plain)(a))
 }
 
 type callRequest struct {

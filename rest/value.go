@@ -3,6 +3,7 @@ package rest
 import (
 	"encoding/json"
 
+	"banyan/internal/validtext"
 	"banyan/model"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -22,6 +23,10 @@ func (v Value) MarshalJSON() ([]byte, error) {
 
 // UnmarshalJSON accepts any JSON. It is checked against the type later, once that is known.
 func (v *Value) UnmarshalJSON(raw []byte) error {
+	if err := validtext.JSON(string(raw)); err != nil {
+		return err
+	}
+
 	var decoded any
 	if err := json.Unmarshal(raw, &decoded); err != nil {
 		return err

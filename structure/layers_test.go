@@ -57,6 +57,8 @@ var folders = []folder{
 		above: "model defines the durations and errors that schedules use"},
 	{name: "internal/picture", layer: 2, shared: true,
 		above: "domain types hold a picture as bytes"},
+	{name: "internal/validtext", layer: 2, shared: true,
+		above: "model defines the values and errors that checked text becomes"},
 	{name: "internal/severity", layer: 2, shared: true,
 		above: "model defines the severities that other programs' levels map to"},
 	{name: "logging", layer: 2,

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"banyan/internal/validtext"
 	"banyan/model"
 	"banyan/yamlfile/sheet"
 
@@ -40,6 +41,9 @@ func parseNamed(args []string) (named, error) {
 		if n.has(name) {
 			return n, fmt.Errorf("%s is given twice", name)
 		}
+		if err := validtext.Plain(text); err != nil {
+			return n, fmt.Errorf("%s: %w", name, err)
+		}
 		if !asJSON {
 			n.texts[name] = text
 			continue
@@ -60,7 +64,10 @@ func (n *named) has(name string) bool {
 }
 
 // namedFlags are --values and --stdin, which give values outside the arguments.
-type namedFlags struct{ values, secret string }
+type namedFlags struct {
+	values, secret string
+	verbatim       bool // standard input is not converted from another encoding
+}
 
 func (f *namedFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.values, "values", "", "all values as one JSON object; - reads it from standard input")
@@ -76,7 +83,7 @@ func (f *namedFlags) read(c *cli, cmd *cobra.Command, args []string) (named, err
 	if f.values != "" {
 		text := f.values
 		if text == "-" {
-			if text, err = c.readInput(); err != nil {
+			if text, err = c.readText(f.verbatim); err != nil {
 				return n, err
 			}
 		}
@@ -95,7 +102,7 @@ func (f *namedFlags) read(c *cli, cmd *cobra.Command, args []string) (named, err
 		if n.has(f.secret) || f.values == "-" {
 			return n, usagef(cmd, "%s is given twice", f.secret)
 		}
-		if n.texts[f.secret], err = c.readInput(); err != nil {
+		if n.texts[f.secret], err = c.readText(f.verbatim); err != nil {
 			return n, err
 		}
 	}
@@ -103,7 +110,9 @@ func (f *namedFlags) read(c *cli, cmd *cobra.Command, args []string) (named, err
 }
 
 // readInput reads all of standard input as text, without its final line break.
-func (c *cli) readInput() (string, error) {
+func (c *cli) readInput() (string, error) { return c.readText(false) }
+
+func (c *cli) readText(verbatim bool) (string, error) {
 	raw, err := io.ReadAll(io.LimitReader(c.in, maxTypedBytes+1))
 	if err != nil {
 		return "", err
@@ -113,7 +122,9 @@ func (c *cli) readInput() (string, error) {
 	}
 	// A table may be in a format or encoding that a spreadsheet saved. A single line may be a
 	// password, so its encoding is not guessed.
-	if sheet.IsWorkbook(raw) || sheet.IsUTF16(raw) || !utf8.Valid(raw) && bytes.ContainsAny(bytes.TrimSpace(raw), "\r\n") {
+	legacy := !utf8.Valid(raw) && bytes.ContainsAny(bytes.TrimSpace(raw), "\r\n")
+	convertible := sheet.IsWorkbook(raw) || sheet.IsUTF16(raw) || legacy
+	if convertible && !verbatim {
 		text, err := sheet.Read(raw, sheet.Options{})
 		if err != nil {
 			return "", model.Errorf(model.KindInvalid, "standard input: %w", err)
@@ -134,6 +145,10 @@ func (c *cli) readInput() (string, error) {
 // digits is sent as a string: an int64 accepts that form, and a float64 rejects it instead of
 // rounding silently.
 func parseJSON(text string) (*structpb.Value, error) {
+	if err := validtext.JSON(text); err != nil {
+		return nil, err
+	}
+
 	decoder := json.NewDecoder(bytes.NewReader([]byte(text)))
 	decoder.UseNumber()
 	var decoded any

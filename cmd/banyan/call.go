@@ -43,6 +43,7 @@ lists a context's functions. --timeout also cancels the work on the owner.`,
 			if err != nil {
 				return err
 			}
+			flags.verbatim = address.Name == "put" && flags.secret != "messages" // a queue's message, not a spreadsheet
 			given, err := flags.read(c, cmd, args[1:])
 			if err != nil {
 				return err

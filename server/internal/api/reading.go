@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"math"
 
+	"banyan/internal/validtext"
 	"banyan/model"
 	"banyan/proto/apiv1"
 
@@ -59,7 +60,7 @@ func fromValue(t model.Type, value *structpb.Value, typed string, isTyped bool) 
 	case isTyped && value != nil:
 		return model.Value{}, model.Errorf(model.KindInvalid, "a value is given as a value or as text, not as both")
 	case isTyped:
-		return model.ParseText(t, typed)
+		return validtext.Parse(t, typed)
 	case value == nil:
 		return model.Value{}, nil
 	}

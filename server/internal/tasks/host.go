@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"banyan/access"
+	"banyan/internal/validtext"
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/eventlog"
@@ -79,7 +80,7 @@ func convert(v model.Value, to model.Type) (model.Value, error) {
 	case from == to || v.IsNone():
 		return v, nil
 	case from == model.TypeString:
-		return model.ParseText(to, v.Text())
+		return validtext.Parse(to, v.Text())
 	case from == model.TypeInt64 && to == model.TypeFloat64:
 		return model.Float64(float64(v.Int64())), nil
 	case from == model.TypeFloat64 && to == model.TypeInt64 && v.Float64() == math.Trunc(v.Float64()) && math.Abs(v.Float64()) < 1<<63:

@@ -6,6 +6,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"banyan/internal/validtext"
 	"banyan/model"
 
 	"go.starlark.net/lib/json"
@@ -147,12 +148,14 @@ func toJSON(thread *starlark.Thread, v starlark.Value) (string, error) {
 }
 
 // withTextTimes copies a value with its times and durations as text, as the API writes them.
-// json.encode would make objects of their attributes.
+// json.encode would make objects of their attributes, and alter text that is not UTF-8.
 func withTextTimes(v starlark.Value, depth int) (starlark.Value, error) {
 	if depth > maxNesting {
 		return nil, fmt.Errorf("the value is nested more than %d levels deep", maxNesting)
 	}
 	switch v := v.(type) {
+	case starlark.String:
+		return v, validtext.Plain(string(v))
 	case startime.Time:
 		return starlark.String(time.Time(v).Format(time.RFC3339Nano)), nil
 	case startime.Duration:
@@ -164,6 +167,9 @@ func withTextTimes(v starlark.Value, depth int) (starlark.Value, error) {
 	case *starlark.Dict:
 		copied := starlark.NewDict(v.Len())
 		for _, item := range v.Items() {
+			if _, err := withTextTimes(item[0], depth); err != nil {
+				return nil, err
+			}
 			element, err := withTextTimes(item[1], depth+1)
 			if err != nil {
 				return nil, err
