@@ -69,3 +69,25 @@ func TestTaskScheduleAfterAnOutage(t *testing.T) {
 		t.Errorf("the outage made more than one run: %s", runs)
 	}
 }
+
+func TestTaskRecognizesARedeliveredMessage(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	admin := taskUser{t, n.Node, n.admin()}
+	admin.create("/queues/jobs", "queue", "max_attempts=2")
+	admin.create("/tasks/worker", "task", "queue=/queues/jobs", "retry_delay=10ms", `script=fail("run %d attempt %d" % (trigger.run, trigger.attempt))`)
+	admin.say("/queues/jobs", "put", "body=same")
+	admin.awaitValue("/queues/jobs", "dead", "1 good")
+	if err := n.stop(); err != nil {
+		t.Fatal(err)
+	}
+
+	admin.node = runNode(t, n.dir, n.password).Node
+	admin.say("/queues/jobs", "redrive")
+	admin.await("/tasks/worker", "4/failed")
+	admin.say("/queues/jobs", "put", "body=same")
+	admin.await("/tasks/worker", "6/failed")
+	for run, want := range map[string]string{"1": "run 1 attempt 1", "2": "run 1 attempt 2", "3": "run 1 attempt 3", "5": "run 5 attempt 1"} {
+		admin.expect(want, "/tasks/worker", "log", "run="+run)
+	}
+}

@@ -136,12 +136,19 @@ func (t *task) begin(life context.Context, r *run) (attempt func(), err error) {
 }
 
 func jobOf(c *tree.Context, source, input string, r *summary) script.Job {
+	number := r.Number
+	attempt := int64(r.Attempts)
+	if r.Delivery != nil {
+		number = r.Delivery.FirstRun
+		attempt = r.Delivery.Attempt
+	}
+
 	return script.Job{
 		Name: c.Path.String(), Source: source, Input: input,
 		Timeout: c.SettingNamed(settingTimeout).Duration(), Memory: c.SettingNamed(settingMemory).Int64() << 20,
 		Trigger: script.RecordOf(map[string]model.Value{
 			"kind": model.String(r.Trigger), "by": model.String(r.By), "time": instant(r.Created), "task": model.String(c.Path.String()),
-			"run": model.Int64(r.Number), "attempt": model.Int64(int64(r.Attempts)),
+			"run": model.Int64(number), "attempt": model.Int64(attempt),
 		}),
 	}
 }

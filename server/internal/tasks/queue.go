@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
 	"banyan/server/internal/tasks/script"
+	"banyan/store"
 )
 
 const (
@@ -26,6 +27,9 @@ type consumer struct {
 	d     *definition
 	queue model.Path
 	who   access.Principal
+
+	acked     []store.Change // deletes the last acknowledged delivery, in the commit of the next run
+	forgotten time.Time      // when forgetOld last ran
 }
 
 // consume makes a run for one message after the other until ctx ends. The queue stays in charge of
@@ -34,6 +38,9 @@ func (t *task) consume(life, ctx context.Context, d *definition) {
 	c := &consumer{task: t, d: d}
 	c.queue, _ = model.ParsePath(d.text(settingQueue)) // Check has accepted it
 	for ctx.Err() == nil {
+		if err := c.forgetOld(ctx); ctx.Err() == nil {
+			t.warnUnsaved(err)
+		}
 		message, err := c.take(ctx)
 		if ctx.Err() == nil {
 			t.report(triggerQueue, err)
@@ -86,14 +93,22 @@ func (c *consumer) take(ctx context.Context) (message controller.Arguments, err 
 
 func (c *consumer) process(life context.Context, message controller.Arguments) error {
 	body, receipt := message["body"].Text(), model.Argument{Name: "receipt", Value: message["receipt"]}
+	delivery, err := c.deliveryOf(life, message)
+	if err != nil {
+		return err // the reservation expires
+	}
+
 	ended, depth := make(chan script.Outcome, 1), c.s.lineage.take(c.queue, body)
 	number, err := c.enqueue(life, c.d, cause{
 		trigger: triggerQueue, by: fmt.Sprintf("%s#%d", c.queue, message["id"].Int64()), input: body, depth: depth, outcome: ended,
+		delivery: delivery, with: c.acked,
 	})
 	if err != nil {
 		_, _ = c.ask(life, "release", receipt) // otherwise the reservation expires
 		return err
 	}
+	c.acked = nil
+
 	for {
 		select {
 		case <-life.Done():
@@ -102,7 +117,9 @@ func (c *consumer) process(life context.Context, message controller.Arguments) e
 			_, _ = c.ask(life, "extend", receipt, model.Argument{Name: "timeout", Value: model.Duration(reserveFor)}) // ack reports a lost reservation
 		case o := <-ended:
 			if o.Status == script.OK {
-				_, err = c.ask(life, "ack", receipt)
+				if _, err = c.ask(life, "ack", receipt); err == nil {
+					c.acked = []store.Change{c.delete(sortDelivery, delivery.name)}
+				}
 				return err
 			}
 			if depth > 0 && o.Status != statusSkipped { // the message comes again

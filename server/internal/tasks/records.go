@@ -19,6 +19,7 @@ const (
 	space        = "tasks"
 	sortAlert    = "a" // by alert ID: the task has seen that alert active
 	sortDetail   = "d" // by run number
+	sortDelivery = "m" // by message of the queue
 	sortRun      = "r" // by run number
 	sortProgress = "t"
 
@@ -62,6 +63,7 @@ type summary struct {
 	NotBefore time.Time     `json:"not_before,omitzero"`
 	Duration  time.Duration `json:"duration,omitempty"`
 	Error     string        `json:"error,omitempty"`
+	Delivery  *delivery     `json:"-"` // of a queue's message; such a run does not outlive the process
 }
 
 func (r *summary) open() bool { return r.Status == statusWaiting || r.Status == statusRunning }
@@ -161,7 +163,7 @@ func (t *task) restore(sort, name string, value []byte) error {
 func (s *Service) purge(ctx context.Context, id string) {
 	var changes []store.Change
 	var err error
-	for _, sort := range []string{sortAlert, sortDetail, sortRun, sortProgress} {
+	for _, sort := range []string{sortAlert, sortDelivery, sortDetail, sortRun, sortProgress} {
 		err = errors.Join(err, s.cfg.Store.Records(ctx, space, sort+" "+id+" ", func(key string, _ []byte) error {
 			changes = append(changes, store.DeleteRecord{Space: space, Key: key})
 			return nil

@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -53,6 +54,7 @@ type cause struct {
 	outcome            chan script.Outcome // optional; receives how the run ended
 	advance            func(*progress)     // optional; moves the trigger's position in the same commit
 	with               []store.Change      // further changes for that commit
+	delivery           *delivery           // of a queue's message
 }
 
 // enqueue stores a new run of the given version of the task, and returns its number.
@@ -86,6 +88,11 @@ func (t *task) enqueue(ctx context.Context, d *definition, c cause) (int64, erro
 		Number: p.Runs, Status: statusWaiting, Trigger: c.trigger, By: c.by, Author: d.text(authors.SettingPrincipal),
 		Depth: c.depth, Size: len(c.input), Created: t.s.cfg.Now(),
 	}}
+	if c.delivery != nil {
+		c.delivery.FirstRun = cmp.Or(c.delivery.FirstRun, r.Number)
+		c.with = append(c.with, t.put(sortDelivery, c.delivery.name, c.delivery))
+		r.Delivery = c.delivery
+	}
 	if c.skip != "" { // it must not be found waiting after a crash
 		r.Status, r.Error = statusSkipped, c.skip
 	}
