@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/condition"
 	"banyan/model"
 	"banyan/server/internal/alerts/lifecycle"
 	"banyan/server/internal/search"
@@ -33,15 +34,14 @@ func (r *runner) sendEvents(ctx context.Context) (more bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		records := r.eventRecords(events)
+		records, origins := r.eventRecords(events, &next)
 		// Asked after the events were chosen: an author who went meanwhile has seen none of them.
 		if err := r.authorized(); err != nil {
 			return false, err
 		}
-		if err := r.write(ctx, &next, records); err != nil {
+		if err := r.write(ctx, next, records, func(i int) source { return r.eventSource(origins[i]) }); err != nil {
 			return false, err
 		}
-		r.at = next
 	}
 	return false, nil
 }
@@ -87,17 +87,28 @@ func (p *position) passExpired(now model.Time, deleted uint64) bool {
 	return true
 }
 
-// eventRecords converts the events that the sink selects and its author may see.
-func (r *runner) eventRecords(events []model.KeptEvent) (records []destination.Record) {
+// eventRecords converts the events that the sink selects and its author may see, and returns the
+// event of each record. It counts in p what the author can no longer see.
+func (r *runner) eventRecords(events []model.KeptEvent, p *position) (records []destination.Record, origins []*model.KeptEvent) {
 	filter := r.filter // a copy, because it remembers what was visible
 	filter.Node, filter.Who = r.Searcher, r.author.Principal
 	shown := func(v model.Value) model.Value { return r.Router.Shown(filter.Who, v) }
 	contexts := map[model.ContextID]*tree.Context{}
 	for i := range events {
 		e := &events[i]
-		if r.data == dataAlerts && transitionOf(e) == "" || !filter.Wanted(e) || filter.Where != nil && !filter.Holds(e) {
+		if r.data == dataAlerts && transitionOf(e) == "" {
 			continue
 		}
+		if !filter.Wanted(e) {
+			if r.lostWithContext(e, shown) {
+				p.drop(model.TimeOf(r.Now()), 1, "a context was removed before its events were sent")
+			}
+			continue
+		}
+		if filter.Where != nil && !filter.Holds(e) {
+			continue
+		}
+
 		c, known := contexts[e.Context]
 		if !known {
 			c = r.contextAt(filter.PathOf(e))
@@ -117,9 +128,22 @@ func (r *runner) eventRecords(events []model.KeptEvent) (records []destination.R
 			records = append(records, eventRecord(e, r.logName(), at, shown))
 		case c == nil || c.Schema.Kind == access.KindAlert: // any device can name an event alert_raised
 			records = append(records, alertRecord(e, at))
+		default:
+			continue
 		}
+		origins = append(origins, e)
 	}
-	return records
+	return records, origins
+}
+
+// lostWithContext reports whether an event would have been sent if its context were still there.
+func (r *runner) lostWithContext(e *model.KeptEvent, shown func(model.Value) model.Value) bool {
+	stone, removed := r.Tree.Removed(e.Context)
+	if !removed || stone.Withdrawn || !r.filter.Below.Contains(stone.Path) {
+		return false
+	}
+	visible := r.Router.Decide(r.author.Principal, r.Subjects.OfEvent(stone.Path, stone.Kind, e), model.RightView, false).Allowed
+	return visible && r.filter.Where.Holds(&condition.Subject{KeptEvent: e, Path: stone.Path.String(), Shown: shown})
 }
 
 // contextAt returns nil for a context that is gone.

@@ -79,7 +79,11 @@ var serverSettings = []model.Setting{
 }
 
 func schemaOf(kind, description string, own ...[]model.Setting) model.Schema {
-	return model.Schema{Kind: kind, Description: description, Variables: variables, Settings: slices.Concat(slices.Concat(own...), commonSettings, authors.Settings)}
+	schema := model.Schema{Kind: kind, Description: description, Variables: variables, Settings: slices.Concat(slices.Concat(own...), commonSettings, authors.Settings)}
+	if kind != kindParquet { // files refuse no record
+		schema.Functions = functions
+	}
+	return schema
 }
 
 var schemas = []model.Schema{

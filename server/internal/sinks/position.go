@@ -22,6 +22,9 @@ type position struct {
 	Complete model.Time `json:"complete,omitzero"`
 	// Newest is the time of the newest own sample that was sent. A new leader may lack that sample.
 	Newest model.Time `json:"newest,omitzero"`
+	// Ahead has the digests of records beyond the position that need not be sent again: the rest of
+	// their batch has failed.
+	Ahead string `json:"ahead,omitzero"`
 
 	Sent         int64      `json:"sent,omitzero"`
 	LastSent     model.Time `json:"last_sent,omitzero"`
@@ -68,7 +71,7 @@ func (r *runner) load(ctx context.Context) (p position, err error) {
 func (r *runner) save(ctx context.Context, p position) error {
 	encoded, err := json.Marshal(p)
 	if err == nil {
-		_, err = r.Commits.Do(ctx, store.Commit{Class: store.ClassEvents, Changes: []store.Change{store.PutRecord{Space: space, Key: r.context.ID.String(), Value: encoded}}})
+		err = r.commitRecords(ctx, []store.Change{store.PutRecord{Space: space, Key: r.context.ID.String(), Value: encoded}})
 	}
 	if err != nil {
 		return fmt.Errorf("storing the position: %w", err)

@@ -30,6 +30,7 @@ type runner struct {
 	*sinks
 	context tree.Context
 	begun   beginning
+	aside   *aside
 	cancel  func()
 	done    chan struct{}
 
@@ -101,10 +102,18 @@ func (r *runner) prepare(ctx context.Context) (err error) {
 	if r.spec != nil {
 		return nil
 	}
+	if err := r.aside.load(ctx); err != nil {
+		return err
+	}
 	if r.at, err = r.load(ctx); err != nil {
 		return err
 	}
 	r.show(ctx, func(s *status) { s.stored, s.state = r.at, cmp.Or(s.state, stateStarting) })
+	return r.configure(ctx)
+}
+
+// configure reads the settings.
+func (r *runner) configure(ctx context.Context) (err error) {
 	if !r.context.SettingNamed("enabled").Bool() {
 		return errPaused
 	}
@@ -138,17 +147,17 @@ func (r *runner) round(ctx context.Context) (done progress, err error) {
 	if err := r.authorized(); err != nil {
 		return done, err
 	}
-	if r.writer == nil {
-		if r.writer, err = r.destination.Open(ctx, layouts[r.data]); err != nil {
-			r.writer = nil
-			return done, err
-		}
+	if err := r.connect(ctx); err != nil {
+		return done, err
 	}
 	before := r.at
 	if r.data == dataHistory {
 		done, err = r.sendHistory(ctx)
 	} else {
 		done.more, err = r.sendEvents(ctx)
+	}
+	if err == nil && done == (progress{}) {
+		r.at.Ahead = "" // what is left has expired, or is no longer selected
 	}
 	// What was written before an error or a stop counts, so that it is not sent twice.
 	if uncommitted := r.commit(ctx, before); uncommitted != nil {
@@ -163,9 +172,8 @@ func (r *runner) commit(ctx context.Context, before position) error {
 	if err := r.writer.Flush(); err != nil {
 		return err
 	}
-	within, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	within, cancel := withGrace(ctx, commitWithin)
 	defer cancel()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(commitWithin, cancel) })()
 	// An idle sink commits nothing. The position goes first: a crash between the two may count a
 	// loss twice, but cannot hide one.
 	if before.Complete = r.at.Complete; r.at != before {
@@ -187,22 +195,25 @@ func (r *runner) commit(ctx context.Context, before position) error {
 	return nil
 }
 
-// write hands records to the destination, and counts them in p.
-func (r *runner) write(ctx context.Context, p *position, records []destination.Record) error {
-	if len(records) == 0 {
+// withGrace returns a context that ends a while after ctx.
+func withGrace(ctx context.Context, grace time.Duration) (context.Context, func()) {
+	within, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(grace, cancel) })
+	return within, func() {
+		stop()
+		cancel()
+	}
+}
+
+func (r *runner) connect(ctx context.Context) error {
+	if r.writer != nil {
 		return nil
 	}
-	oversized, err := r.writer.Write(ctx, records)
-	if err != nil {
-		return err
+	writer, err := r.destination.Open(ctx, layouts[r.data])
+	if err == nil {
+		r.writer = writer
 	}
-	now := model.TimeOf(r.Now())
-	p.Sent, p.LastSent = p.Sent+int64(len(records)-len(oversized)), now
-	for _, id := range oversized {
-		r.Log.Warn("a record is too large for a sink's destination", "sink", r.context.Path, "id", id)
-		p.drop(now, 1, "record %s is too large for the destination", id)
-	}
-	return nil
+	return err
 }
 
 func (r *runner) disconnect() {

@@ -2,6 +2,7 @@ package sinks
 
 import (
 	"context"
+	"sort"
 
 	"banyan/model"
 	"banyan/server/internal/history/archive"
@@ -51,6 +52,7 @@ func (r *runner) sendRuns(ctx context.Context, runs []transfer.Run) error {
 	}
 	next := r.at
 	var records []destination.Record
+	ends := make([]int, len(runs)) // of each run in records
 	for i := range runs {
 		run := &runs[i]
 		series := seriesOf(r.ID, run)
@@ -68,9 +70,9 @@ func (r *runner) sendRuns(ctx context.Context, runs []transfer.Run) error {
 				next.Newest = max(next.Newest, timeOf(p.Time))
 			}
 		}
+		ends[i] = len(records)
 	}
-	if r.writeErr = r.write(ctx, &next, records); r.writeErr == nil {
-		r.at = next
-	}
+
+	r.writeErr = r.write(ctx, next, records, func(i int) source { return r.sampleSource(runs[sort.SearchInts(ends, i+1)].Address) })
 	return r.writeErr
 }

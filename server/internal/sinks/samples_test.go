@@ -14,10 +14,12 @@ import (
 
 type discarding struct{ destination.Writer }
 
-func (discarding) Write(context.Context, []destination.Record) ([]string, error) { return nil, nil }
+func (discarding) Write(context.Context, []destination.Record) (destination.Outcome, error) {
+	return destination.Outcome{}, nil
+}
 
 func TestPositionHasTheNewestOwnSample(t *testing.T) {
-	r := &runner{sinks: &sinks{Config: Config{Env: controller.Env{Now: time.Now}}}, writer: discarding{}}
+	r := &runner{sinks: &sinks{Config: Config{Env: controller.Env{Now: time.Now}}}, writer: discarding{}, aside: &aside{}}
 	err := r.sendRuns(t.Context(), []transfer.Run{
 		{Type: model.TypeInt64, Own: true, Points: []archive.Point{{Time: 400}, {Time: 500, Code: archive.GapFailover}}},
 		{Type: model.TypeInt64, Own: true, Points: []archive.Point{{Time: 300}}},

@@ -5,7 +5,8 @@ package sinks
 
 import (
 	"context"
-	"errors"
+	"slices"
+	"strings"
 	"sync"
 
 	"banyan/access"
@@ -37,7 +38,8 @@ type sinks struct {
 	Config
 	wake chan struct{}
 
-	mu sync.Mutex // guards seen
+	mu     sync.Mutex // guards asides and seen
+	asides map[model.ContextID]*aside
 	// seen is when each sink was first observed. It is taken during the commit, so that a sink that
 	// starts now misses nothing that is written after its creation was confirmed.
 	seen map[model.ContextID]beginning
@@ -52,13 +54,14 @@ type beginning struct {
 // Module registers sinks with a node.
 func Module(cfg Config) controller.Module {
 	cfg.Log = cfg.Log.Named("sinks")
-	m := &sinks{Config: cfg, wake: make(chan struct{}, 1), seen: map[model.ContextID]beginning{}}
+	m := &sinks{Config: cfg, wake: make(chan struct{}, 1), seen: map[model.ContextID]beginning{}, asides: map[model.ContextID]*aside{}}
 	module := controller.Module{
 		Name: "sinks", Roots: []controller.Root{{Path: root, Label: "Sinks"}}, Observe: m.observe,
 		Tasks: []controller.Task{{Name: "sinks", Run: m.run}}, Checks: m.checks,
 	}
+	kind := controller.Kind{Controller: m, Implied: authors.Implied, Folder: root, Shows: map[string]bool{functionList: true, functionRead: true}}
 	for _, schema := range schemas {
-		module.Kinds = append(module.Kinds, controller.Declaration{Schema: schema, Kind: controller.Kind{Controller: m, Implied: authors.Implied, Folder: root}})
+		module.Kinds = append(module.Kinds, controller.Declaration{Schema: schema, Kind: kind})
 	}
 	return module
 }
@@ -68,6 +71,7 @@ func (m *sinks) observe(changed []tree.Context, removed []tree.Tombstone) {
 	defer m.mu.Unlock()
 	for i := range removed {
 		if isSink(removed[i].Kind) {
+			delete(m.asides, removed[i].ID)
 			delete(m.seen, removed[i].ID)
 			controller.Signal(m.wake)
 		}
@@ -82,6 +86,7 @@ func (m *sinks) observe(changed []tree.Context, removed []tree.Tombstone) {
 				b.keys[log] = m.Logs.All[log].Kept.Last()
 			}
 			m.seen[changed[i].ID] = b
+			m.asides[changed[i].ID] = newAside(m.Store, m.commitRecords, changed[i].ID)
 		}
 		controller.Signal(m.wake)
 	}
@@ -97,13 +102,14 @@ func (m *sinks) run(ctx context.Context) error {
 		for _, c := range sinksIn(m.Tree) {
 			m.mu.Lock()
 			begun, observed := m.seen[c.ID]
+			aside := m.asides[c.ID]
 			m.mu.Unlock()
 			before := runners[c.ID]
 			if before != nil && before.context.Change == c.Change {
 				next[c.ID] = before
 			} else if observed { // otherwise observe is about to wake this loop
 				within, cancel := context.WithCancel(ctx)
-				r := &runner{sinks: m, context: c, begun: begun, cancel: cancel, done: make(chan struct{})}
+				r := &runner{sinks: m, context: c, begun: begun, aside: aside, cancel: cancel, done: make(chan struct{})}
 				next[c.ID] = r
 				all.Go(func() {
 					defer close(r.done)
@@ -131,20 +137,33 @@ func (m *sinks) run(ctx context.Context) error {
 	}
 }
 
-// forgetRemoved deletes the positions of sinks that are gone. One that a stopping runner stores
-// afterwards goes with the next change or start.
+// forgetRemoved deletes the positions and set-aside records of sinks that are gone. What a stopping
+// runner stores afterwards goes with the next change or start.
 func (m *sinks) forgetRemoved(ctx context.Context) error {
 	var changes []store.Change
-	err := m.Store.Records(ctx, space, "", func(key string, _ []byte) error {
-		if id, err := model.ParseContextID(key); err == nil && len(m.Tree.ByID(id)) == 0 {
-			changes = append(changes, store.DeleteRecord{Space: space, Key: key})
+	for _, in := range []string{space, asideSpace} {
+		err := m.Store.Records(ctx, in, "", func(key string, _ []byte) error {
+			sink, _, _ := strings.Cut(key, " ")
+			if id, err := model.ParseContextID(sink); err == nil && len(m.Tree.ByID(id)) == 0 {
+				changes = append(changes, store.DeleteRecord{Space: in, Key: key})
+			}
+			return nil
+		})
+		if err != nil {
+			return err
 		}
-		return nil
-	})
-	if len(changes) > 0 {
-		_, failed := m.Commits.Do(ctx, store.Commit{Class: store.ClassEvents, Changes: changes})
-		return errors.Join(err, failed)
 	}
+
+	for some := range slices.Chunk(changes, 1000) {
+		if err := m.commitRecords(ctx, some); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (m *sinks) commitRecords(ctx context.Context, changes []store.Change) error {
+	_, err := m.Commits.Do(ctx, store.Commit{Class: store.ClassEvents, Changes: changes})
 	return err
 }
 
@@ -162,6 +181,10 @@ func (m *sinks) checks(_ context.Context, by access.Principal) (found []doctor.F
 		if sees("detail") && m.Variable(c.Path, "left_out").Int64() > 0 && m.Variable(c.Path, "state").Text() == stateIncomplete {
 			found = append(found, doctor.Found("sinks", doctor.Warning, "raise the limit, or narrow paths and variables",
 				"%s leaves out variables: %s", c.Path, m.Variable(c.Path, "detail").Text()))
+		}
+		if count := m.Variable(c.Path, "set_aside").Int64(); count > 0 && sees("set_aside") {
+			found = append(found, doctor.Found("sinks", doctor.Warning, "call the sink's list_set_aside for the reasons, then resend or discard",
+				"%s has set aside %d records that its destination refuses", c.Path, count))
 		}
 		if at := m.Variable(c.Path, "last_drop_time").Time(); at != 0 && sees("last_drop") && m.Now().Sub(at.Std()) < dropWarning {
 			found = append(found, doctor.Found("sinks", doctor.Warning, "see the sink's variable dropped; a longer retention bridges longer outages",

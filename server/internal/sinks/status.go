@@ -31,12 +31,13 @@ var variables = []model.Variable{
 	{Name: "pending", Type: model.TypeInt64, Description: "Events in the log that wait, before any filter. History has no such count."},
 	{Name: "sent", Type: model.TypeInt64, Description: "Records that the destination has confirmed."},
 	{Name: "last_sent", Type: model.TypeTime, Description: "When it last confirmed some."},
-	{Name: "dropped", Type: model.TypeInt64, Description: "Events that expired, were damaged or were too large to be sent. For history, stretches of expired samples."},
+	{Name: "dropped", Type: model.TypeInt64, Description: "Events that expired or were damaged, stretches of expired samples, and records that are set aside or were discarded."},
 	{Name: "last_drop", Type: model.TypeString, Description: "What was last dropped."},
 	{Name: "last_drop_time", Type: model.TypeTime, Description: "When that was counted."},
 	{Name: "last_error", Type: model.TypeString, Description: "The last failure since the node started or the settings changed, even if it has passed."},
 	{Name: "last_error_time", Type: model.TypeTime, Description: "When it last failed."},
 	{Name: "left_out", Type: model.TypeInt64, Description: "History: variables that match, but that max_series keeps out, here or at their owner."},
+	{Name: "set_aside", Type: model.TypeInt64, Description: "Records that the destination has refused. They are stored until they are sent again or discarded."},
 }
 
 // status is what the variables of a sink show.
@@ -67,9 +68,10 @@ func (r *runner) show(ctx context.Context, change func(*status)) {
 	s, now := &r.status, model.TimeOf(r.Now())
 	change(s)
 	p := s.stored
-	var lag, pending model.Value
+	var lag, pending, setAside model.Value
 	if p.Created != 0 {
 		lag, pending = r.measure(ctx, &p, now)
+		setAside = model.Int64(r.aside.addTo(&p))
 	}
 	c, there := r.Tree.Lookup(r.context.Path)
 	if !there || c.ID != r.context.ID || int(c.Slots.Count) != len(variables) || s.state == "" || ctx.Err() != nil {
@@ -79,7 +81,7 @@ func (r *runner) show(ctx context.Context, change func(*status)) {
 	for i, v := range []model.Value{
 		model.String(s.state), model.String(s.detail), lag, pending, model.Int64(p.Sent), controller.InstantOrNone(p.LastSent),
 		model.Int64(p.Dropped), model.String(p.LastDrop), controller.InstantOrNone(p.LastDropTime),
-		model.String(s.lastError), controller.InstantOrNone(s.lastErrorTime), model.Int64(int64(s.leftOut)),
+		model.String(s.lastError), controller.InstantOrNone(s.lastErrorTime), model.Int64(int64(s.leftOut)), setAside,
 	} {
 		was, _ := r.Tree.Read(model.Address{Path: c.Path, Name: variables[i].Name})
 		if !was.Sample.Value.Equal(v) || was.Sample.Quality != model.QualityGood {

@@ -217,7 +217,7 @@ export const SECTIONS: Section[] = [
     noun: 'sink',
     icon: 'upload',
     kinds: ['postgres-sink', 'kafka-sink', 'nats-sink', 'parquet-sink'],
-    columns: ['state', 'data', 'lag', 'pending', 'sent', 'dropped', 'last_error'],
+    columns: ['state', 'data', 'lag', 'pending', 'sent', 'set_aside', 'dropped', 'last_error'],
   }),
   {
     id: 'backup',

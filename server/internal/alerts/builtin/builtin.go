@@ -91,6 +91,10 @@ var Definitions = map[string]map[string]model.Value{
 		"message": model.String("{path} leaves out {value} variables: {vars.detail}"), "delay": model.Duration(time.Minute),
 		"clear_delay": model.Duration(2 * time.Minute), // after a start, sinks and receivers count from 0
 	},
+	"sink-set-aside": {
+		"watch": model.String("/sinks/*:set_aside"), "when": model.String("value > 0"),
+		"message": model.String("{path} has set aside records that its destination refuses"),
+	},
 	"clock-skew": {
 		"watch": model.String("/links/*:skew"), "when": model.String(`settings.role == "consumer" && (value > duration("30s") || value < duration("-30s"))`),
 		"clear":   model.String(`value < duration("15s") && value > duration("-15s")`),

@@ -26,12 +26,37 @@ type Destination interface {
 // Writer takes records in order. It is for one goroutine at a time. After an error only Flush and
 // Close may be called.
 type Writer interface {
-	// Write sends records, except for those that exceed the destination's size limit and can never
-	// be delivered: it returns their IDs. After an error any of the records may have arrived.
-	Write(ctx context.Context, records []Record) (oversized []string, err error)
+	// Write sends records. Without an error, the destination has taken all that it has not refused.
+	// With one, the outcome still holds, and records that it does not name may have arrived or not.
+	Write(ctx context.Context, records []Record) (Outcome, error)
 	// Flush returns nil if the records of all successful writes are stored by the destination.
 	Flush() error
 	Close()
+}
+
+// Outcome is what a destination has answered. It names records by their index in the write.
+type Outcome struct {
+	Stored  []int // durable without a Flush
+	Refused []Refusal
+}
+
+// Refusal is a record that the destination rejects for its size or content, so that a retry is futile.
+type Refusal struct {
+	Index  int
+	Reason string // may quote the record
+}
+
+func (o *Outcome) refuse(index int, reason error) {
+	o.Refused = append(o.Refused, Refusal{Index: index, Reason: reason.Error()})
+}
+
+// bisect sends both halves of a rejected batch in order, to find the records that are at fault.
+func bisect(batch []int, send func([]int) error) error {
+	half := (len(batch) + 1) / 2
+	if err := send(batch[:half]); err != nil || half == len(batch) {
+		return err
+	}
+	return send(batch[half:])
 }
 
 // confirming is embedded by writers whose Write waits for the server's confirmation.

@@ -145,8 +145,8 @@ func TestKafkaReadByKcat(t *testing.T) {
 	check(t, err)
 	defer w.Close()
 	const count = 2500
-	if oversized, err := w.Write(t.Context(), withOversized(testRecords(count))); err != nil || !slices.Equal(oversized, []string{"large"}) {
-		t.Fatalf("oversized %v, error %v", oversized, err)
+	if o, err := w.Write(t.Context(), withOversized(testRecords(count))); err != nil || !slices.Equal(refused(o), []int{count}) {
+		t.Fatalf("refused %v, error %v", o.Refused, err)
 	}
 
 	caFile := filepath.Join(t.TempDir(), "ca.pem")
@@ -220,8 +220,8 @@ func TestJetStreamStoresEachRecordOnceInOrder(t *testing.T) {
 	_, err = w.Write(t.Context(), records[:1500])
 	check(t, err)
 	// The caller repeats from an earlier position, as after a crash.
-	if oversized, err := w.Write(t.Context(), withOversized(records[1200:])); err != nil || !slices.Equal(oversized, []string{"large"}) {
-		t.Fatalf("oversized %v, error %v", oversized, err)
+	if o, err := w.Write(t.Context(), withOversized(records[1200:])); err != nil || !slices.Equal(refused(o), []int{1300}) {
+		t.Fatalf("refused %v, error %v", o.Refused, err)
 	}
 	info, err := stream.Info(t.Context())
 	check(t, err)

@@ -1,11 +1,15 @@
 package destination
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"regexp"
+	"sync"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
@@ -14,9 +18,16 @@ import (
 	"banyan/internal/invalid"
 )
 
-// maxKafkaRecord leaves room for the framing within the 1,000,012 bytes of a batch, which every
-// broker accepts by default.
-const maxKafkaRecord = 999_000
+const (
+	// maxKafkaBatch leaves room for the framing within the 1,000,012 bytes that every broker accepts
+	// by default. A broker may answer more by closing the connection, which looks like an outage, so
+	// a larger record is offered only when a user sends it again.
+	maxKafkaBatch = 999_000
+	// maxKafkaResent is more than the JSON of any record.
+	maxKafkaResent = 16 << 20
+	// kafkaFraming is the most that a batch adds to each message.
+	kafkaFraming = 32
+)
 
 var kafkaTopic = regexp.MustCompile(`^[A-Za-z0-9._-]{1,249}$`)
 
@@ -56,6 +67,8 @@ func (k *kafka) Open(ctx context.Context, layout *Layout) (Writer, error) {
 		kgo.AllowAutoTopicCreation(), kgo.DisableClientMetrics(),
 		// Otherwise a write to a broker that has gone silent would never return.
 		kgo.AllowIdempotentProduceCancellation(),
+		// One batch for each partition at a time, so that no message overtakes a rejected batch.
+		kgo.ManualFlushing(), kgo.ProducerBatchMaxBytes(maxKafkaResent), kgo.MaxBufferedRecords(maxKafkaBatch / kafkaFraming),
 	}
 	if k.tls != nil {
 		options = append(options, kgo.DialTLSConfig(k.tls))
@@ -82,25 +95,98 @@ type kafkaWriter struct {
 	client *kgo.Client
 	layout *Layout
 	topic  string
+
+	// partitioned is set once the client knows the topic's partitions. Until then it forms batches
+	// while it is already sending, so it gets one message at a time.
+	partitioned bool
+	closing     sync.Once
 }
 
-func (w *kafkaWriter) Write(ctx context.Context, records []Record) (oversized []string, err error) {
-	messages := make([]*kgo.Record, 0, len(records))
+func (w *kafkaWriter) Write(ctx context.Context, records []Record) (o Outcome, err error) {
+	messages := make([]kgo.Record, len(records))
+	var batch []int
+	var batchSize int
 	for i := range records {
 		r := &records[i]
 		value := w.layout.AppendJSON(nil, r)
-		if len(value)+len(r.Key)+len(r.ID()) > maxKafkaRecord {
-			oversized = append(oversized, r.ID())
+		size := len(value) + len(r.Key) + len(r.ID())
+		if size > maxKafkaBatch && r.encoded == nil {
+			o.refuse(i, fmt.Errorf("it has %d bytes, and brokers take %d by default", size, maxKafkaBatch))
 			continue
 		}
-		messages = append(messages, &kgo.Record{Key: []byte(r.Key), Value: value, Headers: []kgo.RecordHeader{{Key: "id", Value: []byte(r.ID())}}})
+
+		if batchSize+size > maxKafkaBatch || !w.partitioned {
+			if err := w.send(ctx, messages, batch, &o); err != nil {
+				return o, err
+			}
+			batch = nil
+			batchSize = 0
+		}
+		messages[i] = kgo.Record{Key: []byte(r.Key), Value: value, Headers: []kgo.RecordHeader{{Key: "id", Value: []byte(r.ID())}}}
+		batch = append(batch, i)
+		batchSize += size + kafkaFraming
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	if err := w.client.ProduceSync(ctx, messages...).FirstErr(); err != nil {
-		return nil, fmt.Errorf("producing to the topic %s: %w", w.topic, err)
-	}
-	return oversized, nil
+	err = w.send(ctx, messages, batch, &o)
+	return o, err
 }
 
-func (w *kafkaWriter) Close() { w.client.Close() }
+// send produces some of the messages. A broker rejects a partition's batch as a whole, so only a
+// message that it rejects alone counts as refused.
+func (w *kafkaWriter) send(ctx context.Context, messages []kgo.Record, batch []int, o *Outcome) error {
+	var rejected []int
+	var failure error
+	for n, err := range w.produce(ctx, messages, batch) {
+		switch {
+		case err == nil:
+			o.Stored = append(o.Stored, batch[n])
+			w.partitioned = true
+		case !kafkaRefuses(err):
+			failure = cmp.Or(failure, err)
+		case len(batch) == 1:
+			o.refuse(batch[n], err)
+		default:
+			rejected = append(rejected, batch[n])
+		}
+	}
+
+	if failure != nil {
+		return fmt.Errorf("producing to the topic %s: %w", w.topic, failure)
+	}
+	if len(rejected) == 0 {
+		return nil
+	}
+	return bisect(rejected, func(half []int) error { return w.send(ctx, messages, half, o) })
+}
+
+// produce returns the result of each message of a batch.
+func (w *kafkaWriter) produce(ctx context.Context, messages []kgo.Record, batch []int) []error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	results := make([]error, len(batch))
+	var pending sync.WaitGroup
+	pending.Add(len(batch))
+	for n, i := range batch {
+		message := messages[i] // a copy, since the client writes to it
+		w.client.Produce(ctx, &message, func(_ *kgo.Record, err error) {
+			defer pending.Done()
+			if errors.Is(err, kgo.ErrClientClosed) {
+				err = fmt.Errorf("no acknowledgement: %w", cmp.Or(ctx.Err(), err))
+			}
+			results[n] = err
+		})
+	}
+
+	if w.client.Flush(ctx) != nil {
+		w.Close() // fails the messages that are left
+	}
+	pending.Wait()
+	return results
+}
+
+// kafkaRefuses reports whether an error is about the messages: max.message.bytes, segment.bytes or
+// the broker's validation. INVALID_TIMESTAMP is not, since messages have the time of sending.
+func kafkaRefuses(err error) bool {
+	return errors.Is(err, kerr.MessageTooLarge) || errors.Is(err, kerr.RecordListTooLarge) || errors.Is(err, kerr.InvalidRecord)
+}
+
+func (w *kafkaWriter) Close() { w.closing.Do(w.client.Close) }

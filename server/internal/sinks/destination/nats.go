@@ -1,13 +1,15 @@
 package destination
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -20,6 +22,15 @@ const (
 	natsWindow = 1000
 	// natsHeaderBytes is what the header takes of the server's max_payload, besides the ID.
 	natsHeaderBytes = 32
+	// natsStoreBytes is what a stream's storage adds to a message, besides the subject.
+	natsStoreBytes = 34
+)
+
+// Error codes of JetStream.
+const (
+	natsMessageTooLarge = 10054
+	natsStoreFailed     = 10077
+	natsHeaderTooLarge  = 10097
 )
 
 var natsSubject = regexp.MustCompile(`^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$`)
@@ -87,50 +98,107 @@ type natsWriter struct {
 	broken  chan error
 }
 
-func (w *natsWriter) Write(ctx context.Context, records []Record) (oversized []string, err error) {
-	for window := range slices.Chunk(records, natsWindow) {
-		skipped, err := w.publish(ctx, window)
+func (w *natsWriter) Write(ctx context.Context, records []Record) (o Outcome, err error) {
+	for first := 0; first < len(records); first += natsWindow {
+		err := w.publish(ctx, records, first, &o)
 		if errors.Is(err, jetstream.ErrNoStreamResponse) {
-			return nil, fmt.Errorf("no JetStream stream takes the subject %s: create one that does", w.subject)
+			return o, fmt.Errorf("no JetStream stream takes the subject %s: create one that does", w.subject)
 		} else if err != nil {
-			return nil, fmt.Errorf("publishing to %s: %w", w.subject, err)
+			return o, fmt.Errorf("publishing to %s: %w", w.subject, err)
 		}
-		oversized = append(oversized, skipped...)
 	}
-	return oversized, nil
+	return o, nil
 }
 
-func (w *natsWriter) publish(ctx context.Context, records []Record) (oversized []string, err error) {
+// publish sends one window. It collects the answers behind a failure too, since the stream may have
+// stored those messages.
+func (w *natsWriter) publish(ctx context.Context, records []Record, first int, o *Outcome) (failure error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	var pending []jetstream.PubAckFuture
+	type published struct {
+		index, size int
+		ack         jetstream.PubAckFuture
+	}
+	var pending []published
 	limit := int(w.conn.MaxPayload())
-	for i := range records {
+	for i := first; i < min(first+natsWindow, len(records)); i++ {
 		r := &records[i]
 		data := w.layout.AppendJSON(nil, r)
-		if len(data)+len(r.ID())+natsHeaderBytes > limit {
-			oversized = append(oversized, r.ID())
+		size := len(data) + len(r.ID()) + natsHeaderBytes
+		if size > limit {
+			o.refuse(i, fmt.Errorf("it has %d bytes, and the server's max_payload is %d", size, limit))
 			continue
 		}
 		// A retry by the library would put the message behind later ones.
 		ack, err := w.stream.PublishAsync(w.subject, data, jetstream.WithMsgID(r.ID()), jetstream.WithRetryAttempts(0))
 		if err != nil {
-			return nil, err
+			failure = err
+			break
 		}
-		pending = append(pending, ack)
+		pending = append(pending, published{i, size, ack})
 	}
-	for _, ack := range pending {
-		select {
-		case <-ack.Ok():
-		case err := <-ack.Err():
-			return nil, err
-		case err := <-w.broken:
-			return nil, err
-		case <-ctx.Done():
-			return nil, fmt.Errorf("no acknowledgement: %w", ctx.Err())
+
+	capacity := sync.OnceValue(func() int64 { return w.capacity(ctx) })
+	for _, p := range pending {
+		switch err := w.await(ctx, cancel, p.ack); {
+		case err == nil:
+			o.Stored = append(o.Stored, p.index)
+		case natsRefuses(err, p.size+len(w.subject)+natsStoreBytes, capacity):
+			o.refuse(p.index, err)
+		default:
+			failure = cmp.Or(failure, err)
 		}
 	}
-	return oversized, nil
+	return failure
+}
+
+// await returns the answer to a message. It cancels ctx if no further answers can come.
+func (w *natsWriter) await(ctx context.Context, cancel func(), ack jetstream.PubAckFuture) (err error) {
+	select {
+	case <-ack.Ok():
+		return nil
+	case err = <-ack.Err():
+		return err
+	case err = <-w.broken:
+		cancel()
+	case <-ctx.Done():
+		err = fmt.Errorf("no acknowledgement: %w", ctx.Err())
+	}
+
+	if len(ack.Ok()) > 0 { // it came before the failure
+		return nil
+	}
+	return err
+}
+
+// natsRefuses reports whether an error is about the message. A full stream is an outage, unless the
+// message would not fit into the empty stream either.
+func natsRefuses(err error, size int, capacity func() int64) bool {
+	var answer *jetstream.APIError
+	switch {
+	case !errors.As(err, &answer):
+		return false
+	case answer.ErrorCode != natsStoreFailed:
+		return answer.ErrorCode == natsMessageTooLarge || answer.ErrorCode == natsHeaderTooLarge
+	case answer.Description == "maximum bytes exceeded":
+		return capacity() > 0 && int64(size) >= capacity()
+	}
+	return answer.Description == "message too large"
+}
+
+// capacity returns the stream's max_bytes, or 0 if the user may not ask for it.
+func (w *natsWriter) capacity(ctx context.Context) int64 {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	name, err := w.stream.StreamNameBySubject(ctx, w.subject)
+	if err != nil {
+		return 0
+	}
+	stream, err := w.stream.Stream(ctx, name)
+	if err != nil {
+		return 0
+	}
+	return stream.CachedInfo().Config.MaxBytes
 }
 
 func (w *natsWriter) Close() { w.conn.Close() }

@@ -117,12 +117,12 @@ func (w *parquetWriter) begin() (err error) {
 	return w.file.Chmod(0o640)
 }
 
-func (w *parquetWriter) Write(_ context.Context, records []Record) ([]string, error) {
+func (w *parquetWriter) Write(_ context.Context, records []Record) (Outcome, error) {
 	if err := w.Writable(); err != nil {
-		return nil, err
+		return Outcome{}, err
 	}
 	w.failed = w.append(records)
-	return nil, w.failed
+	return Outcome{}, w.failed
 }
 
 func (w *parquetWriter) append(records []Record) error {

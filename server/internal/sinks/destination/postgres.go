@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -81,7 +80,7 @@ func (p *postgres) Open(ctx context.Context, layout *Layout) (Writer, error) {
 		return nil, err
 	}
 	table := `"` + strings.ReplaceAll(p.table, ".", `"."`) + `"`
-	w := &postgresWriter{conn: conn, layout: layout, table: p.table, insert: insertStatement(table, *layout)}
+	w := &postgresWriter{conn: conn, layout: layout, table: table, insert: insertStatement(table, *layout)}
 	// CREATE TABLE IF NOT EXISTS needs the right to create, even where the table exists.
 	found := conn.ExecParams(ctx, "SELECT 1 WHERE to_regclass($1) IS NOT NULL", [][]byte{[]byte(table)}, nil, nil, nil).Read()
 	if err = found.Err; err == nil && len(found.Rows) == 0 {
@@ -90,6 +89,10 @@ func (p *postgres) Open(ctx context.Context, layout *Layout) (Writer, error) {
 	if err != nil {
 		w.Close()
 		return nil, fmt.Errorf("creating the table %s: %w", p.table, err)
+	}
+	if err := w.skipRepeats(ctx); err != nil {
+		w.Close()
+		return nil, fmt.Errorf("reading the indexes of %s: %w", p.table, err)
 	}
 	// An empty batch shows at once whether the columns and rights fit.
 	if _, err := w.Write(ctx, nil); err != nil {
@@ -118,36 +121,6 @@ func insertStatement(table string, layout Layout) string {
 		}
 		names, values, given = append(names, name), append(values, value), append(given, name+" "+as)
 	}
-	return fmt.Sprintf("INSERT INTO %s (%s) SELECT %s FROM ROWS FROM (json_to_recordset($1::json) AS (%s)) WITH ORDINALITY ORDER BY ordinality ON CONFLICT DO NOTHING",
+	return fmt.Sprintf("INSERT INTO %s (%s) SELECT %s FROM ROWS FROM (json_to_recordset($1::json) AS (%s)) WITH ORDINALITY ORDER BY ordinality",
 		table, strings.Join(names, ", "), strings.Join(values, ", "), strings.Join(given, ", "))
-}
-
-type postgresWriter struct {
-	confirming
-	conn          *pgconn.PgConn
-	layout        *Layout
-	table, insert string
-}
-
-func (w *postgresWriter) Write(ctx context.Context, records []Record) ([]string, error) {
-	batch := []byte{'['}
-	for i := range records {
-		if i > 0 {
-			batch = append(batch, ',')
-		}
-		batch = w.layout.AppendJSON(batch, &records[i])
-	}
-	batch = []byte(withoutNUL.Replace(string(append(batch, ']'))))
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	if err := w.conn.ExecParams(ctx, w.insert, [][]byte{batch}, nil, nil, nil).Read().Err; err != nil {
-		return nil, fmt.Errorf("inserting into %s: %w", w.table, err)
-	}
-	return nil, nil
-}
-
-func (w *postgresWriter) Close() {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-	_ = w.conn.Close(ctx) // all that counts was confirmed before
 }

@@ -34,6 +34,13 @@ type Record struct {
 	Key string
 	// Values has one for each column. The zero value is null.
 	Values []model.Value
+
+	encoded []byte // see Resent
+}
+
+// Resent rebuilds a refused record from its JSON. Parquet files refuse none, and cannot take one.
+func Resent(id, key string, encoded []byte) Record {
+	return Record{Key: key, Values: []model.Value{model.String(id)}, encoded: encoded}
 }
 
 // ID is the same whenever the record is sent.
@@ -41,6 +48,10 @@ func (r *Record) ID() string { return r.Values[0].Text() }
 
 // AppendJSON appends a record as an object, without the members that are null.
 func (l Layout) AppendJSON(to []byte, r *Record) []byte {
+	if r.encoded != nil {
+		return append(to, r.encoded...)
+	}
+
 	separator := byte('{')
 	for i, v := range r.Values {
 		if v.IsNone() {
