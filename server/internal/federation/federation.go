@@ -88,9 +88,10 @@ func (f *Federation) Module() controller.Module {
 		},
 		Observe: func(changed []tree.Context, removed []tree.Tombstone) {
 			f.sent.Observe(changed, removed)
+			f.Transitions.Observe(changed, removed)
 			f.Observe(changed, removed)
 		},
-		Tasks:   []controller.Task{{Name: "links", Run: f.Run}},
+		Tasks:   []controller.Task{{Name: "links", Run: f.Run}, {Name: "demand for transitions", Run: f.Transitions.Run}},
 		Metrics: []prometheus.Collector{&linkMetrics{f}},
 	}
 }

@@ -102,6 +102,7 @@ func (c *copies) Settle(ctx context.Context) {
 		}
 		point := router.MountPoint{Path: path, Link: link.Path.Base(), Export: at.SettingNamed(links.SettingExport).Text()}
 		wanted[at.ID] = true
+		wish = c.links.Transitions.wish(ctx, &at, wish)
 		if r := c.Running[at.ID]; r != nil {
 			if r.Point == point && r.peer == peer && r.wish == wish {
 				continue

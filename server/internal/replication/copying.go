@@ -54,6 +54,8 @@ type Copying struct {
 	stop  context.CancelFunc
 	done  chan struct{}
 
+	demanded time.Time // when transitions last noted a demand for this mount
+
 	owners  search.Owners // the nodes whose events the provider may send
 	fetches sync.WaitGroup
 	Logs    [model.Logs]*CopiedLog

@@ -18,6 +18,7 @@ type Replication struct {
 	ExportsOfEvents *eventExports
 	Copies          *copies
 	Listed          *listed
+	Transitions     *transitions
 }
 
 // New returns the replication part of a node's federation module.
@@ -26,6 +27,7 @@ func New(l *links.Links, logs *eventlog.Logs, searcher *search.Searcher) *Replic
 	r.ExportsOfEvents = &eventExports{links: r, Known: make(map[model.ContextID]*EventExport)}
 	r.Copies = &copies{links: r, Running: make(map[model.ContextID]*Copying)}
 	r.Listed = &listed{links: r, All: make(map[model.ContextID]time.Time)}
+	r.Transitions = &transitions{links: r, wake: make(chan struct{}, 1), asked: make(map[model.ContextID]bool)}
 	return r
 }
 

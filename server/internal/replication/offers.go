@@ -51,6 +51,7 @@ func (x *eventExports) Offer(ctx context.Context, link string, q *linkv1.OfferEv
 			return nil, err
 		}
 		x.recordLoss(ctx, e, link, q)
+		x.links.Transitions.hear(e, q)
 		answer := &linkv1.OfferEventsResponse{Epoch: proto.FromEpoch(epoch)}
 		found, again := false, search.KnownOwners // retry after KnownOwners, since contexts may arrive for events already stored
 		for _, wish := range q.GetLogs() {
