@@ -50,6 +50,7 @@ type DriverEnv struct {
 	Log hclog.Logger
 
 	broker func() broker.Node // nil where there is no node
+	secret secretFunc         // nil where there is no node
 	mibs   snmp.MIBs          // nil where there is no node
 }
 
@@ -72,7 +73,7 @@ func Drivers(env DriverEnv) []devices.Driver {
 		simulator.Driver{},
 		modbus.Driver{Profiles: env.Profiles},
 		mqtt.Driver{Profiles: env.Profiles},
-		opcua.Driver{Profiles: env.Profiles, Dir: env.Dir},
+		opcua.Driver{Profiles: env.Profiles, Dir: env.Dir, Secret: env.secret},
 		broker.Driver{Profiles: env.Profiles, Certificate: env.Certificate, Listen: env.Listen, Node: env.broker},
 		ping.New(),
 		plant.Driver{},
@@ -147,6 +148,7 @@ func (n *Node) openProfiles(context.Context) error {
 		env.broker = func() broker.Node {
 			return broker.Node{Env: n.env(), Auth: n.auth, Audit: n.audit, Router: n.router, API: n.api, Alerts: n.alerts, Look: n.peers.Look}
 		}
+		env.secret = n.driverSecrets()
 		if n.term != nil {
 			env.Listen = n.term.Listen
 		}

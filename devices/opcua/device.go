@@ -237,10 +237,11 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 		}
 		return []model.Argument{{Name: "children", Value: model.TableValue(table)}}, nil
 	}
-	own, err := d.server.identity()
+	all, err := d.server.identities(ctx)
 	if err != nil {
 		return nil, err
 	}
+	own := all[0]
 	return []model.Argument{
 		{Name: "certificate", Value: model.String(string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: own.certificate.Raw})))},
 		{Name: "thumbprint", Value: model.String(fmt.Sprintf("%X", sha1.Sum(own.certificate.Raw)))},

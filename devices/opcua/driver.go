@@ -4,6 +4,7 @@ package opcua
 
 import (
 	"cmp"
+	"context"
 	"net/url"
 	"strings"
 	"time"
@@ -87,6 +88,9 @@ type Driver struct {
 	Profiles mapping.Profiles
 	// Dir holds the generated client certificate. If it is empty, each device generates its own.
 	Dir string
+	// Secret returns a secret that is the same on all members of a cluster, and stores the result of
+	// create if there is none yet. If it is nil, the client certificate is only in Dir.
+	Secret func(ctx context.Context, name string, create func() ([]byte, error)) ([]byte, error)
 }
 
 var _ devices.Confidant = Driver{}
@@ -123,7 +127,7 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	case made.maxNodes < 1 || made.maxNodes > maxNodes:
 		return nil, devices.BadSetting("max_nodes", "%d is outside of 1 to %d", made.maxNodes, maxNodes)
 	}
-	if err := made.server.configure(s, d.Dir); err != nil {
+	if err := made.server.configure(s, d); err != nil {
 		return nil, err
 	}
 	return made, d.choosePoints(made, s[devices.SettingProfile].Text(), s["nodes"].Text())

@@ -1,6 +1,7 @@
 package opcua
 
 import (
+	"context"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/tls"
@@ -41,8 +42,11 @@ func newIdentity(certificate, key []byte) (*identity, error) {
 	return &identity{pair.Leaf, private}, nil
 }
 
-// identityOf returns a function that gives the configured identity, or else the node's.
-func identityOf(s devices.Settings, dir string) (func() (*identity, error), error) {
+// identities returns the client certificates to try, at least one, in order.
+type identities func(context.Context) ([]*identity, error)
+
+// identitiesOf returns the configured identity, or else the node's.
+func (d Driver) identitiesOf(s devices.Settings) (identities, error) {
 	certificate := s[devices.SettingClientCertificate].Text()
 	switch {
 	case certificate != "":
@@ -50,24 +54,51 @@ func identityOf(s devices.Settings, dir string) (func() (*identity, error), erro
 		if err != nil {
 			return nil, devices.BadSetting(devices.SettingClientCertificate, "it and %s cannot be used: %v", devices.SettingClientKey, err)
 		}
-		return func() (*identity, error) { return given, nil }, nil
-	case dir != "":
-		return func() (*identity, error) { return storedIdentity(filepath.Join(dir, identityFile)) }, nil
+		return func(context.Context) ([]*identity, error) { return []*identity{given}, nil }, nil
+	case d.Dir != "":
+		return d.nodeIdentities, nil
 	}
-	return sync.OnceValues(func() (*identity, error) {
-		both, err := generateIdentity()
-		if err != nil {
-			return nil, err
-		}
-		return newIdentity(both, both)
-	}), nil
+
+	generate := sync.OnceValues(generateIdentity)
+	return func(context.Context) ([]*identity, error) { return parseIdentity(generate()) }, nil
+}
+
+// nodeIdentities returns the certificate that all members of a cluster share, and then this member's
+// own if it has another: up to version 0.3.0 each generated one, and a server may trust only that.
+func (d Driver) nodeIdentities(ctx context.Context) ([]*identity, error) {
+	file := filepath.Join(d.Dir, identityFile)
+	if d.Secret == nil {
+		return parseIdentity(storedIdentity(file))
+	}
+
+	shared, err := parseIdentity(d.Secret(ctx, identityFile, func() ([]byte, error) { return storedIdentity(file) }))
+	own, ownErr := parseIdentity(os.ReadFile(file))
+	switch {
+	case ownErr != nil:
+		return shared, err
+	case len(shared) > 0 && shared[0].certificate.Equal(own[0].certificate):
+		return shared, nil
+	}
+	return append(shared, own...), nil // a store that is full does not stop monitoring
+}
+
+// parseIdentity parses the result of a function that returns a certificate and its key as PEM.
+func parseIdentity(both []byte, err error) ([]*identity, error) {
+	if err != nil {
+		return nil, err
+	}
+	parsed, err := newIdentity(both, both)
+	if err != nil {
+		return nil, err
+	}
+	return []*identity{parsed}, nil
 }
 
 // generating makes devices that start together share one certificate.
 var generating sync.Mutex
 
 // storedIdentity generates the file once, so that servers still trust the node after a restart.
-func storedIdentity(file string) (*identity, error) {
+func storedIdentity(file string) ([]byte, error) {
 	generating.Lock()
 	defer generating.Unlock()
 	both, err := os.ReadFile(file)
@@ -76,13 +107,16 @@ func storedIdentity(file string) (*identity, error) {
 			err = durable.Create(file, both, 0o600)
 		}
 	}
+	if err == nil {
+		_, err = newIdentity(both, both)
+	}
 	if failed := new(fs.PathError); errors.As(err, &failed) {
 		err = failed.Err // keep the node's file paths out of last_error
 	}
 	if err != nil {
 		return nil, fmt.Errorf("the node's %s cannot be used: %w", identityFile, err)
 	}
-	return newIdentity(both, both)
+	return both, nil
 }
 
 // generateIdentity returns a self-signed certificate and its key, as PEM.

@@ -2,6 +2,7 @@ package opcua
 
 import (
 	"bufio"
+	"context"
 	"crypto/sha256"
 	"encoding/pem"
 	"fmt"
@@ -61,10 +62,10 @@ points:
 func TestHeavyNodeOPCUA(t *testing.T) {
 	p := &plc{dir: t.TempDir(), port: porttest.ReservePort(t)}
 	driver := Driver{Profiles: devicetest.Profile(t, Check, boilerProfile), Dir: t.TempDir()}
-	own, err := storedIdentity(filepath.Join(driver.Dir, identityFile))
+	own, err := driver.nodeIdentities(t.Context())
 	trusted := filepath.Join(p.dir, "pki/trusted/certs")
 	if err != nil || os.MkdirAll(trusted, 0o700) != nil ||
-		os.WriteFile(trusted+"/banyan.pem", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: own.certificate.Raw}), 0o600) != nil {
+		os.WriteFile(trusted+"/banyan.pem", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: own[0].certificate.Raw}), 0o600) != nil {
 		t.Fatal("the client certificate cannot be trusted:", err)
 	}
 	p.start(t)
@@ -93,6 +94,12 @@ func TestHeavyNodeOPCUA(t *testing.T) {
 	}
 	t.Run("untrusted client", func(t *testing.T) {
 		devicetest.Await(t, start(t, Driver{}).Recorder, "last_error does not trust the client certificate")
+	})
+	t.Run("only the member's own certificate is trusted", func(t *testing.T) {
+		shared, err := generateIdentity()
+		member := driver
+		member.Secret = func(context.Context, string, func() ([]byte, error)) ([]byte, error) { return shared, err }
+		devicetest.Await(t, start(t, member, "max_nodes=5").Recorder, "secured_by encrypt good")
 	})
 
 	found, mapped := start(t, driver, "user=operator", "password=sesame"), start(t, driver, "profile=boiler")
@@ -174,7 +181,7 @@ func TestServerCertificateIsVerified(t *testing.T) {
 	} {
 		settings, _ := devices.Resolve(schema, devices.Settings{c.setting: model.String(c.value)})
 		s := server{endpoint: devices.Endpoint{Host: "plc"}}
-		if err := s.configure(settings, ""); err != nil {
+		if err := s.configure(settings, Driver{}); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := s.verify(c.certificate); (err == nil) != c.trusted {

@@ -33,10 +33,10 @@ type server struct {
 	fingerprint    string // lower-case hex; empty if none is pinned
 	authorities    *x509.CertPool
 	user, password string
-	identity       func() (*identity, error)
+	identities     identities
 }
 
-func (s *server) configure(given devices.Settings, dir string) (err error) {
+func (s *server) configure(given devices.Settings, driver Driver) (err error) {
 	var known bool
 	if s.mode, known = modes[given["security"].Text()]; !known {
 		return devices.BadSetting("security", "use encrypt, sign or none")
@@ -63,7 +63,7 @@ func (s *server) configure(given devices.Settings, dir string) (err error) {
 	default:
 		return devices.BadSetting("security_policy", "use auto, %s", strings.Join(slices.Concat(currentPolicies, deprecatedPolicies), ", "))
 	}
-	s.identity, err = identityOf(given, dir)
+	s.identities, err = driver.identitiesOf(given)
 	return err
 }
 

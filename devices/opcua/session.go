@@ -49,7 +49,7 @@ func (s *server) connect(ctx context.Context) (*session, error) {
 	}
 	done := make(chan outcome)
 	go func() {
-		made, err := s.open(ctx)
+		made, err := s.open(ctx, 0)
 		select {
 		case done <- outcome{made, err}:
 		case <-ctx.Done():
@@ -66,7 +66,9 @@ func (s *server) connect(ctx context.Context) (*session, error) {
 	}
 }
 
-func (s *server) open(ctx context.Context) (_ *session, err error) {
+// open opens a session with the client certificate of the given index, or else with a later one.
+func (s *server) open(ctx context.Context, certificate int) (opened *session, err error) {
+	tryNext := false
 	made := &session{ended: make(chan struct{})}
 	defer func() {
 		if problem := recover(); problem != nil { // gopcua can panic on a malformed response
@@ -74,6 +76,9 @@ func (s *server) open(ctx context.Context) (_ *session, err error) {
 		}
 		if err != nil && made.client != nil {
 			made.close(ctx)
+		}
+		if err != nil && tryNext {
+			opened, err = s.open(ctx, certificate+1)
 		}
 	}()
 	dialer := gopcua.Dialer(&uacp.Dialer{ClientACK: uacp.DefaultClientACK, Dialer: &net.Dialer{
@@ -96,10 +101,12 @@ func (s *server) open(ctx context.Context) (_ *session, err error) {
 		if endpoint.ServerCertificate, err = s.verify(endpoint.ServerCertificate); err != nil {
 			return nil, err
 		}
-		own, err := s.identity()
+		all, err := s.identities(ctx)
 		if err != nil {
 			return nil, err
 		}
+		own := all[min(certificate, len(all)-1)]
+		tryNext = certificate+1 < len(all)
 		client.ApplicationURI = own.certificate.URIs[0].String()
 		options = append(options, gopcua.SecurityFromEndpoint(endpoint, ua.UserTokenTypeAnonymous), gopcua.Certificate(own.certificate.Raw), gopcua.PrivateKey(own.key))
 	}
@@ -121,6 +128,7 @@ func (s *server) open(ctx context.Context) (_ *session, err error) {
 		err = errors.New("the server's session signature is wrong")
 	}
 	if err == nil {
+		tryNext = false // repeating a wrong password could lock the account
 		err = made.client.ActivateSession(ctx, created)
 	}
 	if err == nil {
