@@ -57,7 +57,7 @@ require (
 	github.com/andybalholm/brotli v1.3.0 // indirect
 	github.com/dsnet/golib/memfile v1.0.0 // indirect
 	github.com/godbus/dbus/v5 v5.2.2
-	github.com/gopcua/opcua v0.8.0
+	github.com/gopcua/opcua v0.9.4
 	github.com/gorilla/websocket v1.5.4-0.20250319132907-e064f32e3674 // indirect
 	github.com/jackc/pgpassfile v1.0.0 // indirect
 	github.com/jackc/pgservicefile v0.0.0-20240606120523-5a60cdf6a761 // indirect

@@ -20,6 +20,7 @@ func TestPointsKeepTheirNames(t *testing.T) {
 	drivers := map[string]struct{ target, point, added string }{
 		"modbus":     {"address=127.0.0.1:1", "{register: 1}", "framing"},
 		"mqtt":       {"url=mqtt://127.0.0.1:1", "{topic: a, type: float64}", "refused_filters"},
+		"opcua":      {"url=opc.tcp://127.0.0.1:1", "{node: i=1}", "left_out"},
 		"prometheus": {"url=http://127.0.0.1:1/", "{metric: a}", "client_key"},
 		"snmp":       {"address=127.0.0.1:1", "{oid: 1.3.6.1.4.1.99999.1.0, type: int64}", "encoding"},
 	}

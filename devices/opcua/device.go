@@ -7,7 +7,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,31 +14,42 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/profiles"
-
-	"github.com/gopcua/opcua/ua"
 )
 
 // device shares one session between its polls, which check the server, and its subscription.
 type device struct {
-	server   server
-	shape    *model.Schema
-	profile  *profiles.Profile // nil if variables are discovered
-	roots    []string
-	maxNodes int
-	interval time.Duration
-	schemas  map[string]*model.Schema // schemas of discovered contexts; used only by Stream
-
+	server     server
+	shape      *model.Schema
+	profile    *profiles.Profile // nil if variables are discovered
+	roots      []string
+	maxNodes   int
+	interval   time.Duration
 	sourceTime bool
-	unstored   atomic.Int64
+	connect    func(context.Context) (*session, error)
+
+	// Only Stream uses these.
+	layout    layout
+	numbering numbering
+	mark      []byte          // the numbering as it is stored
+	suffixed  map[string]bool // see discovery
+
+	counters         counters
+	acceptNamespaces atomic.Bool // the next discovery takes the indexes as they are
 
 	turn chan struct{} // capacity 1: held while connecting
 
 	mu         sync.Mutex // guards the rest
 	session    *session
-	items      map[string]*item // items of the current session, by PATH:NAME below the device
-	discovered bool             // there has been a subscription
-	monitored  int
-	truncated  bool
+	status     status
+	discovered bool // there has been a subscription
+}
+
+// status is a snapshot of the current session's stream.
+type status struct {
+	items        map[string]*item // by PATH:NAME below the device
+	monitored    int
+	truncated    bool
+	bad, leftOut []problem
 }
 
 var (
@@ -64,7 +74,7 @@ func (d *device) connected(ctx context.Context) (_ *session, err error) {
 	s := d.session
 	d.mu.Unlock()
 	if s == nil {
-		s, err = d.server.connect(ctx)
+		s, err = d.connect(ctx)
 		d.mu.Lock()
 		d.session = s
 		d.mu.Unlock()
@@ -77,7 +87,8 @@ func (d *device) drop(ctx context.Context, s *session) {
 	d.mu.Lock()
 	current := s != nil && d.session == s
 	if current {
-		d.session, d.items, d.monitored = nil, nil, 0
+		d.session = nil
+		d.status = status{}
 	}
 	d.mu.Unlock()
 	if current {
@@ -91,7 +102,7 @@ func (d *device) drop(ctx context.Context, s *session) {
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	s, err := d.connected(ctx)
 	if err == nil {
-		err = explain("reading the state of "+d.server.endpoint.String(), s.checkRunning(ctx))
+		err = explain("reading the state of "+d.server.endpoint.String(), s.check(ctx))
 	}
 	if err == nil {
 		d.report(publish, s)
@@ -115,9 +126,12 @@ func (d *device) report(publish devices.Publisher, s *session) {
 	now := model.TimeOf(time.Now())
 	publish.Publish([]devices.Update{
 		{Variable: variableSecurity, Value: model.String(s.security), Source: now},
-		{Variable: variableMonitored, Value: model.Int64(int64(d.monitored)), Source: now},
-		{Variable: variableTruncated, Value: model.Bool(d.truncated), Source: now},
-		{Variable: variableUnstored, Value: model.Int64(d.unstored.Load()), Source: now},
+		{Variable: variableMonitored, Value: model.Int64(int64(d.status.monitored)), Source: now},
+		{Variable: variableTruncated, Value: model.Bool(d.status.truncated), Source: now},
+		{Variable: variableUnstored, Value: model.Int64(d.counters.unstored.Load()), Source: now},
+		{Variable: variableBad, Value: model.Int64(int64(len(d.status.bad))), Source: now},
+		{Variable: variableLeftOut, Value: model.Int64(int64(len(d.status.leftOut))), Source: now},
+		{Variable: variableMissed, Value: model.Int64(d.counters.missed.Load()), Source: now},
 	})
 }
 
@@ -144,90 +158,30 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	return explain("subscribing at "+d.server.endpoint.String(), err)
 }
 
-func (d *device) stream(ctx context.Context, s *session, publish devices.Publisher) error {
-	if d.schemas == nil {
-		d.schemas = map[string]*model.Schema{}
-	}
-	index, found := placement{map[string]*item{}, d.schemas}, &discovery{}
-	if d.profile == nil {
-		var err error
-		if found, err = discover(ctx, s, d.roots, d.maxNodes); err != nil {
-			return err
-		}
-	} else {
-		for i := range d.profile.Points {
-			p := &d.profile.Points[i]
-			it := &item{point: p, to: publish, variable: variablesOwn + i}
-			it.node, _ = parseNodeID(fmt.Sprint(p.Driver), s.namespaces) // an unknown namespace makes only this point bad
-			found.items, index.items[":"+p.Name] = append(found.items, it), it
-		}
-	}
-	if err := found.top.place(publish, "", index, nil); err != nil {
-		return err
-	}
-	sub, accepted, err := subscribe(ctx, s, found.items, d.interval)
-	if err != nil {
-		return err
-	}
+func (d *device) current() status {
 	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.status
+}
+
+// update sets the status, unless its session was dropped.
+func (d *device) update(s *session, now status) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	if d.session == s {
-		d.items, d.discovered, d.monitored, d.truncated = index.items, true, accepted, found.truncated
+		d.status = now
+		d.discovered = true
 	}
-	d.mu.Unlock()
-	d.report(publish, s)
-	sub.sourceTime, sub.unstored = d.sourceTime, &d.unstored
-	return sub.run(ctx)
-}
-
-func (d *device) Write(ctx context.Context, variable int, value model.Value, _ devices.Publisher) error {
-	return d.write(ctx, ":"+d.shape.Variables[variable].Name, value)
-}
-
-func (d *device) WriteChild(ctx context.Context, at []string, variable string, value model.Value, _ devices.Publisher) error {
-	return d.write(ctx, "/"+strings.Join(at, "/")+":"+variable, value)
-}
-
-// write returns when the server has accepted a value. The subscription reports its effect.
-func (d *device) write(ctx context.Context, address string, value model.Value) error {
-	d.mu.Lock()
-	s, items, discovered := d.session, d.items, d.discovered
-	d.mu.Unlock()
-	it := items[address]
-	switch {
-	case items == nil && (d.profile != nil || discovered):
-		return model.Errorf(model.KindUnavailable, "there is no session with %s", d.server.endpoint)
-	case it == nil || it.node == nil:
-		return model.Errorf(model.KindNotFound, "no such variable was found at the server since the device started")
-	}
-	var described [2]*ua.DataValue
-	for i, attribute := range []ua.AttributeID{ua.AttributeIDDataType, ua.AttributeIDValue} {
-		values, err := s.attribute(ctx, attribute, it.node)
-		if err != nil {
-			return explain("reading the variable's type", err)
-		}
-		described[i] = values[0]
-	}
-	content, err := encode(it.point, value, builtinOf(described[0], described[1]))
-	if err != nil {
-		return err
-	}
-	response, err := send[*ua.WriteResponse](ctx, s, &ua.WriteRequest{NodesToWrite: []*ua.WriteValue{{
-		NodeID: it.node, AttributeID: ua.AttributeIDValue, Value: &ua.DataValue{EncodingMask: ua.DataValueValue, Value: ua.MustVariant(content)},
-	}}})
-	if err == nil && len(response.Results) != 1 {
-		err = errCount
-	}
-	switch {
-	case err != nil:
-		return model.Errorf(model.KindUnknownFate, "the server did not confirm the value: %v", err)
-	case qualityOf(response.Results[0]).Level != model.Good:
-		return model.Errorf(model.KindInvalid, "the server refused the value: %v", response.Results[0])
-	}
-	return nil
 }
 
 func (d *device) Call(ctx context.Context, function int, arguments []model.Argument, _ devices.Publisher) ([]model.Argument, error) {
-	if function == functionBrowse {
+	switch function {
+	case functionProblems:
+		return d.listProblems(devices.Argument(arguments, "offset").Int64())
+	case functionAcceptNamespaces:
+		d.acceptNamespaces.Store(true)
+		return nil, nil
+	case functionBrowse:
 		table, err := d.browse(ctx, cmp.Or(devices.Argument(arguments, "node").Text(), objectsFolder))
 		if err != nil {
 			if model.KindOf(err) == model.KindInternal { // the text of internal errors is not shown to users
@@ -246,32 +200,6 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 		{Name: "certificate", Value: model.String(string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: own.certificate.Raw})))},
 		{Name: "thumbprint", Value: model.String(fmt.Sprintf("%X", sha1.Sum(own.certificate.Raw)))},
 	}, nil
-}
-
-func (d *device) browse(ctx context.Context, text string) (*model.Table, error) {
-	s, err := d.connected(ctx)
-	if err != nil {
-		return nil, err
-	}
-	node, err := parseNodeID(text, s.namespaces)
-	if err != nil {
-		return nil, err
-	}
-	lists, err := s.children(ctx, []*ua.NodeID{node})
-	if errors.Is(err, ua.StatusBadNodeIDUnknown) {
-		return nil, model.Errorf(model.KindInvalid, "the server has no node %.120q", text)
-	} else if err != nil {
-		return nil, explain("browsing", err)
-	}
-	table := &model.Table{Columns: []model.Column{{Name: "name", Type: model.TypeString}, {Name: "class", Type: model.TypeString}, {Name: "node", Type: model.TypeString}}}
-	for _, r := range lists[0] {
-		class := strings.ToLower(strings.TrimPrefix(r.NodeClass.String(), "NodeClass"))
-		table.Rows = append(table.Rows, []model.Value{model.String(r.BrowseName.Name), model.String(class), model.String(r.NodeID.NodeID.String())})
-	}
-	if table.Validate() != nil || model.TableValue(table).Size() > model.MaxValueBytes {
-		return nil, model.Errorf(model.KindExhausted, "the node has %d children, which is too many to list", len(table.Rows))
-	}
-	return table, nil
 }
 
 func (d *device) Close() error {

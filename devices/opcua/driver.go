@@ -30,12 +30,17 @@ const (
 	variableMonitored
 	variableTruncated
 	variableUnstored
+	variableBad
+	variableLeftOut
+	variableMissed
 	variablesOwn
 )
 
 const (
 	functionBrowse = iota
 	functionCertificates
+	functionProblems
+	functionAcceptNamespaces
 )
 
 func text(name, standard, description string) model.Setting {
@@ -69,6 +74,9 @@ var schema = &model.Schema{
 		variableMonitored: {Name: "monitored", Type: model.TypeInt64, Description: "How many variables the server reports."},
 		variableTruncated: {Name: "truncated", Type: model.TypeBool, Description: "Whether discovery stopped at max_nodes or at its depth limit."},
 		variableUnstored:  {Name: "unstored_notifications", Type: model.TypeInt64, Description: "How often history did not take reported values."},
+		variableBad:       {Name: "bad_nodes", Type: model.TypeInt64, Description: "How many nodes are bad or uncertain, or cannot be browsed. The function problems lists them."},
+		variableLeftOut:   {Name: "left_out", Type: model.TypeInt64, Description: "How many structures discovery has left out. The function problems lists them."},
+		variableMissed:    {Name: "missed_notifications", Type: model.TypeInt64, Description: "How often changes were lost because a queue of the server overflowed or a message was unreadable."},
 	},
 	Functions: []model.Function{
 		functionBrowse: {Name: "browse", Right: model.RightConfigure, Idempotent: true, Description: "Lists the children of a node of the server.",
@@ -80,6 +88,15 @@ var schema = &model.Schema{
 				{Name: "certificate", Type: model.TypeString, Description: "The certificate, as PEM text."},
 				{Name: "thumbprint", Type: model.TypeString, Description: "Its SHA-1 thumbprint, by which servers list it."},
 			}},
+		functionProblems: {Name: "problems", Right: model.RightConfigure, Idempotent: true,
+			Description: "Lists the nodes that are bad, uncertain or left out, with their status codes.",
+			Parameters:  []model.Field{{Name: "offset", Type: model.TypeInt64, Optional: true, Description: "How many nodes to skip."}},
+			Results: []model.Field{
+				{Name: "nodes", Type: model.TypeTable, Description: "Address, node ID, status code and explanation of up to 500 nodes."},
+				{Name: "total", Type: model.TypeInt64, Description: "How many such nodes there are."},
+			}},
+		functionAcceptNamespaces: {Name: "accept_namespaces", Right: model.RightConfigure, Idempotent: true,
+			Description: "Accepts the present meaning of the namespace indexes in node IDs, after the server has renumbered them."},
 	},
 }
 
@@ -93,7 +110,18 @@ type Driver struct {
 	Secret func(ctx context.Context, name string, create func() ([]byte, error)) ([]byte, error)
 }
 
-var _ devices.Confidant = Driver{}
+var (
+	_ devices.Confidant = Driver{}
+	_ devices.Reserver  = Driver{}
+)
+
+// Reserved lists the names that no point of a profile can have.
+func (Driver) Reserved() []string {
+	return []string{
+		"url", "security", "server_fingerprint", "user", "password", "profile", "nodes", "max_nodes", "interval",
+		"security_policy", "ca", "client_certificate", "client_key", "secured_by", "monitored", "truncated",
+	}
+}
 
 // Kind is "opcua".
 func (Driver) Kind() string { return Kind }
@@ -120,7 +148,9 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	made := &device{
 		server: server{url: address, endpoint: endpoint}, shape: schema, turn: make(chan struct{}, 1),
 		interval: s["interval"].Duration(), maxNodes: int(s["max_nodes"].Int64()), sourceTime: s["source_time"].Bool(),
+		layout: layout{schemas: map[string]*model.Schema{}},
 	}
+	made.connect = made.server.connect
 	switch {
 	case made.interval < 10*time.Millisecond || made.interval > 10*time.Second:
 		return nil, devices.BadSetting("interval", "%s is outside of 10ms to 10s", made.interval)

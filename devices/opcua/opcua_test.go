@@ -106,6 +106,7 @@ func TestHeavyNodeOPCUA(t *testing.T) {
 	const boiler = "Objects/Boiler:"
 	devicetest.Await(t, found.Recorder, boiler+"Temperature 21.3 good", boiler+"Burner true good", boiler+"Serial B-17 good", boiler+"Delay 1.5 good",
 		boiler+"Curve [1,2.5] good", boiler+"Pump.Speed 1450 good", "Objects/Boiler/Many/more-2:v249 249 good", "monitored 258 good", "truncated false")
+	wantProblems(t, found, "Trace BadEncodingLimitsExceeded")
 	declared := found.At("Objects", "Boiler").Schema()
 	if declared.Variables[declared.VariableIndex("Temperature")].Unit != "°C" || declared.Variables[declared.VariableIndex("Serial")].Writable {
 		t.Errorf("declared as %+v", declared.Variables)
@@ -138,6 +139,7 @@ func TestHeavyNodeOPCUA(t *testing.T) {
 	}
 	at := []string{"Objects", "Boiler"}
 	answers(mapped.Manager.Write(t.Context(), mapped.ID, "setpoint", model.Float64(95)), "outside of")
+	answers(mapped.Manager.Write(t.Context(), mapped.ID, "setpoint", model.Float64(72.55)), "without rounding")
 	answers(mapped.Manager.Write(t.Context(), mapped.ID, "serial", model.String("x")), "StatusBadNotWritable")
 	answers(mapped.Manager.Write(t.Context(), mapped.ID, "setpoint", model.Float64(72.5)), "<nil>")
 	answers(found.Manager.WriteChild(t.Context(), found.ID, at, "Setpoint", model.Int64(40000)), "does not fit the server's int16")
@@ -213,6 +215,20 @@ func FuzzNodeID(f *testing.F) {
 			if _, err := node.Encode(); err != nil {
 				t.Errorf("%q was accepted and cannot be sent: %v", text, err)
 			}
+		}
+	})
+}
+
+func FuzzIdentity(f *testing.F) {
+	both, err := generateIdentity()
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(both)
+	f.Add(both[:len(both)/2])
+	f.Fuzz(func(t *testing.T, text []byte) {
+		if all, err := parseIdentity(text, nil); err == nil && len(all[0].certificate.URIs) == 0 {
+			t.Error("a certificate without an application URI was accepted")
 		}
 	})
 }

@@ -16,9 +16,9 @@ import (
 // The clocks of PLCs are often wrong, and the source of a value may have another than the server. So
 // unless source timestamps are trusted, a timestamp only says how long before its message a value was
 // sampled, and the source's counts only while it agrees with the server's clock.
-func (sub *subscription) when(it *item, v *ua.DataValue, sent, now time.Time) (_ model.Time, timed bool) {
-	source, near := v.SourceTimestamp, func(d time.Duration) bool { return d >= 0 && d <= 2*sub.interval }
-	if sub.sourceTime && source.Year() >= 2000 && source.Sub(now) <= mapping.MaxSkew {
+func (m *monitor) when(it *item, v *ua.DataValue, sent, now time.Time) (_ model.Time, timed bool) {
+	source, near := v.SourceTimestamp, func(d time.Duration) bool { return d >= 0 && d <= 2*m.interval }
+	if m.sourceTime && source.Year() >= 2000 && source.Sub(now) <= mapping.MaxSkew {
 		return min(model.TimeOf(source), model.TimeOf(now)), !source.After(now)
 	}
 	initial, age := it.last.Source == 0, sent.Sub(source)
@@ -31,24 +31,24 @@ func (sub *subscription) when(it *item, v *ua.DataValue, sent, now time.Time) (_
 	default:
 		age = 0
 	}
-	return max(model.TimeOf(now.Add(-age)), it.last.Source+1), age > 2*sub.interval
+	return max(model.TimeOf(now.Add(-age)), it.last.Source+1), age > 2*m.interval
 }
 
 // lateAfter is the age from which a value is no news if the same message has a newer one.
 const lateAfter = time.Minute
 
 // take publishes changes, and adds them to a delivery.
-func (sub *subscription) take(changes []*ua.MonitoredItemNotification, sent time.Time, delivery *devices.Delivery) {
-	now := time.Now()
+func (m *monitor) take(changes []*ua.MonitoredItemNotification, sent, now time.Time, delivery *devices.Delivery) {
 	readings, latest := map[devices.Publisher][]devices.Reading{}, map[*item]int{}
 	for _, change := range changes {
-		if int(change.ClientHandle) >= len(sub.items) || change.Value == nil {
+		it := m.monitored[change.ClientHandle]
+		if it == nil || change.Value == nil {
 			continue
 		}
-		it := sub.items[change.ClientHandle]
 		r := devices.Reading{Update: devices.Update{Variable: it.variable}}
-		r.Source, r.Timed = sub.when(it, change.Value, sent, now)
-		if r.Value, r.Quality = reading(it.point, change.Value); r.Value.IsNone() {
+		r.Source, r.Timed = m.when(it, change.Value, sent, now)
+		var why fault
+		if r.Value, r.Quality, why = it.reading(change.Value); r.Value.IsNone() {
 			r.Value = it.last.Value
 		}
 		list := readings[it.to]
@@ -63,6 +63,8 @@ func (sub *subscription) take(changes []*ua.MonitoredItemNotification, sent time
 		if i, queued := latest[it]; queued && list[i].Timed && now.Sub(list[i].Source.Std()) > lateAfter {
 			list[i].Standing = devices.Superseded
 		}
+		m.changed = m.changed || why != it.fault
+		it.fault = why
 		it.last, latest[it], readings[it.to] = r.Update, len(list), append(list, r)
 	}
 	for to, list := range readings {
@@ -72,6 +74,6 @@ func (sub *subscription) take(changes []*ua.MonitoredItemNotification, sent time
 				live = append(live, r.Update)
 			}
 		}
-		sub.count(delivery.Publish(to, live, list))
+		m.count(delivery.Publish(to, live, list))
 	}
 }

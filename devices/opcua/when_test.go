@@ -1,7 +1,6 @@
 package opcua
 
 import (
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -32,7 +31,7 @@ func TestTimesOfValues(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := devicetest.NewRecorder(&model.Schema{Kind: "test", Variables: []model.Variable{{Name: "v", Type: model.TypeInt64}}})
 			it := &item{point: &profiles.Point{Type: model.TypeInt64, Scale: 1}, to: r}
-			sub := &subscription{items: []*item{it}, interval: time.Second, sourceTime: c.sourceTime, unstored: new(atomic.Int64)}
+			sub := &monitor{monitored: map[uint32]*item{0: it}, interval: time.Second, sourceTime: c.sourceTime, counters: &counters{}}
 			now := time.Now()
 			sent := now
 			if !c.sourceTime {
@@ -46,7 +45,7 @@ func TestTimesOfValues(t *testing.T) {
 						SourceTimestamp: sent.Add(-time.Duration(ch.source) * time.Minute), ServerTimestamp: sent.Add(-time.Duration(ch.server) * time.Minute),
 					}})
 				}
-				sub.take(changes, sent, &devices.Delivery{})
+				sub.take(changes, sent, time.Now(), &devices.Delivery{})
 				if i == 0 && !c.sourceTime {
 					it.last.Source -= model.Time(time.Hour) // the first message came long ago
 				}

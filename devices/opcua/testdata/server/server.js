@@ -17,7 +17,11 @@ async function main() {
     securityPolicies: ['None', 'Basic256Sha256', 'Aes128_Sha256_RsaOaep', 'Aes256_Sha256_RsaPss'].map((p) => ua.SecurityPolicy[p]),
     userManager: { isValidUser: (name, password) => name === 'operator' && password === 'sesame' },
     maxConnectionsPerEndpoint: 100,
-    serverCapabilities: { maxSessions: 100 },
+    serverCapabilities: {
+      maxSessions: 100,
+      maxMonitoredItemsPerSubscription: 100,
+      operationLimits: { maxNodesPerRead: 20, maxNodesPerBrowse: 20, maxMonitoredItemsPerCall: 20 },
+    },
   });
   await server.initialize();
   const space = server.engine.addressSpace;
@@ -39,6 +43,7 @@ async function main() {
   add('Serial', 'String', 'B-17', { accessLevel: 'CurrentRead', userAccessLevel: 'CurrentRead' });
   add('Delay', 'Duration', { dataType: 'Double', value: 1.5 });
   add('Curve', 'Double', { dataType: 'Double', arrayType: ua.VariantArrayType.Array, value: [1, 2.5] }, { valueRank: 1 });
+  add('Trace', 'Double', { dataType: 'Double', arrayType: ua.VariantArrayType.Array, value: new Float64Array(70000) }, { valueRank: 1 });
   add('Speed', 'UInt32', 1450, {}, add('Pump', 'Boolean', false));
   const many = own.addObject({ componentOf: boiler, browseName: 'Many', nodeId: 's=Many' });
   for (let i = 0; i < 250; i++) add(`v${String(i).padStart(3, '0')}`, 'Int32', i, {}, many);

@@ -1,0 +1,230 @@
+package opcua
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+
+	"github.com/gopcua/opcua/ua"
+)
+
+const (
+	objectKind = Kind + ".object"
+	pagePrefix = "more-"
+	pageSize   = 200 // variables in one context, so that its schema stays below model.MaxSchemaBytes
+	// removeAfter is how long a node must be missing before it leaves the tree. A PLC that starts, or
+	// gets a new program, answers before its address space is complete.
+	removeAfter = 10 * time.Minute
+)
+
+// layout is what one placement hands to the next, across sessions.
+type layout struct {
+	schemas map[string]*model.Schema // by path; the node caches schemas by pointer
+	missing map[string]time.Time     // since when, by path or address
+}
+
+// placement merges one discovery into the tree. A variable keeps its address when others come or go.
+type placement struct {
+	before, after layout
+	previous      map[string]*item // those of the session's last discovery, by address
+	items         []*item
+	bad           []problem
+}
+
+// retains reports whether something of an object that discovery did not find stays in the tree.
+func (p *placement) retains(in *object, address string) bool {
+	if !in.incomplete.none() {
+		return true
+	}
+
+	since := cmp.Or(p.before.missing[address], time.Now())
+	if time.Since(since) >= removeAfter {
+		return false
+	}
+	p.after.missing[address] = since
+	return true
+}
+
+// placeChildren creates the contexts below an object, and removes those that are gone.
+func (p *placement) placeChildren(o *object, to devices.Publisher, keep []string) error {
+	found := map[string]bool{}
+	for _, child := range o.children {
+		found[child.segment] = true
+	}
+	stored := map[string]*model.Schema{}
+	for _, child := range storedChildren(to) {
+		if pageOf(child.Segment) > 0 {
+			continue
+		}
+		stored[child.Segment] = child.Schema
+		if !found[child.Segment] && p.retains(o, o.path+"/"+child.Segment) {
+			o.add(child.Segment, child.Label).incomplete = cmp.Or(o.incomplete, faultGone)
+		}
+	}
+
+	for _, child := range o.children {
+		keep = append(keep, child.segment)
+		switch err := p.place(child, to, stored[child.segment]); {
+		case err == nil:
+		case model.KindOf(err) == model.KindInvalid: // such as a path that is too long
+			p.bad = append(p.bad, problem{address: child.path, fault: fault{ua.StatusBadBrowseNameInvalid, "the tree cannot hold this object"}})
+		default:
+			return err
+		}
+	}
+	to.Keep(keep)
+	return nil
+}
+
+// storedChildren lists the objects and pages in the tree, with their schemas as they were declared.
+// Decoding gives read-only variables a right; declaring that would rebind them and clear their values.
+func storedChildren(of devices.Publisher) []devices.StoredChild {
+	children := slices.DeleteFunc(devices.StoredChildren(of), func(c devices.StoredChild) bool { return c.Schema.Kind != objectKind })
+	for i, child := range children {
+		variables := slices.Clone(child.Schema.Variables)
+		for j := range variables {
+			if !variables[j].Writable {
+				variables[j].Right = 0
+			}
+		}
+		if !slices.Equal(variables, child.Schema.Variables) {
+			children[i].Schema = objectSchema(variables)
+		}
+	}
+	return children
+}
+
+func objectSchema(variables []model.Variable) *model.Schema {
+	return &model.Schema{Kind: objectKind, Description: "An object of an OPC UA server.", Variables: variables}
+}
+
+// pageOf returns the index of the page with a segment, or 0 if it is no further page.
+func pageOf(segment string) int {
+	digits, prefixed := strings.CutPrefix(segment, pagePrefix)
+	if number, err := strconv.ParseUint(digits, 10, 16); prefixed && err == nil {
+		return int(number) - 1
+	}
+	return 0
+}
+
+// place creates the contexts of an object. stored is its schema in the tree, if it is there.
+func (p *placement) place(o *object, above devices.Publisher, stored *model.Schema) error {
+	label := cmp.Or(o.label, o.segment)
+	before := map[int][]model.Variable{}
+	if stored != nil {
+		p.adopt(o.path, stored)
+		to, err := above.Child(o.segment, label, p.schema(o.path, stored.Variables))
+		if err != nil {
+			return err
+		}
+		for _, child := range storedChildren(to) {
+			p.adopt(o.path+"/"+child.Segment, child.Schema)
+			before[pageOf(child.Segment)] = child.Schema.Variables
+		}
+		before[0] = stored.Variables
+	}
+
+	pages := p.paginate(o, before)
+	to, err := p.placePage(above, o.path, label, pages[0], before[0])
+	if err != nil {
+		return err
+	}
+	delete(pages, 0)
+
+	var more []string
+	for _, i := range slices.Sorted(maps.Keys(pages)) {
+		segment := pagePrefix + strconv.Itoa(i+1)
+		more = append(more, segment)
+		if _, err := p.placePage(to, o.path+"/"+segment, segment, pages[i], before[i]); err != nil {
+			return err
+		}
+	}
+	return p.placeChildren(o, to, more)
+}
+
+// paginate leaves known variables on their pages, and puts new ones on the first with free space.
+func (p *placement) paginate(o *object, before map[int][]model.Variable) map[int][]*item {
+	unplaced := map[string]*item{}
+	for _, it := range o.items {
+		if !isStructure(it) {
+			unplaced[it.point.Name] = it
+		}
+	}
+
+	pages := map[int][]*item{}
+	for i, variables := range before {
+		for _, v := range variables {
+			if it := unplaced[v.Name]; it != nil {
+				it.inherit(v)
+				pages[i] = append(pages[i], it)
+				delete(unplaced, v.Name)
+			} else if p.retains(o, o.path+":"+v.Name) {
+				pages[i] = append(pages[i], &item{point: pointOf(v), nodeText: v.Description, absent: cmp.Or(o.incomplete, faultGone)})
+			}
+		}
+	}
+
+	free := 0
+	for _, it := range o.items {
+		for len(pages[free]) >= pageSize {
+			free++
+		}
+		if unplaced[it.point.Name] == it {
+			pages[free] = append(pages[free], it)
+		}
+	}
+	return pages
+}
+
+// inherit keeps a variable's type while it has no value, and while a number happens to be whole.
+func (it *item) inherit(v model.Variable) {
+	narrowed := it.typing == typedByValue && it.point.Type == model.TypeInt64 && v.Type == model.TypeFloat64
+	if narrowed || it.typing == typedByDefault {
+		it.point.Type = v.Type
+	}
+}
+
+func (p *placement) placePage(above devices.Publisher, path, label string, items []*item, before []model.Variable) (devices.Publisher, error) {
+	var variables []model.Variable
+	for _, it := range items {
+		variables = append(variables, it.declaration())
+	}
+	to, err := above.Child(path[strings.LastIndexByte(path, '/')+1:], label, p.schema(path, variables))
+	if err != nil {
+		return nil, err
+	}
+
+	rebound := !slices.Equal(variables, before)
+	for i, it := range items {
+		it.address = path + ":" + it.point.Name
+		it.to = to
+		it.variable = i
+		if old := p.previous[it.address]; rebound && old != nil {
+			it.restore(old)
+		}
+	}
+	p.items = append(p.items, items...)
+	return to, nil
+}
+
+// adopt reuses a schema from an earlier run of the device.
+func (p *placement) adopt(path string, stored *model.Schema) {
+	if p.before.schemas[path] == nil {
+		p.before.schemas[path] = stored
+	}
+}
+
+func (p *placement) schema(path string, variables []model.Variable) *model.Schema {
+	shape := cmp.Or(p.after.schemas[path], p.before.schemas[path])
+	if shape == nil || !slices.Equal(shape.Variables, variables) {
+		shape = objectSchema(variables)
+	}
+	p.after.schemas[path] = shape
+	return shape
+}
