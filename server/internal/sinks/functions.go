@@ -31,9 +31,9 @@ func optional(f model.Field) model.Field {
 	return f
 }
 
-// Records name paths of this node's tree, which an export could not translate, so reading is local.
+// An export cannot filter or translate the JSON of a record, so reading one is local.
 var functions = []model.Function{
-	{Name: functionList, Right: model.RightConfigure, Idempotent: true, Local: true,
+	{Name: functionList, Right: model.RightConfigure, Idempotent: true,
 		Description: "Lists the records that the destination has refused, oldest first, with the reasons.",
 		Parameters:  []model.Field{optional(integer("after", "Only records with a higher number, to get the next page."))},
 		Results: []model.Field{

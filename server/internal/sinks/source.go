@@ -13,9 +13,10 @@ type source struct {
 	Context model.ContextID `json:"context,omitzero"`
 
 	// Of an event: the fields that refer to contexts, or that may name its subject.
-	Origin model.NodeID `json:"origin,omitzero"`
-	Event  string       `json:"event,omitzero"`
-	Fields []field      `json:"fields,omitzero"`
+	Origin   model.NodeID   `json:"origin,omitzero"`
+	Event    string         `json:"event,omitzero"`
+	Severity model.Severity `json:"severity,omitzero"`
+	Fields   []field        `json:"fields,omitzero"`
 
 	// Of a sample.
 	Path     model.Path `json:"path,omitzero"`
@@ -29,7 +30,7 @@ type field struct {
 }
 
 func (r *runner) eventSource(e *model.KeptEvent) source {
-	s := source{Context: e.Context, Origin: e.Origin, Event: e.Name}
+	s := source{Context: e.Context, Origin: e.Origin, Event: e.Name, Severity: e.Severity}
 	for _, f := range e.Fields {
 		mayRefer := f.Value.Type() == model.TypeRef || f.Value.Type() == model.TypeTable
 		if mayRefer || subjects.MayHaveSubject(e.Name) {
@@ -50,7 +51,7 @@ func (r *runner) sampleSource(at model.Address) source {
 
 // sees reports whether somebody may see all of a record.
 func (r *runner) sees(who access.Principal, s *source) bool {
-	e := model.KeptEvent{Origin: s.Origin, Event: model.Event{Context: s.Context, Name: s.Event}}
+	e := model.KeptEvent{Origin: s.Origin, Event: model.Event{Context: s.Context, Name: s.Event, Severity: s.Severity}}
 	for _, f := range s.Fields {
 		if !r.Router.Shown(who, f.Value.Value).Equal(f.Value.Value) {
 			return false
