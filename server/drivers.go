@@ -146,7 +146,7 @@ func (n *Node) openProfiles(context.Context) error {
 	if n.cfg.Drivers == nil {
 		env := DriverEnv{Profiles: n.profiles, Dir: n.cfg.Data, Certificate: n.certificate, Log: n.log.Named("devices"), mibs: mibs}
 		env.broker = func() broker.Node {
-			return broker.Node{Env: n.env(), Auth: n.auth, Audit: n.audit, Router: n.router, API: n.api, Alerts: n.alerts, Look: n.peers.Look}
+			return broker.Node{Env: n.env(), Auth: n.auth, Audit: n.audit, Router: n.router, API: n.api, Alerts: n.alerts, Storage: n.brokers, Look: n.peers.Look}
 		}
 		env.secret = n.driverSecrets()
 		if n.term != nil {

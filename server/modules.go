@@ -79,6 +79,7 @@ func (n *Node) list() []controller.Module {
 		n.receivers.Module(),
 		storedprofiles.Module(n.env(), n.profiles), // before devices, which may use them
 		n.devices.Module(),
+		n.brokers.Module(),
 		targets.Module(targets.Config{Env: n.env(), Router: n.router, CheckDevice: n.devices.Manager.Check}),
 		push.Module(push.Config{Router: n.router, Devices: n.devices, EnterStream: n.api.EnterStream}),
 		n.logs.Module(),
@@ -133,6 +134,7 @@ func (n *Node) compose(context.Context) error {
 		Part: func(c *tree.Context) (controller.Kind, bool) { return n.devices.Part(c) },
 		Gate: func(p *controller.Proposal) error { return cmp.Or(n.cluster.Gate(p), broker.Gate(p)) },
 	})
+	n.brokers = broker.NewStorage(env, n.storable)
 	n.searcher = search.New(env, n.router)
 	n.withdrawal = withdrawal.New(withdrawal.Config{Env: env, Links: func() *links.Links { return n.peers.Links }})
 	n.searcher.Withdrawn = n.withdrawal.Withdrawn

@@ -18,6 +18,7 @@ import (
 	"banyan/server/internal/auth"
 	"banyan/server/internal/authors"
 	"banyan/server/internal/backups"
+	"banyan/server/internal/broker"
 	"banyan/server/internal/catalog"
 	"banyan/server/internal/checks"
 	"banyan/server/internal/cluster"
@@ -76,6 +77,7 @@ type Node struct {
 	auth        *auth.Auth
 	authors     *authors.Remote
 	sso         *sso.SSO
+	brokers     *broker.Storage
 	acme        *acme.Manager
 	router      *router.Router
 	logs        *eventlog.Logs

@@ -29,8 +29,6 @@ var confined = []struct {
 		"a single node and a cluster are one interface to everything above"},
 	{"github.com/danielgtaylor/huma", []string{"rest"},
 		"it is set up by variables of its own that hold for the whole program, so that one package alone may use it"},
-	{"github.com/mochi-mqtt/server", []string{"server/internal/broker/engine"},
-		"its defaults are unlimited and it acknowledges what a hook has refused; one package works around that"},
 	{"filippo.io/age", []string{"backup"},
 		"what is sealed to a recovery key has one form, and whatever opens it is checked in one place"},
 	{"github.com/xuri/excelize", []string{"yamlfile", "server/internal/reports/document"},

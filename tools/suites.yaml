@@ -73,7 +73,7 @@ suites:
       - store TestEventLogIsBounded|TestStartWithADamagedSegment|TestEventsThroughTiers|TestSumsAreAsCounted
       - store TestLogIsMovedForItsLengthOnly|TestLogStaysShort|TestWishesThatChange|TestSearchOracleOverCompactedSegments
       - cmd/banyan TestApplySurvivesKills|TestConfirmedOutlivesAPowerCut
-      - topologies TestHeavy(Queue|PostgresSink)SurvivesKills
+      - topologies TestHeavy(Queue|Broker|PostgresSink)SurvivesKills
       - topologies/trials Test.*(Backup|Disk).*|TestKilledAtEachStep|TestConfirmedSetOutlivesItsOwner
       - topologies/trials TestFindingsSurviveKills|TestHeavyAcknowledgedReadingsSurviveKills
 

@@ -129,14 +129,20 @@ func checkQueueUnderKills(c *clusterTrial, kills int, kill func()) {
 	c.Logf("%d kills: %d messages confirmed, %d acknowledged, %d delivered again", kills, len(r.confirmed), len(r.acked), r.repeats)
 }
 
-func TestHeavyQueueSurvivesKills(t *testing.T) {
-	t.Parallel()
+// upSingle starts the lone node hq, with a token that outlives its restarts.
+func upSingle(t *testing.T) *clusterTrial {
 	c := upClusters(t, "network: queue\nnodes:\n  hq: {}\n")
 	c.at("hq", "making a token", func(client *Client) error {
 		made, err := client.call(t.Context(), model.MustPath("/users/admin"), "create_token", map[string]string{"name": "queue"})
 		c.tokens["hq"] = made["token"]
 		return err
 	})
+	return c
+}
+
+func TestHeavyQueueSurvivesKills(t *testing.T) {
+	t.Parallel()
+	c := upSingle(t)
 	checkQueueUnderKills(c, trialSize(t, "QUEUE_KILLS", 15), func() {
 		c.kill("hq", 0)
 		c.revive("hq")

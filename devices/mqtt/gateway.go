@@ -59,7 +59,7 @@ type member struct {
 
 	mu     sync.Mutex // guards the rest
 	view   memberView
-	sender *Sender // sender of the latest message; nil once that connection has ended
+	sender *Sender // sender of the latest message
 }
 
 // memberView is the part of a view that the gateway uses, and what a lost connection means to it.
@@ -83,6 +83,9 @@ const (
 
 // Sender is one connection. The zero value is ready; it is for one goroutine.
 type Sender struct {
+	// Replays says that its next message was retained by another broker, and may be old.
+	Replays bool
+
 	members map[*member]bool
 	receipt receipt // of the message that is being taken
 }
@@ -134,6 +137,7 @@ func (g *Gateway) TakeInto(delivery *devices.Delivery, from *Sender, r *Route, p
 	if from != nil {
 		from.receipt = receipt{delivery: delivery}
 		heard.receipt = &from.receipt
+		heard.retained = from.Replays
 	}
 	result := m.view.take(m.to, heard, g.tell)
 	var why error
@@ -165,18 +169,20 @@ func (m *member) heardFrom(from *Sender) {
 	from.members[m] = true
 }
 
-// End marks the devices whose latest message came over a connection that has ended.
+// End marks the devices whose latest message came over a connection that has ended. Died may follow
+// Broken, for a last will with a delay.
 func (g *Gateway) End(from *Sender, how Ending) {
 	now := model.TimeOf(time.Now())
 	for m := range from.members {
 		m.mu.Lock()
 		if m.sender == from {
-			m.sender = nil
 			m.view.ended(how, now)
 		}
 		m.mu.Unlock()
 	}
-	from.members = nil
+	if how != Broken {
+		from.members = nil
+	}
 }
 
 func (g *Gateway) tell(m send) {

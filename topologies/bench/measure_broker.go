@@ -30,7 +30,7 @@ const (
 )
 
 // p13Parts are measured one after the other.
-var p13Parts = []measureFunc{measuredBy(measureBroker), measuredBy(measureQueues)}
+var p13Parts = []measureFunc{measuredBy(measureBroker), measuredBy(measureDurableBroker), measuredBy(measureQueues)}
 
 type reporters []reporter
 

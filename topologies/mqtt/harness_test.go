@@ -33,11 +33,16 @@ func check(t *testing.T, err error) {
 
 func simulate(t *testing.T, source string) *topologies.Simulation {
 	t.Helper()
+	return simulateIn(t, t.TempDir(), source)
+}
+
+func simulateIn(t *testing.T, dir, source string) *topologies.Simulation {
+	t.Helper()
 	drivers, err := server.CheckingDrivers()
 	check(t, err)
 	topology, err := topologies.Check("test.yaml", []byte(source), drivers)
 	check(t, err)
-	s, err := topologies.Start(context.Background(), topology, topologies.Options{Dir: t.TempDir()})
+	s, err := topologies.Start(context.Background(), topology, topologies.Options{Dir: dir})
 	check(t, err)
 	t.Cleanup(func() { _ = s.Close() })
 	return s

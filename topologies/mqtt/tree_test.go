@@ -125,7 +125,6 @@ func TestEventsAreStoredBeforeTheyAreAcknowledged(t *testing.T) {
 	}
 }
 
-// The library stalls for good once a client's Receive Maximum is reached.
 func TestBurstsArriveWholeAndInOrder(t *testing.T) {
 	s := single(t)
 	token := s.token("admin")

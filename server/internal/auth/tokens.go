@@ -236,6 +236,17 @@ func (t *Tokens) Caller(ctx context.Context, hash TokenHash, address string) (Ca
 	}, true
 }
 
+// CallerAt returns the caller for the token at a path, without counting that as a use. It is the zero
+// Caller if the token has ended.
+func (t *Tokens) CallerAt(ctx context.Context, path model.Path) (caller Caller, err error) {
+	c, _ := t.tree.Lookup(path)
+	found, err := t.ByID(ctx, c.ID)
+	if found != nil {
+		caller, _ = t.Caller(ctx, found.hash, "")
+	}
+	return caller, err
+}
+
 // use records a use of a token. It returns false if the token is not allowed from address.
 func (t *Tokens) use(ctx context.Context, found *apiToken, address string) bool {
 	if !within(found.from, address) {

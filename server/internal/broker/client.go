@@ -15,11 +15,18 @@ import (
 	"banyan/server/internal/audit"
 	"banyan/server/internal/auth"
 	"banyan/server/internal/broker/engine"
+	"banyan/server/internal/broker/sessions"
 	"banyan/store"
 )
 
 // maxCachedTopics bounds each of a client's two caches of decisions.
 const maxCachedTopics = 2048
+
+// The owners of sessions, beside the paths of tokens. They are stored.
+const (
+	ownerAnonymous   = "anonymous"
+	ownerCertificate = "certificate:" // before the user's name
+)
 
 // client is one signed-in connection. Every message is decided by the rights that hold at that
 // moment; decisions are cached only as long as the node's decider stays the same.
@@ -63,11 +70,11 @@ func (b *broker) signIn(ctx context.Context, given engine.Credentials) (engine.C
 		why = "the certificate's common name is not an enabled user"
 		name := given.Certificate.Subject.CommonName
 		c.caller, ok = b.Auth.UserCaller(name, given.Address, "certificate "+given.Certificate.SerialNumber.Text(16), model.TimeOf(given.Certificate.NotAfter))
-		c.owner = "certificate:" + name
+		c.owner = ownerCertificate + name
 	case b.anonymous != "":
 		why = "the broker's anonymous_user is not an enabled user"
 		c.caller, ok = b.Auth.UserCaller(b.anonymous, given.Address, "anonymous", 0)
-		c.owner = "anonymous"
+		c.owner = ownerAnonymous
 	}
 	if !ok {
 		b.Audit.Refused(ctx, store.Audit{From: audit.Text(given.Address), Operation: "mqtt", Path: b.path.String(), Outcome: audit.OutcomeRefused + ": " + why})
@@ -76,12 +83,29 @@ func (b *broker) signIn(ctx context.Context, given engine.Credentials) (engine.C
 	return c, nil
 }
 
-// Owner implements engine.Client.
-func (c *client) Owner() string { return c.owner }
+// absent returns the rights of a session whose client is away. They are not valid if its owner is gone.
+func (b *broker) absent(ctx context.Context, owner string) (_ sessions.Rights, err error) {
+	c := &client{broker: b, owner: owner}
+	switch name, byCertificate := strings.CutPrefix(owner, ownerCertificate); {
+	case byCertificate:
+		c.caller, _ = b.Auth.UserCaller(name, "", owner, 0)
+	case owner == ownerAnonymous:
+		c.caller, _ = b.Auth.UserCaller(b.anonymous, "", owner, 0)
+	default:
+		path, _ := model.ParsePath(owner) // a bad one is the root, which is no token
+		c.caller, err = b.Auth.Tokens.CallerAt(ctx, path)
+	}
+	return c, err
+}
+
+// Identity implements engine.Client.
+func (c *client) Identity() (owner, user string) {
+	return c.owner, c.caller.Principal.Chain.Person.Name
+}
 
 // Valid implements engine.Client.
 func (c *client) Valid() bool {
-	valid := c.caller.Alive()
+	valid := c.caller.Alive != nil && c.caller.Alive()
 	if !valid {
 		c.checked.Store(nil)
 	}
@@ -144,7 +168,6 @@ func (c *client) route(topic string) (*mqtt.Route, error) {
 	if r := c.routes[topic]; r != nil && c.routedBy == d {
 		return r, nil
 	}
-	topic = strings.Clone(topic) // it shares memory with its packet
 	place, err := c.checkPublish(d, topic)
 	if err != nil {
 		return nil, err
@@ -160,8 +183,8 @@ func (c *client) route(topic string) (*mqtt.Route, error) {
 // MayReceive implements engine.Client.
 func (c *client) MayReceive(topic string) bool {
 	d, err := c.decider()
-	if err != nil || isReserved(topic) {
-		return err == nil // no client's message has such a topic; Subscribe decides on the filter
+	if err != nil {
+		return false
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -172,7 +195,7 @@ func (c *client) MayReceive(topic string) bool {
 	if !known {
 		place, path, err := c.broker.place(topic)
 		visible = err == nil && (place.Public || c.has(d, model.RightView, access.Entity{Path: path}))
-		c.visible[strings.Clone(topic)] = visible
+		c.visible[topic] = visible
 	}
 	return visible
 }
@@ -186,12 +209,13 @@ func (c *client) Publish(ctx context.Context, m engine.Message, acknowledged boo
 	if err != nil {
 		return engine.Result{Err: err}
 	}
+	c.sender.Replays = m.Replayed
 	if !acknowledged {
 		return engine.Result{Relay: true, Err: c.broker.gateway.Take(&c.sender, r, m.Payload)}
 	}
 	delivery := &devices.Delivery{}
 	unstored, err := c.broker.gateway.TakeInto(delivery, &c.sender, r, m.Payload)
-	result := engine.Result{Relay: true, Err: cmp.Or(err, unstored), Final: unstored != nil && model.KindOf(unstored) != model.KindUnavailable}
+	result := engine.Result{Relay: err == nil, Err: cmp.Or(err, unstored), Final: unstored != nil && model.KindOf(unstored) != model.KindUnavailable}
 	if delivery.Pending() {
 		result.Stored = delivery.Wait
 	}
@@ -212,5 +236,9 @@ func (c *client) Disconnected(clean bool, will *engine.Message) {
 			_ = c.broker.gateway.Take(nil, r, will.Payload) // it is counted as left out
 		}
 	}
-	c.routes = nil
+	c.routes, c.routedBy = nil, nil
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.visible, c.visibleBy = nil, nil // its devices still refer to it
 }

@@ -12,6 +12,7 @@ import (
 	"banyan/devices/mqtt"
 	"banyan/model"
 	"banyan/server/internal/broker/engine"
+	"banyan/server/internal/broker/sessions"
 )
 
 // device is a broker with its settings.
@@ -38,6 +39,8 @@ type broker struct {
 	addresses string
 	server    *engine.Server
 	gateway   *mqtt.Gateway
+	disk      *disk
+	losses    losses
 }
 
 var (
@@ -75,7 +78,8 @@ func (b *broker) report() []devices.Update {
 	values := []model.Value{
 		model.String(b.addresses), model.Int64(s.Clients), model.Int64(g.Devices), model.Int64(s.Messages),
 		model.Int64(s.RefusedClients), model.Int64(s.Refused), model.String(strings.ToValidUTF8(s.LastRefusal, "?")),
-		model.Int64(g.Refused), model.String(g.LastRefused), model.Int64(g.LeftOut), model.Int64(s.Dropped),
+		model.Int64(g.Refused), model.String(g.LastRefused), model.Int64(g.LeftOut), model.Int64(s.Dropped), model.Int64(s.Expired),
+		model.Int64(s.Sessions), model.Int64(s.Queued), model.Int64(s.QueuedBytes), model.Int64(s.Retained),
 	}
 	now := model.TimeOf(time.Now())
 	updates := make([]devices.Update, len(values))
@@ -96,6 +100,8 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	if err != nil {
 		return err
 	}
+	defer b.disk.release()
+	defer b.recordLosses(context.WithoutCancel(ctx), publish)
 	publish.Publish(b.report())
 	ended := make(chan error, 1)
 	go func() { ended <- b.server.Run(ctx, listeners) }()
@@ -105,6 +111,7 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 		select {
 		case now := <-ticker.C:
 			b.gateway.Tick(now)
+			b.recordLosses(ctx, publish)
 		case err := <-ended:
 			if ctx.Err() != nil {
 				return nil
@@ -116,58 +123,76 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	}
 }
 
-func (d *device) start(ctx context.Context, publish devices.Publisher) (*broker, []*engine.Listener, error) {
+func (b *broker) recordLosses(ctx context.Context, to devices.EventRecorder) {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
+	defer cancel()
+	if err := b.losses.record(ctx, to); err != nil {
+		b.Log.Warn("MQTT clients missed messages, and the event could not be stored", "broker", b.path, "error", err)
+	}
+}
+
+func (d *device) start(ctx context.Context, publish devices.Publisher) (_ *broker, _ []*engine.Listener, err error) {
 	if d.driver.Node == nil {
 		return nil, nil, model.Errorf(model.KindUnsupported, "a broker runs only inside a node")
 	}
 	o := &d.options
 	b := &broker{Node: d.driver.Node(), options: o, path: devices.PathOf(ctx)}
-	var err error
-	b.server, err = engine.New(engine.Config{
-		SignIn: b.signIn, MaxClients: o.maxClients, MaxPacket: o.maxPacket, ReplyTopic: replyTopic, Log: b.Log.Named("broker"),
+	if b.disk, err = b.Storage.claim(b.path); err != nil {
+		return nil, nil, err
+	}
+	defer func() {
+		if err != nil {
+			b.disk.release()
+		}
+	}()
+
+	b.server, err = engine.New(ctx, engine.Config{
+		Disk: b.disk, Absent: b.absent,
+		Sessions: sessions.Config{MaxQueued: o.maxQueued, MaxQueuedBytes: int64(o.maxQueuedBytes), MaxExpiry: o.sessionExpiry, Lost: b.losses.add},
+		SignIn:   b.signIn, MaxClients: o.maxClients, MaxPacket: o.maxPacket, ReplyTopic: replyTopic, Log: b.Log.Named("broker"),
 	})
 	if err != nil {
 		return nil, nil, err
 	}
-	b.gateway = mqtt.NewGateway(mqtt.GatewayConfig{Mapping: o.mapping, Publisher: publish, Send: b.server.Publish, MaxDevices: o.maxDevices, Expire: o.expire})
+	b.gateway = mqtt.NewGateway(mqtt.GatewayConfig{Mapping: o.mapping, Publisher: publish, Send: b.command, MaxDevices: o.maxDevices, Expire: o.expire})
 	if o.hostID != "" { // no will is needed: edge nodes lose their connection when this host goes
 		online := fmt.Appendf(nil, `{"online":true,"timestamp":%d}`, time.Now().UnixMilli())
-		if err := b.server.Publish("spBv1.0/STATE/"+o.hostID, online, 1, true); err != nil {
+		if err := b.server.Publish(ctx, sessions.Message{Topic: "spBv1.0/STATE/" + o.hostID, Payload: online, QoS: 1, Retain: true, Transient: true}); err != nil {
 			return nil, nil, err
 		}
 	}
-	var listeners []*engine.Listener
+	listeners, err := b.listen(ctx, d.driver)
+	return b, listeners, err
+}
+
+func (b *broker) listen(ctx context.Context, driver Driver) (listeners []*engine.Listener, _ error) {
 	var addresses []string
-	for _, p := range o.ports {
-		secure := o.tls
+	for _, p := range b.ports {
+		secure := b.tls
 		if !p.secure {
 			secure = nil
 		}
-		l, err := engine.Listen(ctx, d.driver.Listen, p.address, secure, p.webSocket)
+		l, err := engine.Listen(ctx, driver.Listen, p.address, secure, p.webSocket)
 		if err != nil {
 			engine.Close(listeners)
-			return nil, nil, fmt.Errorf("%s: %w", p.setting, err)
+			return nil, fmt.Errorf("%s: %w", p.setting, err)
 		}
 		listeners, addresses = append(listeners, l), append(addresses, p.scheme+"://"+l.Address())
 	}
 	b.addresses = strings.Join(addresses, ", ")
-	return b, listeners, nil
+	return listeners, nil
 }
 
-// Call runs publish or forget.
-func (d *device) Call(ctx context.Context, function int, arguments []model.Argument, _ devices.Publisher) ([]model.Argument, error) {
-	b, err := d.running(ctx)
-	if err != nil {
-		return nil, err
+// command sends a message to a device. One that is not retained expires, so that a device whose
+// connection was already dead does not carry it out hours later.
+func (b *broker) command(topic string, payload []byte, qos byte, retain bool) error {
+	m := sessions.Message{Topic: topic, Payload: payload, QoS: qos, Retain: retain}
+	if !retain {
+		m.Transient, m.Expires = true, time.Now().Add(requestTimeout)
 	}
-	if function == functionForget {
-		return nil, b.gateway.Forget()
-	}
-	topic := devices.Argument(arguments, "topic").Text()
-	if _, _, err := b.place(topic); err != nil {
-		return nil, err
-	}
-	return nil, b.server.Publish(topic, []byte(devices.Argument(arguments, "payload").Text()), 1, devices.Argument(arguments, "retain").Bool())
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	defer cancel()
+	return b.server.Publish(ctx, m)
 }
 
 // Write is never called: the broker's own variables are read-only.

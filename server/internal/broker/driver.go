@@ -29,11 +29,12 @@ const Kind = "mqtt-broker"
 // Node is what a broker uses of its node.
 type Node struct {
 	controller.Env
-	Auth   *auth.Auth
-	Audit  *audit.Log
-	Router *router.Router
-	API    *api.API
-	Alerts *alerts.Service
+	Auth    *auth.Auth
+	Audit   *audit.Log
+	Router  *router.Router
+	API     *api.API
+	Alerts  *alerts.Service
+	Storage *Storage
 	// Look asks the providers for every sample at and below paths, until end is called.
 	Look func(at, below []model.Path) (end func())
 }
@@ -60,11 +61,7 @@ func (Driver) Schema() *model.Schema { return schema }
 const (
 	settingClientCA  = "client_ca"
 	settingAnonymous = "anonymous_user"
-)
-
-const (
-	functionPublish = iota
-	functionForget
+	settingMaxQueued = "max_queued"
 )
 
 func setting(name string, usual model.Value, description string) model.Setting {
@@ -90,6 +87,9 @@ var schema = &model.Schema{
 		setting("max_clients", model.Int64(10_000), "Maximum number of connected clients, 1 to 100000."),
 		setting("max_devices", model.Int64(10_000), "Maximum number of topics, devices with a profile and Sparkplug edge nodes in the tree, 1 to 100000."),
 		setting("max_packet", model.Int64(1<<20), "Maximum size of a packet in bytes, 1024 to 16777216."),
+		setting(settingMaxQueued, model.Int64(100_000), "Maximum number of messages that wait for one client, 1 to 1000000. Beyond it, its session ends."),
+		setting("max_queued_bytes", model.Int64(128<<20), "Maximum size of the messages that wait for all clients together, 1 MiB to 1 GiB. Beyond it, the session with the largest queue ends."),
+		setting("session_expiry", model.Duration(24*time.Hour), "How long a persistent session waits for its client, 1 second to 365 days. MQTT 5 clients can ask for less."),
 	},
 	Variables: []model.Variable{ // in the order of device.report
 		{Name: "addresses", Type: model.TypeString, Description: "Where the broker listens."},
@@ -103,21 +103,13 @@ var schema = &model.Schema{
 		{Name: "last_unreadable", Type: model.TypeString, Description: "The topic of the last of them."},
 		{Name: "left_out", Type: model.TypeInt64, Description: "Messages that are not in the tree in full, because a limit is reached."},
 		{Name: "dropped", Type: model.TypeInt64, Description: "Messages that a subscriber missed because it was too slow, or away for too long."},
+		{Name: "expired", Type: model.TypeInt64, Description: "Messages whose own expiry passed while they waited for a subscriber."},
+		{Name: "sessions", Type: model.TypeInt64, Description: "Sessions, those of absent clients included."},
+		{Name: "queued", Type: model.TypeInt64, Description: "Messages that subscribers have yet to receive or acknowledge."},
+		{Name: "queued_bytes", Type: model.TypeInt64, Unit: "B", Description: "Their size, as it counts for max_queued_bytes."},
+		{Name: "retained", Type: model.TypeInt64, Description: "Retained messages."},
 	},
-	Functions: []model.Function{
-		functionPublish: {
-			Name: "publish", Right: model.RightConfigure, Description: "Sends a message to the subscribers of a topic.",
-			Parameters: []model.Field{
-				{Name: "topic", Type: model.TypeString, Description: "The topic."},
-				{Name: "payload", Type: model.TypeString, Optional: true, Description: "The text; empty by default."},
-				{Name: "retain", Type: model.TypeBool, Optional: true, Description: "Whether later subscribers get it too."},
-			},
-		},
-		functionForget: {
-			Name: "forget", Right: model.RightConfigure, Idempotent: true,
-			Description: "Removes the devices that have not published since the broker started.",
-		},
-	},
+	Functions: functions,
 }
 
 // port is one of the listen settings.
@@ -135,16 +127,21 @@ type options struct {
 	expire                            time.Duration
 	hostID, anonymous                 string
 	maxClients, maxDevices, maxPacket int
+	maxQueued, maxQueuedBytes         int
+	sessionExpiry                     time.Duration
 }
 
 // Open checks the settings. Nothing listens before Stream.
 func (d Driver) Open(s devices.Settings) (devices.Device, error) {
-	o := options{expire: s["expire"].Duration(), hostID: s["host_id"].Text(), anonymous: s[settingAnonymous].Text()}
+	o := options{expire: s["expire"].Duration(), hostID: s["host_id"].Text(), anonymous: s[settingAnonymous].Text(), sessionExpiry: s["session_expiry"].Duration()}
 	for _, limit := range []struct {
 		name     string
 		to       *int
 		from, up int64
-	}{{"max_clients", &o.maxClients, 1, 100_000}, {"max_devices", &o.maxDevices, 1, 100_000}, {"max_packet", &o.maxPacket, 1 << 10, 16 << 20}} {
+	}{
+		{"max_clients", &o.maxClients, 1, 100_000}, {"max_devices", &o.maxDevices, 1, 100_000}, {"max_packet", &o.maxPacket, 1 << 10, 16 << 20},
+		{settingMaxQueued, &o.maxQueued, 1, 1_000_000}, {"max_queued_bytes", &o.maxQueuedBytes, 1 << 20, 1 << 30},
+	} {
 		n := s[limit.name].Int64()
 		if n < limit.from || n > limit.up {
 			return nil, devices.BadSetting(limit.name, "%d is outside of %d to %d", n, limit.from, limit.up)
@@ -152,6 +149,8 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 		*limit.to = int(n)
 	}
 	switch {
+	case o.sessionExpiry < time.Second || o.sessionExpiry > 365*24*time.Hour:
+		return nil, devices.BadSetting("session_expiry", "%s is outside of 1 second to 365 days", o.sessionExpiry)
 	case o.expire < 0:
 		return nil, devices.BadSetting("expire", "it is negative")
 	case strings.ContainsAny(o.hostID, "/+#\x00"):
@@ -219,7 +218,7 @@ func (d Driver) tlsOf(s devices.Settings) (*tls.Config, error) {
 	return config, nil
 }
 
-// Gate reserves brokers that sign users in without a token for the node's administrators. Whoever
+// Gate reserves brokers that sign users in without a token for the node's administrators. A user who
 // chooses the authority or the anonymous user can act as any user.
 func Gate(p *controller.Proposal) error {
 	if p.Schema.Kind != Kind {

@@ -71,7 +71,8 @@ func (f *feed) send(ctx context.Context, path, guard string, document any, m eng
 		return false, err
 	}
 	m.Topic = f.topic(path)
-	return true, f.to.Send(m)
+	f.to.Send(m)
+	return true, nil
 }
 
 // events follows a log. A filter that names its section resumes at the last acknowledged event; one
@@ -82,15 +83,21 @@ func (f *feed) events(ctx context.Context, begun func()) error {
 	if resumes {
 		q.After = f.to.Position()
 	}
+	position := func(cursor string) string {
+		if !resumes {
+			return ""
+		}
+		return cursor
+	}
 	first := true
 	take := func(batch *apiv1.TailResponse) error {
 		if first {
-			f.to.SetPosition(batch.GetCursor())
+			f.to.SetPosition(position(batch.GetCursor()))
 			first = false
 			begun()
 		}
 		for _, e := range batch.GetEvents() {
-			if _, err := f.send(ctx, e.GetPath(), e.GetPath(), rest.EventOf(e), engine.Outgoing{Position: e.GetKey()}); err != nil {
+			if _, err := f.send(ctx, e.GetPath(), e.GetPath(), rest.EventOf(e), engine.Outgoing{Position: position(e.GetKey())}); err != nil {
 				return err
 			}
 		}

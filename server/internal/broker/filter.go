@@ -6,6 +6,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/broker/engine"
+	"banyan/server/internal/broker/packet"
 )
 
 // The topics that serve the tree are reserved/SECTION/....
@@ -19,8 +20,7 @@ const (
 	sectionCall     = "call"
 	sectionReplies  = "replies"
 
-	replyTopic     = reserved + "/" + sectionReplies
-	maxFilterBytes = 2048
+	replyTopic = reserved + "/" + sectionReplies
 )
 
 var logs = map[string]model.Log{sectionEvents: model.LogEvent, sectionAlertLog: model.LogAlert}
@@ -31,19 +31,6 @@ func isReserved(topic string) bool {
 
 // filter is the levels of a topic filter.
 type filter []string
-
-func parseFilter(text string) (filter, error) {
-	if len(text) > maxFilterBytes {
-		return nil, model.Errorf(model.KindInvalid, "a filter has at most %d bytes", maxFilterBytes)
-	}
-	f := filter(strings.Split(text, "/"))
-	for i, level := range f {
-		if strings.ContainsAny(level, "+#") && level != "+" && (level != "#" || i < len(f)-1) {
-			return nil, model.Errorf(model.KindInvalid, "+ must be a whole level, and # the whole last one")
-		}
-	}
-	return f, nil
-}
 
 // step returns what is left of the filter after a level, and false if the level does not match.
 func (f filter) step(level string) (filter, bool) {
@@ -96,12 +83,13 @@ func (c *client) Subscribe(ctx context.Context, s *engine.Subscription) error {
 	if err != nil {
 		return err
 	}
-	whole, err := parseFilter(s.Filter)
-	if err != nil {
-		return err
+	if s.Shared && isReserved(s.Filter) {
+		return packet.Failf(packet.SharedNotSupported, "topics below %s/ cannot be shared", reserved)
 	}
+	whole := filter(strings.Split(s.Filter, "/"))
 	useful := !isReserved(s.Filter) && (d.MayMatchBelow(c.caller.Principal, c.broker.path) || strings.HasPrefix(s.Filter, "spBv1.0/STATE/"))
 	below, inTree := whole.step(reserved)
+	inTree = inTree && !s.Shared
 	if _, replies := below.step(sectionReplies); inTree && replies && isReserved(s.Filter) {
 		useful = true
 	}

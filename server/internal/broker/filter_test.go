@@ -1,9 +1,11 @@
 package broker
 
 import (
+	"strings"
 	"testing"
 
 	"banyan/model"
+	"banyan/server/internal/broker/packet"
 )
 
 func TestFilters(t *testing.T) {
@@ -14,13 +16,13 @@ func TestFilters(t *testing.T) {
 		{"#", "/a/b", true}, {"a/#", "/a", true}, {"a/+/#", "/a/b", true}, {"+/b", "/a/b", true},
 		{"a/+", "/a", false}, {"a", "/a/b", false}, {"a/b", "/a/c", false},
 	} {
-		f, err := parseFilter(test.filter)
-		if err != nil || f.matches(model.MustPath(test.path)) != test.matches {
-			t.Errorf("%s and %s: want %v (%v)", test.filter, test.path, test.matches, err)
+		f := filter(strings.Split(test.filter, "/"))
+		if !packet.ValidFilter(test.filter) || f.matches(model.MustPath(test.path)) != test.matches {
+			t.Errorf("%s and %s: want %v", test.filter, test.path, test.matches)
 		}
 	}
 	for _, bad := range []string{"a/#/b", "a+", "a/b#"} {
-		if _, err := parseFilter(bad); err == nil {
+		if packet.ValidFilter(bad) {
 			t.Errorf("%s is accepted", bad)
 		}
 	}
@@ -29,9 +31,9 @@ func TestFilters(t *testing.T) {
 func FuzzFilter(f *testing.F) {
 	f.Add("a/+/#", "/a/b/c")
 	f.Fuzz(func(t *testing.T, text, at string) {
-		levels, err := parseFilter(text)
+		levels := filter(strings.Split(text, "/"))
 		path, notPath := model.ParsePath(at)
-		if err != nil || notPath != nil || !levels.matches(path) {
+		if !packet.ValidFilter(text) || notPath != nil || !levels.matches(path) {
 			return
 		}
 		if root, err := levels.root(len(levels)); err != nil || !root.Contains(path) {

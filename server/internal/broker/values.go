@@ -253,7 +253,8 @@ func (v *valueFeed) send(w *variable, r *model.Reading) error {
 	if err != nil {
 		return err
 	}
-	return v.to.Send(engine.Outgoing{Message: engine.Message{Topic: v.topic(r.Path.String() + "/" + r.Name), Payload: payload}, Current: current})
+	v.to.Send(engine.Outgoing{Message: engine.Message{Topic: v.topic(r.Path.String() + "/" + r.Name), Payload: payload}, Current: current})
+	return nil
 }
 
 // sendGone makes sure that the client is not left with a good value that nobody updates.
@@ -266,5 +267,6 @@ func (v *valueFeed) sendGone(ctx context.Context, w *variable) error {
 	if err != nil {
 		return err
 	}
-	return v.to.Send(engine.Outgoing{Message: engine.Message{Topic: v.topic(path + "/" + w.sent.Name), Payload: payload}})
+	v.to.Send(engine.Outgoing{Message: engine.Message{Topic: v.topic(path + "/" + w.sent.Name), Payload: payload}})
+	return nil
 }

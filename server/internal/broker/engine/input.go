@@ -1,116 +1,153 @@
 package engine
 
 import (
+	"context"
 	"errors"
-	"fmt"
+	"io"
 	"net"
+	"os"
+	"slices"
 	"sync"
 	"time"
 
-	"github.com/mochi-mqtt/server/v2/packets"
+	"banyan/server/internal/broker/packet"
 )
-
-// libraryBuffer is the size of the library's read buffer, the smallest that package bufio has.
-const libraryBuffer = 16
 
 type inputBuffer [16 << 10]byte
 
 var inputBuffers = sync.Pool{New: func() any { return new(inputBuffer) }}
 
-// receive takes the place of the library's read loop, until the connection has ended. Handling a
-// packet grows a stack to 32 KiB, which 10,000 idle clients must not keep, so each burst of packets
-// gets a goroutine and a buffer of its own.
-func (c *conn) receive() {
-	var first [256]byte
-	result := make(chan error)
-	for !c.client.Closed() {
-		err := c.fill(first[:])
+// receive handles packets until the connection ends. An idle client has only a small buffer.
+func (c *conn) receive(ctx context.Context) error {
+	first := make([]byte, 0, 256)
+	for {
+		input, err := c.fill(first)
 		if err == nil {
-			go func() { result <- c.burst() }()
-			err = <-result
+			err = c.aside(func() error { return c.burst(ctx, input) })
 		}
-		var code packets.Code
-		switch {
-		case err == nil:
-			continue
-		case errors.Is(err, packets.ErrPacketTooLarge):
-			c.server.refused.Add(1)
-			c.oversized = true
-			c.disconnect(packets.ErrPacketTooLarge, fmt.Sprintf("the packet is larger than %d bytes, which is the broker's max_packet", c.server.cfg.MaxPacket))
-		case errors.As(err, &code) && code.Code >= packets.ErrUnspecifiedError.Code:
-			c.disconnect(code, code.Reason)
+		if err != nil {
+			return err
 		}
-		c.end()
-		c.input = nil
-		return
 	}
 }
 
 // burst handles packets until the input ends with one.
-func (c *conn) burst() (err error) {
-	defer c.recoverInto(&err)
-	c.buffer, _ = inputBuffers.Get().(*inputBuffer)
-	defer func() {
-		inputBuffers.Put(c.buffer)
-		c.buffer, c.input = nil, nil
-	}()
-	for len(c.input) > 0 && !c.client.Closed() {
-		var header packets.FixedHeader
-		if err := c.client.ReadFixedHeader(&header); err != nil {
-			return err
+func (c *conn) burst(ctx context.Context, input []byte) error {
+	buffer, _ := inputBuffers.Get().(*inputBuffer)
+	defer inputBuffers.Put(buffer)
+	for len(input) > 0 {
+		h, err := packet.DecodeHeader(c.encoder.Version, input)
+		switch size := h.Size + h.Body; {
+		case err != nil:
+		case c.ended.Load():
+			err = net.ErrClosed
+		case size > c.server.cfg.MaxPacket:
+			c.server.refused.Add(1)
+			err = packet.Failf(packet.TooLarge, "the packet is larger than %d bytes, which is the broker's max_packet", c.server.cfg.MaxPacket)
+		case size > 0 && size <= len(input):
+			err = c.handle(ctx, h, input[h.Size:size])
+			input = input[size:]
+		case len(input) < len(buffer):
+			input, err = c.fill(append(buffer[:0], input...))
+		default: // it grows with what arrives, not with what is announced
+			input, err = c.fill(slices.Grow(input, min(size-len(input), len(buffer))))
 		}
-		pk, err := c.client.ReadPacket(&header)
 		if err != nil {
-			return err
-		}
-		if err := c.server.mochi.InjectPacket(c.client, pk); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// recoverInto lets a panic end one connection instead of the node.
-func (c *conn) recoverInto(err *error) {
-	if cause := recover(); cause != nil {
-		c.server.cfg.Log.Error("an MQTT connection failed", "client", c.socket.RemoteAddr(), "panic", cause)
-		*err = errors.New("the connection failed")
-	}
-}
-
-// Read never lets the library read ahead into its own buffer, so that c.input is all that is pending.
-func (c *conn) Read(p []byte) (int, error) {
-	if len(c.input) == 0 {
-		into := p[:1] // for the CONNECT
-		if c.buffer != nil {
-			into = c.buffer[:]
-		} else if len(p) > libraryBuffer {
-			into = p
-		}
-		if err := c.fill(into); err != nil {
-			return 0, err
-		}
-	}
-	if len(p) == libraryBuffer {
-		p = p[:1]
-	}
-	n := copy(p, c.input)
-	c.input = c.input[n:]
-	return n, nil
-}
-
-// fill waits for input. It first sends the acknowledgements for what was read before.
-func (c *conn) fill(into []byte) error {
-	c.flushSoon()
+// fill reads into the spare capacity of input. It first sends the answers to what was read before.
+func (c *conn) fill(input []byte) ([]byte, error) {
+	c.sendAnswers()
 	if c.keepAlive > 0 {
 		_ = c.SetReadDeadline(time.Now().Add(c.keepAlive)) // it fails only if the read does
 	}
 	if c.ended.Load() {
-		return net.ErrClosed
+		return nil, net.ErrClosed
 	}
-	n, err := c.Conn.Read(into)
-	if c.input = into[:n]; n > 0 {
+
+	n, err := c.Read(input[len(input):cap(input)])
+	if n > 0 {
+		return input[:len(input)+n], nil
+	}
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		c.disconnect(packet.Reason{Code: packet.KeepAliveTimeout, Text: "nothing came for one and a half times the keep-alive"})
+	}
+	return input, err
+}
+
+// handle takes one packet. An error ends the connection; a packet.Reason is sent to the client.
+func (c *conn) handle(ctx context.Context, h packet.Header, body []byte) error {
+	switch h.Type {
+	case packet.TypePublish:
+		return c.onPublish(ctx, h.Flags, body)
+	case packet.TypePuback, packet.TypePubrec, packet.TypePubrel, packet.TypePubcomp:
+		return c.onAck(h.Type, body)
+	case packet.TypeSubscribe:
+		return c.onSubscribe(ctx, body)
+	case packet.TypeUnsubscribe:
+		return c.onUnsubscribe(body)
+	case packet.TypeDisconnect:
+		return c.onDisconnect(body)
+	case packet.TypePingreq:
+		if len(body) > 0 {
+			return packet.Failf(packet.Malformed, "a PINGREQ has a body")
+		}
+		c.answer(func() { c.out = c.encoder.Pingresp(c.out) })
 		return nil
 	}
-	return err
+	return packet.Failf(packet.ProtocolError, "a connected client may not send a packet of type %d", h.Type)
+}
+
+func (c *conn) onAck(t packet.Type, body []byte) error {
+	id, code, err := packet.DecodeAck(c.encoder.Version, body)
+	if err != nil {
+		return err
+	}
+	reply := func(with packet.Type, known bool) {
+		var why packet.Reason
+		if !known {
+			why.Code = packet.UnknownPacketID
+		}
+		c.out = c.encoder.Ack(c.out, with, id, why)
+	}
+
+	c.answer(func() {
+		if t == packet.TypePubrel {
+			reply(packet.TypePubcomp, c.session.Release(id))
+			return
+		}
+		c.unpulled = true
+		if known := c.session.Acknowledge(t, id, code); t == packet.TypePubrec && code < packet.Unspecified {
+			reply(packet.TypePubrel, known)
+		}
+	})
+	return nil
+}
+
+func (c *conn) onDisconnect(body []byte) error {
+	code, properties, err := packet.DecodeDisconnect(c.encoder.Version, body)
+	if err != nil {
+		return err
+	}
+	c.locked(func() {
+		switch expiry := seconds(properties, packet.SessionExpiry); {
+		case !properties.Has(packet.SessionExpiry):
+		case c.session.Persistent():
+			c.session.SetExpiry(expiry)
+		case expiry > 0:
+			err = packet.Failf(packet.ProtocolError, "a session that began without an expiry cannot get one at its end")
+		}
+	})
+	if err != nil {
+		return err
+	}
+
+	if code == packet.Success { // MQTT-3.14.4-3
+		c.clean, c.will = true, nil
+	}
+	return io.EOF
 }
