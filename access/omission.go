@@ -68,7 +68,7 @@ func (s *Selection) OmitsEntity(kind string, sort model.EntrySort, name string, 
 			return OmittedSort
 		case secret && !p.secrets:
 			return OmittedSecret
-		case p.hidden[Hidden{"", name}] || p.hidden[Hidden{kind, name}]:
+		case p.hides(kind, name):
 			return OmittedName
 		}
 	}

@@ -112,9 +112,23 @@ func (s *Selection) filters(right model.Right) (filters []Filter) {
 	for _, p := range s.parts {
 		export := p.source
 		export.Name, export.Right = "export", right // its name is not the next node's business
+		export.Hide = nil
+		for _, h := range p.source.Hide {
+			export.Hide = append(export.Hide, Hidden{h.Kind, digestOf(h.Name)})
+		}
 		filters = append(filters, Filter{Export: &export, selection: &Selection{right: right, parts: []*part{p}}})
 	}
 	return filters
+}
+
+const digestPrefix = "sha256_"
+
+// digestOf stands for a hidden name in a restriction, because that name may be of another site.
+func digestOf(name string) string { return digestPrefix + hash(name)[:32] }
+
+func (p *part) hides(kind, name string) bool {
+	listed := func(name string) bool { return p.hidden[Hidden{"", name}] || p.hidden[Hidden{kind, name}] }
+	return listed(name) || p.digests && listed(digestOf(name))
 }
 
 func (f Filter) allowsNothing() bool {

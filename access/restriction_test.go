@@ -99,6 +99,25 @@ func TestRestrictionNamesNoOtherSite(t *testing.T) {
 	}
 }
 
+func TestHiddenNamesHoldWithoutBeingSent(t *testing.T) {
+	export := WholeTree("e", model.RightView)
+	export.Hide = []Hidden{{Name: "recipe"}}
+	hq, eva := withUser(Rule{Pattern: model.Everything, Right: model.RightView})
+	mounts, region, below := []Mount{{model.MustPath("/a"), "e"}}, exporting(t, export), exporting(t, WholeTree("e", model.RightView))
+	atRegion := forwarded(t, hq, eva, mounts, model.Root)
+	if encoded, _ := region.Restrict(atRegion, mounts).Encode(); strings.Contains(string(encoded), "recipe") {
+		t.Errorf("the region sends %s", encoded)
+	}
+
+	who := forwarded(t, below, forwarded(t, region, atRegion, mounts, model.Root), mounts, model.Root)
+	for name, visible := range map[string]bool{"recipe": false, "speed": true} {
+		e := Entity{Path: model.MustPath("/oven"), Kind: "oven", Sort: model.EntryVariable, Name: name}
+		if below.Decide(Question{Principal: who, Entity: e, Need: model.RightView}).Allowed != visible {
+			t.Errorf("%s: want visible=%v two tiers down", name, visible)
+		}
+	}
+}
+
 func TestRightsOnOneMountGiveNoneOnAnother(t *testing.T) {
 	hq, eva := withUser(Rule{Pattern: model.MustPattern("/alarms/**"), Right: model.RightOperate})
 	site := exporting(t, WholeTree("all", model.RightOperate), AlertsOnly("alerts", model.RightView))

@@ -31,6 +31,7 @@ type part struct {
 	except   map[string]bool
 	without  [model.EntryEvent + 1]bool // indexed by sort; EntryUnknown is set if any other is
 	hidden   map[Hidden]bool
+	digests  bool // some of those are given by digestOf
 	events   model.Severity
 	secrets  bool
 	people   *area // the area to omit; nil if the export includes users
@@ -61,6 +62,7 @@ func NewSelection(e Export, areas Areas) (*Selection, error) {
 	}
 	for _, h := range e.Hide {
 		p.hidden[h] = true
+		p.digests = p.digests || strings.HasPrefix(h.Name, digestPrefix)
 	}
 	people := areas.orDefault().People
 	if !e.People {
