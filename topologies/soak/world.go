@@ -142,7 +142,7 @@ func (w *world) makeLink(ctx context.Context, index int, e edge) (err error) {
 // join links the two nodes with an invitation, as users do.
 func (l *link) join(ctx context.Context) error {
 	mount := map[string]string{"mount": "/from/" + l.provider.name}
-	shown := map[string]string{"paths": l.paths, "right": l.right}
+	shown := map[string]string{"paths": l.paths, "right": l.right, "related": "false"} // the checks go by the paths alone
 	invite := map[string]string{"name": l.joiner.name, "role": "consumer", "addresses": l.line.address()}
 	redeem := map[string]string{"name": l.inviter.name}
 	ofConsumer, ofProvider := invite, redeem

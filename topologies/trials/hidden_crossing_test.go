@@ -73,14 +73,13 @@ func (h *hiding) crossed(shown string) {
 // uneasy are the frames that a provider tells when something has changed. Samples, beats and the freshness of hops come of themselves.
 var uneasy = []string{"delta", "schema", "bindings", "overlays", "want_bulk", "welcome", "farewell"}
 
-// movesNothing does at the site and at the region what nobody above is shown: no frame is made for it, at any link, nor does anybody ask anything.
-func (h *hiding) movesNothing() {
+// changeHidden does at the site and at the region what nobody above is shown.
+func (h *hiding) changeHidden(round int) {
 	h.Helper()
-	before := h.heard.now()
 	for i := range 20 {
 		for _, node := range []string{"site", "region"} {
 			word := hiddenWord + node
-			path := fmt.Sprintf("/devices/%s-%d", word, i)
+			path := fmt.Sprintf("/devices/%s-%d-%d", word, round, i)
 			h.make(node, path, "folder", word, nil)
 			h.make(node, path+"/below", "simulator", word, map[string]string{"poll_interval": "100ms"})
 			// What is hidden inside of what is shown changes by itself. Its settings are not set: revisions are told, and those of what is hidden count.
@@ -97,6 +96,21 @@ func (h *hiding) movesNothing() {
 		}
 	}
 	<-time.After(2 * time.Second) // as long as anything could be held back
+}
+
+// movesNothing checks that hidden changes cause no frame and no request on any link. Authors are listed
+// at growing intervals, so a round that meets a listing is repeated: one must pass without any.
+func (h *hiding) movesNothing() {
+	h.Helper()
+	before := h.heard.now()
+	for round, listed := 0, true; listed && round < 8; round++ {
+		before, listed = h.heard.now(), false
+		h.changeHidden(round)
+		for _, m := range h.heard.since(before) {
+			listed = listed || strings.Contains(m.sort(), "/Authors ")
+		}
+	}
+
 	count := map[string]int{}
 	for _, m := range h.heard.since(before) {
 		count[m.sort()]++
