@@ -28,6 +28,7 @@ type ledgerClient struct {
 	qos  byte
 	conn net.Conn
 
+	turn         *sync.RWMutex // locked while subscribers catch up, which takes ever longer otherwise
 	sent         atomic.Int64
 	acknowledged atomic.Int64
 	unfinished   []packets.ControlPacket // PUBLISH and PUBREL, in the order of sending
@@ -78,6 +79,8 @@ func (l *ledgerClient) answer(kind byte, id uint16) {
 }
 
 func (l *ledgerClient) asPublisher(p packets.ControlPacket) {
+	l.turn.RLock()
+	defer l.turn.RUnlock()
 	id := p.Details().MessageID
 	l.unfinished = slices.DeleteFunc(l.unfinished, func(u packets.ControlPacket) bool { return u.Details().MessageID == id })
 	from := len(l.unfinished)
@@ -140,7 +143,7 @@ func (l *ledgerClient) record(p *packets.PublishPacket) {
 }
 
 // checkBrokerUnderKills has four publishers, two connected subscribers, and two that are away during
-// most kills. Commands do not wait for history, which would hide a missing wait for the journal.
+// the kills. Commands do not wait for history, which would hide a missing wait for the journal.
 func checkBrokerUnderKills(c *clusterTrial, listen string, hosts []string, kills int, kill func()) {
 	port := fmt.Sprint(porttest.ReserveLow(c.T, 1))
 	var addresses []string
@@ -159,9 +162,10 @@ func checkBrokerUnderKills(c *clusterTrial, listen string, hosts []string, kills
 	}
 
 	var publishers, subscribers []*ledgerClient
+	var turn sync.RWMutex
 	topics := []string{"ledger/a", "ledger/b", "ledger/a/set", "ledger/b/set"}
 	for i, topic := range topics {
-		publishers = append(publishers, &ledgerClient{t: c.T, name: topic, qos: byte(1 + i%2)})
+		publishers = append(publishers, &ledgerClient{t: c.T, name: topic, qos: byte(1 + i%2), turn: &turn})
 		s := &ledgerClient{t: c.T, name: fmt.Sprint("subscriber-", i), qos: byte(1 + i%2), unreleased: map[uint16]bool{}, received: map[string]*atomic.Int64{}}
 		for _, topic := range topics {
 			s.received[topic] = new(atomic.Int64)
@@ -177,6 +181,8 @@ func checkBrokerUnderKills(c *clusterTrial, listen string, hosts []string, kills
 		})
 	}
 	catchUp := func() {
+		turn.Lock()
+		defer turn.Unlock()
 		defer start(subscribers[2:])()
 		for _, s := range subscribers {
 			waittest.Until(c.T, "a subscription", s.subscribed.Load)
@@ -190,11 +196,11 @@ func checkBrokerUnderKills(c *clusterTrial, listen string, hosts []string, kills
 	catchUp()
 	stopPublishers := start(publishers)
 	for round := range kills + 1 {
-		for _, p := range publishers {
-			reach("further acknowledgements", &p.acknowledged, p.acknowledged.Load()+20+seedtest.Rand(c.T).Int64N(50))
-		}
 		if round%3 == 2 {
 			catchUp()
+		}
+		for _, p := range publishers {
+			reach("further acknowledgements", &p.acknowledged, p.acknowledged.Load()+20+seedtest.Rand(c.T).Int64N(50))
 		}
 		if round < kills {
 			kill()
@@ -210,7 +216,7 @@ func checkBrokerUnderKills(c *clusterTrial, listen string, hosts []string, kills
 
 func TestHeavyBrokerSurvivesKills(t *testing.T) {
 	t.Parallel()
-	c := upSingle(t)
+	c := upWithToken(t, "{}")
 	checkBrokerUnderKills(c, "127.0.0.1", []string{"127.0.0.1"}, trialSize(t, "BROKER_KILLS", 50), func() {
 		c.kill("hq", 0)
 		c.revive("hq")
@@ -219,7 +225,7 @@ func TestHeavyBrokerSurvivesKills(t *testing.T) {
 
 func TestHeavyBrokerSurvivesFailovers(t *testing.T) {
 	t.Parallel()
-	c := upClusters(t, "network: broker\nnodes:\n  hq: {members: 3}\n")
+	c := upWithToken(t, "{members: 3}")
 	hosts := []string{machineOf(0), machineOf(1), machineOf(2)}
 	checkBrokerUnderKills(c, everyMachine, hosts, trialSize(t, "BROKER_KILLS", 10), func() { c.kill("hq", c.whole("hq")) })
 }

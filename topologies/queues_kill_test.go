@@ -129,9 +129,9 @@ func checkQueueUnderKills(c *clusterTrial, kills int, kill func()) {
 	c.Logf("%d kills: %d messages confirmed, %d acknowledged, %d delivered again", kills, len(r.confirmed), len(r.acked), r.repeats)
 }
 
-// upSingle starts the lone node hq, with a token that outlives its restarts.
-func upSingle(t *testing.T) *clusterTrial {
-	c := upClusters(t, "network: queue\nnodes:\n  hq: {}\n")
+// upWithToken starts the node hq, with an API token in place of a session.
+func upWithToken(t *testing.T, node string) *clusterTrial {
+	c := upClusters(t, "network: kills\nnodes:\n  hq: "+node+"\n")
 	c.at("hq", "making a token", func(client *Client) error {
 		made, err := client.call(t.Context(), model.MustPath("/users/admin"), "create_token", map[string]string{"name": "queue"})
 		c.tokens["hq"] = made["token"]
@@ -142,7 +142,7 @@ func upSingle(t *testing.T) *clusterTrial {
 
 func TestHeavyQueueSurvivesKills(t *testing.T) {
 	t.Parallel()
-	c := upSingle(t)
+	c := upWithToken(t, "{}")
 	checkQueueUnderKills(c, trialSize(t, "QUEUE_KILLS", 15), func() {
 		c.kill("hq", 0)
 		c.revive("hq")
