@@ -51,7 +51,9 @@ func TestHeavyRestrictionHoldsWhereverItStands(t *testing.T) {
 		all.Go(func() {
 			t.Run(place, func(t *testing.T) {
 				p := newPlacement(t, place, into)
-				p.tryKinds()
+				if p.tryKinds(); t.Failed() {
+					return // it would wait minutes for effects that cannot come
+				}
 				p.tryEffects()
 				if place == "export" {
 					p.searchFiles()
