@@ -59,6 +59,7 @@ func (c *Conn) LetIn() bool {
 	c.timer.Stop()
 	c.inside.Store(true)
 	close(c.in)
+	c.releaseSlot() // its first response may take long, as when it waits for the disk
 	return true
 }
 
