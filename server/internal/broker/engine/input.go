@@ -93,9 +93,6 @@ func (c *conn) handle(ctx context.Context, h packet.Header, body []byte) error {
 	case packet.TypeDisconnect:
 		return c.onDisconnect(body)
 	case packet.TypePingreq:
-		if len(body) > 0 {
-			return packet.Failf(packet.Malformed, "a PINGREQ has a body")
-		}
 		c.answer(func() { c.out = c.encoder.Pingresp(c.out) })
 		return nil
 	}

@@ -76,21 +76,19 @@ func DecodeConnect(body []byte) (Connect, error) {
 	c.ClientID = r.text()
 	c.Will = r.will(c.Version, flags)
 	if flags&connectUser != 0 {
-		r.text()
+		r.binary()
 	}
 	if flags&connectPassword != 0 { // MQTT 3 wants a user name with it, but a token needs none
 		c.Password = string(r.binary())
 	}
 
-	r.require(!c.Properties.Has(AuthMethod), BadAuthMethod, "enhanced authentication is not supported; give an API token as the password")
-	r.require(!c.Properties.Has(AuthData), ProtocolError, "authentication data needs a method")
 	r.require(c.ClientID != "" || c.Clean || c.Version == V5, BadClientID, "a persistent session needs a client ID")
-	return c, r.end()
+	return c, r.err
 }
 
 func (r *reader) will(v Version, flags byte) *Publish {
 	if flags&connectWill == 0 {
-		r.require(flags&(connectWillQoS|connectWillRetain) == 0, Malformed, "the CONNECT has the QoS or retain flag of a will, but no will")
+		r.require(flags&connectWillRetain == 0, Malformed, "the CONNECT has the retain flag of a will, but no will")
 		return nil
 	}
 	will := &Publish{QoS: flags & connectWillQoS >> 3, Retain: flags&connectWillRetain != 0, Properties: r.properties(v, inWill)}
@@ -114,7 +112,11 @@ const (
 func (o Options) QoS() byte { return byte(o & 3) }
 
 // WantsRetained reports whether retained messages are sent at the time of subscribing.
-func (o Options) WantsRetained(existed bool) bool { return o>>4 == 0 || o>>4 == 1 && !existed }
+func (o Options) WantsRetained(existed bool) bool {
+	const ifNew, never = 1, 2
+	handling := o >> 4 & 3
+	return handling != never && (handling != ifNew || !existed)
+}
 
 // Subscription is one entry of a SUBSCRIBE. Its filter may be invalid.
 type Subscription struct {
@@ -132,8 +134,7 @@ func DecodeSubscribe(v Version, body []byte) (id uint16, list []Subscription, er
 	for len(r.rest) > 0 {
 		s := Subscription{Filter: r.text(), Options: Options(r.byte()), ID: identifier}
 		_, _, shared := SplitShared(s.Filter)
-		r.require(s.Options < 4 || v == V5 && s.Options < 64, Malformed, "reserved options of a subscription are set")
-		r.require(s.Options.QoS() < 3 && s.Options>>4 < 3, ProtocolError, "the QoS or retain handling of a subscription is 3")
+		r.require(s.Options < 3 || v == V5 && s.Options.QoS() < 3, ProtocolError, "the QoS of a subscription is above 2")
 		r.require(!shared || s.Options&NoLocal == 0, ProtocolError, "a shared subscription has the option No Local")
 		list = append(list, s)
 	}
@@ -155,16 +156,16 @@ func DecodeUnsubscribe(v Version, body []byte) (id uint16, filters []string, err
 // DecodeAck decodes the body of a PUBACK, PUBREC, PUBREL or PUBCOMP.
 func DecodeAck(v Version, body []byte) (id uint16, code Code, err error) {
 	r := reader{rest: body}
-	id = r.packetID()
+	id = uint16(r.number(2))
 	code, _ = r.outcome(v, inAck)
-	return id, code, r.end()
+	return id, code, r.err
 }
 
 // DecodeDisconnect decodes the body of a DISCONNECT.
 func DecodeDisconnect(v Version, body []byte) (Code, *Properties, error) {
 	r := reader{rest: body}
 	code, properties := r.outcome(v, inDisconnect)
-	return code, properties, r.end()
+	return code, properties, r.err
 }
 
 // outcome reads a code and properties, both of which are optional.

@@ -1,6 +1,6 @@
 // Package packet decodes what an MQTT client sends, and encodes what a server sends, for versions 3.1,
-// 3.1.1 and 5. It checks all that can be checked within one packet, and has no state. Names such as
-// MQTT-3.3.1-4 are those of the normative statements of MQTT 5.0.
+// 3.1.1 and 5. It has no state. It refuses malformed packets, except for the harmless mistakes that
+// engine/DESIGN.md lists. Names such as MQTT-3.3.1-4 are those of the normative statements of MQTT 5.0.
 package packet
 
 import (
@@ -63,7 +63,6 @@ const (
 	NotAuthorized      Code = 0x87
 	ServerBusy         Code = 0x89
 	ShuttingDown       Code = 0x8b
-	BadAuthMethod      Code = 0x8c
 	KeepAliveTimeout   Code = 0x8d
 	TakenOver          Code = 0x8e
 	BadFilter          Code = 0x8f
@@ -112,10 +111,10 @@ func DecodeHeader(v Version, input []byte) (Header, error) {
 		return Header{}, nil
 	}
 	body, n := binary.Uvarint(input[1:min(len(input), 1+maxVarintBytes)])
-	switch padded := n > 1 && input[n] == 0; {
+	switch {
 	case n == 0 && len(input) <= maxVarintBytes:
 		return Header{}, nil
-	case n == 0, padded && v == V5:
+	case n == 0:
 		return Header{}, Failf(Malformed, "the length of a packet is not encoded correctly")
 	}
 

@@ -45,11 +45,9 @@ const (
 	inDisconnect  propertySet = inAck | 1<<SessionExpiry | 1<<ServerReference
 	inConnect     propertySet = 1<<SessionExpiry | 1<<AuthMethod | 1<<AuthData | 1<<ProblemInfo | 1<<ResponseInfo |
 		1<<ReceiveMaximum | 1<<AliasMaximum | 1<<UserProperty | 1<<MaxPacketSize
-
-	neverZero propertySet = 1<<SubscriptionID | 1<<ReceiveMaximum | 1<<MaxPacketSize
 )
 
-// widths are the sizes of the properties that are numbers of a fixed size. Those of one byte are 0 or 1.
+// widths are the sizes of the properties that are numbers of a fixed size.
 var widths = [MaxPacketSize + 1]int{
 	PayloadFormat: 1, ProblemInfo: 1, ResponseInfo: 1, ReceiveMaximum: 2, AliasMaximum: 2, TopicAlias: 2,
 	MessageExpiry: 4, SessionExpiry: 4, WillDelay: 4, MaxPacketSize: 4,
@@ -88,12 +86,11 @@ func (r *reader) properties(v Version, allowed propertySet) *Properties {
 		start := list.rest
 		id := Property(list.byte())
 		list.require(allowed.has(id), Malformed, "the packet has a property that it may not have")
-		list.require(!p.Has(id) || id == UserProperty, ProtocolError, "the packet has a property twice")
 		if list.err != nil {
 			break
 		}
-		p.read(&list, id)
-		if forwarded.has(id) {
+		repeated := p.Has(id) && id != UserProperty
+		if valid := p.read(&list, id); valid && !repeated && forwarded.has(id) {
 			p.Forwarded = append(p.Forwarded, start[:len(start)-len(list.rest)]...)
 		}
 	}
@@ -103,14 +100,18 @@ func (r *reader) properties(v Version, allowed propertySet) *Properties {
 	return p
 }
 
-func (p *Properties) read(r *reader, id Property) {
+// read reports false for a value that would make subscribers disconnect.
+func (p *Properties) read(r *reader, id Property) (valid bool) {
 	p.present |= 1 << id
 	switch id {
 	case SubscriptionID:
 		p.numbers[id] = r.varint()
 	case ResponseTopic:
-		p.ResponseTopic = r.text()
-		r.require(ValidTopic(p.ResponseTopic), ProtocolError, "the response topic is empty or has a wildcard")
+		topic := r.text()
+		if !ValidTopic(topic) {
+			return false
+		}
+		p.ResponseTopic = topic
 	case CorrelationData:
 		p.CorrelationData = r.binary()
 	case AuthData:
@@ -122,9 +123,8 @@ func (p *Properties) read(r *reader, id Property) {
 		r.text()
 	default:
 		p.numbers[id] = r.number(widths[id])
-		r.require(widths[id] > 1 || p.numbers[id] <= 1, ProtocolError, "a property that is 0 or 1 has another value")
 	}
-	r.require(p.numbers[id] != 0 || !neverZero.has(id), ProtocolError, "a maximum or a subscription identifier is 0")
+	return id != PayloadFormat || p.numbers[id] <= 1
 }
 
 // AppendNumber encodes a property that is a number.

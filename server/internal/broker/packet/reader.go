@@ -39,7 +39,7 @@ func (r *reader) byte() byte { return byte(r.number(1)) }
 
 func (r *reader) varint() uint32 {
 	value, n := binary.Uvarint(r.rest[:min(len(r.rest), maxVarintBytes)])
-	r.require(n == 1 || n > 1 && r.rest[n-1] != 0, Malformed, "a variable byte integer is not encoded correctly")
+	r.require(n > 0, Malformed, "a variable byte integer is not encoded correctly")
 	r.take(n)
 	return uint32(value)
 }
@@ -56,9 +56,4 @@ func (r *reader) packetID() uint16 {
 	id := uint16(r.number(2))
 	r.require(id != 0, ProtocolError, "a packet identifier is 0")
 	return id
-}
-
-func (r *reader) end() error {
-	r.require(len(r.rest) == 0, Malformed, "the packet has bytes after its last field")
-	return r.err
 }
