@@ -160,8 +160,10 @@ func (st *State) Unwritten() int {
 }
 
 // Changes returns what has changed since the last call, up to Position. All of it must be stored, or
-// none. If whole is set, as it always is for a snapshot, it replaces all that came before.
+// none, before the next call. If whole is set, as it always is for a snapshot, it replaces all that
+// came before.
 func (st *State) Changes(snapshot bool) (changes []byte, whole bool) {
+	st.ending = [2]trie[struct{}]{1: st.ending[0]}
 	if whole = snapshot || st.log.incomplete; whole {
 		st.log = changeLog{position: st.log.position, messages: st.log.messages, forgotten: st.log.messages}
 		for _, m := range st.retainedBy("#") {

@@ -52,7 +52,10 @@ type outbox struct {
 
 func (o *outbox) waiting() int { return len(o.queue) + len(o.inflight) }
 
-func (s *Session) full() bool { return s.waiting()-s.replayed-s.direct >= s.state.cfg.MaxQueued }
+// backlog is what counts for MaxQueued.
+func (o *outbox) backlog() int { return o.waiting() - o.replayed - o.direct }
+
+func (s *Session) full() bool { return s.backlog() >= s.state.cfg.MaxQueued }
 
 // account counts a delivery in (1) or out (-1). A message counts once, however many queues it is in.
 func (s *Session) account(d *delivery, sign int) {

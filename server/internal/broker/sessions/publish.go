@@ -11,6 +11,17 @@ import (
 // Wants reports whether a topic has any subscription, so that a message on it is worth copying.
 func (st *State) Wants(topic string) (found bool) {
 	st.filters.filtersOf(topic, func(*subscribers) { found = true })
+	return found || st.awaitsEnd(topic)
+}
+
+// awaitsEnd reports whether a crash would bring back a session that subscribes to a topic. It would
+// lack the messages since its end, so those are not acknowledged until that is stored.
+func (st *State) awaitsEnd(topic string) (found bool) {
+	for i := range st.ending {
+		if filters := &st.ending[i]; filters.below != nil {
+			filters.filtersOf(topic, func(*struct{}) { found = true })
+		}
+	}
 	return found
 }
 
@@ -37,7 +48,7 @@ func (st *State) Publish(m *Message, from *Session) (Position, error) {
 		}
 	}
 	deliveries := st.match(m, from)
-	kept := m.Retain || slices.ContainsFunc(deliveries, (*delivery).stored)
+	kept := m.Retain || slices.ContainsFunc(deliveries, (*delivery).stored) || st.awaitsEnd(m.Topic)
 	durable := kept && m.QoS > 0 && !m.Transient
 	if durable && st.Unwritable != nil {
 		return 0, st.Unwritable
@@ -111,10 +122,14 @@ func (st *State) route(m *Message, deliveries []*delivery) {
 
 	// Ending a session publishes its will, which comes back here.
 	for _, s := range overfull {
-		if s.full() {
+		for s.backlog() > st.cfg.MaxQueued {
 			s.overflow(fmt.Sprintf("more than %d messages waited for it, which is the broker's max_queued", st.cfg.MaxQueued))
 		}
 	}
+	st.limitBytes()
+}
+
+func (st *State) limitBytes() {
 	for st.counts.QueuedBytes > st.cfg.MaxQueuedBytes {
 		st.largest().overflow(fmt.Sprintf("it had the largest queue when the broker's max_queued_bytes of %d was reached", st.cfg.MaxQueuedBytes))
 	}
@@ -124,7 +139,8 @@ func (st *State) route(m *Message, deliveries []*delivery) {
 // QoS 0 has made that shorter.
 func (s *Session) overflow(why string) {
 	if s.conn != nil && s.Persistent() {
-		if dropped := s.dropVolatile(); dropped > 0 {
+		before := s.waiting()
+		if dropped := s.dropVolatile(); s.waiting() < before {
 			s.miss(dropped, "it was disconnected, and lost those at QoS 0, because "+why)
 			s.conn.End(packet.Failf(packet.QuotaExceeded, "the client is too slow: %s", why))
 			return

@@ -153,7 +153,10 @@ func (s *Session) end(code packet.Code, why string) {
 	st, persistent := s.state, s.Persistent()
 	s.expiry = 0
 	for filter := range s.subscriptions {
-		s.Unsubscribe(filter)
+		if s.Unsubscribe(filter); persistent {
+			_, plain, _ := packet.SplitShared(filter)
+			st.ending[0].set(plain, &struct{}{})
+		}
 	}
 	if lost := s.clear(); why != "" { // a client that wants no session gives up what is on its way
 		s.miss(lost, "its session ended because "+why)

@@ -47,6 +47,10 @@ func (s *Session) noteMembership() {
 
 // handOver passes the unsent shared messages of an absent client to connected members.
 func (s *Session) handOver() {
+	for len(s.queue) > 0 && s.pass(s.queue[0], true) { // this way the rest is not logged again
+		s.dequeue(0)
+	}
+
 	before := len(s.queue)
 	s.queue = slices.DeleteFunc(s.queue, func(d *delivery) bool {
 		passed := s.pass(d, true)
@@ -63,7 +67,7 @@ func (s *Session) handOver() {
 }
 
 // pass queues a shared message for another member, if there is one with capacity.
-func (s *Session) pass(d *delivery, onlyConnected bool) bool {
+func (s *Session) pass(d *delivery, canWait bool) bool {
 	name, filter, shared := packet.SplitShared(d.group)
 	if !shared {
 		return false
@@ -73,14 +77,20 @@ func (s *Session) pass(d *delivery, onlyConnected bool) bool {
 		return false
 	}
 	member := all.groups[key].choose(d.message.Topic)
-	if member == nil || member.session.full() {
+	if member == nil {
 		return false
 	}
 
-	next := member.deliver(d.message)
-	if member.session.conn == nil && (onlyConnected || next.qos == 0) {
+	to, next := member.session, member.deliver(d.message)
+	switch {
+	case to.conn == nil && (canWait || next.qos == 0):
+		return false
+	case canWait && 2*to.backlog() >= s.state.cfg.MaxQueued: // the next message would end a full session
+		s.state.unbalanced = true
+		return false
+	case to.full():
 		return false
 	}
-	member.session.enqueue(next)
+	to.enqueue(next)
 	return true
 }

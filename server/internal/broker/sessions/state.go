@@ -84,12 +84,15 @@ type State struct {
 	sessions map[Key]*Session
 	filters  trie[subscribers]
 	retained trie[Message]
+	// ending has the filters of ended sessions that a crash would bring back: those whose end is in
+	// the next write, and in the current one.
+	ending [2]trie[struct{}]
 
 	retainedBytes int64
 	retainedSwept time.Time
 	sequence      uint64      // numbers sessions, and orders deliveries and retained messages
 	matched       []*delivery // reused by match
-	unbalanced    bool        // a member of a group has come or gone
+	unbalanced    bool        // a member of a group has come or gone, or had no capacity
 }
 
 // Counts returns the current figures.
@@ -117,5 +120,6 @@ func (st *State) Tick() {
 		}
 		s.checkAbsence(now)
 	}
+	st.limitBytes() // subscribing fills queues too
 	st.sweepRetained(now)
 }
