@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"hash/maphash"
 	"strings"
 	"time"
 
@@ -17,7 +18,8 @@ const (
 type bridge struct {
 	options    packet.Options // that its subscriptions have without asking
 	lastReplay time.Time
-	seen       map[string]bool // topics of its retained messages
+	seen       map[uint64]bool // hashes of the topics of its retained messages, which may be long
+	seed       maphash.Seed
 }
 
 // bridgeOf recognizes Mosquitto's bridges: by their protocol level in MQTT 3, or else by their will.
@@ -25,7 +27,7 @@ func bridgeOf(asked *packet.Connect) *bridge {
 	if !asked.Bridge && (asked.Will == nil || !isBridgeState(asked.Will.Topic)) {
 		return nil
 	}
-	b := &bridge{lastReplay: time.Now(), seen: map[string]bool{}}
+	b := &bridge{lastReplay: time.Now(), seen: map[uint64]bool{}, seed: maphash.MakeSeed()}
 	if asked.Bridge { // or its own messages would go round for ever
 		b.options = packet.NoLocal | packet.RetainAsPublished
 	}
@@ -45,9 +47,10 @@ func (c *conn) replays(p *packet.Publish) (replayed bool) {
 	if b == nil || !p.Retain {
 		return false
 	}
-	first, soon := !b.seen[p.Topic], time.Since(b.lastReplay) < replayPause
+	topic := maphash.String(b.seed, p.Topic)
+	first, soon := !b.seen[topic], time.Since(b.lastReplay) < replayPause
 	if len(b.seen) < maxBridgeTopics {
-		b.seen[p.Topic] = true
+		b.seen[topic] = true
 	}
 
 	if first && soon {

@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -36,7 +35,7 @@ type conn struct {
 
 	// For whichever goroutine reads.
 	will          *sessions.Will // nil once the client has withdrawn it
-	clean         bool           // the client has sent a normal DISCONNECT
+	clean         bool           // the client has sent a normal DISCONNECT, or was never accepted
 	aliases       map[uint32]string
 	subscriptions map[string]*Subscription
 	feeds         sync.WaitGroup
@@ -101,12 +100,13 @@ func (c *conn) locked(step func()) {
 	step()
 }
 
-// leave gives up the session. If it is the broker that stops, the next run does that instead.
+// leave gives up the session. If it is the broker that stops, the next run does that instead,
+// and publishes the will.
 func (c *conn) leave(running context.Context) {
 	s, key := c.server, c.session.Key
 	defer close(c.left)
 	defer c.locked(func() { delete(s.clients, key) })
-	if running.Err() != nil {
+	if running.Err() != nil && !c.clean {
 		c.locked(func() { s.stopped = true })
 		return
 	}
@@ -156,12 +156,23 @@ func (c *conn) close(refused bool) {
 		}
 	})
 	if refused && c.encoder.Version != 0 {
-		_ = c.SetReadDeadline(time.Now().Add(closeTimeout / 4))
-		_, _ = io.Copy(io.Discard, c.Conn)
+		c.drain()
 	}
 	_ = c.Close()
 	_ = c.socket.Close()
 	c.timer.Stop()
+}
+
+// drain discards input until the client pauses, or the timer closes the socket.
+func (c *conn) drain() {
+	buffer, _ := inputBuffers.Get().(*inputBuffer)
+	defer inputBuffers.Put(buffer)
+	for {
+		_ = c.SetReadDeadline(time.Now().Add(closeTimeout / 4))
+		if _, err := c.Read(buffer[:]); err != nil {
+			return
+		}
+	}
 }
 
 // note records a refusal for the operator.

@@ -91,10 +91,25 @@ func (c *conn) signIn(ctx context.Context, asked *packet.Connect) error {
 	if err == nil {
 		err = c.resumeFeeds(ctx)
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		err = c.accept(asked, &terms, present)
 	}
-	return c.accept(asked, &terms, present)
+	if err != nil && c.session != nil {
+		c.retract(present)
+	}
+	return err
+}
+
+// retract undoes enter for a client that was not accepted. A new session must not be present at its
+// next attempt, or it would neither subscribe nor learn that it has lost the one before.
+func (c *conn) retract(present bool) {
+	if !present {
+		c.locked(func() { c.session.SetExpiry(0) })
+	}
+	replacesPending := present && c.will != nil && c.will.Delay > 0 // resuming has cancelled that will
+	if !replacesPending {
+		c.clean, c.will = true, nil
+	}
 }
 
 func (c *conn) authenticate(ctx context.Context, asked *packet.Connect, id string) (Client, error) {
@@ -183,6 +198,9 @@ func (c *conn) accept(asked *packet.Connect, terms *sessions.Terms, present bool
 		return packet.Failf(packet.TooLarge, "the client's Maximum Packet Size is too small for a CONNACK")
 	}
 
+	if c.ended.Load() {
+		return model.Errorf(model.KindUnavailable, "the connection was ended during its sign-in")
+	}
 	if err := c.send(connack); err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ type output struct {
 
 	accepted bool // the CONNACK is queued
 	paused   bool // messages wait for a SUBACK
-	unpulled bool // an acknowledgement has opened the window
+	unpulled bool // messages that had to wait may now be sent
 	flushing bool
 	mute     bool // nothing more is sent
 	progress signal

@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"fmt"
+	"net"
 	"strings"
 
 	"banyan/model"
@@ -23,6 +24,9 @@ func (c *conn) onSubscribe(ctx context.Context, body []byte) error {
 	c.locked(func() { c.paused = true })
 	outcomes := make([]packet.Reason, len(list))
 	for i, asked := range list {
+		if c.ended.Load() { // a takeover waits for this loop
+			return net.ErrClosed
+		}
 		if c.bridge != nil {
 			asked.Options |= c.bridge.options
 		}
@@ -37,6 +41,7 @@ func (c *conn) onSubscribe(ctx context.Context, body []byte) error {
 	c.answer(func() {
 		c.out = c.encoder.AckFilters(c.out, packet.TypeSuback, id, outcomes)
 		c.paused = false
+		c.unpulled = true
 	})
 	return ctx.Err()
 }
