@@ -42,7 +42,7 @@ func TestWithdrawnValues(t *testing.T) {
 		{`{"tank":{"other":1},"list":[{"id":"a"}]}`, kept, kept, kept},
 		{`{"tank":null,"list":null}`, gone, gone, gone},
 		{`{"tank":{},"list":[]}`, gone, gone, gone},
-		{`{"tank":"error","list":[{"id":"b","v":1}]}`, gone, broken, gone},
+		{`{"tank":"error","list":[{"id":"b","v":1}]}`, gone, broken, kept},
 		{`{"tank":[3]}`, gone, broken, kept},
 		{`{"tank":{"level":{"cm":3}}}`, gone, broken, kept},
 		{`null`, gone, gone, gone},

@@ -63,7 +63,7 @@ type presence uint8
 const (
 	present   presence = iota // it has the point, or cannot be read at all
 	omitted                   // it says nothing of the point
-	withdrawn                 // what held the point is null or empty, or a list no longer has it
+	withdrawn                 // what held the point is null or empty, or a list is too short for it
 	reshaped                  // what held the point has another type
 )
 
@@ -103,7 +103,11 @@ func (p *Point) presenceIn(c *Content) presence {
 // missingFrom says what it means that a segment of a path selects nothing in nodes.
 func missingFrom(nodes []any, segment *spec.Segment, outermost bool) presence {
 	_, byName := segment.Selectors()[0].(spec.Name)
-	if isSearch := !byName || segment.IsDescendant() || len(nodes) > 1; isSearch {
+	_, byIndex := segment.Selectors()[0].(spec.Index)
+	switch isSearch := !byName || segment.IsDescendant() || len(nodes) > 1; {
+	case isSearch && !byIndex && slices.ContainsFunc(nodes, hasMembers):
+		return omitted // many gateways list only the readings that have changed
+	case isSearch:
 		return withdrawn
 	}
 
@@ -115,4 +119,10 @@ func missingFrom(nodes []any, segment *spec.Segment, outermost bool) presence {
 		return withdrawn
 	}
 	return reshaped
+}
+
+func hasMembers(node any) bool {
+	list, _ := node.([]any)
+	object, _ := node.(map[string]any)
+	return len(list)+len(object) > 0
 }
