@@ -58,7 +58,6 @@ require (
 	github.com/dsnet/golib/memfile v1.0.0 // indirect
 	github.com/godbus/dbus/v5 v5.2.2
 	github.com/gopcua/opcua v0.9.4
-	github.com/gorilla/websocket v1.5.4-0.20250319132907-e064f32e3674 // indirect
 	github.com/jackc/pgpassfile v1.0.0 // indirect
 	github.com/jackc/pgservicefile v0.0.0-20240606120523-5a60cdf6a761 // indirect
 	github.com/jackc/pgx/v5 v5.12.0
@@ -71,7 +70,6 @@ require (
 	github.com/pion/transport/v5 v5.1.4 // indirect
 	github.com/plgd-dev/go-coap/v3 v3.8.2
 	github.com/rabbitmq/amqp091-go v1.17.0
-	github.com/rs/xid v1.4.0 // indirect
 	github.com/twmb/franz-go v1.22.2
 	github.com/twmb/franz-go/pkg/kfake v0.0.0-20260918165059-79db0ce448c6
 	github.com/twmb/franz-go/pkg/kmsg v1.15.0 // indirect
