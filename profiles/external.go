@@ -29,9 +29,10 @@ func (r *Registry) DeriveWith(dir string, log hclog.Logger, external External) *
 
 // followExternal parses stored profiles again if what they depend on has changed, and has the next
 // look do so for files. As after an edit, a profile that no longer parses keeps its last version.
-func (r *Registry) followExternal() {
+// It returns the names of the stored profiles that it replaced.
+func (r *Registry) followExternal() (reparsed []string) {
 	if r.external.Changed == nil || !r.external.Changed() {
-		return
+		return nil
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -48,9 +49,11 @@ func (r *Registry) followExternal() {
 		if p, err := r.storable(name, source); err != nil {
 			r.config.Log.Error("a profile cannot be used", "profile", name, "error", err)
 		} else {
-			r.stored[name], r.unreported = p, append(r.unreported, name)
+			r.stored[name] = p
+			reparsed = append(reparsed, name)
 		}
 	}
+	return reparsed
 }
 
 // keepSource remembers the text of a stored profile, or forgets it for nil. The caller holds mu.

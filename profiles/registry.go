@@ -49,14 +49,13 @@ type Registry struct {
 	config   Config
 	external External
 
-	mu         sync.RWMutex // guards the rest
-	own        map[string]*file
-	shipped    map[string]*Profile
-	stored     map[string]*Profile
-	sources    map[string][]byte // of the stored profiles, valid or not
-	unreported []string          // names of stored profiles that changed
-	problems   map[string]error  // errors in files, by profile name
-	twice      map[string]error  // names that two files share
+	mu       sync.RWMutex // guards the rest
+	own      map[string]*file
+	shipped  map[string]*Profile
+	stored   map[string]*Profile
+	sources  map[string][]byte // of the stored profiles, valid or not
+	problems map[string]error  // errors in files, by profile name
+	twice    map[string]error  // names that two files share
 }
 
 // file is a file in Config.Dir as it was last read.
@@ -174,16 +173,15 @@ func (r *Registry) namesOf(kind string) []string {
 }
 
 // Run checks the folder every two seconds until ctx ends, and calls changed with the names of the
-// profiles that were added, modified or removed.
+// profiles that were added, modified or removed, other than by Store.
 func (r *Registry) Run(ctx context.Context, changed func(names []string)) error {
 	ticker := time.NewTicker(lookEvery)
 	defer ticker.Stop()
-	r.storedChanges() // those loaded at startup do not count as changes
 	for {
 		select {
 		case <-ticker.C:
-			r.followExternal()
-			if names := append(r.look(), r.storedChanges()...); len(names) > 0 {
+			reparsed := r.followExternal()
+			if names := append(r.look(), reparsed...); len(names) > 0 {
 				changed(names)
 			}
 		case <-ctx.Done():

@@ -21,7 +21,8 @@ func (r *Registry) Check(name string, source []byte) error {
 }
 
 // Store adds a profile that is not a file, or removes it if source is nil. It goes before a shipped
-// profile of the same name, and after a file. Run reports the change.
+// profile of the same name, and after a file. Run does not report the change: by then, devices
+// may have started with the new version. The caller restarts those that have the old one.
 func (r *Registry) Store(name string, source []byte) (err error) {
 	var p *Profile
 	if source != nil {
@@ -30,17 +31,8 @@ func (r *Registry) Store(name string, source []byte) (err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.keepSource(name, source)
-	r.unreported = append(r.unreported, name)
 	if r.stored[name] = p; p == nil {
 		delete(r.stored, name)
 	}
 	return err
-}
-
-// storedChanges returns the names that Store has changed since the last call.
-func (r *Registry) storedChanges() (names []string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	names, r.unreported = r.unreported, nil
-	return names
 }

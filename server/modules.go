@@ -77,7 +77,7 @@ func (n *Node) list() []controller.Module {
 		n.withdrawal.Module(n.history.EraseWithdrawn, reporter.EraseWithdrawn),
 		n.query.Module(),
 		n.receivers.Module(),
-		storedprofiles.Module(n.env(), n.profiles), // before devices, which may use them
+		storedprofiles.Module(n.env(), n.profiles, n.devices.ProfilesChanged), // before devices, which may use them
 		n.devices.Module(),
 		n.brokers.Module(),
 		targets.Module(targets.Config{Env: n.env(), Router: n.router, CheckDevice: n.devices.Manager.Check}),

@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -51,6 +50,7 @@ type Hub struct {
 	mu              sync.Mutex               // guards the rest
 	touched         map[model.ContextID]bool // devices created, changed or removed since then
 	left            map[model.ContextID]bool // of those, the ones that were removed or moved
+	changedProfiles []string                 // names of the profiles that changed since then
 	sinks           map[model.ContextID]*contextSink
 	pendingByParent map[model.ContextID]*pendingChildren
 	schemas         map[*model.Schema]*model.Schema // encoded schemas of children, by declaration
@@ -144,6 +144,11 @@ func (h *Hub) observe(changed []tree.Context, removed []tree.Tombstone) {
 	if len(h.touched) == before && before == 0 {
 		return
 	}
+	h.requestReconcile()
+}
+
+// requestReconcile counts a change, and wakes Run.
+func (h *Hub) requestReconcile() {
 	h.wanted.Add(1)
 	select {
 	case h.wake <- struct{}{}:
@@ -168,7 +173,18 @@ func (h *Hub) Reconcile(ctx context.Context) {
 	h.mu.Lock()
 	touched, left := h.touched, h.left
 	h.touched, h.left = map[model.ContextID]bool{}, map[model.ContextID]bool{}
+	changedProfiles := h.changedProfiles
+	h.changedProfiles = nil
 	h.mu.Unlock()
+
+	// Devices that start below are not in specs yet, and get the new version anyway.
+	outdated := h.devicesNaming(changedProfiles)
+	if len(outdated) > 0 {
+		h.log.Info("profiles were changed", "profiles", changedProfiles, "devices", len(outdated))
+	}
+	maps.Copy(touched, outdated)
+	maps.Copy(left, outdated) // restarts them
+
 	differs := false
 	for id := range touched {
 		before, ran := h.specs[id]
@@ -344,21 +360,4 @@ func (h *Hub) Call(
 func (h *Hub) Write(ctx context.Context, at *tree.Context, variable string, value model.Value) error {
 	h.Reconcile(ctx)
 	return h.Manager.Write(ctx, at.ID, variable, value)
-}
-
-// ProfilesChanged restarts the devices whose settings name one of these profiles. A driver that
-// chooses profiles by itself notices changes at its next poll.
-func (h *Hub) ProfilesChanged(names []string) {
-	h.log.Info("profiles were changed", "profiles", names)
-	h.Manager.Renew(func(kind string, settings devices.Settings) bool {
-		if h.all[kind].Schema.SettingIndex(devices.SettingProfile) < 0 {
-			return false
-		}
-		return namesProfile(settings[devices.SettingProfile].Text(), names)
-	})
-}
-
-// namesProfile reports whether a profile setting, a list separated by commas, has one of the names.
-func namesProfile(setting string, names []string) bool {
-	return slices.ContainsFunc(strings.Split(setting, ","), func(name string) bool { return slices.Contains(names, strings.TrimSpace(name)) })
 }

@@ -41,17 +41,20 @@ func (s stored) Check(_ context.Context, p *controller.Proposal) error {
 	return s.registry.Check(p.Path.Base(), []byte(p.After(SettingSource).Text()))
 }
 
-// Module registers the kind, and keeps the registry in step with its contexts.
-func Module(env controller.Env, registry *profiles.Registry) controller.Module {
+// Module registers the kind, and keeps the registry in step with its contexts. It calls report,
+// which must not block, with the profiles that a commit has changed, before that is confirmed.
+func Module(env controller.Env, registry *profiles.Registry, report func(names []string)) controller.Module {
 	sources := map[model.Path]string{} // observers are called one at a time
 	return controller.Module{
 		Name:  "stored profiles",
 		Kinds: []controller.Declaration{{Schema: schema, Kind: controller.Kind{Controller: stored{registry: registry}, Folder: Folder}}},
 		Observe: func(changed []tree.Context, removed []tree.Tombstone) {
+			var names []string
 			for i := range removed {
 				if _, had := sources[removed[i].Path]; had {
 					delete(sources, removed[i].Path)
 					_ = registry.Store(removed[i].Path.Base(), nil) // removing cannot fail
+					names = append(names, removed[i].Path.Base())
 				}
 			}
 			for i := range changed {
@@ -63,6 +66,11 @@ func Module(env controller.Env, registry *profiles.Registry) controller.Module {
 				if err := registry.Store(c.Path.Base(), []byte(sources[c.Path])); err != nil {
 					env.Log.Error("a stored profile cannot be used", "path", c.Path, "error", err)
 				}
+				names = append(names, c.Path.Base())
+			}
+
+			if len(names) > 0 {
+				report(names)
 			}
 		},
 	}
