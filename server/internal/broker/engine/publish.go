@@ -90,6 +90,9 @@ func (c *conn) relay(p *packet.Publish, result *Result) {
 		return
 	}
 	m := &sessions.Message{Topic: p.Topic, Payload: p.Payload, Properties: p.Properties.Forwarded, QoS: p.QoS, Retain: p.Retain}
+	if c.bridge != nil && p.Retain {
+		m.Bridge = c.session.Key.ClientID
+	}
 	if lifetime := seconds(p.Properties, packet.MessageExpiry); lifetime > 0 { // clients send 0 for none
 		m.Expires = time.Now().Add(lifetime)
 	}

@@ -103,7 +103,7 @@ func (l *loader) time() time.Time {
 func (l *loader) content() Message {
 	return Message{
 		QoS: byte(l.number()), Retain: l.flag(), Transient: l.flag(), Expires: l.time(),
-		Topic: l.text(), Payload: bytes.Clone(l.bytes()), Properties: bytes.Clone(l.bytes()),
+		Topic: l.text(), Bridge: l.text(), Payload: bytes.Clone(l.bytes()), Properties: bytes.Clone(l.bytes()),
 	}
 }
 

@@ -13,7 +13,7 @@ type Position uint64
 type op byte
 
 const (
-	opMessage     op = iota + 1 // number; QoS, retain, transient, expires; topic, payload, properties
+	opMessage     op = iota + 1 // number; QoS, retain, transient, expires; topic, bridge, payload, properties
 	opRetain                    // message
 	opUnretain                  // topic
 	opSession                   // session, expiry, left, has will; owner, client ID, user; then delay, lifetime and a message
@@ -60,7 +60,7 @@ func (l *changeLog) text(texts ...string) {
 
 func (l *changeLog) content(m *Message) {
 	l.numbers(uint64(m.QoS), bit(m.Retain), bit(m.Transient), milliseconds(m.Expires))
-	l.text(m.Topic)
+	l.text(m.Topic, m.Bridge)
 	for _, field := range [...][]byte{m.Payload, m.Properties} {
 		l.pending = append(binary.AppendUvarint(l.pending, uint64(len(field))), field...)
 	}

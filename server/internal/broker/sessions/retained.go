@@ -85,7 +85,8 @@ func (st *State) ClearRetained(filter string) (count int) {
 
 func (s *Session) queueRetained(sub *subscription) {
 	for _, m := range s.state.retainedBy(sub.Filter) {
-		if s.Rights.MayReceive(m.Topic) {
+		echo := m.Bridge == s.Key.ClientID // it would replace a newer one there
+		if !echo && s.Rights.MayReceive(m.Topic) {
 			d := sub.deliver(m)
 			d.retain, d.origin = true, originRetained
 			s.enqueue(d)

@@ -57,13 +57,17 @@ type Message struct {
 	// Transient marks a message of the node that is wrong later: it is not sent again after it
 	// has expired, and not retained across a restart.
 	Transient bool
+	// Bridge is the client ID of the bridge that sent it, if one did.
+	Bridge string
 
 	number uint64 // in the log; it is not in there if this is at most log.forgotten
 	order  uint64 // among retained messages
 	queued int    // in how many queues
 }
 
-func (m *Message) size() int64 { return int64(len(m.Topic) + len(m.Payload) + len(m.Properties)) }
+func (m *Message) size() int64 {
+	return int64(len(m.Topic) + len(m.Payload) + len(m.Properties) + len(m.Bridge))
+}
 
 func (m *Message) expired() bool { return !m.Expires.IsZero() && time.Now().After(m.Expires) }
 
