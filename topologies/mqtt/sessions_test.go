@@ -112,6 +112,21 @@ func TestEndOfASessionIsReported(t *testing.T) {
 	s.await("/devices/broker:dropped", "7", "good")
 }
 
+func TestFunctionsDoNotReachHiddenTopics(t *testing.T) {
+	s := single(t)
+	s.connect(s.token("admin"), persistent).retain("secret", "1")
+	confined := s.connect(s.user("eve", topics+"/secret/** none", "/devices/** configure"))
+	engineer := s.connect(s.user("engineer", "/devices/** configure"))
+	for function, arguments := range map[string]string{
+		"publish": `{"topic": "secret/set", "payload": "2", "retain": true}`, "clear_retained": `{"filter": "#"}`,
+		"list_sessions": "", "end_session": `{"client": "persistent"}`, "forget": "",
+	} {
+		contains(t, confined.refusal("banyan/call/devices/broker/"+function, arguments), "0x87", "everything below it")
+		engineer.publish("banyan/call/devices/broker/"+function, arguments)
+	}
+	confined.publish("banyan/call/devices/broker/poll_now", "")
+}
+
 func TestRestoreEndsSessionsAndRemovalErasesAll(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

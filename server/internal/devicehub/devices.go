@@ -350,8 +350,11 @@ const maxParents = 32
 
 // Call runs a function of the device.
 func (h *Hub) Call(
-	ctx context.Context, at *tree.Context, function string, arguments []model.Argument, _ access.Principal,
+	ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal,
 ) ([]model.Argument, error) {
+	if err := h.checkParts(at, function, by); err != nil {
+		return nil, err
+	}
 	h.Reconcile(ctx)
 	return h.Manager.Call(ctx, at.ID, function, arguments)
 }
