@@ -345,7 +345,7 @@ func TestNothingHiddenArrives(t *testing.T) {
 	h.gone("narrowed while the region was away", words[2]+"site", goneWithin)
 	h.gone("taken back whole", words[3]+"site", goneWithin-time.Since(began))
 	phase("taken back")
-	forgotten := heard.now()
+	takenBack := heard.now()
 	h.connectAnew("region", "site")
 	h.connectAnew("hq", "region")
 	withdrawn := []string{words[1] + "site", words[2] + "site", words[3] + "site"}
@@ -360,6 +360,8 @@ func TestNothingHiddenArrives(t *testing.T) {
 		time.Sleep(time.Second) // each dump stops the node
 		waiting = slices.DeleteFunc(waiting, forgot)
 	}
+	forgotten := heard.now()
+	h.onlyAskedAbout(heard.since(takenBack), withdrawn)
 	for _, node := range []string{"region", "hq"} {
 		h.nothingOf(node, h.reachable, withdrawn...)
 		for _, file := range h.files(node, actedWord+"site") {
@@ -375,6 +377,19 @@ func TestNothingHiddenArrives(t *testing.T) {
 	heard.nothingOf(forgotten, words[1]+"site", words[2]+"site", words[3]+"site")
 	heard.everySort()
 	phase("searched all that crossed links")
+}
+
+// onlyAskedAbout checks the messages between a withdrawal and its end. Only a consumer's question of
+// what to delete may name what was withdrawn.
+func (h *hiding) onlyAskedAbout(messages []*told, withdrawn []string) {
+	h.Helper()
+	for _, m := range messages {
+		text := fmt.Sprint(m.body, m.header)
+		named := slices.ContainsFunc(withdrawn, func(word string) bool { return strings.Contains(text, word) })
+		if named && !strings.HasSuffix(m.sort(), "/History asks") {
+			h.Errorf("something withdrawn crossed a link, %s: %.300s", m.sort(), text)
+		}
+	}
 }
 
 // connectAnew has a node make the connections of a link anew: the buffers of those that stand keep what went through them last.
