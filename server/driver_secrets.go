@@ -11,7 +11,7 @@ import (
 const driverSecretSpace = "driver-secrets"
 
 // secretFunc returns a named secret, and stores the result of create if there is none yet.
-type secretFunc func(ctx context.Context, name string, create func() ([]byte, error)) ([]byte, error)
+type secretFunc = func(ctx context.Context, name string, create func() ([]byte, error)) ([]byte, error)
 
 // driverSecrets stores what drivers generate as encrypted records, which are replicated and backed up.
 func (n *Node) driverSecrets() secretFunc {

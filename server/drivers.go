@@ -50,7 +50,7 @@ type DriverEnv struct {
 	Log hclog.Logger
 
 	broker func() broker.Node // nil where there is no node
-	secret secretFunc         // nil where there is no node
+	secret *secretFunc        // nil where there is no node
 	mibs   snmp.MIBs          // nil where there is no node
 }
 
@@ -148,7 +148,7 @@ func (n *Node) openProfiles(context.Context) error {
 		env.broker = func() broker.Node {
 			return broker.Node{Env: n.env(), Auth: n.auth, Audit: n.audit, Router: n.router, API: n.api, Alerts: n.alerts, Storage: n.brokers, Look: n.peers.Look}
 		}
-		env.secret = n.driverSecrets()
+		env.secret = new(n.driverSecrets())
 		if n.term != nil {
 			env.Listen = n.term.Listen
 		}

@@ -106,8 +106,9 @@ type Driver struct {
 	// Dir holds the generated client certificate. If it is empty, each device generates its own.
 	Dir string
 	// Secret returns a secret that is the same on all members of a cluster, and stores the result of
-	// create if there is none yet. If it is nil, the client certificate is only in Dir.
-	Secret func(ctx context.Context, name string, create func() ([]byte, error)) ([]byte, error)
+	// create if there is none yet. If it is nil, the client certificate is only in Dir. It is a
+	// pointer so that Driver stays comparable.
+	Secret *func(ctx context.Context, name string, create func() ([]byte, error)) ([]byte, error)
 }
 
 var (

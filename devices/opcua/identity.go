@@ -71,7 +71,7 @@ func (d Driver) nodeIdentities(ctx context.Context) ([]*identity, error) {
 		return parseIdentity(storedIdentity(file))
 	}
 
-	shared, err := parseIdentity(d.Secret(ctx, identityFile, func() ([]byte, error) { return storedIdentity(file) }))
+	shared, err := parseIdentity((*d.Secret)(ctx, identityFile, func() ([]byte, error) { return storedIdentity(file) }))
 	own, ownErr := parseIdentity(os.ReadFile(file))
 	switch {
 	case ownErr != nil:

@@ -98,7 +98,7 @@ func TestHeavyNodeOPCUA(t *testing.T) {
 	t.Run("only the member's own certificate is trusted", func(t *testing.T) {
 		shared, err := generateIdentity()
 		member := driver
-		member.Secret = func(context.Context, string, func() ([]byte, error)) ([]byte, error) { return shared, err }
+		member.Secret = new(func(context.Context, string, func() ([]byte, error)) ([]byte, error) { return shared, err })
 		devicetest.Await(t, start(t, member, "max_nodes=5").Recorder, "secured_by encrypt good")
 	})
 
