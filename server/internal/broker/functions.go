@@ -48,7 +48,7 @@ var functions = []model.Function{
 		Name: "end_session", Right: model.RightConfigure, Description: "Disconnects a client, and discards its subscriptions and queued messages.",
 		Parameters: []model.Field{
 			{Name: "client", Type: model.TypeString, Description: "The client ID."},
-			{Name: "token", Type: model.TypeString, Optional: true, Description: "As list_sessions shows it; needed if several sessions have that client ID."},
+			{Name: "owner", Type: model.TypeString, Optional: true, Description: "The ID of its token, as list_sessions shows it; needed if several sessions have that client ID."},
 		},
 	},
 	functionClearRetained: {
@@ -71,7 +71,7 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 	case functionListSessions:
 		return b.listSessions(ctx, text("client"))
 	case functionEndSession:
-		return nil, b.endSession(ctx, text("client"), text("token"))
+		return nil, b.endSession(ctx, text("client"), text("owner"))
 	case functionClearRetained:
 		return b.clearRetained(ctx, text("filter"))
 	}
@@ -83,13 +83,13 @@ func (d *device) Call(ctx context.Context, function int, arguments []model.Argum
 }
 
 var sessionColumns = []model.Column{
-	{Name: "client", Type: model.TypeString}, {Name: "token", Type: model.TypeString}, {Name: "connected", Type: model.TypeBool},
+	{Name: "client", Type: model.TypeString}, {Name: "owner", Type: model.TypeString}, {Name: "connected", Type: model.TypeBool},
 	{Name: "persistent", Type: model.TypeBool}, {Name: "subscriptions", Type: model.TypeInt64}, {Name: "queued", Type: model.TypeInt64},
 	{Name: "left", Type: model.TypeTime}, {Name: "expires", Type: model.TypeTime},
 }
 
-// tokenOf names a session's credential: a token without its user, whom the caller may not see.
-func tokenOf(key sessions.Key) string { return key.Owner[strings.LastIndexByte(key.Owner, '/')+1:] }
+// ownerOf names a session's credential: a token without its user, whom the caller may not see.
+func ownerOf(key sessions.Key) string { return key.Owner[strings.LastIndexByte(key.Owner, '/')+1:] }
 
 func (b *broker) listSessions(ctx context.Context, part string) ([]model.Argument, error) {
 	var all []sessions.Info
@@ -105,7 +105,7 @@ func (b *broker) listSessions(ctx context.Context, part string) ([]model.Argumen
 	table := &model.Table{Columns: sessionColumns}
 	for _, s := range all[:min(len(all), maxListed)] {
 		table.Rows = append(table.Rows, []model.Value{
-			model.String(fmt.Sprintf("%.128s", s.ClientID)), model.String(tokenOf(s.Key)), model.Bool(s.Connected), model.Bool(s.Persistent),
+			model.String(fmt.Sprintf("%.128s", s.ClientID)), model.String(ownerOf(s.Key)), model.Bool(s.Connected), model.Bool(s.Persistent),
 			model.Int64(int64(s.Subscriptions)), model.Int64(int64(s.Queued)), instant(s.Left), instant(s.Expires),
 		})
 	}
@@ -119,11 +119,11 @@ func instant(t time.Time) model.Value {
 	return model.Instant(model.TimeOf(t))
 }
 
-func (b *broker) endSession(ctx context.Context, client, token string) error {
+func (b *broker) endSession(ctx context.Context, client, owner string) error {
 	var found []*sessions.Session
 	err := b.server.Edit(ctx, func(state *sessions.State) {
 		for s := range state.All() {
-			if s.Key.ClientID == client && (token == "" || token == tokenOf(s.Key)) {
+			if s.Key.ClientID == client && (owner == "" || owner == ownerOf(s.Key)) {
 				found = append(found, s)
 			}
 		}
@@ -137,7 +137,7 @@ func (b *broker) endSession(ctx context.Context, client, token string) error {
 	case 1:
 		return err
 	}
-	return model.Errorf(model.KindInvalid, "client %.64q has %d sessions; give the token that list_sessions shows", client, len(found))
+	return model.Errorf(model.KindInvalid, "client %.64q has %d sessions; give the owner that list_sessions shows", client, len(found))
 }
 
 func (b *broker) clearRetained(ctx context.Context, filter string) ([]model.Argument, error) {
