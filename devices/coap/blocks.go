@@ -90,10 +90,12 @@ func (d *device) getRest(ctx context.Context, resource string, first answer) (an
 // extend appends a block, if it is the next one of the same representation.
 func (a *answer) extend(part answer) error {
 	b := part.block
+	otherTag := part.etag != "" && a.etag != "" && part.etag != a.etag
+	restarted := b.offset == 0 && len(a.body) > 0
 	switch {
 	case part.problem != nil: // as when the resource has become shorter
 		return fmt.Errorf("%w, or a block is refused: %w", errChanged, part.problem)
-	case part.etag != "" && a.etag != "" && part.etag != a.etag, b.offset == 0 && len(a.body) > 0:
+	case otherTag, restarted:
 		return errChanged
 	case b.offset != len(a.body):
 		return fmt.Errorf("the device sent the block at byte %d instead of %d", b.offset, len(a.body))

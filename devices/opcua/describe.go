@@ -117,8 +117,9 @@ func typeOf(builtin ua.TypeID, array bool) model.Type {
 // enumerations and durations, show it in their value.
 func builtinOf(dataType, value *ua.DataValue) ua.TypeID {
 	node, ok := contentOf(dataType).(*ua.NodeID)
+	standard := ok && node.Namespace() == 0
 	switch {
-	case ok && node.Namespace() == 0 && node.IntID() >= 1 && node.IntID() <= uint32(ua.TypeIDExtensionObject):
+	case standard && node.IntID() >= 1 && node.IntID() <= uint32(ua.TypeIDExtensionObject):
 		return ua.TypeID(node.IntID())
 	case contentOf(value) != nil:
 		return value.Value.Type()

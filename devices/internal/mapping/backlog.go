@@ -54,7 +54,8 @@ func jsonSequence(text string) (parts [][]byte, ok bool) {
 		if err := decoder.Decode(&part); err != nil {
 			return parts, errors.Is(err, io.EOF)
 		}
-		if len(parts) > 0 && (part[0] != text[0] || part[0] != '{' && part[0] != '[') {
+		sameContainer := part[0] == text[0] && (part[0] == '{' || part[0] == '[')
+		if len(parts) > 0 && !sameContainer {
 			return parts, false
 		}
 		parts = append(parts, part)

@@ -86,7 +86,9 @@ func (c *conn) confirms(result *Result) bool {
 // relay passes a message on to subscribers. The caller holds Server.mu.
 func (c *conn) relay(p *packet.Publish, result *Result) {
 	state := c.server.state
-	if wanted := p.Retain || state.Wants(p.Topic); !wanted || !result.Relay || !c.confirms(result) {
+	accepted := result.Relay && c.confirms(result)
+	wanted := p.Retain || state.Wants(p.Topic)
+	if !accepted || !wanted {
 		return
 	}
 	m := &sessions.Message{Topic: p.Topic, Payload: p.Payload, Properties: p.Properties.Forwarded, QoS: p.QoS, Retain: p.Retain}
