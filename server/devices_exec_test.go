@@ -30,6 +30,24 @@ func addProgram(t *testing.T, dir, name, text string) string {
 	return file
 }
 
+func TestRelayNamesTheOwnerOfALocalSetting(t *testing.T) {
+	t.Parallel()
+	hq, region, berlin := makeNode(t, "hq"), makeNode(t, "region"), makeNode(t, "berlin")
+	linkUp(berlin, region, "berlin", "/berlin", "configure")
+	linkUp(region, hq, "region", "/north", "configure")
+	program := addProgram(t, berlin.dir, "room", "echo temperature=21.5")
+	settings := []model.Argument{textArgument("program", program), textArgument("points", "temperature:float64:K")}
+	if _, err := berlin.execute(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/room"), Kind: "exec", Arguments: settings}); err != nil {
+		t.Fatal(err)
+	}
+	hq.waits("/north/berlin/devices/room:temperature", is("21.5 good"))
+
+	_, err := hq.execute(router.Request{Op: controller.OpSet, Path: model.MustPath("/north/berlin/devices/room"), Name: "program", Value: model.String(program)})
+	if err == nil || !strings.Contains(err.Error(), "at berlin itself only") {
+		t.Errorf("two tiers up: %v", err)
+	}
+}
+
 // TestWhatRunsIsSetAtTheNode: a program that was set at the node runs, and its points are read at the other end of a link; who may do everything
 // there can neither create a device that runs something nor say what an existing one runs, and can set the rest.
 func TestWhatRunsIsSetAtTheNode(t *testing.T) {

@@ -66,7 +66,7 @@ func (r *Router) Explain(ctx context.Context, by, who access.Principal, at model
 		}
 	}
 	decision := r.Decide(who, entity, need, need > model.RightView)
-	hop := ExplainedHop{Node: r.node, Known: true, Allowed: decision.Allowed, Rule: decision.Rule, Has: decision.Has, Need: decision.Need, Text: decision.Explain()}
+	hop := ExplainedHop{Node: decision.Node, Known: true, Allowed: decision.Allowed, Rule: decision.Rule, Has: decision.Has, Need: decision.Need, Text: decision.Explain()}
 	hop.Code, hop.Subject = decision.Code()
 	hop.Origin = r.originOf(who, &decision)
 	if hop.Origin != "" {

@@ -166,7 +166,14 @@ func (r *Router) locate(e *model.Error, q *Request) {
 
 // Decide asks the authorizer.
 func (r *Router) Decide(who access.Principal, e access.Entity, need model.Right, acting bool) access.Decision {
-	return r.policies.Decider().Decide(access.Question{Principal: who, Entity: e, Need: need, Acting: acting})
+	d := r.policies.Decider().Decide(access.Question{Principal: who, Entity: e, Need: need, Acting: acting})
+	if d.Cause == access.CauseLocal { // a relay only applies what the owner has declared
+		c, _ := r.tree.Lookup(e.Path)
+		if via := c.Route.Names(); len(via) > 0 {
+			d.Node = via[len(via)-1]
+		}
+	}
+	return d
 }
 
 // Look returns a context if the caller may see it. Missing and hidden contexts get the same error.
