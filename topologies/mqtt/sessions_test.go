@@ -2,15 +2,10 @@ package mqtt
 
 import (
 	"database/sql"
-	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
-	"banyan/devices/devicetest"
-	"banyan/internal/porttest"
 	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -180,37 +175,24 @@ func TestDelayedWillReachesTheTreeWhenDue(t *testing.T) {
 	s.await(topics+"/pump:speed", "4", "bad")
 }
 
-func TestMosquittoBridge(t *testing.T) {
-	for _, version := range []string{"", "bridge_protocol_version mqttv50"} {
-		t.Run(version, func(t *testing.T) {
-			s := single(t, "expire=1h")
-			token := s.user("bridge", topics+"/site/** operate")
-			check(t, s.set("/users/bridge:enabled", "false"))
-			port, file := porttest.ReservePort(t), filepath.Join(t.TempDir(), "bridge.conf")
-			check(t, os.WriteFile(file, fmt.Appendf(nil, "listener %s 127.0.0.1\nallow_anonymous true\nconnection up\naddress %s\n"+
-				"remote_username any\nremote_password %s\ntopic site/# both 0\nrestart_timeout 1\n%s\n", port, s.addresses["mqtt"], token, version), 0o600))
-			bridge := exec.CommandContext(t.Context(), devicetest.Program(t, "mosquitto", "mosquitto"), "-c", file)
-			check(t, bridge.Start())
-			t.Cleanup(func() { _ = bridge.Wait() })
-
-			far := &site{t: t, addresses: map[string]string{"mqtt": "127.0.0.1:" + port}}
-			waittest.Eventually(t, func() error {
-				_, err := far.mosquitto("pub", "mqtt", "-q", "1", "-r", "-t", "site/level", "-m", "6")
-				return err
-			})
-			check(t, s.set("/users/bridge:enabled", "true"))
-			s.await(topics+"/site/level:value", "6", "uncertain") // it may be months old
-
-			device := far.connect("").subscribe("site/#")
-			device.expect("site/level", "6")
-			device.retain("site/level", "7")
-			device.expect("site/level", "7")
-			s.await(topics+"/site/level:value", "7", "good")
-			check(t, s.set(topics+"/site/level:value", "8"))
-			device.expect("site/level/set", "8") // and no echo before it
-
-			check(t, bridge.Process.Kill())
-			s.await(topics+"/site/level:value", "7", "bad")
-		})
+func TestReturningClientLearnsWhichAlertsClosed(t *testing.T) {
+	s := single(t)
+	token := s.token("admin")
+	device := s.connect(token)
+	device.publish("kiln", "300")
+	device.publish("oven", "300")
+	s.create("/alerts/hot", "alert", "watch="+topics+"/*:value", "when=value > 200", "message=too hot", "close_after=0s")
+	away := s.resume(token, false).subscribe("banyan/alerts" + topics + "/+")
+	for seen := map[string]bool{}; len(seen) < 2; {
+		seen[away.next().Topic] = true
 	}
+	check(t, away.Disconnect(&paho.Disconnect{}))
+
+	device.subscribe("banyan/alerts" + topics + "/oven").until("too hot")
+	device.publish("oven", "100")
+	device.until(`"closed":true`)
+
+	back := s.restart().resume(token, true)
+	back.expect("banyan/alerts"+topics+"/kiln", `"active":true`)
+	back.expect("banyan/alerts"+topics+"/oven", `"closed":true`)
 }

@@ -79,7 +79,7 @@ func (b *broker) report() []devices.Update {
 		model.String(b.addresses), model.Int64(s.Clients), model.Int64(g.Devices), model.Int64(s.Messages),
 		model.Int64(s.RefusedClients), model.Int64(s.Refused), model.String(strings.ToValidUTF8(s.LastRefusal, "?")),
 		model.Int64(g.Refused), model.String(g.LastRefused), model.Int64(g.LeftOut), model.Int64(s.Dropped), model.Int64(s.Expired),
-		model.Int64(s.Sessions), model.Int64(s.Queued), model.Int64(s.QueuedBytes), model.Int64(s.Retained),
+		model.Int64(s.Sessions), model.Int64(s.Queued), model.Int64(s.QueuedBytes), model.Int64(s.Retained), model.String(s.Blocked),
 	}
 	now := model.TimeOf(time.Now())
 	updates := make([]devices.Update, len(values))

@@ -108,6 +108,7 @@ var schema = &model.Schema{
 		{Name: "queued", Type: model.TypeInt64, Description: "Messages that subscribers have yet to receive or acknowledge."},
 		{Name: "queued_bytes", Type: model.TypeInt64, Unit: "B", Description: "Their size, as it counts for max_queued_bytes."},
 		{Name: "retained", Type: model.TypeInt64, Description: "Retained messages."},
+		{Name: "blocked_client", Type: model.TypeString, Description: "A client that is disconnected for a refused message each time it connects; empty if there is none."},
 	},
 	Functions: functions,
 }

@@ -3,6 +3,8 @@ package broker
 import (
 	"context"
 	"encoding/json"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 
@@ -118,18 +120,21 @@ type closedAlert struct {
 	Closed bool   `json:"closed"`
 }
 
-// alerts sends the open alerts, and then every change of them.
+// alerts sends the open alerts, the end of those that closed while a persistent client was away, and
+// then every change.
 func (f *feed) alerts(ctx context.Context, begun func()) error {
-	paths := map[string]string{} // of the alerts that the client knows, by ID
+	paths := f.to.Marks() // of the alerts that the client knows, by ID
+	missed := maps.Clone(paths)
 	current := true
 	return f.broker.Alerts.StreamAlerts(ctx, &apiv1.WatchAlertsRequest{}, func(batch *apiv1.WatchAlertsResponse) error {
 		begun()
 		for _, a := range batch.GetAlerts() {
+			delete(missed, a.GetId())
 			if current && !f.to.Current {
 				paths[a.GetId()] = a.GetPath()
 				continue
 			}
-			sent, err := f.send(ctx, a.GetPath(), a.GetContext(), rest.AlertOf(a), engine.Outgoing{Current: current})
+			sent, err := f.send(ctx, a.GetPath(), a.GetContext(), rest.AlertOf(a), engine.Outgoing{Current: current, Key: a.GetId(), Mark: a.GetPath()})
 			if err != nil {
 				return err
 			}
@@ -137,8 +142,13 @@ func (f *feed) alerts(ctx context.Context, begun func()) error {
 				paths[a.GetId()] = a.GetPath()
 			}
 		}
-		for _, id := range batch.GetClosed() {
-			if _, err := f.send(ctx, paths[id], "", closedAlert{id, paths[id], true}, engine.Outgoing{}); err != nil {
+
+		closed := batch.GetClosed()
+		if current && batch.GetSynced() {
+			closed = slices.Concat(closed, slices.Sorted(maps.Keys(missed)))
+		}
+		for _, id := range closed {
+			if _, err := f.send(ctx, paths[id], "", closedAlert{id, paths[id], true}, engine.Outgoing{Key: id}); err != nil {
 				return err
 			}
 			delete(paths, id)

@@ -95,6 +95,10 @@ var Definitions = map[string]map[string]model.Value{
 		"watch": model.String("/sinks/*:set_aside"), "when": model.String("value > 0"),
 		"message": model.String("{path} has set aside records that its destination refuses"),
 	},
+	"broker-blocked": {
+		"watch": model.String("/devices/**:blocked_client"), "when": model.String(`kind == "mqtt-broker" && value != ""`),
+		"severity": model.String("error"), "message": model.String("{label}: {value}; its later messages do not arrive"),
+	},
 	"clock-skew": {
 		"watch": model.String("/links/*:skew"), "when": model.String(`settings.role == "consumer" && (value > duration("30s") || value < duration("-30s"))`),
 		"clear":   model.String(`value < duration("15s") && value > duration("-15s")`),

@@ -177,7 +177,11 @@ func (c *conn) drain() {
 
 // note records a refusal for the operator.
 func (c *conn) note(reason string) {
-	c.server.lastRefusal.Store(fmt.Sprintf("%s: %.500s", c.socket.RemoteAddr(), reason))
+	who := fmt.Sprint("from ", c.socket.RemoteAddr())
+	if c.session != nil {
+		who = fmt.Sprintf("client %.64q %s", c.session.Key.ClientID, who)
+	}
+	c.server.lastRefusal.Store(fmt.Sprintf("%.500s (%s)", reason, who))
 }
 
 // reasonOf gives an error of the application a code. invalid is the one for bad input.

@@ -36,7 +36,7 @@ type Config struct {
 type Counts struct {
 	sessions.Counts
 	Clients, Messages, Refused, RefusedClients int64
-	LastRefusal                                string
+	LastRefusal, Blocked                       string
 }
 
 // Server is one broker. It acknowledges a message once it is on disk for every persistent session and
@@ -52,6 +52,7 @@ type Server struct {
 	state   *sessions.State
 	writer  writer
 	noSpace error
+	blocked blockages
 	stopped bool                           // a connection has ended without giving up its session
 	clients map[sessions.Key]*conn         // signed in
 	dying   map[sessions.Key]chan struct{} // closed when the application has taken a delayed will
@@ -76,7 +77,7 @@ func New(ctx context.Context, cfg Config) (*Server, error) {
 		state.ClearRetained("#")
 	}
 
-	s := &Server{cfg: cfg, state: state, clients: map[sessions.Key]*conn{}, dying: map[sessions.Key]chan struct{}{}}
+	s := &Server{cfg: cfg, state: state, blocked: blockages{}, clients: map[sessions.Key]*conn{}, dying: map[sessions.Key]chan struct{}{}}
 	s.writer.wake = make(chan struct{}, 1)
 	s.check() // the wills of the last run's connections come before anything that their clients send now
 	return s, nil
@@ -116,6 +117,7 @@ func (s *Server) check() {
 	defer s.mu.Unlock()
 	s.noSpace = noSpace
 	s.updateWritable()
+	s.blocked.sweep(s.clients)
 	s.state.Tick()
 	s.state.Unwritten()
 
@@ -174,5 +176,5 @@ func (s *Server) Counts() Counts {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	last, _ := s.lastRefusal.Load().(string)
-	return Counts{s.state.Counts(), int64(len(s.clients)), s.messages.Load(), s.refused.Load(), s.refusedClients.Load(), last}
+	return Counts{s.state.Counts(), int64(len(s.clients)), s.messages.Load(), s.refused.Load(), s.refusedClients.Load(), last, s.blocked.describe()}
 }

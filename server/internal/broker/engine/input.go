@@ -43,6 +43,7 @@ func (c *conn) burst(ctx context.Context, input []byte) error {
 			err = net.ErrClosed
 		case size > c.server.cfg.MaxPacket:
 			c.server.refused.Add(1)
+			c.locked(func() { c.server.blocked.refused(c.session.Key, packet.TooLarge) })
 			err = packet.Failf(packet.TooLarge, "the packet is larger than %d bytes, which is the broker's max_packet", c.server.cfg.MaxPacket)
 		case size > 0 && size <= len(input):
 			err = c.handle(ctx, h, input[h.Size:size])

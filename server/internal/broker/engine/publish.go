@@ -113,6 +113,7 @@ func (c *conn) acknowledge(p *packet.Publish, result *Result) error {
 		c.server.refused.Add(1)
 		c.note(text)
 		if p.QoS > 0 && c.encoder.Version < packet.V5 && !c.confirms(result) {
+			c.server.blocked.refused(c.session.Key, why.Code)
 			return packet.Reason{Code: why.Code, Text: text}
 		}
 	}

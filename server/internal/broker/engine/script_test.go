@@ -154,6 +154,8 @@ func (r *rig) step(subject string, w words) {
 	switch subject {
 	case "wait":
 		time.Sleep(must(time.ParseDuration(w[0])))
+	case "blocked":
+		r.expect(subject, r.server.Counts().Blocked, w)
 	case "disk":
 		r.disk.set(w[0])
 	case "history":

@@ -22,6 +22,7 @@ type Subscription struct {
 	// Guarded by Server.mu.
 	position string
 	removed  bool
+	unmarks  map[string]*sessions.Message // by key: the message whose acknowledgement removes that mark
 }
 
 // Outgoing is a message for a subscription.
@@ -31,6 +32,35 @@ type Outgoing struct {
 	Current bool
 	// Position becomes the subscription's position once the client has acknowledged the message.
 	Position string
+	// Mark is stored under Key before the message is sent. If it is empty, the key is removed once the
+	// client has acknowledged the message.
+	Key, Mark string
+}
+
+// Marks returns the stored marks, also those of an earlier connection. At QoS 0 there are none.
+func (s *Subscription) Marks() (marks map[string]string) {
+	s.conn.locked(func() { marks = s.conn.session.Marks(s.asked.Filter) })
+	return marks
+}
+
+// mark runs under Server.mu, and returns what to do at the acknowledgement.
+func (s *Subscription) mark(m *sessions.Message, key, value string) (acknowledged func()) {
+	if value != "" {
+		delete(s.unmarks, key)
+		s.conn.session.SetMark(s.asked.Filter, key, value)
+		return nil
+	}
+
+	if s.unmarks == nil {
+		s.unmarks = map[string]*sessions.Message{}
+	}
+	s.unmarks[key] = m
+	return func() {
+		if s.unmarks[key] == m && !s.removed {
+			delete(s.unmarks, key)
+			s.conn.session.SetMark(s.asked.Filter, key, "")
+		}
+	}
 }
 
 // Position is the last position that was set or acknowledged, also by an earlier connection of a
@@ -80,8 +110,12 @@ func (s *Subscription) Send(out Outgoing) {
 		acknowledged = func() { s.advance(position) }
 	}
 	s.conn.answer(func() {
-		if !s.removed {
-			s.conn.session.Send(m, s.asked.ID, acknowledged)
+		if s.removed {
+			return
 		}
+		if out.Key != "" && m.QoS > 0 {
+			acknowledged = s.mark(m, out.Key, out.Mark)
+		}
+		s.conn.session.Send(m, s.asked.ID, acknowledged)
 	})
 }

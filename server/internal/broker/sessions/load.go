@@ -15,7 +15,7 @@ const startGrace = 10 * time.Minute
 // Load rebuilds a State from all its changes since the last snapshot. rights returns those of an
 // owner. No session has a connection, so the next Tick publishes the wills without a delay.
 func Load(cfg Config, changes []byte, rights func(owner string) (Rights, error)) (*State, error) {
-	st := &State{cfg: cfg, sessions: map[Key]*Session{}}
+	st := &State{cfg: cfg, sessions: map[Key]*Session{}, marks: map[string]int{}}
 	l := loader{State: st, rest: changes, messages: map[uint64]*Message{}, numbered: map[uint64]*Session{}}
 	for len(l.rest) > 0 && !l.damaged {
 		l.apply(op(l.number()))
@@ -158,6 +158,10 @@ func (l *loader) applyTo(s *Session, o op) {
 		if l.require(packet.ValidFilter(sub.Filter)) {
 			s.put(sub).cursor = l.text()
 		}
+	case opMark:
+		s.SetMark(l.text(), l.text(), l.text())
+	case opForgetful:
+		s.forgetful = true
 	case opUnsubscribe:
 		s.Unsubscribe(l.text())
 	case opEnqueue:

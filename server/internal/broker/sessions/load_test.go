@@ -45,7 +45,7 @@ func durable(st *State) string {
 		}
 		add(key, s.User, s.expiry, s.incoming)
 		for _, sub := range s.subscriptions {
-			add(key, sub.Subscription, sub.cursor)
+			add(key, sub.Subscription, sub.cursor, sub.marks)
 		}
 		for i, d := range slices.DeleteFunc(append(s.inOrder(), s.queue...), (*delivery).volatile) {
 			add(key, i, d.id, d.qos, d.retain, d.received, d.group, d.identifiers, d.origin, content(d.message))
@@ -86,6 +86,7 @@ func randomStep(st *State, r *rand.Rand) {
 		s.Settle(uint16(r.IntN(3)))
 		s.Release(uint16(r.IntN(3)))
 	case n == 6:
+		s.SetMark(filter, oneOf(r, "x", "y"), oneOf(r, "", "/a", "/b"))
 		s.Send(&Message{Topic: "direct", QoS: 1}, 0, nil)
 	case n <= 11:
 		m.Expires = oneOf(r, time.Time{}, time.Now().Add(4*time.Second))
@@ -134,8 +135,31 @@ func expectNothingLeaks(t *testing.T, st *State) {
 			s.Detach(true)
 		}
 	}
-	if c := st.Counts(); c.Sessions|c.Queued|c.QueuedBytes != 0 || len(st.filters.below) > 0 {
+	if c := st.Counts(); c.Sessions|c.Queued|c.QueuedBytes|int64(st.marks[""]) != 0 || len(st.filters.below) > 0 {
 		t.Fatalf("without sessions there are %+v and the filters %v", c, st.filters.below)
+	}
+}
+
+func TestSessionWithTooManyMarksIsNotResumed(t *testing.T) {
+	st, _ := load(nil)
+	st.marks["full"] = maxMarks
+	terms := func(user string) Terms {
+		return Terms{Key: Key{user, "c"}, User: user, Rights: &anyone{}, Conn: &anyone{}, Expiry: time.Hour}
+	}
+	for _, user := range []string{"full", "other"} {
+		s, _ := st.Attach(terms(user))
+		_ = s.Subscribe(packet.Subscription{Filter: "#"})
+		s.SetMark("#", "id", "/a")
+	}
+
+	for _, snapshot := range []bool{false, true} {
+		changes, _ := st.Changes(snapshot)
+		loaded, _ := load(changes)
+		for user, want := range map[string]bool{"full": false, "other": true} {
+			if _, present := loaded.Attach(terms(user)); present != want {
+				t.Errorf("snapshot %v: the session of %s is present: %v", snapshot, user, present)
+			}
+		}
 	}
 }
 

@@ -27,6 +27,8 @@ const (
 	opClearQueue                // session
 	opIncoming                  // session, packet ID, unsettled
 	opReleased                  // session, packet ID
+	opMark                      // session; filter, key, value
+	opForgetful                 // session
 )
 
 // maxUnwritten bounds the changes that pile up while the disk fails. A snapshot then replaces them.
@@ -181,6 +183,10 @@ func (s *Session) logWhole() {
 	s.logSession()
 	for _, sub := range s.subscriptions {
 		s.logSubscription(sub)
+		s.logMarks(sub)
+	}
+	if s.forgetful {
+		s.logLazily(opForgetful)
 	}
 	for id, unsettled := range s.incoming {
 		s.logLazily(opIncoming, uint64(id), bit(unsettled))

@@ -36,6 +36,8 @@ type Session struct {
 	left   time.Time // zero while the client is connected
 	grace  time.Time // it does not expire before this
 	will   *Will
+	// forgetful is set once a mark was not stored. Such a session cannot be resumed.
+	forgetful bool
 
 	subscriptions map[string]*subscription
 	incoming      map[uint16]bool // QoS 2 messages that await PUBREL; true while their readings may not be stored
@@ -114,6 +116,8 @@ func (s *Session) checkAbsence(now time.Time) {
 	switch {
 	case !s.Persistent():
 		s.End("")
+	case s.forgetful:
+		s.End(fmt.Sprintf("the sessions of its user track more than %d open alerts", maxMarks))
 	case away >= s.expiry && now.After(s.grace):
 		s.End(fmt.Sprintf("its client was away for more than %s", s.expiry))
 	case s.will != nil && away >= s.will.Delay:

@@ -88,6 +88,7 @@ type State struct {
 	sessions map[Key]*Session
 	filters  trie[subscribers]
 	retained trie[Message]
+	marks    map[string]int // how many each user has
 	// ending has the filters of ended sessions that a crash would bring back: those whose end is in
 	// the next write, and in the current one.
 	ending [2]trie[struct{}]

@@ -11,6 +11,7 @@ type subscription struct {
 	packet.Subscription
 	session *Session
 	cursor  string // where the application's own messages continue
+	marks   map[string]string
 	shared  bool
 }
 
@@ -76,6 +77,7 @@ func (s *Session) Unsubscribe(text string) bool {
 		return false
 	}
 	delete(s.subscriptions, text)
+	s.state.marks[s.User] -= len(sub.marks)
 	if s.logNeeded(opUnsubscribe) {
 		s.state.log.text(text)
 	}
