@@ -26,12 +26,18 @@ type sensor struct {
 	device *device
 	record *devicetest.Recorder
 
-	mu       sync.Mutex // guards the rest
-	body     string
-	alter    func(m *pool.Message, offset int) // edits what is about to be sent
-	peer     net.Addr
-	observer message.Token
-	sequence uint32
+	mu        sync.Mutex // guards the rest
+	body      string
+	alter     func(m *pool.Message, offset int) // edits what is about to be sent
+	peer      net.Addr
+	observer  message.Token
+	sequence  uint32
+	acked     int32 // the last notification that was acknowledged
+	separate  bool  // responses are confirmable messages of their own
+	single    bool  // NSTART=1: they wait until the notification is acknowledged
+	deaf      bool  // requests are ignored until then
+	responses int32 // separate ones
+	delayed   *pool.Message
 }
 
 func level(n int) string { return fmt.Sprintf(`{"a":%d,"pad":"%060d","z":%[1]d}`, n, 0) }
@@ -75,14 +81,35 @@ func (s *sensor) serve() {
 		if err != nil {
 			return
 		}
-		if _, err := request.UnmarshalWithDecoder(coder.DefaultCoder, datagram[:n]); err != nil || request.Code() == codes.Empty {
+		if _, err := request.UnmarshalWithDecoder(coder.DefaultCoder, datagram[:n]); err != nil {
 			continue
 		}
 
 		s.mu.Lock()
 		s.peer = from
-		s.answer(request)
+		switch {
+		case request.IsPing(false):
+			request.SetType(message.Reset)
+			s.send(request)
+		case request.Code() == codes.Empty:
+			s.takeAck(request.MessageID())
+		case !s.deaf || !s.awaitsAck():
+			s.answer(request)
+		}
 		s.mu.Unlock()
+	}
+}
+
+func (s *sensor) awaitsAck() bool { return s.acked != int32(s.sequence) }
+
+func (s *sensor) takeAck(id int32) {
+	if id > int32(s.sequence) {
+		return
+	}
+	s.acked = id
+	if s.delayed != nil {
+		s.send(s.delayed)
+		s.delayed = nil
 	}
 }
 
@@ -90,6 +117,12 @@ func (s *sensor) answer(request *pool.Message) {
 	m := pool.NewMessage(context.Background())
 	m.SetType(message.Acknowledgement)
 	m.SetMessageID(request.MessageID())
+	if s.separate {
+		s.send(m)
+		s.responses++
+		m.SetType(message.Confirmable)
+		m.SetMessageID(100 + s.responses)
+	}
 	m.SetToken(request.Token())
 	if request.Code() == codes.PUT {
 		s.store(request, m)
@@ -126,9 +159,13 @@ func (s *sensor) sendBlock(m *pool.Message, offset int) {
 	m.SetCode(codes.Content)
 	m.SetOptionBytes(message.Block2, b.option(message.Block2).Value)
 	m.SetOptionBytes(message.ETag, []byte(s.body[:6]))
-	m.SetBody(strings.NewReader(s.body[offset:min(offset+b.size(), len(s.body))]))
+	m.SetBody(strings.NewReader(s.body[min(offset, len(s.body)):min(offset+b.size(), len(s.body))]))
 	if s.alter != nil {
 		s.alter(m, offset)
+	}
+	if s.single && offset > 0 && s.awaitsAck() {
+		s.delayed = m
+		return
 	}
 	s.send(m)
 }
@@ -222,4 +259,95 @@ func TestWriteInTheBlocksThatTheDeviceWants(t *testing.T) {
 	if a, err := s.device.get(t.Context(), "/r"); string(a.body) != level(5) {
 		t.Errorf("got %s, %v", a.body, err)
 	}
+}
+
+func (s *sensor) locked(change func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change()
+}
+
+// firstAcked returns nil once the first notification is acknowledged.
+func (s *sensor) firstAcked() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.acked != 1 {
+		return fmt.Errorf("the last acknowledgement is of message %d", s.acked)
+	}
+	return nil
+}
+
+func TestNotificationOfSeveralBlocksWaitsForTheDisk(t *testing.T) {
+	overtakenBy := func(body string) func(*sensor) {
+		return func(s *sensor) {
+			s.notify(level(9))
+			s.alter = func(m *pool.Message, _ int) {
+				m.SetType(message.NonConfirmable)
+				s.alter = nil
+			}
+			s.notify(body)
+		}
+	}
+	for name, notify := range map[string]func(*sensor){
+		"retransmitted": func(s *sensor) {
+			s.notify(level(2))
+			s.alter = func(_ *pool.Message, offset int) {
+				if offset == 48 {
+					s.sequence--
+					s.notify(level(2))
+				}
+			}
+		},
+		"separate responses": func(s *sensor) {
+			s.separate = true
+			s.notify(level(2))
+		},
+		"overtaken by several blocks": overtakenBy(level(2)),
+		"overtaken by one block":      overtakenBy(`{"a":2,"z":2}`),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newSensor(t, time.Minute)
+			resume := s.record.Stall()
+			s.locked(func() { notify(s) })
+			devicetest.Await(t, s.record, "r:a 2 good", "r:z 2 good")
+
+			// The sensor answers this after whatever the driver has sent before.
+			if err := s.device.conn.Ping(t.Context()); err != nil {
+				t.Error(err)
+			}
+			if s.firstAcked() == nil {
+				t.Error("it was acknowledged before the commit")
+			}
+
+			resume()
+			devicetest.Eventually(t, s.firstAcked)
+		})
+	}
+}
+
+func TestDeviceThatNeedsTheAcknowledgementFirst(t *testing.T) {
+	t.Run("separate responses with NSTART=1", func(t *testing.T) {
+		s := newSensor(t, time.Hour)
+		s.device.acks.mu.Lock()
+		s.device.acks.wait = time.Millisecond
+		s.device.acks.mu.Unlock()
+
+		for _, n := range []int{2, 3} {
+			s.locked(func() {
+				s.separate = true
+				s.single = true
+				s.notify(level(n))
+			})
+			devicetest.Await(t, s.record, fmt.Sprint("r:z ", n, " good"))
+		}
+	})
+	t.Run("no responses", func(t *testing.T) {
+		s := newSensor(t, time.Second)
+		s.locked(func() {
+			s.deaf = true
+			s.notify(level(2))
+		})
+		devicetest.Await(t, s.record, "r:z 2 good")
+	})
 }

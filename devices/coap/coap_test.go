@@ -138,3 +138,24 @@ func TestHeavyLibcoapCertificates(t *testing.T) {
 		devicetest.Await(t, devicetest.Start(t, Driver{}, "url="+s.secure, "ca="+ca, "resources=/temp", "poll_interval=200ms").Recorder, want)
 	}
 }
+
+// libcoap has NSTART=1: it sends blocks, but no other notification, while one is unacknowledged.
+func TestHeavyLibcoapWaitsForTheDisk(t *testing.T) {
+	s := startServer(t, "-k", "sesame")
+	for _, settings := range [][]string{{"url=" + s.plain}, {"url=" + s.secure, "psk_identity=banyan", "psk=sesame"}} {
+		s.put("/room", "empty")
+		s.put("/temp", "1")
+		r := devicetest.Start(t, Driver{}, append(settings, "resources=/temp, /room", "poll_interval=720h", "timeout=1m")...).Recorder
+		devicetest.Await(t, r, "observed 2")
+
+		resume := r.Stall()
+		long := strings.Repeat("x", 3000)
+		s.put("/room", long)
+		devicetest.Await(t, r, "room:value "+long+" good")
+		s.put("/temp", "2")
+		devicetest.Await(t, r, "temp:value 1 good")
+
+		resume()
+		devicetest.Await(t, r, "temp:value 2 good")
+	}
+}

@@ -102,13 +102,14 @@ func certified(s devices.Settings, host string) ([]dtls.ClientOption, error) {
 }
 
 // dial opens a connection that outlives ctx.
-func (t *target) dial(ctx context.Context) (*client.Conn, error) {
+func (t *target) dial(ctx context.Context, held *acks) (*client.Conn, error) {
 	socket, err := egress.Dial(ctx, "udp", t.endpoint.String())
 	if err != nil {
 		return nil, devices.NetworkError("connecting to "+t.endpoint.String(), err)
 	}
 	common := []udp.Option{
 		options.WithCloseSocket(), options.WithErrors(func(error) {}), options.WithPeriodicRunner(retransmit),
+		options.WithProcessReceivedMessageFunc(held.process), options.WithRequestMonitor(client.RequestMonitorFunc(held.monitor)),
 		options.WithBlockwise(false, maxExponent, 0),
 		options.WithMTU(math.MaxUint16), // the library drops larger datagrams silently
 	}

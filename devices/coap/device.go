@@ -35,6 +35,7 @@ type device struct {
 
 	turn         chan struct{} // capacity 1; guards the rest
 	conn         *client.Conn
+	acks         *acks // of conn
 	observations map[string]*observation
 }
 
@@ -73,7 +74,8 @@ func (d *device) connect(ctx context.Context) (err error) {
 		_ = d.Close()
 	}
 	if d.conn == nil {
-		if d.conn, err = d.target.dial(ctx); err != nil {
+		d.acks = newAcks(d.timeout / 10)
+		if d.conn, err = d.target.dial(ctx, d.acks); err != nil {
 			return err
 		}
 		d.observations = map[string]*observation{}

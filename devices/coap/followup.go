@@ -10,8 +10,8 @@ import (
 	"banyan/model"
 )
 
-// followUp is the requests that a notification calls for. They cannot be made by its handler, because
-// a device may answer nothing until the notification is acknowledged.
+// followUp is the requests that a notification calls for. They cannot be made by its handler, which
+// would block the responses to a poll that has the turn.
 type followUp struct {
 	due   time.Time
 	of    *observation
@@ -79,7 +79,7 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 
 		select {
 		case <-due:
-			d.follow(ctx, publish, resource, f)
+			d.settle(ctx, publish, resource, f)
 		case <-d.followUps.wake:
 		case <-ctx.Done():
 		}
@@ -87,39 +87,63 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	return nil
 }
 
-// follow runs a follow-up. Unlike a poll it keeps the connection after a failure, and with it the
-// other observations.
-func (d *device) follow(running context.Context, publish devices.Publisher, resource string, f *followUp) {
+// settle runs a follow-up, and acknowledges its notification when that is stored or reported as lost.
+func (d *device) settle(ctx context.Context, publish devices.Publisher, resource string, f *followUp) {
+	if !f.of.acks.holds(resource) {
+		d.follow(ctx, publish, resource, f, nil)
+		return
+	}
+
+	var delivery devices.Delivery
+	done := d.follow(ctx, publish, resource, f, &delivery)
+	d.report(resource, delivery.Wait(ctx))
+	if done && ctx.Err() == nil {
+		f.of.acks.release(resource, f.due)
+	}
+}
+
+// follow runs a follow-up, and returns false if it gives way to a newer one or is stopped. Unlike a
+// poll it keeps the connection after a failure, and with it the other observations.
+func (d *device) follow(running context.Context, publish devices.Publisher, resource string, f *followUp, delivery *devices.Delivery) bool {
 	select {
 	case d.turn <- struct{}{}:
 		defer func() { <-d.turn }()
 	case <-running.Done():
-		return
+		return false
 	}
 	ctx, cancel := context.WithTimeout(running, d.timeout)
 	defer cancel()
 
 	asked := time.Now()
 	a, err := d.fetch(ctx, resource, f.first)
-	pending := d.followUps.finish(resource, f, d.expiryOf(f.of, a))
+	next := d.expiryOf(f.of, a)
+	if err != nil && delivery != nil {
+		next = f // once more: the device may answer nothing until it has the acknowledgement
+	}
+
+	pending := d.followUps.finish(resource, f, next)
 	overtaken := pending != f
 	switch {
 	case running.Err() != nil:
+		return false
 	case overtaken && (pending == nil || pending.first == nil): // a newer state has been published
+		return false
 	case err != nil:
 		d.view.Mark(publish, resource, model.QualityNoReply)
 		d.report(resource, devices.NetworkError("asking "+d.target.endpoint.String(), err))
 	case overtaken && a.etag == "" && a.isPartial(): // its blocks may be of two states
 		d.view.Mark(publish, resource, model.QualityStale)
+		return false
 	case f.first != nil:
 		f.of.notified.Store(string(a.body))
-		d.report(resource, d.take(publish, resource, a, f.due, nil))
+		d.report(resource, d.take(publish, resource, a, f.due, delivery))
 	default:
-		d.report(resource, d.take(publish, resource, a, asked, nil))
+		d.report(resource, d.take(publish, resource, a, asked, delivery))
 		if a.problem == nil {
 			d.register(ctx, resource)
 		}
 	}
+	return true
 }
 
 // fetch reads a resource, of which the first block may be known. The caller has the turn.

@@ -26,6 +26,7 @@ const (
 // observation is the registration for one resource (RFC 7641).
 type observation struct {
 	handle   netclient.Observation // nil if the resource cannot be observed
+	acks     *acks                 // of its connection
 	since    time.Time
 	accepted atomic.Bool  // the device has confirmed it
 	notified atomic.Value // the last payload, as a string
@@ -53,7 +54,7 @@ func (d *device) register(ctx context.Context, resource string) bool {
 		_ = old.handle.Cancel(ctx, query...) // the device may not know it any more
 	}
 	delete(d.observations, resource)
-	o := &observation{since: time.Now()}
+	o := &observation{acks: d.acks, since: time.Now()}
 	handle, err := d.conn.Observe(ctx, path, func(m *pool.Message) { d.receive(resource, o, m) }, query...)
 	if err == nil && !handle.Canceled() {
 		o.handle = handle
@@ -67,12 +68,19 @@ func (d *device) register(ctx context.Context, resource string) bool {
 // receive handles the response to a registration, and the notifications after it.
 func (d *device) receive(resource string, o *observation, m *pool.Message) {
 	a := answerOf(m)
+	now := time.Now()
+	confirmable := m.Type() == message.Confirmable
+	if confirmable && a.isPartial() && o.accepted.Load() {
+		o.acks.hold(m.MessageID(), resource, now)
+	}
+
 	continues := a.succeeded() && m.HasOption(message.Observe)
 	if continues {
 		o.accepted.Store(true)
 	}
 	if !o.accepted.Load() {
 		d.followUps.set(resource, nil)
+		o.acks.release(resource, now)
 		return // the registration was refused, and the resource has just been read
 	}
 	o.notified.Store(string(a.body))
@@ -80,17 +88,18 @@ func (d *device) receive(resource string, o *observation, m *pool.Message) {
 
 	switch {
 	case a.isPartial() && continues:
-		d.followUps.set(resource, &followUp{due: time.Now(), of: o, first: &a})
+		d.followUps.set(resource, &followUp{due: now, of: o, first: &a})
 	case a.isPartial():
-		d.followUps.set(resource, &followUp{due: time.Now(), of: o})
+		d.followUps.set(resource, &followUp{due: now, of: o})
 	case continues:
 		d.followUps.set(resource, d.expiryOf(o, a))
 	default: // the device has ended the observation (RFC 7641, 3.2)
-		d.followUps.set(resource, &followUp{due: time.Now().Add(a.maxAge + d.grace), of: o})
+		d.followUps.set(resource, &followUp{due: now.Add(a.maxAge + d.grace), of: o})
 	}
 
 	if publish := d.stream.Load(); publish != nil && !a.isPartial() {
-		d.notified(*publish, resource, a, m.Type() == message.Confirmable)
+		d.notified(*publish, resource, a, confirmable || o.acks.holds(resource))
+		o.acks.release(resource, now)
 	}
 }
 
