@@ -20,23 +20,26 @@ type (
 		Timezone string `profile:"timezone"` // time zone for timestamps without an offset
 		Time     string `profile:"time"`     // JSONPath of the time in a payload
 		Format   string `profile:"format"`   // how a payload divides into records
+		Complete string `profile:"complete"` // what the device always sends in full
 
-		format mapping.Format
-		zone   *time.Location
-		stamp  *mapping.Point
+		complete mapping.Completeness
+		format   mapping.Format
+		zone     *time.Location
+		stamp    *mapping.Point
 	}
 	pointKeys struct {
-		Topic   string        `profile:"topic,required"`
-		Path    string        `profile:"path"`    // JSONPath (RFC 9535) into the payload; without one the payload is the value
-		Time    string        `profile:"time"`    // instead of the option
-		Format  string        `profile:"format"`  // instead of the option
-		Series  string        `profile:"series"`  // selects the records that have the point
-		Expire  time.Duration `profile:"expire"`  // how long a value stays good without a new message
-		Set     string        `profile:"set"`     // topic to publish to when the value is set
-		Write   string        `profile:"payload"` // what is sent: ${value} as text, ${json} as JSON
-		QoS     int64         `profile:"qos"`
-		Retain  bool          `profile:"retain"`
-		NoValue []string      `profile:"no_value"` // texts or numbers that mean "no value"
+		Topic    string        `profile:"topic,required"`
+		Path     string        `profile:"path"`     // JSONPath (RFC 9535) into the payload; without one the payload is the value
+		Time     string        `profile:"time"`     // instead of the option
+		Format   string        `profile:"format"`   // instead of the option
+		Complete string        `profile:"complete"` // instead of the option
+		Series   string        `profile:"series"`   // selects the records that have the point
+		Expire   time.Duration `profile:"expire"`   // how long a value stays good without a new message
+		Set      string        `profile:"set"`      // topic to publish to when the value is set
+		Write    string        `profile:"payload"`  // what is sent: ${value} as text, ${json} as JSON
+		QoS      int64         `profile:"qos"`
+		Retain   bool          `profile:"retain"`
+		NoValue  []string      `profile:"no_value"` // texts or numbers that mean "no value"
 	}
 )
 
@@ -73,6 +76,7 @@ func Check(p *profiles.Profile) {
 	}
 	o.stamp = mapping.CheckTime(&p.Options, o.Time, o.zone)
 	o.format = mapping.CheckFormat(&p.Options, o.Format)
+	o.complete = mapping.CheckComplete(&p.Options, o.Complete)
 	l := &layout{}
 	for i := range p.Points {
 		made := checkPoint(&p.Points[i], &o)
@@ -116,6 +120,11 @@ func (p *point) checkRecords(o *optionKeys) {
 		p.format = own
 	}
 	k.Format = cmp.Or(k.Format, o.Format, "auto")
+
+	p.Complete = o.complete
+	if k.Complete != "" {
+		p.Complete = mapping.CheckComplete(&p.Source, k.Complete)
+	}
 
 	p.stamp = cmp.Or(mapping.CheckTime(&p.Source, k.Time, o.zone), own.Stamp(o.zone), o.stamp, p.format.Stamp(o.zone))
 }
@@ -168,6 +177,8 @@ func checkPoint(p *profiles.Point, o *optionKeys) *point {
 		p.Source.Fault("time", "give path too", "a payload that is only the value has no time")
 	} else if k.Format != "" {
 		p.Source.Fault("format", "give path too", "a payload that is only the value has no format")
+	} else if k.Complete != "" {
+		p.Source.Fault("complete", "give path too", "a payload that is only the value cannot omit it")
 	}
 	made.CheckSeries(k.Series, made.format)
 	if p.Type == model.TypeNone {

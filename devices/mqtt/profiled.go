@@ -93,7 +93,7 @@ func (v *profiled) take(publish devices.Publisher, m message, _ func(send)) outc
 		return v.takeObject(publish, content, m)
 	}
 
-	records, err := reader.format.Split(content, reader.stamp)
+	records, err := reader.format.SplitProfiled(content, reader.stamp, m.at)
 	if err != nil && len(records) == 0 {
 		records = []*mapping.Content{mapping.Unread(content, err)}
 	}

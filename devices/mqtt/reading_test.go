@@ -2,6 +2,7 @@ package mqtt
 
 import (
 	"testing"
+	"time"
 
 	"banyan/devices/devicetest"
 	"banyan/model"
@@ -111,4 +112,25 @@ tables:
 	if at := v.record.At(row...).Named("value").Source; at != 300 {
 		t.Errorf("another value has the source time %d", at)
 	}
+}
+
+func TestEntryLeavesACompleteList(t *testing.T) {
+	v := tell(t, `
+options: {complete: lists, format: array name=$.id}
+points:
+  listed: {topic: tanks/x, series: a, path: $.v}
+  changed: {topic: tanks/x, series: a, path: $.v, complete: none}
+tables:
+  sites:
+    columns:
+      level: {topic: "tanks/{site}", series: a, path: $.v}
+`)
+	for _, payload := range []string{`[{"id":"a","v":1}]`, `[{"id":"b","v":2}]`} {
+		m := message{topic: "tanks/x", payload: []byte(payload), at: model.TimeOf(time.Now()), receipt: &receipt{}}
+		if result := v.take(v.record, m, nil); result != taken {
+			t.Errorf("%s: the outcome is %d", payload, result)
+		}
+	}
+	devicetest.Await(t, v.record, "listed - bad/not-supported", "changed 1 good")
+	devicetest.Await(t, v.record.At("sites", "x"), "level - bad/not-supported")
 }

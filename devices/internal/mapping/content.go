@@ -26,7 +26,8 @@ type Content struct {
 	Opaque   bool    // the protocol says that it is binary, even if it looks like text
 	Series   *Series // what the record is about, if its format says so
 
-	siblings *siblings // nil without a series
+	siblings    *siblings // nil without a series
+	placeholder bool      // it stands for a batch without records
 
 	parsed bool
 	value  any

@@ -89,6 +89,8 @@ func (f Format) IsText() bool { return f.kind == formatText }
 // hasMetrics reports whether records have the form of Telegraf's JSON.
 func (f Format) hasMetrics() bool { return f.kind == formatTelegraf || f.kind == formatInflux }
 
+func (f Format) hasSeries() bool { return f.hasMetrics() || f.name != nil }
+
 // Stamp returns the field with a record's time, or nil.
 func (f Format) Stamp(zone *time.Location) *Point {
 	if f.time == nil {

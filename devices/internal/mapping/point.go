@@ -31,9 +31,10 @@ const (
 // Point is a point of a profile and its place in a payload.
 type Point struct {
 	*profiles.Point
-	Path    *jsonpath.Path // nil if the whole payload is the value
-	NoValue []string       // texts or numbers that mean "no value"
-	Zone    *time.Location // time zone for timestamps without an offset; nil rejects them
+	Path     *jsonpath.Path // nil if the whole payload is the value
+	NoValue  []string       // texts or numbers that mean "no value"
+	Zone     *time.Location // time zone for timestamps without an offset; nil rejects them
+	Complete Completeness
 
 	series *Series // selects the records that have the point; nil for all
 }
@@ -42,7 +43,7 @@ type Point struct {
 // be understood, in which case ok is false.
 func (p *Point) Value(c *Content) (value model.Value, quality model.Quality, ok bool) {
 	text, found := p.find(c)
-	if !found && p.presenceIn(c) == withdrawn {
+	if p.hasLeftBatch(c) || !found && p.presenceIn(c) == withdrawn {
 		return model.Value{}, Unsupported, true
 	}
 	tooLarge := c.TooLarge || max(len(text), len(c.Payload)) > model.MaxValueBytes

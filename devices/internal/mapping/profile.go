@@ -57,12 +57,14 @@ type layout struct {
 func Check(p *profiles.Profile, keys func(*profiles.Point) Keys) {
 	var options struct {
 		Format   string `profile:"format"`
+		Complete string `profile:"complete"`
 		Time     string `profile:"time"`
 		Timezone string `profile:"timezone"`
 	}
 	p.Options.Decode(&options)
 	zone := checkZone(p, options.Timezone)
 	format := CheckFormat(&p.Options, options.Format)
+	complete := CheckComplete(&p.Options, options.Complete)
 	l := &layout{format: format, time: cmp.Or(CheckTime(&p.Options, options.Time, zone), format.Stamp(zone))}
 	for i := range p.Points {
 		point := &p.Points[i]
@@ -79,6 +81,7 @@ func Check(p *profiles.Profile, keys func(*profiles.Point) Keys) {
 			point.Source.Fault("expire", "write a duration, like 10m", "it is negative")
 		}
 		mapped := &Mapped{Point{Point: point, Path: CheckPath(&point.Source, "path", k.Path), NoValue: k.NoValue, Zone: zone}, k.Key, k.Expire}
+		mapped.Complete = complete
 		mapped.CheckSeries(k.Series, format)
 		l.points = append(l.points, mapped)
 	}

@@ -76,7 +76,7 @@ func metricSeries(metric map[string]any) (*Series, error) {
 
 // CheckSeries reads the key series of a profile's point, whose messages have the format f.
 func (p *Point) CheckSeries(text string, f Format) {
-	named := p.Path != nil && (f.hasMetrics() || f.name != nil)
+	named := p.Path != nil && f.hasSeries()
 	switch {
 	case text == "" && named:
 		p.Source.Fault("path", "add series, like series: 'cpu,cpu=cpu-total'", "the point does not say which series it reads")
@@ -97,13 +97,14 @@ func (p *Point) CheckSeries(text string, f Format) {
 type siblings struct {
 	records   []*Content
 	ambiguous map[*Point]bool // caches isAmbiguous
+	newest    func() *Content // nil unless the whole message was read
 }
 
 func relate(records []*Content) {
 	if len(records) == 0 || records[0].Series == nil {
 		return
 	}
-	all := &siblings{records, map[*Point]bool{}}
+	all := &siblings{records: records, ambiguous: map[*Point]bool{}}
 	for _, record := range records {
 		record.siblings = all
 	}

@@ -38,7 +38,7 @@ func (v *View) split(key string, c *Content) ([]*Content, error) {
 	case v.layout == nil:
 		return v.format.SplitDiscovered(c)
 	case v.hasPaths(key):
-		return v.format.Split(c, v.stamp)
+		return v.format.SplitProfiled(c, v.stamp, model.TimeOf(time.Now()))
 	}
 	return []*Content{c}, nil
 }

@@ -63,7 +63,7 @@ type presence uint8
 const (
 	present   presence = iota // it has the point, or cannot be read at all
 	omitted                   // it says nothing of the point
-	withdrawn                 // what held the point is null or empty, or a list is too short for it
+	withdrawn                 // what held the point is null or empty, or should have it and does not
 	reshaped                  // what held the point has another type
 )
 
@@ -75,6 +75,19 @@ func (p *Point) Silent(c *Content) bool { return p.presenceIn(c) == omitted }
 func (p *Point) Absent(c *Content) bool { return p.presenceIn(c) != present }
 
 func (p *Point) presenceIn(c *Content) presence {
+	found := p.locate(c)
+	isRequired := p.Complete == completeMessages && c.Series == nil
+	if found == omitted && (isRequired || p.hasLeftBatch(c)) {
+		return withdrawn
+	}
+	return found
+}
+
+// locate follows the point's path in one record.
+func (p *Point) locate(c *Content) presence {
+	if c.placeholder {
+		return omitted
+	}
 	if p.Path == nil {
 		return present
 	}
@@ -93,7 +106,7 @@ func (p *Point) presenceIn(c *Content) presence {
 			next = append(next, segment.Select(node, root)...)
 		}
 		if len(next) == 0 {
-			return missingFrom(nodes, segment, depth == 0)
+			return p.missingFrom(nodes, segment, depth == 0)
 		}
 		nodes = next
 	}
@@ -101,10 +114,13 @@ func (p *Point) presenceIn(c *Content) presence {
 }
 
 // missingFrom says what it means that a segment of a path selects nothing in nodes.
-func missingFrom(nodes []any, segment *spec.Segment, outermost bool) presence {
+func (p *Point) missingFrom(nodes []any, segment *spec.Segment, outermost bool) presence {
 	_, byName := segment.Selectors()[0].(spec.Name)
 	_, byIndex := segment.Selectors()[0].(spec.Index)
+	_, byFilter := segment.Selectors()[0].(*spec.FilterSelector)
 	switch isSearch := !byName || segment.IsDescendant() || len(nodes) > 1; {
+	case byFilter && !segment.IsDescendant() && p.Complete == completeLists:
+		return withdrawn
 	case isSearch && !byIndex && slices.ContainsFunc(nodes, hasMembers):
 		return omitted // many gateways list only the readings that have changed
 	case isSearch:
