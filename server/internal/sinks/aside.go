@@ -235,7 +235,7 @@ func (a *aside) settle(ctx context.Context, removed, replaced []entry, count fun
 }
 
 // addTo adds the totals to the counts of a position, and returns how many records are set aside.
-func (a *aside) addTo(p *position) int64 {
+func (a *aside) addTo(p *position, now model.Time) int64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	p.Sent += a.totals.Resent
@@ -243,6 +243,13 @@ func (a *aside) addTo(p *position) int64 {
 	p.Dropped += a.totals.Refused - a.totals.Resent
 	if a.totals.LastDiscard > p.LastDropTime {
 		p.drop(a.totals.LastDiscard, 0, "records that the destination had refused were discarded")
+	}
+
+	// Health checks read a recent loss from last_drop, so what can still be sent does not replace it.
+	if len(a.entries) > 0 && !isRecent(p.LastDropTime, now) {
+		if at := a.entries[len(a.entries)-1].Time; at > p.LastDropTime {
+			p.drop(at, 0, dropSetAside)
+		}
 	}
 	return int64(len(a.entries))
 }

@@ -186,9 +186,11 @@ func (m *sinks) checks(_ context.Context, by access.Principal) (found []doctor.F
 			found = append(found, doctor.Found("sinks", doctor.Warning, "call the sink's list_set_aside for the reasons, then resend or discard",
 				"%s has set aside %d records that its destination refuses", c.Path, count))
 		}
-		if at := m.Variable(c.Path, "last_drop_time").Time(); at != 0 && sees("last_drop") && m.Now().Sub(at.Std()) < dropWarning {
+
+		recent := isRecent(m.Variable(c.Path, "last_drop_time").Time(), model.TimeOf(m.Now()))
+		if drop := m.Variable(c.Path, "last_drop").Text(); recent && drop != dropSetAside && sees("last_drop") {
 			found = append(found, doctor.Found("sinks", doctor.Warning, "see the sink's variable dropped; a longer retention bridges longer outages",
-				"%s has lost data: %s", c.Path, m.Variable(c.Path, "last_drop").Text()))
+				"%s has lost data: %s", c.Path, drop))
 		}
 	}
 	return found

@@ -24,6 +24,11 @@ const (
 // dropWarning is how long health checks mention a loss.
 const dropWarning = 24 * time.Hour
 
+// dropSetAside is the last_drop that is no loss. It omits the reason, which can quote the record.
+const dropSetAside = "a record that the destination refuses was set aside"
+
+func isRecent(drop, now model.Time) bool { return drop != 0 && time.Duration(now-drop) < dropWarning }
+
 var variables = []model.Variable{
 	{Name: "state", Type: model.TypeString, Description: "starting, ok, catching-up, incomplete (a node is missing or max_series is reached), failing or disabled."},
 	{Name: "detail", Type: model.TypeString, Description: "Why it is failing or incomplete."},
@@ -71,7 +76,7 @@ func (r *runner) show(ctx context.Context, change func(*status)) {
 	var lag, pending, setAside model.Value
 	if p.Created != 0 {
 		lag, pending = r.measure(ctx, &p, now)
-		setAside = model.Int64(r.aside.addTo(&p))
+		setAside = model.Int64(r.aside.addTo(&p, now))
 	}
 	c, there := r.Tree.Lookup(r.context.Path)
 	if !there || c.ID != r.context.ID || int(c.Slots.Count) != len(variables) || s.state == "" || ctx.Err() != nil {
