@@ -691,6 +691,30 @@ func TestNextLifeWaitsForTheLast(t *testing.T) {
 	})
 }
 
+func TestRestartDuringACallIsNoHang(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := run(t, devices.Config{})
+		release, result := make(chan struct{}), make(chan error, 1)
+		n.driver.device("a").onCall = func(context.Context) error { return ignore(release)(nil, nil) }
+		n.want(spec(1, "a", time.Hour))
+		go func() {
+			_, err := n.Call(t.Context(), id(1), "work", []model.Argument{{Name: "n", Value: model.Int64(5)}})
+			result <- err
+		}()
+		synctest.Wait()
+
+		changed := spec(1, "a", time.Hour)
+		changed.Settings["bad"] = model.Bool(false)
+		n.want(changed)
+		wantKind(t, "call", <-result, model.KindUnknownFate, "restarted during the request")
+
+		close(release)
+		if err := n.stop(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 func TestCallAndWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := run(t, devices.Config{})

@@ -157,6 +157,8 @@ func (l *instance) do(ctx context.Context, what string, idempotent bool, work fu
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
+	case !returned && !idempotent && ctx.Err() == nil:
+		return l.failure("", model.KindUnknownFate, "the device was stopped or restarted during the request: it may or may not have been done")
 	case !returned && !idempotent:
 		return l.failure("", model.KindUnknownFate, "the device hangs: it may or may not have been done")
 	case !returned && ctx.Err() != nil:
