@@ -18,6 +18,8 @@ import (
 // A device with NSTART=1 sends no confirmable message meanwhile. Piggybacked responses still come, but
 // a separate one (RFC 7252, 5.2.2) would wait forever, so all is acknowledged when one is overdue.
 type acks struct {
+	tokens *client.MutexMap // of the messages that are being handled
+
 	mu       sync.Mutex // guards the rest
 	conn     *client.Conn
 	held     map[int32]heldAck // by message ID
@@ -30,11 +32,17 @@ type heldAck struct {
 	arrived  time.Time
 }
 
-func newAcks(wait time.Duration) *acks { return &acks{held: map[int32]heldAck{}, wait: wait} }
+func newAcks(wait time.Duration) *acks {
+	return &acks{tokens: client.NewMutexMap(), held: map[int32]heldAck{}, wait: wait}
+}
 
 // process handles a message as the library does, but does not acknowledge one that is held, or its
 // retransmissions.
 func (a *acks) process(m *pool.Message, conn *client.Conn, handle config.HandlerFunc[*client.Conn]) {
+	// The library starts another reader when one is busy. The handler of an older notification could
+	// then finish last, and cancel the follow-up of a newer one.
+	defer a.tokens.Lock(m.Token().Hash()).Unlock()
+
 	id := m.MessageID()
 	conn.ProcessReceivedMessageWithHandler(m, func(w *responsewriter.ResponseWriter[*client.Conn], m *pool.Message) {
 		handle(w, m)
