@@ -37,6 +37,11 @@ func (m *monitor) when(it *item, v *ua.DataValue, sent, now time.Time) (_ model.
 // lateAfter is the age from which a value is no news if the same message has a newer one.
 const lateAfter = time.Minute
 
+// momentary is the hold of a live value that says nothing about the time before it: a subscription's
+// first, or one without a time of its own. History would take it for the start of a backlog, and
+// remove the gap before it if that is shorter than the hold. A live value holds until the next anyway.
+const momentary = time.Millisecond
+
 // take publishes changes, and adds them to a delivery.
 func (m *monitor) take(changes []*ua.MonitoredItemNotification, sent, now time.Time, delivery *devices.Delivery) {
 	readings, latest := map[devices.Publisher][]devices.Reading{}, map[*item]int{}
@@ -62,6 +67,10 @@ func (m *monitor) take(changes []*ua.MonitoredItemNotification, sent, now time.T
 		}
 		if i, queued := latest[it]; queued && list[i].Timed && now.Sub(list[i].Source.Std()) > lateAfter {
 			list[i].Standing = devices.Superseded
+			list[i].Hold = 0
+		}
+		if initial := it.last.Source == 0; initial || !r.Timed {
+			r.Hold = momentary
 		}
 		m.changed = m.changed || why != it.fault
 		it.fault = why

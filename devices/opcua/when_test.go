@@ -1,6 +1,7 @@
 package opcua
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -55,5 +56,35 @@ func TestTimesOfValues(t *testing.T) {
 				t.Errorf("got  %s\nwant %s", got, c.history)
 			}
 		})
+	}
+}
+
+// holdRecorder records the hold of each reading.
+type holdRecorder struct {
+	*devicetest.Recorder
+	holds []time.Duration
+}
+
+func (h *holdRecorder) Deliver(live []devices.Update, readings []devices.Reading) (devices.Commit, error) {
+	for _, r := range readings {
+		h.holds = append(h.holds, r.Hold)
+	}
+	return h.Recorder.Deliver(live, readings)
+}
+
+// History removes a gap before a reading if it is shorter than the hold, by default 15 minutes.
+func TestFirstValueCoversNoOutage(t *testing.T) {
+	for sourceTime, want := range map[bool][]time.Duration{false: {time.Millisecond, time.Millisecond}, true: {time.Millisecond, 0}} {
+		to := &holdRecorder{Recorder: &devicetest.Recorder{}}
+		it := &item{point: &profiles.Point{Type: model.TypeInt64, Scale: 1}, to: to}
+		m := &monitor{monitored: map[uint32]*item{0: it}, interval: time.Second, sourceTime: sourceTime, counters: &counters{}}
+		for i := range int32(2) {
+			now := time.Now()
+			m.take([]*ua.MonitoredItemNotification{{Value: &ua.DataValue{Value: ua.MustVariant(i), SourceTimestamp: now}}}, now, now, &devices.Delivery{})
+		}
+
+		if !slices.Equal(to.holds, want) {
+			t.Errorf("with source_time=%v the holds are %v, want %v", sourceTime, to.holds, want)
+		}
 	}
 }
