@@ -38,9 +38,6 @@ func (d *discovery) describe(ctx context.Context) error {
 		}
 	}
 
-	for _, it := range filter(d.items, isStructure) {
-		d.leftOut = append(d.leftOut, problem{it.address, it.nodeText, faultStructure})
-	}
 	return d.session.readUnits(ctx, d.items, func(it *item, unit string) { it.point.Unit = unit })
 }
 
@@ -62,7 +59,7 @@ func (it *item) declare(dataType, valueRank, accessLevel *ua.DataValue) {
 func (it *item) setType(builtin ua.TypeID, array bool) {
 	it.point.Type = typeOf(builtin, array)
 	if array {
-		it.point = pointOf(model.Variable{Name: it.point.Name, Type: it.point.Type, Description: it.point.Description})
+		it.point = pointOf(model.Variable{Type: it.point.Type, Description: it.point.Description})
 	}
 }
 

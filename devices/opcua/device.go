@@ -30,8 +30,7 @@ type device struct {
 	// Only Stream uses these.
 	layout    layout
 	numbering numbering
-	mark      []byte          // the numbering as it is stored
-	suffixed  map[string]bool // see discovery
+	mark      []byte // the numbering as it is stored
 
 	counters         counters
 	acceptNamespaces atomic.Bool // the next discovery takes the indexes as they are

@@ -3,7 +3,6 @@ package opcua
 import (
 	"context"
 	"fmt"
-	"strings"
 
 	"banyan/devices"
 	"banyan/devices/internal/mapping"
@@ -21,12 +20,14 @@ type object struct {
 	segment, label, path string
 	children             []*object
 	items                []*item
-	taken                map[string]bool // names of children and of items
-	incomplete           fault           // why some of them may be missing
+	owner                string    // see ownerID
+	claims               []claim   // of children and of items, which placement names
+	incomplete           fault     // why some of them may be missing
+	unbrowsed            []problem // without addresses
 }
 
 func (o *object) add(segment, label string) *object {
-	child := &object{segment: segment, label: mapping.Clip(label), path: o.path + "/" + segment}
+	child := &object{segment: segment, label: mapping.Clip(label)}
 	o.children = append(o.children, child)
 	return child
 }
@@ -48,9 +49,6 @@ type discovery struct {
 	left    int
 	seen    map[string]bool
 	queue   []visit
-	// suffixed says, by stable ID, whether a node's name has the suffix of a duplicate. It includes
-	// earlier discoveries, so that no node takes over the name of one that comes or goes.
-	suffixed map[string]bool
 
 	top          object
 	items        []*item
@@ -109,7 +107,7 @@ func (d *discovery) start(ctx context.Context, root string) error {
 			return err
 		}
 		if name, known := contentOf(values[0][0]).(*ua.QualifiedName); known {
-			in := d.top.add(d.name(&d.top, name.Name, node), name.Name)
+			in := d.addObject(&d.top, name.Name, node)
 			if class, _ := contentOf(values[1][0]).(int32); ua.NodeClass(class) == ua.NodeClassVariable {
 				d.addItem(in, name.Name, node)
 			}
@@ -130,16 +128,10 @@ func (d *discovery) enter(at visit, result *ua.BrowseResult) {
 	if qualityOf(result.StatusCode).Level != model.Good {
 		status := result.StatusCode & codeMask
 		at.in.incomplete = fault{status, "a node above it cannot be browsed"}
-		d.bad = append(d.bad, problem{at.in.path, at.node.String(), fault{status, "it cannot be browsed, so nodes below it may be missing"}})
+		at.in.unbrowsed = append(at.in.unbrowsed, problem{node: at.node.String(), fault: fault{status, "it cannot be browsed, so nodes below it may be missing"}})
 	}
 
-	sortReferences(result.References, func(node *ua.NodeID) string {
-		key := d.stableID(node)
-		if _, named := d.suffixed[key]; named {
-			return " " + key // before a new node with the same browse name
-		}
-		return key
-	})
+	sortReferences(result.References, d.stableID)
 	for _, reference := range result.References {
 		d.follow(at, reference)
 	}
@@ -168,7 +160,7 @@ func (d *discovery) follow(from visit, r *ua.ReferenceDescription) {
 		name = from.name + "." + name
 	}
 	if r.NodeClass == ua.NodeClassObject {
-		next.in = from.in.add(d.name(from.in, name, node), name)
+		next.in = d.addObject(from.in, name, node)
 	} else {
 		next.item = d.addItem(from.in, name, node)
 		next.name = name
@@ -176,25 +168,18 @@ func (d *discovery) follow(from visit, r *ua.ReferenceDescription) {
 	d.queue = append(d.queue, next)
 }
 
-func (d *discovery) addItem(in *object, name string, node *ua.NodeID) *item {
-	point := &profiles.Point{Name: d.name(in, name, node), Scale: 1, Description: mapping.Clip(node.String())}
-	it := &item{address: in.path + ":" + point.Name, node: node, nodeText: node.String(), point: point}
+func (d *discovery) addObject(in *object, browseName string, node *ua.NodeID) *object {
+	child := in.add("", browseName)
+	child.owner = d.ownerID(node)
+	in.claims = append(in.claims, claim{ofObject, browseName, node, child.owner, func(name string) { child.segment = name }})
+	return child
+}
+
+func (d *discovery) addItem(in *object, browseName string, node *ua.NodeID) *item {
+	owner := d.ownerID(node)
+	it := &item{node: node, nodeText: node.String(), point: &profiles.Point{Scale: 1, Description: owner}}
+	in.claims = append(in.claims, claim{ofVariable, browseName, node, owner, func(name string) { it.point.Name = name }})
 	in.items = append(in.items, it)
 	d.items = append(d.items, it)
 	return it
-}
-
-// name returns an unused name for a child. Browse names need not be unique.
-func (d *discovery) name(in *object, browseName string, node *ua.NodeID) string {
-	name, key := mapping.Name(browseName), d.stableID(node)
-	d.suffixed[key] = d.suffixed[key] || in.taken[name] || strings.HasPrefix(name, pagePrefix)
-	if d.suffixed[key] {
-		name = mapping.Name(browseName + " " + key)
-	}
-
-	if in.taken == nil {
-		in.taken = map[string]bool{}
-	}
-	in.taken[name] = true
-	return name
 }

@@ -27,6 +27,7 @@ type fake struct {
 	namespaces  []string
 	unbrowsable string
 	twins       []string // further namespaces whose nodes browsing lists
+	loading     bool     // browsing does not list the nodes of urn:plant
 	muted       uint32   // a subscription that sends nothing
 
 	declares                                                       bool // it declares perCall and perSubscription
@@ -136,6 +137,10 @@ func (f *fake) browse(node *ua.NodeID) *ua.BrowseResult {
 			class = ua.NodeClassVariable
 		}
 		for _, uri := range append([]string{"urn:plant"}, f.twins...) {
+			foreign := prefix != "" && uri != f.namespaces[node.Namespace()]
+			if foreign || f.loading && uri == "urn:plant" {
+				continue
+			}
 			result.References = append(result.References, &ua.ReferenceDescription{
 				ReferenceTypeID: ua.NewNumericNodeID(0, id.HasProperty), NodeID: ua.NewExpandedNodeID(ua.NewStringNodeID(0, prefix+name), uri, 0), NodeClass: class,
 				BrowseName: &ua.QualifiedName{Name: name}, DisplayName: &ua.LocalizedText{}, TypeDefinition: ua.NewTwoByteExpandedNodeID(0),

@@ -41,6 +41,7 @@ type resolver struct {
 	meanings   []string          // the same, with localNamespace
 	pinned     map[string]string // URIs by hash
 	next       numbering
+	accepted   bool // accept_namespaces was called, so missing nodes give up their names
 }
 
 func newResolver(s *session, url string, known numbering) *resolver {

@@ -15,9 +15,10 @@ import (
 )
 
 const (
-	objectKind = Kind + ".object"
-	pagePrefix = "more-"
-	pageSize   = 200 // variables in one context, so that its schema stays below model.MaxSchemaBytes
+	objectKind  = Kind + ".object"
+	ownerPrefix = "The OPC UA object " // in the description of its schema
+	pagePrefix  = "more-"
+	pageSize    = 200 // variables in one context, so that its schema stays below model.MaxSchemaBytes
 	// removeAfter is how long a node must be missing before it leaves the tree. A PLC that starts, or
 	// gets a new program, answers before its address space is complete.
 	removeAfter = 10 * time.Minute
@@ -31,10 +32,11 @@ type layout struct {
 
 // placement merges one discovery into the tree. A variable keeps its address when others come or go.
 type placement struct {
+	resolver      *resolver
 	before, after layout
 	previous      map[string]*item // those of the session's last discovery, by address
 	items         []*item
-	bad           []problem
+	bad, leftOut  []problem
 }
 
 // retains reports whether something of an object that discovery did not find stays in the tree.
@@ -51,6 +53,27 @@ func (p *placement) retains(in *object, address string) bool {
 	return true
 }
 
+// name names the children and the items of an object, given those in the tree, and lists its problems.
+func (p *placement) name(o *object, children []devices.StoredChild, pages map[int][]model.Variable) {
+	owners := map[string]string{}
+	for _, child := range children {
+		owners[ofObject+child.Segment] = ownerOf(child.Schema)
+	}
+	for _, variables := range pages {
+		for _, v := range variables {
+			owners[ofVariable+v.Name] = v.Description
+		}
+	}
+	p.resolver.assignNames(o.claims, owners)
+
+	for _, failed := range o.unbrowsed {
+		p.bad = append(p.bad, problem{o.path, failed.node, failed.fault})
+	}
+	for _, it := range filter(o.items, isStructure) {
+		p.leftOut = append(p.leftOut, problem{o.path + ":" + it.point.Name, it.nodeText, faultStructure})
+	}
+}
+
 // placeChildren creates the contexts below an object, and removes those that are gone.
 func (p *placement) placeChildren(o *object, to devices.Publisher, keep []string) error {
 	found := map[string]bool{}
@@ -64,11 +87,14 @@ func (p *placement) placeChildren(o *object, to devices.Publisher, keep []string
 		}
 		stored[child.Segment] = child.Schema
 		if !found[child.Segment] && p.retains(o, o.path+"/"+child.Segment) {
-			o.add(child.Segment, child.Label).incomplete = cmp.Or(o.incomplete, faultGone)
+			missing := o.add(child.Segment, child.Label)
+			missing.owner = ownerOf(child.Schema)
+			missing.incomplete = cmp.Or(o.incomplete, faultGone)
 		}
 	}
 
 	for _, child := range o.children {
+		child.path = o.path + "/" + child.segment
 		keep = append(keep, child.segment)
 		switch err := p.place(child, to, stored[child.segment]); {
 		case err == nil:
@@ -94,14 +120,26 @@ func storedChildren(of devices.Publisher) []devices.StoredChild {
 			}
 		}
 		if !slices.Equal(variables, child.Schema.Variables) {
-			children[i].Schema = objectSchema(variables)
+			children[i].Schema = objectSchema(ownerOf(child.Schema), variables)
 		}
 	}
 	return children
 }
 
-func objectSchema(variables []model.Variable) *model.Schema {
-	return &model.Schema{Kind: objectKind, Description: "An object of an OPC UA server.", Variables: variables}
+func objectSchema(owner string, variables []model.Variable) *model.Schema {
+	description := "An object of an OPC UA server."
+	if owner != "" {
+		description = ownerPrefix + owner
+	}
+	return &model.Schema{Kind: objectKind, Description: description, Variables: variables}
+}
+
+// ownerOf returns the node ID of an object. Further pages have none, nor have objects of version 0.3.0.
+func ownerOf(schema *model.Schema) string {
+	if owner, found := strings.CutPrefix(schema.Description, ownerPrefix); found {
+		return owner
+	}
+	return ""
 }
 
 // pageOf returns the index of the page with a segment, or 0 if it is no further page.
@@ -117,21 +155,27 @@ func pageOf(segment string) int {
 func (p *placement) place(o *object, above devices.Publisher, stored *model.Schema) error {
 	label := cmp.Or(o.label, o.segment)
 	before := map[int][]model.Variable{}
+	var children []devices.StoredChild
 	if stored != nil {
 		p.adopt(o.path, stored)
-		to, err := above.Child(o.segment, label, p.schema(o.path, stored.Variables))
+		to, err := above.Child(o.segment, label, p.schema(o.path, ownerOf(stored), stored.Variables))
 		if err != nil {
 			return err
 		}
-		for _, child := range storedChildren(to) {
+		children = storedChildren(to)
+		for _, child := range children {
 			p.adopt(o.path+"/"+child.Segment, child.Schema)
 			before[pageOf(child.Segment)] = child.Schema.Variables
 		}
 		before[0] = stored.Variables
 	}
 
+	p.name(o, children, before)
 	pages := p.paginate(o, before)
-	to, err := p.placePage(above, o.path, label, pages[0], before[0])
+	if stored != nil && ownerOf(stored) != o.owner {
+		delete(before, 0) // it is rebound even if its variables are the same
+	}
+	to, err := p.placePage(above, o.path, label, o.owner, pages[0], before[0])
 	if err != nil {
 		return err
 	}
@@ -141,7 +185,7 @@ func (p *placement) place(o *object, above devices.Publisher, stored *model.Sche
 	for _, i := range slices.Sorted(maps.Keys(pages)) {
 		segment := pagePrefix + strconv.Itoa(i+1)
 		more = append(more, segment)
-		if _, err := p.placePage(to, o.path+"/"+segment, segment, pages[i], before[i]); err != nil {
+		if _, err := p.placePage(to, o.path+"/"+segment, segment, "", pages[i], before[i]); err != nil {
 			return err
 		}
 	}
@@ -190,12 +234,12 @@ func (it *item) inherit(v model.Variable) {
 	}
 }
 
-func (p *placement) placePage(above devices.Publisher, path, label string, items []*item, before []model.Variable) (devices.Publisher, error) {
+func (p *placement) placePage(above devices.Publisher, path, label, owner string, items []*item, before []model.Variable) (devices.Publisher, error) {
 	var variables []model.Variable
 	for _, it := range items {
 		variables = append(variables, it.declaration())
 	}
-	to, err := above.Child(path[strings.LastIndexByte(path, '/')+1:], label, p.schema(path, variables))
+	to, err := above.Child(path[strings.LastIndexByte(path, '/')+1:], label, p.schema(path, owner, variables))
 	if err != nil {
 		return nil, err
 	}
@@ -220,10 +264,10 @@ func (p *placement) adopt(path string, stored *model.Schema) {
 	}
 }
 
-func (p *placement) schema(path string, variables []model.Variable) *model.Schema {
+func (p *placement) schema(path, owner string, variables []model.Variable) *model.Schema {
 	shape := cmp.Or(p.after.schemas[path], p.before.schemas[path])
-	if shape == nil || !slices.Equal(shape.Variables, variables) {
-		shape = objectSchema(variables)
+	if shape == nil || ownerOf(shape) != owner || !slices.Equal(shape.Variables, variables) {
+		shape = objectSchema(owner, variables)
 	}
 	p.after.schemas[path] = shape
 	return shape

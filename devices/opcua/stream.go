@@ -125,23 +125,22 @@ func (st *stream) discoveryDue() bool {
 	return st.discoveries.due(discoveryBackoff)
 }
 
-// discover finds the device's items. It owns the device's numbering and suffixed while it runs.
+// discover finds the device's items. It owns the device's numbering while it runs.
 func (st *stream) discover(ctx context.Context) outcome {
 	d, began := st.device, time.Now()
 	if err := st.session.check(ctx); err != nil {
 		return outcome{err: err}
 	}
-	if d.acceptNamespaces.Swap(false) {
+	accepted := d.acceptNamespaces.Swap(false)
+	if accepted {
 		d.numbering.Pins = nil
-	}
-	if d.suffixed == nil || len(d.suffixed) > 2*maxNodes {
-		d.suffixed = map[string]bool{}
 	}
 
 	found := &discovery{
 		resolver: newResolver(st.session, d.server.url, d.numbering), session: st.session,
-		left: d.maxNodes, seen: map[string]bool{}, suffixed: d.suffixed,
+		left: d.maxNodes, seen: map[string]bool{},
 	}
+	found.accepted = accepted
 	if d.profile != nil {
 		found.resolvePoints(d.profile, st.publish)
 	} else if err := found.walk(ctx, d.roots); err != nil {
@@ -196,13 +195,15 @@ func (st *stream) place(found *discovery) error {
 		return nil
 	}
 
-	p := &placement{previous: st.items, before: st.device.layout, after: layout{map[string]*model.Schema{}, map[string]time.Time{}}}
+	p := &placement{resolver: found.resolver, previous: st.items, before: st.device.layout, after: layout{map[string]*model.Schema{}, map[string]time.Time{}}}
+	p.name(&found.top, storedChildren(st.publish), nil)
 	if err := p.placeChildren(&found.top, st.publish, nil); err != nil {
 		maps.Copy(st.device.layout.schemas, p.after.schemas)
 		return err
 	}
 	st.device.layout = p.after
 	found.items = p.items
+	found.leftOut = p.leftOut
 	found.bad = append(found.bad, p.bad...)
 	return nil
 }
