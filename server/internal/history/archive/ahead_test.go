@@ -93,3 +93,29 @@ func TestAnImportDoesNotCutARetention(t *testing.T) {
 		t.Errorf("without a retention the oldest samples give way: %+v, %v", done, err)
 	}
 }
+
+func TestReadingWithoutATimeCoversNoOutage(t *testing.T) {
+	s := newSender(t)
+	send := func(value float64) {
+		r := Reading{Key: keyOf(model.TypeFloat64), Point: number(s.now(), value), Source: model.Time(s.now() * 1e6), Published: true, Current: true}
+		commit, err := s.Take([]Reading{r}, func() uint64 { return s.live(s.now(), value, model.QualityGood) })
+		s.must(err)
+		s.must(commit.Wait(t.Context()))
+		s.recorder.drain()
+	}
+	s.clock.Add(10_000)
+	send(1)
+	s.crash()
+	s.clock.Add(300_000)
+	s.start()
+	send(2) // before the file is open
+
+	all, afterFirst := s.all(model.TypeFloat64, 1000), false
+	for _, p := range all {
+		if afterFirst && p.IsGap() {
+			return
+		}
+		afterFirst = p.Good() && p.Number(model.TypeFloat64) == 1
+	}
+	t.Errorf("no gap follows the first reading: %v", all)
+}

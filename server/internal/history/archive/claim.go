@@ -57,7 +57,9 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimed, err erro
 	}
 	if now = s.clock(now); r.Current {
 		c = a.claimCurrent(s, rule, r, p, head, now)
-		c.late.Hold = hold
+		if r.Timed { // only a sender's own times can show that nothing was missed before
+			c.late.Hold = hold
+		}
 		return c, nil
 	}
 	until := fill.ValidUntil(p.Time, hold, now)
