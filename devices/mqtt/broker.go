@@ -63,6 +63,7 @@ type message struct {
 	topic    string
 	payload  []byte
 	retained bool
+	replayed bool // a bridge has sent it because it has connected
 	at       model.Time
 	will     bool     // the message is a last will; known only on the node's own broker
 	receipt  *receipt // may be nil

@@ -138,6 +138,7 @@ func (g *Gateway) TakeInto(delivery *devices.Delivery, from *Sender, r *Route, p
 		from.receipt = receipt{delivery: delivery}
 		heard.receipt = &from.receipt
 		heard.retained = from.Replays
+		heard.replayed = from.Replays
 	}
 	result := m.view.take(m.to, heard, g.tell)
 	var why error

@@ -150,7 +150,7 @@ func (d *discovered) publish(m *message, when mapping.When) (result outcome) {
 				continue
 			}
 		} else {
-			if m.retained && d.expire > 0 { // its age is unknown
+			if m.replayed { // its age is unknown
 				u.Quality = u.Quality.Worse(model.QualityStale)
 			}
 			u.Source = m.at

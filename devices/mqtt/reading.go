@@ -21,6 +21,7 @@ func (p *point) read(b *batch, to devices.Publisher, c *mapping.Content, variabl
 		when, err = when.In(c, p.stamp, m.at)
 	}
 	r := devices.Reading{Update: u}
+	mayBeOld := m.replayed || m.retained && p.keys.Expire > 0
 	switch {
 	case err != nil:
 		if last.Source != 0 && last.Quality.Level == model.Good { // the device has said something newer
@@ -35,7 +36,7 @@ func (p *point) read(b *batch, to devices.Publisher, c *mapping.Content, variabl
 		return m.unreadable(p.Problem(c))
 	case when.Timed:
 		r = when.Advance(to, last, u, p.keys.Expire, m.at)
-	case !value.IsNone() && m.retained && p.keys.Expire > 0:
+	case !value.IsNone() && mayBeOld:
 		// The broker resends a retained message to every new subscriber, even if it is months old.
 		r.Quality = model.QualityStale.Worse(quality)
 		if last.Source != 0 && last.Value.Equal(value) {

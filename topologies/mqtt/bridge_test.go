@@ -34,15 +34,19 @@ func (s *site) bridge(token, options string) (*site, *exec.Cmd) {
 func TestMosquittoBridge(t *testing.T) {
 	for _, version := range []string{"", "bridge_protocol_version mqttv50"} {
 		t.Run(version, func(t *testing.T) {
-			s := single(t, "expire=1h")
+			s := at(t, simulate(t, "network: one\nnodes: {plant: {}}"), "plant")
+			s.create("/profiles/press", "device-profile", "source="+pressProfile)
+			s.addBroker("profiles=site/press=press")
 			token := s.user("bridge", topics+"/site/** operate")
 			check(t, s.set("/users/bridge:enabled", "false"))
 			far, bridge := s.bridge(token, "topic site/# both 0\n"+version)
 			far.connect("").retain("site/level", "6")
+			far.connect("").retain("site/press/state", `{"t": 215}`)
 			check(t, s.set("/users/bridge:enabled", "true"))
 			s.await(topics+"/site/level:value", "6", "uncertain") // it may be months old
+			s.await(topics+"/site/press:temperature", "21.5", "uncertain")
 
-			device := far.connect("").subscribe("site/#")
+			device := far.connect("").subscribe("site/level/#")
 			device.expect("site/level", "6")
 			device.retain("site/level", "7")
 			device.expect("site/level", "7")
@@ -62,7 +66,7 @@ func refusedBridge(t *testing.T, options string) *site {
 	far, _ := s.bridge(s.user("bridge", topics+"/site/** operate"), "topic # out 1\nremote_clientid hall\n"+options)
 	device := far.connect("")
 	device.retain("site/up", "1")
-	s.await(topics+"/site/up:value", "1", "good")
+	s.await("/devices/broker:retained", "1", "good")
 
 	device.publish("other/level", "1")
 	device.publish("site/camera", strings.Repeat("x", 4000))
