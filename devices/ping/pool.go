@@ -6,7 +6,6 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net/netip"
-	"os"
 	"sync"
 	"time"
 
@@ -29,6 +28,7 @@ type pool struct {
 // shared is a reference-counted socket.
 type shared struct {
 	socket *socket
+	space  []byte // for one packet
 	users  int
 	ended  chan struct{} // closed when its reader has ended
 }
@@ -89,7 +89,7 @@ func (p *pool) hold(six bool) error {
 		if err != nil {
 			return err
 		}
-		s = &shared{socket: opened, ended: make(chan struct{})}
+		s = &shared{socket: opened, space: make([]byte, 64<<10), ended: make(chan struct{})}
 		p.sockets[slot(six)] = s
 		go p.read(s)
 	}
@@ -116,18 +116,36 @@ func (p *pool) release(six bool) error {
 // read dispatches incoming packets until the socket is closed.
 func (p *pool) read(s *shared) {
 	defer close(s.ended)
-	space := make([]byte, 64<<10)
-	for {
-		in, err := s.socket.receive(space)
-		switch {
-		case errors.Is(err, os.ErrClosed):
-			return
-		case err != nil:
+	var err error
+	step := func() bool {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		err = p.drain(s)
+		return !errors.Is(err, errEmpty)
+	}
+	for s.socket.watch(step) == nil {
+		if err != nil {
 			time.Sleep(10 * time.Millisecond) // avoid a busy loop on a persistent error
-		default:
-			p.take(s.socket.six, s.socket.id, in)
 		}
 	}
+}
+
+var errEmpty = errors.New("no packet waits")
+
+// maxDrained is more than the socket's buffer holds, and keeps a flood from holding mu for ever.
+const maxDrained = 1 << 15
+
+// drain dispatches the packets that have arrived. The caller holds mu: a reader that took it for each
+// packet would wait behind thousands of senders each time.
+func (p *pool) drain(s *shared) error {
+	for range maxDrained {
+		in, err := s.socket.receive(s.space)
+		if err != nil {
+			return err
+		}
+		p.take(s.socket.six, s.socket.id, in)
+	}
+	return nil
 }
 
 // launch sends one probe of a round. It waits for the rate limiter, and retries while the send
@@ -188,7 +206,7 @@ func (p *pool) forget(r *round) {
 
 // take matches a packet to its probe. Identifier, sequence number, address and token must all
 // match, because other programs ping too and anyone can forge packets. An ICMP error that quotes
-// too little to include the token must match the rest.
+// too little to include the token must match the rest. The caller holds mu.
 func (p *pool) take(six bool, id uint16, in packet) {
 	m, ok := message{}, false
 	switch {
@@ -205,8 +223,6 @@ func (p *pool) take(six bool, id uint16, in packet) {
 	if m.reply {
 		target = in.from
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
 	one := p.probes[key{target.WithZone(""), m.echo.seq}]
 	if one == nil || m.echo.id != id || m.echo.known && m.echo.token != one.echo.token {
 		p.foreign++

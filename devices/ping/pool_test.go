@@ -228,3 +228,18 @@ func FuzzTake(f *testing.F) {
 		}
 	})
 }
+
+func TestUnreadRepliesAreNotLost(t *testing.T) {
+	opened, err := openSocket(false, 7)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = opened.close() })
+	p := newPool()
+	p.sockets[0] = &shared{socket: opened, space: make([]byte, 2048)} // its reader never gets a turn
+
+	r := &round{target: netip.MustParseAddr("127.0.0.1"), count: 3, size: 56, wait: 100 * time.Millisecond, tally: &tally{}, news: make(chan struct{}, 1)}
+	if err := r.run(t.Context(), p); err != nil || r.figure(p).received != 3 {
+		t.Errorf("%+v, %v", r.figure(p), err)
+	}
+}

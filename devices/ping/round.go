@@ -45,6 +45,9 @@ func (r *round) run(ctx context.Context, p *pool) error {
 	r.await(ctx, p)
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	if r.waiting() {
+		_ = p.drain(p.sockets[slot(r.six)]) // a reply that a busy node has not read yet is not lost
+	}
 	for _, one := range r.probes {
 		one.over = true
 	}
@@ -54,11 +57,16 @@ func (r *round) run(ctx context.Context, p *pool) error {
 	return failed
 }
 
+// waiting reports whether a probe has no result. The caller holds the pool's mu.
+func (r *round) waiting() bool {
+	return slices.ContainsFunc(r.probes, func(o *probe) bool { return !o.done })
+}
+
 // await returns when all probes are done, or the last one has timed out.
 func (r *round) await(ctx context.Context, p *pool) {
 	for {
 		p.mu.Lock()
-		waiting := slices.ContainsFunc(r.probes, func(o *probe) bool { return !o.done })
+		waiting := r.waiting()
 		var until time.Time
 		for _, o := range r.probes {
 			if end := o.sent.Add(r.wait); !o.done && end.After(until) {

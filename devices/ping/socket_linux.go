@@ -162,12 +162,17 @@ func zoneOf(a netip.Addr) uint32 {
 	return 0
 }
 
-// receive waits for a message, or until the socket is closed. The packet's data points into space.
+// watch calls step whenever there may be input, until it returns true. It fails once the socket is closed.
+func (s *socket) watch(step func() bool) error {
+	return s.conn.Read(func(uintptr) bool { return step() })
+}
+
+// receive returns the next message, or errEmpty. The packet's data points into space.
 func (s *socket) receive(space []byte) (packet, error) {
 	var p packet
 	var err error
 	extra := make([]byte, 512)
-	failed := s.conn.Read(func(fd uintptr) bool {
+	failed := s.conn.Control(func(fd uintptr) {
 		var n, extras int
 		var from unix.Sockaddr
 		n, extras, _, from, err = unix.Recvmsg(int(fd), space, extra, 0)
@@ -178,7 +183,8 @@ func (s *socket) receive(space []byte) (packet, error) {
 			}
 		}
 		if errors.Is(err, unix.EAGAIN) {
-			return false
+			err = errEmpty
+			return
 		}
 		p = packet{from: addressOf(from), data: space[:max(n, 0)], at: time.Now()}
 		if err == nil {
@@ -190,10 +196,9 @@ func (s *socket) receive(space []byte) (packet, error) {
 		if queued && p.report == "" {
 			p.data = nil
 		}
-		return true
 	})
 	if failed != nil {
-		return p, os.ErrClosed // the only reason why waiting can fail
+		return p, os.ErrClosed // the only reason why Control can fail
 	}
 	return p, err
 }

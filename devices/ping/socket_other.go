@@ -32,4 +32,5 @@ func openSocket(bool, uint16) (*socket, error) {
 
 func (s *socket) send(netip.Addr, []byte) error  { return errors.ErrUnsupported }
 func (s *socket) receive([]byte) (packet, error) { return packet{}, errors.ErrUnsupported }
+func (s *socket) watch(func() bool) error        { return errors.ErrUnsupported }
 func (s *socket) close() error                   { return nil }
