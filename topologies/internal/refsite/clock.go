@@ -50,7 +50,7 @@ func noise(seed uint64, t time.Time, period float64) float64 {
 }
 
 // activity grows by 1 a second on average, and always by 0.1 to 1.9: most at noon UTC, least at
-// midnight, and with noise. Counters are multiples of it, so they need no state and never fall.
+// midnight, and with noise. Counters are functions of it, so they need no state and never fall.
 func activity(seed uint64, t time.Time) float64 {
 	const radians = 2 * math.Pi / (24 * 60 * 60)
 	return seconds(t) - 0.5*math.Sin(seconds(t)*radians)/radians + 8*noise(seed, t, 20)

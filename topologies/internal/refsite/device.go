@@ -81,8 +81,8 @@ func (d *Device) wander(tag byte, key uint64, low, high float64) value {
 // counter counts an average rate per second since the device booted.
 func (d *Device) counter(key uint64, rate float64) value {
 	seed := d.seed + 2000 + key
-	start := activity(seed, d.booted)
-	return moving(tagCounter32, func(now time.Time) uint64 { return uint64(rate * max(activity(seed, now)-start, 0)) })
+	start := bursts(seed, activity(seed, d.booted))
+	return moving(tagCounter32, func(now time.Time) uint64 { return uint64(rate * max(bursts(seed, activity(seed, now))-start, 0)) })
 }
 
 // cpu is a utilization in percent.

@@ -1,7 +1,6 @@
 package refsite
 
 import (
-	"math"
 	"slices"
 	"time"
 )
@@ -61,14 +60,16 @@ type traffic struct {
 	before                 totals    // at since
 }
 
-// totals are octets received and sent, and packets received with errors.
-type totals struct{ in, out, errors float64 }
+// totals are what a port has received and sent, and the packets that it has received with errors.
+type totals struct {
+	in, out volume
+	errors  float64
+}
 
 const (
-	lineRate   = 1e9 / 8 // octets a second
-	packetSize = 700
-	flapEvery  = 23 * time.Second
-	flapDown   = 7 * time.Second
+	lineRate  = 1e9 / 8 // octets a second
+	flapEvery = 23 * time.Second
+	flapDown  = 7 * time.Second
 )
 
 // update starts a new mode if the port's circumstances have changed.
@@ -98,13 +99,21 @@ func (t traffic) totals(now time.Time) totals {
 	if !t.up || now.Before(t.since) {
 		return t.before
 	}
-	// Average rates are spread from 10 kB/s to 10 MB/s.
-	flow := func(seed uint64) float64 {
-		return 1e4 * math.Pow(1000, random(seed, 0)) * (activity(seed, now) - activity(seed, t.since))
-	}
+
 	passed := now.Sub(t.since).Seconds()
-	in, out := pick(t.saturated, 0.98*lineRate*passed, flow(t.seed)+pick(t.errors, 1e6*passed, 0)), flow(t.seed+500)
-	return totals{t.before.in + in, t.before.out + out, t.before.errors + pick(t.errors, 0.05*in/packetSize, 0)}
+	in := flow(t.seed, t.since, now)
+	switch {
+	case t.saturated:
+		in = volume{bulk: 0.98 * lineRate * passed}
+	case t.errors:
+		in[bulk] += 2e6 * passed // so that even a quiet port has many errors
+	}
+
+	return totals{
+		in:     t.before.in.plus(in),
+		out:    t.before.out.plus(flow(t.seed+500, t.since, now)),
+		errors: t.before.errors + pick(t.errors, 0.05*in.unicasts(), 0),
+	}
 }
 
 // objects adds the port's rows of ifTable and ifXTable (RFC 2863), without the deprecated columns.
@@ -116,11 +125,12 @@ func (p *port) objects(m *mib) {
 		}
 		return moving(tag, func(now time.Time) uint64 { return uint64(of(t.totals(now))) })
 	}
-	in := func(tag byte, share float64) value { return count(tag, func(s totals) float64 { return s.in * share }) }
-	out := func(tag byte, share float64) value {
-		return count(tag, func(s totals) float64 { return s.out * share })
+	in := func(tag byte, of func(volume) float64) value {
+		return count(tag, func(s totals) float64 { return of(s.in) })
 	}
-	const unicast, multicast, broadcast = 0.97 / packetSize, 0.02 / packetSize, 0.01 / packetSize
+	out := func(tag byte, of func(volume) float64) value {
+		return count(tag, func(s totals) float64 { return of(s.out) })
+	}
 	zero := number(tagCounter32, 0)
 	m.row("1.3.6.1.2.1.2.2.1", p.index, cells{
 		1: p.index, 2: p.description, 3: 6, 4: 1500, 5: gauge(1e9), 6: p.device.mac(p.index), 7: 1,
@@ -132,17 +142,17 @@ func (p *port) objects(m *mib) {
 			_, changed := t.link(now)
 			return ticks(changed.Sub(t.booted))
 		}),
-		10: in(tagCounter32, 1), 11: in(tagCounter32, unicast), 13: zero, 14: count(tagCounter32, func(s totals) float64 { return s.errors }), 15: zero,
-		16: out(tagCounter32, 1), 17: out(tagCounter32, unicast), 19: zero, 20: zero,
+		10: in(tagCounter32, volume.octets), 11: in(tagCounter32, volume.unicasts), 13: zero, 14: count(tagCounter32, func(s totals) float64 { return s.errors }), 15: zero,
+		16: out(tagCounter32, volume.octets), 17: out(tagCounter32, volume.unicasts), 19: zero, 20: zero,
 	})
 	alias := p.poller
 	if p.peer != nil {
 		alias = p.peer.device.Name
 	}
 	m.row("1.3.6.1.2.1.31.1.1.1", p.index, cells{
-		1: p.name, 2: in(tagCounter32, multicast), 3: in(tagCounter32, broadcast), 4: out(tagCounter32, multicast), 5: out(tagCounter32, broadcast),
-		6: in(tagCounter64, 1), 7: in(tagCounter64, unicast), 8: in(tagCounter64, multicast), 9: in(tagCounter64, broadcast),
-		10: out(tagCounter64, 1), 11: out(tagCounter64, unicast), 12: out(tagCounter64, multicast), 13: out(tagCounter64, broadcast),
+		1: p.name, 2: in(tagCounter32, volume.multicasts), 3: in(tagCounter32, volume.broadcasts), 4: out(tagCounter32, volume.multicasts), 5: out(tagCounter32, volume.broadcasts),
+		6: in(tagCounter64, volume.octets), 7: in(tagCounter64, volume.unicasts), 8: in(tagCounter64, volume.multicasts), 9: in(tagCounter64, volume.broadcasts),
+		10: out(tagCounter64, volume.octets), 11: out(tagCounter64, volume.unicasts), 12: out(tagCounter64, volume.multicasts), 13: out(tagCounter64, volume.broadcasts),
 		14: 1, 15: gauge(1000), 16: 2, 17: 1, 18: alias, 19: number(tagTicks, 0),
 	})
 }

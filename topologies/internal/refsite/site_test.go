@@ -138,3 +138,33 @@ func TestEverySizeCanBeCabled(t *testing.T) {
 		}
 	}
 }
+
+// Steady or proportional counters would compress far better than real ones.
+func TestCountersGrowIrregularly(t *testing.T) {
+	const inUnicasts = "1.3.6.1.2.1.31.1.1.1.7"
+	for _, interval := range []time.Duration{10 * time.Second, time.Minute} {
+		s, pass := start(t, 1)
+		m := manager(t, s.Device("core-1").Agent, gosnmp.Version2c)
+
+		var growth, sizes []int64
+		for range 60 {
+			octets := -column(m, inOctets)[0]
+			packets := -column(m, inUnicasts)[0]
+			pass(interval)
+			octets += column(m, inOctets)[0]
+			packets += column(m, inUnicasts)[0]
+			if octets <= 0 || packets <= 0 {
+				t.Fatalf("%d octets and %d packets in %s", octets, packets, interval)
+			}
+			growth = append(growth, octets)
+			sizes = append(sizes, octets/packets)
+		}
+
+		if slices.Max(growth) < 3*slices.Min(growth) {
+			t.Errorf("octets grow steadily every %s: %v", interval, growth)
+		}
+		if slices.Max(sizes) < 2*slices.Min(sizes) {
+			t.Errorf("packets follow octets every %s, with sizes of %v", interval, sizes)
+		}
+	}
+}
