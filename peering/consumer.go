@@ -7,6 +7,7 @@ import (
 	"banyan/follow"
 	"banyan/model"
 	"banyan/proto"
+	"banyan/proto/delta"
 	"banyan/proto/linkv1"
 )
 
@@ -17,6 +18,7 @@ type Consumer struct {
 	session    []byte
 	heartbeats *heartbeats
 	confirmed  confirmations
+	decoder    delta.Decoder
 	welcomed   bool
 	first      bool   // the session's first heartbeat has arrived
 	toReach    *heads // that heartbeat's heads, held until both directions are confirmed
@@ -73,10 +75,11 @@ func NewConsumer(m *Mirror, link string, session []byte, beat time.Duration) *Co
 		m.stale.again()
 	}
 	m.paced = false
+	c.decoder.Limit = min(m.memoryLimit()/rememberedShare, maxRemembered)
 	c.hello = &linkv1.ConsumerFrame{Body: &linkv1.ConsumerFrame_Hello{Hello: &linkv1.Hello{
 		Version: protocolVersion, Link: link, Session: session, View: at.View, Epoch: proto.FromEpoch(at.Epoch),
 		Chain: proto.FromChain(at.Chain), Changes: m.settled, Samples: at.Samples, Bindings: at.Bindings, Newest: m.newest,
-		BeatMilliseconds: uint32(beat / time.Millisecond),
+		BeatMilliseconds: uint32(beat / time.Millisecond), DifferencesMemory: uint64(c.decoder.Limit),
 	}}}
 	c.want(m.Wanted())
 	return c
@@ -182,7 +185,10 @@ func (c *Consumer) ReceiveRaw(raw *proto.RawFrame, now model.Time) error {
 		return model.Errorf(model.KindInvalid, "received samples before the welcome")
 	}
 	c.bytes += uint64(len(raw.Bytes))
-	if err := c.mirror.publish(samples, through); err != nil {
+	if err := c.decodeSamples(raw, samples); err != nil {
+		return err
+	}
+	if err := c.mirror.publish(through); err != nil {
 		return err
 	}
 	c.heartbeats.moved(linkv1.LaneKind_LANE_KIND_SAMPLES, c.mirror.place.Samples, now)

@@ -327,16 +327,11 @@ func TestSlowConsumerIsBoundedAndTold(t *testing.T) {
 	}
 	arrived, conflated := 0, uint64(0)
 	count := func(out Out) {
-		samples, _, left, ok := (&proto.RawFrame{Bytes: out.Encoded()}).LiveSamples()
-		if ok && out.Raw != nil {
-			var columns proto.Samples
-			if err := columns.Decode(samples); err != nil {
-				t.Fatal(err)
-			}
-			arrived += len(columns.Keys)
-			conflated += left
-		}
+		_, _, left, _ := (&proto.RawFrame{Bytes: out.Encoded()}).LiveSamples()
+		before := w.samples
 		w.cross(out)
+		arrived += w.samples - before
+		conflated += left
 	}
 	for _, out := range waiting {
 		count(out)

@@ -1,6 +1,7 @@
 package peering
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -90,7 +91,7 @@ func mountsShareOfTheRing(t *testing.T) {
 	}
 	encoded := s.Append(nil)
 	for i := range uint64(200) {
-		if err := c.mirror.publish(encoded, i); err != nil {
+		if err := errors.Join(c.mirror.columns.Decode(encoded), c.mirror.publish(i)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -88,11 +88,8 @@ func (m *Mirror) unbindAll() {
 	m.keys, m.waiting, m.place.Bindings = keyTable{}, nil, 0
 }
 
-// publish decodes a batch of samples and publishes it to the tree.
-func (m *Mirror) publish(encoded []byte, through uint64) error {
-	if err := m.columns.Decode(encoded); err != nil {
-		return err
-	}
+// publish publishes the batch in columns to the tree.
+func (m *Mirror) publish(through uint64) error {
 	m.batch.Reset()
 	m.ring.Bound((m.memoryLimit() - m.held()) / tree.SampleCost)
 	m.batch.Of = &m.ring

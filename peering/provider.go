@@ -75,10 +75,12 @@ type Provider struct {
 	fresh   freshnessReporter
 	urged   uint64 // ring head last announced
 	reach   uint64 // mark number of urged; sent in an empty batch once it is reached, then reset to 0
+
+	differences differences
 }
 
 // Out is one frame to send. It is either Frame, or the already encoded Raw followed by Batch, which
-// other sessions share. Bulk routes it to the bulk stream.
+// other sessions may share. Bulk routes it to the bulk stream.
 type Out struct {
 	Frame *linkv1.ProviderFrame
 	Raw   []byte
@@ -269,6 +271,9 @@ func (p *Provider) next(now model.Time) (Out, bool) {
 	if out, some := p.nextSettled(); some {
 		return out, true
 	}
+	if out, some := p.differences.nextReset(); some {
+		return out, true
+	}
 	if p.Full() {
 		return Out{}, false
 	}
@@ -277,7 +282,7 @@ func (p *Provider) next(now model.Time) (Out, bool) {
 			return out, true
 		}
 	}
-	return p.nextSamples()
+	return p.nextSamples(now)
 }
 
 // Err returns the error that ends the session, or nil.

@@ -87,6 +87,7 @@ func (p *Provider) nextDelta(now model.Time) (Out, bool) {
 		b.delta.Through = p.pending.Through
 		if p.anew && p.version >= 2 {
 			p.anew, b.delta.Anew = false, true
+			p.differences.paused = true
 			clear(p.schemas[0])
 			clear(p.schemas[1])
 		}

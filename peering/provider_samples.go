@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"banyan/follow"
+	"banyan/model"
 	"banyan/proto"
 	"banyan/proto/linkv1"
 )
@@ -32,7 +33,7 @@ func (p *Provider) nextSettled() (Out, bool) {
 }
 
 // nextSamples returns the next frame of samples, preceded by any bindings that they need.
-func (p *Provider) nextSamples() (Out, bool) {
+func (p *Provider) nextSamples(now model.Time) (Out, bool) {
 	if p.pass > 0 && p.batch == nil {
 		number := p.pass
 		p.pass, p.through = 0, max(p.through, p.passAt)
@@ -41,6 +42,7 @@ func (p *Provider) nextSamples() (Out, bool) {
 	for p.batch == nil {
 		batch, some := p.follower.Samples()
 		if !some {
+			p.differences.paused = false
 			if p.reach == 0 || p.follower.SamplesThrough() < p.urged {
 				return Out{}, false
 			}
@@ -65,7 +67,12 @@ func (p *Provider) nextSamples() (Out, bool) {
 		return p.passed(0, err)
 	}
 	p.through, p.reached = max(p.through, batch.Through), max(p.reached, number)
-	out := Out{Raw: proto.AppendLiveHead(p.head(), len(batch.Encoded), number, uint64(batch.Conflated)), Batch: batch.Encoded}
+	var out Out
+	if out.Batch = p.differences.encode(&batch, now); out.Batch != nil {
+		out.Raw = proto.AppendDifferencesHead(p.head(), len(out.Batch), number, uint64(batch.Conflated))
+	} else {
+		out = Out{Raw: proto.AppendLiveHead(p.head(), len(batch.Encoded), number, uint64(batch.Conflated)), Batch: batch.Encoded}
+	}
 	out.Last = p.reach == 0 && len(p.queue) == 0 && p.follower.Through() && p.follower.Settled() <= p.settled
 	return out, true
 }

@@ -17,6 +17,9 @@ func (p *Provider) welcome(hello *linkv1.Hello, now model.Time) error {
 		return model.Errorf(model.KindInvalid, "received a second hello")
 	}
 	p.hello, p.version = hello, min(protocolVersion, hello.GetVersion())
+	if p.version >= 2 {
+		p.differences.limit = int64(min(hello.GetDifferencesMemory(), maxRemembered))
+	}
 	p.heartbeats.negotiateInterval(hello.GetBeatMilliseconds())
 	if err := p.interest(hello.GetInterest(), now); err != nil {
 		return err

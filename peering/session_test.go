@@ -8,6 +8,7 @@ import (
 	"banyan/follow"
 	"banyan/model"
 	"banyan/proto"
+	"banyan/proto/delta"
 	"banyan/proto/linkv1"
 	"banyan/tree"
 
@@ -103,6 +104,7 @@ type wire struct {
 	removals    []string
 	samples     int
 	bytes       int
+	decoder     delta.Decoder
 	paused      bool                   // nothing crosses from the provider
 	crossed     func()                 // called after each frame of the provider
 	heard       func(frame pb.Message) // is told each frame of either end
@@ -179,15 +181,17 @@ func (w *wire) settle() {
 func (w *wire) cross(out Out) {
 	w.t.Helper()
 	raw := &proto.RawFrame{Bytes: out.Encoded()}
+	plain := plainFrame(w.t, &w.decoder, raw.Bytes)
 	if out.Frame != nil {
 		raw.Bytes, _ = pb.Marshal(out.Frame)
+		plain = raw
 		for _, d := range out.Frame.GetDelta().GetDefinitions() {
 			w.definitions = append(w.definitions, d.GetPath())
 		}
 		for _, r := range out.Frame.GetDelta().GetRemovals() {
 			w.removals = append(w.removals, r.GetPath())
 		}
-	} else if samples, _, _, ok := raw.LiveSamples(); ok {
+	} else if samples, _, _, ok := plain.LiveSamples(); ok {
 		var columns proto.Samples
 		if err := columns.Decode(samples); err != nil {
 			w.t.Fatal(err)
@@ -197,7 +201,7 @@ func (w *wire) cross(out Out) {
 	w.bytes += len(raw.Bytes)
 	if w.heard != nil {
 		frame := &linkv1.ProviderFrame{}
-		if err := pb.Unmarshal(raw.Bytes, frame); err != nil {
+		if err := pb.Unmarshal(plain.Bytes, frame); err != nil {
 			w.t.Fatal(err)
 		}
 		w.heard(frame)

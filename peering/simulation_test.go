@@ -333,6 +333,8 @@ func (l *simLink) join() {
 	l.c = NewConsumer(l.mirror, "link", []byte("0123456789abcdef"), testBeat)
 	l.p = NewProvider(ProviderConfig{Tree: p.tree, View: l.view(), Node: p.hop.Node, Name: p.hop.Name, Epoch: p.epoch, Chain: p.chain, Beat: testBeat, Clock: p.clock, Marks: l.marksNow()})
 	l.c.heartbeats.clock = l.consumer.clock
+	// None, as at a tier of release 0.3.0; too little; or enough.
+	l.c.hello.GetHello().DifferencesMemory = []uint64{0, 3800, maxRemembered, maxRemembered}[l.sim.rand.IntN(4)]
 	l.deaf = l.sim.rand.IntN(4) == 0
 	l.owed, l.definitions, l.removals = nil, 0, 0
 }
@@ -606,13 +608,17 @@ func (l *simLink) check() {
 	}
 }
 
+var qualityFailed = model.Quality{Level: model.Bad, Reason: model.ReasonFailed}
+
 func (l *simLink) checkVariable(at, mirrored model.Address, kind model.Type) {
 	want, _ := l.provider.tree.Read(at)
 	have, _ := l.consumer.tree.Read(mirrored)
 	good := want.Sample.Quality.Level == model.Good
 	same := fmt.Sprint(want.Sample.Value) == fmt.Sprint(have.Sample.Value) || kind == model.TypeRef && !have.Sample.Value.IsNone()
-	if good && (!same || want.Sample.Quality != have.Sample.Quality || want.Sample.Source != have.Sample.Source) ||
-		!good && have.Sample.Quality.Level == model.Good {
+	sameTimes := want.Sample.Source == have.Sample.Source && want.Sample.Owner == have.Sample.Owner
+	exact := same && sameTimes && want.Sample.Quality == have.Sample.Quality
+	current := good || want.Sample.Quality == qualityFailed && want.Since == 0
+	if current && !exact || !good && have.Sample.Quality.Level == model.Good {
 		l.sim.fail("%s has %v %v of %d at %s, %s has %v %v of %d; stale: %+v %+v %+v at %+v", l.consumer.hop.Name, have.Sample.Value, have.Sample.Quality, have.Sample.Source, mirrored,
 			l.provider.hop.Name, want.Sample.Value, want.Sample.Quality, want.Sample.Source, l.mirror.stale.link, l.mirror.stale.restart, l.mirror.stale.told, l.mirror.place)
 	}
@@ -737,6 +743,17 @@ func (n *simNode) publish() {
 			sample.Value = n.someRef()
 		default:
 			sample.Value = model.String(fmt.Sprint("text ", s.counter))
+		}
+		if count < 10 { // most polls find the same value again, and some fail
+			last, _ := n.tree.Read(model.Address{Path: c.Path, Name: c.Schema.Variables[i].Name})
+			switch s.rand.IntN(6) {
+			case 0:
+				sample.Value, sample.Quality = model.Value{}, qualityFailed
+			case 1, 2, 3:
+				if !last.Sample.Value.IsNone() {
+					sample.Value = last.Sample.Value
+				}
+			}
 		}
 		b.Add(c.Slots.First+tree.Slot(i), sample)
 	}

@@ -17,6 +17,7 @@ const (
 	fieldLiveSamples     = 1 // LiveSamples.samples
 	fieldLiveThrough     = 2
 	fieldLiveConflated   = 3
+	fieldLiveDifferences = 4
 	fieldResponseSamples = 2 // FollowResponse.samples
 	fieldFollowSamples   = 1 // FollowSamples.samples
 	fieldFollowConflated = 2
@@ -46,7 +47,16 @@ func AppendLiveSamples(to, samples []byte, through, conflated uint64) []byte {
 // AppendLiveHead appends the part of a ProviderFrame that precedes an encoded batch of the given
 // size. Nothing follows the batch, so frames with different heads can share it.
 func AppendLiveHead(to []byte, batch int, through, conflated uint64) []byte {
-	size := protowire.SizeTag(fieldLiveSamples) + protowire.SizeBytes(batch) + protowire.SizeTag(fieldLiveThrough) + protowire.SizeVarint(through)
+	return appendLiveHead(to, fieldLiveSamples, batch, through, conflated)
+}
+
+// AppendDifferencesHead is AppendLiveHead for a batch that package delta has encoded.
+func AppendDifferencesHead(to []byte, batch int, through, conflated uint64) []byte {
+	return appendLiveHead(to, fieldLiveDifferences, batch, through, conflated)
+}
+
+func appendLiveHead(to []byte, field protowire.Number, batch int, through, conflated uint64) []byte {
+	size := protowire.SizeTag(field) + protowire.SizeBytes(batch) + protowire.SizeTag(fieldLiveThrough) + protowire.SizeVarint(through)
 	if conflated != 0 {
 		size += protowire.SizeTag(fieldLiveConflated) + protowire.SizeVarint(conflated)
 	}
@@ -58,7 +68,7 @@ func AppendLiveHead(to []byte, batch int, through, conflated uint64) []byte {
 		to = protowire.AppendTag(to, fieldLiveConflated, protowire.VarintType)
 		to = protowire.AppendVarint(to, conflated)
 	}
-	to = protowire.AppendTag(to, fieldLiveSamples, protowire.BytesType)
+	to = protowire.AppendTag(to, field, protowire.BytesType)
 	return protowire.AppendVarint(to, uint64(batch))
 }
 
@@ -82,6 +92,12 @@ func AppendFollowSamples(to, samples []byte, conflated uint64) []byte {
 // LiveSamples parses a ProviderFrame. ok is false unless it carries only samples.
 func (f *RawFrame) LiveSamples() (samples []byte, through, conflated uint64, ok bool) {
 	return f.samples(fieldFrameSamples, fieldLiveSamples, fieldLiveThrough, fieldLiveConflated)
+}
+
+// Differences returns the batch of a ProviderFrame that package delta decodes, or nil.
+func (f *RawFrame) Differences() []byte {
+	encoded, _, _, _ := f.samples(fieldFrameSamples, fieldLiveDifferences, 0, 0)
+	return encoded
 }
 
 // FollowSamples parses a FollowResponse. ok is false unless it carries only samples.

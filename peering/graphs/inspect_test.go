@@ -88,7 +88,11 @@ func (l *link) mayCarry(token string) bool {
 
 func (l *link) inspectSamples(raw, encoded []byte) {
 	var columns proto.Samples
-	if err := columns.Decode(encoded); err != nil {
+	err := columns.Decode(encoded)
+	if len(encoded) == 0 {
+		err = l.decoder.Decode(&columns, (&proto.RawFrame{Bytes: raw}).Differences())
+	}
+	if err != nil {
 		l.world.fail("%v", err)
 	}
 	if len(columns.Keys) > 0 {

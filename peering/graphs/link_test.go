@@ -8,6 +8,7 @@ import (
 	"banyan/model"
 	"banyan/peering"
 	"banyan/proto"
+	"banyan/proto/delta"
 	"banyan/proto/linkv1"
 	"banyan/tree"
 
@@ -33,6 +34,7 @@ type link struct {
 
 	p            *peering.Provider
 	c            *peering.Consumer
+	decoder      delta.Decoder // for inspect
 	up           [][]byte
 	urgent, bulk [][]byte
 	waiting      []byte // for the bulk stream
@@ -96,6 +98,7 @@ func (l *link) join() {
 	l.p = peering.NewProvider(peering.ProviderConfig{
 		Tree: p.tree, View: p.viewOf(l.edge.grant), Node: p.hop.Node, Name: p.hop.Name, Epoch: p.epoch, Chain: p.chain, Beat: beat, Marks: l.marksNow(),
 	})
+	l.decoder = delta.Decoder{Limit: 1 << 30}
 	l.deaf = l.world.rand.IntN(4) == 0
 }
 

@@ -882,11 +882,12 @@ type Hello struct {
 	Newest   uint64                 `protobuf:"varint,10,opt,name=newest,proto3" json:"newest,omitempty"`    // the highest change number in its mirror, which may hold some changes beyond `changes`
 	// Selects one of this consumer's exports, whose sessions share the link's connections. Empty
 	// means the only export, which is all that version 1 supports.
-	Export           string    `protobuf:"bytes,11,opt,name=export,proto3" json:"export,omitempty"`
-	BeatMilliseconds uint32    `protobuf:"varint,12,opt,name=beat_milliseconds,json=beatMilliseconds,proto3" json:"beat_milliseconds,omitempty"` // the requested heartbeat interval; 0 leaves it to the provider
-	Interest         *Interest `protobuf:"bytes,13,opt,name=interest,proto3" json:"interest,omitempty"`                                          // the initial update rates; if absent, everything is live
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	Export            string    `protobuf:"bytes,11,opt,name=export,proto3" json:"export,omitempty"`
+	BeatMilliseconds  uint32    `protobuf:"varint,12,opt,name=beat_milliseconds,json=beatMilliseconds,proto3" json:"beat_milliseconds,omitempty"`    // the requested heartbeat interval; 0 leaves it to the provider
+	Interest          *Interest `protobuf:"bytes,13,opt,name=interest,proto3" json:"interest,omitempty"`                                             // the initial update rates; if absent, everything is live
+	DifferencesMemory uint64    `protobuf:"varint,14,opt,name=differences_memory,json=differencesMemory,proto3" json:"differences_memory,omitempty"` // the bytes that it offers for LiveSamples.differences; 0 if it does not read those
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Hello) Reset() {
@@ -1008,6 +1009,13 @@ func (x *Hello) GetInterest() *Interest {
 		return x.Interest
 	}
 	return nil
+}
+
+func (x *Hello) GetDifferencesMemory() uint64 {
+	if x != nil {
+		return x.DifferencesMemory
+	}
+	return 0
 }
 
 // The provider's response to Hello: its state, and where it resumes.
@@ -2603,7 +2611,10 @@ type LiveSamples struct {
 	Through uint64                 `protobuf:"varint,2,opt,name=through,proto3" json:"through,omitempty"` // every sample up to this position was sent, or superseded by one that was
 	// The number of variables that may have had samples skipped since the last message. The number of
 	// samples is withheld, because it is known only in total, including hidden variables.
-	Conflated     uint64 `protobuf:"varint,3,opt,name=conflated,proto3" json:"conflated,omitempty"`
+	Conflated uint64 `protobuf:"varint,3,opt,name=conflated,proto3" json:"conflated,omitempty"`
+	// In place of samples: the same batch as differences from the earlier ones of this field in the
+	// session. Package proto/delta describes the format.
+	Differences   []byte `protobuf:"bytes,4,opt,name=differences,proto3" json:"differences,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2657,6 +2668,13 @@ func (x *LiveSamples) GetConflated() uint64 {
 		return x.Conflated
 	}
 	return 0
+}
+
+func (x *LiveSamples) GetDifferences() []byte {
+	if x != nil {
+		return x.Differences
+	}
+	return nil
 }
 
 // All staleness markers below the export, replacing the previous ones. They take effect once the
@@ -8399,7 +8417,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x05paths\x18\a \x03(\v2\x1b.banyan.link.v1.BindingPathR\x05paths\"7\n" +
 	"\vBindingPath\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\rR\x05index\x12\x12\n" +
-	"\x04path\x18\x02 \x01(\tR\x04path\"\xa2\x03\n" +
+	"\x04path\x18\x02 \x01(\tR\x04path\"\xd1\x03\n" +
 	"\x05Hello\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04link\x18\x02 \x01(\tR\x04link\x12\x18\n" +
@@ -8414,7 +8432,8 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	" \x01(\x04R\x06newest\x12\x16\n" +
 	"\x06export\x18\v \x01(\tR\x06export\x12+\n" +
 	"\x11beat_milliseconds\x18\f \x01(\rR\x10beatMilliseconds\x124\n" +
-	"\binterest\x18\r \x01(\v2\x18.banyan.link.v1.InterestR\binterest\"\xc8\x02\n" +
+	"\binterest\x18\r \x01(\v2\x18.banyan.link.v1.InterestR\binterest\x12-\n" +
+	"\x12differences_memory\x18\x0e \x01(\x04R\x11differencesMemory\"\xc8\x02\n" +
 	"\aWelcome\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\fR\x04node\x12\x12\n" +
@@ -8535,11 +8554,12 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x16\n" +
 	"\x06change\x18\x03 \x01(\x04R\x06change\x12\x12\n" +
 	"\x04path\x18\x04 \x01(\tR\x04path\x12\x1c\n" +
-	"\twithdrawn\x18\x05 \x01(\bR\twithdrawn\"y\n" +
+	"\twithdrawn\x18\x05 \x01(\bR\twithdrawn\"\x9b\x01\n" +
 	"\vLiveSamples\x122\n" +
 	"\asamples\x18\x01 \x01(\v2\x18.banyan.model.v1.SamplesR\asamples\x12\x18\n" +
 	"\athrough\x18\x02 \x01(\x04R\athrough\x12\x1c\n" +
-	"\tconflated\x18\x03 \x01(\x04R\tconflated\"k\n" +
+	"\tconflated\x18\x03 \x01(\x04R\tconflated\x12 \n" +
+	"\vdifferences\x18\x04 \x01(\fR\vdifferences\"k\n" +
 	"\bOverlays\x12+\n" +
 	"\x05stale\x18\x01 \x03(\v2\x15.banyan.link.v1.StaleR\x05stale\x12\x18\n" +
 	"\achanges\x18\x02 \x01(\x04R\achanges\x12\x18\n" +

@@ -315,6 +315,10 @@ func sampleBombs() []*Bomb {
 			}
 			return f.Send(samplesFrame(s, 9))
 		}},
+		{Name: "endless differences", Sends: "differences that stand for 64 million samples", Reason: "samples", Aims: []string{"LiveSamples"}, follow: func(f *Following) error {
+			s := &linkv1.LiveSamples{Differences: []byte(strings.Repeat("\xff", 1<<20))}
+			return f.Send(&linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Samples{Samples: s}})
+		}},
 		{Name: "crooked samples", Sends: "samples whose columns differ in length", Reason: "samples", Aims: []string{"Samples"}, follow: func(f *Following) error {
 			s := &modelv1.Samples{KeySteps: []int32{1, 2, 3}, Bits: []uint64{1}}
 			return f.Send(&linkv1.ProviderFrame{Body: &linkv1.ProviderFrame_Samples{Samples: &linkv1.LiveSamples{Samples: s}}})

@@ -1,0 +1,79 @@
+package peering
+
+import (
+	"time"
+
+	"banyan/follow"
+	"banyan/model"
+	"banyan/proto"
+	"banyan/proto/delta"
+)
+
+const (
+	// A session remembers at most maxRemembered bytes at each end, and a mount offers the
+	// rememberedShare-th part of its memory limit. A number takes 13.5 bytes.
+	maxRemembered   = 64 << 20
+	rememberedShare = 16
+
+	// rememberFor bounds how long the values of removed contexts take up that memory.
+	rememberFor = time.Hour
+
+	// Above 200,000 samples a second, a link is short of CPU time rather than of bandwidth. It gets the
+	// plain batches, which sessions share. floodAfter is the burst that does not count yet.
+	floodSpacing = 5 * time.Microsecond
+	floodAfter   = 3 * time.Second
+)
+
+// differences decides which batches of a session are sent as differences, and encodes those. Plain
+// batches in between do not affect them.
+type differences struct {
+	limit   int64 // of memory; 0 if the consumer takes only plain batches
+	encoder delta.Encoder
+	columns proto.Samples
+
+	resetAt   model.Time // when both ends forget next; 0 while they remember nothing
+	paused    bool       // batches that were built before a withdrawal may still come
+	busyUntil model.Time // a leaky bucket of the samples sent
+}
+
+// encode returns a batch as differences, or nil if it must be sent as it is.
+func (d *differences) encode(batch *follow.Batch, now model.Time) []byte {
+	if d.limit == 0 || d.paused || d.flooded(batch.Samples, now) {
+		return nil
+	}
+	if len(batch.Encoded) == 0 || len(batch.Encoded) > delta.MaxValueBytes || d.columns.Decode(batch.Encoded) != nil {
+		return nil
+	}
+	defer d.columns.Reset()
+
+	encoded := make([]byte, 0, 32+2*batch.Samples)
+	if now >= d.resetAt {
+		encoded = d.encoder.AppendReset(encoded, d.limit)
+		d.resetAt = now + model.Time(rememberFor)
+	}
+	return d.encoder.Append(encoded, &d.columns)
+}
+
+func (d *differences) flooded(samples int, now model.Time) bool {
+	backlog := max(0, time.Duration(d.busyUntil-now)) + time.Duration(samples)*floodSpacing
+	d.busyUntil = now + model.Time(min(backlog, 2*floodAfter))
+	return backlog > floodAfter
+}
+
+// nextReset returns, once after a withdrawal, the frame that erases the values at both ends.
+func (d *differences) nextReset() (Out, bool) {
+	if !d.paused || d.resetAt == 0 {
+		return Out{}, false
+	}
+	d.resetAt = 0
+	encoded := d.encoder.AppendReset(nil, 0)
+	return Out{Raw: proto.AppendDifferencesHead(nil, len(encoded), 0, 0), Batch: encoded}, true
+}
+
+// decodeSamples decodes a frame's batch into the mirror's buffer.
+func (c *Consumer) decodeSamples(raw *proto.RawFrame, plain []byte) error {
+	if len(plain) > 0 {
+		return c.mirror.columns.Decode(plain)
+	}
+	return c.decoder.Decode(&c.mirror.columns, raw.Differences())
+}

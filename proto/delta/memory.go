@@ -1,0 +1,112 @@
+package delta
+
+import "banyan/model"
+
+const (
+	pageKeys  = 256
+	pageCost  = 13*pageKeys + 128
+	boxCost   = 64
+	tableCost = 32 // for each encoded byte
+)
+
+// box is a value that does not fit in 64 bits, with its encoded size. The zero box is no value.
+type box struct {
+	value model.Value
+	size  int
+}
+
+func (b *box) cost() int64 {
+	if b.value.Type() == model.TypeTable {
+		return tableCost * int64(b.size)
+	}
+	return int64(b.size)
+}
+
+// cell is what is remembered of one key.
+type cell struct {
+	bits    uint64
+	quality uint16
+	clock   uint8 // an index in memory.sources
+	box
+}
+
+type page struct {
+	bits    [pageKeys]uint64
+	quality [pageKeys]uint16
+	clock   [pageKeys]uint8
+	boxAt   [pageKeys]uint16 // 1 + the index in boxes, or 0
+	boxes   []box
+}
+
+// memory is the state that is equal at both ends.
+type memory struct {
+	key     uint32
+	owner   model.Time
+	sources [2]model.Time
+
+	free  int64
+	pages map[uint32]*page
+
+	recent       *page // saves a lookup for each sample
+	recentNumber uint32
+}
+
+func (m *memory) page() *page {
+	if number := m.key / pageKeys; m.recent == nil || number != m.recentNumber {
+		m.recent, m.recentNumber = m.pages[number], number
+	}
+	return m.recent
+}
+
+func (m *memory) reserve(bytes int64) bool {
+	if bytes > m.free {
+		return false
+	}
+	m.free -= bytes
+	return true
+}
+
+// load returns the cell of the next key.
+func (m *memory) load() (c cell) {
+	p, at := m.page(), m.key%pageKeys
+	if p == nil {
+		return c
+	}
+	c = cell{bits: p.bits[at], quality: p.quality[at], clock: p.clock[at]}
+	if p.boxAt[at] > 0 {
+		c.box = p.boxes[p.boxAt[at]-1]
+	}
+	return c
+}
+
+// store remembers as much of the next key's cell as fits, and advances the key.
+func (m *memory) store(c *cell) {
+	p, number, at := m.page(), m.key/pageKeys, m.key%pageKeys
+	m.key++
+	if p == nil {
+		if !m.reserve(pageCost) {
+			return
+		}
+		p = &page{}
+		m.pages[number] = p
+	}
+	p.bits[at] = c.bits
+	p.quality[at] = c.quality
+	p.clock[at] = c.clock
+
+	if p.boxAt[at] == 0 {
+		if c.size == 0 || !m.reserve(boxCost) {
+			return
+		}
+		p.boxes = append(p.boxes, box{})
+		p.boxAt[at] = uint16(len(p.boxes))
+	}
+	stored := &p.boxes[p.boxAt[at]-1]
+	m.free += stored.cost()
+	*stored = box{}
+	if m.reserve(c.cost()) {
+		*stored = c.box
+	}
+}
+
+func (m *memory) reset(limit int64) { *m = memory{free: limit, pages: map[uint32]*page{}} }
