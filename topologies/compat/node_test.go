@@ -29,8 +29,13 @@ type node struct {
 // newNode creates a node and starts it.
 func newNode(t *testing.T, v version, name string) *node {
 	t.Helper()
+	return newNodeAt(t, v, name, anyPort)
+}
+
+func newNodeAt(t *testing.T, v version, name, links string) *node {
+	t.Helper()
 	n := &node{t: t, home: t.TempDir(), version: v}
-	n.password = n.cli("init", "--dir", "data", "--name", name, "--api", anyPort, "--links", anyPort, "--recovery-key", "key")
+	n.password = n.cli("init", "--dir", "data", "--name", name, "--api", anyPort, "--links", links, "--recovery-key", "key")
 	n.start(v)
 	return n
 }
