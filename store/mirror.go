@@ -75,6 +75,12 @@ type Mirror struct {
 	wake    chan struct{}
 	heard   model.Time // the latest that is known; see Confirm
 	outage  model.Time // the value of heard that must be written without waiting for other writes
+	behind  bool       // the file lacks samples, so it must not claim a later heard
+
+	reachable bool
+	dropped   bool          // the provider was lost, and its last values are yet to be saved
+	nextDrop  time.Time     // before it, no such save is made
+	outages   chan struct{} // see mirrorSet
 
 	turns chan struct{} // shared by all mirrors of a store; see inTurn
 
@@ -104,7 +110,8 @@ type mirrorSet struct {
 	lost bool // a file was damaged at start-up, so removals below its mount are unknown
 	led  bool // true between the calls of Lead and CloseCaches
 
-	turns chan struct{} // created along with the first mirror
+	turns   chan struct{} // created along with the first mirror
+	outages chan struct{} // wakes the checkpoint when a provider is lost
 }
 
 func (s *mirrorSet) all() []*Mirror {
@@ -146,6 +153,7 @@ func (s *Store) mirrorOf(file string) (model.ContextID, bool) {
 // openCaches opens all existing mirrors and values.db.
 func (s *Store) openCaches(ctx context.Context) error {
 	s.mirrors.byID = map[model.ContextID]*Mirror{}
+	s.mirrors.outages = make(chan struct{}, 1)
 	entries, err := os.ReadDir(filepath.Join(s.cfg.Dir, "mirrors"))
 	if err != nil {
 		return err
@@ -212,7 +220,7 @@ func (s *Store) openMirror(ctx context.Context, id model.ContextID) (m *Mirror, 
 	}
 	m = &Mirror{
 		id: id, file: filepath.Join(s.cfg.Dir, "mirrors", mirrorFile(id)), log: s.log.Named("mirror").With("mount", id.Number),
-		wake: make(chan struct{}, 1), turns: s.mirrors.turns,
+		wake: make(chan struct{}, 1), turns: s.mirrors.turns, outages: s.mirrors.outages,
 	}
 	path := model.Root
 	m.path.Store(&path)

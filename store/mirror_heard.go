@@ -1,6 +1,14 @@
 package store
 
-import "banyan/model"
+import (
+	"time"
+
+	"banyan/model"
+)
+
+// dropPause is the minimum time between two saves of a mirror's values for a lost link. It bounds
+// what a flapping link writes.
+const dropPause = 5 * time.Minute
 
 // Confirm notes when the provider was last confirmed alive, from which an outage is counted after a
 // restart. While the provider is reachable, that is written only along with last values and when
@@ -12,14 +20,61 @@ func (m *Mirror) Confirm(heard model.Time, reachable bool) {
 		m.outage = m.heard
 		signal(m.wake)
 	}
+
+	lost := m.reachable && !reachable
+	m.reachable = reachable
+	m.dropped = lost || m.dropped && !reachable
+	if lost && !time.Now().Before(m.nextDrop) {
+		signal(m.outages)
+	}
+}
+
+// takeOutage reports whether the mirror's values are to be saved now because its provider was lost.
+func (m *Mirror) takeOutage() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.dropped || time.Now().Before(m.nextDrop) {
+		return false
+	}
+
+	m.dropped = false
+	m.nextDrop = time.Now().Add(dropPause)
+	return true
+}
+
+// noteSaved records whether a save wrote samples to the file, and whether it left any out. Restored
+// values count as confirmed until the stored time, which therefore advances only while none is missing.
+func (m *Mirror) noteSaved(written, behind bool) {
+	m.mu.Lock()
+	caughtUp := !behind && (written || m.behind)
+	m.behind = behind
+	m.mu.Unlock()
+
+	if caughtUp {
+		m.flushHeard(true)
+		signal(m.wake) // to close the file when it is idle
+	}
+}
+
+// storableHeard returns heard, or the stored time if the file lacks samples. The caller holds io.
+func (m *Mirror) storableHeard(heard model.Time) model.Time {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.behind && m.state.Heard != 0 {
+		return min(heard, m.state.Heard)
+	}
+	return heard
 }
 
 // flushOutage writes when the provider was lost, unless the file has that.
-func (m *Mirror) flushOutage() {
+func (m *Mirror) flushOutage() { m.flushHeard(false) }
+
+func (m *Mirror) flushHeard(evenIfReachable bool) {
 	m.io.Lock()
 	defer m.io.Unlock()
 	m.mu.Lock()
-	due := m.outage == m.heard && m.heard > m.state.Heard
+	wanted := evenIfReachable || m.outage == m.heard
+	due := wanted && !m.behind && m.heard > m.state.Heard
 	m.mu.Unlock()
 	if !due || m.reopen() || m.session == nil {
 		return
@@ -34,7 +89,7 @@ func (m *Mirror) flushOutage() {
 // The caller holds io, and the file is open.
 func (m *Mirror) writeHeard() error {
 	m.mu.Lock()
-	heard, whole := m.heard, !m.givenUp && m.pending.state == nil
+	heard, whole := m.heard, !m.givenUp && !m.behind && m.pending.state == nil
 	m.mu.Unlock()
 	if !whole || heard <= m.state.Heard {
 		return nil

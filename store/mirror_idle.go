@@ -7,10 +7,8 @@ import (
 	"time"
 )
 
-// idleTime is how long a mirror's file stays open without use. It exceeds the interval between
-// saves of last values, so a file that receives them stays open. An open file costs three
-// descriptors and a few hundred KiB, as much as the rest of an idle link, and a node may have a
-// thousand.
+// idleTime is how long a mirror's file stays open without use. An open file costs three descriptors
+// and a few hundred KiB, as much as the rest of an idle link, and a node may have a thousand.
 const idleTime = 40 * time.Second
 
 // reopen opens the file if it was closed for idleness, and marks it as used. It reports whether the

@@ -285,7 +285,9 @@ func (m *Mirror) write(b *mirrorBatch) error {
 			return err
 		}
 	}
+	heard := m.storableHeard(b.state.Heard)
 	m.state = *b.state
+	m.state.Heard = heard
 	chain, err := proto.Marshal(wire.FromChain(m.state.Chain))
 	if err != nil {
 		return err

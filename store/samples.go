@@ -90,12 +90,7 @@ func (m *Mirror) saveSamples(rows []sampleRow) (full bool) {
 	if m.session == nil {
 		return false
 	}
-	err := m.session.transaction(func() error {
-		if err := writeSamples(m.session, rows); err != nil {
-			return err
-		}
-		return m.writeHeard()
-	})
+	err := m.session.transaction(func() error { return writeSamples(m.session, rows) })
 	if IsFull(err) {
 		return true
 	}
@@ -110,7 +105,28 @@ func (m *Mirror) saveSamples(rows []sampleRow) (full bool) {
 	return false
 }
 
+// useRowIDs rebuilds a samples table that is WITHOUT ROWID. There, a row of over 1,000 bytes, such as
+// a switch port's, takes an overflow page of 4 KiB for itself. This is not a numbered migration,
+// because older members of a cluster can use either table, but would discard a newer layout.
+func useRowIDs(s *session) error {
+	var without bool
+	err := s.query(scanInto(&without), "SELECT instr(sql, 'WITHOUT ROWID') > 0 FROM sqlite_schema WHERE name = 'samples'")
+	if err != nil || !without {
+		return err
+	}
+
+	_, err = s.conn.ExecContext(context.Background(), `ALTER TABLE samples RENAME TO old_samples;
+		CREATE TABLE samples (path TEXT PRIMARY KEY, context BLOB NOT NULL, schema BLOB NOT NULL, body BLOB NOT NULL) STRICT;
+		INSERT INTO samples SELECT path, context, schema, body FROM old_samples;
+		DROP TABLE old_samples`)
+	return err
+}
+
 func writeSamples(s *session, rows []sampleRow) error {
+	if err := useRowIDs(s); err != nil {
+		return err
+	}
+
 	slices.SortFunc(rows, func(a, b sampleRow) int { return strings.Compare(a.path.String(), b.path.String()) })
 	to := s.bulk("INSERT INTO samples (path, context, schema, body)", 4,
 		"ON CONFLICT (path) DO UPDATE SET context = excluded.context, schema = excluded.schema, body = excluded.body")

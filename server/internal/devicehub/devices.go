@@ -36,6 +36,7 @@ type Hub struct {
 	log      hclog.Logger
 	router   *router.Router
 	profiles *profiles.Registry
+	values   *store.Checkpoint
 
 	discovery discovery
 	tests     atomic.Int32 // calls of test that are running
@@ -64,12 +65,14 @@ type Config struct {
 	Profiles *profiles.Registry
 	Events   eventLog
 	History  history
+	// Values is told of the values that are confirmed to their writers.
+	Values *store.Checkpoint
 }
 
 // New makes the module. Devices start when it runs.
 func New(cfg Config) (*Hub, error) {
 	h := &Hub{
-		tree: cfg.Tree, store: cfg.Store, commits: cfg.Commits, all: cfg.Kinds, log: cfg.Log.Named("devices"),
+		tree: cfg.Tree, store: cfg.Store, values: cfg.Values, commits: cfg.Commits, all: cfg.Kinds, log: cfg.Log.Named("devices"),
 		router: cfg.Router, profiles: cfg.Profiles, events: cfg.Events, history: cfg.History, drivers: cfg.Drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{},
 		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{}, left: map[model.ContextID]bool{},
 		sinks: map[model.ContextID]*contextSink{}, pendingByParent: map[model.ContextID]*pendingChildren{}, schemas: map[*model.Schema]*model.Schema{},
@@ -362,5 +365,6 @@ func (h *Hub) Call(
 // Write sets a variable of the device.
 func (h *Hub) Write(ctx context.Context, at *tree.Context, variable string, value model.Value) error {
 	h.Reconcile(ctx)
+	defer h.values.SaveSoon(at.ID)
 	return h.Manager.Write(ctx, at.ID, variable, value)
 }

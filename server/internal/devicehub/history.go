@@ -14,8 +14,10 @@ type history interface {
 
 var _ devices.Historian = (*contextSink)(nil)
 
-// Deliver publishes live values, and hands readings to history.
+// Deliver publishes live values, and hands readings to history. The values are saved soon, because
+// their sender may get an acknowledgement, and Newest must know them after a crash.
 func (p *contextSink) Deliver(live []devices.Update, readings []devices.Reading) (devices.Commit, error) {
+	defer p.hub.values.SaveSoon(p.id)
 	if p.hub.history == nil {
 		p.Publish(live)
 		return nil, nil

@@ -34,6 +34,7 @@ func (p parts) Write(ctx context.Context, at *tree.Context, variable string, val
 	}
 	below, _ := device.Path.Below(at.Path)
 	p.hub.Reconcile(ctx)
+	defer p.hub.values.SaveSoon(at.ID)
 	return p.hub.Manager.WriteChild(ctx, device.ID, slices.Collect(below.Segments()), variable, value)
 }
 

@@ -26,7 +26,7 @@ var BytesVariables = []model.Variable{
 }
 
 // dailyTraffic counts each link's bytes per day. The counts are stored only as published values,
-// with the last values of all variables, so a crash loses up to half a minute of them.
+// with the last values of all variables, so a crash loses up to ten minutes of them.
 type dailyTraffic struct {
 	read func(link string) (in, out uint64) // totals since the node started
 

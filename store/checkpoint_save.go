@@ -1,0 +1,168 @@
+package store
+
+import (
+	"banyan/model"
+	wire "banyan/proto"
+	"banyan/tree"
+)
+
+// savedContext is what a context was like when it was last saved.
+type savedContext struct {
+	change uint64
+	newest uint64 // the version of its newest sample
+	values int    // the most that it has had, so that a value that comes and goes is new only once
+}
+
+// saving is one save, with the buffers that its parts reuse. In its maps, the nil mirror stands for
+// values.db.
+type saving struct {
+	mounts   map[model.Path]*Mirror // taken when the save begins, so that a newer mirror cannot get an older one's values
+	urgent   map[model.ContextID]bool
+	whole    map[*Mirror]bool // the files that are to get all their new samples
+	behind   map[*Mirror]bool // the files that are left without some
+	contexts []tree.Context
+	latest   tree.Run // values from before an owner's restart are saved as stale
+	packed   wire.Samples
+	bodies   []byte
+	rows     map[*Mirror][]sampleRow
+}
+
+// saveSome writes contexts that have new samples since the last complete save: all of them, or those
+// that cannot wait.
+func (c *Checkpoint) saveSome(all bool, urgent map[model.ContextID]bool) {
+	s := &saving{
+		mounts: c.cfg.Store.mirrors.byPath(), urgent: urgent,
+		whole: map[*Mirror]bool{nil: all}, behind: map[*Mirror]bool{}, rows: map[*Mirror][]sampleRow{},
+	}
+	for _, m := range s.mounts {
+		s.whole[m] = m.takeOutage() || all
+	}
+	head := c.cfg.Tree.Head()
+	if head == c.since {
+		return
+	}
+
+	full := false
+	for at, more := tree.Index(0), true; more; more = at != 0 {
+		s.contexts, at = c.cfg.Tree.LatestSince(at, c.since, loadChunk, s.contexts, &s.latest)
+		c.pack(s)
+		full = c.write(s) || full
+	}
+
+	for _, m := range s.mounts {
+		_, written := s.rows[m]
+		m.noteSaved(written, s.behind[m])
+	}
+	c.retry = full || c.retry && !all
+	if len(s.behind) == 0 {
+		c.since = head
+	}
+}
+
+// write stores the packed rows, and reports whether the disk was full.
+func (c *Checkpoint) write(s *saving) (full bool) {
+	for m, rows := range s.rows {
+		to := c.cfg.Store.values.write
+		if m != nil {
+			to = m.saveSamples
+		}
+		if len(rows) > 0 && to(rows) {
+			full = true
+			s.behind[m] = true
+		}
+		s.rows[m] = rows[:0]
+	}
+	s.bodies = s.bodies[:0]
+	return full
+}
+
+// pack encodes the latest samples of the contexts that are due, grouped by file.
+func (c *Checkpoint) pack(s *saving) {
+	next := 0 // index in latest, whose slots are in context order
+	for i := range s.contexts {
+		at, first := &s.contexts[i], next
+		for next < len(s.latest.Slots) && s.latest.Slots[next]-at.Slots.First < tree.Slot(at.Slots.Count) {
+			next++
+		}
+		m, path, known := fileOf(at, s.mounts)
+		if !known || first == next {
+			continue
+		}
+
+		saved := c.savedOf(at)
+		values, newest := summarize(&s.latest, first, next)
+		if at.Change == saved.change {
+			if newest == saved.newest && !c.retry {
+				continue
+			}
+			if due := s.whole[m] || s.urgent[at.ID] || values > saved.values; !due {
+				s.behind[m] = true
+				continue
+			}
+			values = max(values, saved.values)
+		}
+		*saved = savedContext{change: at.Change, newest: newest, values: values}
+
+		s.packed.Reset()
+		for n := first; n < next; n++ {
+			addLatest(&s.packed, &s.latest, n, uint32(s.latest.Slots[n]-at.Slots.First))
+		}
+		begin := len(s.bodies)
+		s.bodies = s.packed.Append(s.bodies) // earlier rows keep the old array if this reallocates
+		s.rows[m] = append(s.rows[m], sampleRow{path, at.ID, at.Schema.Hash, s.bodies[begin:len(s.bodies):len(s.bodies)]})
+	}
+}
+
+func (c *Checkpoint) savedOf(at *tree.Context) *savedContext {
+	if missing := int(at.Index) + 1 - len(c.saved); missing > 0 {
+		c.saved = append(c.saved, make([]savedContext, missing)...)
+	}
+	return &c.saved[at.Index]
+}
+
+// summarize returns how many of a range of samples have a value, and the version of the newest.
+func summarize(latest *tree.Run, from, to int) (values int, newest uint64) {
+	for i := from; i < to; i++ {
+		if latest.Quality[i]&tree.NoValue == 0 {
+			values++
+		}
+		newest = max(newest, latest.Versions[i])
+	}
+	return values, newest
+}
+
+func addLatest(packed *wire.Samples, latest *tree.Run, i int, index uint32) {
+	if latest.Boxed != nil && !latest.Boxed[i].IsNone() {
+		packed.Boxed = append(packed.Boxed, wire.Boxed{Index: len(packed.Keys), Value: latest.Boxed[i]})
+	}
+	packed.Keys = append(packed.Keys, index+1)
+	packed.Bits = append(packed.Bits, latest.Bits[i])
+	packed.Source = append(packed.Source, latest.Source[i])
+	packed.Owner = append(packed.Owner, latest.Owner[i])
+	packed.Quality = append(packed.Quality, latest.Quality[i])
+}
+
+// fileOf returns the mirror that stores a context's samples (nil for values.db), and its path
+// there. known is false for a mirrored context whose mount has no mirror.
+func fileOf(at *tree.Context, mounts map[model.Path]*Mirror) (m *Mirror, path model.Path, known bool) {
+	if len(at.Route) == 0 {
+		return nil, at.Path, true
+	}
+	for above := at.Path; ; above = above.Parent() {
+		if m := mounts[above]; m != nil {
+			below, _ := above.Below(at.Path)
+			return m, below, true
+		}
+		if above.IsRoot() {
+			return nil, model.Path{}, false
+		}
+	}
+}
+
+func (s *mirrorSet) byPath() map[model.Path]*Mirror {
+	mounts := map[model.Path]*Mirror{}
+	for _, m := range s.all() {
+		mounts[*m.path.Load()] = m
+	}
+	return mounts
+}
