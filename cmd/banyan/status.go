@@ -20,7 +20,7 @@ func newStatus(c *cli) *cobra.Command {
 		Short: "Show sites, devices that are down or unknown, and open alerts",
 		Long: `Show on one screen what is wrong on this node and below it: each site, the devices and links
 that are down or whose status is unknown, and the open alerts. The devices of an unreachable
-site are counted and not listed.
+site are counted and not listed. The last line says how much this node writes to disk, if known.
 
 From best to worst, a status is ok, warning, unknown, error, critical or down. The exit code is 0
 whatever the status is.`,
@@ -52,14 +52,14 @@ whatever the status is.`,
 			defer c.noteLeftOut(open.GetLeftOut())
 			cannotWrite := at.cannotWrite(ctx)
 			defer c.noteHealth(ctx, at, cannotWrite)
-			return c.printOverview(status, open, limit, cannotWrite)
+			return c.printOverview(status, open, limit, cannotWrite, at.diskWrites(ctx))
 		},
 	}
 	cmd.Flags().IntVar(&limit, "limit", 15, "maximum number of rows in each section")
 	return cmd
 }
 
-func (c *cli) printOverview(s *apiv1.StatusResponse, open *apiv1.ListAlertsResponse, limit int, cannotWrite bool) error {
+func (c *cli) printOverview(s *apiv1.StatusResponse, open *apiv1.ListAlertsResponse, limit int, cannotWrite bool, writes diskWrites) error {
 	if c.json {
 		list := []rest.Alert{}
 		for _, a := range open.GetAlerts() {
@@ -70,7 +70,8 @@ func (c *cli) printOverview(s *apiv1.StatusResponse, open *apiv1.ListAlertsRespo
 			OpenAlerts  []rest.Alert `json:"open_alerts"`
 			OpenTotal   int64        `json:"open_total"`
 			CannotWrite bool         `json:"cannot_write,omitempty"`
-		}{rest.StatusOf(s), list, open.GetTotal(), cannotWrite})
+			diskWrites
+		}{rest.StatusOf(s), list, open.GetTotal(), cannotWrite, writes})
 	}
 	headline := &table{}
 	summary := statusText(s.GetStatus(), s.GetDown(), s.GetUnknown(), s.GetAlerts())
@@ -100,7 +101,8 @@ func (c *cli) printOverview(s *apiv1.StatusResponse, open *apiv1.ListAlertsRespo
 	for _, a := range open.GetAlerts() {
 		t.add(a.GetId(), a.GetSeverity(), alertState(a), age(a.GetSince(), now), a.GetNode(), a.GetMessage(), orDash(alertNotes(a)))
 	}
-	return c.printSections(append(sections, andMore(t, int(open.GetTotal())-len(open.GetAlerts())))...)
+	sections = append(sections, andMore(t, int(open.GetTotal())-len(open.GetAlerts())))
+	return c.printSections(append(sections, writes.sections(s.GetNode())...)...)
 }
 
 // sitesTable lists the sites. If there are too many, those that are ok are left out first.

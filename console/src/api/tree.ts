@@ -1,7 +1,7 @@
 // Operations on contexts. Each change makes every loaded resource refresh.
-import { api, at, type Query } from './http';
+import { api, asProblem, at, type Query } from './http';
 import { changing } from './resource.svelte';
-import type { Context, Done, Edit, KeptRequest, Kind, Page, Result, Table, Value } from './types';
+import type { Context, Done, Edit, KeptRequest, Kind, Page, Reading, Result, Table, Value } from './types';
 
 /** Values in their JSON form, and texts that the node parses as the command line would. */
 export interface Input {
@@ -13,6 +13,19 @@ export interface Input {
 export async function describe(path: string, signal?: AbortSignal): Promise<Context> {
   const context = await api<Context>('GET', at('contexts', path), { signal });
   return { ...context, variables: context.variables.map((v) => ({ ...v, type: v.declared_type ?? v.type })) };
+}
+
+/** A variable of those contexts that have it, by path. They are read in turn, to spare the node. */
+export async function readExisting(paths: string[], name: string, signal?: AbortSignal) {
+  const found = new Map<string, Reading>();
+  for (const path of paths) {
+    try {
+      found.set(path, await api<Reading>('GET', at('values', `${path}:${name}`), { signal }));
+    } catch (error) {
+      if (!['not-found', 'denied'].includes(asProblem(error).kind)) throw error;
+    }
+  }
+  return found;
 }
 
 export const children = (path: string, query: Query = {}, signal?: AbortSignal) =>

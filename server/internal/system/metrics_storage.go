@@ -22,6 +22,8 @@ var (
 	metricDiskSize    = controller.Describe("disk_size_bytes", "Total size of the node's disk.")
 	metricDiskInodes  = controller.Describe("disk_free_inodes", "Number of free inodes on the node's disk.")
 	metricDiskFull    = controller.Describe("disk_full", "1 if the disk is full and nothing can be stored, otherwise 0.")
+	metricWritten     = controller.Describe("disk_written_bytes_total", "Bytes that the process has written to disk. Absent if the kernel does not count them.")
+	metricDailyWrites = controller.Describe("disk_written_daily_bytes", "Bytes written to disk a day, estimated hourly from up to 24 hours. Absent in the first 80 minutes.")
 	metricConnections = controller.Describe("api_connections", "Number of open API connections.")
 	metricCeilings    = controller.Describe("limit", "Maximum number of contexts, devices or API connections.", "of")
 	metricFileMemory  = controller.Describe("store_memory_bytes", "Memory used by SQLite, mostly for its page cache. It is outside the Go heap, and does not count towards memory_limit_bytes.")
@@ -30,7 +32,8 @@ var (
 
 // Describe is as in prometheus.Collector.
 func (m *storageMetrics) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{metricStore, metricDiskFree, metricDiskSize, metricDiskInodes, metricDiskFull, metricFileMemory, metricMemoryLimit, metricConnections, metricCeilings} {
+	for _, d := range []*prometheus.Desc{metricStore, metricDiskFree, metricDiskSize, metricDiskInodes, metricDiskFull, metricWritten, metricDailyWrites,
+		metricFileMemory, metricMemoryLimit, metricConnections, metricCeilings} {
 		to <- d
 	}
 }
@@ -54,6 +57,15 @@ func (m *storageMetrics) Collect(to chan<- prometheus.Metric) {
 		full = 1
 	}
 	gauge(metricDiskFull, full)
+
+	written, perDay := m.node.diskWrites()
+	if !written.IsNone() {
+		to <- prometheus.MustNewConstMetric(metricWritten, prometheus.CounterValue, float64(written.Int64()))
+	}
+	if !perDay.IsNone() {
+		gauge(metricDailyWrites, float64(perDay.Int64()))
+	}
+
 	gauge(metricFileMemory, float64(store.Taken()))
 	gauge(metricConnections, float64(m.node.Doors[config.DoorAPI].Stats().Inside))
 	most := &m.node.Options.Ceilings

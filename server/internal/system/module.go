@@ -31,7 +31,8 @@ type System struct {
 	Config
 	modules  []controller.Module
 	registry *prometheus.Registry
-	jumps    doctor.Jumps  // of the machine's clock
+	jumps    doctor.Jumps // of the machine's clock
+	writes   writeMeter
 	measure  chan struct{} // capacity 1: publish the variables now
 }
 

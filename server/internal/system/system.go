@@ -50,7 +50,7 @@ var NodeSchema = model.Schema{
 		variableAuditHead: {Name: "audit_head", Type: model.TypeString,
 			Description: "Last row of the audit log, as NUMBER:HASH. Save it elsewhere to verify later that the log has not been altered."},
 	}, backups.BackupVariables, []model.Variable{certificateVariable}, cluster.Variables, fleet.SystemVariables, topology.SystemVariables,
-		history.SystemVariables),
+		history.SystemVariables, writeVariables),
 }
 
 // The variables of a node.
@@ -114,9 +114,16 @@ func (n *System) PublishSelf(c *tree.Context) {
 	for i, v := range values {
 		batch.Add(c.Slots.First+tree.Slot(i), model.Sample{Value: v, Source: model.TimeOf(now)})
 	}
-	for name, v := range n.Backups.Values() {
+
+	add := func(name string, v model.Value) {
 		batch.Add(c.Slots.First+tree.Slot(c.Schema.VariableIndex(name)), model.Sample{Value: v, Source: model.TimeOf(now)})
 	}
-	batch.Add(c.Slots.First+tree.Slot(c.Schema.VariableIndex(certificateVariable.Name)), model.Sample{Value: n.certificateExpiry(), Source: model.TimeOf(now)})
+	for name, v := range n.Backups.Values() {
+		add(name, v)
+	}
+	add(certificateVariable.Name, n.certificateExpiry())
+	written, perDay := n.diskWrites()
+	add(variableWritten, written)
+	add(variableWrittenPerDay, perDay)
 	n.Tree.Publish(&batch)
 }

@@ -1,7 +1,7 @@
 <script lang="ts">
   import { Readings } from '../../api/readings.svelte';
   import { Resource } from '../../api/resource.svelte';
-  import { find } from '../../api/tree';
+  import { find, readExisting } from '../../api/tree';
   import type { Site } from '../../api/types';
   import { natural, readingKey, stateKey } from '../../format/order';
   import { base, join } from '../../format/paths';
@@ -26,6 +26,13 @@
       .slice(0, 1000),
   );
 
+  // Older nodes lack this variable, and one missing address would end the whole watch. It changes hourly.
+  const WRITTEN = 'disk_written_per_day';
+  const systems = $derived(visible.value?.children.flatMap((c) => (c.kind === 'node' ? [c.path] : [])).join(' '));
+  const written = new Resource((signal) => readExisting(systems ? systems.split(' ') : [], WRITTEN, signal), 300_000);
+  const readingOf = (path: string, name: string) =>
+    name === WRITTEN ? written.value?.get(path) : readings.get(path, name);
+
   /** The link to a site, at the node above it. */
   function uplink(site: Site): string | undefined {
     const above = sites.all.find((s) => (s.via ?? []).join() === site.via?.slice(0, -1).join());
@@ -40,11 +47,11 @@
   }
 
   const sort = new Sort();
-  const keyOf = (path: string | undefined, name: string) => path && readingKey(readings.get(path, name));
+  const keyOf = (path: string | undefined, name: string) => path && readingKey(readingOf(path, name));
 </script>
 
 {#snippet cell(path: string | undefined, name: string)}
-  {const reading = $derived(path ? readings.get(path, name) : undefined)}
+  {const reading = $derived(path ? readingOf(path, name) : undefined)}
   <td class="right wide-only">
     {#if reading}<Value {...reading} />{:else}<span class="muted">–</span>{/if}
   </td>
@@ -66,6 +73,7 @@
         { title: 'Received today', by: (r) => keyOf(uplink(r), 'bytes_in'), class: 'right wide-only' },
         { title: 'Uptime', by: (r) => keyOf(join(r.path, 'system'), 'uptime'), class: 'right wide-only' },
         { title: 'Free disk', by: (r) => keyOf(join(r.path, 'system'), 'disk_free'), class: 'right wide-only' },
+        { title: 'Written a day', by: (r) => keyOf(join(r.path, 'system'), WRITTEN), class: 'right wide-only' },
         { title: 'Version', by: (r) => keyOf(join(r.path, 'system'), 'version'), class: 'right wide-only' },
       ]}
     >
@@ -100,7 +108,8 @@
           <td class="right number">{site.devices}</td>
           <td class={['right number', { muted: !site.alerts }]}>{site.alerts}</td>
           {@render cell(site.stale ? undefined : link, 'lag')}{@render cell(link, 'bytes_in')}
-          {@render cell(system, 'uptime')}{@render cell(system, 'disk_free')}{@render cell(system, 'version')}
+          {@render cell(system, 'uptime')}{@render cell(system, 'disk_free')}
+          {@render cell(system, WRITTEN)}{@render cell(system, 'version')}
         </tr>
       {/snippet}
     </SortedTable>
