@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"banyan/topologies"
-	"banyan/topologies/internal/refsite"
 )
 
 func main() {
@@ -35,7 +34,10 @@ type options struct {
 	program   string // runs the nodes of a chain in place of this one
 	logs      string
 	minutes   float64
-	switches  int
+	switches  int // negative for the default of each target
+	sites     int
+	poll      time.Duration
+	alone     bool
 
 	dir, name, path string
 	address, links  string
@@ -47,6 +49,13 @@ type options struct {
 	events          int
 	tenants         int
 	data            string
+}
+
+func (o *options) switchesOr(fallback int) int {
+	if o.switches < 0 {
+		return fallback
+	}
+	return o.switches
 }
 
 // roles are the entry points of child processes.
@@ -81,8 +90,11 @@ func run() error {
 	flag.DurationVar(&o.lasts, "for", 3*time.Second, "how long each rate is held")
 	flag.StringVar(&o.profile, "profile", "", "directory for a CPU profile of each process")
 	flag.IntVar(&o.variables, "variables", 100_000, "how many variables there are")
-	flag.Float64Var(&o.minutes, "minutes", 10, "how long P15 runs each node, at least 2.5; 0 leaves the nodes out")
-	flag.IntVar(&o.switches, "switches", refsite.Tenth, "how many switches P15 records for two days of virtual time; 0 leaves that out")
+	flag.Float64Var(&o.minutes, "minutes", 10, "the window of P16 and P18, a multiple of 10; how long P15 runs each node, at least 2.5, or 0 to leave the nodes out")
+	flag.IntVar(&o.switches, "switches", -1, "how many switches a site of P16 (10) or P18 (50) has; how many P15 records for two days of virtual time (20), or 0 to leave that out")
+	flag.IntVar(&o.sites, "sites", hqSites, "how many sites P18 has")
+	flag.DurationVar(&o.poll, "poll", 0, "the poll interval of P16 (10s) and P18 (1m)")
+	flag.BoolVar(&o.alone, "alone", false, "measure P16 without the release and Prometheus, for sizing")
 	flag.StringVar(&o.dir, "dir", "", "directory, of a role")
 	flag.StringVar(&o.name, "name", "", "name of the node, of a role; without one, part of the names of the noises of R3 that are made")
 	flag.StringVar(&o.path, "path", "", "what to follow, of a role")

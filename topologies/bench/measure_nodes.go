@@ -178,8 +178,7 @@ func (n *node) restart(ctx context.Context, profile string) (time.Duration, erro
 			return 0, err
 		}
 	} else {
-		_ = n.cmd.Process.Kill()
-		_ = n.cmd.Wait()
+		n.kill()
 	}
 	began := time.Now()
 	if err := n.begin("-address", n.at.API, "-links", n.at.Links, "-profile", profile); err != nil {

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"banyan/proto/apiv1"
 	"banyan/topologies/internal/refsite"
 )
 
@@ -54,11 +53,11 @@ func measureSite(ctx context.Context, o *options) (*siteResult, error) {
 		}
 		r.runs = append(r.runs, run)
 	}
-	if o.switches <= 0 {
+	if o.switches == 0 {
 		return r, nil
 	}
 	test := exec.CommandContext(ctx, "go", "test", "-count=1", "-timeout=2h", "-v", "-run", "^TestGrowthOfASite$", "banyan/server/internal/history/archive")
-	test.Env, test.Stderr = append(os.Environ(), fmt.Sprint("BANYAN_SITE_SWITCHES=", o.switches)), os.Stderr
+	test.Env, test.Stderr = append(os.Environ(), fmt.Sprint("BANYAN_SITE_SWITCHES=", o.switchesOr(refsite.Tenth))), os.Stderr
 	out, err := test.Output()
 	if _, line, _ := strings.Cut(string(out), "growth: "); err == nil {
 		_, err = fmt.Sscan(line, &r.samples, &r.hours, &r.sampleDays, &r.hourDays)
@@ -80,11 +79,7 @@ func (r *siteRun) measure(ctx context.Context, dir string, o *options) error {
 		return err
 	}
 	defer n.stop()
-	var edits []*apiv1.Edit
-	for _, d := range site.Devices() {
-		edits = append(edits, creation("/devices/"+d.Name, "snmp", map[string]string{"address": d.Address(), "poll_interval": "1m"}))
-	}
-	if _, err := n.trees.Apply(ctx, &apiv1.ApplyRequest{Edits: edits}); err != nil {
+	if err := n.poll(ctx, site, time.Minute); err != nil {
 		return err
 	}
 	half := time.Duration(o.minutes * float64(time.Minute) / 2)

@@ -3,13 +3,9 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -90,10 +86,6 @@ type snmpResult struct {
 
 // measureSNMP runs a node and snmp_exporter at the same time, so that both meet the same load.
 func measureSNMP(ctx context.Context, o *options) (*snmpResult, error) {
-	program, err := exec.LookPath("prometheus-snmp-exporter")
-	if err != nil {
-		return nil, errors.New("install Debian's package prometheus-snmp-exporter, which is the peer")
-	}
 	r, lasts := &snmpResult{}, max(40*o.lasts, 2*switchesEvery)
 	return r, inDirectory(func(dir string) error {
 		both, ctx := errgroup.WithContext(ctx)
@@ -101,7 +93,7 @@ func measureSNMP(ctx context.Context, o *options) (*snmpResult, error) {
 			return withSwitches(func(switches []*refsite.Device) error { return r.measureNode(ctx, dir, o.profile, switches, lasts) })
 		})
 		both.Go(func() error {
-			return withSwitches(func(switches []*refsite.Device) error { return r.measureExporter(ctx, dir, program, switches, lasts) })
+			return withSwitches(func(switches []*refsite.Device) error { return r.measureExporter(ctx, dir, switches, lasts) })
 		})
 		return both.Wait()
 	})
@@ -155,7 +147,7 @@ func recordedSeries(ctx context.Context, n *node) (float64, error) {
 	return metricOf(ctx, n, "banyan_history_series")
 }
 
-// metricOf returns one of a node's own metrics that has no labels.
+// metricOf returns one of a node's own metrics. The name includes any labels.
 func metricOf(ctx context.Context, n *node, name string) (number float64, err error) {
 	s, err := storeOf(n)
 	if err != nil {
@@ -181,23 +173,18 @@ func fetch(ctx context.Context, client *http.Client, url string, header http.Hea
 	}
 	defer response.Body.Close()
 	text, err := io.ReadAll(response.Body)
+	if err == nil && response.StatusCode != http.StatusOK {
+		err = fmt.Errorf("%s: %s: %.200s", url, response.Status, text)
+	}
 	return string(text), err
 }
 
-func (r *snmpResult) measureExporter(ctx context.Context, dir, program string, switches []*refsite.Device, lasts time.Duration) error {
-	config := filepath.Join(dir, "snmp.yml")
-	address, err := freeAddress()
-	if err := errors.Join(err, os.WriteFile(config, []byte(interfacesModule()), 0o600)); err != nil {
-		return err
-	}
-	p, err := startProgram(io.Discard, program, "--config.file", config, "--web.listen-address", address)
+func (r *snmpResult) measureExporter(ctx context.Context, dir string, switches []*refsite.Device, lasts time.Duration) error {
+	p, address, err := startConfigured(dir, "prometheus-snmp-exporter", interfacesModule("ifAlias", "ifDescr", "ifName"))
 	if err != nil {
 		return err
 	}
 	defer p.stop()
-	if err := reachable(address); err != nil {
-		return err
-	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	work, ctx := errgroup.WithContext(ctx)
@@ -235,14 +222,15 @@ func scrapeSwitch(ctx context.Context, exporter string, d *refsite.Device) error
 }
 
 // interfacesModule has the shape of snmp_exporter's module if_mib, which Debian cannot ship: the
-// numbers of ifTable and ifXTable, each labelled with the port's index, name, description and alias.
-func interfacesModule() string {
+// numbers of ifTable and ifXTable, each labelled with the port's index and with these of its names.
+func interfacesModule(names ...string) string {
 	const ifEntry, ifXEntry = "1.3.6.1.2.1.2.2.1", "1.3.6.1.2.1.31.1.1.1"
-	lookup := func(label, oid string) string {
-		return fmt.Sprintf("{labels: [ifIndex], labelname: %s, oid: %s, type: DisplayString}", label, oid)
+	oids := map[string]string{"ifAlias": ifXEntry + ".18", "ifDescr": ifEntry + ".2", "ifName": ifXEntry + ".1"}
+	var lookups []string
+	for _, name := range names {
+		lookups = append(lookups, fmt.Sprintf("{labels: [ifIndex], labelname: %s, oid: %s, type: DisplayString}", name, oids[name]))
 	}
-	labels := fmt.Sprintf("indexes: [{labelname: ifIndex, type: gauge}], lookups: [%s, %s, %s]",
-		lookup("ifAlias", ifXEntry+".18"), lookup("ifDescr", ifEntry+".2"), lookup("ifName", ifXEntry+".1"))
+	labels := fmt.Sprintf("indexes: [{labelname: ifIndex, type: gauge}], lookups: [%s]", strings.Join(lookups, ", "))
 	module := "if_mib:\n  walk: [1.3.6.1.2.1.2, 1.3.6.1.2.1.31.1.1]\n  get: [1.3.6.1.2.1.1.3.0]\n  metrics:\n  - {name: sysUpTime, oid: 1.3.6.1.2.1.1.3, type: gauge}\n"
 	for _, group := range []struct {
 		name, entry, kind string

@@ -214,8 +214,7 @@ func (n *node) answers(ctx context.Context, address string, most time.Duration) 
 // restartUntil kills and restarts the node, and returns the elapsed and CPU time until it serves the
 // value at an address.
 func (n *node) restartUntil(ctx context.Context, address string, arguments ...string) (took, used time.Duration, err error) {
-	_ = n.cmd.Process.Kill()
-	_ = n.cmd.Wait()
+	n.kill()
 	began := time.Now()
 	if err := n.begin(arguments...); err != nil {
 		return 0, 0, err

@@ -123,6 +123,12 @@ func (p *process) stop() {
 	}
 }
 
+// kill ends the process without warning, and waits for it.
+func (p *process) kill() {
+	_ = p.cmd.Process.Kill()
+	_ = p.cmd.Wait()
+}
+
 // cpu is the CPU time that a process has used.
 func cpu(pid int) (time.Duration, error) {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
@@ -160,14 +166,21 @@ func cpuOf(pids ...int) (time.Duration, error) {
 
 func (p *process) pid() int { return p.cmd.Process.Pid }
 
-// freeAddress is a port of this machine that nobody listens on.
+// freeAddress reserves a loopback port until this program ends, as internal/porttest does for a test.
+// Otherwise a connection could take the port of a node that is restarting.
 func freeAddress() (string, error) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return "", err
 	}
-	defer func() { _ = listener.Close() }()
-	return listener.Addr().String(), nil
+
+	reuse := syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1)
+	bind := syscall.Bind(fd, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}})
+	name, err := syscall.Getsockname(fd)
+	if err = errors.Join(reuse, bind, err); err != nil {
+		return "", errors.Join(err, syscall.Close(fd))
+	}
+	return fmt.Sprintf("127.0.0.1:%d", name.(*syscall.SockaddrInet4).Port), nil
 }
 
 // waitForEnd waits until the process is told to stop.

@@ -52,6 +52,8 @@ var targets = []target{
 	{"P13", "the MQTT broker beside mosquitto, and queues beside JetStream", measureP13},
 	{"P14", "SNMP polling beside snmp_exporter", measuredBy(measureSNMP)},
 	{"P15", "the reference site: memory for ten minutes, and growth on disk in virtual time", measuredBy(measureSite)},
+	{"P16", "traffic and disk writes of a probe and its HQ, beside 0.3.0 and Prometheus", measuredBy(measureFootprint)},
+	{"P18", "an HQ above 20 sites of 50 switches, beside 0.3.0", measuredBy(measureHQ)},
 	{"R3", "a link beside a noisy one", measuredBy(measureNoise)},
 }
 
