@@ -15,7 +15,8 @@ import (
 
 const (
 	compactEvery = 15 * time.Minute
-	// With more than manySeries in memory, compaction comes after compactManyEvery.
+	// With more than manySeries in memory, expiry comes after compactManyEvery. Compaction does so with
+	// more than fewSeries, because each one rewrites the last block of a series.
 	manySeries       = 20_000
 	compactManyEvery = time.Hour
 	// With more than fewSeries it leaves out the buffers below worthStoring, but none for longer than storeWithin.
@@ -34,7 +35,7 @@ const (
 func (a *Archive) maintain(ctx context.Context) {
 	ticker := time.NewTicker(a.cfg.FlushEvery)
 	defer ticker.Stop()
-	compacted, swept := time.Now(), a.settings.Load()
+	compacted, expired, swept := time.Now(), time.Now(), a.settings.Load()
 	// The first round comes early on a large node too, so that frequent restarts do not prevent expiry.
 	for crowded, first := a.crowded, true; ; {
 		select {
@@ -44,19 +45,22 @@ func (a *Archive) maintain(ctx context.Context) {
 		case <-crowded:
 		}
 		a.mu.Lock()
-		since, settings := time.Since(compacted), a.settings.Load()
-		due := since >= compactManyEvery || since >= compactEvery && (first || len(a.series) <= manySeries)
-		compact := due || a.isCrowded() || settings != swept || a.status.WriteErr != nil
+		settings := a.settings.Load()
+		expire := settings != swept || isDue(expired, first || len(a.series) <= manySeries)
+		often := first || len(a.series) <= fewSeries
+		due := settings != swept || expire && often || isDue(compacted, false)
+		compact := due || a.isCrowded() || a.status.WriteErr != nil
 		a.mu.Unlock()
 		err := a.flush(ctx, false)
 		stop := a.keepFlushing(ctx, ticker)
 		if err == nil && compact {
 			err = a.compact(ctx)
+			compacted = time.Now()
 		}
-		if due || settings != swept {
+		if expire {
 			// Also after an error: deleting may be what makes room.
 			err = errors.Join(err, a.expire(ctx, settings))
-			compacted, swept, first = time.Now(), settings, false
+			expired, swept, first = time.Now(), settings, false
 		}
 		err = errors.Join(err, stop(), a.scrub(ctx))
 		a.report(ctx, err)
@@ -64,6 +68,11 @@ func (a *Archive) maintain(ctx context.Context) {
 			crowded = nil // retry by the clock only
 		}
 	}
+}
+
+func isDue(last time.Time, often bool) bool {
+	since := time.Since(last)
+	return since >= compactManyEvery || often && since >= compactEvery
 }
 
 // keepFlushing flushes beside work that can take minutes, until stop is called.

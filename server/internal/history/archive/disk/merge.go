@@ -44,7 +44,8 @@ func (tx *Tx) Merge(ctx context.Context, key Key, points []Point, through int64)
 		if incoming[0].Time <= s.rolled {
 			removed = append(removed, droppedGaps(old, merged, s.rolled)...)
 		}
-		filled = filled || fillsDenseBlock(merged)
+		behind := len(old) == 0 && leavesRollupsBehind(&s, incoming)
+		filled = filled || behind || fillsDenseBlock(merged)
 		return merged
 	})
 	if err != nil {
@@ -114,11 +115,11 @@ func (l level[T]) rewrite(ctx context.Context, tx *Tx, s Series, rows []T, combi
 				return err
 			}
 		}
-		old, err := l.take(ctx, tx, s.ID, first)
+		n := codec.FirstFrom(rows, next)
+		old, err := l.take(ctx, tx, s.ID, first, n)
 		if err != nil {
 			return err
 		}
-		n := codec.FirstFrom(rows, next)
 		if err := l.put(ctx, tx, s.ID, combine(old, rows[:n])); err != nil {
 			return err
 		}
@@ -127,13 +128,23 @@ func (l level[T]) rewrite(ctx context.Context, tx *Tx, s Series, rows []T, combi
 	return nil
 }
 
+// roomBelow returns the number of rows below which a block is rewritten to append to it. Filling one
+// that is half full saves little space if the new rows then need another block anyway, and would
+// write most samples twice. A few rows, or several blocks of them, do fill it.
+func roomBelow(adding int) int {
+	if adding < BlockRows/4 || adding > BlockRows {
+		return BlockRows
+	}
+	return max(BlockRows/2, BlockRows-adding+1)
+}
+
 // take removes and returns the block that contains a time, or that precedes it and has room.
-func (l level[T]) take(ctx context.Context, tx *Tx, series, at int64) ([]T, error) {
+func (l level[T]) take(ctx context.Context, tx *Tx, series, at int64, adding int) ([]T, error) {
 	const take = `DELETE FROM blocks WHERE rowid = (
 		SELECT rowid FROM blocks WHERE series = ?1 AND level = ?2 AND first <= ?3 ORDER BY first DESC LIMIT 1
 	) AND (last >= ?3 OR count < ?4 AND first + ?5 > ?3) RETURNING data`
 	var packed []byte
-	err := tx.QueryRowContext(ctx, take, series, l.number, at, BlockRows, l.span).Scan(&packed)
+	err := tx.QueryRowContext(ctx, take, series, l.number, at, roomBelow(adding), l.span).Scan(&packed)
 	if errors.Is(err, sql.ErrNoRows) {
 		return nil, nil
 	} else if err != nil {

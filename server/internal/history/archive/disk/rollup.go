@@ -23,11 +23,27 @@ const (
 	denseBelow = 4 * 60_000
 	// maxRollUpBlocks bounds how long a merge takes that finds many samples without rollups.
 	maxRollUpBlocks = 2048
+	// maxUnrolled trades the samples that a read rolls up itself against the pages that storing rollups rewrites.
+	maxUnrolled = 4 * BlockRows
+	// tailRows is how many new rollups gather in a block of their own before they join the older ones.
+	tailRows = 24
 )
 
 func fillsDenseBlock(points []Point) bool {
 	n := len(points)
 	return n >= BlockRows && points[n-1].Time-points[0].Time < int64(n)*denseBelow
+}
+
+// leavesRollupsBehind reports whether dense points that begin a block make about maxUnrolled samples
+// without rollups. Such blocks may never fill; see roomBelow.
+func leavesRollupsBehind(s *Series, points []Point) bool {
+	if roomBelow(len(points)) == BlockRows || points[0].Time <= s.Last {
+		return false
+	}
+
+	last := points[len(points)-1].Time
+	distance := (last - s.Last) / int64(len(points))
+	return distance < denseBelow && last-s.rolled >= maxUnrolled*distance
 }
 
 // reach is a row of the table of that name.
@@ -89,10 +105,7 @@ func (tx *Tx) RollUp(ctx context.Context, s *Series, t model.Type, through int64
 	var buckets []Bucket
 	err := tx.EachPoint(ctx, s.ID, t, s.rolled+1, through+1, func(p Point) { buckets = rollup.Fold(buckets, codec.BucketOf(p, t), Hour) })
 	if err == nil && len(buckets) > 0 {
-		err = rollups.replace(ctx, tx, s.ID, buckets[0].Time, codec.EndOfTime, func(old []Bucket) []Bucket {
-			// Later ones were made by release 0.2.0.
-			return append(rollup.Fold(old[:codec.FirstFrom(old, s.rolled+1)], buckets[0], Hour), buckets[1:]...)
-		})
+		err = tx.appendRollups(ctx, s, buckets)
 	}
 	if err != nil {
 		return err
@@ -100,6 +113,35 @@ func (tx *Tx) RollUp(ctx context.Context, s *Series, t model.Type, through int64
 	s.rolled = through
 	_, err = tx.ExecContext(ctx, "UPDATE series SET rolled = ? WHERE id = ?", through, s.ID)
 	return err
+}
+
+// appendRollups stores the rollups of the samples after s.rolled. A block has three weeks, and is too
+// large to rewrite for each hour. So the last block is kept short, and is merged into the one before
+// when it has tailRows.
+func (tx *Tx) appendRollups(ctx context.Context, s *Series, buckets []Bucket) error {
+	const newest = "SELECT first, count FROM blocks WHERE series = ? AND level = ? ORDER BY first DESC LIMIT 1"
+	var first, count int64
+	if err := tx.QueryRowContext(ctx, newest, s.ID, LevelRollups).Scan(&first, &count); err != nil && !errors.Is(err, sql.ErrNoRows) {
+		return err
+	}
+	from, merging := buckets[0].Time, count >= tailRows
+	if merging {
+		from = min(from, first-1)
+	}
+
+	var tail []Bucket
+	err := rollups.replace(ctx, tx, s.ID, from, codec.EndOfTime, func(old []Bucket) []Bucket {
+		// Later ones were made by release 0.2.0.
+		all := append(rollup.Fold(old[:codec.FirstFrom(old, s.rolled+1)], buckets[0], Hour), buckets[1:]...)
+		if merging {
+			tail = all[len(all)-1:] // its hour is not over
+		}
+		return all[:len(all)-len(tail)]
+	})
+	if err != nil {
+		return err
+	}
+	return rollups.put(ctx, tx, s.ID, tail)
 }
 
 // amend brings the rollups up to date with points that were added to the samples or removed from
