@@ -1,11 +1,22 @@
 package archive
 
 import (
+	"os"
 	"testing"
 
 	"banyan/model"
 	"banyan/server/internal/history/archive/disk"
 )
+
+func TestLogIndexIsNoFile(t *testing.T) {
+	r := newRig(t)
+	r.number(1, 7)
+	r.store()
+	r.expect("[7]")
+	if _, err := os.Stat(r.file + "-shm"); err == nil {
+		t.Error("the index of the write-ahead log is on the disk")
+	}
+}
 
 // TestCompactionRewritesLittle polls every 10 s and compacts hourly, and counts the rows that are written.
 func TestCompactionRewritesLittle(t *testing.T) {

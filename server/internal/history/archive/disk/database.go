@@ -63,6 +63,9 @@ type DB struct {
 
 func DataSource(file string) string {
 	options := url.Values{"_synchronous": {"FULL"}, "_busy_timeout": {"5000"}, "_cache_size": {"-1024"}, "_stmt_cache_size": {"32"}}
+	// This keeps the index of the write-ahead log on the heap, and other processes out. As a mapped
+	// file it is written back all the time, which is more than the flushes of an idle node.
+	options.Set("vfs", "unix-excl")
 	name := url.URL{Scheme: "file", Opaque: (&url.URL{Path: file}).EscapedPath(), RawQuery: options.Encode()}
 	return name.String()
 }
