@@ -53,6 +53,7 @@ var targets = []target{
 	{"P14", "SNMP polling beside snmp_exporter", measuredBy(measureSNMP)},
 	{"P15", "the reference site: memory for ten minutes, and growth on disk in virtual time", measuredBy(measureSite)},
 	{"P16", "traffic and disk writes of a probe and its HQ, beside 0.3.0 and Prometheus", measuredBy(measureFootprint)},
+	{"P17", "scraping 100,000 series beside Prometheus", measuredBy(measureScrape)},
 	{"P18", "an HQ above 20 sites of 50 switches, beside 0.3.0", measuredBy(measureHQ)},
 	{"R3", "a link beside a noisy one", measuredBy(measureNoise)},
 }
