@@ -22,6 +22,7 @@ type device struct {
 	target                     *target
 	points                     *profiled   // nil without a profile
 	series                     *everything // nil if only the profile applies
+	last                       *scraped    // the last published scrape, without values; nil if the next must be parsed
 }
 
 var (
@@ -38,9 +39,12 @@ func (d *device) Shape() *model.Schema { return d.shape }
 
 // Poll scrapes once. The source time of what is read is its timestamp, or that of the scrape.
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
+	b := bufferPool.Get().(*buffers)
+	defer b.release()
+
 	began := time.Now()
 	now := model.TimeOf(began)
-	all, size, err := d.scrape(ctx)
+	all, size, err := d.scrape(ctx, b)
 	if errors.Is(ctx.Err(), context.Canceled) { // the device is being stopped, which says nothing of the target
 		return cmp.Or(err, ctx.Err())
 	}
@@ -50,16 +54,12 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	if unreported := d.target.report(publish, all, began); err != nil || unreported != nil {
 		return cmp.Or(err, unreported)
 	}
-	series := 0
-	for _, f := range all.families {
-		series += len(f.series)
-	}
 	own, leftOut, err := d.take(ctx, publish, all, now)
 	if err != nil {
 		return err
 	}
 	publish.Publish(append(own,
-		devices.Update{Variable: variableSeries, Value: model.Int64(int64(series)), Source: now},
+		devices.Update{Variable: variableSeries, Value: model.Int64(int64(all.series)), Source: now},
 		devices.Update{Variable: variableLeftOut, Value: model.Int64(int64(leftOut + all.dropped)), Source: now},
 		devices.Update{Variable: variableBytes, Value: model.Int64(size), Source: now},
 		devices.Update{Variable: variableDuration, Value: model.Duration(time.Since(began)), Source: now}))
@@ -69,6 +69,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 // take publishes the series as child contexts. It returns the device's own readings and the number of
 // series left out. Contexts that it cannot create before ctx ends are created by the next poll.
 func (d *device) take(ctx context.Context, publish devices.Publisher, all *scraped, now model.Time) (own []devices.Update, leftOut int, err error) {
+	d.last = nil // a failure may leave contexts of two layouts
 	keep := []string{devices.SegmentScrapeTarget}
 	if d.points != nil {
 		if own, leftOut, err = d.points.take(ctx, publish, all, now); err != nil {
@@ -86,6 +87,7 @@ func (d *device) take(ctx context.Context, publish devices.Publisher, all *scrap
 		keep, leftOut = append(keep, folders...), leftOut+more
 	}
 	publish.Keep(keep)
+	d.remember(all)
 	return own, leftOut, nil
 }
 

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"io"
-	"math"
 	"mime"
 	"regexp"
 	"slices"
@@ -21,6 +20,7 @@ const (
 	textFormat        = "text/plain"
 	openMetricsFormat = "application/openmetrics-text"
 	protobufFormat    = "application/vnd.google.protobuf"
+	byteOrderMark     = "\xef\xbb\xbf"
 	maxErrorBytes     = 300
 )
 
@@ -28,9 +28,8 @@ const (
 type sample struct {
 	name   string
 	labels labels.Labels // the labels, without the metric name
-	value  float64
-	at     model.Time // 0 where the sample has no timestamp
-	bound  string     // le or quantile as it was written; the parser turns 1 into 1.0
+	from   position
+	bound  string // le or quantile as it was written; the parser turns 1 into 1.0
 }
 
 var writtenBound = regexp.MustCompile(`[{,] *(?:le|quantile)="([^"]*)"`)
@@ -38,18 +37,26 @@ var writtenBound = regexp.MustCompile(`[{,] *(?:le|quantile)="([^"]*)"`)
 // exposition is a parsed scrape before its samples are grouped. Metadata may stand anywhere, and twice.
 type exposition struct {
 	samples []sample
+	values  []measurement // of each sample
 	types   map[string]names.MetricType
 	helps   map[string]string
+
+	linewise bool // it is in the text format, and no sample spans lines
+}
+
+// isText reports whether a content type is read as the text format.
+func isText(contentType string) bool {
+	format, _, _ := mime.ParseMediaType(contentType)
+	return format != openMetricsFormat && format != protobufFormat
 }
 
 // parse reads a scrape with Prometheus's parser for its content type. An unknown type is read as text.
 func parse(body []byte, contentType string) (*exposition, error) {
 	var e *exposition
 	var err error
-	switch format, _, _ := mime.ParseMediaType(contentType); format {
-	case openMetricsFormat, protobufFormat:
+	if !isText(contentType) {
 		e, err = parseAs(body, contentType)
-	default:
+	} else {
 		e, err = parseAs(tidy(body), textFormat)
 		if err != nil && bytes.HasSuffix(bytes.TrimSpace(body), []byte("# EOF")) {
 			e, err = parseAs(body, openMetricsFormat) // served under the wrong content type
@@ -67,7 +74,7 @@ func parseAs(body []byte, contentType string) (*exposition, error) {
 	if parser == nil {
 		return nil, err
 	}
-	e := &exposition{types: map[string]names.MetricType{}, helps: map[string]string{}}
+	e := &exposition{types: map[string]names.MetricType{}, helps: map[string]string{}, linewise: contentType == textFormat}
 	for {
 		entry, err := parser.Next()
 		switch {
@@ -95,7 +102,7 @@ func (e *exposition) add(parser textparse.Parser) error {
 	var all labels.Labels
 	parser.Labels(&all)
 	written, milliseconds, value := parser.Series()
-	s := sample{name: all.Get(names.MetricNameLabel), value: value}
+	s := sample{name: all.Get(names.MetricNameLabel), from: position(len(e.samples))}
 	if all.Has(names.BucketLabel) || all.Has(names.QuantileLabel) {
 		if m := writtenBound.FindSubmatch(written); m != nil {
 			s.bound = string(m[1])
@@ -108,10 +115,14 @@ func (e *exposition) add(parser textparse.Parser) error {
 		return errors.New("a sample has no metric name")
 	}
 	s.labels = without(all, names.MetricNameLabel)
+
+	m := measurement{value: value}
 	if milliseconds != nil {
-		s.at = model.Time(min(max(*milliseconds, 1), math.MaxInt64/1_000_000) * 1_000_000)
+		m.at = timestamp(*milliseconds)
 	}
 	e.samples = append(e.samples, s)
+	e.values = append(e.values, m)
+	e.linewise = e.linewise && bytes.IndexByte(written, '\n') < 0
 	return nil
 }
 
@@ -131,8 +142,8 @@ func without(all labels.Labels, name string) labels.Labels {
 // byte order mark, CRLF, indentation, and metadata that the parser would refuse the whole scrape for.
 func tidy(body []byte) []byte {
 	clean := make([]byte, 0, len(body)+1)
-	for line := range bytes.Lines(bytes.TrimPrefix(body, []byte("\xef\xbb\xbf"))) {
-		if line = bytes.Trim(line, " \t\r\n"); len(line) > 0 && line[0] == '#' {
+	for line := range bytes.Lines(bytes.TrimPrefix(body, []byte(byteOrderMark))) {
+		if line = trimLine(line); len(line) > 0 && line[0] == '#' {
 			line = []byte(metadata(string(line[1:])))
 		}
 		clean = append(append(clean, line...), '\n')

@@ -207,7 +207,7 @@ func TestRates(t *testing.T) {
 	step := func(text string) {
 		t.Helper()
 		tell("# TYPE c counter\n" + text)
-		families, _, err := d.scrape(t.Context())
+		families, _, err := d.scrape(t.Context(), &buffers{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -26,7 +26,7 @@ func (s *series) time(now model.Time) model.Time {
 // dated gives a reading its source time, and marks it stale if that is not recent.
 func dated(u devices.Update, at, now model.Time) devices.Update {
 	u.Source = at
-	age := now.Std().Sub(at.Std())
+	age := time.Duration(now - at)
 	if age > maxAge || age < -maxAhead {
 		u.Quality = u.Quality.Worse(model.QualityStale)
 		u.Source = min(at, now)
@@ -48,21 +48,26 @@ type counterReadings map[string]counterReading
 
 type counterReading struct {
 	value, rate float64
-	at          model.Time
+	at          model.Time // 0 before the first sample
 }
 
-// rate notes a counter and returns its growth per second since before. That is NaN for the first
-// sample and after a reset. A sample that is served again with the same timestamp keeps its rate.
+// rate notes a counter and returns its growth per second since before.
 func (c counterReadings) rate(before counterReadings, name string, value float64, at model.Time) float64 {
-	last, known := before[name]
-	next := counterReading{value: value, rate: math.NaN(), at: at}
-	switch {
-	case !known || value < last.value || at < last.at:
-	case at == last.at:
-		next = last
-	default:
-		next.rate = (value - last.value) / at.Std().Sub(last.at.Std()).Seconds()
-	}
+	next := before[name].next(value, at)
 	c[name] = next
 	return next.rate
+}
+
+// next returns the reading that follows c. Its rate is NaN for the first sample and after a reset. A
+// sample that is served again with the same timestamp keeps its rate.
+func (c counterReading) next(value float64, at model.Time) counterReading {
+	next := counterReading{value: value, rate: math.NaN(), at: at}
+	switch {
+	case c.at == 0 || value < c.value || at < c.at:
+	case at == c.at:
+		next = c
+	default:
+		next.rate = (value - c.value) / time.Duration(at-c.at).Seconds()
+	}
+	return next
 }

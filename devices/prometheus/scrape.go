@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"banyan/devices"
@@ -26,8 +27,27 @@ const (
 	maxRedirects = 5
 )
 
+// buffers is the memory that one poll needs. Devices share it, since each is idle most of the time.
+type buffers struct {
+	body   bytes.Buffer
+	text   []byte // the body without its values
+	values []measurement
+}
+
+var bufferPool = sync.Pool{New: func() any { return &buffers{} }}
+
+// maxPooledBytes keeps one huge scrape from holding its memory for as long as others reuse it.
+const maxPooledBytes = 8 << 20
+
+func (b *buffers) release() {
+	if b.body.Cap() <= maxPooledBytes {
+		b.body.Reset()
+		bufferPool.Put(b)
+	}
+}
+
 // scrape fetches and parses the metrics, and returns their size in bytes.
-func (d *device) scrape(ctx context.Context) (*scraped, int64, error) {
+func (d *device) scrape(ctx context.Context, b *buffers) (*scraped, int64, error) {
 	response, err := d.get(ctx, d.accept)
 	if err == nil && response.StatusCode == http.StatusNotAcceptable {
 		_ = response.Body.Close()
@@ -43,7 +63,8 @@ func (d *device) scrape(ctx context.Context) (*scraped, int64, error) {
 	case response.StatusCode != http.StatusOK:
 		return nil, 0, model.Errorf(model.KindInvalid, "the server answers %s", response.Status)
 	}
-	body, err := io.ReadAll(io.LimitReader(response.Body, maxBody+1))
+	_, err = b.body.ReadFrom(io.LimitReader(response.Body, maxBody+1))
+	body := b.body.Bytes()
 	switch {
 	case err != nil:
 		return nil, 0, devices.NetworkError("reading the metrics", err)
@@ -52,16 +73,16 @@ func (d *device) scrape(ctx context.Context) (*scraped, int64, error) {
 	case bytes.Count(body, []byte{'\n'})+bytes.Count(body, []byte{'='}) > maxParts:
 		return nil, 0, model.Errorf(model.KindExhausted, "the metrics have more than %d lines and labels; have the server send fewer", maxParts)
 	}
-	e, err := parse(body, response.Header.Get("Content-Type"))
+	all, err := d.decode(b, response.Header.Get("Content-Type"))
 	if err != nil {
 		return nil, 0, err
 	}
 	if !d.honorTimestamps {
-		for i := range e.samples {
-			e.samples[i].at = 0
+		for i := range all.values {
+			all.values[i].at = 0
 		}
 	}
-	return e.group(), int64(len(body)), nil
+	return all, int64(len(body)), nil
 }
 
 func (d *device) get(ctx context.Context, accept string) (*http.Response, error) {

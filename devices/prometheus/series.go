@@ -25,10 +25,16 @@ const (
 
 // scraped is one scrape, grouped into metrics.
 type scraped struct {
+	layout  layout
+	values  []measurement // of each sample
+	series  int
+	dropped int                // samples that repeat another, or that do not fit their metric's type
+	found   map[string]*family // the results of find, which depend on the layout alone
+
+	repeated bool // it has the layout of the scrape before, was not parsed, and lacks the fields below
 	families map[string]*family
 	samples  []sample
-	byName   map[string][]*sample // by escaped name; made when find needs it
-	dropped  int                  // samples that repeat another, or that do not fit their metric's type
+	byName   map[string][]*sample // by escaped name; made when search needs it
 }
 
 // family is one metric. A counter has the name of its samples, so that it is called the same in the
@@ -41,10 +47,12 @@ type family struct {
 	byLabels   map[string]*series
 }
 
-// series is the samples of a metric that share their labels, apart from le and quantile.
+// series is the samples of a metric that share their labels, apart from le and quantile. Its
+// numbers are set by load.
 type series struct {
 	name   string // its labels as text, unique within the family
 	labels labels.Labels
+	from   positions
 	at     model.Time // 0 where it has no timestamp
 	value  float64    // for histograms and summaries, the count; NaN if it is missing
 	sum    float64
@@ -54,12 +62,13 @@ type series struct {
 // step is a bucket's upper bound with its cumulative count, or a summary's quantile with its value.
 type step struct {
 	bound, value float64
+	from         position
 	label        string // the bound as the target wrote it; empty if the target left the bucket out
 }
 
 // group sorts samples into families. Of two samples of one series the first counts, as in Prometheus.
 func (e *exposition) group() *scraped {
-	all := &scraped{families: map[string]*family{}, samples: e.samples}
+	all := &scraped{families: map[string]*family{}, found: map[string]*family{}, samples: e.samples, values: e.values}
 	type identity struct{ name, labels string }
 	seen := make(map[identity]bool, len(e.samples))
 	for i := range e.samples {
@@ -78,6 +87,7 @@ func (e *exposition) group() *scraped {
 	}
 	for _, f := range all.families {
 		f.finish()
+		all.series += len(f.series)
 	}
 	return all
 }
@@ -117,10 +127,10 @@ func shapeOfType(typ names.MetricType) shapeOf {
 func (f *family) add(s *sample, suffix string) bool {
 	switch {
 	case f.shape < shapeHistogram, suffix == "_count", suffix == "_gcount":
-		f.seriesOf(s.labels, s.at).value = s.value
+		f.seriesOf(s.labels, s.from).from.value = s.from
 		return true
 	case suffix == "_sum", suffix == "_gsum":
-		f.seriesOf(s.labels, s.at).sum = s.value
+		f.seriesOf(s.labels, s.from).from.sum = s.from
 		return true
 	}
 	label := names.QuantileLabel
@@ -131,19 +141,19 @@ func (f *family) add(s *sample, suffix string) bool {
 	if err != nil || math.IsNaN(bound) {
 		return false
 	}
-	to, text := f.seriesOf(without(s.labels, label), s.at), s.labels.Get(label)
+	to, text := f.seriesOf(without(s.labels, label), s.from), s.labels.Get(label)
 	if written, err := strconv.ParseFloat(s.bound, 64); err == nil && written == bound {
 		text = s.bound
 	}
-	to.steps = append(to.steps, step{bound, s.value, text})
+	to.steps = append(to.steps, step{bound: bound, from: s.from, label: text})
 	return true
 }
 
-func (f *family) seriesOf(l labels.Labels, at model.Time) *series {
+func (f *family) seriesOf(l labels.Labels, first position) *series {
 	key := string(l.Bytes(nil))
 	s := f.byLabels[key]
 	if s == nil {
-		s = &series{name: nameOf(l), labels: l, at: at, value: math.NaN(), sum: math.NaN()}
+		s = &series{name: nameOf(l), labels: l, from: positions{at: first, value: absent, sum: absent}}
 		f.byLabels[key], f.series = s, append(f.series, s)
 	}
 	return s
@@ -151,6 +161,7 @@ func (f *family) seriesOf(l labels.Labels, at model.Time) *series {
 
 // finish orders series and buckets, so that nothing depends on the order of an exporter's lines.
 func (f *family) finish() {
+	f.byLabels = nil
 	count := make(map[string]int, len(f.series))
 	for _, s := range f.series {
 		count[s.name]++
@@ -164,9 +175,7 @@ func (f *family) finish() {
 			continue
 		}
 		if last := s.steps[len(s.steps)-1]; !math.IsInf(last.bound, 1) {
-			s.steps = append(s.steps, step{bound: math.Inf(1), value: s.value})
-		} else if math.IsNaN(s.value) {
-			s.value = last.value
+			s.steps = append(s.steps, step{bound: math.Inf(1), from: s.from.value})
 		}
 	}
 	slices.SortFunc(f.series, func(a, b *series) int { return cmp.Compare(a.name, b.name) })
@@ -194,6 +203,19 @@ func escaped(name string) string { return names.EscapeName(name, names.Underscor
 // find returns the metric family for a name in a profile, or an empty one. The name can also be
 // that of samples within a histogram or summary, such as request_seconds_count.
 func (all *scraped) find(name string) *family {
+	f := all.found[name]
+	if f == nil {
+		f = all.search(name)
+		all.found[name] = f
+	}
+
+	for _, s := range f.series {
+		s.load(f.shape, all.values)
+	}
+	return f
+}
+
+func (all *scraped) search(name string) *family {
 	if f := cmp.Or(all.families[name], all.families[escaped(name)]); f != nil {
 		return f
 	}

@@ -118,7 +118,7 @@ func (t *target) report(publish devices.Publisher, all *scraped, began time.Time
 	}
 	samples, at := 0, model.TimeOf(began)
 	if all != nil {
-		samples = len(all.samples)
+		samples = len(all.values)
 	}
 	t.to.Publish([]devices.Update{
 		{Variable: 0, Value: model.Bool(all != nil), Source: at},

@@ -1,0 +1,51 @@
+package prometheus
+
+import (
+	"strings"
+
+	"banyan/devices"
+	"banyan/model"
+)
+
+// Variables of a series, by its shape.
+const (
+	seriesValue = 0
+	seriesRate  = 1 // per-second rate of a counter
+
+	histogramSum = 1
+	histogramP50 = 2
+)
+
+// maxHelpBytes is how much of a help text becomes the description.
+const maxHelpBytes = 500
+
+// schemaOf returns the schema of a series. One that is named has its metric's name and its labels.
+func schemaOf(f *family, named bool, steps []string) *model.Schema {
+	help := f.help
+	if help == "" {
+		help = "The metric has no help text."
+	}
+	if len(help) > maxHelpBytes {
+		help = strings.ToValidUTF8(help[:maxHelpBytes], "") + "..."
+	}
+	number := func(name, description string) model.Variable {
+		return model.Variable{Name: name, Type: model.TypeFloat64, Description: description}
+	}
+	s := &model.Schema{Kind: devices.KindScraped, Description: help, Variables: []model.Variable{number("value", "The scraped value.")}}
+	switch f.shape {
+	case shapeCounter:
+		s.Variables = append(s.Variables, model.Variable{Name: "rate", Type: model.TypeFloat64, Unit: "1/s", Description: "Rate of increase between the last two scrapes."})
+	case shapeHistogram, shapeSummary:
+		s.Variables = []model.Variable{number("count", "Number of observations."), number("sum", "Sum of the observations.")}
+		for _, q := range []string{"p50", "p90", "p99"} {
+			s.Variables = append(s.Variables, number(q, "The "+q[1:]+"th percentile of all observations since the target started."))
+		}
+	}
+	for _, name := range steps {
+		s.Variables = append(s.Variables, number(name, "As scraped."))
+	}
+	if named {
+		s.Settings = devices.SeriesSettings(f.name, string(f.declared))
+	}
+	return s
+}

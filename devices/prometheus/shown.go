@@ -1,0 +1,176 @@
+package prometheus
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"banyan/devices"
+	"banyan/model"
+)
+
+// shownFamily is what is remembered of a metric from one scrape to the next. It has no maps: most
+// metrics have one series, and the smallest map has room for eight.
+type shownFamily struct {
+	rows    devices.Rows
+	shape   shapeOf
+	schemas []keyedSchema
+	series  []shownSeries // ordered by name
+}
+
+type keyedSchema struct {
+	key    string // the names of its buckets or quantiles
+	schema *model.Schema
+}
+
+// shownSeries is a series that has a context.
+type shownSeries struct {
+	name    string
+	labels  string // in JSON
+	to      devices.Publisher
+	from    positions
+	counter counterReading
+	steps   *shownSteps // nil without buckets or quantiles
+}
+
+type shownSteps struct {
+	all   []step
+	named []position // of those that are variables
+}
+
+// place gives each series its context. It returns how many PromQL does not get whole, because they
+// exceed a limit.
+func (f *shownFamily) place(publish devices.Publisher, t *target, metric *family, list []*series) (leftOut int, err error) {
+	if f.shape != metric.shape {
+		*f = shownFamily{rows: f.rows, shape: metric.shape}
+	}
+
+	rows := make([]devices.Row, len(list))
+	shown := make([]shownSeries, len(list))
+	stepNames := make([][]string, len(list))
+	stores := devices.StoresSeries(publish)
+	for i, s := range list {
+		one := f.successor(s)
+		if stores && one.labels == "" {
+			one.labels = t.labelsOf(s.labels)
+		}
+		if len(one.labels) > maxSeriesLabelBytes || len(metric.name) > model.MaxPathBytes || len(s.steps) > maxSteps {
+			one.labels = ""
+			leftOut++
+		}
+		if one.labels != "" && one.steps != nil {
+			one.steps.named, stepNames[i] = s.namedSteps(f.shape)
+		}
+
+		shown[i] = one
+		rows[i] = devices.Row{Name: cmp.Or(one.name, "value"), Labels: one.labels}
+		if one.name == "" {
+			rows[i].Label = metric.name
+		}
+	}
+	f.assignSchemas(metric, rows, stepNames)
+
+	to, err := f.rows.Place(publish, rows)
+	if err != nil {
+		return 0, err
+	}
+	for i := range shown {
+		shown[i].to = to[i]
+	}
+	f.series = shown
+	return leftOut, nil
+}
+
+// successor returns a series of a new layout, with its labels and its counter from the last one.
+func (f *shownFamily) successor(s *series) shownSeries {
+	next := shownSeries{name: s.name}
+	byName := func(last shownSeries, name string) int { return strings.Compare(last.name, name) }
+	if i, known := slices.BinarySearchFunc(f.series, s.name, byName); known {
+		last := &f.series[i]
+		next = shownSeries{name: last.name, labels: last.labels, counter: last.counter}
+	}
+
+	next.from = s.from
+	if len(s.steps) > 0 {
+		next.steps = &shownSteps{all: s.steps}
+	}
+	return next
+}
+
+// assignSchemas gives rows with the same buckets or quantiles one schema, which stays while it is used.
+func (f *shownFamily) assignSchemas(metric *family, rows []devices.Row, stepNames [][]string) {
+	before := map[string]*model.Schema{}
+	for _, s := range f.schemas {
+		before[s.key] = s.schema
+	}
+
+	f.schemas = nil
+	used := map[string]*model.Schema{}
+	for i := range rows {
+		named := rows[i].Labels != ""
+		key := "unnamed"
+		if named {
+			key = strings.Join(stepNames[i], " ")
+		}
+		if used[key] == nil {
+			if used[key] = before[key]; used[key] == nil {
+				used[key] = schemaOf(metric, named, stepNames[i])
+			}
+			f.schemas = append(f.schemas, keyedSchema{key, used[key]})
+		}
+		rows[i].Schema = used[key]
+	}
+}
+
+// maxSteps bounds the buckets or quantiles of a series, which are variables of one schema.
+const maxSteps = 500
+
+// namedSteps returns the buckets or quantiles that the target sent, and the names of their variables.
+func (s *series) namedSteps(shape shapeOf) (steps []position, names []string) {
+	label := "le"
+	if shape == shapeSummary {
+		label = "quantile"
+	}
+	for _, one := range s.steps {
+		name := devices.StepVariable(label, one.label)
+		if _, back := devices.StepOf(name); back != one.label || len(name) > 64 || model.CheckName(name) != nil {
+			name = devices.StepVariable(label, strconv.FormatFloat(one.bound, 'g', -1, 64))
+		}
+		if one.label != "" && !slices.Contains(names, name) {
+			steps, names = append(steps, one.from), append(names, name)
+		}
+	}
+	return steps, names
+}
+
+// readings appends the updates of a series in a scrape to an empty list, and advances its counter.
+func (one *shownSeries) readings(list []devices.Update, shape shapeOf, values []measurement, now model.Time) []devices.Update {
+	var steps shownSteps
+	if one.steps != nil {
+		steps = *one.steps
+	}
+	s := series{from: one.from, steps: steps.all}
+	s.load(shape, values)
+	at := s.time(now)
+
+	list = append(list, reading(seriesValue, s.value))
+	switch shape {
+	case shapeCounter:
+		one.counter = one.counter.next(s.value, at)
+		list = append(list, reading(seriesRate, one.counter.rate))
+	case shapeHistogram, shapeSummary:
+		list = append(list, reading(histogramSum, s.sum))
+		for i, q := range []float64{0.5, 0.9, 0.99} {
+			list = append(list, reading(histogramP50+i, s.quantile(shape, q)))
+		}
+	}
+	for _, from := range steps.named {
+		list = append(list, devices.Update{Variable: len(list), Value: model.Float64(from.in(values))})
+	}
+
+	for i := range list {
+		list[i] = dated(list[i], at, now)
+	}
+	return list
+}
