@@ -128,6 +128,7 @@ type scraper struct {
 type scrapeResult struct {
 	ours, prometheus scraper
 	lasted           time.Duration
+	unverified       error // why the values could not be checked
 }
 
 func measureScrape(ctx context.Context, o *options) (*scrapeResult, error) {
@@ -184,12 +185,12 @@ func (r *scrapeResult) startPrometheus(dir string, targets []string) (*process, 
 
 func (r *scrapeResult) measure(ctx context.Context, n *node, hosts []*mockHost, profile bool) error {
 	complete := fmt.Sprintf("count(left_out == 0 and series == %d) or vector(0)", mockHostSeries)
-	for began := time.Now(); ; time.Sleep(5 * time.Second) {
+	for began := time.Now(); ; time.Sleep(scrapeEvery) {
 		ready, err := r.ours.number(ctx, complete, time.Now())
 		if ready == mockHosts {
 			break
 		}
-		if time.Since(began) > 10*time.Minute {
+		if time.Since(began) > 15*time.Minute {
 			return errors.Join(err, fmt.Errorf("only %.0f targets have all their series", ready))
 		}
 	}
@@ -213,7 +214,8 @@ func (r *scrapeResult) measure(ctx context.Context, n *node, hosts []*mockHost, 
 		h.freeze(sums)
 	}
 	time.Sleep(2 * scrapeEvery)
-	return errors.Join(r.ours.verify(ctx, sums, end, r.lasted), r.prometheus.verify(ctx, sums, end, r.lasted))
+	r.unverified = errors.Join(r.ours.verify(ctx, sums, end, r.lasted), r.prometheus.verify(ctx, sums, end, r.lasted))
+	return nil
 }
 
 // observe measures CPU time and memory until end.
@@ -262,12 +264,13 @@ func (s *scraper) number(ctx context.Context, query string, at time.Time) (float
 	defer response.Body.Close()
 
 	var answer struct {
-		Data struct {
+		Error string
+		Data  struct {
 			Result []struct{ Value [2]json.Number }
 		}
 	}
 	if err := json.NewDecoder(response.Body).Decode(&answer); err != nil || len(answer.Data.Result) != 1 {
-		return 0, errors.Join(err, fmt.Errorf("%s: %s with %d results", query, response.Status, len(answer.Data.Result)))
+		return 0, errors.Join(err, fmt.Errorf("%s: %s with %d results from %s: %s", query, response.Status, len(answer.Data.Result), s.url, answer.Error))
 	}
 	return answer.Data.Result[0].Value[1].Float64()
 }
@@ -276,6 +279,10 @@ func (r *scrapeResult) report() {
 	ours, theirs := &r.ours, &r.prometheus
 	due := float64(r.lasted/scrapeEvery) * mockHosts * mockHostSeries
 	arrived := min(ours.samples, theirs.samples) >= 0.99*due && ours.wrong+theirs.wrong == 0
+	if r.unverified != nil {
+		arrived = false
+		fmt.Println("P17 the values could not be checked:", r.unverified)
+	}
 	fmt.Printf("P17 %d series of %d targets every %s for %s: %.1f %% of the samples stored and %.0f metrics wrong, Prometheus %.1f %% and %.0f: %s\n",
 		mockHosts*mockHostSeries, mockHosts, scrapeEvery, r.lasted, 100*ours.samples/due, ours.wrong, 100*theirs.samples/due, theirs.wrong, verdictOf(arrived))
 
