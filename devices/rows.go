@@ -1,6 +1,11 @@
 package devices
 
-import "banyan/model"
+import (
+	"cmp"
+	"slices"
+
+	"banyan/model"
+)
 
 // FolderSchema is the schema of a context that only groups a device's children.
 var FolderSchema = &model.Schema{Kind: "folder", Description: "Holds other contexts."}
@@ -18,10 +23,14 @@ type Row struct {
 // one. Only polls may use Rows, and it lives as long as its device.
 type Rows struct {
 	Segment, Label string // path segment and label of the folder
+	// Compact saves memory where there are many small folders that seldom change: the indexes by name
+	// are dropped after Place, and rebuilt when the rows differ.
+	Compact bool
 
 	folder Publisher
 	namer  Namer
 	placed map[string]placedRow
+	packed []packedRow // with Compact, the rows of the last Place instead of namer and placed
 	begun  bool
 
 	dropped bool // Rename has left children to be removed
@@ -30,6 +39,40 @@ type Rows struct {
 type placedRow struct {
 	Row
 	to Publisher
+}
+
+type packedRow struct {
+	placedRow
+	segment string
+}
+
+// pack replaces the indexes by a list of the rows that were just placed.
+func (r *Rows) pack(rows []Row, segments []string) {
+	r.packed = make([]packedRow, len(rows))
+	for i, row := range rows {
+		r.packed[i] = packedRow{r.placed[row.Name], segments[i]}
+	}
+	r.namer = Namer{}
+	r.placed = nil
+}
+
+// unpack rebuilds the indexes, if they were dropped.
+func (r *Rows) unpack() {
+	if r.packed == nil {
+		return
+	}
+
+	r.placed = make(map[string]placedRow, len(r.packed))
+	for _, row := range r.packed {
+		r.placed[row.Name] = row.placedRow
+		r.namer.assign(row.Name, row.segment)
+	}
+	r.packed = nil
+}
+
+func (p packedRow) is(row Row) bool {
+	row.Label = cmp.Or(row.Label, row.Name)
+	return p.Row == row
 }
 
 // Place creates missing children, removes those that are not listed, and returns each row's
@@ -41,8 +84,17 @@ func (r *Rows) Place(publish Publisher, rows []Row) ([]Publisher, error) {
 		}
 		r.namer.Restore(r.folder)
 	}
-	segments := r.clear(rows)
+
 	to := make([]Publisher, len(rows))
+	if r.packed != nil && slices.EqualFunc(r.packed, rows, packedRow.is) {
+		for i := range to {
+			to[i] = r.packed[i].to
+		}
+		return to, nil
+	}
+
+	r.unpack()
+	segments := r.clear(rows)
 	for i, row := range rows {
 		if row.Label == "" {
 			row.Label = row.Name
@@ -57,6 +109,10 @@ func (r *Rows) Place(publish Publisher, rows []Row) ([]Publisher, error) {
 			r.placed[row.Name] = known
 		}
 		to[i] = known.to
+	}
+
+	if r.Compact {
+		r.pack(rows, segments)
 	}
 	return to, nil
 }
@@ -88,6 +144,7 @@ func (r *Rows) Adopt(publish Publisher) ([]StoredChild, error) {
 // Rename gives all rows their names for the next Place, by their present ones. They keep their
 // children. A row that is not listed loses its child, even if another row takes its name.
 func (r *Rows) Rename(names map[string]string) {
+	r.unpack()
 	namer, placed := Namer{}, make(map[string]placedRow, len(names))
 	for name, segment := range r.namer.segments {
 		row, there := r.placed[name]
@@ -134,4 +191,7 @@ func (r *Rows) clear(rows []Row) (segments []string) {
 }
 
 // SegmentOf is the path segment of a row that was placed under this name.
-func (r *Rows) SegmentOf(name string) string { return r.namer.Segment(name) }
+func (r *Rows) SegmentOf(name string) string {
+	r.unpack()
+	return r.namer.Segment(name)
+}

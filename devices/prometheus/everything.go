@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"banyan/devices"
@@ -42,7 +43,7 @@ func (e *everything) take(ctx context.Context, publish devices.Publisher, all *s
 	if !all.repeated {
 		err = e.place(ctx, publish, all, now, taken)
 	} else if err = ctx.Err(); err == nil {
-		publishFamilies(all.values, now, e.families...)
+		publishFamilies(publish, all.values, now, e.families...)
 	}
 	return e.folders, e.leftOut, err
 }
@@ -86,13 +87,13 @@ func (e *everything) place(ctx context.Context, publish devices.Publisher, all *
 			e.unsettled = true
 			continue
 		} else if isNew {
-			e.shown[name] = &shownFamily{rows: devices.Rows{Segment: e.namer.Segment(name), Label: name}}
+			e.shown[name] = &shownFamily{rows: devices.Rows{Segment: e.namer.Segment(name), Label: name, Compact: true}}
 		}
 		unnamed, err := e.shown[name].place(publish, e.target, f, list)
 		if err != nil {
 			return err
 		}
-		publishFamilies(all.values, now, e.shown[name])
+		publishFamilies(publish, all.values, now, e.shown[name])
 		e.families = append(e.families, e.shown[name])
 		if e.leftOut += unnamed; isNew {
 			storeTime -= time.Since(began)
@@ -103,14 +104,38 @@ func (e *everything) place(ctx context.Context, publish devices.Publisher, all *
 	return nil
 }
 
+// outgoing is the readings of several series, which are published together.
+type outgoing struct {
+	batches []devices.ChildUpdates
+	updates []devices.Update
+}
+
+var outgoingPool = sync.Pool{New: func() any { return &outgoing{} }}
+
+// maxOutgoing is the number of updates at which they are published, so that the tree is locked briefly.
+const maxOutgoing = 512
+
+func (o *outgoing) flush(publish devices.Publisher) {
+	devices.PublishAll(publish, o.batches)
+	clear(o.batches)
+	o.batches = o.batches[:0]
+	o.updates = o.updates[:0]
+}
+
 // publishFamilies publishes the values of a scrape to the series that were placed for its layout.
-func publishFamilies(values []measurement, now model.Time, families ...*shownFamily) {
-	var list []devices.Update
+func publishFamilies(publish devices.Publisher, values []measurement, now model.Time, families ...*shownFamily) {
+	o := outgoingPool.Get().(*outgoing)
 	for _, f := range families {
 		for i := range f.series {
-			s := &f.series[i]
-			list = s.readings(list[:0], f.shape, values, now)
-			s.to.Publish(list)
+			first := len(o.updates)
+			o.updates = f.series[i].readings(o.updates, f.shape, values, now)
+			o.batches = append(o.batches, devices.ChildUpdates{To: f.series[i].to, Updates: o.updates[first:]})
+			if len(o.updates) >= maxOutgoing {
+				o.flush(publish)
+			}
 		}
 	}
+
+	o.flush(publish)
+	outgoingPool.Put(o)
 }

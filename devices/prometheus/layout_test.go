@@ -80,6 +80,9 @@ func compare(t *testing.T, warm, cold *transcript, body string) {
 	time.Sleep(time.Second)
 	before := warm.body
 	cold.last = nil
+	for _, f := range cold.series.shown {
+		f.rows.Compact = false
+	}
 	cold.contentType, cold.refuse = warm.contentType, warm.refuse
 	if got, want := warm.poll(t, body), cold.poll(t, body); got != want {
 		t.Fatalf("%q after %q gives\n%s\nand without the cache\n%s", body, before, got, want)
@@ -187,6 +190,19 @@ func TestAKnownLayoutIsNotParsed(t *testing.T) {
 		b.body.WriteString(body(value))
 		if all, err := r.decode(&b, textFormat); err != nil || !all.repeated {
 			t.Errorf("a scrape with the value %q was parsed: %v", value, err)
+		}
+	}
+}
+
+func TestOnlyEqualSchemasAreShared(t *testing.T) {
+	var held []*model.Schema
+	for _, f := range []*family{{name: "a"}, {name: "b"}, {name: "a", help: "Help."}, {name: "a", declared: "gauge"}, {name: "a", shape: shapeCounter}} {
+		for i, steps := range [][]string{nil, nil, {"le_1"}} {
+			s := sharedSchema(f, i > 0, steps)
+			if s != sharedSchema(f, i > 0, steps) || slices.Contains(held, s) {
+				t.Errorf("%+v, case %d: the schema is not shared, or is that of another", f, i)
+			}
+			held = append(held, s)
 		}
 	}
 }

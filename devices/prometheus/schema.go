@@ -1,7 +1,10 @@
 package prometheus
 
 import (
+	"runtime"
 	"strings"
+	"sync"
+	"weak"
 
 	"banyan/devices"
 	"banyan/model"
@@ -18,6 +21,33 @@ const (
 
 // maxHelpBytes is how much of a help text becomes the description.
 const maxHelpBytes = 500
+
+// schemaKey is everything that schemaOf depends on.
+type schemaKey struct {
+	name, help, declared, steps string
+	shape                       shapeOf
+	named                       bool
+}
+
+// schemas maps a schemaKey to a weak pointer, for as long as something uses the schema.
+var schemas sync.Map
+
+// sharedSchema is schemaOf, with one copy for all targets that have the metric.
+func sharedSchema(f *family, named bool, steps []string) *model.Schema {
+	help := strings.Clone(f.help[:min(len(f.help), maxHelpBytes+1)])
+	key := schemaKey{f.name, help, string(f.declared), strings.Join(steps, " "), f.shape, named}
+	if known, there := schemas.Load(key); there {
+		if s := known.(weak.Pointer[model.Schema]).Value(); s != nil {
+			return s
+		}
+	}
+
+	s := schemaOf(f, named, steps)
+	pointer := weak.Make(s)
+	schemas.Store(key, pointer)
+	runtime.AddCleanup(s, func(key schemaKey) { schemas.CompareAndDelete(key, pointer) }, key)
+	return s
+}
 
 // schemaOf returns the schema of a series. One that is named has its metric's name and its labels.
 func schemaOf(f *family, named bool, steps []string) *model.Schema {

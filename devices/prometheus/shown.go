@@ -115,7 +115,7 @@ func (f *shownFamily) assignSchemas(metric *family, rows []devices.Row, stepName
 		}
 		if used[key] == nil {
 			if used[key] = before[key]; used[key] == nil {
-				used[key] = schemaOf(metric, named, stepNames[i])
+				used[key] = sharedSchema(metric, named, stepNames[i])
 			}
 			f.schemas = append(f.schemas, keyedSchema{key, used[key]})
 		}
@@ -144,7 +144,7 @@ func (s *series) namedSteps(shape shapeOf) (steps []position, names []string) {
 	return steps, names
 }
 
-// readings appends the updates of a series in a scrape to an empty list, and advances its counter.
+// readings appends the updates of a series in a scrape to a list, and advances its counter.
 func (one *shownSeries) readings(list []devices.Update, shape shapeOf, values []measurement, now model.Time) []devices.Update {
 	var steps shownSteps
 	if one.steps != nil {
@@ -154,6 +154,7 @@ func (one *shownSeries) readings(list []devices.Update, shape shapeOf, values []
 	s.load(shape, values)
 	at := s.time(now)
 
+	first := len(list)
 	list = append(list, reading(seriesValue, s.value))
 	switch shape {
 	case shapeCounter:
@@ -166,10 +167,10 @@ func (one *shownSeries) readings(list []devices.Update, shape shapeOf, values []
 		}
 	}
 	for _, from := range steps.named {
-		list = append(list, devices.Update{Variable: len(list), Value: model.Float64(from.in(values))})
+		list = append(list, devices.Update{Variable: len(list) - first, Value: model.Float64(from.in(values))})
 	}
 
-	for i := range list {
+	for i := first; i < len(list); i++ {
 		list[i] = dated(list[i], at, now)
 	}
 	return list

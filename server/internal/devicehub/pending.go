@@ -49,7 +49,7 @@ func (h *Hub) BroodOf(parent model.ContextID) *pendingChildren {
 	defer h.mu.Unlock()
 	b := h.pendingByParent[parent]
 	if b == nil {
-		b = &pendingChildren{hub: h, parent: parent, pendingChild: map[string]*pendingChild{}}
+		b = &pendingChildren{hub: h, parent: parent}
 		h.pendingByParent[parent] = b
 	}
 	return b
@@ -70,6 +70,9 @@ func (b *pendingChildren) add(path model.Path, label string, schema *model.Schem
 	defer h.mu.Unlock()
 	if c, there := h.tree.Lookup(path); there {
 		return h.sinkLocked(c.ID), nil // created since the caller checked
+	}
+	if b.pendingChild == nil {
+		b.pendingChild = map[string]*pendingChild{}
 	}
 	u := b.pendingChild[path.Base()]
 	if u == nil {
@@ -152,6 +155,9 @@ func (p *contextSink) created(c *tree.Context) {
 	}
 	if u := p.pendingChildren.pendingChild[c.Path.Base()]; u != nil && u.contextSink == p {
 		delete(p.pendingChildren.pendingChild, c.Path.Base())
+	}
+	if len(p.pendingChildren.pendingChild) == 0 {
+		p.pendingChildren.pendingChild = nil // an emptied map keeps its memory
 	}
 }
 

@@ -104,12 +104,16 @@ func (p *contextSink) Publish(updates []devices.Update) {
 func (s *sinkSlots) batchOf(updates []devices.Update) *tree.Batch {
 	batch := batches.Get().(*tree.Batch)
 	batch.Reset()
-	for _, u := range updates {
-		if u.Variable >= 0 && u.Variable < len(s.slots) {
-			batch.Add(s.slots[u.Variable], model.Sample{Value: u.Value, Quality: u.Quality, Source: u.Source})
+	s.add(batch, updates)
+	return batch
+}
+
+func (s *sinkSlots) add(batch *tree.Batch, updates []devices.Update) {
+	for i := range updates {
+		if u := &updates[i]; u.Variable >= 0 && u.Variable < len(s.slots) {
+			batch.Add(s.run.First+tree.Slot(u.Variable), model.Sample{Value: u.Value, Quality: u.Quality, Source: u.Source})
 		}
 	}
-	return batch
 }
 
 var batches = sync.Pool{New: func() any { return &tree.Batch{} }}
@@ -326,11 +330,12 @@ func (p *contextSink) Keep(segments []string) {
 	}
 	p.hub.BroodOf(p.id).keep(named)
 	var changes []store.Change
-	for _, c := range controller.DirectlyBelow(p.hub.tree, s.path) {
-		if !named[c.Path.Base()] {
-			changes = append(changes, store.Remove{Target: controller.Target(&c), Below: true})
+	p.hub.tree.Walk(s.path, func(at model.Path) bool { return at == s.path }, func(c *tree.Context) bool {
+		if c.Path != s.path && controller.Own(c) && !named[c.Path.Base()] {
+			changes = append(changes, store.Remove{Target: controller.Target(c), Below: true})
 		}
-	}
+		return true
+	})
 	for len(changes) > 0 {
 		n := min(len(changes), 1000)
 		if err := p.hub.commitChild(p.id, changes[:n]); err != nil {

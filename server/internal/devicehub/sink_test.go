@@ -24,3 +24,28 @@ func TestFailureLeavesTheStateGood(t *testing.T) {
 		}
 	}
 }
+
+func TestPublishAllGoesOnAfterARemovedContext(t *testing.T) {
+	schema := &model.Schema{Kind: "meter", Variables: []model.Variable{{Name: "power", Type: model.TypeInt64}}}
+	hub := &Hub{tree: tree.New(tree.Config{}), sinks: map[model.ContextID]*contextSink{}}
+	paths := []string{"/a", "/b", "/removed", "/c"}
+	var all []devices.ChildUpdates
+	for i, path := range paths {
+		id := model.ContextID{Node: model.NodeID{1}, Number: uint64(i + 1)}
+		if path != "/removed" {
+			hub.tree.Apply([]tree.Put{{ID: id, Path: model.MustPath(path), Schema: schema}}, nil)
+		}
+		all = append(all, devices.ChildUpdates{To: hub.Sink(id), Updates: []devices.Update{{Value: model.Int64(int64(i))}}})
+	}
+
+	devices.PublishAll(all[0].To, all)
+	for i, path := range paths {
+		r, there := hub.tree.Read(model.Address{Path: model.MustPath(path), Name: "power"})
+		if there && !r.Sample.Value.Equal(model.Int64(int64(i))) {
+			t.Errorf("%s is %s, want %d", path, r.Sample.Value, i)
+		}
+		if !all[i].To.(*contextSink).order.TryLock() {
+			t.Errorf("%s is still locked", path)
+		}
+	}
+}

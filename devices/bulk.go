@@ -1,0 +1,38 @@
+package devices
+
+// ChildUpdates is one batch for one of a device's contexts.
+type ChildUpdates struct {
+	To      Publisher
+	Updates []Update
+}
+
+// BulkPublisher is a Publisher that can publish to many of its descendants in one step. Drivers use
+// it through PublishAll.
+type BulkPublisher interface {
+	// PublishAll has the effect of publishing each batch in turn. It may overwrite their field To.
+	PublishAll(batches []ChildUpdates)
+}
+
+// PublishAll publishes to descendants of p. Where each has few variables, that is much cheaper than a
+// Publish for each. It may overwrite the field To, and the caller may reuse the slices afterwards.
+func PublishAll(p Publisher, batches []ChildUpdates) {
+	if bulk, ok := p.(BulkPublisher); ok {
+		bulk.PublishAll(batches)
+		return
+	}
+	for _, b := range batches {
+		b.To.Publish(b.Updates)
+	}
+}
+
+var _ BulkPublisher = (*gate)(nil)
+
+// PublishAll passes the valve once for all children that are behind it.
+func (g *gate) PublishAll(batches []ChildUpdates) {
+	for i := range batches {
+		if child, ok := batches[i].To.(*gate); ok && child.valve == g.valve {
+			batches[i].To = child.to
+		}
+	}
+	g.valve.pass(func() { PublishAll(g.to, batches) })
+}
