@@ -49,3 +49,8 @@ func TestUncountedWritesHaveNoValue(t *testing.T) {
 		}
 	}
 }
+
+func FuzzParseWritten(f *testing.F) {
+	f.Add("wchar: 9\nwrite_bytes: 4096\n")
+	f.Fuzz(func(_ *testing.T, text string) { parseWritten(text) })
+}
