@@ -3,10 +3,8 @@ package main
 import (
 	"cmp"
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"time"
 
@@ -196,25 +194,7 @@ func (r *footprintResult) compact(ctx context.Context, n *node, name string) (us
 
 	after, err := usageOf(n.pid())
 	if err == nil {
-		size, err = occupiedIn(ctx, filepath.Join(n.dir, "history.db"))
+		size, err = occupiedIn(filepath.Join(n.dir, "history.db"))
 	}
 	return after.since(before), size, err
-}
-
-// occupiedIn returns the size of a database without its free pages and its write-ahead log, both of
-// which grow at first and are then reused. It reads a copy, since the node locks others out.
-func occupiedIn(ctx context.Context, file string) (bytes float64, err error) {
-	const query = "SELECT (page_count - freelist_count) * page_size FROM pragma_page_count, pragma_freelist_count, pragma_page_size"
-	err = inDirectory(func(dir string) error {
-		if out, err := exec.CommandContext(ctx, "cp", file+"-wal", file, dir).CombinedOutput(); err != nil {
-			return fmt.Errorf("%w: %s", err, out)
-		}
-
-		db, err := sql.Open("sqlite3", filepath.Join(dir, filepath.Base(file)))
-		if err != nil {
-			return err
-		}
-		return errors.Join(db.QueryRowContext(ctx, query).Scan(&bytes), db.Close())
-	})
-	return bytes, err
 }
