@@ -25,9 +25,6 @@ const (
 	saveEvery, savePause, savedPerSecond = time.Hour, 10 * time.Second, 100_000
 	// restoreWithin is how long after a start the contexts of the file may take to be mounted again.
 	restoreWithin = time.Minute
-	// liveShare is the bytes in the file for a variable whose mount is up, except at a stop. Those
-	// samples are needed only if a crash and an outage come within a day, but are rewritten hourly.
-	liveShare = 384
 )
 
 // image is the head of the file. A storedLog for each context follows, and then a checksum. Paths and
@@ -62,7 +59,6 @@ type file struct {
 	looked   int64
 	outdated bool // it has samples that are no longer mounted
 	urgent   bool // a mount has gone down since it was written
-	final    bool // the node is stopping
 }
 
 func hashOf(text string) uint64 {
@@ -218,26 +214,9 @@ func (c *Copy) encode() ([]byte, error) {
 	out := gob.NewEncoder(data)
 	err := out.Encode(&head)
 	for path, l := range c.logs {
-		l.stored, err = true, cmp.Or(err, out.Encode(&storedLog{l.id, hashOf(path.String()), l.via, numbers[l.schema], c.dataToSave(path, l)}))
+		l.stored, err = true, cmp.Or(err, out.Encode(&storedLog{l.id, hashOf(path.String()), l.via, numbers[l.schema], l.data}))
 	}
 	return binary.BigEndian.AppendUint32(data.Bytes(), crc32.ChecksumIEEE(data.Bytes())), err
-}
-
-// dataToSave returns the samples of a log, thinned to liveShare unless its mount is down.
-func (c *Copy) dataToSave(path model.Path, l *log) []byte {
-	share := liveShare * len(l.last)
-	if len(l.data) <= share || c.file.final {
-		return l.data
-	}
-	if o, stale := c.cfg.Tree.Staleness(path); stale && o.Before == 0 {
-		return l.data
-	}
-
-	thinned := *l
-	thinned.last = slices.Clone(l.last)
-	thinned.data = slices.Clone(l.data)
-	thinned.fit(share, c.file.looked)
-	return thinned.data
 }
 
 // discard removes the file of a copy that is switched off.

@@ -76,33 +76,3 @@ func TestFileHasOnlyWhatIsMountedAndIntact(t *testing.T) {
 		t.Error("it stays although the copy is switched off")
 	}
 }
-
-func TestFileIsThinWhileASiteIsUp(t *testing.T) {
-	r := newRig(t, 1, 10, 1<<20)
-	for second := int64(0); second <= 3600; second += 10 {
-		r.poll(second, func(int) float64 { return float64(second) / 7 })
-	}
-	hourly := r.file.size
-	if hourly == 0 || hourly > 10*liveShare {
-		t.Errorf("the hourly file has %d bytes", hourly)
-	}
-
-	r.cut(3605, 3620)
-	if r.file.size < 3*hourly {
-		t.Errorf("the file has only %d bytes of a site that is down", r.file.size)
-	}
-}
-
-func TestFlappingLinkIsNotSavedEachTime(t *testing.T) {
-	r := newRig(t, 1, 1, 1<<20)
-	saves := map[int64]bool{}
-	for second := int64(0); second < 3000; second += 60 {
-		r.tree.ClearOverlay(mount)
-		r.poll(second, func(int) float64 { return float64(second) })
-		r.cut(second+20, second+30)
-		saves[r.file.saved.Unix()] = true
-	}
-	if len(saves) != 2 {
-		t.Errorf("it was saved %d times, want 2", len(saves))
-	}
-}

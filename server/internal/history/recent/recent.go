@@ -77,7 +77,6 @@ func (c *Copy) Run(ctx context.Context) error {
 		c.Look(ctx)
 		pause = min(max(minPause, restFactor*time.Since(began)), maxPause)
 	}
-	c.file.final = true
 	c.save(c.cfg.Now())
 	return nil
 }
@@ -251,8 +250,7 @@ func (c *Copy) noteOutages(now int64) {
 				list[1].since, list[1].noticed, list = list[0].since, list[0].noticed, list[1:]
 			}
 			c.outages[o.Path] = append(list, outage{since: int64(o.Since) / 1e6, noticed: now})
-			flapping := len(list) >= 2 && now-list[len(list)-2].noticed < archive.Hour
-			c.file.urgent = c.file.urgent || !flapping
+			c.file.urgent = true
 		}
 	}
 	for path, list := range c.outages {
