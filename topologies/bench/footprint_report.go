@@ -19,18 +19,14 @@ func (r *footprintResult) probeWrites(f *footprint) (low, high float64) {
 
 // Limits of HQ's recent copy of mounted values, in bytes, as in server/internal/history/recent.
 const (
-	recentBudget       = 64 << 20
-	recentShare        = 384 // of a variable, in the hourly file
-	releaseRecentShare = 2048
+	recentBudget = 64 << 20
+	recentShare  = 2048 // of a variable
 )
 
 // hqWrites returns the GB a day that HQ writes. Its recent copy is saved hourly and grows for a day,
 // so low takes it at its present size and high at its limit.
 func (r *footprintResult) hqWrites(f *footprint) (low, high float64) {
 	limit := min(f.series*recentShare, recentBudget)
-	if f == &r.release {
-		limit = min(f.series*releaseRecentShare, recentBudget)
-	}
 	hourly := window{time.Hour}
 	present := min(float64(f.recent), limit)
 
