@@ -109,7 +109,7 @@
           <td class={['right number', { muted: !site.alerts }]}>{site.alerts}</td>
           {@render cell(site.stale ? undefined : link, 'lag')}{@render cell(link, 'bytes_in')}
           {@render cell(system, 'uptime')}{@render cell(system, 'disk_free')}
-          {@render cell(system, WRITTEN)}{@render cell(system, 'version')}
+          {@render cell(site.stale ? undefined : system, WRITTEN)}{@render cell(system, 'version')}
         </tr>
       {/snippet}
     </SortedTable>
