@@ -63,7 +63,7 @@ func startCaused(t *testing.T, index int, program string) *caused {
 			}
 		}
 		if node == "berlin" {
-			text += "      /devices/big: {kind: simulator, points: 3000, group_size: 1, poll_interval: 24h}\n"
+			text += "      /devices/big: {kind: simulator, points: 3000, group_size: 1, poll_interval: 24h, timeout: 1m}\n"
 		}
 	}
 	n.trial = &trial{T: t}
