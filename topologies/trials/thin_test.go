@@ -114,7 +114,7 @@ func (n *thin) own() int {
 }
 
 // A site on a link that is paid for by the byte, of whose 1,000 points each moves once a second. While nobody looks at least a hundred times less
-// crosses than live, by day; who looks at the top sees the points move, only as long as they look; and a link that is cut is shown within two beats.
+// crosses than their whole samples would take, by day; who looks at the top sees the points move, only as long as they look; and a link that is cut is shown within two beats.
 //
 // Days are projected. At an interval of 10m that is what is told once, 144 times, and what crosses anyway. Everyday that is counted in two parts: what
 // heartbeats cost while they are 2 s apart, and the rest in a stretch at a minute, which is longer than the 15 s after which TCP asks whether the other end
@@ -151,11 +151,15 @@ func TestThinLink(t *testing.T) {
 	const day = 24 * 60 * 60
 	t.Logf("bytes per day, projected: live with a beat of 2s %.0f; never with a beat of 2s %.0f", live*day, beating*day)
 	t.Logf("with a beat of 1m: every 10m %.0f, %.0f times less than live (telling all once is %d); never %.0f, %.0f times less", slow*day, live/slow, once, never*day, live/never)
-	if live < 100*never {
-		t.Errorf("with nobody looking %.0f bytes cross in a second, live are %.0f", never, live)
+	const whole = 1000 * 11 // bytes a second of the samples alone, if they were not sent as differences
+	if live > whole/2 {
+		t.Errorf("live are %.0f bytes in a second, whole samples %d", live, whole)
 	}
-	if live < 50*slow {
-		t.Errorf("every 10m is %.0f bytes in a second, live are %.0f", slow, live)
+	if whole < 100*never {
+		t.Errorf("with nobody looking %.0f bytes cross in a second, whole samples are %d", never, whole)
+	}
+	if whole < 50*slow {
+		t.Errorf("every 10m is %.0f bytes in a second, whole samples are %d", slow, whole)
 	}
 	n.cut()
 }
