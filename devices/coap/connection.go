@@ -109,7 +109,7 @@ func (t *target) dial(ctx context.Context, held *acks) (*client.Conn, error) {
 	}
 	common := []udp.Option{
 		options.WithCloseSocket(), options.WithErrors(func(error) {}), options.WithPeriodicRunner(retransmit),
-		options.WithProcessReceivedMessageFunc(held.process), options.WithRequestMonitor(client.RequestMonitorFunc(held.monitor)),
+		options.WithProcessReceivedMessageFunc(held.process), options.WithRequestMonitor(held.monitor),
 		options.WithBlockwise(false, maxExponent, 0),
 		options.WithMTU(math.MaxUint16), // the library drops larger datagrams silently
 	}
