@@ -35,7 +35,12 @@ type CheckpointConfig struct {
 // is saved within 30 s if it is new or changed, has its first samples since the start, has more values
 // than before, or was passed to SaveSoon.
 type Checkpoint struct {
-	cfg   CheckpointConfig
+	cfg        CheckpointConfig
+	*saveState // a pointer, since releases had a comparable Checkpoint
+}
+
+// saveState says which values are due.
+type saveState struct {
 	since uint64         // samples before this ring position are saved, or need not be
 	saved []savedContext // by index in the tree
 	retry bool           // the disk was full, so saved cannot be trusted
@@ -49,7 +54,7 @@ func NewCheckpoint(cfg CheckpointConfig) *Checkpoint {
 	if cfg.Every == 0 {
 		cfg.Every = 10 * time.Minute
 	}
-	return &Checkpoint{cfg: cfg, urgent: [2]map[model.ContextID]bool{{}, {}}}
+	return &Checkpoint{cfg: cfg, saveState: &saveState{urgent: [2]map[model.ContextID]bool{{}, {}}}}
 }
 
 // SaveSoon has a context's values saved within 30 s, because one was confirmed to its writer. They
