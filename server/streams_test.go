@@ -321,7 +321,8 @@ func TestWatch(t *testing.T) {
 	n := startNode(t)
 	n.simulator("/devices/sim")
 	n.simulator("/devices/other")
-	n.must(router.Request{Op: controller.OpCall, Path: model.MustPath("/devices/sim"), Name: "poll_now"})
+	// The first regular poll publishes the setpoint too, so it must not come between the sets.
+	n.watch(n.token, "/devices/sim:polls").until("the first poll", shows("polls", "1 good"))
 	w := n.watch(n.token, "/devices/sim:setpoint", "/devices/sim:step")
 	first := w.next()
 	if len(first.Readings) != 2 || first.Conflated {
@@ -331,9 +332,6 @@ func TestWatch(t *testing.T) {
 		n.must(setRequest("/devices/other", "setpoint", model.Float64(99)))
 		n.must(setRequest("/devices/sim", "setpoint", model.Float64(float64(i))))
 		m := w.next()
-		if shows("setpoint", fmt.Sprint(i-1, " good"))(m) {
-			m = w.next() // the first regular poll, which comes within 2 s, told it again
-		}
 		if len(m.Readings) != 1 || m.Conflated || !shows("setpoint", fmt.Sprint(i, " good"))(m) {
 			t.Fatalf("%d: %v", i, m)
 		}
