@@ -23,7 +23,7 @@ type Row struct {
 // one. Only polls may use Rows, and it lives as long as its device.
 type Rows struct {
 	Segment, Label string // path segment and label of the folder
-	// Compact saves memory where there are many small folders that seldom change: the indexes by name
+	// Compact saves memory where there are many small folders that rarely change: the indexes by name
 	// are dropped after Place, and rebuilt when the rows differ.
 	Compact bool
 
