@@ -65,19 +65,24 @@ func budgetOfDisk(size, usable, own int64) int64 {
 	return max(MinBytes, min(size/2, max(modest, own+usable, own+min(own/7, maxHeadroom))))
 }
 
-const maxHeadroom = 256 << 20
+const minHeadroom, maxHeadroom = MinBytes / 2, 256 << 20
 
 // targetOf returns the size of the file within a budget. The rest is for the write-ahead log, which
 // holds a whole transaction.
-func targetOf(budget int64) int64 { return budget - min(max(budget/8, MinBytes/2), maxHeadroom) }
+func targetOf(budget int64) int64 { return budget - min(max(budget/8, minHeadroom), maxHeadroom) }
 
 // write runs a transaction that also deletes the oldest blocks as far as the budget needs.
 func (a *Archive) write(ctx context.Context, db *disk.DB, change func(context.Context, *disk.Tx) error) error {
+	budget := a.Budget()
+	if err := db.ExtendLog(ctx, a.logExtension(budget)); err != nil {
+		return err
+	}
+
 	return a.writeWithFrame(ctx, db, func(ctx context.Context, tx *disk.Tx) error {
 		if err := change(ctx, tx); err != nil {
 			return err
 		}
-		return a.evict(ctx, tx, targetOf(a.Budget()))
+		return a.evict(ctx, tx, targetOf(budget))
 	})
 }
 

@@ -46,11 +46,13 @@ func (a *Archive) maintain(ctx context.Context) {
 		}
 		a.mu.Lock()
 		settings := a.settings.Load()
-		expire := settings != swept || isDue(expired, first || len(a.series) <= manySeries)
-		often := first || len(a.series) <= fewSeries
-		due := settings != swept || expire && often || isDue(compacted, false)
+		reconfigured := settings != swept
+		expire := reconfigured || isDue(expired, first || len(a.series) <= manySeries)
+		withExpiry := expire && (first || len(a.series) <= fewSeries)
+		due := reconfigured || withExpiry || isDue(compacted, false)
 		compact := due || a.isCrowded() || a.status.WriteErr != nil
 		a.mu.Unlock()
+
 		err := a.flush(ctx, false)
 		stop := a.keepFlushing(ctx, ticker)
 		if err == nil && compact {
@@ -62,6 +64,7 @@ func (a *Archive) maintain(ctx context.Context) {
 			err = errors.Join(err, a.expire(ctx, settings))
 			expired, swept, first = time.Now(), settings, false
 		}
+		a.copyLongLog(ctx)
 		err = errors.Join(err, stop(), a.scrub(ctx))
 		a.report(ctx, err)
 		if crowded = a.crowded; err != nil {
@@ -124,6 +127,8 @@ func (a *Archive) compact(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		a.copyLongLog(ctx)
+
 		a.mu.Lock()
 		if a.buffered >= a.settings.Load().bufferLimit()*2/5 { // appenders will have to wait soon
 			took = 0

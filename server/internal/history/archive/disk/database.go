@@ -11,7 +11,6 @@ import (
 	"net/url"
 	"os"
 	"strings"
-	"time"
 
 	"banyan/model"
 	"banyan/server/internal/history/archive/codec"
@@ -57,8 +56,7 @@ type DB struct {
 	packer  *zstd.Encoder
 	offered map[[sha256.Size]byte][]byte
 	readers readers
-
-	logBusyUntil time.Time // see restartLog
+	log     writeAheadLog
 }
 
 func DataSource(file string) string {
@@ -168,20 +166,6 @@ func (d *DB) Write(ctx context.Context, change func(context.Context, *Tx) error)
 		d.restartLog(ctx)
 	}
 	return err
-}
-
-// maxLog is the size of the write-ahead log at which the writer waits for readers.
-const maxLog = 4 << 20
-
-// restartLog empties a long write-ahead log. SQLite does so by itself only at a moment without
-// readers, which overlapping queries may never leave.
-func (d *DB) restartLog(ctx context.Context) {
-	if info, err := os.Stat(d.file + "-wal"); err != nil || info.Size() <= maxLog || time.Now().Before(d.logBusyUntil) {
-		return
-	}
-	if done, _ := d.TruncateLog(ctx); !done {
-		d.logBusyUntil = time.Now().Add(time.Minute) // a backup is being made
-	}
 }
 
 func (d *DB) Pack(data []byte) []byte { return d.packer.EncodeAll(data, nil) }

@@ -66,10 +66,3 @@ func (tx *Tx) ReleasePages(ctx context.Context) (more bool, err error) {
 	})
 	return more, err
 }
-
-// TruncateLog empties the write-ahead log, unless a reader such as a backup still needs it.
-func (d *DB) TruncateLog(ctx context.Context) (done bool, err error) {
-	var busy bool
-	err = d.SQL.QueryRowContext(ctx, "PRAGMA wal_checkpoint(TRUNCATE)").Scan(&busy, new(int), new(int))
-	return err == nil && !busy, err
-}
