@@ -46,7 +46,8 @@ type storedLog struct {
 	Path   uint64
 	Via    model.NodeID
 	Schema int
-	Data   []byte
+	// Data has the records of the log, unless Columns has its points. 0.3.0 knows only Data.
+	Data, Columns []byte
 }
 
 // file is the state of the copy on disk. Only the goroutine of Run uses it.
@@ -57,8 +58,9 @@ type file struct {
 	saved    time.Time
 	size     int
 	looked   int64
-	outdated bool // it has samples that are no longer mounted
-	urgent   bool // a mount has gone down since it was written
+	encoding time.Duration // spent on it in the current look
+	outdated bool          // it has samples that are no longer mounted
+	urgent   bool          // a mount has gone down since it was written
 }
 
 func hashOf(text string) uint64 {
@@ -128,16 +130,19 @@ func (c *Copy) adopt(of *tree.Context, stored *storedLog, now int64) {
 		return
 	}
 	variables, newer := c.file.Schemas[stored.Schema], *l
-	old := &log{schema: &model.Schema{Variables: make([]model.Variable, len(variables))}, last: make([]newest, len(variables)), data: stored.Data}
-	indexes := make(map[storedVariable]int, len(variables))
-	for i := range variables {
-		old.schema.Variables[i].Type = variables[i].Type
+	all, err := stored.points(variables)
+	if err != nil {
+		c.cfg.Log.Warn("the recent copy of a mounted context cannot be read, and begins anew", "file", c.cfg.File, "error", err)
+		c.file.outdated = true
+		return
 	}
+
+	indexes := make(map[storedVariable]int, len(variables))
 	for i := range l.schema.Variables {
 		indexes[storedOf(&l.schema.Variables[i])] = i
 	}
 	*l = *newLog(of)
-	for was, points := range old.decode() {
+	for was, points := range all {
 		if i, still := indexes[variables[was]]; !still {
 			c.file.outdated = true
 		} else if len(points) > 0 {
@@ -177,7 +182,11 @@ func (c *Copy) save(now time.Time) {
 	if f.opened.IsZero() || len(f.waiting) > 0 {
 		return
 	}
+
+	began := time.Now()
 	data, err := c.encode()
+	f.encoding = time.Since(began)
+
 	if err = cmp.Or(err, c.cfg.Writable()); err == nil {
 		err = durable.Replace(c.cfg.File, data, 0o600)
 	}
@@ -210,11 +219,20 @@ func (c *Copy) encode() ([]byte, error) {
 			numbers[l.schema], head.Schemas = len(head.Schemas), append(head.Schemas, variables)
 		}
 	}
+
+	packer, err := newPacker()
+	if err != nil {
+		return nil, err
+	}
+
 	data := bytes.NewBuffer(make([]byte, 0, size))
 	out := gob.NewEncoder(data)
-	err := out.Encode(&head)
+	err = out.Encode(&head)
 	for path, l := range c.logs {
-		l.stored, err = true, cmp.Or(err, out.Encode(&storedLog{l.id, hashOf(path.String()), l.via, numbers[l.schema], l.data}))
+		stored := storedLog{ID: l.id, Path: hashOf(path.String()), Via: l.via, Schema: numbers[l.schema]}
+		stored.setPoints(l, packer)
+		err = cmp.Or(err, out.Encode(&stored))
+		l.stored = true
 	}
 	return binary.BigEndian.AppendUint32(data.Bytes(), crc32.ChecksumIEEE(data.Bytes())), err
 }

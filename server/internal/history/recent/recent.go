@@ -74,8 +74,11 @@ func New(cfg Config) *Copy { return &Copy{cfg: cfg} }
 func (c *Copy) Run(ctx context.Context) error {
 	for pause := time.Duration(0); backoff.Sleep(ctx, pause); {
 		began := time.Now()
+		c.file.encoding = 0
 		c.Look(ctx)
-		pause = min(max(minPause, restFactor*time.Since(began)), maxPause)
+
+		// Saves are rare, and resting for their compression would miss a minute of samples.
+		pause = min(max(minPause, restFactor*(time.Since(began)-c.file.encoding)), maxPause)
 	}
 	c.save(c.cfg.Now())
 	return nil

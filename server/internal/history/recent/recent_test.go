@@ -36,17 +36,21 @@ func newRig(t *testing.T, contexts, variables int, budget int64) *rig {
 	for i := range variables {
 		schema.Variables = append(schema.Variables, model.Variable{Name: fmt.Sprint("v", i), Type: model.TypeFloat64})
 	}
+	r.mountContexts(contexts, schema)
+	r.Copy = New(Config{
+		Tree: r.tree, Now: now, Budget: func() int64 { return r.budget },
+		Log: hclog.NewNullLogger(), File: filepath.Join(t.TempDir(), "recent"), Writable: func() error { return nil },
+	})
+	return r
+}
+
+func (r *rig) mountContexts(contexts int, schema *model.Schema) {
 	for i := range contexts {
 		path := model.MustPath(fmt.Sprint("/site/d", i))
 		r.tree.Apply([]tree.Put{{ID: model.ContextID{Number: uint64(i + 1)}, Path: path, Schema: schema, Route: tree.Route{{Name: "site"}}}}, nil)
 		c, _ := r.tree.Lookup(path)
 		r.contexts = append(r.contexts, c)
 	}
-	r.Copy = New(Config{
-		Tree: r.tree, Now: now, Budget: func() int64 { return r.budget },
-		Log: hclog.NewNullLogger(), File: filepath.Join(t.TempDir(), "recent"), Writable: func() error { return nil },
-	})
-	return r
 }
 
 // poll publishes all variables at a second after the start, and lets the copy look.
