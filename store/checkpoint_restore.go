@@ -51,7 +51,8 @@ func (c *Checkpoint) restore(s *session, path model.Path) (restored int, err err
 			return false
 		}
 		at, there := c.cfg.Tree.Lookup(whole)
-		if !there || at.ID != row.id || at.Schema.Hash != row.schema || packed.Decode(row.body) != nil {
+		unchanged := there && at.ID == row.id && at.Schema.Hash == row.schema
+		if !unchanged || packed.Decode(row.body) != nil {
 			return false
 		}
 		addStale(&batch, &packed, &at)
