@@ -82,7 +82,7 @@ func (r *footprintResult) measurePrometheus(ctx context.Context, dir string, sit
 }
 
 func (r *footprintResult) countPrometheus(ctx context.Context, server, exporter *process, sent *atomic.Int64) error {
-	if err := pause(ctx, r.warmUp()+r.compactionTime()); err != nil {
+	if err := pause(ctx, footprintWarmUp); err != nil {
 		return err
 	}
 	sent.Store(0)

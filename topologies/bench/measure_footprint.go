@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"time"
 
 	"banyan/proto/apiv1"
@@ -22,18 +21,16 @@ const (
 	wantedProbeShare  = 1
 	wantedHQShare     = 0.5
 	wantedReduction   = 5 // against the release
-	// blockPolls is how many samples a changing variable needs before history moves them to a block.
-	blockPolls = 24
+	// footprintWarmUp lets the first polls pass. It puts the compaction of HQ's own history, which comes
+	// every 15 minutes, into the window.
+	footprintWarmUp = 330 * time.Second
 )
 
 // footprint is what a probe and its HQ have used in the window.
 type footprint struct {
 	probe, hq  usage
 	polls      float64
-	compaction float64 // bytes written by one compaction of history after the window
-	growth     float64 // of history, GB a day
 	series     float64 // that the probe records
-	recent     int64   // size of HQ's recent copy
 	probeFiles int64
 	hqFiles    int64
 }
@@ -45,7 +42,8 @@ type footprintResult struct {
 	alone             bool
 
 	ours, release footprint
-	prometheus    usage // sent is remote write, and peak includes snmp_exporter
+	day           virtualDay // of this checkout
+	prometheus    usage      // sent is remote write, and peak includes snmp_exporter
 	scrapes       float64
 }
 
@@ -56,8 +54,13 @@ func measureFootprint(ctx context.Context, o *options) (*footprintResult, error)
 		return nil, err
 	}
 	r := &footprintResult{window: w, switches: o.switchesOr(footprintSwitches), every: cmp.Or(o.poll, switchesEvery), alone: o.alone}
-	if r.switches < 1 || !w.holdsWhole(r.every) {
-		return nil, errors.New("-switches must be at least 1, and -minutes a multiple of -poll")
+	switch {
+	case r.switches < 1:
+		return nil, errors.New("-switches must be at least 1")
+	case r.every < time.Second || r.every%time.Second != 0 || !w.holdsWhole(r.every):
+		return nil, errors.New("-poll must be whole seconds, and -minutes a multiple of it")
+	case footprintWarmUp+w.Duration >= time.Hour:
+		return nil, errors.New("-minutes must be at most 50, because the hourly writes are measured in virtual time")
 	}
 
 	site, err := refsite.Start(refsite.Config{Switches: r.switches})
@@ -83,14 +86,6 @@ func measureFootprint(ctx context.Context, o *options) (*footprintResult, error)
 	})
 }
 
-// warmUp lets the first polls pass, and collects enough samples for history to create its blocks.
-func (r *footprintResult) warmUp() time.Duration { return min(blockPolls*r.every, r.Duration) }
-
-// compactionTime is ample for one compaction, which takes about half a second for each switch.
-func (r *footprintResult) compactionTime() time.Duration {
-	return (time.Duration(40+r.switches) * time.Second).Truncate(r.every) + r.every
-}
-
 func (r *footprintResult) measurePair(ctx context.Context, program string, site *refsite.Site, f *footprint) error {
 	return inDirectory(func(dir string) error {
 		c := &chain{}
@@ -106,55 +101,37 @@ func (r *footprintResult) measurePair(ctx context.Context, program string, site 
 		if err := errors.Join(c.join(ctx), c.edge().poll(ctx, site, r.every)); err != nil {
 			return err
 		}
-		if err := pause(ctx, r.warmUp()); err != nil {
+		if err := f.warmUp(ctx, c.edge()); err != nil {
 			return err
-		}
-		if err := r.measureHistory(ctx, c, f); err != nil {
-			return fmt.Errorf("%s: %w", program, err)
 		}
 
-		if err := c.centre().awaitPorts(ctx, r.switches, 3*r.every); err != nil {
-			return err
+		both, ctx := errgroup.WithContext(ctx)
+		both.Go(func() error { return r.measureWindow(ctx, c, f) })
+		if f == &r.ours {
+			both.Go(func() error { return r.day.measure(ctx, f.series, r.every) })
 		}
-		return f.measureFiles(ctx, c)
+		if err := both.Wait(); err != nil {
+			return fmt.Errorf("%s: %w", program, err)
+		}
+		return nil
 	})
 }
 
-// measureFiles stops HQ, which then saves its recent copy as it does every hour.
-func (f *footprint) measureFiles(ctx context.Context, c *chain) (err error) {
-	if f.series, err = recordedSeries(ctx, c.edge()); err != nil {
+// warmUp keeps the compactions of a probe's history out of the window. The first would come after 15
+// minutes. Any new policy, even one that matches nothing, brings it forward, and the next is an hour later.
+func (f *footprint) warmUp(ctx context.Context, probe *node) (err error) {
+	if err := pause(ctx, footprintWarmUp/2); err != nil {
 		return err
 	}
-	if f.probeFiles, err = sizeOf(c.edge().dir); err != nil {
-		return err
-	}
-	if f.hqFiles, err = sizeOf(c.centre().dir); err != nil {
-		return err
-	}
-
-	c.centre().stop()
-	f.recent, err = sizeOf(filepath.Join(c.centre().dir, "history.recent"))
-	return err
-}
-
-// measureHistory puts the window between two compactions. The first has the cost of creating the
-// series, and both leave the samples in blocks, so that the sizes after them can be compared.
-func (r *footprintResult) measureHistory(ctx context.Context, c *chain, f *footprint) error {
-	began := time.Now()
-	_, before, err := r.compact(ctx, c.edge(), "before")
-	if err != nil {
-		return err
-	}
-	if err := r.measureWindow(ctx, c, f); err != nil {
+	policy := &apiv1.CreateRequest{Path: "/history/nothing", Kind: "history-policy", Texts: map[string]string{"paths": "/nothing"}}
+	if _, err := probe.trees.Create(ctx, policy); err != nil {
 		return err
 	}
 
-	between := window{time.Since(began)}
-	used, after, err := r.compact(ctx, c.edge(), "after")
-	usual := f.probe.written * r.compactionTime().Seconds() / r.Seconds()
-	f.compaction = max(used.written-usual, 0)
-	f.growth = between.daily(after - before)
-	f.probe.peak = used.peak
+	if err := pause(ctx, footprintWarmUp/2); err != nil {
+		return err
+	}
+	f.series, err = recordedSeries(ctx, probe)
 	return err
 }
 
@@ -173,28 +150,16 @@ func (r *footprintResult) measureWindow(ctx context.Context, c *chain, f *footpr
 	f.hq = used[1]
 
 	after, err := metricOf(ctx, c.edge(), polls)
-	f.polls = after - before
-	return err
-}
-
-// compact makes history compact, as any change of its settings does, by a policy that matches
-// nothing. It returns what the node uses meanwhile, and the bytes that history then occupies.
-func (r *footprintResult) compact(ctx context.Context, n *node, name string) (used usage, size float64, err error) {
-	before, err := usageOf(n.pid())
 	if err != nil {
-		return used, 0, err
+		return err
 	}
-	policy := &apiv1.CreateRequest{Path: "/history/" + name, Kind: "history-policy", Texts: map[string]string{"paths": "/nothing"}}
-	if _, err := n.trees.Create(ctx, policy); err != nil {
-		return used, 0, err
-	}
-	if err := pause(ctx, r.compactionTime()); err != nil {
-		return used, 0, err
-	}
+	f.polls = after - before
 
-	after, err := usageOf(n.pid())
-	if err == nil {
-		size, err = occupiedIn(filepath.Join(n.dir, "history.db"))
+	if f.probeFiles, err = sizeOf(c.edge().dir); err != nil {
+		return err
 	}
-	return after.since(before), size, err
+	if f.hqFiles, err = sizeOf(c.centre().dir); err != nil {
+		return err
+	}
+	return c.centre().awaitPorts(ctx, r.switches, 3*r.every)
 }

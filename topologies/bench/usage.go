@@ -12,6 +12,12 @@ import (
 // checkpointMinutes is the period of a node's checkpoints. A window must hold whole periods.
 const checkpointMinutes = 10
 
+// Limits of HQ's recent copy of mounted values, in bytes, as in server/internal/history/recent.
+const (
+	recentBudget = 64 << 20
+	recentShare  = 2048 // of a variable
+)
+
 // windowOf returns the window that -minutes asks for. One below a period serves to try a benchmark,
 // and gets no verdict on writes.
 func windowOf(o *options) (window, error) {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"strings"
 	"testing"
 	"time"
 )
@@ -18,11 +19,16 @@ func TestOnlyWholePeriodsGetAVerdict(t *testing.T) {
 }
 
 func TestHourlyWritesAreCountedOnce(t *testing.T) {
-	f := &footprint{probe: usage{written: 2e9}, compaction: 1e9}
-	for lasts, want := range map[time.Duration][2]float64{30 * time.Minute: {96 + 24, 96 + 48}, time.Hour: {48, 48}} {
-		r := footprintResult{window: window{lasts}}
-		if low, high := r.probeWrites(f); [2]float64{low, high} != want {
-			t.Errorf("%s: got %v to %v, want %v", lasts, low, high, want)
-		}
+	r := footprintResult{
+		window: window{30 * time.Minute},
+		ours:   footprint{probe: usage{written: 2e9}, hq: usage{written: 1e9}},
+		day:    virtualDay{probe: 24, hq: 3},
+	}
+	if probe, hq := r.writes(); probe != 96+24 || hq != 48+3 {
+		t.Errorf("the probe writes %v, and HQ %v", probe, hq)
+	}
+
+	if _, err := measureFootprint(t.Context(), &options{minutes: 60, switches: 1}); err == nil || !strings.Contains(err.Error(), "hourly") {
+		t.Errorf("a window with a compaction in it: %v", err)
 	}
 }

@@ -33,6 +33,7 @@ const (
 	staticPolls             = 10
 	switchPorts             = 48
 	siteSwitches            = 200
+	siteBudget              = 50_000_000_000
 )
 
 func portSchema() *model.Schema {
@@ -86,6 +87,61 @@ func (p *sitePort) poll(batch *tree.Batch, rng *rand.Rand, now time.Time, static
 	}
 }
 
+// site is a running archive of switches, in virtual time.
+type site struct {
+	*Archive
+	t     *testing.T
+	rng   *rand.Rand
+	ports []sitePort
+	began time.Time
+	every time.Duration
+	polls int
+}
+
+func startSite(t *testing.T, switches int, every time.Duration) *site {
+	s := &site{t: t, rng: rand.New(rand.NewPCG(1, 2)), ports: make([]sitePort, switches*switchPorts), began: time.Now(), every: every}
+	live, rule := tree.New(tree.Config{FirstChange: 1}), &Rule{Record: true}
+	s.Archive = New(Config{File: filepath.Join(t.TempDir(), "history.db"), Tree: live, Now: time.Now, Log: hclog.NewNullLogger(), Writable: func() error { return nil }},
+		&Settings{MaxBytes: siteBudget, MaxSeries: 1e6, MaxRate: 1e6, RuleOf: func(Key) *Rule { return rule }, Reaches: func(model.Path) bool { return true }})
+
+	schema := portSchema()
+	for i := range s.ports {
+		path := model.MustPath(fmt.Sprintf("/devices/access-%03d/interfaces/Gi1-0-%d", i/switchPorts, i%switchPorts))
+		live.Apply([]tree.Put{{ID: contextID(uint64(i + 1)), Path: path, Schema: schema}}, nil)
+		if s.ports[i].Context, _ = live.Lookup(path); i%2 == 0 {
+			s.ports[i].speeds = [2]float64{1e4 * math.Pow(1000, s.rng.Float64()), 1e4 * math.Pow(1000, s.rng.Float64())}
+		}
+	}
+
+	var running sync.WaitGroup
+	running.Go(func() { _ = s.Run(t.Context()) })
+	t.Cleanup(running.Wait)
+	return s
+}
+
+// pollFor polls the switches in turn. Each poll takes up to a fifth of a second longer.
+func (s *site) pollFor(lasts time.Duration) {
+	var batch tree.Batch
+	switches := len(s.ports) / switchPorts
+	for range lasts / s.every {
+		for n := range switches {
+			due := s.began.Add(time.Duration(s.polls*switches+n) * s.every / time.Duration(switches))
+			time.Sleep(time.Until(due) + time.Duration(s.rng.Int64N(200e6)))
+			batch.Reset()
+			for i := range switchPorts {
+				s.ports[n*switchPorts+i].poll(&batch, s.rng, time.Now(), s.polls%staticPolls == 0)
+			}
+			s.cfg.Tree.Publish(&batch)
+		}
+		s.polls++
+	}
+
+	synctest.Wait()
+	if status := s.Status(); status.Gaps > 0 || status.WriteErr != nil || status.Series != len(s.ports)*len(s.ports[0].Schema.Variables) {
+		s.t.Fatalf("not everything was recorded: %+v", status)
+	}
+}
+
 // TestGrowthOfASite records BANYAN_SITE_SWITCHES switches for two days of virtual time, and
 // calculates what half of a 100 GB disk holds of the reference site.
 func TestGrowthOfASite(t *testing.T) {
@@ -94,48 +150,19 @@ func TestGrowthOfASite(t *testing.T) {
 		t.Skip("make bench ONLY=P15 runs it")
 	}
 	synctest.Test(t, func(t *testing.T) {
-		const budget = 50_000_000_000
-		live, rng, rule := tree.New(tree.Config{FirstChange: 1}), rand.New(rand.NewPCG(1, 2)), &Rule{Record: true}
-		a := New(Config{File: filepath.Join(t.TempDir(), "history.db"), Tree: live, Now: time.Now, Log: hclog.NewNullLogger(), Writable: func() error { return nil }},
-			&Settings{MaxBytes: budget, MaxSeries: 1e6, MaxRate: 1e6, RuleOf: func(Key) *Rule { return rule }, Reaches: func(model.Path) bool { return true }})
-		ports, schema := make([]sitePort, switches*switchPorts), portSchema()
-		for i := range ports {
-			path := model.MustPath(fmt.Sprintf("/devices/access-%03d/interfaces/Gi1-0-%d", i/switchPorts, i%switchPorts))
-			live.Apply([]tree.Put{{ID: contextID(uint64(i + 1)), Path: path, Schema: schema}}, nil)
-			if ports[i].Context, _ = live.Lookup(path); i%2 == 0 {
-				ports[i].speeds = [2]float64{1e4 * math.Pow(1000, rng.Float64()), 1e4 * math.Pow(1000, rng.Float64())}
-			}
-		}
-		ctx, stop := context.WithCancel(t.Context())
-		var running sync.WaitGroup
-		running.Go(func() { _ = a.Run(ctx) })
-		defer running.Wait()
-		defer stop()
-		var batch tree.Batch
+		s := startSite(t, switches, time.Minute)
 		var sizes [2][2]float64 // of samples and hourly rollups, after each day
-		for minute, began := 0, time.Now(); minute < 2*1440; minute++ {
-			for n := range switches {
-				// Each poll takes up to a fifth of a second longer.
-				time.Sleep(time.Until(began.Add(time.Duration(minute*switches+n)*time.Minute/time.Duration(switches) + time.Duration(rng.Int64N(200e6)))))
-				batch.Reset()
-				for i := range switchPorts {
-					ports[n*switchPorts+i].poll(&batch, rng, time.Now(), minute%staticPolls == 0)
-				}
-				live.Publish(&batch)
-			}
-			if minute%1440 == 1439 {
-				time.Sleep(time.Second)
-				sizes[minute/1440] = a.storedSizes(t)
-			}
+		for day := range sizes {
+			s.pollFor(24 * time.Hour)
+			time.Sleep(time.Second)
+			sizes[day] = s.storedSizes(t)
 		}
-		if status := a.Status(); status.Gaps > 0 || status.WriteErr != nil || status.Series != len(ports)*len(schema.Variables) {
-			t.Fatalf("not everything was recorded: %+v", status)
-		}
+
 		// The first day has the cost of beginning a block of rollups, which recurs every week.
 		scale := siteSwitches / float64(switches)
 		samples, hours := scale*(sizes[1][0]-sizes[0][0]), scale*(sizes[1][1]-sizes[0][1])
 		hours += max(0, scale*sizes[0][1]-hours) / 7
-		reach := plan.Reach(targetOf(budget), []plan.Load{{BytesPerDay: [plan.Levels]float64{samples, hours, hours / 24}}})
+		reach := plan.Reach(targetOf(siteBudget), []plan.Load{{BytesPerDay: [plan.Levels]float64{samples, hours, hours / 24}}})
 		fmt.Printf("growth: %.0f %.0f %.1f %.1f\n", samples, hours, reach[plan.Samples].Hours()/24, reach[plan.Hours].Hours()/24)
 	})
 }
