@@ -16,7 +16,7 @@ import (
 )
 
 // poisoned is a piece of a neighbour's log whose second event cannot be read here, since it has a value of a sort that this version does not know.
-func poisoned(t *testing.T) ([]model.KeptEvent, model.CountedRange) {
+func poisoned(t testing.TB) ([]model.KeptEvent, model.CountedRange) {
 	t.Helper()
 	var of model.CountedRange
 	of.EventRange = model.EventRange{EventSource: model.EventSource{Origin: model.NodeID{7}, Epoch: model.Epoch{Ordinal: 1, Random: 5}}, First: 1, Last: 3}

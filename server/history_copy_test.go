@@ -24,7 +24,7 @@ import (
 )
 
 // createFromText creates a context with settings written as name=value.
-func createFromText(t *testing.T, n *Node, path, kind string, pairs ...string) {
+func createFromText(t testing.TB, n *Node, path, kind string, pairs ...string) {
 	t.Helper()
 	q, schema := router.Request{Op: controller.OpCreate, Path: model.MustPath(path), Kind: kind}, n.kinds[kind].Schema
 	for _, pair := range pairs {

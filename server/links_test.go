@@ -29,7 +29,7 @@ import (
 // linkedNode is a running node of a test.
 type linkedNode struct {
 	*Node
-	t    *testing.T
+	t    testing.TB
 	dir  string
 	stop func()
 	log  safeBuffer
@@ -60,7 +60,7 @@ var administrator = access.Principal{Chain: access.Chain{Person: access.Person{N
 
 func makeNode(t *testing.T, name string) *linkedNode { return makeNodeWith(t, name, nil) }
 
-func makeNodeWith(t *testing.T, name string, drivers []devices.Driver) *linkedNode {
+func makeNodeWith(t testing.TB, name string, drivers []devices.Driver) *linkedNode {
 	t.Helper()
 	n := &linkedNode{t: t, dir: t.TempDir(), drivers: drivers}
 	if _, err := Init(context.Background(), n.dir, name, nil); err != nil {

@@ -20,7 +20,7 @@ import (
 // idleRules are the rules of a node that does not run: they do what the test calls, at the time that it says.
 type idleRules struct {
 	*correlation.RuleRunner
-	t     *testing.T
+	t     testing.TB
 	node  *Node
 	later time.Duration // than the machine's clock
 	taken chan struct{} // an event "closed" has come, which waits
