@@ -126,6 +126,10 @@ func (d *Decider) Decide(q Question) Decision {
 	return out
 }
 
+// DecidesByName reports whether the right to view may differ between the variables of one context.
+// Only exports hide single variables. For anybody else, a listing need ask only once for a context.
+func (*Decider) DecidesByName(who Principal) bool { return who.Link != "" }
+
 // declared reports whether need is a valid right. A schema entry that declares no right is denied
 // to everyone.
 func declared(need model.Right) bool { return need >= model.RightView && need <= model.RightAdminister }
@@ -143,8 +147,10 @@ func (d *Decider) decideLocal(q *Question, out *Decision) {
 		out.Has, out.Rule, out.Scope = left, rule, q.Principal.Scope.Name
 	}
 	out.Visible = out.Has >= model.RightView
-	guarded := d.links.contains(q.Entity.Path, q.Entity.Kind) || d.users.contains(q.Entity.Path, q.Entity.Kind)
-	if q.Need == model.RightConfigure && guarded {
+	if q.Need != model.RightConfigure {
+		return
+	}
+	if d.links.contains(q.Entity.Path, q.Entity.Kind) || d.users.contains(q.Entity.Path, q.Entity.Kind) {
 		out.Need = model.RightAdminister
 	}
 }

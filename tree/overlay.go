@@ -2,6 +2,7 @@ package tree
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"sync/atomic"
 
@@ -47,17 +48,39 @@ func (o *Overlay) key() overlayKey { return overlayKey{o.Path, o.Before != 0} }
 type overlaySet struct {
 	laid       map[overlayKey]Overlay
 	generation atomic.Uint64 // readable without the lock
+	// lengths has a bit for the length of each path that has had an overlay. Overlays are at mount
+	// points, so it spares a read the look-up at nearly every other level above its context.
+	lengths uint64
+}
+
+func lengthBit(path model.Path) uint64 { return 1 << (len(path.String()) % 64) }
+
+func (s *overlaySet) put(o Overlay) {
+	if s.laid == nil {
+		s.laid = make(map[overlayKey]Overlay)
+	}
+	s.laid[o.key()] = o
+	s.lengths |= lengthBit(o.Path)
+}
+
+// above yields the paths at and above a path that may have an overlay, the nearest first.
+func (s *overlaySet) above(path model.Path) iter.Seq[model.Path] {
+	return func(yield func(model.Path) bool) {
+		for at := path; len(s.laid) > 0; at = at.Parent() {
+			stopped := s.lengths&lengthBit(at) != 0 && !yield(at)
+			if stopped || at.IsRoot() {
+				return
+			}
+		}
+	}
 }
 
 // SetOverlay adds an overlay, replacing one of the same type on the same path.
 func (t *Tree) SetOverlay(o Overlay) {
 	t.mu.Lock()
-	if t.overlays.laid == nil {
-		t.overlays.laid = make(map[overlayKey]Overlay)
-	}
 	changed := t.overlays.laid[o.key()] != o
 	if changed {
-		t.overlays.laid[o.key()] = o
+		t.overlays.put(o)
 		t.overlays.generation.Add(1)
 	}
 	t.mu.Unlock()
@@ -85,12 +108,9 @@ func (t *Tree) ReplaceOverlays(drop func(Overlay) bool, lay []Overlay) {
 			changed = true
 		}
 	}
-	if t.overlays.laid == nil {
-		t.overlays.laid = make(map[overlayKey]Overlay)
-	}
 	for key, o := range next {
 		if was, there := t.overlays.laid[key]; !there || was != o {
-			t.overlays.laid[key] = o
+			t.overlays.put(o)
 			changed = true
 		}
 	}
@@ -130,12 +150,8 @@ func (t *Tree) OverlayGeneration() uint64 {
 // before returns the position up to which overlays at and above path make samples stale. The caller
 // holds Tree.mu.
 func (s *overlaySet) before(path model.Path) (position uint64) {
-	for len(s.laid) > 0 {
-		position = max(position, s.laid[overlayKey{path, true}].Before)
-		if path.IsRoot() {
-			break
-		}
-		path = path.Parent()
+	for at := range s.above(path) {
+		position = max(position, s.laid[overlayKey{at, true}].Before)
 	}
 	return position
 }
@@ -143,20 +159,14 @@ func (s *overlaySet) before(path model.Path) (position uint64) {
 // staleness returns the overlay that applies at path to a sample with the given version (ring
 // position + 1). If several apply, the oldest wins. The caller holds Tree.mu.
 func (t *Tree) staleness(path model.Path, version uint64) (Overlay, bool) {
-	if len(t.overlays.laid) == 0 {
-		return Overlay{}, false
-	}
 	found, stale := Overlay{}, false
-	for {
+	for at := range t.overlays.above(path) {
 		for _, limited := range [...]bool{false, true} {
-			o, there := t.overlays.laid[overlayKey{path, limited}]
+			o, there := t.overlays.laid[overlayKey{at, limited}]
 			if there && (!limited || version <= o.Before) && (!stale || o.Since < found.Since) {
 				found, stale = o, true
 			}
 		}
-		if path.IsRoot() {
-			return found, stale
-		}
-		path = path.Parent()
 	}
+	return found, stale
 }

@@ -1,0 +1,62 @@
+package tree
+
+import (
+	"math"
+
+	"banyan/model"
+)
+
+// ReadRows calls visit for each context directly below path, in no order, with the samples that Read
+// returns for some names. A name that a context lacks has the zero sample. It is for listings of many
+// rows, since it finds the names once for a schema and the overlays once for a context. The arguments
+// of visit are reused, and it must not call the tree.
+func (t *Tree) ReadRows(path model.Path, names []string, visit func(*Context, []model.Sample)) {
+	var schema *model.Schema
+	columns, samples := make([]column, len(names)), make([]model.Sample, len(names))
+	t.Walk(path, func(at model.Path) bool { return at == path }, func(c *Context) bool {
+		if c.Path == path {
+			return true
+		}
+		if c.Schema != schema {
+			schema = c.Schema
+			for i, name := range names {
+				columns[i] = column{schema.SettingIndex(name), schema.VariableIndex(name)}
+			}
+		}
+
+		t.readRow(c, columns, samples)
+		visit(c, samples)
+		return true
+	})
+}
+
+// column is where a schema has a name: the index of a setting or of a variable. The other is -1.
+type column struct{ setting, variable int }
+
+// readRow marks the same samples as stale that applyStaleness does. Tree.mu is held.
+func (t *Tree) readRow(c *Context, columns []column, samples []model.Sample) {
+	_, unreachable := t.staleness(c.Path, math.MaxUint64)
+	restarted := t.overlays.before(c.Path)
+
+	t.samples.Lock()
+	defer t.samples.Unlock()
+	for i, at := range columns {
+		s, outdated := &samples[i], false
+		switch *s = (model.Sample{}); {
+		case at.setting >= 0:
+			if !c.Schema.Settings[at.setting].Secret {
+				s.Value = c.Setting(at.setting)
+			}
+		case at.variable >= 0:
+			slot := c.Slots.First + Slot(at.variable)
+			*s, _ = t.slots.sample(slot)
+			outdated = t.slots.version(slot) <= restarted && (restarted != 0 || !s.Value.IsNone())
+		default:
+			continue
+		}
+
+		if (unreachable || outdated) && s.Quality.Level == model.Good {
+			s.Quality = model.QualityStale
+		}
+	}
+}
