@@ -2,10 +2,7 @@ package topology
 
 import (
 	"cmp"
-	"context"
-	"slices"
 
-	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/tree"
@@ -28,28 +25,50 @@ type traffic struct {
 	link                  string // ifOperStatus, if it is current
 }
 
+// rateVariables are the variables whose samples rates takes.
+var rateVariables = [...]string{"in_rate", "out_rate", "in_utilization", "out_utilization"}
+
 func (r reader) traffic(port *tree.Context) traffic {
-	t := traffic{quality: trafficUnknown}
-	current := true
-	read := func(name string, factor float64) model.Value {
-		s := r.visible(port, name, model.TypeFloat64)
-		if n := s.Value.Float64() * factor; !s.Value.IsNone() && s.Quality.Reason != model.ReasonRange && n >= 0 && n < 1e18 {
-			current, t.sampled = current && s.Quality.Level == model.Good, s.Source
-			return model.Float64(n)
-		}
-		return model.Value{}
+	var samples [len(rateVariables)]model.Sample
+	for i, name := range rateVariables {
+		samples[i] = r.sample(port.Path, name)
 	}
+	t := r.rates(port, samples[:])
+	r.readLink(&t, port)
+	return t
+}
+
+// readLink adds the state and the speed of a port's link.
+func (r reader) readLink(t *traffic, port *tree.Context) {
 	if s := r.visible(port, variableOperStatus, model.TypeString); s.Quality.Level == model.Good {
 		t.link = s.Value.Text()
 	}
 	if speed := r.value(port, "speed", model.TypeInt64); speed.Int64() > 0 {
 		t.speed = model.Float64(float64(speed.Int64()))
 	}
-	in, out := read("in_rate", 8), read("out_rate", 8)
+}
+
+// rates returns the traffic of a port without what readLink adds. It does not call the tree.
+func (r reader) rates(port *tree.Context, samples []model.Sample) traffic {
+	t := traffic{quality: trafficUnknown}
+	current := true
+	read := func(i int, factor float64) model.Value {
+		s := &samples[i]
+		r.screen(s, port, rateVariables[i], model.TypeFloat64)
+		n := s.Value.Float64() * factor
+		plausible := n >= 0 && n < 1e18
+		if s.Value.IsNone() || s.Quality.Reason == model.ReasonRange || !plausible {
+			return model.Value{}
+		}
+		current, t.sampled = current && s.Quality.Level == model.Good, s.Source
+		return model.Float64(n)
+	}
+
+	in, out := read(0, 8), read(1, 8)
 	if in.IsNone() && out.IsNone() {
 		return t
 	}
-	t.in, t.out, t.inPercent, t.outPercent = in, out, read("in_utilization", 1), read("out_utilization", 1)
+	t.in, t.out, t.inPercent, t.outPercent = in, out, read(2, 1), read(3, 1)
 	if t.quality = trafficStale; current {
 		t.quality = trafficGood
 	}
@@ -126,56 +145,4 @@ func (r reader) cableTraffic(a, b model.Path) traffic {
 		t.link = cmp.Or(far.link, t.link)
 	}
 	return t
-}
-
-// portList is the answer to a request for the busiest ports.
-type portList struct {
-	ports, sites      *model.Table
-	total, notCurrent int
-}
-
-// ports lists the interfaces of the selected devices, the busiest first. A limit of 0 lists all.
-func (t *Topology) ports(ctx context.Context, who access.Principal, asked selection, limit int) (portList, error) {
-	type port struct {
-		traffic
-		site    string
-		device  *tree.Context
-		context *tree.Context
-	}
-	var all []*port
-	v := t.viewer(who)
-	sites, err := t.visit(ctx, v, asked, func(s *site, contexts []tree.Context, below model.Path) {
-		s.attachment = "" // what it says about cables does not concern ports
-		for i := range contexts {
-			device := &contexts[i]
-			if !below.Contains(device.Path) {
-				continue
-			}
-			for _, row := range v.rows(device.Path, tableInterfaces) {
-				// A loopback is no port, and its nominal speed would put it first.
-				if v.text(row, "name") != "" && v.text(row, "type") != "softwareLoopback" {
-					all = append(all, &port{v.traffic(row), s.name, device, row})
-				}
-			}
-		}
-	})
-	if err != nil {
-		return portList{}, err
-	}
-	slices.SortFunc(all, func(a, b *port) int {
-		return cmp.Or(busierFirst(&a.traffic, &b.traffic), a.context.Path.Compare(b.context.Path))
-	})
-	list := portList{sites: sites, total: len(all), ports: &model.Table{
-		Columns: slices.Concat(textColumns("site device device_label port description interface"), trafficColumns("in", "out")),
-	}}
-	for i, p := range all {
-		if p.quality != trafficGood {
-			list.notCurrent++
-		}
-		if limit == 0 || i < limit {
-			names := texts(p.site, p.device.Path.String(), p.device.Label, v.text(p.context, "name"), v.text(p.context, "alias"), p.context.Path.String())
-			list.ports.Rows = append(list.ports.Rows, append(names, p.cells()...))
-		}
-	}
-	return list, nil
 }

@@ -40,12 +40,18 @@ func (r reader) sample(path model.Path, name string) model.Sample {
 	return reading.Sample
 }
 
-// visible checks the right, and the type, since a profile or a provider can declare any.
-func (r reader) visible(c *tree.Context, name string, t model.Type) model.Sample {
-	if s := r.sample(c.Path, name); s.Value.Type() == t && (r.sees == nil || r.sees(c, name)) {
-		return s
+// screen clears a sample that the user may not see. It checks the type too, since a profile or a
+// provider can declare any.
+func (r reader) screen(s *model.Sample, c *tree.Context, name string, t model.Type) {
+	if s.Value.Type() != t || r.sees != nil && !r.sees(c, name) {
+		*s = model.Sample{}
 	}
-	return model.Sample{}
+}
+
+func (r reader) visible(c *tree.Context, name string, t model.Type) model.Sample {
+	s := r.sample(c.Path, name)
+	r.screen(&s, c, name, t)
+	return s
 }
 
 func (r reader) value(c *tree.Context, name string, t model.Type) model.Value {
@@ -53,7 +59,10 @@ func (r reader) value(c *tree.Context, name string, t model.Type) model.Value {
 }
 
 func (r reader) text(c *tree.Context, name string) string {
-	text := r.value(c, name, model.TypeString).Text()
+	return bounded(r.value(c, name, model.TypeString).Text())
+}
+
+func bounded(text string) string {
 	return strings.ToValidUTF8(text[:min(len(text), maxText)], "")
 }
 
@@ -130,16 +139,48 @@ func (r reader) identity(d *graph.Device, c *tree.Context) {
 	d.Ports = r.ports(c.Path)
 }
 
+// portVariables are those by which neighbours can name a port.
+var portVariables = []string{"index", "name", "description", "alias", "hardware_address"}
+
 func (r reader) ports(device model.Path) (ports []graph.Port) {
-	for _, row := range r.rows(device, tableInterfaces) {
-		if name := r.text(row, "name"); name != "" {
+	r.interfaces(device, portVariables, func(row *interfaceRow) {
+		if name := row.text(1); name != "" {
 			ports = append(ports, graph.Port{
-				Path: row.Path, Index: r.number(row, "index"), Name: name,
-				Description: r.text(row, "description"), Alias: r.text(row, "alias"), MAC: r.text(row, "hardware_address"),
+				Path: row.Path, Index: row.value(0, model.TypeInt64).Int64(), Name: name,
+				Description: row.text(2), Alias: row.text(3), MAC: row.text(4),
 			})
 		}
-	}
+	})
+	slices.SortFunc(ports, func(a, b graph.Port) int { return a.Path.Compare(b.Path) })
 	return ports
+}
+
+// interfaceRow is an interface with the samples of some variables, which are not screened yet.
+type interfaceRow struct {
+	*tree.Context
+	reader  reader
+	names   []string
+	samples []model.Sample
+}
+
+func (r *interfaceRow) value(i int, t model.Type) model.Value {
+	r.reader.screen(&r.samples[i], r.Context, r.names[i], t)
+	return r.samples[i].Value
+}
+
+func (r *interfaceRow) text(i int) string { return bounded(r.value(i, model.TypeString).Text()) }
+
+// interfaces visits those of a device in no order. The row is reused, and visit must not call the tree.
+func (r reader) interfaces(device model.Path, names []string, visit func(*interfaceRow)) {
+	folder, err := device.Child(tableInterfaces)
+	if err != nil {
+		return
+	}
+	row := &interfaceRow{reader: r, names: names}
+	r.tree.ReadRows(folder, names, func(c *tree.Context, samples []model.Sample) {
+		row.Context, row.samples = c, samples
+		visit(row)
+	})
 }
 
 // sightings reads the neighbours of a device. Some agents list a neighbour until it ages out even

@@ -17,7 +17,18 @@ type selection struct{ path, site string }
 
 func (t *Topology) viewer(who access.Principal) *viewer {
 	v := &viewer{decider: t.Decider(), who: who}
-	v.reader = reader{t.Tree, func(c *tree.Context, variable string) bool { return v.may(c.Path, c.Schema.Kind, variable) }}
+	byName := v.decider.DecidesByName(who)
+
+	var path model.Path // of the latest decision
+	var kind string
+	var allowed bool
+	v.reader = reader{t.Tree, func(c *tree.Context, variable string) bool {
+		if byName || c.Path != path || c.Schema.Kind != kind {
+			path, kind = c.Path, c.Schema.Kind
+			allowed = v.may(path, kind, variable)
+		}
+		return allowed
+	}}
 	return v
 }
 
