@@ -23,17 +23,17 @@ import (
 // The size of P18.
 const (
 	hqSites, hqSwitches, hqSwitchPorts = 20, 50, 48
-	hqPorts                            = hqSites * hqSwitches * hqSwitchPorts
+	hqSitePorts                        = hqSwitches * hqSwitchPorts
 	hqCounters                         = 40 // of a port's 49 variables
 )
 
 // BenchmarkLargeHQ measures what an operator asks of an HQ above 48,000 ports. The sites run in the
-// same process, so cpu-ms includes their work. It needs about 6 GB. In a CPU profile, the label
-// "node" tells HQ from the sites, and "asked" names the request.
+// same process, so cpu-ms includes their work. It needs about 5 GB; -short has a fifth of the sites.
+// In a CPU profile, the label "node" tells HQ from the sites, and "asked" names the request.
 func BenchmarkLargeHQ(b *testing.B) {
 	defer tree.WatchWalks.Store(tree.WatchWalks.Swap(false))
-	hq, sites := startLargeHQ(b)
 	ctx := auth.WithCaller(b.Context(), auth.Caller{Principal: administrator})
+	hq, sites := startLargeHQ(ctx, b)
 
 	query := func(text string) error {
 		answer, err := hq.query.Instant(ctx, administrator, text, time.Now())
@@ -42,8 +42,7 @@ func BenchmarkLargeHQ(b *testing.B) {
 		}
 		return err
 	}
-	waittest.Within(b, 5*time.Minute, func() error { return listsPorts(ctx, hq, 0) })
-	waittest.Within(b, time.Minute, func() error { return query("topk(10, in_rate)") })
+	waittest.Eventually(b, func() error { return query("topk(10, in_rate)") })
 
 	turn := 0
 	measureCPU(b, "topk first", func() error { // of series that the sites have not looked up lately
@@ -53,7 +52,7 @@ func BenchmarkLargeHQ(b *testing.B) {
 	measureCPU(b, "topk again", func() error { return query("topk(10, in_rate)") })
 
 	listings := func(state string, stale int) {
-		measureCPU(b, "ports"+state, func() error { return listsPorts(ctx, hq, stale) })
+		measureCPU(b, "ports"+state, func() error { return listsPorts(ctx, hq, len(sites), stale) })
 		measureCPU(b, "neighbours"+state, func() error { return askTopology(ctx, hq, "/v1/neighbours", &struct{}{}) })
 		measureCPU(b, "status"+state, func() error {
 			_, err := hq.status.Status(ctx, &apiv1.StatusRequest{})
@@ -63,23 +62,31 @@ func BenchmarkLargeHQ(b *testing.B) {
 	listings("", 0)
 
 	sites[0].stop()
-	waittest.Eventually(b, func() error { return listsPorts(ctx, hq, hqPorts/hqSites) })
-	listings(" with a site down", hqPorts/hqSites)
+	waittest.Eventually(b, func() error { return listsPorts(ctx, hq, len(sites), hqSitePorts) })
+	listings(" with a site down", hqSitePorts)
 }
 
-func startLargeHQ(b *testing.B) (hq *linkedNode, sites []*linkedNode) {
-	pprof.Do(b.Context(), pprof.Labels("node", "hq"), func(context.Context) { hq = makeNodeWith(b, "hq", nil) })
-	pprof.Do(b.Context(), pprof.Labels("node", "site"), func(context.Context) {
-		for i := range hqSites {
+// startLargeHQ starts one site after the other, since a poll that times out is not repeated in time.
+func startLargeHQ(ctx context.Context, b *testing.B) (hq *linkedNode, sites []*linkedNode) {
+	count := hqSites
+	if testing.Short() {
+		count /= 5
+	}
+
+	pprof.Do(ctx, pprof.Labels("node", "hq"), func(context.Context) { hq = makeNodeWith(b, "hq", nil) })
+	pprof.Do(ctx, pprof.Labels("node", "site"), func(context.Context) {
+		for i := range count {
 			name := fmt.Sprint("site-", i+1)
 			site := makeNodeWith(b, name, []devices.Driver{newBenchSwitch()})
 			for j := range hqSwitches {
-				createFromText(b, site.Node, fmt.Sprintf("/devices/access-%03d", j), "snmp", "poll_interval=1h")
+				createFromText(b, site.Node, fmt.Sprintf("/devices/access-%03d", j), "snmp", "poll_interval=1h", "timeout=1m")
 			}
+			waittest.Eventually(b, func() error { return listsPorts(ctx, site, 1, 0) })
 			linkUp(site, hq, name, "/sites/"+name, "view")
 			sites = append(sites, site)
 		}
 	})
+	waittest.Eventually(b, func() error { return listsPorts(ctx, hq, count, 0) })
 	return hq, sites
 }
 
@@ -103,13 +110,13 @@ func measureCPU(b *testing.B, name string, ask func() error) {
 	})
 }
 
-func listsPorts(ctx context.Context, hq *linkedNode, stale int) error {
+func listsPorts(ctx context.Context, n *linkedNode, sites, stale int) error {
 	var list struct {
 		Total      int
 		NotCurrent int `json:"not_current"`
 	}
-	err := askTopology(ctx, hq, "/v1/ports?limit=20", &list)
-	if err == nil && (list.Total != hqPorts || list.NotCurrent != stale) {
+	err := askTopology(ctx, n, "/v1/ports?limit=20", &list)
+	if err == nil && (list.Total != sites*hqSitePorts || list.NotCurrent != stale) {
 		err = fmt.Errorf("%d ports are listed, and %d are not current", list.Total, list.NotCurrent)
 	}
 	return err
