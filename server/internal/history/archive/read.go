@@ -29,6 +29,12 @@ func (a *Archive) ReadMany(ctx context.Context, keys []Key, ranges []Range, limi
 			continue
 		}
 		err := a.withViews(ctx, keys[done:min(len(keys), done+batchSeries)], func(views []disk.View) error {
+			if db := views[0].DB; db != nil {
+				if err := db.Prefetch(ctx, views); err != nil {
+					return err
+				}
+			}
+
 			for i := 0; i < len(views) && (limit == 0 || left > 0); i, done = i+1, done+1 {
 				r, result := ranges[done], &results[done]
 				if limit > 0 && (r.Limit == 0 || r.Limit > left) {

@@ -106,7 +106,10 @@ type Series struct {
 	key, units                         string
 }
 
-const SelectSeries = "SELECT id, last, expired, rolled, through, open, key, coalesce(units, '') FROM series WHERE "
+const (
+	seriesColumns = "id, last, expired, rolled, through, open, key, coalesce(units, '')"
+	SelectSeries  = "SELECT " + seriesColumns + " FROM series WHERE "
+)
 
 func (s *Series) Columns() []any {
 	return []any{&s.ID, &s.Last, &s.Expired, &s.rolled, &s.Through, &s.open, &s.key, &s.units}
