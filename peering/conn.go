@@ -51,6 +51,8 @@ type peerConn struct {
 	step    Doorstep     // nil if this node dialled
 	heard   atomic.Int64 // time of the last call, as model.Time
 	refused atomic.Bool  // the consumer's epoch was rejected
+
+	keepalive keepalive
 }
 
 // newPeerConn wraps conn with a rate limit that all connections to the same node share.
@@ -59,6 +61,7 @@ func (h *Hub) newPeerConn(conn *tls.Conn, peer pki.Peer) *peerConn {
 	done := make(chan struct{})
 	return &peerConn{
 		Conn: h.cfg.Frames.Wrap(conn, peer.Node.String(), client, done), peer: peer, done: done, traffic: &h.traffic, budget: newRequestBudget(joinBudget),
+		keepalive: keepalive{now: h.now},
 	}
 }
 

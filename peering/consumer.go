@@ -430,8 +430,7 @@ func (c *Consumer) Tick(now model.Time) {
 		c.tick, c.ack = beat, true
 	}
 	if _, stalled := c.heartbeats.stalled(now); stalled {
-		c.stalled = true
-		c.mirror.stale.cut(c.mirror.place.Heard, c.mirror.hop(), c.mirror.ends())
+		c.Cut()
 	}
 }
 
@@ -440,5 +439,10 @@ func (c *Consumer) DownAt() (model.Time, bool) {
 	return c.heartbeats.downAt(), c.heartbeats.echoed != 0
 }
 
-// Cut marks everything mirrored as stale since the provider was last confirmed alive.
-func (c *Consumer) Cut() { c.mirror.stale.cut(c.mirror.place.Heard, c.mirror.hop(), c.mirror.ends()) }
+// Cut marks everything mirrored as stale since the provider was last confirmed alive. If the session
+// recovers, it is fresh again once the heads of a later heartbeat are applied.
+func (c *Consumer) Cut() {
+	c.stalled = true
+	c.toReach = nil
+	c.mirror.cutNow()
+}

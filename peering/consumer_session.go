@@ -61,7 +61,7 @@ func (f *feed) follow(ctx context.Context, sc *sharedConn) error {
 	s.mu.Lock()
 	s.flush()
 	s.mu.Unlock()
-	_, err = s.receive(s.stream)
+	_, err = receiveFrames(s.stream, s.take)
 	l.mu.Lock()
 	f.session = nil
 	l.mu.Unlock()
@@ -86,8 +86,8 @@ func (f *feed) follow(ctx context.Context, sc *sharedConn) error {
 	return err
 }
 
-// receive processes frames until the stream ends, and returns how many it read.
-func (s *consumerSession) receive(stream grpc.ClientStream) (frames int, err error) {
+// receiveFrames passes frames to take until the stream ends, and returns how many it read.
+func receiveFrames(stream grpc.ClientStream, take func(*proto.RawFrame) error) (frames int, err error) {
 	raw := &proto.RawFrame{}
 	for {
 		if err := stream.RecvMsg(raw); err != nil {
@@ -100,7 +100,7 @@ func (s *consumerSession) receive(stream grpc.ClientStream) (frames int, err err
 			return frames, err
 		}
 		frames++
-		if err := s.take(raw); err != nil {
+		if err := take(raw); err != nil {
 			return frames, err
 		}
 	}
@@ -175,7 +175,7 @@ func (s *consumerSession) send() {
 		s.sending = some
 		s.mu.Unlock()
 		if !some || s.stream.Send(frame) != nil {
-			return // after a failure, receive gets the error and sending stops
+			return // after a failure, receiveFrames gets the error and sending stops
 		}
 	}
 }

@@ -175,7 +175,7 @@ func (l *link) cutFeeds(revoked bool, detail string) {
 }
 
 // tickFeeds drives the feeds' heartbeats. A session whose heartbeats fail is restarted if other
-// sessions on the connection still work; otherwise the connection is closed.
+// sessions on the connection still work; otherwise the connection is closed, once it is dead.
 func (l *link) tickFeeds(now model.Time) (due model.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -183,6 +183,7 @@ func (l *link) tickFeeds(now model.Time) (due model.Time) {
 	due = never
 	var silent []*feed
 	var newest model.Time // send time of the newest echoed heartbeat
+	var interval time.Duration
 	sessions := 0
 	for _, f := range l.feeds {
 		if f.session == nil {
@@ -191,6 +192,7 @@ func (l *link) tickFeeds(now model.Time) (due model.Time) {
 		sessions++
 		state, echoed, name, again := f.session.tick(now, &f.status)
 		due = min(due, again)
+		interval = max(interval, f.status.Beat)
 		if name != "" {
 			l.status.PeerName = name
 		}
@@ -206,11 +208,12 @@ func (l *link) tickFeeds(now model.Time) (due model.Time) {
 	for _, f := range silent {
 		if l.shared == nil || f.session.silentAlone(newest) {
 			f.session.end(model.Errorf(model.KindTimeout, "heartbeats fail on this feed, although other feeds on the connection work"))
-		} else {
+		} else if f.session.dead(now) {
 			_ = l.shared.conn.Close()
 		}
 	}
 	if l.shared != nil {
+		l.shared.conn.keepalive.interval.Store(int64(interval))
 		due = min(due, l.shared.standby(now, sessions))
 	}
 	return due
@@ -288,6 +291,14 @@ func (s *consumerSession) refresh(now model.Time, status *FeedStatus) {
 	if !s.ended {
 		s.figures(now, status)
 	}
+}
+
+// dead reports whether to close the connection of this stale session.
+func (s *consumerSession) dead(now model.Time) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	beats := s.machine.heartbeats
+	return s.shared.conn.keepalive.dead(now, max(s.began, beats.downAt()), beats.interval)
 }
 
 // silentAlone reports whether another session on the connection got an echo after this session's

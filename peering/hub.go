@@ -117,6 +117,8 @@ type Hub struct {
 	server  *grpc.Server
 	wake    chan struct{} // capacity 1: a link needs a tick
 
+	listings chan struct{} // capacity 2, so that one is decoded while another is applied; see takeInTurn
+
 	// reconciling lets one Reconcile run at a time: a mirror must not be in use by an old link and a new one.
 	reconciling sync.Mutex
 
@@ -160,7 +162,7 @@ func NewHub(cfg HubConfig) *Hub {
 	}
 	h := &Hub{
 		cfg: cfg, speak: protocolVersion, made: time.Now(), log: cfg.Logger.Named("peering"), listener: newConnListener(), server: newServer(), wake: make(chan struct{}, 1),
-		links: make(map[string]*running), refusals: make(map[string]pki.Refusal),
+		links: make(map[string]*running), refusals: make(map[string]pki.Refusal), listings: make(chan struct{}, 2),
 	}
 	for _, service := range Services {
 		h.server.RegisterService(budgeted(*service), h)

@@ -85,8 +85,10 @@ type link struct {
 	cfg LinkConfig // its exports and mounts may be outdated
 	hub *Hub
 
-	due     atomic.Int64 // time of the next tick, as model.Time
-	judging sync.Mutex   // held while a consumer's epoch is checked and accepted
+	due     atomic.Int64             // time of the next tick, as model.Time
+	ticking atomic.Bool              // a tick is running
+	pinged  atomic.Pointer[peerConn] // the connection of shared, for use without mu
+	judging sync.Mutex               // held while a consumer's epoch is checked and accepted
 
 	// mu guards all below.
 	mu       sync.Mutex

@@ -192,8 +192,8 @@ func (l *link) sayFarewell() bool {
 	return true
 }
 
-// tickSessions drives the sessions' heartbeats and ends any session whose heartbeats fail. Unless
-// other sessions on its connection still work, the connection is closed too.
+// tickSessions drives the sessions' heartbeats. A session whose heartbeats fail is ended if other
+// sessions on its connection still work; otherwise the connection is closed, once it is dead.
 func (l *link) tickSessions(now model.Time) (due model.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -212,10 +212,12 @@ func (l *link) tickSessions(now model.Time) (due model.Time) {
 		}
 	}
 	for _, s := range silent {
-		if !s.silentAlone(newest) {
+		if s.silentAlone(newest) {
+			s.end()
+		} else if s.dead(now) {
 			_ = s.conn.Close()
+			s.end()
 		}
-		s.end()
 	}
 	return due
 }

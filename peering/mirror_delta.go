@@ -165,6 +165,10 @@ func (m *Mirror) finishComparison() bool {
 
 // remove applies the delta's removals to the tree.
 func (m *Mirror) remove(r *decodedDelta) {
+	if len(r.removals) == 0 {
+		return // without waiting for the tree's lock
+	}
+
 	m.cfg.Tree.Apply(nil, r.removals)
 	for i := range r.removals {
 		r.gone[i].Local = r.removals[i].Number

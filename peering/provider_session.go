@@ -380,6 +380,13 @@ func (s *providerSession) figures(status *FeedStatus) {
 	status.Lag, status.Skew, status.Heard, status.Beat = s.roundTrip, s.skew, s.heard, s.interval
 }
 
+// dead reports whether to close the connection of this stale session.
+func (s *providerSession) dead(now model.Time) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.conn.keepalive.dead(now, max(s.began, s.downAt), max(s.interval, s.link.beat()))
+}
+
 // silentAlone reports whether another session on the connection got an echo after this session's
 // echoes had stopped.
 func (s *providerSession) silentAlone(newest model.Time) bool {

@@ -43,6 +43,8 @@ func (l *link) consume(ctx context.Context, conn *peerConn) error {
 	defer cancel()
 	sc := &sharedConn{link: l, conn: conn, version: version, ctx: ctx, cancel: cancel, wanted: make(chan struct{}, 1)}
 	sc.client = linkv1.NewLinkServiceClient(checkedClient{clientConn, sc})
+	l.pinged.Store(conn)
+	defer l.pinged.Store(nil)
 	l.mu.Lock()
 	l.shared, l.status.Version = sc, version
 	for _, f := range l.feeds {

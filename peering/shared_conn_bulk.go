@@ -195,6 +195,20 @@ func (s *consumerSession) startBulk(conn *peerConn) {
 	})
 }
 
+// takeInTurn lets a node apply only a few listings at a time. They all need the tree's lock, and a
+// session that queued for it there could not answer heartbeats meanwhile.
+func (s *consumerSession) takeInTurn(raw *proto.RawFrame) error {
+	turns := s.feed.link.hub.listings
+	select {
+	case turns <- struct{}{}:
+	case <-s.ctx.Done():
+		return s.ctx.Err()
+	}
+
+	defer func() { <-turns }()
+	return s.take(raw)
+}
+
 // receiveBulk processes frames from the bulk stream until it ends.
 func (s *consumerSession) receiveBulk(ctx context.Context, conn *peerConn) {
 	clientConn, err := conn.grpc()
@@ -209,7 +223,7 @@ func (s *consumerSession) receiveBulk(ctx context.Context, conn *peerConn) {
 	if stream.Send(join) != nil {
 		return
 	}
-	frames, err := s.receive(stream)
+	frames, err := receiveFrames(stream, s.takeInTurn)
 	if _, broken := err.(violation); broken || limitedHere(err) { //nolint:errorlint // as in endsWith
 		s.end(err)
 		return

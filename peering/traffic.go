@@ -41,6 +41,7 @@ func (h *Hub) Traffic() Traffic {
 func (c *peerConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	c.traffic.received.Add(uint64(n))
+	c.keepalive.read.Store(int64(c.keepalive.now()))
 	return n, err
 }
 
@@ -48,5 +49,6 @@ func (c *peerConn) Read(p []byte) (int, error) {
 func (c *peerConn) Write(p []byte) (int, error) {
 	n, err := c.Conn.Write(p)
 	c.traffic.sent.Add(uint64(n))
+	c.keepalive.written.Store(int64(c.keepalive.now()))
 	return n, err
 }

@@ -3,6 +3,7 @@ package peering
 import (
 	"context"
 	"math"
+	"sync"
 	"time"
 
 	"banyan/internal/backoff"
@@ -20,10 +21,20 @@ const never = model.Time(math.MaxInt64)
 // watch ticks each link when it is woken or a deadline is due, such as sending or missing a
 // heartbeat. An idle link costs one comparison per pass, so a thousand of them are cheap.
 func (h *Hub) watch(ctx context.Context) {
+	var work sync.WaitGroup
+	defer work.Wait()
 	for ctx.Err() == nil {
-		next := h.tickDue()
+		links, now := h.all(), h.now()
+		for _, r := range links {
+			r.link.startDue(ctx, now, &work)
+		}
 		backoff.Sleep(ctx, tickTime)
-		timer := time.NewTimer(time.Duration(min(next, h.now()+model.Time(time.Hour)) - h.now()))
+
+		next := now + model.Time(time.Hour)
+		for _, r := range links {
+			next = min(next, r.link.nextDue())
+		}
+		timer := time.NewTimer(time.Duration(next - h.now()))
 		select {
 		case <-ctx.Done():
 		case <-timer.C:
@@ -33,15 +44,32 @@ func (h *Hub) watch(ctx context.Context) {
 	}
 }
 
-// tickDue ticks the links that are due, and returns the next deadline.
-func (h *Hub) tickDue() model.Time {
-	now, next := h.now(), never
-	for _, r := range h.all() {
-		if l := r.link; model.Time(l.due.Load()) <= now {
-			l.due.Store(int64(never)) // reset first, so that a concurrent wake is not lost
-			l.dueAt(l.tick(now))
-		}
-		next = min(next, model.Time(r.link.due.Load()))
+// startDue starts the link's tick and ping if they are due. It never waits: a tick can block behind
+// a busy session, which must not delay the heartbeats of other links.
+func (l *link) startDue(ctx context.Context, now model.Time, work *sync.WaitGroup) {
+	if model.Time(l.due.Load()) <= now && !l.ticking.Swap(true) {
+		l.due.Store(int64(never)) // reset first, so that a concurrent wake is not lost
+		work.Go(func() {
+			defer l.ticking.Store(false)
+			l.dueAt(l.tick(l.hub.now()))
+		})
+	}
+
+	if conn := l.pinged.Load(); conn != nil && conn.keepalive.pingAt() <= now {
+		conn.keepalive.pinged = now
+		work.Go(func() { conn.ping(ctx) })
+	}
+}
+
+// nextDue returns when to call startDue again.
+func (l *link) nextDue() model.Time {
+	if l.ticking.Load() {
+		return 0
+	}
+
+	next := model.Time(l.due.Load())
+	if conn := l.pinged.Load(); conn != nil {
+		next = min(next, conn.keepalive.pingAt())
 	}
 	return next
 }

@@ -1,0 +1,81 @@
+package peering
+
+import (
+	"sync"
+	"testing"
+	"time"
+
+	"banyan/internal/waittest"
+	"banyan/model"
+)
+
+func TestWhenAStaleConnectionIsDead(t *testing.T) {
+	const now = model.Time(time.Hour)
+	for _, c := range []struct {
+		silent, stale time.Duration
+		dead          bool
+	}{
+		{4 * time.Second, 0, true},
+		{3 * time.Second, 59 * time.Second, false},
+		{0, time.Minute, true},
+	} {
+		var k keepalive
+		k.read.Store(int64(now) - int64(c.silent))
+		if dead := k.dead(now, now-model.Time(c.stale), 2*time.Second); dead != c.dead {
+			t.Errorf("silent for %s and stale for %s: dead is %v", c.silent, c.stale, dead)
+		}
+	}
+}
+
+// slowKeeper holds up the session that applies a change, as a busy tree does.
+type slowKeeper struct {
+	noKeeper
+	sync.Mutex
+}
+
+func (k *slowKeeper) Keep([]Gone, []Row, Place) {
+	k.Lock()
+	defer k.Unlock()
+}
+
+func (n *linked) linkIs(name string, state State) func() bool {
+	return func() bool {
+		status, _ := n.hub.Status(name)
+		return status.State == state
+	}
+}
+
+// A relay cannot apply its site's changes for several heartbeats.
+func TestHeavyBusyNodeKeepsItsLinks(t *testing.T) {
+	const beat = 2 * time.Second
+	known, keeper := pins{}, &slowKeeper{}
+	hq, region, site := newLinkedBeating(t, "hq", known, beat), newLinkedBeating(t, "region", known, beat), newLinkedBeating(t, "site", known, beat)
+	site.put("/a")
+	site.publish("/a", 1, "one", 1)
+	down := consume(region, site, false)
+	down.Mounts[0].Mirror.cfg.Keeper = keeper
+	hq.hub.Reconcile([]LinkConfig{consume(hq, region, false)})
+	region.hub.Reconcile([]LinkConfig{down, provide(region, hq, true, hq.address)})
+	site.hub.Reconcile([]LinkConfig{provide(site, region, true, region.address)})
+	waittest.Until(t, "the value is at hq", hq.reads("/m/m/a:load", "1 good"))
+	waittest.Until(t, "the site's link is up", site.linkIs("up", StateUp))
+	failures := site.hub.Traffic().Failures
+
+	keeper.Lock()
+	release := sync.OnceFunc(keeper.Unlock)
+	defer release()
+	site.put("/b")
+	waittest.Until(t, "the site misses its echoes", site.linkIs("up", StateStale))
+	site.publish("/a", 2, "two", 2)
+	time.Sleep(2 * beat)
+	if got := readingOf(hq.node, "/m/m/a:load"); got != "1 uncertain/stale" {
+		t.Errorf("while the region is behind, hq shows %s", got)
+	}
+	release()
+
+	waittest.Until(t, "the new value is at hq", hq.reads("/m/m/a:load", "2 good"))
+	waittest.Until(t, "the site's link is up again", site.linkIs("up", StateUp))
+	if lost := site.hub.Traffic().Failures - failures + hq.hub.Traffic().Failures; lost != 0 {
+		t.Errorf("%d connections were lost", lost)
+	}
+}
