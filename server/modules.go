@@ -86,6 +86,7 @@ func (n *Node) list() []controller.Module {
 		n.searcher.Module(),
 		n.correlation.Module(),
 		n.peers.Module(),
+		{Name: "last values", Tasks: []controller.Task{{Name: "last values", Run: n.restoreRest}}},
 		n.backups.Module(),
 		n.topology.Module(), // before alerts, which ask it about those that they restore
 		n.checks.Module(),   // before alerts, which evaluate them

@@ -185,6 +185,20 @@ func (n *Node) listen(context.Context) error {
 	return nil
 }
 
+// restoredBeforeServing is how many mirrored variables get their last values before the node serves,
+// which takes about a tenth of a second.
+const restoredBeforeServing = 100_000
+
+// restoreRest restores the others, once the links run.
+func (n *Node) restoreRest(ctx context.Context) error {
+	n.peers.Settle(ctx)
+	if samples := n.checkpoint.RestoreRest(ctx); samples > 0 {
+		n.log.Info("loaded the last values of mounts", "samples", samples)
+	}
+	<-ctx.Done() // a task that ends stops the node
+	return nil
+}
+
 // load fills the tree with what is stored.
 func (n *Node) load(ctx context.Context) error {
 	own, err := n.store.Own(ctx)
@@ -194,8 +208,12 @@ func (n *Node) load(ctx context.Context) error {
 	if len(own) == 0 {
 		return &model.Error{Kind: model.KindNotFound, Op: "open " + n.cfg.Data, Detail: "no node was made there", Remedy: "use `banyan init` first"}
 	}
-	contexts, err := n.store.Load(ctx, own, n.peers.Mounts(own), n.tree)
+	mounts := n.peers.Mounts(own)
+	contexts, err := n.store.Load(ctx, own, mounts, n.tree)
 	if err != nil {
+		return err
+	}
+	if err := n.peers.MarkStale(ctx, mounts); err != nil {
 		return err
 	}
 	n.subjects.Loaded(n.tree)
@@ -205,7 +223,7 @@ func (n *Node) load(ctx context.Context) error {
 	if err := n.authors.Load(ctx); err != nil {
 		return err
 	}
-	samples := n.checkpoint.Restore()
+	samples := n.checkpoint.RestoreSome(restoredBeforeServing)
 	n.auth.Policies.Changed()
 	n.commits.Tell()
 	n.log.Info("loaded", "contexts", contexts, "samples", samples, "epoch", n.store.Epoch())

@@ -45,6 +45,9 @@ type saveState struct {
 	saved []savedContext // by index in the tree
 	retry bool           // the disk was full, so saved cannot be trusted
 
+	loadedThrough uint64    // the tree's change number when restoring began
+	unrestored    []*Mirror // left to RestoreRest
+
 	mu     sync.Mutex                  // guards urgent
 	urgent [2]map[model.ContextID]bool // passed to SaveSoon in this interval, and in the one before
 }

@@ -1,6 +1,9 @@
 package store
 
 import (
+	"context"
+	"math"
+
 	"banyan/model"
 	wire "banyan/proto"
 	"banyan/tree"
@@ -8,63 +11,95 @@ import (
 
 // Restore publishes the saved values of contexts that still have the same schema, and deletes the
 // others. It returns the number of samples. The values in an unreadable file are lost.
-func (c *Checkpoint) Restore() (samples int) {
-	own := c.cfg.Store.values
-	own.io.Lock()
-	defer own.io.Unlock()
-	if own.session != nil {
-		n, err := c.restore(own.session, model.Root)
-		samples += n
-		if err != nil {
-			own.log.Warn("last values cannot be read", "error", err)
-		}
-	}
+func (c *Checkpoint) Restore() (samples int) { return c.RestoreSome(math.MaxInt) }
+
+// RestoreSome is Restore for the local values, and for mirrors of up to so many variables in all. It
+// leaves the other mirrors to RestoreRest; until then their variables are "not read".
+func (c *Checkpoint) RestoreSome(variables int) (samples int) {
+	c.loadedThrough = c.cfg.Tree.ChangeHead()
+	samples = c.restoreOwn()
 	for _, m := range c.cfg.Store.mirrors.all() {
-		n, err := c.restoreMirror(m)
-		samples += n
-		if err != nil {
-			m.log.Warn("last values cannot be read", "error", err)
+		if m.loaded > variables {
+			c.unrestored = append(c.unrestored, m)
+			continue
 		}
+		variables -= m.loaded
+		samples += c.restoreMirror(context.Background(), m)
 	}
+
 	// The values just restored need not be saved again.
 	c.since = c.cfg.Tree.Head()
 	return samples
 }
 
-func (c *Checkpoint) restoreMirror(m *Mirror) (int, error) {
+// RestoreRest restores the mirrors that RestoreSome left, until ctx ends. The node may be serving: a
+// value that has arrived meanwhile is not replaced.
+func (c *Checkpoint) RestoreRest(ctx context.Context) (samples int) {
+	for _, m := range c.unrestored {
+		if ctx.Err() == nil {
+			samples += c.restoreMirror(ctx, m)
+		}
+	}
+	c.unrestored = nil
+	return samples
+}
+
+func (c *Checkpoint) restoreOwn() int {
+	own := c.cfg.Store.values
+	own.io.Lock()
+	defer own.io.Unlock()
+	if own.session == nil {
+		return 0
+	}
+
+	samples, err := c.restore(context.Background(), own.session, model.Root)
+	if err != nil {
+		own.log.Warn("last values cannot be read", "error", err)
+	}
+	return samples
+}
+
+func (c *Checkpoint) restoreMirror(ctx context.Context, m *Mirror) int {
 	m.io.Lock()
 	defer m.io.Unlock()
 	m.reopen()
 	if m.session == nil {
-		return 0, nil
+		return 0
 	}
-	return c.restore(m.session, *m.path.Load())
+
+	samples, err := c.restore(ctx, m.session, *m.path.Load())
+	if err != nil {
+		m.log.Warn("last values cannot be read", "error", err)
+	}
+	return samples
 }
 
 // restore publishes the samples of one file, whose paths are relative to path.
-func (c *Checkpoint) restore(s *session, path model.Path) (restored int, err error) {
+func (c *Checkpoint) restore(ctx context.Context, s *session, path model.Path) (restored int, err error) {
 	var batch tree.Batch
 	var packed wire.Samples
-	err = readSamples(s, func(row *sampleRow) bool {
+	err = readSamples(s, func(row *sampleRow) (wanted bool) {
 		whole, err := path.Join(row.path)
 		if err != nil {
 			return false
 		}
+
 		at, there := c.cfg.Tree.Lookup(whole)
-		unchanged := there && at.ID == row.id && at.Schema.Hash == row.schema
-		if !unchanged || packed.Decode(row.body) != nil {
+		switch same := there && at.ID == row.id && at.Schema.Hash == row.schema; {
+		case !same:
+			return false
+		case at.Change > c.loadedThrough, ctx.Err() != nil: // a provider may have discarded the samples with its change
+			return true
+		case packed.Decode(row.body) != nil:
 			return false
 		}
+
+		batch.Reset()
 		addStale(&batch, &packed, &at)
-		if len(batch.Slots) >= wire.MaxSamples {
-			restored += len(batch.Slots)
-			c.cfg.Tree.Publish(&batch)
-			batch.Reset()
-		}
+		c.cfg.Tree.Backfill(&at, &batch)
+		restored += len(batch.Slots)
 		return true
 	})
-	restored += len(batch.Slots)
-	c.cfg.Tree.Publish(&batch)
 	return restored, err
 }
 

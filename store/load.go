@@ -3,10 +3,14 @@ package store
 import (
 	"context"
 	"database/sql"
+	"runtime"
+	"sync"
 
 	"banyan/model"
 	wire "banyan/proto"
 	"banyan/tree"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // countContexts sizes the list in advance, since growing it row by row allocates five times as
@@ -99,22 +103,19 @@ func (s *Store) Load(ctx context.Context, own []tree.Put, mounts []Mount, into T
 	if err != nil {
 		return 0, err
 	}
+	read, err := s.readMirrors(ctx, mounts)
+	if err != nil {
+		return 0, err
+	}
+
 	sources := []*remembered{{puts: own, stones: stones}}
 	wanted := map[model.ContextID]bool{}
 	lost := s.mirrors.lost || s.cfg.Replica && len(mounts) > 0 // see Lead
-	for _, mount := range mounts {
-		wanted[mount.ID] = true
-		m, err := s.Mirror(ctx, mount.ID, mount.Path)
-		if err != nil {
-			return 0, err
-		}
-		found, whole, err := m.read(ctx, mount)
-		if err != nil {
-			return 0, err
-		}
-		lost = lost || !whole
-		horizon = max(horizon, m.horizon)
-		sources = append(sources, found)
+	for _, r := range read {
+		wanted[r.mirror.id] = true
+		lost = lost || !r.whole
+		horizon = max(horizon, r.mirror.horizon)
+		sources = append(sources, r.found)
 	}
 	for _, m := range s.mirrors.all() {
 		if !wanted[m.id] {
@@ -133,6 +134,39 @@ func (s *Store) Load(ctx context.Context, own []tree.Put, mounts []Mount, into T
 	contexts = merge(sources, into)
 	into.Bury(nil, horizon)
 	return contexts, nil
+}
+
+// mirrorContents is the result of Mirror.read.
+type mirrorContents struct {
+	mirror *Mirror
+	found  *remembered
+	whole  bool
+}
+
+// readMirrors reads the mirrors of mounts on all CPUs. It calls only one Mount.Each at a time.
+func (s *Store) readMirrors(ctx context.Context, mounts []Mount) ([]mirrorContents, error) {
+	var calling sync.Mutex
+	var readers errgroup.Group
+	readers.SetLimit(runtime.GOMAXPROCS(0))
+
+	read := make([]mirrorContents, len(mounts))
+	for i, mount := range mounts {
+		if each := mount.Each; each != nil {
+			mount.Each = func(row *MirrorRow, count int) {
+				calling.Lock()
+				defer calling.Unlock()
+				each(row, count)
+			}
+		}
+		readers.Go(func() (err error) {
+			r := &read[i]
+			if r.mirror, err = s.Mirror(ctx, mount.ID, mount.Path); err == nil {
+				r.found, r.whole, err = r.mirror.read(ctx, mount)
+			}
+			return err
+		})
+	}
+	return read, readers.Wait()
 }
 
 // remembered holds the contexts and tombstones of one file, each in change number order.

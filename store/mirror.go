@@ -82,7 +82,8 @@ type Mirror struct {
 	nextDrop  time.Time     // before it, no such save is made
 	outages   chan struct{} // see mirrorSet
 
-	turns chan struct{} // shared by all mirrors of a store; see inTurn
+	turns  chan struct{} // shared by all mirrors of a store; see inTurn
+	loaded int           // the number of variables that Load found
 
 	// io guards the file. Lock it before mu.
 	io       sync.Mutex

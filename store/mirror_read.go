@@ -41,6 +41,7 @@ func (m *Mirror) readRows(mount Mount) (*remembered, error) {
 	if err := m.session.decode(func(rows *sql.Rows) error { return rows.Scan(&count) }, countContexts); err != nil {
 		return nil, err
 	}
+	m.loaded = 0
 	found := &remembered{puts: make([]tree.Put, 0, count)}
 	err := m.session.decode(func(rows *sql.Rows) error {
 		row, err := m.scanRow(rows)
@@ -54,6 +55,7 @@ func (m *Mirror) readRows(mount Mount) (*remembered, error) {
 		if mount.Each != nil {
 			mount.Each(row, count)
 		}
+		m.loaded += len(row.Schema.Variables)
 		found.puts = append(found.puts, tree.Put{
 			ID: row.ID, Path: path, Label: row.Label, Schema: row.Schema, Settings: row.Settings, Version: row.Version, Route: row.Route, Extra: row.Extra, Number: row.Change,
 		})

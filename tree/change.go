@@ -343,12 +343,12 @@ func (t *Tree) ChangesOf(number uint64, most int, keep func(*Context) bool, gone
 	if keep == nil {
 		d.Contexts = make([]Context, 0, min(most, len(l.entries)-at))
 	}
+	var c Context // outside the loop, since passing it to keep allocates it
 	for ; at < len(l.entries) && l.entries[at].number <= d.Head; at++ {
 		e := &l.entries[at]
 		if !t.current(e) || e.tombstone != nil && gone != nil && !gone(e.tombstone) {
 			continue
 		}
-		var c Context
 		if e.tombstone == nil {
 			if c = t.contexts.context(e.index); keep != nil && !keep(&c) {
 				continue

@@ -50,6 +50,15 @@ func (b *Batch) Add(slot Slot, sample model.Sample) {
 func (t *Tree) Publish(b *Batch) uint64 {
 	now := t.now()
 	t.samples.Lock()
+	t.publish(b, now)
+	head := t.ring.head.Load()
+	t.samples.Unlock()
+	t.wakeReaders()
+	return head
+}
+
+// publish is Publish for a caller that holds Tree.samples, and wakes the readers afterwards.
+func (t *Tree) publish(b *Batch, now model.Time) {
 	limit := t.slots.next
 	done := 0
 	for done < len(b.Slots) {
@@ -64,10 +73,6 @@ func (t *Tree) Publish(b *Batch) uint64 {
 	for _, w := range narrow {
 		w.wake()
 	}
-	head := t.ring.head.Load()
-	t.samples.Unlock()
-	t.wakeReaders()
-	return head
 }
 
 // fill copies samples from b, starting at index done, into their slots and the chunk until either

@@ -231,7 +231,7 @@ func (e *engine) rebindDefinition(d *definition) {
 		w := &d.watches[i]
 		var found []tree.Context
 		e.Tree.Walk(w.pattern.Prefix(), w.pattern.MayMatchBelow, func(c *tree.Context) bool {
-			if len(c.Schema.Variables) > 0 && w.pattern.Matches(c.Path) {
+			if len(c.Schema.Variables) > 0 && d.covers(c) && w.pattern.Matches(c.Path) {
 				found = append(found, *c)
 			}
 			return true
@@ -242,9 +242,15 @@ func (e *engine) rebindDefinition(d *definition) {
 	}
 }
 
+// covers reports whether a definition applies to contexts of this owner and kind.
+func (d *definition) covers(c *tree.Context) bool {
+	rightKind := len(d.kinds) == 0 || slices.Contains(d.kinds, c.Schema.Kind)
+	return rightKind && (d.mounted || controller.Own(c))
+}
+
 // bind attaches the variables of a context that a watch names, and evaluates their latest samples.
 func (e *engine) bind(d *definition, w *watch, c *tree.Context) {
-	if !d.mounted && !controller.Own(c) || len(d.kinds) > 0 && !slices.Contains(d.kinds, c.Schema.Kind) {
+	if !d.covers(c) {
 		return
 	}
 	for i := range c.Schema.Variables {

@@ -67,6 +67,29 @@ func (l *Links) Mounts(puts []tree.Put) []store.Mount {
 	return mounts
 }
 
+// MarkStale marks what was loaded below the mounts as stale. Their mirrors will do so too, but the
+// node serves before those are running.
+func (l *Links) MarkStale(ctx context.Context, mounts []store.Mount) error {
+	var markers []tree.Overlay
+	for _, mount := range mounts {
+		rows := l.kept[mount.ID]
+		if len(rows) == 0 || len(rows[0].Route) == 0 {
+			continue
+		}
+		file, err := l.Store.Mirror(ctx, mount.ID, mount.Path)
+		if err != nil {
+			return err
+		}
+
+		peer := rows[0].Route[0]
+		markers = append(markers, tree.Overlay{
+			Path: mount.Path, Since: file.State().Heard, Hop: l.Self.Name + " > " + peer.Name, Nodes: tree.Ends{l.Self.Node, peer.Node},
+		})
+	}
+	l.Tree.ReplaceOverlays(func(tree.Overlay) bool { return false }, markers)
+	return nil
+}
+
 // mountsFor returns the mounts of a consumer's link, creating missing mirrors. A mount that was
 // moved is left out until its old mirror is gone.
 func (l *Links) mountsFor(ctx context.Context, cfg *peering.LinkConfig, set []tree.Context, peerName string, used map[model.ContextID]bool) []peering.Mount {
