@@ -209,7 +209,7 @@ func (l *link) tickFeeds(now model.Time) (due model.Time) {
 		if l.shared == nil || f.session.silentAlone(newest) {
 			f.session.end(model.Errorf(model.KindTimeout, "heartbeats fail on this feed, although other feeds on the connection work"))
 		} else if f.session.dead(now) {
-			_ = l.shared.conn.Close()
+			l.shared.close(describe(StateStale))
 		}
 	}
 	if l.shared != nil {

@@ -3,10 +3,13 @@ package peering
 import (
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"banyan/internal/waittest"
 	"banyan/model"
+
+	"github.com/hashicorp/go-hclog"
 )
 
 func TestWhenAStaleConnectionIsDead(t *testing.T) {
@@ -78,4 +81,36 @@ func TestHeavyBusyNodeKeepsItsLinks(t *testing.T) {
 	if lost := site.hub.Traffic().Failures - failures + hq.hub.Traffic().Failures; lost != 0 {
 		t.Errorf("%d connections were lost", lost)
 	}
+}
+
+func TestBulkConnectionWaitsForAQueuedRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hub := NewHub(HubConfig{Logger: hclog.NewNullLogger()})
+		defer hub.server.Stop()
+		l, machine := newLink(hub, LinkConfig{Name: "down"}), &Consumer{heartbeats: newHeartbeats(time.Second)}
+		l.feeds = []*feed{{link: l, session: &consumerSession{machine: machine}}}
+
+		for _, c := range []struct {
+			what            string
+			frames          uint64
+			echoes, overdue bool
+		}{
+			{"working through a backlog", 1, false, false},
+			{"abandoned", 0, false, true},
+			{"up to date", 1, true, true},
+		} {
+			request, overdue := (&sharedConn{link: l}).awaitRequest(), false
+			for range 3 {
+				time.Sleep(time.Second)
+				machine.bytes += c.frames
+				if c.echoes {
+					machine.heartbeats.echoed = hub.now()
+				}
+				overdue = request.overdue()
+			}
+			if overdue != c.overdue {
+				t.Errorf("a session that is %s: overdue is %v", c.what, overdue)
+			}
+		}
+	})
 }

@@ -104,7 +104,7 @@ func (sc *sharedConn) supervise(bulk *bulkConns) {
 			}
 		case <-sc.conn.done:
 			sc.drain()
-			sc.lost()
+			sc.lost("the connection has ended")
 			return
 		case <-sc.ctx.Done():
 			return
@@ -134,12 +134,18 @@ func (sc *sharedConn) drain() {
 	}
 }
 
-// lost records a generic error if the connection ended without a reason.
-func (sc *sharedConn) lost() {
+// close closes the connection for a reason of this node's.
+func (sc *sharedConn) close(reason string) {
+	sc.lost(reason)
+	_ = sc.conn.Close()
+}
+
+// lost records why the connection ended, unless a reason is known.
+func (sc *sharedConn) lost(reason string) {
 	sc.mu.Lock()
 	defer sc.mu.Unlock()
 	if sc.err == nil {
-		sc.err = model.Errorf(model.KindUnavailable, "the connection has ended")
+		sc.err = model.Errorf(model.KindUnavailable, "%s", reason)
 	}
 }
 

@@ -32,7 +32,7 @@ type bulkConns struct {
 // A short wait tells them apart.
 func (b *bulkConns) open(spare *peerConn) {
 	sc := b.shared
-	came, failed := time.Now(), 0
+	request, failed := sc.awaitRequest(), 0
 	defer func() {
 		if spare != nil {
 			spare.abandon()
@@ -49,7 +49,7 @@ func (b *bulkConns) open(spare *peerConn) {
 				wait = retryDelay(failed, sc.link.hub.cfg.Reconnect)
 				failed++
 			}
-		case len(wanting) == 0 && spare != nil && time.Since(came) > unaskedTime:
+		case len(wanting) == 0 && spare != nil && request.overdue():
 			if b.over = sc.takenOver(spare); b.over {
 				spare = nil
 			}
@@ -70,9 +70,47 @@ func (b *bulkConns) open(spare *peerConn) {
 			return
 		}
 		if next != nil {
-			spare, came = next, time.Now()
+			spare, request = next, sc.awaitRequest()
 		}
 	}
+}
+
+// awaitedRequest is the wait for the frame that requests a connection which has already arrived.
+type awaitedRequest struct {
+	shared *sharedConn
+	came   model.Time
+	moved  model.Time // when bytes last changed
+	bytes  uint64     // processed by the sessions that may still have older frames queued
+}
+
+func (sc *sharedConn) awaitRequest() *awaitedRequest {
+	now := sc.link.hub.now()
+	return &awaitedRequest{shared: sc, came: now, moved: now}
+}
+
+// overdue reports whether no request will come. On a busy node it may be queued behind other frames,
+// until a heartbeat that was sent after the connection arrived has been echoed.
+func (r *awaitedRequest) overdue() bool {
+	l := r.shared.link
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	var bytes uint64
+	for _, f := range l.feeds {
+		if s := f.session; s != nil {
+			s.mu.Lock()
+			if s.machine.heartbeats.echoed < r.came {
+				bytes += s.machine.bytes
+			}
+			s.mu.Unlock()
+		}
+	}
+
+	now := l.hub.now()
+	if bytes != r.bytes {
+		r.bytes, r.moved = bytes, now
+	}
+	return time.Duration(now-r.moved) > unaskedTime
 }
 
 // await waits for a timeout or, if wanted, for a connection from the provider. It reports whether
@@ -156,7 +194,7 @@ func (sc *sharedConn) takenOver(conn *peerConn) bool {
 	default:
 		conn.abandon()
 	}
-	_ = sc.conn.Close()
+	sc.close("the other node opened a new connection")
 	return true
 }
 

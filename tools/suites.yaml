@@ -103,7 +103,7 @@ suites:
     tests:
       - topologies/trials .*
       - peering/graphs TestGraphs
-      - peering TestSimulation|TestHiddenIsNotEven.*
+      - peering TestSimulation|TestHiddenIsNotEven.*|TestHeavy.*
 
   - name: server
     tests:
