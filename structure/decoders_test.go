@@ -21,6 +21,7 @@ var decodes = regexp.MustCompile(`^(?i:parse|decode|unmarshal|deserialize)([A-Z0
 
 // unfuzzed are decoders that no fuzz function reaches, each with the reason why none has to.
 var unfuzzed = map[string]string{
+	"tree.Tree.ReadRows":                      "looks variables up by name, and decodes nothing",
 	"backup.ReadHeader":                       "opens a file for readHeader, which is fuzzed",
 	"backup.readSmall":                        "reads a file of this node as bytes, and makes nothing of them",
 	"backup.readThrough":                      "opens a file for readHeader and open, which are fuzzed",
