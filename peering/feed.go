@@ -298,7 +298,7 @@ func (s *consumerSession) dead(now model.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	beats := s.machine.heartbeats
-	return s.shared.conn.keepalive.dead(now, max(s.began, beats.downAt()), beats.interval)
+	return s.shared.conn.keepalive.dead(now, max(s.began, beats.downAt()), beats.interval, beats.lag)
 }
 
 // silentAlone reports whether another session on the connection got an echo after this session's

@@ -27,10 +27,11 @@ type keepalive struct {
 	pinged        model.Time   // used only by Hub.watch
 }
 
-// dead reports whether to close the connection of a session that has been stale since downAt.
-func (k *keepalive) dead(now, downAt model.Time, interval time.Duration) bool {
+// dead reports whether to close the connection of a session that has been stale since downAt. A peer
+// whose last echo took a long round trip may be silent for longer.
+func (k *keepalive) dead(now, downAt model.Time, interval, roundTrip time.Duration) bool {
 	silence := time.Duration(now - model.Time(k.read.Load()))
-	return silence >= 2*interval || time.Duration(now-downAt) >= maxEchoDelay
+	return silence >= 2*interval+min(4*roundTrip, startTimeout) || time.Duration(now-downAt) >= maxEchoDelay
 }
 
 // pingAt returns when a heartbeat is overdue in either direction.

@@ -15,16 +15,18 @@ import (
 func TestWhenAStaleConnectionIsDead(t *testing.T) {
 	const now = model.Time(time.Hour)
 	for _, c := range []struct {
-		silent, stale time.Duration
-		dead          bool
+		silent, stale, roundTrip time.Duration
+		dead                     bool
 	}{
-		{4 * time.Second, 0, true},
-		{3 * time.Second, 59 * time.Second, false},
-		{0, time.Minute, true},
+		{4 * time.Second, 0, 0, true},
+		{7 * time.Second, 0, time.Second, false},
+		{14 * time.Second, 0, time.Minute, true},
+		{3 * time.Second, 59 * time.Second, 0, false},
+		{0, time.Minute, 0, true},
 	} {
 		var k keepalive
 		k.read.Store(int64(now) - int64(c.silent))
-		if dead := k.dead(now, now-model.Time(c.stale), 2*time.Second); dead != c.dead {
+		if dead := k.dead(now, now-model.Time(c.stale), 2*time.Second, c.roundTrip); dead != c.dead {
 			t.Errorf("silent for %s and stale for %s: dead is %v", c.silent, c.stale, dead)
 		}
 	}

@@ -384,7 +384,7 @@ func (s *providerSession) figures(status *FeedStatus) {
 func (s *providerSession) dead(now model.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.conn.keepalive.dead(now, max(s.began, s.downAt), max(s.interval, s.link.beat()))
+	return s.conn.keepalive.dead(now, max(s.began, s.downAt), max(s.interval, s.link.beat()), s.roundTrip)
 }
 
 // silentAlone reports whether another session on the connection got an echo after this session's
