@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"banyan/topologies/internal/refsite"
@@ -21,6 +23,7 @@ const (
 	hqTimeout          = 10 * time.Minute // until all ports are current
 	hqSettle           = 30 * time.Second // for writing new contexts, and for missed heartbeats to show
 	linkUpsMetric      = "banyan_link_connects_total"
+	linkFailuresMetric = "banyan_link_failures_total"
 )
 
 // hqRun is an HQ and what was measured of it.
@@ -28,9 +31,19 @@ type hqRun struct {
 	node              *node
 	used              usage
 	files             int64
-	ports             []float64     // seconds
+	ports, topk       []float64     // seconds
 	answers, complete time.Duration // after a kill
-	drops             float64
+	drops             float64       // connections lost
+	outages           float64       // times that a link was not up for a while, with or without a drop
+}
+
+// countLinks adds the HQ's link counters to the result, or subtracts them if sign is -1.
+func (hq *hqRun) countLinks(ctx context.Context, sign float64) error {
+	ups, upsErr := metricOf(ctx, hq.node, linkUpsMetric)
+	failures, err := metricOf(ctx, hq.node, linkFailuresMetric)
+	hq.outages += sign * ups
+	hq.drops += sign * failures
+	return errors.Join(upsErr, err)
 }
 
 type hqResult struct {
@@ -66,7 +79,7 @@ func measureHQ(ctx context.Context, o *options) (*hqResult, error) {
 		if err := r.start(ctx, dir, site); err != nil {
 			return err
 		}
-		for _, step := range []func(context.Context) error{r.settle, r.measureUsage, r.measurePorts, r.measureDrops, r.measureRestarts} {
+		for _, step := range []func(context.Context) error{r.settle, r.measureUsage, r.measurePorts, r.measureTopk, r.measureDrops, r.measureRestarts} {
 			if err := step(ctx); err != nil {
 				return err
 			}
@@ -156,18 +169,35 @@ func (r *hqResult) measurePorts(ctx context.Context) error {
 	return nil
 }
 
-// measureDrops restarts all probes at once. Each connection beyond one for a site follows a drop.
+func (r *hqResult) measureTopk(ctx context.Context) error {
+	for _, hq := range slices.Repeat(r.both(), hqQueries) {
+		s, err := storeOf(hq.node)
+		if err != nil {
+			return err
+		}
+
+		began := time.Now()
+		text, err := fetch(ctx, s.client, s.url+"/prometheus/api/v1/query?query=topk(10,in_rate)", http.Header{"Authorization": {"Bearer " + s.token}})
+		if err != nil || strings.Count(text, `"metric"`) != 10 {
+			return errors.Join(fmt.Errorf("%s answers topk with %.200s", hq.node.name, text), err)
+		}
+		hq.topk = append(hq.topk, time.Since(began).Seconds())
+	}
+	return nil
+}
+
+// measureDrops restarts all probes at once.
 func (r *hqResult) measureDrops(ctx context.Context) error {
 	for _, probe := range r.probes {
 		probe.kill()
 	}
-	expected := map[*hqRun]float64{}
+	if err := pause(ctx, 5*time.Second); err != nil { // until the kills are counted
+		return err
+	}
 	for _, hq := range r.both() {
-		ups, err := metricOf(ctx, hq.node, linkUpsMetric)
-		if err != nil {
+		if err := hq.countLinks(ctx, -1); err != nil {
 			return err
 		}
-		expected[hq] = ups + float64(r.sites)
 	}
 
 	for _, probe := range r.probes {
@@ -184,11 +214,10 @@ func (r *hqResult) measureDrops(ctx context.Context) error {
 		if err := hq.node.awaitPorts(ctx, r.sites*r.switches, hqTimeout); err != nil {
 			return err
 		}
-		ups, err := metricOf(ctx, hq.node, linkUpsMetric)
-		if err != nil {
+		if err := hq.countLinks(ctx, 1); err != nil {
 			return err
 		}
-		hq.drops = ups - expected[hq]
+		hq.outages -= float64(r.sites)
 	}
 	return nil
 }
@@ -213,11 +242,10 @@ func (r *hqResult) measureRestarts(ctx context.Context) error {
 		}
 		hq.complete = time.Since(began)
 
-		ups, err := metricOf(ctx, hq.node, linkUpsMetric)
-		if err != nil {
+		if err := hq.countLinks(ctx, 1); err != nil {
 			return err
 		}
-		hq.drops += ups - float64(r.sites)
+		hq.outages -= float64(r.sites)
 		hq.node.kill()
 	}
 	return nil
@@ -244,6 +272,8 @@ func (r *hqResult) report() {
 	fmt.Printf("P18 all ports are current within %.0f s of that start, 0.3.0 %.0f\n", r.ours.complete.Seconds(), r.release.complete.Seconds())
 	fmt.Printf("P18 links dropped after a restart of all sites and one of HQ: %.0f, 0.3.0 %.0f (target: none): %s\n",
 		r.ours.drops, r.release.drops, verdictOf(r.ours.drops == 0))
+	fmt.Printf("P18 links that were stale for a while, dropped or not: %.0f, 0.3.0 %.0f\n", r.ours.outages, r.release.outages)
+	fmt.Printf("P18 topk over all ports, median: %.2f s, 0.3.0 %.2f\n", median(r.ours.topk), median(r.release.topk))
 	fmt.Printf("P18 sizing: files %.0f MB, 0.3.0 %.0f; traffic %.3f GB a day, 0.3.0 %.3f\n",
 		float64(r.ours.files)/1e6, float64(r.release.files)/1e6, r.daily(r.ours.used.traffic()), r.daily(r.release.used.traffic()))
 }
