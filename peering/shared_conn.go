@@ -104,7 +104,7 @@ func (sc *sharedConn) supervise(bulk *bulkConns) {
 			}
 		case <-sc.conn.done:
 			sc.drain()
-			sc.lost("the connection has ended")
+			sc.lost(connectionEnded)
 			return
 		case <-sc.ctx.Done():
 			return
@@ -134,9 +134,11 @@ func (sc *sharedConn) drain() {
 	}
 }
 
+const connectionEnded = "the connection has ended"
+
 // close closes the connection for a reason of this node's.
 func (sc *sharedConn) close(reason string) {
-	sc.lost(reason)
+	sc.lost(connectionEnded + ": " + reason)
 	_ = sc.conn.Close()
 }
 
