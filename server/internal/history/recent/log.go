@@ -31,6 +31,7 @@ type newest struct {
 	time int64
 	bits uint64
 	code uint16
+	seen uint32 // Unix time of the last live sample, which need not have been a change
 }
 
 // fixedSize is the bytes of a log, its entry in a map, and a newest for each variable.
@@ -65,6 +66,18 @@ func (l *log) inherit(old *log) {
 	}
 }
 
+// take adds a sample from the tree.
+func (l *log) take(variable int, p archive.Point) {
+	if last := &l.last[variable]; !last.supersedes(p) {
+		last.seen = uint32(p.Time / 1000)
+		l.add(variable, p)
+	}
+}
+
+// supersedes reports whether a sample is an older one, which a node below has restored after a crash.
+// Those are never good.
+func (n newest) supersedes(p archive.Point) bool { return !p.Good() && p.Time/1000 < int64(n.seen) }
+
 // add appends a point if it is a change.
 func (l *log) add(variable int, p archive.Point) {
 	last, t := &l.last[variable], l.schema.Variables[variable].Type
@@ -88,7 +101,7 @@ func (l *log) add(variable int, p archive.Point) {
 	} else {
 		l.data = binary.AppendVarint(l.data, int64(p.Bits-last.bits))
 	}
-	*last, l.time = newest{p.Time, p.Bits, p.Code}, p.Time
+	*last, l.time = newest{p.Time, p.Bits, p.Code, last.seen}, p.Time
 }
 
 // decode returns the points of each variable.
@@ -136,9 +149,9 @@ func (l *log) fit(share int, now int64) {
 			all[i] = points
 		}
 		for density := int64(1024); ; density = density * 2 / 3 {
-			clear(l.last)
 			l.data, l.time, l.oldest = l.data[:0], 0, 0
 			for i := range all {
+				l.last[i] = newest{seen: l.last[i].seen}
 				all[i] = thin(all[i], density)
 				for _, p := range all[i] {
 					l.add(i, p)

@@ -139,7 +139,7 @@ func (c *Copy) scan(ctx context.Context, now int64) {
 			}
 			for ; i < len(latest.Slots) && latest.Slots[i] >= one.Slots.First && latest.Slots[i]-one.Slots.First < tree.Slot(one.Slots.Count); i++ {
 				if l != nil {
-					l.add(int(latest.Slots[i]-one.Slots.First), pointAt(&latest, i))
+					l.take(int(latest.Slots[i]-one.Slots.First), pointAt(&latest, i))
 				}
 			}
 			if l != nil {
@@ -271,11 +271,12 @@ func (c *Copy) Points(of *tree.Context, name string) []archive.Point {
 		return nil
 	}
 	var points []archive.Point
+	var last newest
 	var outages []outage
 	c.mu.Lock()
 	if l := c.logs[of.Path]; l != nil && l.isOf(of) {
 		if i := l.indexOf(&of.Schema.Variables[index]); i >= 0 {
-			points = l.decode()[i]
+			points, last = l.decode()[i], l.last[i]
 		}
 	}
 	for path := of.Path; !path.IsRoot(); path = path.Parent() {
@@ -289,7 +290,8 @@ func (c *Copy) Points(of *tree.Context, name string) []archive.Point {
 	if latest := c.cfg.Tree.Latest([]tree.SlotRun{{First: of.Slots.First + tree.Slot(index), Count: 1}}); len(latest.Slots) == 1 {
 		// The slot may have gone to another context meanwhile.
 		if current, _ := c.cfg.Tree.Lookup(of.Path); current.ID == of.ID && current.Slots == of.Slots {
-			if p := pointAt(&latest, 0); p.Time > 0 && (len(points) == 0 || p.Time > points[len(points)-1].Time) {
+			p := pointAt(&latest, 0)
+			if newer := len(points) == 0 || p.Time > points[len(points)-1].Time; newer && p.Time > 0 && !last.supersedes(p) {
 				points = append(points, p)
 			} else if n := len(points); p.Good() && n > 0 && points[n-1].IsGap() && points[n-1].Time < started && started < end {
 				p.Time = started // it has not changed since before the restart

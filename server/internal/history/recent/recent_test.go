@@ -108,6 +108,25 @@ func TestNoValueHoldsThroughAnOutage(t *testing.T) {
 	}
 }
 
+func TestValuesThatARelayRestoresDoNotChangeThePast(t *testing.T) {
+	r := newRig(t, 1, 2, 1<<20)
+	moving := func(v float64) func(int) float64 { return func(i int) float64 { return []float64{v, 7}[i] } }
+	for second := range int64(4) {
+		r.poll(10+10*second, moving(float64(second)))
+	}
+	r.cut(45, 50)
+
+	var restored tree.Batch
+	at := model.Time((start + 20_000) * 1e6)
+	for i := range 2 {
+		restored.Add(r.contexts[0].Slots.First+tree.Slot(i), model.Sample{Value: model.Float64(moving(1)(i)), Quality: model.QualityStale, Source: at, Owner: at})
+	}
+	r.tree.Publish(&restored)
+	r.cut(45, 60)
+	r.shows("v0", "10:0 20:1 30:2 40:3 45:gap")
+	r.shows("v1", "10:7 45:gap")
+}
+
 func TestWithdrawnContextsAreDropped(t *testing.T) {
 	r := newRig(t, 2, 1, 1<<20)
 	r.poll(1, func(int) float64 { return 1 })
