@@ -43,13 +43,6 @@ func (k *slowKeeper) Keep([]Gone, []Row, Place) {
 	defer k.Unlock()
 }
 
-func (n *linked) linkIs(name string, state State) func() bool {
-	return func() bool {
-		status, _ := n.hub.Status(name)
-		return status.State == state
-	}
-}
-
 // A relay cannot apply its site's changes for several heartbeats.
 func TestHeavyBusyNodeKeepsItsLinks(t *testing.T) {
 	const beat = 2 * time.Second
@@ -63,14 +56,14 @@ func TestHeavyBusyNodeKeepsItsLinks(t *testing.T) {
 	region.hub.Reconcile([]LinkConfig{down, provide(region, hq, true, hq.address)})
 	site.hub.Reconcile([]LinkConfig{provide(site, region, true, region.address)})
 	waittest.Until(t, "the value is at hq", hq.reads("/m/m/a:load", "1 good"))
-	waittest.Until(t, "the site's link is up", site.linkIs("up", StateUp))
+	waittest.Until(t, "the site's link is up", site.in("up", StateUp))
 	failures := site.hub.Traffic().Failures
 
 	keeper.Lock()
 	release := sync.OnceFunc(keeper.Unlock)
 	defer release()
 	site.put("/b")
-	waittest.Until(t, "the site misses its echoes", site.linkIs("up", StateStale))
+	waittest.Until(t, "the site misses its echoes", site.in("up", StateStale))
 	site.publish("/a", 2, "two", 2)
 	time.Sleep(2 * beat)
 	if got := readingOf(hq.node, "/m/m/a:load"); got != "1 uncertain/stale" {
@@ -79,7 +72,7 @@ func TestHeavyBusyNodeKeepsItsLinks(t *testing.T) {
 	release()
 
 	waittest.Until(t, "the new value is at hq", hq.reads("/m/m/a:load", "2 good"))
-	waittest.Until(t, "the site's link is up again", site.linkIs("up", StateUp))
+	waittest.Until(t, "the site's link is up again", site.in("up", StateUp))
 	if lost := site.hub.Traffic().Failures - failures + hq.hub.Traffic().Failures; lost != 0 {
 		t.Errorf("%d connections were lost", lost)
 	}
@@ -115,4 +108,23 @@ func TestBulkConnectionWaitsForAQueuedRequest(t *testing.T) {
 			}
 		}
 	})
+}
+
+// The consumer saves a mount's last values when this flag is set.
+func TestFeedIsStaleOnceItsConnectionCloses(t *testing.T) {
+	known := pins{}
+	hq, site := newLinkedBeating(t, "hq", known, time.Minute), newLinkedBeating(t, "site", known, time.Minute)
+	site.put("/a")
+	hq.hub.Reconcile([]LinkConfig{consume(hq, site, false)})
+	site.hub.Reconcile([]LinkConfig{provide(site, hq, true, hq.address)})
+	feedIs := func(stale bool) func() bool {
+		return func() bool {
+			status, _ := hq.hub.Status("down")
+			return len(status.Feeds) == 1 && status.Feeds[0].Stale == stale
+		}
+	}
+	waittest.Until(t, "the feed is current", feedIs(false))
+
+	site.stop()
+	waittest.Until(t, "the feed is stale", feedIs(true))
 }
