@@ -15,8 +15,9 @@ const (
 	maxRemembered   = 64 << 20
 	rememberedShare = 16
 
-	// rememberFor bounds how long the values of removed contexts take up that memory.
-	rememberFor = time.Hour
+	// reviewEvery is how often both ends may forget everything, to drop the values of removed contexts.
+	// They do so only if it pays, because the next poll is then sent whole, which can choke a slow line.
+	reviewEvery = time.Hour
 
 	// Above 200,000 samples a second, a link is short of CPU time rather than of bandwidth. It gets the
 	// plain batches, which sessions share. floodAfter is the burst that does not count yet.
@@ -31,7 +32,7 @@ type differences struct {
 	encoder delta.Encoder
 	columns proto.Samples
 
-	resetAt   model.Time // when both ends forget next; 0 while they remember nothing
+	reviewAt  model.Time // 0 while both ends remember nothing
 	paused    bool       // batches that were built before a withdrawal may still come
 	busyUntil model.Time // a leaky bucket of the samples sent
 }
@@ -47,9 +48,11 @@ func (d *differences) encode(batch *follow.Batch, now model.Time) []byte {
 	defer d.columns.Reset()
 
 	encoded := make([]byte, 0, 32+2*batch.Samples)
-	if now >= d.resetAt {
-		encoded = d.encoder.AppendReset(encoded, d.limit)
-		d.resetAt = now + model.Time(rememberFor)
+	if now >= d.reviewAt {
+		if d.encoder.MostlyUnused() { // also true while it is empty
+			encoded = d.encoder.AppendReset(encoded, d.limit)
+		}
+		d.reviewAt = now + model.Time(reviewEvery)
 	}
 	return d.encoder.Append(encoded, &d.columns)
 }
@@ -62,10 +65,10 @@ func (d *differences) flooded(samples int, now model.Time) bool {
 
 // nextReset returns, once after a withdrawal, the frame that erases the values at both ends.
 func (d *differences) nextReset() (Out, bool) {
-	if !d.paused || d.resetAt == 0 {
+	if !d.paused || d.reviewAt == 0 {
 		return Out{}, false
 	}
-	d.resetAt = 0
+	d.reviewAt = 0
 	encoded := d.encoder.AppendReset(nil, 0)
 	return Out{Raw: proto.AppendDifferencesHead(nil, len(encoded), 0, 0), Batch: encoded}, true
 }

@@ -85,8 +85,14 @@ func TestWhichBatchesAreDifferences(t *testing.T) {
 	if sizeAfter(4*time.Second, 1) == 0 {
 		t.Error("batches stay plain after a flood")
 	}
-	if sizeAfter(rememberFor, 1) != whole {
-		t.Error("values are remembered for ever")
+	if sizeAfter(reviewEvery, 1) >= whole {
+		t.Error("values in use are forgotten")
+	}
+	s.Keys[0] = 1000
+	sizeAfter(reviewEvery, 1)
+	s.Keys[0] = 1
+	if sizeAfter(reviewEvery, 1) != whole {
+		t.Error("unused values are remembered for ever")
 	}
 	s.Boxed = []proto.Boxed{{Value: model.Bytes(make([]byte, delta.MaxValueBytes))}}
 	if sizeAfter(time.Second, 1) > 0 {

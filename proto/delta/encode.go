@@ -21,6 +21,19 @@ func (e *Encoder) AppendReset(to []byte, limit int64) []byte {
 	return binary.AppendUvarint(append(to, opReset), uint64(limit))
 }
 
+// MostlyUnused reports whether at least half of the memory is for keys that have had no sample since the
+// last call.
+func (e *Encoder) MostlyUnused() bool {
+	unused := 0
+	for _, p := range e.pages {
+		if !p.used {
+			unused++
+		}
+		p.used = false
+	}
+	return 2*unused >= len(e.pages)
+}
+
 // Append appends a batch as proto.Samples.Decode gives it, with boxed values of at most MaxValueBytes.
 func (e *Encoder) Append(to []byte, s *proto.Samples) []byte {
 	boxed := s.Boxed

@@ -36,6 +36,7 @@ type page struct {
 	clock   [pageKeys]uint8
 	boxAt   [pageKeys]uint16 // 1 + the index in boxes, or 0
 	boxes   []box
+	used    bool // since Encoder.MostlyUnused
 }
 
 // memory is the state that is equal at both ends.
@@ -93,6 +94,7 @@ func (m *memory) store(c *cell) {
 	p.bits[at] = c.bits
 	p.quality[at] = c.quality
 	p.clock[at] = c.clock
+	p.used = true
 
 	if p.boxAt[at] == 0 {
 		if c.size == 0 || !m.reserve(boxCost) {
