@@ -3,6 +3,7 @@ package tree
 import (
 	"cmp"
 	"iter"
+	"math"
 	"slices"
 	"sync/atomic"
 
@@ -156,17 +157,49 @@ func (s *overlaySet) before(path model.Path) (position uint64) {
 	return position
 }
 
-// staleness returns the overlay that applies at path to a sample with the given version (ring
-// position + 1). If several apply, the oldest wins. The caller holds Tree.mu.
-func (t *Tree) staleness(path model.Path, version uint64) (Overlay, bool) {
-	found, stale := Overlay{}, false
-	for at := range t.overlays.above(path) {
-		for _, limited := range [...]bool{false, true} {
-			o, there := t.overlays.laid[overlayKey{at, limited}]
-			if there && (!limited || version <= o.Before) && (!stale || o.Since < found.Since) {
-				found, stale = o, true
-			}
+// restartedSince returns the oldest Since of the overlays that make a sample with this version (ring
+// position + 1) stale at path, or 0. The caller holds Tree.mu.
+func (s *overlaySet) restartedSince(path model.Path, version uint64) (since model.Time) {
+	for at := range s.above(path) {
+		if o, there := s.laid[overlayKey{at, true}]; there && version <= o.Before && (since == 0 || o.Since < since) {
+			since = o.Since
 		}
 	}
-	return found, stale
+	return since
+}
+
+// outage returns the oldest overlay without a limit at or above path. The caller holds Tree.mu.
+func (s *overlaySet) outage(path model.Path) (found Overlay, unreachable bool) {
+	for at := range s.above(path) {
+		if o, there := s.laid[overlayKey{at, false}]; there && (!unreachable || o.Since < found.Since) {
+			found, unreachable = o, true
+		}
+	}
+	return found, unreachable
+}
+
+// staleRule decides which samples of one context are stale.
+type staleRule struct {
+	unreachable bool
+	since       model.Time // of the outage
+	restarted   uint64     // see overlaySet.before
+}
+
+// settingVersion is the version of every setting: an owner's restart does not make settings stale.
+const settingVersion = math.MaxUint64
+
+// ruleAt returns the rule for the context at path. The caller holds Tree.mu.
+func (s *overlaySet) ruleAt(path model.Path) staleRule {
+	o, unreachable := s.outage(path)
+	return staleRule{unreachable, o.Since, s.before(path)}
+}
+
+// apply downgrades a sample to uncertain at best if its owner is unreachable, or if it is outdated:
+// from before a restart of its owner, or restored and not published again.
+func (r staleRule) apply(s *model.Sample, version uint64) (outdated bool) {
+	outdated = version <= r.restarted && (r.restarted != 0 || !s.Value.IsNone())
+	if (r.unreachable || outdated) && s.Quality.Level == model.Good {
+		s.Quality = model.QualityStale
+	}
+	return outdated
 }

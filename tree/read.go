@@ -1,7 +1,6 @@
 package tree
 
 import (
-	"math"
 	"slices"
 	"strings"
 
@@ -154,7 +153,7 @@ func (t *Tree) Read(address model.Address) (model.Reading, bool) {
 	}
 	c := t.contexts.context(i)
 	reading := model.Reading{Path: c.Path, Name: address.Name, Via: c.Route.Names()}
-	version := uint64(math.MaxUint64) // an owner's restart does not make settings stale
+	version := uint64(settingVersion)
 	if at := c.Schema.SettingIndex(address.Name); at >= 0 {
 		definition := &c.Schema.Settings[at]
 		reading.Setting, reading.Unit, reading.Revision = true, definition.Unit, c.Version
@@ -170,28 +169,25 @@ func (t *Tree) Read(address model.Address) (model.Reading, bool) {
 	} else {
 		return model.Reading{}, false
 	}
-	t.applyStaleness(&reading, version)
+	t.applyStaleness(&reading, t.overlays.ruleAt(c.Path), version)
 	return reading, true
 }
 
-// applyStaleness downgrades a reading to uncertain at best if an overlay covers it. A restored
-// sample that has not been published again is stale since it was stored. The caller holds Tree.mu.
-func (t *Tree) applyStaleness(reading *model.Reading, version uint64) {
-	o, stale := t.staleness(reading.Path, version)
-	since := o.Since
-	if o.Before != 0 {
-		since = max(since, reading.Received) // it was confirmed when it arrived
+// applyStaleness applies the rule to a reading, and says since when it is stale: the earlier of the
+// outage and the restart. The caller holds Tree.mu.
+func (t *Tree) applyStaleness(reading *model.Reading, rule staleRule, version uint64) {
+	confirmed := reading.Received
+	if version != 0 && reading.Sample.Quality == model.QualityStale {
+		confirmed = reading.Sample.Owner // it was already stale when it was resent or loaded
 	}
-	if !stale && version == 0 && !reading.Sample.Value.IsNone() {
-		since, stale = reading.Received, true
+
+	reading.Since = rule.since
+	if rule.apply(&reading.Sample, version) {
+		since := max(t.overlays.restartedSince(reading.Path, version), confirmed)
+		if !rule.unreachable || since < rule.since {
+			reading.Since = since
+		}
 	}
-	if !stale {
-		return
-	}
-	if reading.Sample.Quality.Level == model.Good {
-		reading.Sample.Quality = model.QualityStale
-	}
-	reading.Since = since
 }
 
 // Freshness summarises how far a context's variables can be trusted.
@@ -207,9 +203,8 @@ type Freshness struct {
 func (t *Tree) Freshness(path model.Path) (f Freshness, variables int) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	if o, stale := t.staleness(path, math.MaxUint64); stale {
-		f.Stale = o.Since
-	}
+	rule := t.overlays.ruleAt(path)
+	f.Stale = rule.since
 	i, there := t.contexts.byPath[path]
 	if !there || t.contexts.records[i].schema == nil {
 		return f, 0
@@ -220,7 +215,7 @@ func (t *Tree) Freshness(path model.Path) (f Freshness, variables int) {
 	for slot := run.First; slot < run.First+Slot(run.Count); slot++ {
 		reading := model.Reading{Path: path}
 		reading.Sample, reading.Received = t.slots.sample(slot)
-		t.applyStaleness(&reading, t.slots.version(slot))
+		t.applyStaleness(&reading, rule, t.slots.version(slot))
 		quality := reading.Sample.Quality
 		nothing := quality.Level == model.Uncertain && quality.Reason == model.ReasonNotSet && reading.Sample.Value.IsNone()
 		if quality == model.QualityNotRead && reading.Sample.Value.IsNone() {
@@ -247,7 +242,7 @@ func (t *Tree) Freshness(path model.Path) (f Freshness, variables int) {
 func (t *Tree) Staleness(path model.Path) (Overlay, bool) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	return t.staleness(path, math.MaxUint64)
+	return t.overlays.outage(path)
 }
 
 // Names returns the names of the route's nodes, in order.

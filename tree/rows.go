@@ -1,10 +1,6 @@
 package tree
 
-import (
-	"math"
-
-	"banyan/model"
-)
+import "banyan/model"
 
 // ReadRows calls visit for each context directly below path, in no order, with the samples that Read
 // returns for some names. A name that a context lacks has the zero sample. It is for listings of many
@@ -33,30 +29,24 @@ func (t *Tree) ReadRows(path model.Path, names []string, visit func(*Context, []
 // column is where a schema has a name: the index of a setting or of a variable. The other is -1.
 type column struct{ setting, variable int }
 
-// readRow marks the same samples as stale that applyStaleness does. Tree.mu is held.
+// readRow reads the columns of one context. Tree.mu is held.
 func (t *Tree) readRow(c *Context, columns []column, samples []model.Sample) {
-	_, unreachable := t.staleness(c.Path, math.MaxUint64)
-	restarted := t.overlays.before(c.Path)
+	rule := t.overlays.ruleAt(c.Path)
 
 	t.samples.Lock()
 	defer t.samples.Unlock()
 	for i, at := range columns {
-		s, outdated := &samples[i], false
+		s := &samples[i]
 		switch *s = (model.Sample{}); {
 		case at.setting >= 0:
 			if !c.Schema.Settings[at.setting].Secret {
 				s.Value = c.Setting(at.setting)
 			}
+			rule.apply(s, settingVersion)
 		case at.variable >= 0:
 			slot := c.Slots.First + Slot(at.variable)
 			*s, _ = t.slots.sample(slot)
-			outdated = t.slots.version(slot) <= restarted && (restarted != 0 || !s.Value.IsNone())
-		default:
-			continue
-		}
-
-		if (unreachable || outdated) && s.Quality.Level == model.Good {
-			s.Quality = model.QualityStale
+			rule.apply(s, t.slots.version(slot))
 		}
 	}
 }

@@ -1,10 +1,6 @@
 package tree
 
-import (
-	"math"
-
-	"banyan/model"
-)
+import "banyan/model"
 
 // Summary is the condition of one context's variables.
 type Summary struct {
@@ -31,7 +27,7 @@ func (t *Tree) Survey(path model.Path, descend func(model.Path) bool, visit func
 			states[c.Schema] = state
 		}
 		s = Summary{}
-		if o, stale := t.staleness(c.Path, math.MaxUint64); stale {
+		if o, stale := t.overlays.outage(c.Path); stale {
 			s.Unreachable = max(o.Since, 1)
 		}
 		if c.Slots.Count > 0 {
