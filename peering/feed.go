@@ -65,6 +65,7 @@ func (l *link) addMount(m Mount) {
 		Mount: m.Name, Export: m.Export, State: StateConnecting, Since: l.hub.clock(), Stale: true, Contexts: m.Mirror.Count(), Heard: at.Heard, AsOf: at.Heard,
 	}}
 	l.feeds = append(l.feeds, f)
+	l.continueOutage(f)
 	slices.SortFunc(l.feeds, func(a, b *feed) int { return strings.Compare(a.mount.Name, b.mount.Name) })
 	if l.shared != nil {
 		f.start(l.shared)

@@ -180,6 +180,19 @@ func (l *link) sum(feeds []FeedStatus) {
 	}
 }
 
+// continueOutage dates the state of a new feed, and that of its link, from when the provider was last
+// heard, so that a restart does not shorten an outage. The caller holds mu.
+func (l *link) continueOutage(added *feed) {
+	if added.status.Heard == 0 || l.status.State != StateConnecting {
+		return
+	}
+
+	added.status.Since, l.status.Since = added.status.Heard, added.status.Heard
+	for _, f := range l.feeds {
+		l.status.Since = max(l.status.Since, f.status.Heard)
+	}
+}
+
 // notify passes the link's status to HubConfig.Changed.
 func (l *link) notify() { l.hub.changed(l.cfg.Name, l.statusNow()) }
 

@@ -66,6 +66,11 @@ type MirrorConfig struct {
 	MostRows int // context limit; above it the mirror stays stale. Default 5,000,000
 	// Room returns how many more contexts the whole tree may hold. If nil, there is no limit.
 	Room func() int
+	// KeepOutages, if not nil, stores the outages that the provider reports behind itself whenever
+	// they change, so that a restart does not shorten them. It must not block.
+	KeepOutages func([]tree.Overlay)
+	// Outages are those that were stored. They hold until the provider reports again.
+	Outages []tree.Overlay
 }
 
 // Mirror is the local copy of a provider's export, mounted in this node's tree. It outlives
@@ -157,7 +162,7 @@ func NewMirror(cfg MirrorConfig, rows []Row, at Place) *Mirror {
 		m.holds.contexts += kept.cost
 		m.add(r.ID, kept)
 	}
-	m.stale = staleness{tree: cfg.Tree, mount: cfg.Mount}
+	m.stale = staleness{tree: cfg.Tree, mount: cfg.Mount, keep: cfg.KeepOutages, kept: cfg.Outages, told: reported(cfg.Outages)}
 	since := at.Heard
 	m.stale.cut(since, m.hop(), m.ends())
 	return m

@@ -146,7 +146,7 @@ func (m *Mirror) compare(view uint64, chain model.Chain, same bool) (known []kno
 	known = make([]knownContext, 0, m.count)
 	m.all(func(id model.ContextID, c *mirrored) { known = append(known, knownContext{id, c}) })
 	m.comparison = &comparison{chain: chain, same: same}
-	m.stale.compared()
+	m.stale.compared(view == m.place.View)
 	m.place.View = view // bindings belong to this view; the empty chain still forces a comparison
 	m.applied, m.settled, m.newest, m.place.Changes, m.place.Chain = 0, 0, 0, 0, nil
 	return known

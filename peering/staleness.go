@@ -1,6 +1,7 @@
 package peering
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -17,6 +18,8 @@ import (
 type staleness struct {
 	tree  *tree.Tree
 	mount model.Path
+	keep  func([]tree.Overlay) // see MirrorConfig.KeepOutages
+	kept  []tree.Overlay       // last passed to keep
 
 	link    *tree.Overlay // staleness marker set while the link is down or has not caught up
 	restart *tree.Overlay
@@ -76,10 +79,39 @@ func (s *staleness) again() {
 }
 
 // compared drops the provider's markers at the start of a comparison, since it resends them for the
-// new set of contexts. The link's own marker covers the mount meanwhile.
-func (s *staleness) compared() {
-	s.told, s.next = nil, nil
+// new set of contexts. The link's own marker covers the mount meanwhile, but is younger than the
+// outages behind it, so those stay until they are replaced, unless their paths are of another view.
+func (s *staleness) compared(sameView bool) {
+	var outages []tree.Overlay
+	if sameView {
+		outages = s.outages()
+	}
+	s.told, s.next = reported(outages), nil
 	s.install()
+}
+
+// outages returns the provider's markers that have no position limit, by path. Of two on the same
+// path, it returns the older.
+func (s *staleness) outages() (list []tree.Overlay) {
+	all := s.told
+	if s.next != nil {
+		all = slices.Concat(all, s.next.told)
+	}
+	for _, t := range all {
+		if t.before == 0 {
+			list = append(list, t.overlay)
+		}
+	}
+
+	slices.SortStableFunc(list, func(a, b tree.Overlay) int { return cmp.Or(a.Path.Compare(b.Path), cmp.Compare(a.Since, b.Since)) })
+	return slices.CompactFunc(list, func(a, b tree.Overlay) bool { return a.Path == b.Path })
+}
+
+func reported(outages []tree.Overlay) (told []reportedStale) {
+	for _, o := range outages {
+		told = append(told, reportedStale{overlay: o})
+	}
+	return told
 }
 
 // restarted handles a new provider epoch. Samples published from now on are fresh; older ones are
@@ -240,4 +272,9 @@ func (s *staleness) install() {
 		list = append(list, o)
 	}
 	s.tree.ReplaceOverlays(func(o tree.Overlay) bool { return s.mount.Contains(o.Path) }, list)
+
+	if outages := s.outages(); s.keep != nil && !slices.Equal(outages, s.kept) {
+		s.kept = outages
+		s.keep(outages)
+	}
 }

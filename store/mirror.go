@@ -67,6 +67,8 @@ type Mirror struct {
 	log  hclog.Logger
 	path atomic.Pointer[model.Path] // path of the mount in the live tree
 
+	reported atomic.Pointer[[]tree.Overlay] // queued by KeepOutages; nil once written
+
 	// mu guards the queued changes.
 	mu      sync.Mutex
 	pending mirrorBatch

@@ -111,6 +111,7 @@ func (m *Mirror) Run(ctx context.Context) error {
 			continue
 		case <-ctx.Done():
 			m.flush()
+			m.flushReported()
 			return nil
 		}
 		if m.few() {
@@ -120,6 +121,7 @@ func (m *Mirror) Run(ctx context.Context) error {
 			}
 		}
 		m.inTurn(m.flush)
+		m.inTurn(m.flushReported)
 		m.inTurn(m.flushOutage)
 		if m.scrubDue() { // scrub here too, so that continuous changes cannot postpone it
 			m.inTurn(m.scrub)

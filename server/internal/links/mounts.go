@@ -1,6 +1,7 @@
 package links
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -85,7 +86,10 @@ func (l *Links) MarkStale(ctx context.Context, mounts []store.Mount) error {
 		markers = append(markers, tree.Overlay{
 			Path: mount.Path, Since: file.State().Heard, Hop: l.Self.Name + " > " + peer.Name, Nodes: tree.Ends{l.Self.Node, peer.Node},
 		})
+		markers = append(markers, file.Outages()...)
 	}
+
+	slices.SortFunc(markers, func(a, b tree.Overlay) int { return cmp.Compare(b.Since, a.Since) }) // the last one for a path wins
 	l.Tree.ReplaceOverlays(func(tree.Overlay) bool { return false }, markers)
 	return nil
 }
@@ -143,7 +147,7 @@ func (l *Links) newMount(ctx context.Context, id model.ContextID, at router.Moun
 	}
 	m.mirror = peering.NewMirror(peering.MirrorConfig{
 		Tree: l.Tree, Mount: at.Path, Self: l.Self, Peer: tree.Hop{Node: peer, Name: peerName}, Keeper: keeper{kept, l},
-		Room: l.contextsLeft,
+		Room: l.contextsLeft, KeepOutages: kept.KeepOutages, Outages: kept.Outages(),
 	}, rows, place)
 	go func() {
 		defer close(m.done)
