@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,8 +22,8 @@ import (
 // maxPolls is how many definitions run their queries at a time, and again those of tenants.
 const maxPolls = 2
 
-// firstScrapeWithin is how long after a start an alerting rule raises nothing from missing input.
-const firstScrapeWithin = time.Minute
+// retryAfterStart is how soon a query runs again while its result may be due to the node's start.
+const retryAfterStart = model.Time(10 * time.Second)
 
 // poll is the state of a definition on a query, until its settings change.
 type poll struct {
@@ -99,12 +100,9 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 		o.Samples, d.failure = nil, lifecycle.Shorten(series.WithoutLabels(err), lifecycle.MaxValueBytes)
 	}
 	judged := map[*instance]*series.Sample{}
-	starting := d.loaded && time.Duration(e.now-e.started) < firstScrapeWithin
+	deferred := e.deferPremature(d, p, &o)
 	for i := range o.Samples {
 		s := &o.Samples[i]
-		if in := d.instances[lifecycle.Digest(s.Name)]; starting && d.rule.AwaitsInput(s) && (in == nil || !in.followed()) {
-			continue
-		}
 		subject := o.Subject(s.Labels, func(path model.Path) bool { _, is := e.deviceOf(path); return is })
 		if tenant, inside := tenancy.Above(e.Tree, d.path); inside && !tenant.Path.Contains(subject) {
 			subject = d.path // a query can forge the label, and notifications carry the subject's tags
@@ -123,13 +121,37 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 		if err != nil {
 			e.grade(in, lifecycle.Unknown, 0)
 			e.observe(in, lifecycle.Unknown, "its query fails")
-		} else {
+		} else if !deferred[key] {
 			e.judgeSeries(in, p, &o, judged[in])
 		}
 		if e.settle(in); in.Record == nil && !in.followed() {
 			delete(d.instances, key)
 		}
 	}
+}
+
+// deferPremature takes the series out of a result that may be in it only because the node has just
+// started. It returns the keys of their alerts, which stay as they are until the query runs again.
+func (e *engine) deferPremature(d *definition, p *poll, o *series.Outcome) map[string]bool {
+	if !d.loaded {
+		return nil
+	}
+
+	deferred, uptime := map[string]bool{}, p.Time.Sub(e.started.Std())
+	o.Samples = slices.DeleteFunc(o.Samples, func(s series.Sample) bool {
+		key := lifecycle.Digest(s.Name)
+		in := d.instances[key]
+		premature := p.Premature(&s, uptime, in != nil && in.followed())
+		if premature {
+			deferred[key] = true
+		}
+		return premature
+	})
+	if len(deferred) > 0 || p.AwaitsNodes(uptime) {
+		deferred[overflowKey] = true // its series may be among those that are missing
+		p.due = min(p.due, e.now+retryAfterStart)
+	}
+	return deferred
 }
 
 // followed reports whether the series has an active alert, or a delay that runs towards one.

@@ -40,6 +40,8 @@ type Observer struct {
 	Records Records
 	Who     access.Principal
 	Time    time.Time // of the latest observation; At is earlier by the rule's offset
+
+	joins bool // the query has several selectors, so a result can depend on series with other labels
 }
 
 // Outcome is what one run of a query found.
@@ -83,6 +85,7 @@ func (v *Observer) Await(ctx context.Context, now time.Time) {
 func (v *Observer) Observe(ctx context.Context, clock func() time.Time, followed map[string]bool) (o Outcome, err error) {
 	v.Time = clock().Truncate(time.Millisecond)
 	selectors, err := v.Query.Selectors(v.rule.Query)
+	v.joins = len(selectors) > 1
 	// Inputs are looked at before and after: one that fails or recovers meanwhile must not clear an alert.
 	for round := 0; round < 2 && err == nil; round++ {
 		n, inputs, failed := v.Query.AlertInputs(v.Who, selectors)

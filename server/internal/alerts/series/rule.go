@@ -94,12 +94,6 @@ func NewRule(get func(string) model.Value, when, clears *condition.OnValue) (*Ru
 // isFilter reports whether a series raises an alert just by being in the result.
 func (r *Rule) isFilter() bool { return r.when == nil && r.season == 0 }
 
-// AwaitsInput reports whether a result of an alerting rule may be due to a target that was not
-// scraped yet, as with absent(), unless or a count that is too low.
-func (r *Rule) AwaitsInput(s *Sample) bool {
-	return r.Alerting != nil && (s.lacking || strings.Contains(r.Query, "absent("))
-}
-
 // Message is the default message.
 func (r *Rule) Message() string {
 	if r.season != 0 {
