@@ -74,7 +74,7 @@ suites:
       - store TestLogIsMovedForItsLengthOnly|TestLogStaysShort|TestWishesThatChange|TestSearchOracleOverCompactedSegments
       - cmd/banyan TestApplySurvivesKills|TestConfirmedOutlivesAPowerCut
       - topologies TestHeavy(Queue|Broker|PostgresSink)SurvivesKills
-      - topologies/trials Test.*(Backup|Disk).*|TestKilledAtEachStep|TestConfirmedSetOutlivesItsOwner
+      - topologies/trials Test.*(Backup|Disk).*|TestKilledAtEachStep|TestConfirmedSetOutlivesItsOwner|TestLastValuesOf.*
       - topologies/trials TestFindingsSurviveKills|TestHeavyAcknowledgedReadingsSurviveKills
 
   - name: attacks

@@ -179,3 +179,23 @@ func (l *ledger) confirm(t *testing.T, w int, value int64, revision string) {
 	}
 	l.revisions[revision] = value
 }
+
+// A region saves the values of a site when it loses it, long before the next periodic save.
+func TestLastValuesOfALostSiteSurviveAKill(t *testing.T) {
+	t.Parallel()
+	tr := start(t, threeTiers, nil)
+	const address = "/sites/berlin/devices/sim:updates"
+	tr.until("the value is at north", 30*time.Second, func() bool { return quality(tr.get("north", address)) == "good" })
+	time.Sleep(35 * time.Second) // until the first values after a start are saved, which would hide the fault
+
+	tr.kill(tr.pid("berlin"))
+	tr.until("it is stale", 30*time.Second, func() bool { return quality(tr.get("north", address)) == "uncertain/stale" })
+	last := tr.get("north", address)
+	time.Sleep(5 * time.Second) // nothing shows when the save is done
+	tr.kill(tr.pid("north"))
+	tr.restart("north")
+
+	if got := tr.get("north", address); quality(got) != "uncertain/stale" || got.GetTime() != last.GetTime() || !pb.Equal(got.GetValue(), last.GetValue()) {
+		t.Errorf("after the kill north has %v, before it %v", got, last)
+	}
+}
