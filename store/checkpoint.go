@@ -47,6 +47,7 @@ type saveState struct {
 
 	loadedThrough uint64    // the tree's change number when restoring began
 	unrestored    []*Mirror // left to RestoreRest
+	restored      func()    // tells the tree that they are loaded
 
 	mu     sync.Mutex                  // guards urgent
 	urgent [2]map[model.ContextID]bool // passed to SaveSoon in this interval, and in the one before

@@ -14,7 +14,8 @@ import (
 func (c *Checkpoint) Restore() (samples int) { return c.RestoreSome(math.MaxInt) }
 
 // RestoreSome is Restore for the local values, and for mirrors of up to so many variables in all. It
-// leaves the other mirrors to RestoreRest; until then their variables are "not read".
+// leaves the other mirrors to RestoreRest; until then their variables are "not read", and
+// Tree.AwaitLoaded blocks.
 func (c *Checkpoint) RestoreSome(variables int) (samples int) {
 	c.loadedThrough = c.cfg.Tree.ChangeHead()
 	samples = c.restoreOwn()
@@ -25,6 +26,9 @@ func (c *Checkpoint) RestoreSome(variables int) (samples int) {
 		}
 		variables -= m.loaded
 		samples += c.restoreMirror(context.Background(), m)
+	}
+	if len(c.unrestored) > 0 {
+		c.restored = c.cfg.Tree.BeginLoading()
 	}
 
 	// The values just restored need not be saved again.
@@ -39,6 +43,9 @@ func (c *Checkpoint) RestoreRest(ctx context.Context) (samples int) {
 		if ctx.Err() == nil {
 			samples += c.restoreMirror(ctx, m)
 		}
+	}
+	if len(c.unrestored) > 0 && ctx.Err() == nil {
+		c.restored()
 	}
 	c.unrestored = nil
 	return samples

@@ -59,6 +59,7 @@ func (c *Config) setDefaults() {
 type Tree struct {
 	clock    func() time.Time
 	observer Observer
+	loaded   atomic.Pointer[chan struct{}] // nil unless last values are loading
 
 	// mu guards the structure: contexts, changes and overlays. Lock it before samples.
 	mu       structureLock

@@ -79,6 +79,9 @@ func (c *Catalog) Find(ctx context.Context, request *apiv1.FindRequest) (*apiv1.
 	}
 	who := auth.CallerOf(ctx).Principal
 	if request.GetDevices() {
+		if err := c.cfg.Tree.AwaitLoaded(ctx); err != nil {
+			return nil, err
+		}
 		q.devices = inventory.NewReader(c.cfg.Tree, c.cfg.Router.Decider(), who, c.isDevice)
 	}
 	paths, found := c.matches(who, q), map[model.Path][]*apiv1.DeviceMatch{}

@@ -232,6 +232,10 @@ const freshWait = 2 * time.Second
 // Call answers status and sync, for the sites that the caller may see.
 func (c assignments) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
 	f, given := c.fleet, controller.ArgumentsOf(arguments)
+	if err := f.cfg.Tree.AwaitLoaded(ctx); err != nil {
+		return nil, err
+	}
+
 	passed := f.passed.Next()
 	controller.Signal(f.wake)
 	select {

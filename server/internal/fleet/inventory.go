@@ -126,7 +126,11 @@ func (f *Fleet) nodes(who access.Principal) []*site {
 	return slices.SortedFunc(maps.Values(found), func(a, b *site) int { return a.root.Compare(b.root) })
 }
 
-func (f *Fleet) inventory(_ context.Context, who access.Principal, given controller.Arguments) ([]model.Argument, error) {
+func (f *Fleet) inventory(ctx context.Context, who access.Principal, given controller.Arguments) ([]model.Argument, error) {
+	if err := f.cfg.Tree.AwaitLoaded(ctx); err != nil {
+		return nil, err
+	}
+
 	nodes := f.nodes(who)
 	entries := make([]*apiv1.Entry, len(nodes))
 	for i, s := range nodes {

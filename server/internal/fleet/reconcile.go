@@ -88,7 +88,8 @@ func (r *reconciler) run(ctx context.Context) error {
 		r.applied[key] = string(value)
 		return nil
 	})
-	for err == nil && ctx.Err() == nil {
+	// A site whose last values are not loaded would look unmanaged.
+	for err == nil && r.cfg.Tree.AwaitLoaded(ctx) == nil && ctx.Err() == nil {
 		var again <-chan time.Time
 		if all := assignmentsIn(r.cfg.Tree); len(all)+len(r.loaded)+len(r.applied) > 0 {
 			began := time.Now()

@@ -41,6 +41,10 @@ func isDevice(s *model.Schema) bool {
 func fitsCell(t model.Type) bool { return t != model.TypeTable && t != model.TypeBytes }
 
 func (r *run) table(ctx context.Context) error {
+	if err := r.cfg.Tree.AwaitLoaded(ctx); err != nil {
+		return err
+	}
+
 	r.doc.Title, r.doc.Until, r.doc.Subtitle = "Table", r.at, "Values at "+r.at.Format("2006-01-02 15:04:05, ")+zoneName(r.at)
 	subjects, err := r.subjects(func(s *model.Schema) []string {
 		names := r.variablesOf(s, fitsCell)

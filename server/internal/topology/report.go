@@ -50,6 +50,10 @@ func (t *Topology) visit(ctx context.Context, v *viewer, asked selection, each f
 	if err != nil {
 		return nil, err
 	}
+	if err := t.Tree.AwaitLoaded(ctx); err != nil {
+		return nil, err
+	}
+
 	sites := &model.Table{Columns: append(textColumns("site path state attachment detail"), model.Column{Name: "since", Type: model.TypeTime})}
 	all := t.sites(v)
 	for _, s := range all {
