@@ -53,7 +53,7 @@ func (a *Archive) Append(ctx context.Context, additions []Addition) error {
 		if s == nil {
 			s = &series{}
 		}
-		if s.key != *add.Key {
+		if s.key.unpack() != *add.Key {
 			a.rekey(s, *add.Key)
 		}
 		if i < len(variables) && variables[i] != nil {

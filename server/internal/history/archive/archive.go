@@ -92,9 +92,9 @@ type Archive struct {
 }
 
 // series is a variable that is being recorded, or whose buffer is not empty yet. A large node has
-// half a million, so the small fields stand together.
+// half a million, so it is kept within 256 bytes, and the small fields stand together.
 type series struct {
-	key     Key
+	key     packedKey
 	number  int64  // stands for the key in the journal; 0 until it is there. The disk lock guards it too.
 	buffer  []byte // points that are not in blocks
 	through int64  // as in Addition; 0 if the stored one applies
@@ -109,7 +109,7 @@ type series struct {
 	since    int64      // time of its first point since it was bound; 0 before that
 	last     Point      // the newest
 	source   model.Time // of the newest sample that was seen
-	withheld Point      // the newest sample, if the interval kept it out; else its time is 0
+	withheld *Point     // the newest sample, if the interval kept it out; else nil, or its time is 0
 
 	taken uint64 // Take has dealt with its samples before this position of the ring
 	fence int64  // late readings may still change it up to this time, so nothing is appended before
@@ -134,6 +134,21 @@ type series struct {
 
 // placed reports whether a series counts against MaxSeries.
 func (s *series) placed() bool { return s.bindings > 0 || s.reserved }
+
+func (s *series) withholds() bool { return s.withheld != nil && s.withheld.Time != 0 }
+
+func (s *series) withhold(p Point) {
+	if s.withheld == nil {
+		s.withheld = new(Point)
+	}
+	*s.withheld = p
+}
+
+func (s *series) dropWithheld() {
+	if s.withheld != nil {
+		*s.withheld = Point{}
+	}
+}
 
 // Status is how recording goes.
 type Status struct {

@@ -115,12 +115,12 @@ func (r *recorder) rebindAll(wanted func(*tree.Context) bool) {
 	})
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.unreserve(func(s *series) bool { return !r.applied.wants(s.key) })
+	r.unreserve(func(s *series) bool { return !r.applied.wants(s.key.unpack()) })
 	staying := 0
 	for _, b := range r.bound {
 		r.retire(b)
 		for i := 0; i < len(b.series) && r.status.Series > r.applied.MaxSeries; i++ {
-			if s := b.series[i]; s != nil && r.applied.wants(s.key) {
+			if s := b.series[i]; s != nil && r.applied.wants(s.key.unpack()) {
 				staying++
 			}
 		}
@@ -218,8 +218,8 @@ func (r *recorder) bind(c *tree.Context) {
 	}
 	if old := r.former[c.ID]; old != nil && old.path != c.Path {
 		for _, s := range old.series {
-			if s != nil && s.key.Context == c.ID {
-				key := s.key
+			if s != nil && s.key.unpack().Context == c.ID {
+				key := s.key.unpack()
 				key.Path = c.Path
 				r.rekey(s, key)
 			}
@@ -279,7 +279,7 @@ func (r *recorder) seriesOf(key Key) *series {
 			s.since = 0
 		}
 	}
-	if s.key != key {
+	if s.key.unpack() != key {
 		r.rekey(s, key)
 	}
 	s.bindings++

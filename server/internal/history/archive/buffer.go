@@ -30,7 +30,7 @@ func (a *Archive) buffer(s *series, p Point) {
 		s.unitDue = false
 		a.buffer(s, Point{Time: p.Time, Code: codec.MarkUnit, Text: s.unit})
 	}
-	a.shipPoint(s.key, p)
+	a.shipPoint(s, p)
 	a.markDirty(s)
 	if s.changed = a.changes.tick; p.Code == codec.MarkThrough {
 		s.through = p.Time
@@ -41,7 +41,7 @@ func (a *Archive) buffer(s *series, p Point) {
 		before := len(s.buffer)
 		s.buffer = codec.AppendLoose(s.buffer, s.key.Type, p)
 		// Until the journal is read, its pulses are unknown. A received series is alone in its context.
-		if a.buffered += len(s.buffer) - before; a.recovered && !p.IsGap() && s.key.Via != disk.ViaReceiver {
+		if a.buffered += len(s.buffer) - before; a.recovered && !p.IsGap() && !s.key.received {
 			_, size := binary.Uvarint(s.buffer[before:])
 			s.base = int32(before + size)
 		}
@@ -58,7 +58,7 @@ func (a *Archive) repeat(s *series, p Point) bool {
 		return false
 	}
 	if s.pulse == nil {
-		id := s.key.Context
+		id := s.key.unpack().Context
 		s.pulse, s.named = a.pulseOf((id.Number*0x9e3779b97f4a7c15^id.Epoch.Random^binary.LittleEndian.Uint64(id.Node[:]))>>8|1), false
 	}
 	times := s.pulse.times

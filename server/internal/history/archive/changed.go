@@ -41,7 +41,7 @@ func (c *changes) depart(s *series) {
 	if len(c.departed) >= 5*manySeries {
 		c.unknown = max(c.unknown, s.changed)
 	} else if s.changed > c.unknown {
-		c.departed = append(c.departed, departed{s.key, s.changed})
+		c.departed = append(c.departed, departed{s.key.unpack(), s.changed})
 	}
 }
 
@@ -56,7 +56,7 @@ func (a *Archive) Changed(since uint64) (keys []Key, next uint64, all bool) {
 	}
 	for _, s := range a.series {
 		if s.changed >= since {
-			keys = append(keys, s.key)
+			keys = append(keys, s.key.unpack())
 		}
 	}
 	for _, d := range a.changes.departed {
@@ -74,6 +74,6 @@ func (a *Archive) noteChanged(key Key) {
 	if s := a.inMemory(key); s != nil {
 		s.changed = a.changes.tick
 	} else {
-		a.changes.depart(&series{key: key, changed: a.changes.tick})
+		a.changes.depart(&series{key: pack(key), changed: a.changes.tick})
 	}
 }

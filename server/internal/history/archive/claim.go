@@ -70,7 +70,7 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimed, err erro
 		return c, err
 	}
 	if r.Published && until > s.last.Time && (p.Time > s.last.Time || s.last.Silent()) {
-		s.last, s.withheld, s.fence = Point{Time: until, Code: GapNoData}, Point{}, max(s.fence, until)
+		s.last, s.withheld, s.fence = Point{Time: until, Code: GapNoData}, nil, max(s.fence, until)
 	}
 	return claimed{recorded: true, late: fill.Reading{Point: p, Hold: hold, Until: until}}, nil
 }
@@ -112,7 +112,7 @@ func (a *Archive) claimCurrent(s *series, rule *Rule, r *Reading, p Point, head 
 	default:
 		c.late, s.fence = fill.Reading{Point: p, Until: max(now, end) + 1, Live: true}, max(end, p.Time)
 	}
-	s.taken, s.source, s.last, s.withheld, s.since = head, r.Source, p, Point{}, cmp.Or(s.since, p.Time)
+	s.taken, s.source, s.last, s.withheld, s.since = head, r.Source, p, nil, cmp.Or(s.since, p.Time)
 	return c
 }
 

@@ -53,8 +53,8 @@ func (a *Archive) bufferedCopies() []Key {
 	var all []buffered
 	a.mu.Lock()
 	for _, s := range a.pruneUnbound() {
-		if s.key.IsCopy() {
-			all = append(all, buffered{s.key, max(s.until, s.through)})
+		if s.key.unpack().IsCopy() {
+			all = append(all, buffered{s.key.unpack(), max(s.until, s.through)})
 		}
 	}
 	a.mu.Unlock()
@@ -141,13 +141,13 @@ func (a *Archive) dropBuffers(erased map[Identity]bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for at, s := range a.series {
-		if isErased(s.key) {
+		if isErased(s.key.unpack()) {
 			delete(a.series, at)
 			a.buffered -= len(s.buffer)
 			*s = series{} // a compaction may have listed it
 		}
 	}
-	a.dirty = slices.DeleteFunc(a.dirty, func(s *series) bool { return s.key == Key{} })
+	a.dirty = slices.DeleteFunc(a.dirty, func(s *series) bool { return s.key == packedKey{} })
 	a.changes.departed = slices.DeleteFunc(a.changes.departed, func(d departed) bool { return isErased(d.key) })
 	a.rewrite = true
 }

@@ -139,11 +139,11 @@ func (a *Archive) nextRow(list []*series, checkpoint bool) ([]byte, []*series) {
 		}
 		part := journal.Part{Number: s.number, Data: s.buffer[s.journaled:], Repeats: s.snapshot().Repeats, Through: s.through, Placed: s.placed()}
 		if !s.named {
-			k := s.key
+			k := s.key.unpack()
 			if k.Name, k.Type = "v", model.TypeBool; k != context {
 				context, contextText = k, k.Text()
 			}
-			if part.Name = (journal.Name{Context: contextText, Variable: s.key.Name, Type: s.key.Type}); s.pulse != nil {
+			if part.Name = (journal.Name{Context: contextText, Variable: s.key.unpack().Name, Type: s.key.Type}); s.pulse != nil {
 				part.Name.Pulse = s.pulse.id
 			}
 		}

@@ -175,8 +175,8 @@ func pointAt(run *tree.Run, i int) Point {
 func (r *recorder) record(s *series, p Point, source model.Time, published int64) {
 	r.credit -= skippedCost
 	published = s.clock(published)
-	newest := s.last
-	if s.withheld.Time != 0 {
+	newest := &s.last
+	if s.withholds() {
 		newest = s.withheld
 	}
 	repeated := source == s.source
@@ -191,11 +191,11 @@ func (r *recorder) record(s *series, p Point, source model.Time, published int64
 	if s.since != 0 && p.Code == s.last.Code && (!s.unitDue || !p.HasValue()) && p.Time >= s.last.Time-2*maxLead {
 		t := s.key.Type
 		if s.rule.Deadband > 0 && Numeric(t) && t != model.TypeBool && math.Abs(p.Number(t)-s.last.Number(t)) <= s.rule.Deadband {
-			s.withheld = Point{}
+			s.dropWithheld()
 			return
 		}
 		if s.rule.Interval > 0 && p.Time-s.last.Time < s.rule.Interval.Milliseconds() {
-			if s.withheld = p; !s.waiting {
+			if s.withhold(p); !s.waiting {
 				s.waiting, r.withholding = true, append(r.withholding, s)
 			}
 			return
@@ -207,14 +207,14 @@ func (r *recorder) record(s *series, p Point, source model.Time, published int64
 // releaseWithheld records a withheld sample that nothing followed within the interval: otherwise the
 // last change of a variable that then stays quiet would be missing for good.
 func (r *recorder) releaseWithheld(s *series, now int64) {
-	if s.withheld.Time != 0 && now-s.withheld.Time >= s.rule.Interval.Milliseconds() {
-		r.keep(s, s.withheld)
+	if s.withholds() && now-s.withheld.Time >= s.rule.Interval.Milliseconds() {
+		r.keep(s, *s.withheld)
 	}
 }
 
 // keep appends a sample, or a gap if it cannot be stored.
 func (r *recorder) keep(s *series, p Point) {
-	s.withheld = Point{}
+	s.dropWithheld()
 	lead := s.last.Time - p.Time
 	switch {
 	case len(p.Text) > MaxText:
@@ -279,7 +279,7 @@ func (r *recorder) settle(stopping bool) {
 	still := r.withholding[:0]
 	for _, s := range r.withholding {
 		r.releaseWithheld(s, now)
-		if s.waiting = s.withheld.Time != 0; s.waiting {
+		if s.waiting = s.withholds(); s.waiting {
 			still = append(still, s)
 		}
 	}

@@ -77,7 +77,7 @@ type openEnd struct {
 func restore(p *journal.Part, l *disk.Locator) (*series, error) {
 	key, err := l.Context(p.Name.Context)
 	key.Name, key.Type = p.Name.Variable, p.Name.Type
-	s := &series{key: key, number: p.Number, named: !l.Moved, buffer: p.Data, journaled: int32(len(p.Data)), through: p.Through, reserved: p.Placed}
+	s := &series{key: pack(key), number: p.Number, named: !l.Moved, buffer: p.Data, journaled: int32(len(p.Data)), through: p.Through, reserved: p.Placed}
 	if p.Name.Pulse != 0 {
 		s.pulse = &pulse{id: p.Name.Pulse}
 	}
@@ -111,7 +111,7 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 	for _, end := range open {
 		s := a.inMemory(end.key)
 		if s == nil {
-			s = &series{key: end.key}
+			s = &series{key: pack(end.key)}
 			a.enter(s)
 			found = append(found, s)
 		}
@@ -134,7 +134,7 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 		}
 	}
 	for _, s := range early {
-		if old := a.inMemory(s.key); old != nil && !s.displaced && early[old.slot()] != old {
+		if old := a.inMemory(s.key.unpack()); old != nil && !s.displaced && early[old.slot()] != old {
 			s.buffer, s.journaled, s.number = append(old.buffer, s.buffer...), old.journaled, old.number
 			s.pulse, s.runsFrom, s.through = old.pulse, old.runsFrom, max(s.through, old.through)
 			s.fence, s.ahead = max(s.fence, old.fence), max(s.ahead, old.ahead)

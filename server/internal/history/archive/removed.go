@@ -68,7 +68,7 @@ func (a *Archive) removedKeys(ctx context.Context, below model.Path) ([]Key, err
 	a.mu.Lock()
 	for _, s := range a.pruneUnbound() {
 		if below.Contains(s.key.Path) {
-			unbound = append(unbound, s.key)
+			unbound = append(unbound, s.key.unpack())
 		}
 	}
 	a.mu.Unlock()

@@ -49,13 +49,13 @@ func (a *Archive) writeWithFrame(ctx context.Context, db *disk.DB, change func(c
 }
 
 // shipPoint adds a recorded or appended point to a leader's next frame.
-func (a *Archive) shipPoint(key Key, p Point) {
+func (a *Archive) shipPoint(s *series, p Point) {
 	switch {
 	case a.cfg.Role != ship.Leader:
 	case p.Code == codec.MarkThrough:
-		a.Replica().Add(ship.Part{Key: key.Text(), Through: p.Time})
+		a.Replica().Add(ship.Part{Key: s.key.unpack().Text(), Through: p.Time})
 	default:
-		a.Replica().Add(ship.Part{Key: key.Text(), Points: []ship.Point{ship.Point(p)}})
+		a.Replica().Add(ship.Part{Key: s.key.unpack().Text(), Points: []ship.Point{ship.Point(p)}})
 	}
 }
 

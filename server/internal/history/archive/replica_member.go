@@ -52,7 +52,7 @@ func (a *Archive) FollowMoves() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, s := range slices.Collect(maps.Values(a.series)) {
-		if key := a.followed(s.key); key != s.key {
+		if key := a.followed(s.key.unpack()); key != s.key.unpack() {
 			a.rekey(s, key)
 		}
 	}
@@ -147,7 +147,7 @@ func (m member) Keys(ctx context.Context, from, until string) (keys []string, er
 	for some := range slices.Chunk(inMemory, 4096) {
 		m.mu.Lock()
 		for _, s := range some {
-			if text := s.key.Text(); text >= from && text < until {
+			if text := s.key.unpack().Text(); text >= from && text < until {
 				keys = append(keys, text)
 			}
 		}

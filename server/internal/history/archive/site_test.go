@@ -173,7 +173,7 @@ func (a *Archive) storedSizes(t *testing.T) (sizes [2]float64) {
 		var keys []Key
 		a.mu.Lock()
 		for _, s := range a.series {
-			keys = append(keys, s.key)
+			keys = append(keys, s.key.unpack())
 		}
 		a.mu.Unlock()
 		slices.SortFunc(keys, func(a, b Key) int { return a.Path.Compare(b.Path) })

@@ -157,7 +157,7 @@ func (a *Archive) chooseBuffers() (chosen []*series) {
 	for _, s := range a.series {
 		first, _ := binary.Uvarint(s.buffer)
 		// Each context has its own hour of the day, so that they do not all come at once.
-		phase := int64(s.key.Context.Number%(storeWithin/Hour)) * Hour
+		phase := int64(s.key.number%(storeWithin/Hour)) * Hour
 		switch {
 		case len(s.buffer) == 0 && s.through == 0 && s.placed():
 		case len(a.series) <= fewSeries, len(s.buffer) >= worthStoring, (now+phase)/storeWithin != (int64(first)+phase)/storeWithin,
@@ -208,7 +208,7 @@ func (a *Archive) compactSome(ctx context.Context, list []*series) (int, error) 
 	for size := 0; len(buffers) < min(len(list), batchSeries) && size < batchBytes; {
 		s := list[len(buffers)]
 		a.endRun(s)
-		buffers, keys, size, s.storing = append(buffers, s.snapshot()), append(keys, s.key), size+len(s.buffer), true
+		buffers, keys, size, s.storing = append(buffers, s.snapshot()), append(keys, s.key.unpack()), size+len(s.buffer), true
 		if s.number != 0 {
 			cleared.Add(&journal.Part{Number: s.number, Cleared: true, Placed: s.placed()})
 		}
