@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
+	"hash/maphash"
 	"slices"
 
+	"banyan/devices"
 	"banyan/server/internal/history/archive/codec"
 	"banyan/server/internal/history/archive/disk"
 )
@@ -58,8 +60,7 @@ func (a *Archive) repeat(s *series, p Point) bool {
 		return false
 	}
 	if s.pulse == nil {
-		id := s.key.unpack().Context
-		s.pulse, s.named = a.pulseOf((id.Number*0x9e3779b97f4a7c15^id.Epoch.Random^binary.LittleEndian.Uint64(id.Node[:]))>>8|1), false
+		s.pulse, s.named = a.pulseOf(pulseID(s.key.unpack(), p.Time)), false
 	}
 	times := s.pulse.times
 	i, found := len(times)-1, true
@@ -79,6 +80,19 @@ func (a *Archive) repeat(s *series, p Point) bool {
 	}
 	s.repeating, s.runsFrom = true, min(cmp.Or(s.runsFrom, p.Time), p.Time)
 	return true
+}
+
+// pulseID chooses the pulse of a series at its first repeat.
+//
+// A scraped series is a context of its own, at DEVICE/METRIC/SERIES, so a pulse for each would take 8
+// bytes a sample. Those of a device share one if they first repeat at the same time. That keeps apart
+// the series with timestamps of their own, which would make the others miss beats.
+func pulseID(key Key, at int64) uint64 {
+	id := key.Context.Number
+	if key.Kind == devices.KindScraped {
+		id = maphash.Comparable(slotSeeds[0], key.Path.Parent().Parent()) + uint64(at)
+	}
+	return (id*0x9e3779b97f4a7c15^key.Context.Epoch.Random^binary.LittleEndian.Uint64(key.Context.Node[:]))>>8 | 1
 }
 
 // pulseOf finds or makes a pulse. If two contexts have the same ID, they merely repeat less often.
