@@ -114,6 +114,9 @@ func run() error {
 	cpu := flag.Int("cpu", -1, "processor to run on, of a role")
 	real := flag.Bool("real", false, "real-time priority, of a role")
 	flag.Parse()
+	if flag.NArg() > 0 {
+		return errors.New("unexpected argument " + flag.Arg(0) + "; choose targets with -only")
+	}
 	if *list {
 		listTargets()
 		return nil
