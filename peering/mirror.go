@@ -66,6 +66,9 @@ type MirrorConfig struct {
 	MostRows int // context limit; above it the mirror stays stale. Default 5,000,000
 	// Room returns how many more contexts the whole tree may hold. If nil, there is no limit.
 	Room func() int
+	// Admit, if not nil, can refuse a delta by the contexts that it adds and removes. The mirror then
+	// stays stale. Their paths are relative to the mount.
+	Admit func(coming, going []Row) error
 	// KeepOutages, if not nil, stores the outages that the provider reports behind itself whenever
 	// they change, so that a restart does not shorten them. It must not block.
 	KeepOutages func([]tree.Overlay)

@@ -6,6 +6,7 @@ import (
 	"banyan/proto"
 	"banyan/proto/linkv1"
 	"banyan/tree"
+	"maps"
 	"slices"
 )
 
@@ -257,6 +258,9 @@ func (m *Mirror) readDelta(delta *linkv1.Delta) (*decodedDelta, error) {
 	if err := m.fits(count, cost, comes); err != nil {
 		return nil, err
 	}
+	if err := m.admitRows(rows, slices.Collect(maps.Keys(gone))); err != nil {
+		return nil, ownLimit{err}
+	}
 	r := &decodedDelta{}
 	for _, wire := range delta.GetRemovals() {
 		m.newest = max(m.newest, wire.GetChange())
@@ -286,6 +290,34 @@ func (m *Mirror) fits(count int, cost int64, comes bool) error {
 		return err
 	}
 	return nil
+}
+
+// admitRows asks MirrorConfig.Admit about a delta. A context that changes its kind goes and comes.
+func (m *Mirror) admitRows(rows []*Row, gone []*mirrored) error {
+	if m.cfg.Admit == nil {
+		return nil
+	}
+	var coming, going []Row
+	leaves := map[model.Path]bool{}
+	for _, c := range gone {
+		leaves[c.path] = true
+	}
+	for _, row := range rows {
+		if row == nil {
+			continue
+		}
+		if c := m.find(row.ID, row.Path); c == nil || c.schema.Kind != row.Schema.Kind || leaves[row.Path] {
+			coming, leaves[row.Path] = append(coming, *row), true // it replaces what is at its path
+		}
+	}
+
+	for below := range leaves {
+		path, _ := m.cfg.Mount.Join(below) // readDefinition has checked it
+		if c, there := m.cfg.Tree.Lookup(path); there {
+			going = append(going, Row{ID: c.ID, Path: below, Schema: c.Schema, Settings: c.Settings})
+		}
+	}
+	return m.cfg.Admit(coming, going)
 }
 
 func (m *Mirror) readDefinition(delta *linkv1.Delta, wire *linkv1.Definition, origins originTable, routes []tree.Route) (*Row, error) {

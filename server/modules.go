@@ -162,6 +162,7 @@ func (n *Node) compose(context.Context) error {
 		Links: links.Config{
 			Env: env, Options: &n.cfg, Doors: n.doors, Frames: n.frames, Authority: n.authority, Sealer: n.sealer,
 			Audit: n.audit, Authors: n.authors, Policies: n.auth.Policies, Router: n.router, Storable: n.storable,
+			Quotas: func() links.Quotas { return n.tenants },
 		},
 		Logs: n.logs, Searcher: n.searcher, Backups: n.backups, History: n.history.Serve,
 		RotateRoot: func(ctx context.Context, who, why string) error { return n.system.SucceedRoot(ctx, who, why) },
@@ -180,6 +181,7 @@ func (n *Node) compose(context.Context) error {
 	n.alerts = alerts.New(alerts.Config{Env: env, Router: n.router, Logs: n.logs, History: n.history, Query: n.query, Records: n.models, Checks: n.checks, Topology: n.topology, API: func() alerts.API { return n.api }})
 	n.tenants = tenants.New(tenants.Config{
 		Env: env, Policies: n.auth.Policies, Router: n.router, Logs: n.logs, History: n.history, IsDevice: n.devices.IsDevice,
+		Enrolment: n.peers.Enrolment,
 	})
 	n.status = status.New(status.Config{Name: env.Name, Tree: env.Tree, Subjects: env.Subjects, Decider: n.router.Decider, Alerts: n.alerts.Open})
 	n.api = api.New(api.Config{

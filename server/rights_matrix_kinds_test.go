@@ -85,7 +85,8 @@ var matrixKinds = map[string]matrixEntry{
 
 	"node": notOverALink, "links": notOverALink, "link": notOverALink, "export": notOverALink, "mount": notOverALink, "oidc": notOverALink,
 	"display": notOverALink, "user": aboutUsers, "role": aboutUsers, "token": aboutUsers, "foreign-user": aboutUsers, "tenant-users": aboutUsers,
-	"tenant": {only: "TestTenantReachesNoOtherThroughItsContexts has it"},
+	"tenant-probe": {only: "TestTenantManagesItsOwnProbes has it"},
+	"tenant":       {only: "TestTenantReachesNoOtherThroughItsContexts has it"},
 }
 
 // matrixArguments are given to the functions that need them. The key is KIND:FUNCTION or FUNCTION.

@@ -18,7 +18,7 @@ import (
 // secretWord is in everything of the tenant that others must not see.
 const secretWord = "hush"
 
-// addVictim adds a tenant with one of everything, and an open alert.
+// addVictim adds a tenant with one of everything and an open alert, and a probe with the like.
 func (c *cloud) addVictim(name string) tenant {
 	c.t.Helper()
 	v := c.addTenant(name)
@@ -34,6 +34,16 @@ func (c *cloud) addVictim(name string) tenant {
 	c.ok(v.token, "create "+v.home+"/reports/all table", "variables=setpoint")
 	c.ok(v.token, "call "+v.home+":add_event", "message="+secretWord, "source="+secretWord, "severity=error")
 	c.alertOf(v.home + "/alerts/hot")
+
+	probe := c.addProbe(v)
+	for _, device := range []string{"pump", secretWord} {
+		c.ok(v.token, "create "+v.home+plantSite+"/devices/"+device+" simulator", "poll_interval=1h")
+		c.ok(v.token, "call "+v.home+plantSite+"/devices/"+device+":poll_now")
+		c.ok(v.token, "set "+v.home+plantSite+"/devices/"+device+":setpoint", "4711.25")
+	}
+	c.ok(v.token, "create "+v.home+plantSite+"/alerts/hot alert", "watch=/devices/pump:setpoint", "when=value > 1000", "message="+secretWord)
+	probe.addEvents("/devices/pump", secretWord, 1)
+	c.alertOf(v.home + plantSite + "/alerts/hot")
 	return v
 }
 
@@ -67,13 +77,15 @@ func TestTenantReachesNoOtherThroughItsContexts(t *testing.T) {
 		c.ok(acme.token, "create "+acme.home+"/alerts/events alert", "log=event", `when=severity >= error`, "by=path,message")
 		c.ok(acme.token, "create "+acme.home+"/alerts/quiet maintenance", "paths=/tenants/globex", "until=2200-01-01T00:00:00Z")
 
+		c.addProbe(acme)
 		globex := c.addVictim("globex")
 		for _, there := range []string{"globex", "nobody"} {
 			c.refuses("there is no channel", acme.token, "create "+acme.home+"/routes/theirs route", "channel=/tenants/"+there+"/channels/hook")
 			c.refuses("you may not view", acme.token, "create "+acme.home+"/devices/child simulator", "parent="+c.prefix+"/tenants/"+there+"/devices/pump")
 		}
 		actions := map[string]string{
-			"theirs": "set /tenants/globex/devices/pump:setpoint 1", "quota": "set /tenants/acme:max_devices 999", "own": "set {path}:step 2",
+			"theirs": "set /tenants/globex/devices/pump:setpoint 1", "their-probe": "set /tenants/globex/sites/plant/devices/pump:setpoint 1",
+			"quota": "set /tenants/acme:max_devices 999", "own": "set {path}:step 2",
 		}
 		for name, action := range actions {
 			c.ok(acme.token, "create "+acme.home+"/alerts/"+name+" alert", "watch=/tenants/acme/devices/*:setpoint", "when=value > 1000", "on_raise="+action)
@@ -84,7 +96,7 @@ func TestTenantReachesNoOtherThroughItsContexts(t *testing.T) {
 		c.ok(acme.token, "set "+acme.home+"/devices/pump:setpoint", "2000")
 		c.ok(acme.token, "call "+acme.home+":add_event", "message=our own", "severity=error")
 		seen := func(target string) string { return string(c.rest(acme.token, "GET", target, "").raw) }
-		for name, outcome := range map[string]string{"theirs": "failed: ", "quota": "failed: ", "own": "step 2: done"} {
+		for name, outcome := range map[string]string{"theirs": "failed: ", "their-probe": "failed: ", "quota": "failed: ", "own": "step 2: done"} {
 			timeline := func() string { return seen("/alerts/" + c.alertOf(acme.home+"/alerts/"+name).ID) }
 			c.eventually(timeline, func() bool { return strings.Contains(timeline(), outcome) })
 		}
@@ -97,7 +109,7 @@ func TestTenantReachesNoOtherThroughItsContexts(t *testing.T) {
 				t.Errorf("%s: %s", what, text)
 			}
 		}
-		if c.alertOf(globex.home + "/alerts/hot").Silenced() {
+		if c.alertOf(globex.home+"/alerts/hot").Silenced() || c.alertOf(globex.home+plantSite+"/alerts/hot").Silenced() {
 			t.Error("a maintenance window silences another tenant's alert")
 		}
 		c.worker.until("/tenants/globex/devices/pump:setpoint", "4711.25")
@@ -153,7 +165,7 @@ func TestTenantReportsCoverOnlyTheTenant(t *testing.T) {
 			c.eventually(func() string { return kind + " lacks the tenant's own: " + mailed.String() }, func() bool {
 				before := len(mailed.String())
 				c.ok(acme.token, "call "+acme.home+"/reports/"+kind+":send")
-				return strings.Contains(mailed.String()[before:], "/tenants/acme/")
+				return strings.Contains(mailed.String()[before:], "/tenants/acme"+plantSite+"/")
 			})
 			if strings.Contains(mailed.String(), "globex") {
 				t.Fatalf("the %s has another tenant's data: %s", kind, mailed.String())
@@ -199,6 +211,7 @@ func TestTenantInheritsNothingOfItsName(t *testing.T) {
 			t.Fatalf("%d %s", status, raw)
 		}
 		targets := []string{"/search", "/search?log=alert", "/alerts", "/alerts/" + alert, "/requests?ended=true", "/history" + former.home + "/devices/pump:setpoint"}
+		targets = append(targets, "/history"+former.home+plantSite+"/devices/pump:setpoint")
 		for _, target := range targets {
 			seen := func() string { return string(c.rest(former.token, "GET", target, "").raw) }
 			if target != "/search?log=alert" {
@@ -215,6 +228,8 @@ func TestTenantInheritsNothingOfItsName(t *testing.T) {
 			})
 		}
 		acme := c.addTenant("acme")
+		c.addProbe(acme)
+		c.ok(acme.token, "create "+acme.home+plantSite+"/devices/pump simulator", "poll_interval=1h")
 		c.ok(acme.token, "create "+acme.home+"/devices/pump simulator", "poll_interval=1h")
 		c.ok(acme.token, "create "+acme.home+"/channels/hook webhook", "url=http://127.0.0.1:1/", "enabled=false")
 		c.ok(acme.token, "create "+acme.home+"/alerts/hot alert", "watch=/tenants/acme/devices/pump:setpoint", "when=value > 1000")

@@ -249,6 +249,7 @@ func TestTenantSeesNoOtherByAnyWayIn(t *testing.T) {
 		own, alert := acme.home+"/devices/pump", c.alertOf(globex.home+"/alerts/hot").ID
 		c.ok(acme.token, "create "+own+" simulator", "poll_interval=1h")
 		c.ok(acme.token, "call "+own+":poll_now")
+		c.addProbe(acme)
 		queued := `{"path":"` + globex.home + `/devices/hush","function":"poll_now","until":"1h","id":"` + queuedRequest + `"}`
 		if status, raw := c.post("/banyan.api.v1.TreeService/Call", globex.token, queued); status != http.StatusOK {
 			t.Fatalf("%d %s", status, raw)
@@ -258,6 +259,7 @@ func TestTenantSeesNoOtherByAnyWayIn(t *testing.T) {
 		var aims []aim
 		for _, path := range []string{
 			globex.home, globex.home + "/devices/pump", globex.home + "/reports/all", globex.own + "/users", "/users/globex.admin",
+			globex.home + plantSite + "/devices/pump", globex.home + "/probes/plant", c.prefix + "/links/globex.plant",
 			"/", "/tenants", c.prefix + "/tenants", "/users", c.prefix + "/system", "/events",
 		} {
 			aims = append(aims, aimsAt(path, own, alert)...)

@@ -25,7 +25,7 @@ var promiseIDs = strings.Fields(`
 	Q1 Q2
 	T1 T2 T3 T4 T5 T6 T7 T9
 	U1 U2 U3 U4 U5 U6 U7 U8 U9 U10 U11 U12
-	M1 M2 M3 M4
+	M1 M2 M3 M4 M5 M6
 	R1 R2 R3 R4 R6 R7
 	S1 S2 S3
 	C1 C2 C3 C4`)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/proto/apiv1"
 
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/structpb"
@@ -36,7 +37,8 @@ func newInvite(c *cli) *cobra.Command {
 		Long: `Create the link NAME and a one-time token that another node redeems with "banyan join". As
 consumer, this node mounts the peer's tree at --mount. As provider, it exports its own tree
 according to --export and --right. The peer supplies its side when it joins. The token goes
-to standard output, the instructions to standard error.
+to standard output, the instructions to standard error. For a customer's site, see
+"banyan tenants probes invite".
 
 --again renews an existing link whose nodes no longer accept each other's certificates, for
 example after a root CA expired. "banyan join TOKEN" on the peer makes both pin the current
@@ -81,16 +83,7 @@ roots. All settings are kept.`,
 			if err != nil {
 				return err
 			}
-			if c.json {
-				return c.printJSON(struct {
-					Token   string `json:"token"`
-					Expires string `json:"expires"`
-				}{result(answer, "token"), result(answer, "expires")})
-			}
-			ends := result(answer, "expires")
-			c.note("This token joins another node to link %s. It works once, until %s (%s). On the other node, run:\n  banyan join -%s", clean(args[0]), clean(ends),
-				clean(span(time.Second-ageOf(ends))), joinHint(as))
-			return c.printf("%s\n", clean(result(answer, "token")))
+			return c.printInvitation(answer, "This token joins another node to link "+clean(args[0]), "On the other node, run:\n  banyan join -"+joinHint(as))
 		},
 	}
 	flags := cmd.Flags()
@@ -153,6 +146,11 @@ func (c *cli) inviteAgain(cmd *cobra.Command, link, addresses string, expires ti
 	if err != nil {
 		return err
 	}
+	return c.printInvitation(answer, "This token renews link "+clean(link)+" with its current peer", "On the peer, run:\n  banyan join -")
+}
+
+// printInvitation prints a token on standard output, and what it is for and how to use it as a note.
+func (c *cli) printInvitation(answer *apiv1.CallResponse, purpose, use string) error {
 	if c.json {
 		return c.printJSON(struct {
 			Token   string `json:"token"`
@@ -160,8 +158,7 @@ func (c *cli) inviteAgain(cmd *cobra.Command, link, addresses string, expires ti
 		}{result(answer, "token"), result(answer, "expires")})
 	}
 	ends := result(answer, "expires")
-	c.note("This token renews link %s with its current peer. It works once, until %s (%s). On the peer, run:\n  banyan join -", clean(link), clean(ends),
-		clean(span(time.Second-ageOf(ends))))
+	c.note("%s. It works once, until %s (%s). %s", purpose, clean(ends), clean(span(time.Second-ageOf(ends))), use)
 	return c.printf("%s\n", clean(result(answer, "token")))
 }
 

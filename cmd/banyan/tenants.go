@@ -42,7 +42,7 @@ channels and dashboards are. Change quotas and the allow-list with "banyan set".
 		}
 		return err
 	}
-	cmd.AddCommand(newTenantAdd(c), newTenantRemove(c), newTenantUsers(c))
+	cmd.AddCommand(newTenantAdd(c), newTenantRemove(c), newTenantUsers(c), newTenantProbes(c))
 	return cmd
 }
 
@@ -81,6 +81,7 @@ func newTenantAdd(c *cli) *cobra.Command {
 	var label, worker, admin string
 	var allow []string
 	var devices, events, storage int64
+	var reserve bool
 	cmd := &cobra.Command{
 		Use:   "add NAME",
 		Short: "Add a tenant and print its administrator's password",
@@ -94,6 +95,7 @@ NAME.admin, whose password is printed once, on standard output. If nodes are mou
 	flags := cmd.Flags()
 	flags.StringVar(&label, "label", "", "display name (any Unicode text)")
 	flags.StringVar(&worker, "worker", "", "worker to place it on; '' is this node (default: the least loaded)")
+	flags.BoolVar(&reserve, "reserve-worker", false, "place it on a worker without other tenants, and keep others off that worker")
 	flags.StringVar(&admin, "admin", "admin", "name of its first administrator")
 	flags.StringSliceVar(&allow, "allow", nil, "address, prefix or the word public, with an optional :PORT, that it may reach; may be repeated")
 	flags.Int64Var(&devices, "max-devices", 100, "quota of devices")
@@ -113,6 +115,9 @@ NAME.admin, whose password is printed once, on standard output. If nodes are mou
 		}
 		if flags.Changed("worker") {
 			settings["worker"] = worker
+		}
+		if reserve { // only if set: earlier versions do not know the setting
+			settings["reserve_worker"] = "true"
 		}
 		if _, err := ask(ctx, at, "create", model.Address{Path: tenant}, at.trees.Create, &apiv1.CreateRequest{
 			Path: tenant.String(), Kind: "tenant", Label: label, Texts: settings,
@@ -138,8 +143,8 @@ func newTenantRemove(c *cli) *cobra.Command {
 	return onTenant(c, &cobra.Command{
 		Use:   "remove NAME",
 		Short: "Remove a tenant with everything it has",
-		Long: `Remove a tenant with its users, devices, alerts, channels, dashboards and history. Its worker
-must be reachable. This cannot be undone.`,
+		Long: `Remove a tenant with its users, probes, devices, alerts, channels, dashboards and history. Its
+worker must be reachable. This cannot be undone.`,
 		Example: "  banyan tenants remove acme",
 		Args:    cobra.ExactArgs(1),
 	}, func(ctx context.Context, at *client, tenant model.Path, args []string) error {

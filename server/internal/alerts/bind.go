@@ -250,7 +250,7 @@ func (d *definition) covers(c *tree.Context) bool {
 
 // bind attaches the variables of a context that a watch names, and evaluates their latest samples.
 func (e *engine) bind(d *definition, w *watch, c *tree.Context) {
-	if !d.covers(c) {
+	if !d.covers(c) || e.leftToTenant(d, c) {
 		return
 	}
 	for i := range c.Schema.Variables {

@@ -8,6 +8,7 @@ import (
 	"banyan/server/internal/alerts/dependents"
 	"banyan/server/internal/alerts/lifecycle"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/tenancy"
 	"banyan/tree"
 )
 
@@ -24,10 +25,25 @@ func (e *engine) dependents(c *tree.Context) (covers []model.Path, affected int)
 	if controller.Own(c) && c.Path.Parent() == controller.LinksPath {
 		return dependents.MountedOver(e.Tree, c.Path.Base())
 	}
+	if controller.Own(c) && c.Schema.Kind == tenancy.KindProbe {
+		point := tenancy.PointOf(c.Path)
+		return []model.Path{point}, dependents.DevicesBelow(e.Tree, point)
+	}
 	if e.parents == nil {
 		e.parents = dependents.FindChildren(e.Tree)
 	}
 	return []model.Path{c.Path}, e.parents.Descendants(c.Path) + e.Topology.Affected(c.Path)
+}
+
+// leftToTenant reports whether a definition is link-down, and the link is that of a tenant's probe.
+// The tenant has a definition of its own for it, which its routes and users can act on.
+func (e *engine) leftToTenant(d *definition, link *tree.Context) bool {
+	if d.builtin != "link-down" {
+		return false
+	}
+	probe, is := tenancy.ProbeOfLink(e.Tree, link.Path.Base())
+	_, shown := e.Tree.Lookup(probe.Context())
+	return is && shown
 }
 
 func (e *engine) latest(path model.Path, name string) model.Sample {

@@ -7,14 +7,18 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/tenancy"
+	"banyan/tree"
 )
 
 // forTenant adapts the kinds for a path at or below a tenant that the caller sees, on any node.
 func (c *Catalog) forTenant(who access.Principal, path model.Path, kinds []*apiv1.KindInfo) {
-	for ; !path.IsRoot(); path = path.Parent() {
+	for asked := path; !path.IsRoot(); path = path.Parent() {
 		tenant, err := c.cfg.Router.Look(who, "list kinds", model.Address{Path: path})
 		if err != nil || tenant.Schema.Kind != tenancy.Kind {
 			continue
+		}
+		if c.onProbe(&tenant, asked) {
+			return
 		}
 		for _, kind := range kinds {
 			if kind.Creatable = kind.Creatable && slices.Contains(tenancy.Kinds, kind.Name); kind.Creatable && kind.Folder != "" {
@@ -23,4 +27,16 @@ func (c *Catalog) forTenant(who access.Principal, path model.Path, kinds []*apiv
 		}
 		return
 	}
+}
+
+// onProbe reports whether a path is at or below the mount point of one of a tenant's probes. A probe
+// is the tenant's own machine, and has all kinds.
+func (c *Catalog) onProbe(tenant *tree.Context, path model.Path) bool {
+	for ; tenant.Path.Contains(path); path = path.Parent() {
+		probe, there := c.cfg.Tree.Lookup(tenancy.Probe{Point: path}.Context())
+		if there && probe.Schema.Kind == tenancy.KindProbe && tenancy.PointOf(probe.Path) == path {
+			return true
+		}
+	}
+	return false
 }

@@ -72,8 +72,12 @@ func (l *Enrolment) Invite(ctx context.Context, arguments []model.Argument, by s
 	if len(proxy) > 0 && token.JoinDials {
 		return nil, &model.Error{Kind: model.KindInvalid, Detail: "a proxy is for the node that dials, which is the joining one here", Remedy: "give it to `banyan join`, or let this node dial"}
 	}
+	ofProbe, err := l.probeSettings(g, token.JoinDials)
+	if err != nil {
+		return nil, err
+	}
 	hash := token.Secret.Hash()
-	commit := l.linkCommit(path, append(proxy,
+	commit := l.linkCommit(path, append(append(proxy, ofProbe...),
 		store.Setting{Name: links.SettingRole, Value: model.String(role)}, store.Setting{Name: links.SettingDials, Value: model.Bool(dials == "inviter")},
 		store.Setting{Name: links.SettingInvitation, Value: model.Bytes(hash[:])},
 		store.Setting{Name: links.SettingInvitedTill, Value: model.Instant(model.TimeOf(token.Expires))},
@@ -306,7 +310,7 @@ func (l *Enrolment) redeemLink(ctx context.Context, c *tree.Context, candidate p
 
 func (l *Enrolment) commitRedeemed(ctx context.Context, c *tree.Context, candidate pki.Peer, request *linkv1.RedeemRequest) error {
 	settings := []store.Setting{
-		{Name: links.SettingPeer, Value: model.String(candidate.Node.String())}, {Name: links.SettingPeerName, Value: model.String(request.GetName())},
+		{Name: links.SettingPeer, Value: model.String(candidate.Node.String())}, {Name: links.SettingPeerName, Value: model.String(l.peerName(c.Path.Base(), request.GetName()))},
 		{Name: links.SettingRoots, Value: model.Bytes(candidate.Root.Raw)}, {Name: links.SettingAttempt, Value: model.Bytes(request.GetAttempt())},
 		{Name: links.SettingAddresses, Value: model.String(strings.Join(request.GetAddresses(), ","))},
 	}
@@ -410,7 +414,7 @@ func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]mod
 	if err := model.CheckSegment(response.GetName()); err != nil {
 		return nil, err
 	}
-	name := l.freeName(g.Text("name", response.GetName()))
+	name := l.FreeName(g.Text("name", response.GetName()))
 	path, err := controller.LinksPath.Child(name)
 	if err != nil {
 		return nil, err
@@ -449,6 +453,9 @@ func (l *Enrolment) joinedBefore(ctx context.Context, attempt []byte) (tree.Cont
 }
 
 func (l *Enrolment) checkJoin(role string, g controller.Arguments) error {
+	if l.mountsInTenant(g) {
+		return errProbeDials
+	}
 	trial := store.Commit{}
 	name := g.Text("name", "trial")
 	path, err := controller.LinksPath.Child(name)
@@ -461,8 +468,8 @@ func (l *Enrolment) checkJoin(role string, g controller.Arguments) error {
 	return l.addSide(&trial, role, name, g)
 }
 
-// freeName returns name, with a numeric suffix if it is taken.
-func (l *Enrolment) freeName(name string) string {
+// FreeName returns name, with a numeric suffix if it is taken.
+func (l *Enrolment) FreeName(name string) string {
 	free := name
 	for n := 2; ; n++ {
 		taken := false

@@ -11,6 +11,7 @@ import (
 	"banyan/server/internal/links"
 	"banyan/server/internal/offsite"
 	"banyan/server/internal/replication"
+	"banyan/server/internal/tenancy"
 	"banyan/tree"
 )
 
@@ -166,6 +167,9 @@ func (k mountController) Check(_ context.Context, p *controller.Proposal) error 
 		return nil
 	}
 	if err := links.CheckMounted(p); err != nil {
+		return err
+	}
+	if err := tenancy.AdmitMount(p); err != nil {
 		return err
 	}
 	if err := links.CheckPaceSettings(p); err != nil {

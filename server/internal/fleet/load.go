@@ -3,7 +3,9 @@ package fleet
 import (
 	"context"
 	"errors"
+	"regexp"
 	"slices"
+	"strings"
 
 	"banyan/access"
 	"banyan/model"
@@ -45,13 +47,22 @@ func (r *reconciler) load(ctx context.Context, c *tree.Context) loaded {
 	return now
 }
 
+// tenantsProbe matches the paths at which tenants' probes are mounted, on any tier.
+var tenantsProbe = regexp.MustCompile(`/tenants/[^/]+/sites/`)
+
+// selectsSite reports whether a pattern selects the site at root. A tenant's probe would get the
+// assignment's settings and secrets, so a wildcard alone does not reach it.
+func selectsSite(pattern model.Pattern, root model.Path) bool {
+	return pattern.Matches(root) && (!tenantsProbe.MatchString(root.String()) || strings.Contains(pattern.String(), "/tenants/"))
+}
+
 // sitesOf lists the sites that an assignment matches.
 func (r *reconciler) sitesOf(a *assignment) []*site {
 	d, found := r.cfg.Router.Decider(), map[model.NodeID]*site{}
 	var all []*site
 	for _, pattern := range a.sites {
 		r.cfg.Tree.Walk(pattern.Prefix(), pattern.MayMatchBelow, func(c *tree.Context) bool {
-			if isSystem(c) && !controller.Own(c) && pattern.Matches(c.Path.Parent()) && controller.Sees(d, a.author.Principal, c) {
+			if isSystem(c) && !controller.Own(c) && selectsSite(pattern, c.Path.Parent()) && controller.Sees(d, a.author.Principal, c) {
 				all = append(all, &site{Hop: c.Route[len(c.Route)-1], root: c.Path.Parent(), system: *c, hops: len(c.Route)})
 			}
 			return true

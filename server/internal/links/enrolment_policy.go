@@ -147,6 +147,9 @@ func (l *Links) ownPermit(c *tree.Context) (peering.Permit, model.Time) {
 // Permission returns a mount's policy, and the version sent to its provider, which is further
 // restricted by the policies of this node's own consumers.
 func (l *Links) Permission(c *tree.Context, path model.Path, above []consumerPermit) *peering.Permission {
+	if l.InTenant(path) {
+		return l.probePermission()
+	}
 	own, until := l.ownPermit(c)
 	told := &linkv1.Permit{Nodes: uint32(own.Nodes), Hops: uint32(own.Hops), Until: int64(until)}
 	by := map[string]bool{}

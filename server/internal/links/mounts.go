@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
 	"banyan/server/internal/search"
+	"banyan/server/internal/tenancy"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -117,7 +118,7 @@ func (l *Links) mountsFor(ctx context.Context, cfg *peering.LinkConfig, set []tr
 				continue
 			}
 		}
-		m.mirror.Bound(mountMemory(c.SettingNamed(SettingMemory)))
+		m.mirror.Bound(l.memoryOf(&c, path))
 		used[c.ID] = true
 		mounts = append(mounts, peering.Mount{Name: c.Path.Base(), Export: export, Mirror: m.mirror})
 	}
@@ -147,7 +148,7 @@ func (l *Links) newMount(ctx context.Context, id model.ContextID, at router.Moun
 	}
 	m.mirror = peering.NewMirror(peering.MirrorConfig{
 		Tree: l.Tree, Mount: at.Path, Self: l.Self, Peer: tree.Hop{Node: peer, Name: peerName}, Keeper: keeper{kept, l},
-		Room: l.contextsLeft, KeepOutages: kept.KeepOutages, Outages: kept.Outages(),
+		Room: l.contextsLeft, Admit: l.admitterOf(at.Path, peer), KeepOutages: kept.KeepOutages, Outages: kept.Outages(),
 	}, rows, place)
 	go func() {
 		defer close(m.done)
@@ -277,6 +278,12 @@ func CheckMount(in controller.View, text string, except model.Path) error {
 			return model.Errorf(model.KindInvalid, "%s is reserved for this node's own contexts", path)
 		}
 	}
+	tenant, inTenant := tenancy.Above(in, path)
+	if inTenant {
+		if err := tenancy.AdmitMountPoint(in, &tenant, path, except); err != nil {
+			return err
+		}
+	}
 	blocked := model.Path{}
 	in.Walk(path, nil, func(c *tree.Context) bool {
 		if controller.Own(c) {
@@ -284,7 +291,7 @@ func CheckMount(in controller.View, text string, except model.Path) error {
 		}
 		return blocked.IsRoot()
 	})
-	for up := path; blocked.IsRoot() && !up.IsRoot(); up = up.Parent() {
+	for up := path; blocked.IsRoot() && !up.IsRoot() && (!inTenant || up != tenant.Path); up = up.Parent() {
 		if c, there := in.Lookup(up); there && controller.Own(&c) && c.Schema.Kind != controller.KindFolder {
 			blocked = up
 		}

@@ -33,6 +33,8 @@ type Config struct {
 	Router    *router.Router
 	// Storable reports whether every member of a cluster can read a setting.
 	Storable func(kind, setting string) bool
+	// Quotas is first called when a tenant has a probe.
+	Quotas func() Quotas
 }
 
 // Hooks are how the packages that build on links take part in their life cycle. All are required.

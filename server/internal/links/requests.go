@@ -42,6 +42,11 @@ func (l *Links) Forward(ctx context.Context, who access.Principal, q router.Requ
 	if !mounted {
 		return router.Response{}, model.Errorf(model.KindUnavailable, "there is no link to the owner")
 	}
+	if l.InTenant(p.Path) && !q.Look {
+		if err := l.Config.Quotas().AdmitForwarded(p.Path, &q); err != nil {
+			return router.Response{}, err
+		}
+	}
 	outward := func(v model.Value) model.Value {
 		return router.Relocate(v, func(path model.Path) (model.Path, bool) { return p.Path.Below(path) })
 	}

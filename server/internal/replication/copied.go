@@ -160,7 +160,11 @@ func (l *CopiedLog) fetch(ctx context.Context) {
 		wanted, waiting, err := l.Missing(ctx, slices.Concat(last.pieces, l.Passed.current()))
 		if err == nil && len(wanted) > 0 {
 			var took time.Duration
-			if took, err = l.get(ctx, wanted, size, &last); err == nil {
+			var allowed int
+			if wanted, allowed, err = l.withinQuota(ctx, wanted, size); err == nil {
+				took, err = l.get(ctx, wanted, allowed, &last)
+			}
+			if err == nil {
 				// Subtract the round-trip time: latency is no reason to ask for less.
 				quickest = min(quickest, took)
 				size = nextFetch(size, took-quickest)
@@ -267,6 +271,7 @@ func (l *CopiedLog) get(ctx context.Context, wanted []model.EventRange, size int
 	if err != nil {
 		return took, err
 	}
+	l.countCopied(pieces)
 	l.Passed.By(unanswered(wanted, pieces), errOfferGone)
 	return took, last.begin(ctx, l.To, pieces)
 }

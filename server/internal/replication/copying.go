@@ -54,6 +54,8 @@ type Copying struct {
 	stop  context.CancelFunc
 	done  chan struct{}
 
+	ofTenant bool // the provider is a tenant's probe
+
 	demanded time.Time // when transitions last noted a demand for this mount
 
 	owners  search.Owners // the nodes whose events the provider may send
@@ -64,6 +66,7 @@ type Copying struct {
 func (c *copies) start(ctx context.Context, mount model.ContextID, point router.MountPoint, peer model.NodeID, wish store.Wish) *Copying {
 	ctx, cancel := context.WithCancel(ctx)
 	r := &Copying{Links: c.links, mount: mount, Point: point, peer: peer, wish: wish, stop: cancel, done: make(chan struct{})}
+	r.ofTenant = c.links.InTenant(point.Path)
 	r.owners = search.Owners{Tree: c.links.Tree, Below: point.Path, Self: peer, Sets: &c.sets}
 	for of, to := range c.links.logs.All {
 		r.Logs[of] = &CopiedLog{Copying: r, To: to, Offers: map[model.EventSource][]model.CountedRange{}}
@@ -155,7 +158,9 @@ func (r *Copying) follow(ctx context.Context) error {
 // affect anything else. It also rewrites references to local paths.
 func (r *Copying) Place(e *model.KeptEvent) {
 	paths := r.Links.Tree.ByID(e.Context)
-	if len(paths) > 0 && !slices.ContainsFunc(paths, r.Point.Path.Contains) || e.Context.Node == r.Links.Self.Node {
+	outside := len(paths) > 0 && !slices.ContainsFunc(paths, r.Point.Path.Contains)
+	foreign := e.Context.Node == r.Links.Self.Node || r.ofTenant && e.Context.Node != r.peer
+	if outside || foreign {
 		e.Context = model.ContextID{}
 	}
 	for i := range e.Fields {

@@ -72,6 +72,9 @@ func (l *CopiedLog) noteLost(ctx context.Context, gone []model.CountedRange) err
 	if len(gone) == 0 {
 		return nil
 	}
+	if err := l.admitGap(ctx); err != nil {
+		return err
+	}
 	var lost []store.Piece
 	for _, m := range gone {
 		lost = append(lost, store.Piece{CountedRange: m})

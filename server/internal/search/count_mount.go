@@ -22,7 +22,9 @@ func (m *Mount) count(ctx context.Context, c *Census) (p CountedPart) {
 		counts, err = proto.ToCounts(answer)
 	}
 	m.Nodes = toSearchedNodes(answer.GetNodes())
-	if err == nil && !answer.GetExactTerms() && !m.search.Words.IsPlain() {
+	if err == nil && m.widened {
+		counts, err = m.recount(ctx, c)
+	} else if err == nil && !answer.GetExactTerms() && !m.search.Words.IsPlain() {
 		m.wordsOnly = true
 		counts, err = m.recount(ctx, c)
 	} else if err == nil {

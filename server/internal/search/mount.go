@@ -13,6 +13,7 @@ import (
 	"banyan/proto/linkv1"
 	"banyan/server/internal/router"
 	"banyan/server/internal/subjects"
+	"banyan/server/internal/tenancy"
 	"banyan/tree"
 )
 
@@ -34,6 +35,8 @@ type Mount struct {
 	owned     map[model.ContextID]model.NodeID // owner of each context visible below the mount; zero for others
 	told      map[eventIdentity]bool           // events already accepted
 	wordsOnly bool                             // the peer's version only searches messages for single words
+	foreign   bool                             // the peer is a tenant's probe, and must not learn the terms
+	widened   bool                             // so its answers match more than was asked for
 	onlyName  string                           // if set, only events of this name are requested
 
 	Outcome linkv1.SearchOutcome                  // how the peer answered
@@ -176,6 +179,9 @@ func (m *Mount) Request() *linkv1.SearchRequest {
 	for _, id := range append(slices.Clone(s.Asked), s.Node.ID) {
 		q.Asked = append(q.Asked, id[:])
 	}
+	if m.foreign {
+		m.widened = m.withholdTerms(q)
+	}
 	return q
 }
 
@@ -190,9 +196,15 @@ func deeper(a, b model.Path) model.Path {
 // narrowed returns the deepest path that contains everything the caller may see below at. A user
 // who sees one site in a thousand should not cause all sites' events to be transferred.
 func (s *Query) narrowed(at model.Path) model.Path {
-	if strings.HasPrefix(s.Name, subjects.EventPrefix) || strings.Contains(s.Where, subjects.EventPrefix) {
-		return at // the alert that a site is unreachable belongs to the node above it
+	deepest := s.deepest(at)
+	forAlerts := strings.HasPrefix(s.Name, subjects.EventPrefix) || strings.Contains(s.Where, subjects.EventPrefix)
+	if forAlerts && !tenancy.InHome(s.Node.Tree, deepest) {
+		return at // the alert that a site is unreachable belongs to the node above it, or to its tenant
 	}
+	return deepest
+}
+
+func (s *Query) deepest(at model.Path) model.Path {
 	for {
 		if c, there := s.Node.Tree.Lookup(at); there && s.Shows(&c) {
 			return at
@@ -220,6 +232,6 @@ func (s *Query) Calls(path model.Path) model.Path {
 func (s *Query) Over(hub SearchedHub, point router.MountPoint, owners *Owners) *Mount {
 	return &Mount{
 		Hub: hub, search: s, Point: point, owners: owners, sight: s.Sight(deeper(point.Path, s.Below)),
-		owned: map[model.ContextID]model.NodeID{},
+		owned: map[model.ContextID]model.NodeID{}, foreign: s.isForeignTo(point.Path),
 	}
 }

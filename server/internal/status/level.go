@@ -35,7 +35,7 @@ const (
 
 var serviceKinds = map[string]bool{
 	"mount": true, "rule": true, "processor": true, "route": true, "webhook": true, "email": true, "alertmanager": true,
-	"xmpp": true, "heartbeat": true, "tenant": true,
+	"xmpp": true, "heartbeat": true, "tenant": true, "tenant-probe": true,
 }
 
 // roleOf goes by the schema, because a mounted context may be of a driver that this node lacks.
@@ -63,7 +63,7 @@ var stateLevels = map[role]map[string]level{
 	},
 	roleService: {
 		"stale": levelUnknown, "failing": levelWarning, "failed": levelWarning, "stopped": levelWarning,
-		"refused": levelWarning, "withdrawn": levelWarning, "loop": levelWarning,
+		"refused": levelWarning, "withdrawn": levelWarning, "loop": levelWarning, "connecting": levelWarning, "stalled": levelWarning,
 	},
 }
 

@@ -134,7 +134,7 @@ func (x *Index) remove(path model.Path) {
 func (x *Index) putMount(c *tree.Context) {
 	root := c.Path.Parent().Parent()
 	m := mount{link: below(root, "/links/"+c.SettingNamed("link").Text()), point: below(root, c.SettingNamed("path").Text()), own: len(c.Route) == 0}
-	if m.point == root || !m.own && !x.pointOf(c.Path).Contains(root) {
+	if m.point == root || !m.own && !x.reachOf(c).Contains(root) {
 		return
 	}
 	x.mounts[c.Path] = m
@@ -149,6 +149,11 @@ func (x *Index) pointOf(path model.Path) model.Path {
 		path = path.Parent()
 	}
 	return path
+}
+
+// reachOf returns the subtree that the owner of a context may speak about.
+func (x *Index) reachOf(c *tree.Context) model.Path {
+	return Confined(x.pointOf(c.Path), c.Path, len(c.Route))
 }
 
 // mountedOver returns the mount points of a link.
@@ -169,6 +174,9 @@ func (x *Index) rootOf(path model.Path, of *entry) model.Path {
 	point := x.pointOf(path)
 	if point.IsRoot() || of.hops == 1 {
 		return point
+	}
+	if probe := Confined(point, path, of.hops); probe != point {
+		return probe
 	}
 
 	root := point

@@ -56,7 +56,7 @@ func (x *Index) readAlert(c *tree.Context, root model.Path) access.Subject {
 	}
 
 	if prefix, whole := strings.CutSuffix(c.Path.Parent().String(), record.Definition+record.Path); whole {
-		if exact := below(model.Root, prefix); x.pointOf(c.Path).Contains(exact) {
+		if exact := below(model.Root, prefix); x.reachOf(c).Contains(exact) {
 			root = exact
 		}
 	}

@@ -19,7 +19,7 @@ var Kinds = []string{
 	"dns", "http", "modbus", "mqtt", "ping", "plant", "prometheus", "simulator", "snmp", "sql", "tcp", "zabbix",
 	"alert", "check-override", "maintenance", "route", "alertmanager", "email", "webhook",
 	"table", "alert-report", "availability-report", "consumption-report", "query-report", "meter-change", "logo",
-	"dashboard", "site-plan", "folder", "prometheus-targets",
+	"dashboard", "site-plan", "folder", "prometheus-targets", KindProbe,
 }
 
 const (

@@ -23,6 +23,8 @@ const (
 	SettingWorker          = "worker"
 	SettingAllow           = "allow"
 	SettingMinPollInterval = "min_poll_interval"
+	SettingMaxContexts     = "max_contexts"
+	SettingMaxProbes       = "max_probes"
 )
 
 // Root is the parent of all tenants.

@@ -2,7 +2,6 @@ package tenants
 
 import (
 	"context"
-	"regexp"
 	"time"
 
 	"banyan/access"
@@ -18,12 +17,9 @@ import (
 	"banyan/tree"
 )
 
-// validName has no dot, which separates the tenant from the user in a login name.
-var validName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,39}$`)
-
 // minimums are the lowest values of the quotas.
 var minimums = map[string]int64{
-	settingMaxDevices: 0, settingMaxEvents: 0, settingMaxStorage: 1 << 20, settingMaxContexts: 10, settingMaxUsers: 1,
+	settingMaxDevices: 0, settingMaxEvents: 0, settingMaxStorage: 1 << 20, settingMaxContexts: 10, settingMaxUsers: 1, tenancy.SettingMaxProbes: 0,
 }
 
 type tenantController struct {
@@ -39,6 +35,8 @@ func (t tenantController) Check(ctx context.Context, p *controller.Proposal) err
 	if err := checkSettings(p); err != nil {
 		return err
 	}
+	t.admitting.Lock()
+	defer t.admitting.Unlock()
 	if p.Op == controller.OpCreate {
 		if err := t.checkCreate(ctx, p); err != nil {
 			return err
@@ -54,6 +52,9 @@ func (t tenantController) Check(ctx context.Context, p *controller.Proposal) err
 	question := access.Question{Principal: p.By, Entity: access.Entity{Path: home, Kind: tenancy.Kind}, Need: model.RightConfigure}
 	if !p.Rights.Decide(question).Allowed {
 		return model.Errorf(model.KindDenied, "configure is also needed on the tenant's worker")
+	}
+	if _, given := p.Given(settingReserveWorker); given || p.Op == controller.OpCreate {
+		return t.admitPlacement(p)
 	}
 	return nil
 }
@@ -77,13 +78,13 @@ func (t tenantController) checkCreate(ctx context.Context, p *controller.Proposa
 	if p.Path.Parent() != tenancy.Root {
 		return controller.Misplaced(tenancy.Kind, tenancy.Root)
 	}
-	if !validName.MatchString(p.Path.Base()) {
+	if !tenancy.ValidName.MatchString(p.Path.Base()) {
 		return model.Errorf(model.KindInvalid, "a tenant's name has up to 40 lower-case letters, digits and hyphens, and does not start with a hyphen")
 	}
 	if p.By.Link != "" && !tenancy.IsWorker(p.Tree, model.Root) {
 		return &model.Error{Kind: model.KindDenied, Detail: "the node " + t.Name + " is not marked as a worker", Remedy: tenancy.MarkRemedy}
 	}
-	if hasAnything(p.Tree, p.Path) { // it was not checked as a tenant's
+	if hasAnything(p.Tree, p.Path) || hasMountPoint(p.Tree, p.Path) { // it was not checked as a tenant's
 		return model.Errorf(model.KindExists, "there is already something at or below %s", p.Path)
 	}
 	if err := t.chooseWorker(ctx, p); err != nil {
@@ -113,8 +114,21 @@ func hasAnything(in controller.View, path model.Path) (found bool) {
 	return found
 }
 
-// checkRemove refuses to leave users or contexts behind, which the next tenant of the name would get.
+// hasMountPoint reports whether a mount is set at, above or below a path, even if nothing is there yet.
+func hasMountPoint(in controller.View, path model.Path) bool {
+	for point := range controller.MountPoints(in) {
+		if path.Contains(point) || point.Contains(path) {
+			return true
+		}
+	}
+	return false
+}
+
+// checkRemove refuses to leave users, probes or contexts behind, which the next tenant of the name would get.
 func checkRemove(p *controller.Proposal) error {
+	if probes := tenancy.Probes(p.Tree)[p.Path]; len(probes) > 0 {
+		return &model.Error{Kind: model.KindConflict, Detail: "the tenant has a probe, on the link " + probes[0].Link, Remedy: "use banyan tenants remove " + p.Path.Base()}
+	}
 	if home := homeOf(p.At); len(usersOf(p.Tree, p.At)) > 0 || home != p.Path && hasAnything(p.Tree, home) {
 		return &model.Error{Kind: model.KindConflict, Detail: "the tenant has users, or contexts on a worker", Remedy: "use banyan tenants remove " + p.Path.Base()}
 	}
@@ -231,6 +245,9 @@ func (s *Service) delete(ctx context.Context, tenant *tree.Context, by access.Pr
 			return model.Errorf(model.KindDenied, "administer on %s is also needed, to remove the tenant's users", controller.UsersPath)
 		}
 	}
+	if err := s.deleteProbes(ctx, tenant, by); err != nil {
+		return err
+	}
 	if home := homeOf(tenant); home != tenant.Path && s.Router.Has(home) {
 		if err := remove(home); err != nil {
 			return err
@@ -243,6 +260,26 @@ func (s *Service) delete(ctx context.Context, tenant *tree.Context, by access.Pr
 		}
 	}
 	return remove(tenant.Path)
+}
+
+// deleteProbes removes the probes of a tenant, here or on its worker.
+func (s *Service) deleteProbes(ctx context.Context, tenant *tree.Context, by access.Principal) error {
+	s.furnishProbes(ctx)                                    // one that the provider has just invited has no context yet
+	folder, _ := homeOf(tenant).Child(tenancy.FolderProbes) // five short segments always fit
+	var probes []model.Path
+	s.Tree.Walk(folder, nil, func(c *tree.Context) bool {
+		if c.Schema.Kind == tenancy.KindProbe {
+			probes = append(probes, c.Path)
+		}
+		return true
+	})
+
+	for _, path := range probes {
+		if _, err := s.Router.Execute(ctx, by, router.Request{Op: controller.OpCall, Path: path, Name: functionDelete}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // workerTimeout bounds each wait for a worker.

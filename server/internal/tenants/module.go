@@ -1,5 +1,5 @@
-// Package tenants manages tenants: their placement on workers, their users and their quotas. It does
-// not confine what tenants create; package tenancy does.
+// Package tenants manages tenants: their placement on workers, their users, probes and quotas. It
+// does not confine what tenants create; package tenancy does.
 //
 // A tenant is a context /tenants/NAME. On a lone node its subtree lies below that context. A front
 // node holds the settings and the users, and keeps a tenant of the same name and settings on a
@@ -17,6 +17,7 @@ import (
 	"banyan/server/internal/auth"
 	"banyan/server/internal/checks"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/enrolment"
 	"banyan/server/internal/eventlog"
 	"banyan/server/internal/router"
 	"banyan/server/internal/tenancy"
@@ -39,18 +40,24 @@ type Config struct {
 	Logs     *eventlog.Logs
 	History  History
 	IsDevice func(kind string) bool
+
+	Enrolment *enrolment.Enrolment
 }
 
 // Service is the module.
 type Service struct {
 	Config
-	wakePublisher, wakePlacer, wakeTrimmer, wakeRestorer chan struct{}
+	wakePublisher, wakePlacer, wakeTrimmer, wakeRestorer, wakeFurnisher chan struct{}
 
 	placing sync.Mutex // keeps placement and new users from overtaking the deletion of a tenant
 
+	admitting sync.Mutex // held while a tenant's worker is chosen and checked
+	linking   sync.Mutex // held while the links and contexts of probes change
+
 	mu       sync.Mutex // guards the rest, and the accounts' fields
 	accounts map[model.Path]*account
-	deleted  map[model.Path]bool // tenants whose history is still to be deleted
+	deleted  map[model.Path]bool      // tenants whose history is still to be deleted
+	admitted map[model.Path]placement // placements whose commits do not show yet
 }
 
 // account is what is known of a tenant beside its settings.
@@ -58,9 +65,12 @@ type account struct {
 	id      model.ContextID
 	problem string // why its worker does not have it as it is set
 
-	counted  bool // usage is up to date
-	usage    usage
-	reserved map[model.Path]reservation
+	counted   bool   // usage is up to date, but for what is mounted
+	mounted   bool   // the tenant has probes, whose contexts change without a commit
+	head      uint64 // the tree's change number when usage was counted
+	usage     usage
+	countedAt time.Time
+	reserved  map[model.Path]reservation
 
 	minute          time.Time
 	events, refused int64
@@ -76,7 +86,7 @@ func New(cfg Config) *Service {
 	s := &Service{
 		Config: cfg, accounts: map[model.Path]*account{}, deleted: map[model.Path]bool{},
 		wakePublisher: make(chan struct{}, 1), wakePlacer: make(chan struct{}, 1), wakeTrimmer: make(chan struct{}, 1),
-		wakeRestorer: make(chan struct{}, 1),
+		wakeRestorer: make(chan struct{}, 1), wakeFurnisher: make(chan struct{}, 1), admitted: map[model.Path]placement{},
 	}
 	for _, log := range cfg.Logs.All {
 		log.Admit = s.admitEvents
@@ -91,6 +101,7 @@ func (s *Service) Module() controller.Module {
 		Kinds: []controller.Declaration{
 			{Schema: tenantSchema, Kind: controller.Kind{Controller: tenantController{Service: s}, Folder: tenancy.Root}},
 			{Schema: usersSchema, Kind: controller.Kind{Controller: usersController{Service: s}, Fixed: true, Confidential: true, Shows: map[string]bool{functionList: true}}},
+			{Schema: probeSchema, Kind: controller.Kind{Controller: probeController{Service: s}, Folder: model.MustPath("/" + tenancy.FolderProbes), Confidential: true}},
 		},
 		Observe: s.observe,
 		Start:   s.furnishAll,
@@ -98,6 +109,7 @@ func (s *Service) Module() controller.Module {
 			s.task("tenant usage", time.Second, s.wakePublisher, s.publisher()),
 			s.task("tenant placement", 2*time.Second, s.wakePlacer, s.placeAll),
 			s.task("tenant checks", 10*time.Second, s.wakeRestorer, s.restoreChecks),
+			s.task("tenant probes", 10*time.Second, s.wakeFurnisher, s.furnishProbes),
 			s.task("tenant storage", 10*time.Second, s.wakeTrimmer, s.trimAll),
 		},
 	}
@@ -143,7 +155,14 @@ func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
 		c := &changed[i]
 		if c.Schema.Kind == tenancy.Kind {
 			s.accountOf(c)
+			delete(s.admitted, c.Path)
 			tenants = true
+		}
+		if c.Schema.Kind == controller.KindMount && len(s.accounts) > 0 {
+			controller.Signal(s.wakeFurnisher)
+		}
+		if c.Schema.Kind == tenancy.KindProbe {
+			controller.Signal(s.wakePublisher)
 		}
 		s.touch(c.Path)
 	}

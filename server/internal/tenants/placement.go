@@ -54,6 +54,12 @@ func (s *Service) chooseWorker(ctx context.Context, p *controller.Proposal) erro
 	if len(names) == 0 || p.By.Link != "" {
 		return nil
 	}
+	taken := func(name string) bool {
+		return s.checkSharing(p.Tree, p.Path, placement{worker: name, reserved: p.After(settingReserveWorker).Bool()}) != nil
+	}
+	if names = slices.DeleteFunc(names, taken); len(names) == 0 {
+		return &model.Error{Kind: model.KindExhausted, Detail: "no worker is free: a reserved worker runs only one tenant", Remedy: "add a worker"}
+	}
 	ready := func(name string) bool {
 		point, _ := tenancy.Workers.Child(name) // it is the base of a path
 		return s.reachable(name) && tenancy.IsWorker(s.Tree, point)
@@ -96,10 +102,12 @@ func (s *Service) missing(tenant *tree.Context) (requests []router.Request) {
 		return nil
 	}
 	placed, there := s.Tree.Lookup(home)
+	knowsProbes := there && placed.Schema.SettingIndex(tenancy.SettingMaxProbes) >= 0 // a worker of 0.3.0 does not
 	create := router.Request{Op: controller.OpCreate, Path: home, Kind: tenancy.Kind, Label: tenant.Label}
 	for _, setting := range tenantSchema.Settings {
 		switch wanted := tenant.SettingNamed(setting.Name); {
-		case setting.Name == tenancy.SettingWorker:
+		case setting.Name == tenancy.SettingWorker, setting.Name == settingReserveWorker:
+		case setting.Name == tenancy.SettingMaxProbes && !knowsProbes && wanted.Equal(setting.Default):
 		case !there || placed.Schema.Kind != tenancy.Kind:
 			create.Arguments = append(create.Arguments, model.Argument{Name: setting.Name, Value: wanted})
 		case !wanted.Equal(placed.SettingNamed(setting.Name)):

@@ -2,6 +2,7 @@ package tenants
 
 import (
 	"context"
+	"sync"
 
 	"banyan/model"
 	"banyan/server/internal/tenancy"
@@ -17,7 +18,9 @@ func (s *Service) publisher() func(context.Context) {
 		var batch tree.Batch
 		now, before := model.TimeOf(s.Now()), published
 		published = make(map[model.ContextID]*samples, len(before))
+		probes := sync.OnceValue(func() map[model.Path][]tenancy.Probe { return tenancy.Probes(s.Tree) })
 		s.each(func(tenant *tree.Context, a *account) {
+			s.publishProbes(tenant.Path, probes()[tenant.Path])
 			if tenant.Slots.Count != variableCount {
 				return
 			}
@@ -43,7 +46,7 @@ func (s *Service) samplesOf(tenant *tree.Context, a *account) *samples {
 	out[variableHome].Value = model.Ref(model.Address{Path: home})
 	if home == tenant.Path {
 		s.mu.Lock()
-		used := s.usageOf(tenant, a)
+		used := s.recentUsageOf(tenant, a)
 		out[variableDevices].Value, out[variableContexts].Value = model.Int64(used.devices), model.Int64(used.contexts)
 		out[variableEvents].Value, out[variableRefused].Value = model.Int64(a.eventsAt(s.Now())), model.Int64(a.refused)
 		out[variableStorage].Value = a.storage

@@ -2,13 +2,13 @@ package tenants
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/controller"
 	"banyan/server/internal/tenancy"
 	"banyan/store"
 	"banyan/tree"
@@ -32,19 +32,35 @@ type reservation struct {
 
 const reservedFor = 30 * time.Second
 
-// usageOf counts what is below a tenant, without open alerts and what its checks need. mu is held.
+// counts reports whether a context counts against the quotas: not open alerts, nor what checks need.
+func counts(c *tree.Context) bool { return c.Schema.Kind != access.KindOpenAlert && !forChecks(c) }
+
+// usageOf counts what is below a tenant, on its probes too. mu is held.
 func (s *Service) usageOf(tenant *tree.Context, a *account) usage {
-	if !a.counted {
-		a.usage, a.counted = usage{}, true
+	if head := s.Tree.ChangeHead(); !a.counted || a.mounted && a.head != head {
+		a.usage, a.counted, a.head, a.countedAt = usage{}, true, head, time.Now()
 		s.Tree.Walk(tenant.Path, nil, func(c *tree.Context) bool {
-			if c.Path != tenant.Path && c.Schema.Kind != access.KindOpenAlert && !forChecks(c) {
+			if c.Path != tenant.Path && counts(c) {
 				a.usage.add(s.IsDevice(c.Schema.Kind))
 				delete(a.reserved, c.Path)
 			}
+			a.mounted = a.mounted || !controller.Own(c)
 			return true
 		})
 	}
 	return a.usage
+}
+
+// recountEvery is how long the published usage may miss a removal at a probe. Any change on the node
+// outdates the count of a tenant with probes, and counting all of them each second would cost too much.
+const recountEvery = 10 * time.Second
+
+// recentUsageOf is usageOf for display. mu is held.
+func (s *Service) recentUsageOf(tenant *tree.Context, a *account) usage {
+	if a.counted && len(a.reserved) == 0 && time.Since(a.countedAt) < recountEvery {
+		return a.usage
+	}
+	return s.usageOf(tenant, a)
 }
 
 // Admit refuses a commit that would take a tenant over its quota for devices or contexts.
@@ -71,7 +87,7 @@ func (s *Service) Admit(changes []store.Change, isDevice map[model.SchemaHash]bo
 	for path, reserved := range wanted {
 		if tenant, there := tenancy.At(s.Tree, path); there {
 			a := s.accountOf(&tenant)
-			if err := s.fit(&tenant, a, reserved); err != nil {
+			if err := s.fit(&tenant, a, reserved, usage{}); err != nil {
 				return err
 			}
 			admitted[a] = reserved
@@ -83,9 +99,11 @@ func (s *Service) Admit(changes []store.Change, isDevice map[model.SchemaHash]bo
 	return nil
 }
 
-// fit checks new contexts against the quotas, and adds the earlier reservations to them. mu is held.
-func (s *Service) fit(tenant *tree.Context, a *account, wanted map[model.Path]reservation) error {
+// fit checks new contexts against the quotas, and adds the earlier reservations to them. freed is
+// what goes in the same change. mu is held.
+func (s *Service) fit(tenant *tree.Context, a *account, wanted map[model.Path]reservation, freed usage) error {
 	total, addsDevice := s.usageOf(tenant, a), false
+	total.devices, total.contexts = total.devices-freed.devices, total.contexts-freed.contexts
 	for _, r := range wanted {
 		addsDevice = addsDevice || r.device
 	}
@@ -100,19 +118,12 @@ func (s *Service) fit(tenant *tree.Context, a *account, wanted map[model.Path]re
 		total.add(r.device)
 	}
 	if limit := tenant.SettingNamed(settingMaxDevices).Int64(); addsDevice && total.devices > limit {
-		return exceeded(limit, "devices", settingMaxDevices)
+		return tenancy.Exceeded(limit, "devices", settingMaxDevices)
 	}
 	if limit := tenant.SettingNamed(settingMaxContexts).Int64(); total.contexts > limit {
-		return exceeded(limit, "contexts", settingMaxContexts)
+		return tenancy.Exceeded(limit, "contexts", settingMaxContexts)
 	}
 	return nil
-}
-
-func exceeded(limit int64, what, setting string) error {
-	return &model.Error{
-		Kind: model.KindExhausted, Detail: fmt.Sprintf("this would exceed the tenant's quota of %s, which is %d", what, limit),
-		Remedy: "the provider can raise " + setting,
-	}
 }
 
 // admitEvents counts a batch of events against the quota of its context's tenant, or refuses it whole.
@@ -136,20 +147,27 @@ func (s *Service) admitEvents(log model.Log, of model.ContextID, happened []mode
 func (s *Service) countEvents(tenant *tree.Context, happened []model.Event) error {
 	var cost int64
 	for i := range happened {
-		cost += max(int64(happened[i].Size()+1023)/1024, 1)
+		cost += costOf(&happened[i])
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	a, limit := s.accountOf(tenant), tenant.SettingNamed(settingMaxEvents).Int64()
 	if a.eventsAt(s.Now())+cost > limit {
 		a.refused += int64(len(happened))
-		return exceeded(limit, "events a minute", settingMaxEvents)
+		return tenancy.Exceeded(limit, "events a minute", settingMaxEvents)
 	}
-	if a.events == 0 {
-		a.minute = s.Now()
+	a.addEvents(s.Now(), cost)
+	return nil
+}
+
+// costOf counts an event once for each KiB that it has begun.
+func costOf(e *model.Event) int64 { return max(int64(e.Size()+1023)/1024, 1) }
+
+func (a *account) addEvents(now time.Time, cost int64) {
+	if a.eventsAt(now) == 0 {
+		a.minute = now
 	}
 	a.events += cost
-	return nil
 }
 
 // eventsAt returns the events of the current minute, which begins with its first event.

@@ -4,22 +4,28 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
 	"banyan/server/internal/tenancy"
 )
 
 // Quotas of a tenant.
 const (
 	settingMaxDevices  = "max_devices"
-	settingMaxContexts = "max_contexts"
+	settingMaxContexts = tenancy.SettingMaxContexts
 	settingMaxEvents   = "max_events"
 	settingMaxStorage  = "max_storage"
 	settingMaxUsers    = "max_users"
 )
 
-// Functions of a tenant and of its users.
+// settingReserveWorker concerns only the front node, and is not passed on to the worker.
+const settingReserveWorker = "reserve_worker"
+
+// Functions of a tenant, its probes and its users.
 const (
 	functionAddEvent = "add_event"
 	functionDelete   = "delete"
+	functionInvite   = "invite"
 
 	functionList     = "list"
 	functionAdd      = "add"
@@ -70,6 +76,8 @@ var tenantSchema = model.Schema{
 		setting(tenancy.SettingMinPollInterval, model.Duration(time.Second), "", "The shortest poll_interval that can be set for a device."),
 		setting(tenancy.SettingWorker, model.String(""), "",
 			"The worker that runs it, mounted at /workers/NAME; empty is this node. If left out, the least loaded worker. It cannot be changed."),
+		setting(settingReserveWorker, model.Bool(false), "", "Whether its worker is reserved for it, and runs no other tenant."),
+		setting(tenancy.SettingMaxProbes, model.Int64(10), "", "Maximum number of probes, including invited ones."),
 	},
 	Variables: []model.Variable{
 		variableState:    {Name: "state", Type: model.TypeString, Description: "ok, starting, stale (its worker is unreachable) or failing."},
@@ -89,6 +97,33 @@ var tenantSchema = model.Schema{
 			}},
 		{Name: functionDelete, Right: model.RightAdminister, Local: true, Description: "Removes the tenant with its users, its contexts and their history.",
 			Parameters: []model.Field{text("name", false, "The tenant's name, as a confirmation.")}},
+	},
+}
+
+// variableSite is the one variable of a probe that is not its link's.
+const variableSite = "site"
+
+var probeSchema = model.Schema{
+	Kind: tenancy.KindProbe, Description: "A node at a tenant's site, which connects to the provider and is mounted in the tenant's folder sites.",
+	Variables: []model.Variable{
+		{Name: links.VariableState, Type: model.TypeString, Description: "The state of its link, such as invited, up, connecting or stale; unlinked if it has none."},
+		{Name: controller.VariableDetail, Type: model.TypeString, Description: "Why it is in this state."},
+		{Name: links.VariableSince, Type: model.TypeTime, Description: "When it entered this state."},
+		{Name: links.VariableSkew, Type: model.TypeDuration, Description: "How far its clock is ahead of the provider's, negative for behind."},
+		{Name: variableSite, Type: model.TypeRef, Description: "Where its tree is mounted."},
+	},
+	Functions: []model.Function{
+		{Name: functionInvite, Right: model.RightAdminister,
+			Description: "Creates a single-use invitation, which replaces an unused one. Once a node has joined, only that node can use it, to renew its certificates.",
+			Parameters: []model.Field{
+				{Name: "expires", Type: model.TypeDuration, Optional: true, Description: "How long the invitation is valid, by default 15m."},
+				text("addresses", true, "Addresses at which the probe reaches the provider, as host:port separated by commas. The default is the node's own."),
+			},
+			Results: []model.Field{
+				{Name: "token", Type: model.TypeString, Secret: true, Description: "To be given to banyan join at the probe. It is shown only once."},
+				{Name: "expires", Type: model.TypeTime, Description: "When the token expires."},
+			}},
+		{Name: functionDelete, Right: model.RightAdminister, Description: "Removes the probe with its link and its mounted tree. Nothing is deleted on the probe itself."},
 	},
 }
 

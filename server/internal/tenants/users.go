@@ -134,7 +134,7 @@ func (s *Service) addUser(ctx context.Context, tenant *tree.Context, path model.
 		return nil, model.Errorf(model.KindExists, "there is already a user %s", path.Base())
 	}
 	if limit := tenant.SettingNamed(settingMaxUsers).Int64(); int64(len(usersOf(s.Tree, tenant))) >= limit {
-		return nil, exceeded(limit, "users", settingMaxUsers)
+		return nil, tenancy.Exceeded(limit, "users", settingMaxUsers)
 	}
 	password := auth.DrawPassword()
 	p := &controller.Proposal{By: by, Op: controller.OpCreate, Path: path, Settings: []model.Argument{

@@ -52,14 +52,20 @@ func (c Children) Descendants(device model.Path) int {
 func MountedOver(t *tree.Tree, link string) (points []model.Path, devices int) {
 	points = mountPoints(t, link)
 	for _, point := range points {
-		t.Walk(point, nil, func(c *tree.Context) bool {
-			if IsDevice(c.Schema) {
-				devices++
-			}
-			return true
-		})
+		devices += DevicesBelow(t, point)
 	}
 	return points, devices
+}
+
+// DevicesBelow counts the devices in a subtree.
+func DevicesBelow(t *tree.Tree, path model.Path) (devices int) {
+	t.Walk(path, nil, func(c *tree.Context) bool {
+		if IsDevice(c.Schema) {
+			devices++
+		}
+		return true
+	})
+	return devices
 }
 
 func mountPoints(t *tree.Tree, link string) (points []model.Path) {

@@ -19,6 +19,7 @@ import (
 	"banyan/server/internal/alerts/lifecycle"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
+	"banyan/server/internal/subjects"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -185,7 +186,7 @@ func (x *Index) load(c *tree.Context) *stored {
 	if !mounted {
 		return nil // its mount was removed, and the mirror is about to go
 	}
-	s.translate(point)
+	s.translate(subjects.Confined(point, c.Path, len(c.Route)))
 	return s
 }
 

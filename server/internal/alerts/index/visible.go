@@ -8,6 +8,7 @@ import (
 	"banyan/server/internal/alerts/dependents"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/subjects"
+	"banyan/server/internal/tenancy"
 	"banyan/tree"
 )
 
@@ -77,5 +78,6 @@ func (a *Alert) isLinkDown() bool {
 
 // CutsOff reports whether the alert says that a site is unreachable which is at, above or below a path.
 func (a *Alert) CutsOff(path model.Path) bool {
-	return a.isLinkDown() && slices.ContainsFunc(a.Covers, func(point model.Path) bool { return point.Contains(path) || path.Contains(point) })
+	isProbeDown := slices.Contains(a.Covers, tenancy.PointOf(a.Path)) && a.Path.Parent().Base() == tenancy.FolderProbes
+	return (a.isLinkDown() || isProbeDown) && slices.ContainsFunc(a.Covers, func(point model.Path) bool { return point.Contains(path) || path.Contains(point) })
 }
