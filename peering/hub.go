@@ -27,6 +27,8 @@ type HubConfig struct {
 	Tree        *tree.Tree
 	Certificate func() *tls.Certificate
 	Pins        pki.Pins
+	// CertificateFor is as in pki.Config. Without it, peers whose clocks are far apart do not link.
+	CertificateFor func(peer time.Time) *tls.Certificate
 	// Frames rate-limits what other nodes send. If nil, the hub makes its own.
 	Frames *doorstep.Frames
 	Logger hclog.Logger

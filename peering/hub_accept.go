@@ -71,7 +71,10 @@ func (h *Hub) authenticate(ctx context.Context, conn net.Conn) {
 }
 
 func (h *Hub) pkiConfig(protocols ...string) pki.Config {
-	return pki.Config{Certificate: h.cfg.Certificate, Protocols: protocols, Pins: h.cfg.Pins, Clock: h.cfg.Now, Logger: h.log, Notes: &h.notes}
+	return pki.Config{
+		Certificate: h.cfg.Certificate, CertificateFor: h.cfg.CertificateFor,
+		Protocols: protocols, Pins: h.cfg.Pins, Clock: h.cfg.Now, Logger: h.log, Notes: &h.notes,
+	}
 }
 
 // invited returns nil if an invitation is open.

@@ -51,9 +51,9 @@ type Files struct {
 	raw     []byte // the key and certificate last loaded
 }
 
-// LoadFiles reads the administrator's certificate and key. It refuses a world-readable key or an
-// expired certificate. A group-readable key is allowed, because Debian stores keys that way. clock
-// and logger default as in LeafConfig.
+// LoadFiles reads the administrator's certificate and key. It refuses a world-readable key. A
+// group-readable key is allowed, because Debian stores keys that way. A certificate that is not valid
+// now is only logged, because the clock may be wrong. clock and logger default as in LeafConfig.
 func LoadFiles(certificate, key string, clock func() time.Time, logger hclog.Logger) (*Files, error) {
 	if clock == nil {
 		clock = time.Now
@@ -85,9 +85,13 @@ func (f *Files) load() (changed bool, err error) {
 		return false, &model.Error{Kind: model.KindInvalid, Op: "read",
 			Detail: f.certificate + " and " + f.key + " cannot be used", Err: err, Remedy: "give a PEM certificate followed by its chain, and the matching key"}
 	}
-	if now := f.clock(); now.After(pair.Leaf.NotAfter) || now.Before(pair.Leaf.NotBefore) {
-		return false, &model.Error{Kind: model.KindInvalid, Op: "read", Detail: f.certificate + " is " + validity(pair.Leaf, now),
+	if now := f.clock(); !validAt(pair.Leaf, now) {
+		err := &model.Error{Kind: model.KindInvalid, Op: "read", Detail: f.certificate + " is " + validity(pair.Leaf, now),
 			Remedy: "renew the certificate, or set the clock"}
+		if f.current != nil {
+			return false, err
+		}
+		f.logger.Error("the API's certificate is not valid now, and clients may refuse it", "error", err)
 	}
 	f.current, f.raw = &pair, raw
 	return true, nil

@@ -111,14 +111,22 @@ var (
 
 // issue signs a leaf certificate. Its names come from the node's own records, never from a
 // certificate signing request.
-func (a *Authority) issue(by rootState, public *ecdsa.PublicKey, names Identity, hosts []string, now time.Time, lifetime time.Duration) (*x509.Certificate, error) {
-	if now.Before(by.root.NotBefore) || now.After(by.root.NotAfter) {
+// previous is the API certificate that it replaces, or nil.
+func (a *Authority) issue(by rootState, public *ecdsa.PublicKey, names Identity, hosts []string, now time.Time, lifetime time.Duration, previous *x509.Certificate) (*x509.Certificate, error) {
+	if !validAt(by.root, now) {
 		return nil, &model.Error{Kind: model.KindInvalid, Op: "issue a certificate",
 			Detail: "this node's root is " + validity(by.root, now), Remedy: "set this machine's clock, or renew the root"}
 	}
+	template := a.template(by, names, hosts, now.Add(-backdating(names.Class, lifetime)), now.Add(lifetime))
+	spanBoth(template, previous, now)
+	return sign(template, by.root, public, by.key)
+}
+
+// template returns an unsigned leaf certificate that ends no later than its root.
+func (a *Authority) template(by rootState, names Identity, hosts []string, from, until time.Time) *x509.Certificate {
 	template := &x509.Certificate{
 		Subject:   pkix.Name{CommonName: "Banyan " + names.Class.String() + " of " + a.id.Short()},
-		NotBefore: now.Add(-backdating(names.Class, lifetime)), NotAfter: now.Add(lifetime),
+		NotBefore: from, NotAfter: until,
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: bothEnds,
 	}
 	if template.NotAfter.After(by.root.NotAfter) {
@@ -140,7 +148,7 @@ func (a *Authority) issue(by rootState, public *ecdsa.PublicKey, names Identity,
 	if names.Class == ClassLink && len(by.successions) > 0 {
 		template.ExtraExtensions = []pkix.Extension{successionsExtension(by.successions)}
 	}
-	return sign(template, by.root, public, by.key)
+	return template
 }
 
 // IssueMember signs a certificate for the cluster member with this number, valid for LinkLifetime.
@@ -155,7 +163,7 @@ func (a *Authority) IssueMember(publicKey []byte, number int, now time.Time) (*x
 	if err != nil || !ok || public.Curve != elliptic.P256() {
 		return nil, model.Errorf(model.KindInvalid, "a member's key must be ECDSA on P-256, in its DER form")
 	}
-	return a.issue(a.rootState(), public, Identity{Class: ClassMember, Member: number}, nil, now, LinkLifetime)
+	return a.issue(a.rootState(), public, Identity{Class: ClassMember, Member: number}, nil, now, LinkLifetime, nil)
 }
 
 const maxPublicKey = 512 // bytes; a P-256 key has 91

@@ -30,6 +30,9 @@ type Config struct {
 	// Certificate returns this node's certificate followed by its root, usually from Leaf.Current.
 	// It is called for each handshake. Required.
 	Certificate func() *tls.Certificate
+	// CertificateFor, usually Leaf.For, is used instead if it is set. It gets the time that the peer
+	// has stated, or else this node's. Connect then states this node's clock, except when joining.
+	CertificateFor func(peer time.Time) *tls.Certificate
 	// Protocols lists the accepted ALPN protocols, from those that this package defines. Required;
 	// Connect needs exactly one.
 	Protocols []string
@@ -112,6 +115,8 @@ type attempt struct {
 	known bool  // the peer may be told why it is refused
 	held  error // the result of VerifyConnection; errUnverified until that has run
 
+	stated string // where the acceptor's certificate may state its clock
+
 	offered  []string // the dialler's ALPN protocols, as seen by the acceptor
 	versions []uint16
 }
@@ -163,6 +168,9 @@ func (a *attempt) tlsConfig() *tls.Config {
 		VerifyConnection: func(state tls.ConnectionState) error {
 			a.peer, a.known, a.held = a.config.identify(state)
 			a.peer.Dialler = !a.dialled
+			if len(state.PeerCertificates) > 0 {
+				a.stated = state.PeerCertificates[0].Subject.SerialNumber
+			}
 			if address := a.raw.RemoteAddr(); address != nil {
 				a.peer.Address = address.String()
 			}
@@ -171,18 +179,24 @@ func (a *attempt) tlsConfig() *tls.Config {
 	}
 	if a.dialled {
 		config.InsecureSkipVerify = true // there is no host name to verify; VerifyConnection calls identify instead
+		if a.config.CertificateFor != nil && a.config.Protocols[0] != ProtocolJoin {
+			config.NextProtos = []string{a.config.Protocols[0], clockText(a.config.Clock())}
+		}
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			if a.held != nil {
+			// The right node with the wrong dates learns who refuses it, so that it can name the clock.
+			if a.held != nil && !(a.known && isAboutDates(a.held)) {
 				return &tls.Certificate{}, nil // do not reveal our identity to the wrong node
 			}
-			return a.config.Certificate(), nil
+			return a.config.certificate(a.stated), nil
 		}
 		return config
 	}
 	config.ClientAuth = tls.RequestClientCert
-	config.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return a.config.Certificate(), nil }
+	config.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+		return a.config.certificate(hello.SupportedProtos...), nil
+	}
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		a.offered, a.versions = hello.SupportedProtos, hello.SupportedVersions
+		a.offered, a.versions = slices.DeleteFunc(slices.Clone(hello.SupportedProtos), isClockText), hello.SupportedVersions
 		return nil, nil
 	}
 	return config

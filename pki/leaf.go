@@ -103,9 +103,13 @@ func (a *Authority) APILeaf(hosts []string, config LeafConfig) (*Leaf, error) {
 	l := &Leaf{config: config, authority: a, class: ClassAPI, hosts: hosts}
 	l.issue = func(now time.Time) (*tls.Certificate, error) {
 		l.mu.Lock()
-		hosts := l.hosts
+		hosts, current := l.hosts, l.current
 		l.mu.Unlock()
-		key, made, err := a.freshLeaf(Identity{Class: ClassAPI}, hosts, now, config.Lifetime)
+		var previous *x509.Certificate
+		if current != nil {
+			previous = current.Leaf
+		}
+		key, made, err := a.leafAfter(previous, Identity{Class: ClassAPI}, hosts, now, config.Lifetime)
 		if err != nil {
 			return nil, err
 		}
@@ -124,28 +128,37 @@ func (a *Authority) APILeaf(hosts []string, config LeafConfig) (*Leaf, error) {
 		return nil, err
 	case model.KindOf(err) == model.KindCorrupt:
 		config.Logger.Warn("the API's certificate is being reissued", "reason", err)
-	case kept != nil && config.Clock().Before(renewAt(kept.Leaf)) && !config.Clock().Before(kept.Leaf.NotBefore):
-		l.current = kept
+	}
+	if l.current = kept; kept != nil && !l.isDue(kept.Leaf, config.Clock()) {
 		return l, nil
 	}
 	return l, l.Renew()
 }
 
 func (a *Authority) freshLeaf(names Identity, hosts []string, now time.Time, lifetime time.Duration) (*ecdsa.PrivateKey, *tls.Certificate, error) {
+	return a.leafAfter(nil, names, hosts, now, lifetime)
+}
+
+func (a *Authority) leafAfter(previous *x509.Certificate, names Identity, hosts []string, now time.Time, lifetime time.Duration) (*ecdsa.PrivateKey, *tls.Certificate, error) {
 	key, err := newKey()
 	if err != nil {
 		return nil, nil, err
 	}
 	by := a.rootState()
-	made, err := a.issue(by, &key.PublicKey, names, hosts, now, lifetime)
+	made, err := a.issue(by, &key.PublicKey, names, hosts, now, lifetime, previous)
 	if err != nil {
 		return nil, nil, err
 	}
-	whole := chain(key, made, by.root)
-	if by.first != nil && names.Class == ClassLink {
-		whole.Certificate = append(whole.Certificate, by.first.Raw)
+	return key, by.chain(key, made), nil
+}
+
+// chain returns a leaf followed by the current root and, for class link, the first one.
+func (r rootState) chain(key *ecdsa.PrivateKey, leaf *x509.Certificate) *tls.Certificate {
+	whole := chain(key, leaf, r.root)
+	if r.first != nil && identityOf(leaf).Class == ClassLink {
+		whole.Certificate = append(whole.Certificate, r.first.Raw)
 	}
-	return key, whole, nil
+	return whole
 }
 
 // chain returns a leaf followed by its root. During enrolment, the peer compares the fingerprint in
@@ -211,6 +224,23 @@ func renewAt(leaf *x509.Certificate) time.Time {
 	return born.Add(leaf.NotAfter.Sub(born) * 2 / 3)
 }
 
+// dueAt is renewAt, also for a certificate that spans a jump of the clock.
+func (l *Leaf) dueAt(leaf *x509.Certificate) time.Time {
+	if leaf.NotAfter.Sub(leaf.NotBefore) > 2*l.config.Lifetime+backdate {
+		return leaf.NotAfter.Add(-l.config.Lifetime / 3)
+	}
+	return renewAt(leaf)
+}
+
+// isDue reports whether a certificate should be replaced. A clock from before the root was created
+// is certainly wrong, and would not give a better one.
+func (l *Leaf) isDue(leaf *x509.Certificate, now time.Time) bool {
+	if now.Before(l.authority.Root().NotBefore) {
+		return false
+	}
+	return now.Before(leaf.NotBefore) || !now.Before(l.dueAt(leaf))
+}
+
 // Node returns the ID of the certificate's node.
 func (l *Leaf) Node() model.NodeID { return l.authority.id }
 
@@ -226,9 +256,14 @@ func (l *Leaf) GetCertificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return l.Current(), nil
 }
 
-// Renew issues a new certificate now. On failure, the old one stays in use.
+// Renew issues a new certificate now. On failure, the old one stays in use. While the clock is
+// before the root's validity, the certificate is dated like the root, so that the node can start.
 func (l *Leaf) Renew() error {
-	made, err := l.issue(l.config.Clock())
+	now := l.config.Clock()
+	if now.Before(l.authority.Root().NotBefore) {
+		now = l.authority.Born()
+	}
+	made, err := l.issue(now)
 	if err != nil {
 		return err
 	}
@@ -267,15 +302,14 @@ func (l *Leaf) Run(ctx context.Context) error {
 			wait = min(wait, l.config.Lifetime/20)
 			l.config.Logger.Error("a certificate could not be renewed", "class", l.class, "valid_until", l.Current().Leaf.NotAfter, "error", err)
 		} else {
-			wait = min(wait, renewAt(l.Current().Leaf).Sub(l.config.Clock()))
+			wait = min(wait, l.dueAt(l.Current().Leaf).Sub(l.config.Clock()))
 		}
 		timer.Reset(max(wait, shortestWait))
 	}
 }
 
 func (l *Leaf) renewIfDue() error {
-	leaf, now := l.Current().Leaf, l.config.Clock()
-	if now.Before(renewAt(leaf)) && !now.Before(leaf.NotBefore) || fault.Planted(fault.LeafNotRenewed) {
+	if !l.isDue(l.Current().Leaf, l.config.Clock()) || fault.Planted(fault.LeafNotRenewed) {
 		return nil
 	}
 	if err := l.Renew(); err != nil {

@@ -147,7 +147,14 @@ func (c *Config) identify(state tls.ConnectionState) (peer Peer, known bool, err
 		return peer, known, Refuse(WrongClass, fmt.Sprintf("node %s showed a certificate of the class %s, and %s needs %s",
 			claimed.Node.Short(), claimed.Class, peer.Protocol, wanted))
 	}
-	return peer, known, checkTime(leaf, peer.Root, claimed.Node, c.Clock())
+	root := peer.Root
+	if peer.Pinned && peer.Succeeds == nil {
+		// It was valid when it was pinned, so only a clock that is behind can find it too young.
+		begun := *root
+		begun.NotBefore = time.Unix(0, 0)
+		root = &begun
+	}
+	return peer, known, checkTime(leaf, root, claimed.Node, c.Clock())
 }
 
 // trustedRoot finds the root that signed the peer's leaf. A root is trusted only for its own node's
@@ -169,7 +176,11 @@ func (c *Config) trustedRoot(node model.NodeID, chain []*x509.Certificate) (root
 	if root, succeeds := successor(chain[0], node, pool, c.Clock()); root != nil {
 		return root, succeeds, nil
 	}
-	return nil, nil, refuseRoot(node, chain)
+	refused := refuseRoot(node, chain)
+	if now := c.Clock(); len(chain) > 1 && !validAt(chain[1], now) {
+		refused.Detail += "; it is " + validity(chain[1], now)
+	}
+	return nil, nil, refused
 }
 
 // candidateRoot finds the root of a node that has no pins yet. A root sent after the leaf is
@@ -191,7 +202,7 @@ func candidateRoot(node model.NodeID, chain []*x509.Certificate) (*x509.Certific
 	return nil, refuseRoot(node, chain)
 }
 
-func refuseRoot(node model.NodeID, chain []*x509.Certificate) error {
+func refuseRoot(node model.NodeID, chain []*x509.Certificate) *model.Error {
 	shown := "no root"
 	if len(chain) > 1 {
 		shown = "the root " + Fingerprint(chain[1]).String()

@@ -255,9 +255,8 @@ func TestExplainLink(t *testing.T) {
 		"a clock that is far off": func(p *pair) {
 			p.berlin.stop()
 			p.berlin.startUnder("berlin", config.Config{Dialling: dialing.Config{Resolve: names}, Now: func() time.Time { return time.Now().Add(49 * time.Hour) }})
-			p.berlin.explains("hq", false, "the clocks of this node and hq are apart by more than 2", "set the clock that is wrong", "NTP")
-			// hq cannot know: who does not trust its certificate does not say who it is.
-			p.hq.explains("berlin", false, "berlin should dial this node", "run `banyan explain link` at berlin")
+			p.berlin.explains("hq", true, "the clock of hq is 49h", "behind this one")
+			p.hq.explains("berlin", true, "the clock of berlin is 49h", "ahead of this one")
 		},
 		"a root that has ended": func(p *pair) {
 			other := makeNode(p.t, "other")

@@ -204,7 +204,12 @@ func (e *linkExplainer) rehearsed() {
 
 // certificate checks this node's certificates and clock.
 func (e *linkExplainer) certificate() {
-	if leaf := e.Leaf.Current().Leaf; e.now.After(leaf.NotAfter) || e.now.Before(leaf.NotBefore) {
+	if root := e.Config.Authority.Root(); e.now.Before(root.NotBefore) {
+		e.say("own clock", doctor.Warning, setClock, "it says %s, which is before this node's root CA was created, on %s",
+			Instant(e.now), Instant(e.Config.Authority.Born()))
+		return
+	}
+	if leaf := e.Leaf.For(e.now).Leaf; e.now.After(leaf.NotAfter) || e.now.Before(leaf.NotBefore) {
 		e.say("own certificate", doctor.Failed, "check this machine's clock, and check the log for why it was not renewed",
 			"it is valid from %s to %s, but this node's clock says %s", Instant(leaf.NotBefore), Instant(leaf.NotAfter), Instant(e.now))
 	} else {
@@ -228,7 +233,7 @@ func Instant(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 // proved reports on the connected peer's certificate.
 func (e *linkExplainer) proved(who *pki.Peer) {
 	e.say("certificate", doctor.OK, "", "%s authenticated as node %s; its certificate is valid until %s", e.peer, who.Node.Short(), Instant(who.NotAfter))
-	if who.Root != nil {
+	if who.Root != nil && !e.now.Before(who.Root.NotBefore) { // a clock that is behind is reported as such
 		if f := doctor.Certificate("root of "+e.peer, who.Root, e.now, config.RootDue, "run `banyan identity rotate` at "+e.peer+": this node accepts its new root CA automatically"); f.State != doctor.OK {
 			e.found = append(e.found, f)
 		}

@@ -15,6 +15,8 @@ import (
 	"banyan/server/internal/controller"
 )
 
+const setClock = "set the clock that is wrong, and have chrony, systemd-timesyncd or another NTP client keep it right"
+
 // reached reports each step of dialling each address. If one reaches the peer, failures of the
 // others are only warnings.
 func (e *linkExplainer) reached() {
@@ -152,7 +154,7 @@ func (e *linkExplainer) dates(check string, r *peering.Reach, broken doctor.Stat
 	if e.now.Before(leaf.NotBefore) {
 		apart = leaf.NotBefore.Sub(e.now)
 	}
-	e.say(check, broken, "set the clock that is wrong, and have chrony, systemd-timesyncd or another NTP client keep it right",
+	e.say(check, broken, setClock,
 		"the clocks of this node and %s are apart by more than %s: its certificate is valid from %s to %s, but this node's clock says %s",
 		e.peer, apart.Round(time.Second), Instant(leaf.NotBefore), Instant(leaf.NotAfter), Instant(e.now))
 }
@@ -191,7 +193,8 @@ func (e *linkExplainer) awaited() {
 	if e.d.Status.Heard != 0 {
 		since = fmt.Sprintf(" since %s", Instant(e.d.Status.Heard.Std()))
 	}
-	e.say("connection", doctor.Failed, "run `banyan explain link` at "+e.peer+", which dials; allow it through any firewalls to TCP port "+port+" of this machine",
+	e.say("connection", doctor.Failed, "run `banyan explain link` at "+e.peer+", which dials; allow it through any firewalls to TCP port "+port+" of this machine"+
+		"; check its clock, since releases up to 0.3.0 do not identify themselves if that is days off",
 		"%s should dial this node, but has not connected%s", e.peer, since)
 }
 

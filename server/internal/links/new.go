@@ -79,7 +79,7 @@ func New(cfg Config) (*Links, error) {
 func (l *Links) Connect(hub peering.HubConfig, hooks Hooks) {
 	cfg := &l.Config
 	hub.Self, hub.Epoch, hub.Chain, hub.Tree = l.Self, cfg.Store.Epoch(), cfg.Store.ChangeChain(), cfg.Tree
-	hub.Certificate, hub.Pins, hub.Frames = l.Leaf.Current, l, cfg.Frames
+	hub.Certificate, hub.CertificateFor, hub.Pins, hub.Frames = l.Leaf.Current, l.Leaf.For, l, cfg.Frames
 	hub.Logger, hub.Now, hub.Software = cfg.Log, cfg.Now, cfg.Version
 	hub.Beat, hub.Reconnect, hub.Dial, hub.Lines = cfg.Options.Beat, cfg.Options.Reconnect, l.dialer(), &l.Rehearsed.lines
 	hub.Execute, hub.Look, hub.Explain, hub.Changed = l.Serve, l.AnswerLook, l.ExplainTo, l.publish
