@@ -55,6 +55,13 @@ func Newest(p Publisher, variable int) model.Time {
 	return 0
 }
 
+// ClockWatcher is a Publisher that reports a device whose clock stays wrong. It sees the times of
+// delivered readings by itself.
+type ClockWatcher interface {
+	// WrongTime takes the time of a reading that was refused because of it.
+	WrongTime(source model.Time)
+}
+
 // Delivery is the readings that one acknowledgement will cover. The zero value is ready, and is for
 // one goroutine. A nil Delivery stands for a sender that gets no acknowledgement.
 type Delivery struct{ commits []Commit }
@@ -104,6 +111,12 @@ func (g *gate) Deliver(live []Update, readings []Reading) (commit Commit, err er
 		return nil, model.Errorf(model.KindUnavailable, "the device was stopped")
 	}
 	return commit, err
+}
+
+func (g *gate) WrongTime(source model.Time) {
+	if w, ok := g.to.(ClockWatcher); ok {
+		g.valve.pass(func() { w.WrongTime(source) })
+	}
 }
 
 func (g *gate) Newest(variable int) model.Time { return Newest(g.to, variable) }

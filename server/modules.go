@@ -149,7 +149,7 @@ func (n *Node) compose(context.Context) error {
 	var err error
 	n.devices, err = devicehub.New(devicehub.Config{
 		Env: env, Router: n.router, Drivers: n.cfg.Drivers, Profiles: n.profiles, Events: n.logs.All[model.LogEvent], History: n.history,
-		Values: n.checkpoint,
+		Values: n.checkpoint, Alerts: n.logs.All[model.LogAlert],
 	})
 	if err != nil {
 		return err

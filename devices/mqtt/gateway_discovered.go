@@ -101,6 +101,7 @@ func (d *discovered) takeRecord(record *mapping.Content, m *message) outcome {
 	}
 	when, err := mapping.When{At: m.at}.In(record, d.stamp, m.at)
 	if err != nil {
+		mapping.ReportClock(d.to, err)
 		d.mark(model.QualityStale) // the device has said something newer
 		return m.refuse(err)
 	}

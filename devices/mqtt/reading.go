@@ -24,6 +24,7 @@ func (p *point) read(b *batch, to devices.Publisher, c *mapping.Content, variabl
 	mayBeOld := m.replayed || m.retained && p.keys.Expire > 0
 	switch {
 	case err != nil:
+		mapping.ReportClock(to, err)
 		if last.Source != 0 && last.Quality.Level == model.Good { // the device has said something newer
 			last.Quality = model.QualityStale
 			b.live = append(b.live, *last)

@@ -2,6 +2,7 @@ package mapping
 
 import (
 	"cmp"
+	"errors"
 	"time"
 
 	"banyan/devices"
@@ -37,11 +38,26 @@ type When struct {
 // Own returns w with a time that the sender has given. It refuses one more than MaxSkew ahead.
 func (w When) Own(at, now model.Time) (When, error) {
 	if time.Duration(at-now) > MaxSkew {
-		return w, model.Errorf(model.KindInvalid, "the time %s is in the future: check the clocks of the device and the node, and the time zone",
-			at.Std().UTC().Format(time.RFC3339))
+		return w, model.Errorf(model.KindInvalid, "%w", futureTime(at))
 	}
 	w.At, w.Timed = at, true
 	return w, nil
+}
+
+// futureTime is the error for a time that is too far ahead.
+type futureTime model.Time
+
+func (t futureTime) Error() string {
+	at := model.Time(t).Std().UTC().Format(time.RFC3339)
+	return "the time " + at + " is in the future: check the clocks of the device and the node, and the time zone"
+}
+
+// ReportClock tells a publisher if an error of Own or In is about the sender's clock.
+func ReportClock(to devices.Publisher, err error) {
+	var at futureTime
+	if watcher, ok := to.(devices.ClockWatcher); ok && errors.As(err, &at) {
+		watcher.WrongTime(model.Time(at))
+	}
 }
 
 // In returns w with the time that a payload has in the field stamp, which may be nil or left out.

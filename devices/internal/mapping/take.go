@@ -89,6 +89,7 @@ func (v *View) takeRecord(publish devices.Publisher, m Message) (err error) {
 
 	now := model.TimeOf(time.Now())
 	if m.when, err = v.when(&m, now); err != nil {
+		ReportClock(publish, err)
 		if m.isWholeState() {
 			v.mark(publish, m.Key, Unreadable) // nothing else would end the last values
 		}

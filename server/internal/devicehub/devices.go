@@ -30,6 +30,7 @@ type Hub struct {
 	Manager  *devices.Manager
 	drivers  []devices.Driver
 	events   eventLog         // nil if the node stores no events
+	alerts   eventLog         // the alert log
 	history  history          // nil if it records nothing
 	kinds    map[string]bool  // the kinds that are devices
 	all      controller.Kinds // all kinds of the node
@@ -64,6 +65,7 @@ type Config struct {
 	Drivers  []devices.Driver
 	Profiles *profiles.Registry
 	Events   eventLog
+	Alerts   eventLog
 	History  history
 	// Values is told of the values that are confirmed to their writers.
 	Values *store.Checkpoint
@@ -73,7 +75,8 @@ type Config struct {
 func New(cfg Config) (*Hub, error) {
 	h := &Hub{
 		tree: cfg.Tree, store: cfg.Store, values: cfg.Values, commits: cfg.Commits, all: cfg.Kinds, log: cfg.Log.Named("devices"),
-		router: cfg.Router, profiles: cfg.Profiles, events: cfg.Events, history: cfg.History, drivers: cfg.Drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{},
+		router: cfg.Router, profiles: cfg.Profiles, events: cfg.Events, alerts: cfg.Alerts, history: cfg.History,
+		drivers: cfg.Drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{},
 		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{}, left: map[model.ContextID]bool{},
 		sinks: map[model.ContextID]*contextSink{}, pendingByParent: map[model.ContextID]*pendingChildren{}, schemas: map[*model.Schema]*model.Schema{},
 	}

@@ -32,6 +32,7 @@ func (p *contextSink) Deliver(live []devices.Update, readings []devices.Reading)
 			return nil, model.Errorf(model.KindUnavailable, "the device was removed")
 		}
 	}
+	defer p.watchClock(s, readings)
 	batch := s.batchOf(live)
 	defer batches.Put(batch)
 	p.order.RLock()

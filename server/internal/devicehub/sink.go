@@ -20,6 +20,7 @@ type contextSink struct {
 	hub             *Hub
 	slots           atomic.Pointer[sinkSlots] // nil before the context is created and after it is removed
 	pendingChildren *pendingChildren          // for a newly discovered child: the batch that creates it
+	clock           deviceClock
 
 	// order is held for writing while all variables are marked, so that marking cannot overwrite a
 	// newer value with an older one.

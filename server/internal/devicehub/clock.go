@@ -1,0 +1,129 @@
+package devicehub
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/tree"
+)
+
+// eventClock is the name of the entry in the alert log about a device's clock.
+const eventClock = "clock"
+
+const (
+	// A clock counts as wrong after so many messages, sightingGap apart, over at least wrongFor.
+	minSightings = 3
+	sightingGap  = 2 * time.Second
+	wrongFor     = 30 * time.Second
+	// repeatAfter is within the hour after which the alert on an entry of the alert log clears.
+	repeatAfter = 20 * time.Minute
+	// usualValidity is for readings that never expire.
+	usualValidity = 5 * time.Minute
+)
+
+// deviceClock notices that the times of a context's readings keep them from being judged. A single
+// late message, or a backlog that is catching up, is no sign of a wrong clock.
+type deviceClock struct {
+	mu sync.Mutex // guards the rest
+	suspicion
+}
+
+type suspicion struct {
+	sightings         int
+	first, last, told time.Time
+	firstSource       model.Time
+	message           string // stays the same, so that it is one alert
+}
+
+func (c *deviceClock) clear() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.suspicion = suspicion{}
+}
+
+// note takes the time of a reading that could not be judged. It returns a message if one is due.
+func (c *deviceClock) note(source model.Time, now time.Time) string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	catchingUp := c.message == "" && time.Duration(source-c.firstSource) > 2*now.Sub(c.first)+sightingGap
+	if c.sightings == 0 || catchingUp {
+		c.suspicion = suspicion{sightings: 1, first: now, last: now, firstSource: source}
+	} else if now.Sub(c.last) >= sightingGap {
+		c.sightings, c.last = c.sightings+1, now
+	}
+	if c.sightings < minSightings || now.Sub(c.first) < wrongFor || now.Sub(c.told) < repeatAfter {
+		return ""
+	}
+
+	c.message, c.told = cmp.Or(c.message, clockMessage(source.Std().Sub(now))), now
+	return c.message
+}
+
+func clockMessage(ahead time.Duration) string {
+	by := ahead.Abs().Round(time.Minute)
+	if ahead.Abs() < time.Minute {
+		by = ahead.Abs().Round(time.Second)
+	}
+	if ahead > 0 {
+		return fmt.Sprintf("readings are refused, because they are dated %s ahead: check the clocks of the device and the node, and the time zone", by)
+	}
+	return fmt.Sprintf("readings cannot be judged, because they are %s old when they arrive: check the clocks of the device and the node, "+
+		"the time zone, and how long a value is valid", by)
+}
+
+// watchClock looks at the times of readings that were just delivered.
+func (p *contextSink) watchClock(s *sinkSlots, readings []devices.Reading) {
+	now := time.Now()
+	var newest *devices.Reading
+	for i := range readings {
+		r := &readings[i]
+		if r.Standing == devices.Current {
+			p.clock.clear()
+			return
+		}
+		if r.Timed && (newest == nil || r.Source > newest.Source) {
+			newest = r
+		}
+	}
+
+	tooOld := newest != nil && now.Sub(newest.Source.Std()) > cmp.Or(newest.Hold, usualValidity)
+	if tooOld && !p.isGood(s, newest.Variable) {
+		p.WrongTime(newest.Source)
+	}
+}
+
+func (p *contextSink) isGood(s *sinkSlots, variable int) bool {
+	if variable < 0 || variable >= len(s.slots) {
+		return true
+	}
+	latest := p.hub.tree.Latest([]tree.SlotRun{{First: s.slots[variable], Count: 1}})
+	return len(latest.Slots) > 0 && latest.Quality[0] == model.QualityGood.Code()
+}
+
+var _ devices.ClockWatcher = (*contextSink)(nil)
+
+// WrongTime writes to the alert log if a device keeps sending times that cannot be judged.
+func (p *contextSink) WrongTime(source model.Time) {
+	now := time.Now()
+	message := p.clock.note(source, now)
+	c, there := tree.Context{}, false
+	if message != "" && p.hub.alerts != nil {
+		c, there = p.context()
+	}
+	if !there {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	event := model.Event{Time: model.TimeOf(now), Name: eventClock, Severity: model.SeverityWarning, Message: c.Path.String() + ": " + message}
+	if err := p.hub.alerts.Record(ctx, p.id, []model.Event{event}, nil); err != nil {
+		p.hub.log.Warn("a device's wrong clock cannot be reported", "path", c.Path, "error", err)
+		p.clock.clear() // so that it is soon tried again
+	}
+}
