@@ -221,7 +221,7 @@ func (s *Solo) noteFull(err error) {
 // tidying returns the commit that deletes expired requests and old tombstones.
 func (c *Config) tidying() *pending {
 	now := model.TimeOf(c.Now())
-	trim := store.Trim{Tombstones: &c.Tombstones, RequestsBefore: now}
+	trim := store.Trim{Tombstones: &c.Tombstones, RequestsBefore: c.Store.RequestsCutoff(now)}
 	return &pending{commit: store.Commit{Class: store.ClassEvents, Time: now, Changes: []store.Change{trim}}, answer: make(chan answer, 1)}
 }
 

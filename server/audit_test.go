@@ -13,6 +13,7 @@ import (
 	"banyan/proto/apiv1/apiv1connect"
 	"banyan/server/internal/audit"
 	"banyan/server/internal/auth"
+	"banyan/server/internal/config"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
 	"banyan/store"
@@ -189,6 +190,10 @@ func TestAuditUnderAFlood(t *testing.T) {
 func TestAuditIsTrimmed(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
+	if err := n.stop(); err != nil {
+		t.Fatal(err)
+	}
+	n = runNodeWith(t, n.dir, n.password, func(cfg *config.Config) { cfg.Now = time.Now }) // a trusted clock, so that moving it lets time pass
 	now := time.Now()
 	n.audit.Now = func() time.Time { return now }
 	fill := func(rows int) {

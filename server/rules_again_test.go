@@ -183,7 +183,29 @@ func TestFindingsAreKnownByWhatTheySay(t *testing.T) {
 	}
 }
 
-// TestClockWasAhead: where the log has events of a time that has not come yet, it is said that rules stand still, and a search until now finds what came since.
+// TestRulesGoOnAfterACorrection: windows close on time again once a clock that was ahead is set back.
+func TestRulesGoOnAfterACorrection(t *testing.T) {
+	t.Parallel()
+	n := makeNode(t, "berlin")
+	n.must(router.Request{Op: controller.OpCreate, Path: model.MustPath("/devices/hall"), Kind: controller.KindFolder})
+	beats := `message.endsWith("beats")`
+	n.makeRule("silent", map[string]any{"when": beats, "unless": beats, "by": "source", "window": time.Minute, "message": "{source} is silent"})
+	r := n.idle("berlin")
+	r.node.logs.All[model.LogEvent].Now = r.Now
+	r.begins()
+
+	r.later = 365 * 24 * time.Hour
+	r.tells("/devices/hall", "pump beats")
+	r.finds("a year ahead")
+
+	r.later = 0
+	r.tells("/devices/hall", "fan beats")
+	r.finds("after the correction")
+	r.later = 2 * time.Minute
+	r.finds("after a whole window", "fan is silent")
+}
+
+// TestClockWasAhead: where the log has events of a time that has not come yet, the doctor says so, and a search until now finds what came since.
 func TestClockWasAhead(t *testing.T) {
 	t.Parallel()
 	n := makeNode(t, "berlin")
@@ -196,10 +218,6 @@ func TestClockWasAhead(t *testing.T) {
 	r.tells("/devices/hall", "a x")
 	ahead = 0
 	r.tells("/devices/hall", "b x")
-	r.Publish()
-	if detail := r.node.system.Variable(model.MustPath("/rules/each"), "detail").Text(); !strings.Contains(detail, "the clock was ahead") {
-		t.Errorf("the rule says %q", detail)
-	}
 	if found := r.node.system.LogsFound(); len(found) != 1 || !strings.Contains(found[0].Detail, "ahead") {
 		t.Errorf("the doctor says %v", found)
 	}

@@ -154,7 +154,7 @@ func (s *Server) lead(ctx context.Context, as role) error {
 func storeConfig(cfg *config.Config, id model.NodeID, sealer *pki.Sealer) store.Config {
 	return store.Config{
 		Dir: cfg.Data, Node: id, Name: cfg.Name, Sealer: sealer, Logger: cfg.Logger.Named("store"),
-		Now: func() model.Time { return model.TimeOf(cfg.Now()) },
+		Now: func() model.Time { return model.TimeOf(cfg.Now()) }, WatchClock: cfg.WatchClock,
 	}
 }
 

@@ -56,11 +56,10 @@ type EventLog struct {
 	epoch model.Epoch
 	log   hclog.Logger
 
-	opened  time.Time
-	replica bool // the log of a cluster member
+	clock   *clockWatch // the store's
+	replica bool        // the log of a cluster member
 
 	writing  sync.Mutex // held to write, start or drop a segment; guards the rest of this group
-	clock    clockWatch
 	active   *segmentWriter
 	unsealed []*segmentWriter // segments that are no longer written to, but still have a WAL
 	extent   *extentFile      // nil if none is kept
@@ -97,14 +96,16 @@ type EventLog struct {
 // is finished or undone.
 func (s *Store) OpenEvents(ctx context.Context, cfg EventLogConfig) (*EventLog, error) {
 	cfg.validate()
-	l := &EventLog{cfg: cfg, dir: s.eventsDir(cfg.Log), node: s.cfg.Node, epoch: s.Epoch(), log: s.log.Named(cfg.Log.String() + "s"), opened: time.Now()}
+	l := &EventLog{cfg: cfg, dir: s.eventsDir(cfg.Log), node: s.cfg.Node, epoch: s.Epoch(), log: s.log.Named(cfg.Log.String() + "s"), clock: s.clock}
 	l.background = make(chan struct{}, 1)
 	l.replica = s.cfg.Replica
 	if err := l.open(ctx, readExtent(l.extentName(), s.RevisionChain())); err != nil {
 		full := isFullAt(s.cfg.Dir, err)
 		return nil, errors.Join(cannotOpen(l.dir, err, full), l.Close())
 	}
-	l.clock.wall = l.Last().Time()
+	if l.clock != nil && l.Last() != 0 {
+		l.clock.assume(l.Last().Time().Std())
+	}
 	return l, nil
 }
 

@@ -39,6 +39,9 @@ func (l *EventLog) limits(keep Retention) (segment, log int64) {
 // is full, and drops the oldest ones under the retention policy. Call it between writes, after
 // answering their callers. Its errors mean the same as those of Write.
 func (l *EventLog) Tend(ctx context.Context, now model.Time, keep Retention) error {
+	cutoff := l.clock.cutoff(now.Std(), keep.Age)
+	l.clock.save(false)
+
 	l.writing.Lock()
 	defer l.writing.Unlock()
 	if l.active == nil {
@@ -56,7 +59,7 @@ func (l *EventLog) Tend(ctx context.Context, now model.Time, keep Retention) err
 		return eventFailure("sealing a segment", err)
 	}
 	// Dropping frees space on a full disk. Its error is the more serious one, so it comes first.
-	if err := l.trim(now, keep, segment+log); err != nil {
+	if err := l.trim(model.TimeOf(cutoff), keep, segment+log); err != nil {
 		return errors.Join(eventFailure("dropping segments", err), full)
 	}
 	return full
@@ -158,11 +161,10 @@ func (l *EventLog) seal(ctx context.Context, old *segmentWriter) (sealed bool, e
 
 // trim drops the oldest segments: those whose events have all expired, and those that would exceed
 // the size limit after growth more bytes. The newest always stays. The caller holds writing.
-func (l *EventLog) trim(now model.Time, keep Retention, growth int64) error {
-	aged := l.clock.trusts(now, time.Since(l.opened))
+func (l *EventLog) trim(cutoff model.Time, keep Retention, growth int64) error {
 	for len(l.segments) > 1 {
 		oldest, next := l.segments[0], l.segments[1]
-		old := aged && keep.Age > 0 && next.begin.key < model.EventKeyAt(now-model.Time(keep.Age))
+		old := keep.Age > 0 && next.begin.key < model.EventKeyAt(cutoff)
 		if !old && (keep.Bytes == 0 || l.Bytes()+growth <= max(keep.Bytes, minEventBytes)) {
 			return nil
 		}

@@ -10,8 +10,12 @@ import (
 )
 
 // lateness holds the minimum and maximum delay between commit and arrival of a segment's events, in
-// microseconds. It is 0 for local events, and negative for those of a node whose clock is ahead.
-type lateness struct{ least, most int64 }
+// microseconds. It is 0 for local events unless they are displaced, and negative for those of a node
+// whose clock is ahead.
+type lateness struct {
+	least, most int64
+	displaced   displaced
+}
 
 func (l *lateness) add(late int64) { l.least, l.most = min(l.least, late), max(l.most, late) }
 
@@ -31,18 +35,22 @@ func later(t model.Time, by int64) model.Time {
 // putLate writes the bounds.
 func (w *segmentWriter) putLate() error {
 	raw := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, uint64(w.late.least)), uint64(w.late.most))
-	return w.session.exec("INSERT INTO meta (key, value) VALUES ('late', ?1) ON CONFLICT (key) DO UPDATE SET value = excluded.value", raw)
+	err := w.session.exec("INSERT INTO meta (key, value) VALUES ('late', ?1) ON CONFLICT (key) DO UPDATE SET value = excluded.value", raw)
+	return errors.Join(err, w.putDisplaced())
 }
 
 // loadLate reads the bounds, or computes them from the events if they were not stored.
 func (s *segment) loadLate(ctx context.Context) error {
+	if err := s.loadDisplaced(ctx); err != nil {
+		return err
+	}
 	var raw []byte
 	err := s.db.QueryRowContext(ctx, "SELECT value FROM meta WHERE key = 'late'").Scan(&raw)
 	if errors.Is(err, sql.ErrNoRows) || err == nil && len(raw) != 16 {
 		return s.db.QueryRowContext(ctx, "SELECT min(0, ifnull(min(late), 0)), max(0, ifnull(max(late), 0)) FROM events").Scan(&s.late.least, &s.late.most)
 	}
 	if err == nil {
-		s.late = lateness{int64(binary.BigEndian.Uint64(raw)), int64(binary.BigEndian.Uint64(raw[8:]))}
+		s.late.least, s.late.most = int64(binary.BigEndian.Uint64(raw)), int64(binary.BigEndian.Uint64(raw[8:]))
 	}
 	return err
 }

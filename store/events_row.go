@@ -239,6 +239,12 @@ func (w *segmentWriter) encode(e *model.Event, number uint64, arrived model.Time
 	}
 	w.now.key = max(w.now.key+1, model.EventKeyAt(arrived))
 	w.now.counts[e.Severity]++
+	if isDisplaced(w.now.key, arrived) {
+		w.late.displaced.add(w.now.key)
+		if committed == nil {
+			committed = new(arrived)
+		}
+	}
 	late := int64(0)
 	if committed != nil {
 		late = int64(w.now.key.Time()-max(*committed, 0)) / 1000

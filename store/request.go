@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/subtle"
 	"database/sql"
+	"time"
 
 	"banyan/model"
 )
@@ -51,6 +52,13 @@ func (t *Transaction) knownRequest(start *RequestStart) (*Result, error) {
 		return nil, model.RequestIDReusedError()
 	}
 	return &Result{Revision: known.Revision, Replayed: true, Done: known.Done, Recorded: known.Result}, nil
+}
+
+// RequestsCutoff returns the time by which request IDs may be deleted as expired. It is now, less
+// what the clock has skipped within the day for which they are remembered.
+func (s *Store) RequestsCutoff(now model.Time) model.Time {
+	const memory = 24 * time.Hour
+	return model.TimeOf(s.Cutoff(now.Std(), memory).Add(memory))
 }
 
 func (t *Transaction) startRequest(start *RequestStart, now model.Time) error {

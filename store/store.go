@@ -37,6 +37,8 @@ type Config struct {
 	Random func() uint64
 	// Now gives the time of the commit that starts the epoch; no time if nil.
 	Now func() model.Time
+	// WatchClock makes retention count only the time that the node has run; see Store.Cutoff.
+	WatchClock bool
 	// Fault is called before each write step on node.db, and its error is treated as a disk error.
 	// It is nil outside tests.
 	Fault func(step string) error
@@ -91,7 +93,8 @@ type Store struct {
 	cfg    Config
 	log    hclog.Logger
 	lock   *os.File
-	writer *session // used only by the single open Transaction
+	clock  *clockWatch // nil without Config.WatchClock
+	writer *session    // used only by the single open Transaction
 	reader *sql.DB
 
 	// state is what the next Transaction starts from.
@@ -158,6 +161,9 @@ func (s *Store) open(ctx context.Context) error {
 		return err
 	}
 	s.lock = lock
+	if s.cfg.WatchClock {
+		s.clock = newClockWatch(s.cfg.Dir, s.cfg.Now, s.log)
+	}
 	if err := rewriteLog(s.logFile()); err != nil {
 		return fmt.Errorf("rewriting the write-ahead log: %w", err)
 	}
@@ -215,6 +221,7 @@ func (s *Store) checkOwner(ctx context.Context) error {
 
 // Close closes the files. Call it after everything that uses the store has returned.
 func (s *Store) Close() error {
+	s.clock.save(true)
 	problems := []error{s.CloseCaches()}
 	if s.reader != nil {
 		problems = append(problems, s.reader.Close())

@@ -15,6 +15,7 @@ import (
 	"banyan/server/internal/alerts/series"
 	"banyan/server/internal/checks/rule"
 	"banyan/server/internal/controller"
+	"banyan/store"
 	"banyan/tree"
 )
 
@@ -121,7 +122,21 @@ type transition struct {
 // lock begins a series of inputs.
 func (e *engine) lock() {
 	e.mu.Lock()
-	e.now = model.TimeOf(e.Now())
+	before := e.now
+	if e.now = model.TimeOf(e.Now()); e.now < before-model.Time(store.ClockStep) {
+		e.wakeAll()
+	}
+}
+
+// wakeAll makes every timer due, so that each is set anew after the clock was set back.
+func (e *engine) wakeAll() {
+	for i := range e.timers {
+		t := &e.timers[i]
+		if t.in.deadline == t.at {
+			t.in.deadline = e.now
+		}
+		t.at = e.now
+	}
 }
 
 // host connects the state machine of one instance to the engine.

@@ -27,7 +27,7 @@ func (a *API) Read(ctx context.Context, q *apiv1.ReadRequest) (*apiv1.ReadRespon
 		return nil, err
 	}
 	query := filter.Query()
-	if err := readPage(&query, q); err != nil {
+	if err := readPage(&query, q, log.Kept); err != nil {
 		return nil, err
 	}
 	page, err := a.page(ctx, who, log, query)
@@ -38,7 +38,7 @@ func (a *API) Read(ctx context.Context, q *apiv1.ReadRequest) (*apiv1.ReadRespon
 }
 
 // readPage parses a page's bounds and limit.
-func readPage(query *store.EventQuery, q *apiv1.ReadRequest) error {
+func readPage(query *store.EventQuery, q *apiv1.ReadRequest, log *store.EventLog) error {
 	query.Newest, query.Limit = q.GetNewest(), int(q.GetLimit())
 	if query.Limit == 0 {
 		query.Limit = eventlog.UsuallyRead
@@ -54,12 +54,7 @@ func readPage(query *store.EventQuery, q *apiv1.ReadRequest) error {
 	if err != nil {
 		return err
 	}
-	if from != 0 {
-		query.After = model.EventKeyAt(from) - 1
-	}
-	if until != 0 {
-		query.Before = model.EventKeyAt(until)
-	}
+	log.Arrived(query, from, until)
 	if q.GetAfter() == "" {
 		return nil
 	}

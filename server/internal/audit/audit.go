@@ -154,7 +154,7 @@ func (a *Log) surplus(ctx context.Context) (uint64, error) {
 	if most := uint64(keep.rows); kept > most+most/100 {
 		through = head - most
 	}
-	old, err := a.store.AuditBefore(ctx, model.TimeOf(a.Now().Add(-keep.age)), store.MaxAuditTrim)
+	old, err := a.store.AuditBefore(ctx, model.TimeOf(a.store.Cutoff(a.Now(), keep.age)), store.MaxAuditTrim)
 	if err != nil {
 		return 0, err
 	}

@@ -169,6 +169,9 @@ type Config struct {
 	LogTail uint64
 	// Now is the node's clock; time.Now when nil.
 	Now func() time.Time
+	// WatchClock keeps jumps of the clock from expiring data. It is always on if Now is nil. Without
+	// it, tests can move Now to let time pass.
+	WatchClock bool
 	// Listen opens the listeners; net.Listen on TCP if nil. Tests use it to supply their own
 	// network.
 	Listen func(address string) (net.Listener, error)
@@ -196,7 +199,7 @@ func (c *Config) Validate() error {
 		c.Logger = hclog.NewNullLogger()
 	}
 	if c.Now == nil {
-		c.Now = fault.Now
+		c.Now, c.WatchClock = fault.Now, true
 	}
 	if c.Listen == nil {
 		c.Listen = listenTCP

@@ -34,6 +34,24 @@ type Env struct {
 	Cluster  Cluster // nil on a single node
 }
 
+// Cutoff returns the time before which data is older than age, for deleting it. Unlike Now, it does
+// not follow a clock that jumps ahead.
+func (e *Env) Cutoff(age time.Duration) time.Time {
+	if e.Store == nil {
+		return e.Now().Add(-age)
+	}
+	return e.Store.Cutoff(e.Now(), age)
+}
+
+// LastClockJump returns the newest jump of the clock since the start, or zeros.
+func (e *Env) LastClockJump() (from, to time.Time) {
+	if e.Store == nil {
+		return from, to
+	}
+	jump := e.Store.LastClockJump()
+	return jump.From, jump.To
+}
+
 // Cluster is what modules need from the cluster whose leader runs them. Commits and events are
 // replicated automatically, without this interface.
 type Cluster interface {

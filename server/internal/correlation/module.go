@@ -53,7 +53,7 @@ func (n *Correlation) NewRuleRunner() *RuleRunner {
 	cfg, began := &n.Config, time.Now()
 	return &RuleRunner{
 		Engine: rules.Engine{Clock: func() time.Duration { return time.Since(began) }},
-		logs:   cfg.Logs.All, tree: cfg.Tree, File: cfg.Dir + "/rules.state", Now: cfg.Now, log: cfg.Log.Named("rules"),
+		logs:   cfg.Logs.All, tree: cfg.Tree, node: cfg.ID, File: cfg.Dir + "/rules.state", Now: cfg.Now, log: cfg.Log.Named("rules"),
 		wake: make(chan struct{}, 1), passed: make(chan latePass, 1),
 		absent: cfg.Coverage.Absent, awaited: eventlog.NewAwaited(cfg.Env), Away: rules.Away{Until: model.TimeOf(cfg.Started)},
 	}

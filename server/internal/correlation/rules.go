@@ -26,6 +26,7 @@ import (
 type RuleRunner struct {
 	logs [model.Logs]*eventlog.Log
 	tree *tree.Tree
+	node model.NodeID
 	File string // where the rules' state is saved
 	Now  func() time.Time
 	log  hclog.Logger
@@ -161,9 +162,10 @@ func (r *RuleRunner) ReadOn(ctx context.Context) (more bool, err error) {
 		if err != nil {
 			return false, err
 		}
+		clock := r.followClock()
 		for i := range page.Events {
-			e := &page.Events[i]
-			if e.Key > r.logs[model.LogEvent].Before {
+			key, e := page.Events[i].Key, r.byClock(&page.Events[i], clock)
+			if key > r.logs[model.LogEvent].Before {
 				if err := r.applyDowntime(ctx); r.isFull() {
 					return false, err
 				}
@@ -176,7 +178,7 @@ func (r *RuleRunner) ReadOn(ctx context.Context) (more bool, err error) {
 				return false, r.flush(ctx) // retry at the next tick
 			}
 			r.Engine.Observe(subject)
-			r.at = e.Key
+			r.at = key
 			r.take()
 			if time.Since(began) > rulesTick {
 				return true, r.flush(ctx)
@@ -187,9 +189,35 @@ func (r *RuleRunner) ReadOn(ctx context.Context) (more bool, err error) {
 			if err := r.applyDowntime(ctx); r.isFull() {
 				return false, err
 			}
-			return false, errors.Join(r.advance(ctx, now), r.flush(ctx))
+			return false, errors.Join(r.advance(ctx, min(now, clock)), r.flush(ctx))
 		}
 	}
+}
+
+// followClock returns the present time. If the clock was set back, it takes the rules back too.
+func (r *RuleRunner) followClock() model.Time {
+	now := model.TimeOf(r.Now())
+	if r.Engine.Over() > now+model.Time(store.ClockStep) {
+		r.Engine.Rewind(now)
+		r.take()
+		r.rests, r.saved = 0, time.Time{}
+		for _, rule := range r.Rules {
+			rule.waits, rule.again = 0, 0
+		}
+	}
+	return now
+}
+
+// byClock gives an event a key with the time of its arrival, from which rules take their time. The
+// log's own keys stand still after the clock was set back.
+func (r *RuleRunner) byClock(e *model.KeptEvent, now model.Time) *model.KeptEvent {
+	switch {
+	case e.Origin == r.node && e.Committed < e.Key.Time() && e.Committed <= now:
+		e.Key = model.EventKeyAt(e.Committed)
+	case e.Key.Time() > now+model.Time(store.ClockStep):
+		e.Key = model.EventKeyAt(now)
+	}
+	return e
 }
 
 // ReadAtOnce is the store's default page size for events.

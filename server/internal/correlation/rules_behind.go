@@ -81,8 +81,8 @@ func (n *Correlation) behind(ctx context.Context, at *tree.Context, given contro
 	if err != nil {
 		return nil, err
 	}
-	q := behindQuery(filter, finding, to, belongs)
-	q.After, q.Limit, q.Wanted = max(q.After, model.EventKey(given["after"].Int64())), limit, wanted
+	q := behindQuery(n.Logs.All[model.LogEvent].Kept, filter, finding, to, wanted, belongs)
+	q.After, q.Limit = max(q.After, model.EventKey(given["after"].Int64())), limit
 	page, err := n.Logs.All[model.LogEvent].Kept.Read(ctx, q)
 	if err != nil {
 		return nil, err
@@ -94,13 +94,17 @@ func (n *Correlation) behind(ctx context.Context, at *tree.Context, given contro
 
 // behindQuery returns a query for a finding's events, limited to the range of keys in which they
 // can be. in is the log that holds the finding.
-func behindQuery(f *search.Filter, finding *model.KeptEvent, in model.Log, belongs func(*condition.Subject) bool) store.EventQuery {
-	q := store.EventQuery{After: model.EventKeyAt(finding.First) - 1, Bytes: maxBehindBytes, Where: func(e *model.KeptEvent) bool {
+func behindQuery(log *store.EventLog, f *search.Filter, finding *model.KeptEvent, in model.Log,
+	wanted func(*model.KeptEvent) bool, belongs func(*condition.Subject) bool,
+) store.EventQuery {
+	q := store.EventQuery{Bytes: maxBehindBytes, Wanted: wanted, Where: func(e *model.KeptEvent) bool {
 		return belongs(&condition.Subject{KeptEvent: e, Path: f.PathOf(e)})
 	}}
+	var until model.Time
 	if !slices.ContainsFunc(finding.Fields, func(f model.Argument) bool { return f.Name == rules.FieldLate }) { // late events are not part of it
-		q.Before = model.EventKeyAt(finding.Last + model.Time(rules.Slack+time.Second))
+		until = finding.Last + model.Time(rules.Slack+time.Second)
 	}
+	log.Arrived(&q, finding.First, until)
 	if in == model.LogEvent {
 		q.Before = min(cmp.Or(q.Before, finding.Key), finding.Key)
 	}

@@ -66,18 +66,14 @@ func (r *RuleRunner) resolve() {
 
 // Publish publishes the rules' states and statistics.
 func (r *RuleRunner) Publish() {
-	at, ahead := model.TimeOf(r.Now()), r.logs[model.LogEvent].Ahead()
+	at := model.TimeOf(r.Now())
 	for id, now := range r.Rules {
 		counts, groups := r.Engine.Counts(id)
-		detail := now.Detail
-		switch {
-		case now.State != RuleActive: // the engine no longer has it
+		if now.State != RuleActive { // the engine no longer has it
 			counts = now.counts
-		case ahead > 0:
-			detail = "the rule's time is frozen until " + ahead.String() + ", when the newest event was stored: the clock was ahead"
 		}
 		now.Figures.publish(r.tree, id, &ruleSchema, at, []model.Value{
-			variableRuleState: model.String(now.State), variableRuleDetail: model.String(detail), VariableRuleMatched: model.Int64(int64(counts.Matched)),
+			variableRuleState: model.String(now.State), variableRuleDetail: model.String(now.Detail), VariableRuleMatched: model.Int64(int64(counts.Matched)),
 			variableRuleFound: model.Int64(int64(counts.Found)), variableRuleNewest: controller.InstantOrNone(now.newest), variableRuleGroups: model.Int64(int64(groups)),
 			variableRuleLate: model.Int64(int64(counts.Late)), variableRuleForgotten: model.Int64(int64(counts.Forgotten)),
 		})

@@ -59,6 +59,9 @@ func (r *RuleRunner) findingsSince(ctx context.Context, at model.EventKey) (stor
 		after := at
 		if model.Log(of) != model.LogEvent {
 			after = model.EventKeyAt(at.Time()-model.Time(time.Minute)) - 1
+			if r.logs[model.LogEvent].Ahead() > 0 { // the key gives no time at all
+				after = 0
+			}
 		}
 		q := store.EventQuery{After: after, Wanted: func(e *model.KeptEvent) bool {
 			if number := NumberOf(&e.Event); r.Rules[e.Context] != nil && number > 0 {

@@ -120,11 +120,11 @@ func (l *Enrolment) endInvitation(ctx context.Context, c *tree.Context, more ...
 
 // SweepInvitations removes the unjoined links whose invitations expired over a day ago.
 func (l *Enrolment) SweepInvitations(ctx context.Context, rows []tree.Context) {
-	now := l.Config.Now()
+	cutoff := l.Config.Cutoff(keepExpired)
 	for i := range rows {
 		c := &rows[i]
 		until := c.SettingNamed(links.SettingInvitedTill).Time()
-		if c.Schema.Kind != controller.KindLink || until == 0 || c.SettingNamed(links.SettingPeer).Text() != "" || now.Sub(until.Std()) < keepExpired {
+		if c.Schema.Kind != controller.KindLink || until == 0 || c.SettingNamed(links.SettingPeer).Text() != "" || until.Std().After(cutoff) {
 			continue
 		}
 		row := store.Audit{

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/store"
 )
 
 // arriving tracks the recordings that are waiting for the disk, by arrival time. An event is
@@ -53,14 +54,10 @@ func (e *Log) UntilNow() model.Time {
 	return max(model.TimeOf(e.Now()), e.Kept.Last().Time()+1)
 }
 
-// maxAhead is how far in the future the newest event may be before that is reported. Smaller clock
-// corrections are routine.
-const maxAhead = 10 * time.Second
-
-// Ahead returns the time of the newest event if that is in the future, and otherwise 0. Until the
-// clock catches up, the log's time stands still, and new events are placed directly after that one.
+// Ahead returns the time of the newest key if that is in the future, and otherwise 0. Until the
+// clock catches up, new keys follow directly after that one, and only commit times are true.
 func (e *Log) Ahead() model.Time {
-	if last := e.Kept.Last().Time(); last > model.TimeOf(e.Now().Add(maxAhead)) {
+	if last := e.Kept.Last().Time(); last > model.TimeOf(e.Now().Add(store.ClockStep)) {
 		return last
 	}
 	return 0

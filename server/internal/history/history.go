@@ -83,11 +83,12 @@ func New(cfg Config) *History {
 	h.copies.Store(&rules)
 	h.archive = archive.New(archive.Config{
 		File: filepath.Join(cfg.Dir, "history.db"), Tree: cfg.Tree, Now: cfg.Now, Log: cfg.Log.Named("history"), Writable: h.writable,
-		Role: roleOf(&cfg.Env),
+		Role: roleOf(&cfg.Env), Cutoff: cfg.Cutoff, LastJump: cfg.LastClockJump,
 	}, settings)
 	h.listing = make(chan struct{}, 1)
 	h.outbound, h.recent = h.newOutbound(), recent.New(recent.Config{
 		Tree: cfg.Tree, Now: cfg.Now, Log: cfg.Log.Named("history"), Budget: h.recentBudget, File: filepath.Join(cfg.Dir, "history.recent"), Writable: h.writable,
+		Cutoff: cfg.Cutoff,
 	})
 	return h
 }

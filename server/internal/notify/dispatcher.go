@@ -50,7 +50,7 @@ func (s *Service) Run(ctx context.Context) error {
 		Service: s, routes: map[string]*routed{}, channels: map[string]*bound{}, open: map[string]*alerts.Alert{},
 		notes: map[model.ContextID][]alerts.Note{}, results: make(chan result), vanished: map[string]vanishing{},
 	}
-	d.queue = &queue{journal: journal{}, lanes: map[string]*lane{}, report: d.report, fellBack: d.fellBack}
+	d.queue = &queue{journal: journal{}, lanes: map[string]*lane{}, report: d.report, fellBack: d.fellBack, cutoff: s.cfg.Cutoff}
 	feed := s.cfg.Alerts.Subscribe()
 	defer feed.Close()
 	if err := d.load(context.WithoutCancel(ctx), feed.Next()); err != nil {

@@ -10,10 +10,20 @@ import (
 	"time"
 
 	"banyan/fault"
+	"banyan/store"
 )
+
+// unlessAhead returns a past time, or now if the clock has since been set back before it.
+func unlessAhead(past, now time.Time) time.Time {
+	if past.Sub(now) > store.ClockStep {
+		return now
+	}
+	return past
+}
 
 // next is the event to report about an alert, or "".
 func (t *tracker) next(a *tracked, now time.Time, onDuty bool) string {
+	a.First, a.Last = unlessAhead(a.First, now), unlessAhead(a.Last, now)
 	r, audible := t.route, !a.Held && !a.Hidden && onDuty
 	switch {
 	case a.Done:
@@ -104,6 +114,9 @@ func (t *tracker) record(a *tracked, event string, now time.Time) (shown Alert, 
 func (t *tracker) flush(now time.Time) (out []outgoing, next time.Time) {
 	var due []*group
 	for key, g := range t.groups {
+		if g.due.Sub(now) > t.route.groupWait+t.route.groupInterval+store.ClockStep { // the clock was set back
+			g.due, g.last = now, time.Time{}
+		}
 		switch {
 		case len(g.waiting) == 0:
 			if now.Sub(g.last) >= t.route.groupInterval {

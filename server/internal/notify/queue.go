@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/store"
 )
 
 // Outcomes of a delivery.
@@ -108,6 +109,8 @@ type logged struct {
 // refused, expired or found the queue full, the channel owes the receiver the alert's latest state
 // and sends that once it works again.
 type queue struct {
+	cutoff func(age time.Duration) time.Time // as in controller.Env; optional
+
 	journal  journal
 	lanes    map[string]*lane // by the channel's path; see also recipientLane
 	sequence uint64
@@ -243,17 +246,25 @@ func (q *queue) expire(now time.Time) {
 	for _, l := range q.lanes {
 		l.inherit()
 		for _, d := range slices.Clone(l.waiting) {
+			if d.Attempts > 0 && d.Updated.Sub(now) > store.ClockStep { // its pause would last until the clock has caught up
+				d.Updated, d.NotBefore, l.notBefore = now.UTC(), time.Time{}, time.Time{}
+			}
 			switch {
 			case d.Alerts == nil: // pushed out by a copy for this channel
 			case d != l.busy && l.channel == nil:
 				q.giveUp(l, d, l.unusable, now)
-			case d != l.busy && l.failures > 0 && now.Sub(d.Time) >= l.channel.retryFor:
+			case d != l.busy && l.failures > 0 && q.isOlder(d, l.channel.retryFor, now):
 				q.giveUp(l, d, "gave up after "+l.channel.retryFor.String()+": "+l.problem, now)
 			case d.Fallback != "" && !now.Before(d.FallbackAt):
 				q.fallBack(l, d, now)
 			}
 		}
 	}
+}
+
+// isOlder reports whether a delivery has waited for some time. A jump of the clock does not count.
+func (q *queue) isOlder(d *delivery, age time.Duration, now time.Time) bool {
+	return now.Sub(d.Time) >= age && (q.cutoff == nil || !d.Time.After(q.cutoff(age)))
 }
 
 // restore puts a stored delivery back into its queue. A pause that the receiver asked for holds.

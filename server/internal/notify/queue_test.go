@@ -162,3 +162,18 @@ func TestNewTenantGetsNothingFromTheFormerQueue(t *testing.T) {
 		t.Errorf("want three failures:\n%s", all)
 	}
 }
+
+func TestDeliveryOutlastsAWrongClock(t *testing.T) {
+	q, reported := testQueue()
+	q.cutoff = func(age time.Duration) time.Time { return noon.Add(-age) }
+	l, ahead := q.lane("ops"), noon.AddDate(1, 0, 0)
+	q.add(toOps(eventRaised, 1), noon)
+	l.take(ahead)
+	q.attempted(l, "", &failure{RetryAfter: time.Minute}, ahead)
+	q.expire(ahead)
+
+	q.expire(noon)
+	if l.take(noon) == nil {
+		t.Errorf("it is not tried again: %q", *reported)
+	}
+}

@@ -215,3 +215,15 @@ func TestFallbackChannelHearsOfTheEnd(t *testing.T) {
 		t.Errorf("it must get the end once: %+v", out)
 	}
 }
+
+func TestRouteGoesOnAfterTheClockIsSetBack(t *testing.T) {
+	s := newStory(t, "group_wait=0s", "group_interval=30s", "repeat=100s")
+	s.now = noon.AddDate(1, 0, 0)
+	s.set("a")
+	s.expect(time.Second, "1 ops raised a")
+
+	s.now = noon
+	s.set("b")
+	s.expect(time.Second, "1 ops raised b")
+	s.expect(110*time.Second, "100 ops reminder a,b")
+}

@@ -209,11 +209,11 @@ func (x *index) sweep(ctx context.Context, receiver *tree.Context) error {
 	}
 	var live tree.Batch
 	var removals []store.Change
-	now, forget := x.cfg.Now().UnixMilli(), receiver.SettingNamed("forget_after").Duration().Milliseconds()
+	now, forget := x.cfg.Now().UnixMilli(), x.cfg.Cutoff(receiver.SettingNamed("forget_after").Duration()).UnixMilli()
 	x.expire(now)
 	for key, s := range x.series {
 		x.setActive(s, s.active && s.tail.Through > now)
-		if now-s.seen > forget && len(removals) < perCommit {
+		if s.seen < forget && len(removals) < perCommit {
 			removals = append(removals, store.Remove{Target: store.ByID(s.key.Context)})
 			x.setActive(s, false)
 			delete(x.series, key)

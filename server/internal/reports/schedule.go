@@ -130,6 +130,9 @@ func (s *Service) commit(ctx context.Context, change store.Change) bool {
 // tend handles the runs of a report that are due, and calculates when to look again.
 func (s *Service) tend(ctx context.Context, c *tree.Context, j *job) {
 	now, schedule, key := s.cfg.Now(), c.SettingNamed(settingSchedule).Text(), ""
+	if corrected := s.cfg.Store.ClockCorrected(); !corrected.IsZero() && j.Stored.Sub(now) > store.ClockStep {
+		j.Done, j.Stored, j.change, j.unsaved = corrected, corrected, 0, true // or no run would be due until the clock caught up
+	}
 	if j.change == c.Change && (j.next.IsZero() || j.next.After(now)) {
 		return
 	}

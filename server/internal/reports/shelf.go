@@ -153,7 +153,7 @@ func (s *Service) prune(ctx context.Context) error {
 		}
 		h.from = time.Time{}
 		if c, there := s.cfg.Tree.Lookup(path); there && c.ID == id {
-			h.from = s.cfg.Now().Add(-c.SettingNamed(settingRetention).Duration())
+			h.from = s.cfg.Cutoff(c.SettingNamed(settingRetention).Duration())
 		}
 		if tenant, inside := tenancy.Above(s.cfg.Tree, path); inside {
 			h.tenant = tenant.Path.String()

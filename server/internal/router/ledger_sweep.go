@@ -44,7 +44,9 @@ func (l *ledger) Sweep(ctx context.Context) {
 
 // forget deletes requests that finished long ago, and the oldest ones beyond the limits.
 func (l *ledger) forget(ctx context.Context, now model.Time) error {
-	gone, err := l.store.LedgerSurplus(ctx, store.LedgerBounds{Since: now - model.Time(ledgerMemory), Most: MostLedger, MostOfLink: MostLedgerOf})
+	since := model.TimeOf(l.store.Cutoff(now.Std(), ledgerMemory))
+	now = l.store.RequestsCutoff(now)
+	gone, err := l.store.LedgerSurplus(ctx, store.LedgerBounds{Since: since, Most: MostLedger, MostOfLink: MostLedgerOf})
 	if err != nil {
 		return err
 	}

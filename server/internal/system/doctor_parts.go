@@ -93,9 +93,9 @@ func (n *System) LogsFound() []doctor.Finding {
 			found = append(found, doctor.Found("events", doctor.Failed, "check the disk; stop the node and replace the file from a backup, or let retention drop it",
 				"partly damaged, so that some of their events may be left out: %s", strings.Join(files, ", ")))
 		}
-		if ahead := log.Ahead(); ahead > 0 {
-			found = append(found, doctor.Found("clock", doctor.Warning, "keep the clock synchronised; rules then resume automatically",
-				"it was ahead: the newest %s was stored at %s, and rule timers are paused until then", log.Of, ahead))
+		if ahead := log.Ahead(); ahead > 0 && n.Store.ClockCorrected().IsZero() {
+			found = append(found, doctor.Found("clock", doctor.Warning, "set the clock if it is wrong now, and keep it synchronised",
+				"it is behind, or was ahead: some %ss are dated up to %s", log.Of, ahead))
 		}
 	}
 	return found

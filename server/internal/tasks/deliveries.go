@@ -53,7 +53,7 @@ func (c *consumer) forgetOld(ctx context.Context) error {
 	var old []store.Change
 	err := c.s.cfg.Store.Records(ctx, space, sortDelivery+" "+c.key+" ", func(key string, value []byte) error {
 		var d delivery
-		if json.Unmarshal(value, &d) != nil || c.s.cfg.Now().Sub(d.Time) > rememberFor {
+		if json.Unmarshal(value, &d) != nil || d.Time.Before(c.s.cfg.Cutoff(rememberFor)) {
 			old = append(old, store.DeleteRecord{Space: space, Key: key})
 		}
 		return nil

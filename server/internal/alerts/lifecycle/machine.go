@@ -226,8 +226,24 @@ func (m *Machine) Deadline(p *Policy) model.Time {
 	return at
 }
 
+// clockStep is how far the clock can be set back without restarting the timers.
+const clockStep = model.Time(time.Minute)
+
+// followClock restarts the timers that began in what is now the future. They would not end until the
+// clock had caught up.
+func (m *Machine) followClock(s Step) {
+	if t := &m.Timer; t.Since > s.Now+clockStep {
+		t.Since, t.Paused = s.Now, min(t.Paused, s.Now)
+	}
+	expiry := after(s.Now, s.Policy.ClearAfter)
+	if m.Active() && s.Policy.ClearAfter > 0 && m.Record.Expires > expiry+clockStep {
+		m.Record.Expires = expiry
+	}
+}
+
 // Tick makes the transitions whose time has come.
 func (m *Machine) Tick(s Step) {
+	m.followClock(s)
 	for {
 		t, at := m.next(s.Policy)
 		if t == noTimer || at > s.Now {

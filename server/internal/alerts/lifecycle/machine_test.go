@@ -122,3 +122,14 @@ func TestBadActionsAreRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestDelayEndsAfterTheClockIsSetBack(t *testing.T) {
+	r := newRig(Policy{Delay: time.Minute})
+	began := r.now
+	r.play(t, "8760h high 30s")
+	r.now = began
+	r.Tick(r.step())
+	if got := r.play(t, "1m"); got != "raised" {
+		t.Errorf("got %q", got)
+	}
+}

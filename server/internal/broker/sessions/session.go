@@ -118,11 +118,17 @@ func (s *Session) checkAbsence(now time.Time) {
 		s.End("")
 	case s.forgetful:
 		s.End(fmt.Sprintf("the sessions of its user track more than %d open alerts", maxMarks))
-	case away >= s.expiry && now.After(s.grace):
+	case away >= s.expiry && now.After(s.grace) && s.isPastCutoff():
 		s.End(fmt.Sprintf("its client was away for more than %s", s.expiry))
 	case s.will != nil && away >= s.will.Delay:
 		s.publishWill()
 	}
+}
+
+// isPastCutoff confirms that a session has not expired merely by a jump of the clock.
+func (s *Session) isPastCutoff() bool {
+	cutoff := s.state.cfg.Cutoff
+	return cutoff == nil || !s.left.After(cutoff(s.expiry))
 }
 
 func (s *Session) publishWill() {

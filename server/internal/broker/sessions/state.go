@@ -22,6 +22,9 @@ const (
 
 // Config configures a State.
 type Config struct {
+	// Cutoff returns the time before which a client has been away for more than age. If it is nil,
+	// the clock is trusted.
+	Cutoff         func(age time.Duration) time.Time
 	MaxQueued      int           // messages that wait for one client; then its session ends
 	MaxQueuedBytes int64         // of all queues; then the session with the largest ends
 	MaxExpiry      time.Duration // how long a session outlives its connection

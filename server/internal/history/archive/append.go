@@ -86,7 +86,7 @@ func (a *Archive) Tail(ctx context.Context, key Key) (tail Tail, err error) {
 }
 
 // forgetCursorsAfter bounds the cursors of removed variables and sinks.
-const forgetCursorsAfter = 400 * 24 * Hour
+const forgetCursorsAfter = 400 * 24 * time.Hour
 
 // Cursors returns for each series the time of the last point that a sink has accepted.
 func (a *Archive) Cursors(ctx context.Context, sink string) (map[Identity]int64, error) {

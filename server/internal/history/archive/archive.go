@@ -25,6 +25,10 @@ type Config struct {
 	Now  func() time.Time
 	Log  hclog.Logger
 	Role Role
+	// Cutoff returns the time before which data is older than age, and LastJump the newest jump of
+	// the clock. By default the clock is trusted.
+	Cutoff   func(age time.Duration) time.Time
+	LastJump func() (from, to time.Time)
 	// Writable returns an error while the disk should not be written to.
 	Writable func() error
 	// FlushEvery is how much a crash can lose. Default 10 s.
@@ -164,6 +168,7 @@ type Status struct {
 
 // New makes an archive that records what is published from now on, once it runs. It does no I/O.
 func New(cfg Config, settings *Settings) *Archive {
+	cfg.trustClock()
 	cfg.FlushEvery = cmp.Or(cfg.FlushEvery, 10*time.Second)
 	a := &Archive{cfg: cfg, crowded: make(chan struct{}, 1), disk: make(chan struct{}, 1), series: map[slot]*series{}}
 	a.pulses, a.changes.tick = map[uint64]*pulse{}, 1

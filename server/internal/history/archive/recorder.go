@@ -34,12 +34,14 @@ type recorder struct {
 	through     int64   // publication time of the last sample that was read in order
 	credit      float64 // samples that may still be recorded
 	refilled    time.Time
+	jumped      time.Time // to when the clock last jumped
 	withholding []*series
 }
 
 func (r *recorder) init(a *Archive) {
 	r.Archive, r.wake, r.started = a, make(chan struct{}, 1), a.now()
 	r.reader, r.bound = a.cfg.Tree.NewReaderOn(r.wake), map[model.ContextID]*binding{}
+	_, r.jumped = a.cfg.LastJump()
 	r.leftOut = map[model.ContextID]leftOut{}
 	// Opening the file, binding a site's variables or a busy CPU can stall it for seconds, and devices
 	// are polled meanwhile.
@@ -103,6 +105,7 @@ func (r *recorder) shed(ctx context.Context) {
 // drain records what was published before the call. It returns false if it ran out of credit.
 func (r *recorder) drain() bool {
 	r.unread = r.reader.Position()
+	r.followClock()
 	r.follow()
 	rate := float64(r.applied.MaxRate)
 	r.credit, r.refilled = min(r.credit+time.Since(r.refilled).Seconds()*rate, burst*rate), time.Now()

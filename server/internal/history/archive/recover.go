@@ -126,6 +126,10 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 			s.last = Point{Time: max(alive, s.last.Time+1), Code: GapStopped}
 			a.buffer(s, s.last)
 		}
+		// Points from a clock that was ahead hide whether the series was open when the node stopped.
+		if alive > 0 && s.last.Time-alive > maxAhead && !continues {
+			a.buffer(s, Point{Time: alive + 1, Code: GapStopped})
+		}
 		if s.last.Time >= now && s.last.Time-now < maxAhead { // the restart took less time than it was ahead
 			s.fence, s.ahead = s.last.Time, s.last.Time+1
 		}

@@ -27,7 +27,7 @@ func (a *Archive) expire(ctx context.Context, settings *Settings) error {
 				return nil
 			}
 			return a.write(ctx, a.db, func(ctx context.Context, tx *disk.Tx) (err error) {
-				after, more, err = expireNext(ctx, tx, after, settings, a.now())
+				after, more, err = a.expireNext(ctx, tx, after, settings)
 				return err
 			})
 		})
@@ -47,7 +47,7 @@ func (a *Archive) expire(ctx context.Context, settings *Settings) error {
 }
 
 // expireNext applies retention to some series after an ID, and returns the last ID.
-func expireNext(ctx context.Context, tx *disk.Tx, after int64, settings *Settings, now int64) (_ int64, more bool, err error) {
+func (a *Archive) expireNext(ctx context.Context, tx *disk.Tx, after int64, settings *Settings) (_ int64, more bool, err error) {
 	type limited struct {
 		id   int64
 		rule *Rule
@@ -69,20 +69,20 @@ func expireNext(ctx context.Context, tx *disk.Tx, after int64, settings *Setting
 		return nil
 	})
 	for i := 0; i < len(found) && err == nil; i++ {
-		err = expireSeries(ctx, tx, found[i].id, found[i].rule, found[i].key, now)
+		err = a.expireSeries(ctx, tx, found[i].id, found[i].rule, found[i].key)
 	}
 	if err == nil && !more {
-		_, err = tx.ExecContext(ctx, "DELETE FROM cursors WHERE time < ?", now-forgetCursorsAfter)
+		_, err = tx.ExecContext(ctx, "DELETE FROM cursors WHERE time < ?", a.cutoff(forgetCursorsAfter))
 	}
 	return after, more, err
 }
 
-func expireSeries(ctx context.Context, tx *disk.Tx, id int64, rule *Rule, key Key, now int64) error {
+func (a *Archive) expireSeries(ctx context.Context, tx *disk.Tx, id int64, rule *Rule, key Key) error {
 	cutOf := func(retention time.Duration) int64 {
 		if retention == 0 {
 			return 0
 		}
-		return now - retention.Milliseconds() - 1
+		return max(a.cutoff(retention)-1, 0)
 	}
 	samples, rollups := cutOf(rule.Retention), cutOf(rule.RollupRetention)
 	if err := tx.ShortenIfDue(ctx, id, disk.LevelSamples, samples); err != nil {

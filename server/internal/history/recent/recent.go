@@ -34,9 +34,11 @@ const (
 
 // Config is what a Copy is made of.
 type Config struct {
-	Tree *tree.Tree
-	Now  func() time.Time
-	Log  hclog.Logger
+	// Cutoff returns the time before which values are older than age. If it is nil, Now is trusted.
+	Cutoff func(age time.Duration) time.Time
+	Tree   *tree.Tree
+	Now    func() time.Time
+	Log    hclog.Logger
 	// File carries the copy over a restart. It is not written while Writable fails.
 	File     string
 	Writable func() error
@@ -110,12 +112,16 @@ func (c *Copy) Look(ctx context.Context) {
 	}
 	c.restore(now)
 	c.noteOutages(now.UnixMilli())
+	aged := now.UnixMilli() // the present for retention
+	if c.cfg.Cutoff != nil {
+		aged = c.cfg.Cutoff(time.Duration(retention)*time.Millisecond).UnixMilli() + retention
+	}
 	if head := c.cfg.Tree.Head(); head != c.position {
-		c.scan(ctx, now.UnixMilli())
+		c.scan(ctx, aged)
 		c.position = head
 	}
 	if now.Sub(c.swept) >= sweepEvery {
-		c.sweep(now.UnixMilli())
+		c.sweep(aged)
 		c.swept = now
 	}
 	if c.file.looked = now.UnixMilli(); c.file.due(now) {

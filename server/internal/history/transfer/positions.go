@@ -71,6 +71,16 @@ func (p *positions) raise(of archive.Identity, to int64) {
 	}
 }
 
+// lower is the exception for a cursor that a wrong clock has put in the future. If a merge raises it
+// again, it is lowered again.
+func (p *positions) lower(of archive.Identity, to int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if at, known := p.all[of]; known && to < at && at < markOffset {
+		p.all[of], p.unconfirmed[of] = to, to
+	}
+}
+
 func markIdentity(name string) archive.Identity {
 	sum := sha256.Sum256([]byte("mark " + name))
 	return archive.Identity(sum[:len(archive.Identity{})])

@@ -24,6 +24,7 @@ type lateRange struct {
 // beginPass asks the owner what has changed, and queues that.
 func (f *Job) beginPass(ctx context.Context, src *source) (failure string) {
 	src.began = f.Now()
+	f.rewind(src)
 	if src.asked.Revision == 0 {
 		src.asked.Revision = f.positions.mark(src.markName())
 	}
@@ -49,6 +50,29 @@ func (f *Job) beginPass(ctx context.Context, src *source) (failure string) {
 	}
 	return ""
 }
+
+// rewind takes the cursors that a wrong clock has left in the future back to when it was corrected.
+// Nothing would be transferred until it had caught up.
+func (f *Job) rewind(src *source) {
+	if f.Store == nil {
+		return
+	}
+	corrected, ahead := f.Store.ClockCorrected(), src.began.Add(2*time.Minute).UnixMilli()
+	if corrected.IsZero() {
+		return
+	}
+	for _, c := range src.contexts {
+		for _, s := range c.series {
+			if s.from > ahead {
+				s.from, s.pending = corrected.Add(-noticedWithin).UnixMilli(), true
+				f.positions.lower(s.key().Identity(), s.from-1)
+			}
+		}
+	}
+}
+
+// noticedWithin is how long after a correction the store has noticed it.
+const noticedWithin = 15 * time.Second
 
 func (src *source) continued() bool {
 	return slices.ContainsFunc(src.contexts, func(c *followedContext) bool {

@@ -1,0 +1,101 @@
+package server
+
+import (
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"banyan/internal/waittest"
+	"banyan/model"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/config"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/router"
+	"banyan/store"
+)
+
+const aYear = 365 * 24 * time.Hour
+
+// settable runs a node whose clock can be set. Unlike in other tests, that does not let time pass.
+func settable(t *testing.T) (n *running, setClock func(off time.Duration)) {
+	n = startNode(t)
+	if err := n.stop(); err != nil {
+		t.Fatal(err)
+	}
+	var by atomic.Int64
+	n = runNodeWith(t, n.dir, n.password, func(cfg *config.Config) {
+		cfg.Now, cfg.WatchClock = func() time.Time { return time.Now().Round(0).Add(time.Duration(by.Load())) }, true
+	})
+	return n, func(off time.Duration) {
+		n.store.LastClockJump() // a node looks every few seconds
+		by.Store(int64(off))
+		n.store.LastClockJump()
+	}
+}
+
+func TestClockAheadExpiresNoReportsOrAuditRows(t *testing.T) {
+	t.Parallel()
+	n, setClock := settable(t)
+	n.must(creation("/reports/daily", "availability-report", "format=csv"))
+	storeRun := router.Request{Op: controller.OpCall, Path: model.MustPath("/reports/daily"), Name: "store"}
+	n.must(storeRun)
+	n.must(setRequest("/system", audit.SettingAuditAge, model.Duration(48*time.Hour)))
+	rows := slices.Repeat([]store.Audit{{Operation: "set", Who: "x"}}, 500)
+	for range audit.LeastAuditRows/len(rows) + 2 {
+		if err := n.audit.Write(t.Context(), rows...); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	setClock(5 * aYear)
+	n.audit.Trim(t.Context())
+	if trimmed := n.store.AuditTrimmed().Seq; trimmed != 0 {
+		t.Errorf("%d audit rows were deleted", trimmed)
+	}
+	n.must(storeRun)
+	if runs := n.storedRuns(n.admin(), "/reports/daily"); len(runs) != 2 {
+		t.Errorf("the stored runs are %v", runs)
+	}
+}
+
+func TestSinkGoesOnAfterACorrection(t *testing.T) {
+	t.Parallel()
+	n, setClock := settable(t)
+	dir := t.TempDir()
+	createFromText(t, n.Node, "/devices/sim", "simulator", "points=1", "poll_interval=1h")
+	createFromText(t, n.Node, "/sinks/samples", "parquet-sink", "directory="+dir, "every=100ms", "data=history", "variables=setpoint")
+
+	for i, off := range []time.Duration{0, aYear, 0} {
+		setClock(off)
+		value := float64(71 + i)
+		waittest.Until(t, "the device runs", func() bool {
+			_, err := n.execute(n.admin(), setRequest("/devices/sim", "setpoint", model.Float64(value)))
+			return err == nil
+		})
+		waittest.Until(t, fmt.Sprint(value, " is sent"), func() bool {
+			return slices.Contains(sinkRows(t, dir, "samples", "value"), fmt.Sprint(value))
+		})
+	}
+}
+
+func TestScheduledReportsGoOnAfterACorrection(t *testing.T) {
+	t.Parallel()
+	n, setClock := settable(t)
+	env, report := n.env(), model.MustPath("/reports/often")
+	wake := func(name string) { n.must(creation("/reports/"+name, "availability-report", "format=csv")) }
+
+	setClock(aYear)
+	n.must(creation(report.String(), "availability-report", "format=csv", "period=1m", "schedule=* * * * *"))
+	waittest.Until(t, "the report is scheduled", func() bool { return env.Variable(report, "state").Text() == "ok" })
+
+	setClock(0)
+	wake("a")
+	waittest.Until(t, "the next run is soon", func() bool { return time.Until(env.Variable(report, "next_run").Time().Std()) < time.Hour })
+	setClock(2 * time.Minute)
+	wake("b")
+	waittest.Until(t, "a run is stored", func() bool {
+		return slices.ContainsFunc(n.storedRuns(n.admin(), report.String()), func(id string) bool { return id < fmt.Sprint(time.Now().Year()+1) })
+	})
+}

@@ -1,0 +1,208 @@
+package store
+
+import (
+	"cmp"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"banyan/durable"
+	"banyan/model"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+const (
+	// ClockStep is the largest correction of the clock that is not treated as a jump.
+	ClockStep = time.Minute
+
+	clockFile = "clock.json"
+	// saveClockEvery is how much running time a crash can turn into skipped time.
+	saveClockEvery = time.Hour
+	maxSkips       = 64
+	// firstYear is when the first release was made. An earlier clock is certainly wrong.
+	firstYear = 2026
+)
+
+// ClockJump is a jump of the clock from one time to another.
+type ClockJump struct{ From, To time.Time }
+
+// skip is time that the clock passed over, or in which the node did not run. The two cannot be told
+// apart.
+type skip struct {
+	Until  time.Time     `json:"until"`
+	Length time.Duration `json:"length"`
+}
+
+// clockState is the content of clockFile.
+type clockState struct {
+	Seen      time.Time `json:"seen"`               // what the clock said last
+	Skips     []skip    `json:"skips,omitempty"`    // oldest first
+	Corrected time.Time `json:"corrected,omitzero"` // see Store.ClockCorrected
+}
+
+// clockWatch compares the clock with the time that really passes, so that retention can count only
+// the latter.
+type clockWatch struct {
+	file   string
+	log    hclog.Logger
+	now    func() model.Time
+	uptime func() time.Duration // monotonic
+
+	saving sync.Mutex // orders the writes of the file; taken before mu
+
+	mu sync.Mutex // guards the rest
+	clockState
+	looked      bool          // since the start
+	seenAt, due time.Duration // uptimes; the file is written when due has passed
+	last        ClockJump     // while running
+}
+
+// newClockWatch continues from the file in dir. A missing or damaged one is like a first start.
+func newClockWatch(dir string, now func() model.Time, log hclog.Logger) *clockWatch {
+	opened := time.Now()
+	c := &clockWatch{file: filepath.Join(dir, clockFile), log: log, now: now, uptime: func() time.Duration { return time.Since(opened) }}
+	if data, err := os.ReadFile(c.file); err != nil || json.Unmarshal(data, &c.clockState) != nil {
+		c.clockState = clockState{}
+	}
+	return c
+}
+
+// assume stands in for a missing file, as after a restore or an upgrade, with a time at which the
+// node is known to have run.
+func (c *clockWatch) assume(ran time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.Seen.IsZero() {
+		c.Seen = ran
+	}
+}
+
+// look notes what the clock says now. mu is held.
+func (c *clockWatch) look() {
+	now, uptime := c.now().Std(), c.uptime()
+	expected, starting := c.Seen.Add(uptime-c.seenAt), !c.looked
+	jumped := !c.Seen.IsZero() && now.Sub(expected).Abs() > ClockStep
+	c.Seen, c.seenAt, c.looked = now, uptime, true
+	if !jumped {
+		return
+	}
+
+	c.jump(expected, now)
+	if c.due = 0; !starting {
+		c.last = ClockJump{expected, now}
+	}
+	if !starting || now.Before(expected) { // otherwise the node was probably just off
+		c.log.Warn("the clock has jumped", "from", expected.UTC().Format(time.RFC3339), "to", now.UTC().Format(time.RFC3339))
+	}
+}
+
+func (c *clockWatch) jump(from, to time.Time) {
+	if to.After(from) {
+		c.Skips = append(c.Skips, skip{Until: to, Length: to.Sub(from)})
+		c.bound()
+		return
+	}
+
+	// What was skipped after the new time is still to come.
+	c.Corrected = time.Time{}
+	for n := len(c.Skips); n > 0 && c.Skips[n-1].Until.After(to); n = len(c.Skips) {
+		last := &c.Skips[n-1]
+		last.Until, last.Length = to, last.Length-last.Until.Sub(to)
+		if last.Length > -ClockStep && to.Year() >= firstYear {
+			c.Corrected = to
+		}
+		if last.Length <= 0 {
+			c.Skips = c.Skips[:n-1]
+		}
+	}
+}
+
+// bound adds the shortest skip to the one after it, if there are too many. That can only make data
+// count as younger.
+func (c *clockWatch) bound() {
+	if len(c.Skips) <= maxSkips {
+		return
+	}
+	shortest := slices.MinFunc(c.Skips[:maxSkips], func(a, b skip) int { return cmp.Compare(a.Length, b.Length) })
+	i := slices.Index(c.Skips, shortest)
+	c.Skips[i+1].Length += shortest.Length
+	c.Skips = slices.Delete(c.Skips, i, i+1)
+}
+
+// save writes the file if that is due. It may fail, as on a full disk: an outdated file only makes
+// the next start skip more time.
+func (c *clockWatch) save(closing bool) {
+	if c == nil {
+		return
+	}
+	c.saving.Lock()
+	defer c.saving.Unlock()
+
+	c.mu.Lock()
+	if !c.looked || !closing && c.seenAt < c.due {
+		c.mu.Unlock()
+		return
+	}
+	c.due = c.seenAt + saveClockEvery
+	data, err := json.Marshal(c.clockState)
+	c.mu.Unlock()
+
+	if err == nil {
+		err = durable.Replace(c.file, data, 0o600)
+	}
+	if err != nil {
+		c.log.Debug("the clock's time cannot be saved", "error", err)
+	}
+}
+
+// cutoff implements Store.Cutoff. Without a watch, the clock is trusted.
+func (c *clockWatch) cutoff(now time.Time, age time.Duration) time.Time {
+	if c == nil {
+		return now.Add(-age)
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.look(); c.Seen.Before(now) { // it was set back since the caller read it
+		now = c.Seen
+	}
+	cutoff := now.Add(-age)
+	for _, s := range slices.Backward(c.Skips) {
+		if s.Until.After(cutoff) {
+			cutoff = cutoff.Add(-s.Length)
+		}
+	}
+	return cutoff
+}
+
+// Cutoff returns the time before which data is older than age. Everything that deletes by age must
+// use it. With Config.WatchClock, only the time that the node has run counts, so a clock that jumps
+// ahead expires nothing.
+func (s *Store) Cutoff(now time.Time, age time.Duration) time.Time { return s.clock.cutoff(now, age) }
+
+// LastClockJump returns the newest jump since the start, or zero.
+func (s *Store) LastClockJump() ClockJump {
+	if s.clock == nil {
+		return ClockJump{}
+	}
+	s.clock.mu.Lock()
+	defer s.clock.mu.Unlock()
+	s.clock.look()
+	return s.clock.last
+}
+
+// ClockCorrected returns when the clock was set back after it had jumped ahead. It is zero if that
+// has not happened, or if the clock has since been set back in another way.
+func (s *Store) ClockCorrected() time.Time {
+	if s.clock == nil {
+		return time.Time{}
+	}
+	s.clock.mu.Lock()
+	defer s.clock.mu.Unlock()
+	s.clock.look()
+	return s.clock.Corrected
+}

@@ -1,0 +1,171 @@
+package store
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"banyan/model"
+
+	"github.com/hashicorp/go-hclog"
+)
+
+const (
+	oneDay  = 24 * time.Hour
+	oneYear = 365 * oneDay
+)
+
+var today = time.Date(2026, 7, 1, 12, 0, 0, 0, time.UTC)
+
+// machine has a clock that can be set, and a node that can be restarted.
+type machine struct {
+	*clockWatch
+	dir  string
+	says time.Time
+	up   time.Duration
+}
+
+func newMachine(t *testing.T) *machine {
+	m := &machine{dir: t.TempDir()}
+	m.boot(today)
+	return m
+}
+
+func (m *machine) boot(says time.Time) {
+	m.save(true)
+	m.says, m.up = says, 0
+	m.clockWatch = newClockWatch(m.dir, m.read, hclog.NewNullLogger())
+	m.uptime = func() time.Duration { return m.up }
+	m.run(0)
+}
+
+func (m *machine) read() model.Time { return model.TimeOf(m.says) }
+
+func (m *machine) set(says time.Time) {
+	m.says = says
+	m.run(0)
+}
+
+func (m *machine) run(d time.Duration) {
+	m.says, m.up = m.says.Add(d), m.up+d
+	m.cutoff(m.says, 0)
+}
+
+func (m *machine) hasExpired(stamp time.Time, age time.Duration) bool {
+	return stamp.Before(m.cutoff(m.says, age))
+}
+
+func TestOnlyRunningTimeExpiresData(t *testing.T) {
+	const retention = 10 * time.Hour
+	for _, off := range []time.Duration{time.Unix(0, 0).Sub(today), -30 * oneDay, oneDay, oneYear} {
+		for _, restarts := range []bool{false, true} {
+			m := newMachine(t)
+			change := m.set
+			if restarts {
+				change = m.boot
+			}
+			before := m.says
+			m.run(time.Hour)
+			change(m.says.Add(off))
+			during := m.says
+			m.run(time.Hour)
+			lost := m.hasExpired(before, retention)
+
+			change(m.says.Add(-off))
+			if corrected := m.Corrected; corrected.Equal(m.says) != (off > 0) {
+				t.Errorf("%s off: it counts as corrected at %s", off, corrected)
+			}
+			after := m.says
+			m.run(retention - 2*time.Hour)
+			if lost || slices.ContainsFunc([]time.Time{before, during, after}, func(at time.Time) bool { return m.hasExpired(at, retention) }) {
+				t.Errorf("%s off, restarts %v: data has expired early", off, restarts)
+			}
+			if m.run(2*time.Hour + time.Second); !m.hasExpired(after, retention) {
+				t.Errorf("%s off, restarts %v: data from after the correction does not expire on time", off, restarts)
+			}
+		}
+	}
+}
+
+func TestNodeThatIsOffEachNightStillExpiresData(t *testing.T) {
+	m := newMachine(t)
+	for range 3 * maxSkips {
+		m.run(12 * time.Hour)
+		m.boot(m.says.Add(12 * time.Hour))
+	}
+	ran := 3 * maxSkips * 12 * time.Hour
+	if m.hasExpired(today, ran) || !m.hasExpired(today, ran-time.Hour) || len(m.Skips) > maxSkips {
+		t.Errorf("after %s, with %d skips, the cutoff is %s", ran, len(m.Skips), m.cutoff(m.says, ran))
+	}
+}
+
+// Without the file, as after an upgrade, the newest event says when the node ran last.
+func TestClockAheadDropsNoEvents(t *testing.T) {
+	now, dir := today, t.TempDir()
+	var l *eventLog
+	start := func() {
+		cfg := Config{Dir: dir, WatchClock: true, Now: func() model.Time { return model.TimeOf(now) }}
+		l = openEventsOf(t, openNode(t, cfg), EventLogConfig{SegmentBytes: 64 << 10})
+	}
+	tend := func(want int, when string) {
+		t.Helper()
+		if err := l.Tend(t.Context(), model.TimeOf(now), Retention{Age: 30 * oneDay}); err != nil || len(l.segments) != want {
+			t.Fatalf("%s: %d segments, not %d: %v", when, len(l.segments), want, err)
+		}
+	}
+	start()
+	for i := range 3 {
+		l.writeAt(now, sampleEvents(500, i*500, model.ContextID{})...)
+		tend(i+2, "as written")
+	}
+	now = today.Add(oneYear)
+	tend(4, "a year ahead")
+
+	for _, when := range []string{"ahead at the start", "without the file"} {
+		if l.Close() != nil || l.node.Close() != nil || when == "without the file" && os.Remove(filepath.Join(dir, clockFile)) != nil {
+			t.Fatal("cannot stop")
+		}
+		start()
+		tend(4, when)
+	}
+	now = now.Add(31 * oneDay)
+	l.clock.uptime = func() time.Duration { return 31 * oneDay }
+	tend(1, "after it has run for the retention")
+}
+
+func (l *eventLog) writeAt(at time.Time, events ...model.Event) {
+	l.node.t.Helper()
+	if _, err := l.Write([]*Recording{{Arrived: model.TimeOf(at), Events: events}}); err != nil {
+		l.node.t.Fatal(err)
+	}
+}
+
+func TestEventsAfterACorrectionAreFoundAtTheirTime(t *testing.T) {
+	l := openEvents(t, EventLogConfig{SegmentBytes: 64 << 10})
+	hours := func(n int) model.Time { return model.TimeOf(today.Add(time.Duration(n) * time.Hour)) }
+	counts := map[int]int{0: 1, 24: 2, 1: 300, 2: 400, 30: 5}
+	for _, hour := range []int{0, 24, 1, 2, 30} {
+		l.writeAt(hours(hour).Std(), sampleEvents(counts[hour], 0, model.ContextID{})...)
+	}
+	check := func(when string) {
+		t.Helper()
+		for hour, want := range counts {
+			var q EventQuery
+			l.Arrived(&q, hours(hour), hours(hour+1))
+			found, err := l.Search(t.Context(), EventSearch{From: hours(hour), Until: hours(hour + 1)})
+			if read := len(l.all(q)); err != nil || read != want || len(found.Events) != want {
+				t.Errorf("%s, hour %d: %d read and %d found of %d: %v", when, hour, read, len(found.Events), want, err)
+			}
+		}
+	}
+	check("as written")
+
+	if err := l.Tend(t.Context(), hours(30), Retention{}); err != nil {
+		t.Fatal(err)
+	}
+	l.mustCompact()
+	l = l.reopen()
+	check("compacted and reopened")
+}
