@@ -34,6 +34,7 @@ type Client struct {
 	Session apiv1connect.SessionServiceClient
 	Node    apiv1connect.NodeServiceClient
 	History apiv1connect.HistoryServiceClient
+	Queries apiv1connect.QueryServiceClient
 
 	name  string
 	url   string
@@ -61,6 +62,7 @@ func newClient(name, address string, ca []byte, dial dialer) (*Client, error) {
 	c.Session = apiv1connect.NewSessionServiceClient(c.http, c.url, limit)
 	c.Node = apiv1connect.NewNodeServiceClient(c.http, c.url, limit)
 	c.History = apiv1connect.NewHistoryServiceClient(c.http, c.url, limit)
+	c.Queries = apiv1connect.NewQueryServiceClient(c.http, c.url, limit)
 	return c, nil
 }
 

@@ -51,6 +51,8 @@ func (d *dispatcher) apply(changes []alerts.Change) {
 	}
 }
 
+var clockSkew = model.MustPath("/alerts/clock-skew")
+
 // observedOf converts an alert. Long texts are clipped, so that a notification has a bounded size.
 func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 	o := &observed{
@@ -87,6 +89,9 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 	if len(a.Covers) > 0 {
 		covers := sync.OnceValue(func() []model.Path { return s.withDependents(a) })
 		o.reaches = func(r *route) bool { return s.reaches(r, covers()) }
+	}
+	if skew, err := a.Root.Join(clockSkew); err == nil && skew == a.Definition { // about a link, but of the sites behind it
+		o.reaches = func(r *route) bool { return s.reaches(r, s.cfg.Subjects.MountedOver(a.Path)) }
 	}
 	for _, p := range a.Pending {
 		if o.silenced = o.silenced || p.Action == "shelve"; p.Action == "acknowledge" && o.AcknowledgedBy == "" {

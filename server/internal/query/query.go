@@ -141,7 +141,7 @@ func (e *Engine) run(ctx context.Context, who access.Principal, q question, use 
 	out := &outcome{value: result.Value, lacks: &from.lacks}
 	out.warnings, out.infos = result.Warnings.AsStrings(q.text, 10, 10)
 	mixed := mixedUnits(written, from.units)
-	out.warnings, out.mixedUnits = slices.Concat(from.lacks.warnings(), mixed, out.warnings), len(mixed) > 0
+	out.warnings, out.mixedUnits = slices.Concat(from.lacks.warnings(), from.skewWarnings(), mixed, out.warnings), len(mixed) > 0
 	return use(out)
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"banyan/model"
+	"banyan/tree"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql/parser/posrange"
@@ -48,6 +49,7 @@ type source struct {
 	err    error // of the first selector that failed
 	series int
 	lacks  shortfall
+	owners map[tree.Hop]model.Path    // a selected context of each other node
 	units  map[posrange.Pos][]measure // of the series of each selector
 }
 
@@ -65,6 +67,7 @@ func (s *source) Select(ctx context.Context, _ bool, hints *storage.SelectHints,
 		p.found, s.err = s.variables(ctx, p.from, p.until, MaxSeries-s.series, p.at, matchers)
 		s.series += len(p.found)
 	}
+	s.noteOwners(p.found)
 	if s.err == nil && slices.ContainsFunc(p.found, func(v variable) bool { return v.metric != nil }) {
 		s.pending, s.waiting = append(s.pending, p), s.waiting+len(p.found)
 		s.finish = func() { s.readPending(ctx) }
@@ -72,6 +75,28 @@ func (s *source) Select(ctx context.Context, _ bool, hints *storage.SelectHints,
 		s.err = p.read(ctx)
 	}
 	return p
+}
+
+func (s *source) noteOwners(found []variable) {
+	if s.owners == nil {
+		s.owners = map[tree.Hop]model.Path{}
+	}
+	for i, v := range found {
+		if v.mounted && (i == 0 || v.owner.Node != found[i-1].owner.Node) {
+			s.owners[v.owner] = v.path
+		}
+	}
+}
+
+// skewWarnings names the nodes of selected series whose clocks differ from this one's.
+func (s *source) skewWarnings() (texts []string) {
+	for _, path := range s.owners {
+		if text := s.engine.cfg.History.SkewWarning(path); text != "" {
+			texts = append(texts, text)
+		}
+	}
+	slices.Sort(texts)
+	return texts[:min(len(texts), maxGapWarnings)]
 }
 
 // pending is the result of a selector. Which labels its metrics have depends on those of all other

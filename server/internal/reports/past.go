@@ -136,7 +136,14 @@ func (r *run) timedOut(s *series) bool {
 // explainGaps warns of the series whose history is cut short, and says why.
 func (r *run) explainGaps(all []*series) {
 	var deleted, unrecorded []string
+	asked := map[model.NodeID]bool{}
 	for _, s := range all {
+		if !asked[s.owner.Node] {
+			asked[s.owner.Node] = true
+			if text := r.cfg.History.SkewWarning(s.Path); text != "" {
+				r.doc.Warn("Unreliable, because %s.", text)
+			}
+		}
 		if time.UnixMilli(s.keptFrom).After(r.period.From) {
 			deleted = append(deleted, s.address().String())
 		}

@@ -156,6 +156,13 @@ func (x *Index) reachOf(c *tree.Context) model.Path {
 	return Confined(x.pointOf(c.Path), c.Path, len(c.Route))
 }
 
+// MountedOver returns the mount points of a link of this node or of one below.
+func (x *Index) MountedOver(link model.Path) []model.Path {
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	return x.mountedOver(link)
+}
+
 // mountedOver returns the mount points of a link.
 func (x *Index) mountedOver(link model.Path) (points []model.Path) {
 	for _, m := range x.mounts {
