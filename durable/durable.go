@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"banyan/fault"
 )
@@ -66,6 +67,26 @@ func MakeDirs(dir string, mode fs.FileMode) error {
 // Replace atomically writes data to path: after a crash, the file has the old content or the new.
 func Replace(path string, data []byte, mode fs.FileMode) error {
 	return put(path, data, mode, os.Rename)
+}
+
+// ReplaceAsOwner is like Replace, but if root calls it, the file belongs to the owner of its
+// directory. A service that runs as that user could not read it otherwise.
+func ReplaceAsOwner(path string, data []byte, mode fs.FileMode) error {
+	info, err := os.Stat(filepath.Dir(path))
+	if err != nil {
+		return err
+	}
+	owner, known := info.Sys().(*syscall.Stat_t)
+	if !known || os.Geteuid() != 0 {
+		return Replace(path, data, mode)
+	}
+
+	return put(path, data, mode, func(temporary, path string) error {
+		if err := os.Lchown(temporary, int(owner.Uid), int(owner.Gid)); err != nil {
+			return err
+		}
+		return os.Rename(temporary, path)
+	})
 }
 
 // Create is like Replace, but fails with fs.ErrExist if the file exists, even when two processes

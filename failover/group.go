@@ -40,6 +40,8 @@ type GroupConfig struct {
 	Lead func(ctx context.Context, t *Term) error
 	// Companion runs beside the log on every member. It may be nil.
 	Companion Companion
+	// Answer serves AskLeader while this member runs the node. It may be nil.
+	Answer func(ctx context.Context, request []byte) ([]byte, error)
 	// Started is called when the member is listening.
 	Started func()
 	// Reached is called at the steps of installing a snapshot and of changing the membership, where

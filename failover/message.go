@@ -26,6 +26,8 @@ const (
 	kindMoved   = "moved"   // nothing; the caller has new addresses
 	// Version 0.2.0 refuses this one too.
 	kindCompanion = "companion" // the protocol of GroupConfig.Companion
+	// Versions up to 0.3.0 refuse this one.
+	kindOwner = "owner" // nothing; the body is for GroupConfig.Answer
 
 	kindJoin = "join" // nothing; the only kind that a non-member may ask for
 )
@@ -39,6 +41,7 @@ type request struct {
 	Term     uint64     `json:"term,omitempty"`     // the caller's
 	Progress []progress `json:"progress,omitempty"` // of the caller's files
 	Folder   string     `json:"folder,omitempty"`   // for the files that a rebuild sets aside
+	Body     []byte     `json:"body,omitempty"`
 
 	Secret []byte  `json:"secret,omitempty"` // of a joiner
 	Member *Member `json:"member,omitempty"`
@@ -57,6 +60,7 @@ type reply struct {
 	Roster   *Roster      `json:"roster,omitempty"`
 	Node     string       `json:"node,omitempty"`
 	Secrets  []byte       `json:"secrets,omitempty"` // the node's key for secret settings
+	Body     []byte       `json:"body,omitempty"`
 }
 
 type problem struct {

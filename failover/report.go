@@ -159,6 +159,16 @@ func (g *Group) askMembers(ctx context.Context) (members []Member, reports []*re
 
 // askFrom asks all members with the key in a member's directory, whether or not that member runs.
 func askFrom(ctx context.Context, dir string, dial func(context.Context, string) (net.Conn, error)) (*Roster, []*report, error) {
+	n, roster, err := networkOf(dir, dial)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer n.close()
+	return roster, (&reporters{}).askAll(ctx, n, roster.Members), nil
+}
+
+// networkOf returns the network and the roster of the member in a directory.
+func networkOf(dir string, dial func(context.Context, string) (net.Conn, error)) (*network, *Roster, error) {
 	self, roster, err := loadMembership(dir)
 	if err != nil {
 		return nil, nil, err
@@ -167,11 +177,8 @@ func askFrom(ctx context.Context, dir string, dial func(context.Context, string)
 	if err != nil {
 		return nil, nil, err
 	}
-	defer n.close()
-	if n.addresses, err = loadAddresses(dir, func() *Roster { return roster }); err != nil {
-		return nil, nil, err
-	}
-	return roster, (&reporters{}).askAll(ctx, n, roster.Members), nil
+	n.addresses, err = loadAddresses(dir, func() *Roster { return roster })
+	return n, roster, err
 }
 
 const watchEvery = time.Second

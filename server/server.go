@@ -132,10 +132,11 @@ func (s *Server) runMember(ctx context.Context) error {
 	}
 	history := replica.New(replica.Config{Dir: s.cfg.Data, Now: s.cfg.Now, Log: s.cfg.Logger})
 	lead := func(ctx context.Context, t *failover.Term) error { return s.lead(ctx, role{term: t, replica: history}) }
+	defer s.forwardResets(ctx)()
 	return failover.Run(ctx, failover.GroupConfig{
 		Store: files, Logger: s.cfg.Logger.Named("cluster"), Version: s.cfg.Version, Listen: s.cfg.Listen, Dial: s.cfg.Dial, Listeners: listeners,
 		Copied: []string{pki.APIFile, "rules.state", "kept"}, Lead: lead, Companion: history, Started: s.cfg.Serving, Reached: s.cfg.Reached,
-		TailEntries: s.cfg.LogTail, Refuse: (&cluster.Refuser{Options: &s.cfg}).Refuse,
+		TailEntries: s.cfg.LogTail, Refuse: (&cluster.Refuser{Options: &s.cfg}).Refuse, Answer: s.serveReset,
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/proto/apiv1/apiv1connect"
+	"banyan/server"
 
 	"github.com/spf13/cobra"
 )
@@ -223,23 +224,39 @@ terminal, they are read as two lines.`,
 }
 
 func newTotpReset(c *cli) *cobra.Command {
-	return &cobra.Command{
-		Use:   "reset USER",
+	var dir string
+	cmd := &cobra.Command{
+		Use:   "reset USER [--dir DIR]",
 		Short: "Turn off another user's two-factor authentication",
 		Long: `Turn off TOTP for a user who has lost the device and the recovery codes, and end their
-sessions. It takes administer on /system, and at least the user's own rights.`,
-		Example: "  banyan totp reset alice",
+sessions. It takes administer on /system, and at least the user's own rights.
+
+If nobody can sign in, stop the node and give --dir, as for "banyan users password". The
+password stays.`,
+		Example: "  banyan totp reset alice\n  banyan totp reset admin --dir /var/lib/banyan",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, at, stop, err := c.connect(cmd.Context())
-			if err != nil {
-				return err
-			}
-			defer stop()
-			if _, err := at.system(ctx, "reset_totp", texts("user", args[0])); err != nil {
+			if err := c.resetTotp(cmd, dir, args[0]); err != nil {
 				return err
 			}
 			return c.printTotp(&apiv1.TotpState{})
 		},
 	}
+	cmd.Flags().StringVar(&dir, "dir", "", "data directory of a stopped node or member; needs no login")
+	return cmd
+}
+
+func (c *cli) resetTotp(cmd *cobra.Command, dir, user string) error {
+	if cmd.Flags().Changed("dir") {
+		_, err := c.resetUser(cmd.Context(), dir, server.Reset{User: user}, "")
+		return err
+	}
+
+	ctx, at, stop, err := c.connect(cmd.Context())
+	if err != nil {
+		return err
+	}
+	defer stop()
+	_, err = at.system(ctx, "reset_totp", texts("user", user))
+	return err
 }

@@ -192,18 +192,30 @@ func (c *cli) printPassword(user, password string, lost error) error {
 }
 
 func newUserPassword(c *cli) *cobra.Command {
-	return &cobra.Command{
-		Use:   "password NAME",
+	var dir string
+	var reset server.Reset
+	cmd := &cobra.Command{
+		Use:   "password NAME [--dir DIR]",
 		Short: "Generate a new password for a user and print it",
 		Long: `Generate a new password for a user and print it once, on standard output. The user's
-sessions end.`,
-		Example:           "  banyan users password alice",
+sessions end; their API tokens stay valid.
+
+If nobody can sign in, stop the node and give --dir, as the directory's owner or as root. This
+also turns off the user's TOTP, and is audited. It takes effect when the node starts. In a
+cluster, stop and use any one member: if the others have a leader, it takes effect at once.`,
+		Example:           "  banyan users password alice\n  banyan users password admin --dir /var/lib/banyan",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.completeChild(usersPath),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path, err := usersPath.Child(args[0])
 			if err != nil {
 				return usagef(cmd, "%v", err)
+			}
+			switch reset.User = args[0]; {
+			case dir != "":
+				return c.resetPassword(cmd.Context(), dir, reset)
+			case cmd.Flags().Changed("dir"), reset.Admin, reset.KeepTOTP:
+				return usagef(cmd, "give --dir DIR, the data directory of a stopped node")
 			}
 			ctx, at, stop, err := c.connect(cmd.Context())
 			if err != nil {
@@ -223,6 +235,11 @@ sessions end.`,
 			return c.printPassword(args[0], password, err)
 		},
 	}
+	flags := cmd.Flags()
+	flags.StringVar(&dir, "dir", "", "data directory of a stopped node or member; needs no login")
+	flags.BoolVar(&reset.KeepTOTP, "keep-totp", false, "with --dir: leave the user's TOTP on")
+	flags.BoolVar(&reset.Admin, "admin", false, "with --dir: add or enable the user, and replace their rules with /**=administer")
+	return cmd
 }
 
 func newUserLocks(c *cli) *cobra.Command {

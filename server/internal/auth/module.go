@@ -76,6 +76,7 @@ func (a *Auth) start(ctx context.Context) error {
 	if err := a.Sessions.load(ctx, env.Commits, env.Cluster != nil); err != nil {
 		return err
 	}
+	a.applyPending(ctx)
 	return a.dropOrphans(ctx)
 }
 

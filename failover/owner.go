@@ -1,0 +1,60 @@
+package failover
+
+import (
+	"context"
+	"net"
+	"sync"
+
+	"banyan/model"
+)
+
+// Whoever owns a member's directory holds all of the node's keys, but must not write to its database:
+// the member would differ from the others. Such a change goes to the leader, and through the log.
+
+// AskLeader passes a request to GroupConfig.Answer of the leader. It uses the key in a member's
+// directory, whether or not that member runs. An error of kind unavailable, unsupported or unknown
+// fate means that no leader has answered; one may have got the request all the same.
+func AskLeader(ctx context.Context, dir string, dial func(context.Context, string) (net.Conn, error), body []byte) ([]byte, error) {
+	n, roster, err := networkOf(dir, dial)
+	if err != nil {
+		return nil, err
+	}
+	defer n.close()
+
+	replies, problems := make([]*reply, len(roster.Members)), make([]error, len(roster.Members))
+	var asking sync.WaitGroup
+	for i := range roster.Members {
+		asking.Go(func() {
+			replies[i], problems[i] = n.ask(ctx, &roster.Members[i], &request{Kind: kindOwner, Body: body})
+		})
+	}
+	asking.Wait()
+
+	var best error = model.Errorf(model.KindUnavailable, "no leader of the cluster answers")
+	for i, err := range problems {
+		switch kind := model.KindOf(err); {
+		case err == nil:
+			return replies[i].Body, nil
+		case kind == model.KindUnavailable:
+		case kind != model.KindUnsupported:
+			best = err
+		case model.KindOf(best) == model.KindUnavailable:
+			best = model.Errorf(kind, "no leader of the cluster answers, and member %s is too old to", roster.Members[i].Name)
+		}
+	}
+	return nil, best
+}
+
+func (g *Group) serveOwner(ctx context.Context, conn *memberConn, q *request) error {
+	t := g.term.Load()
+	leads := t != nil && t.open()
+	if !leads || g.cfg.Answer == nil {
+		return refuse(conn, errNoLeader)
+	}
+
+	body, err := g.cfg.Answer(ctx, q.Body)
+	if err != nil {
+		return refuse(conn, err)
+	}
+	return send(conn, &reply{Body: body})
+}
