@@ -26,8 +26,13 @@ type Restoring struct {
 	API, Links string
 	// Hosts are added to /system:api_hosts at the first start, so that the API's certificate has them.
 	Hosts []string
-	Now   func() model.Time
-	Tell  Tell
+	// Holder is the ID of the peer from which the backup was fetched, if any. A link that dials it
+	// gains HolderAddresses at the first start.
+	Holder          string
+	HolderAddresses []string
+
+	Now  func() model.Time
+	Tell Tell
 }
 
 // Restored describes a restored node.
@@ -171,6 +176,7 @@ func (r *Restoring) fill(ctx context.Context, file, work string) (Restored, erro
 	}
 	done := Restored{Manifest: m, Restore: store.Restore{Time: r.Now(), Backup: m.Made, After: m.Chain.Last().Epoch}}
 	done.Restore.Hosts = strings.Join(r.Hosts, ",")
+	done.Restore.Holder, done.Restore.HolderAddresses = r.Holder, strings.Join(r.HolderAddresses, ",")
 	_, _ = rand.Read(done.Restore.ID[:]) // it never fails
 	if err := store.MarkRestored(ctx, filepath.Join(work, partDatabase), done.Restore); err != nil {
 		return Restored{}, err

@@ -84,7 +84,7 @@ func (h *Hub) Diagnose(ctx context.Context, name string) (Diagnosis, bool) {
 		d.Peer = &who
 		d.Theirs, d.Unsaid = l.inspect(ctx)
 	} else if l.cfg.Dials && !l.cfg.Refused {
-		work.Go(func() { d.Reach = h.probe(ctx, l) })
+		work.Go(func() { d.Reach = h.probe(ctx, l, l.addresses()) })
 		work.Go(func() { d.Tried = l.try(ctx) })
 	}
 	work.Wait()
@@ -108,9 +108,9 @@ func (l *link) activeConn() *peerConn {
 	return nil
 }
 
-// probe checks who answers at each of the link's addresses.
-func (h *Hub) probe(ctx context.Context, l *link) []Reach {
-	to := Destination{l.cfg.Addresses, l.cfg.Proxy}
+// probe checks who answers at each of a link's addresses.
+func (h *Hub) probe(ctx context.Context, l *link, addresses []string) []Reach {
+	to := Destination{addresses, l.cfg.Proxy}
 	var found []Reach
 	if examiner, can := h.cfg.Dial.(Examiner); can {
 		found = examiner.Examine(ctx, to)
@@ -210,7 +210,7 @@ func (l *link) own() *linkv1.InspectResponse {
 	l.mu.Unlock()
 	m := &linkv1.InspectResponse{
 		Version: l.hub.speak, Software: l.hub.cfg.Software, Name: l.hub.cfg.Self.Name, Clock: int64(l.hub.clock()), State: string(status.State),
-		Since: int64(status.Since), LastProblemAt: int64(status.Failed), LastProblem: publicProblem(problem),
+		Since: int64(status.Since), LastProblemAt: int64(status.Failed), LastProblem: publicProblem(problem), Learned: l.ownUptake(),
 	}
 	if conn := l.activeConn(); conn != nil && !l.cfg.Dials {
 		m.Address = conn.peer.Address
@@ -242,7 +242,7 @@ func (sc *sharedConn) introduce() {
 	}
 	ctx, cancel := context.WithTimeout(sc.ctx, inspectTimeout)
 	defer cancel()
-	_, _ = sc.client.Inspect(ctx, &linkv1.InspectRequest{Consumer: sc.link.own()}) // best effort: only the peer benefits
+	_, _ = sc.exchangeReports(ctx, sc.link.announce.Swap(false), false) // best effort: AskUptake and the next connection repeat it
 }
 
 // Tell sends an updated report on the link to its provider.
@@ -265,6 +265,11 @@ func (h *Hub) Inspect(ctx context.Context, request *linkv1.InspectRequest) (*lin
 		l.mu.Lock()
 		l.consumer = heard
 		l.mu.Unlock()
+		l.heardUptake(ctx, told)
 	}
-	return l.own(), nil
+	report := l.own()
+	if request.GetCheckAddresses() {
+		l.checkAddresses(ctx, report.GetLearned())
+	}
+	return report, nil
 }

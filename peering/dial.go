@@ -94,7 +94,7 @@ func (h *Hub) connectTo(ctx context.Context, link string, to Destination, config
 			who.Address = dialled.Address
 			return h.newPeerConn(secured, who), dialled.Route, nil
 		}
-		problems = append(problems, err)
+		problems = append(problems, failedAt{err, dialled.Address})
 	}
 	return nil, "", bestError(problems)
 }
@@ -104,7 +104,7 @@ func (l *link) addresses() []string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	all := l.allAddresses()
-	first := l.first % len(all)
+	first := l.first % max(1, len(all))
 	return slices.Concat(all[first:], all[:first])
 }
 
@@ -119,19 +119,32 @@ func (l *link) noteAddress(address string, lasted time.Duration) {
 	}
 }
 
-// bestError returns a refusal if there is one, and otherwise all the errors combined.
+// failedAt is the error of a handshake at one address.
+type failedAt struct {
+	error
+	address string
+}
+
+// Unwrap returns the handshake's error.
+func (f failedAt) Unwrap() error { return f.error }
+
+// otherServer lists the refusals that any server at an address can cause, such as the one that has
+// taken over the peer's former address.
+var otherServer = []pki.Refusal{pki.NoCertificate, pki.UnknownNode, pki.WrongFingerprint, pki.WrongClass, pki.WrongProtocol, pki.Plaintext}
+
+// bestError returns the peer's own refusal if there is one, and otherwise all the errors combined.
 func bestError(problems []error) error {
-	for _, err := range problems {
-		if _, refused := pki.RefusalOf(err); refused {
-			return err
-		}
-	}
-	if len(problems) == 1 {
-		return problems[0]
-	}
 	var texts []string
 	for _, err := range problems {
-		texts = append(texts, err.Error())
+		text := err.Error()
+		if at := (failedAt{}); errors.As(err, &at) {
+			err, text = at.error, at.address+": "+text
+		}
+		reason, refused := pki.RefusalOf(err)
+		if len(problems) == 1 || refused && !slices.Contains(otherServer, reason) {
+			return err
+		}
+		texts = append(texts, text)
 	}
 	return &model.Error{Kind: model.KindUnavailable, Detail: strings.Join(texts, "; "), Err: quiet{errors.Join(problems...)}}
 }

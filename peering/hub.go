@@ -79,10 +79,13 @@ type HubConfig struct {
 	// Confirm is asked before this node tells its epoch to a peer, and fails if another member of its
 	// cluster has taken over: the peer would take the old epoch for a clone. Nil on a single node.
 	Confirm func(ctx context.Context) error
-	// Members returns the link addresses of this cluster's members; nil on a single node. Learned
-	// is called when those of a peer have changed.
-	Members func() []string
-	Learned func(ctx context.Context, link string, members []string)
+	// Members returns the addresses that this node announces. Learned is called to store those of a
+	// peer when they have changed, and Stored returns what is on disk after that. Reported receives
+	// what a peer has done with this node's. All are optional.
+	Members  func() []string
+	Learned  func(ctx context.Context, link string, members []string)
+	Stored   func(link string) []string
+	Reported func(ctx context.Context, link string, u Uptake)
 	// Permitted receives a consumer's enrolment policy, which replaces its previous one. Optional.
 	Permitted func(p Permitted)
 	// Twins is called when two nodes with the same ID alternate on a link, with their latest
@@ -295,6 +298,9 @@ func (h *Hub) reason(name string) *linkv1.Farewell {
 	defer h.mu.Unlock()
 	if h.ctx.Err() != nil {
 		return &linkv1.Farewell{Link: true, Error: proto.FromError(model.Errorf(model.KindUnavailable, "%s shut down; waiting for it to come back", h.cfg.Self.Name))}
+	}
+	if h.refusals[name] == pki.RefusedOtherwise { // it restarts with new settings, and refuses nothing
+		return &linkv1.Farewell{Link: true, Error: proto.FromError(model.Errorf(model.KindUnavailable, "the link was changed at %s; waiting for it to reconnect", h.cfg.Self.Name))}
 	}
 	return &linkv1.Farewell{Link: true, Error: proto.FromError(refuse(h.refusals[name])), Refusal: h.refusals[name].String()}
 }

@@ -95,25 +95,30 @@ func (h *Hub) admit(who pki.Peer) error {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	known, reason := false, error(nil)
+	known, bothDial, reason := false, false, error(nil)
 	for _, r := range h.links {
 		cfg := r.link.cfg
 		if cfg.Peer != who.Node {
 			continue
 		}
-		known = true
-		if cfg.Role == who.Role().Other() && !cfg.Dials {
-			if !cfg.Refused {
-				return r.link.checkBlocked()
-			}
+		switch known = true; {
+		case cfg.Role != who.Role().Other():
+		case cfg.Refused:
 			reason = refuse(cfg.Refusal) // applies unless the peer has another link, such as a recreated one
+		case cfg.Dials:
+			bothDial = true
+		default:
+			return r.link.checkBlocked()
 		}
+	}
+	if bothDial {
+		return pki.Refuse(pki.WrongRole, "both nodes are set to dial this link")
 	}
 	if reason != nil {
 		return reason
 	}
 	if known {
-		return pki.Refuse(pki.WrongRole, "the link with this node has the opposite roles or dial direction")
+		return pki.Refuse(pki.WrongRole, "the link with this node has the opposite roles")
 	}
 	return pki.Refuse(pki.UnknownNode, "there is no link with this node")
 }

@@ -26,8 +26,8 @@ type LinkConfig struct {
 	Refusal   pki.Refusal
 	Refused   bool // the link must not be used now; Refusal says why
 
-	FollowMembers bool     // also dial the member addresses that a cluster announces
-	Members       []string // stored addresses of the peer's cluster members; read only at start
+	FollowMembers bool     // also dial the addresses that the peer announces
+	Members       []string // those that were stored; read only at start
 
 	Exports []Export // provider only
 	Mounts  []Mount  // consumer only
@@ -90,6 +90,10 @@ type link struct {
 	pinged  atomic.Pointer[peerConn] // the connection of shared, for use without mu
 	judging sync.Mutex               // held while a consumer's epoch is checked and accepted
 
+	announce  atomic.Bool // this node's addresses have changed since the provider was told
+	learning  sync.Mutex  // held while the peer's addresses are stored
+	reporting sync.Mutex  // held while reports are exchanged with the provider
+
 	// mu guards all below.
 	mu       sync.Mutex
 	status   Status
@@ -106,7 +110,9 @@ type link struct {
 	news     chan struct{}  // capacity 1: send an updated report to the peer
 	blocked  penalty        // backoff after a protocol violation
 
-	members []string // addresses of the peer's members, if it is a cluster
+	offered []string // the addresses that the peer last announced
+	members []string // the learned addresses that are dialled
+	stored  []string // those of them that are on disk
 
 	// Consumer only.
 	feeds  []*feed     // sorted by name
@@ -138,7 +144,7 @@ func newLink(hub *Hub, cfg LinkConfig) *link {
 		l.known, l.heard = cfg.Known, hub.clock() // the peer may have been connected until just now
 	}
 	if cfg.FollowMembers {
-		l.members = cfg.Members
+		l.members, l.stored = cfg.Members, cfg.Members
 	}
 	if cfg.Refused {
 		l.status.State, l.status.Detail = StateDisabled, cfg.Refusal.String()
@@ -271,7 +277,8 @@ func (l *link) connect(ctx context.Context) (*peerConn, error) {
 }
 
 func (l *link) dial(ctx context.Context) (*peerConn, error) {
-	if len(l.cfg.Addresses) == 0 {
+	addresses := l.addresses()
+	if len(addresses) == 0 {
 		return nil, &model.Error{
 			Kind: model.KindInvalid, Detail: "link " + l.cfg.Name + " has no address to dial", Remedy: "set its addresses to host:port",
 		}
@@ -281,7 +288,7 @@ func (l *link) dial(ctx context.Context) (*peerConn, error) {
 		config = l.hub.pkiConfig(pki.ProtocolProvider)
 	}
 	config.Node = l.cfg.Peer
-	conn, route, err := l.hub.connectTo(ctx, l.cfg.Name, Destination{l.addresses(), l.cfg.Proxy}, config)
+	conn, route, err := l.hub.connectTo(ctx, l.cfg.Name, Destination{addresses, l.cfg.Proxy}, config)
 	if err == nil {
 		l.mu.Lock()
 		l.status.Route = route

@@ -249,7 +249,7 @@ func (l *link) idle() bool {
 // tellRevoked keeps dialling the consumer of a revoked link until it has been told. Otherwise the
 // consumer would assume an outage and keep the mirrored data.
 func (l *link) tellRevoked(ctx context.Context) {
-	for attempt := 0; ctx.Err() == nil; attempt++ {
+	for attempt := 0; ctx.Err() == nil && !l.replaced(); attempt++ {
 		conn, err := l.dial(ctx)
 		if err == nil {
 			l.adopt(conn)
@@ -267,6 +267,15 @@ func (l *link) tellRevoked(ctx context.Context) {
 		}
 		backoff.Sleep(ctx, retryDelay(attempt, l.hub.cfg.Reconnect))
 	}
+}
+
+// replaced reports whether a newer link provides to the same consumer. The consumer would take a
+// connection of this one for that link's, and lose it again.
+func (l *link) replaced() bool {
+	return slices.ContainsFunc(l.hub.all(), func(r *running) bool {
+		other := &r.link.cfg
+		return other.Peer == l.cfg.Peer && other.Role == l.cfg.Role && !other.Refused
+	})
 }
 
 // hasTold records that the consumer has been told that the link may not be used.

@@ -75,7 +75,7 @@ func (l *link) meet(ctx context.Context, conn *peerConn, live bool) (version uin
 	l.mu.Lock()
 	l.known = told.Chain
 	l.mu.Unlock()
-	l.learnMembers(ctx, response.GetMembers())
+	l.learnMembers(ctx, conn, response.GetMembers())
 	return version, nil
 }
 
@@ -158,7 +158,7 @@ func (h *Hub) Meet(ctx context.Context, request *linkv1.MeetRequest) (*linkv1.Me
 	if err != nil { // not a refusal: the consumer retries
 		return nil, proto.Status(err)
 	}
-	l.learnMembers(ctx, request.GetMembers())
+	l.learnMembers(ctx, conn, request.GetMembers())
 	own := h.ownEpoch()
 	return &linkv1.MeetResponse{Version: h.speak, Chain: own.GetChain(), Restores: own.GetRestores(), Members: own.GetMembers()}, nil
 }

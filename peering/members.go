@@ -10,8 +10,9 @@ import (
 	"banyan/pki"
 )
 
-// A cluster names its members' addresses on each new connection. A peer that dials it tries them
-// after the configured ones, so the link survives the replacement of every member.
+// A node announces addresses on each new connection: those that its administrator has set, and
+// those of its members if it is a cluster. A peer that dials it tries them after the configured
+// ones, so the link survives a move of the node, or the replacement of every member.
 
 func (h *Hub) ownMembers() string {
 	if h.cfg.Members == nil {
@@ -20,45 +21,66 @@ func (h *Hub) ownMembers() string {
 	return strings.Join(h.cfg.Members(), ",")
 }
 
-// AnnounceMembers ends the connections that peers have dialled. They come back at once, and learn
-// the current members.
+// AnnounceMembers tells the peers that dial this node its current addresses. A provider cannot call
+// its consumer, so it ends the connection instead; the consumer comes back at once.
 func (h *Hub) AnnounceMembers() {
 	for _, r := range h.all() {
-		if !r.link.cfg.Dials {
-			r.link.disconnect()
+		switch l := r.link; {
+		case l.cfg.Dials:
+		case l.cfg.Role == pki.RoleConsumer:
+			l.announce.Store(true)
+			signal(l.news)
+		default:
+			l.disconnect()
 		}
 	}
 }
 
-// learnMembers stores the member addresses that an accepted peer has announced.
-func (l *link) learnMembers(ctx context.Context, named string) {
-	if !l.cfg.Dials || !l.cfg.FollowMembers {
+// learnMembers stores the addresses that an accepted peer has announced over conn.
+func (l *link) learnMembers(ctx context.Context, conn *peerConn, named string) {
+	if !l.cfg.Dials {
 		return
 	}
-	members := memberAddresses(named, l.cfg.Addresses)
+	l.learning.Lock()
+	defer l.learning.Unlock()
+
+	offered := memberAddresses(named, l.cfg.Addresses)
 	l.mu.Lock()
-	same := slices.Equal(members, l.members)
-	l.members = members
-	l.mu.Unlock()
-	if !same && l.hub.cfg.Learned != nil {
-		l.hub.cfg.Learned(ctx, l.cfg.Name, members)
+	l.offered = offered
+	if l.cfg.FollowMembers {
+		l.members = keepInUse(offered, l.members, conn.peer.Address)
 	}
+	members, stored := l.members, l.stored
+	l.mu.Unlock()
+
+	if slices.Equal(members, stored) || l.hub.cfg.Learned == nil {
+		return
+	}
+	l.hub.cfg.Learned(ctx, l.cfg.Name, members)
+	if l.hub.cfg.Stored != nil {
+		members = l.hub.cfg.Stored(l.cfg.Name)
+	}
+	l.mu.Lock()
+	l.stored = members
+	l.mu.Unlock()
+}
+
+// keepInUse returns the addresses to remember. A learned one that carries the connection stays when
+// the peer stops announcing it, since it may be the only one that still works.
+func keepInUse(offered, before []string, inUse string) []string {
+	if slices.Contains(before, inUse) && !slices.Contains(offered, inUse) {
+		return append(slices.Clone(offered), inUse)
+	}
+	return offered
 }
 
 // memberAddresses returns the well-formed addresses of a comma-separated list. One that leads to
 // this machine or its network segment only is left out, unless the link is configured with such an
 // address: it means something else here than at the peer.
 func memberAddresses(named string, configured []string) (members []string) {
-	local := slices.ContainsFunc(configured, func(address string) bool {
-		host, _, _ := net.SplitHostPort(address)
-		return isLocalHost(host)
-	})
+	local := slices.ContainsFunc(configured, IsLocalAddress)
 	for address := range strings.SplitSeq(named, ",") {
-		host, port, err := net.SplitHostPort(address)
-		if err != nil || pki.CheckHost(host) != nil || isLocalHost(host) && !local {
-			continue
-		}
-		if at, err := netip.ParseAddrPort("0.0.0.0:" + port); err != nil || at.Port() == 0 || len(port) > len("65535") {
+		if !IsAddress(address) || IsLocalAddress(address) && !local {
 			continue
 		}
 		if members = append(members, address); len(members) == pki.MaxAddresses {
@@ -68,14 +90,26 @@ func memberAddresses(named string, configured []string) (members []string) {
 	return members
 }
 
-func isLocalHost(host string) bool {
+// IsAddress reports whether text is a host name or IP address with a port number.
+func IsAddress(text string) bool {
+	host, port, err := net.SplitHostPort(text)
+	if err != nil || pki.CheckHost(host) != nil {
+		return false
+	}
+	at, err := netip.ParseAddrPort("0.0.0.0:" + port)
+	return err == nil && at.Port() != 0 && len(port) <= len("65535")
+}
+
+// IsLocalAddress reports whether an address leads only to this machine or its network segment.
+func IsLocalAddress(address string) bool {
+	host, _, _ := net.SplitHostPort(address)
 	if ip, err := netip.ParseAddr(host); err == nil {
 		return !ip.IsGlobalUnicast()
 	}
 	return strings.HasSuffix("."+strings.ToLower(host), ".localhost")
 }
 
-// allAddresses are the configured addresses and then the other members'. It needs l.mu.
+// allAddresses are the configured addresses and then the learned ones. It needs l.mu.
 func (l *link) allAddresses() []string {
 	all := slices.Clone(l.cfg.Addresses)
 	for _, address := range l.members {

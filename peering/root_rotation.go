@@ -25,6 +25,7 @@ func (h *Hub) succeed(ctx context.Context, who pki.Peer) error {
 func (h *Hub) Reconnect() {
 	for _, r := range h.all() {
 		r.link.disconnect()
+		signal(r.link.hurry)
 	}
 }
 

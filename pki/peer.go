@@ -126,7 +126,9 @@ func (c *Config) identify(state tls.ConnectionState) (peer Peer, known bool, err
 			claimed.Class, quoted(leaf.Subject.CommonName), peer.Protocol, wanted))
 	}
 	if !c.Node.IsZero() && claimed.Node != c.Node {
-		return peer, false, Refuse(WrongFingerprint, fmt.Sprintf("the node that answers is %s, but %s was expected", claimed.Node, c.Node))
+		other := Refuse(WrongFingerprint, fmt.Sprintf("the node that answers is %s, but %s was expected", claimed.Node, c.Node))
+		other.Remedy = "if the expected node has moved, correct the link's addresses; if it was reinstalled, remove the link and invite it again"
+		return peer, false, other
 	}
 	if peer.Protocol == ProtocolJoin {
 		if c.Invited != nil {

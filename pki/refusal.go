@@ -34,6 +34,8 @@ const (
 // renewed is the hint for a node whose certificate the other end no longer accepts.
 const renewed = "ask for `banyan invite --again LINK` at the other node, and run `banyan join TOKEN` here: the link keeps its settings"
 
+const oneDials = "exactly one node must have /links/NAME:dials true; to change the roles, recreate the link"
+
 // refusals gives each reason its wire name, its error kind and two hints: local for the end that
 // refuses, and foreign for the end that is refused.
 var refusals = [...]struct {
@@ -57,7 +59,7 @@ var refusals = [...]struct {
 	WrongProtocol: {"wrong-protocol", model.KindUnsupported, "check which port the other end dials, and the versions of both nodes",
 		"check that the address is that of the link listener (port 7443 by default), and the versions of both nodes"},
 	Plaintext: {"plaintext", model.KindUnauthenticated, "the other end must use TLS", "check that the address is that of the link listener"},
-	WrongRole: {"wrong-role", model.KindDenied, "recreate the link to change the roles", "recreate the link to change the roles"},
+	WrongRole: {"wrong-role", model.KindDenied, oneDials, oneDials},
 	Revoked:   {"revoked", model.KindDenied, "create a new link with a new invitation", "ask the other node's administrator for a new invitation"},
 	Disabled:  {"disabled", model.KindDenied, "enable the link", "ask the other node's administrator to enable the link"},
 	InvitationUsed: {"invitation-used", model.KindDenied, "if you did not use it, check which node joined; make a new invitation",

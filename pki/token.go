@@ -41,7 +41,7 @@ type Token struct {
 	// than for joining. Inviter is then this node's role in their link.
 	Recovery bool
 	// Again marks a token that renews an existing link: each end pins the other's current root, and
-	// nothing else changes.
+	// the one that dials gains the other's addresses.
 	Again bool
 }
 

@@ -22,6 +22,7 @@ func (n *Node) restored(ctx context.Context) error {
 		Who: "banyan restore", From: "this host", Operation: "restore", Path: controller.SystemPath.String(),
 		What: "restored at " + r.Time.String() + " from the backup of " + r.Backup.String(), Outcome: "done",
 	}}}
+	commit.Changes = append(commit.Changes, links.AddressesAfterRestore(n.tree, &r)...)
 	now := model.TimeOf(n.cfg.Now())
 	for _, c := range controller.DirectlyBelow(n.tree, controller.LinksPath) {
 		if c.SettingNamed(links.SettingInvitedTill).Time() > now {

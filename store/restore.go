@@ -21,6 +21,10 @@ type Restore struct {
 	After  model.Epoch `json:"after"`  // the epoch in which the backup was made
 	// Hosts are further names for the API certificate, separated by commas.
 	Hosts string `json:"hosts,omitempty"`
+	// Holder is the ID of the peer from which the backup was fetched, if any, and HolderAddresses
+	// where that peer was then, separated by commas.
+	Holder          string `json:"holder,omitempty"`
+	HolderAddresses string `json:"holder_addresses,omitempty"`
 }
 
 // RestoreID names one restore.

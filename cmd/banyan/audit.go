@@ -27,8 +27,10 @@ type auditFlags struct {
 
 // The operations and outcomes that the audit log records.
 var (
-	auditOperations = []string{"set", "call", "create", "remove", "apply", "login", "logout", "token", "join", "fetch", "trim", "flood"}
-	auditOutcomes   = []string{"done", "begun", "forwarded", "refused", "failed", "unknown", "queued", "expired"}
+	auditOperations = []string{
+		"set", "call", "create", "remove", "apply", "login", "logout", "token", "totp", "reset", "join", "take", "recover", "restore", "fetch", "trim", "flood",
+	}
+	auditOutcomes = []string{"done", "begun", "forwarded", "refused", "failed", "unknown", "queued", "expired"}
 )
 
 // maxWhatWidth is the width of the WHAT column; --json is not truncated.

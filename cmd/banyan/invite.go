@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/pki"
 	"banyan/proto/apiv1"
 
 	"github.com/spf13/cobra"
@@ -40,9 +41,9 @@ according to --export and --right. The peer supplies its side when it joins. The
 to standard output, the instructions to standard error. For a customer's site, see
 "banyan tenants probes invite".
 
---again renews an existing link whose nodes no longer accept each other's certificates, for
-example after a root CA expired. "banyan join TOKEN" on the peer makes both pin the current
-roots. All settings are kept.`,
+--again repairs an existing link, for example after a root CA expired or an address changed.
+"banyan join TOKEN" on the peer makes both pin the current roots, and gives the node that
+dials the other's addresses. Exports, mounts and data are kept.`,
 		Example: `  banyan invite berlin --as consumer --mount /sites/berlin
   banyan invite hq --as provider --export '/devices/**,/sites/**' --right operate --dials inviter
   banyan invite --again berlin
@@ -96,7 +97,7 @@ roots. All settings are kept.`,
 	flags.StringSliceVar(&exports, "export", nil, "as provider: patterns of the paths to export (default /**)")
 	flags.StringVar(&dials, "dials", "", "which node opens the connections: joiner (default) or inviter")
 	flags.DurationVar(&expires, "expires", 15*time.Minute, "lifetime of the invitation")
-	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the peer reaches this node (default the listen address, or this host's names and addresses if it listens on all interfaces)")
+	flags.StringSliceVar(&addresses, "address", nil, "HOST:PORT at which the peer reaches this node (default the announced addresses and the listen address, or this host's names and addresses if it listens on all interfaces)")
 	proxy.add(cmd)
 	completeWords(cmd, "as", "consumer", "provider")
 	_ = cmd.RegisterFlagCompletionFunc("again", c.completeChild(linksPath))
@@ -192,7 +193,9 @@ func newJoin(c *cli) *cobra.Command {
 		Long: `Redeem a token that "banyan invite" printed on another node. With -, the token is read from
 standard input, which keeps it out of the process list. If this node is the provider,
 --export and --right set what the peer may see and do, and --secrets lets it give devices
-their credentials. If it is the consumer, --mount sets where the peer's tree is mounted.`,
+their credentials. If it is the consumer, --mount sets where the peer's tree is mounted.
+
+The command waits a few seconds for the link to come up, and says why if it does not.`,
 		Example: `  banyan join - < token.txt
   banyan join TOKEN --export '/devices/**' --right configure --secrets
   banyan join TOKEN --mount /regions/north --name north
@@ -208,6 +211,10 @@ their credentials. If it is the consumer, --mount sets where the peer's tree is 
 			}
 			if token = strings.TrimSpace(token); token == "" {
 				return usagef(cmd, "the token is empty")
+			}
+			parsed, _ := pki.ParseToken(token) // the node says what is wrong with it
+			if parsed.JoinDials && len(addresses) > 0 {
+				c.note("--address is ignored, since this node dials. To reach the inviter elsewhere, give that address to `banyan invite`.")
 			}
 			given := named{
 				texts: texts("name", name, "mount", mount, "right", right, "paths", strings.Join(exports, ","), "addresses", strings.Join(addresses, ",")),
@@ -233,6 +240,11 @@ their credentials. If it is the consumer, --mount sets where the peer's tree is 
 				return err
 			}
 			link, peer := result(answer, "link"), result(answer, "peer")
+			within := newLinkWithin
+			if parsed.Again {
+				within = renewedLinkWithin
+			}
+			c.noteLinkDown(cmd.Context(), at, link, within)
 			if c.json {
 				return c.printJSON(struct {
 					Link string `json:"link"`

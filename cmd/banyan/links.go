@@ -30,7 +30,7 @@ progress.
 To save traffic on a metered link, raise the mount's interval and the link's heartbeat
 interval (beat).`,
 		"  banyan links\n  banyan set /mounts/berlin:interval 10m\n  banyan set /links/berlin:beat 1m\n  banyan links revoke berlin")
-	cmd.AddCommand(newRevoke(c))
+	cmd.AddCommand(newRevoke(c), newAnnounce(c))
 	return cmd
 }
 

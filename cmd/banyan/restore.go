@@ -12,6 +12,7 @@ import (
 	"banyan/backup"
 	"banyan/model"
 	"banyan/peering"
+	"banyan/pki"
 	"banyan/server"
 
 	"github.com/spf13/cobra"
@@ -100,6 +101,8 @@ func (c *cli) restore(cmd *cobra.Command, file string, fetch *server.Fetch, r ba
 		if err != nil {
 			return about("fetch the backup", err)
 		}
+		token, _ := pki.ParseToken(fetch.Token) // it has just worked
+		r.Holder, r.HolderAddresses = token.Node.String(), token.Addresses
 	}
 	var done backup.Restored
 	err := exposed.while(cmd.Context(), func() (err error) {

@@ -66,7 +66,7 @@ func TestCoreStories(t *testing.T) {
 
 func runRealStories(t *testing.T, dir string) {
 	testscript.Run(t, testscript.Params{Dir: dir, Cmds: storyCommands, Setup: func(e *testscript.Env) error {
-		for _, name := range []string{"API_A", "LINKS_A", "API_B", "LINKS_B"} {
+		for _, name := range []string{"API_A", "LINKS_A", "API_B", "LINKS_B", "LINKS_C", "LINKS_D", "LINKS_E"} {
 			e.Setenv(name, porttest.Reserve(e.T().(testing.TB)))
 		}
 		e.Defer(func() { // a story that failed in the middle leaves a network that outlives its commands

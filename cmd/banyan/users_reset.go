@@ -65,6 +65,8 @@ func (c *cli) resetUser(ctx context.Context, dir string, r server.Reset, passwor
 func dataDirectory(dir string) (string, error) {
 	_, err := os.Stat(filepath.Join(dir, pki.SecretFile))
 	switch {
+	case dir == "":
+		return "", model.Errorf(model.KindInvalid, "--dir is empty")
 	case err == nil:
 		return dir, nil
 	case errors.Is(err, fs.ErrPermission):

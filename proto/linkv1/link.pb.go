@@ -4341,7 +4341,7 @@ type MeetResponse struct {
 	Restores      [][]byte               `protobuf:"bytes,2,rep,name=restores,proto3" json:"restores,omitempty"` // IDs of the restores that the node went through, 16 bytes each, the newest last
 	Version       uint32                 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`  // the provider's protocol version; 0 means 1
 	Refusal       string                 `protobuf:"bytes,5,opt,name=refusal,proto3" json:"refusal,omitempty"`   // the stable name of the reason why the link is refused; error has the text
-	Members       string                 `protobuf:"bytes,6,opt,name=members,proto3" json:"members,omitempty"`   // of a cluster: where its members listen for links, HOST:PORT separated by commas
+	Members       string                 `protobuf:"bytes,6,opt,name=members,proto3" json:"members,omitempty"`   // the addresses that the node announces, such as its members', HOST:PORT separated by commas
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5229,10 +5229,11 @@ func (x *ExplainedHop) GetSubject() string {
 }
 
 type InspectRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Consumer      *InspectResponse       `protobuf:"bytes,1,opt,name=consumer,proto3" json:"consumer,omitempty"` // the consumer's view, because the provider cannot call the consumer
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Consumer       *InspectResponse       `protobuf:"bytes,1,opt,name=consumer,proto3" json:"consumer,omitempty"`                                    // the consumer's view, because the provider cannot call the consumer
+	CheckAddresses bool                   `protobuf:"varint,2,opt,name=check_addresses,json=checkAddresses,proto3" json:"check_addresses,omitempty"` // asks a provider that dials to try the addresses that it has learned
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *InspectRequest) Reset() {
@@ -5272,6 +5273,13 @@ func (x *InspectRequest) GetConsumer() *InspectResponse {
 	return nil
 }
 
+func (x *InspectRequest) GetCheckAddresses() bool {
+	if x != nil {
+		return x.CheckAddresses
+	}
+	return false
+}
+
 type InspectResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Version       uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"` // this end's protocol version
@@ -5288,6 +5296,7 @@ type InspectResponse struct {
 	RootUntil     int64                  `protobuf:"fixed64,12,opt,name=root_until,json=rootUntil,proto3" json:"root_until,omitempty"`
 	Exports       []*InspectedExport     `protobuf:"bytes,13,rep,name=exports,proto3" json:"exports,omitempty"`     // what the other end is granted
 	Rehearsal     string                 `protobuf:"bytes,14,opt,name=rehearsal,proto3" json:"rehearsal,omitempty"` // the network fault being injected at this end; empty for none
+	Learned       *LearnedAddresses      `protobuf:"bytes,15,opt,name=learned,proto3" json:"learned,omitempty"`     // absent in releases up to 0.3.0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5420,6 +5429,83 @@ func (x *InspectResponse) GetRehearsal() string {
 	return ""
 }
 
+func (x *InspectResponse) GetLearned() *LearnedAddresses {
+	if x != nil {
+		return x.Learned
+	}
+	return nil
+}
+
+// What an end that dials has done with the addresses in the other end's Meet message. The lists are
+// HOST:PORT separated by commas.
+type LearnedAddresses struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Follows       bool                   `protobuf:"varint,1,opt,name=follows,proto3" json:"follows,omitempty"` // it accepts announced addresses
+	Known         string                 `protobuf:"bytes,2,opt,name=known,proto3" json:"known,omitempty"`      // the announced ones that it would dial after a restart
+	Checked       bool                   `protobuf:"varint,3,opt,name=checked,proto3" json:"checked,omitempty"` // it has just tried them
+	Reached       string                 `protobuf:"bytes,4,opt,name=reached,proto3" json:"reached,omitempty"`  // those at which the other end answered
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LearnedAddresses) Reset() {
+	*x = LearnedAddresses{}
+	mi := &file_banyan_link_v1_link_proto_msgTypes[64]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LearnedAddresses) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LearnedAddresses) ProtoMessage() {}
+
+func (x *LearnedAddresses) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_link_v1_link_proto_msgTypes[64]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LearnedAddresses.ProtoReflect.Descriptor instead.
+func (*LearnedAddresses) Descriptor() ([]byte, []int) {
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{64}
+}
+
+func (x *LearnedAddresses) GetFollows() bool {
+	if x != nil {
+		return x.Follows
+	}
+	return false
+}
+
+func (x *LearnedAddresses) GetKnown() string {
+	if x != nil {
+		return x.Known
+	}
+	return ""
+}
+
+func (x *LearnedAddresses) GetChecked() bool {
+	if x != nil {
+		return x.Checked
+	}
+	return false
+}
+
+func (x *LearnedAddresses) GetReached() string {
+	if x != nil {
+		return x.Reached
+	}
+	return ""
+}
+
 type InspectedExport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -5434,7 +5520,7 @@ type InspectedExport struct {
 
 func (x *InspectedExport) Reset() {
 	*x = InspectedExport{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[64]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5446,7 +5532,7 @@ func (x *InspectedExport) String() string {
 func (*InspectedExport) ProtoMessage() {}
 
 func (x *InspectedExport) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[64]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5459,7 +5545,7 @@ func (x *InspectedExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InspectedExport.ProtoReflect.Descriptor instead.
 func (*InspectedExport) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{64}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *InspectedExport) GetName() string {
@@ -5516,7 +5602,7 @@ type OfferEventsRequest struct {
 
 func (x *OfferEventsRequest) Reset() {
 	*x = OfferEventsRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[65]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5528,7 +5614,7 @@ func (x *OfferEventsRequest) String() string {
 func (*OfferEventsRequest) ProtoMessage() {}
 
 func (x *OfferEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[65]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5541,7 +5627,7 @@ func (x *OfferEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OfferEventsRequest.ProtoReflect.Descriptor instead.
 func (*OfferEventsRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{65}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *OfferEventsRequest) GetExport() string {
@@ -5584,7 +5670,7 @@ type LogWish struct {
 
 func (x *LogWish) Reset() {
 	*x = LogWish{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[66]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5596,7 +5682,7 @@ func (x *LogWish) String() string {
 func (*LogWish) ProtoMessage() {}
 
 func (x *LogWish) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[66]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5609,7 +5695,7 @@ func (x *LogWish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogWish.ProtoReflect.Descriptor instead.
 func (*LogWish) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{66}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *LogWish) GetLog() EventLog {
@@ -5650,7 +5736,7 @@ type OfferEventsResponse struct {
 
 func (x *OfferEventsResponse) Reset() {
 	*x = OfferEventsResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[67]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5662,7 +5748,7 @@ func (x *OfferEventsResponse) String() string {
 func (*OfferEventsResponse) ProtoMessage() {}
 
 func (x *OfferEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[67]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5675,7 +5761,7 @@ func (x *OfferEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OfferEventsResponse.ProtoReflect.Descriptor instead.
 func (*OfferEventsResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{67}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *OfferEventsResponse) GetEpoch() *modelv1.Epoch {
@@ -5703,7 +5789,7 @@ type LogOffer struct {
 
 func (x *LogOffer) Reset() {
 	*x = LogOffer{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[68]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5715,7 +5801,7 @@ func (x *LogOffer) String() string {
 func (*LogOffer) ProtoMessage() {}
 
 func (x *LogOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[68]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5728,7 +5814,7 @@ func (x *LogOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogOffer.ProtoReflect.Descriptor instead.
 func (*LogOffer) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{68}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *LogOffer) GetLog() EventLog {
@@ -5771,7 +5857,7 @@ type EventRange struct {
 
 func (x *EventRange) Reset() {
 	*x = EventRange{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[69]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5783,7 +5869,7 @@ func (x *EventRange) String() string {
 func (*EventRange) ProtoMessage() {}
 
 func (x *EventRange) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[69]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5796,7 +5882,7 @@ func (x *EventRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventRange.ProtoReflect.Descriptor instead.
 func (*EventRange) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{69}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *EventRange) GetSource() *Origin {
@@ -5869,7 +5955,7 @@ type FetchEventsRequest struct {
 
 func (x *FetchEventsRequest) Reset() {
 	*x = FetchEventsRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[70]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5881,7 +5967,7 @@ func (x *FetchEventsRequest) String() string {
 func (*FetchEventsRequest) ProtoMessage() {}
 
 func (x *FetchEventsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[70]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5894,7 +5980,7 @@ func (x *FetchEventsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchEventsRequest.ProtoReflect.Descriptor instead.
 func (*FetchEventsRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{70}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *FetchEventsRequest) GetExport() string {
@@ -5950,7 +6036,7 @@ type FetchEventsResponse struct {
 
 func (x *FetchEventsResponse) Reset() {
 	*x = FetchEventsResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[71]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5962,7 +6048,7 @@ func (x *FetchEventsResponse) String() string {
 func (*FetchEventsResponse) ProtoMessage() {}
 
 func (x *FetchEventsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[71]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5975,7 +6061,7 @@ func (x *FetchEventsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FetchEventsResponse.ProtoReflect.Descriptor instead.
 func (*FetchEventsResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{71}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *FetchEventsResponse) GetPieces() []*EventPiece {
@@ -6011,7 +6097,7 @@ type EventPiece struct {
 
 func (x *EventPiece) Reset() {
 	*x = EventPiece{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[72]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6023,7 +6109,7 @@ func (x *EventPiece) String() string {
 func (*EventPiece) ProtoMessage() {}
 
 func (x *EventPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[72]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6036,7 +6122,7 @@ func (x *EventPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPiece.ProtoReflect.Descriptor instead.
 func (*EventPiece) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{72}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *EventPiece) GetRange() *EventRange {
@@ -6074,7 +6160,7 @@ type CopiedEvent struct {
 
 func (x *CopiedEvent) Reset() {
 	*x = CopiedEvent{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[73]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6086,7 +6172,7 @@ func (x *CopiedEvent) String() string {
 func (*CopiedEvent) ProtoMessage() {}
 
 func (x *CopiedEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[73]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6099,7 +6185,7 @@ func (x *CopiedEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedEvent.ProtoReflect.Descriptor instead.
 func (*CopiedEvent) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{73}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *CopiedEvent) GetNumber() uint64 {
@@ -6203,7 +6289,7 @@ type CopiedField struct {
 
 func (x *CopiedField) Reset() {
 	*x = CopiedField{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[74]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6215,7 +6301,7 @@ func (x *CopiedField) String() string {
 func (*CopiedField) ProtoMessage() {}
 
 func (x *CopiedField) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[74]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6228,7 +6314,7 @@ func (x *CopiedField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopiedField.ProtoReflect.Descriptor instead.
 func (*CopiedField) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{74}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *CopiedField) GetName() uint32 {
@@ -6276,7 +6362,7 @@ type SearchRequest struct {
 
 func (x *SearchRequest) Reset() {
 	*x = SearchRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[75]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6288,7 +6374,7 @@ func (x *SearchRequest) String() string {
 func (*SearchRequest) ProtoMessage() {}
 
 func (x *SearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[75]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6301,7 +6387,7 @@ func (x *SearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchRequest.ProtoReflect.Descriptor instead.
 func (*SearchRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{75}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *SearchRequest) GetPrincipal() *Principal {
@@ -6449,7 +6535,7 @@ type EventPlace struct {
 
 func (x *EventPlace) Reset() {
 	*x = EventPlace{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[76]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6461,7 +6547,7 @@ func (x *EventPlace) String() string {
 func (*EventPlace) ProtoMessage() {}
 
 func (x *EventPlace) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[76]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6474,7 +6560,7 @@ func (x *EventPlace) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPlace.ProtoReflect.Descriptor instead.
 func (*EventPlace) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{76}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *EventPlace) GetSource() *Origin {
@@ -6511,7 +6597,7 @@ type SearchResponse struct {
 
 func (x *SearchResponse) Reset() {
 	*x = SearchResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[77]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6523,7 +6609,7 @@ func (x *SearchResponse) String() string {
 func (*SearchResponse) ProtoMessage() {}
 
 func (x *SearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[77]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6536,7 +6622,7 @@ func (x *SearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchResponse.ProtoReflect.Descriptor instead.
 func (*SearchResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{77}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *SearchResponse) GetFound() *FetchEventsResponse {
@@ -6586,7 +6672,7 @@ type SearchedNode struct {
 
 func (x *SearchedNode) Reset() {
 	*x = SearchedNode{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[78]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6598,7 +6684,7 @@ func (x *SearchedNode) String() string {
 func (*SearchedNode) ProtoMessage() {}
 
 func (x *SearchedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[78]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6611,7 +6697,7 @@ func (x *SearchedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchedNode.ProtoReflect.Descriptor instead.
 func (*SearchedNode) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{78}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *SearchedNode) GetNode() []byte {
@@ -6640,7 +6726,7 @@ type CountRequest struct {
 
 func (x *CountRequest) Reset() {
 	*x = CountRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[79]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6652,7 +6738,7 @@ func (x *CountRequest) String() string {
 func (*CountRequest) ProtoMessage() {}
 
 func (x *CountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[79]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6665,7 +6751,7 @@ func (x *CountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountRequest.ProtoReflect.Descriptor instead.
 func (*CountRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{79}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *CountRequest) GetSearch() *SearchRequest {
@@ -6721,7 +6807,7 @@ type CountResponse struct {
 
 func (x *CountResponse) Reset() {
 	*x = CountResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6733,7 +6819,7 @@ func (x *CountResponse) String() string {
 func (*CountResponse) ProtoMessage() {}
 
 func (x *CountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[80]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6746,7 +6832,7 @@ func (x *CountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountResponse.ProtoReflect.Descriptor instead.
 func (*CountResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{80}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *CountResponse) GetContexts() []*modelv1.ContextId {
@@ -6866,7 +6952,7 @@ type CountedSource struct {
 
 func (x *CountedSource) Reset() {
 	*x = CountedSource{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[81]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6878,7 +6964,7 @@ func (x *CountedSource) String() string {
 func (*CountedSource) ProtoMessage() {}
 
 func (x *CountedSource) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[81]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6891,7 +6977,7 @@ func (x *CountedSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountedSource.ProtoReflect.Descriptor instead.
 func (*CountedSource) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{81}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *CountedSource) GetSource() *Origin {
@@ -6933,7 +7019,7 @@ type HistoryRequest struct {
 
 func (x *HistoryRequest) Reset() {
 	*x = HistoryRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[82]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6945,7 +7031,7 @@ func (x *HistoryRequest) String() string {
 func (*HistoryRequest) ProtoMessage() {}
 
 func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[82]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6958,7 +7044,7 @@ func (x *HistoryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRequest.ProtoReflect.Descriptor instead.
 func (*HistoryRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{82}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *HistoryRequest) GetPrincipal() *Principal {
@@ -7066,7 +7152,7 @@ type HistoryResponse struct {
 
 func (x *HistoryResponse) Reset() {
 	*x = HistoryResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[83]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7078,7 +7164,7 @@ func (x *HistoryResponse) String() string {
 func (*HistoryResponse) ProtoMessage() {}
 
 func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[83]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7091,7 +7177,7 @@ func (x *HistoryResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryResponse.ProtoReflect.Descriptor instead.
 func (*HistoryResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{83}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *HistoryResponse) GetSeries() []*HistorySeries {
@@ -7147,7 +7233,7 @@ type WithdrawnRequest struct {
 
 func (x *WithdrawnRequest) Reset() {
 	*x = WithdrawnRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[84]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7159,7 +7245,7 @@ func (x *WithdrawnRequest) String() string {
 func (*WithdrawnRequest) ProtoMessage() {}
 
 func (x *WithdrawnRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[84]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7172,7 +7258,7 @@ func (x *WithdrawnRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawnRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawnRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{84}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *WithdrawnRequest) GetEntries() []*StoredEntry {
@@ -7202,7 +7288,7 @@ type StoredEntry struct {
 
 func (x *StoredEntry) Reset() {
 	*x = StoredEntry{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7214,7 +7300,7 @@ func (x *StoredEntry) String() string {
 func (*StoredEntry) ProtoMessage() {}
 
 func (x *StoredEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[85]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7227,7 +7313,7 @@ func (x *StoredEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredEntry.ProtoReflect.Descriptor instead.
 func (*StoredEntry) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{85}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *StoredEntry) GetPath() string {
@@ -7275,7 +7361,7 @@ type WithdrawnResponse struct {
 
 func (x *WithdrawnResponse) Reset() {
 	*x = WithdrawnResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7287,7 +7373,7 @@ func (x *WithdrawnResponse) String() string {
 func (*WithdrawnResponse) ProtoMessage() {}
 
 func (x *WithdrawnResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[86]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7300,7 +7386,7 @@ func (x *WithdrawnResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawnResponse.ProtoReflect.Descriptor instead.
 func (*WithdrawnResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{86}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *WithdrawnResponse) GetEntries() []Retention {
@@ -7335,7 +7421,7 @@ type HistorySeries struct {
 
 func (x *HistorySeries) Reset() {
 	*x = HistorySeries{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7347,7 +7433,7 @@ func (x *HistorySeries) String() string {
 func (*HistorySeries) ProtoMessage() {}
 
 func (x *HistorySeries) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[87]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7360,7 +7446,7 @@ func (x *HistorySeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistorySeries.ProtoReflect.Descriptor instead.
 func (*HistorySeries) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{87}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *HistorySeries) GetFailure() string {
@@ -7444,7 +7530,7 @@ type RemovedRequest struct {
 
 func (x *RemovedRequest) Reset() {
 	*x = RemovedRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7456,7 +7542,7 @@ func (x *RemovedRequest) String() string {
 func (*RemovedRequest) ProtoMessage() {}
 
 func (x *RemovedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[88]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7469,7 +7555,7 @@ func (x *RemovedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedRequest.ProtoReflect.Descriptor instead.
 func (*RemovedRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{88}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *RemovedRequest) GetBelow() string {
@@ -7499,7 +7585,7 @@ type RemovedResponse struct {
 
 func (x *RemovedResponse) Reset() {
 	*x = RemovedResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7511,7 +7597,7 @@ func (x *RemovedResponse) String() string {
 func (*RemovedResponse) ProtoMessage() {}
 
 func (x *RemovedResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[89]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7524,7 +7610,7 @@ func (x *RemovedResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedResponse.ProtoReflect.Descriptor instead.
 func (*RemovedResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{89}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *RemovedResponse) GetSeries() []*RemovedSeries {
@@ -7577,7 +7663,7 @@ type RemovedSeries struct {
 
 func (x *RemovedSeries) Reset() {
 	*x = RemovedSeries{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7589,7 +7675,7 @@ func (x *RemovedSeries) String() string {
 func (*RemovedSeries) ProtoMessage() {}
 
 func (x *RemovedSeries) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[90]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7602,7 +7688,7 @@ func (x *RemovedSeries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedSeries.ProtoReflect.Descriptor instead.
 func (*RemovedSeries) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{90}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *RemovedSeries) GetAddress() string {
@@ -7716,7 +7802,7 @@ type RemovedAncestor struct {
 
 func (x *RemovedAncestor) Reset() {
 	*x = RemovedAncestor{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7728,7 +7814,7 @@ func (x *RemovedAncestor) String() string {
 func (*RemovedAncestor) ProtoMessage() {}
 
 func (x *RemovedAncestor) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[91]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7741,7 +7827,7 @@ func (x *RemovedAncestor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemovedAncestor.ProtoReflect.Descriptor instead.
 func (*RemovedAncestor) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{91}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *RemovedAncestor) GetPath() string {
@@ -7783,7 +7869,7 @@ type AggregateRequest struct {
 
 func (x *AggregateRequest) Reset() {
 	*x = AggregateRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7795,7 +7881,7 @@ func (x *AggregateRequest) String() string {
 func (*AggregateRequest) ProtoMessage() {}
 
 func (x *AggregateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[92]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7808,7 +7894,7 @@ func (x *AggregateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateRequest.ProtoReflect.Descriptor instead.
 func (*AggregateRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{92}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *AggregateRequest) GetAddresses() []string {
@@ -7880,7 +7966,7 @@ type AggregateResponse struct {
 
 func (x *AggregateResponse) Reset() {
 	*x = AggregateResponse{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7892,7 +7978,7 @@ func (x *AggregateResponse) String() string {
 func (*AggregateResponse) ProtoMessage() {}
 
 func (x *AggregateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[93]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7905,7 +7991,7 @@ func (x *AggregateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateResponse.ProtoReflect.Descriptor instead.
 func (*AggregateResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{93}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *AggregateResponse) GetGroups() []*AggregateGroup {
@@ -7954,7 +8040,7 @@ type AggregateGroup struct {
 
 func (x *AggregateGroup) Reset() {
 	*x = AggregateGroup{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7966,7 +8052,7 @@ func (x *AggregateGroup) String() string {
 func (*AggregateGroup) ProtoMessage() {}
 
 func (x *AggregateGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[94]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7979,7 +8065,7 @@ func (x *AggregateGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateGroup.ProtoReflect.Descriptor instead.
 func (*AggregateGroup) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{94}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *AggregateGroup) GetGroup() uint32 {
@@ -8015,7 +8101,7 @@ type AggregateGap struct {
 
 func (x *AggregateGap) Reset() {
 	*x = AggregateGap{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8027,7 +8113,7 @@ func (x *AggregateGap) String() string {
 func (*AggregateGap) ProtoMessage() {}
 
 func (x *AggregateGap) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[95]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8040,7 +8126,7 @@ func (x *AggregateGap) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AggregateGap.ProtoReflect.Descriptor instead.
 func (*AggregateGap) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{95}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *AggregateGap) GetIndex() uint32 {
@@ -8086,7 +8172,7 @@ type HistoryChangesRequest struct {
 
 func (x *HistoryChangesRequest) Reset() {
 	*x = HistoryChangesRequest{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8098,7 +8184,7 @@ func (x *HistoryChangesRequest) String() string {
 func (*HistoryChangesRequest) ProtoMessage() {}
 
 func (x *HistoryChangesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[96]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8111,7 +8197,7 @@ func (x *HistoryChangesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChangesRequest.ProtoReflect.Descriptor instead.
 func (*HistoryChangesRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{96}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *HistoryChangesRequest) GetPath() string {
@@ -8158,7 +8244,7 @@ type HistoryChanges struct {
 
 func (x *HistoryChanges) Reset() {
 	*x = HistoryChanges{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8170,7 +8256,7 @@ func (x *HistoryChanges) String() string {
 func (*HistoryChanges) ProtoMessage() {}
 
 func (x *HistoryChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[97]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8183,7 +8269,7 @@ func (x *HistoryChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChanges.ProtoReflect.Descriptor instead.
 func (*HistoryChanges) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{97}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *HistoryChanges) GetScope() string {
@@ -8254,7 +8340,7 @@ type HistoryChange struct {
 
 func (x *HistoryChange) Reset() {
 	*x = HistoryChange{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8266,7 +8352,7 @@ func (x *HistoryChange) String() string {
 func (*HistoryChange) ProtoMessage() {}
 
 func (x *HistoryChange) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[98]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8279,7 +8365,7 @@ func (x *HistoryChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryChange.ProtoReflect.Descriptor instead.
 func (*HistoryChange) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{98}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *HistoryChange) GetPath() string {
@@ -8317,7 +8403,7 @@ type HistoryRevision struct {
 
 func (x *HistoryRevision) Reset() {
 	*x = HistoryRevision{}
-	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8329,7 +8415,7 @@ func (x *HistoryRevision) String() string {
 func (*HistoryRevision) ProtoMessage() {}
 
 func (x *HistoryRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_link_v1_link_proto_msgTypes[99]
+	mi := &file_banyan_link_v1_link_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8342,7 +8428,7 @@ func (x *HistoryRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HistoryRevision.ProtoReflect.Descriptor instead.
 func (*HistoryRevision) Descriptor() ([]byte, []int) {
-	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{99}
+	return file_banyan_link_v1_link_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *HistoryRevision) GetAddress() string {
@@ -8737,9 +8823,10 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x04text\x18\b \x01(\tR\x04text\x12\x12\n" +
 	"\x04code\x18\t \x01(\tR\x04code\x12\x18\n" +
 	"\asubject\x18\n" +
-	" \x01(\tR\asubject\"M\n" +
+	" \x01(\tR\asubject\"v\n" +
 	"\x0eInspectRequest\x12;\n" +
-	"\bconsumer\x18\x01 \x01(\v2\x1f.banyan.link.v1.InspectResponseR\bconsumer\"\xb6\x03\n" +
+	"\bconsumer\x18\x01 \x01(\v2\x1f.banyan.link.v1.InspectResponseR\bconsumer\x12'\n" +
+	"\x0fcheck_addresses\x18\x02 \x01(\bR\x0echeckAddresses\"\xf2\x03\n" +
 	"\x0fInspectResponse\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1a\n" +
 	"\bsoftware\x18\x02 \x01(\tR\bsoftware\x12\x12\n" +
@@ -8757,7 +8844,13 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\n" +
 	"root_until\x18\f \x01(\x10R\trootUntil\x129\n" +
 	"\aexports\x18\r \x03(\v2\x1f.banyan.link.v1.InspectedExportR\aexports\x12\x1c\n" +
-	"\trehearsal\x18\x0e \x01(\tR\trehearsal\"\xc7\x01\n" +
+	"\trehearsal\x18\x0e \x01(\tR\trehearsal\x12:\n" +
+	"\alearned\x18\x0f \x01(\v2 .banyan.link.v1.LearnedAddressesR\alearned\"v\n" +
+	"\x10LearnedAddresses\x12\x18\n" +
+	"\afollows\x18\x01 \x01(\bR\afollows\x12\x14\n" +
+	"\x05known\x18\x02 \x01(\tR\x05known\x12\x18\n" +
+	"\achecked\x18\x03 \x01(\bR\achecked\x12\x18\n" +
+	"\areached\x18\x04 \x01(\tR\areached\"\xc7\x01\n" +
 	"\x0fInspectedExport\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
 	"\x05right\x18\x02 \x01(\x0e2\x16.banyan.model.v1.RightR\x05right\x12\x18\n" +
@@ -9080,7 +9173,7 @@ func file_banyan_link_v1_link_proto_rawDescGZIP() []byte {
 }
 
 var file_banyan_link_v1_link_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 100)
+var file_banyan_link_v1_link_proto_msgTypes = make([]protoimpl.MessageInfo, 101)
 var file_banyan_link_v1_link_proto_goTypes = []any{
 	(Resume)(0),                   // 0: banyan.link.v1.Resume
 	(LaneKind)(0),                 // 1: banyan.link.v1.LaneKind
@@ -9152,52 +9245,53 @@ var file_banyan_link_v1_link_proto_goTypes = []any{
 	(*ExplainedHop)(nil),          // 67: banyan.link.v1.ExplainedHop
 	(*InspectRequest)(nil),        // 68: banyan.link.v1.InspectRequest
 	(*InspectResponse)(nil),       // 69: banyan.link.v1.InspectResponse
-	(*InspectedExport)(nil),       // 70: banyan.link.v1.InspectedExport
-	(*OfferEventsRequest)(nil),    // 71: banyan.link.v1.OfferEventsRequest
-	(*LogWish)(nil),               // 72: banyan.link.v1.LogWish
-	(*OfferEventsResponse)(nil),   // 73: banyan.link.v1.OfferEventsResponse
-	(*LogOffer)(nil),              // 74: banyan.link.v1.LogOffer
-	(*EventRange)(nil),            // 75: banyan.link.v1.EventRange
-	(*FetchEventsRequest)(nil),    // 76: banyan.link.v1.FetchEventsRequest
-	(*FetchEventsResponse)(nil),   // 77: banyan.link.v1.FetchEventsResponse
-	(*EventPiece)(nil),            // 78: banyan.link.v1.EventPiece
-	(*CopiedEvent)(nil),           // 79: banyan.link.v1.CopiedEvent
-	(*CopiedField)(nil),           // 80: banyan.link.v1.CopiedField
-	(*SearchRequest)(nil),         // 81: banyan.link.v1.SearchRequest
-	(*EventPlace)(nil),            // 82: banyan.link.v1.EventPlace
-	(*SearchResponse)(nil),        // 83: banyan.link.v1.SearchResponse
-	(*SearchedNode)(nil),          // 84: banyan.link.v1.SearchedNode
-	(*CountRequest)(nil),          // 85: banyan.link.v1.CountRequest
-	(*CountResponse)(nil),         // 86: banyan.link.v1.CountResponse
-	(*CountedSource)(nil),         // 87: banyan.link.v1.CountedSource
-	(*HistoryRequest)(nil),        // 88: banyan.link.v1.HistoryRequest
-	(*HistoryResponse)(nil),       // 89: banyan.link.v1.HistoryResponse
-	(*WithdrawnRequest)(nil),      // 90: banyan.link.v1.WithdrawnRequest
-	(*StoredEntry)(nil),           // 91: banyan.link.v1.StoredEntry
-	(*WithdrawnResponse)(nil),     // 92: banyan.link.v1.WithdrawnResponse
-	(*HistorySeries)(nil),         // 93: banyan.link.v1.HistorySeries
-	(*RemovedRequest)(nil),        // 94: banyan.link.v1.RemovedRequest
-	(*RemovedResponse)(nil),       // 95: banyan.link.v1.RemovedResponse
-	(*RemovedSeries)(nil),         // 96: banyan.link.v1.RemovedSeries
-	(*RemovedAncestor)(nil),       // 97: banyan.link.v1.RemovedAncestor
-	(*AggregateRequest)(nil),      // 98: banyan.link.v1.AggregateRequest
-	(*AggregateResponse)(nil),     // 99: banyan.link.v1.AggregateResponse
-	(*AggregateGroup)(nil),        // 100: banyan.link.v1.AggregateGroup
-	(*AggregateGap)(nil),          // 101: banyan.link.v1.AggregateGap
-	(*HistoryChangesRequest)(nil), // 102: banyan.link.v1.HistoryChangesRequest
-	(*HistoryChanges)(nil),        // 103: banyan.link.v1.HistoryChanges
-	(*HistoryChange)(nil),         // 104: banyan.link.v1.HistoryChange
-	(*HistoryRevision)(nil),       // 105: banyan.link.v1.HistoryRevision
-	(*modelv1.Epoch)(nil),         // 106: banyan.model.v1.Epoch
-	(*modelv1.Chain)(nil),         // 107: banyan.model.v1.Chain
-	(*modelv1.Error)(nil),         // 108: banyan.model.v1.Error
-	(*modelv1.Value)(nil),         // 109: banyan.model.v1.Value
-	(*modelv1.Samples)(nil),       // 110: banyan.model.v1.Samples
-	(*modelv1.Position)(nil),      // 111: banyan.model.v1.Position
-	(*modelv1.ContextId)(nil),     // 112: banyan.model.v1.ContextId
-	(*modelv1.Argument)(nil),      // 113: banyan.model.v1.Argument
-	(*modelv1.Location)(nil),      // 114: banyan.model.v1.Location
-	(modelv1.Right)(0),            // 115: banyan.model.v1.Right
+	(*LearnedAddresses)(nil),      // 70: banyan.link.v1.LearnedAddresses
+	(*InspectedExport)(nil),       // 71: banyan.link.v1.InspectedExport
+	(*OfferEventsRequest)(nil),    // 72: banyan.link.v1.OfferEventsRequest
+	(*LogWish)(nil),               // 73: banyan.link.v1.LogWish
+	(*OfferEventsResponse)(nil),   // 74: banyan.link.v1.OfferEventsResponse
+	(*LogOffer)(nil),              // 75: banyan.link.v1.LogOffer
+	(*EventRange)(nil),            // 76: banyan.link.v1.EventRange
+	(*FetchEventsRequest)(nil),    // 77: banyan.link.v1.FetchEventsRequest
+	(*FetchEventsResponse)(nil),   // 78: banyan.link.v1.FetchEventsResponse
+	(*EventPiece)(nil),            // 79: banyan.link.v1.EventPiece
+	(*CopiedEvent)(nil),           // 80: banyan.link.v1.CopiedEvent
+	(*CopiedField)(nil),           // 81: banyan.link.v1.CopiedField
+	(*SearchRequest)(nil),         // 82: banyan.link.v1.SearchRequest
+	(*EventPlace)(nil),            // 83: banyan.link.v1.EventPlace
+	(*SearchResponse)(nil),        // 84: banyan.link.v1.SearchResponse
+	(*SearchedNode)(nil),          // 85: banyan.link.v1.SearchedNode
+	(*CountRequest)(nil),          // 86: banyan.link.v1.CountRequest
+	(*CountResponse)(nil),         // 87: banyan.link.v1.CountResponse
+	(*CountedSource)(nil),         // 88: banyan.link.v1.CountedSource
+	(*HistoryRequest)(nil),        // 89: banyan.link.v1.HistoryRequest
+	(*HistoryResponse)(nil),       // 90: banyan.link.v1.HistoryResponse
+	(*WithdrawnRequest)(nil),      // 91: banyan.link.v1.WithdrawnRequest
+	(*StoredEntry)(nil),           // 92: banyan.link.v1.StoredEntry
+	(*WithdrawnResponse)(nil),     // 93: banyan.link.v1.WithdrawnResponse
+	(*HistorySeries)(nil),         // 94: banyan.link.v1.HistorySeries
+	(*RemovedRequest)(nil),        // 95: banyan.link.v1.RemovedRequest
+	(*RemovedResponse)(nil),       // 96: banyan.link.v1.RemovedResponse
+	(*RemovedSeries)(nil),         // 97: banyan.link.v1.RemovedSeries
+	(*RemovedAncestor)(nil),       // 98: banyan.link.v1.RemovedAncestor
+	(*AggregateRequest)(nil),      // 99: banyan.link.v1.AggregateRequest
+	(*AggregateResponse)(nil),     // 100: banyan.link.v1.AggregateResponse
+	(*AggregateGroup)(nil),        // 101: banyan.link.v1.AggregateGroup
+	(*AggregateGap)(nil),          // 102: banyan.link.v1.AggregateGap
+	(*HistoryChangesRequest)(nil), // 103: banyan.link.v1.HistoryChangesRequest
+	(*HistoryChanges)(nil),        // 104: banyan.link.v1.HistoryChanges
+	(*HistoryChange)(nil),         // 105: banyan.link.v1.HistoryChange
+	(*HistoryRevision)(nil),       // 106: banyan.link.v1.HistoryRevision
+	(*modelv1.Epoch)(nil),         // 107: banyan.model.v1.Epoch
+	(*modelv1.Chain)(nil),         // 108: banyan.model.v1.Chain
+	(*modelv1.Error)(nil),         // 109: banyan.model.v1.Error
+	(*modelv1.Value)(nil),         // 110: banyan.model.v1.Value
+	(*modelv1.Samples)(nil),       // 111: banyan.model.v1.Samples
+	(*modelv1.Position)(nil),      // 112: banyan.model.v1.Position
+	(*modelv1.ContextId)(nil),     // 113: banyan.model.v1.ContextId
+	(*modelv1.Argument)(nil),      // 114: banyan.model.v1.Argument
+	(*modelv1.Location)(nil),      // 115: banyan.model.v1.Location
+	(modelv1.Right)(0),            // 116: banyan.model.v1.Right
 }
 var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	10,  // 0: banyan.link.v1.ConsumerFrame.hello:type_name -> banyan.link.v1.Hello
@@ -9219,11 +9313,11 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	18,  // 16: banyan.link.v1.ProviderFrame.freshness:type_name -> banyan.link.v1.Freshness
 	27,  // 17: banyan.link.v1.Bindings.origins:type_name -> banyan.link.v1.Origin
 	9,   // 18: banyan.link.v1.Bindings.paths:type_name -> banyan.link.v1.BindingPath
-	106, // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
-	107, // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
+	107, // 19: banyan.link.v1.Hello.epoch:type_name -> banyan.model.v1.Epoch
+	108, // 20: banyan.link.v1.Hello.chain:type_name -> banyan.model.v1.Chain
 	15,  // 21: banyan.link.v1.Hello.interest:type_name -> banyan.link.v1.Interest
-	106, // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
-	107, // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
+	107, // 22: banyan.link.v1.Welcome.epoch:type_name -> banyan.model.v1.Epoch
+	108, // 23: banyan.link.v1.Welcome.chain:type_name -> banyan.model.v1.Chain
 	0,   // 24: banyan.link.v1.Welcome.resume:type_name -> banyan.link.v1.Resume
 	27,  // 25: banyan.link.v1.Known.origins:type_name -> banyan.link.v1.Origin
 	13,  // 26: banyan.link.v1.Known.contexts:type_name -> banyan.link.v1.KnownContext
@@ -9233,18 +9327,18 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	28,  // 30: banyan.link.v1.HopFreshness.to:type_name -> banyan.link.v1.Hop
 	20,  // 31: banyan.link.v1.HopFreshness.lanes:type_name -> banyan.link.v1.LaneLag
 	1,   // 32: banyan.link.v1.LaneLag.kind:type_name -> banyan.link.v1.LaneKind
-	108, // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
+	109, // 33: banyan.link.v1.Farewell.error:type_name -> banyan.model.v1.Error
 	25,  // 34: banyan.link.v1.Beat.lanes:type_name -> banyan.link.v1.Lane
 	1,   // 35: banyan.link.v1.Lane.kind:type_name -> banyan.link.v1.LaneKind
-	106, // 36: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
+	107, // 36: banyan.link.v1.Origin.epoch:type_name -> banyan.model.v1.Epoch
 	28,  // 37: banyan.link.v1.Route.hops:type_name -> banyan.link.v1.Hop
 	27,  // 38: banyan.link.v1.Delta.origins:type_name -> banyan.link.v1.Origin
 	29,  // 39: banyan.link.v1.Delta.routes:type_name -> banyan.link.v1.Route
 	31,  // 40: banyan.link.v1.Delta.definitions:type_name -> banyan.link.v1.Definition
 	33,  // 41: banyan.link.v1.Delta.removals:type_name -> banyan.link.v1.Removal
 	32,  // 42: banyan.link.v1.Definition.settings:type_name -> banyan.link.v1.SettingValue
-	109, // 43: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
-	110, // 44: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
+	110, // 43: banyan.link.v1.SettingValue.value:type_name -> banyan.model.v1.Value
+	111, // 44: banyan.link.v1.LiveSamples.samples:type_name -> banyan.model.v1.Samples
 	36,  // 45: banyan.link.v1.Overlays.stale:type_name -> banyan.link.v1.Stale
 	41,  // 46: banyan.link.v1.ExecuteRequest.principal:type_name -> banyan.link.v1.Principal
 	42,  // 47: banyan.link.v1.ExecuteRequest.set:type_name -> banyan.link.v1.SetOperation
@@ -9253,16 +9347,16 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	45,  // 50: banyan.link.v1.ExecuteRequest.remove:type_name -> banyan.link.v1.RemoveOperation
 	46,  // 51: banyan.link.v1.ExecuteRequest.apply:type_name -> banyan.link.v1.ApplyOperation
 	37,  // 52: banyan.link.v1.ExecuteRequest.restricted:type_name -> banyan.link.v1.ExecuteRequest
-	111, // 53: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
-	112, // 54: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
+	112, // 53: banyan.link.v1.ExecuteRequest.owner:type_name -> banyan.model.v1.Position
+	113, // 54: banyan.link.v1.ExecuteRequest.target:type_name -> banyan.model.v1.ContextId
 	38,  // 55: banyan.link.v1.AuthorsRequest.updates:type_name -> banyan.link.v1.Restriction
 	38,  // 56: banyan.link.v1.AuthorsResponse.stored:type_name -> banyan.link.v1.Restriction
 	38,  // 57: banyan.link.v1.Principal.restriction:type_name -> banyan.link.v1.Restriction
-	109, // 58: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
-	111, // 59: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
-	113, // 60: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
-	113, // 61: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
-	111, // 62: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
+	110, // 58: banyan.link.v1.SetOperation.value:type_name -> banyan.model.v1.Value
+	112, // 59: banyan.link.v1.SetOperation.expected:type_name -> banyan.model.v1.Position
+	114, // 60: banyan.link.v1.CallOperation.arguments:type_name -> banyan.model.v1.Argument
+	114, // 61: banyan.link.v1.CreateOperation.settings:type_name -> banyan.model.v1.Argument
+	112, // 62: banyan.link.v1.RemoveOperation.expected:type_name -> banyan.model.v1.Position
 	47,  // 63: banyan.link.v1.ApplyOperation.edits:type_name -> banyan.link.v1.Edit
 	44,  // 64: banyan.link.v1.Edit.create:type_name -> banyan.link.v1.CreateOperation
 	51,  // 65: banyan.link.v1.Edit.change:type_name -> banyan.link.v1.ChangeOperation
@@ -9274,123 +9368,124 @@ var file_banyan_link_v1_link_proto_depIdxs = []int32{
 	51,  // 71: banyan.link.v1.TagOperation.change:type_name -> banyan.link.v1.ChangeOperation
 	49,  // 72: banyan.link.v1.TagOperation.locate:type_name -> banyan.link.v1.LocateOperation
 	51,  // 73: banyan.link.v1.LocateOperation.change:type_name -> banyan.link.v1.ChangeOperation
-	114, // 74: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
-	111, // 75: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
-	113, // 76: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
-	111, // 77: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
-	108, // 78: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
-	111, // 79: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
-	113, // 80: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
+	115, // 74: banyan.link.v1.LocateOperation.location:type_name -> banyan.model.v1.Location
+	112, // 75: banyan.link.v1.MoveOperation.expected:type_name -> banyan.model.v1.Position
+	114, // 76: banyan.link.v1.ChangeOperation.settings:type_name -> banyan.model.v1.Argument
+	112, // 77: banyan.link.v1.ChangeOperation.expected:type_name -> banyan.model.v1.Position
+	109, // 78: banyan.link.v1.ExecuteResponse.error:type_name -> banyan.model.v1.Error
+	112, // 79: banyan.link.v1.ExecuteResponse.revision:type_name -> banyan.model.v1.Position
+	114, // 80: banyan.link.v1.ExecuteResponse.results:type_name -> banyan.model.v1.Argument
 	2,   // 81: banyan.link.v1.ExecuteResponse.fate:type_name -> banyan.link.v1.Fate
-	111, // 82: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
-	112, // 83: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
+	112, // 82: banyan.link.v1.ExecuteResponse.owner:type_name -> banyan.model.v1.Position
+	113, // 83: banyan.link.v1.ExecuteResponse.created:type_name -> banyan.model.v1.ContextId
 	54,  // 84: banyan.link.v1.RedeemRequest.terms:type_name -> banyan.link.v1.ExportTerms
-	115, // 85: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
-	108, // 86: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
+	116, // 85: banyan.link.v1.ExportTerms.right:type_name -> banyan.model.v1.Right
+	109, // 86: banyan.link.v1.RedeemResponse.error:type_name -> banyan.model.v1.Error
 	54,  // 87: banyan.link.v1.RedeemResponse.terms:type_name -> banyan.link.v1.ExportTerms
-	108, // 88: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
-	107, // 89: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
-	108, // 90: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
-	107, // 91: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
+	109, // 88: banyan.link.v1.MeetRequest.refused:type_name -> banyan.model.v1.Error
+	108, // 89: banyan.link.v1.MeetRequest.chain:type_name -> banyan.model.v1.Chain
+	109, // 90: banyan.link.v1.MeetResponse.error:type_name -> banyan.model.v1.Error
+	108, // 91: banyan.link.v1.MeetResponse.chain:type_name -> banyan.model.v1.Chain
 	59,  // 92: banyan.link.v1.KeepRequest.keeping:type_name -> banyan.link.v1.Keeping
 	60,  // 93: banyan.link.v1.KeepRequest.answer:type_name -> banyan.link.v1.KeepAnswer
-	108, // 94: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
+	109, // 94: banyan.link.v1.KeepAnswer.refused:type_name -> banyan.model.v1.Error
 	62,  // 95: banyan.link.v1.KeepResponse.offer:type_name -> banyan.link.v1.KeepOffer
 	62,  // 96: banyan.link.v1.RecoverResponse.backup:type_name -> banyan.link.v1.KeepOffer
-	108, // 97: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
+	109, // 97: banyan.link.v1.RecoverResponse.error:type_name -> banyan.model.v1.Error
 	41,  // 98: banyan.link.v1.ExplainRequest.principal:type_name -> banyan.link.v1.Principal
-	115, // 99: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
-	108, // 100: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
+	116, // 99: banyan.link.v1.ExplainRequest.right:type_name -> banyan.model.v1.Right
+	109, // 100: banyan.link.v1.ExplainResponse.error:type_name -> banyan.model.v1.Error
 	67,  // 101: banyan.link.v1.ExplainResponse.hops:type_name -> banyan.link.v1.ExplainedHop
-	115, // 102: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
-	115, // 103: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
+	116, // 102: banyan.link.v1.ExplainedHop.has:type_name -> banyan.model.v1.Right
+	116, // 103: banyan.link.v1.ExplainedHop.need:type_name -> banyan.model.v1.Right
 	69,  // 104: banyan.link.v1.InspectRequest.consumer:type_name -> banyan.link.v1.InspectResponse
-	70,  // 105: banyan.link.v1.InspectResponse.exports:type_name -> banyan.link.v1.InspectedExport
-	115, // 106: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
-	106, // 107: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
-	72,  // 108: banyan.link.v1.OfferEventsRequest.logs:type_name -> banyan.link.v1.LogWish
-	3,   // 109: banyan.link.v1.LogWish.log:type_name -> banyan.link.v1.EventLog
-	106, // 110: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
-	74,  // 111: banyan.link.v1.OfferEventsResponse.logs:type_name -> banyan.link.v1.LogOffer
-	3,   // 112: banyan.link.v1.LogOffer.log:type_name -> banyan.link.v1.EventLog
-	75,  // 113: banyan.link.v1.LogOffer.ranges:type_name -> banyan.link.v1.EventRange
-	27,  // 114: banyan.link.v1.EventRange.source:type_name -> banyan.link.v1.Origin
-	75,  // 115: banyan.link.v1.FetchEventsRequest.ranges:type_name -> banyan.link.v1.EventRange
-	3,   // 116: banyan.link.v1.FetchEventsRequest.log:type_name -> banyan.link.v1.EventLog
-	78,  // 117: banyan.link.v1.FetchEventsResponse.pieces:type_name -> banyan.link.v1.EventPiece
-	112, // 118: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
-	75,  // 119: banyan.link.v1.EventPiece.range:type_name -> banyan.link.v1.EventRange
-	79,  // 120: banyan.link.v1.EventPiece.events:type_name -> banyan.link.v1.CopiedEvent
-	80,  // 121: banyan.link.v1.CopiedEvent.fields:type_name -> banyan.link.v1.CopiedField
-	109, // 122: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
-	41,  // 123: banyan.link.v1.SearchRequest.principal:type_name -> banyan.link.v1.Principal
-	3,   // 124: banyan.link.v1.SearchRequest.log:type_name -> banyan.link.v1.EventLog
-	82,  // 125: banyan.link.v1.SearchRequest.after:type_name -> banyan.link.v1.EventPlace
-	27,  // 126: banyan.link.v1.EventPlace.source:type_name -> banyan.link.v1.Origin
-	77,  // 127: banyan.link.v1.SearchResponse.found:type_name -> banyan.link.v1.FetchEventsResponse
-	82,  // 128: banyan.link.v1.SearchResponse.through:type_name -> banyan.link.v1.EventPlace
-	84,  // 129: banyan.link.v1.SearchResponse.nodes:type_name -> banyan.link.v1.SearchedNode
-	4,   // 130: banyan.link.v1.SearchedNode.outcome:type_name -> banyan.link.v1.SearchOutcome
-	81,  // 131: banyan.link.v1.CountRequest.search:type_name -> banyan.link.v1.SearchRequest
-	112, // 132: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
-	87,  // 133: banyan.link.v1.CountResponse.sources:type_name -> banyan.link.v1.CountedSource
-	84,  // 134: banyan.link.v1.CountResponse.nodes:type_name -> banyan.link.v1.SearchedNode
-	27,  // 135: banyan.link.v1.CountedSource.source:type_name -> banyan.link.v1.Origin
-	41,  // 136: banyan.link.v1.HistoryRequest.principal:type_name -> banyan.link.v1.Principal
-	94,  // 137: banyan.link.v1.HistoryRequest.removed:type_name -> banyan.link.v1.RemovedRequest
-	98,  // 138: banyan.link.v1.HistoryRequest.aggregate:type_name -> banyan.link.v1.AggregateRequest
-	102, // 139: banyan.link.v1.HistoryRequest.changes:type_name -> banyan.link.v1.HistoryChangesRequest
-	90,  // 140: banyan.link.v1.HistoryRequest.withdrawn:type_name -> banyan.link.v1.WithdrawnRequest
-	93,  // 141: banyan.link.v1.HistoryResponse.series:type_name -> banyan.link.v1.HistorySeries
-	95,  // 142: banyan.link.v1.HistoryResponse.removed:type_name -> banyan.link.v1.RemovedResponse
-	99,  // 143: banyan.link.v1.HistoryResponse.aggregate:type_name -> banyan.link.v1.AggregateResponse
-	103, // 144: banyan.link.v1.HistoryResponse.changes:type_name -> banyan.link.v1.HistoryChanges
-	92,  // 145: banyan.link.v1.HistoryResponse.withdrawn:type_name -> banyan.link.v1.WithdrawnResponse
-	91,  // 146: banyan.link.v1.WithdrawnRequest.entries:type_name -> banyan.link.v1.StoredEntry
-	5,   // 147: banyan.link.v1.WithdrawnResponse.entries:type_name -> banyan.link.v1.Retention
-	96,  // 148: banyan.link.v1.RemovedResponse.series:type_name -> banyan.link.v1.RemovedSeries
-	97,  // 149: banyan.link.v1.RemovedSeries.above:type_name -> banyan.link.v1.RemovedAncestor
-	100, // 150: banyan.link.v1.AggregateResponse.groups:type_name -> banyan.link.v1.AggregateGroup
-	101, // 151: banyan.link.v1.AggregateResponse.gaps:type_name -> banyan.link.v1.AggregateGap
-	104, // 152: banyan.link.v1.HistoryChanges.contexts:type_name -> banyan.link.v1.HistoryChange
-	105, // 153: banyan.link.v1.HistoryChanges.revisions:type_name -> banyan.link.v1.HistoryRevision
-	6,   // 154: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
-	6,   // 155: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
-	37,  // 156: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
-	37,  // 157: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
-	56,  // 158: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
-	65,  // 159: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
-	68,  // 160: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
-	71,  // 161: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
-	76,  // 162: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
-	81,  // 163: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
-	85,  // 164: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
-	88,  // 165: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
-	39,  // 166: banyan.link.v1.LinkService.Authors:input_type -> banyan.link.v1.AuthorsRequest
-	58,  // 167: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
-	53,  // 168: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
-	63,  // 169: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
-	7,   // 170: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
-	7,   // 171: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
-	52,  // 172: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
-	52,  // 173: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
-	57,  // 174: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
-	66,  // 175: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
-	69,  // 176: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
-	73,  // 177: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
-	77,  // 178: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
-	83,  // 179: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
-	86,  // 180: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
-	89,  // 181: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
-	40,  // 182: banyan.link.v1.LinkService.Authors:output_type -> banyan.link.v1.AuthorsResponse
-	61,  // 183: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
-	55,  // 184: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
-	64,  // 185: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
-	170, // [170:186] is the sub-list for method output_type
-	154, // [154:170] is the sub-list for method input_type
-	154, // [154:154] is the sub-list for extension type_name
-	154, // [154:154] is the sub-list for extension extendee
-	0,   // [0:154] is the sub-list for field type_name
+	71,  // 105: banyan.link.v1.InspectResponse.exports:type_name -> banyan.link.v1.InspectedExport
+	70,  // 106: banyan.link.v1.InspectResponse.learned:type_name -> banyan.link.v1.LearnedAddresses
+	116, // 107: banyan.link.v1.InspectedExport.right:type_name -> banyan.model.v1.Right
+	107, // 108: banyan.link.v1.OfferEventsRequest.epoch:type_name -> banyan.model.v1.Epoch
+	73,  // 109: banyan.link.v1.OfferEventsRequest.logs:type_name -> banyan.link.v1.LogWish
+	3,   // 110: banyan.link.v1.LogWish.log:type_name -> banyan.link.v1.EventLog
+	107, // 111: banyan.link.v1.OfferEventsResponse.epoch:type_name -> banyan.model.v1.Epoch
+	75,  // 112: banyan.link.v1.OfferEventsResponse.logs:type_name -> banyan.link.v1.LogOffer
+	3,   // 113: banyan.link.v1.LogOffer.log:type_name -> banyan.link.v1.EventLog
+	76,  // 114: banyan.link.v1.LogOffer.ranges:type_name -> banyan.link.v1.EventRange
+	27,  // 115: banyan.link.v1.EventRange.source:type_name -> banyan.link.v1.Origin
+	76,  // 116: banyan.link.v1.FetchEventsRequest.ranges:type_name -> banyan.link.v1.EventRange
+	3,   // 117: banyan.link.v1.FetchEventsRequest.log:type_name -> banyan.link.v1.EventLog
+	79,  // 118: banyan.link.v1.FetchEventsResponse.pieces:type_name -> banyan.link.v1.EventPiece
+	113, // 119: banyan.link.v1.FetchEventsResponse.contexts:type_name -> banyan.model.v1.ContextId
+	76,  // 120: banyan.link.v1.EventPiece.range:type_name -> banyan.link.v1.EventRange
+	80,  // 121: banyan.link.v1.EventPiece.events:type_name -> banyan.link.v1.CopiedEvent
+	81,  // 122: banyan.link.v1.CopiedEvent.fields:type_name -> banyan.link.v1.CopiedField
+	110, // 123: banyan.link.v1.CopiedField.value:type_name -> banyan.model.v1.Value
+	41,  // 124: banyan.link.v1.SearchRequest.principal:type_name -> banyan.link.v1.Principal
+	3,   // 125: banyan.link.v1.SearchRequest.log:type_name -> banyan.link.v1.EventLog
+	83,  // 126: banyan.link.v1.SearchRequest.after:type_name -> banyan.link.v1.EventPlace
+	27,  // 127: banyan.link.v1.EventPlace.source:type_name -> banyan.link.v1.Origin
+	78,  // 128: banyan.link.v1.SearchResponse.found:type_name -> banyan.link.v1.FetchEventsResponse
+	83,  // 129: banyan.link.v1.SearchResponse.through:type_name -> banyan.link.v1.EventPlace
+	85,  // 130: banyan.link.v1.SearchResponse.nodes:type_name -> banyan.link.v1.SearchedNode
+	4,   // 131: banyan.link.v1.SearchedNode.outcome:type_name -> banyan.link.v1.SearchOutcome
+	82,  // 132: banyan.link.v1.CountRequest.search:type_name -> banyan.link.v1.SearchRequest
+	113, // 133: banyan.link.v1.CountResponse.contexts:type_name -> banyan.model.v1.ContextId
+	88,  // 134: banyan.link.v1.CountResponse.sources:type_name -> banyan.link.v1.CountedSource
+	85,  // 135: banyan.link.v1.CountResponse.nodes:type_name -> banyan.link.v1.SearchedNode
+	27,  // 136: banyan.link.v1.CountedSource.source:type_name -> banyan.link.v1.Origin
+	41,  // 137: banyan.link.v1.HistoryRequest.principal:type_name -> banyan.link.v1.Principal
+	95,  // 138: banyan.link.v1.HistoryRequest.removed:type_name -> banyan.link.v1.RemovedRequest
+	99,  // 139: banyan.link.v1.HistoryRequest.aggregate:type_name -> banyan.link.v1.AggregateRequest
+	103, // 140: banyan.link.v1.HistoryRequest.changes:type_name -> banyan.link.v1.HistoryChangesRequest
+	91,  // 141: banyan.link.v1.HistoryRequest.withdrawn:type_name -> banyan.link.v1.WithdrawnRequest
+	94,  // 142: banyan.link.v1.HistoryResponse.series:type_name -> banyan.link.v1.HistorySeries
+	96,  // 143: banyan.link.v1.HistoryResponse.removed:type_name -> banyan.link.v1.RemovedResponse
+	100, // 144: banyan.link.v1.HistoryResponse.aggregate:type_name -> banyan.link.v1.AggregateResponse
+	104, // 145: banyan.link.v1.HistoryResponse.changes:type_name -> banyan.link.v1.HistoryChanges
+	93,  // 146: banyan.link.v1.HistoryResponse.withdrawn:type_name -> banyan.link.v1.WithdrawnResponse
+	92,  // 147: banyan.link.v1.WithdrawnRequest.entries:type_name -> banyan.link.v1.StoredEntry
+	5,   // 148: banyan.link.v1.WithdrawnResponse.entries:type_name -> banyan.link.v1.Retention
+	97,  // 149: banyan.link.v1.RemovedResponse.series:type_name -> banyan.link.v1.RemovedSeries
+	98,  // 150: banyan.link.v1.RemovedSeries.above:type_name -> banyan.link.v1.RemovedAncestor
+	101, // 151: banyan.link.v1.AggregateResponse.groups:type_name -> banyan.link.v1.AggregateGroup
+	102, // 152: banyan.link.v1.AggregateResponse.gaps:type_name -> banyan.link.v1.AggregateGap
+	105, // 153: banyan.link.v1.HistoryChanges.contexts:type_name -> banyan.link.v1.HistoryChange
+	106, // 154: banyan.link.v1.HistoryChanges.revisions:type_name -> banyan.link.v1.HistoryRevision
+	6,   // 155: banyan.link.v1.LinkService.Follow:input_type -> banyan.link.v1.ConsumerFrame
+	6,   // 156: banyan.link.v1.LinkService.Bulk:input_type -> banyan.link.v1.ConsumerFrame
+	37,  // 157: banyan.link.v1.LinkService.Execute:input_type -> banyan.link.v1.ExecuteRequest
+	37,  // 158: banyan.link.v1.LinkService.Look:input_type -> banyan.link.v1.ExecuteRequest
+	56,  // 159: banyan.link.v1.LinkService.Meet:input_type -> banyan.link.v1.MeetRequest
+	65,  // 160: banyan.link.v1.LinkService.Explain:input_type -> banyan.link.v1.ExplainRequest
+	68,  // 161: banyan.link.v1.LinkService.Inspect:input_type -> banyan.link.v1.InspectRequest
+	72,  // 162: banyan.link.v1.LinkService.OfferEvents:input_type -> banyan.link.v1.OfferEventsRequest
+	77,  // 163: banyan.link.v1.LinkService.FetchEvents:input_type -> banyan.link.v1.FetchEventsRequest
+	82,  // 164: banyan.link.v1.LinkService.Search:input_type -> banyan.link.v1.SearchRequest
+	86,  // 165: banyan.link.v1.LinkService.Count:input_type -> banyan.link.v1.CountRequest
+	89,  // 166: banyan.link.v1.LinkService.History:input_type -> banyan.link.v1.HistoryRequest
+	39,  // 167: banyan.link.v1.LinkService.Authors:input_type -> banyan.link.v1.AuthorsRequest
+	58,  // 168: banyan.link.v1.LinkService.Keep:input_type -> banyan.link.v1.KeepRequest
+	53,  // 169: banyan.link.v1.JoinService.Redeem:input_type -> banyan.link.v1.RedeemRequest
+	63,  // 170: banyan.link.v1.JoinService.Recover:input_type -> banyan.link.v1.RecoverRequest
+	7,   // 171: banyan.link.v1.LinkService.Follow:output_type -> banyan.link.v1.ProviderFrame
+	7,   // 172: banyan.link.v1.LinkService.Bulk:output_type -> banyan.link.v1.ProviderFrame
+	52,  // 173: banyan.link.v1.LinkService.Execute:output_type -> banyan.link.v1.ExecuteResponse
+	52,  // 174: banyan.link.v1.LinkService.Look:output_type -> banyan.link.v1.ExecuteResponse
+	57,  // 175: banyan.link.v1.LinkService.Meet:output_type -> banyan.link.v1.MeetResponse
+	66,  // 176: banyan.link.v1.LinkService.Explain:output_type -> banyan.link.v1.ExplainResponse
+	69,  // 177: banyan.link.v1.LinkService.Inspect:output_type -> banyan.link.v1.InspectResponse
+	74,  // 178: banyan.link.v1.LinkService.OfferEvents:output_type -> banyan.link.v1.OfferEventsResponse
+	78,  // 179: banyan.link.v1.LinkService.FetchEvents:output_type -> banyan.link.v1.FetchEventsResponse
+	84,  // 180: banyan.link.v1.LinkService.Search:output_type -> banyan.link.v1.SearchResponse
+	87,  // 181: banyan.link.v1.LinkService.Count:output_type -> banyan.link.v1.CountResponse
+	90,  // 182: banyan.link.v1.LinkService.History:output_type -> banyan.link.v1.HistoryResponse
+	40,  // 183: banyan.link.v1.LinkService.Authors:output_type -> banyan.link.v1.AuthorsResponse
+	61,  // 184: banyan.link.v1.LinkService.Keep:output_type -> banyan.link.v1.KeepResponse
+	55,  // 185: banyan.link.v1.JoinService.Redeem:output_type -> banyan.link.v1.RedeemResponse
+	64,  // 186: banyan.link.v1.JoinService.Recover:output_type -> banyan.link.v1.RecoverResponse
+	171, // [171:187] is the sub-list for method output_type
+	155, // [155:171] is the sub-list for method input_type
+	155, // [155:155] is the sub-list for extension type_name
+	155, // [155:155] is the sub-list for extension extendee
+	0,   // [0:155] is the sub-list for field type_name
 }
 
 func init() { file_banyan_link_v1_link_proto_init() }
@@ -9462,7 +9557,7 @@ func file_banyan_link_v1_link_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_link_v1_link_proto_rawDesc), len(file_banyan_link_v1_link_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   100,
+			NumMessages:   101,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -22,7 +22,7 @@ const FunctionInviteAgain = "invite_again"
 // outdated root CA of this node.
 var InviteAgainFunction = model.Function{
 	Name: FunctionInviteAgain, Right: model.RightAdminister, Local: true,
-	Description: "Creates an invitation for this link's existing peer. When it joins, both nodes pin each other's current root CA. All settings are kept.",
+	Description: "Creates an invitation for this link's existing peer. When it joins, both nodes pin each other's current root CA, and the one that dials gains the other's addresses.",
 	Parameters: []model.Field{
 		{Name: "expires", Type: model.TypeDuration, Optional: true, Description: "How long the invitation is valid, by default 15m."},
 		{Name: "addresses", Type: model.TypeString, Optional: true, Description: "Addresses at which the other node can reach this one, as host:port separated by commas. The default is the listen address or, if that is a wildcard, the machine's names and addresses."},
@@ -84,7 +84,11 @@ func (l *Enrolment) redeemAgain(ctx context.Context, c *tree.Context, candidate 
 	}
 	row := joinRow(candidate, request, audit.OutcomeDone)
 	row.Path = c.Path.String()
-	return l.renew(ctx, row, c, candidate, []store.Setting{{Name: links.SettingAttempt, Value: model.Bytes(request.GetAttempt())}}, c.Version)
+	settings := []store.Setting{{Name: links.SettingAttempt, Value: model.Bytes(request.GetAttempt())}}
+	if c.SettingNamed(links.SettingDials).Bool() {
+		settings = append(settings, links.AddAddresses(c, "", request.GetAddresses()))
+	}
+	return l.renew(ctx, row, c, candidate, settings, c.Version)
 }
 
 // renew pins a root CA for a link's peer on all links with it, and clears the peer's epoch history:
@@ -104,7 +108,8 @@ func (l *Enrolment) renew(ctx context.Context, row store.Audit, c *tree.Context,
 	return nil
 }
 
-// joinAgain redeems an invitation to an existing link.
+// joinAgain redeems an invitation to an existing link. Besides the trust, it repairs how the nodes
+// find each other: who dials, at which addresses, and through which proxy.
 func (l *Enrolment) joinAgain(ctx context.Context, token pki.Token, g controller.Arguments) ([]model.Argument, error) {
 	for _, other := range []string{"name", "mount", "paths", "right"} {
 		if g.Text(other, "") != "" {
@@ -124,7 +129,11 @@ func (l *Enrolment) joinAgain(ctx context.Context, token pki.Token, g controller
 	if kept, err := l.Store.Secret(ctx, c.ID, links.SettingAttempt); err != nil || subtle.ConstantTimeCompare(kept.Bytes(), attempt[:]) == 1 {
 		return result, err
 	}
-	proxy, _, err := links.ProxyGiven(g)
+	proxy, proxySettings, err := links.ProxyGiven(g)
+	if err != nil {
+		return nil, err
+	}
+	addresses, err := l.addressesForInviter(token, g)
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +141,7 @@ func (l *Enrolment) joinAgain(ctx context.Context, token pki.Token, g controller
 		proxy = l.ProxyOf(ctx, &c)
 	}
 	response, who, address, err := l.Hub.Join(ctx, token, proxy, &linkv1.RedeemRequest{
-		Secret: secret, Name: l.Self.Name, Roots: [][]byte{l.Config.Authority.Root().Raw}, Attempt: attempt[:],
+		Secret: secret, Name: l.Self.Name, Roots: [][]byte{l.Config.Authority.Root().Raw}, Attempt: attempt[:], Addresses: addresses,
 	})
 	if err != nil {
 		return nil, err
@@ -147,7 +156,12 @@ func (l *Enrolment) joinAgain(ctx context.Context, token pki.Token, g controller
 		Who: audit.Text("node " + who.Node.Short()), From: audit.Text(address), Operation: "join", Path: c.Path.String(),
 		What: audit.Text("calls itself " + controller.Clip(response.GetName(), audit.MostShown)), Outcome: audit.OutcomeDone,
 	}
-	if err := l.renew(ctx, row, &c, who, []store.Setting{{Name: links.SettingAttempt, Value: model.Bytes(attempt[:])}}, model.Revision{}); err != nil {
+	settings := []store.Setting{{Name: links.SettingAttempt, Value: model.Bytes(attempt[:])}, {Name: links.SettingDials, Value: model.Bool(token.JoinDials)}}
+	if token.JoinDials {
+		settings = append(settings, links.AddAddresses(&c, address, token.Addresses))
+		settings = append(settings, links.ReplaceProxy(proxySettings)...)
+	}
+	if err := l.renew(ctx, row, &c, who, settings, model.Revision{}); err != nil {
 		return nil, err
 	}
 	l.Hub.Reconnect()

@@ -43,6 +43,9 @@ func (l *Enrolment) Invite(ctx context.Context, arguments []model.Argument, by s
 	if err != nil {
 		return nil, model.Errorf(model.KindInvalid, "name of the link: %w", err)
 	}
+	if c, there := l.LinkNamed(name); there {
+		return nil, linkExists(&c)
+	}
 	role, dials := g.Text("role", ""), g.Text("dials", "joiner")
 	if role != links.RoleConsumer && role != links.RoleProvider {
 		return nil, model.Errorf(model.KindInvalid, "role %q: use consumer or provider", role)
@@ -92,6 +95,19 @@ func (l *Enrolment) Invite(ctx context.Context, arguments []model.Argument, by s
 	return []model.Argument{
 		{Name: "token", Value: model.String(token.Reveal())}, {Name: "expires", Value: model.Instant(model.TimeOf(token.Expires))},
 	}, nil
+}
+
+// linkExists refuses an invitation under the name of a link, and says how to get a new token for it.
+func linkExists(c *tree.Context) error {
+	name := c.Path.Base()
+	remedy := "`banyan invite --again " + name + "` repairs it and keeps its data; for another node, give another name"
+	switch {
+	case c.SettingNamed(links.SettingPeer).Text() == "":
+		remedy = "nobody has joined it: run `banyan invitations revoke " + name + "` first, or give another name"
+	case c.SettingNamed(links.SettingRevoked).Bool():
+		remedy = "it is revoked: remove it with its mount or export first, or give another name"
+	}
+	return &model.Error{Kind: model.KindExists, Detail: "a link called " + name + " exists already", Remedy: remedy}
 }
 
 // linkCommit returns the commit that creates a link.
@@ -204,7 +220,8 @@ func (l *Enrolment) checkSecond(peer model.NodeID, role string, except model.Pat
 		if of && c.Path != except && !c.SettingNamed(links.SettingRevoked).Bool() {
 			return &model.Error{
 				Kind: model.KindExists, Node: l.Self.Name, Detail: l.Self.Name + " is linked with that node already, by its link " + c.Path.Base(),
-				Remedy: "change what it shows or where it is mounted, or remove it first",
+				Remedy: "if both nodes still have that link, repair it with a token from `banyan invite --again LINK`; to replace it, run `banyan links revoke " +
+					c.Path.Base() + "` at " + l.Self.Name + " first",
 			}
 		}
 	}
@@ -381,9 +398,9 @@ func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]mod
 	if token.Inviter == pki.RoleConsumer {
 		role = links.RoleProvider
 	}
-	addresses := ""
-	if !token.JoinDials {
-		addresses = g.Text("addresses", l.ReachedAt())
+	addresses, err := l.addressesForInviter(token, g)
+	if err != nil {
+		return nil, err
 	}
 	secret := token.Secret.Reveal()
 	attempt := sha256.Sum256(append(append([]byte("attempt"), l.Self.Node[:]...), secret...))
@@ -405,7 +422,7 @@ func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]mod
 		return nil, err
 	}
 	request := &linkv1.RedeemRequest{
-		Secret: secret, Name: l.Self.Name, Roots: [][]byte{l.Config.Authority.Root().Raw}, Attempt: attempt[:], Addresses: controller.SplitList(addresses),
+		Secret: secret, Name: l.Self.Name, Roots: [][]byte{l.Config.Authority.Root().Raw}, Attempt: attempt[:], Addresses: addresses,
 	}
 	response, who, _, err := l.Hub.Join(ctx, token, proxy, request)
 	if err != nil {
@@ -432,6 +449,15 @@ func (l *Enrolment) Join(ctx context.Context, arguments []model.Argument) ([]mod
 		return nil, err
 	}
 	return []model.Argument{{Name: "link", Value: model.String(name)}, {Name: "peer", Value: model.String(response.GetName())}}, nil
+}
+
+// addressesForInviter returns where the inviter is to dial this node; none if this node dials.
+func (l *Enrolment) addressesForInviter(token pki.Token, g controller.Arguments) ([]string, error) {
+	if token.JoinDials {
+		return nil, nil
+	}
+	addresses := g.Text("addresses", l.ReachedAt())
+	return controller.SplitList(addresses), links.CheckAddresses(addresses)
 }
 
 // joinedBefore finds a link already created from the same invitation, in case the response was lost

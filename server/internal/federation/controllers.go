@@ -9,6 +9,7 @@ import (
 	"banyan/server/internal/controller"
 	"banyan/server/internal/enrolment"
 	"banyan/server/internal/links"
+	"banyan/server/internal/links/uptake"
 	"banyan/server/internal/offsite"
 	"banyan/server/internal/replication"
 	"banyan/server/internal/tenancy"
@@ -18,10 +19,15 @@ import (
 // linksController is the controller of /links.
 type linksController struct{ *Federation }
 
-// Check validates the list of revoked nodes.
-func (linksController) Check(_ context.Context, p *controller.Proposal) error {
+// Check validates the announced addresses and the list of revoked nodes.
+func (m linksController) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op != controller.OpSet {
 		return nil
+	}
+	if v, given := p.Given(links.SettingAnnounce); given {
+		if err := m.CheckAnnounce(v.Text()); err != nil {
+			return err
+		}
 	}
 	return links.CheckRevokedIDs(p.After(links.SettingRevokedIDs).Text())
 }
@@ -42,6 +48,8 @@ func (m linksController) Call(ctx context.Context, at *tree.Context, function st
 		return m.ListInvitations(ctx)
 	case enrolment.FunctionWithdraw:
 		return nil, m.Withdraw(ctx, controller.ArgumentsOf(arguments))
+	case uptake.FunctionName:
+		return m.uptake.List(ctx, controller.ArgumentsOf(arguments)["check"].Bool()), nil
 	case links.FunctionNodes:
 		return m.ListNodes(), nil
 	case links.FunctionRevokeNode:

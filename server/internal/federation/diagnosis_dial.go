@@ -55,6 +55,7 @@ func (e *linkExplainer) stepsTo(r *peering.Reach, broken doctor.State) bool {
 	for _, t := range r.Tries {
 		connected = connected || t.Err == nil
 	}
+	moved := "; if " + e.peer + " has moved, run `banyan set " + path + ":addresses HOST:PORT`"
 	for _, t := range r.Tries {
 		state := broken
 		if connected {
@@ -66,11 +67,11 @@ func (e *linkExplainer) stepsTo(r *peering.Reach, broken doctor.State) bool {
 		case r.Proxy != "":
 			e.say("proxy "+r.Proxy, state, "check that the proxy is running and that its address is right: `banyan set "+path+":proxy`", "it cannot be reached at %s: %v", t.To, t.Err)
 		case t.Silent:
-			e.say("TCP "+t.To, state, "a firewall drops the traffic, or no machine has that address: allow TCP port "+portOf(t.To)+" to "+e.peer, "connection timed out")
+			e.say("TCP "+t.To, state, "a firewall drops the traffic, or no machine has that address: allow TCP port "+portOf(t.To)+" to "+e.peer+moved, "connection timed out")
 		case strings.Contains(t.Err.Error(), "refused"):
-			e.say("TCP "+t.To, state, "check that "+e.peer+" is running, and that its listeners.links has this port", "the machine is reachable, but nothing listens at the port: %v", t.Err)
+			e.say("TCP "+t.To, state, "check that "+e.peer+" is running, and that its listeners.links has this port"+moved, "the machine is reachable, but nothing listens at the port: %v", t.Err)
 		default:
-			e.say("TCP "+t.To, state, "check this machine's network, and the address", "%v", t.Err)
+			e.say("TCP "+t.To, state, "check this machine's network, and the address"+moved, "%v", t.Err)
 		}
 	}
 	if r.Err != nil {
@@ -194,7 +195,8 @@ func (e *linkExplainer) awaited() {
 		since = fmt.Sprintf(" since %s", Instant(e.d.Status.Heard.Std()))
 	}
 	e.say("connection", doctor.Failed, "run `banyan explain link` at "+e.peer+", which dials; allow it through any firewalls to TCP port "+port+" of this machine"+
-		"; check its clock, since releases up to 0.3.0 do not identify themselves if that is days off",
+		"; check its clock, since releases up to 0.3.0 do not identify themselves if that is days off. "+
+		"If this node has moved, redeem a token from `banyan invite --again "+e.name+"` there. If neither node dials, set dials true on one",
 		"%s should dial this node, but has not connected%s", e.peer, since)
 }
 

@@ -12,6 +12,7 @@ import (
 	"banyan/server/internal/enrolment"
 	"banyan/server/internal/eventlog"
 	"banyan/server/internal/links"
+	"banyan/server/internal/links/uptake"
 	"banyan/server/internal/offsite"
 	"banyan/server/internal/replication"
 	"banyan/server/internal/search"
@@ -27,6 +28,8 @@ type Federation struct {
 	*enrolment.Enrolment
 	Shelf *offsite.KeptShelf // backups of providers
 	sent  *offsite.Sent      // backups for consumers
+
+	uptake *uptake.Tracker
 }
 
 var _ Peers = (*Federation)(nil)
@@ -51,11 +54,12 @@ func New(cfg Config) (*Federation, error) {
 	}
 	f := &Federation{Links: l, Replication: replication.New(l, cfg.Logs, cfg.Searcher), Shelf: offsite.NewKeptShelf(l), sent: offsite.NewSent(cfg.Backups, l)}
 	f.Enrolment = enrolment.New(l, f.Shelf, cfg.RotateRoot)
+	f.uptake = &uptake.Tracker{Links: l}
 	events := f.ExportsOfEvents
 	l.Connect(peering.HubConfig{
 		OfferEvents: events.Offer, FetchEvents: events.Fetch, Search: events.Search, Count: events.Count,
 		Redeem: f.Redeem, Joining: f.Joining, Recover: f.HandOut,
-		Shelf: f.Shelf, Backups: f.sent, Inspect: f.Inspect, History: cfg.History,
+		Shelf: f.Shelf, Backups: f.sent, Inspect: f.Inspect, History: cfg.History, Reported: f.uptake.Reported,
 	}, links.Hooks{
 		Run: f.sent.Run, Reconciled: f.reconciled, Values: f.backupValues, Lost: cfg.Searcher.LinkLost,
 		Provider: f.Copies.Hear, Mount: f.Listed.Hear, Stopping: f.Copies.Close,
@@ -81,7 +85,7 @@ func (f *Federation) Module() controller.Module {
 	return controller.Module{
 		Name: "links",
 		Kinds: []controller.Declaration{
-			{Schema: LinksSchema, Kind: controller.Kind{Controller: linksController{f}, Fixed: true, Confidential: true, Shows: map[string]bool{enrolment.FunctionInvitations: true, links.FunctionNodes: true}}},
+			{Schema: LinksSchema, Kind: controller.Kind{Controller: linksController{f}, Fixed: true, Confidential: true, Shows: map[string]bool{enrolment.FunctionInvitations: true, links.FunctionNodes: true, uptake.FunctionName: true}}},
 			{Schema: linkSchema, Kind: controller.Kind{Controller: linkController{f}, Folder: controller.LinksPath, Confidential: true, Shows: map[string]bool{links.FunctionKeepRehearsing: true, FunctionExplainLink: true}}},
 			{Schema: ExportSchema, Kind: controller.Kind{Controller: exportController{f}, Folder: controller.ExportsPath, Shows: map[string]bool{links.FunctionPreview: true}}},
 			{Schema: mountSchema, Kind: controller.Kind{Controller: mountController{f}, Folder: controller.MountsPath}},
@@ -91,6 +95,7 @@ func (f *Federation) Module() controller.Module {
 			f.Transitions.Observe(changed, removed)
 			f.Observe(changed, removed)
 		},
+		Start:   f.uptake.ForgetRemoved,
 		Tasks:   []controller.Task{{Name: "links", Run: f.Run}, {Name: "demand for transitions", Run: f.Transitions.Run}},
 		Metrics: []prometheus.Collector{&linkMetrics{f}},
 	}

@@ -8,6 +8,7 @@ import (
 	"banyan/server/internal/controller"
 	"banyan/server/internal/enrolment"
 	"banyan/server/internal/links"
+	"banyan/server/internal/links/uptake"
 	"banyan/server/internal/offsite"
 	"banyan/server/internal/replication"
 )
@@ -16,6 +17,7 @@ var LinksSchema = model.Schema{
 	Kind: controller.KindLinks, Description: "Links to other nodes.",
 	Settings: links.LinksSettings,
 	Functions: slices.Concat(enrolment.InvitationFunctions, links.NodeFunctions, []model.Function{
+		uptake.Function,
 		{Name: links.FunctionInvite, Right: model.RightAdminister, Local: true,
 			Description: "Creates a link and a single-use invitation for another node to join it.",
 			Parameters: []model.Field{

@@ -55,6 +55,8 @@ type Links struct {
 	// published is the change number at which link variables were last published; 0 for never. Only
 	// the reconcile loop uses it.
 	published uint64
+	// lastAnnounced is /links:announce as of the last reconcile.
+	lastAnnounced []string
 
 	Rehearsed *Rehearsals
 
@@ -133,6 +135,7 @@ func (l *Links) Reconcile(ctx context.Context) {
 	l.Mu.Unlock()
 	l.Pinning.Unlock()
 	l.allow(rows, mounts) // set enrolment policies before sessions start, since a session sends its policy first
+	l.announceChanges()
 	l.Hub.Reconcile(wanted)
 	l.Rehearsed.settle(func(link string) bool {
 		return slices.ContainsFunc(wanted, func(c peering.LinkConfig) bool { return c.Name == link && !c.Refused })

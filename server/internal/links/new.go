@@ -84,10 +84,11 @@ func (l *Links) Connect(hub peering.HubConfig, hooks Hooks) {
 	hub.Beat, hub.Reconnect, hub.Dial, hub.Lines = cfg.Options.Beat, cfg.Options.Reconnect, l.dialer(), &l.Rehearsed.lines
 	hub.Execute, hub.Look, hub.Explain, hub.Changed = l.Serve, l.AnswerLook, l.ExplainTo, l.publish
 	hub.Meet, hub.Succeed, hub.Twins, hub.Permitted = l.Meet, l.succeed, l.twins, l.Permitted
-	hub.Learned, hub.Authors = l.storeMembers, l.serveAuthors
+	hub.Members, hub.Learned, hub.Stored = l.OwnAddresses, l.storeMembers, l.storedMembers
+	hub.Authors = l.serveAuthors
 	hub.Wished = func() { controller.Signal(l.Interests.wake) }
 	if cfg.Cluster != nil {
-		hub.Confirm, hub.Members = cfg.Cluster.Confirm, cfg.Cluster.LinkAddresses
+		hub.Confirm = cfg.Cluster.Confirm
 	}
 	for _, r := range cfg.Store.Restores() {
 		hub.Restores = append(hub.Restores, peering.RestoreID(r.ID))

@@ -2,6 +2,7 @@ package links
 
 import (
 	"context"
+	"slices"
 
 	"banyan/model"
 	"banyan/peering"
@@ -80,4 +81,18 @@ func (l *Links) ProxyOf(ctx context.Context, c *tree.Context) peering.Proxy {
 	}
 	p.Password = word.Text()
 	return p
+}
+
+// ReplaceProxy completes the settings from ProxyGiven so that they replace a link's proxy. The
+// credentials for the former proxy must not go to the new one.
+func ReplaceProxy(given []store.Setting) []store.Setting {
+	if len(given) == 0 {
+		return nil
+	}
+	for _, s := range ProxySettings {
+		if !slices.ContainsFunc(given, func(other store.Setting) bool { return other.Name == s.Name }) {
+			given = append(given, store.Setting{Name: s.Name})
+		}
+	}
+	return given
 }

@@ -28,12 +28,12 @@ func (l *Links) publish(name string, status peering.Status) {
 		return
 	}
 	state := string(status.State)
-	if status.State == peering.StateDisabled && status.Detail == pki.Revoked.String() {
+	if c.SettingNamed(SettingRevoked).Bool() { // whatever becomes of the connection that tells the peer
 		state = "revoked"
 	}
 	values := map[string]model.Value{
 		VariableState: model.String(state), VariableSince: model.Instant(status.Since), VariableLag: model.Duration(status.Lag),
-		controller.VariableDetail: model.String(status.Detail), VariableAddress: model.String(status.Address), VariableSkew: model.Duration(status.Skew.Round(time.Millisecond)), VariableRoute: model.String(status.Route),
+		controller.VariableDetail: model.String(detailOf(&c, &status)), VariableAddress: model.String(status.Address), VariableSkew: model.Duration(status.Skew.Round(time.Millisecond)), VariableRoute: model.String(status.Route),
 	}
 	values[variableRehearsal] = model.String(l.Rehearsed.Text(name))
 	if status.Beat != 0 {
@@ -67,6 +67,22 @@ func (l *Links) publish(name string, status peering.Status) {
 			l.publishMount(&m, feed, cutText(name, &status, feed))
 		}
 	}
+}
+
+// detailOf says why a link is in its state. One that waits to be dialled has no error of its own.
+func detailOf(c *tree.Context, status *peering.Status) string {
+	if c.SettingNamed(SettingRevoked).Bool() {
+		return pki.Revoked.String()
+	}
+	waits := status.State == peering.StateConnecting && !c.SettingNamed(SettingDials).Bool()
+	if !waits || status.Detail != "" {
+		return status.Detail
+	}
+	detail := "waiting for " + c.SettingNamed(SettingPeerName).Text() + " to dial"
+	if c.SettingNamed(SettingAddresses).Text() != "" {
+		detail += "; addresses is unused while dials is false"
+	}
+	return detail
 }
 
 // cutText names the link that makes a mount stale, and the reason. It returns "" if the link is up.

@@ -12,6 +12,7 @@
   import Collection from '../admin/Collection.svelte';
   import Report from '../admin/Report.svelte';
   import { add, type CollectionSpec } from '../admin/sections';
+  import Addresses from './Addresses.svelte';
   import Certificates from './Certificates.svelte';
   import Nodes from './Nodes.svelte';
   import ProbeWizard from './ProbeWizard.svelte';
@@ -55,6 +56,7 @@
     ...(admin
       ? [
           { id: 'invitations', label: 'Invitations' },
+          { id: 'addresses', label: 'Addresses' },
           { id: 'certificates', label: 'Certificates' },
         ]
       : []),
@@ -114,6 +116,8 @@
         texts: (row) => (row.state === 'open' ? { name: row.link ?? '' } : undefined),
       }}
     />
+  {:else if section === 'addresses'}
+    <Addresses />
   {:else if section === 'certificates'}
     <Certificates />
   {:else}

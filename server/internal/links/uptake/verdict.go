@@ -1,0 +1,84 @@
+package uptake
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"banyan/peering"
+)
+
+// peerFacts is what a node knows of how one peer has taken its announced addresses.
+type peerFacts struct {
+	peering.Uptake
+	joined   bool
+	dialled  bool // by this node
+	provider bool
+	line     peering.State
+	old      bool // it has answered as releases up to 0.3.0 do
+	mounted  bool // Follows and Known were read from the peer's mounted settings
+	tooOld   bool // to learn addresses
+}
+
+// verdict is one row of /links:announced.
+type verdict struct {
+	ready         bool
+	state, detail string
+}
+
+// lacking returns the wanted addresses that are not in have, as text.
+func lacking(wanted, have []string) string {
+	return strings.Join(slices.DeleteFunc(slices.Clone(wanted), func(address string) bool { return slices.Contains(have, address) }), ", ")
+}
+
+func (p *peerFacts) connected() bool {
+	return !slices.Contains([]peering.State{"", peering.StateConnecting, peering.StateStale, peering.StateRefused, peering.StateDisabled}, p.line)
+}
+
+// judge says whether the peer would find this node at the announced addresses alone. With check,
+// it must have reached them all.
+func (p *peerFacts) judge(announced []string, check bool) verdict {
+	const byHand = "set the link's addresses there"
+	missing := lacking(announced, p.Known)
+	switch {
+	case !p.joined:
+		return verdict{false, "invited", "an invitation from before the announcement lacks the addresses; let it join first, or invite it again"}
+	case p.dialled:
+		return verdict{true, "not-needed", "this node dials"}
+	case missing == "":
+		return p.judgeReach(announced, check)
+	case p.tooOld:
+		return verdict{false, "too-old", "it cannot learn addresses; upgrade it, or " + byHand}
+	case (p.Reports || p.mounted) && !p.Follows:
+		return verdict{false, "opted-out", "its link has follow_members false; change that, or " + byHand}
+	case !p.connected():
+		return verdict{false, "offline", "the link is " + cmp.Or(string(p.line), "not running") + "; it must connect once at an address that it knows"}
+	case p.old && !p.mounted:
+		return verdict{false, "unconfirmed", "it runs 0.3.0 or earlier, which does not confirm addresses; look at the link's peer_members there, or upgrade it"}
+	case slices.ContainsFunc(announced, peering.IsLocalAddress):
+		return verdict{false, "pending", "it has not stored " + missing + "; a peer on another machine ignores loopback and link-local addresses"}
+	}
+	return verdict{false, "pending", "it has not stored " + missing + "; if that lasts, see its log"}
+}
+
+// judgeReach is judge for a peer that knows all addresses.
+func (p *peerFacts) judgeReach(announced []string, check bool) verdict {
+	unreached := lacking(announced, p.Reached)
+	switch {
+	case !check && p.old:
+		return verdict{true, "learned", "it runs 0.3.0 or earlier, and forgets an address that is no longer announced, even the one in use"}
+	case !check:
+		return verdict{true, "learned", ""}
+	case p.Checked && unreached == "":
+		return verdict{true, "reachable", ""}
+	case p.Checked:
+		return verdict{false, "unreachable", "it does not reach this node at " + unreached + "; check DNS, firewalls and its proxy"}
+	case !p.connected():
+		return verdict{false, "unchecked", "it has learned the addresses, but is not connected"}
+	case p.old:
+		return verdict{false, "unchecked", "it has learned the addresses, but runs 0.3.0 or earlier, which cannot try them"}
+	case !p.provider:
+		return verdict{false, "unchecked", "it has learned the addresses, but a consumer cannot be asked to try them"}
+	}
+	return verdict{false, "unchecked", "it has learned the addresses, but has not answered in time"}
+}

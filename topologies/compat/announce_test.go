@@ -1,0 +1,37 @@
+package compat
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"banyan/internal/porttest"
+)
+
+// TestReleasedSiteAndAnAnnouncedAddress moves a current hq. A released site follows it, or is listed
+// as too old to.
+func TestReleasedSiteAndAnAnnouncedAddress(t *testing.T) {
+	release, current := versions(t)
+	hq, site := newPair(t, current, release)
+	moved := porttest.Reserve(t)
+	hq.cli("links", "announce", moved)
+	if !release.has(t, "cluster") {
+		hq.await(`(?m)^site +false +too-old `, "links", "announce")
+		return
+	}
+	hq.await(`(?m)^site +true +learned +it runs 0.3.0 or earlier`, "links", "announce")
+
+	site.stop()
+	hq.stop()
+	config, err := os.ReadFile(hq.file("data/node.yaml"))
+	if err == nil {
+		err = os.WriteFile(hq.file("data/node.yaml"), []byte(strings.Replace(string(config), `links: "`+anyPort, `links: "`+moved, 1)), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	hq.start(current)
+	site.start(release)
+	site.await(moved, "get", "/links/hq:route")
+	hq.await(`(?m)^site .* up `, "links")
+}
