@@ -265,9 +265,12 @@ func (c *Consumer) begin(w *linkv1.Welcome) error {
 	if err != nil {
 		return err
 	}
-	c.welcomed, c.peerName, c.version = true, w.GetName(), min(protocolVersion, w.GetVersion())
+	if !m.cfg.FixedName {
+		m.cfg.Peer.Name = w.GetName()
+	}
+	c.welcomed, c.peerName, c.version = true, m.cfg.Peer.Name, min(protocolVersion, w.GetVersion())
 	c.heartbeats.negotiateInterval(w.GetBeatMilliseconds())
-	m.cfg.Peer.Name, m.learned = w.GetName(), nil
+	m.learned = nil
 	m.revoked.Store(false)
 	if w.GetView() != m.place.View {
 		m.losses.Add(1)

@@ -64,6 +64,8 @@ type MirrorConfig struct {
 	Peer     tree.Hop // the provider
 	Keeper   Keeper
 	MostRows int // context limit; above it the mirror stays stale. Default 5,000,000
+	// FixedName keeps the name in Peer, whatever the provider calls itself.
+	FixedName bool
 	// Room returns how many more contexts the whole tree may hold. If nil, there is no limit.
 	Room func() int
 	// Admit, if not nil, can refuse a delta by the contexts that it adds and removes. The mirror then

@@ -81,9 +81,12 @@ func TestTenantManagesItsOwnProbes(t *testing.T) {
 		c.joinProbe(probe, acme, token)
 		for address, want := range map[string]string{
 			"/links/acme.plant-2:role": "consumer", "/links/acme.plant-2:dials": "false", "/links/acme.plant-2:keep_backups": "0",
-			"/links/acme.plant-2:peer_name": "acme.plant-2", "/mounts/acme.plant-2:path": acme.own + plantSite,
+			"/mounts/acme.plant-2:path": acme.own + plantSite,
 		} {
 			c.worker.until(address, want)
+		}
+		if system, _ := c.worker.Tree().Lookup(model.MustPath(acme.own + plantSite + "/system")); system.Route[0].Name != "acme.plant-2" {
+			t.Errorf("the probe passes for %v", system.Route.Names())
 		}
 		other := startCloudNode(t, "other", nil)
 		other.refuses("has none with the node", other.token, "call /links:join", "token="+c.ok(acme.token, "call "+plant+":invite")["token"])
@@ -375,4 +378,15 @@ func TestTenantReservesAWorker(t *testing.T) {
 	c.ok(c.token, "set "+owner+":reserve_worker", "false")
 	c.ok(c.token, "create /tenants/last tenant")
 	c.until("/tenants/last:worker", "w2")
+
+	// A reservation holds from its check on, before its commit shows.
+	c.addWorker("w3")
+	kind := c.kinds["tenant"]
+	if err := kind.Controller.Check(t.Context(), &controller.Proposal{
+		By: auth.Principal(AdminName, "front"), Op: controller.OpCreate, Path: model.MustPath("/tenants/slow"), Schema: kind.Schema, Tree: c.Tree(), Rights: c.router.Decider(),
+		Settings: []model.Argument{textArgument("worker", "w3"), {Name: "reserve_worker", Value: model.Bool(true)}},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	c.refuses("w3 is reserved for the tenant slow", c.token, "create /tenants/fast tenant", "worker=w3")
 }

@@ -156,11 +156,9 @@ func (c *cli) checkNodes(ctx context.Context, at *client, path model.Path) ([]ch
 func (at *client) rootsWithDevices(ctx context.Context, path model.Path) (roots []model.Path) {
 	status, _ := askPage(ctx, at, "checks", model.Address{}, at.status.Status, &apiv1.StatusRequest{Path: path.String(), Limit: 1}) // the calls that follow report errors
 	for _, site := range status.GetSites() {
-		root, _ := model.ParsePath(belowRoot.ReplaceAllString(site.GetPath(), "$1")) // the node wrote it
-		if len(site.GetVia()) == 0 {
-			root = model.Root
-		}
-		if site.GetDevices() > 0 && !strings.Contains(site.GetPath(), "/tenants") {
+		root, _ := model.ParsePath(rootOfSite(site)) // the node wrote it
+		ofTenant := strings.Contains(site.GetPath(), "/tenants") && !probeRoot.MatchString(site.GetPath())
+		if site.GetDevices() > 0 && !ofTenant {
 			roots = append(roots, root)
 		}
 	}

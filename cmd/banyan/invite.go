@@ -81,6 +81,9 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 			}
 			defer stop()
 			answer, err := at.call(ctx, model.Address{Path: linksPath, Name: "invite"}, given)
+			if err != nil && probeRoot.MatchString(mount) {
+				c.note("`banyan tenants probes invite TENANT NAME` invites a tenant's probe, also as its administrator or through a front node.")
+			}
 			if err != nil {
 				return err
 			}

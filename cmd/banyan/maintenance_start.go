@@ -101,17 +101,43 @@ type windowTarget struct {
 	root  string // where its tree is on this node
 	via   []string
 	paths []string // in its own tree
+	own   string   // what its owner calls root, if that is a tenant's home
 }
 
 // belowRoot is what Status appends to the root of a site of which only a part is visible.
 var belowRoot = regexp.MustCompile(`(.)/(devices|alerts|system|tenants|maintenance)(/.*)?$`)
+
+// tenantRoot matches a tenant on this node, and probeRoot the mount point of a tenant's probe on any.
+var (
+	tenantRoot = regexp.MustCompile(`^/tenants/[^/]+$`)
+	probeRoot  = regexp.MustCompile(`^.*?/tenants/[^/]+/sites/[^/]+`)
+)
 
 // rootOfSite returns where a site has its tree on this node.
 func rootOfSite(site *apiv1.SiteStatus) string {
 	if len(site.GetVia()) == 0 {
 		return "/"
 	}
-	return belowRoot.ReplaceAllString(site.GetPath(), "$1")
+	return cmp.Or(probeRoot.FindString(site.GetPath()), belowRoot.ReplaceAllString(site.GetPath(), "$1"))
+}
+
+// nodesForWindows returns this node and all sites. For a tenant's user, who sees only the tenant of
+// this node, they are the tenant's home and its probes.
+func nodesForWindows(sites []*apiv1.SiteStatus) []windowTarget {
+	targets := []windowTarget{{root: "/"}}
+	if len(sites) > 0 && len(sites[0].GetVia()) == 0 && tenantRoot.MatchString(sites[0].GetPath()) {
+		targets[0] = windowTarget{root: sites[0].GetPath(), own: sites[0].GetPath()}
+	}
+	for _, site := range sites {
+		switch tenant := targets[0].own; {
+		case len(site.GetVia()) == 0:
+		case tenant != "" && len(site.GetVia()) == 1 && strings.HasSuffix(site.GetPath(), tenant):
+			targets[0].root, targets[0].via = site.GetPath(), site.GetVia()
+		default:
+			targets = append(targets, windowTarget{root: rootOfSite(site), via: site.GetVia()})
+		}
+	}
+	return targets
 }
 
 func (at *client) windowTargets(ctx context.Context, cmd *cobra.Command, args []string) ([]windowTarget, error) {
@@ -131,12 +157,7 @@ func (at *client) windowTargets(ctx context.Context, cmd *cobra.Command, args []
 	if err != nil {
 		return nil, err
 	}
-	targets := []windowTarget{{root: "/"}}
-	for _, site := range status.GetSites() {
-		if len(site.GetVia()) > 0 {
-			targets = append(targets, windowTarget{root: rootOfSite(site), via: site.GetVia()})
-		}
-	}
+	targets := nodesForWindows(status.GetSites())
 	for _, site := range status.GetSites() {
 		for i, root := range site.GetMaintenanceVia()[:min(len(site.GetVia()), len(site.GetMaintenanceVia()))] {
 			if root != "" && !slices.ContainsFunc(targets, func(t windowTarget) bool { return t.root == root }) {
@@ -152,10 +173,10 @@ func (at *client) windowTargets(ctx context.Context, cmd *cobra.Command, args []
 		}
 		for _, p := range paths {
 			if p.Contains(root) {
-				t.paths = []string{"/"}
+				t.paths = []string{path.Join("/", t.own)}
 				break
 			} else if root.Contains(p) {
-				t.paths = append(t.paths, path.Join("/", strings.TrimPrefix(p.String(), t.root)))
+				t.paths = append(t.paths, path.Join("/", t.own, strings.TrimPrefix(p.String(), t.root)))
 			}
 		}
 	}

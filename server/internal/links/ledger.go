@@ -33,7 +33,7 @@ func (l *Links) forwardDurable(ctx context.Context, p router.MountPoint, q *rout
 		sent := !peering.NotSent(err)
 		return router.Response{Handed: sent, Broken: sent}, err
 	}
-	response, err := answered(&p, answer)
-	response.Fate, response.Owner, response.Via, response.Handed = model.Fate(answer.GetFate()), proto.ToPosition(answer.GetOwner()), answer.GetVia(), true
+	response, err := l.answered(&p, answer)
+	response.Fate, response.Owner, response.Via, response.Handed = model.Fate(answer.GetFate()), proto.ToPosition(answer.GetOwner()), l.viaOf(&p, answer), true
 	return response, err
 }

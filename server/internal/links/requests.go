@@ -71,11 +71,11 @@ func (l *Links) Forward(ctx context.Context, who access.Principal, q router.Requ
 	if err != nil {
 		return router.Response{}, cmp.Or(l.tooOld(request, err), err)
 	}
-	return answered(&p, answer)
+	return l.answered(&p, answer)
 }
 
 // answered converts a peer's response.
-func answered(p *router.MountPoint, answer *linkv1.ExecuteResponse) (router.Response, error) {
+func (l *Links) answered(p *router.MountPoint, answer *linkv1.ExecuteResponse) (router.Response, error) {
 	if err := proto.ToError(answer.GetError()); err != nil {
 		return router.Response{}, err
 	}
@@ -88,7 +88,7 @@ func answered(p *router.MountPoint, answer *linkv1.ExecuteResponse) (router.Resp
 		return router.Response{}, err
 	}
 	return router.Response{
-		Revision: proto.ToPosition(answer.GetRevision()), ID: created, Results: router.RelocateAll(results, p.Inward), Via: answer.GetVia(),
+		Revision: proto.ToPosition(answer.GetRevision()), ID: created, Results: router.RelocateAll(results, p.Inward), Via: l.viaOf(p, answer),
 		Extra: answer.ProtoReflect().GetUnknown(),
 	}, nil
 }

@@ -62,6 +62,14 @@ func (l *Links) admitterOf(point model.Path, peer model.NodeID) func(coming, goi
 	}
 }
 
+// viaOf returns the nodes that a response has passed. A probe has its link's name, as in routes.
+func (l *Links) viaOf(p *router.MountPoint, answer *linkv1.ExecuteResponse) []string {
+	if l.InTenant(p.Path) && len(answer.GetVia()) > 0 {
+		return []string{p.Link}
+	}
+	return answer.GetVia()
+}
+
 // probePermission accepts no nodes behind a probe, and tells it nothing of other nodes.
 func (l *Links) probePermission() *peering.Permission {
 	permit := peering.Permit{Revoked: l.RevokedIDs()}
