@@ -1,5 +1,5 @@
 // One network for all stories: hq above north above berlin, hamburg directly below hq, and bremen
-// not linked yet. Each story makes what it needs under names of its own.
+// and plant not linked yet. Each story makes what it needs under names of its own.
 import { test as base, expect, type Page } from '@playwright/test';
 import { Network } from './network';
 
@@ -11,6 +11,7 @@ nodes:
   hq: {listeners: {http: auto}}
   north: {}
   bremen: {}
+  plant: {}
   berlin:
     devices:
       /devices/pump: {kind: plant, type: pump, label: Intake pump, poll_interval: 1s}

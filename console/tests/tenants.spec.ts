@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { button, expect, fill, submit, test } from './fixtures';
+import { button, expect, fill, go, submit, test } from './fixtures';
 
-test('add a tenant, whose administrator adds a device and a user', async ({ net, visit }) => {
+test('add a tenant, whose administrator adds a device, a user and a probe', async ({ net, visit }) => {
   const provider = await visit('admin?section=tenants');
   await button(provider, 'Add tenant').click();
   await fill(provider, { Label: 'Acme Water', Name: 'acme', Devices: '2' });
@@ -25,5 +25,26 @@ test('add a tenant, whose administrator adds a device and a user', async ({ net,
   await fill(page, { 'New user': 'bob' });
   await submit(page, 'Add user');
   await expect(page.getByRole('row', { name: /acme\.bob/ })).toContainText('Operate');
+  await page.keyboard.press('Escape');
+
+  await button(page, 'Probes').click();
+  await fill(page, { 'New probe': 'Water plant' });
+  await submit(page, 'Invite probe');
+  const [, ...command] = (await page.getByTestId('join command').innerText()).split(' ');
+  await net.at('plant', ...command);
+  const probe = page.getByRole('dialog').getByRole('row', { name: /Water plant/ });
+  await expect(probe).toContainText('Up');
+  await probe.getByRole('button', { name: 'Add device' }).click();
+  await button(page, /^Simulator /).click();
+  await fill(page, { Label: 'Filter' });
+  await submit(page, 'Add device');
+  await expect(provider.getByRole('row', { name: /Acme Water/ })).toContainText('2 of 2');
+  expect(await net.at('plant', 'ls', '/devices')).toContain('filter');
+
+  await go(page, 'admin?section=tenants');
+  await button(page, 'Probes').click();
+  await submit(page, 'Remove');
+  await submit(page, 'Confirm');
+  await expect(probe).toHaveCount(0);
   await net.at('hq', 'tenants', 'remove', 'acme');
 });

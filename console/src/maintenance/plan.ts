@@ -74,7 +74,12 @@ export function targetsOf(paths: string[], sites: Site[], name: string): Target[
   const { tenant } = session;
   const here = sites.find((site) => !site.via?.length);
   const nodes = tenant
-    ? [{ root: tenant.home, site: sites.findLast((site) => within(tenant.home, site.path)) }]
+    ? [
+        { root: tenant.home, site: sites.findLast((site) => within(tenant.home, site.path)) },
+        ...sites
+          .filter((site) => within(site.path, join(tenant.home, 'sites')))
+          .map((site) => ({ root: site.path, site })),
+      ]
     : [
         { root: '/', site: here },
         ...withRelays(sites)
@@ -85,7 +90,7 @@ export function targetsOf(paths: string[], sites: Site[], name: string): Target[
     const inside = paths.some((path) => within(root, path))
       ? ['/']
       : paths.filter((path) => within(path, root)).map((path) => join(path.slice(root === '/' ? 0 : root.length)));
-    const own = inside.map((path) => join(tenant?.path ?? '', path));
+    const own = inside.map((path) => join(root === tenant?.home ? tenant.path : '', path));
     return own.length ? [{ site, root, paths: own, obstacle: obstacleAt(root, inside, name) }] : [];
   });
 }

@@ -5,6 +5,11 @@ import { find } from '../api/tree';
 import type { Overview, Site } from '../api/types';
 import { parent, within } from '../format/paths';
 
+/** The mount point of a tenant's probe, or else what is above the first of the folders that nodes have. */
+const rootOf = (path: string) =>
+  /^.*?\/tenants\/[^/]+\/sites\/[^/]+/.exec(path)?.[0] ??
+  path.replace(/(?<=.)\/(devices|alerts|system|tenants|maintenance)(\/.*)?$/, '');
+
 /**
  * The API gives the deepest path that holds what is visible of a site, and counts links with devices.
  * The views need the root of the site's own tree, and its devices alone.
@@ -14,7 +19,7 @@ function normalized(overview: Overview): Overview {
     overview.problems.filter((p) => p.kind === 'link' && p.node === site.name && p.status === status).length;
   const sites = overview.sites.map((site) => ({
     ...site,
-    path: site.via?.length ? site.path.replace(/(?<=.)\/(devices|alerts|system|tenants|maintenance)(\/.*)?$/, '') : '/',
+    path: site.via?.length ? rootOf(site.path) : '/',
     down: site.stale ? 0 : Math.min(site.devices, site.down - links(site, 'down')),
     unknown: site.stale ? site.devices : Math.min(site.devices, site.unknown - links(site, 'unknown')),
   }));

@@ -1,6 +1,7 @@
 // The Admin view's sections. Most are a folder of contexts, described here and drawn by Collection.
 import CreateDialog from '../../forms/CreateDialog.svelte';
 import type { Draft } from '../../forms/draft';
+import { within } from '../../format/paths';
 import { openDialog, toastFailure } from '../../state/overlays.svelte';
 import { session } from '../../state/session.svelte';
 import type { IconName } from '../../ui/icons';
@@ -256,7 +257,7 @@ const TENANT_SECTIONS = SECTIONS.filter((s) =>
   ['devices', 'alerts', 'maintenance', 'channels', 'routes', 'tenants', 'requests', 'account'].includes(s.id),
 ).map((s) =>
   s.id === 'tenants'
-    ? { ...s, title: 'Users and quotas', about: 'Who can sign in, and what your provider allows.' }
+    ? { ...s, title: 'Users and quotas', about: 'Who can sign in, your probes, and what your provider allows.' }
     : s,
 );
 
@@ -280,7 +281,7 @@ export function add(spec: CollectionSpec, site = '/', preset = spec.preset): voi
 export function addDevice(site = '/'): void {
   openDialog(CreateDialog, {
     noun: 'device',
-    site: session.tenant?.home ?? site,
+    site: session.tenant && !within(site, session.tenant.home) ? session.tenant.home : site,
     folder: '/devices',
     anywhere: !session.tenant,
     accepts: (kind) => Boolean(kind.device),

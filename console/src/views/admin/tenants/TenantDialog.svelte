@@ -18,6 +18,7 @@
   let typedName = $state<string>();
   let allow = $state('');
   let worker = $state('');
+  let reserve = $state(false);
   let [devices, events, storage] = $state([100, 6000, 100]);
   let created = '';
   let login = $state<Login>();
@@ -32,6 +33,7 @@
       max_events: String(events),
       max_storage: String(storage * 2 ** 20),
       ...(worker && { worker }),
+      ...(reserve && { reserve_worker: 'true' }),
     };
     // If only the second step fails, the next attempt repeats only that.
     if (created !== path) await create(path, 'tenant', label, { values: {}, texts });
@@ -84,6 +86,7 @@
             <option value="">The least loaded</option>
             {#each workers.value as one (one)}<option>{one}</option>{/each}
           </select>
+          <label class="row"><input type="checkbox" bind:checked={reserve} />Reserve it for this tenant</label>
         </div>
       {/if}
     </div>

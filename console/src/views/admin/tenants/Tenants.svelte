@@ -16,6 +16,7 @@
   import Pager from '../../../ui/Pager.svelte';
   import SortedTable from '../../../ui/SortedTable.svelte';
   import Status from '../../../ui/Status.svelte';
+  import ProbesDialog from './ProbesDialog.svelte';
   import Usage from './Usage.svelte';
   import UsersDialog from './UsersDialog.svelte';
 
@@ -31,7 +32,7 @@
   const remove = (path: string, name: string) =>
     openDialog(Confirm, {
       title: `Remove ${name}?`,
-      text: 'Its users, devices, alerts, channels, dashboards and history are deleted. This cannot be undone.',
+      text: 'Its users, probes, devices, alerts, channels, dashboards and history are deleted. This cannot be undone.',
       submit: 'Remove tenant',
       run: () => call(`${path}:delete`, { texts: { name: base(path) } }),
     });
@@ -101,7 +102,10 @@
               <td title={textOf(path, 'detail')}>
                 {#if condition}<Status word={condition} />{/if}
               </td>
-              <td>{condition && (textOf(path, 'worker') || session.nodeName)}</td>
+              <td>
+                {condition && (textOf(path, 'worker') || session.nodeName)}
+                {#if textOf(path, 'reserve_worker') === 'true'}<span class="muted">reserved</span>{/if}
+              </td>
               {#each QUOTAS as name (name)}
                 <td><Usage used={listing.get(path, name)} quota={listing.get(path, `max_${name}`)} /></td>
               {/each}
@@ -110,6 +114,13 @@
                 <div class="row">
                   <button class="button compact" onclick={() => openDialog(UsersDialog, { path, name: title(tenant) })}>
                     Users
+                  </button>
+                  <button
+                    class="button compact"
+                    disabled={!condition}
+                    onclick={() => openDialog(ProbesDialog, { home: textOf(path, 'home'), name: title(tenant) })}
+                  >
+                    Probes
                   </button>
                   <Menu label="Actions for {title(tenant)}" items={actions(path, title(tenant))} />
                 </div>
