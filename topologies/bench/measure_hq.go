@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -218,6 +219,7 @@ func (r *hqResult) measureDrops(ctx context.Context) error {
 			return err
 		}
 		hq.outages -= float64(r.sites)
+		r.printProblems(ctx, hq, "the restart of all sites")
 	}
 	return nil
 }
@@ -246,9 +248,24 @@ func (r *hqResult) measureRestarts(ctx context.Context) error {
 			return err
 		}
 		hq.outages -= float64(r.sites)
+		r.printProblems(ctx, hq, "its own restart")
 		hq.node.kill()
 	}
 	return nil
+}
+
+// printProblems prints how often each error was a link's last, to explain the count of drops.
+func (r *hqResult) printProblems(ctx context.Context, hq *hqRun, after string) {
+	counts := map[string]int{}
+	for _, probe := range r.probes {
+		if problem, err := hq.node.variable(ctx, "/links/"+probe.name+":last_problem"); err == nil && problem != "" {
+			counts[problem]++
+		}
+	}
+
+	for _, problem := range slices.Sorted(maps.Keys(counts)) {
+		fmt.Printf("P18 %s after %s: the last problem of %d links is %q\n", hq.node.name, after, counts[problem], problem)
+	}
 }
 
 func (r *hqResult) report() {
