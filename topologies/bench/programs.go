@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"time"
 )
 
 // buildPrograms returns the banyan program of this checkout, built into dir, and that of the
@@ -31,6 +32,10 @@ func buildPrograms(ctx context.Context, dir string, o *options) (current, releas
 // comparePrograms measures P1 to P3 over one hop for each banyan program that -compare names, back
 // to back and without peers. A program may be named more than once, to see the noise.
 func comparePrograms(ctx context.Context, o *options) error {
+	if o.only == "P2" {
+		return inDirectory(func(dir string) error { return compareLatency(ctx, dir, o) })
+	}
+
 	want := map[string]bool{"P1": true, "P2": true}
 	var first result
 	for i, program := range strings.Split(o.compare, ",") {
@@ -46,6 +51,43 @@ func comparePrograms(ctx context.Context, o *options) error {
 		}
 		fmt.Printf("%s: P1 %.0f/s (%.2f times the first), P2 p50 %.0f us (%.2f) and p99 %.0f us (%.2f), P3 %d ns (%.2f)\n", program,
 			r.rate, r.rate/first.rate, r.p50, r.p50/first.p50, r.p99, r.p99/first.p99, r.cpu.Nanoseconds(), r.cpu.Seconds()/first.cpu.Seconds())
+	}
+	return nil
+}
+
+// latencyRounds is how often compareLatency measures each program.
+const latencyRounds = 21
+
+// compareLatency measures P2 of all programs in turn, in short rounds. One run differs from the next
+// by more than most changes of the code do.
+func compareLatency(ctx context.Context, dir string, o *options) error {
+	programs := strings.Split(o.compare, ",")
+	chains := make([]*chain, len(programs))
+	for i, program := range programs {
+		own, err := os.MkdirTemp(dir, "chain")
+		if err != nil {
+			return err
+		}
+		if chains[i], err = startChainOf(ctx, program, own, 1, o.variables, loadGroup, ""); err != nil {
+			return fmt.Errorf("%s: %w", program, err)
+		}
+		defer chains[i].stop()
+	}
+
+	p50, p99 := make([][]float64, len(chains)), make([][]float64, len(chains))
+	for range latencyRounds {
+		for i, c := range chains {
+			seen, _, err := c.trial(ctx, 1000, 2*time.Second, true)
+			if err != nil {
+				return fmt.Errorf("%s: %w", programs[i], err)
+			}
+			p50[i], p99[i] = append(p50[i], seen.P50), append(p99[i], seen.P99)
+		}
+	}
+
+	for i, program := range programs {
+		fmt.Printf("%s: P2 p50 %.0f us (%.2f times the first) and p99 %.0f us (%.2f), medians of %d rounds\n", program,
+			median(p50[i]), median(p50[i])/median(p50[0]), median(p99[i]), median(p99[i])/median(p99[0]), latencyRounds)
 	}
 	return nil
 }
