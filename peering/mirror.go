@@ -269,7 +269,7 @@ func (m *Mirror) Revoked() bool { return m.revoked.Load() }
 func (m *Mirror) Purge() {
 	r := &decodedDelta{}
 	m.all(func(id model.ContextID, c *mirrored) { m.goes(r, id, c, true) })
-	m.remove(r)
+	m.change(r)
 	m.contexts, m.count = make(map[model.ContextID]*mirrored), 0
 	m.keys, m.waiting, m.place, m.comparison, m.holds = keyTable{}, nil, Place{}, nil, memoryUse{}
 	m.applied, m.settled, m.newest, m.exact, m.loop = 0, 0, 0, false, ""

@@ -86,8 +86,7 @@ func (m *Mirror) apply(delta *linkv1.Delta) error {
 	if err != nil {
 		return err
 	}
-	m.remove(r)
-	m.cfg.Tree.Apply(r.puts, nil)
+	m.change(r)
 	for i := range r.puts {
 		put := &r.puts[i]
 		c := m.find(put.ID, r.rows[i].Path)
@@ -164,13 +163,13 @@ func (m *Mirror) finishComparison() bool {
 	return true
 }
 
-// remove applies the delta's removals to the tree.
-func (m *Mirror) remove(r *decodedDelta) {
-	if len(r.removals) == 0 {
+// change applies the delta to the tree in one step, so that a context that moves is never missing.
+func (m *Mirror) change(r *decodedDelta) {
+	if len(r.removals)+len(r.puts) == 0 {
 		return // without waiting for the tree's lock
 	}
 
-	m.cfg.Tree.Apply(nil, r.removals)
+	m.cfg.Tree.Apply(r.puts, r.removals)
 	for i := range r.removals {
 		r.gone[i].Local = r.removals[i].Number
 	}

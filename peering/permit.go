@@ -134,7 +134,7 @@ func (m *Mirror) evict() {
 	}
 	m.enrol.here = false
 	if len(r.gone) > 0 {
-		m.remove(r)
+		m.change(r)
 		m.cfg.Keeper.Keep(r.gone, nil, m.place)
 	}
 }

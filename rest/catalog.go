@@ -13,6 +13,7 @@ type Catalog interface {
 	Find(context.Context, *apiv1.FindRequest) (*apiv1.FindResponse, error)
 	Kinds(context.Context, *apiv1.KindsRequest) (*apiv1.KindsResponse, error)
 	Move(context.Context, *apiv1.MoveRequest) (*apiv1.MoveResponse, error)
+	PreviewMove(context.Context, *apiv1.PreviewMoveRequest) (*apiv1.PreviewMoveResponse, error)
 	ReadSpreadsheet(context.Context, *apiv1.ReadSpreadsheetRequest) (*apiv1.ReadSpreadsheetResponse, error)
 }
 
@@ -71,19 +72,6 @@ func KindsOf(answer *apiv1.KindsResponse) ContextKinds {
 
 type kindsAnswer struct{ Body ContextKinds }
 
-// Move is a context and its new path.
-type Move struct {
-	_        struct{} `additionalProperties:"false"`
-	Path     string   `json:"path" maxLength:"1024" example:"/devices/a" doc:"The path of the context."`
-	To       string   `json:"to" maxLength:"1024" example:"/devices/hall/b" doc:"The full new path, at the same owner."`
-	Expected string   `json:"expected,omitempty" example:"7-0123456789abcdef@42" doc:"The revision that the context must have."`
-}
-
-type moveRequest struct {
-	Once
-	Body Move
-}
-
 // SpreadsheetFile is a file to be read.
 type SpreadsheetFile struct {
 	_       struct{} `additionalProperties:"false"`
@@ -124,17 +112,7 @@ func (h *Handler) addCatalog() {
 		}
 		return &kindsAnswer{KindsOf(kinds)}, nil
 	})
-	register(h, operation{
-		id: "moveContext", tag: "contexts", method: http.MethodPost, path: "/moves", summary: "Rename or move a context",
-		description: "With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.",
-		problems:    changing(tooLarge, wrongType),
-	}, func(ctx context.Context, in *moveRequest) (*doneAnswer, error) {
-		done, err := h.cfg.Catalog.Move(ctx, &apiv1.MoveRequest{Path: rooted(in.Body.Path), To: rooted(in.Body.To), Expected: in.Body.Expected, Id: in.id()})
-		if err != nil {
-			return nil, err
-		}
-		return doneOf(done.GetRevision(), done.GetMirrored(), done.GetVia(), nil), nil
-	})
+	h.addMoves()
 	register(h, operation{
 		id: "convertSpreadsheet", tag: "contexts", method: http.MethodPost, path: "/spreadsheets", summary: "Read a spreadsheet for an import",
 		description: "Returns the cells of a CSV or .xlsx file as text. Nothing is stored.",

@@ -30,6 +30,8 @@ type Done struct {
 	Via      []string `json:"via,omitempty" nullable:"false" doc:"The nodes that the request went through, the owner last."`
 	// Request is nil unless the request was queued.
 	Request *KeptRequest `json:"request,omitempty" doc:"With until: the state of the queued request."`
+
+	References []MoveReference `json:"references,omitempty" nullable:"false" doc:"Of a move: what was rewritten, what was not, and whose rights change."`
 }
 
 type doneAnswer struct {

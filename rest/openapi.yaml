@@ -927,6 +927,11 @@ components:
         mirrored:
           description: This node's tree already shows the change. If false, the owner has still applied it.
           type: boolean
+        references:
+          description: "Of a move: what was rewritten, what was not, and whose rights change."
+          items:
+            $ref: "#/components/schemas/MoveReference"
+          type: array
         request:
           $ref: "#/components/schemas/KeptRequest"
           description: "With until: the state of the queued request."
@@ -1892,17 +1897,23 @@ components:
     Move:
       additionalProperties: false
       properties:
+        dry_run:
+          description: Check the move and list its references, but change nothing.
+          type: boolean
         expected:
           description: The revision that the context must have.
           examples:
             - 7-0123456789abcdef@42
           type: string
         path:
-          description: The path of the context.
+          description: The path of the context, or where a site is mounted.
           examples:
             - /devices/a
           maxLength: 1024
           type: string
+        rights:
+          description: Also rewrite the access rules and exports that name the old path.
+          type: boolean
         to:
           description: The full new path, at the same owner.
           examples:
@@ -1912,6 +1923,42 @@ components:
       required:
         - path
         - to
+      type: object
+    MoveReference:
+      properties:
+        after:
+          examples:
+            - /devices/hall/b
+          type: string
+        before:
+          description: A path or pattern as that node has it, or a right.
+          examples:
+            - /devices/a
+          type: string
+        detail:
+          type: string
+        node:
+          description: The node that has the setting.
+          examples:
+            - hq
+          type: string
+        outcome:
+          description: rewritten, not-rewritten, needs-rights, deselected, selected, rights or unknown.
+          examples:
+            - rewritten
+          type: string
+        path:
+          description: Its context, in this node's tree. Absent if the line is about the whole node.
+          examples:
+            - /routes/night
+          type: string
+        setting:
+          examples:
+            - paths
+          type: string
+      required:
+        - node
+        - outcome
       type: object
     NetworkStatus:
       properties:
@@ -5394,7 +5441,7 @@ paths:
         - contexts
   /moves:
     post:
-      description: With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+      description: With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths, or administer on a site's mount. Settings that name the old path are rewritten if the caller may change them.
       operationId: moveContext
       parameters:
         - description: 32 random hexadecimal digits. If the same caller repeats the same request with this key within a day, it is not executed again, and the response gives its outcome.
@@ -5513,7 +5560,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
           description: The owner did not answer in time.
-      summary: Rename or move a context
+      summary: Rename or move a context or a site
       tags:
         - contexts
   /node:

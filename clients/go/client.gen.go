@@ -1242,8 +1242,11 @@ type DeviceSummary struct {
 // Done defines model for Done.
 type Done struct {
 	// Mirrored This node's tree already shows the change. If false, the owner has still applied it.
-	Mirrored bool         `json:"mirrored"`
-	Request  *KeptRequest `json:"request,omitempty"`
+	Mirrored bool `json:"mirrored"`
+
+	// References Of a move: what was rewritten, what was not, and whose rights change.
+	References *[]MoveReference `json:"references,omitempty"`
+	Request    *KeptRequest     `json:"request,omitempty"`
 
 	// Revision The context's new revision at its owner, if a setting was changed.
 	//
@@ -2009,20 +2012,56 @@ type MissingNode struct {
 
 // Move defines model for Move.
 type Move struct {
+	// DryRun Check the move and list its references, but change nothing.
+	DryRun *bool `json:"dry_run,omitempty"`
+
 	// Expected The revision that the context must have.
 	//
 	// Examples: 7-0123456789abcdef@42
 	Expected *string `json:"expected,omitempty"`
 
-	// Path The path of the context.
+	// Path The path of the context, or where a site is mounted.
 	//
 	// Examples: /devices/a
 	Path string `json:"path"`
+
+	// Rights Also rewrite the access rules and exports that name the old path.
+	Rights *bool `json:"rights,omitempty"`
 
 	// To The full new path, at the same owner.
 	//
 	// Examples: /devices/hall/b
 	To string `json:"to"`
+}
+
+// MoveReference defines model for MoveReference.
+type MoveReference struct {
+	// After Examples: /devices/hall/b
+	After *string `json:"after,omitempty"`
+
+	// Before A path or pattern as that node has it, or a right.
+	//
+	// Examples: /devices/a
+	Before *string `json:"before,omitempty"`
+	Detail *string `json:"detail,omitempty"`
+
+	// Node The node that has the setting.
+	//
+	// Examples: hq
+	Node string `json:"node"`
+
+	// Outcome rewritten, not-rewritten, needs-rights, deselected, selected, rights or unknown.
+	//
+	// Examples: rewritten
+	Outcome string `json:"outcome"`
+
+	// Path Its context, in this node's tree. Absent if the line is about the whole node.
+	//
+	// Examples: /routes/night
+	Path *string `json:"path,omitempty"`
+
+	// Setting Examples: paths
+	Setting *string `json:"setting,omitempty"`
 }
 
 // NetworkStatus defines model for NetworkStatus.
@@ -3871,18 +3910,18 @@ type ClientInterface interface {
 	// Corresponds with GET /kinds (the `ListKinds` operationId).
 	ListKinds(ctx context.Context, params *ListKindsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// MoveContextWithBody Rename or move a context
+	// MoveContextWithBody Rename or move a context or a site
 	//
-	// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+	// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths, or administer on a site's mount. Settings that name the old path are rewritten if the caller may change them.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /moves (the `MoveContext` operationId).
 	MoveContextWithBody(ctx context.Context, params *MoveContextParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// MoveContext Rename or move a context
+	// MoveContext Rename or move a context or a site
 	//
-	// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+	// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths, or administer on a site's mount. Settings that name the old path are rewritten if the caller may change them.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -4545,9 +4584,9 @@ func (c *Client) ListKinds(ctx context.Context, params *ListKindsParams, reqEdit
 	return c.Client.Do(req)
 }
 
-// MoveContextWithBody Rename or move a context
+// MoveContextWithBody Rename or move a context or a site
 //
-// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths, or administer on a site's mount. Settings that name the old path are rewritten if the caller may change them.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4564,9 +4603,9 @@ func (c *Client) MoveContextWithBody(ctx context.Context, params *MoveContextPar
 	return c.Client.Do(req)
 }
 
-// MoveContext Rename or move a context
+// MoveContext Rename or move a context or a site
 //
-// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths, or administer on a site's mount. Settings that name the old path are rewritten if the caller may change them.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -8698,18 +8737,18 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /kinds (the `ListKinds` operationId).
 	ListKindsWithResponse(ctx context.Context, params *ListKindsParams, reqEditors ...RequestEditorFn) (*ListKindsResponse, error)
 
-	// MoveContextWithBodyWithResponse Rename or move a context
+	// MoveContextWithBodyWithResponse Rename or move a context or a site
 	//
-	// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+	// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths, or administer on a site's mount. Settings that name the old path are rewritten if the caller may change them.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /moves (the `MoveContext` operationId).
 	MoveContextWithBodyWithResponse(ctx context.Context, params *MoveContextParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveContextResponse, error)
 
-	// MoveContextWithResponse Rename or move a context
+	// MoveContextWithResponse Rename or move a context or a site
 	//
-	// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+	// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths, or administer on a site's mount. Settings that name the old path are rewritten if the caller may change them.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -11340,9 +11379,9 @@ func (c *ClientWithResponses) ListKindsWithResponse(ctx context.Context, params 
 	return ParseListKindsResponse(rsp)
 }
 
-// MoveContextWithBodyWithResponse Rename or move a context
+// MoveContextWithBodyWithResponse Rename or move a context or a site
 //
-// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths, or administer on a site's mount. Settings that name the old path are rewritten if the caller may change them.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -11355,9 +11394,9 @@ func (c *ClientWithResponses) MoveContextWithBodyWithResponse(ctx context.Contex
 	return ParseMoveContextResponse(rsp)
 }
 
-// MoveContextWithResponse Rename or move a context
+// MoveContextWithResponse Rename or move a context or a site
 //
-// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+// With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths, or administer on a site's mount. Settings that name the old path are rewritten if the caller may change them.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //

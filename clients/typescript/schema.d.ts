@@ -354,8 +354,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Rename or move a context
-         * @description With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths.
+         * Rename or move a context or a site
+         * @description With everything below it, keeping IDs, secrets and events. It needs the right configure at both paths, or administer on a site's mount. Settings that name the old path are rewritten if the caller may change them.
          */
         post: operations["moveContext"];
         delete?: never;
@@ -1303,6 +1303,8 @@ export interface components {
         Done: {
             /** @description This node's tree already shows the change. If false, the owner has still applied it. */
             mirrored: boolean;
+            /** @description Of a move: what was rewritten, what was not, and whose rights change. */
+            references?: components["schemas"]["MoveReference"][];
             /** @description With until: the state of the queued request. */
             request?: components["schemas"]["KeptRequest"];
             /**
@@ -2000,21 +2002,52 @@ export interface components {
             reason: string;
         };
         Move: {
+            /** @description Check the move and list its references, but change nothing. */
+            dry_run?: boolean;
             /**
              * @description The revision that the context must have.
              * @example 7-0123456789abcdef@42
              */
             expected?: string;
             /**
-             * @description The path of the context.
+             * @description The path of the context, or where a site is mounted.
              * @example /devices/a
              */
             path: string;
+            /** @description Also rewrite the access rules and exports that name the old path. */
+            rights?: boolean;
             /**
              * @description The full new path, at the same owner.
              * @example /devices/hall/b
              */
             to: string;
+        };
+        MoveReference: {
+            /** @example /devices/hall/b */
+            after?: string;
+            /**
+             * @description A path or pattern as that node has it, or a right.
+             * @example /devices/a
+             */
+            before?: string;
+            detail?: string;
+            /**
+             * @description The node that has the setting.
+             * @example hq
+             */
+            node: string;
+            /**
+             * @description rewritten, not-rewritten, needs-rights, deselected, selected, rights or unknown.
+             * @example rewritten
+             */
+            outcome: string;
+            /**
+             * @description Its context, in this node's tree. Absent if the line is about the whole node.
+             * @example /routes/night
+             */
+            path?: string;
+            /** @example paths */
+            setting?: string;
         };
         NetworkStatus: {
             /**

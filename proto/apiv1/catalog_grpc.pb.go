@@ -24,6 +24,7 @@ const (
 	CatalogService_Find_FullMethodName            = "/banyan.api.v1.CatalogService/Find"
 	CatalogService_Kinds_FullMethodName           = "/banyan.api.v1.CatalogService/Kinds"
 	CatalogService_Move_FullMethodName            = "/banyan.api.v1.CatalogService/Move"
+	CatalogService_PreviewMove_FullMethodName     = "/banyan.api.v1.CatalogService/PreviewMove"
 	CatalogService_ReadSpreadsheet_FullMethodName = "/banyan.api.v1.CatalogService/ReadSpreadsheet"
 )
 
@@ -35,8 +36,11 @@ type CatalogServiceClient interface {
 	Find(ctx context.Context, in *FindRequest, opts ...grpc.CallOption) (*FindResponse, error)
 	// The kinds of contexts, with their settings.
 	Kinds(ctx context.Context, in *KindsRequest, opts ...grpc.CallOption) (*KindsResponse, error)
-	// Renames or moves a context with everything below it. IDs, secrets and events are kept.
+	// Renames or moves a context or a mounted site with everything below it, and rewrites the
+	// settings that name it. IDs, secrets and events are kept.
 	Move(ctx context.Context, in *MoveRequest, opts ...grpc.CallOption) (*MoveResponse, error)
+	// Checks a move and lists what it would do, without changing anything.
+	PreviewMove(ctx context.Context, in *PreviewMoveRequest, opts ...grpc.CallOption) (*PreviewMoveResponse, error)
 	// Reads a CSV or .xlsx file into rows of text. Nothing is stored.
 	ReadSpreadsheet(ctx context.Context, in *ReadSpreadsheetRequest, opts ...grpc.CallOption) (*ReadSpreadsheetResponse, error)
 }
@@ -79,6 +83,16 @@ func (c *catalogServiceClient) Move(ctx context.Context, in *MoveRequest, opts .
 	return out, nil
 }
 
+func (c *catalogServiceClient) PreviewMove(ctx context.Context, in *PreviewMoveRequest, opts ...grpc.CallOption) (*PreviewMoveResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(PreviewMoveResponse)
+	err := c.cc.Invoke(ctx, CatalogService_PreviewMove_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *catalogServiceClient) ReadSpreadsheet(ctx context.Context, in *ReadSpreadsheetRequest, opts ...grpc.CallOption) (*ReadSpreadsheetResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ReadSpreadsheetResponse)
@@ -97,8 +111,11 @@ type CatalogServiceServer interface {
 	Find(context.Context, *FindRequest) (*FindResponse, error)
 	// The kinds of contexts, with their settings.
 	Kinds(context.Context, *KindsRequest) (*KindsResponse, error)
-	// Renames or moves a context with everything below it. IDs, secrets and events are kept.
+	// Renames or moves a context or a mounted site with everything below it, and rewrites the
+	// settings that name it. IDs, secrets and events are kept.
 	Move(context.Context, *MoveRequest) (*MoveResponse, error)
+	// Checks a move and lists what it would do, without changing anything.
+	PreviewMove(context.Context, *PreviewMoveRequest) (*PreviewMoveResponse, error)
 	// Reads a CSV or .xlsx file into rows of text. Nothing is stored.
 	ReadSpreadsheet(context.Context, *ReadSpreadsheetRequest) (*ReadSpreadsheetResponse, error)
 	mustEmbedUnimplementedCatalogServiceServer()
@@ -119,6 +136,9 @@ func (UnimplementedCatalogServiceServer) Kinds(context.Context, *KindsRequest) (
 }
 func (UnimplementedCatalogServiceServer) Move(context.Context, *MoveRequest) (*MoveResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Move not implemented")
+}
+func (UnimplementedCatalogServiceServer) PreviewMove(context.Context, *PreviewMoveRequest) (*PreviewMoveResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method PreviewMove not implemented")
 }
 func (UnimplementedCatalogServiceServer) ReadSpreadsheet(context.Context, *ReadSpreadsheetRequest) (*ReadSpreadsheetResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ReadSpreadsheet not implemented")
@@ -198,6 +218,24 @@ func _CatalogService_Move_Handler(srv interface{}, ctx context.Context, dec func
 	return interceptor(ctx, in, info, handler)
 }
 
+func _CatalogService_PreviewMove_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PreviewMoveRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(CatalogServiceServer).PreviewMove(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: CatalogService_PreviewMove_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(CatalogServiceServer).PreviewMove(ctx, req.(*PreviewMoveRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _CatalogService_ReadSpreadsheet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ReadSpreadsheetRequest)
 	if err := dec(in); err != nil {
@@ -234,6 +272,10 @@ var CatalogService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Move",
 			Handler:    _CatalogService_Move_Handler,
+		},
+		{
+			MethodName: "PreviewMove",
+			Handler:    _CatalogService_PreviewMove_Handler,
 		},
 		{
 			MethodName: "ReadSpreadsheet",

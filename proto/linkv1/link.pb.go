@@ -3822,6 +3822,7 @@ type MoveOperation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	To            string                 `protobuf:"bytes,1,opt,name=to,proto3" json:"to,omitempty"` // relative to the export's root
 	Expected      *modelv1.Position      `protobuf:"bytes,2,opt,name=expected,proto3" json:"expected,omitempty"`
+	Rights        bool                   `protobuf:"varint,3,opt,name=rights,proto3" json:"rights,omitempty"` // also rewrite access rules and exports
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3868,6 +3869,13 @@ func (x *MoveOperation) GetExpected() *modelv1.Position {
 		return x.Expected
 	}
 	return nil
+}
+
+func (x *MoveOperation) GetRights() bool {
+	if x != nil {
+		return x.Rights
+	}
+	return false
 }
 
 type ChangeOperation struct {
@@ -8722,10 +8730,11 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x06locate\x18\x04 \x01(\v2\x1f.banyan.link.v1.LocateOperationR\x06locate\"\x81\x01\n" +
 	"\x0fLocateOperation\x127\n" +
 	"\x06change\x18\x01 \x01(\v2\x1f.banyan.link.v1.ChangeOperationR\x06change\x125\n" +
-	"\blocation\x18\x02 \x01(\v2\x19.banyan.model.v1.LocationR\blocation\"V\n" +
+	"\blocation\x18\x02 \x01(\v2\x19.banyan.model.v1.LocationR\blocation\"n\n" +
 	"\rMoveOperation\x12\x0e\n" +
 	"\x02to\x18\x01 \x01(\tR\x02to\x125\n" +
-	"\bexpected\x18\x02 \x01(\v2\x19.banyan.model.v1.PositionR\bexpected\"\xa4\x01\n" +
+	"\bexpected\x18\x02 \x01(\v2\x19.banyan.model.v1.PositionR\bexpected\x12\x16\n" +
+	"\x06rights\x18\x03 \x01(\bR\x06rights\"\xa4\x01\n" +
 	"\x0fChangeOperation\x125\n" +
 	"\bsettings\x18\x01 \x03(\v2\x19.banyan.model.v1.ArgumentR\bsettings\x12\x19\n" +
 	"\x05label\x18\x02 \x01(\tH\x00R\x05label\x88\x01\x01\x125\n" +

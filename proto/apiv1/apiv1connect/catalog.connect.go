@@ -43,6 +43,9 @@ const (
 	CatalogServiceKindsProcedure = "/banyan.api.v1.CatalogService/Kinds"
 	// CatalogServiceMoveProcedure is the fully-qualified name of the CatalogService's Move RPC.
 	CatalogServiceMoveProcedure = "/banyan.api.v1.CatalogService/Move"
+	// CatalogServicePreviewMoveProcedure is the fully-qualified name of the CatalogService's
+	// PreviewMove RPC.
+	CatalogServicePreviewMoveProcedure = "/banyan.api.v1.CatalogService/PreviewMove"
 	// CatalogServiceReadSpreadsheetProcedure is the fully-qualified name of the CatalogService's
 	// ReadSpreadsheet RPC.
 	CatalogServiceReadSpreadsheetProcedure = "/banyan.api.v1.CatalogService/ReadSpreadsheet"
@@ -57,8 +60,11 @@ type CatalogServiceClient interface {
 	Find(context.Context, *apiv1.FindRequest) (*apiv1.FindResponse, error)
 	// The kinds of contexts, with their settings.
 	Kinds(context.Context, *apiv1.KindsRequest) (*apiv1.KindsResponse, error)
-	// Renames or moves a context with everything below it. IDs, secrets and events are kept.
+	// Renames or moves a context or a mounted site with everything below it, and rewrites the
+	// settings that name it. IDs, secrets and events are kept.
 	Move(context.Context, *apiv1.MoveRequest) (*apiv1.MoveResponse, error)
+	// Checks a move and lists what it would do, without changing anything.
+	PreviewMove(context.Context, *apiv1.PreviewMoveRequest) (*apiv1.PreviewMoveResponse, error)
 	// Reads a CSV or .xlsx file into rows of text. Nothing is stored.
 	ReadSpreadsheet(context.Context, *apiv1.ReadSpreadsheetRequest) (*apiv1.ReadSpreadsheetResponse, error)
 }
@@ -92,6 +98,12 @@ func NewCatalogServiceClient(httpClient connect.HTTPClient, baseURL string, opts
 			connect.WithSchema(catalogServiceMethods.ByName("Move")),
 			connect.WithClientOptions(opts...),
 		),
+		previewMove: connect.NewClient[apiv1.PreviewMoveRequest, apiv1.PreviewMoveResponse](
+			httpClient,
+			baseURL+CatalogServicePreviewMoveProcedure,
+			connect.WithSchema(catalogServiceMethods.ByName("PreviewMove")),
+			connect.WithClientOptions(opts...),
+		),
 		readSpreadsheet: connect.NewClient[apiv1.ReadSpreadsheetRequest, apiv1.ReadSpreadsheetResponse](
 			httpClient,
 			baseURL+CatalogServiceReadSpreadsheetProcedure,
@@ -106,6 +118,7 @@ type catalogServiceClient struct {
 	find            *connect.Client[apiv1.FindRequest, apiv1.FindResponse]
 	kinds           *connect.Client[apiv1.KindsRequest, apiv1.KindsResponse]
 	move            *connect.Client[apiv1.MoveRequest, apiv1.MoveResponse]
+	previewMove     *connect.Client[apiv1.PreviewMoveRequest, apiv1.PreviewMoveResponse]
 	readSpreadsheet *connect.Client[apiv1.ReadSpreadsheetRequest, apiv1.ReadSpreadsheetResponse]
 }
 
@@ -136,6 +149,15 @@ func (c *catalogServiceClient) Move(ctx context.Context, req *apiv1.MoveRequest)
 	return nil, err
 }
 
+// PreviewMove calls banyan.api.v1.CatalogService.PreviewMove.
+func (c *catalogServiceClient) PreviewMove(ctx context.Context, req *apiv1.PreviewMoveRequest) (*apiv1.PreviewMoveResponse, error) {
+	response, err := c.previewMove.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // ReadSpreadsheet calls banyan.api.v1.CatalogService.ReadSpreadsheet.
 func (c *catalogServiceClient) ReadSpreadsheet(ctx context.Context, req *apiv1.ReadSpreadsheetRequest) (*apiv1.ReadSpreadsheetResponse, error) {
 	response, err := c.readSpreadsheet.CallUnary(ctx, connect.NewRequest(req))
@@ -151,8 +173,11 @@ type CatalogServiceHandler interface {
 	Find(context.Context, *apiv1.FindRequest) (*apiv1.FindResponse, error)
 	// The kinds of contexts, with their settings.
 	Kinds(context.Context, *apiv1.KindsRequest) (*apiv1.KindsResponse, error)
-	// Renames or moves a context with everything below it. IDs, secrets and events are kept.
+	// Renames or moves a context or a mounted site with everything below it, and rewrites the
+	// settings that name it. IDs, secrets and events are kept.
 	Move(context.Context, *apiv1.MoveRequest) (*apiv1.MoveResponse, error)
+	// Checks a move and lists what it would do, without changing anything.
+	PreviewMove(context.Context, *apiv1.PreviewMoveRequest) (*apiv1.PreviewMoveResponse, error)
 	// Reads a CSV or .xlsx file into rows of text. Nothing is stored.
 	ReadSpreadsheet(context.Context, *apiv1.ReadSpreadsheetRequest) (*apiv1.ReadSpreadsheetResponse, error)
 }
@@ -182,6 +207,12 @@ func NewCatalogServiceHandler(svc CatalogServiceHandler, opts ...connect.Handler
 		connect.WithSchema(catalogServiceMethods.ByName("Move")),
 		connect.WithHandlerOptions(opts...),
 	)
+	catalogServicePreviewMoveHandler := connect.NewUnaryHandlerSimple(
+		CatalogServicePreviewMoveProcedure,
+		svc.PreviewMove,
+		connect.WithSchema(catalogServiceMethods.ByName("PreviewMove")),
+		connect.WithHandlerOptions(opts...),
+	)
 	catalogServiceReadSpreadsheetHandler := connect.NewUnaryHandlerSimple(
 		CatalogServiceReadSpreadsheetProcedure,
 		svc.ReadSpreadsheet,
@@ -196,6 +227,8 @@ func NewCatalogServiceHandler(svc CatalogServiceHandler, opts ...connect.Handler
 			catalogServiceKindsHandler.ServeHTTP(w, r)
 		case CatalogServiceMoveProcedure:
 			catalogServiceMoveHandler.ServeHTTP(w, r)
+		case CatalogServicePreviewMoveProcedure:
+			catalogServicePreviewMoveHandler.ServeHTTP(w, r)
 		case CatalogServiceReadSpreadsheetProcedure:
 			catalogServiceReadSpreadsheetHandler.ServeHTTP(w, r)
 		default:
@@ -217,6 +250,10 @@ func (UnimplementedCatalogServiceHandler) Kinds(context.Context, *apiv1.KindsReq
 
 func (UnimplementedCatalogServiceHandler) Move(context.Context, *apiv1.MoveRequest) (*apiv1.MoveResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("banyan.api.v1.CatalogService.Move is not implemented"))
+}
+
+func (UnimplementedCatalogServiceHandler) PreviewMove(context.Context, *apiv1.PreviewMoveRequest) (*apiv1.PreviewMoveResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("banyan.api.v1.CatalogService.PreviewMove is not implemented"))
 }
 
 func (UnimplementedCatalogServiceHandler) ReadSpreadsheet(context.Context, *apiv1.ReadSpreadsheetRequest) (*apiv1.ReadSpreadsheetResponse, error) {

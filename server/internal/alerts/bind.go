@@ -76,6 +76,7 @@ func (e *engine) applyChanges(rightsChanged bool) {
 			redo[d] = true
 		}
 	}
+	e.followMoves(&delta, missed || len(redo) > 0)
 	for _, d := range e.definitions {
 		if missed || rightsChanged && d.author != nil {
 			redo[d] = true
@@ -364,6 +365,9 @@ func (e *engine) release(in *instance) {
 	d, step := in.def, e.step(in, nil)
 	if d.failing == in {
 		d.failing = nil
+	}
+	if in.variable != "" && e.isMoving(in) {
+		return // the sweep comes back to it
 	}
 	if in.ofCheck() && e.releaseCheck(in) {
 		return

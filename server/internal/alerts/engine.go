@@ -66,6 +66,7 @@ type definition struct {
 	instances map[string]*instance // by key
 	removed   bool
 	loaded    bool // it is from before the start
+	moves     int  // how often an instance has followed its subject
 
 	invalid  string    // what is wrong with its settings
 	broken   string    // why it cannot be evaluated at all
@@ -89,13 +90,16 @@ type instance struct {
 	lifecycle.Machine
 	def      *definition
 	key      string
+	identity string     // see lifecycle.Record
 	path     model.Path // of the subject
+	storedAt model.Path // where its context was last committed; used only by the writer
 	variable string
 	deadline model.Time // for which it is in the timers
 	dirty    bool
 	restored bool                    // it is from before the start, and has had no good input since
 	noted    model.Time              // when its record last got the current value of its series
 	lost     model.Time              // since when it waits for its variable to reappear
+	moving   model.Time              // when its subject began to move
 	describe func(*lifecycle.Record) // the latest result of a query
 	labels   map[string]string       // of that result
 	inputs   int                     // good variables that fed the series when it went over the limit
@@ -154,6 +158,8 @@ func (e *engine) step(in *instance, describe func(*lifecycle.Record)) lifecycle.
 func (h host) Describe(r *lifecycle.Record) {
 	e, in := h.e, h.in
 	r.ID, r.Definition, r.Path, r.Variable, r.Key = lifecycle.NewID(e.now), in.def.path, in.path, in.variable, in.key
+	subject, _ := e.Tree.Lookup(in.path)
+	r.Subject, r.Identity = subject.ID, in.identity
 	r.Severity = e.severity(in)
 	r.Local, r.Label = in.def.local, e.labelOf(in.path)
 	r.Description, r.Runbook, r.Limit, r.Basis = in.def.description, in.def.runbook, in.limit(), in.basis()

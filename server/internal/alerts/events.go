@@ -178,9 +178,12 @@ func (e *engine) applyEvent(m match) {
 	if err != nil || !slices.Contains(d.by, "path") {
 		path = controller.EventsPath
 	}
-	in := d.group(lifecycle.Digest(fmt.Sprintf("%q", parts)), path, m.raises)
+	in := d.group(fmt.Sprintf("%q", parts), path, m.raises)
 	if in == nil || in.Record != nil && event.Key <= in.Record.Event && d.log == in.Record.Log {
 		return
+	}
+	if slices.ContainsFunc(d.by, func(name string) bool { return name == "message" || strings.HasPrefix(name, "fields.") }) {
+		in.identity = "" // an alert's readers need not see the content of events
 	}
 	step := e.step(in, func(r *lifecycle.Record) {
 		r.Severity, r.Clearable = cmp.Or(d.severity, event.Severity, model.SeverityWarning), true
@@ -234,8 +237,9 @@ func overflowMessage(d *definition) string {
 	return fmt.Sprintf("%s has %d alerts, which is the limit; further ones are counted here", d.path, maxGroups)
 }
 
-// group returns the instance with a key, and creates it if asked to.
-func (d *definition) group(key string, path model.Path, create bool) *instance {
+// group returns the instance with an identity, and creates it if asked to.
+func (d *definition) group(identity string, path model.Path, create bool) *instance {
+	key := lifecycle.Digest(identity)
 	if in := d.instances[key]; in != nil || !create {
 		return in
 	}
@@ -244,6 +248,9 @@ func (d *definition) group(key string, path model.Path, create bool) *instance {
 	}
 	if d.instances[key] == nil {
 		d.instances[key] = &instance{def: d, key: key, path: path}
+	}
+	if strings.Contains(identity, path.String()) && len(identity) <= lifecycle.MaxMessageBytes && key != overflowKey {
+		d.instances[key].identity = identity
 	}
 	return d.instances[key]
 }
@@ -265,7 +272,7 @@ func (s *Service) Receive(ctx context.Context, source model.Path, alerts []Exter
 		return &model.Error{Kind: model.KindUnavailable, Detail: "alerts from other systems are not accepted", Remedy: "enable " + path.String()}
 	}
 	for i := range alerts {
-		if in := d.group(lifecycle.Digest(source.String()+" "+alerts[i].Key), source, alerts[i].Active); in != nil {
+		if in := d.group(source.String()+" "+alerts[i].Key, source, alerts[i].Active); in != nil {
 			e.applyExternal(in, &alerts[i])
 		}
 	}

@@ -78,6 +78,7 @@ func (e *engine) runQueries(ctx context.Context) error {
 func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock func() time.Time) {
 	followed := map[string]bool{}
 	e.lock()
+	moves := d.moves
 	for key, in := range d.instances {
 		if in.followed() {
 			followed[key] = true
@@ -89,6 +90,10 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 	e.lock()
 	defer e.mu.Unlock()
 	if p.running = false; ctx.Err() != nil || d.spec != p.spec || !d.running() {
+		return
+	}
+	if e.sync(); d.moves != moves { // the result may have the old paths
+		p.due = e.now
 		return
 	}
 	d.selected, d.failure, p.latest = o.Selected, "", series.Evaluation{Time: p.Time, Took: time.Since(began)}
@@ -107,7 +112,7 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 		if tenant, inside := tenancy.Above(e.Tree, d.path); inside && !tenant.Path.Contains(subject) {
 			subject = d.path // a query can forge the label, and notifications carry the subject's tags
 		}
-		if in := d.group(lifecycle.Digest(s.Name), cmp.Or(subject, d.path), s.Verdict == lifecycle.Raise); in != nil {
+		if in := d.group(s.Name, cmp.Or(subject, d.path), s.Verdict == lifecycle.Raise); in != nil {
 			if judged[in] = s; o.Good != nil && s.Verdict == lifecycle.Raise && !in.followed() {
 				in.inputs, in.ended, in.began = o.Good.Agreeing(s.Labels), o.Ended, model.TimeOf(p.Time)
 			}
@@ -121,7 +126,7 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 		if err != nil {
 			e.grade(in, lifecycle.Unknown, 0)
 			e.observe(in, lifecycle.Unknown, "its query fails")
-		} else if !deferred[key] {
+		} else if waits := deferred[key] || judged[in] == nil && e.isMoving(in); !waits {
 			e.judgeSeries(in, p, &o, judged[in])
 		}
 		if e.settle(in); in.Record == nil && !in.followed() {

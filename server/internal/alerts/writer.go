@@ -93,6 +93,7 @@ func (e *engine) runWriter(ctx context.Context) error {
 // snapshot is the state of an instance at the start of a round.
 type snapshot struct {
 	in     *instance
+	at     model.Path        // of its context
 	record *lifecycle.Record // nil removes the context
 }
 
@@ -109,10 +110,10 @@ func (e *engine) flush(ctx context.Context) error {
 		switch {
 		case in.def.removed || current != nil && current != in && current.Record != nil && current.path == in.path:
 		case in.Record == nil:
-			batch = append(batch, snapshot{in: in})
+			batch = append(batch, snapshot{in: in, at: in.context()})
 		default:
 			record := *in.Record
-			batch = append(batch, snapshot{in, &record})
+			batch = append(batch, snapshot{in, in.context(), &record})
 		}
 	}
 	e.dirty = nil
@@ -159,12 +160,23 @@ func (e *engine) commit(ctx context.Context, batch []snapshot) (failed []snapsho
 		}
 		if _, problem := e.Commits.Do(ctx, p.Commit); problem != nil {
 			failed, err = append(failed, p.of...), problem
+		} else {
+			for _, s := range p.of {
+				s.in.storedAt = s.at
+			}
 		}
 		*p = part{}
 	}
 	for _, s := range batch {
-		at, to := s.in.context(), &updates
+		at, to := s.at, &updates
 		c, there := e.Tree.Lookup(at)
+		if former, left := e.Tree.Lookup(s.in.storedAt); left && s.in.storedAt != at && former.Schema.Kind == KindOpen {
+			if there {
+				to.Changes = append(to.Changes, store.Remove{Target: store.ByID(c.ID)})
+			}
+			to.Changes = append(to.Changes, store.Move{Target: store.ByID(former.ID), Path: at})
+			c, there = former, true
+		}
 		state, _ := json.Marshal(s.record) // a record always encodes
 		settings := []store.Setting{{Name: lifecycle.SettingState, Value: model.String(string(state))}}
 		switch {
@@ -260,6 +272,7 @@ func (e *engine) load(ctx context.Context) error {
 	}
 	slices.SortFunc(e.journal, func(a, b transition) int { return cmp.Compare(a.Serial, b.Serial) })
 	e.committed, e.start = e.serial, e.Tree.Head()
+	e.followSubjects()
 	e.sync()
 	controller.Signal(e.write)
 	return nil
@@ -274,6 +287,10 @@ func (e *engine) restore(c *tree.Context) {
 		return
 	}
 	in := &instance{Machine: lifecycle.Machine{Record: r}, def: d, key: r.Key, path: r.Path, variable: r.Variable, restored: true, labels: r.Labels}
+	in.identity, in.storedAt = r.Identity, c.Path
+	if subject, there := e.Tree.Lookup(r.Path); there && r.Subject.IsZero() { // stored by a release up to 0.3.0
+		r.Subject = subject.ID
+	}
 	if r.Series != nil {
 		in.labels = r.Series
 	}

@@ -6,8 +6,6 @@
 package catalog
 
 import (
-	"context"
-	"errors"
 	"net/http"
 
 	"banyan/access"
@@ -52,6 +50,7 @@ func (c *Catalog) Module() controller.Module {
 			apiv1connect.CatalogServiceFindProcedure:            {Who: access.Filtered, Right: model.RightView},
 			apiv1connect.CatalogServiceKindsProcedure:           {Who: access.Filtered, Right: model.RightView},
 			apiv1connect.CatalogServiceMoveProcedure:            {Who: access.Entitled, Right: model.RightConfigure, Field: "path"},
+			apiv1connect.CatalogServicePreviewMoveProcedure:     {Who: access.Entitled, Right: model.RightConfigure, Field: "path"},
 			apiv1connect.CatalogServiceReadSpreadsheetProcedure: {Who: access.Authenticated},
 		},
 		Handler: func(options ...connect.HandlerOption) (string, http.Handler) {
@@ -71,31 +70,4 @@ func pathOrRoot(text string) (model.Path, error) {
 		return model.Root, nil
 	}
 	return model.ParsePath(text)
-}
-
-// Move renames or moves a context at its owner.
-func (c *Catalog) Move(ctx context.Context, q *apiv1.MoveRequest) (*apiv1.MoveResponse, error) {
-	request := router.Request{Op: controller.OpApply, Edits: []router.Edit{{Op: controller.OpMove}}}
-	edit := &request.Edits[0]
-	var err error
-	if edit.Path, err = model.ParsePath(q.GetPath()); err != nil {
-		return nil, err
-	}
-	if edit.To, err = model.ParsePath(q.GetTo()); err != nil {
-		return nil, err
-	}
-	if edit.Expected, err = model.ParsePosition(q.GetExpected()); err != nil {
-		return nil, err
-	}
-	if request.ID, err = api.ParseID(q.GetId()); err != nil {
-		return nil, err
-	}
-	done, err := c.cfg.API.Execute(ctx, request)
-	if refusal := (*model.Error)(nil); errors.As(err, &refusal) {
-		refusal.Op, refusal.Path, refusal.Edit = edit.Op.String(), edit.Path, 0 // the caller sent no batch
-	}
-	if err != nil {
-		return nil, err
-	}
-	return &apiv1.MoveResponse{Revision: done.Revision.String(), Mirrored: done.Mirrored, Via: done.Via}, nil
 }

@@ -52,6 +52,8 @@ type RuleRunner struct {
 	stuck   bool           // progress is blocked, and that has been logged
 	unsure  bool           // a write failed, but some findings may have been stored
 
+	checkedPaths uint64 // the change number at which the paths in conditions were last looked up
+
 	passing bool       // a review of late events is running
 	rests   model.Time // no review starts before this time
 	passes  sync.WaitGroup

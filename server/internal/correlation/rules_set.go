@@ -8,6 +8,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/auth"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/references"
 	"banyan/tree"
 )
 
@@ -23,6 +24,7 @@ type ruleState struct {
 	waits    model.Time // since when late events have been waiting for a review
 	looked   rules.Span // late events that were reviewed, but whose groups are still open
 	again    model.Time // when to review them again
+	dangling string     // a path in its condition, if none of them exists
 	pace     pace
 	Figures  figures
 	counts   rules.Counts // statistics as of when it was last active
@@ -57,7 +59,7 @@ func (r *RuleRunner) resolve() {
 		}
 		return true
 	})
-	r.Rules, r.active = next, len(set)
+	r.Rules, r.active, r.checkedPaths = next, len(set), 0
 	if err := r.Engine.Set(set, idle...); err != nil {
 		r.log.Error("validated rules cannot be applied", "error", err)
 	}
@@ -67,16 +69,34 @@ func (r *RuleRunner) resolve() {
 // Publish publishes the rules' states and statistics.
 func (r *RuleRunner) Publish() {
 	at := model.TimeOf(r.Now())
+	r.findDangling()
 	for id, now := range r.Rules {
 		counts, groups := r.Engine.Counts(id)
+		detail := now.Detail
 		if now.State != RuleActive { // the engine no longer has it
 			counts = now.counts
+		} else if now.dangling != "" {
+			detail = "it can match no event: there is no context at " + now.dangling
 		}
 		now.Figures.publish(r.tree, id, &ruleSchema, at, []model.Value{
-			variableRuleState: model.String(now.State), variableRuleDetail: model.String(now.Detail), VariableRuleMatched: model.Int64(int64(counts.Matched)),
+			variableRuleState: model.String(now.State), variableRuleDetail: model.String(detail), VariableRuleMatched: model.Int64(int64(counts.Matched)),
 			variableRuleFound: model.Int64(int64(counts.Found)), variableRuleNewest: controller.InstantOrNone(now.newest), variableRuleGroups: model.Int64(int64(groups)),
 			variableRuleLate: model.Int64(int64(counts.Late)), variableRuleForgotten: model.Int64(int64(counts.Forgotten)),
 		})
+	}
+}
+
+// findDangling notes the rules whose contexts have been moved or removed.
+func (r *RuleRunner) findDangling() {
+	head := r.tree.ChangeHead()
+	if head == r.checkedPaths {
+		return
+	}
+
+	r.checkedPaths = head
+	for _, rule := range r.Rules {
+		when := tree.Context{Schema: &ruleSchema, Settings: rule.settings}
+		rule.dangling = references.Dangling(r.tree, when.SettingNamed(SettingWhen).Text())
 	}
 }
 

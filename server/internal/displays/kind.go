@@ -44,6 +44,7 @@ var schema = model.Schema{
 		{Name: "issuer", Type: model.TypeString, Description: "The user whose rights limit the credential."},
 		{Name: "connected", Type: model.TypeBool, Description: "Whether the credential was used in the last 30 seconds."},
 		{Name: "used_from", Type: model.TypeString, Description: "The address that it was last used from since the node started."},
+		{Name: "problem", Type: model.TypeString, Description: "Says so if one of its paths matches no context."},
 	},
 	Functions: []model.Function{{
 		Name: functionIssue, Right: model.RightAdminister, Local: true,

@@ -35,9 +35,7 @@ func scopeOf(display model.Path, paths string) (*access.Scope, error) {
 	}
 	rules := []access.Rule{{Pattern: model.MustPattern("/users/**")}, {Pattern: model.MustPattern("/roles/**")}}
 	for _, text := range list {
-		if !strings.HasSuffix(text, "/**") {
-			text = strings.TrimSuffix(text, "/") + "/**"
-		}
+		text = withBelow(text)
 		pattern, err := model.ParsePattern(text)
 		if err != nil {
 			return nil, invalid.Setting(settingPaths, "", "%v", err)
@@ -51,6 +49,10 @@ func scopeOf(display model.Path, paths string) (*access.Scope, error) {
 		return nil, invalid.Setting(settingPaths, "", "there are too many paths, or they are too deep: %v", err)
 	}
 	return scope, nil
+}
+
+func withBelow(path string) string {
+	return strings.TrimSuffix(strings.TrimSuffix(path, "/**"), "/") + "/**"
 }
 
 // alertsAbout returns the patterns of the alerts about what a pattern matches. Without them a

@@ -3,6 +3,7 @@ package displays
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"banyan/rest"
 	"banyan/server/internal/auth"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/references"
 	"banyan/tree"
 )
 
@@ -43,7 +45,7 @@ func (s *service) publish() {
 		if at.Schema.Kind != kind {
 			continue
 		}
-		for name, value := range s.variables(at.ID, now) {
+		for name, value := range s.variables(&at, now) {
 			last, _ := s.env.Tree.Read(model.Address{Path: at.Path, Name: name})
 			if i := at.Schema.VariableIndex(name); i >= 0 && (last.Sample.Quality.Level != model.Good || !last.Sample.Value.Equal(value)) {
 				batch.Add(at.Slots.First+tree.Slot(i), model.Sample{Value: value, Source: model.TimeOf(now)})
@@ -55,9 +57,9 @@ func (s *service) publish() {
 	}
 }
 
-func (s *service) variables(display model.ContextID, now time.Time) map[string]model.Value {
+func (s *service) variables(display *tree.Context, now time.Time) map[string]model.Value {
 	state, issuer, connected, from := "none", "", false, ""
-	if c := s.of(display); c != nil {
+	if c := s.of(display.ID); c != nil {
 		state, issuer = "suspended", c.Issuer
 		if _, scope := s.current(auth.TokenHash(c.Hash)); scope != nil {
 			c.mu.Lock()
@@ -67,7 +69,20 @@ func (s *service) variables(display model.ContextID, now time.Time) map[string]m
 	}
 	return map[string]model.Value{
 		"credential": model.String(state), "issuer": model.String(issuer), "connected": model.Bool(connected), "used_from": model.String(from),
+		"problem": model.String(s.problemOf(display)),
 	}
+}
+
+// problemOf says whether a display lacks something that it is meant to show. It gives no path, since
+// the setting is for administrators only.
+func (s *service) problemOf(display *tree.Context) string {
+	paths := split(display.SettingNamed(settingPaths).Text())
+	for i, text := range paths {
+		if pattern, err := model.ParsePattern(withBelow(text)); err == nil && !references.Exists(s.env.Tree, pattern) {
+			return fmt.Sprintf("path %d of %d matches no context: it may have been moved or removed", i+1, len(paths))
+		}
+	}
+	return ""
 }
 
 // playlistRoute tells a display what to show. Its paths need not include its own context.
@@ -86,7 +101,7 @@ func (s *service) playlistRoute() controller.Route {
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Cache-Control", "no-store")
 		// A write fails only when the display has gone.
-		_ = json.NewEncoder(w).Encode(map[string]any{"paths": at.SettingNamed(settingPaths).Text(), "playlist": entries})
+		_ = json.NewEncoder(w).Encode(map[string]any{"paths": at.SettingNamed(settingPaths).Text(), "playlist": entries, "problem": s.problemOf(&at)})
 	}
 	return controller.Route{Pattern: "GET /console/display", Requirement: access.Requirement{Who: access.Authenticated}, Handler: http.HandlerFunc(serve)}
 }

@@ -164,8 +164,8 @@ func (l *Links) newMount(ctx context.Context, id model.ContextID, at router.Moun
 	return m, nil
 }
 
-// dropMounts purges unused mirrors. Their tombstones are deleted with the file, so returning
-// consumers must compare everything.
+// dropMounts purges unused mirrors, and relocates those whose path has changed. No file has the
+// tombstones of either, so returning consumers must compare everything.
 func (l *Links) dropMounts(ctx context.Context, used map[model.ContextID]bool) {
 	dropped := make(map[model.ContextID]*Mount)
 	l.Mu.Lock()
@@ -184,6 +184,9 @@ func (l *Links) dropMounts(ctx context.Context, used map[model.ContextID]bool) {
 		return
 	}
 	for id, m := range dropped {
+		if l.relocate(ctx, m) {
+			continue
+		}
 		m.mirror.Purge()
 		m.cancel()
 		<-m.done
@@ -192,6 +195,39 @@ func (l *Links) dropMounts(ctx context.Context, used map[model.ContextID]bool) {
 		}
 	}
 	l.trim(ctx)
+}
+
+// relocate moves the mirror of a mount that differs from its settings only in its path, and reports
+// whether it did. The next reconcile starts its feed.
+func (l *Links) relocate(ctx context.Context, m *Mount) bool {
+	c := l.contextOf(m.ID)
+	link, linked := l.LinkNamed(m.Link)
+	if c == nil || !linked {
+		return false
+	}
+	to, err := model.ParsePath(c.SettingNamed(controller.SettingPath).Text())
+	peer, _ := model.ParseNodeID(link.SettingNamed(SettingPeer).Text())
+	if err != nil || !m.is(m.Path, c.SettingNamed(controller.SettingLink).Text(), c.SettingNamed(SettingExport).Text(), peer) {
+		return false
+	}
+
+	rows, moved := m.mirror.MoveTo(to)
+	if !moved {
+		return false
+	}
+	m.store.Confirm(m.mirror.Place().Heard, false)
+	m.cancel()
+	<-m.done
+
+	state := m.store.State()
+	state.Heard = m.mirror.Place().Heard
+	m.store.Keep(nil, storedRows(rows), state)
+	l.kept[m.ID] = rows
+	if _, err := l.newMount(ctx, m.ID, router.MountPoint{Path: to, Link: m.Link, Export: m.Export}, peer, link.SettingNamed(SettingPeerName).Text()); err != nil {
+		l.Log.Error("opening a mount's cache failed", "mount", c.Path, "error", err)
+	}
+	controller.Signal(l.wake)
+	return true
 }
 
 // trim advances the horizon after a mount's tombstones were lost, forcing returning consumers to
@@ -249,6 +285,10 @@ func (k keeper) Keep(gone []peering.Gone, rows []peering.Row, at peering.Place) 
 	for i, g := range gone {
 		removals[i] = store.MirrorRemoval{ID: g.ID, Path: g.Path, Version: g.Version, Change: g.Local, Withdrawn: g.Withdrawn}
 	}
+	k.to.Keep(removals, storedRows(rows), store.MirrorState{Chain: at.Chain, Position: at.Changes, View: at.View, Epoch: at.Epoch, Heard: at.Heard})
+}
+
+func storedRows(rows []peering.Row) []store.MirrorRow {
 	kept := make([]store.MirrorRow, len(rows))
 	for i, r := range rows {
 		kept[i] = store.MirrorRow{
@@ -256,7 +296,7 @@ func (k keeper) Keep(gone []peering.Gone, rows []peering.Row, at peering.Place) 
 			ProviderChange: r.Change, Change: r.Local, Route: r.Route, Extra: r.Extra,
 		}
 	}
-	k.to.Keep(removals, kept, store.MirrorState{Chain: at.Chain, Position: at.Changes, View: at.View, Epoch: at.Epoch, Heard: at.Heard})
+	return kept
 }
 
 // CheckMount refuses a mount point that is not free. except is the mount being checked.

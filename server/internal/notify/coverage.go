@@ -98,29 +98,54 @@ const coverageEvery = 10 * time.Second
 type coverage struct {
 	change  uint64
 	at      time.Time
-	problem string
+	problem string // why the route can match no alert
+	warning string // names a path of the route that matches nothing
 }
 
-// unmatchable says why a route can match no alert, or is empty.
-func (d *dispatcher) unmatchable(r *routed, now time.Time) string {
+// selectsAnAlert reports whether the route's paths lead to one of the alerts that it tracks.
+func (t *tracker) selectsAnAlert() bool {
+	for _, a := range t.alerts {
+		if path, _ := model.ParsePath(a.Alert.Path); a.Reached || selects(t.route.paths, path) {
+			return true
+		}
+	}
+	return false
+}
+
+func (d *dispatcher) coverageOf(r *routed, now time.Time) coverage {
 	c := &r.coverage
 	wait := coverageEvery
-	if c.problem != "" { // a repair should show soon
+	if c.problem+c.warning != "" { // a repair should show soon
 		wait = scanInterval
 	}
 	if head := d.cfg.Tree.ChangeHead(); c.at.IsZero() || head != c.change && now.Sub(c.at).Abs() >= wait {
-		*c = coverage{head, now, d.selectsNothing(r.tracker.route)}
+		*c = coverage{head, now, d.selectsNothing(r.tracker.route), d.danglingPath(r.tracker.route)}
 	}
-	return c.problem
+	return *c
+}
+
+// danglingPath names one of several paths of a route, if it matches nothing.
+func (s *Service) danglingPath(r *route) string {
+	for i := 0; i < len(r.paths) && len(r.paths) > 1; i++ {
+		if one := (&route{paths: r.paths[i : i+1], within: r.within, author: r.author}); s.selectsNothing(one) != "" {
+			return r.paths[i].String() + " matches no context that its author may see"
+		}
+	}
+	return ""
 }
 
 func (s *Service) selectsNothing(r *route) string {
 	if len(r.definitions) > 0 && !s.exists(r.within, r.definitions, func(c *tree.Context) bool { return c.Schema.Kind == alerts.KindDefinition }) {
 		return "it can match no alert: no definition matches its definitions; write them like /**/alerts/hot"
 	}
-	if len(r.paths) == 0 && r.tags.IsZero() || s.hasSubject(r, r.within, func(c *tree.Context) bool { return c.Schema.Kind != controller.KindFolder }) {
+	decider := s.cfg.Router.Decider()
+	isSubject := func(c *tree.Context) bool {
+		return c.Schema.Kind != controller.KindFolder && (r.author == nil || controller.Sees(decider, r.author.Principal, c))
+	}
+	if len(r.paths) == 0 && r.tags.IsZero() || s.hasSubject(r, r.within, isSubject) {
 		return ""
 	}
+
 	// A site may export its alerts without the devices that they are about.
 	for point := range controller.MountPoints(s.cfg.Tree) {
 		devices, _ := point.Child("devices")
@@ -131,7 +156,8 @@ func (s *Service) selectsNothing(r *route) string {
 	if !r.tags.IsZero() {
 		return "it can match no alert: no context has its tags and matches its paths"
 	}
-	return "it can match no alert: no context other than a folder matches its paths; a pattern that ends in /** includes all below it"
+	return "it can match no alert: no context other than a folder matches its paths, among those that its author may see; " +
+		"a pattern that ends in /** includes all below it"
 }
 
 // maxNamed is how many alerts a finding of doctor names.

@@ -169,13 +169,14 @@ func (d *dispatcher) routeState(r *routed, now time.Time) (state, detail string,
 	if route := r.tracker.route; !slices.ContainsFunc(route.channels, enabled) && !enabled(route.fallback) {
 		return stateFailing, "its channels are disabled", alerts
 	}
-	if problem := d.unmatchable(r, now); problem != "" && alerts == 0 {
-		return stateFailing, problem, alerts
+	covered := d.coverageOf(r, now)
+	if covered.problem != "" && !r.tracker.selectsAnAlert() {
+		return stateFailing, covered.problem, alerts
 	}
 	if !r.tracker.route.schedule.covers(now) {
-		return stateOffDuty, "", alerts
+		return stateOffDuty, covered.warning, alerts
 	}
-	return stateOK, "", alerts
+	return stateOK, covered.warning, alerts
 }
 
 // publishValues publishes the values that have changed. They are in the order of the schema.

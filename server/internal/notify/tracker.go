@@ -134,6 +134,10 @@ func (t *tracker) put(a *tracked) {
 func (t *tracker) drop(a *tracked) {
 	delete(t.alerts, a.Alert.ID)
 	delete(t.consequences, a.Alert.ID)
+	t.dropKey(a)
+}
+
+func (t *tracker) dropKey(a *tracked) {
 	key := a.Alert.Key
 	if t.byKey[key] = slices.DeleteFunc(t.byKey[key], func(other *tracked) bool { return other == a }); len(t.byKey[key]) == 0 {
 		delete(t.byKey, key)
@@ -177,6 +181,11 @@ func (t *tracker) observe(state *observed, adopt bool, now time.Time) {
 		a = &tracked{Done: !o.Active && (adopt || t.endedInTheDark(&o, now)), Handled: adopt, Doubtful: o.stale, Chain: t.over[o.ID].chain}
 	}
 	held := o.silenced || !direct && !reached
+	moved := a.Alert.Key != "" && a.Alert.Key != o.Key
+	if moved { // its route may have been rewritten a moment earlier, which is no reason for a reminder
+		t.dropKey(a)
+		a.Held = held
+	}
 	if !a.announced() && (!o.Active && (a.Held || a.Hidden || a.Doubtful || o.quiet) || o.Active && o.closed) {
 		a.Done = true // it began and ended while it was suppressed, or was withdrawn before anybody heard of it
 	}

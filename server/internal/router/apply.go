@@ -29,6 +29,11 @@ func (r *Router) apply(ctx context.Context, who access.Principal, q *Request) (R
 		return Response{}, err
 	}
 	switch {
+	case b.moved != nil && mounted:
+		q.Path = point
+		return b.forwardMove(ctx)
+	case b.moved != nil:
+		return b.commitMove(ctx)
 	case mounted:
 		q.Path = point
 		return r.forwardBatch(ctx, who, q)
@@ -39,9 +44,7 @@ func (r *Router) apply(ctx context.Context, who access.Principal, q *Request) (R
 	if err != nil {
 		return Response{}, err
 	}
-	for _, f := range b.done {
-		f()
-	}
+	b.runDone()
 	return Response{Revision: result.Revision, Mirrored: true, Change: result.Change}, nil
 }
 
@@ -54,6 +57,9 @@ func (r *Router) ownerOf(edits []Edit) (point model.Path, mounted bool, err erro
 		return point, false, TooManyEdits(len(edits))
 	}
 	point, mounted = r.Forward.MountPoint(edits[0].Path)
+	if edits[0].Op == controller.OpMove && edits[0].Path == point {
+		return model.Root, false, nil // where a site is mounted is this node's own setting
+	}
 	for i := range edits {
 		other, away := r.Forward.MountPoint(edits[i].Path)
 		if away != mounted || other != point {
@@ -92,7 +98,8 @@ func (r *Router) appliedBefore(ctx context.Context, who access.Principal, q *Req
 	if !known.Done {
 		return Response{}, true, unknownFate()
 	}
-	return Response{Revision: known.Revision, Mirrored: true}, true, nil
+	recorded, _ := replay(known.Result) // only a move records results
+	return Response{Revision: known.Revision, Results: recorded.Results, Mirrored: true}, true, nil
 }
 
 // forwardBatch forwards a batch to its owner, and waits briefly for the effect to be mirrored here.

@@ -9,6 +9,7 @@ import (
 	"banyan/model"
 	"banyan/proto"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/references"
 	"banyan/server/internal/tenancy"
 	"banyan/store"
 	"banyan/tree"
@@ -22,6 +23,7 @@ const MostRefusals = 20
 // it are skipped, and all others are still validated.
 type batch struct {
 	router  *Router // sees the staged tree
+	base    *Router // sees the live tree
 	who     access.Principal
 	q       *Request
 	away    bool // another node owns and validates the contexts; here only rights are checked
@@ -33,6 +35,8 @@ type batch struct {
 	done    []func()
 	refused []*model.Error
 	without []model.Path // paths of refused edits
+
+	moved *references.Move // set if the batch is a move
 }
 
 // named records which edit named a context, and whether it removed it.
@@ -44,7 +48,7 @@ type named struct {
 func newBatch(r *Router, who access.Principal, q *Request, away bool) *batch {
 	view := newStaged(r.tree)
 	b := &batch{
-		who: who, q: q, away: away, staged: view, rights: &stagedRights{base: r.policies, view: view, who: who},
+		base: r, who: who, q: q, away: away, staged: view, rights: &stagedRights{base: r.policies, view: view, who: who},
 		named: map[model.Path]named{}, schemas: map[model.SchemaHash]bool{},
 	}
 	looking := *r
@@ -71,7 +75,7 @@ func (b *batch) judge(ctx context.Context, i int) {
 		case controller.OpRemove:
 			err = b.remove(ctx, one)
 		case controller.OpMove:
-			err = b.move(ctx, one, e.To)
+			err = b.move(ctx, one, e)
 		default:
 			err = model.Errorf(model.KindUnsupported, "a batch cannot %s", e.Op)
 		}
@@ -160,6 +164,13 @@ func (b *batch) create(ctx context.Context, one *Request, e *Edit) error {
 func (b *batch) finish(p *controller.Proposal) {
 	if p.Done != nil {
 		b.done = append(b.done, p.Done)
+	}
+}
+
+// runDone runs those callbacks.
+func (b *batch) runDone() {
+	for _, f := range b.done {
+		f()
 	}
 }
 

@@ -36,7 +36,7 @@ func fromEdits(q *Request, point model.Path, outward func(model.Value) model.Val
 			if !inside {
 				return nil, otherOwner()
 			}
-			wire.Operation = &linkv1.Edit_Move{Move: &linkv1.MoveOperation{To: to.String(), Expected: proto.FromPosition(e.Expected)}}
+			wire.Operation = &linkv1.Edit_Move{Move: &linkv1.MoveOperation{To: to.String(), Expected: proto.FromPosition(e.Expected), Rights: e.Rights}}
 		case controller.OpRemove:
 			wire.Operation = &linkv1.Edit_Remove{Remove: &linkv1.RemoveOperation{Expected: proto.FromPosition(e.Expected), Below: e.Below}}
 		}
@@ -99,6 +99,7 @@ func toEdit(wire *linkv1.Edit, root model.Path, inward func(model.Value) model.V
 		err = e.changes(operation.Locate.GetChange())
 	case *linkv1.Edit_Move:
 		e.Op, e.Expected = controller.OpMove, proto.ToPosition(operation.Move.GetExpected())
+		e.Rights = operation.Move.GetRights()
 		if e.To, err = model.ParsePath(operation.Move.GetTo()); err == nil {
 			e.To, err = root.Join(e.To)
 		}

@@ -2,22 +2,60 @@ package router
 
 import (
 	"context"
+	"slices"
 
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/references"
 	"banyan/server/internal/tenancy"
 	"banyan/store"
 	"banyan/tree"
 )
 
 // move validates a move, which is the only edit of its batch. It needs the rights to remove each
-// context at its old path and to create it at the new one.
-func (b *batch) move(ctx context.Context, one *Request, to model.Path) error {
+// context at its old path and to create it at the new one, and to set the path of each mount.
+func (b *batch) move(ctx context.Context, one *Request, e *Edit) error {
 	r := b.router
 	if len(b.q.Edits) > 1 {
 		return model.Errorf(model.KindInvalid, "a move cannot be combined with other edits")
 	}
+
+	mounts := r.mountsWithin(e.Path)
+	if _, err := r.Look(b.who, one.Op.String(), one.address()); err != nil && len(mounts) == 0 {
+		return b.noContext(e.Path, err)
+	}
+
+	b.moved = &references.Move{From: e.Path, To: e.To, Contexts: []model.Path{e.Path}}
+	var own []tree.Context
+	r.tree.Walk(e.Path, nil, func(c *tree.Context) bool {
+		b.moved.Contexts = append(b.moved.Contexts, c.Path)
+		if controller.Own(c) {
+			own = append(own, *c)
+		}
+		return true
+	})
+
+	hasOwnRoot := len(own) > 0 && own[0].Path == e.Path
+	var err error
+	if len(mounts) == 0 || hasOwnRoot {
+		err = b.moveContext(ctx, one, own)
+	} else {
+		err = b.checkMountsOnly(one, own)
+	}
+	if err != nil || b.away {
+		return err
+	}
+
+	if r.Has(e.To) || r.hasBelow(e.To) {
+		return &model.Error{Kind: model.KindExists, Detail: "the new path is in use", Remedy: "give the full new path, including the name"}
+	}
+	return b.moveMounts(ctx, mounts)
+}
+
+// moveContext validates the move of a context, with the node's own contexts at and below its path.
+func (b *batch) moveContext(ctx context.Context, one *Request, own []tree.Context) error {
+	r, to := b.router, b.moved.To
 	c, err := r.Look(b.who, one.Op.String(), one.address())
 	if err != nil {
 		return err
@@ -37,21 +75,16 @@ func (b *batch) move(ctx context.Context, one *Request, to model.Path) error {
 	if _, part := r.part(&c); part {
 		return model.Errorf(model.KindUnsupported, "it is part of a device, and moves only with it")
 	}
-	one.Below = true
-	moving, err := r.checkBelow(b.who, one, &c, &controller.Kind{})
-	if err != nil {
-		return err
+
+	if slices.ContainsFunc(own, func(below tree.Context) bool { return r.mayRemove(b.who, one, &below) != nil }) {
+		return model.Errorf(model.KindDenied, "denied by %s: something below it may not be removed", r.node)
 	}
-	for i := range moving {
-		if err := r.checkMoved(ctx, b.who, &moving[i], c.Path, to); err != nil {
+	for i := range own {
+		if err := r.checkMoved(ctx, b.who, &own[i], c.Path, to); err != nil {
 			return err
 		}
 	}
-	if r.Has(to) || r.hasBelow(to) {
-		return &model.Error{Kind: model.KindExists, Detail: "the new path is in use", Remedy: "give the full new path, including the name"}
-	}
 	b.changes = append(b.changes, store.Move{Target: controller.Target(&c), Path: to, Expected: one.Expected})
-	b.changes = append(b.changes, r.followMove(c.Path, to)...)
 	return nil
 }
 
@@ -71,12 +104,16 @@ func (r *Router) checkDestination(who access.Principal, c *tree.Context, to mode
 	if point, _ := r.Forward.MountPoint(to); point != from {
 		return otherOwner()
 	}
+	return checkPaths(c.Path, to)
+}
+
+func checkPaths(from, to model.Path) error {
 	switch {
 	case to.IsRoot():
 		return model.Errorf(model.KindExists, "the root cannot be created")
-	case to == c.Path:
+	case to == from:
 		return model.Errorf(model.KindInvalid, "the new path is the same as the old one")
-	case c.Path.Contains(to):
+	case from.Contains(to):
 		return model.Errorf(model.KindInvalid, "a context cannot move below itself")
 	}
 	return nil
@@ -141,28 +178,4 @@ func (r *Router) checkMoveRights(who access.Principal, c *tree.Context, path mod
 		}
 	}
 	return nil
-}
-
-// followMove updates the references from local contexts to the moved ones, such as a device's
-// parent.
-func (r *Router) followMove(from, to model.Path) []store.Change {
-	var changes []store.Change
-	r.tree.Walk(model.Root, nil, func(c *tree.Context) bool {
-		if !controller.Own(c) {
-			return true
-		}
-		for i, value := range c.Settings {
-			target, inside := value.Ref()
-			rest, moves := from.Below(target.Path)
-			if !inside || !moves {
-				continue
-			}
-			if path, err := to.Join(rest); err == nil {
-				setting := store.Setting{Name: c.Schema.Settings[i].Name, Value: model.Ref(model.Address{Path: path, Name: target.Name})}
-				changes = append(changes, store.Set{Target: store.ByID(c.ID), Settings: []store.Setting{setting}})
-			}
-		}
-		return true
-	})
-	return changes
 }

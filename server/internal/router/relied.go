@@ -20,7 +20,7 @@ func (q *Request) Gives() (to []model.Path, gives bool) {
 			to, gives = append(to, path), true
 		}
 	}
-	return to, gives
+	return to, gives || slices.ContainsFunc(q.Edits, func(e Edit) bool { return e.Rights })
 }
 
 // paths returns the paths that a request affects.

@@ -91,6 +91,8 @@ type Edit struct {
 	Tags model.Tags
 	// To is the new path (OpMove).
 	To model.Path
+	// Rights also rewrites the access rules and exports that name what moves (OpMove).
+	Rights bool
 }
 
 // MaxEdits is the maximum number of edits in a batch.
@@ -180,7 +182,7 @@ func (q *Request) Whole(who access.Principal) []byte {
 		edits = nil
 	}
 	for _, e := range edits {
-		form.Edits = append(form.Edits, digestEdit{e.Op, e.Path, e.Kind, e.Label, digestArguments(e.Settings), e.Expected, e.Below, e.Location, e.To, e.Tags})
+		form.Edits = append(form.Edits, digestEdit{e.Op, e.Path, e.Kind, e.Label, digestArguments(e.Settings), e.Expected, e.Below, e.Location, e.To, e.Tags, e.Rights})
 	}
 	encoded, _ := json.Marshal(form) // values, paths and names always encode
 	return encoded
@@ -197,6 +199,7 @@ type digestEdit struct {
 	Location *model.Location `json:",omitempty"`
 	To       model.Path      `json:",omitzero"`
 	Tags     model.Tags      `json:",omitempty"`
+	Rights   bool            `json:",omitempty"`
 }
 
 func digestArguments(arguments []model.Argument) []digestArgument {

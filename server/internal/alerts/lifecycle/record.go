@@ -52,6 +52,11 @@ type Record struct {
 	Named      []model.Path `json:"named,omitempty"` // further contexts in its message; package subjects reads only up to the key
 	Key        string       `json:"key"`             // identifies the alert within its definition
 
+	// Subject is the ID of the context at Path, and Identity the text whose digest is the key, if that
+	// has the path. With these, the alert follows a move.
+	Subject  model.ContextID `json:"subject,omitzero"`
+	Identity string          `json:"identity,omitempty"`
+
 	Severity  model.Severity    `json:"severity"`
 	Message   string            `json:"message"`
 	Value     string            `json:"value,omitempty"`

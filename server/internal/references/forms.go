@@ -1,0 +1,163 @@
+package references
+
+import (
+	"regexp"
+	"strings"
+
+	"banyan/model"
+)
+
+// Form is the syntax of a setting that holds paths.
+type Form struct {
+	// Grants means that the setting gives rights, so that a move changes it only on request.
+	Grants bool
+	// code means a query, a condition, a script or JSON, where only quoted text is a path.
+	code  bool
+	below reach
+}
+
+// reach says which patterns of a setting also select everything below their matches.
+type reach uint8
+
+const (
+	belowNone reach = iota
+	belowPaths
+	belowAll
+)
+
+var (
+	patterns = Form{}
+	subtrees = Form{below: belowPaths}
+	covering = Form{below: belowAll}
+	code     = Form{code: true, below: belowPaths}
+	grants   = Form{Grants: true}
+)
+
+var (
+	report = map[string]Form{"paths": patterns}
+	sink   = map[string]Form{"path": subtrees, "where": code, "paths": patterns}
+	rules  = map[string]Form{"rules": grants}
+)
+
+// Forms lists the settings whose text holds paths of the node's own tree, by kind and name. Those of
+// the type ref need no entry, and neither do those that name only channels, queues or logos, which
+// cannot move.
+var Forms = map[string]map[string]Form{
+	"alert": {
+		"watch": patterns, "when": code, "clear": code, "query": code, "on_raise": patterns, "on_clear": patterns, "on_escalate": patterns,
+	},
+	"maintenance":         {"paths": covering},
+	"route":               {"paths": subtrees, "definitions": subtrees},
+	"rule":                {"when": code, "then": code, "unless": code},
+	"processor":           {"when": code, "contexts": patterns},
+	"search":              {"path": subtrees, "where": code},
+	"dashboard":           {"widgets": code, "variables": code},
+	"display":             {"paths": covering, "playlist": subtrees},
+	"model":               {"formulas": code, "records": code},
+	"task":                {"script": code, "on_event": code, "on_alert": patterns, "on_alert_clear": patterns},
+	"history-policy":      {"paths": patterns},
+	"history-copy":        {"paths": patterns},
+	"remote-write":        {"paths": patterns},
+	"fleet-assignment":    {"sites": patterns},
+	"node":                {"attached_to": patterns},
+	"table":               {"paths": patterns, "where": code},
+	"alert-report":        report,
+	"availability-report": report,
+	"consumption-report":  report,
+	"query-report":        {"query": code},
+	"meter-change":        {"meter": patterns},
+	"kafka-sink":          sink,
+	"nats-sink":           sink,
+	"parquet-sink":        sink,
+	"postgres-sink":       sink,
+
+	"user":         rules,
+	"role":         rules,
+	"foreign-user": rules,
+	"token":        {"scope": grants},
+	"export":       {"paths": grants, "root": grants},
+}
+
+// begins reports whether a path can begin after this text. In code it follows a quote, or a
+// separator within quotes, and is not appended to something else.
+func (f Form) begins(before string) bool {
+	if !f.code {
+		return before == "" || strings.ContainsAny(before[len(before)-1:], " \t\r\n,=\"'")
+	}
+
+	if unquoted := strings.TrimRight(before, "\\\"'`"); unquoted != before {
+		return !strings.HasSuffix(strings.TrimSpace(unquoted), "+")
+	}
+	before = strings.TrimRight(before, " ")
+	return before != "" && strings.ContainsAny(before[len(before)-1:], "|(^,")
+}
+
+// ends reports whether the last segment of a path is complete before this text.
+func (f Form) ends(after string) bool {
+	if unquoted := strings.TrimLeft(strings.TrimPrefix(after, `\`), "\"'`"); len(unquoted) < len(strings.TrimPrefix(after, `\`)) {
+		return !strings.HasPrefix(strings.TrimSpace(unquoted), "+")
+	}
+	return after == "" || strings.ContainsAny(after[:1], " \t\r\n,:|)?&")
+}
+
+// selector is a pattern, or a query's regular expression for the label path.
+type selector struct {
+	text    string
+	pattern model.Pattern
+	regexp  *regexp.Regexp
+}
+
+var pathMatcher = regexp.MustCompile(`\bpath\s*[=!]~\s*\\?["'](.*?)\\?["']`)
+
+func (f Form) selectors(text string) (found []selector) {
+	if f.code {
+		for _, match := range pathMatcher.FindAllStringSubmatch(text, -1) {
+			if compiled, err := regexp.Compile("^(?:" + match[1] + ")$"); err == nil {
+				found = append(found, selector{text: match[1], regexp: compiled})
+			}
+		}
+		text = pathMatcher.ReplaceAllString(text, "")
+	}
+
+	for _, at := range pathLike.FindAllStringIndex(text, -1) {
+		written := text[at[0]:at[1]]
+		pattern, err := model.ParsePattern(f.widen(written, text[at[1]:]))
+		if err == nil && f.begins(text[:at[0]]) {
+			found = append(found, selector{text: written, pattern: pattern})
+		}
+	}
+	return found
+}
+
+// widen returns a pattern for all that the written one selects.
+func (f Form) widen(written, after string) string {
+	namesVariable := strings.HasPrefix(after, ":")
+	plain := !strings.Contains(written, "*")
+	below := f.below == belowAll || f.below == belowPaths && plain
+	if below && !namesVariable {
+		return strings.TrimSuffix(written, "/") + "/**"
+	}
+	return written
+}
+
+// reaches reports whether the selector may match at or below a path.
+func (s *selector) reaches(path model.Path) bool {
+	return s.regexp != nil || s.pattern.MayMatchBelow(path)
+}
+
+// selecting returns the first selector that matches a path, or "".
+func selecting(selectors []selector, path model.Path) string {
+	for _, s := range selectors {
+		if s.matches(path) {
+			return s.text
+		}
+	}
+	return ""
+}
+
+func (s *selector) matches(path model.Path) bool {
+	if s.regexp != nil {
+		return s.regexp.MatchString(path.String())
+	}
+	return s.pattern.Matches(path)
+}

@@ -1,0 +1,143 @@
+// Package references finds the paths and patterns in settings, and rewrites them for a move. It has
+// no state: the router decides what the caller may change, and commits it.
+//
+// A path or pattern that names the moved context, or something below it, follows the context. A
+// pattern that only selects it, such as /devices/lab/**, stands for a place, so it stays: a device
+// that leaves the lab must also leave the lab's maintenance window.
+package references
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"banyan/model"
+)
+
+// Move is a subtree that gets a new path.
+type Move struct {
+	From, To model.Path
+	// Contexts are the paths in the subtree before the move, From included.
+	Contexts []model.Path
+}
+
+// NewPath returns where a path will be. It returns false for one that does not move, or would be too long.
+func (m *Move) NewPath(path model.Path) (model.Path, bool) {
+	rest, inside := m.From.Below(path)
+	if !inside {
+		return path, false
+	}
+	moved, err := m.To.Join(rest)
+	return moved, err == nil
+}
+
+// Replacement is one path or pattern, before and after the move.
+type Replacement struct{ Before, After string }
+
+// Edit is what a move means for one setting.
+type Edit struct {
+	Value    model.Value // with the replacements made
+	Replaced []Replacement
+	// Unclear lists text that begins like the old path, but may be only a part of another path.
+	Unclear []string
+	// Lost is a pattern that selects a moved context only at its old path, and Gained one that does
+	// only at its new path. Both assume that Value is stored.
+	Lost, Gained string
+}
+
+// Edit examines the value of a setting that has this form.
+func (m *Move) Edit(form Form, value model.Value) Edit {
+	var e Edit
+	var before, after []selector
+	e.Value = mapText(value, func(text string) string {
+		rewritten := m.rewrite(form, text, &e)
+		before, after = append(before, form.selectors(text)...), append(after, form.selectors(rewritten)...)
+		return rewritten
+	})
+
+	e.Lost, e.Gained = m.compare(before, after)
+	return e
+}
+
+// Rewrite replaces the old path wherever it stands by itself or in quotes.
+func (m *Move) Rewrite(text string) string { return m.rewrite(patterns, text, &Edit{}) }
+
+// mapText changes a string, or the patterns of a table of access rules.
+func mapText(value model.Value, change func(string) string) model.Value {
+	if value.Type() == model.TypeString {
+		return model.String(change(value.Text()))
+	}
+	table := value.Table()
+	if table == nil {
+		return value
+	}
+
+	copied := &model.Table{Columns: table.Columns}
+	for _, row := range table.Rows {
+		cells := make([]model.Value, len(row))
+		for i, cell := range row {
+			cells[i] = mapText(cell, change)
+		}
+		copied.Rows = append(copied.Rows, cells)
+	}
+	return model.TableValue(copied)
+}
+
+// pathLike matches a path or pattern, with whatever name it is attached to, as in a URL or a division.
+var pathLike = regexp.MustCompile(`[\w.*-]*/[\w.*/-]*`)
+
+func (m *Move) rewrite(form Form, text string, e *Edit) string {
+	var out strings.Builder
+	copied := 0
+	for _, at := range pathLike.FindAllStringIndex(text, -1) {
+		found := text[at[0]:at[1]]
+		rest, named := strings.CutPrefix(found, m.From.String())
+		if !named || rest != "" && rest[0] != '/' {
+			continue
+		}
+
+		r := Replacement{found, m.To.String() + rest}
+		whole := form.begins(text[:at[0]]) && (rest != "" || form.ends(text[at[1]:]))
+		if !whole || tooLong(r.After) {
+			e.Unclear = include(e.Unclear, found)
+			continue
+		}
+
+		e.Replaced = include(e.Replaced, r)
+		out.WriteString(text[copied:at[0]] + r.After)
+		copied = at[1]
+	}
+	return out.String() + text[copied:]
+}
+
+func tooLong(path string) bool {
+	return len(path) > model.MaxPathBytes || strings.Count(path, "/") > model.MaxPathDepth
+}
+
+func include[T comparable](set []T, item T) []T {
+	if slices.Contains(set, item) {
+		return set
+	}
+	return append(set, item)
+}
+
+// compare finds a selector that loses a moved context, and one that gains one.
+func (m *Move) compare(before, after []selector) (lost, gained string) {
+	before = slices.DeleteFunc(before, func(s selector) bool { return !s.reaches(m.From) })
+	after = slices.DeleteFunc(after, func(s selector) bool { return !s.reaches(m.To) })
+	if len(before)+len(after) == 0 {
+		return "", ""
+	}
+
+	for _, path := range m.Contexts {
+		moved, _ := m.NewPath(path)
+		was, is := selecting(before, path), selecting(after, moved)
+		if is == "" && lost == "" {
+			lost = was
+		}
+		if was == "" && gained == "" {
+			gained = is
+		}
+	}
+	return lost, gained
+}

@@ -1,0 +1,102 @@
+package references
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"banyan/model"
+)
+
+func kiel() *Move {
+	return &Move{
+		From: model.MustPath("/sites/kiel"), To: model.MustPath("/north/kiel"),
+		Contexts: []model.Path{model.MustPath("/sites/kiel"), model.MustPath("/sites/kiel/devices"), model.MustPath("/sites/kiel/devices/pump")},
+	}
+}
+
+func TestEdit(t *testing.T) {
+	const same = ""
+	for _, c := range []struct {
+		setting, text, want string
+		notes               string
+	}{
+		{"route:paths", "/sites/kiel", "/north/kiel", ""},
+		{"route:paths", "/sites/kiel2, /sites/kiel/devices/**,/sites/kiel.old", "/sites/kiel2, /north/kiel/devices/**,/sites/kiel.old", ""},
+		{"route:paths", "/old/sites/kiel", same, ""},
+		{"route:paths", "/sites", same, "lost /sites"},
+		{"route:paths", "/sites, /north", same, ""},
+		{"route:paths", "/**/devices/*", same, ""},
+		{"route:paths", "/sites/*/devices/pump", same, "lost /sites/*/devices/pump"},
+		{"route:paths", "/sites/*/devices/fan", same, ""},
+		{"maintenance:paths", "/north/*", same, "gained /north/*"},
+		{"history-copy:paths", "/sites", same, ""},
+		{"alert:watch", "/sites/kiel/devices/*:t*, /sites/kiel:x", "/north/kiel/devices/*:t*, /north/kiel:x", ""},
+		{"alert:on_raise", "set /sites/kiel/devices/pump:on false", "set /north/kiel/devices/pump:on false", ""},
+		{"display:playlist", "tree?path=/sites/kiel&a=b 1m", "tree?path=/north/kiel&a=b 1m", ""},
+		{"rule:when", `path.below("/sites/kiel") || path == '/sites/kiel/devices'`, `path.below("/north/kiel") || path == '/north/kiel/devices'`, ""},
+		{"alert:query", `up{path=~"/sites/kiel/.*|/sites/kiel"}`, `up{path=~"/north/kiel/.*|/north/kiel"}`, ""},
+		{"alert:query", `up{path=~"/sites/(kiel|bonn)/.*"}`, same, "lost /sites/(kiel|bonn)/.*"},
+		{"alert:query", `up{path=~"/sites/kiel[0-9]"}`, same, "unclear /sites/kiel"},
+		{"alert:query", `a /sites/kiel`, same, "unclear /sites/kiel"},
+		{"model:formulas", `n = value("/sites:count")`, same, ""},
+		{"dashboard:widgets", `[{"query":"up{path=\"/sites/kiel\"}","url":"https://x/sites/kiel"}]`, `[{"query":"up{path=\"/north/kiel\"}","url":"https://x/sites/kiel"}]`, ""},
+		{"dashboard:widgets", `[{"path":"${site}/sites/kiel"}]`, same, "unclear /sites/kiel"},
+		{"task:script", `get(region + "/sites/kiel/devices/pump:t")`, same, "unclear /sites/kiel/devices/pump"},
+		{"task:script", `get("/sites/kiel" + str(n))`, same, "unclear /sites/kiel"},
+		{"task:script", `get("/sites/kiel/" + name)`, `get("/north/kiel/" + name)`, ""},
+	} {
+		kind, name, _ := strings.Cut(c.setting, ":")
+		e := kiel().Edit(Forms[kind][name], model.String(c.text))
+
+		var notes []string
+		for _, text := range e.Unclear {
+			notes = append(notes, "unclear "+text)
+		}
+		if len(notes) == 0 && e.Lost != "" {
+			notes = append(notes, "lost "+e.Lost)
+		}
+		if e.Gained != "" {
+			notes = append(notes, "gained "+e.Gained)
+		}
+
+		if c.want == same {
+			c.want = c.text
+		}
+		if got := e.Value.Text(); got != c.want || strings.Join(notes, "; ") != c.notes || (len(e.Replaced) > 0) != (got != c.text) {
+			t.Errorf("%s %s\n becomes %s with %q and %v\n want    %s with %q", c.setting, c.text, got, notes, e.Replaced, c.want, c.notes)
+		}
+	}
+}
+
+func TestPathThatWouldBeTooLongIsNamed(t *testing.T) {
+	m := kiel()
+	m.To = model.MustPath(strings.Repeat("/a", model.MaxPathDepth))
+	if e := m.Edit(subtrees, model.String("/sites/kiel/devices")); len(e.Replaced) > 0 || len(e.Unclear) != 1 {
+		t.Errorf("%+v", e)
+	}
+}
+
+func TestLongReportSaysWhatItLeavesOut(t *testing.T) {
+	notes := make([]Note, 10_000)
+	for i := range notes {
+		notes[i] = Note{Node: "hq", Path: model.MustPath(fmt.Sprint("/routes/r", i)), Outcome: Rewritten}
+	}
+
+	got, _ := Notes(Results(notes))
+	last := got[len(got)-1]
+	if want := fmt.Sprint(len(notes)-len(got)+1, " more lines"); got[1] != notes[1] || last.Outcome != Unknown || !strings.HasPrefix(last.Detail, want) {
+		t.Errorf("the second line is %+v, and the last of %d is %+v", got[1], len(got), last)
+	}
+}
+
+func FuzzEdit(f *testing.F) {
+	f.Add(`up{path=~"/sites/kiel/.*"} + "/sites/kiel"`)
+	f.Fuzz(func(t *testing.T, text string) {
+		for _, form := range []Form{patterns, code} {
+			if e := kiel().Edit(form, model.String(text)); len(e.Replaced) == 0 && e.Value.Text() != text {
+				t.Errorf("%q becomes %q without a word", text, e.Value.Text())
+			}
+		}
+	})
+}

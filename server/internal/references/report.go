@@ -1,0 +1,86 @@
+package references
+
+import (
+	"fmt"
+
+	"banyan/model"
+)
+
+// Outcome is what a move does to something that refers to the moved contexts.
+type Outcome string
+
+// The outcomes.
+const (
+	Rewritten    Outcome = "rewritten"
+	NotRewritten Outcome = "not-rewritten"
+	NeedsRights  Outcome = "needs-rights" // it grants rights, and those were not asked to follow
+	Deselected   Outcome = "deselected"   // a pattern no longer selects them
+	Selected     Outcome = "selected"     // a pattern now selects them
+	RightsChange Outcome = "rights"
+	Unknown      Outcome = "unknown" // the report is incomplete
+)
+
+// Note is one line of a move's report.
+type Note struct {
+	// Node is the node whose setting it is. Before and After are paths in that node's tree.
+	Node          string
+	Path          model.Path // the root if it is about the node, or cannot be named
+	Setting       string
+	Outcome       Outcome
+	Before, After string
+	Detail        string
+}
+
+// resultName names the report among the results of a request, which is how it crosses links.
+const resultName = "references"
+
+// maxReportBytes keeps a report within the size of a recorded result.
+const maxReportBytes = 512 << 10
+
+var columns = []model.Column{
+	{Name: "path", Type: model.TypeRef}, {Name: "node", Type: model.TypeString}, {Name: "setting", Type: model.TypeString},
+	{Name: "outcome", Type: model.TypeString}, {Name: "before", Type: model.TypeString}, {Name: "after", Type: model.TypeString},
+	{Name: "detail", Type: model.TypeString},
+}
+
+// Results encodes a report.
+func Results(notes []Note) []model.Argument {
+	const rowOverhead = 100
+	table, size := &model.Table{Columns: columns}, 0
+	for i, n := range notes {
+		size += rowOverhead + len(n.Path.String()+n.Node+n.Setting+n.Before+n.After+n.Detail)
+		if size > maxReportBytes {
+			n = Note{Node: n.Node, Outcome: Unknown, Detail: fmt.Sprintf("%d more lines do not fit into this report", len(notes)-i)}
+		}
+
+		path := model.RefOutside()
+		if !n.Path.IsRoot() {
+			path = model.Ref(model.Address{Path: n.Path})
+		}
+		table.Rows = append(table.Rows, []model.Value{
+			path, model.String(n.Node), model.String(n.Setting), model.String(string(n.Outcome)),
+			model.String(n.Before), model.String(n.After), model.String(n.Detail),
+		})
+		if size > maxReportBytes {
+			break
+		}
+	}
+	return []model.Argument{{Name: resultName, Value: model.TableValue(table)}}
+}
+
+// Notes decodes a report. It returns false if there is none, as from a release up to 0.3.0.
+func Notes(results []model.Argument) (notes []Note, reported bool) {
+	for _, result := range results {
+		table := result.Value.Table()
+		if result.Name != resultName || table == nil || len(table.Columns) < len(columns) {
+			continue
+		}
+
+		for _, row := range table.Rows {
+			at, _ := row[0].Ref()
+			notes = append(notes, Note{row[1].Text(), at.Path, row[2].Text(), Outcome(row[3].Text()), row[4].Text(), row[5].Text(), row[6].Text()})
+		}
+		return notes, true
+	}
+	return nil, false
+}
