@@ -196,3 +196,22 @@ test('every Admin section loads', async ({ visit }) => {
     await expect(page.getByText(/^(Not found|You do not have access|Try again)$/), title).toHaveCount(0);
   }
 });
+
+test('move a site after a preview', async ({ net, visit }, { outputDir }) => {
+  await net.at('hq', 'create', '/searches/hamburg', 'search', 'path=/sites/hamburg');
+  await net.at('hq', 'create', '/history/all-sites', 'history-copy', 'paths=/sites/**');
+  const page = await visit('tree?path=/sites/hamburg');
+  await button(page, /^Actions/).click();
+  await button(page, 'Move site…').click();
+  await page.getByRole('textbox', { name: /^Path/ }).fill('/coast/hamburg');
+  const report = page.getByRole('list', { name: 'What refers to it' });
+  await expect(report).toContainText('/sites/hamburg becomes /coast/hamburg');
+  await expect(report).toContainText('/sites/** will no longer select it');
+  await page.screenshot({ path: `${outputDir}/move.png` });
+  await submit(page, 'Move');
+  await expect(page).toHaveURL(/coast\/hamburg/);
+  expect(await net.at('hq', 'get', '/searches/hamburg:path')).toContain('/coast/hamburg');
+
+  await net.at('hq', 'move', '/coast/hamburg', '/sites/hamburg');
+  for (const path of ['/searches/hamburg', '/history/all-sites']) await net.at('hq', 'remove', path);
+});

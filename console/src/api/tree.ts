@@ -41,7 +41,11 @@ export const create = (path: string, kind: string, label: string, input: Input) 
 
 export const remove = (path: string) => changing(api<Done>('DELETE', at('contexts', path), { query: { below: true } }));
 
-export const move = (path: string, to: string) => changing(api<Done>('POST', 'moves', { body: { path, to } }));
+export const move = (path: string, to: string, rights: boolean) =>
+  changing(api<Done>('POST', 'moves', { body: { path, to, rights } }));
+
+export const previewMove = (path: string, to: string, rights: boolean, signal: AbortSignal) =>
+  api<Done>('POST', 'moves', { body: { path, to, rights, dry_run: true }, signal });
 
 export const apply = (edits: Edit[], dryRun = false) =>
   changing(api<Done>('POST', 'edits', { body: { edits, dry_run: dryRun } }));

@@ -8,6 +8,7 @@
   import { duration, parseDuration } from '../format/time';
   import CallDialog from '../forms/CallDialog.svelte';
   import CreateDialog from '../forms/CreateDialog.svelte';
+  import MoveSiteDialog from '../forms/MoveSiteDialog.svelte';
   import RenameDialog from '../forms/RenameDialog.svelte';
   import MaintenanceButton from '../maintenance/MaintenanceButton.svelte';
   import { alerts } from '../state/alerts.svelte';
@@ -101,6 +102,8 @@
         icon: 'dashboards',
         run: () => route.go(route.to('dashboards', { path })),
       });
+    if (site?.path === path && site.via?.length === 1 && session.can('/mounts', 'administer'))
+      list.push({ label: 'Move site…', icon: 'edit', run: () => openDialog(MoveSiteDialog, { path, name }) });
     if (!context || !session.can(path, 'configure')) return list;
     list.push({ label: 'Rename or move…', icon: 'edit', run: () => openDialog(RenameDialog, { context }) });
     list.push({ label: 'Edit tags…', icon: 'tag', run: () => openDialog(RenameDialog, { context, tagsOnly: true }) });

@@ -1,11 +1,11 @@
 <!-- Changes what a context is called and where it is, in the tree and on the map. -->
 <script lang="ts">
-  import { change, move } from '../api/tree';
+  import { change } from '../api/tree';
   import type { Context } from '../api/types';
   import { title } from '../format/paths';
   import { toast } from '../state/overlays.svelte';
-  import { route } from '../state/route.svelte';
   import Dialog from '../ui/Dialog.svelte';
+  import MoveField, { moveTo } from './MoveField.svelte';
 
   let { context, tagsOnly = false, close }: { context: Context; tagsOnly?: boolean; close: () => void } = $props();
 
@@ -24,6 +24,7 @@
   let position = $derived(own ? `${own.latitude}, ${own.longitude}` : '');
   let tags = $derived(ownTagsText);
   let path = $derived(context.path);
+  let rights = $state(false);
 
   function parsed() {
     if (!position.trim()) return {};
@@ -52,10 +53,7 @@
       });
       saved = { label, position, tags, revision: done.revision ?? '' };
     }
-    if (path !== context.path) {
-      await move(context.path, path);
-      route.replace(route.params.context ? route.with({ context: path }) : route.with({ path }));
-    }
+    if (path !== context.path) await moveTo(context.path, path, rights);
     toast('Saved');
     close();
   }
@@ -64,11 +62,7 @@
 <Dialog title="{tagsOnly ? 'Tags of' : 'Rename or move'} {title(context)}" onsubmit={save} {close}>
   {#if !tagsOnly}
     <label class="field"><span>Label</span><input class="input" bind:value={label} /></label>
-    <label class="field">
-      <span>Path</span><input class="input mono" required bind:value={path} /><span class="hint">
-        It keeps its ID, its secrets and its events. It stays at the same node.
-      </span>
-    </label>
+    <MoveField from={context.path} bind:to={path} bind:rights />
     <label class="field">
       <span>Position</span><input class="input" placeholder="e.g. 52.52, 13.40" bind:value={position} /><span
         class="hint"

@@ -80,6 +80,10 @@
           {/if}
         </p>
       </div>
+    {:else if display.problem}
+      <div class="banner row" role="alert">
+        <p><strong>This display is incomplete.</strong> Its {display.problem}.</p>
+      </div>
     {/if}
     {#if !wall && !live.lostSince}<QuietBanner />{/if}
     <main>

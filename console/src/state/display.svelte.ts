@@ -37,6 +37,8 @@ class Display {
   refused = $state(false);
   /** What the display may see, as the node words it. */
   paths = $state('');
+  /** Set if one of those paths matches nothing. */
+  problem = $state('');
   #playlist = $state('[]');
   playlist: Entry[] = $derived(JSON.parse(this.#playlist));
   /** A view has crashed, or its code could not be fetched. Only a page load repairs either. */
@@ -79,9 +81,9 @@ class Display {
   async #poll(signal: AbortSignal): Promise<void> {
     if (!session.who)
       await send('POST', 'console/session', { body: { display: localStorage.getItem(SECRET) }, signal });
-    const { paths, playlist } = await (await send('GET', 'console/display', { signal })).json();
+    const { paths, playlist, problem = '' } = await (await send('GET', 'console/display', { signal })).json();
     if (!session.who || paths !== this.paths) await session.load(signal);
-    [this.paths, this.#playlist] = [paths, JSON.stringify(playlist)];
+    [this.paths, this.problem, this.#playlist] = [paths, problem, JSON.stringify(playlist)];
   }
 
   /** Reloads only after the node has served the page and its files, never into an error page. */

@@ -35,6 +35,7 @@
     if (credential?.quality !== 'good') return { word: 'unknown', text: 'Unknown' };
     if (credential.value === 'none') return { word: 'disabled', text: 'No link' };
     if (credential.value === 'suspended') return { word: 'warning', text: 'Issuer disabled' };
+    if (readings.get(path, 'problem')?.value) return { word: 'warning', text: 'A path matches nothing' };
     return readings.get(path, 'connected')?.value
       ? { word: 'ok', text: 'Connected' }
       : { word: 'warning', text: 'Not connected' };

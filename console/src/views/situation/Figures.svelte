@@ -85,7 +85,7 @@
         { tone: 'normal', count: reachable, word: '' },
         { tone: 'unknown', count: sites.unreachable.length, word: 'unreachable' },
       ],
-      sites.value ? 'All reachable' : '',
+      sites.value ? (sites.all.length ? 'All reachable' : 'No node is in view') : '',
       oldSites,
     )}
   </a>
