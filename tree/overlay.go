@@ -161,7 +161,9 @@ func (s *overlaySet) before(path model.Path) (position uint64) {
 // position + 1) stale at path, or 0. The caller holds Tree.mu.
 func (s *overlaySet) restartedSince(path model.Path, version uint64) (since model.Time) {
 	for at := range s.above(path) {
-		if o, there := s.laid[overlayKey{at, true}]; there && version <= o.Before && (since == 0 || o.Since < since) {
+		o, there := s.laid[overlayKey{at, true}]
+		applies := there && version <= o.Before
+		if applies && (since == 0 || o.Since < since) {
 			since = o.Since
 		}
 	}

@@ -296,10 +296,12 @@ func (c *Copy) Points(of *tree.Context, name string) []archive.Point {
 	if latest := c.cfg.Tree.Latest([]tree.SlotRun{{First: of.Slots.First + tree.Slot(index), Count: 1}}); len(latest.Slots) == 1 {
 		// The slot may have gone to another context meanwhile.
 		if current, _ := c.cfg.Tree.Lookup(of.Path); current.ID == of.ID && current.Slots == of.Slots {
-			p := pointAt(&latest, 0)
-			if newer := len(points) == 0 || p.Time > points[len(points)-1].Time; newer && p.Time > 0 && !last.supersedes(p) {
+			p, n := pointAt(&latest, 0), len(points)
+			newer := p.Time > 0 && (n == 0 || p.Time > points[n-1].Time)
+			endsAtRestart := n > 0 && points[n-1].IsGap() && points[n-1].Time < started
+			if newer && !last.supersedes(p) {
 				points = append(points, p)
-			} else if n := len(points); p.Good() && n > 0 && points[n-1].IsGap() && points[n-1].Time < started && started < end {
+			} else if p.Good() && endsAtRestart && started < end {
 				p.Time = started // it has not changed since before the restart
 				points = append(points, p)
 			}
