@@ -140,7 +140,8 @@ func TestSearchOutlivesRetention(t *testing.T) {
 		return err == nil && len(page.Events) == 12
 	})
 	for range 2 { // the first begins the next file, the second drops the one before
-		if err := log.Kept.Tend(t.Context(), model.TimeOf(time.Now().Add(time.Hour)), store.Retention{Age: time.Minute, Bytes: 1}); err != nil {
+		time.Sleep(10 * time.Millisecond) // age counts only time that has really passed
+		if err := log.Kept.Tend(t.Context(), model.TimeOf(time.Now()), store.Retention{Age: time.Millisecond, Bytes: 1}); err != nil {
 			t.Fatal(err)
 		}
 	}

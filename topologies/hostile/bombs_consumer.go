@@ -305,6 +305,13 @@ func requestBombs() []*Bomb {
 			_, err := c.Link.Inspect(c.ctx, q)
 			return proto.FromStatus(err)
 		}},
+		{Name: "addresses without end", Sends: "that it has learned 200,000 addresses, and reached 1 MiB of control characters", Aims: []string{"LearnedAddresses"}, call: func(c *Calling) error {
+			learned := &linkv1.LearnedAddresses{Follows: true, Known: strings.Repeat("a:1,", 200_000), Checked: true, Reached: ring(1 << 20)}
+			q := &linkv1.InspectRequest{Consumer: &linkv1.InspectResponse{Learned: learned}}
+			c.note(q)
+			_, err := c.Link.Inspect(c.ctx, q)
+			return proto.FromStatus(err)
+		}},
 		meet("endless life of a consumer", "a life of 150,000 epochs", "more than 100000 begins", []string{"Chain"}, &linkv1.MeetRequest{Version: 2, Chain: longChain(150_000)}),
 		meet("restores of a consumer", "a life with 200,000 restores", "restores", nil, &linkv1.MeetRequest{Version: math.MaxUint32, Chain: longChain(1), Restores: many}),
 		meet("refused with a book", "that it refuses the provider, with 3 MiB of words", "", []string{"Error"}, &linkv1.MeetRequest{Version: 2, Refused: &modelv1.Error{Kind: 4, Detail: ring(3 << 20)}}),
