@@ -35,7 +35,7 @@
       'needs-rights': `keeps ${before}, unless rights follow`,
       deselected: `${before} will no longer select it`,
       selected: `${after} will select it`,
-      rights: `${before} becomes ${after}: ${detail}`,
+      rights: `the right changes from ${before} to ${after} (${detail})`,
     };
     return sentences[outcome] ?? detail ?? outcome;
   }
@@ -60,7 +60,7 @@
     {:else}
       <ul aria-label="What refers to it" class="small">
         {#each references as r, i (i)}
-          <li class="wrap">
+          <li>
             <code>{r.path ?? r.node}</code>
             <span class={follows(r) ? 'soft' : 'toned'} data-tone={follows(r) ? undefined : 'warning'}>
               {sentence(r)}
@@ -79,6 +79,7 @@
     margin: 0;
     padding: 0;
     list-style: none;
+    overflow-wrap: anywhere;
   }
   code {
     display: block;
