@@ -91,7 +91,7 @@ func run() error {
 	flag.StringVar(&o.profile, "profile", "", "directory for a CPU profile of each process")
 	flag.IntVar(&o.variables, "variables", 100_000, "how many variables there are")
 	flag.Float64Var(&o.minutes, "minutes", 10, "the window of P16 to P18, a multiple of 10; how long P15 runs each node, at least 2.5, or 0 to leave the nodes out")
-	flag.IntVar(&o.switches, "switches", -1, "how many switches a site of P16 (10) or P18 (50) has; how many P15 records for two days of virtual time (20), or 0 to leave that out")
+	flag.IntVar(&o.switches, "switches", -1, "how many switches a site of P16 (10) or P18 (50) has; how many P15 records for 24 days of virtual time (1), or 0 to leave that out")
 	flag.IntVar(&o.sites, "sites", hqSites, "how many sites P18 has")
 	flag.DurationVar(&o.poll, "poll", 0, "the poll interval of P16 (10s) and P18 (1m)")
 	flag.BoolVar(&o.alone, "alone", false, "measure P16 without the release and Prometheus, for sizing")

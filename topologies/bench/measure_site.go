@@ -57,13 +57,13 @@ func measureSite(ctx context.Context, o *options) (*siteResult, error) {
 		return r, nil
 	}
 	test := exec.CommandContext(ctx, "go", "test", "-count=1", "-timeout=2h", "-v", "-run", "^TestGrowthOfASite$", "banyan/server/internal/history/archive")
-	test.Env, test.Stderr = append(os.Environ(), fmt.Sprint("BANYAN_SITE_SWITCHES=", o.switchesOr(refsite.Tenth))), os.Stderr
+	test.Env, test.Stderr = append(os.Environ(), fmt.Sprint("BANYAN_SITE_SWITCHES=", o.switchesOr(1))), os.Stderr
 	out, err := test.Output()
 	if _, line, _ := strings.Cut(string(out), "growth: "); err == nil {
 		_, err = fmt.Sscan(line, &r.samples, &r.hours, &r.sampleDays, &r.hourDays)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("two days in virtual time, which need the sources around: %w: %s", err, out)
+		return nil, fmt.Errorf("24 days in virtual time, which need the sources around: %w: %s", err, out)
 	}
 	return r, nil
 }

@@ -142,7 +142,10 @@ func (s *site) pollFor(lasts time.Duration) {
 	}
 }
 
-// TestGrowthOfASite records BANYAN_SITE_SWITCHES switches for two days of virtual time, and
+// The first days have costs that do not recur. A block of rollups is then begun every three weeks.
+const settlingDays, growthDays = 3, 21
+
+// TestGrowthOfASite records BANYAN_SITE_SWITCHES switches for 24 days of virtual time, and
 // calculates what half of a 100 GB disk holds of the reference site.
 func TestGrowthOfASite(t *testing.T) {
 	switches, _ := strconv.Atoi(os.Getenv("BANYAN_SITE_SWITCHES"))
@@ -151,17 +154,18 @@ func TestGrowthOfASite(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		s := startSite(t, switches, time.Minute)
-		var sizes [2][2]float64 // of samples and hourly rollups, after each day
-		for day := range sizes {
+		var sizes [2][2]float64 // of samples and hourly rollups, before and after the days that count
+		for day := range settlingDays + growthDays {
 			s.pollFor(24 * time.Hour)
 			time.Sleep(time.Second)
-			sizes[day] = s.storedSizes(t)
+			if day == settlingDays-1 {
+				sizes[0] = s.storedSizes(t)
+			}
 		}
+		sizes[1] = s.storedSizes(t)
 
-		// The first day has the cost of beginning a block of rollups, which recurs every week.
-		scale := siteSwitches / float64(switches)
+		scale := siteSwitches / float64(switches) / growthDays
 		samples, hours := scale*(sizes[1][0]-sizes[0][0]), scale*(sizes[1][1]-sizes[0][1])
-		hours += max(0, scale*sizes[0][1]-hours) / 7
 		reach := plan.Reach(targetOf(siteBudget), []plan.Load{{BytesPerDay: [plan.Levels]float64{samples, hours, hours / 24}}})
 		fmt.Printf("growth: %.0f %.0f %.1f %.1f\n", samples, hours, reach[plan.Samples].Hours()/24, reach[plan.Hours].Hours()/24)
 	})
