@@ -8,7 +8,7 @@ import (
 	"banyan/model"
 )
 
-// Whoever owns a member's directory holds all of the node's keys, but must not write to its database:
+// The owner of a member's directory holds all of the node's keys, but must not write to its database:
 // the member would differ from the others. Such a change goes to the leader, and through the log.
 
 // AskLeader passes a request to GroupConfig.Answer of the leader. It uses the key in a member's

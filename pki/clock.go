@@ -19,7 +19,7 @@ const maxAPISpan = 825 * 24 * time.Hour
 // For returns the certificate for one handshake with a peer whose clock says peer. That is Current,
 // unless the clocks differ so much that either end might refuse the other's. It is then a certificate
 // that is valid for some minutes around the peer's time, and states this node's own. Its key is used
-// once, so a date in the future is of no use to whoever asks for it.
+// once, so a date in the future is of no use to the client that asks for it.
 func (l *Leaf) For(peer time.Time) *tls.Certificate {
 	_ = l.renewIfDue() // the clock may just have been set; Run logs failures
 	now, by := l.config.Clock(), l.authority.rootState()

@@ -51,7 +51,8 @@ func (e *engine) relocate(in *instance, to model.Path) {
 
 	watched := in.variable == "" || in.ofCheck() || d.watchesVariable(to, in.variable)
 	other := d.instances[key]
-	if !watched || key == in.key || other != nil && other.Record != nil {
+	taken := other != nil && other.Record != nil
+	if !watched || key == in.key || taken {
 		return
 	}
 	if other != nil {

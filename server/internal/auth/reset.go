@@ -15,7 +15,7 @@ import (
 	"banyan/tree"
 )
 
-// Reset lets a user sign in again, on the authority of whoever owns the node's directory. It is
+// Reset lets a user sign in again, on the authority of the owner of the node's directory. It is
 // harmless to repeat.
 type Reset struct {
 	User     string `json:"user"`

@@ -124,7 +124,8 @@ func (l *Enrolment) SweepInvitations(ctx context.Context, rows []tree.Context) {
 	for i := range rows {
 		c := &rows[i]
 		until := c.SettingNamed(links.SettingInvitedTill).Time()
-		if c.Schema.Kind != controller.KindLink || until == 0 || c.SettingNamed(links.SettingPeer).Text() != "" || until.Std().After(cutoff) {
+		unused := c.Schema.Kind == controller.KindLink && until != 0 && c.SettingNamed(links.SettingPeer).Text() == ""
+		if !unused || until.Std().After(cutoff) {
 			continue
 		}
 		row := store.Audit{

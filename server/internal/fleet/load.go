@@ -62,7 +62,8 @@ func (r *reconciler) sitesOf(a *assignment) []*site {
 	var all []*site
 	for _, pattern := range a.sites {
 		r.cfg.Tree.Walk(pattern.Prefix(), pattern.MayMatchBelow, func(c *tree.Context) bool {
-			if isSystem(c) && !controller.Own(c) && selectsSite(pattern, c.Path.Parent()) && controller.Sees(d, a.author.Principal, c) {
+			isSite := isSystem(c) && !controller.Own(c)
+			if isSite && selectsSite(pattern, c.Path.Parent()) && controller.Sees(d, a.author.Principal, c) {
 				all = append(all, &site{Hop: c.Route[len(c.Route)-1], root: c.Path.Parent(), system: *c, hops: len(c.Route)})
 			}
 			return true

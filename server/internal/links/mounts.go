@@ -332,7 +332,11 @@ func CheckMount(in controller.View, text string, except model.Path) error {
 		}
 		return blocked.IsRoot()
 	})
-	for up := path; blocked.IsRoot() && !up.IsRoot() && (!inTenant || up != tenant.Path); up = up.Parent() {
+	top := model.Root
+	if inTenant {
+		top = tenant.Path
+	}
+	for up := path; blocked.IsRoot() && up != top && !up.IsRoot(); up = up.Parent() {
 		if c, there := in.Lookup(up); there && controller.Own(&c) && c.Schema.Kind != controller.KindFolder {
 			blocked = up
 		}

@@ -141,7 +141,7 @@ func (f *follower) examine(ctx context.Context, c *tree.Context) {
 	f.set(ctx, c, slices.Concat(texts, refs))
 }
 
-// followRef returns a reference with its new target. It follows whoever makes the move, since it
+// followRef returns a reference with its new target. The caller's rights do not matter, since it
 // stands for the context rather than for its path.
 func (f *follower) followRef(c *tree.Context, name string, value model.Value) model.Argument {
 	moved := Relocate(value, f.moved.NewPath)

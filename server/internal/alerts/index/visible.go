@@ -79,5 +79,6 @@ func (a *Alert) isLinkDown() bool {
 // CutsOff reports whether the alert says that a site is unreachable which is at, above or below a path.
 func (a *Alert) CutsOff(path model.Path) bool {
 	isProbeDown := slices.Contains(a.Covers, tenancy.PointOf(a.Path)) && a.Path.Parent().Base() == tenancy.FolderProbes
-	return (a.isLinkDown() || isProbeDown) && slices.ContainsFunc(a.Covers, func(point model.Path) bool { return point.Contains(path) || path.Contains(point) })
+	overlaps := func(point model.Path) bool { return point.Contains(path) || path.Contains(point) }
+	return (a.isLinkDown() || isProbeDown) && slices.ContainsFunc(a.Covers, overlaps)
 }

@@ -150,7 +150,8 @@ func (f *Job) Round(ctx context.Context) (Progress, error) {
 	}
 	for _, src := range f.sources {
 		// While one source catches up, the others keep to their interval.
-		if link := src.point.Link; !behind || src.passing || src.more || src.complete != src.began || began.Sub(src.began).Abs() >= f.Every {
+		catchesUp := src.passing || src.more || src.complete != src.began
+		if link := src.point.Link; !behind || catchesUp || began.Sub(src.began).Abs() >= f.Every {
 			links[link], f.pacers[link] = append(links[link], src), cmp.Or(f.pacers[link], &pacer{limit: minPage})
 		}
 	}
