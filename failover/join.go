@@ -55,11 +55,14 @@ func parseToken(text string) (*token, error) {
 
 func (t *Term) now() time.Time { return t.group.cfg.Store.Now().Std() }
 
+// reached is the time by which invitations expire. It does not follow a clock that falls behind.
+func (t *Term) reached() time.Time { return t.Store.Reached(t.now()) }
+
 // Invite returns a token with which one member can join until it expires.
 func (t *Term) Invite(standby bool) (text string, expires time.Time, err error) {
 	made := token{Secret: make([]byte, pki.SecretBytes)}
 	_, _ = rand.Read(made.Secret) // it never fails
-	hash, now := sha256.Sum256(made.Secret), t.now()
+	hash, now := sha256.Sum256(made.Secret), t.reached()
 	expires = now.Add(InvitationLifetime)
 	err = t.changeRoster(func(r *Roster) error {
 		r.Invitations = slices.DeleteFunc(r.Invitations, func(i invitation) bool { return now.After(i.Expires) })
@@ -90,7 +93,7 @@ func (g *Group) serveJoin(ctx context.Context, conn *memberConn, q *request) err
 	}
 	// A joiner who did not get the reply asks again with the same key.
 	if g.Roster().byKey(conn.key) == nil {
-		if err := t.changeRoster(func(r *Roster) error { return r.admit(q, conn.key, t.now()) }); err != nil {
+		if err := t.changeRoster(func(r *Roster) error { return r.admit(q, conn.key, t.reached()) }); err != nil {
 			return refuse(conn, err)
 		}
 		g.log.Info("member joined", "member", q.Member.Name, "from", conn.RemoteAddr())

@@ -1,14 +1,19 @@
 package server
 
 import (
+	"crypto/sha256"
 	"fmt"
+	"net/http"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"banyan/internal/waittest"
 	"banyan/model"
+	"banyan/pki"
+	"banyan/proto/linkv1"
 	"banyan/server/internal/audit"
 	"banyan/server/internal/config"
 	"banyan/server/internal/controller"
@@ -32,6 +37,69 @@ func settable(t *testing.T) (n *running, setClock func(off time.Duration)) {
 		n.store.LastClockJump() // a node looks every few seconds
 		by.Store(int64(off))
 		n.store.LastClockJump()
+	}
+}
+
+func (r *running) expectAccepted(what, token string, want bool) {
+	r.t.Helper()
+	if status, body := r.post("/banyan.api.v1.SessionService/Who", token, "{}"); (status == http.StatusOK) != want {
+		r.t.Errorf("%s: status %d: %s", what, status, body)
+	}
+}
+
+func (r *running) doctorSaysBehind(token string) bool {
+	return strings.Contains(r.ok(token, "call /system:doctor")["checks"], "behind the time that this node has reached")
+}
+
+func TestClockBehindRevivesNoCredential(t *testing.T) {
+	t.Parallel()
+	n, setClock := settable(t)
+	session := n.login(AdminName, n.password)
+	short := n.ok(session, "call /users/admin:create_token", "name=short", "lifetime=1h")["token"]
+	long := n.ok(session, "call /users/admin:create_token", "name=long")["token"]
+	invitation, err := pki.ParseToken(n.ok(session, "call /links:invite", "name=kiel", "role=consumer", "mount=/sites/kiel", "addresses=127.0.0.1:1")["token"])
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	setClock(13 * time.Hour) // which stands for time that passes
+	for _, off := range []time.Duration{-30 * 24 * time.Hour, time.Until(time.Unix(1, 0))} {
+		setClock(off)
+		n.expectAccepted("an idle session", session, false)
+		n.expectAccepted("an expired token", short, false)
+		n.expectAccepted("a valid token", long, true)
+		request := &linkv1.RedeemRequest{Name: "kiel", Secret: invitation.Secret.Reveal(), Attempt: make([]byte, sha256.Size)}
+		if _, err := n.peers.Redeem(t.Context(), pki.Peer{}, request); !strings.Contains(fmt.Sprint(err), "expired") {
+			t.Errorf("an expired invitation: %v", err)
+		}
+		if !n.doctorSaysBehind(n.login(AdminName, n.password)) {
+			t.Error("the doctor does not name the clock")
+		}
+	}
+
+	session = n.login(AdminName, n.password)
+	fresh := n.ok(session, "call /users/admin:create_token", "name=fresh", "lifetime=1h")["token"]
+	setClock(13 * time.Hour)
+	n.expectAccepted("a token from 1970", fresh, true)
+	if n.doctorSaysBehind(session) {
+		t.Error("the doctor names a clock that is right")
+	}
+}
+
+func TestCorrectedClockLocksNobodyOut(t *testing.T) {
+	t.Parallel()
+	n, setClock := settable(t)
+	token := n.ok(n.login(AdminName, n.password), "call /users/admin:create_token", "name=x")["token"]
+
+	setClock(aYear)
+	n.expectAccepted("a token, a year ahead", token, false)
+	session := n.login(AdminName, n.password)
+
+	setClock(0)
+	n.expectAccepted("a session that would last a year", session, false)
+	n.expectAccepted("a token, after the correction", token, true)
+	if n.doctorSaysBehind(n.login(AdminName, n.password)) {
+		t.Error("the doctor names a clock that is right")
 	}
 }
 

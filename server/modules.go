@@ -99,7 +99,8 @@ func (n *Node) list() []controller.Module {
 		n.sso.Module(),
 		n.acme.Module(),
 		browser.New(browser.Config{
-			ID: n.ID(), Now: n.cfg.Now, Log: n.log.Named("browser"), API: n.api, Auth: n.auth, FinishSSO: n.sso.FinishSso, Console: n.cluster.Console(n.cfg.Console),
+			ID: n.ID(), Now: n.cfg.Now, Reached: new(n.env()).Reached, Log: n.log.Named("browser"),
+			API: n.api, Auth: n.auth, FinishSSO: n.sso.FinishSso, Console: n.cluster.Console(n.cfg.Console),
 		}).Module(),
 		proxies.Module(n.cfg.TrustedProxies), // after browser, so that its middleware runs first
 		n.catalog.Module(),

@@ -42,6 +42,7 @@ type clockState struct {
 	Seen      time.Time `json:"seen"`               // what the clock said last
 	Skips     []skip    `json:"skips,omitempty"`    // oldest first
 	Corrected time.Time `json:"corrected,omitzero"` // see Store.ClockCorrected
+	reachedState
 }
 
 // clockWatch compares the clock with the time that really passes, so that retention can count only
@@ -57,6 +58,7 @@ type clockWatch struct {
 	mu sync.Mutex // guards the rest
 	clockState
 	looked      bool          // since the start
+	assumed     bool          // Seen is a guess
 	seenAt, due time.Duration // uptimes; the file is written when due has passed
 	last        ClockJump     // while running
 }
@@ -77,7 +79,7 @@ func (c *clockWatch) assume(ran time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.Seen.IsZero() {
-		c.Seen = ran
+		c.Seen, c.assumed = ran, true
 	}
 }
 
@@ -86,11 +88,17 @@ func (c *clockWatch) look() {
 	now, uptime := c.now().Std(), c.uptime()
 	expected, starting := c.Seen.Add(uptime-c.seenAt), !c.looked
 	jumped := !c.Seen.IsZero() && now.Sub(expected).Abs() > ClockStep
-	c.Seen, c.seenAt, c.looked = now, uptime, true
+	// The newest event may be from a clock that was ahead, so it does not prove that this one is behind.
+	unproven := c.assumed && now.Before(expected) && now.Year() >= firstYear
+	c.run(uptime - c.seenAt)
+	c.Seen, c.seenAt, c.looked, c.assumed = now, uptime, true, false
 	if !jumped {
 		return
 	}
 
+	if !unproven {
+		c.follow(expected, now)
+	}
 	c.jump(expected, now)
 	if c.due = 0; !starting {
 		c.last = ClockJump{expected, now}

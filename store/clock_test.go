@@ -169,3 +169,59 @@ func TestEventsAfterACorrectionAreFoundAtTheirTime(t *testing.T) {
 	l = l.reopen()
 	check("compacted and reopened")
 }
+
+func TestReachedTime(t *testing.T) {
+	unset := time.Unix(1, 0).Sub(today)
+	for name, c := range map[string]struct {
+		clocks []time.Duration // how far it is off, for an hour each
+		want   time.Duration   // how far the reached time is off in the end
+	}{
+		"1970":                     {[]time.Duration{unset}, 0},
+		"1970 twice":               {[]time.Duration{unset, unset - time.Hour}, 0},
+		"1970, right, and behind":  {[]time.Duration{unset, 0, -30 * oneDay}, 0},
+		"two hours behind":         {[]time.Duration{-2 * time.Hour}, 0},
+		"ahead":                    {[]time.Duration{oneYear}, oneYear},
+		"ahead and corrected":      {[]time.Duration{oneYear, 0}, 0},
+		"ahead twice":              {[]time.Duration{oneYear, 0, oneDay, 0}, 0},
+		"ahead, 1970, corrected":   {[]time.Duration{oneYear, unset, 0}, 0},
+		"corrected, and behind":    {[]time.Duration{oneYear, 0, -oneYear / 2}, 0},
+		"off for long, and behind": {[]time.Duration{60 * oneDay, 59 * oneDay}, 60 * oneDay},
+	} {
+		for _, restarts := range []bool{false, true} {
+			m, truth := newMachine(t), today
+			change := m.set
+			if restarts {
+				change = m.boot
+			}
+			for _, off := range c.clocks {
+				change(truth.Add(off))
+				m.run(time.Hour)
+				truth = truth.Add(time.Hour)
+			}
+			if got := m.reached().Sub(truth); (got - c.want).Abs() > 2*time.Minute {
+				t.Errorf("%s, restarts %v: it is off by %s", name, restarts, got)
+			}
+		}
+	}
+}
+
+func TestSmallStepBackIsBelievedInTheEnd(t *testing.T) {
+	m := newMachine(t)
+	m.set(today.Add(-3 * time.Minute))
+	if !m.reached().Equal(today) || !m.SetBack.Equal(today) {
+		t.Errorf("it has reached %s, and was set back from %s", m.reached(), m.SetBack)
+	}
+	if m.run(5 * time.Hour); m.Lead != 0 {
+		t.Errorf("the lead is still %s", m.Lead)
+	}
+}
+
+func TestNewestEventProvesOnlyAnUnsetClockWrong(t *testing.T) {
+	for says, want := range map[time.Time]time.Time{today: today, time.Unix(1, 0): today.Add(oneYear)} {
+		c := newClockWatch(t.TempDir(), func() model.Time { return model.TimeOf(says) }, hclog.NewNullLogger())
+		c.assume(today.Add(oneYear))
+		if got := c.reached(); got.Sub(want).Abs() > time.Minute {
+			t.Errorf("at %s, it has reached %s", says, got)
+		}
+	}
+}

@@ -40,13 +40,14 @@ func New(cfg Config) *Auth {
 			node: cfg.Name, Tree: cfg.Tree, Subjects: cfg.Subjects, log: cfg.Log.Named("access"), Grants: cfg.Grants,
 			authors: cfg.Authors, syncObservers: cfg.Commits.Tell,
 		},
-		Sessions: NewSessions(cfg.Name, cfg.Now, cfg.Tree, cfg.Store, cfg.Audit),
+		Sessions: NewSessions(cfg.Name, cfg.Reached, cfg.Tree, cfg.Store, cfg.Audit),
 		Tokens: &Tokens{
-			node: cfg.Name, now: cfg.Now, tree: cfg.Tree, store: cfg.Store, commits: cfg.Commits, kinds: cfg.Kinds, audit: cfg.Audit,
+			node: cfg.Name, now: cfg.Now, reached: cfg.Reached, tree: cfg.Tree, store: cfg.Store, commits: cfg.Commits, kinds: cfg.Kinds, audit: cfg.Audit,
 			log: cfg.Log.Named("tokens"), wake: make(chan struct{}, 1),
 		},
 		Limits: newLimits(cfg.Tree, cfg.Now),
 	}
+	a.Sessions.Lockout.now = cfg.Now // which is monotonic
 	a.Account = &Account{sessions: a.Sessions, commits: cfg.Commits}
 	a.Sessions.factors = &factors{env: cfg.Env, sealer: cfg.Sealer}
 	a.External = &External{env: cfg.Env, sessions: a.Sessions}

@@ -78,7 +78,7 @@ type Session struct {
 // sessions holds the node's open sessions.
 type sessions struct {
 	node      string
-	now       func() time.Time
+	now       func() time.Time // see controller.Env.Reached
 	tree      *tree.Tree
 	store     *store.Store
 	audit     *audit.Log
@@ -258,8 +258,9 @@ func (s *sessions) Caller(hash TokenHash, address string) (Caller, bool) {
 	}, true
 }
 
+// over also ends a session from a clock that was far ahead, which would outlast its lifetime.
 func (s *Session) over(now time.Time) bool {
-	return !now.Before(s.Expires) || now.Sub(s.Used) >= SessionIdle
+	return !now.Before(s.Expires) || now.Sub(s.Used).Abs() >= SessionIdle
 }
 
 // Principal returns the principal of a local user.

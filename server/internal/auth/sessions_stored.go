@@ -174,6 +174,9 @@ func (s *sessions) run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-ticker.C:
+			s.mu.Lock()
+			s.sweep(s.now())
+			s.mu.Unlock()
 		case <-s.stored.wake:
 		}
 		// Until the end of a session is stored, a restart would resume it.

@@ -35,6 +35,7 @@ type Tokens struct {
 	controller.Passive
 	node    string
 	now     func() time.Time
+	reached func() time.Time // see controller.Env.Reached
 	tree    *tree.Tree
 	store   *store.Store
 	commits *controller.Commits
@@ -151,7 +152,7 @@ func (t *Tokens) create(ctx context.Context, user *tree.Context, terms tokenTerm
 		return nil, err
 	}
 	token, hash := DrawToken(TokenPrefix)
-	expires := model.TimeOf(t.now().Add(terms.lifetime))
+	expires := model.TimeOf(t.reached().Add(terms.lifetime))
 	settings := []store.Setting{{Name: settingHash, Value: model.Bytes(hash[:])}, {Name: settingExpires, Value: model.Instant(expires)}}
 	if terms.scoped {
 		settings = append(settings, store.Setting{Name: settingScoped, Value: model.Bool(true)}, store.Setting{Name: settingScope, Value: RulesValue(terms.scope)})
@@ -211,11 +212,14 @@ func (t *Tokens) ByID(ctx context.Context, id model.ContextID) (*apiToken, error
 	return t.known[id], t.unread[id]
 }
 
+// Expired reports whether a credential that ends at some time has ended.
+func (t *Tokens) Expired(at model.Time) bool { return model.TimeOf(t.reached()) >= at }
+
 // Caller returns the caller for an API token presented from address. address is empty when an open
 // stream rechecks its token.
 func (t *Tokens) Caller(ctx context.Context, hash TokenHash, address string) (Caller, bool) {
 	found := t.find(ctx, hash)
-	if found == nil || model.TimeOf(t.now()) >= found.Expires {
+	if found == nil || t.Expired(found.Expires) {
 		return Caller{}, false
 	}
 	if _, enabled := EnabledUser(t.tree, found.User); !enabled {

@@ -131,9 +131,11 @@ func (fs *factors) save(ctx context.Context, user model.ContextID, f *factor, ro
 	return err
 }
 
-func wrongCode(kind model.ErrorKind) error {
+func (fs *factors) wrongCode(kind model.ErrorKind) error {
 	return &model.Error{
-		Kind: kind, Detail: "the code is wrong or was already used", Remedy: "wait for the next code, and check the device's clock",
+		Kind: kind, Detail: "the code is wrong or was already used",
+		Remedy: "wait for the next code, and check the device's clock; the node's says " + fs.env.Now().UTC().Format(time.RFC3339) +
+			", and if that is wrong, use a recovery code",
 	}
 }
 
@@ -154,10 +156,10 @@ func (s *sessions) secondFactor(ctx context.Context, user model.ContextID, name,
 			Remedy: "send the code from the authenticator app, or a recovery code",
 		}
 	}
-	how := f.spend(code, s.now())
+	how := f.spend(code, s.factors.env.Now())
 	if how == "" {
 		s.audit.Refused(ctx, loginRow(name, address, audit.OutcomeRefused+": the one-time code is wrong"))
-		return "", wrongCode(model.KindUnauthenticated)
+		return "", s.factors.wrongCode(model.KindUnauthenticated)
 	}
 	return how, s.factors.save(ctx, user, f)
 }

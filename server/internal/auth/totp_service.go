@@ -152,8 +152,8 @@ func (t *totpService) ConfirmTotp(ctx context.Context, q *apiv1.ConfirmTotpReque
 		return nil, &model.Error{Kind: model.KindConflict, Detail: "this session is not setting up TOTP", Remedy: "start again"}
 	}
 	f := &factor{Secret: own.enrolling}
-	if f.spend(q.GetCode(), s.now()) == "" {
-		return nil, wrongCode(model.KindInvalid)
+	if f.spend(q.GetCode(), s.factors.env.Now()) == "" {
+		return nil, s.factors.wrongCode(model.KindInvalid)
 	}
 	// Sessions end first: after the commit nothing may fail, or the recovery codes would be lost.
 	s.EndWhere(func(open *Session) bool { return open.User == own.User && open != own })
@@ -192,8 +192,8 @@ func (t *totpService) remove(ctx context.Context, caller *Caller, q *apiv1.Remov
 	if err != nil {
 		return err
 	}
-	if f != nil && f.spend(q.GetCode(), s.now()) == "" {
-		return wrongCode(model.KindDenied)
+	if f != nil && f.spend(q.GetCode(), s.factors.env.Now()) == "" {
+		return s.factors.wrongCode(model.KindDenied)
 	}
 	s.Lockout.succeeded(caller.Session.Name, caller.Address)
 	return s.factors.save(ctx, caller.Session.User, nil, totpRow(caller, "off", nil))

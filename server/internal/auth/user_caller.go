@@ -15,7 +15,7 @@ func (a *Auth) UserCaller(name, address, proof string, expires model.Time) (Call
 	id := user.ID
 	alive := func() bool {
 		now, still := EnabledUser(t.tree, name)
-		return still && now.ID == id && (expires == 0 || model.TimeOf(t.now()) < expires)
+		return still && now.ID == id && (expires == 0 || !t.Expired(expires))
 	}
 	if !enabled || !alive() {
 		return Caller{}, false

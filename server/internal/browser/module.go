@@ -33,11 +33,13 @@ type API interface {
 
 // Config is what the module is made of.
 type Config struct {
-	ID   model.NodeID
-	Now  func() time.Time
-	Log  hclog.Logger
-	API  API
-	Auth *auth.Auth
+	ID  model.NodeID
+	Now func() time.Time
+	// Reached is the time by which credentials expire, as in controller.Env.
+	Reached func() time.Time
+	Log     hclog.Logger
+	API     API
+	Auth    *auth.Auth
 	// FinishSSO completes a sign-in through an identity provider.
 	FinishSSO func(context.Context, *apiv1.FinishSsoRequest) (*apiv1.LoginResponse, error)
 	// Console serves the console's files. Without it the module adds nothing to the node.

@@ -121,7 +121,7 @@ func (b *Browser) signIn(w http.ResponseWriter, r *http.Request) error {
 	var session grant
 	switch {
 	case body.Ticket != "":
-		session, err = b.tickets.redeem(body.Ticket, b.cfg.Now())
+		session, err = b.tickets.redeem(body.Ticket, b.cfg.Reached())
 	case body.Display != "":
 		session, err = b.displayGrant(body.Display, auth.CallerOf(r.Context()).Address)
 	case body.Flow != "":
@@ -133,7 +133,7 @@ func (b *Browser) signIn(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	// Max-Age, unlike Expires, does not depend on the browser's clock.
-	cookie.Value, cookie.MaxAge = session.token, max(1, int(session.ends.Sub(b.cfg.Now()).Seconds()))
+	cookie.Value, cookie.MaxAge = session.token, max(1, int(session.ends.Sub(b.cfg.Reached()).Seconds()))
 	http.SetCookie(w, cookie)
 	w.WriteHeader(http.StatusNoContent)
 	return nil
@@ -146,7 +146,7 @@ func (b *Browser) displayGrant(token, address string) (grant, error) {
 	if _, valid := b.cfg.Auth.Displays(sha256.Sum256([]byte(token)), address); !valid {
 		return grant{}, &model.Error{Kind: model.KindUnauthenticated, Detail: "this display link is not valid", Remedy: "ask an administrator for a new one"}
 	}
-	return grant{token: token, ends: b.cfg.Now().Add(displayCookieLifetime)}, nil
+	return grant{token: token, ends: b.cfg.Reached().Add(displayCookieLifetime)}, nil
 }
 
 func grantOf(opened *apiv1.LoginResponse, err error) (grant, error) {

@@ -74,7 +74,7 @@ func (b *Browser) issueTicket(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	_, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	secret, expires := b.tickets.issue(grant{token: token, ends: caller.Expires.Std()}, b.cfg.Now())
+	secret, expires := b.tickets.issue(grant{token: token, ends: caller.Expires.Std()}, b.cfg.Reached())
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(http.StatusCreated)
 	_ = json.NewEncoder(w).Encode(map[string]any{"ticket": secret, "expires": expires.UTC()}) // the caller has gone

@@ -43,6 +43,23 @@ func (e *Env) Cutoff(age time.Duration) time.Time {
 	return e.Store.Cutoff(e.Now(), age)
 }
 
+// Reached returns the time by which credentials are issued and expire. Unlike Now, it does not
+// follow a clock that falls behind.
+func (e *Env) Reached() time.Time {
+	if e.Store == nil {
+		return e.Now()
+	}
+	return e.Store.Reached(e.Now())
+}
+
+// ClockSetBackFrom returns the latest time from which the clock has fallen behind, or zero.
+func (e *Env) ClockSetBackFrom() time.Time {
+	if e.Store == nil {
+		return time.Time{}
+	}
+	return e.Store.ClockSetBackFrom()
+}
+
 // LastClockJump returns the newest jump of the clock since the start, or zeros.
 func (e *Env) LastClockJump() (from, to time.Time) {
 	if e.Store == nil {

@@ -45,7 +45,7 @@ func (l *Enrolment) InviteAgain(ctx context.Context, at *tree.Context, g control
 	if err := links.CheckAddresses(addresses); err != nil {
 		return nil, err
 	}
-	now := l.Config.Now()
+	now := l.Config.Reached()
 	token := pki.Token{
 		Addresses: controller.SplitList(addresses), Node: l.Self.Node, JoinDials: !at.SettingNamed(links.SettingDials).Bool(), Inviter: links.RoleOf(at), Again: true,
 	}

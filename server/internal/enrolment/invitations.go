@@ -48,7 +48,7 @@ func (l *Enrolment) invitation(ctx context.Context, c *tree.Context) (string, er
 		return "", err
 	case used:
 		return invitationUsed, nil
-	case model.TimeOf(l.Config.Now()) > until:
+	case model.TimeOf(l.Config.Reached()) > until:
 		return invitationExpired, nil
 	}
 	return invitationOpen, nil

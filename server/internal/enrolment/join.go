@@ -54,7 +54,7 @@ func (l *Enrolment) Invite(ctx context.Context, arguments []model.Argument, by s
 	if err := links.CheckAddresses(addresses); err != nil {
 		return nil, err
 	}
-	now := l.Config.Now()
+	now := l.Config.Reached()
 	token := pki.Token{Addresses: controller.SplitList(addresses), Node: l.Self.Node, JoinDials: dials == "joiner", Inviter: pki.RoleProvider}
 	if role == links.RoleConsumer {
 		token.Inviter = pki.RoleConsumer

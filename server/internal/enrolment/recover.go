@@ -73,7 +73,7 @@ func (l *Enrolment) RecoverToken(at *tree.Context, g controller.Arguments) ([]mo
 	if err := links.CheckAddresses(addresses); err != nil {
 		return nil, err
 	}
-	now := l.Config.Now()
+	now := l.Config.Reached()
 	token, err := pki.NewToken(pki.Token{
 		Addresses: controller.SplitList(addresses), Node: l.Self.Node, Inviter: pki.RoleConsumer, JoinDials: true, Recovery: true, Expires: now.Add(pki.TokenLifetime),
 	}, now)
@@ -149,7 +149,7 @@ func (l *Enrolment) HandOut(ctx context.Context, candidate pki.Peer, secret []by
 }
 
 func (l *Enrolment) beginRecovery(ctx context.Context, candidate pki.Peer, secret []byte) (*recoveryTry, error) {
-	o, err := l.recoveries.present(secret, l.Config.Now())
+	o, err := l.recoveries.present(secret, l.Config.Reached())
 	if err != nil {
 		return nil, err
 	}

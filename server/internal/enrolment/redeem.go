@@ -21,7 +21,7 @@ import (
 // Joining returns nil if join attempts are accepted: some link has an invitation, or a recovery
 // token is open.
 func (l *Enrolment) Joining() error {
-	if l.recoveries.any(l.Config.Now()) {
+	if l.recoveries.any(l.Config.Reached()) {
 		return nil
 	}
 	for _, c := range controller.DirectlyBelow(l.Tree, controller.LinksPath) {
@@ -70,7 +70,7 @@ func (l *Enrolment) redeemOnce(ctx context.Context, candidate pki.Peer, request 
 		if used && !fault.Planted(fault.InvitationTwice) {
 			return l.redeemedBefore(ctx, &c, peer, candidate, request)
 		}
-		if l.Config.Now().After(c.SettingNamed(links.SettingInvitedTill).Time().Std()) {
+		if l.Config.Reached().After(c.SettingNamed(links.SettingInvitedTill).Time().Std()) {
 			return nil, pki.Refuse(pki.InvitationExpired, "the invitation expired at "+c.SettingNamed(links.SettingInvitedTill).Time().String())
 		}
 		if peer != "" && !used {

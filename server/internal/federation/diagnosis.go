@@ -152,7 +152,7 @@ func (e *linkExplainer) settings() bool {
 	invited := e.c.SettingNamed(links.SettingInvitedTill).Time()
 	administrator := "revoking is permanent: remove the link, and invite " + e.peer + " again if it should come back"
 	switch {
-	case e.c.SettingNamed(links.SettingPeer).Text() == "" && invited.Std().Before(e.now):
+	case e.c.SettingNamed(links.SettingPeer).Text() == "" && invited.Std().Before(e.Config.Reached()):
 		e.say("invitation", doctor.Failed, "remove the link with its export or mount, and create a new invitation with `banyan invite`", "nobody has joined, and the invitation expired at %s", invited)
 		return false
 	case e.c.SettingNamed(links.SettingPeer).Text() == "":

@@ -137,7 +137,7 @@ func (l *ledger) PrincipalOf(ctx context.Context, row *store.Ledger) (access.Pri
 		if err != nil {
 			return who, model.Errorf(model.KindUnavailable, "cannot read the token that made the request: %w", err) // retried, whatever the cause
 		}
-		if token != nil && token.User == row.Person && model.TimeOf(l.now()) < token.Expires {
+		if token != nil && token.User == row.Person && !l.tokens.Expired(token.Expires) {
 			who.Scope = token.Scope
 			return who, nil
 		}

@@ -135,7 +135,7 @@ func (s *SSO) BeginSso(ctx context.Context, q *apiv1.BeginSsoRequest) (*apiv1.Be
 	}
 	f := flow{
 		State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(),
-		Issuer: at.SettingNamed(settingIssuer).Text(), Expires: s.cfg.Now().Add(flowLifetime),
+		Issuer: at.SettingNamed(settingIssuer).Text(), Expires: s.cfg.Reached().Add(flowLifetime),
 	}
 	if q.GetTerminal() {
 		f.State = terminalPrefix + f.State
@@ -177,7 +177,7 @@ func (s *SSO) match(at *tree.Context, encoded, query string) (*flow, string, err
 	f := &flow{}
 	sealed, _ := base64.RawURLEncoding.DecodeString(encoded) // what is damaged does not open
 	plain, err := s.cfg.Sealer.Open(sealed, at.ID, flowPurpose)
-	if err != nil || json.Unmarshal(plain, f) != nil || !s.cfg.Now().Before(f.Expires) || f.Issuer != at.SettingNamed(settingIssuer).Text() {
+	if err != nil || json.Unmarshal(plain, f) != nil || !s.cfg.Reached().Before(f.Expires) || f.Issuer != at.SettingNamed(settingIssuer).Text() {
 		return nil, "", errors.New("this sign-in has expired")
 	}
 	response, _ := url.ParseQuery(query) // other parameters may be malformed

@@ -65,6 +65,7 @@ func (n *System) Examine(ctx context.Context, by access.Principal) []doctor.Find
 	found = append(found, doctor.Files(nodeFiles(n.Dir), os.Geteuid())...)
 	found = append(found, doctor.Clock(now)...)
 	found = append(found, n.jumps.Findings(now)...)
+	found = append(found, n.behindFound()...)
 	found = append(found, n.versions()...)
 	stored := append([]doctor.Finding{n.database(ctx)}, n.LogsFound()...)
 	if n.Cluster != nil {

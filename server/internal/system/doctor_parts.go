@@ -15,6 +15,7 @@ import (
 	"banyan/server/internal/controller"
 	"banyan/server/internal/links"
 	"banyan/server/internal/offsite"
+	"banyan/store"
 	"banyan/tree"
 )
 
@@ -99,6 +100,18 @@ func (n *System) LogsFound() []doctor.Finding {
 		}
 	}
 	return found
+}
+
+// behindFound reports a clock that is behind a time which the node has already reached.
+func (n *System) behindFound() []doctor.Finding {
+	reached := n.Reached()
+	lead := reached.Sub(n.Now())
+	if lead <= store.ClockStep {
+		return nil
+	}
+	return []doctor.Finding{doctor.Found("clock", doctor.Warning, "set the clock; if it is right, stop the node and delete clock.json in its data directory",
+		"it is %s behind the time that this node has reached, %s, by which sessions, tokens and invitations expire",
+		lead.Round(time.Second), reached.UTC().Format(time.RFC3339))}
 }
 
 // linksFound reports the links that are not up, and the peers whose clock is skewed.

@@ -157,7 +157,7 @@ func (l *Tracker) List(ctx context.Context, check bool) []model.Argument {
 // mayConnect reports whether a link has a peer, or can still get one.
 func (l *Tracker) mayConnect(c *tree.Context) bool {
 	joined := c.SettingNamed(links.SettingPeer).Text() != ""
-	invited := c.SettingNamed(links.SettingInvitedTill).Time() > model.TimeOf(l.Config.Now())
+	invited := c.SettingNamed(links.SettingInvitedTill).Time() > model.TimeOf(l.Config.Reached())
 	return c.Schema.Kind == controller.KindLink && !c.SettingNamed(links.SettingRevoked).Bool() && (joined || invited)
 }
 
