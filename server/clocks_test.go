@@ -14,11 +14,13 @@ import (
 	"banyan/model"
 	"banyan/pki"
 	"banyan/proto/linkv1"
+	"banyan/server/internal/alerts/lifecycle"
 	"banyan/server/internal/audit"
 	"banyan/server/internal/config"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
 	"banyan/store"
+	"banyan/tree"
 )
 
 const aYear = 365 * 24 * time.Hour
@@ -166,4 +168,28 @@ func TestScheduledReportsGoOnAfterACorrection(t *testing.T) {
 	waittest.Until(t, "a run is stored", func() bool {
 		return slices.ContainsFunc(n.storedRuns(n.admin(), report.String()), func(id string) bool { return id < fmt.Sprint(time.Now().Year()+1) })
 	})
+}
+
+func TestAlertTimersGoOnAfterACorrection(t *testing.T) {
+	t.Parallel()
+	n, setClock := settable(t)
+	setClock(aYear)
+	createFromText(t, n.Node, "/devices/sim", "simulator", "points=1", "poll_interval=1h")
+	createFromText(t, n.Node, "/alerts/hot", "alert", "watch=/devices/sim:polls", "when=value > 0", "escalate_after=1h", "message=hot")
+	createFromText(t, n.Node, "/alerts/quiet", "alert", "watch=/devices/sim:polls", "missing_for=1h", "message=quiet")
+	hasAlert := func(parts ...string) func() bool {
+		return func() bool {
+			return len(controller.OwnWhere(n.Tree(), func(c *tree.Context) bool {
+				record := c.SettingNamed(lifecycle.SettingState).Text()
+				return !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(record, part) })
+			})) > 0
+		}
+	}
+	waittest.Until(t, "it is raised", hasAlert("/alerts/hot"))
+
+	setClock(0)
+	waittest.Until(t, "the correction is stored", hasAlert("/alerts/hot", `"set_back"`))
+	setClock(61 * time.Minute)
+	waittest.Until(t, "it is escalated", hasAlert("/alerts/hot", `"escalated":true`))
+	waittest.Until(t, "the silence is noticed", hasAlert("/alerts/quiet", `"missing":true`))
 }

@@ -93,11 +93,11 @@ func (e *engine) parentInDoubt(in *instance) bool {
 	since := e.latest(in.path, devices.VariableStateSince).Value.Time()
 	if !named {
 		_, doubt := e.explain(in, since)
-		return doubt && time.Duration(e.now-since) < parentTimeout
+		return doubt && e.within(since, parentTimeout)
 	}
 	state := e.latest(parent, devices.VariableState).Value.Text()
 	polled := e.latest(parent, devices.VariablePolls).Source
-	return (state == devices.StateOK && polled <= since || state == devices.StateStarting) && time.Duration(e.now-since) < parentTimeout
+	return (state == devices.StateOK && polled <= since || state == devices.StateStarting) && e.within(since, parentTimeout)
 }
 
 func (e *engine) setBehind(in *instance, behind model.Path) {

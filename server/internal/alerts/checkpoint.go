@@ -69,7 +69,7 @@ func (e *engine) runCheckpoints(ctx context.Context) error {
 // it is unusual, or every variable with missing_for would be written at each of its samples.
 func (e *engine) timerState(in *instance, stopping, stored bool) (t timerState) {
 	d := in.def
-	awaited := in.ofCheck() && time.Duration(e.now-e.started) < rediscoverWithin
+	awaited := in.ofCheck() && e.within(e.started, rediscoverWithin)
 	if in.timing() && (in.bound || in.variable == "" || in.Record != nil || awaited) {
 		t.Timer, t.Critical, t.Previous = in.Timer, in.critical, in.held
 		if in.Pending() && !in.previous.IsNone() && (d.everySample || in.check != nil && in.check.Previous) {

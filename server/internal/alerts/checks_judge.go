@@ -81,7 +81,7 @@ func (e *engine) readCheck(in *instance) (lifecycle.Verdict, string) {
 		return lifecycle.Raise, ""
 	case in.Active() && math.IsNaN(c.reading.Measure) && c.Warning.When+c.Critical.When == "":
 		return inapplicable, "there is no longer anything to measure"
-	case in.Active() && c.Window > 0 && time.Duration(e.now-e.latest(c.Device, devices.VariableStateSince).Value.Time()) < c.Window:
+	case in.Active() && c.Window > 0 && e.within(e.latest(c.Device, devices.VariableStateSince).Value.Time(), c.Window):
 		in.recheck = true
 		return lifecycle.Unknown, "its count has begun anew"
 	case c.ClearAfter > 0:

@@ -73,7 +73,7 @@ func (h host) Waits() bool {
 	if doubt && in.device && in.def.rootCause {
 		from = e.latest(in.path, devices.VariableStateSince).Value.Time()
 	}
-	return time.Duration(e.now-from) < parentTimeout
+	return e.within(from, parentTimeout)
 }
 
 // behindByCables returns the device whose outage explains an active alert. While that cannot be
@@ -89,7 +89,7 @@ func (e *engine) behindByCables(in *instance, verdict lifecycle.Verdict) (model.
 	}
 	// A port that cannot be read keeps its cause while that lasts.
 	if verdict == lifecycle.Unknown && !in.device && !in.mounted && !in.suspended() && !r.Behind.Contains(in.path) {
-		if active, _ := e.causeAt(r.Behind); active != nil || time.Duration(e.now-e.started) < settleTime {
+		if active, _ := e.causeAt(r.Behind); active != nil || e.within(e.started, settleTime) {
 			return r.Behind, true
 		}
 	}

@@ -32,7 +32,7 @@ func (e *engine) planAction(in *instance, trigger string) {
 		return
 	}
 	action := dueAction{Due: lifecycle.Due{Alert: r.ID, Trigger: trigger}, in: in, serial: e.serial}
-	d.actedAt = slices.DeleteFunc(d.actedAt, func(t model.Time) bool { return time.Duration(e.now-t) >= d.actionWindow })
+	d.actedAt = slices.DeleteFunc(d.actedAt, func(t model.Time) bool { return !e.within(t, d.actionWindow) })
 	switch {
 	case r.ShelvedUntil > e.now:
 		action.skipped = "the alert is shelved"

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"banyan/access"
 	"banyan/model"
@@ -141,6 +142,12 @@ func (e *engine) wakeAll() {
 		}
 		t.at = e.now
 	}
+}
+
+// within reports whether less than d has passed since a time. One that the clock has since been set
+// back from is not recent for good.
+func (e *engine) within(since model.Time, d time.Duration) bool {
+	return time.Duration(e.now-since).Abs() < d
 }
 
 // host connects the state machine of one instance to the engine.

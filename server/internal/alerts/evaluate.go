@@ -174,7 +174,7 @@ func (e *engine) read(in *instance) {
 	if in.heard == 0 { // the time without data counts from when it could have arrived
 		in.heard = e.now
 	}
-	if in.quality.Level == model.Good && time.Duration(e.now-r.Received) < in.def.missingFor {
+	if in.quality.Level == model.Good && e.within(r.Received, in.def.missingFor) {
 		in.heard, in.missing = max(in.heard, r.Received), false
 	}
 	e.judge(in)
@@ -189,6 +189,7 @@ func (e *engine) sweep() {
 	for _, list := range e.byPath {
 		for _, in := range list {
 			d, missing := in.def, in.missing
+			in.heard = min(in.heard, e.now) // in case the clock was set back
 			if d.missingFor > 0 && (in.cut || e.paused(in)) {
 				in.heard = min(in.heard+elapsed, e.now) // nothing could have arrived
 			} else {
@@ -201,6 +202,10 @@ func (e *engine) sweep() {
 	}
 	disposable := e.disposableBefore()
 	for at, in := range e.records {
+		if in.NoteSetBack(e.now) {
+			e.touchLater(in)
+			e.schedule(in)
+		}
 		switch {
 		case !in.bound && in.variable != "" && in.Record.Open():
 			e.release(in)
@@ -232,7 +237,7 @@ func (e *engine) disposableBefore() func(closed model.Time) bool {
 		if !checked {
 			checked, away = true, e.consumerAway()
 		}
-		return !away || time.Duration(e.now-closed) > maxUnseenEnd
+		return !away || !e.within(closed, maxUnseenEnd)
 	}
 }
 
@@ -243,6 +248,6 @@ func (e *engine) consumerAway() bool {
 		if link.SettingNamed("role").Text() != "provider" || state == "disabled" || state == "invited" {
 			return false
 		}
-		return slices.Contains(builtin.LinkDownStates, state) || time.Duration(e.now-e.latest(link.Path, "since").Value.Time()) < time.Minute
+		return slices.Contains(builtin.LinkDownStates, state) || e.within(e.latest(link.Path, "since").Value.Time(), time.Minute)
 	})
 }

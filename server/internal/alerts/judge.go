@@ -92,7 +92,7 @@ func (e *engine) noEvidence(in *instance) string {
 			in.recheck = in.Active()
 			return "nothing was pushed since the device was started"
 		}
-	case in.Active() && in.Record.Since < e.started && time.Duration(e.now-e.started) < settleTime &&
+	case in.Active() && in.Record.Since < e.started && e.within(e.started, settleTime) &&
 		(in.path == controller.SystemPath || in.kind == KindDefinition || in.kind == "model" || in.kind == "link" && !in.hasState()):
 		in.recheck = true
 		return "the node has just started"

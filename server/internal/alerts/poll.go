@@ -218,7 +218,7 @@ func (e *engine) noteCurrent(in *instance, value float64, known, ending bool) {
 	if known {
 		text = template.Text(model.Float64(value))
 	}
-	if text != r.Current && (ending || time.Duration(e.now-max(in.noted, r.Since)) >= time.Minute) {
+	if text != r.Current && (ending || !e.within(in.noted, time.Minute) && !e.within(r.Since, time.Minute)) {
 		r.Current, in.noted = text, e.now
 		e.touchLater(in)
 	}

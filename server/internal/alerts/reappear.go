@@ -35,14 +35,14 @@ func (e *engine) mayReappear(in *instance) bool {
 	device, there := e.deviceOf(in.path)
 	switch {
 	case !there:
-		return in.restored && time.Duration(e.now-e.started) < reappearWithin
+		return in.restored && e.within(e.started, reappearWithin)
 	case !in.def.mounted && !controller.Own(&device),
 		!in.def.author.sees(e.decider, in.path, cmp.Or(in.kind, device.Schema.Kind), model.EntryVariable, in.variable):
 		return false
 	}
 	state, since := e.latest(device.Path, devices.VariableState), e.latest(device.Path, devices.VariableStateSince).Value.Time()
-	if in.lost == 0 && (in.restored || state.Quality.Level != model.Good || time.Duration(e.now-since) < time.Minute) {
+	if in.lost == 0 && (in.restored || state.Quality.Level != model.Good || e.within(since, time.Minute)) {
 		in.lost = e.now
 	}
-	return in.lost != 0 && time.Duration(e.now-in.lost) < rediscoverWithin
+	return in.lost != 0 && e.within(in.lost, rediscoverWithin)
 }

@@ -21,9 +21,17 @@ func unlessAhead(past, now time.Time) time.Time {
 	return past
 }
 
+// followClock restarts the timers that began in what is now the future.
+func (a *tracked) followClock(now time.Time) {
+	for _, past := range []*time.Time{&a.First, &a.Last, &a.Doubted, &a.unknownSince, &a.causeEnded} {
+		*past = unlessAhead(*past, now)
+	}
+	a.heldUntil = unlessAhead(a.heldUntil, now.Add(confirmWithin))
+}
+
 // next is the event to report about an alert, or "".
 func (t *tracker) next(a *tracked, now time.Time, onDuty bool) string {
-	a.First, a.Last = unlessAhead(a.First, now), unlessAhead(a.Last, now)
+	a.followClock(now)
 	r, audible := t.route, !a.Held && !a.Hidden && onDuty
 	switch {
 	case a.Done:

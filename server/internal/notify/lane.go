@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"banyan/store"
 )
 
 // lanePrefix + the lane's name is the key of a laneRecord.
@@ -65,6 +67,23 @@ func (l *lane) append(d *delivery) {
 
 // idle reports whether the lane has nothing to send, now or later.
 func (l *lane) idle() bool { return len(l.waiting) == 0 && len(l.owed) == 0 && l.busy == nil }
+
+// followClock shortens the waits that would last until a clock that was set back has caught up.
+func (l *lane) followClock(now time.Time) {
+	isAhead := func(t time.Time) bool { return t.Sub(now) > store.ClockStep }
+	l.sent = slices.DeleteFunc(l.sent, isAhead)
+	l.owedAt = unlessAhead(l.owedAt, now.Add(owedRetry))
+	l.refreshAt = unlessAhead(l.refreshAt, now.Add(refreshInterval))
+
+	for _, d := range l.waiting {
+		if d.Attempts > 0 && isAhead(d.Updated) {
+			d.Updated, d.NotBefore, l.notBefore = now.UTC(), time.Time{}, time.Time{}
+		}
+		if isAhead(d.Time) && !d.FallbackAt.Before(d.Time) {
+			d.FallbackAt = now.Add(d.FallbackAt.Sub(d.Time))
+		}
+	}
+}
 
 // take returns the delivery to attempt now, or nil.
 func (l *lane) take(now time.Time) *delivery {

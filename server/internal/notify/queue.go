@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"banyan/model"
-	"banyan/store"
 )
 
 // Outcomes of a delivery.
@@ -245,10 +244,8 @@ func (q *queue) finish(l *lane, d *delivery, outcome, detail string, now time.Ti
 func (q *queue) expire(now time.Time) {
 	for _, l := range q.lanes {
 		l.inherit()
+		l.followClock(now)
 		for _, d := range slices.Clone(l.waiting) {
-			if d.Attempts > 0 && d.Updated.Sub(now) > store.ClockStep { // its pause would last until the clock has caught up
-				d.Updated, d.NotBefore, l.notBefore = now.UTC(), time.Time{}, time.Time{}
-			}
 			switch {
 			case d.Alerts == nil: // pushed out by a copy for this channel
 			case d != l.busy && l.channel == nil:

@@ -177,3 +177,25 @@ func TestDeliveryOutlastsAWrongClock(t *testing.T) {
 		t.Errorf("it is not tried again: %q", *reported)
 	}
 }
+
+func TestRateLimitAndFallbackEndAfterTheClockIsSetBack(t *testing.T) {
+	q, _ := testQueue()
+	l, ahead := q.lane("ops"), noon.AddDate(1, 0, 0)
+	l.channel.limit = rateLimit{count: 1, period: time.Minute}
+	q.add(toOps(eventRaised, 1), ahead)
+	l.take(ahead)
+	q.attempted(l, "", nil, ahead)
+	held := toOps(eventResolved, 1)
+	held.Fallback, held.FallbackAt = "spare", ahead.Add(time.Minute)
+	q.add(held, ahead)
+
+	for _, waited := range []time.Duration{0, 59 * time.Second, time.Minute} {
+		q.expire(noon.Add(waited))
+		if fellBack := len(q.lane("spare").waiting) > 0; fellBack != (waited == time.Minute) {
+			t.Errorf("after %s, fell back: %v", waited, fellBack)
+		}
+	}
+	if l.take(noon.Add(time.Minute)) == nil {
+		t.Error("the rate limit still holds")
+	}
+}

@@ -119,7 +119,7 @@ func (r *Record) apply(now model.Time, a *Action, e *Entry) bool {
 	case a.Name == Unacknowledge && r.AcknowledgedBy != "":
 		e.Kind, r.AcknowledgedBy, r.AcknowledgedAt = Unacknowledged, "", 0
 	case a.Name == Shelve:
-		e.Kind, r.ShelvedUntil = Shelved, a.Until
+		e.Kind, r.ShelvedAt, r.ShelvedUntil = Shelved, now, a.Until
 		describe("until " + a.Until.Std().Format(time.RFC3339))
 	case a.Name == Unshelve && r.ShelvedUntil != 0:
 		e.Kind, r.ShelvedUntil = Unshelved, 0

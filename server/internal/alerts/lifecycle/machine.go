@@ -36,6 +36,7 @@ type Machine struct {
 
 	verdict Verdict
 	seen    model.Time // the time of that verdict
+	now     model.Time // when the clock was last looked at
 }
 
 // Gate is a Host that can put off raising an alert whose delay is over.
@@ -70,7 +71,7 @@ func (t *Timer) See(now model.Time, v Verdict) (gap model.Time) {
 			t.Since = now
 		}
 	}
-	if v != t.Verdict {
+	if v != t.Verdict || t.Since > now+clockStep {
 		*t = Timer{Verdict: v, Since: now}
 	}
 	return gap
@@ -213,10 +214,11 @@ func (m *Machine) next(p *Policy) (first timer, at model.Time) {
 	consider(active && m.verdict == Clear && !r.Flapping && observed(p.ClearDelay), clearTimer, m.Timer.Since, p.ClearDelay)
 	consider(active && m.verdict == Hold && p.ClearAfter > 0, expiryTimer, m.Timer.Since, p.ClearAfter)
 	consider(active && r.Expires != 0 && m.Timer.Paused == 0, expiryTimer, r.Expires, 0)
+	since := max(m.start(r.Since), m.start(r.WorseAt))
 	unattended := r.AcknowledgedBy == "" && r.ShelvedUntil == 0 && r.Maintenance.IsRoot()
-	consider(active && unattended && !r.Escalated && p.EscalateAfter > 0, escalateTimer, max(r.Since, r.WorseAt), p.EscalateAfter)
-	consider(r.ShelvedUntil != 0, unshelveTimer, r.ShelvedUntil, 0)
-	consider(!active, closeTimer, r.ClearedAt, p.CloseAfter)
+	consider(active && unattended && !r.Escalated && p.EscalateAfter > 0, escalateTimer, since, p.EscalateAfter)
+	consider(r.ShelvedUntil != 0, unshelveTimer, m.shelvedUntil(), 0)
+	consider(!active, closeTimer, m.start(r.ClearedAt), p.CloseAfter)
 	return first, at
 }
 
@@ -224,21 +226,6 @@ func (m *Machine) next(p *Policy) (first timer, at model.Time) {
 func (m *Machine) Deadline(p *Policy) model.Time {
 	_, at := m.next(p)
 	return at
-}
-
-// clockStep is how far the clock can be set back without restarting the timers.
-const clockStep = model.Time(time.Minute)
-
-// followClock restarts the timers that began in what is now the future. They would not end until the
-// clock had caught up.
-func (m *Machine) followClock(s Step) {
-	if t := &m.Timer; t.Since > s.Now+clockStep {
-		t.Since, t.Paused = s.Now, min(t.Paused, s.Now)
-	}
-	expiry := after(s.Now, s.Policy.ClearAfter)
-	if m.Active() && s.Policy.ClearAfter > 0 && m.Record.Expires > expiry+clockStep {
-		m.Record.Expires = expiry
-	}
 }
 
 // Tick makes the transitions whose time has come.
@@ -285,8 +272,8 @@ func (m *Machine) raise(s Step) {
 			m.close(s, "raised again")
 		}
 		r.Previous = old.End()
-		if old.ShelvedUntil > s.Now {
-			r.ShelvedUntil = old.ShelvedUntil
+		if m.shelvedUntil() > s.Now {
+			r.ShelvedAt, r.ShelvedUntil, r.SetBack = old.ShelvedAt, old.ShelvedUntil, old.SetBack
 		}
 		r.Raises, r.Event, r.Log, r.Due, r.Timeline = old.Raises, old.Event, old.Log, old.Due, old.Timeline
 	}
@@ -295,7 +282,7 @@ func (m *Machine) raise(s Step) {
 	r.Note(s, Entry{Kind: Raised})
 	if p := s.Policy; p.FlapCount > 0 {
 		r.Raises = slices.DeleteFunc(append(slices.Clone(r.Raises), s.Now), func(t model.Time) bool {
-			return after(t, p.FlapWindow) < s.Now
+			return after(t, p.FlapWindow) < s.Now || t > s.Now+clockStep
 		})
 		if len(r.Raises) >= p.FlapCount {
 			r.Flapping = true
@@ -325,10 +312,10 @@ func (m *Machine) close(s Step, why string) {
 // the event log still needs.
 func (m *Machine) Disposable(s Step, logged uint64) bool {
 	r := m.Record
-	if r == nil || r.Open() || len(r.Due) > 0 || s.Now < max(after(r.ClosedAt, linger), r.ShelvedUntil) {
+	if r == nil || r.Open() || len(r.Due) > 0 || s.Now < max(after(m.start(r.ClosedAt), linger), m.shelvedUntil()) {
 		return false
 	}
-	if n := len(r.Raises); n > 0 && s.Now < after(r.Raises[n-1], s.Policy.FlapWindow) {
+	if n := len(r.Raises); n > 0 && s.Now < after(m.start(r.Raises[n-1]), s.Policy.FlapWindow) {
 		return false
 	}
 	return len(r.Timeline) == 0 || r.Timeline[len(r.Timeline)-1].Serial <= logged

@@ -133,3 +133,49 @@ func TestDelayEndsAfterTheClockIsSetBack(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestTimersEndAfterTheClockIsSetBack(t *testing.T) {
+	for script, want := range map[string]string{"high": Escalated, "high low": Closed, "high acknowledge shelve": Unshelved} {
+		r := newRig(Policy{EscalateAfter: time.Hour, CloseAfter: time.Hour})
+		began := r.now
+		before := r.play(t, "8760h "+script)
+		r.now = began
+		if !r.NoteSetBack(r.now) || r.play(t, "59m") != before {
+			t.Errorf("%s: nothing is to be stored, or it has ended early", script)
+		}
+
+		r.Machine = Machine{Record: r.Record} // a restart
+		r.NoteSetBack(r.now)
+		if got := r.play(t, "1m"); got != before+" "+want {
+			t.Errorf("%s: got %q", script, got)
+		}
+	}
+}
+
+func TestClockThatWasBehindEndsNoTimer(t *testing.T) {
+	for _, script := range []string{"high", "high low", "high acknowledge shelve"} {
+		r := newRig(Policy{EscalateAfter: time.Hour, CloseAfter: time.Hour})
+		unset := r.now
+		before, right := r.play(t, "8760h "+script), r.now
+		r.NoteSetBack(unset)
+
+		r.now = right
+		if r.Tick(r.step()); r.play(t, "59m") != before || r.play(t, "1m") == before {
+			t.Errorf("%s: got %q", script, r.play(t, ""))
+		}
+	}
+}
+
+func TestNothingFromAClockAheadOutlastsItsAlert(t *testing.T) {
+	r := newRig(Policy{FlapCount: 2, FlapWindow: time.Hour})
+	began := r.now
+	before := r.play(t, "8760h high shelve low")
+	r.now = began
+	r.NoteSetBack(r.now)
+	if r.play(t, "61m"); !r.Disposable(r.step(), uint64(len(r.log))) {
+		t.Error("the closed record is kept")
+	}
+	if got := r.play(t, "high"); got != before+" raised" || r.Record.ShelvedUntil != 0 {
+		t.Errorf("got %q, shelved until %s", got, r.Record.ShelvedUntil)
+	}
+}

@@ -99,10 +99,12 @@ type Record struct {
 	Quiet     bool       `json:"quiet,omitempty"`     // it cleared while shelved or in maintenance
 	Recovered string     `json:"recovered,omitempty"` // the clearing event, while flapping holds it active
 	Previous  End        `json:"previous,omitzero"`   // for a tier that missed the end of the last occurrence
+	SetBack   model.Time `json:"set_back,omitempty"`  // when the clock was found to be before these times
 
 	AcknowledgedBy string     `json:"acknowledged_by,omitempty"`
 	AcknowledgedAt model.Time `json:"acknowledged_at,omitempty"`
 	AssignedTo     string     `json:"assigned_to,omitempty"`
+	ShelvedAt      model.Time `json:"shelved_at,omitempty"`
 	ShelvedUntil   model.Time `json:"shelved_until,omitempty"`
 	Maintenance    model.Path `json:"maintenance,omitzero"`
 	MaintenanceEnd model.Time `json:"maintenance_end,omitempty"` // for a tier that cannot reach the owner then
