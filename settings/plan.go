@@ -76,8 +76,14 @@ type Plan struct {
 	Scope   model.Path // of the file
 	Batches []Batch    // the local node's batch comes first
 	Kept    int        // secrets that the file names but that are left unchanged
-	node    string
-	file    string
+	// Unchecked are the kept secrets of mounted contexts that may in fact be unset.
+	Unchecked []model.Address
+	// Unpruned are the other owners of the file's contexts, if it is pruned. Pruning covers only the
+	// owner of Scope.
+	Unpruned []string
+
+	node string
+	file string
 }
 
 // Empty reports whether there is nothing to do.
@@ -107,7 +113,7 @@ type planner struct {
 // error that lists them with their positions. Call it only once per File.
 func (f *File) Plan(state *State, options Options) (*Plan, error) {
 	p := &planner{File: f, state: state, options: options, plan: &Plan{Scope: f.Scope, node: state.Node, file: f.Name}}
-	p.owner, p.leaving = state.ownerOf(f.Scope), map[model.Path]bool{}
+	p.owner, p.leaving = state.OwnerOf(f.Scope), map[model.Path]bool{}
 	for _, w := range f.wanted {
 		p.context(w)
 	}
@@ -131,7 +137,10 @@ func (p *planner) context(w *wanted) {
 	if kind == nil {
 		return
 	}
-	e := &Edit{Op: Change, Path: w.path, Owner: p.state.ownerOf(w.path), at: w.at, places: map[string]place{}}
+	e := &Edit{Op: Change, Path: w.path, Owner: p.state.OwnerOf(w.path), at: w.at, places: map[string]place{}}
+	if p.options.Prune && e.Owner != p.owner && !slices.Contains(p.plan.Unpruned, e.Owner) {
+		p.plan.Unpruned = append(p.plan.Unpruned, e.Owner)
+	}
 	if present == nil {
 		e.Op, e.Kind = Create, kind.Name
 		e.changes = append(e.changes, difference{name: "kind", after: scalarText(kind.Name, false)})
@@ -212,11 +221,14 @@ func (p *planner) label(w *wanted, present *Context, e *Edit) {
 	e.changes = append(e.changes, change)
 }
 
-// hidesSecret reports whether a mounted context lacks a setting that is a secret in this node's own
-// kind of that name. An export without secrets hides those.
-func (p *planner) hidesSecret(c *Context, name string) bool {
-	own := p.state.Kinds[c.Kind.Name]
-	return c.Owner != "" && c.Kind.setting(name) == nil && own != nil && own.setting(name) != nil && own.setting(name).Secret
+// unknownSetting reports a setting that the context's kind lacks, with the likely reason.
+func (p *planner) unknownSetting(present *Context, kind *Kind, given field) {
+	if present != nil && slices.ContainsFunc(p.state.hiddenSecrets(present), func(s Setting) bool { return s.Name == given.name }) {
+		p.problems.add(given.at, "on each provider, run `banyan set /exports/NAME:secrets true`",
+			"%s is a secret setting, which crosses a link only if each export on the way has `secrets: true`", given.name)
+		return
+	}
+	p.problems.add(given.at, yamlfile.DidYouMean(given.name, kind.names()), "the kind %s has no setting %q", kind.Name, given.name)
 }
 
 // settings compares every setting of the kind with the file. Settings that the file omits get their
@@ -224,11 +236,8 @@ func (p *planner) hidesSecret(c *Context, name string) bool {
 func (p *planner) settings(w *wanted, present *Context, kind *Kind, e *Edit) {
 	given := map[string]field{}
 	for _, s := range w.settings {
-		if present != nil && p.hidesSecret(present, s.name) {
-			p.problems.add(s.at, "on each provider, run `banyan set /exports/NAME:secrets true`",
-				"%s is a secret setting, which crosses a link only if each export on the way has `secrets: true`", s.name)
-		} else if kind.setting(s.name) == nil {
-			p.problems.add(s.at, yamlfile.DidYouMean(s.name, kind.names()), "the kind %s has no setting %q", kind.Name, s.name)
+		if kind.setting(s.name) == nil {
+			p.unknownSetting(present, kind, s)
 		}
 		given[s.name], e.places[s.name] = s, w.with.placeOf(s.value, s.at)
 	}
@@ -299,7 +308,18 @@ func (p *planner) secret(w *wanted, present *Context, s *Setting, what field, e 
 	if !ok {
 		return
 	}
-	set := present != nil && (present.Secrets[s.Name] || present.Owner != "") // unknown for mounted contexts, so assume that it is set
+	set, checked := false, true
+	if present != nil {
+		set, checked = present.secretSet(s.Name)
+	}
+	set = set || !checked // replacing a secret unasked would be worse than leaving one out
+	keep := func() {
+		p.plan.Kept++
+		if !checked && name != "" {
+			p.plan.Unchecked = append(p.plan.Unchecked, model.Address{Path: w.path, Name: s.Name})
+		}
+	}
+
 	if unset {
 		if set {
 			e.Settings, e.Secrets = append(e.Settings, model.Argument{Name: s.Name}), append(e.Secrets, s.Name)
@@ -308,7 +328,7 @@ func (p *planner) secret(w *wanted, present *Context, s *Setting, what field, e 
 		return
 	}
 	if name == "" || set && !p.options.RenewSecrets {
-		p.plan.Kept++
+		keep()
 		return
 	}
 	value, known := "", false
@@ -317,7 +337,7 @@ func (p *planner) secret(w *wanted, present *Context, s *Setting, what field, e 
 	}
 	if !known {
 		if set {
-			p.plan.Kept++
+			keep()
 			return
 		}
 		p.problems.add(p.here(what.value), "give it with --secrets FILE, or in the environment as "+Variable(name), "the secret %s is not known", name)

@@ -33,10 +33,15 @@ func (b *Batch) Renew(later *State) bool {
 func (e *Edit) stillApplies(now *Context) bool {
 	then := e.compared
 	for _, name := range e.Secrets {
-		if then.Secrets[name] || then.Owner != "" { // it may have been replaced, which does not show
-			return false
+		for _, c := range []*Context{then, now} {
+			if set, known := c.secretSet(name); set || !known { // it may have been replaced, which does not show
+				return false
+			}
 		}
 	}
+	if then.Owner == "" && !maps.Equal(then.Secrets, now.Secrets) {
+		return false
+	}
 	return then.Kind.Name == now.Kind.Name && then.Owner == now.Owner && then.Label == now.Label && maps.Equal(then.Tags, now.Tags) &&
-		maps.Equal(then.Secrets, now.Secrets) && maps.EqualFunc(then.Values, now.Values, model.Value.Equal)
+		maps.EqualFunc(then.Values, now.Values, model.Value.Equal)
 }

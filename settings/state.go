@@ -2,6 +2,7 @@ package settings
 
 import (
 	"slices"
+	"strings"
 
 	"banyan/model"
 )
@@ -23,6 +24,7 @@ type Setting struct {
 	Type    model.Type
 	Default model.Value
 	Secret  bool
+	Local   bool // it cannot be changed over a link
 }
 
 // setting returns the named setting, or nil.
@@ -53,7 +55,7 @@ type Context struct {
 	Revision model.Revision
 	Owner    string                 // the route to its owner, joined by " > "; empty if the local node owns it
 	Values   map[string]model.Value // the settings that are set, except secret ones
-	Secrets  map[string]bool        // the secrets that are set; unknown for mounted contexts
+	Secrets  map[string]bool        // whether secrets are set; of a mounted context, those without an entry are unknown
 	Fixed    bool                   // users cannot create or remove it
 	Found    bool                   // it was discovered by a device, or is part of its parent
 }
@@ -64,6 +66,12 @@ func (c *Context) value(s *Setting) model.Value {
 		return v
 	}
 	return s.Default
+}
+
+// secretSet reports whether a secret is set, and whether that is known.
+func (c *Context) secretSet(name string) (set, known bool) {
+	set, known = c.Secrets[name]
+	return set, known || c.Owner == ""
 }
 
 // State is a snapshot of a node's contexts at one change number.
@@ -85,27 +93,53 @@ func (s *State) paths() []model.Path {
 	return paths
 }
 
-// ownerOf returns the owner of a path, which need not exist: that of the nearest context at or
-// above it, or else of the first one below it.
-func (s *State) ownerOf(path model.Path) string {
+// OwnerOf returns the owner of a path, which need not exist: that of the nearest context or node's
+// root at or above it, or else the last node on the way to all contexts below it.
+func (s *State) OwnerOf(path model.Path) string {
 	for at := path; !at.IsRoot(); at = at.Parent() {
 		if c := s.Contexts[at]; c != nil {
+			return c.Owner
+		}
+		system, _ := at.Child("system") // too long a path gives the root, which is no context
+		if c := s.Contexts[system]; c != nil && c.Kind.Name == kindNode {
 			return c.Owner
 		}
 	}
 	if path.IsRoot() {
 		return ""
 	}
-	for _, below := range s.paths() {
-		if path.Contains(below) {
-			return s.Contexts[below].Owner
+
+	var shared []string
+	for below, c := range s.Contexts {
+		if !path.Contains(below) {
+			continue
 		}
+		route := strings.Split(c.Owner, " > ")
+		if shared == nil {
+			shared = route
+		}
+		same := 0
+		for same < min(len(shared), len(route)) && shared[same] == route[same] {
+			same++
+		}
+		shared = shared[:same]
 	}
-	return ""
+	return strings.Join(shared, " > ")
+}
+
+// hiddenSecrets returns the secret settings that this node's own kind has, and that a mounted context
+// lacks. An export without secrets hides those.
+func (s *State) hiddenSecrets(c *Context) []Setting {
+	own := s.Kinds[c.Kind.Name]
+	if c.Owner == "" || own == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(own.Settings), func(d Setting) bool { return c.Kind.setting(d.Name) != nil || !d.Secret })
 }
 
 // Kinds that need special handling.
 const (
+	kindNode   = "node"
 	kindUser   = "user"
 	kindRole   = "role"
 	kindExport = "export"

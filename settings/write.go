@@ -23,7 +23,7 @@ const header = `# Settings of %s below %s, as of change %d.
 
 // Write exports a node's settings at and below scope as a file.
 func Write(state *State, scope model.Path) []byte {
-	w := &writer{state: state, scope: scope, owner: state.ownerOf(scope), left: map[string]int{}}
+	w := &writer{state: state, scope: scope, owner: state.OwnerOf(scope), left: map[string]int{}}
 	for _, path := range state.paths() {
 		c := state.Contexts[path]
 		if reason := state.left(c, scope, w.owner); reason != "" {
@@ -32,6 +32,10 @@ func Write(state *State, scope model.Path) []byte {
 		}
 		w.context(c)
 	}
+	if unknown := state.UnknownSecrets(scope); len(unknown) > 0 {
+		w.left["contexts' references to secrets, since "+w.owner+" has not said which are set"] = len(unknown)
+	}
+
 	var file bytes.Buffer
 	fmt.Fprintf(&file, header, state.Node, scope, state.Change)
 	if len(w.left) > 0 || w.outside > 0 {

@@ -142,7 +142,7 @@ func (c *cli) plan(ctx context.Context, name string, f *applyFlags) (context.Con
 	}
 	var plan *settings.Plan
 	if err == nil {
-		plan, err = file.Plan(state, settings.Options{Secret: secret, RenewSecrets: f.renew, Prune: f.prune})
+		plan, err = c.compare(ctx, at, file, state, settings.Options{Secret: secret, RenewSecrets: f.renew, Prune: f.prune})
 	}
 	if err != nil {
 		stop()
@@ -259,7 +259,17 @@ func (at *client) applyRenewing(ctx context.Context, scope model.Path, b *settin
 		if model.KindOf(err) != model.KindConflict || attempt == maxApplyAttempts {
 			return done, err
 		}
-		if later, unread := at.state(ctx, scope); unread != nil || !b.Renew(later) {
+		later, unread := at.state(ctx, scope)
+		if unread != nil {
+			return done, err
+		}
+		var paths []model.Path
+		for _, e := range b.Edits {
+			if len(e.Secrets) > 0 {
+				paths = append(paths, e.Path)
+			}
+		}
+		if at.askSecrets(ctx, later, paths); !b.Renew(later) {
 			return done, err
 		}
 	}

@@ -38,6 +38,9 @@ file's header.`,
 			if err != nil {
 				return err
 			}
+			reasons := at.askSecrets(ctx, state, state.UnknownSecrets(path))
+			c.noteUnknownSecrets(state, state.UnknownSecrets(path), reasons, "the file has no {secret: NAME} for them")
+			c.noteUnreachable(ctx, at, []string{state.OwnerOf(path)})
 			_, err = c.out.Write(settings.Write(state, path))
 			return err
 		},
@@ -108,7 +111,7 @@ func kindOfExport(k *apiv1.ExportKind) (*settings.Kind, error) {
 		if err != nil {
 			return nil, err
 		}
-		setting := settings.Setting{Name: s.GetName(), Type: t, Secret: s.GetSecret()}
+		setting := settings.Setting{Name: s.GetName(), Type: t, Secret: s.GetSecret(), Local: s.GetLocal()}
 		if s.GetDefault() != nil {
 			if setting.Default, err = typedValue(t, s.GetDefault()); err != nil {
 				return nil, err

@@ -2285,7 +2285,10 @@ type ApplyRequest struct {
 	// identifies the request instead of the edits, so a retry with the same id and document gets the
 	// first outcome even if its edits differ. With dry_run, the response has a revision only if the
 	// request was already applied, and a change may be empty.
-	Document      []byte `protobuf:"bytes,6,opt,name=document,proto3" json:"document,omitempty"`
+	Document []byte `protobuf:"bytes,6,opt,name=document,proto3" json:"document,omitempty"`
+	// Apply nothing, and ask the owner which secret settings of the edits' contexts are set. Only the
+	// paths of the edits count. An owner of 0.3.0 or earlier gives the error kind unsupported.
+	ListSecrets   bool `protobuf:"varint,7,opt,name=list_secrets,json=listSecrets,proto3" json:"list_secrets,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2360,6 +2363,13 @@ func (x *ApplyRequest) GetDocument() []byte {
 		return x.Document
 	}
 	return nil
+}
+
+func (x *ApplyRequest) GetListSecrets() bool {
+	if x != nil {
+		return x.ListSecrets
+	}
+	return false
 }
 
 // One change in a batch. A context may appear only once, except that a removed one may be created
@@ -2680,7 +2690,8 @@ type ApplyResponse struct {
 	Revision      string                 `protobuf:"bytes,1,opt,name=revision,proto3" json:"revision,omitempty"`  // of every context that was created or changed; empty for a dry run
 	Mirrored      bool                   `protobuf:"varint,2,opt,name=mirrored,proto3" json:"mirrored,omitempty"` // this node's tree already shows the change
 	Via           []string               `protobuf:"bytes,3,rep,name=via,proto3" json:"via,omitempty"`
-	Request       *RequestInfo           `protobuf:"bytes,4,opt,name=request,proto3" json:"request,omitempty"` // with until: the state of the queued request
+	Request       *RequestInfo           `protobuf:"bytes,4,opt,name=request,proto3" json:"request,omitempty"`                                                                            // with until: the state of the queued request
+	Secrets       map[string]bool        `protobuf:"bytes,5,rep,name=secrets,proto3" json:"secrets,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // with list_secrets: by PATH:NAME, whether each secret that the caller may set has a value
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2739,6 +2750,13 @@ func (x *ApplyResponse) GetVia() []string {
 func (x *ApplyResponse) GetRequest() *RequestInfo {
 	if x != nil {
 		return x.Request
+	}
+	return nil
+}
+
+func (x *ApplyResponse) GetSecrets() map[string]bool {
+	if x != nil {
+		return x.Secrets
 	}
 	return nil
 }
@@ -6407,14 +6425,15 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x0eRemoveResponse\x12\x1a\n" +
 	"\bmirrored\x18\x01 \x01(\bR\bmirrored\x12\x10\n" +
 	"\x03via\x18\x02 \x03(\tR\x03via\x124\n" +
-	"\arequest\x18\x03 \x01(\v2\x1a.banyan.api.v1.RequestInfoR\arequest\"\xaa\x01\n" +
+	"\arequest\x18\x03 \x01(\v2\x1a.banyan.api.v1.RequestInfoR\arequest\"\xcd\x01\n" +
 	"\fApplyRequest\x12)\n" +
 	"\x05edits\x18\x01 \x03(\v2\x13.banyan.api.v1.EditR\x05edits\x12\x17\n" +
 	"\adry_run\x18\x02 \x01(\bR\x06dryRun\x12\x0e\n" +
 	"\x02id\x18\x03 \x01(\tR\x02id\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\tR\x05until\x12\x14\n" +
 	"\x05async\x18\x05 \x01(\bR\x05async\x12\x1a\n" +
-	"\bdocument\x18\x06 \x01(\fR\bdocument\"\xe2\x01\n" +
+	"\bdocument\x18\x06 \x01(\fR\bdocument\x12!\n" +
+	"\flist_secrets\x18\a \x01(\bR\vlistSecrets\"\xe2\x01\n" +
 	"\x04Edit\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x1a\n" +
 	"\bexpected\x18\x02 \x01(\tR\bexpected\x123\n" +
@@ -6459,12 +6478,16 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x06_label\"\"\n" +
 	"\n" +
 	"RemoveEdit\x12\x14\n" +
-	"\x05below\x18\x01 \x01(\bR\x05below\"\x8f\x01\n" +
+	"\x05below\x18\x01 \x01(\bR\x05below\"\x90\x02\n" +
 	"\rApplyResponse\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\tR\brevision\x12\x1a\n" +
 	"\bmirrored\x18\x02 \x01(\bR\bmirrored\x12\x10\n" +
 	"\x03via\x18\x03 \x03(\tR\x03via\x124\n" +
-	"\arequest\x18\x04 \x01(\v2\x1a.banyan.api.v1.RequestInfoR\arequest\"w\n" +
+	"\arequest\x18\x04 \x01(\v2\x1a.banyan.api.v1.RequestInfoR\arequest\x12C\n" +
+	"\asecrets\x18\x05 \x03(\v2).banyan.api.v1.ApplyResponse.SecretsEntryR\asecrets\x1a:\n" +
+	"\fSecretsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\"w\n" +
 	"\x0fRequestsRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04wait\x18\x02 \x01(\bR\x04wait\x12\x14\n" +
@@ -6783,7 +6806,7 @@ func file_banyan_api_v1_api_proto_rawDescGZIP() []byte {
 	return file_banyan_api_v1_api_proto_rawDescData
 }
 
-var file_banyan_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 94)
+var file_banyan_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 95)
 var file_banyan_api_v1_api_proto_goTypes = []any{
 	(*Reading)(nil),              // 0: banyan.api.v1.Reading
 	(*GetRequest)(nil),           // 1: banyan.api.v1.GetRequest
@@ -6877,14 +6900,15 @@ var file_banyan_api_v1_api_proto_goTypes = []any{
 	nil,                          // 89: banyan.api.v1.ChangeEdit.SettingsEntry
 	nil,                          // 90: banyan.api.v1.ChangeEdit.TextsEntry
 	nil,                          // 91: banyan.api.v1.ChangeEdit.TagsEntry
-	nil,                          // 92: banyan.api.v1.ExportContext.SettingsEntry
-	nil,                          // 93: banyan.api.v1.ExportContext.TagsEntry
-	(*structpb.Value)(nil),       // 94: google.protobuf.Value
-	(modelv1.Type)(0),            // 95: banyan.model.v1.Type
-	(*modelv1.Samples)(nil),      // 96: banyan.model.v1.Samples
+	nil,                          // 92: banyan.api.v1.ApplyResponse.SecretsEntry
+	nil,                          // 93: banyan.api.v1.ExportContext.SettingsEntry
+	nil,                          // 94: banyan.api.v1.ExportContext.TagsEntry
+	(*structpb.Value)(nil),       // 95: google.protobuf.Value
+	(modelv1.Type)(0),            // 96: banyan.model.v1.Type
+	(*modelv1.Samples)(nil),      // 97: banyan.model.v1.Samples
 }
 var file_banyan_api_v1_api_proto_depIdxs = []int32{
-	94,  // 0: banyan.api.v1.Reading.value:type_name -> google.protobuf.Value
+	95,  // 0: banyan.api.v1.Reading.value:type_name -> google.protobuf.Value
 	8,   // 1: banyan.api.v1.ContextInfo.settings:type_name -> banyan.api.v1.SettingInfo
 	9,   // 2: banyan.api.v1.ContextInfo.variables:type_name -> banyan.api.v1.VariableInfo
 	10,  // 3: banyan.api.v1.ContextInfo.functions:type_name -> banyan.api.v1.FunctionInfo
@@ -6903,13 +6927,13 @@ var file_banyan_api_v1_api_proto_depIdxs = []int32{
 	15,  // 16: banyan.api.v1.Entry.device:type_name -> banyan.api.v1.DeviceSummary
 	16,  // 17: banyan.api.v1.DeviceSummary.values:type_name -> banyan.api.v1.KeyValue
 	17,  // 18: banyan.api.v1.DeviceSummary.matches:type_name -> banyan.api.v1.DeviceMatch
-	94,  // 19: banyan.api.v1.SetRequest.value:type_name -> google.protobuf.Value
+	95,  // 19: banyan.api.v1.SetRequest.value:type_name -> google.protobuf.Value
 	36,  // 20: banyan.api.v1.SetResponse.request:type_name -> banyan.api.v1.RequestInfo
 	82,  // 21: banyan.api.v1.CallRequest.arguments:type_name -> banyan.api.v1.CallRequest.ArgumentsEntry
 	83,  // 22: banyan.api.v1.CallRequest.texts:type_name -> banyan.api.v1.CallRequest.TextsEntry
 	22,  // 23: banyan.api.v1.CallResponse.results:type_name -> banyan.api.v1.Result
 	36,  // 24: banyan.api.v1.CallResponse.request:type_name -> banyan.api.v1.RequestInfo
-	94,  // 25: banyan.api.v1.Result.value:type_name -> google.protobuf.Value
+	95,  // 25: banyan.api.v1.Result.value:type_name -> google.protobuf.Value
 	84,  // 26: banyan.api.v1.CreateRequest.settings:type_name -> banyan.api.v1.CreateRequest.SettingsEntry
 	85,  // 27: banyan.api.v1.CreateRequest.texts:type_name -> banyan.api.v1.CreateRequest.TextsEntry
 	36,  // 28: banyan.api.v1.CreateResponse.request:type_name -> banyan.api.v1.RequestInfo
@@ -6926,94 +6950,95 @@ var file_banyan_api_v1_api_proto_depIdxs = []int32{
 	5,   // 39: banyan.api.v1.ChangeEdit.position:type_name -> banyan.api.v1.PositionChange
 	91,  // 40: banyan.api.v1.ChangeEdit.tags:type_name -> banyan.api.v1.ChangeEdit.TagsEntry
 	36,  // 41: banyan.api.v1.ApplyResponse.request:type_name -> banyan.api.v1.RequestInfo
-	36,  // 42: banyan.api.v1.RequestsResponse.requests:type_name -> banyan.api.v1.RequestInfo
-	22,  // 43: banyan.api.v1.RequestInfo.results:type_name -> banyan.api.v1.Result
-	39,  // 44: banyan.api.v1.ExportResponse.kinds:type_name -> banyan.api.v1.ExportKind
-	41,  // 45: banyan.api.v1.ExportResponse.contexts:type_name -> banyan.api.v1.ExportContext
-	40,  // 46: banyan.api.v1.ExportKind.settings:type_name -> banyan.api.v1.ExportSetting
-	94,  // 47: banyan.api.v1.ExportSetting.default:type_name -> google.protobuf.Value
-	92,  // 48: banyan.api.v1.ExportContext.settings:type_name -> banyan.api.v1.ExportContext.SettingsEntry
-	93,  // 49: banyan.api.v1.ExportContext.tags:type_name -> banyan.api.v1.ExportContext.TagsEntry
-	0,   // 50: banyan.api.v1.WatchResponse.readings:type_name -> banyan.api.v1.Reading
-	46,  // 51: banyan.api.v1.FollowResponse.definitions:type_name -> banyan.api.v1.Definitions
-	49,  // 52: banyan.api.v1.FollowResponse.samples:type_name -> banyan.api.v1.FollowSamples
-	50,  // 53: banyan.api.v1.FollowResponse.staleness:type_name -> banyan.api.v1.Staleness
-	47,  // 54: banyan.api.v1.Definitions.contexts:type_name -> banyan.api.v1.FollowContext
-	48,  // 55: banyan.api.v1.FollowContext.variables:type_name -> banyan.api.v1.FollowVariable
-	95,  // 56: banyan.api.v1.FollowVariable.type:type_name -> banyan.model.v1.Type
-	96,  // 57: banyan.api.v1.FollowSamples.samples:type_name -> banyan.model.v1.Samples
-	51,  // 58: banyan.api.v1.Staleness.stale:type_name -> banyan.api.v1.StalePath
-	58,  // 59: banyan.api.v1.WhoResponse.sessions:type_name -> banyan.api.v1.Session
-	59,  // 60: banyan.api.v1.WhoResponse.explanation:type_name -> banyan.api.v1.Explanation
-	60,  // 61: banyan.api.v1.Explanation.hops:type_name -> banyan.api.v1.ExplainedHop
-	64,  // 62: banyan.api.v1.Event.fields:type_name -> banyan.api.v1.EventField
-	94,  // 63: banyan.api.v1.EventField.value:type_name -> google.protobuf.Value
-	63,  // 64: banyan.api.v1.AppendRequest.events:type_name -> banyan.api.v1.Event
-	67,  // 65: banyan.api.v1.ReadRequest.filter:type_name -> banyan.api.v1.EventFilter
-	63,  // 66: banyan.api.v1.ReadResponse.events:type_name -> banyan.api.v1.Event
-	67,  // 67: banyan.api.v1.SearchRequest.filter:type_name -> banyan.api.v1.EventFilter
-	63,  // 68: banyan.api.v1.SearchResponse.events:type_name -> banyan.api.v1.Event
-	76,  // 69: banyan.api.v1.SearchResponse.missing:type_name -> banyan.api.v1.MissingNode
-	67,  // 70: banyan.api.v1.CountRequest.filter:type_name -> banyan.api.v1.EventFilter
-	74,  // 71: banyan.api.v1.CountResponse.counts:type_name -> banyan.api.v1.EventCount
-	76,  // 72: banyan.api.v1.CountResponse.missing:type_name -> banyan.api.v1.MissingNode
-	75,  // 73: banyan.api.v1.EventCount.sizes:type_name -> banyan.api.v1.Sizes
-	67,  // 74: banyan.api.v1.TailRequest.filter:type_name -> banyan.api.v1.EventFilter
-	63,  // 75: banyan.api.v1.TailResponse.events:type_name -> banyan.api.v1.Event
-	94,  // 76: banyan.api.v1.CallRequest.ArgumentsEntry.value:type_name -> google.protobuf.Value
-	94,  // 77: banyan.api.v1.CreateRequest.SettingsEntry.value:type_name -> google.protobuf.Value
-	94,  // 78: banyan.api.v1.CreateEdit.SettingsEntry.value:type_name -> google.protobuf.Value
-	94,  // 79: banyan.api.v1.ChangeEdit.SettingsEntry.value:type_name -> google.protobuf.Value
-	94,  // 80: banyan.api.v1.ExportContext.SettingsEntry.value:type_name -> google.protobuf.Value
-	1,   // 81: banyan.api.v1.TreeService.Get:input_type -> banyan.api.v1.GetRequest
-	2,   // 82: banyan.api.v1.TreeService.Describe:input_type -> banyan.api.v1.DescribeRequest
-	12,  // 83: banyan.api.v1.TreeService.List:input_type -> banyan.api.v1.ListRequest
-	18,  // 84: banyan.api.v1.TreeService.Set:input_type -> banyan.api.v1.SetRequest
-	20,  // 85: banyan.api.v1.TreeService.Call:input_type -> banyan.api.v1.CallRequest
-	23,  // 86: banyan.api.v1.TreeService.Create:input_type -> banyan.api.v1.CreateRequest
-	25,  // 87: banyan.api.v1.TreeService.Remove:input_type -> banyan.api.v1.RemoveRequest
-	27,  // 88: banyan.api.v1.TreeService.Apply:input_type -> banyan.api.v1.ApplyRequest
-	33,  // 89: banyan.api.v1.TreeService.Requests:input_type -> banyan.api.v1.RequestsRequest
-	35,  // 90: banyan.api.v1.TreeService.CancelRequest:input_type -> banyan.api.v1.CancelRequestRequest
-	37,  // 91: banyan.api.v1.TreeService.Export:input_type -> banyan.api.v1.ExportRequest
-	42,  // 92: banyan.api.v1.TreeService.Watch:input_type -> banyan.api.v1.WatchRequest
-	44,  // 93: banyan.api.v1.TreeService.Follow:input_type -> banyan.api.v1.FollowRequest
-	65,  // 94: banyan.api.v1.EventService.Append:input_type -> banyan.api.v1.AppendRequest
-	68,  // 95: banyan.api.v1.EventService.Read:input_type -> banyan.api.v1.ReadRequest
-	70,  // 96: banyan.api.v1.EventService.Search:input_type -> banyan.api.v1.SearchRequest
-	72,  // 97: banyan.api.v1.EventService.Count:input_type -> banyan.api.v1.CountRequest
-	77,  // 98: banyan.api.v1.EventService.Tail:input_type -> banyan.api.v1.TailRequest
-	52,  // 99: banyan.api.v1.SessionService.Login:input_type -> banyan.api.v1.LoginRequest
-	54,  // 100: banyan.api.v1.SessionService.Logout:input_type -> banyan.api.v1.LogoutRequest
-	56,  // 101: banyan.api.v1.SessionService.Who:input_type -> banyan.api.v1.WhoRequest
-	61,  // 102: banyan.api.v1.NodeService.Info:input_type -> banyan.api.v1.InfoRequest
-	0,   // 103: banyan.api.v1.TreeService.Get:output_type -> banyan.api.v1.Reading
-	3,   // 104: banyan.api.v1.TreeService.Describe:output_type -> banyan.api.v1.ContextInfo
-	13,  // 105: banyan.api.v1.TreeService.List:output_type -> banyan.api.v1.ListResponse
-	19,  // 106: banyan.api.v1.TreeService.Set:output_type -> banyan.api.v1.SetResponse
-	21,  // 107: banyan.api.v1.TreeService.Call:output_type -> banyan.api.v1.CallResponse
-	24,  // 108: banyan.api.v1.TreeService.Create:output_type -> banyan.api.v1.CreateResponse
-	26,  // 109: banyan.api.v1.TreeService.Remove:output_type -> banyan.api.v1.RemoveResponse
-	32,  // 110: banyan.api.v1.TreeService.Apply:output_type -> banyan.api.v1.ApplyResponse
-	34,  // 111: banyan.api.v1.TreeService.Requests:output_type -> banyan.api.v1.RequestsResponse
-	36,  // 112: banyan.api.v1.TreeService.CancelRequest:output_type -> banyan.api.v1.RequestInfo
-	38,  // 113: banyan.api.v1.TreeService.Export:output_type -> banyan.api.v1.ExportResponse
-	43,  // 114: banyan.api.v1.TreeService.Watch:output_type -> banyan.api.v1.WatchResponse
-	45,  // 115: banyan.api.v1.TreeService.Follow:output_type -> banyan.api.v1.FollowResponse
-	66,  // 116: banyan.api.v1.EventService.Append:output_type -> banyan.api.v1.AppendResponse
-	69,  // 117: banyan.api.v1.EventService.Read:output_type -> banyan.api.v1.ReadResponse
-	71,  // 118: banyan.api.v1.EventService.Search:output_type -> banyan.api.v1.SearchResponse
-	73,  // 119: banyan.api.v1.EventService.Count:output_type -> banyan.api.v1.CountResponse
-	78,  // 120: banyan.api.v1.EventService.Tail:output_type -> banyan.api.v1.TailResponse
-	53,  // 121: banyan.api.v1.SessionService.Login:output_type -> banyan.api.v1.LoginResponse
-	55,  // 122: banyan.api.v1.SessionService.Logout:output_type -> banyan.api.v1.LogoutResponse
-	57,  // 123: banyan.api.v1.SessionService.Who:output_type -> banyan.api.v1.WhoResponse
-	62,  // 124: banyan.api.v1.NodeService.Info:output_type -> banyan.api.v1.InfoResponse
-	103, // [103:125] is the sub-list for method output_type
-	81,  // [81:103] is the sub-list for method input_type
-	81,  // [81:81] is the sub-list for extension type_name
-	81,  // [81:81] is the sub-list for extension extendee
-	0,   // [0:81] is the sub-list for field type_name
+	92,  // 42: banyan.api.v1.ApplyResponse.secrets:type_name -> banyan.api.v1.ApplyResponse.SecretsEntry
+	36,  // 43: banyan.api.v1.RequestsResponse.requests:type_name -> banyan.api.v1.RequestInfo
+	22,  // 44: banyan.api.v1.RequestInfo.results:type_name -> banyan.api.v1.Result
+	39,  // 45: banyan.api.v1.ExportResponse.kinds:type_name -> banyan.api.v1.ExportKind
+	41,  // 46: banyan.api.v1.ExportResponse.contexts:type_name -> banyan.api.v1.ExportContext
+	40,  // 47: banyan.api.v1.ExportKind.settings:type_name -> banyan.api.v1.ExportSetting
+	95,  // 48: banyan.api.v1.ExportSetting.default:type_name -> google.protobuf.Value
+	93,  // 49: banyan.api.v1.ExportContext.settings:type_name -> banyan.api.v1.ExportContext.SettingsEntry
+	94,  // 50: banyan.api.v1.ExportContext.tags:type_name -> banyan.api.v1.ExportContext.TagsEntry
+	0,   // 51: banyan.api.v1.WatchResponse.readings:type_name -> banyan.api.v1.Reading
+	46,  // 52: banyan.api.v1.FollowResponse.definitions:type_name -> banyan.api.v1.Definitions
+	49,  // 53: banyan.api.v1.FollowResponse.samples:type_name -> banyan.api.v1.FollowSamples
+	50,  // 54: banyan.api.v1.FollowResponse.staleness:type_name -> banyan.api.v1.Staleness
+	47,  // 55: banyan.api.v1.Definitions.contexts:type_name -> banyan.api.v1.FollowContext
+	48,  // 56: banyan.api.v1.FollowContext.variables:type_name -> banyan.api.v1.FollowVariable
+	96,  // 57: banyan.api.v1.FollowVariable.type:type_name -> banyan.model.v1.Type
+	97,  // 58: banyan.api.v1.FollowSamples.samples:type_name -> banyan.model.v1.Samples
+	51,  // 59: banyan.api.v1.Staleness.stale:type_name -> banyan.api.v1.StalePath
+	58,  // 60: banyan.api.v1.WhoResponse.sessions:type_name -> banyan.api.v1.Session
+	59,  // 61: banyan.api.v1.WhoResponse.explanation:type_name -> banyan.api.v1.Explanation
+	60,  // 62: banyan.api.v1.Explanation.hops:type_name -> banyan.api.v1.ExplainedHop
+	64,  // 63: banyan.api.v1.Event.fields:type_name -> banyan.api.v1.EventField
+	95,  // 64: banyan.api.v1.EventField.value:type_name -> google.protobuf.Value
+	63,  // 65: banyan.api.v1.AppendRequest.events:type_name -> banyan.api.v1.Event
+	67,  // 66: banyan.api.v1.ReadRequest.filter:type_name -> banyan.api.v1.EventFilter
+	63,  // 67: banyan.api.v1.ReadResponse.events:type_name -> banyan.api.v1.Event
+	67,  // 68: banyan.api.v1.SearchRequest.filter:type_name -> banyan.api.v1.EventFilter
+	63,  // 69: banyan.api.v1.SearchResponse.events:type_name -> banyan.api.v1.Event
+	76,  // 70: banyan.api.v1.SearchResponse.missing:type_name -> banyan.api.v1.MissingNode
+	67,  // 71: banyan.api.v1.CountRequest.filter:type_name -> banyan.api.v1.EventFilter
+	74,  // 72: banyan.api.v1.CountResponse.counts:type_name -> banyan.api.v1.EventCount
+	76,  // 73: banyan.api.v1.CountResponse.missing:type_name -> banyan.api.v1.MissingNode
+	75,  // 74: banyan.api.v1.EventCount.sizes:type_name -> banyan.api.v1.Sizes
+	67,  // 75: banyan.api.v1.TailRequest.filter:type_name -> banyan.api.v1.EventFilter
+	63,  // 76: banyan.api.v1.TailResponse.events:type_name -> banyan.api.v1.Event
+	95,  // 77: banyan.api.v1.CallRequest.ArgumentsEntry.value:type_name -> google.protobuf.Value
+	95,  // 78: banyan.api.v1.CreateRequest.SettingsEntry.value:type_name -> google.protobuf.Value
+	95,  // 79: banyan.api.v1.CreateEdit.SettingsEntry.value:type_name -> google.protobuf.Value
+	95,  // 80: banyan.api.v1.ChangeEdit.SettingsEntry.value:type_name -> google.protobuf.Value
+	95,  // 81: banyan.api.v1.ExportContext.SettingsEntry.value:type_name -> google.protobuf.Value
+	1,   // 82: banyan.api.v1.TreeService.Get:input_type -> banyan.api.v1.GetRequest
+	2,   // 83: banyan.api.v1.TreeService.Describe:input_type -> banyan.api.v1.DescribeRequest
+	12,  // 84: banyan.api.v1.TreeService.List:input_type -> banyan.api.v1.ListRequest
+	18,  // 85: banyan.api.v1.TreeService.Set:input_type -> banyan.api.v1.SetRequest
+	20,  // 86: banyan.api.v1.TreeService.Call:input_type -> banyan.api.v1.CallRequest
+	23,  // 87: banyan.api.v1.TreeService.Create:input_type -> banyan.api.v1.CreateRequest
+	25,  // 88: banyan.api.v1.TreeService.Remove:input_type -> banyan.api.v1.RemoveRequest
+	27,  // 89: banyan.api.v1.TreeService.Apply:input_type -> banyan.api.v1.ApplyRequest
+	33,  // 90: banyan.api.v1.TreeService.Requests:input_type -> banyan.api.v1.RequestsRequest
+	35,  // 91: banyan.api.v1.TreeService.CancelRequest:input_type -> banyan.api.v1.CancelRequestRequest
+	37,  // 92: banyan.api.v1.TreeService.Export:input_type -> banyan.api.v1.ExportRequest
+	42,  // 93: banyan.api.v1.TreeService.Watch:input_type -> banyan.api.v1.WatchRequest
+	44,  // 94: banyan.api.v1.TreeService.Follow:input_type -> banyan.api.v1.FollowRequest
+	65,  // 95: banyan.api.v1.EventService.Append:input_type -> banyan.api.v1.AppendRequest
+	68,  // 96: banyan.api.v1.EventService.Read:input_type -> banyan.api.v1.ReadRequest
+	70,  // 97: banyan.api.v1.EventService.Search:input_type -> banyan.api.v1.SearchRequest
+	72,  // 98: banyan.api.v1.EventService.Count:input_type -> banyan.api.v1.CountRequest
+	77,  // 99: banyan.api.v1.EventService.Tail:input_type -> banyan.api.v1.TailRequest
+	52,  // 100: banyan.api.v1.SessionService.Login:input_type -> banyan.api.v1.LoginRequest
+	54,  // 101: banyan.api.v1.SessionService.Logout:input_type -> banyan.api.v1.LogoutRequest
+	56,  // 102: banyan.api.v1.SessionService.Who:input_type -> banyan.api.v1.WhoRequest
+	61,  // 103: banyan.api.v1.NodeService.Info:input_type -> banyan.api.v1.InfoRequest
+	0,   // 104: banyan.api.v1.TreeService.Get:output_type -> banyan.api.v1.Reading
+	3,   // 105: banyan.api.v1.TreeService.Describe:output_type -> banyan.api.v1.ContextInfo
+	13,  // 106: banyan.api.v1.TreeService.List:output_type -> banyan.api.v1.ListResponse
+	19,  // 107: banyan.api.v1.TreeService.Set:output_type -> banyan.api.v1.SetResponse
+	21,  // 108: banyan.api.v1.TreeService.Call:output_type -> banyan.api.v1.CallResponse
+	24,  // 109: banyan.api.v1.TreeService.Create:output_type -> banyan.api.v1.CreateResponse
+	26,  // 110: banyan.api.v1.TreeService.Remove:output_type -> banyan.api.v1.RemoveResponse
+	32,  // 111: banyan.api.v1.TreeService.Apply:output_type -> banyan.api.v1.ApplyResponse
+	34,  // 112: banyan.api.v1.TreeService.Requests:output_type -> banyan.api.v1.RequestsResponse
+	36,  // 113: banyan.api.v1.TreeService.CancelRequest:output_type -> banyan.api.v1.RequestInfo
+	38,  // 114: banyan.api.v1.TreeService.Export:output_type -> banyan.api.v1.ExportResponse
+	43,  // 115: banyan.api.v1.TreeService.Watch:output_type -> banyan.api.v1.WatchResponse
+	45,  // 116: banyan.api.v1.TreeService.Follow:output_type -> banyan.api.v1.FollowResponse
+	66,  // 117: banyan.api.v1.EventService.Append:output_type -> banyan.api.v1.AppendResponse
+	69,  // 118: banyan.api.v1.EventService.Read:output_type -> banyan.api.v1.ReadResponse
+	71,  // 119: banyan.api.v1.EventService.Search:output_type -> banyan.api.v1.SearchResponse
+	73,  // 120: banyan.api.v1.EventService.Count:output_type -> banyan.api.v1.CountResponse
+	78,  // 121: banyan.api.v1.EventService.Tail:output_type -> banyan.api.v1.TailResponse
+	53,  // 122: banyan.api.v1.SessionService.Login:output_type -> banyan.api.v1.LoginResponse
+	55,  // 123: banyan.api.v1.SessionService.Logout:output_type -> banyan.api.v1.LogoutResponse
+	57,  // 124: banyan.api.v1.SessionService.Who:output_type -> banyan.api.v1.WhoResponse
+	62,  // 125: banyan.api.v1.NodeService.Info:output_type -> banyan.api.v1.InfoResponse
+	104, // [104:126] is the sub-list for method output_type
+	82,  // [82:104] is the sub-list for method input_type
+	82,  // [82:82] is the sub-list for extension type_name
+	82,  // [82:82] is the sub-list for extension extendee
+	0,   // [0:82] is the sub-list for field type_name
 }
 
 func init() { file_banyan_api_v1_api_proto_init() }
@@ -7039,7 +7064,7 @@ func file_banyan_api_v1_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_api_v1_api_proto_rawDesc), len(file_banyan_api_v1_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   94,
+			NumMessages:   95,
 			NumExtensions: 0,
 			NumServices:   4,
 		},

@@ -25,6 +25,9 @@ func (a *API) Apply(ctx context.Context, q *apiv1.ApplyRequest) (*apiv1.ApplyRes
 	if len(q.GetEdits()) > router.MaxEdits {
 		return nil, router.TooManyEdits(len(q.GetEdits()))
 	}
+	if q.GetListSecrets() {
+		return a.listSecrets(ctx, q.GetEdits())
+	}
 	if request.Edits, err = a.readEdits(auth.CallerOf(ctx).Principal, q.GetEdits()); err != nil {
 		return nil, a.hintEdits(ctx, err, q.GetEdits())
 	}
@@ -36,6 +39,27 @@ func (a *API) Apply(ctx context.Context, q *apiv1.ApplyRequest) (*apiv1.ApplyRes
 		return nil, a.hintEdits(ctx, err, q.GetEdits())
 	}
 	return &apiv1.ApplyResponse{Revision: done.Revision.String(), Mirrored: done.Mirrored, Via: done.Via, Request: a.queuedInfo(ctx, &done)}, nil
+}
+
+// listSecrets asks the owner of the edits' contexts which of their secrets are set.
+func (a *API) listSecrets(ctx context.Context, edits []*apiv1.Edit) (*apiv1.ApplyResponse, error) {
+	paths := make([]model.Path, len(edits))
+	for i, e := range edits {
+		var err error
+		if paths[i], err = model.ParsePath(e.GetPath()); err != nil {
+			return nil, err
+		}
+	}
+	done, err := a.execute(ctx, auth.CallerOf(ctx).Principal, router.SecretsRequest(paths))
+	if err != nil {
+		return nil, err
+	}
+
+	out := &apiv1.ApplyResponse{Mirrored: true, Secrets: map[string]bool{}}
+	for at, set := range router.SecretsIn(&done, paths) {
+		out.Secrets[at.String()] = set
+	}
+	return out, nil
 }
 
 // readEdits parses all edits, and reports the invalid ones together.

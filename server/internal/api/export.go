@@ -147,7 +147,7 @@ func (e *exporter) tell(c *tree.Context) error {
 		Path: c.Path.String(), Kind: e.kindOf(c), Label: c.Label, Revision: c.Version.String(), Via: c.Route.Names(),
 		Fixed: known && kind.Fixed, Found: !known || e.partOf(c.Path), Tags: proto.TagsOf(c.Extra),
 	}
-	if place, is := e.placeAt(c.Path, c.Label); is {
+	if place, is := e.placeAt(e.pathAtOwner(c), c.Label); is {
 		out.Fixed, out.UsualLabel = true, place.Label
 	}
 	implied := func(setting string) bool { return kind.Implied != nil && kind.Implied(c, setting) }
@@ -190,11 +190,26 @@ func (e *exporter) maySet(c *tree.Context, d *model.Setting) bool {
 	return e.decider.Decide(access.Question{Principal: e.who, Entity: entity, Need: d.Right, Acting: true}).Allowed
 }
 
-// placeAt returns the standard context at a path, of this node or of one whose root is mounted.
-func (e *exporter) placeAt(path model.Path, label string) (controller.OwnPlace, bool) {
-	if point, mounted := e.api.Router.Forward.MountPoint(path); mounted {
-		path, _ = point.Below(path)
+// pathAtOwner returns the path that a context has at its owner, on any tier below. The owner's root
+// is where its /system is. If that is not exported, the mount point stands in for it.
+func (e *exporter) pathAtOwner(c *tree.Context) model.Path {
+	root, mounted := e.api.Router.Forward.MountPoint(c.Path)
+	if !mounted {
+		return c.Path
 	}
+	for at := c.Path.Parent(); at != root && root.Contains(at); at = at.Parent() {
+		system, _ := at.Join(controller.SystemPath) // too long a path gives the root, which is no context
+		if found, there := e.api.node.Tree.Lookup(system); there && found.Schema.Kind == controller.KindNode && found.ID.Node == c.ID.Node {
+			root = at
+			break
+		}
+	}
+	path, _ := root.Below(c.Path)
+	return path
+}
+
+// placeAt returns the standard context that every node has at a path.
+func (e *exporter) placeAt(path model.Path, label string) (controller.OwnPlace, bool) {
 	i := slices.IndexFunc(controller.OwnPlaces, func(p controller.OwnPlace) bool { return p.Path == path })
 	if i < 0 {
 		for _, m := range e.api.modules {

@@ -34,7 +34,8 @@ func (h *Hub) checkSecretsRedirect(p *controller.Proposal, before devices.Settin
 	}
 	return &model.Error{
 		Kind: model.KindDenied, Name: moved, Detail: "changing it would send the device's stored secrets to another destination, which only an administrator of its node may do",
-		Remedy: "enter " + strings.Join(kept, ", ") + " again in the same request: `banyan set PATH " + moved + "=... " + strings.Join(kept, "=... ") + "=...`",
+		Remedy: "enter " + strings.Join(kept, ", ") + " again in the same request: `banyan set PATH " + moved + "=... " + strings.Join(kept, "=... ") + "=...`" +
+			", or `banyan apply --renew-secrets`",
 	}
 }
 

@@ -15,6 +15,9 @@ func (r *Router) apply(ctx context.Context, who access.Principal, q *Request) (R
 	if err != nil {
 		return Response{}, err
 	}
+	if q.ListSecrets {
+		return r.listSecrets(ctx, who, q, point, mounted)
+	}
 	if done, before, err := r.appliedBefore(ctx, who, q); before || err != nil {
 		return done, err
 	}

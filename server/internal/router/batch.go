@@ -213,11 +213,14 @@ func (b *batch) change(ctx context.Context, one *Request, e *Edit) error {
 // annotates reports whether an edit changes the label, the position or the tags.
 func (e *Edit) annotates() bool { return e.Label != nil || e.Location != nil || len(e.Tags) > 0 }
 
+// changesNothing is the refusal of an empty change. Every release has this wording.
+const changesNothing = "it changes neither a setting nor the label"
+
 // mayChange authorizes each given setting and the label, and checks names and types.
 func (b *batch) mayChange(one *Request, e *Edit, c *tree.Context) error {
 	asks := b.q.DryRun && len(b.q.Document) > 0 // the request only asks whether the batch was applied before
 	if len(e.Settings) == 0 && !e.annotates() && !asks {
-		return model.Errorf(model.KindInvalid, "it changes neither a setting nor the label")
+		return model.Errorf(model.KindInvalid, changesNothing)
 	}
 	for i, a := range e.Settings {
 		found, there := Settable(c.Schema, a.Name)

@@ -35,6 +35,8 @@ type Request struct {
 	Edits []Edit
 	// DryRun validates a batch without applying it.
 	DryRun bool
+	// ListSecrets asks which secret settings of the edits' contexts are set. See SecretsRequest.
+	ListSecrets bool
 	// Document is a digest of the source from which a batch's edits were computed. It replaces them
 	// in the request's digest, because edits that are computed again after the batch was applied
 	// differ. With DryRun, the request asks whether the batch was applied.

@@ -109,6 +109,7 @@ func ReadRequest(wire *linkv1.ExecuteRequest, root model.Path, inward func(model
 			return q, LongDocument()
 		}
 		q.Edits, err = toEdits(operation.Apply.GetEdits(), root, inward)
+		q.ListSecrets = q.asksForSecrets()
 		return q, err
 	default:
 		return q, model.Errorf(model.KindUnsupported, "received an operation that this version does not know")

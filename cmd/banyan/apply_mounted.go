@@ -1,0 +1,162 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/settings"
+)
+
+const (
+	// secretsTimeout leaves time for the rest of a command if an owner does not answer.
+	secretsTimeout = 10 * time.Second
+	// editsPerRequest keeps a batch far below the limits of a request.
+	editsPerRequest = 1000
+	ownersAtOnce    = 16
+)
+
+// compare plans a file, and says what the plan could not find out about mounted contexts.
+func (c *cli) compare(ctx context.Context, at *client, file *settings.File, state *settings.State, options settings.Options) (*settings.Plan, error) {
+	reasons := at.askSecrets(ctx, state, file.MountedSecrets(state))
+	plan, err := file.Plan(state, options)
+	if err != nil {
+		return nil, err
+	}
+
+	var unchecked []model.Path
+	for _, secret := range plan.Unchecked {
+		unchecked = append(unchecked, secret.Path)
+	}
+	c.noteUnknownSecrets(state, slices.Compact(unchecked), reasons, "they are left as they are, unless you give them with --renew-secrets")
+	for _, owner := range plan.Unpruned {
+		c.note("Nothing is pruned at %s: --prune covers only the node that owns the file's path, %s.", clean(cmp.Or(owner, state.Node)), plan.Scope)
+	}
+
+	owners := []string{state.OwnerOf(file.Scope)}
+	for _, path := range file.Paths() {
+		if present := state.Contexts[path]; present != nil {
+			owners = append(owners, present.Owner)
+		}
+	}
+	c.noteUnreachable(ctx, at, owners)
+	return plan, nil
+}
+
+// askSecrets asks the owners of mounted contexts which secrets are set, and adds the answers to the
+// state. It returns the errors by owner.
+func (at *client) askSecrets(ctx context.Context, state *settings.State, paths []model.Path) map[string]error {
+	owned := map[string][]*apiv1.Edit{}
+	for _, path := range paths {
+		if c := state.Contexts[path]; c != nil && c.Owner != "" {
+			owned[c.Owner] = append(owned[c.Owner], &apiv1.Edit{Path: path.String()})
+		}
+	}
+
+	var mu sync.Mutex // guards reasons and the state
+	reasons := map[string]error{}
+	at.eachOwner(slices.Collect(maps.Keys(owned)), func(at *client, owner string) {
+		for edits := range slices.Chunk(owned[owner], editsPerRequest) {
+			ctx, stop := at.limited(ctx, secretsTimeout)
+			answer, err := ask(ctx, at, "export", model.Address{}, at.trees.Apply, &apiv1.ApplyRequest{Edits: edits, DryRun: true, ListSecrets: true})
+			stop()
+
+			mu.Lock()
+			reasons[owner] = err
+			for text, set := range answer.GetSecrets() {
+				if secret, _ := model.ParseAddress(text); state.Contexts[secret.Path] != nil {
+					state.Contexts[secret.Path].Secrets[secret.Name] = set
+				}
+			}
+			mu.Unlock()
+			if err != nil {
+				return
+			}
+		}
+	})
+	return reasons
+}
+
+// eachOwner calls do for several owners at once, so that one that does not answer holds back no
+// other. Each call has its own copy of the client.
+func (at *client) eachOwner(owners []string, do func(at *client, owner string)) {
+	var running sync.WaitGroup
+	slots := make(chan struct{}, ownersAtOnce)
+	for _, owner := range owners {
+		own := *at
+		slots <- struct{}{}
+		running.Go(func() {
+			defer func() { <-slots }()
+			do(&own, owner)
+		})
+	}
+	running.Wait()
+}
+
+// limited starts a new timeout for one request; 0 waits indefinitely.
+func (at *client) limited(ctx context.Context, timeout time.Duration) (context.Context, func()) {
+	at.limit, at.until = timeout, time.Time{}
+	if timeout > 0 {
+		at.until = time.Now().Add(timeout)
+	}
+	return at.bound(ctx)
+}
+
+// noteUnknownSecrets names the owners that have not said whether the secrets of some contexts are set.
+func (c *cli) noteUnknownSecrets(state *settings.State, paths []model.Path, reasons map[string]error, consequence string) {
+	owned := map[string][]model.Path{}
+	for _, path := range paths {
+		owner := state.Contexts[path].Owner
+		owned[owner] = append(owned[owner], path)
+	}
+	for _, owner := range slices.Sorted(maps.Keys(owned)) {
+		reason := "that needs the right to set them, and `secrets: true` in each export on the way"
+		if err := reasons[owner]; err != nil {
+			reason = causeText(err)
+		}
+		which := owned[owner][0].String()
+		if more := len(owned[owner]) - 1; more > 0 {
+			which += " and " + strconv.Itoa(more) + " more"
+		}
+		c.note("%s has not said whether the secrets of %s are set (%s); %s.", clean(owner), which, clean(reason), consequence)
+	}
+}
+
+// causeText is an error's text without its operation and target, which the caller names itself.
+func causeText(err error) string {
+	known, is := errors.AsType[*model.Error](err)
+	if !is {
+		return err.Error()
+	}
+	bare := *known
+	bare.Op, bare.Path, bare.Name, bare.Edit, bare.Also = "", model.Root, "", 0, nil
+	return errorText(&bare)
+}
+
+// noteUnreachable names the owners whose settings are only the last known.
+func (c *cli) noteUnreachable(ctx context.Context, at *client, owners []string) {
+	if !slices.ContainsFunc(owners, func(owner string) bool { return owner != "" }) {
+		return
+	}
+	c.noteStaleSites(ctx, at, "its settings are the last known", func(site *apiv1.SiteStatus) bool { return slices.Contains(owners, route(site.GetVia())) })
+}
+
+// noteStaleSites names the unreachable sites that matter, with what follows from that.
+func (c *cli) noteStaleSites(ctx context.Context, at *client, consequence string, matters func(*apiv1.SiteStatus) bool) {
+	status, err := ask(ctx, at, "status", model.Address{}, at.status.Status, &apiv1.StatusRequest{Limit: 1})
+	if err != nil {
+		c.note("It is not known whether all sites are reachable: %s", clean(causeText(err)))
+	}
+	for _, site := range status.GetSites() {
+		if site.GetStale() != "" && matters(site) {
+			c.note("%s has not answered for %s; %s.", clean(site.GetName()), age(site.GetStale(), time.Now()), consequence)
+		}
+	}
+}
