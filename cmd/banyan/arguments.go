@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -61,6 +63,16 @@ func (n *named) has(name string) bool {
 	_, typed := n.texts[name]
 	_, valued := n.values[name]
 	return typed || valued
+}
+
+// names returns all names, sorted.
+func (n *named) names() []string {
+	return slices.Sorted(slices.Values(slices.Concat(slices.Collect(maps.Keys(n.texts)), slices.Collect(maps.Keys(n.values)))))
+}
+
+// revealing returns the names whose value is not null.
+func (n *named) revealing() []string {
+	return slices.DeleteFunc(n.names(), func(name string) bool { return n.values[name] != nil && n.values[name].AsInterface() == nil })
 }
 
 // namedFlags are --values and --stdin, which give values outside the arguments.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"slices"
 	"strings"
 	"testing"
 
@@ -51,6 +52,29 @@ func FuzzArguments(f *testing.F) {
 		}
 		if url, err := apiURL(text); err == nil && !strings.HasPrefix(url, "https://") {
 			t.Errorf("%q leads to %s", text, url)
+		}
+	})
+}
+
+// FuzzSelection: a value from standard input never counts as one of the command line, and every other does.
+func FuzzSelection(f *testing.F) {
+	f.Add("/sites/**\n/a\npoll_interval=1s\nkey:=null", "s3cret\n")
+	f.Add("/a:b\npassword=x", "")
+	f.Fuzz(func(t *testing.T, line, piped string) {
+		cmd := &cobra.Command{Use: "x"}
+		_, pairs, err := parseSelection(cmd, strings.Split(line, "\n"))
+		if err != nil {
+			return
+		}
+		c := &cli{in: strings.NewReader(piped)}
+		given, exposed, err := c.readSelectionValues(cmd, pairs, &namedFlags{secret: "password"}, "")
+		if err != nil {
+			return
+		}
+		for name := range given.texts {
+			if slices.Contains(exposed, name) == (name == "password") {
+				t.Errorf("of %q, these count as arguments: %q", given.names(), exposed)
+			}
 		}
 	})
 }

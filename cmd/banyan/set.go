@@ -42,8 +42,9 @@ func newSet(c *cli) *cobra.Command {
 	var standard bool
 	var keep keeping
 	var several namedFlags
+	var many selectionFlags
 	cmd := &cobra.Command{
-		Use:   "set PATH:NAME VALUE | set PATH NAME=VALUE...",
+		Use:   "set PATH:NAME VALUE | set PATH... NAME=VALUE...",
 		Short: "Change settings or write a variable",
 		Long: `Change a setting or write a variable on the node that owns it. Exit code 0 means that the
 owner has committed the change to disk.
@@ -55,7 +56,12 @@ of any value.
 
 With PATH NAME=VALUE, several settings of one context change together, or none does. NAME:=JSON
 takes the JSON form, and NAME:=null resets a setting. --stdin NAME reads one of them from
-standard input.`,
+standard input.
+
+With several paths, a pattern, --tags, --kind, --secrets or --dry-run, it changes a selection of
+devices on all tiers, and prints the outcome for each. One that is refused or unreachable does not
+hold back the others, and makes the exit code nonzero. Secrets cannot be arguments then: use
+--stdin NAME, which prompts at a terminal, or --secrets FILE.`,
 		Example: `  banyan set /sites/berlin/devices/local:poll_interval 2s
   banyan set /sites/berlin/devices/switch address=10.0.0.9 --stdin community < community.txt
   banyan set /devices/sim:offset -- -5
@@ -63,10 +69,15 @@ standard input.`,
   banyan set /users/bob:password - < password.txt
   banyan set /rules/owners:table - < owners.csv
   banyan set /devices/local:poll_interval --default
-  banyan set /sites/berlin/devices/plc:limit 40 --until 2h`,
+  banyan set /sites/berlin/devices/plc:limit 40 --until 2h
+  banyan set '/sites/*/devices/**' --tags env=prod poll_interval=30s --dry-run
+  banyan set '/sites/**' --kind snmp --stdin community`,
 		Args:              cobra.MinimumNArgs(1),
 		ValidArgsFunction: c.completeAddress(nameSettable),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if many.selects(args) {
+				return c.setSelection(cmd, args, &many, &several, &keep)
+			}
 			if several != (namedFlags{}) || len(args) > 1 && !strings.Contains(args[0], ":") && strings.Contains(args[1], "=") {
 				return c.setSeveral(cmd, args, &several, &keep, expected)
 			}
@@ -120,6 +131,7 @@ standard input.`,
 	}
 	keep.register(cmd)
 	several.register(cmd)
+	many.register(cmd)
 	cmd.Flags().StringVar(&value, "value", "", "the value in the JSON form of its type")
 	cmd.Flags().BoolVar(&standard, "default", false, "reset the setting to its default")
 	cmd.Flags().StringVar(&expected, "expected", "", "fail unless this is the current revision")

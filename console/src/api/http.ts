@@ -1,5 +1,8 @@
 import type { ProblemBody } from './types';
 
+/** How many errors of a request's parts its message lists. */
+const LISTED = 3;
+
 /** A failed request: the node's problem document, or kind `offline` when no answer came. */
 export class Problem extends Error {
   readonly kind: string;
@@ -8,10 +11,22 @@ export class Problem extends Error {
   /** The setting or parameter that the problem is about. */
   readonly field: string | undefined;
   readonly path: string | undefined;
+  /** Of a batch: why edits were refused, by their index. */
+  readonly refusals: Map<number, string>;
 
   constructor(body: Partial<Omit<ProblemBody, 'kind'>> & { kind?: string }) {
-    const parts = body.errors?.map((e) => `${e.location ?? ''} ${e.message}`.trim()).join('; ');
-    super([body.detail ?? body.title ?? 'The request failed', parts].filter(Boolean).join(': '));
+    const refusals = new Map<number, string>();
+    const parts: string[] = [];
+    for (const { location = '', message } of body.errors ?? []) {
+      const edit = /^body\.edits\[(\d+)\]$/.exec(location)?.[1];
+      if (edit && body.operation) refusals.set(Number(edit), message);
+      else parts.push(`${location} ${message}`.trim());
+    }
+    const all = [...refusals.values()];
+    const listed = [...all.slice(0, LISTED), ...(all.length > LISTED ? ['and more'] : [])];
+    const detail = all.length > 1 ? listed.join('; ') : (body.detail ?? body.title ?? 'The request failed');
+    super([detail, parts.join('; ')].filter(Boolean).join(': '));
+    this.refusals = refusals;
     this.kind = body.kind ?? 'internal';
     this.status = body.status ?? 0;
     this.remedy = body.remedy;

@@ -20,6 +20,7 @@
   import LeftOut from '../alerts/LeftOut.svelte';
   import DeviceList, { columnsOf } from './DeviceList.svelte';
   import { atSite, hasTags, loadDevices, sheet, STATUSES, tagsOf } from './devices';
+  import SettingsDialog from './SettingsDialog.svelte';
   import TagsDialog from './TagsDialog.svelte';
   import Unreachable from './Unreachable.svelte';
 
@@ -155,6 +156,9 @@
       <strong role="status">{selection.length.toLocaleString('en')} selected</strong>
       <MaintenanceButton paths={selection.map((device) => device.path)} />
       {#if session.canAnywhere('configure')}
+        <button class="button" onclick={() => openDialog(SettingsDialog, { devices: selection, siteOf })}>
+          <Icon name="edit" />Settings…
+        </button>
         <button class="button" onclick={() => openDialog(TagsDialog, { devices: selection, siteOf })}>
           <Icon name="tag" />Tags…
         </button>

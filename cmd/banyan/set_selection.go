@@ -1,0 +1,234 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"math"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/settings"
+
+	"github.com/spf13/cobra"
+)
+
+// selectionFlags are the flags with which set changes many contexts.
+type selectionFlags struct {
+	tags, secrets string
+	kinds         []string
+	dryRun        bool
+}
+
+func (f *selectionFlags) register(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringVar(&f.tags, "tags", "", "only devices whose tags match this `SELECTOR`, like env=prod,floor!=2")
+	flags.StringSliceVar(&f.kinds, "kind", nil, "only contexts of these `KINDS` (default all devices)")
+	flags.StringVar(&f.secrets, "secrets", "", "a YAML `FILE` with values by the name of their setting")
+	flags.BoolVar(&f.dryRun, "dry-run", false, "have the owners validate the change, and show it without making it")
+}
+
+func (f *selectionFlags) filters() bool { return f.tags != "" || len(f.kinds) > 0 }
+
+// selects reports whether a command line changes a selection rather than one context.
+func (f *selectionFlags) selects(args []string) bool {
+	severalPaths := len(args) > 1 && !strings.Contains(args[0], ":") && strings.HasPrefix(args[1], "/")
+	return severalPaths || strings.Contains(args[0], "*") || f.filters() || f.secrets != "" || f.dryRun
+}
+
+// setSelection changes the same settings of many contexts, which any nodes may own.
+func (c *cli) setSelection(cmd *cobra.Command, args []string, f *selectionFlags, flags *namedFlags, keep *keeping) error {
+	patterns, pairs, err := parseSelection(cmd, args)
+	if err = cmp.Or(err, keep.check(cmd)); err != nil {
+		return err
+	}
+	given, exposed, err := c.readSelectionValues(cmd, pairs, flags, f.secrets)
+	if err != nil {
+		return err
+	}
+	ctx, at, stop, err := c.connect(cmd.Context())
+	if err != nil {
+		return err
+	}
+	defer stop()
+
+	state, selected, err := c.selection(ctx, at, patterns, f)
+	if err != nil {
+		return err
+	}
+	change := &bulkChange{given: given, dryRun: f.dryRun, keep: keep, timeout: c.timeout}
+	for _, one := range selected {
+		for _, name := range exposed {
+			if s, _ := settingOf(state, one, name); s.Secret {
+				return usagef(cmd, "%s is a secret, and other users can see arguments: give it with --stdin %[1]s or --secrets FILE", name)
+			}
+		}
+		listed := slices.ContainsFunc(patterns, func(p model.Pattern) bool { return p.Prefix() == one.Path && isPath(p) })
+		change.add(state, one, listed)
+	}
+	c.noteUnreachableSites(ctx, at, patterns)
+
+	change.send(cmd.Context(), c, at)
+	if err := c.printOutcomes(change.outcomes); err != nil {
+		return err
+	}
+	return change.result()
+}
+
+// parseSelection splits the arguments into patterns and NAME=VALUE.
+func parseSelection(cmd *cobra.Command, args []string) (patterns []model.Pattern, pairs []string, err error) {
+	single := slices.ContainsFunc([]string{"value", "default", "expected"}, cmd.Flags().Changed)
+	if single || strings.Contains(args[0], ":") {
+		return nil, nil, usagef(cmd, "a selection takes PATH... NAME=VALUE...; it has no PATH:NAME, --value, --default or --expected")
+	}
+	for i, arg := range args {
+		if i > 0 && !strings.HasPrefix(arg, "/") {
+			return patterns, args[i:], nil
+		}
+		pattern, err := model.ParsePattern(arg)
+		if err != nil {
+			return nil, nil, usagef(cmd, "%v", err)
+		}
+		patterns = append(patterns, pattern)
+	}
+	return patterns, nil, nil
+}
+
+func isPath(p model.Pattern) bool { return !strings.Contains(p.String(), "*") }
+
+// readSelectionValues reads the new values. exposed names those that stand in the command line.
+func (c *cli) readSelectionValues(cmd *cobra.Command, pairs []string, flags *namedFlags, file string) (given named, exposed []string, err error) {
+	if given, err = (&namedFlags{values: flags.values}).read(c, cmd, pairs); err != nil {
+		return given, nil, err
+	}
+	typed := given
+	if flags.values == "-" {
+		typed, _ = parseNamed(pairs) // read has checked them
+	}
+	exposed = typed.revealing()
+
+	hidden := map[string]string{}
+	if file != "" {
+		source, err := os.ReadFile(file)
+		if err != nil {
+			return given, nil, &model.Error{Kind: model.KindNotFound, Err: err, Remedy: "name a YAML file of secrets by the name of their setting"}
+		}
+		if hidden, err = settings.ReadSecrets(file, source, beside(file)); err != nil {
+			return given, nil, &model.Error{Kind: model.KindInvalid, Detail: "the file of secrets", Err: err}
+		}
+	}
+	if name := flags.secret; name != "" {
+		if _, twice := hidden[name]; twice || flags.values == "-" {
+			return given, nil, usagef(cmd, "%s is given twice", name)
+		}
+		if hidden[name], err = c.readSecret(name); err != nil {
+			return given, nil, err
+		}
+	}
+	for name, text := range hidden {
+		switch {
+		case given.has(name):
+			return given, nil, usagef(cmd, "%s is given twice", name)
+		case text == "": // a failed command in a pipe must not clear the secret of every device
+			return given, nil, model.Errorf(model.KindInvalid, "%s is empty; to clear it, write %[1]s:=null", name)
+		}
+		given.texts[name] = text
+	}
+
+	if len(given.names()) == 0 {
+		return given, nil, usagef(cmd, "give NAME=VALUE, --stdin NAME or --secrets FILE")
+	}
+	return given, exposed, nil
+}
+
+// readSecret reads standard input. At a terminal it prompts twice, with echo off.
+func (c *cli) readSecret(name string) (string, error) {
+	person := c.typist()
+	if person == nil {
+		return c.readInput()
+	}
+	defer func() { c.began = time.Now() }() // typing does not count towards --timeout
+
+	first, err := c.askUnseen(person, "New "+name+": ")
+	if err != nil {
+		return "", err
+	}
+	second, err := c.askUnseen(person, "Again: ")
+	if err == nil && first != second {
+		err = model.Errorf(model.KindInvalid, "the two entries differ")
+	}
+	return first, err
+}
+
+// selection returns the selected contexts in path order, and the state that holds them.
+func (c *cli) selection(ctx context.Context, at *client, patterns []model.Pattern, f *selectionFlags) (*settings.State, []*settings.Context, error) {
+	var paths []model.Path
+	for _, pattern := range patterns {
+		found, err := at.matching(ctx, pattern, f)
+		if err != nil {
+			return nil, nil, err
+		}
+		if len(found) == 0 {
+			return nil, nil, &model.Error{
+				Kind: model.KindNotFound, Detail: "nothing is selected by " + pattern.String(),
+				Remedy: "a pattern such as /sites/** selects the devices below a path; `banyan find --devices` lists them",
+			}
+		}
+		paths = append(paths, found...)
+	}
+	slices.SortFunc(paths, model.Path.Compare)
+	paths = slices.Compact(paths)
+
+	scope := paths[0]
+	for _, path := range paths {
+		for !scope.Contains(path) {
+			scope = scope.Parent()
+		}
+	}
+	state, err := at.state(ctx, scope)
+	if err != nil {
+		return nil, nil, err
+	}
+	selected := make([]*settings.Context, len(paths))
+	for i, path := range paths {
+		if selected[i] = state.Contexts[path]; selected[i] == nil {
+			return nil, nil, &model.Error{Kind: model.KindNotFound, Op: "set", Path: path, Remedy: "for the devices below a path, write PATH/**"}
+		}
+	}
+	return state, selected, nil
+}
+
+// matching returns the paths that a pattern and the flags select. A plain path stands for its
+// context, whatever the kind.
+func (at *client) matching(ctx context.Context, pattern model.Pattern, f *selectionFlags) ([]model.Path, error) {
+	if isPath(pattern) && !f.filters() {
+		return []model.Path{pattern.Prefix()}, nil
+	}
+	request := &apiv1.FindRequest{Path: pattern.Prefix().String(), Kinds: f.kinds, Tags: f.tags}
+	if len(f.kinds) == 0 {
+		request.Kinds = []string{"device"}
+	}
+	found, err := at.find(ctx, pattern.Prefix(), request, math.MaxInt32)
+	if err != nil {
+		return nil, err
+	}
+
+	var paths []model.Path
+	for _, e := range found.GetEntries() {
+		if path, err := model.ParsePath(e.GetPath()); err == nil && pattern.Matches(path) {
+			paths = append(paths, path)
+		}
+	}
+	return paths, nil
+}
+
+// noteUnreachableSites names the sites where the patterns may match devices that are not known here.
+func (c *cli) noteUnreachableSites(ctx context.Context, at *client, patterns []model.Pattern) {
+	c.noteStaleSites(ctx, at, "its devices are selected as last known", func(site *apiv1.SiteStatus) bool {
+		root, _ := model.ParsePath(site.GetPath())
+		return slices.ContainsFunc(patterns, func(p model.Pattern) bool { return !isPath(p) && p.MayMatchBelow(root) })
+	})
+}

@@ -1,0 +1,73 @@
+// Gives many devices the same settings, whichever nodes own them.
+import { api, asProblem, type Problem } from '../../api/http';
+import type { Input } from '../../api/tree';
+import type { Child, Kind } from '../../api/types';
+import { differences, inParallel, readStored, type Stored } from '../../forms/changes';
+
+export type Result = 'changed' | 'unchanged' | 'skipped' | 'denied' | 'unreachable' | 'unknown' | 'failed';
+
+export interface Outcome {
+  device: Child;
+  /** Undefined until the owner has answered. */
+  result?: Result;
+  detail: string;
+}
+
+/** Devices in one request, which keeps it small. */
+const BATCH = 500;
+
+const RESULTS = new Map<string, Result>([
+  ['denied', 'denied'],
+  ['unavailable', 'unreachable'],
+  ['timeout', 'unknown'],
+  ['unknown-fate', 'unknown'],
+  ['offline', 'unknown'],
+]);
+
+const resultOf = (problem: Problem) => RESULTS.get(problem.kind) ?? 'failed';
+
+function planned(device: Child, kind: Kind | undefined, input: Input, stored: Stored | undefined): Outcome {
+  if (!stored) return { device, result: 'failed', detail: 'It no longer exists' };
+  const specs = kind?.settings ?? [];
+  const missing = Object.keys({ ...input.values, ...input.texts }).find((name) => !specs.some((s) => s.name === name));
+  if (missing) return { device, result: 'skipped', detail: `The kind ${stored.kind} has no setting ${missing}` };
+  return { device, detail: [...differences(specs, input, stored).values()].join(', ') };
+}
+
+/** Gives at least one of the devices its result. */
+async function send(batch: Outcome[], { values, texts }: Input, dryRun: boolean): Promise<void> {
+  const edits = batch.map(({ device }) => ({ path: device.path, change: { settings: values, texts } }));
+  try {
+    await api('POST', 'edits', { body: { edits, dry_run: dryRun } });
+    for (const one of batch) one.result = one.detail ? 'changed' : 'unchanged';
+  } catch (error) {
+    const problem = asProblem(error);
+    const refused = batch.filter((_, i) => problem.refusals.has(i));
+    for (const [i, one] of batch.entries()) {
+      if (refused.length && !problem.refusals.has(i)) continue;
+      // A refusal begins with the operation and the path, which the row shows already.
+      const reason = problem.refusals.get(i)?.replace(/^(set \S+: )+/, '');
+      one.detail = reason ?? problem.message;
+      // The problem has the kind of its first refusal only.
+      if (!reason || one === refused[0] || reason === refused[0]?.detail) one.result = resultOf(problem);
+      else one.result = reason.startsWith('denied') ? 'denied' : 'failed';
+    }
+  }
+}
+
+/**
+ * Sends a batch to each owner, and again without the devices that it refuses. What seems unchanged
+ * is sent too, since this node's copy may be out of date.
+ */
+export async function changeAll(devices: Child[], kinds: Kind[], input: Input, dryRun: boolean): Promise<Outcome[]> {
+  const stored = await readStored(devices.map((device) => device.path));
+  const kindOf = (device: Child) => kinds.find((kind) => kind.name === device.kind);
+  const outcomes = devices.map((device) => planned(device, kindOf(device), input, stored.get(device.path)));
+
+  await inParallel([...Map.groupBy(outcomes, ({ device }) => device.via?.join()).values()], async (owned) => {
+    for (let open = owned; (open = open.filter((one) => !one.result)).length;) {
+      await send(open.slice(0, BATCH), input, dryRun);
+    }
+  });
+  return outcomes;
+}
