@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"time"
 
@@ -72,10 +73,12 @@ func (d *device) Write(context.Context, int, model.Value, devices.Publisher) err
 // Close does nothing: between polls there is no connection.
 func (d *device) Close() error { return nil }
 
-// Discover connects to one port, which the hint address names: ":22".
+// Discover connects to one port, which the hint address names: ":22". As for SNMP, a host before it
+// is ignored, so that one hint serves both kinds.
 func (Driver) Discover(ctx context.Context, at netip.Addr, hints devices.Settings) (devices.Found, bool, error) {
 	var port uint16
-	if _, err := fmt.Sscanf(hints["address"].Text(), ":%d", &port); err != nil || port == 0 {
+	_, digits, _ := net.SplitHostPort(hints["address"].Text()) // empty if it is malformed
+	if _, err := fmt.Sscanf(digits, "%d", &port); err != nil || port == 0 {
 		return devices.Found{}, false, devices.BadSetting("address", "it has to name the port to look for, like :22")
 	}
 	endpoint := devices.Endpoint{Host: at.String(), Port: port}

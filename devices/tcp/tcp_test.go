@@ -255,6 +255,10 @@ func TestDiscover(t *testing.T) {
 	if err != nil || !is || found.Kind != "tcp" || found.Settings["address"].Text() != address {
 		t.Errorf("found %+v, %v, %v", found, is, err)
 	}
+	found, is, err = tcp.Driver{}.Discover(ctx, at, devices.Settings{"address": model.String("0.0.0.0:" + port)})
+	if err != nil || !is || found.Settings["address"].Text() != address {
+		t.Errorf("with a host in the hint: found %+v, %v, %v", found, is, err)
+	}
 	_, port, _ = net.SplitHostPort(refused(t))
 	if _, is, err := (tcp.Driver{}).Discover(ctx, at, devices.Settings{"address": model.String(":" + port)}); is || err != nil {
 		t.Errorf("where nothing listens: %v, %v", is, err)

@@ -13,10 +13,14 @@
 
   let { site, close }: { site: string; close: () => void } = $props();
 
+  const HINT_COLUMNS = ['name', 'value'].map((name) => ({ name, type: 'string' }));
+
+  const id = $props.id();
   const action = new Action();
   let subnet = $state('');
   let kinds = $state('');
   let community = $state('');
+  let port = $state<number | null>(null);
   let results = $state.raw<Record<string, Value>>();
   let added = $state(false);
 
@@ -28,7 +32,10 @@
   async function scan() {
     const create = Boolean(results);
     const texts = Object.fromEntries(Object.entries({ subnet, kinds, community }).filter(([, text]) => text));
-    results = byName((await call(`${folder}:discover`, { texts, values: { create } })).results);
+    const values: Record<string, Value> = { create };
+    // Drivers use only the port of this hint.
+    if (port) values.hints = { columns: HINT_COLUMNS, rows: [['address', `0.0.0.0:${port}`]] };
+    results = byName((await call(`${folder}:discover`, { texts, values })).results);
     added = create;
   }
 </script>
@@ -73,6 +80,11 @@
           bind:value={community}
         />
       </label>
+    </div>
+    <div class="field">
+      <label for="{id}-port">Port</label>
+      <input id="{id}-port" class="input" type="number" min="1" max="65535" placeholder="Optional" bind:value={port} />
+      <span class="hint">For SNMP, which otherwise uses 161, and for TCP, which needs one.</span>
     </div>
   {/if}
   {#if action.busy}

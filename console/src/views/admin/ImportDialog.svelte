@@ -1,19 +1,24 @@
-<!-- Imports devices from a spreadsheet in one commit: all rows, or none. -->
+<!-- Imports devices from a spreadsheet in one commit: all rows, or none. Those that exist are updated. -->
 <script lang="ts">
   import { asProblem } from '../../api/http';
   import { Action, Resource } from '../../api/resource.svelte';
-  import { apply, kinds } from '../../api/tree';
+  import { apply, children, kinds } from '../../api/tree';
   import { join } from '../../format/paths';
   import { caption, plural } from '../../format/words';
+  import { readStored } from '../../forms/changes';
   import SitePicker from '../../forms/SitePicker.svelte';
   import { toast } from '../../state/overlays.svelte';
+  import { useSites } from '../../state/overview.svelte';
   import Dialog from '../../ui/Dialog.svelte';
+  import Failure from '../../ui/Failure.svelte';
   import Icon from '../../ui/Icon.svelte';
-  import { guess, OWN, readSheet, toEdits, type Sheet } from './spreadsheet';
+  import { guess, OWN, readSheet, toDevices, toStep, type Sheet } from './spreadsheet';
 
   let { site, close }: { site: string; close: () => void } = $props();
 
   const PREVIEW = 6;
+  const REFUSALS = 3;
+  const sites = useSites();
   const action = new Action();
   const drivers = new Resource(async (signal) => (await kinds(join(site, 'devices'), signal)).filter((k) => k.device));
   let file = $state.raw<File>();
@@ -33,27 +38,60 @@
     if (picked) void action.run(async () => (sheet = await readSheet(picked)));
   }
 
+  /** The comparison of the rows with the devices that exist. */
+  const plan = new Resource(async (signal) => {
+    if (!sheet || !drivers.value) return undefined;
+    const folder = join(site, 'devices');
+    const listed = toDevices(sheet, targets, folder, kind, drivers.value);
+    const present = new Set(
+      await pathsIn(folder, signal).catch((error) =>
+        asProblem(error).kind === 'not-found' ? [] : Promise.reject(error),
+      ),
+    );
+    const stored = await readStored(
+      listed.map(({ path }) => path).filter((path) => present.has(path)),
+      signal,
+    );
+    return listed.map((device) => toStep(device, stored.get(device.path)));
+  });
+  const steps = $derived(plan.problem ? [] : (plan.value ?? []));
+  const added = $derived(steps.filter((step) => step.edit?.create).length);
+  const updates = $derived(steps.filter((step) => step.edit?.change));
+  const unchanged = $derived(steps.length - added - updates.length);
+
+  async function pathsIn(folder: string, signal: AbortSignal): Promise<string[]> {
+    const paths: string[] = [];
+    let after: string | undefined;
+    do {
+      const page = await children(folder, { after }, signal);
+      paths.push(...page.children.map((child) => child.path));
+      after = page.next;
+    } while (after);
+    return paths;
+  }
+
   async function submit() {
-    if (!sheet) return;
-    const edits = toEdits(sheet, targets, join(site, 'devices'), kind, drivers.value ?? []);
-    const { rows } = sheet;
-    await apply(edits).catch((error) => {
+    const sent = steps.filter((step) => step.edit);
+    const summary = `Imported ${plural(added, 'device')}${updates.length ? ` and updated ${updates.length}` : ''}`;
+    await apply(sent.flatMap((step) => step.edit ?? [])).catch((error) => {
       const problem = asProblem(error);
-      const line = rows[edits.findIndex((edit) => edit.path === problem.path)]?.line;
-      if (line)
-        problem.message = `Row ${line}${problem.field ? `, ${problem.field}` : ''}: ${problem.message}. Nothing was imported.`;
+      const refused = [...problem.refusals].map(([i, text]) => `Row ${sent[i]?.line}: ${text}`);
+      const more = refused.length > REFUSALS ? ' More rows were refused.' : '';
+      if (refused.length) problem.message = `${refused.slice(0, REFUSALS).join('. ')}.${more} Nothing was imported.`;
       throw problem;
     });
-    toast(`Imported ${plural(edits.length, 'device')}`);
+    toast(summary);
     close();
   }
 </script>
 
 <Dialog
   title="Import devices"
-  submit={sheet ? `Import ${plural(sheet.rows.length, 'device')}` : 'Import'}
+  submit={updates.length
+    ? `${added ? `Add ${added} and update` : 'Update'} ${plural(updates.length, 'device')}`
+    : `Import${added ? ` ${plural(added, 'device')}` : ''}`}
   onsubmit={submit}
-  disabled={!sheet?.rows.length}
+  disabled={!added && !updates.length}
   wide
   {action}
   {close}
@@ -118,6 +156,34 @@
       {sheet.rows.length > PREVIEW ? `The first ${PREVIEW} of ${sheet.rows.length} rows.` : ''}
       {skipped.length ? `Left out: ${skipped.join(', ')}.` : ''} If any row is refused, none is imported.
     </p>
+    <Failure problem={plan.problem} />
+    {#if steps.length}
+      <p role="status">
+        <strong>{added} new, {updates.length} to update, {unchanged} unchanged.</strong>
+        {#if steps.length > added}
+          <span class="soft">Empty cells, other settings and devices that are not listed stay as they are.</span>
+        {/if}
+      </p>
+      {#if sites.of(site)?.stale}
+        <p class="notice" data-tone="warning">The site is unreachable: this compares with its last known settings.</p>
+      {/if}
+    {/if}
+    {#if updates.length}
+      <div class="boxed">
+        <table class="table" aria-label="Updates">
+          <thead><tr><th>Row</th><th>Device</th><th>Changes</th></tr></thead>
+          <tbody>
+            {#each updates as { line, path, changes } (line)}
+              <tr>
+                <td class="number">{line}</td>
+                <th scope="row">{path.slice(path.lastIndexOf('/') + 1)}</th>
+                <td class="changes">{changes.join(', ')}</td>
+              </tr>
+            {/each}
+          </tbody>
+        </table>
+      </div>
+    {/if}
   {/if}
 </Dialog>
 
@@ -142,6 +208,10 @@
     width: 100%;
     opacity: 0;
     cursor: pointer;
+  }
+  .changes {
+    width: 100%;
+    white-space: normal;
   }
   th .field {
     min-width: 120px;

@@ -1,7 +1,8 @@
-// Turns the rows of a spreadsheet into edits that create devices.
+// Turns the rows of a spreadsheet into edits that create or update devices.
 import { api } from '../../api/http';
 import type { Edit, Kind } from '../../api/types';
 import { join, slug } from '../../format/paths';
+import { differences, type Stored } from '../../forms/changes';
 
 export interface Sheet {
   columns: string[];
@@ -39,23 +40,68 @@ export function guess(header: string, settings: string[], needsKind: boolean): s
   return candidates.find((target) => Object.hasOwn(OWN, target) || settings.includes(target)) ?? '';
 }
 
-/** One edit for each row. It throws, naming the row, where one cannot become a device. */
-export function toEdits(sheet: Sheet, targets: string[], folder: string, defaultKind: string, kinds: Kind[]): Edit[] {
+/** The device that a row describes. Empty cells are left out. */
+export interface Listed {
+  line: number;
+  path: string;
+  kind: Kind;
+  name?: string;
+  label?: string;
+  texts: Record<string, string>;
+}
+
+/** One device for each row. It throws, naming the row, where one cannot become a device. */
+export function toDevices(
+  sheet: Sheet,
+  targets: string[],
+  folder: string,
+  defaultKind: string,
+  kinds: Kind[],
+): Listed[] {
   const lines = new Map<string, number>();
   return sheet.rows.map(({ line, cells }) => {
     const filled = targets
       .map((target, i) => [target, cells[i]?.trim() ?? ''] as const)
       .filter(([target, text]) => target && text);
-    const { '@name': name, '@label': label, '@kind': kind = defaultKind, ...texts } = Object.fromEntries(filled);
+    const { '@name': name, '@label': label, '@kind': given = defaultKind, ...texts } = Object.fromEntries(filled);
     const segment = name && /^[\w.-]+$/.test(name) ? name : slug(name ?? label ?? '');
     if (!segment) throw new Error(`Row ${line} has no name`);
     if (lines.has(segment)) throw new Error(`Rows ${lines.get(segment)} and ${line} are both named ${segment}`);
-    if (!kinds.some((k) => k.name === kind.toLowerCase()))
-      throw new Error(kind ? `Row ${line}: “${kind}” is not a kind of device` : `Row ${line} has no kind: choose one`);
+    const kind = kinds.find((k) => k.name === given.toLowerCase());
+    if (!kind)
+      throw new Error(
+        given ? `Row ${line}: “${given}” is not a kind of device` : `Row ${line} has no kind: choose one`,
+      );
+    const unknown = Object.keys(texts).find((setting) => !kind.settings.some((s) => s.name === setting));
+    if (unknown) throw new Error(`Row ${line}: the kind ${kind.name} has no setting ${unknown}`);
     lines.set(segment, line);
-    return {
-      path: join(folder, segment),
-      create: { kind: kind.toLowerCase(), label: label ?? (name === segment ? undefined : name), texts },
-    };
+    return { line, path: join(folder, segment), kind, name: name === segment ? undefined : name, label, texts };
   });
+}
+
+/** What importing a row does. A device that is as listed has no edit. */
+export interface Step {
+  line: number;
+  path: string;
+  edit?: Edit;
+  changes: string[];
+}
+
+/** An existing device gets only the cells that differ, and keeps its other settings. */
+export function toStep({ line, path, kind, name, label, texts }: Listed, stored: Stored | undefined): Step {
+  if (!stored)
+    return { line, path, changes: [], edit: { path, create: { kind: kind.name, label: label ?? name, texts } } };
+  if (stored.kind !== kind.name)
+    throw new Error(
+      `Row ${line}: ${path} is of the kind ${stored.kind}, which cannot change. Remove or rename it first`,
+    );
+
+  const differing = differences(kind.settings, { values: {}, texts }, stored);
+  const relabelled = label !== undefined && label !== stored.label;
+  const changes = [...(relabelled ? [`Label: ${stored.label || '–'} → ${label}`] : []), ...differing.values()];
+  const change = {
+    label: relabelled ? label : undefined,
+    texts: Object.fromEntries(Object.entries(texts).filter(([setting]) => differing.has(setting))),
+  };
+  return { line, path, changes, edit: changes.length ? { path, change } : undefined };
 }
