@@ -52,7 +52,7 @@ node are the last known. MANAGED says whether a site has opted in to assignments
 		},
 	}
 	c.sortable(cmd)
-	cmd.AddCommand(newFleetAssign(c), newFleetStatus(c), newFleetSync(c))
+	cmd.AddCommand(newFleetAssign(c), newFleetStatus(c), newFleetSync(c), newFleetPrune(c))
 	return cmd
 }
 
@@ -167,7 +167,11 @@ func (c *cli) printFleetStatus(ctx context.Context, at *client, assignments []mo
 				}
 				continue
 			}
-			t.add(path.Base(), form["site"], form["state"], orDash(form["detail"]))
+			detail := form["detail"]
+			if n, _ := strconv.Atoi(form["leftovers"]); n > 0 {
+				detail = strings.TrimPrefix(detail+"; ", "; ") + form["leftovers"] + " no longer assigned: see banyan fleet prune " + path.Base()
+			}
+			t.add(path.Base(), form["site"], form["state"], orDash(detail))
 			if diff && form["differences"] != "" {
 				differences = append(differences, "", "--- "+form["site"], "+++ "+path.String())
 				differences = append(differences, strings.Split(strings.TrimSuffix(form["differences"], "\n"), "\n")...)

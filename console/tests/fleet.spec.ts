@@ -2,7 +2,7 @@ import { expect } from '@playwright/test';
 import { join } from 'node:path';
 import { BERLIN, button, fill, go, submit, test } from './fixtures';
 
-test('assign a file to a site, see it drift, and sync it', async ({ net, visit }, { outputDir }) => {
+test('assign a file to a site, see it drift, sync it, and prune it', async ({ net, visit }, { outputDir }) => {
   await net.at('berlin', 'set', '/system:accept_fleet', 'true');
   const page = await visit('fleet');
   await expect(page.getByRole('row').filter({ hasText: BERLIN })).toContainText('Yes', { timeout: 20_000 });
@@ -36,5 +36,15 @@ test('assign a file to a site, see it drift, and sync it', async ({ net, visit }
   await button(page, 'Sync').click();
   await expect(berlin).toContainText('In sync', { timeout: 20_000 });
   expect(await net.at('berlin', 'tags', '/assigned')).toContain('one');
+
+  await net.at('hq', 'set', '/fleet/folders:file', 'contexts: {}');
+  await button(page, '1 no longer assigned…').click();
+  const leftover = page.getByRole('dialog').getByRole('row', { name: `${BERLIN}/assigned` });
+  await expect(leftover).toContainText('Removable');
+  await page.screenshot({ path: join(outputDir, 'prune.png') });
+  expect(await net.at('berlin', 'ls', '/')).toContain('assigned');
+  await submit(page, 'Remove 1 context');
+  await expect(leftover).toContainText('Removed');
+  expect(await net.at('berlin', 'ls', '/')).not.toContain('assigned');
   await net.at('hq', 'remove', '/fleet/folders');
 });

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"slices"
-	"time"
 
 	"banyan/access"
 	"banyan/internal/invalid"
@@ -31,8 +30,10 @@ const (
 	settingEnabled  = "enabled"
 	settingRenewed  = "renewed"
 
-	functionStatus = "status"
-	functionSync   = "sync"
+	functionStatus    = "status"
+	functionSync      = "sync"
+	functionLeftovers = "leftovers"
+	functionPrune     = "prune"
 
 	maxAssignments = 200
 )
@@ -67,12 +68,22 @@ var schema = model.Schema{
 		{
 			Name: functionStatus, Right: model.RightConfigure, Idempotent: true, Description: "Lists its sites with their state and differences.",
 			Parameters: []model.Field{offsetField},
-			Results:    []model.Field{{Name: "sites", Type: model.TypeTable, Description: "site, node, state, detail and differences."}, nextField},
+			Results:    []model.Field{{Name: "sites", Type: model.TypeTable, Description: "site, node, state, detail, differences and the number of leftovers."}, nextField},
 		},
 		{
 			Name: functionSync, Right: model.RightConfigure, Idempotent: true, Description: "Applies it again at sites that have drifted or failed.",
-			Parameters: []model.Field{{Name: "site", Type: model.TypeString, Optional: true, Description: "Only at the site with this path."}},
+			Parameters: []model.Field{siteField},
 			Results:    []model.Field{{Name: "sites", Type: model.TypeInt64, Description: "At how many sites it will be applied."}},
+		},
+		{
+			Name: functionLeftovers, Right: model.RightConfigure, Idempotent: true, Description: "Lists what it has created at the sites and no longer contains.",
+			Parameters: []model.Field{siteField},
+			Results:    append(slices.Clip(leftoverFields), model.Field{Name: "token", Type: model.TypeString, Description: "Identifies this list for prune."}),
+		},
+		{
+			Name: functionPrune, Right: model.RightConfigure, Description: "Removes the contexts that leftovers has listed as removable.",
+			Parameters: []model.Field{{Name: "token", Type: model.TypeString, Description: "From leftovers. If the list has changed, nothing is removed."}, siteField},
+			Results:    leftoverFields,
 		},
 	},
 }
@@ -88,7 +99,8 @@ type assignment struct {
 	secrets          map[string]string
 	// files are applied in this order: devices can be created only once their profiles exist.
 	files   []source
-	version string // changes with anything that is to be applied
+	paths   map[model.Path]bool // of all files
+	version string              // changes with anything that is to be applied
 }
 
 type source struct {
@@ -140,8 +152,12 @@ func newAssignment(t controller.View, d *access.Decider, path model.Path, get fu
 		return nil, invalid.Setting(settingFile, "set file, profiles or both", "there is nothing to assign")
 	}
 	sum := sha256.New()
+	a.paths = map[model.Path]bool{}
 	for _, file := range a.files {
 		_, _ = sum.Write(file.text)
+		for _, path := range file.paths {
+			a.paths[path] = true
+		}
 	}
 	a.version = hex.EncodeToString(sum.Sum(nil)[:16]) + get(settingRenewed).String()
 	return a, nil
@@ -224,53 +240,4 @@ func assignmentsIn(t controller.View) []tree.Context {
 	all := slices.DeleteFunc(controller.DirectlyBelow(t, folder), func(c tree.Context) bool { return c.Schema.Kind != kindAssignment })
 	slices.SortFunc(all, func(a, b tree.Context) int { return a.Path.Compare(b.Path) })
 	return all
-}
-
-// freshWait is how long status waits for the reconciler to look again.
-const freshWait = 2 * time.Second
-
-// Call answers status and sync, for the sites that the caller may see.
-func (c assignments) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
-	f, given := c.fleet, controller.ArgumentsOf(arguments)
-	if err := f.cfg.Tree.AwaitLoaded(ctx); err != nil {
-		return nil, err
-	}
-
-	passed := f.passed.Next()
-	controller.Signal(f.wake)
-	select {
-	case <-passed:
-	case <-time.After(freshWait):
-	case <-ctx.Done():
-	}
-	d := f.cfg.Router.Decider()
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	outcomes := slices.DeleteFunc(slices.Clone(f.reports[at.ID]), func(o *outcome) bool { return !controller.Sees(d, by, &o.site.system) })
-	if function == functionStatus {
-		table := &model.Table{Columns: columns(model.TypeString, "site", "node", "state", "detail", "differences")}
-		for _, o := range outcomes {
-			table.Rows = append(table.Rows, []model.Value{
-				model.String(o.site.root.String()), model.String(o.site.Name), model.String(o.state), model.String(o.detail), model.String(o.plan.differences(d, by)),
-			})
-		}
-		return paged("sites", table, given), nil
-	}
-	if only := given.Text("site", ""); only != "" {
-		if outcomes = slices.DeleteFunc(outcomes, func(o *outcome) bool { return o.site.root.String() != only }); len(outcomes) == 0 {
-			return nil, model.Errorf(model.KindNotFound, "it is not assigned to a site at %.200q", only)
-		}
-	}
-	if !at.SettingNamed(settingEnabled).Bool() {
-		return nil, invalid.Setting("", "set enabled to true", "the assignment is paused")
-	}
-	n := 0
-	for _, o := range outcomes {
-		if o.state == stateDrifted || o.state == stateFailed {
-			f.forced[target{at.ID, o.site.Node}] = true
-			n++
-		}
-	}
-	controller.Signal(f.wake)
-	return []model.Argument{{Name: "sites", Value: model.Int64(int64(n))}}, nil
 }

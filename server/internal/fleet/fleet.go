@@ -50,7 +50,7 @@ func New(cfg Config) *Fleet {
 
 // Module registers the fleet with a node.
 func (f *Fleet) Module() controller.Module {
-	kind := controller.Kind{Controller: assignments{fleet: f}, Implied: implied, Folder: folder, Shows: map[string]bool{functionStatus: true}}
+	kind := controller.Kind{Controller: assignments{fleet: f}, Implied: implied, Folder: folder, Shows: map[string]bool{functionStatus: true, functionLeftovers: true}}
 	return controller.Module{
 		Name: "fleet", Kinds: []controller.Declaration{{Schema: schema, Kind: kind}},
 		Observe: func(changed []tree.Context, _ []tree.Tombstone) {

@@ -13,6 +13,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
+	"banyan/store"
 	"banyan/tree"
 )
 
@@ -44,6 +45,8 @@ type outcome struct {
 	site          *site
 	state, detail string
 	plan          *plan
+	change        uint64 // of the assignment's context
+	leftovers     []leftover
 }
 
 // progress is what the reconciler remembers of a target.
@@ -62,10 +65,11 @@ type progress struct {
 	notBefore time.Time
 }
 
-// attempt is a plan on its way to a site. err is valid once done is closed.
+// attempt is a plan on its way to a site. The other fields are valid once done is closed.
 type attempt struct {
-	done chan struct{}
-	err  error
+	done    chan struct{}
+	created creations
+	err     error
 }
 
 // reconciler belongs to one goroutine.
@@ -75,7 +79,9 @@ type reconciler struct {
 	applying  int
 	loaded    map[model.ContextID]loaded
 	progress  map[target]*progress
-	applied   map[string]string // the records
+	applied   map[string]string    // the records
+	created   map[string]creations // by the key of the target
+	unsaved   []store.Change       // of created
 	published map[model.ContextID]string
 }
 
@@ -88,10 +94,13 @@ func (r *reconciler) run(ctx context.Context) error {
 		r.applied[key] = string(value)
 		return nil
 	})
+	if err == nil {
+		err = r.loadCreations(ctx)
+	}
 	// A site whose last values are not loaded would look unmanaged.
 	for err == nil && r.cfg.Tree.AwaitLoaded(ctx) == nil && ctx.Err() == nil {
 		var again <-chan time.Time
-		if all := assignmentsIn(r.cfg.Tree); len(all)+len(r.loaded)+len(r.applied) > 0 {
+		if all := assignmentsIn(r.cfg.Tree); len(all)+len(r.loaded)+len(r.applied)+len(r.created) > 0 {
 			began := time.Now()
 			r.pass(ctx, all)
 			again = time.After(max(passEvery, 10*time.Since(began)))
@@ -135,7 +144,9 @@ func (r *reconciler) pass(ctx context.Context, all []tree.Context) {
 			if forced[t] { // it is pending again, also if the site is offline now
 				records[t.key()], r.progress[t].tries, r.progress[t].notBefore, r.progress[t].refused = "", 0, time.Time{}, nil
 			}
-			reports[c.ID] = append(reports[c.ID], r.step(ctx, a.assignment, s, claims, records))
+			o := r.step(ctx, a.assignment, s, claims, records)
+			o.change = c.Change
+			reports[c.ID] = append(reports[c.ID], o)
 		}
 	}
 	maps.DeleteFunc(r.progress, func(t target, p *progress) bool { return !seen[t] && p.running == nil })
@@ -148,6 +159,8 @@ func (r *reconciler) pass(ctx context.Context, all []tree.Context) {
 			records[key] = ""
 		}
 	}
+	r.findLeftovers(current, reports)
+	r.forgetAssignments(alive)
 	r.record(ctx, records)
 	r.loaded = current
 	r.mu.Lock()
@@ -167,6 +180,7 @@ func (r *reconciler) collect(records map[string]string) {
 		default:
 			continue
 		}
+		r.noteCreations(t, p.running.created)
 		if p.refused = p.running.err; p.refused == nil {
 			records[t.key()] = p.version
 		}
@@ -214,7 +228,7 @@ func (r *reconciler) step(ctx context.Context, a *assignment, s *site, claims ma
 	case offline:
 		return say(statePending, "the site is offline")
 	case !r.cfg.Now().Before(p.notBefore) && r.applying < maxApplying:
-		r.start(ctx, a, p)
+		r.start(ctx, a, s, p)
 	}
 	if kind := model.KindOf(p.refused); p.refused != nil && kind != model.KindConflict && kind != model.KindUnavailable && !controller.Unknown(p.refused) {
 		return say(stateFailed, p.refused.Error())
@@ -248,8 +262,8 @@ func (r *reconciler) replan(a *assignment, s *site, p *progress, fresh bool, cla
 	return p.unfit
 }
 
-func (r *reconciler) start(ctx context.Context, a *assignment, p *progress) {
-	running, batches := &attempt{done: make(chan struct{})}, p.plan.batches
+func (r *reconciler) start(ctx context.Context, a *assignment, s *site, p *progress) {
+	running, batches := &attempt{done: make(chan struct{}), created: creations{}}, p.plan.batches
 	p.running, p.version = running, a.version
 	p.tries++
 	r.applying++
@@ -259,10 +273,12 @@ func (r *reconciler) start(ctx context.Context, a *assignment, p *progress) {
 		ctx, cancel := context.WithTimeout(ctx, applyTimeout)
 		defer cancel()
 		for _, edits := range batches {
-			if _, running.err = r.cfg.Router.Execute(ctx, a.author.Principal, router.Request{Op: controller.OpApply, Edits: slices.Clone(edits)}); running.err != nil {
-				running.err = r.explainRefusal(running.err)
+			done, err := r.cfg.Router.Execute(ctx, a.author.Principal, router.Request{Op: controller.OpApply, Edits: slices.Clone(edits)})
+			if err != nil {
+				running.err = r.explainRefusal(err)
 				return
 			}
+			r.identify(ctx, s, edits, done.Revision, running.created)
 		}
 	})
 }

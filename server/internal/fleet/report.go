@@ -11,10 +11,12 @@ import (
 	"banyan/tree"
 )
 
-// record stores the versions that sites have got; an empty one deletes the record. If that fails,
-// the worst outcome is that drift is overwritten once after a restart.
+// record stores the versions that sites have got, where an empty one deletes the record, and what
+// was created there. If that fails, the worst outcome is that after a restart drift is overwritten
+// once, or a context cannot be pruned.
 func (r *reconciler) record(ctx context.Context, records map[string]string) {
-	var changes []store.Change
+	changes := r.unsaved
+	r.unsaved = nil
 	for key, version := range records {
 		switch {
 		case r.applied[key] == version:

@@ -6,13 +6,14 @@
   import { stateKey } from '../../format/order';
   import type { Tone } from '../../format/tones';
   import { labelOf } from '../../state/labels.svelte';
-  import { toast, toastFailure } from '../../state/overlays.svelte';
+  import { openDialog, toast, toastFailure } from '../../state/overlays.svelte';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
   import Loaded from '../../ui/Loaded.svelte';
   import SortedTable from '../../ui/SortedTable.svelte';
   import Status from '../../ui/Status.svelte';
   import { allRows } from './pages';
+  import PruneDialog from './PruneDialog.svelte';
 
   let { path }: { path: string } = $props();
 
@@ -42,6 +43,7 @@
     })),
   );
   const rows = $derived(groups.flatMap((group) => group.rows.map((site) => ({ site, ...group }))));
+  const leftovers = $derived(rows.reduce((sum, { site }) => sum + Number(site.leftovers ?? 0), 0));
   const repairable = (state: string) => ['failed', 'drifted'].includes(state) && value('enabled') === true;
 
   const sync = (site?: string) =>
@@ -59,6 +61,9 @@
       <Status word={state} {tone} text="{rows.length} {text.toLowerCase()}" />
     {/each}
     {#if rows.some((row) => repairable(row.state))}<button class="button" onclick={() => sync()}>Sync all</button>{/if}
+    {#if leftovers}
+      <button class="button" onclick={() => openDialog(PruneDialog, { path })}>{leftovers} no longer assigned…</button>
+    {/if}
     <a class="button" href={route.panel({ context: path })}>Open</a>
   </header>
   <Loaded from={sites}>

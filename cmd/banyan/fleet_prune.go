@@ -1,0 +1,76 @@
+package main
+
+import (
+	"strings"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+
+	"github.com/spf13/cobra"
+)
+
+func newFleetPrune(c *cli) *cobra.Command {
+	var yes bool
+	cmd := &cobra.Command{
+		Use:   "prune NAME [SITE]",
+		Short: "List or remove what an assignment no longer contains",
+		Long: `List the contexts that an assignment has created and no longer contains: at all its sites, or at
+the one with the path SITE. --yes removes them, with your own rights, and fails if any is left.
+Nothing is removed that the assignment did not create, or that another assignment contains.`,
+		Example: "  banyan fleet prune base\n  banyan fleet prune base /sites/berlin --yes",
+		Args:    cobra.RangeArgs(1, 2),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			path, err := assignmentPath(cmd, args[0])
+			if err != nil {
+				return err
+			}
+			ctx, at, stop, err := c.connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+
+			site := strings.Join(args[1:], "")
+			answer, err := at.call(ctx, model.Address{Path: path, Name: "leftovers"}, named{texts: texts("site", site)})
+			if err == nil && yes {
+				answer, err = at.call(ctx, model.Address{Path: path, Name: "prune"}, named{texts: texts("site", site, "token", result(answer, "token"))})
+			}
+			if err != nil {
+				return err
+			}
+			return c.printLeftovers(answer, yes)
+		},
+	}
+	cmd.Flags().BoolVar(&yes, "yes", false, "remove the contexts")
+	return cmd
+}
+
+func (c *cli) printLeftovers(answer *apiv1.CallResponse, pruned bool) (err error) {
+	rows := tableOf(answer, "contexts")
+	if c.json {
+		err = c.printRows(&rows)
+	} else {
+		err = rows.print("path", "kind", "outcome", "detail").write(c.out)
+	}
+	if err != nil {
+		return err
+	}
+
+	counts := map[string]int{}
+	for i := range rows.rows {
+		counts[rows.cell(i, "outcome")]++
+	}
+	switch more, left := result(answer, "more"), len(rows.rows)-counts["removed"]; {
+	case len(rows.rows) == 0:
+		c.note("Nothing is left over.")
+	case pruned && more != "0":
+		return model.Errorf(model.KindExhausted, "%s more did not fit in the list; run the command again", more)
+	case pruned && left > 0:
+		return model.Errorf(model.KindConflict, "%d of %d were not removed", left, len(rows.rows))
+	case more != "0":
+		c.note("%s more are listed once these are removed with --yes.", clean(more))
+	case counts["removable"] > 0:
+		c.note("Nothing was removed. To remove them, add --yes.")
+	}
+	return nil
+}
