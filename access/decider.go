@@ -91,12 +91,29 @@ type Entity struct {
 	Subject *Subject
 	// Severity is that of one event, or 0. An export may leave out minor events.
 	Severity model.Severity
+	// Cosmetic means that the action changes only the context's label or position.
+	Cosmetic bool
 }
 
 // healthChecks reports whether the entity is a node's function doctor. It changes nothing, and is
-// the one function of a node that peers may call.
+// the one function of /system that peers may call.
 func (e *Entity) healthChecks() bool {
 	return e.Sort == model.EntryFunction && e.Kind == "node" && e.Name == "doctor"
+}
+
+// namesNode reports whether the action only labels a node or places it on the map. Its tags are
+// another matter, since they select routes and fleet assignments.
+func (e *Entity) namesNode() bool { return e.Cosmetic && e.Kind == "node" && e.Name == "" }
+
+// The functions of /links that a peer may call if it is granted administer. They concern only new
+// links on which this node is the consumer, and such a link grants nothing.
+const (
+	FunctionInviteProbe   = "invite_probe"
+	FunctionWithdrawProbe = "withdraw_probe"
+)
+
+func (e *Entity) enrolsProbe() bool {
+	return e.Sort == model.EntryFunction && e.Kind == "links" && (e.Name == FunctionInviteProbe || e.Name == FunctionWithdrawProbe)
 }
 
 // Question asks whether a principal may do something to one entity. An operation on many contexts,
@@ -183,15 +200,17 @@ func (d *Decider) decideLink(q *Question, out *Decision) {
 	case e.Local:
 		out.Cause = CauseLocal
 		return
-	case e.healthChecks():
-		out.Need = model.RightConfigure // the highest right that a link gives outside users and roles
+	case e.healthChecks(), e.namesNode():
+		out.Need = model.RightConfigure // the highest right that a link gives on ordinary contexts
+	case e.enrolsProbe():
+		out.Need = model.RightAdminister
 	case d.links.contains(e.Path, e.Kind) || d.own.contains(e.Path, e.Kind):
 		out.Cause = CauseProtected
 		return
 	case d.users.contains(e.Path, e.Kind):
 		out.Need = model.RightAdminister
 	default:
-		out.Has = min(out.Has, model.RightConfigure) // over a link, administer applies only to users and roles
+		out.Has = min(out.Has, model.RightConfigure) // over a link, administer applies only to the cases above
 	}
 	if out.Need < model.RightOperate || out.Has < out.Need {
 		return

@@ -29,8 +29,8 @@ func newInvitations(c *cli) *cobra.Command {
 	cmd := c.linksTable("invitations", "invitations", "List and revoke invitations", `List the invitations created on this node, with their link, creator, expiry and state. An
 expired invitation is removed after a day, together with its unused link.`,
 		"  banyan invitations\n  banyan invitations revoke berlin", "link", "role", "by", "until", "state", "peer", "again")
-	cmd.AddCommand(c.linksDo("revoke NAME", "revoked", "withdraw", "name", "invitations", "link", "open", "Revoke an unused invitation",
-		"Revoke an unused invitation and remove the link that was created with it.", "  banyan invitations revoke berlin"))
+	cmd.AddCommand(c.revokeBelow(c.linksDo("revoke NAME", "revoked", "withdraw", "name", "invitations", "link", "open", "Revoke an unused invitation",
+		"Revoke an unused invitation and remove the link that was created with it.", "  banyan invitations revoke berlin\n  banyan invitations revoke kiel --below /regions/north")))
 	return cmd
 }
 

@@ -231,11 +231,13 @@ func TestSetup(t *testing.T) {
 	}
 	m.start(nil, "serve", "--dir", "hq")
 	m.eventually("at node hq", "--profile", "hq", "login", at[0], "--ca", "hq/ca.pem", "--name", "admin")
-	if out, err := runSetup(token+"\n", "--right", "configure"); err != nil || out != `{"link":"hq","peer":"hq"}`+"\n" {
+	if out, err := runSetup(token+"\n", "--right", "configure", "--label", "Berlin's works", "--accept-fleet"); err != nil || out != `{"link":"hq","peer":"hq"}`+"\n" {
 		t.Fatalf("second run: %v, %s", err, out)
 	}
 	m.eventually("berlin  good", "--profile", "hq", "get", "/sites/berlin/system:name")
 	m.eventually("configure", "get", "/exports/hq:right") // through the profile that setup saved
+	m.eventually("true", "--profile", "hq", "get", "/sites/berlin/system:fleet_managed")
+	m.eventually("Berlin's works", "--profile", "hq", "ls", "/sites/berlin")
 }
 
 func waitForListener(t *testing.T, address string) {

@@ -27,7 +27,7 @@ func texts(pairs ...string) map[string]string {
 const secretsUsage = "as provider: let the peer write secret settings, such as device passwords; it can never read them"
 
 func newInvite(c *cli) *cobra.Command {
-	var as, mount, right, dials, again string
+	var as, mount, right, dials, again, below string
 	var exports, addresses []string
 	var expires time.Duration
 	var secrets bool
@@ -41,11 +41,15 @@ according to --export and --right. The peer supplies its side when it joins. The
 to standard output, the instructions to standard error. For a customer's site, see
 "banyan tenants probes invite".
 
+--below has a mounted node, such as a region, invite a probe of its own. You need administer
+on its /links, in your rules and in every export on the way.
+
 --again repairs an existing link, for example after a root CA expired or an address changed.
 "banyan join TOKEN" on the peer makes both pin the current roots, and gives the node that
 dials the other's addresses. Exports, mounts and data are kept.`,
 		Example: `  banyan invite berlin --as consumer --mount /sites/berlin
   banyan invite hq --as provider --export '/devices/**,/sites/**' --right operate --dials inviter
+  banyan invite kiel --below /regions/north --mount /regions/north/sites/kiel
   banyan invite --again berlin
   banyan --profile north invite berlin --as consumer --mount /sites/berlin | ssh berlin banyan join -`,
 		Args: func(cmd *cobra.Command, args []string) error {
@@ -55,6 +59,12 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 			return cobra.ExactArgs(1)(cmd, args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("below") {
+				if again != "" || as != "" && as != "consumer" {
+					return usagef(cmd, "--below invites a new probe, so it takes neither --again nor --as provider")
+				}
+				return c.inviteBelow(cmd, below, mount, named{texts: texts("name", args[0], "addresses", strings.Join(addresses, ","), "expires", expires.String())})
+			}
 			if again != "" {
 				return c.inviteAgain(cmd, again, strings.Join(addresses, ","), expires)
 			}
@@ -92,6 +102,7 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&again, "again", "", "existing `LINK` to renew; combines only with --address and --expires")
+	flags.StringVar(&below, "below", "", "`PATH` of a mounted node that invites instead of this one, as consumer")
 	flags.StringVar(&as, "as", "", "role of this node: consumer or provider")
 	flags.StringVar(&mount, "mount", "", "as consumer: path at which to mount the peer's tree")
 	flags.StringVar(&right, "right", "", "as provider: highest right granted (default view)")
@@ -104,6 +115,7 @@ dials the other's addresses. Exports, mounts and data are kept.`,
 	proxy.add(cmd)
 	completeWords(cmd, "as", "consumer", "provider")
 	_ = cmd.RegisterFlagCompletionFunc("again", c.completeChild(linksPath))
+	_ = cmd.RegisterFlagCompletionFunc("below", c.completePath)
 	completeWords(cmd, "dials", "joiner", "inviter")
 	completeWords(cmd, "right", rightNames...)
 	return cmd

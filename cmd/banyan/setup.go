@@ -27,6 +27,9 @@ type setupRun struct {
 	node    newNode
 	link    firstLink
 	proxy   proxyFlags
+
+	label       string
+	acceptFleet bool
 }
 
 func newSetup(c *cli, service setup.Service) *cobra.Command {
@@ -41,9 +44,9 @@ it out of the process list.
 
 The administrator's password and the recovery key are printed once. By default the node
 listens on 127.0.0.1 only, which is enough for a probe that dials out. If a step fails, fix
-the cause and run the command again: an existing node is kept as it is.`,
+the cause and run the command again: an existing node keeps its name, addresses and data.`,
 		Example: `  banyan setup - < token.txt
-  banyan setup TOKEN --name berlin --right configure --secrets
+  banyan setup TOKEN --name berlin --label 'Berlin works' --right configure --secrets --accept-fleet
   banyan setup --name hq --api 0.0.0.0:8443 --links 0.0.0.0:7443 --host hq.example`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: s.runSetup,
@@ -51,6 +54,8 @@ the cause and run the command again: an existing node is kept as it is.`,
 	s.node.add(cmd, "127.0.0.1")
 	s.link.add(cmd)
 	s.proxy.add(cmd)
+	cmd.Flags().StringVar(&s.label, "label", "", "display name of the site (any Unicode text)")
+	cmd.Flags().BoolVar(&s.acceptFleet, "accept-fleet", false, "let the nodes above apply their fleet assignments, as far as --export and --right allow")
 	return cmd
 }
 
@@ -80,15 +85,46 @@ func (s *setupRun) runSetup(cmd *cobra.Command, args []string) (err error) {
 	}
 	ctx := cmd.Context()
 	file, password, err := s.startNode(ctx)
-	if err != nil || password == "" && token == "" {
+	if err != nil || password == "" && token == "" && s.systemEdit() == nil {
 		return err
 	}
 	s.began = time.Now() // restart the clock: --timeout applies only to the node's responses
 	at, err := s.logIn(ctx, file, password)
-	if err != nil || token == "" {
+	if err != nil {
+		return err
+	}
+	if err := s.editSystem(ctx, at); err != nil || token == "" {
 		return err
 	}
 	return s.joinInviter(ctx, at, join)
+}
+
+// systemEdit returns what the flags change in /system, or nil.
+func (s *setupRun) systemEdit() *apiv1.ChangeEdit {
+	if s.label == "" && !s.acceptFleet {
+		return nil
+	}
+	edit := &apiv1.ChangeEdit{}
+	if s.label != "" {
+		edit.Label = &s.label
+	}
+	if s.acceptFleet {
+		edit.Texts = texts("accept_fleet", "true")
+	}
+	return edit
+}
+
+// editSystem runs before the node joins, so that the tier above never sees it unnamed.
+func (s *setupRun) editSystem(ctx context.Context, at *client) error {
+	change := s.systemEdit()
+	if change == nil {
+		return nil
+	}
+	ctx, stop := at.bound(ctx)
+	defer stop()
+	edit := &apiv1.Edit{Path: systemPath.String(), Operation: &apiv1.Edit_Change{Change: change}}
+	_, err := ask(ctx, at, "set", model.Address{Path: systemPath}, at.trees.Apply, &apiv1.ApplyRequest{Edits: []*apiv1.Edit{edit}})
+	return err
 }
 
 // startNode creates the node unless there is one, and starts the service. It returns the password of a

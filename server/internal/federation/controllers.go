@@ -42,6 +42,10 @@ func (m linksController) Call(ctx context.Context, at *tree.Context, function st
 	switch function {
 	case links.FunctionInvite:
 		return m.Invite(ctx, arguments, by.Chain.String())
+	case access.FunctionInviteProbe:
+		return m.InviteProbe(ctx, arguments, by)
+	case access.FunctionWithdrawProbe:
+		return nil, m.WithdrawProbe(ctx, controller.ArgumentsOf(arguments), by)
 	case links.FunctionJoin:
 		return m.Join(ctx, arguments)
 	case enrolment.FunctionInvitations:

@@ -16,7 +16,7 @@ import (
 var LinksSchema = model.Schema{
 	Kind: controller.KindLinks, Description: "Links to other nodes.",
 	Settings: links.LinksSettings,
-	Functions: slices.Concat(enrolment.InvitationFunctions, links.NodeFunctions, []model.Function{
+	Functions: slices.Concat(enrolment.InvitationFunctions, enrolment.ProbeFunctions, links.NodeFunctions, []model.Function{
 		uptake.Function,
 		{Name: links.FunctionInvite, Right: model.RightAdminister, Local: true,
 			Description: "Creates a link and a single-use invitation for another node to join it.",

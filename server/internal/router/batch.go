@@ -247,7 +247,7 @@ func (b *batch) mayChange(one *Request, e *Edit, c *tree.Context) error {
 	if !e.annotates() {
 		return nil
 	}
-	entity := access.Entity{Path: c.Path, Kind: c.Schema.Kind}
+	entity := access.Entity{Path: c.Path, Kind: c.Schema.Kind, Cosmetic: len(e.Tags) == 0}
 	return b.router.Decide(b.who, entity, model.RightConfigure, true).Err(one.Op.String(), one.address())
 }
 
