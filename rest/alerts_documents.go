@@ -46,6 +46,7 @@ type Alert struct {
 	EndReason      string               `json:"end_reason,omitempty" doc:"Why it was withdrawn, or was cleared by anything but its input."`
 	Pending        []PendingAlertAction `json:"pending,omitempty" nullable:"false" doc:"Actions taken on this node that have not reached the owner."`
 	Device         string               `json:"device,omitempty" doc:"The device that path is or belongs to."`
+	Behind         string               `json:"behind,omitempty" doc:"For an alert on a link: the mount point of the site behind it."`
 	WarningAt      *float64             `json:"warning_at,omitempty" doc:"The warning threshold, if it applies to the value of the variable itself."`
 	CriticalAt     *float64             `json:"critical_at,omitempty" doc:"The critical threshold, likewise."`
 }
@@ -68,7 +69,7 @@ func AlertOf(m *apiv1.Alert) Alert {
 		AcknowledgedAt: m.GetAcknowledgedAt(), AssignedTo: m.GetAssignedTo(), ShelvedUntil: m.GetShelvedUntil(), Flapping: m.GetFlapping(),
 		Escalated: m.GetEscalated(), UnknownReason: m.GetUnknownReason(), Suppressed: m.GetSuppressed(), Cause: m.GetCause(),
 		Label: m.GetLabel(), Unit: m.GetUnit(), Limit: m.GetLimit(), Description: m.GetDescription(), Runbook: m.GetRunbook(),
-		Worsened: m.GetWorsened(), EndReason: m.GetEndReason(), Device: m.GetDevice(),
+		Worsened: m.GetWorsened(), EndReason: m.GetEndReason(), Device: m.GetDevice(), Behind: m.GetBehind(),
 	}
 	if m != nil {
 		a.WarningAt, a.CriticalAt = m.WarningAt, m.CriticalAt

@@ -191,6 +191,23 @@ type Child struct {
 	Device *DeviceSummary `json:"device,omitempty" doc:"Only from a search for devices."`
 
 	AlertsLeftOut bool `json:"alerts_left_out,omitempty" doc:"An export or the caller's rules leave out alerts of its devices, so its status may be too good."`
+
+	Maintenance *Maintenance `json:"maintenance,omitempty" doc:"The window that covers the path now. Of several, it is the one that ends last."`
+}
+
+// Maintenance is a maintenance window that is in effect.
+type Maintenance struct {
+	Window  string `json:"window" example:"/maintenance/rebuild" doc:"Its path."`
+	Until   string `json:"until" format:"date-time" doc:"When it ends."`
+	Comment string `json:"comment,omitempty" doc:"What the work is."`
+}
+
+// MaintenanceOf converts a window, which may be nil.
+func MaintenanceOf(m *apiv1.Maintenance) *Maintenance {
+	if m == nil {
+		return nil
+	}
+	return &Maintenance{Window: m.GetWindow(), Until: m.GetUntil(), Comment: m.GetComment()}
 }
 
 // Children is one page of a path's children.
@@ -207,6 +224,7 @@ func childrenOf(l *apiv1.ListResponse) Children {
 			Newest: e.GetNewest(), Quality: Quality(e.GetQuality()), Reason: e.GetReason(), State: e.GetState(),
 			Status: e.GetStatus(), StatusCause: e.GetStatusCause(), Down: e.GetDown(), Unknown: e.GetUnknown(), Alerts: e.GetAlerts(),
 			Position: PositionOf(e.GetPosition()), Tags: e.GetTags(), Device: DeviceSummaryOf(e.GetDevice()), AlertsLeftOut: e.GetAlertsLeftOut(),
+			Maintenance: MaintenanceOf(e.GetMaintenance()),
 		})
 	}
 	if l.GetMore() && len(out.Children) > 0 {

@@ -23,6 +23,9 @@ components:
         assigned_to:
           description: Who is to deal with it.
           type: string
+        behind:
+          description: "For an alert on a link: the mount point of the site behind it."
+          type: string
         cause:
           description: The ID of the root-cause alert, or the path of the maintenance window.
           type: string
@@ -586,6 +589,9 @@ components:
         label:
           description: A display name.
           type: string
+        maintenance:
+          $ref: "#/components/schemas/Maintenance"
+          description: The window that covers the path now. Of several, it is the one that ends last.
         newest:
           description: The source time of the newest sample of its variables.
           format: date-time
@@ -1843,6 +1849,24 @@ components:
           type: array
       required:
         - name
+      type: object
+    Maintenance:
+      properties:
+        comment:
+          description: What the work is.
+          type: string
+        until:
+          description: When it ends.
+          format: date-time
+          type: string
+        window:
+          description: Its path.
+          examples:
+            - /maintenance/rebuild
+          type: string
+      required:
+        - window
+        - until
       type: object
     Matches:
       properties:

@@ -597,6 +597,9 @@ type Alert struct {
 	// AssignedTo Who is to deal with it.
 	AssignedTo *string `json:"assigned_to,omitempty"`
 
+	// Behind For an alert on a link: the mount point of the site behind it.
+	Behind *string `json:"behind,omitempty"`
+
 	// Cause The ID of the root-cause alert, or the path of the maintenance window.
 	Cause *string `json:"cause,omitempty"`
 
@@ -991,7 +994,8 @@ type Child struct {
 	Kind *string `json:"kind,omitempty"`
 
 	// Label A display name.
-	Label *string `json:"label,omitempty"`
+	Label       *string      `json:"label,omitempty"`
+	Maintenance *Maintenance `json:"maintenance,omitempty"`
 
 	// Newest The source time of the newest sample of its variables.
 	Newest *time.Time `json:"newest,omitempty"`
@@ -1970,6 +1974,20 @@ type LayoutSection struct {
 
 	// Values Names of variables. The device may lack some of them.
 	Values *[]string `json:"values,omitempty"`
+}
+
+// Maintenance defines model for Maintenance.
+type Maintenance struct {
+	// Comment What the work is.
+	Comment *string `json:"comment,omitempty"`
+
+	// Until When it ends.
+	Until time.Time `json:"until"`
+
+	// Window Its path.
+	//
+	// Examples: /maintenance/rebuild
+	Window string `json:"window"`
 }
 
 // Matches defines model for Matches.

@@ -691,6 +691,8 @@ export interface components {
             affected?: number;
             /** @description Who is to deal with it. */
             assigned_to?: string;
+            /** @description For an alert on a link: the mount point of the site behind it. */
+            behind?: string;
             /** @description The ID of the root-cause alert, or the path of the maintenance window. */
             cause?: string;
             /** @description When it cleared. */
@@ -1069,6 +1071,8 @@ export interface components {
             kind?: string;
             /** @description A display name. */
             label?: string;
+            /** @description The window that covers the path now. Of several, it is the one that ends last. */
+            maintenance?: components["schemas"]["Maintenance"];
             /**
              * Format: date-time
              * @description The source time of the newest sample of its variables.
@@ -1962,6 +1966,20 @@ export interface components {
             name: string;
             /** @description Names of variables. The device may lack some of them. */
             values?: string[];
+        };
+        Maintenance: {
+            /** @description What the work is. */
+            comment?: string;
+            /**
+             * Format: date-time
+             * @description When it ends.
+             */
+            until: string;
+            /**
+             * @description Its path.
+             * @example /maintenance/rebuild
+             */
+            window: string;
         };
         Matches: {
             /** @description In path order. */

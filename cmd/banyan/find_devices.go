@@ -56,7 +56,7 @@ func deviceTable(entries []*apiv1.Entry, node string, now time.Time) *table {
 	t.add("PATH", "STATUS", "STALE", "SITE", "KIND", "ADDRESS", "MODEL", "SERIAL", "VALUES", "LABEL")
 	for _, e := range entries {
 		d := e.GetDevice()
-		t.add(e.GetPath(), deviceStatus(e), orDash(age(e.GetStale(), now)), siteOfEntry(e, node), e.GetKind(),
+		t.add(e.GetPath(), deviceStatus(e)+maintenanceMark(e), orDash(age(e.GetStale(), now)), siteOfEntry(e, node), e.GetKind(),
 			orDash(d.GetAddress()), orDash(d.GetModel()), orDash(d.GetSerialNumber()), orDash(keyValuesText(d)), e.GetLabel())
 	}
 	return t
@@ -81,6 +81,13 @@ func deviceStatus(e *apiv1.Entry) string {
 		return e.GetState()
 	}
 	return e.GetStatus()
+}
+
+func maintenanceMark(e *apiv1.Entry) string {
+	if e.GetMaintenance() == nil {
+		return ""
+	}
+	return " (in maintenance)"
 }
 
 func siteOfEntry(e *apiv1.Entry, node string) string {

@@ -38,6 +38,8 @@ type entryJSON struct {
 	Tags map[string]string `json:"tags,omitempty"`
 
 	Device *rest.DeviceSummary `json:"device,omitempty"`
+
+	Maintenance *rest.Maintenance `json:"maintenance,omitempty"`
 }
 
 func entryForm(e *apiv1.Entry) entryJSON {
@@ -45,7 +47,7 @@ func entryForm(e *apiv1.Entry) entryJSON {
 		e.GetPath(), e.GetKind(), e.GetLabel(), e.GetParent(), e.GetVia(), e.GetStale(), e.GetNewest(), e.GetQuality(), e.GetReason(), e.GetState(),
 		positionForm(e.GetPosition()),
 		e.GetStatus(), e.GetStatusCause(), e.GetDown(), e.GetUnknown(), e.GetAlerts(), e.GetAlertsLeftOut(), e.GetTags(),
-		rest.DeviceSummaryOf(e.GetDevice()),
+		rest.DeviceSummaryOf(e.GetDevice()), rest.MaintenanceOf(e.GetMaintenance()),
 	}
 }
 

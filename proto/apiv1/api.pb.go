@@ -1184,6 +1184,7 @@ type Entry struct {
 	Tags          map[string]string `protobuf:"bytes,17,rep,name=tags,proto3" json:"tags,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // own and inherited
 	Device        *DeviceSummary    `protobuf:"bytes,18,opt,name=device,proto3" json:"device,omitempty"`                                                                       // only from Find with devices
 	AlertsLeftOut bool              `protobuf:"varint,19,opt,name=alerts_left_out,json=alertsLeftOut,proto3" json:"alerts_left_out,omitempty"`                                 // the caller does not get all alerts of its devices, so its status may be too good
+	Maintenance   *Maintenance      `protobuf:"bytes,20,opt,name=maintenance,proto3" json:"maintenance,omitempty"`                                                             // absent unless a window that the caller sees covers the path now
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1351,6 +1352,74 @@ func (x *Entry) GetAlertsLeftOut() bool {
 	return false
 }
 
+func (x *Entry) GetMaintenance() *Maintenance {
+	if x != nil {
+		return x.Maintenance
+	}
+	return nil
+}
+
+// A maintenance window that is in effect. Of several, it is the one that ends last.
+type Maintenance struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Window        string                 `protobuf:"bytes,1,opt,name=window,proto3" json:"window,omitempty"` // its path
+	Until         string                 `protobuf:"bytes,2,opt,name=until,proto3" json:"until,omitempty"`
+	Comment       string                 `protobuf:"bytes,3,opt,name=comment,proto3" json:"comment,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Maintenance) Reset() {
+	*x = Maintenance{}
+	mi := &file_banyan_api_v1_api_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Maintenance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Maintenance) ProtoMessage() {}
+
+func (x *Maintenance) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_api_v1_api_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Maintenance.ProtoReflect.Descriptor instead.
+func (*Maintenance) Descriptor() ([]byte, []int) {
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *Maintenance) GetWindow() string {
+	if x != nil {
+		return x.Window
+	}
+	return ""
+}
+
+func (x *Maintenance) GetUntil() string {
+	if x != nil {
+		return x.Until
+	}
+	return ""
+}
+
+func (x *Maintenance) GetComment() string {
+	if x != nil {
+		return x.Comment
+	}
+	return ""
+}
+
 // What a list of devices shows of one. The texts are the last known ones, and empty if unknown.
 type DeviceSummary struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1366,7 +1435,7 @@ type DeviceSummary struct {
 
 func (x *DeviceSummary) Reset() {
 	*x = DeviceSummary{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[15]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1378,7 +1447,7 @@ func (x *DeviceSummary) String() string {
 func (*DeviceSummary) ProtoMessage() {}
 
 func (x *DeviceSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[15]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1391,7 +1460,7 @@ func (x *DeviceSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceSummary.ProtoReflect.Descriptor instead.
 func (*DeviceSummary) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{15}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DeviceSummary) GetAddress() string {
@@ -1450,7 +1519,7 @@ type KeyValue struct {
 
 func (x *KeyValue) Reset() {
 	*x = KeyValue{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[16]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1462,7 +1531,7 @@ func (x *KeyValue) String() string {
 func (*KeyValue) ProtoMessage() {}
 
 func (x *KeyValue) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[16]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1475,7 +1544,7 @@ func (x *KeyValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyValue.ProtoReflect.Descriptor instead.
 func (*KeyValue) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{16}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *KeyValue) GetName() string {
@@ -1525,7 +1594,7 @@ type DeviceMatch struct {
 
 func (x *DeviceMatch) Reset() {
 	*x = DeviceMatch{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[17]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1537,7 +1606,7 @@ func (x *DeviceMatch) String() string {
 func (*DeviceMatch) ProtoMessage() {}
 
 func (x *DeviceMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[17]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1550,7 +1619,7 @@ func (x *DeviceMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeviceMatch.ProtoReflect.Descriptor instead.
 func (*DeviceMatch) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{17}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DeviceMatch) GetPath() string {
@@ -1589,7 +1658,7 @@ type SetRequest struct {
 
 func (x *SetRequest) Reset() {
 	*x = SetRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[18]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1601,7 +1670,7 @@ func (x *SetRequest) String() string {
 func (*SetRequest) ProtoMessage() {}
 
 func (x *SetRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[18]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1614,7 +1683,7 @@ func (x *SetRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRequest.ProtoReflect.Descriptor instead.
 func (*SetRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{18}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *SetRequest) GetAddress() string {
@@ -1678,7 +1747,7 @@ type SetResponse struct {
 
 func (x *SetResponse) Reset() {
 	*x = SetResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[19]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1690,7 +1759,7 @@ func (x *SetResponse) String() string {
 func (*SetResponse) ProtoMessage() {}
 
 func (x *SetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[19]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1703,7 +1772,7 @@ func (x *SetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetResponse.ProtoReflect.Descriptor instead.
 func (*SetResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{19}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SetResponse) GetRevision() string {
@@ -1749,7 +1818,7 @@ type CallRequest struct {
 
 func (x *CallRequest) Reset() {
 	*x = CallRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[20]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1761,7 +1830,7 @@ func (x *CallRequest) String() string {
 func (*CallRequest) ProtoMessage() {}
 
 func (x *CallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[20]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1774,7 +1843,7 @@ func (x *CallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRequest.ProtoReflect.Descriptor instead.
 func (*CallRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{20}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CallRequest) GetPath() string {
@@ -1837,7 +1906,7 @@ type CallResponse struct {
 
 func (x *CallResponse) Reset() {
 	*x = CallResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[21]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1849,7 +1918,7 @@ func (x *CallResponse) String() string {
 func (*CallResponse) ProtoMessage() {}
 
 func (x *CallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[21]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1862,7 +1931,7 @@ func (x *CallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResponse.ProtoReflect.Descriptor instead.
 func (*CallResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{21}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CallResponse) GetResults() []*Result {
@@ -1898,7 +1967,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[22]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1910,7 +1979,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[22]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1923,7 +1992,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{22}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Result) GetName() string {
@@ -1970,7 +2039,7 @@ type CreateRequest struct {
 
 func (x *CreateRequest) Reset() {
 	*x = CreateRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[23]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1982,7 +2051,7 @@ func (x *CreateRequest) String() string {
 func (*CreateRequest) ProtoMessage() {}
 
 func (x *CreateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[23]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1995,7 +2064,7 @@ func (x *CreateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateRequest.ProtoReflect.Descriptor instead.
 func (*CreateRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{23}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CreateRequest) GetPath() string {
@@ -2067,7 +2136,7 @@ type CreateResponse struct {
 
 func (x *CreateResponse) Reset() {
 	*x = CreateResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[24]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2079,7 +2148,7 @@ func (x *CreateResponse) String() string {
 func (*CreateResponse) ProtoMessage() {}
 
 func (x *CreateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[24]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2092,7 +2161,7 @@ func (x *CreateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateResponse.ProtoReflect.Descriptor instead.
 func (*CreateResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{24}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CreateResponse) GetId() string {
@@ -2144,7 +2213,7 @@ type RemoveRequest struct {
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[25]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2156,7 +2225,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[25]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2169,7 +2238,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{25}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RemoveRequest) GetPath() string {
@@ -2225,7 +2294,7 @@ type RemoveResponse struct {
 
 func (x *RemoveResponse) Reset() {
 	*x = RemoveResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[26]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2237,7 +2306,7 @@ func (x *RemoveResponse) String() string {
 func (*RemoveResponse) ProtoMessage() {}
 
 func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[26]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2250,7 +2319,7 @@ func (x *RemoveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveResponse.ProtoReflect.Descriptor instead.
 func (*RemoveResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{26}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RemoveResponse) GetMirrored() bool {
@@ -2295,7 +2364,7 @@ type ApplyRequest struct {
 
 func (x *ApplyRequest) Reset() {
 	*x = ApplyRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[27]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2307,7 +2376,7 @@ func (x *ApplyRequest) String() string {
 func (*ApplyRequest) ProtoMessage() {}
 
 func (x *ApplyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[27]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2320,7 +2389,7 @@ func (x *ApplyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRequest.ProtoReflect.Descriptor instead.
 func (*ApplyRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{27}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ApplyRequest) GetEdits() []*Edit {
@@ -2390,7 +2459,7 @@ type Edit struct {
 
 func (x *Edit) Reset() {
 	*x = Edit{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[28]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2402,7 +2471,7 @@ func (x *Edit) String() string {
 func (*Edit) ProtoMessage() {}
 
 func (x *Edit) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[28]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2415,7 +2484,7 @@ func (x *Edit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Edit.ProtoReflect.Descriptor instead.
 func (*Edit) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{28}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Edit) GetPath() string {
@@ -2501,7 +2570,7 @@ type CreateEdit struct {
 
 func (x *CreateEdit) Reset() {
 	*x = CreateEdit{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[29]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2513,7 +2582,7 @@ func (x *CreateEdit) String() string {
 func (*CreateEdit) ProtoMessage() {}
 
 func (x *CreateEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[29]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2526,7 +2595,7 @@ func (x *CreateEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateEdit.ProtoReflect.Descriptor instead.
 func (*CreateEdit) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{29}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CreateEdit) GetKind() string {
@@ -2578,7 +2647,7 @@ type ChangeEdit struct {
 
 func (x *ChangeEdit) Reset() {
 	*x = ChangeEdit{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[30]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2590,7 +2659,7 @@ func (x *ChangeEdit) String() string {
 func (*ChangeEdit) ProtoMessage() {}
 
 func (x *ChangeEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[30]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2603,7 +2672,7 @@ func (x *ChangeEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeEdit.ProtoReflect.Descriptor instead.
 func (*ChangeEdit) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{30}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ChangeEdit) GetSettings() map[string]*structpb.Value {
@@ -2650,7 +2719,7 @@ type RemoveEdit struct {
 
 func (x *RemoveEdit) Reset() {
 	*x = RemoveEdit{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[31]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2662,7 +2731,7 @@ func (x *RemoveEdit) String() string {
 func (*RemoveEdit) ProtoMessage() {}
 
 func (x *RemoveEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[31]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2675,7 +2744,7 @@ func (x *RemoveEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveEdit.ProtoReflect.Descriptor instead.
 func (*RemoveEdit) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{31}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RemoveEdit) GetBelow() bool {
@@ -2698,7 +2767,7 @@ type ApplyResponse struct {
 
 func (x *ApplyResponse) Reset() {
 	*x = ApplyResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[32]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2710,7 +2779,7 @@ func (x *ApplyResponse) String() string {
 func (*ApplyResponse) ProtoMessage() {}
 
 func (x *ApplyResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[32]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2723,7 +2792,7 @@ func (x *ApplyResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyResponse.ProtoReflect.Descriptor instead.
 func (*ApplyResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{32}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ApplyResponse) GetRevision() string {
@@ -2774,7 +2843,7 @@ type RequestsRequest struct {
 
 func (x *RequestsRequest) Reset() {
 	*x = RequestsRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[33]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2786,7 +2855,7 @@ func (x *RequestsRequest) String() string {
 func (*RequestsRequest) ProtoMessage() {}
 
 func (x *RequestsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[33]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2799,7 +2868,7 @@ func (x *RequestsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestsRequest.ProtoReflect.Descriptor instead.
 func (*RequestsRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{33}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RequestsRequest) GetId() string {
@@ -2847,7 +2916,7 @@ type RequestsResponse struct {
 
 func (x *RequestsResponse) Reset() {
 	*x = RequestsResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[34]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2859,7 +2928,7 @@ func (x *RequestsResponse) String() string {
 func (*RequestsResponse) ProtoMessage() {}
 
 func (x *RequestsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[34]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2872,7 +2941,7 @@ func (x *RequestsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestsResponse.ProtoReflect.Descriptor instead.
 func (*RequestsResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{34}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *RequestsResponse) GetRequests() []*RequestInfo {
@@ -2898,7 +2967,7 @@ type CancelRequestRequest struct {
 
 func (x *CancelRequestRequest) Reset() {
 	*x = CancelRequestRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[35]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2910,7 +2979,7 @@ func (x *CancelRequestRequest) String() string {
 func (*CancelRequestRequest) ProtoMessage() {}
 
 func (x *CancelRequestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[35]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2923,7 +2992,7 @@ func (x *CancelRequestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRequestRequest.ProtoReflect.Descriptor instead.
 func (*CancelRequestRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{35}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CancelRequestRequest) GetId() string {
@@ -2958,7 +3027,7 @@ type RequestInfo struct {
 
 func (x *RequestInfo) Reset() {
 	*x = RequestInfo{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[36]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2970,7 +3039,7 @@ func (x *RequestInfo) String() string {
 func (*RequestInfo) ProtoMessage() {}
 
 func (x *RequestInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[36]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2983,7 +3052,7 @@ func (x *RequestInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestInfo.ProtoReflect.Descriptor instead.
 func (*RequestInfo) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{36}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RequestInfo) GetId() string {
@@ -3107,7 +3176,7 @@ type ExportRequest struct {
 
 func (x *ExportRequest) Reset() {
 	*x = ExportRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[37]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3119,7 +3188,7 @@ func (x *ExportRequest) String() string {
 func (*ExportRequest) ProtoMessage() {}
 
 func (x *ExportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[37]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3132,7 +3201,7 @@ func (x *ExportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportRequest.ProtoReflect.Descriptor instead.
 func (*ExportRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{37}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ExportRequest) GetPath() string {
@@ -3156,7 +3225,7 @@ type ExportResponse struct {
 
 func (x *ExportResponse) Reset() {
 	*x = ExportResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[38]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3168,7 +3237,7 @@ func (x *ExportResponse) String() string {
 func (*ExportResponse) ProtoMessage() {}
 
 func (x *ExportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[38]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3181,7 +3250,7 @@ func (x *ExportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportResponse.ProtoReflect.Descriptor instead.
 func (*ExportResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{38}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ExportResponse) GetKinds() []*ExportKind {
@@ -3235,7 +3304,7 @@ type ExportKind struct {
 
 func (x *ExportKind) Reset() {
 	*x = ExportKind{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[39]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3247,7 +3316,7 @@ func (x *ExportKind) String() string {
 func (*ExportKind) ProtoMessage() {}
 
 func (x *ExportKind) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[39]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3260,7 +3329,7 @@ func (x *ExportKind) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportKind.ProtoReflect.Descriptor instead.
 func (*ExportKind) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{39}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ExportKind) GetKey() uint32 {
@@ -3321,7 +3390,7 @@ type ExportSetting struct {
 
 func (x *ExportSetting) Reset() {
 	*x = ExportSetting{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[40]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3333,7 +3402,7 @@ func (x *ExportSetting) String() string {
 func (*ExportSetting) ProtoMessage() {}
 
 func (x *ExportSetting) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[40]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3346,7 +3415,7 @@ func (x *ExportSetting) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportSetting.ProtoReflect.Descriptor instead.
 func (*ExportSetting) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{40}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ExportSetting) GetName() string {
@@ -3424,7 +3493,7 @@ type ExportContext struct {
 
 func (x *ExportContext) Reset() {
 	*x = ExportContext{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[41]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3436,7 +3505,7 @@ func (x *ExportContext) String() string {
 func (*ExportContext) ProtoMessage() {}
 
 func (x *ExportContext) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[41]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3449,7 +3518,7 @@ func (x *ExportContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportContext.ProtoReflect.Descriptor instead.
 func (*ExportContext) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{41}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ExportContext) GetPath() string {
@@ -3538,7 +3607,7 @@ type WatchRequest struct {
 
 func (x *WatchRequest) Reset() {
 	*x = WatchRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[42]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3550,7 +3619,7 @@ func (x *WatchRequest) String() string {
 func (*WatchRequest) ProtoMessage() {}
 
 func (x *WatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[42]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3563,7 +3632,7 @@ func (x *WatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
 func (*WatchRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{42}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *WatchRequest) GetAddresses() []string {
@@ -3583,7 +3652,7 @@ type WatchResponse struct {
 
 func (x *WatchResponse) Reset() {
 	*x = WatchResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[43]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3595,7 +3664,7 @@ func (x *WatchResponse) String() string {
 func (*WatchResponse) ProtoMessage() {}
 
 func (x *WatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[43]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3608,7 +3677,7 @@ func (x *WatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
 func (*WatchResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{43}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *WatchResponse) GetReadings() []*Reading {
@@ -3634,7 +3703,7 @@ type FollowRequest struct {
 
 func (x *FollowRequest) Reset() {
 	*x = FollowRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[44]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3646,7 +3715,7 @@ func (x *FollowRequest) String() string {
 func (*FollowRequest) ProtoMessage() {}
 
 func (x *FollowRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[44]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3659,7 +3728,7 @@ func (x *FollowRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowRequest.ProtoReflect.Descriptor instead.
 func (*FollowRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{44}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *FollowRequest) GetPath() string {
@@ -3683,7 +3752,7 @@ type FollowResponse struct {
 
 func (x *FollowResponse) Reset() {
 	*x = FollowResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[45]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3695,7 +3764,7 @@ func (x *FollowResponse) String() string {
 func (*FollowResponse) ProtoMessage() {}
 
 func (x *FollowResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[45]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3708,7 +3777,7 @@ func (x *FollowResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowResponse.ProtoReflect.Descriptor instead.
 func (*FollowResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{45}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *FollowResponse) GetBody() isFollowResponse_Body {
@@ -3778,7 +3847,7 @@ type Definitions struct {
 
 func (x *Definitions) Reset() {
 	*x = Definitions{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[46]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3790,7 +3859,7 @@ func (x *Definitions) String() string {
 func (*Definitions) ProtoMessage() {}
 
 func (x *Definitions) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[46]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3803,7 +3872,7 @@ func (x *Definitions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Definitions.ProtoReflect.Descriptor instead.
 func (*Definitions) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{46}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Definitions) GetContexts() []*FollowContext {
@@ -3840,7 +3909,7 @@ type FollowContext struct {
 
 func (x *FollowContext) Reset() {
 	*x = FollowContext{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[47]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3852,7 +3921,7 @@ func (x *FollowContext) String() string {
 func (*FollowContext) ProtoMessage() {}
 
 func (x *FollowContext) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[47]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3865,7 +3934,7 @@ func (x *FollowContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowContext.ProtoReflect.Descriptor instead.
 func (*FollowContext) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{47}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *FollowContext) GetPath() string {
@@ -3914,7 +3983,7 @@ type FollowVariable struct {
 
 func (x *FollowVariable) Reset() {
 	*x = FollowVariable{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[48]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3926,7 +3995,7 @@ func (x *FollowVariable) String() string {
 func (*FollowVariable) ProtoMessage() {}
 
 func (x *FollowVariable) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[48]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3939,7 +4008,7 @@ func (x *FollowVariable) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowVariable.ProtoReflect.Descriptor instead.
 func (*FollowVariable) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{48}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *FollowVariable) GetName() string {
@@ -3975,7 +4044,7 @@ type FollowSamples struct {
 
 func (x *FollowSamples) Reset() {
 	*x = FollowSamples{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[49]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3987,7 +4056,7 @@ func (x *FollowSamples) String() string {
 func (*FollowSamples) ProtoMessage() {}
 
 func (x *FollowSamples) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[49]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4000,7 +4069,7 @@ func (x *FollowSamples) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowSamples.ProtoReflect.Descriptor instead.
 func (*FollowSamples) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{49}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *FollowSamples) GetSamples() *modelv1.Samples {
@@ -4026,7 +4095,7 @@ type Staleness struct {
 
 func (x *Staleness) Reset() {
 	*x = Staleness{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[50]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4038,7 +4107,7 @@ func (x *Staleness) String() string {
 func (*Staleness) ProtoMessage() {}
 
 func (x *Staleness) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[50]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4051,7 +4120,7 @@ func (x *Staleness) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Staleness.ProtoReflect.Descriptor instead.
 func (*Staleness) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{50}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Staleness) GetStale() []*StalePath {
@@ -4072,7 +4141,7 @@ type StalePath struct {
 
 func (x *StalePath) Reset() {
 	*x = StalePath{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[51]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4084,7 +4153,7 @@ func (x *StalePath) String() string {
 func (*StalePath) ProtoMessage() {}
 
 func (x *StalePath) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[51]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4097,7 +4166,7 @@ func (x *StalePath) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StalePath.ProtoReflect.Descriptor instead.
 func (*StalePath) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{51}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *StalePath) GetPath() string {
@@ -4132,7 +4201,7 @@ type LoginRequest struct {
 
 func (x *LoginRequest) Reset() {
 	*x = LoginRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[52]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4144,7 +4213,7 @@ func (x *LoginRequest) String() string {
 func (*LoginRequest) ProtoMessage() {}
 
 func (x *LoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[52]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4157,7 +4226,7 @@ func (x *LoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginRequest.ProtoReflect.Descriptor instead.
 func (*LoginRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{52}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *LoginRequest) GetName() string {
@@ -4191,7 +4260,7 @@ type LoginResponse struct {
 
 func (x *LoginResponse) Reset() {
 	*x = LoginResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[53]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4203,7 +4272,7 @@ func (x *LoginResponse) String() string {
 func (*LoginResponse) ProtoMessage() {}
 
 func (x *LoginResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[53]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4216,7 +4285,7 @@ func (x *LoginResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoginResponse.ProtoReflect.Descriptor instead.
 func (*LoginResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{53}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *LoginResponse) GetToken() string {
@@ -4243,7 +4312,7 @@ type LogoutRequest struct {
 
 func (x *LogoutRequest) Reset() {
 	*x = LogoutRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[54]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4255,7 +4324,7 @@ func (x *LogoutRequest) String() string {
 func (*LogoutRequest) ProtoMessage() {}
 
 func (x *LogoutRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[54]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4268,7 +4337,7 @@ func (x *LogoutRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogoutRequest.ProtoReflect.Descriptor instead.
 func (*LogoutRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{54}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *LogoutRequest) GetSession() string {
@@ -4294,7 +4363,7 @@ type LogoutResponse struct {
 
 func (x *LogoutResponse) Reset() {
 	*x = LogoutResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[55]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4306,7 +4375,7 @@ func (x *LogoutResponse) String() string {
 func (*LogoutResponse) ProtoMessage() {}
 
 func (x *LogoutResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[55]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4319,7 +4388,7 @@ func (x *LogoutResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogoutResponse.ProtoReflect.Descriptor instead.
 func (*LogoutResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{55}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *LogoutResponse) GetEnded() int64 {
@@ -4339,7 +4408,7 @@ type WhoRequest struct {
 
 func (x *WhoRequest) Reset() {
 	*x = WhoRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[56]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4351,7 +4420,7 @@ func (x *WhoRequest) String() string {
 func (*WhoRequest) ProtoMessage() {}
 
 func (x *WhoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[56]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4364,7 +4433,7 @@ func (x *WhoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoRequest.ProtoReflect.Descriptor instead.
 func (*WhoRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{56}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *WhoRequest) GetAddress() string {
@@ -4397,7 +4466,7 @@ type WhoResponse struct {
 
 func (x *WhoResponse) Reset() {
 	*x = WhoResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[57]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4409,7 +4478,7 @@ func (x *WhoResponse) String() string {
 func (*WhoResponse) ProtoMessage() {}
 
 func (x *WhoResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[57]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4422,7 +4491,7 @@ func (x *WhoResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoResponse.ProtoReflect.Descriptor instead.
 func (*WhoResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{57}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *WhoResponse) GetName() string {
@@ -4499,7 +4568,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[58]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4511,7 +4580,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[58]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4524,7 +4593,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{58}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Session) GetId() string {
@@ -4603,7 +4672,7 @@ type Explanation struct {
 
 func (x *Explanation) Reset() {
 	*x = Explanation{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[59]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4615,7 +4684,7 @@ func (x *Explanation) String() string {
 func (*Explanation) ProtoMessage() {}
 
 func (x *Explanation) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[59]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4628,7 +4697,7 @@ func (x *Explanation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Explanation.ProtoReflect.Descriptor instead.
 func (*Explanation) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{59}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Explanation) GetAllowed() bool {
@@ -4676,7 +4745,7 @@ type ExplainedHop struct {
 
 func (x *ExplainedHop) Reset() {
 	*x = ExplainedHop{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[60]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4688,7 +4757,7 @@ func (x *ExplainedHop) String() string {
 func (*ExplainedHop) ProtoMessage() {}
 
 func (x *ExplainedHop) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[60]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4701,7 +4770,7 @@ func (x *ExplainedHop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainedHop.ProtoReflect.Descriptor instead.
 func (*ExplainedHop) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{60}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ExplainedHop) GetNode() string {
@@ -4768,7 +4837,7 @@ type InfoRequest struct {
 
 func (x *InfoRequest) Reset() {
 	*x = InfoRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[61]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4780,7 +4849,7 @@ func (x *InfoRequest) String() string {
 func (*InfoRequest) ProtoMessage() {}
 
 func (x *InfoRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[61]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4793,7 +4862,7 @@ func (x *InfoRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InfoRequest.ProtoReflect.Descriptor instead.
 func (*InfoRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{61}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{62}
 }
 
 type InfoResponse struct {
@@ -4811,7 +4880,7 @@ type InfoResponse struct {
 
 func (x *InfoResponse) Reset() {
 	*x = InfoResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[62]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4823,7 +4892,7 @@ func (x *InfoResponse) String() string {
 func (*InfoResponse) ProtoMessage() {}
 
 func (x *InfoResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[62]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4836,7 +4905,7 @@ func (x *InfoResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InfoResponse.ProtoReflect.Descriptor instead.
 func (*InfoResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{62}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *InfoResponse) GetName() string {
@@ -4912,7 +4981,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[63]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4924,7 +4993,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[63]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4937,7 +5006,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{63}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Event) GetKey() string {
@@ -5056,7 +5125,7 @@ type EventField struct {
 
 func (x *EventField) Reset() {
 	*x = EventField{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[64]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5068,7 +5137,7 @@ func (x *EventField) String() string {
 func (*EventField) ProtoMessage() {}
 
 func (x *EventField) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[64]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5081,7 +5150,7 @@ func (x *EventField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventField.ProtoReflect.Descriptor instead.
 func (*EventField) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{64}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *EventField) GetName() string {
@@ -5116,7 +5185,7 @@ type AppendRequest struct {
 
 func (x *AppendRequest) Reset() {
 	*x = AppendRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[65]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5128,7 +5197,7 @@ func (x *AppendRequest) String() string {
 func (*AppendRequest) ProtoMessage() {}
 
 func (x *AppendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[65]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5141,7 +5210,7 @@ func (x *AppendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendRequest.ProtoReflect.Descriptor instead.
 func (*AppendRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{65}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *AppendRequest) GetPath() string {
@@ -5175,7 +5244,7 @@ type AppendResponse struct {
 
 func (x *AppendResponse) Reset() {
 	*x = AppendResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[66]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5187,7 +5256,7 @@ func (x *AppendResponse) String() string {
 func (*AppendResponse) ProtoMessage() {}
 
 func (x *AppendResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[66]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5200,7 +5269,7 @@ func (x *AppendResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppendResponse.ProtoReflect.Descriptor instead.
 func (*AppendResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{66}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *AppendResponse) GetPosition() string {
@@ -5234,7 +5303,7 @@ type EventFilter struct {
 
 func (x *EventFilter) Reset() {
 	*x = EventFilter{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[67]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5246,7 +5315,7 @@ func (x *EventFilter) String() string {
 func (*EventFilter) ProtoMessage() {}
 
 func (x *EventFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[67]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5259,7 +5328,7 @@ func (x *EventFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventFilter.ProtoReflect.Descriptor instead.
 func (*EventFilter) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{67}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *EventFilter) GetPath() string {
@@ -5326,7 +5395,7 @@ type ReadRequest struct {
 
 func (x *ReadRequest) Reset() {
 	*x = ReadRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[68]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5338,7 +5407,7 @@ func (x *ReadRequest) String() string {
 func (*ReadRequest) ProtoMessage() {}
 
 func (x *ReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[68]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5351,7 +5420,7 @@ func (x *ReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRequest.ProtoReflect.Descriptor instead.
 func (*ReadRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{68}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ReadRequest) GetFilter() *EventFilter {
@@ -5414,7 +5483,7 @@ type ReadResponse struct {
 
 func (x *ReadResponse) Reset() {
 	*x = ReadResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[69]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5426,7 +5495,7 @@ func (x *ReadResponse) String() string {
 func (*ReadResponse) ProtoMessage() {}
 
 func (x *ReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[69]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5439,7 +5508,7 @@ func (x *ReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadResponse.ProtoReflect.Descriptor instead.
 func (*ReadResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{69}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ReadResponse) GetEvents() []*Event {
@@ -5480,7 +5549,7 @@ type SearchRequest struct {
 
 func (x *SearchRequest) Reset() {
 	*x = SearchRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[70]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5492,7 +5561,7 @@ func (x *SearchRequest) String() string {
 func (*SearchRequest) ProtoMessage() {}
 
 func (x *SearchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[70]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5505,7 +5574,7 @@ func (x *SearchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchRequest.ProtoReflect.Descriptor instead.
 func (*SearchRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{70}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SearchRequest) GetFilter() *EventFilter {
@@ -5584,7 +5653,7 @@ type SearchResponse struct {
 
 func (x *SearchResponse) Reset() {
 	*x = SearchResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[71]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5596,7 +5665,7 @@ func (x *SearchResponse) String() string {
 func (*SearchResponse) ProtoMessage() {}
 
 func (x *SearchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[71]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5609,7 +5678,7 @@ func (x *SearchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SearchResponse.ProtoReflect.Descriptor instead.
 func (*SearchResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{71}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *SearchResponse) GetEvents() []*Event {
@@ -5665,7 +5734,7 @@ type CountRequest struct {
 
 func (x *CountRequest) Reset() {
 	*x = CountRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[72]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5677,7 +5746,7 @@ func (x *CountRequest) String() string {
 func (*CountRequest) ProtoMessage() {}
 
 func (x *CountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[72]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5690,7 +5759,7 @@ func (x *CountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountRequest.ProtoReflect.Descriptor instead.
 func (*CountRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{72}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *CountRequest) GetFilter() *EventFilter {
@@ -5780,7 +5849,7 @@ type CountResponse struct {
 
 func (x *CountResponse) Reset() {
 	*x = CountResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[73]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5792,7 +5861,7 @@ func (x *CountResponse) String() string {
 func (*CountResponse) ProtoMessage() {}
 
 func (x *CountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[73]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5805,7 +5874,7 @@ func (x *CountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountResponse.ProtoReflect.Descriptor instead.
 func (*CountResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{73}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *CountResponse) GetTotal() uint64 {
@@ -5869,7 +5938,7 @@ type EventCount struct {
 
 func (x *EventCount) Reset() {
 	*x = EventCount{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[74]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5881,7 +5950,7 @@ func (x *EventCount) String() string {
 func (*EventCount) ProtoMessage() {}
 
 func (x *EventCount) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[74]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5894,7 +5963,7 @@ func (x *EventCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventCount.ProtoReflect.Descriptor instead.
 func (*EventCount) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{74}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *EventCount) GetValue() string {
@@ -5939,7 +6008,7 @@ type Sizes struct {
 
 func (x *Sizes) Reset() {
 	*x = Sizes{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[75]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5951,7 +6020,7 @@ func (x *Sizes) String() string {
 func (*Sizes) ProtoMessage() {}
 
 func (x *Sizes) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[75]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5964,7 +6033,7 @@ func (x *Sizes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sizes.ProtoReflect.Descriptor instead.
 func (*Sizes) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{75}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Sizes) GetLeast() float64 {
@@ -6016,7 +6085,7 @@ type MissingNode struct {
 
 func (x *MissingNode) Reset() {
 	*x = MissingNode{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[76]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6028,7 +6097,7 @@ func (x *MissingNode) String() string {
 func (*MissingNode) ProtoMessage() {}
 
 func (x *MissingNode) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[76]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6041,7 +6110,7 @@ func (x *MissingNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingNode.ProtoReflect.Descriptor instead.
 func (*MissingNode) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{76}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *MissingNode) GetId() string {
@@ -6091,7 +6160,7 @@ type TailRequest struct {
 
 func (x *TailRequest) Reset() {
 	*x = TailRequest{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[77]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6103,7 +6172,7 @@ func (x *TailRequest) String() string {
 func (*TailRequest) ProtoMessage() {}
 
 func (x *TailRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[77]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6116,7 +6185,7 @@ func (x *TailRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TailRequest.ProtoReflect.Descriptor instead.
 func (*TailRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{77}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *TailRequest) GetFilter() *EventFilter {
@@ -6157,7 +6226,7 @@ type TailResponse struct {
 
 func (x *TailResponse) Reset() {
 	*x = TailResponse{}
-	mi := &file_banyan_api_v1_api_proto_msgTypes[78]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6169,7 +6238,7 @@ func (x *TailResponse) String() string {
 func (*TailResponse) ProtoMessage() {}
 
 func (x *TailResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_api_proto_msgTypes[78]
+	mi := &file_banyan_api_v1_api_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6182,7 +6251,7 @@ func (x *TailResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TailResponse.ProtoReflect.Descriptor instead.
 func (*TailResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{78}
+	return file_banyan_api_v1_api_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *TailResponse) GetEvents() []*Event {
@@ -6313,7 +6382,7 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\x05limit\x18\x03 \x01(\x05R\x05limit\"R\n" +
 	"\fListResponse\x12.\n" +
 	"\aentries\x18\x01 \x03(\v2\x14.banyan.api.v1.EntryR\aentries\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xe9\x04\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xa7\x05\n" +
 	"\x05Entry\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x14\n" +
@@ -6334,10 +6403,15 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\bposition\x18\x10 \x01(\v2\x1a.banyan.api.v1.GeoPositionR\bposition\x122\n" +
 	"\x04tags\x18\x11 \x03(\v2\x1e.banyan.api.v1.Entry.TagsEntryR\x04tags\x124\n" +
 	"\x06device\x18\x12 \x01(\v2\x1c.banyan.api.v1.DeviceSummaryR\x06device\x12&\n" +
-	"\x0falerts_left_out\x18\x13 \x01(\bR\ralertsLeftOut\x1a7\n" +
+	"\x0falerts_left_out\x18\x13 \x01(\bR\ralertsLeftOut\x12<\n" +
+	"\vmaintenance\x18\x14 \x01(\v2\x1a.banyan.api.v1.MaintenanceR\vmaintenance\x1a7\n" +
 	"\tTagsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xed\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"U\n" +
+	"\vMaintenance\x12\x16\n" +
+	"\x06window\x18\x01 \x01(\tR\x06window\x12\x14\n" +
+	"\x05until\x18\x02 \x01(\tR\x05until\x12\x18\n" +
+	"\acomment\x18\x03 \x01(\tR\acomment\"\xed\x01\n" +
 	"\rDeviceSummary\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x14\n" +
 	"\x05model\x18\x02 \x01(\tR\x05model\x12#\n" +
@@ -6806,7 +6880,7 @@ func file_banyan_api_v1_api_proto_rawDescGZIP() []byte {
 	return file_banyan_api_v1_api_proto_rawDescData
 }
 
-var file_banyan_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 95)
+var file_banyan_api_v1_api_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
 var file_banyan_api_v1_api_proto_goTypes = []any{
 	(*Reading)(nil),              // 0: banyan.api.v1.Reading
 	(*GetRequest)(nil),           // 1: banyan.api.v1.GetRequest
@@ -6823,99 +6897,100 @@ var file_banyan_api_v1_api_proto_goTypes = []any{
 	(*ListRequest)(nil),          // 12: banyan.api.v1.ListRequest
 	(*ListResponse)(nil),         // 13: banyan.api.v1.ListResponse
 	(*Entry)(nil),                // 14: banyan.api.v1.Entry
-	(*DeviceSummary)(nil),        // 15: banyan.api.v1.DeviceSummary
-	(*KeyValue)(nil),             // 16: banyan.api.v1.KeyValue
-	(*DeviceMatch)(nil),          // 17: banyan.api.v1.DeviceMatch
-	(*SetRequest)(nil),           // 18: banyan.api.v1.SetRequest
-	(*SetResponse)(nil),          // 19: banyan.api.v1.SetResponse
-	(*CallRequest)(nil),          // 20: banyan.api.v1.CallRequest
-	(*CallResponse)(nil),         // 21: banyan.api.v1.CallResponse
-	(*Result)(nil),               // 22: banyan.api.v1.Result
-	(*CreateRequest)(nil),        // 23: banyan.api.v1.CreateRequest
-	(*CreateResponse)(nil),       // 24: banyan.api.v1.CreateResponse
-	(*RemoveRequest)(nil),        // 25: banyan.api.v1.RemoveRequest
-	(*RemoveResponse)(nil),       // 26: banyan.api.v1.RemoveResponse
-	(*ApplyRequest)(nil),         // 27: banyan.api.v1.ApplyRequest
-	(*Edit)(nil),                 // 28: banyan.api.v1.Edit
-	(*CreateEdit)(nil),           // 29: banyan.api.v1.CreateEdit
-	(*ChangeEdit)(nil),           // 30: banyan.api.v1.ChangeEdit
-	(*RemoveEdit)(nil),           // 31: banyan.api.v1.RemoveEdit
-	(*ApplyResponse)(nil),        // 32: banyan.api.v1.ApplyResponse
-	(*RequestsRequest)(nil),      // 33: banyan.api.v1.RequestsRequest
-	(*RequestsResponse)(nil),     // 34: banyan.api.v1.RequestsResponse
-	(*CancelRequestRequest)(nil), // 35: banyan.api.v1.CancelRequestRequest
-	(*RequestInfo)(nil),          // 36: banyan.api.v1.RequestInfo
-	(*ExportRequest)(nil),        // 37: banyan.api.v1.ExportRequest
-	(*ExportResponse)(nil),       // 38: banyan.api.v1.ExportResponse
-	(*ExportKind)(nil),           // 39: banyan.api.v1.ExportKind
-	(*ExportSetting)(nil),        // 40: banyan.api.v1.ExportSetting
-	(*ExportContext)(nil),        // 41: banyan.api.v1.ExportContext
-	(*WatchRequest)(nil),         // 42: banyan.api.v1.WatchRequest
-	(*WatchResponse)(nil),        // 43: banyan.api.v1.WatchResponse
-	(*FollowRequest)(nil),        // 44: banyan.api.v1.FollowRequest
-	(*FollowResponse)(nil),       // 45: banyan.api.v1.FollowResponse
-	(*Definitions)(nil),          // 46: banyan.api.v1.Definitions
-	(*FollowContext)(nil),        // 47: banyan.api.v1.FollowContext
-	(*FollowVariable)(nil),       // 48: banyan.api.v1.FollowVariable
-	(*FollowSamples)(nil),        // 49: banyan.api.v1.FollowSamples
-	(*Staleness)(nil),            // 50: banyan.api.v1.Staleness
-	(*StalePath)(nil),            // 51: banyan.api.v1.StalePath
-	(*LoginRequest)(nil),         // 52: banyan.api.v1.LoginRequest
-	(*LoginResponse)(nil),        // 53: banyan.api.v1.LoginResponse
-	(*LogoutRequest)(nil),        // 54: banyan.api.v1.LogoutRequest
-	(*LogoutResponse)(nil),       // 55: banyan.api.v1.LogoutResponse
-	(*WhoRequest)(nil),           // 56: banyan.api.v1.WhoRequest
-	(*WhoResponse)(nil),          // 57: banyan.api.v1.WhoResponse
-	(*Session)(nil),              // 58: banyan.api.v1.Session
-	(*Explanation)(nil),          // 59: banyan.api.v1.Explanation
-	(*ExplainedHop)(nil),         // 60: banyan.api.v1.ExplainedHop
-	(*InfoRequest)(nil),          // 61: banyan.api.v1.InfoRequest
-	(*InfoResponse)(nil),         // 62: banyan.api.v1.InfoResponse
-	(*Event)(nil),                // 63: banyan.api.v1.Event
-	(*EventField)(nil),           // 64: banyan.api.v1.EventField
-	(*AppendRequest)(nil),        // 65: banyan.api.v1.AppendRequest
-	(*AppendResponse)(nil),       // 66: banyan.api.v1.AppendResponse
-	(*EventFilter)(nil),          // 67: banyan.api.v1.EventFilter
-	(*ReadRequest)(nil),          // 68: banyan.api.v1.ReadRequest
-	(*ReadResponse)(nil),         // 69: banyan.api.v1.ReadResponse
-	(*SearchRequest)(nil),        // 70: banyan.api.v1.SearchRequest
-	(*SearchResponse)(nil),       // 71: banyan.api.v1.SearchResponse
-	(*CountRequest)(nil),         // 72: banyan.api.v1.CountRequest
-	(*CountResponse)(nil),        // 73: banyan.api.v1.CountResponse
-	(*EventCount)(nil),           // 74: banyan.api.v1.EventCount
-	(*Sizes)(nil),                // 75: banyan.api.v1.Sizes
-	(*MissingNode)(nil),          // 76: banyan.api.v1.MissingNode
-	(*TailRequest)(nil),          // 77: banyan.api.v1.TailRequest
-	(*TailResponse)(nil),         // 78: banyan.api.v1.TailResponse
-	nil,                          // 79: banyan.api.v1.ContextInfo.TagsEntry
-	nil,                          // 80: banyan.api.v1.ContextInfo.TagSourcesEntry
-	nil,                          // 81: banyan.api.v1.Entry.TagsEntry
-	nil,                          // 82: banyan.api.v1.CallRequest.ArgumentsEntry
-	nil,                          // 83: banyan.api.v1.CallRequest.TextsEntry
-	nil,                          // 84: banyan.api.v1.CreateRequest.SettingsEntry
-	nil,                          // 85: banyan.api.v1.CreateRequest.TextsEntry
-	nil,                          // 86: banyan.api.v1.CreateEdit.SettingsEntry
-	nil,                          // 87: banyan.api.v1.CreateEdit.TextsEntry
-	nil,                          // 88: banyan.api.v1.CreateEdit.TagsEntry
-	nil,                          // 89: banyan.api.v1.ChangeEdit.SettingsEntry
-	nil,                          // 90: banyan.api.v1.ChangeEdit.TextsEntry
-	nil,                          // 91: banyan.api.v1.ChangeEdit.TagsEntry
-	nil,                          // 92: banyan.api.v1.ApplyResponse.SecretsEntry
-	nil,                          // 93: banyan.api.v1.ExportContext.SettingsEntry
-	nil,                          // 94: banyan.api.v1.ExportContext.TagsEntry
-	(*structpb.Value)(nil),       // 95: google.protobuf.Value
-	(modelv1.Type)(0),            // 96: banyan.model.v1.Type
-	(*modelv1.Samples)(nil),      // 97: banyan.model.v1.Samples
+	(*Maintenance)(nil),          // 15: banyan.api.v1.Maintenance
+	(*DeviceSummary)(nil),        // 16: banyan.api.v1.DeviceSummary
+	(*KeyValue)(nil),             // 17: banyan.api.v1.KeyValue
+	(*DeviceMatch)(nil),          // 18: banyan.api.v1.DeviceMatch
+	(*SetRequest)(nil),           // 19: banyan.api.v1.SetRequest
+	(*SetResponse)(nil),          // 20: banyan.api.v1.SetResponse
+	(*CallRequest)(nil),          // 21: banyan.api.v1.CallRequest
+	(*CallResponse)(nil),         // 22: banyan.api.v1.CallResponse
+	(*Result)(nil),               // 23: banyan.api.v1.Result
+	(*CreateRequest)(nil),        // 24: banyan.api.v1.CreateRequest
+	(*CreateResponse)(nil),       // 25: banyan.api.v1.CreateResponse
+	(*RemoveRequest)(nil),        // 26: banyan.api.v1.RemoveRequest
+	(*RemoveResponse)(nil),       // 27: banyan.api.v1.RemoveResponse
+	(*ApplyRequest)(nil),         // 28: banyan.api.v1.ApplyRequest
+	(*Edit)(nil),                 // 29: banyan.api.v1.Edit
+	(*CreateEdit)(nil),           // 30: banyan.api.v1.CreateEdit
+	(*ChangeEdit)(nil),           // 31: banyan.api.v1.ChangeEdit
+	(*RemoveEdit)(nil),           // 32: banyan.api.v1.RemoveEdit
+	(*ApplyResponse)(nil),        // 33: banyan.api.v1.ApplyResponse
+	(*RequestsRequest)(nil),      // 34: banyan.api.v1.RequestsRequest
+	(*RequestsResponse)(nil),     // 35: banyan.api.v1.RequestsResponse
+	(*CancelRequestRequest)(nil), // 36: banyan.api.v1.CancelRequestRequest
+	(*RequestInfo)(nil),          // 37: banyan.api.v1.RequestInfo
+	(*ExportRequest)(nil),        // 38: banyan.api.v1.ExportRequest
+	(*ExportResponse)(nil),       // 39: banyan.api.v1.ExportResponse
+	(*ExportKind)(nil),           // 40: banyan.api.v1.ExportKind
+	(*ExportSetting)(nil),        // 41: banyan.api.v1.ExportSetting
+	(*ExportContext)(nil),        // 42: banyan.api.v1.ExportContext
+	(*WatchRequest)(nil),         // 43: banyan.api.v1.WatchRequest
+	(*WatchResponse)(nil),        // 44: banyan.api.v1.WatchResponse
+	(*FollowRequest)(nil),        // 45: banyan.api.v1.FollowRequest
+	(*FollowResponse)(nil),       // 46: banyan.api.v1.FollowResponse
+	(*Definitions)(nil),          // 47: banyan.api.v1.Definitions
+	(*FollowContext)(nil),        // 48: banyan.api.v1.FollowContext
+	(*FollowVariable)(nil),       // 49: banyan.api.v1.FollowVariable
+	(*FollowSamples)(nil),        // 50: banyan.api.v1.FollowSamples
+	(*Staleness)(nil),            // 51: banyan.api.v1.Staleness
+	(*StalePath)(nil),            // 52: banyan.api.v1.StalePath
+	(*LoginRequest)(nil),         // 53: banyan.api.v1.LoginRequest
+	(*LoginResponse)(nil),        // 54: banyan.api.v1.LoginResponse
+	(*LogoutRequest)(nil),        // 55: banyan.api.v1.LogoutRequest
+	(*LogoutResponse)(nil),       // 56: banyan.api.v1.LogoutResponse
+	(*WhoRequest)(nil),           // 57: banyan.api.v1.WhoRequest
+	(*WhoResponse)(nil),          // 58: banyan.api.v1.WhoResponse
+	(*Session)(nil),              // 59: banyan.api.v1.Session
+	(*Explanation)(nil),          // 60: banyan.api.v1.Explanation
+	(*ExplainedHop)(nil),         // 61: banyan.api.v1.ExplainedHop
+	(*InfoRequest)(nil),          // 62: banyan.api.v1.InfoRequest
+	(*InfoResponse)(nil),         // 63: banyan.api.v1.InfoResponse
+	(*Event)(nil),                // 64: banyan.api.v1.Event
+	(*EventField)(nil),           // 65: banyan.api.v1.EventField
+	(*AppendRequest)(nil),        // 66: banyan.api.v1.AppendRequest
+	(*AppendResponse)(nil),       // 67: banyan.api.v1.AppendResponse
+	(*EventFilter)(nil),          // 68: banyan.api.v1.EventFilter
+	(*ReadRequest)(nil),          // 69: banyan.api.v1.ReadRequest
+	(*ReadResponse)(nil),         // 70: banyan.api.v1.ReadResponse
+	(*SearchRequest)(nil),        // 71: banyan.api.v1.SearchRequest
+	(*SearchResponse)(nil),       // 72: banyan.api.v1.SearchResponse
+	(*CountRequest)(nil),         // 73: banyan.api.v1.CountRequest
+	(*CountResponse)(nil),        // 74: banyan.api.v1.CountResponse
+	(*EventCount)(nil),           // 75: banyan.api.v1.EventCount
+	(*Sizes)(nil),                // 76: banyan.api.v1.Sizes
+	(*MissingNode)(nil),          // 77: banyan.api.v1.MissingNode
+	(*TailRequest)(nil),          // 78: banyan.api.v1.TailRequest
+	(*TailResponse)(nil),         // 79: banyan.api.v1.TailResponse
+	nil,                          // 80: banyan.api.v1.ContextInfo.TagsEntry
+	nil,                          // 81: banyan.api.v1.ContextInfo.TagSourcesEntry
+	nil,                          // 82: banyan.api.v1.Entry.TagsEntry
+	nil,                          // 83: banyan.api.v1.CallRequest.ArgumentsEntry
+	nil,                          // 84: banyan.api.v1.CallRequest.TextsEntry
+	nil,                          // 85: banyan.api.v1.CreateRequest.SettingsEntry
+	nil,                          // 86: banyan.api.v1.CreateRequest.TextsEntry
+	nil,                          // 87: banyan.api.v1.CreateEdit.SettingsEntry
+	nil,                          // 88: banyan.api.v1.CreateEdit.TextsEntry
+	nil,                          // 89: banyan.api.v1.CreateEdit.TagsEntry
+	nil,                          // 90: banyan.api.v1.ChangeEdit.SettingsEntry
+	nil,                          // 91: banyan.api.v1.ChangeEdit.TextsEntry
+	nil,                          // 92: banyan.api.v1.ChangeEdit.TagsEntry
+	nil,                          // 93: banyan.api.v1.ApplyResponse.SecretsEntry
+	nil,                          // 94: banyan.api.v1.ExportContext.SettingsEntry
+	nil,                          // 95: banyan.api.v1.ExportContext.TagsEntry
+	(*structpb.Value)(nil),       // 96: google.protobuf.Value
+	(modelv1.Type)(0),            // 97: banyan.model.v1.Type
+	(*modelv1.Samples)(nil),      // 98: banyan.model.v1.Samples
 }
 var file_banyan_api_v1_api_proto_depIdxs = []int32{
-	95,  // 0: banyan.api.v1.Reading.value:type_name -> google.protobuf.Value
+	96,  // 0: banyan.api.v1.Reading.value:type_name -> google.protobuf.Value
 	8,   // 1: banyan.api.v1.ContextInfo.settings:type_name -> banyan.api.v1.SettingInfo
 	9,   // 2: banyan.api.v1.ContextInfo.variables:type_name -> banyan.api.v1.VariableInfo
 	10,  // 3: banyan.api.v1.ContextInfo.functions:type_name -> banyan.api.v1.FunctionInfo
 	6,   // 4: banyan.api.v1.ContextInfo.freshness:type_name -> banyan.api.v1.Freshness
 	4,   // 5: banyan.api.v1.ContextInfo.position:type_name -> banyan.api.v1.GeoPosition
-	79,  // 6: banyan.api.v1.ContextInfo.tags:type_name -> banyan.api.v1.ContextInfo.TagsEntry
-	80,  // 7: banyan.api.v1.ContextInfo.tag_sources:type_name -> banyan.api.v1.ContextInfo.TagSourcesEntry
+	80,  // 6: banyan.api.v1.ContextInfo.tags:type_name -> banyan.api.v1.ContextInfo.TagsEntry
+	81,  // 7: banyan.api.v1.ContextInfo.tag_sources:type_name -> banyan.api.v1.ContextInfo.TagSourcesEntry
 	7,   // 8: banyan.api.v1.Freshness.hops:type_name -> banyan.api.v1.FreshnessHop
 	0,   // 9: banyan.api.v1.SettingInfo.reading:type_name -> banyan.api.v1.Reading
 	0,   // 10: banyan.api.v1.VariableInfo.reading:type_name -> banyan.api.v1.Reading
@@ -6923,122 +6998,123 @@ var file_banyan_api_v1_api_proto_depIdxs = []int32{
 	11,  // 12: banyan.api.v1.FunctionInfo.results:type_name -> banyan.api.v1.FieldInfo
 	14,  // 13: banyan.api.v1.ListResponse.entries:type_name -> banyan.api.v1.Entry
 	4,   // 14: banyan.api.v1.Entry.position:type_name -> banyan.api.v1.GeoPosition
-	81,  // 15: banyan.api.v1.Entry.tags:type_name -> banyan.api.v1.Entry.TagsEntry
-	15,  // 16: banyan.api.v1.Entry.device:type_name -> banyan.api.v1.DeviceSummary
-	16,  // 17: banyan.api.v1.DeviceSummary.values:type_name -> banyan.api.v1.KeyValue
-	17,  // 18: banyan.api.v1.DeviceSummary.matches:type_name -> banyan.api.v1.DeviceMatch
-	95,  // 19: banyan.api.v1.SetRequest.value:type_name -> google.protobuf.Value
-	36,  // 20: banyan.api.v1.SetResponse.request:type_name -> banyan.api.v1.RequestInfo
-	82,  // 21: banyan.api.v1.CallRequest.arguments:type_name -> banyan.api.v1.CallRequest.ArgumentsEntry
-	83,  // 22: banyan.api.v1.CallRequest.texts:type_name -> banyan.api.v1.CallRequest.TextsEntry
-	22,  // 23: banyan.api.v1.CallResponse.results:type_name -> banyan.api.v1.Result
-	36,  // 24: banyan.api.v1.CallResponse.request:type_name -> banyan.api.v1.RequestInfo
-	95,  // 25: banyan.api.v1.Result.value:type_name -> google.protobuf.Value
-	84,  // 26: banyan.api.v1.CreateRequest.settings:type_name -> banyan.api.v1.CreateRequest.SettingsEntry
-	85,  // 27: banyan.api.v1.CreateRequest.texts:type_name -> banyan.api.v1.CreateRequest.TextsEntry
-	36,  // 28: banyan.api.v1.CreateResponse.request:type_name -> banyan.api.v1.RequestInfo
-	36,  // 29: banyan.api.v1.RemoveResponse.request:type_name -> banyan.api.v1.RequestInfo
-	28,  // 30: banyan.api.v1.ApplyRequest.edits:type_name -> banyan.api.v1.Edit
-	29,  // 31: banyan.api.v1.Edit.create:type_name -> banyan.api.v1.CreateEdit
-	30,  // 32: banyan.api.v1.Edit.change:type_name -> banyan.api.v1.ChangeEdit
-	31,  // 33: banyan.api.v1.Edit.remove:type_name -> banyan.api.v1.RemoveEdit
-	86,  // 34: banyan.api.v1.CreateEdit.settings:type_name -> banyan.api.v1.CreateEdit.SettingsEntry
-	87,  // 35: banyan.api.v1.CreateEdit.texts:type_name -> banyan.api.v1.CreateEdit.TextsEntry
-	88,  // 36: banyan.api.v1.CreateEdit.tags:type_name -> banyan.api.v1.CreateEdit.TagsEntry
-	89,  // 37: banyan.api.v1.ChangeEdit.settings:type_name -> banyan.api.v1.ChangeEdit.SettingsEntry
-	90,  // 38: banyan.api.v1.ChangeEdit.texts:type_name -> banyan.api.v1.ChangeEdit.TextsEntry
-	5,   // 39: banyan.api.v1.ChangeEdit.position:type_name -> banyan.api.v1.PositionChange
-	91,  // 40: banyan.api.v1.ChangeEdit.tags:type_name -> banyan.api.v1.ChangeEdit.TagsEntry
-	36,  // 41: banyan.api.v1.ApplyResponse.request:type_name -> banyan.api.v1.RequestInfo
-	92,  // 42: banyan.api.v1.ApplyResponse.secrets:type_name -> banyan.api.v1.ApplyResponse.SecretsEntry
-	36,  // 43: banyan.api.v1.RequestsResponse.requests:type_name -> banyan.api.v1.RequestInfo
-	22,  // 44: banyan.api.v1.RequestInfo.results:type_name -> banyan.api.v1.Result
-	39,  // 45: banyan.api.v1.ExportResponse.kinds:type_name -> banyan.api.v1.ExportKind
-	41,  // 46: banyan.api.v1.ExportResponse.contexts:type_name -> banyan.api.v1.ExportContext
-	40,  // 47: banyan.api.v1.ExportKind.settings:type_name -> banyan.api.v1.ExportSetting
-	95,  // 48: banyan.api.v1.ExportSetting.default:type_name -> google.protobuf.Value
-	93,  // 49: banyan.api.v1.ExportContext.settings:type_name -> banyan.api.v1.ExportContext.SettingsEntry
-	94,  // 50: banyan.api.v1.ExportContext.tags:type_name -> banyan.api.v1.ExportContext.TagsEntry
-	0,   // 51: banyan.api.v1.WatchResponse.readings:type_name -> banyan.api.v1.Reading
-	46,  // 52: banyan.api.v1.FollowResponse.definitions:type_name -> banyan.api.v1.Definitions
-	49,  // 53: banyan.api.v1.FollowResponse.samples:type_name -> banyan.api.v1.FollowSamples
-	50,  // 54: banyan.api.v1.FollowResponse.staleness:type_name -> banyan.api.v1.Staleness
-	47,  // 55: banyan.api.v1.Definitions.contexts:type_name -> banyan.api.v1.FollowContext
-	48,  // 56: banyan.api.v1.FollowContext.variables:type_name -> banyan.api.v1.FollowVariable
-	96,  // 57: banyan.api.v1.FollowVariable.type:type_name -> banyan.model.v1.Type
-	97,  // 58: banyan.api.v1.FollowSamples.samples:type_name -> banyan.model.v1.Samples
-	51,  // 59: banyan.api.v1.Staleness.stale:type_name -> banyan.api.v1.StalePath
-	58,  // 60: banyan.api.v1.WhoResponse.sessions:type_name -> banyan.api.v1.Session
-	59,  // 61: banyan.api.v1.WhoResponse.explanation:type_name -> banyan.api.v1.Explanation
-	60,  // 62: banyan.api.v1.Explanation.hops:type_name -> banyan.api.v1.ExplainedHop
-	64,  // 63: banyan.api.v1.Event.fields:type_name -> banyan.api.v1.EventField
-	95,  // 64: banyan.api.v1.EventField.value:type_name -> google.protobuf.Value
-	63,  // 65: banyan.api.v1.AppendRequest.events:type_name -> banyan.api.v1.Event
-	67,  // 66: banyan.api.v1.ReadRequest.filter:type_name -> banyan.api.v1.EventFilter
-	63,  // 67: banyan.api.v1.ReadResponse.events:type_name -> banyan.api.v1.Event
-	67,  // 68: banyan.api.v1.SearchRequest.filter:type_name -> banyan.api.v1.EventFilter
-	63,  // 69: banyan.api.v1.SearchResponse.events:type_name -> banyan.api.v1.Event
-	76,  // 70: banyan.api.v1.SearchResponse.missing:type_name -> banyan.api.v1.MissingNode
-	67,  // 71: banyan.api.v1.CountRequest.filter:type_name -> banyan.api.v1.EventFilter
-	74,  // 72: banyan.api.v1.CountResponse.counts:type_name -> banyan.api.v1.EventCount
-	76,  // 73: banyan.api.v1.CountResponse.missing:type_name -> banyan.api.v1.MissingNode
-	75,  // 74: banyan.api.v1.EventCount.sizes:type_name -> banyan.api.v1.Sizes
-	67,  // 75: banyan.api.v1.TailRequest.filter:type_name -> banyan.api.v1.EventFilter
-	63,  // 76: banyan.api.v1.TailResponse.events:type_name -> banyan.api.v1.Event
-	95,  // 77: banyan.api.v1.CallRequest.ArgumentsEntry.value:type_name -> google.protobuf.Value
-	95,  // 78: banyan.api.v1.CreateRequest.SettingsEntry.value:type_name -> google.protobuf.Value
-	95,  // 79: banyan.api.v1.CreateEdit.SettingsEntry.value:type_name -> google.protobuf.Value
-	95,  // 80: banyan.api.v1.ChangeEdit.SettingsEntry.value:type_name -> google.protobuf.Value
-	95,  // 81: banyan.api.v1.ExportContext.SettingsEntry.value:type_name -> google.protobuf.Value
-	1,   // 82: banyan.api.v1.TreeService.Get:input_type -> banyan.api.v1.GetRequest
-	2,   // 83: banyan.api.v1.TreeService.Describe:input_type -> banyan.api.v1.DescribeRequest
-	12,  // 84: banyan.api.v1.TreeService.List:input_type -> banyan.api.v1.ListRequest
-	18,  // 85: banyan.api.v1.TreeService.Set:input_type -> banyan.api.v1.SetRequest
-	20,  // 86: banyan.api.v1.TreeService.Call:input_type -> banyan.api.v1.CallRequest
-	23,  // 87: banyan.api.v1.TreeService.Create:input_type -> banyan.api.v1.CreateRequest
-	25,  // 88: banyan.api.v1.TreeService.Remove:input_type -> banyan.api.v1.RemoveRequest
-	27,  // 89: banyan.api.v1.TreeService.Apply:input_type -> banyan.api.v1.ApplyRequest
-	33,  // 90: banyan.api.v1.TreeService.Requests:input_type -> banyan.api.v1.RequestsRequest
-	35,  // 91: banyan.api.v1.TreeService.CancelRequest:input_type -> banyan.api.v1.CancelRequestRequest
-	37,  // 92: banyan.api.v1.TreeService.Export:input_type -> banyan.api.v1.ExportRequest
-	42,  // 93: banyan.api.v1.TreeService.Watch:input_type -> banyan.api.v1.WatchRequest
-	44,  // 94: banyan.api.v1.TreeService.Follow:input_type -> banyan.api.v1.FollowRequest
-	65,  // 95: banyan.api.v1.EventService.Append:input_type -> banyan.api.v1.AppendRequest
-	68,  // 96: banyan.api.v1.EventService.Read:input_type -> banyan.api.v1.ReadRequest
-	70,  // 97: banyan.api.v1.EventService.Search:input_type -> banyan.api.v1.SearchRequest
-	72,  // 98: banyan.api.v1.EventService.Count:input_type -> banyan.api.v1.CountRequest
-	77,  // 99: banyan.api.v1.EventService.Tail:input_type -> banyan.api.v1.TailRequest
-	52,  // 100: banyan.api.v1.SessionService.Login:input_type -> banyan.api.v1.LoginRequest
-	54,  // 101: banyan.api.v1.SessionService.Logout:input_type -> banyan.api.v1.LogoutRequest
-	56,  // 102: banyan.api.v1.SessionService.Who:input_type -> banyan.api.v1.WhoRequest
-	61,  // 103: banyan.api.v1.NodeService.Info:input_type -> banyan.api.v1.InfoRequest
-	0,   // 104: banyan.api.v1.TreeService.Get:output_type -> banyan.api.v1.Reading
-	3,   // 105: banyan.api.v1.TreeService.Describe:output_type -> banyan.api.v1.ContextInfo
-	13,  // 106: banyan.api.v1.TreeService.List:output_type -> banyan.api.v1.ListResponse
-	19,  // 107: banyan.api.v1.TreeService.Set:output_type -> banyan.api.v1.SetResponse
-	21,  // 108: banyan.api.v1.TreeService.Call:output_type -> banyan.api.v1.CallResponse
-	24,  // 109: banyan.api.v1.TreeService.Create:output_type -> banyan.api.v1.CreateResponse
-	26,  // 110: banyan.api.v1.TreeService.Remove:output_type -> banyan.api.v1.RemoveResponse
-	32,  // 111: banyan.api.v1.TreeService.Apply:output_type -> banyan.api.v1.ApplyResponse
-	34,  // 112: banyan.api.v1.TreeService.Requests:output_type -> banyan.api.v1.RequestsResponse
-	36,  // 113: banyan.api.v1.TreeService.CancelRequest:output_type -> banyan.api.v1.RequestInfo
-	38,  // 114: banyan.api.v1.TreeService.Export:output_type -> banyan.api.v1.ExportResponse
-	43,  // 115: banyan.api.v1.TreeService.Watch:output_type -> banyan.api.v1.WatchResponse
-	45,  // 116: banyan.api.v1.TreeService.Follow:output_type -> banyan.api.v1.FollowResponse
-	66,  // 117: banyan.api.v1.EventService.Append:output_type -> banyan.api.v1.AppendResponse
-	69,  // 118: banyan.api.v1.EventService.Read:output_type -> banyan.api.v1.ReadResponse
-	71,  // 119: banyan.api.v1.EventService.Search:output_type -> banyan.api.v1.SearchResponse
-	73,  // 120: banyan.api.v1.EventService.Count:output_type -> banyan.api.v1.CountResponse
-	78,  // 121: banyan.api.v1.EventService.Tail:output_type -> banyan.api.v1.TailResponse
-	53,  // 122: banyan.api.v1.SessionService.Login:output_type -> banyan.api.v1.LoginResponse
-	55,  // 123: banyan.api.v1.SessionService.Logout:output_type -> banyan.api.v1.LogoutResponse
-	57,  // 124: banyan.api.v1.SessionService.Who:output_type -> banyan.api.v1.WhoResponse
-	62,  // 125: banyan.api.v1.NodeService.Info:output_type -> banyan.api.v1.InfoResponse
-	104, // [104:126] is the sub-list for method output_type
-	82,  // [82:104] is the sub-list for method input_type
-	82,  // [82:82] is the sub-list for extension type_name
-	82,  // [82:82] is the sub-list for extension extendee
-	0,   // [0:82] is the sub-list for field type_name
+	82,  // 15: banyan.api.v1.Entry.tags:type_name -> banyan.api.v1.Entry.TagsEntry
+	16,  // 16: banyan.api.v1.Entry.device:type_name -> banyan.api.v1.DeviceSummary
+	15,  // 17: banyan.api.v1.Entry.maintenance:type_name -> banyan.api.v1.Maintenance
+	17,  // 18: banyan.api.v1.DeviceSummary.values:type_name -> banyan.api.v1.KeyValue
+	18,  // 19: banyan.api.v1.DeviceSummary.matches:type_name -> banyan.api.v1.DeviceMatch
+	96,  // 20: banyan.api.v1.SetRequest.value:type_name -> google.protobuf.Value
+	37,  // 21: banyan.api.v1.SetResponse.request:type_name -> banyan.api.v1.RequestInfo
+	83,  // 22: banyan.api.v1.CallRequest.arguments:type_name -> banyan.api.v1.CallRequest.ArgumentsEntry
+	84,  // 23: banyan.api.v1.CallRequest.texts:type_name -> banyan.api.v1.CallRequest.TextsEntry
+	23,  // 24: banyan.api.v1.CallResponse.results:type_name -> banyan.api.v1.Result
+	37,  // 25: banyan.api.v1.CallResponse.request:type_name -> banyan.api.v1.RequestInfo
+	96,  // 26: banyan.api.v1.Result.value:type_name -> google.protobuf.Value
+	85,  // 27: banyan.api.v1.CreateRequest.settings:type_name -> banyan.api.v1.CreateRequest.SettingsEntry
+	86,  // 28: banyan.api.v1.CreateRequest.texts:type_name -> banyan.api.v1.CreateRequest.TextsEntry
+	37,  // 29: banyan.api.v1.CreateResponse.request:type_name -> banyan.api.v1.RequestInfo
+	37,  // 30: banyan.api.v1.RemoveResponse.request:type_name -> banyan.api.v1.RequestInfo
+	29,  // 31: banyan.api.v1.ApplyRequest.edits:type_name -> banyan.api.v1.Edit
+	30,  // 32: banyan.api.v1.Edit.create:type_name -> banyan.api.v1.CreateEdit
+	31,  // 33: banyan.api.v1.Edit.change:type_name -> banyan.api.v1.ChangeEdit
+	32,  // 34: banyan.api.v1.Edit.remove:type_name -> banyan.api.v1.RemoveEdit
+	87,  // 35: banyan.api.v1.CreateEdit.settings:type_name -> banyan.api.v1.CreateEdit.SettingsEntry
+	88,  // 36: banyan.api.v1.CreateEdit.texts:type_name -> banyan.api.v1.CreateEdit.TextsEntry
+	89,  // 37: banyan.api.v1.CreateEdit.tags:type_name -> banyan.api.v1.CreateEdit.TagsEntry
+	90,  // 38: banyan.api.v1.ChangeEdit.settings:type_name -> banyan.api.v1.ChangeEdit.SettingsEntry
+	91,  // 39: banyan.api.v1.ChangeEdit.texts:type_name -> banyan.api.v1.ChangeEdit.TextsEntry
+	5,   // 40: banyan.api.v1.ChangeEdit.position:type_name -> banyan.api.v1.PositionChange
+	92,  // 41: banyan.api.v1.ChangeEdit.tags:type_name -> banyan.api.v1.ChangeEdit.TagsEntry
+	37,  // 42: banyan.api.v1.ApplyResponse.request:type_name -> banyan.api.v1.RequestInfo
+	93,  // 43: banyan.api.v1.ApplyResponse.secrets:type_name -> banyan.api.v1.ApplyResponse.SecretsEntry
+	37,  // 44: banyan.api.v1.RequestsResponse.requests:type_name -> banyan.api.v1.RequestInfo
+	23,  // 45: banyan.api.v1.RequestInfo.results:type_name -> banyan.api.v1.Result
+	40,  // 46: banyan.api.v1.ExportResponse.kinds:type_name -> banyan.api.v1.ExportKind
+	42,  // 47: banyan.api.v1.ExportResponse.contexts:type_name -> banyan.api.v1.ExportContext
+	41,  // 48: banyan.api.v1.ExportKind.settings:type_name -> banyan.api.v1.ExportSetting
+	96,  // 49: banyan.api.v1.ExportSetting.default:type_name -> google.protobuf.Value
+	94,  // 50: banyan.api.v1.ExportContext.settings:type_name -> banyan.api.v1.ExportContext.SettingsEntry
+	95,  // 51: banyan.api.v1.ExportContext.tags:type_name -> banyan.api.v1.ExportContext.TagsEntry
+	0,   // 52: banyan.api.v1.WatchResponse.readings:type_name -> banyan.api.v1.Reading
+	47,  // 53: banyan.api.v1.FollowResponse.definitions:type_name -> banyan.api.v1.Definitions
+	50,  // 54: banyan.api.v1.FollowResponse.samples:type_name -> banyan.api.v1.FollowSamples
+	51,  // 55: banyan.api.v1.FollowResponse.staleness:type_name -> banyan.api.v1.Staleness
+	48,  // 56: banyan.api.v1.Definitions.contexts:type_name -> banyan.api.v1.FollowContext
+	49,  // 57: banyan.api.v1.FollowContext.variables:type_name -> banyan.api.v1.FollowVariable
+	97,  // 58: banyan.api.v1.FollowVariable.type:type_name -> banyan.model.v1.Type
+	98,  // 59: banyan.api.v1.FollowSamples.samples:type_name -> banyan.model.v1.Samples
+	52,  // 60: banyan.api.v1.Staleness.stale:type_name -> banyan.api.v1.StalePath
+	59,  // 61: banyan.api.v1.WhoResponse.sessions:type_name -> banyan.api.v1.Session
+	60,  // 62: banyan.api.v1.WhoResponse.explanation:type_name -> banyan.api.v1.Explanation
+	61,  // 63: banyan.api.v1.Explanation.hops:type_name -> banyan.api.v1.ExplainedHop
+	65,  // 64: banyan.api.v1.Event.fields:type_name -> banyan.api.v1.EventField
+	96,  // 65: banyan.api.v1.EventField.value:type_name -> google.protobuf.Value
+	64,  // 66: banyan.api.v1.AppendRequest.events:type_name -> banyan.api.v1.Event
+	68,  // 67: banyan.api.v1.ReadRequest.filter:type_name -> banyan.api.v1.EventFilter
+	64,  // 68: banyan.api.v1.ReadResponse.events:type_name -> banyan.api.v1.Event
+	68,  // 69: banyan.api.v1.SearchRequest.filter:type_name -> banyan.api.v1.EventFilter
+	64,  // 70: banyan.api.v1.SearchResponse.events:type_name -> banyan.api.v1.Event
+	77,  // 71: banyan.api.v1.SearchResponse.missing:type_name -> banyan.api.v1.MissingNode
+	68,  // 72: banyan.api.v1.CountRequest.filter:type_name -> banyan.api.v1.EventFilter
+	75,  // 73: banyan.api.v1.CountResponse.counts:type_name -> banyan.api.v1.EventCount
+	77,  // 74: banyan.api.v1.CountResponse.missing:type_name -> banyan.api.v1.MissingNode
+	76,  // 75: banyan.api.v1.EventCount.sizes:type_name -> banyan.api.v1.Sizes
+	68,  // 76: banyan.api.v1.TailRequest.filter:type_name -> banyan.api.v1.EventFilter
+	64,  // 77: banyan.api.v1.TailResponse.events:type_name -> banyan.api.v1.Event
+	96,  // 78: banyan.api.v1.CallRequest.ArgumentsEntry.value:type_name -> google.protobuf.Value
+	96,  // 79: banyan.api.v1.CreateRequest.SettingsEntry.value:type_name -> google.protobuf.Value
+	96,  // 80: banyan.api.v1.CreateEdit.SettingsEntry.value:type_name -> google.protobuf.Value
+	96,  // 81: banyan.api.v1.ChangeEdit.SettingsEntry.value:type_name -> google.protobuf.Value
+	96,  // 82: banyan.api.v1.ExportContext.SettingsEntry.value:type_name -> google.protobuf.Value
+	1,   // 83: banyan.api.v1.TreeService.Get:input_type -> banyan.api.v1.GetRequest
+	2,   // 84: banyan.api.v1.TreeService.Describe:input_type -> banyan.api.v1.DescribeRequest
+	12,  // 85: banyan.api.v1.TreeService.List:input_type -> banyan.api.v1.ListRequest
+	19,  // 86: banyan.api.v1.TreeService.Set:input_type -> banyan.api.v1.SetRequest
+	21,  // 87: banyan.api.v1.TreeService.Call:input_type -> banyan.api.v1.CallRequest
+	24,  // 88: banyan.api.v1.TreeService.Create:input_type -> banyan.api.v1.CreateRequest
+	26,  // 89: banyan.api.v1.TreeService.Remove:input_type -> banyan.api.v1.RemoveRequest
+	28,  // 90: banyan.api.v1.TreeService.Apply:input_type -> banyan.api.v1.ApplyRequest
+	34,  // 91: banyan.api.v1.TreeService.Requests:input_type -> banyan.api.v1.RequestsRequest
+	36,  // 92: banyan.api.v1.TreeService.CancelRequest:input_type -> banyan.api.v1.CancelRequestRequest
+	38,  // 93: banyan.api.v1.TreeService.Export:input_type -> banyan.api.v1.ExportRequest
+	43,  // 94: banyan.api.v1.TreeService.Watch:input_type -> banyan.api.v1.WatchRequest
+	45,  // 95: banyan.api.v1.TreeService.Follow:input_type -> banyan.api.v1.FollowRequest
+	66,  // 96: banyan.api.v1.EventService.Append:input_type -> banyan.api.v1.AppendRequest
+	69,  // 97: banyan.api.v1.EventService.Read:input_type -> banyan.api.v1.ReadRequest
+	71,  // 98: banyan.api.v1.EventService.Search:input_type -> banyan.api.v1.SearchRequest
+	73,  // 99: banyan.api.v1.EventService.Count:input_type -> banyan.api.v1.CountRequest
+	78,  // 100: banyan.api.v1.EventService.Tail:input_type -> banyan.api.v1.TailRequest
+	53,  // 101: banyan.api.v1.SessionService.Login:input_type -> banyan.api.v1.LoginRequest
+	55,  // 102: banyan.api.v1.SessionService.Logout:input_type -> banyan.api.v1.LogoutRequest
+	57,  // 103: banyan.api.v1.SessionService.Who:input_type -> banyan.api.v1.WhoRequest
+	62,  // 104: banyan.api.v1.NodeService.Info:input_type -> banyan.api.v1.InfoRequest
+	0,   // 105: banyan.api.v1.TreeService.Get:output_type -> banyan.api.v1.Reading
+	3,   // 106: banyan.api.v1.TreeService.Describe:output_type -> banyan.api.v1.ContextInfo
+	13,  // 107: banyan.api.v1.TreeService.List:output_type -> banyan.api.v1.ListResponse
+	20,  // 108: banyan.api.v1.TreeService.Set:output_type -> banyan.api.v1.SetResponse
+	22,  // 109: banyan.api.v1.TreeService.Call:output_type -> banyan.api.v1.CallResponse
+	25,  // 110: banyan.api.v1.TreeService.Create:output_type -> banyan.api.v1.CreateResponse
+	27,  // 111: banyan.api.v1.TreeService.Remove:output_type -> banyan.api.v1.RemoveResponse
+	33,  // 112: banyan.api.v1.TreeService.Apply:output_type -> banyan.api.v1.ApplyResponse
+	35,  // 113: banyan.api.v1.TreeService.Requests:output_type -> banyan.api.v1.RequestsResponse
+	37,  // 114: banyan.api.v1.TreeService.CancelRequest:output_type -> banyan.api.v1.RequestInfo
+	39,  // 115: banyan.api.v1.TreeService.Export:output_type -> banyan.api.v1.ExportResponse
+	44,  // 116: banyan.api.v1.TreeService.Watch:output_type -> banyan.api.v1.WatchResponse
+	46,  // 117: banyan.api.v1.TreeService.Follow:output_type -> banyan.api.v1.FollowResponse
+	67,  // 118: banyan.api.v1.EventService.Append:output_type -> banyan.api.v1.AppendResponse
+	70,  // 119: banyan.api.v1.EventService.Read:output_type -> banyan.api.v1.ReadResponse
+	72,  // 120: banyan.api.v1.EventService.Search:output_type -> banyan.api.v1.SearchResponse
+	74,  // 121: banyan.api.v1.EventService.Count:output_type -> banyan.api.v1.CountResponse
+	79,  // 122: banyan.api.v1.EventService.Tail:output_type -> banyan.api.v1.TailResponse
+	54,  // 123: banyan.api.v1.SessionService.Login:output_type -> banyan.api.v1.LoginResponse
+	56,  // 124: banyan.api.v1.SessionService.Logout:output_type -> banyan.api.v1.LogoutResponse
+	58,  // 125: banyan.api.v1.SessionService.Who:output_type -> banyan.api.v1.WhoResponse
+	63,  // 126: banyan.api.v1.NodeService.Info:output_type -> banyan.api.v1.InfoResponse
+	105, // [105:127] is the sub-list for method output_type
+	83,  // [83:105] is the sub-list for method input_type
+	83,  // [83:83] is the sub-list for extension type_name
+	83,  // [83:83] is the sub-list for extension extendee
+	0,   // [0:83] is the sub-list for field type_name
 }
 
 func init() { file_banyan_api_v1_api_proto_init() }
@@ -7047,13 +7123,13 @@ func file_banyan_api_v1_api_proto_init() {
 		return
 	}
 	file_banyan_api_v1_api_proto_msgTypes[5].OneofWrappers = []any{}
-	file_banyan_api_v1_api_proto_msgTypes[28].OneofWrappers = []any{
+	file_banyan_api_v1_api_proto_msgTypes[29].OneofWrappers = []any{
 		(*Edit_Create)(nil),
 		(*Edit_Change)(nil),
 		(*Edit_Remove)(nil),
 	}
-	file_banyan_api_v1_api_proto_msgTypes[30].OneofWrappers = []any{}
-	file_banyan_api_v1_api_proto_msgTypes[45].OneofWrappers = []any{
+	file_banyan_api_v1_api_proto_msgTypes[31].OneofWrappers = []any{}
+	file_banyan_api_v1_api_proto_msgTypes[46].OneofWrappers = []any{
 		(*FollowResponse_Definitions)(nil),
 		(*FollowResponse_Samples)(nil),
 		(*FollowResponse_Staleness)(nil),
@@ -7064,7 +7140,7 @@ func file_banyan_api_v1_api_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_api_v1_api_proto_rawDesc), len(file_banyan_api_v1_api_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   95,
+			NumMessages:   96,
 			NumExtensions: 0,
 			NumServices:   4,
 		},

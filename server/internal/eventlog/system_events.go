@@ -242,12 +242,16 @@ func (w *systemEvents) appendStateChanges(seen []seenEvent) []seenEvent {
 		}
 		before := s.state
 		s.state = state
-		if before == "" && severityOfState(state) <= model.SeverityWarning || severityOfState(state) == model.SeverityInfo && severityOfState(before) == model.SeverityInfo {
+		name, severityOf := s.path.Base(), severityOfState
+		if part, is := w.partName(s.path); is {
+			name, severityOf = part, severityOfPart
+		}
+		if before == "" && severityOf(state) <= model.SeverityWarning || severityOf(state) == model.SeverityInfo && severityOf(before) == model.SeverityInfo {
 			continue // an initial state that is no error, or a change between healthy states
 		}
 		detail := w.detail(s)
 		e := model.Event{
-			Time: u.Sample.Source, Name: EventState, Source: s.path.Base(), Severity: severityOfState(state), Message: s.path.Base() + " is " + state + controller.Because(detail),
+			Time: u.Sample.Source, Name: EventState, Source: s.path.Base(), Severity: severityOf(state), Message: name + " is " + state + controller.Because(detail),
 			Fields: []model.Argument{{Name: "state", Value: model.String(state)}},
 		}
 		if before != "" {

@@ -2,6 +2,7 @@ package status
 
 import (
 	"net/http"
+	"time"
 
 	"banyan/access"
 	"banyan/model"
@@ -20,6 +21,7 @@ type Config struct {
 	Name     string // of the node
 	Tree     *tree.Tree
 	Subjects *subjects.Index
+	Now      func() time.Time
 	Decider  func() *access.Decider
 	Alerts   func() []*alerts.Alert // the open ones
 }
@@ -111,14 +113,16 @@ func (v *view) partOfDevice(path model.Path) (tree.Context, bool) {
 	return tree.Context{}, false
 }
 
-// Fill sets the status of each entry to the worst at or below its path. An alert counts where its
-// subject is and where its definition is, and once in a folder that has both.
+// Fill sets the maintenance of each entry, and its status to the worst at or below its path. An alert
+// counts where its subject is and where its definition is, and once in a folder that has both.
 func (s *Service) Fill(who access.Principal, entries []*apiv1.Entry) {
 	v, tallies := s.viewOf(who), make(map[model.Path]*tally, len(entries))
 	paths := make([]model.Path, len(entries))
 	coverage := s.cfg.Subjects.Coverage(v.decider, who)
+	windows := v.openWindows()
 	for i, e := range entries {
 		paths[i], _ = model.ParsePath(e.GetPath()) // the node wrote it
+		e.Maintenance = v.maintenanceOf(paths[i], windows)
 		t := &tally{}
 		tallies[paths[i]] = t
 		if part, is := v.partOfDevice(paths[i]); is {

@@ -68,6 +68,21 @@ func (x *Index) Of(path model.Path) *access.Subject {
 	return nil
 }
 
+// Windows returns the paths of all maintenance windows, in no order.
+func (x *Index) Windows() (paths []model.Path) {
+	if x == nil {
+		return nil
+	}
+	x.mu.RLock()
+	defer x.mu.RUnlock()
+	for path, e := range x.entries {
+		if e.Kind == access.KindMaintenance {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
 // Observes reports whether the index needs the contexts of a kind.
 func (x *Index) Observes(kind string) bool { return access.HasSubject(kind) || kind == kindMount }
 

@@ -23,6 +23,8 @@ import (
 	"banyan/server/internal/auth"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
+	"banyan/server/internal/subjects"
+	"banyan/server/internal/tenancy"
 	"banyan/tree"
 
 	"connectrpc.com/connect"
@@ -48,12 +50,13 @@ type filter struct {
 	who     access.Principal
 	decider *access.Decider
 	tree    *tree.Tree
+	mounts  *subjects.Index
 	below   model.Path
 	minimum model.Severity
 }
 
 func (s *Server) filter(ctx context.Context, path, severity string) (f filter, err error) {
-	f = filter{who: auth.CallerOf(ctx).Principal, decider: s.Router.Decider(), tree: s.Tree}
+	f = filter{who: auth.CallerOf(ctx).Principal, decider: s.Router.Decider(), tree: s.Tree, mounts: s.Subjects}
 	if path != "" {
 		f.below, err = model.ParsePath(path)
 	}
@@ -79,7 +82,35 @@ func (f *filter) message(a *index.Alert) *apiv1.Alert {
 			m.Device = path.String()
 		}
 	}
+	m.Behind = f.behind(a.Path)
 	return m
+}
+
+// behind returns the mount point of a link or of a tenant's probe, if the caller sees anything there.
+func (f *filter) behind(subject model.Path) string {
+	var points []model.Path
+	switch subject.Parent().Base() {
+	case controller.LinksPath.Base():
+		points = f.mounts.MountedOver(subject)
+	case tenancy.FolderProbes:
+		if c, there := f.tree.Lookup(subject); there && c.Schema.Kind == tenancy.KindProbe {
+			points = []model.Path{tenancy.PointOf(subject)}
+		}
+	}
+	for _, point := range points {
+		if f.seesBelow(point) {
+			return point.String()
+		}
+	}
+	return ""
+}
+
+func (f *filter) seesBelow(point model.Path) (sees bool) {
+	f.tree.Walk(point, func(at model.Path) bool { return f.decider.MayMatchBelow(f.who, at) }, func(c *tree.Context) bool {
+		sees = controller.Sees(f.decider, f.who, c)
+		return !sees
+	})
+	return sees
 }
 
 // threshold parses a level of a record, which may come from another node. It is nil for none.
