@@ -3,14 +3,15 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { BERLIN, button, expect, fill, go, submit, test } from './fixtures';
+import { runProbeCommand } from './probe-command';
 
 test('add a probe and watch it arrive', { tag: '@gate' }, async ({ net, visit }) => {
   const page = await visit('network');
   await button(page, 'Add a probe').click();
   await fill(page, { Name: 'bremen' });
   await submit(page, 'Create invitation');
-  const command = await page.getByTestId('join command').innerText();
-  await net.at('bremen', ...command.split(' ').slice(1));
+  const args = await runProbeCommand(page, net, 'bremen');
+  expect(args.join(' ')).toBe('setup - --name bremen --right configure --secrets');
   await expect(page.getByText(/contexts mounted at \/sites\/bremen/)).toBeVisible();
 
   await button(page, 'Add a device there').click();

@@ -1,5 +1,5 @@
 // The pages of the demo office's equipment, a meter and a switch with 500 ports, seen from the tier above.
-import { expect, test, type Page } from '@playwright/test';
+import { expect, test, type Page, type Request } from '@playwright/test';
 import axe from 'axe-core';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -116,6 +116,25 @@ test('read the pages of a switch, a UPS, a server, a printer and a meter', async
       writeFileSync(faults, 'access-001 fan\naccess-001 port-down\nups-01 on-battery\n');
     });
 
+    await test.step('no port is drawn as unknown while its state is on the way', async () => {
+      await go(page, 'network');
+      let release = () => {};
+      const released = new Promise<void>((resolve) => (release = resolve));
+      const forStates = (request: Request) => Boolean(request.postData()?.includes('oper_status'));
+      await page.route('**/console/live/*', async (route) => {
+        if (forStates(route.request())) await released;
+        await route.continue();
+      });
+      const watching = page.waitForRequest(forStates);
+      await go(page, `tree?path=${DEVICES}/access-001&tab=ports`);
+      await watching;
+      await expect(detail.getByLabel('Loading')).toBeAttached();
+      await expect(strip).toHaveCount(0);
+      release();
+      await page.unrouteAll({ behavior: 'wait' });
+      await patiently(strip.getByLabel('Gi1/0/2: Up')).toBeVisible();
+    });
+
     await test.step('500 ports, with each state by its name', async () => {
       await go(page, `tree?path=${DEVICES}/recording-1&tab=ports`);
       await patiently(strip.getByRole('link')).toHaveCount(500);
@@ -198,6 +217,30 @@ test('read the pages of a switch, a UPS, a server, a printer and a meter', async
       await expect(table('Ports').filter({ hasText: 'Unused' })).toHaveCount(0);
       await expect(port('Gi1/0/1')).toBeVisible();
       await inspect(page, 'ports');
+    });
+
+    await test.step('a state bar tells down from up', async () => {
+      await go(page, `tree?path=${DEVICES}/access-001&tab=ports`);
+      await port('Gi1/0/1').getByRole('link', { name: 'Gi1/0/1' }).click();
+      await page.getByTitle('Chart the history of oper_status').click();
+      const span = (state: string) => page.locator('.band').getByTitle(state, { exact: true });
+      await patiently(span('down')).toHaveAttribute('data-tone', 'critical');
+      await expect(span('up')).toHaveAttribute('data-tone', 'normal');
+      await page.screenshot({ path: test.info().outputPath('states.png') });
+      await page.keyboard.press('Escape');
+    });
+
+    await test.step('the events of a part name its device, and its recovery is no warning', async () => {
+      const latest = page.getByRole('region', { name: 'Latest warnings and errors' });
+      writeFileSync(faults, 'access-001 port-down\n');
+      await patiently
+        .poll(() => net.at('hq', 'events', 'search', '--text', 'normal'))
+        .toMatch(/access-001: Fan 2 is normal/);
+      await go(page, 'situation');
+      await patiently(latest).toContainText('access-001: Fan 2 is critical');
+      await expect(latest).not.toContainText('is normal');
+      await page.screenshot({ path: test.info().outputPath('situation.png') });
+      await go(page, `tree?path=${DEVICES}/access-001`);
     });
 
     await test.step('what the device does not support is folded away', async () => {

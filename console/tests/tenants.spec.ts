@@ -1,6 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { inspect } from './accessible';
 import { button, expect, fill, go, submit, test } from './fixtures';
+import { runProbeCommand } from './probe-command';
 
 test('add a tenant, whose administrator adds a device, a user and a probe', async ({ net, visit }) => {
   const provider = await visit('admin?section=tenants');
@@ -30,8 +32,12 @@ test('add a tenant, whose administrator adds a device, a user and a probe', asyn
   await button(page, 'Probes').click();
   await fill(page, { 'New probe': 'Water plant' });
   await submit(page, 'Invite probe');
-  const [, ...command] = (await page.getByTestId('join command').innerText()).split(' ');
-  await net.at('plant', ...command);
+  await expect(page.getByTestId('probe command')).toBeVisible();
+  await page.setViewportSize({ width: 390, height: 900 });
+  await expect(button(page, 'Remove')).toBeInViewport({ ratio: 1 });
+  await inspect(page, 'probes');
+  const args = await runProbeCommand(page, net, 'plant');
+  expect(args.join('|')).toBe('setup|-|--name|water-plant|--label|Water plant|--right|configure|--secrets');
   const probe = page.getByRole('dialog').getByRole('row', { name: /Water plant/ });
   await expect(probe).toContainText('Up');
   await probe.getByRole('button', { name: 'Add device' }).click();
@@ -43,6 +49,11 @@ test('add a tenant, whose administrator adds a device, a user and a probe', asyn
 
   await go(page, 'admin?section=tenants');
   await button(page, 'Probes').click();
+  await net.topology('stop', 'plant');
+  await submit(page, 'New invitation');
+  await expect(page.getByTestId('probe command')).toBeVisible();
+  await net.topology('start', 'plant');
+  expect(await runProbeCommand(page, net, 'plant')).toEqual(['join', '-']);
   await submit(page, 'Remove');
   await submit(page, 'Confirm');
   await expect(probe).toHaveCount(0);

@@ -16,26 +16,34 @@ const batches = (all: string[]) =>
 export class Readings {
   problem = $state.raw<Problem>();
   #painted = $state(0);
+  #wanted: () => string;
+  /** The addresses for which every stream has sent its snapshot, or has failed. */
+  #answered = $state('');
   #latest = new Map<string, Reading>();
   #trails = new Map<string, number[]>();
 
   constructor(paths: () => string[]) {
     const joined = $derived(paths().join(' '));
+    this.#wanted = () => joined;
     $effect(() => {
       if (!joined) return;
+      const waiting = new Set(batches(joined.split(' ')));
       let timer: ReturnType<typeof setTimeout> | undefined;
       const paint = () => {
         timer = undefined;
         this.#painted++;
+        if (!waiting.size) this.#answered = joined;
       };
       const problems = new Map<string[], Problem>();
-      const streams = batches(joined.split(' ')).map((address) =>
+      const streams = [...waiting].map((address) =>
         live.subscribe(
           'watch',
           { address },
           {
             event: (name, data) => {
-              for (const reading of (data as { readings: Reading[] }).readings) this.#take(reading);
+              const { readings, complete } = data as { readings: Reading[]; complete?: boolean };
+              for (const reading of readings) this.#take(reading);
+              if (complete) waiting.delete(address);
               problems.delete(address);
               this.problem = [...problems.values()][0];
               timer ??= setTimeout(paint, name === 'snapshot' ? 0 : PAINT);
@@ -44,6 +52,7 @@ export class Readings {
               // Without the stream the values would freeze and still look current.
               const lost = new Set(address);
               for (const [key, { path }] of this.#latest) if (lost.has(key) || lost.has(path)) this.#latest.delete(key);
+              waiting.delete(address);
               problems.set(address, (this.problem = problem));
               paint();
             },
@@ -53,11 +62,17 @@ export class Readings {
       return () => {
         for (const unsubscribe of streams) unsubscribe();
         this.problem = undefined;
+        this.#answered = '';
         clearTimeout(timer);
         this.#latest.clear();
         this.#trails.clear();
       };
     });
+  }
+
+  /** Until this is false, a missing reading does not mean that there is no value. */
+  get loading(): boolean {
+    return this.#wanted() !== this.#answered;
   }
 
   #take(reading: Reading): void {

@@ -1,16 +1,17 @@
 <script lang="ts">
-  import { remove } from '../api/tree';
+  import { describe, remove } from '../api/tree';
   import type { Context } from '../api/types';
   import { isFailing, worst, type Faults } from '../device/faults.svelte';
   import Identity from '../device/Identity.svelte';
   import { isDevice } from '../device/layout';
-  import { base, lineage, parent, title, within } from '../format/paths';
+  import { base, join, lineage, parent, title, within } from '../format/paths';
   import { duration, parseDuration } from '../format/time';
   import CallDialog from '../forms/CallDialog.svelte';
   import CreateDialog from '../forms/CreateDialog.svelte';
   import MoveSiteDialog from '../forms/MoveSiteDialog.svelte';
   import RenameDialog from '../forms/RenameDialog.svelte';
   import MaintenanceButton from '../maintenance/MaintenanceButton.svelte';
+  import MaintenanceNotice from '../maintenance/MaintenanceNotice.svelte';
   import { alerts } from '../state/alerts.svelte';
   import { openDialog, toast, toastFailure } from '../state/overlays.svelte';
   import { useSites } from '../state/overview.svelte';
@@ -74,6 +75,10 @@
     route.replace(route.params.context ? route.panel() : link(parent(path)));
   }
 
+  async function renameSite() {
+    openDialog(RenameDialog, { context: await describe(join(path, 'system')) });
+  }
+
   function addBelow() {
     const root = site?.path ?? '/';
     const folder = root === '/' ? path : path.slice(root.length) || '/';
@@ -102,10 +107,14 @@
         icon: 'dashboards',
         run: () => route.go(route.to('dashboards', { path })),
       });
+    if (site?.path === path && session.can(join(path, 'system'), 'configure'))
+      list.push({ label: 'Rename site…', icon: 'edit', run: () => renameSite().catch(toastFailure) });
     if (site?.path === path && site.via?.length === 1 && session.can('/mounts', 'administer'))
       list.push({ label: 'Move site…', icon: 'edit', run: () => openDialog(MoveSiteDialog, { path, name }) });
     if (!context || !session.can(path, 'configure')) return list;
-    list.push({ label: 'Rename or move…', icon: 'edit', run: () => openDialog(RenameDialog, { context }) });
+    const rename = context.kind === 'node' ? 'Rename site…' : 'Rename or move…';
+    list.push({ label: rename, icon: 'edit', run: () => openDialog(RenameDialog, { context }) });
+    if (context.kind === 'node' && context.via?.length) return list;
     list.push({ label: 'Edit tags…', icon: 'tag', run: () => openDialog(RenameDialog, { context, tagsOnly: true }) });
     if (['folder', 'devices', 'rules', 'channels'].includes(context.kind))
       list.push({ label: 'Add below…', icon: 'add', run: addBelow });
@@ -170,6 +179,11 @@
     <Icon name="warning" />
     <p>{trouble}</p>
   </div>
+{/if}
+{#if context && isDevice(context)}
+  <MaintenanceNotice {path} kind={context.kind} />
+{:else if site?.path === path}
+  <MaintenanceNotice path={join(path, 'system')} kind="node" />
 {/if}
 {#if !stale && interval > 0 && actual > interval}
   <div class="notice" data-tone="normal" role="status">

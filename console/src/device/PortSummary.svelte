@@ -12,7 +12,7 @@
   const ports = new Ports(() => path, faults, STRIP);
 </script>
 
-<Loaded from={ports.table}>
+<Loaded from={ports}>
   {#snippet children({ partial })}
     <div class="pad">
       {#if ports.readings.problem}<Failure problem={ports.readings.problem} />{/if}

@@ -102,7 +102,7 @@
   </td>
 {/snippet}
 
-<Loaded from={ports.table}>
+<Loaded from={ports}>
   {#snippet children({ partial })}
     <div class="scroll ports" role="region" aria-label="Ports">
       <div class="pad stack tight top">

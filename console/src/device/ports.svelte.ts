@@ -1,5 +1,5 @@
 import { Readings } from '../api/readings.svelte';
-import { Resource } from '../api/resource.svelte';
+import { Resource, type Loading } from '../api/resource.svelte';
 import type { Reading } from '../api/types';
 import { title } from '../format/paths';
 import { toneOf, type Tone } from '../format/tones';
@@ -45,7 +45,7 @@ function nameOf(oper: string, admin: unknown): string {
 }
 
 /** The interfaces of an SNMP device, with live values. */
-export class Ports {
+export class Ports implements Loading<PartTable> {
   table: Resource<PartTable>;
   readings: Readings;
   /** Those with a connector come first. */
@@ -63,6 +63,15 @@ export class Ports {
         .map((row) => this.#port(row.path, title(row), faults))
         .sort((a, b) => Number(a.logical) - Number(b.logical)),
     );
+  }
+
+  /** The table, once the states have arrived too. Without them, every port would look unknown. */
+  get value(): PartTable | undefined {
+    return this.readings.loading ? undefined : this.table.value;
+  }
+
+  get problem() {
+    return this.table.problem;
   }
 
   #port(path: string, name: string, faults: Faults): Port {

@@ -13,6 +13,7 @@
 <script lang="ts">
   import { Resource } from '../api/resource.svelte';
   import type { Done } from '../api/types';
+  import Mark from '../ui/Mark.svelte';
 
   type Reference = NonNullable<Done['references']>[number];
 
@@ -58,13 +59,15 @@
     {:else if references.length === 0}
       <p class="hint">No setting that you may see refers to it.</p>
     {:else}
-      <ul aria-label="What refers to it" class="small">
-        {#each references as r, i (i)}
+      <h3 id="referring">What refers to it</h3>
+      <ul aria-labelledby="referring" class="small">
+        {#each Map.groupBy(references, (r) => r.path ?? r.node) as [where, list] (where)}
           <li>
-            <code>{r.path ?? r.node}</code>
-            <span class={follows(r) ? 'soft' : 'toned'} data-tone={follows(r) ? undefined : 'warning'}>
-              {sentence(r)}
-            </span>
+            <code>{where}</code>
+            {#each list as r, i (i)}
+              {const tone = $derived(follows(r) ? 'normal' : 'warning')}
+              <p class="row toned" data-tone={tone}><Mark {tone} size={10} />{sentence(r)}</p>
+            {/each}
           </li>
         {/each}
       </ul>
@@ -75,9 +78,11 @@
 <style>
   ul {
     display: grid;
-    gap: 6px;
-    margin: 0;
-    padding: 0;
+    gap: 8px;
+    margin: 6px 0 0;
+    padding: 10px 12px;
+    border: 1px solid var(--line);
+    border-radius: var(--radius);
     list-style: none;
     overflow-wrap: anywhere;
   }

@@ -4,27 +4,37 @@
   import type { Context } from '../api/types';
   import { title } from '../format/paths';
   import { toast } from '../state/overlays.svelte';
+  import { session } from '../state/session.svelte';
   import Dialog from '../ui/Dialog.svelte';
   import MoveField, { moveTo } from './MoveField.svelte';
 
   let { context, tagsOnly = false, close }: { context: Context; tagsOnly?: boolean; close: () => void } = $props();
 
+  /** A node's own context stays where it is, and only the node itself changes its tags. */
+  const isNode = $derived(context.kind === 'node');
+  const hasTags = $derived(!isNode || !context.via?.length);
   const own = $derived(context.position?.from === context.path ? context.position : undefined);
   const ownTags = $derived(
     Object.entries(context.tags ?? {}).filter(([key]) => context.tag_sources?.[key] === context.path),
   );
   const ownTagsText = $derived(ownTags.map(([key, value]) => `${key}=${value}`).join('\n'));
+  const ownLabel = $derived(isNode && context.label === 'This node' ? '' : (context.label ?? ''));
   let saved = $derived({
-    label: context.label ?? '',
+    label: ownLabel,
     position: own ? `${own.latitude}, ${own.longitude}` : '',
     tags: ownTagsText,
     revision: context.revision,
   });
-  let label = $derived(context.label ?? '');
+  let label = $derived(ownLabel);
   let position = $derived(own ? `${own.latitude}, ${own.longitude}` : '');
   let tags = $derived(ownTagsText);
   let path = $derived(context.path);
   let rights = $state(false);
+
+  const heading = $derived.by(() => {
+    if (tagsOnly) return `Tags of ${title(context)}`;
+    return isNode ? `Rename ${context.via?.at(-1) ?? session.nodeName}` : `Rename or move ${title(context)}`;
+  });
 
   function parsed() {
     if (!position.trim()) return {};
@@ -59,10 +69,10 @@
   }
 </script>
 
-<Dialog title="{tagsOnly ? 'Tags of' : 'Rename or move'} {title(context)}" onsubmit={save} {close}>
+<Dialog title={heading} onsubmit={save} {close}>
   {#if !tagsOnly}
     <label class="field"><span>Label</span><input class="input" bind:value={label} /></label>
-    <MoveField from={context.path} bind:to={path} bind:rights />
+    {#if !isNode}<MoveField from={context.path} bind:to={path} bind:rights />{/if}
     <label class="field">
       <span>Position</span><input class="input" placeholder="e.g. 52.52, 13.40" bind:value={position} /><span
         class="hint"
@@ -71,9 +81,9 @@
       </span>
     </label>
   {/if}
-  <label class="field">
-    <span>Tags</span>
-    <textarea class="input mono" rows="3" placeholder="e.g. env=prod" bind:value={tags}></textarea>
-    <span class="hint">One KEY=VALUE a line, for queries and alert routes. Everything below inherits them.</span>
-  </label>
+  {#if hasTags}<label class="field">
+      <span>Tags</span>
+      <textarea class="input mono" rows="3" placeholder="e.g. env=prod" bind:value={tags}></textarea>
+      <span class="hint">One KEY=VALUE a line, for queries and alert routes. Everything below inherits them.</span>
+    </label>{/if}
 </Dialog>

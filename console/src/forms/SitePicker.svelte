@@ -7,7 +7,8 @@
     label,
     inline = false,
     root,
-  }: { site: string; label: string; inline?: boolean; root?: string } = $props();
+    offers = () => true,
+  }: { site: string; label: string; inline?: boolean; root?: string; offers?: (path: string) => boolean } = $props();
 
   const sites = useSites();
   const id = $props.id();
@@ -16,8 +17,8 @@
 <div class={inline ? 'row' : 'field'}>
   <label for={id} class={{ unseen: inline }}>{label}</label>
   <select {id} class={['input', { fit: inline }]} bind:value={site}>
-    <option value="/">{root ?? `${sites.titleOf(session.nodeName)} (this node)`}</option>
-    {#each sites.remote as one (one.via?.join())}
+    {#if offers('/')}<option value="/">{root ?? `${sites.titleOf(session.nodeName)} (this node)`}</option>{/if}
+    {#each sites.remote.filter((one) => offers(one.path)) as one (one.via?.join())}
       <option value={one.path}>
         {sites.title(one)}{sites.title(one) === one.name ? '' : ` (${one.name})`}{one.stale ? ', unreachable' : ''}
       </option>

@@ -48,7 +48,7 @@
         .map((a): Command => ({
           group: 'Open alerts',
           label: a.message,
-          hint: sites.titleOf(a.node),
+          hint: sites.siteOf(a),
           icon: 'alerts',
           run: () => route.go(route.to('alerts', { alert: a.id })),
         })),

@@ -8,6 +8,7 @@ import ImportDialog from '../views/admin/ImportDialog.svelte';
 import PasswordDialog from '../views/admin/PasswordDialog.svelte';
 import { addDevice, defineAlert, offeredSections } from '../views/admin/sections';
 import UserDialog from '../views/admin/UserDialog.svelte';
+import { mayAddProbe } from '../views/network/probes';
 import ProbeWizard from '../views/network/ProbeWizard.svelte';
 import { offeredViews } from './views';
 import { enterWall } from './wall';
@@ -28,7 +29,7 @@ export function commands(sites: string[]): Command[] {
     [configures, 'Add a device', 'device', () => addDevice()],
     [configures, 'Import devices from a spreadsheet', 'upload', () => openDialog(ImportDialog, { site: '/' })],
     [configures, 'Define an alert', 'alerts', () => defineAlert()],
-    [session.can('/links', 'administer'), 'Add a probe', 'node', () => openDialog(ProbeWizard, {})],
+    [mayAddProbe(sites), 'Add a probe', 'node', () => openDialog(ProbeWizard, {})],
     [session.can('/users', 'administer'), 'Add a user', 'users', () => openDialog(UserDialog, {})],
     [true, 'Wall mode', 'wall', enterWall],
     [true, 'Switch between dark and light theme', 'theme', toggleTheme],

@@ -4,7 +4,7 @@
   import { Resource } from '../api/resource.svelte';
   import { valueKey, type Key } from '../format/order';
   import { duration, exact, SECOND, withLocalTimes } from '../format/time';
-  import { isAbnormal, toneOf } from '../format/tones';
+  import { isAbnormal, toneOf, type Tone } from '../format/tones';
   import { display } from '../format/values';
   import { capital, caption } from '../format/words';
   import { clock } from '../state/clock.svelte';
@@ -36,8 +36,17 @@
     return { history, states, from, length: until - from };
   }, 15 * SECOND);
 
-  /** Only a device's own state has words whose meaning is known. */
-  const tone = (text: string) => (address.endsWith(':state') && isAbnormal(toneOf(text)) ? toneOf(text) : 'normal');
+  function tone(text: string): Tone {
+    const known = toneOf(text === 'lowerLayerDown' ? 'down' : text.toLowerCase());
+    return isAbnormal(known) ? known : 'normal';
+  }
+
+  /** Percentages of grey, which tell apart the values whose meaning is not known. */
+  const SHADES = [35, 10, 70, 22, 52];
+  const greys = $derived(
+    [...new Set(past.value?.states.filter((s) => s.good && tone(s.text) === 'normal').map((s) => s.text))].sort(),
+  );
+  const shade = (text: string) => SHADES[greys.indexOf(text) % SHADES.length] ?? 45;
 </script>
 
 <Loaded from={past}>
@@ -56,6 +65,7 @@
             class="clip small"
             data-tone={tone(state.text)}
             title={state.text}
+            style:--shade="{shade(state.text)}%"
             style:left="{(100 * (state.from - from)) / length}%"
             style:width="{(100 * (state.until - state.from)) / length}%"
           >
@@ -110,7 +120,7 @@
     min-width: 2px;
     height: 100%;
     border-left: 1px solid var(--surface);
-    background: color-mix(in srgb, var(--tone-mark) 35%, var(--surface));
+    background: color-mix(in srgb, var(--tone-mark) var(--shade), var(--surface));
     color: var(--text);
     line-height: 36px;
     text-indent: 8px;

@@ -2,8 +2,8 @@ import { createContext } from 'svelte';
 import { api } from '../api/http';
 import { Resource } from '../api/resource.svelte';
 import { find } from '../api/tree';
-import type { Overview, Site } from '../api/types';
-import { parent, within } from '../format/paths';
+import type { Alert, Overview, Site } from '../api/types';
+import { lineage, parent, within } from '../format/paths';
 
 /** The mount point of a tenant's probe, or else what is above the first of the folders that nodes have. */
 const rootOf = (path: string) =>
@@ -34,6 +34,7 @@ export class Sites extends Resource<Overview> {
   all = $derived(this.value?.sites ?? []);
   remote = $derived(this.all.filter((site) => site.via?.length));
   unreachable = $derived(this.all.filter((site) => site.stale));
+  #byPath = $derived(Map.groupBy(this.all, (site) => site.path));
 
   #systems = new Resource((signal) => find({ kind: 'node', limit: 1000 }, signal), 30_000);
   #labels = $derived(
@@ -64,9 +65,21 @@ export class Sites extends Resource<Overview> {
     return this.all.filter((site) => site.alerts_left_out && (within(site.path, path) || site === this.of(path)));
   }
 
+  /** The name of the node that an alert is about. A higher one may own it, as when the link to it is down. */
+  nodeOf({ behind, path, node, via = [] }: Alert): string {
+    const site = this.of(behind ?? path);
+    return site && (site.via?.length ?? 0) > via.length ? site.name : node;
+  }
+
+  /** What to call that node. */
+  siteOf(alert: Alert): string {
+    return this.titleOf(this.nodeOf(alert));
+  }
+
   /** The site that a path belongs to: the one that is mounted deepest above it. */
   of(path: string): Site | undefined {
-    return this.all.filter((site) => within(path, site.path)).sort((a, b) => b.path.length - a.path.length)[0];
+    const root = lineage(path).findLast((at) => this.#byPath.has(at));
+    return this.#byPath.get(root ?? '/')?.[0];
   }
 }
 

@@ -32,7 +32,6 @@
   }
   code {
     padding-block: 6px;
-    word-break: break-all;
     user-select: all;
   }
 </style>

@@ -10,9 +10,19 @@
     current: string;
     link: (id: string) => string;
   } = $props();
+
+  let nav: HTMLElement;
+  const shown = $derived(current);
+  // On a phone, the current tab may lie beyond the edge.
+  $effect(() => {
+    void shown;
+    const tab = nav.querySelector('[aria-current]')?.getBoundingClientRect();
+    const { left, right } = nav.getBoundingClientRect();
+    if (tab && (tab.left < left || tab.right > right)) nav.scrollLeft += (tab.left + tab.right - left - right) / 2;
+  });
 </script>
 
-<nav aria-label={label}>
+<nav aria-label={label} bind:this={nav}>
   {#each tabs as tab (tab.id)}
     <a href={link(tab.id)} aria-current={tab.id === current ? 'page' : undefined}>
       {tab.label}{#if tab.count}<span class="muted number small">{tab.count}</span>{/if}

@@ -45,7 +45,7 @@
   const columns: Column<Alert>[] = [
     { title: 'Severity', by: (r) => severityRank(r.severity) },
     { title: 'Alert', by: (r) => r.message },
-    { title: 'Where', by: (r) => `${sites.titleOf(r.node)} ${subjectOf(r)}` },
+    { title: 'Where', by: (r) => `${sites.siteOf(r)} ${subjectOf(r)}` },
     { title: 'Age', by: (r) => ageKey(r.since), class: 'right' },
     { title: 'Handled by', by: (r) => (r.acknowledged && r.acknowledged_by) || r.assigned_to, class: 'handling' },
   ];
@@ -56,7 +56,7 @@
       .slice(0, limit)
       .flatMap(withConsequences);
   const rowHeight = $derived(table ? 32 : 60);
-  const groups = $derived(grouping ? groupsOf(items, grouping) : []);
+  const groups = $derived(grouping ? groupsOf(items, grouping, sites) : []);
   const groupsById = $derived(new Map(groups.map((group) => [group.id, group])));
   const shares = $derived(sharesOf(groups, Math.floor(height / rowHeight) - Number(table)));
   const shareOf = ({ id, causes }: Group) =>
@@ -66,6 +66,13 @@
     (row) => row.id,
     () => pointed && !route.params.wall,
   );
+
+  /** Nobody scrolls a wall display, so it says how many rows do not fit above the line that says so. */
+  const beyondWall = $derived.by(() => {
+    const room = height - Number(table) * rowHeight;
+    const overflows = route.params.wall && height > 0 && held.rows.length * rowHeight > room;
+    return overflows ? held.rows.length - Math.floor((room - 28) / rowHeight) : 0;
+  });
 
   // A new filter applies at once, even while the pointer rests on the list.
   const filter = $derived(['q', 'severity', 'site', 'show', 'group'].map((name) => route.params[name]).join(' '));
@@ -189,7 +196,7 @@
             {#if closed || !alert.active}<span class="badge plain">{closed ? 'Closed' : 'Cleared'}</span>{/if}
             {#if alert.unknown}<span class="badge" data-tone="unknown" title={alert.unknown_reason}>Unknown</span>{/if}
             {#if alert.flapping}<span class="badge plain wide-only">Flapping</span>{/if}
-            {#if alert.affected}<span class="badge plain wide-only">
+            {#if alert.affected && table}<span class="badge plain wide-only">
                 {plural(alert.affected, 'device')} affected
               </span>{/if}
             {#if related}
@@ -206,10 +213,11 @@
           <span
             role="gridcell"
             class="where clip muted"
-            title="{sites.titleOf(alert.node)} · {subjectOf(alert)} ({alert.path})"
+            title="{sites.siteOf(alert)} · {subjectOf(alert)} ({alert.path})"
           >
-            {#if grouping !== 'site' || isNested(alert)}<bdi class="soft">{sites.titleOf(alert.node)}</bdi> ·{/if}
+            {#if grouping !== 'site' || isNested(alert)}<bdi class="soft">{sites.siteOf(alert)}</bdi> ·{/if}
             <bdi>{subjectOf(alert)}</bdi>
+            {#if alert.affected && !table}· {plural(alert.affected, 'device')} affected{/if}
           </span>
           <span role="gridcell" class="age right muted"><Time at={alert.since} bare /></span>
           <span role="gridcell" class="handling row">
@@ -222,6 +230,7 @@
       {/if}
     {/snippet}
   </VirtualList>
+  {#if beyondWall > 0}<p class="beyond small soft" role="status">{plural(beyondWall, 'more row')} below</p>{/if}
   {#if held.added}
     <button class="button primary compact new" onclick={() => (pointed = false)}>
       {plural(held.added, grouping ? 'new row' : 'new alert')} at the end: sort now
@@ -262,6 +271,14 @@
   }
   .table :global(.grid-row > .handling) {
     padding-left: 12px;
+  }
+  .beyond {
+    flex: none;
+    height: 28px;
+    padding: 0 16px;
+    border-top: 1px solid var(--line);
+    font-weight: 600;
+    line-height: 27px;
   }
   .new {
     position: absolute;

@@ -46,7 +46,9 @@
 
   const past = $derived(Object.hasOwn(PAST, show));
   const filtered = $derived(
-    (alerts.value ?? []).filter((a) => within(a.path, site)).filter(matcher(q, severity, sites)),
+    (alerts.value ?? [])
+      .filter((a) => within(a.path, site) || within(a.behind ?? a.path, site))
+      .filter(matcher(q, severity, sites)),
   );
   const items = $derived(past ? [] : filtered.filter(SCOPES.find((s) => s.id === show)?.test ?? (() => true)));
   const selection = $derived(items.filter((alert) => checked.has(alert.id) && mayAct(alert)));

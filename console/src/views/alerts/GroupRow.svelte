@@ -27,7 +27,7 @@
   const { first, alerts, causes, by } = $derived(group);
   const open = $derived(shown === causes.length);
   const title = $derived.by(() => {
-    if (by === 'site') return sites.titleOf(first.node);
+    if (by === 'site') return sites.siteOf(first);
     if (by === 'device') return first.device ? labelOf(first.device) : subjectOf(first);
     const check = first.definition.endsWith('/alerts/checks') && first.labels?.check;
     return check ? caption(check) : labelOf(first.definition);
@@ -56,7 +56,7 @@
     <button class="row" tabindex="-1" aria-expanded={open} {title} onclick={ontoggle}>
       <Icon name={open ? 'down' : 'right'} size={14} /><bdi class="clip">{title}</bdi>
     </button>
-    {#if by === 'device'}<bdi class="site clip muted">{sites.titleOf(first.node)}</bdi>{/if}
+    {#if by === 'device'}<bdi class="site clip muted">{sites.siteOf(first)}</bdi>{/if}
   </span>
   <span role="gridcell" class="counts severity row small">
     {#each counts as { word, count } (word)}

@@ -47,7 +47,7 @@
     columns={[
       { title: 'Severity', by: (o) => (o.alert.severity ? severityRank(o.alert.severity) : undefined) },
       { title: 'Alert', by: (o) => o.alert.message },
-      { title: 'Where', by: (o) => `${sites.titleOf(o.alert.node)} ${subjectOf(o.alert)}` },
+      { title: 'Where', by: (o) => `${sites.siteOf(o.alert)} ${subjectOf(o.alert)}` },
       { title: 'Raised', by: (o) => timeKey(o.alert.since) },
       { title: 'Active for', by: lengthOf, class: 'right' },
       { title: 'Closed', by: (o) => timeKey(o.closed_at) },
@@ -64,7 +64,7 @@
         </td>
         <td class="long"><a class="link" href={route.panel({ alert: alert.id })}><bdi>{alert.message}</bdi></a></td>
         <td class="long soft" title={alert.path}>
-          <bdi>{sites.titleOf(alert.node)}</bdi> · <bdi>{subjectOf(alert)}</bdi>
+          <bdi>{sites.siteOf(alert)}</bdi> · <bdi>{subjectOf(alert)}</bdi>
         </td>
         {@render when(alert.since)}
         <td class="right number soft short">{length === undefined ? '–' : age(length)}</td>

@@ -3,9 +3,10 @@ import { needsAttention } from '../../api/alerts';
 import type { Alert } from '../../api/types';
 import { natural } from '../../format/order';
 import { SEVERITIES, severityRank } from '../../format/tones';
+import type { Sites } from '../../state/overview.svelte';
 
 const KEYS = {
-  site: (alert: Alert) => alert.node,
+  site: (alert: Alert, sites: Sites) => sites.nodeOf(alert),
   device: (alert: Alert) => alert.device ?? alert.path,
   // The same definition at several sites is one group, and so is each of the shipped checks.
   definition: (alert: Alert) =>
@@ -33,13 +34,13 @@ export const urgency = (alert: Alert) =>
   2 * (severityRank(alert.severity) + (alert.active ? 0 : SEVERITIES.length)) + Number(!needsAttention(alert));
 
 /** The groups, worst first. An alert that another explains is in the group of that root cause. */
-export function groupsOf(items: Alert[], by: Grouping): Group[] {
+export function groupsOf(items: Alert[], by: Grouping, sites: Sites): Group[] {
   const listed = new Map(items.map((alert) => [alert.id, alert]));
   const rootOf = (alert: Alert, depth = 0): Alert => {
     const cause = listed.get(alert.cause ?? '');
     return cause && depth < 32 ? rootOf(cause, depth + 1) : alert;
   };
-  const groups = [...Map.groupBy(items, (alert) => KEYS[by](rootOf(alert)))].flatMap(([key, alerts]) => {
+  const groups = [...Map.groupBy(items, (alert) => KEYS[by](rootOf(alert), sites))].flatMap(([key, alerts]) => {
     const causes = alerts.filter((alert) => !listed.has(alert.cause ?? '')).sort((a, b) => urgency(a) - urgency(b));
     const [first] = causes;
     return first ? [{ id: `${by} ${key}`, by, first, causes, alerts }] : [];

@@ -6,7 +6,8 @@ import { labelOf } from '../../state/labels.svelte';
 import type { Sites } from '../../state/overview.svelte';
 
 /** The label of an alert's device, followed by that of the part. */
-export function subjectOf({ path, device, label }: Alert): string {
+export function subjectOf({ path, device, label, behind, node }: Alert): string {
+  if (behind) return `Link at ${node}`;
   if (!device) return label || labelOf(path);
   // Devices without a profile put their fields into "values".
   return path === device || base(path) === 'values' ? labelOf(device) : `${labelOf(device)}, ${labelOf(path)}`;
@@ -16,7 +17,7 @@ export function subjectOf({ path, device, label }: Alert): string {
 export function matcher(text: string, severity: string, sites: Sites): (alert: Alert) => boolean {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   const textOf = (a: Alert) =>
-    [a.message, a.path, a.label, a.node, sites.titleOf(a.node), a.assigned_to].join(' ').toLowerCase();
+    [a.message, a.path, a.label, a.node, sites.siteOf(a), a.assigned_to].join(' ').toLowerCase();
   return (alert) =>
     (!severity || severityRank(alert.severity) <= severityRank(severity)) &&
     words.every((word) => textOf(alert).includes(word));

@@ -1,12 +1,14 @@
 <!-- The addresses that this node announces before it moves, and which peers have learned them. -->
 <script lang="ts">
   import { Action, Resource } from '../../api/resource.svelte';
-  import { ask, isTable, write } from '../../api/tree';
+  import { ask, isTable, records, write } from '../../api/tree';
   import type { Value } from '../../api/types';
+  import { plural } from '../../format/words';
   import DataTable from '../../ui/DataTable.svelte';
   import Empty from '../../ui/Empty.svelte';
   import Failure from '../../ui/Failure.svelte';
   import Loaded from '../../ui/Loaded.svelte';
+  import Status from '../../ui/Status.svelte';
 
   const report = new Resource((signal) => ask('/links:announced', {}, signal), 5000);
   const action = new Action();
@@ -44,7 +46,15 @@
 <Loaded from={report}>
   {#snippet children(results)}
     {const table = $derived(checked ?? results.peers)}
-    {#if isTable(table) && table.rows.length}<DataTable {table} label="peers" />
+    {#if isTable(table) && table.rows.length}
+      {const waiting = $derived(records(table).filter((peer) => peer.ready !== 'true').length)}
+      <p class="summary" role="status">
+        <Status
+          word={waiting ? 'warning' : 'ok'}
+          text={waiting ? `${waiting} of ${plural(table.rows.length, 'peer')} not ready` : 'All peers are ready'}
+        />
+      </p>
+      <DataTable {table} label="peers" />
     {:else}<Empty icon="link" title="Nothing to list" text={saved ? 'No links.' : 'No address is announced.'} />{/if}
   {/snippet}
 </Loaded>
@@ -55,6 +65,10 @@
     gap: 8px;
     max-width: 640px;
     padding: 16px;
+  }
+  .summary {
+    padding: 0 16px 12px;
+    font-weight: 500;
   }
   .buttons {
     display: flex;

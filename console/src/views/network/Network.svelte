@@ -4,6 +4,7 @@
   import CallDialog from '../../forms/CallDialog.svelte';
   import SitePicker from '../../forms/SitePicker.svelte';
   import { openDialog, toastFailure } from '../../state/overlays.svelte';
+  import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
   import { session } from '../../state/session.svelte';
   import Icon from '../../ui/Icon.svelte';
@@ -15,6 +16,7 @@
   import Addresses from './Addresses.svelte';
   import Certificates from './Certificates.svelte';
   import Nodes from './Nodes.svelte';
+  import { mayAddProbe } from './probes';
   import ProbeWizard from './ProbeWizard.svelte';
 
   const SiteNetwork = onDemand(() => import('./map/SiteNetwork.svelte'));
@@ -46,6 +48,7 @@
     },
   };
 
+  const sites = useSites();
   const admin = $derived(session.can('/links', 'administer'));
   const tabs = $derived([
     { id: 'nodes', label: 'Nodes' },
@@ -91,6 +94,8 @@
       >
         Join a network
       </button>
+    {/if}
+    {#if mayAddProbe(sites.remote.map((one) => one.path))}
       <button class="button primary" onclick={() => openDialog(ProbeWizard, {})}><Icon name="add" />Add a probe</button>
     {/if}
   </div>

@@ -1,44 +1,62 @@
-<!-- Adds a probe: invites it, shows the commands for its machine, and watches it arrive. -->
+<!-- Adds a probe: invites it, shows the command for its machine, and watches it arrive. -->
 <script lang="ts">
-  import { Readings } from '../../api/readings.svelte';
-  import { byName, call } from '../../api/tree';
-  import { slug } from '../../format/paths';
+  import { Action, Resource } from '../../api/resource.svelte';
+  import { byName, call, describe } from '../../api/tree';
+  import type { Context } from '../../api/types';
+  import { join, slug, within } from '../../format/paths';
   import { plural } from '../../format/words';
+  import SitePicker from '../../forms/SitePicker.svelte';
+  import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
   import { session } from '../../state/session.svelte';
-  import Copy from '../../ui/Copy.svelte';
   import Dialog from '../../ui/Dialog.svelte';
   import Icon from '../../ui/Icon.svelte';
-  import Time from '../../ui/Time.svelte';
   import { addDevice } from '../admin/sections';
+  import ProbeCommand from './ProbeCommand.svelte';
+  import { mayInviteAt, setupCommand, type Terms } from './probes';
+  import ProbeTerms from './ProbeTerms.svelte';
 
   let { close }: { close: () => void } = $props();
 
-  const RIGHTS = {
-    view: ['Watch', 'See its values, events and alerts.'],
-    operate: ['Operate', 'Also acknowledge alerts and send commands.'],
-    configure: ['Configure', 'Also add devices and change their settings.'],
-    administer: ['Administer', 'Also run health checks and change its node settings.'],
-  };
+  const sites = useSites();
+  const action = new Action();
+  const parents = $derived(['/', ...sites.remote.map((site) => site.path)].filter(mayInviteAt));
 
-  let typed = $state('');
+  let label = $state('');
+  let chosen = $state<string>();
   let typedMount = $state<string>();
   let addresses = $state('');
-  let right = $state('configure');
-  let secrets = $state(true);
-  let invitation = $state<{ token: string; expires: string }>();
+  let terms = $state<Terms>({ right: 'configure', secrets: true, fleet: false, listens: false });
+  let invitation = $state.raw<{ token: string; expires: string; addresses: string }>();
 
-  const name = $derived(slug(typed));
-  const mount = $derived(typedMount ?? `/sites/${name}`);
-  const configures = $derived(right === 'configure' || right === 'administer');
-  const readings = new Readings(() => (invitation ? [`/links/${name}`, `/mounts/${name}`] : []));
-  const link = (variable: string) => String(readings.get(`/links/${name}`, variable)?.value ?? '');
-  const mounted = $derived(Number(readings.get(`/mounts/${name}`, 'contexts')?.value ?? 0));
+  const name = $derived(slug(label));
+  /** Where the tree of the inviting node is. */
+  const root = $derived(chosen ?? parents[0] ?? '/');
+  const parent = $derived(root === '/' ? sites.titleOf(session.nodeName) : sites.title(sites.of(root)));
+  const mount = $derived(typedMount ?? `${join(root, 'sites')}/${name}`);
+  const configures = $derived(terms.right === 'configure' || terms.right === 'administer');
+  const agreed = $derived(configures ? terms : { ...terms, secrets: false, fleet: false });
+  const onlyLoopback = $derived(
+    invitation?.addresses.split(',').every((at) => /^\s*(127\.|localhost:|\[::1])/.test(at)),
+  );
+
+  // Polled, because the link of another node reaches this one a little after the invitation.
+  const arrival = new Resource(async (signal) => {
+    if (!invitation) return undefined;
+    const read = (folder: string) => describe(join(root, folder, name), signal);
+    const [link, point] = await Promise.all([read('links'), read('mounts')]);
+    return { link, point };
+  }, 1000);
+  const textOf = (context: Context | undefined, entry: string) =>
+    String([...(context?.settings ?? []), ...(context?.variables ?? [])].find((e) => e.name === entry)?.value ?? '');
+  const { link, point } = $derived(arrival.value ?? { link: undefined, point: undefined });
+  const up = $derived(textOf(link, 'state') === 'up' && !link?.stale);
+  const mounted = $derived(Number(textOf(point, 'contexts')));
   const steps = $derived([
-    { done: link('peer') !== '', text: 'Invitation redeemed', waiting: 'Waiting for the probe to join…' },
-    { done: link('state') === 'up', text: 'Encrypted link is up', waiting: link('detail') || 'Connecting…' },
+    { done: textOf(link, 'peer') !== '', text: 'Invitation redeemed', waiting: 'Waiting for the probe to join…' },
+    { done: up, text: 'Encrypted link is up', waiting: textOf(link, 'detail') || 'Connecting…' },
     {
-      done: link('state') === 'up' && mounted > 0,
+      done: up && mounted > 0 && sites.of(mount)?.path === mount,
       text: `${plural(mounted, 'context')} mounted at ${mount}`,
       waiting: 'Receiving its tree…',
     },
@@ -46,57 +64,59 @@
   const current = $derived(steps.findIndex((step) => !step.done));
 
   async function invite() {
-    const { results } = await call('/links:invite', {
-      texts: { name, role: 'consumer', mount, expires: '1h', ...(addresses ? { addresses } : {}) },
+    if (!within(mount, root)) throw new Error(`A probe of ${parent} is mounted below ${root}`);
+    const own = root === '/' ? mount : join(mount.slice(root.length));
+    const { results } = await call(`${join(root, 'links')}:invite_probe`, {
+      texts: { name, mount: own, expires: '1h', ...(addresses ? { addresses } : {}) },
     });
-    invitation = byName(results) as { token: string; expires: string };
+    chosen = root;
+    invitation = byName(results) as typeof invitation;
+  }
+
+  async function withdraw() {
+    await call(`${join(root, 'links')}:withdraw_probe`, { texts: { name } });
+    invitation = undefined;
   }
 </script>
 
 <Dialog
-  title={invitation ? `Connect ${name}` : 'Add a probe'}
+  title={invitation ? `Connect ${label.trim()}` : 'Add a probe'}
   submit="Create invitation"
   onsubmit={invitation ? undefined : invite}
   disabled={!name}
   wide={Boolean(invitation)}
+  {action}
   {close}
 >
   {#if !invitation}
     <p class="soft">
-      A probe is a node at another site. It connects out to {session.nodeName}, so its firewall needs no open port, and
-      it keeps working while the link is down.
+      A probe is a node at another site. It connects out to {parent}, so its firewall needs no open port, and it keeps
+      working while the link is down.
     </p>
     <div class="columns">
       <label class="field">
-        <span>Name</span><input class="input" required placeholder="e.g. bremen" bind:value={typed} />
+        <span>Name</span><input class="input" required placeholder="e.g. Bremen" bind:value={label} />
       </label>
-      <label class="field">
-        <span>Mount at</span><input
-          class="input mono"
-          required
-          value={mount}
-          oninput={(e) => (typedMount = e.currentTarget.value)}
-        />
-      </label>
+      <SitePicker
+        label="Links to"
+        offers={mayInviteAt}
+        bind:site={() => root, (path) => ([chosen, typedMount] = [path, undefined])}
+      />
     </div>
-    <div class="field" role="radiogroup" aria-labelledby="probe-right">
-      <span id="probe-right">What {session.nodeName} may do there</span>
-      {#each Object.entries(RIGHTS) as [value, [label, hint]] (value)}
-        <label class="choice">
-          <input type="radio" name="right" {value} bind:group={right} /><span>
-            <strong>{label}</strong> <span class="muted">{hint}</span>
-          </span>
-        </label>
-      {/each}
-    </div>
-    {#if configures}
-      <div class="field">
-        <label class="row"><input type="checkbox" bind:checked={secrets} />Set device credentials from here</label>
-        <p class="hint">Passwords and SNMP communities can be written, never read.</p>
-      </div>
+    {#if label.trim() && !name}
+      <p class="hint">Include a Latin letter or a digit, from which the node gets its name.</p>
     {/if}
+    <label class="field">
+      <span>Mount at</span><input
+        class="input mono"
+        required
+        value={mount}
+        oninput={(e) => (typedMount = e.currentTarget.value)}
+      />
+    </label>
+    <ProbeTerms bind:terms {parent} />
     <details>
-      <summary>This node is behind a router or a load balancer</summary>
+      <summary>{parent} is behind a router or a load balancer</summary>
       <label class="field">
         <span>Address that the probe connects to</span><input
           class="input mono"
@@ -106,21 +126,19 @@
       </label>
     </details>
   {:else}
-    <div class="field">
-      <span>1. Start a node on the probe’s machine, unless one is running</span>
-      <Copy
-        label="setup commands"
-        text={`banyan init --dir ${name} --name ${name} > password.txt\nbanyan serve --dir ${name} & sleep 2\nbanyan login 127.0.0.1:8443 --ca ${name}/ca.pem --name admin < password.txt`}
-      />
-    </div>
-    <div class="field">
-      <span>2. Join it to {session.nodeName}</span>
-      <Copy
-        label="join command"
-        text="banyan join {invitation.token} --right {right}{configures && secrets ? ' --secrets' : ''}"
-      />
-      <p class="hint">The invitation works once and expires <Time at={invitation.expires} />. It is not shown again.</p>
-    </div>
+    <ProbeCommand
+      caption="Run this on the probe’s machine, with the banyan package installed. It starts the service and links it."
+      command={setupCommand(invitation.token, name, label.trim(), agreed)}
+      expires={invitation.expires}
+    />
+    {#if link?.stale}
+      <p class="notice" data-tone="unknown">{parent} cannot be reached, so the progress is not known.</p>
+    {:else if onlyLoopback && current === 0}
+      <p class="notice" data-tone="warning">
+        The invitation has only the address {invitation.addresses}, which other machines cannot reach. Withdraw it, and
+        either make {parent} listen on all interfaces or give another address.
+      </p>
+    {/if}
     <ol class="stack tight" aria-label="Progress" aria-live="polite">
       {#each steps as step, i (i)}
         <li class={['row', { muted: !step.done && i !== current }]}>
@@ -133,7 +151,11 @@
     </ol>
   {/if}
   {#snippet footer()}
-    {#if invitation && current < 0}
+    {#if invitation && current === 0}
+      <button type="button" class="button" disabled={action.busy} onclick={() => action.run(withdraw)}>
+        Withdraw invitation
+      </button>
+    {:else if invitation && current < 0}
       <a class="button" href={route.to('tree', { path: mount })} onclick={close}>Show in Tree</a>
       {#if configures}<button
           type="button"
@@ -150,9 +172,6 @@
 </Dialog>
 
 <style>
-  .choice {
-    padding-block: 6px;
-  }
   ol {
     padding: 16px;
     border: 1px solid var(--line);

@@ -22,7 +22,9 @@
       (site) => key(site, -1),
     ),
   );
-  const scale = $derived(Math.max(0.75, Math.min(1, (width - 24) / chartWidth, (height - 24) / chartHeight)) || 1);
+  /** Nobody scrolls a wall display, so there the chart shrinks until it fits. */
+  const minScale = $derived(route.params.wall ? 0 : 0.75);
+  const scale = $derived(Math.max(minScale, Math.min(1, (width - 24) / chartWidth, (height - 24) / chartHeight)) || 1);
 
   function holds(site: Site): string {
     const nodes = below.get(key(site))?.length ?? 0;

@@ -136,6 +136,9 @@
     padding: 12px;
   }
   /* Nobody scrolls a wall display, so the alerts get the full height. */
+  .wall {
+    grid-template-rows: auto minmax(0, 2fr) minmax(0, 1fr);
+  }
   .wall .alerts {
     grid-row: span 2;
   }

@@ -5,12 +5,12 @@
   import { byName, call, create, find } from '../../../api/tree';
   import { base, slug, title } from '../../../format/paths';
   import { session } from '../../../state/session.svelte';
-  import Copy from '../../../ui/Copy.svelte';
   import Dialog from '../../../ui/Dialog.svelte';
   import Loaded from '../../../ui/Loaded.svelte';
   import SortedTable from '../../../ui/SortedTable.svelte';
   import Status from '../../../ui/Status.svelte';
-  import Time from '../../../ui/Time.svelte';
+  import ProbeCommand from '../../network/ProbeCommand.svelte';
+  import { renewCommand, setupCommand } from '../../network/probes';
   import { addDevice } from '../sections';
 
   let { home, name, close }: { home: string; name: string; close: () => void } = $props();
@@ -26,20 +26,28 @@
   const manages = $derived(session.can(`${home}/probes`, 'administer'));
 
   let label = $state('');
-  let invitation = $state<{ probe: string; token: string; expires: string }>();
+  let invitation = $state<{ probe: string; caption: string; command: string; expires: string }>();
   /** The probe whose removal waits for a second click. */
   let doomed = $state('');
 
-  async function invite(path: string) {
-    const { token, expires } = byName((await call(`${path}:invite`, { texts: { expires: '1h' } })).results);
-    invitation = { probe: path, token: String(token), expires: String(expires) };
+  async function invite(probe: { path: string; label?: string }) {
+    const joined = !['', 'invited', 'unlinked'].includes(textOf(probe.path, 'state'));
+    const { token, expires } = byName((await call(`${probe.path}:invite`, { texts: { expires: '1h' } })).results);
+    const [caption, command] = joined
+      ? [`Run this on the machine of ${title(probe)} to renew its link.`, renewCommand(String(token))]
+      : [
+          `Run this at ${title(probe)}, with the banyan package installed. It starts the service and links it.`,
+          setupCommand(String(token), base(probe.path), title(probe), { right: 'configure', secrets: true }),
+        ];
+    invitation = { probe: probe.path, caption, command, expires: String(expires) };
   }
 
   async function add() {
     const path = `${home}/probes/${slug(label).replace(/[^a-z0-9]+/g, '-')}`;
+    const probe = { path, label };
     await create(path, 'tenant-probe', label, { values: {}, texts: {} });
     label = '';
-    await invite(path);
+    await invite(probe);
   }
 
   function remove(path: string) {
@@ -54,7 +62,14 @@
   }
 </script>
 
-<Dialog title="Probes of {name}" submit="Invite probe" onsubmit={manages ? add : undefined} {action} wide {close}>
+<Dialog
+  title="Probes of {name}"
+  submit="Invite probe"
+  onsubmit={manages && !invitation ? add : undefined}
+  {action}
+  wide
+  {close}
+>
   <p class="soft">
     A probe is a node at a site of {name}. It connects out, so the site’s firewall needs no open port.
   </p>
@@ -67,23 +82,24 @@
           columns={[
             { title: 'Probe', by: title },
             { title: 'State', by: (r) => stateOf(r.path) },
-            { title: 'Detail' },
             { title: 'Actions' },
           ]}
         >
           {#snippet children(probe)}
             {const path = $derived(probe.path)}
             <tr>
-              <th scope="row">{title(probe)}</th>
-              <td><Status word={stateOf(path)} /></td>
-              <td class="fill" title={textOf(path, 'detail')}>{textOf(path, 'detail')}</td>
+              <th scope="row"><bdi>{title(probe)}</bdi></th>
+              <td class="state">
+                <Status word={stateOf(path)} />
+                <span class="muted">{textOf(path, 'detail')}</span>
+              </td>
               <td>
                 {#if manages}
-                  <div class="row">
+                  <div class="row actions">
                     {#if stateOf(path) === 'up'}
                       <button type="button" class="button compact" onclick={() => addDeviceAt(path)}>Add device</button>
                     {:else}
-                      <button type="button" class="button compact" onclick={() => action.run(() => invite(path))}>
+                      <button type="button" class="button compact" onclick={() => action.run(() => invite(probe))}>
                         New invitation
                       </button>
                     {/if}
@@ -104,15 +120,42 @@
     {/snippet}
   </Loaded>
   {#if invitation}
-    <div class="field">
-      <span>Run this on the node that is to be {base(invitation.probe)}</span>
-      <Copy label="join command" text="banyan join {invitation.token} --right configure --secrets" />
-      <p class="hint">The invitation works once and expires <Time at={invitation.expires} />. It is not shown again.</p>
-    </div>
-  {/if}
-  {#if manages}
+    <ProbeCommand caption={invitation.caption} command={invitation.command} expires={invitation.expires} />
+  {:else if manages}
     <label class="field">
       <span>New probe</span><input class="input" required placeholder="e.g. Water plant" bind:value={label} />
     </label>
   {/if}
+  {#snippet footer()}
+    {#if invitation}
+      <button type="button" class="button" onclick={() => (invitation = undefined)}>Invite another</button>
+    {/if}
+  {/snippet}
 </Dialog>
+
+<style>
+  tr > th,
+  .state {
+    padding-block: 4px;
+    white-space: normal;
+  }
+  .state {
+    width: 60%;
+  }
+  .state .muted {
+    display: block;
+    overflow-wrap: anywhere;
+  }
+  .actions {
+    justify-content: flex-end;
+    padding-block: 4px;
+  }
+  @media (max-width: 760px) {
+    tr > * {
+      padding-right: 4px;
+    }
+    .actions {
+      flex-wrap: wrap;
+    }
+  }
+</style>

@@ -1,0 +1,13 @@
+<!-- The command that redeems an invitation. -->
+<script lang="ts">
+  import Copy from '../../ui/Copy.svelte';
+  import Time from '../../ui/Time.svelte';
+
+  let { caption, command, expires }: { caption: string; command: string; expires: string } = $props();
+</script>
+
+<div class="field">
+  <span>{caption}</span>
+  <Copy label="probe command" text={command} />
+  <p class="hint">The invitation works once and expires <Time at={expires} />. It is not shown again.</p>
+</div>

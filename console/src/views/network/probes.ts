@@ -1,0 +1,38 @@
+// Where a user may add probes, and the command that sets one up.
+import { join } from '../../format/paths';
+import { session } from '../../state/session.svelte';
+
+/** Whether the user's rules allow inviting at the node whose tree is at `root`. Its export has a say too. */
+export const mayInviteAt = (root: string) => !session.tenant && session.can(join(root, 'links'), 'administer');
+
+export const mayAddProbe = (sites: string[]) => ['/', ...sites].some(mayInviteAt);
+
+/** What the site agrees to by running the command. */
+export interface Terms {
+  right: string;
+  secrets?: boolean;
+  fleet?: boolean;
+  /** It accepts links from probes of its own. */
+  listens?: boolean;
+}
+
+/** One word for a shell. Backslashes go outside the quotes too, since fish reads them inside. */
+const quote = (text: string) => (/^[\w.:/-]+$/.test(text) ? text : `'${text.replace(/['\\]/g, "'\\$&'")}'`);
+
+/** The shell runs echo itself, so the token is neither in the process list nor in the log of sudo. */
+const withToken = (token: string, words: string[]) =>
+  `echo ${quote(token)} | sudo banyan ${words.map(quote).join(' ')}`;
+
+export function setupCommand(token: string, name: string, label: string, terms: Terms): string {
+  return withToken(token, [
+    ...['setup', '-', '--name', name],
+    ...(label && label !== name ? ['--label', label] : []),
+    ...['--right', terms.right],
+    ...(terms.secrets ? ['--secrets'] : []),
+    ...(terms.fleet ? ['--accept-fleet'] : []),
+    ...(terms.listens ? ['--links', '0.0.0.0:7443'] : []),
+  ]);
+}
+
+/** For a probe that has joined before, and keeps its terms. */
+export const renewCommand = (token: string) => withToken(token, ['join', '-']);
