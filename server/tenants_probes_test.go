@@ -140,6 +140,35 @@ func TestTenantGetsAProbeFromTheProvider(t *testing.T) {
 	})
 }
 
+func TestMoveRenamesATenantsProbe(t *testing.T) {
+	t.Parallel()
+	inBothPlacements(t, func(t *testing.T, c *cloud) {
+		acme, w := c.addTenant("acme", "max_probes=2"), c.worker
+		c.addTenant("globex")
+		probe := c.addProbe(acme)
+		probe.ok(probe.token, "create /devices/plc simulator")
+		c.ok(acme.token, "create "+acme.home+"/alerts/hot alert", "watch="+acme.own+plantSite+"/devices/*:setpoint", "when=value > 80")
+		c.ok(acme.token, "create "+acme.home+"/probes/spare tenant-probe")
+
+		move := "move " + acme.own + plantSite + " "
+		c.refuses("administers its mount", acme.token, "move "+acme.home+plantSite+" "+acme.home+"/sites/mill")
+		w.refuses("into or out of a tenant", w.token, move+"/tenants/globex/sites/mill")
+		w.refuses("not the place of a tenant's probe", w.token, move+acme.own+"/devices/mill")
+		w.refuses("lower-case", w.token, move+acme.own+"/sites/Mill")
+		w.refuses("already has a probe spare", w.token, move+acme.own+"/sites/spare")
+		w.ok(w.token, move+acme.own+"/sites/mill")
+
+		c.until(acme.home+"/probes/mill:state", "up")
+		c.until(acme.home+"/alerts/hot:watch", acme.own+"/sites/mill/devices/*:setpoint")
+		c.until(acme.home+"/sites/mill/devices/plc:state", "ok")
+		c.until(acme.home+plantSite+"/devices/plc:state", "absent")
+		c.until(acme.home+"/probes/plant:state", "absent")
+
+		c.ok(acme.token, "call "+acme.home+"/probes/mill:delete")
+		w.until("/links/acme.plant:role", "absent")
+	})
+}
+
 // TestTenantProbesAreNotInvitedOverAnOrdinaryLink: only a worker lets its consumer make links.
 func TestTenantProbesAreNotInvitedOverAnOrdinaryLink(t *testing.T) {
 	t.Parallel()

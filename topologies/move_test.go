@@ -143,6 +143,7 @@ func TestAlertsFollowAMovedDevice(t *testing.T) {
 		n.create("berlin", "/alerts/value", "alert", "watch=/devices/sim:updates", "when=settings.step > 80", "message=value")
 		n.create("berlin", "/alerts/query", "alert", `query=updates{path="/devices/sim"} >= 0`, "every=2s", "message=query")
 		n.create("berlin", "/alerts/event", "alert", "log=event", `when=message == "leak"`, "by=path", "message=event")
+		n.create("berlin", "/alerts/text", "alert", "log=event", `when=message == "leak"`, "by=path,message", "message=text")
 		n.create("hq", "/alerts/central", "alert", "watch=/**/devices/**:updates", "when=settings.step > 80", "message=central")
 		n.create("hq", "/alerts/named", "alert", "watch="+sim+":updates", "when=settings.step > 80", "message=named")
 		n.create("hq", "/alerts/asked", "alert", `query=updates{path="`+sim+`"} >= 0`, "every=2s", "message=asked")
@@ -153,7 +154,7 @@ func TestAlertsFollowAMovedDevice(t *testing.T) {
 		time.Sleep(time.Minute)
 		r.lines = nil
 		before := n.openAlerts("hq", sim)
-		n.same("the number of acknowledged alerts", strings.Count(before, "[admin@hq]"), 6)
+		n.same("the number of acknowledged alerts", strings.Count(before, "[admin@hq]"), 7)
 
 		n.same("the report", n.move("hq", sim, pump, false), `
 rewritten hq /alerts/asked:query /regions/north/sites/berlin/devices/sim>/regions/north/sites/berlin/devices/hall/pump
@@ -168,7 +169,8 @@ rewritten berlin /regions/north/sites/berlin/alerts/value:watch /devices/sim>/de
 		r.expect(n, 3*time.Minute, "")
 		n.emit("event", "/devices/hall/pump", "", "leak")
 		time.Sleep(time.Minute)
-		n.same("the open alerts after a restart", n.openAlerts("hq", pump), strings.Replace(before, "event [admin@hq]", "event [admin@hq] [2 times]", 1))
+		repeated := strings.NewReplacer("event [admin@hq]", "event [admin@hq] [2 times]", "text [admin@hq]", "text [admin@hq] [2 times]")
+		n.same("the open alerts after a restart", n.openAlerts("hq", pump), repeated.Replace(before))
 	})
 }
 
@@ -207,6 +209,53 @@ rewritten berlin /alerts/open:watch /devices/sim>/devices/pump`)
 
 		if _, err := n.catalog("local@hq").Move(n.Context(), &apiv1.MoveRequest{Path: "/regions/north", To: "/north"}); err == nil {
 			n.Error("an operator has moved a site")
+		}
+	})
+}
+
+// TestMoveReportShowsAConfinedUserNothingHidden: all that the user may not see has "secret" in its
+// name. It is hidden by the user's rules or by an export, on each of the three tiers.
+func TestMoveReportShowsAConfinedUserNothingHidden(t *testing.T) {
+	t.Parallel()
+	const hall, dock = berlinAtHQ + "/devices/hall", berlinAtHQ + "/devices/dock"
+	inAlertNetwork(t, "", func(n *alertNetwork) {
+		n.create("berlin", "/devices/hall", "folder")
+		n.create("berlin", "/devices/hall/pump", "simulator")
+		roots := map[string]string{"hq": berlinAtHQ, "north": "/sites/berlin", "berlin": ""}
+		for node, root := range roots {
+			pump := root + "/devices/hall/pump"
+			for _, name := range []string{"open", "secret"} {
+				n.create(node, "/alerts/"+name, "alert", "watch="+pump+":setpoint", "when=value > 80")
+			}
+			n.create(node, "/maintenance/secret", "maintenance", "paths="+root+"/devices/*/pump, "+root+"/secret", "at=03:00", "duration=1m")
+			n.create(node, "/users/secret", "user", "rules=pattern,right\n"+pump+"/**,operate\n")
+		}
+		n.create("north", "/alerts/unexported-secret", "alert", "watch=/sites/berlin/devices/hall/pump:setpoint", "when=value > 80")
+		n.set("north", "/exports/hq:paths", "/sites/**, /alerts/open/**, /alerts/secret/**")
+		n.create("berlin", "/devices/secret", "simulator", "parent=/devices/hall/pump")
+		n.set("hq", "/users/local:rules", "pattern,right\n/**/secret/**,none\n/alerts/**,view\n/regions/north/alerts/**,view\n"+berlinAtHQ+"/**,configure\n")
+		time.Sleep(time.Minute)
+
+		const report = `
+not-rewritten hq /alerts/open:watch /regions/north/sites/berlin/devices/hall/pump>/regions/north/sites/berlin/devices/dock/pump
+not-rewritten north /regions/north/alerts/open:watch /sites/berlin/devices/hall/pump>/sites/berlin/devices/dock/pump
+rewritten berlin /regions/north/sites/berlin/alerts/open:watch /devices/hall/pump>/devices/dock/pump`
+		preview, err := n.catalog("local@hq").PreviewMove(n.Context(), &apiv1.PreviewMoveRequest{Path: hall, To: dock, Rights: true})
+		n.must(err)
+		n.same("the preview", reportText(preview.GetReferences()), report)
+		done, err := n.catalog("local@hq").Move(n.Context(), &apiv1.MoveRequest{Path: hall, To: dock, Rights: true})
+		n.must(err)
+		n.same("the report", reportText(done.GetReferences()), report)
+		if all := fmt.Sprint(preview, done); strings.Contains(all, "secret") {
+			n.Errorf("the answers are %s", all)
+		}
+
+		for node, root := range roots {
+			n.same("the hidden definition at "+node, n.get(node, "/alerts/secret:watch"), root+"/devices/hall/pump:setpoint")
+		}
+		n.same("the definition at berlin", n.get("berlin", "/alerts/open:watch"), "/devices/dock/pump:setpoint")
+		if all := n.move("hq", dock, hall, false); !strings.Contains(all, "/devices/secret:parent") {
+			n.Errorf("an administrator gets only:%s", all)
 		}
 	})
 }

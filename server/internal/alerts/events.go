@@ -168,22 +168,33 @@ func (m *match) describe(in *instance, r *lifecycle.Record) {
 	})
 }
 
-func (e *engine) applyEvent(m match) {
-	d, event := m.def, m.subject.KeptEvent
-	parts := make([]string, len(d.by))
+// group returns the instance that the event belongs to. The identity of one with a path is stored, so
+// that it can follow a move. Its readers need not see the content of events, so that is a digest there.
+func (m *match) group() *instance {
+	d := m.def
+	parts, stored := make([]string, len(d.by)), make([]string, len(d.by))
 	for i, name := range d.by {
 		parts[i] = m.part(name)
+		if stored[i] = parts[i]; name == "message" || strings.HasPrefix(name, "fields.") {
+			stored[i] = lifecycle.Digest(parts[i])
+		}
 	}
+	if in := d.instances[lifecycle.Digest(fmt.Sprintf("%q", parts))]; in != nil { // as up to release 0.3.0
+		return in
+	}
+
 	path, err := model.ParsePath(m.subject.Path)
 	if err != nil || !slices.Contains(d.by, "path") {
 		path = controller.EventsPath
 	}
-	in := d.group(fmt.Sprintf("%q", parts), path, m.raises)
+	return d.group(fmt.Sprintf("%q", stored), path, m.raises)
+}
+
+func (e *engine) applyEvent(m match) {
+	d, event := m.def, m.subject.KeptEvent
+	in := m.group()
 	if in == nil || in.Record != nil && event.Key <= in.Record.Event && d.log == in.Record.Log {
 		return
-	}
-	if slices.ContainsFunc(d.by, func(name string) bool { return name == "message" || strings.HasPrefix(name, "fields.") }) {
-		in.identity = "" // an alert's readers need not see the content of events
 	}
 	step := e.step(in, func(r *lifecycle.Record) {
 		r.Severity, r.Clearable = cmp.Or(d.severity, event.Severity, model.SeverityWarning), true

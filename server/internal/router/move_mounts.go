@@ -83,6 +83,12 @@ func (b *batch) moveMounts(ctx context.Context, mounts []tree.Context) error {
 		if err := b.change(ctx, &Request{Op: set.Op, Path: set.Path}, &set); err != nil {
 			return err
 		}
+
+		renamed, err := tenancy.RenameProbe(r.tree, from, to)
+		if err != nil {
+			return err
+		}
+		b.changes = append(b.changes, renamed...)
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/controller"
+	"banyan/store"
 	"banyan/tree"
 )
 
@@ -140,6 +141,24 @@ func AdmitMount(p *controller.Proposal) error {
 	}
 	before, _ := ProbeOfMount(p.Tree, p.At)
 	return AdmitMove(p.Tree, before.Point, point)
+}
+
+// RenameProbe returns the change by which the context of a probe follows its mount point, if the
+// mount is a probe's.
+func RenameProbe(in controller.View, from, to model.Path) ([]store.Change, error) {
+	if _, inside := Above(in, from); !inside {
+		return nil, nil
+	}
+
+	path := Probe{Point: to}.Context()
+	if _, taken := in.Lookup(path); taken {
+		return nil, &model.Error{Kind: model.KindExists, Detail: "the tenant already has a probe " + to.Base(), Remedy: "remove that one, or choose another name"}
+	}
+	c, there := in.Lookup(Probe{Point: from}.Context())
+	if !there {
+		return nil, nil
+	}
+	return []store.Change{store.Move{Target: store.ByID(c.ID), Path: path}}, nil
 }
 
 // Exceeded is the refusal for what does not fit a quota.
