@@ -130,14 +130,14 @@ func TestClockAheadExpiresNoReportsOrAuditRows(t *testing.T) {
 	}
 }
 
-func TestSinkGoesOnAfterACorrection(t *testing.T) {
+func TestSinkGetsAllOfAWrongClock(t *testing.T) {
 	t.Parallel()
 	n, setClock := settable(t)
 	dir := t.TempDir()
 	createFromText(t, n.Node, "/devices/sim", "simulator", "points=1", "poll_interval=1h")
 	createFromText(t, n.Node, "/sinks/samples", "parquet-sink", "directory="+dir, "every=100ms", "data=history", "variables=setpoint")
 
-	for i, off := range []time.Duration{0, aYear, 0} {
+	for i, off := range []time.Duration{0, -2 * time.Hour, 0, aYear, 0} {
 		setClock(off)
 		value := float64(71 + i)
 		waittest.Until(t, "the device runs", func() bool {
@@ -192,4 +192,54 @@ func TestAlertTimersGoOnAfterACorrection(t *testing.T) {
 	setClock(61 * time.Minute)
 	waittest.Until(t, "it is escalated", hasAlert("/alerts/hot", `"escalated":true`))
 	waittest.Until(t, "the silence is noticed", hasAlert("/alerts/quiet", `"missing":true`))
+}
+
+// availability returns the cells of a report's only row: path, node, availability, observed, and so on.
+func (r *running) availability() []string {
+	r.t.Helper()
+	status, text := r.report(r.login(AdminName, r.password), "type=availability", "paths=/devices/sim", "period=3h")
+	if status != http.StatusOK {
+		r.t.Fatal(text)
+	}
+	return strings.Split(text, ",")
+}
+
+func TestAvailabilityAfterAClockWasBehind(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		added, wrong time.Duration // how far the clock is off when the device is added, and later
+		complete     bool
+	}{
+		"added two hours behind": {-2 * time.Hour, -2 * time.Hour, true},
+		"added in 1970":          {time.Until(time.Unix(1, 0)), time.Until(time.Unix(1, 0)), true},
+		"ahead for a while":      {0, 2 * time.Hour, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n, setClock := settable(t)
+			polled := func() {
+				before := n.textAt("/devices/sim:polls")
+				for range 3 {
+					waittest.Until(t, "it is polled", func() bool { return n.textAt("/devices/sim:polls") != before })
+					before = n.textAt("/devices/sim:polls")
+				}
+			}
+			setClock(c.added)
+			createFromText(t, n.Node, "/devices/sim", "simulator", "points=1", "poll_interval=200ms")
+			polled()
+			setClock(c.wrong)
+			polled()
+			corrected := time.Now().Truncate(time.Second)
+			setClock(0)
+			polled()
+
+			cells := n.availability()
+			if complete := strings.HasPrefix(cells[3], "100"); complete != c.complete {
+				t.Errorf("the row is %q", cells)
+			}
+			if from, err := time.Parse(time.RFC3339, cells[9]); c.complete && (err != nil || from.Before(corrected)) {
+				t.Errorf("it counts from %s, before it existed", cells[9])
+			}
+		})
+	}
 }

@@ -17,6 +17,8 @@ nodes:
   hq:
     contexts:
       /channels/ops: {kind: webhook, url: %s/ops}
+      /history/storage: {kind: history-storage, recent_bytes: 0}
+      /history/copy: {kind: history-copy, paths: "/sites/**", every: 1s}
       /routes/berlin: {kind: route, paths: "/sites/berlin/**", group_wait: 0s, group_interval: 0s, channel: /channels/ops}
   berlin:
     devices: {/devices/sim: {kind: simulator, points: 1, poll_interval: 500ms}}
@@ -152,7 +154,10 @@ func TestWrongClocks(t *testing.T) {
 	offsets := []struct {
 		name string
 		by   time.Duration
-	}{{"1970", time.Until(time.Unix(1, 0))}, {"30 days behind", -30 * oneDay}, {"a day ahead", oneDay}, {"a year ahead", 365 * oneDay}}
+	}{
+		{"1970", time.Until(time.Unix(1, 0))}, {"30 days behind", -30 * oneDay}, {"two hours behind", -2 * time.Hour},
+		{"a day ahead", oneDay}, {"a year ahead", 365 * oneDay},
+	}
 	for _, node := range []string{"berlin", "hq"} {
 		for _, off := range offsets {
 			for how, atBoot := range map[string]bool{"at boot": true, "while running": false} {
@@ -190,6 +195,26 @@ func (n *clocked) wrongAndCorrected(off time.Duration, atBoot bool) {
 		n.sweepHistory()
 	}
 	n.checkFound(from, until)
+	if n.wrong == "berlin" && off < 0 {
+		n.checkCopied(time.Now().Add(off + time.Hour))
+	}
+}
+
+// checkCopied checks that headquarters has the sample from before a time without the probe.
+func (n *clocked) checkCopied(before time.Time) {
+	n.until("the copy has the sample", time.Minute, func() bool {
+		time.Sleep(12 * time.Second) // for a flush, which tells the copy
+		if err := n.network.Stop(n.Context(), "berlin"); err != nil {
+			n.Fatal(err)
+		}
+		n.until("the link is down", time.Minute, func() bool { return n.get("hq", "/links/berlin:state").GetValue().GetStringValue() != "up" })
+		if slices.Contains(n.samples("1970-01-01T00:00:00.001Z", before.Format(time.RFC3339)), "91") {
+			return true
+		}
+
+		n.restart("berlin")
+		return false
+	})
 }
 
 const oneYear = 365 * oneDay

@@ -83,7 +83,7 @@ func New(cfg Config) *History {
 	h.copies.Store(&rules)
 	h.archive = archive.New(archive.Config{
 		File: filepath.Join(cfg.Dir, "history.db"), Tree: cfg.Tree, Now: cfg.Now, Log: cfg.Log.Named("history"), Writable: h.writable,
-		Role: roleOf(&cfg.Env), Cutoff: cfg.Cutoff, LastJump: cfg.LastClockJump,
+		Role: roleOf(&cfg.Env), Cutoff: cfg.Cutoff, LastJump: cfg.LastClockJump, SetBackFrom: cfg.ClockSetBackFrom,
 	}, settings)
 	h.listing = make(chan struct{}, 1)
 	h.outbound, h.recent = h.newOutbound(), recent.New(recent.Config{

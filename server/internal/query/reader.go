@@ -138,7 +138,7 @@ func (s *series) add(page *history.Series, w window) int {
 		number := staleMarker
 		if p.Good() {
 			number = p.Number(page.Type)
-		} else if p.IsGap() && p.Code != archive.GapNoData { // that is how pushed and imported series end
+		} else if p.IsGap() && p.Code != archive.GapNoData && p.Code != archive.GapClock { // ends of pushed series, and jumps
 			s.beginGap(p, w)
 		}
 		s.floats = append(s.floats, promql.FPoint{T: p.Time, F: number})

@@ -51,7 +51,7 @@ func (r *run) availability(ctx context.Context) error {
 	}
 	t.Columns = append(t.Columns, words("from"), words("until"))
 	var up, down, unknown float64 // in seconds: the nanoseconds of many devices overflow
-	var gaps, estimated []string
+	var gaps, estimated, skipped []string
 	verdicts := map[string]int64{}
 	for i, s := range all {
 		u, name := &uptimes[i], s.Path.String()
@@ -71,6 +71,9 @@ func (r *run) availability(ctx context.Context) error {
 		if u.estimated {
 			estimated = append(estimated, name)
 		}
+		if u.skip.until > r.period.From.UnixMilli() && u.skip.from < r.period.Until.UnixMilli() {
+			skipped = append(skipped, name)
+		}
 		if u.Spent(tally.Unknown) > 0 {
 			gaps = append(gaps, name)
 		}
@@ -83,6 +86,9 @@ func (r *run) availability(ctx context.Context) error {
 	}
 	if len(estimated) > 0 {
 		r.doc.Warn("Estimated from rollups, since samples have expired; outages may be miscounted: %s.", document.Some(estimated))
+	}
+	if len(skipped) > 0 {
+		r.doc.Warn("The first samples are from a clock that was then set forward, and the time that it skipped is left out: %s.", document.Some(skipped))
 	}
 	r.explainGaps(all)
 	if up+down > 0 {

@@ -35,10 +35,14 @@ type observer struct {
 	added     int64 // when its history begins, if that is after the period does
 	starting  bool  // no state has been known since then
 	estimated bool  // rollups did not tell all
+
+	skip     skip
+	findSkip func() (skip, error) // nil once it has been called
 }
 
 func (r *run) observe(ctx context.Context, o *observer) error {
 	s, until := o.of, r.period.Until.UnixMilli()
+	o.findSkip = func() (skip, error) { return r.firstSkip(ctx, s) }
 	end, err := r.replay(ctx, s, r.period.From.UnixMilli(), until, o)
 	if err == nil && !o.begun {
 		var later *archive.Result
@@ -76,6 +80,10 @@ func (o *observer) note(at int64, state tally.State) {
 }
 
 func (o *observer) point(p archive.Point, since int64) (err error) {
+	if skipped, err := o.skips(p, since); skipped || err != nil {
+		return err
+	}
+
 	state := tally.Unknown
 	if p.Good() && o.condition == nil {
 		state = deviceStates[p.Text]

@@ -117,7 +117,7 @@ func (s *series) record(p archive.Point, quality, reason string) to.Record {
 		}
 	}
 	tag := ""
-	if reason == "no-data" || reason == "deleted" { // a late reading often has just the time of such a gap
+	if reason == "no-data" || reason == "deleted" || reason == "clock" { // a late reading often has just the time of such a gap
 		tag = "#gap"
 	}
 	return s.recordAt(p.Time, tag, number, text, quality, reason)

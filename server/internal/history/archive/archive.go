@@ -25,10 +25,11 @@ type Config struct {
 	Now  func() time.Time
 	Log  hclog.Logger
 	Role Role
-	// Cutoff returns the time before which data is older than age, and LastJump the newest jump of
-	// the clock. By default the clock is trusted.
-	Cutoff   func(age time.Duration) time.Time
-	LastJump func() (from, to time.Time)
+	// Cutoff returns the time before which data is older than age, LastJump the newest jump of the
+	// clock, and SetBackFrom the latest time from which it fell behind. By default it is trusted.
+	Cutoff      func(age time.Duration) time.Time
+	LastJump    func() (from, to time.Time)
+	SetBackFrom func() time.Time
 	// Writable returns an error while the disk should not be written to.
 	Writable func() error
 	// FlushEvery is how much a crash can lose. Default 10 s.
@@ -91,6 +92,7 @@ type Archive struct {
 	stored    uint64    // counts the transactions that have moved buffers into blocks
 	reserved  int       // series that have a place but no binding
 	changes   changes
+	behind    behind
 	compared  []byte // for repeat
 	status    Status
 }
@@ -192,7 +194,7 @@ func (a *Archive) Run(ctx context.Context) error {
 	a.maintain(ctx)
 	recording.Wait()
 	ctx = context.WithoutCancel(ctx)
-	a.report(ctx, a.flush(ctx, true))
+	a.report(ctx, a.finish(ctx))
 	a.disk <- struct{}{}
 	defer func() { <-a.disk }()
 	if a.closed = true; a.db != nil {

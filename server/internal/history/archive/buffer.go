@@ -38,6 +38,7 @@ func (a *Archive) buffer(s *series, p Point) {
 		s.through = p.Time
 		return
 	}
+	a.behind.note(s, p)
 	if !a.repeat(s, p) {
 		a.endRun(s)
 		before := len(s.buffer)

@@ -51,8 +51,9 @@ func (a *Archive) journal(ctx context.Context, final bool) error {
 		if a.dirty, a.rewrite = nil, false; checkpoint {
 			list = a.beginCheckpoint(list)
 		}
+		revisions := a.behind.takeRevisions()
 		a.mu.Unlock()
-		if len(list) == 0 && !checkpoint && !final && time.Since(a.flushed) < aliveEvery {
+		if len(list)+len(revisions) == 0 && !checkpoint && !final && time.Since(a.flushed) < aliveEvery {
 			return nil
 		}
 		if checkpoint {
@@ -69,11 +70,15 @@ func (a *Archive) journal(ctx context.Context, final bool) error {
 				row, list = a.nextRow(list, checkpoint)
 				err = tx.AddRow(ctx, row)
 			}
+			for i := 0; i < len(revisions) && err == nil; i++ {
+				err = tx.AddRevision(ctx, revisions[i])
+			}
 			return err
 		})
 		if err != nil {
 			a.mu.Lock()
 			defer a.mu.Unlock()
+			a.behind.revisions = append(revisions, a.behind.revisions...)
 			a.rewrite = true // the series no longer know what the journal lacks
 			return err
 		}

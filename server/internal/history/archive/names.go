@@ -41,6 +41,7 @@ const (
 	GapOtherUnit = codec.GapOtherUnit
 	GapDeleted   = codec.GapDeleted
 	GapLost      = codec.GapLost
+	GapClock     = codec.GapClock
 )
 
 // EncodeBuckets is codec.EncodeBuckets.

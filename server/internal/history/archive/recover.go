@@ -119,7 +119,8 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 			s.last = end.last
 		}
 	}
-	now := a.now()
+	now, newest := a.now(), int64(0)
+	a.behind.start(now, alive, a.cfg.SetBackFrom().UnixMilli())
 	for _, s := range found {
 		sampled := s.last.Time != 0 && !s.last.IsGap()
 		if sampled && !continues {
@@ -133,9 +134,16 @@ func (a *Archive) install(found []*series, pulses map[uint64][]int64, open []ope
 		if s.last.Time >= now && s.last.Time-now < maxAhead { // the restart took less time than it was ahead
 			s.fence, s.ahead = s.last.Time, s.last.Time+1
 		}
+		if s.last.Time-now >= maxAhead {
+			newest = max(newest, s.last.Time)
+		}
 		if s.last, s.reserved = (Point{}), s.reserved || sampled; s.reserved {
 			a.reserved++
 		}
+	}
+	a.behind.closeAll()
+	if newest != 0 {
+		a.behind.ends = append(a.behind.ends, newest)
 	}
 	for _, s := range early {
 		if old := a.inMemory(s.key.unpack()); old != nil && !s.displaced && early[old.slot()] != old {

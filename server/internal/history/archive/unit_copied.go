@@ -7,8 +7,8 @@ import (
 	"banyan/server/internal/history/archive/fill"
 )
 
-// InsertCopied is Insert for points of copies. Their owner has converted them to the variable's present
-// unit, and a copy stores each in the unit of its time.
+// InsertCopied is Insert for points that were read from a history. That has converted them to the
+// variable's present unit, and each is stored in the unit of its time.
 func (a *Archive) InsertCopied(ctx context.Context, additions []Addition) error {
 	if len(additions) == 0 {
 		return nil

@@ -55,6 +55,9 @@ func (a *Archive) maintain(ctx context.Context) {
 
 		err := a.flush(ctx, false)
 		stop := a.keepFlushing(ctx, ticker)
+		if err == nil {
+			err = a.uncover(ctx, 0)
+		}
 		if err == nil && compact {
 			err = a.compact(ctx)
 			compacted = time.Now()

@@ -51,6 +51,7 @@ const (
 	GapOtherUnit                  // the values have another unit than the variable has now; added to answers, never stored
 	GapDeleted                    // a user deleted the history of this time
 	GapLost                       // the node has lost its history.db; added to answers, never stored
+	GapClock                      // the clock jumped away from this time, or ahead to the next sample
 )
 
 // MarkThrough is the code of Addition.Through in a buffer. It is never stored in a block.
@@ -58,6 +59,7 @@ const MarkThrough = gapFlag + 0xff
 
 var gapNames = [...]string{
 	"node-stopped", "overload", "storage", "not-recorded", "too-long", "no-data", "not-copied", "not-leader", "failover", "other-unit", "deleted", "lost",
+	"clock",
 }
 
 // PointOf converts a sample; it ignores the sample's times.

@@ -23,10 +23,17 @@ const (
 
 // Revise records a revision.
 func (tx *Tx) Revise(ctx context.Context, key Key, from, until int64, deleted bool) error {
+	return tx.AddRevision(ctx, Revision{Key: key, From: from, Until: until, Deleted: deleted})
+}
+
+// AddRevision is Revise with a minimum for the number. One from a clock that is far behind would be
+// forgotten as old before it is read.
+func (tx *Tx) AddRevision(ctx context.Context, r Revision) error {
 	const insert = `INSERT INTO revisions (number, key, first, until, deleted)
 		VALUES (max(?, (SELECT coalesce(max(number), 0) + 1 FROM revisions)), ?, ?, ?, ?) RETURNING number`
 	now, number := time.Now(), int64(0)
-	if err := tx.QueryRowContext(ctx, insert, now.UnixMicro(), key.Text(), from, until, deleted).Scan(&number); err != nil || number%tidyEvery != 0 {
+	err := tx.QueryRowContext(ctx, insert, max(now.UnixMicro(), r.Number), r.Key.Text(), r.From, r.Until, r.Deleted).Scan(&number)
+	if err != nil || number%tidyEvery != 0 {
 		return err
 	}
 	return tx.tidyRevisions(ctx, now, maxRevisions)
