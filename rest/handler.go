@@ -27,6 +27,8 @@ type Config struct {
 	// Catalog answers /find, /kinds, /moves and /spreadsheets, and Account /session/password.
 	Catalog Catalog
 	Account Account
+	// Sites answers /retirements and /handovers.
+	Sites Sites
 	// Overview answers /status.
 	Overview Overview
 	// Logger receives internal errors. If nil, nothing is logged.
@@ -79,6 +81,7 @@ func New(cfg Config) *Handler {
 	h.addEdits()
 	h.addExport()
 	h.addCatalog()
+	h.addSites()
 	h.addPassword()
 	h.addValues()
 	h.addHistory()

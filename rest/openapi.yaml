@@ -1496,6 +1496,52 @@ components:
         - parameters
         - results
       type: object
+    HandedOver:
+      properties:
+        references:
+          description: As for a move, with the further outcomes carried and queued.
+          items:
+            $ref: "#/components/schemas/MoveReference"
+          type: array
+        secrets:
+          description: The names of the secret settings that the device may have.
+          items:
+            type: string
+          type: array
+      type: object
+    Handover:
+      additionalProperties: false
+      properties:
+        dry_run:
+          description: Check it and list what it would do, but change nothing. It needs no secrets.
+          type: boolean
+        no_secrets:
+          description: Confirms that a device which may have secrets has none.
+          type: boolean
+        path:
+          description: The path of the device.
+          examples:
+            - /sites/berlin/devices/pump
+          maxLength: 1024
+          type: string
+        rights:
+          description: Also rewrite the access rules and exports that name the old path.
+          type: boolean
+        secrets:
+          additionalProperties:
+            type: string
+          description: The values of its secret settings, by name. Those that are left out stay unset.
+          type: object
+        to:
+          description: Its full new path, at another node.
+          examples:
+            - /sites/hamburg/devices/pump
+          maxLength: 1024
+          type: string
+      required:
+        - path
+        - to
+      type: object
     History:
       properties:
         copy:
@@ -2665,6 +2711,59 @@ components:
           type: array
       required:
         - results
+      type: object
+    Retired:
+      properties:
+        items:
+          description: What belongs to the site, or names it.
+          items:
+            $ref: "#/components/schemas/RetiredItem"
+          type: array
+      required:
+        - items
+      type: object
+    RetiredItem:
+      properties:
+        detail:
+          description: How much there is, or why it stays.
+          type: string
+        outcome:
+          description: removed, cancelled, kept or left.
+          examples:
+            - removed
+          type: string
+        path:
+          description: Its path; for a setting, PATH:NAME.
+          examples:
+            - /links/berlin
+          type: string
+        what:
+          description: link, mount, export, probe, contexts, backups, requests, history, events or setting.
+          examples:
+            - link
+          type: string
+      required:
+        - outcome
+        - what
+        - path
+      type: object
+    Retirement:
+      additionalProperties: false
+      properties:
+        delete_history:
+          description: Also delete this node's copy of its history.
+          type: boolean
+        dry_run:
+          description: List what would go and what would stay, but change nothing.
+          type: boolean
+        path:
+          description: Where the site is mounted.
+          examples:
+            - /sites/berlin
+          maxLength: 1024
+          type: string
+      required:
+        - path
       type: object
     Right:
       description: An access right. Each includes those before it.
@@ -5131,6 +5230,109 @@ paths:
       summary: Call a function
       tags:
         - functions
+  /handovers:
+    post:
+      description: Creates the device at the new path and removes the old one. Its history stays readable at the new path. It needs the right configure at both paths.
+      operationId: handOverDevice
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/Handover"
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/HandedOver"
+          description: OK
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request is malformed or invalid.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The token is missing, invalid or expired.
+        "403":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The caller may see the resource, but lacks the right for this operation. The problem names the node and the rule.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The resource does not exist, or is hidden from the caller.
+        "409":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The name is already taken, or the change conflicts with the current state.
+        "413":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The body is too large.
+        "415":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The body is not JSON, or is compressed.
+        "422":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: This kind of context, or the owner's version, does not support the operation.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An internal error. The node's log has the details.
+        "502":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The outcome is unknown, because the connection to the owner ended. It is safe to retry with the same Idempotency-Key.
+        "503":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The owner is unreachable. A later retry may succeed.
+        "504":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The owner did not answer in time.
+      summary: Hand a device over to another node
+      tags:
+        - contexts
   /history/{address}:
     delete:
       description: For a variable that this node owns, with the right to configure its context. The range becomes a gap. The request is audited.
@@ -6072,6 +6274,109 @@ paths:
       summary: Get the outcome of a request
       tags:
         - requests
+  /retirements:
+    post:
+      description: Removes a site that this node mounts, with its link, its stored backups and its queued requests. It needs the right administer on the site, its links and its mounts.
+      operationId: retireSite
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/Retirement"
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Retired"
+          description: OK
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request is malformed or invalid.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The token is missing, invalid or expired.
+        "403":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The caller may see the resource, but lacks the right for this operation. The problem names the node and the rule.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The resource does not exist, or is hidden from the caller.
+        "409":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The name is already taken, or the change conflicts with the current state.
+        "413":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The body is too large.
+        "415":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The body is not JSON, or is compressed.
+        "422":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: This kind of context, or the owner's version, does not support the operation.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An internal error. The node's log has the details.
+        "502":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The outcome is unknown, because the connection to the owner ended. It is safe to retry with the same Idempotency-Key.
+        "503":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The owner is unreachable. A later retry may succeed.
+        "504":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The owner did not answer in time.
+      summary: Retire a site
+      tags:
+        - contexts
   /search:
     get:
       description: Returns events of this node and all nodes below it, in commit order. Every node searches its own, and those that do not answer are listed.

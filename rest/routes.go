@@ -21,6 +21,8 @@ var Routes = access.Methods{
 	"GET " + Prefix + "/export/{path}":        {Who: access.Filtered, Right: model.RightView},
 	"GET " + Prefix + "/find":                 {Who: access.Filtered, Right: model.RightView},
 	"GET " + Prefix + "/kinds":                {Who: access.Filtered, Right: model.RightView},
+	"POST " + Prefix + "/retirements":         {Who: access.Entitled, Right: model.RightAdminister, Field: "path"},
+	"POST " + Prefix + "/handovers":           {Who: access.Entitled, Right: model.RightConfigure, Field: "path"},
 	"POST " + Prefix + "/moves":               {Who: access.Entitled, Right: model.RightConfigure, Field: "path"},
 	"POST " + Prefix + "/spreadsheets":        {Who: access.Authenticated},
 	"PUT " + Prefix + "/session/password":     {Who: access.Authenticated},

@@ -70,6 +70,8 @@ var hiddenRoutes = map[string]struct{ query, body string }{
 	"GET /api/v1/find":                 {query: "?text=sim"},
 	"GET /api/v1/kinds":                {query: "?path=/devices/hall/sim"},
 	"POST /api/v1/moves":               {body: `{"path":"/devices/open","to":"/devices/hall/sim"}`},
+	"POST /api/v1/retirements":         {body: `{"path":"/devices/hall/sim"}`},
+	"POST /api/v1/handovers":           {body: `{"path":"/devices/hall/sim","to":"/devices/new"}`},
 	"GET /api/v1/watch":                {query: "?address=/devices/hall/sim:step"},
 	"GET /api/v1/tail":                 {query: "?path=/devices/hall/sim"},
 	"GET /api/v1/status":               {query: "?path=/devices"},

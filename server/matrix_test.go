@@ -140,6 +140,8 @@ var routeAsks = map[string]ask{
 	"GET /api/v1/find":                 {},
 	"GET /api/v1/kinds":                {},
 	"POST /api/v1/moves":               {body: `{"path":"/devices/old%d","to":"/devices/sim"}`},
+	"POST /api/v1/retirements":         {body: `{"path":"/devices/sim"}`},
+	"POST /api/v1/handovers":           {body: `{"path":"/devices/sim","to":"/devices/new%d"}`},
 	"POST /api/v1/spreadsheets":        {body: `{"content":"YQ=="}`},
 	"PUT /api/v1/session/password":     {body: `{}`},
 	"GET /api/v1/tail":                 {},

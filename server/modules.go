@@ -45,6 +45,7 @@ import (
 	"banyan/server/internal/ruleapi"
 	"banyan/server/internal/search"
 	"banyan/server/internal/sinks"
+	"banyan/server/internal/sites"
 	"banyan/server/internal/sso"
 	"banyan/server/internal/status"
 	"banyan/server/internal/storedprofiles"
@@ -64,6 +65,10 @@ func (n *Node) list() []controller.Module {
 	notifier := notify.New(notify.Config{Env: n.env(), Alerts: n.alerts, Router: n.router, Pulse: n.alerts.Pulse, Address: n.APIAddress, Storable: n.storable})
 	reporter := reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, IsDevice: n.devices.IsDevice, Search: n.api.Search})
 	n.api.Reports = reporter
+	siteService := sites.New(sites.Config{
+		Env: n.env(), Router: n.router, Audit: n.audit, Links: n.peers.Links, Backups: n.peers.Shelf, History: n.history, IsDevice: n.devices.IsDevice,
+	})
+	n.api.Sites = siteService
 	return []controller.Module{
 		{Name: "folders", Kinds: []controller.Declaration{{Schema: controller.FolderSchema, Kind: controller.Kind{Controller: controller.Folders{}, Movable: true}}}},
 		n.commits.Module(),
@@ -104,6 +109,7 @@ func (n *Node) list() []controller.Module {
 		}).Module(),
 		proxies.Module(n.cfg.TrustedProxies), // after browser, so that its middleware runs first
 		n.catalog.Module(),
+		siteService.Module(),
 		notifier.Module(),
 		reporter.Module(),
 		dashboards.Module(dashboards.Config{CheckQuery: n.query.Check}),

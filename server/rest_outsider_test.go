@@ -331,6 +331,19 @@ func (o *outsider) keeps() {
 	}
 }
 
+// retires hands a device over from a site that is down, and removes the site.
+func (o *outsider) retires() {
+	o.t.Helper()
+	const site = "/sites/berlin"
+	handed := o.good("handOverDevice", outsiderGiven{"body": map[string]any{"path": site + "/devices/last", "to": "/devices/last"}})
+	if !strings.Contains(fmt.Sprint(handed["references"]), "queued") {
+		o.t.Errorf("the removal is not queued: %v", handed)
+	}
+	if retired := o.good("retireSite", outsiderGiven{"body": map[string]any{"path": site}}); member(retired["items"].([]any)[0], "path") != "/links/berlin" {
+		o.t.Errorf("the link is not among %v", retired)
+	}
+}
+
 // happened reads events, a page at a time: the link came up, and people did something.
 func (o *outsider) happened() {
 	o.t.Helper()
@@ -432,10 +445,12 @@ func TestOutsiderDoesEveryTask(t *testing.T) {
 	o.handlesAlert()
 	o.runsReports()
 	o.organises(hq.password)
+	o.good("createContext", outsiderGiven{"body": map[string]any{"path": "/sites/berlin/devices/last", "kind": "simulator"}})
 	if err := berlin.stop(); err != nil {
 		t.Fatal(err)
 	}
 	o.keeps()
+	o.retires()
 
 	if gone := o.good("closeSession", nil); gone["ended"] != 1.0 {
 		t.Errorf("%v", gone)

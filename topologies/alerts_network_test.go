@@ -46,9 +46,15 @@ type alertNetwork struct {
 // inAlertNetwork runs f. devices are further lines of berlin's devices.
 func inAlertNetwork(t *testing.T, devices string, f func(n *alertNetwork)) {
 	t.Helper()
+	inNetworkOf(t, fmt.Sprintf(alertTiers, devices), f)
+}
+
+// inNetworkOf runs f in another topology.
+func inNetworkOf(t *testing.T, topology string, f func(n *alertNetwork)) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)))
-		n := &alertNetwork{t, simulate(t, fmt.Sprintf(alertTiers, devices)), map[string]*Client{}}
+		n := &alertNetwork{t, simulate(t, topology), map[string]*Client{}}
 		defer func() {
 			for _, c := range n.clients {
 				c.Close()

@@ -1703,6 +1703,40 @@ type Function struct {
 	Right Right `json:"right"`
 }
 
+// HandedOver defines model for HandedOver.
+type HandedOver struct {
+	// References As for a move, with the further outcomes carried and queued.
+	References *[]MoveReference `json:"references,omitempty"`
+
+	// Secrets The names of the secret settings that the device may have.
+	Secrets *[]string `json:"secrets,omitempty"`
+}
+
+// Handover defines model for Handover.
+type Handover struct {
+	// DryRun Check it and list what it would do, but change nothing. It needs no secrets.
+	DryRun *bool `json:"dry_run,omitempty"`
+
+	// NoSecrets Confirms that a device which may have secrets has none.
+	NoSecrets *bool `json:"no_secrets,omitempty"`
+
+	// Path The path of the device.
+	//
+	// Examples: /sites/berlin/devices/pump
+	Path string `json:"path"`
+
+	// Rights Also rewrite the access rules and exports that name the old path.
+	Rights *bool `json:"rights,omitempty"`
+
+	// Secrets The values of its secret settings, by name. Those that are left out stay unset.
+	Secrets *map[string]string `json:"secrets,omitempty"`
+
+	// To Its full new path, at another node.
+	//
+	// Examples: /sites/hamburg/devices/pump
+	To string `json:"to"`
+}
+
 // History defines model for History.
 type History struct {
 	// Copy The owner is missing, and the answer comes from a copy.
@@ -2616,6 +2650,47 @@ type Results struct {
 
 	// Via The nodes that the request went through, the owner last.
 	Via *[]string `json:"via,omitempty"`
+}
+
+// Retired defines model for Retired.
+type Retired struct {
+	// Items What belongs to the site, or names it.
+	Items []RetiredItem `json:"items"`
+}
+
+// RetiredItem defines model for RetiredItem.
+type RetiredItem struct {
+	// Detail How much there is, or why it stays.
+	Detail *string `json:"detail,omitempty"`
+
+	// Outcome removed, cancelled, kept or left.
+	//
+	// Examples: removed
+	Outcome string `json:"outcome"`
+
+	// Path Its path; for a setting, PATH:NAME.
+	//
+	// Examples: /links/berlin
+	Path string `json:"path"`
+
+	// What link, mount, export, probe, contexts, backups, requests, history, events or setting.
+	//
+	// Examples: link
+	What string `json:"what"`
+}
+
+// Retirement defines model for Retirement.
+type Retirement struct {
+	// DeleteHistory Also delete this node's copy of its history.
+	DeleteHistory *bool `json:"delete_history,omitempty"`
+
+	// DryRun List what would go and what would stay, but change nothing.
+	DryRun *bool `json:"dry_run,omitempty"`
+
+	// Path Where the site is mounted.
+	//
+	// Examples: /sites/berlin
+	Path string `json:"path"`
 }
 
 // Right An access right. Each includes those before it.
@@ -3634,11 +3709,17 @@ type ApplyEditsJSONRequestBody = Edits
 // CallFunctionJSONRequestBody defines body for CallFunction for application/json ContentType.
 type CallFunctionJSONRequestBody = Arguments
 
+// HandOverDeviceJSONRequestBody defines body for HandOverDevice for application/json ContentType.
+type HandOverDeviceJSONRequestBody = Handover
+
 // ImportHistoryJSONRequestBody defines body for ImportHistory for application/json ContentType.
 type ImportHistoryJSONRequestBody = HistoryImport
 
 // MoveContextJSONRequestBody defines body for MoveContext for application/json ContentType.
 type MoveContextJSONRequestBody = Move
+
+// RetireSiteJSONRequestBody defines body for RetireSite for application/json ContentType.
+type RetireSiteJSONRequestBody = Retirement
 
 // OpenSessionJSONRequestBody defines body for OpenSession for application/json ContentType.
 type OpenSessionJSONRequestBody = Credentials
@@ -3889,6 +3970,24 @@ type ClientInterface interface {
 	// Corresponds with POST /functions/{address} (the `CallFunction` operationId).
 	CallFunction(ctx context.Context, address string, params *CallFunctionParams, body CallFunctionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// HandOverDeviceWithBody Hand a device over to another node
+	//
+	// Creates the device at the new path and removes the old one. Its history stays readable at the new path. It needs the right configure at both paths.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /handovers (the `HandOverDevice` operationId).
+	HandOverDeviceWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// HandOverDevice Hand a device over to another node
+	//
+	// Creates the device at the new path and removes the old one. Its history stays readable at the new path. It needs the right configure at both paths.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /handovers (the `HandOverDevice` operationId).
+	HandOverDevice(ctx context.Context, body HandOverDeviceJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// DeleteHistory Delete past values of a variable
 	//
 	// For a variable that this node owns, with the right to configure its context. The range becomes a gap. The request is audited.
@@ -3980,6 +4079,24 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /requests/{id} (the `GetRequest` operationId).
 	GetRequest(ctx context.Context, id string, params *GetRequestParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RetireSiteWithBody Retire a site
+	//
+	// Removes a site that this node mounts, with its link, its stored backups and its queued requests. It needs the right administer on the site, its links and its mounts.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /retirements (the `RetireSite` operationId).
+	RetireSiteWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RetireSite Retire a site
+	//
+	// Removes a site that this node mounts, with its link, its stored backups and its queued requests. It needs the right administer on the site, its links and its mounts.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /retirements (the `RetireSite` operationId).
+	RetireSite(ctx context.Context, body RetireSiteJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// SearchEvents Search events on all nodes
 	//
@@ -4513,6 +4630,44 @@ func (c *Client) CallFunction(ctx context.Context, address string, params *CallF
 	return c.Client.Do(req)
 }
 
+// HandOverDeviceWithBody Hand a device over to another node
+//
+// Creates the device at the new path and removes the old one. Its history stays readable at the new path. It needs the right configure at both paths.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /handovers (the `HandOverDevice` operationId).
+func (c *Client) HandOverDeviceWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewHandOverDeviceRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// HandOverDevice Hand a device over to another node
+//
+// Creates the device at the new path and removes the old one. Its history stays readable at the new path. It needs the right configure at both paths.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /handovers (the `HandOverDevice` operationId).
+func (c *Client) HandOverDevice(ctx context.Context, body HandOverDeviceJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewHandOverDeviceRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // DeleteHistory Delete past values of a variable
 //
 // For a variable that this node owns, with the right to configure its context. The range becomes a gap. The request is audited.
@@ -4715,6 +4870,44 @@ func (c *Client) CancelRequest(ctx context.Context, id string, reqEditors ...Req
 // Corresponds with GET /requests/{id} (the `GetRequest` operationId).
 func (c *Client) GetRequest(ctx context.Context, id string, params *GetRequestParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetRequestRequest(c.Server, id, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RetireSiteWithBody Retire a site
+//
+// Removes a site that this node mounts, with its link, its stored backups and its queued requests. It needs the right administer on the site, its links and its mounts.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /retirements (the `RetireSite` operationId).
+func (c *Client) RetireSiteWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRetireSiteRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RetireSite Retire a site
+//
+// Removes a site that this node mounts, with its link, its stored backups and its queued requests. It needs the right administer on the site, its links and its mounts.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /retirements (the `RetireSite` operationId).
+func (c *Client) RetireSite(ctx context.Context, body RetireSiteJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRetireSiteRequest(c.Server, body)
 	if err != nil {
 		return nil, err
 	}
@@ -6579,6 +6772,46 @@ func NewCallFunctionRequestWithBody(server string, address string, params *CallF
 	return req, nil
 }
 
+// NewHandOverDeviceRequest calls the generic HandOverDevice builder with application/json body
+func NewHandOverDeviceRequest(server string, body HandOverDeviceJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewHandOverDeviceRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewHandOverDeviceRequestWithBody constructs an http.Request for the HandOverDevice method, with any body, and a specified content type
+func NewHandOverDeviceRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/handovers")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewDeleteHistoryRequest constructs an http.Request for the DeleteHistory method
 func NewDeleteHistoryRequest(server string, address string, params *DeleteHistoryParams) (*http.Request, error) {
 	var err error
@@ -7399,6 +7632,46 @@ func NewGetRequestRequest(server string, id string, params *GetRequestParams) (*
 	if err != nil {
 		return nil, err
 	}
+
+	return req, nil
+}
+
+// NewRetireSiteRequest calls the generic RetireSite builder with application/json body
+func NewRetireSiteRequest(server string, body RetireSiteJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewRetireSiteRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewRetireSiteRequestWithBody constructs an http.Request for the RetireSite method, with any body, and a specified content type
+func NewRetireSiteRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/retirements")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
 
 	return req, nil
 }
@@ -8710,6 +8983,24 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /functions/{address} (the `CallFunction` operationId).
 	CallFunctionWithResponse(ctx context.Context, address string, params *CallFunctionParams, body CallFunctionJSONRequestBody, reqEditors ...RequestEditorFn) (*CallFunctionResponse, error)
 
+	// HandOverDeviceWithBodyWithResponse Hand a device over to another node
+	//
+	// Creates the device at the new path and removes the old one. Its history stays readable at the new path. It needs the right configure at both paths.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /handovers (the `HandOverDevice` operationId).
+	HandOverDeviceWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*HandOverDeviceResponse, error)
+
+	// HandOverDeviceWithResponse Hand a device over to another node
+	//
+	// Creates the device at the new path and removes the old one. Its history stays readable at the new path. It needs the right configure at both paths.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /handovers (the `HandOverDevice` operationId).
+	HandOverDeviceWithResponse(ctx context.Context, body HandOverDeviceJSONRequestBody, reqEditors ...RequestEditorFn) (*HandOverDeviceResponse, error)
+
 	// DeleteHistoryWithResponse Delete past values of a variable
 	//
 	// For a variable that this node owns, with the right to configure its context. The range becomes a gap. The request is audited.
@@ -8817,6 +9108,24 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /requests/{id} (the `GetRequest` operationId).
 	GetRequestWithResponse(ctx context.Context, id string, params *GetRequestParams, reqEditors ...RequestEditorFn) (*GetRequestResponse, error)
+
+	// RetireSiteWithBodyWithResponse Retire a site
+	//
+	// Removes a site that this node mounts, with its link, its stored backups and its queued requests. It needs the right administer on the site, its links and its mounts.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /retirements (the `RetireSite` operationId).
+	RetireSiteWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RetireSiteResponse, error)
+
+	// RetireSiteWithResponse Retire a site
+	//
+	// Removes a site that this node mounts, with its link, its stored backups and its queued requests. It needs the right administer on the site, its links and its mounts.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /retirements (the `RetireSite` operationId).
+	RetireSiteWithResponse(ctx context.Context, body RetireSiteJSONRequestBody, reqEditors ...RequestEditorFn) (*RetireSiteResponse, error)
 
 	// SearchEventsWithResponse Search events on all nodes
 	//
@@ -9822,6 +10131,54 @@ func (r CallFunctionResponse) ContentType() string {
 	return ""
 }
 
+type HandOverDeviceResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *HandedOver
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r HandOverDeviceResponse) GetJSON200() *HandedOver {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r HandOverDeviceResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r HandOverDeviceResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r HandOverDeviceResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r HandOverDeviceResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r HandOverDeviceResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type DeleteHistoryResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -10312,6 +10669,54 @@ func (r GetRequestResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetRequestResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type RetireSiteResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Retired
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RetireSiteResponse) GetJSON200() *Retired {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RetireSiteResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RetireSiteResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RetireSiteResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RetireSiteResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RetireSiteResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -11322,6 +11727,36 @@ func (c *ClientWithResponses) CallFunctionWithResponse(ctx context.Context, addr
 	return ParseCallFunctionResponse(rsp)
 }
 
+// HandOverDeviceWithBodyWithResponse Hand a device over to another node
+//
+// Creates the device at the new path and removes the old one. Its history stays readable at the new path. It needs the right configure at both paths.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /handovers (the `HandOverDevice` operationId).
+func (c *ClientWithResponses) HandOverDeviceWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*HandOverDeviceResponse, error) {
+	rsp, err := c.HandOverDeviceWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseHandOverDeviceResponse(rsp)
+}
+
+// HandOverDeviceWithResponse Hand a device over to another node
+//
+// Creates the device at the new path and removes the old one. Its history stays readable at the new path. It needs the right configure at both paths.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /handovers (the `HandOverDevice` operationId).
+func (c *ClientWithResponses) HandOverDeviceWithResponse(ctx context.Context, body HandOverDeviceJSONRequestBody, reqEditors ...RequestEditorFn) (*HandOverDeviceResponse, error) {
+	rsp, err := c.HandOverDevice(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseHandOverDeviceResponse(rsp)
+}
+
 // DeleteHistoryWithResponse Delete past values of a variable
 //
 // For a variable that this node owns, with the right to configure its context. The range becomes a gap. The request is audited.
@@ -11500,6 +11935,36 @@ func (c *ClientWithResponses) GetRequestWithResponse(ctx context.Context, id str
 		return nil, err
 	}
 	return ParseGetRequestResponse(rsp)
+}
+
+// RetireSiteWithBodyWithResponse Retire a site
+//
+// Removes a site that this node mounts, with its link, its stored backups and its queued requests. It needs the right administer on the site, its links and its mounts.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /retirements (the `RetireSite` operationId).
+func (c *ClientWithResponses) RetireSiteWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RetireSiteResponse, error) {
+	rsp, err := c.RetireSiteWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRetireSiteResponse(rsp)
+}
+
+// RetireSiteWithResponse Retire a site
+//
+// Removes a site that this node mounts, with its link, its stored backups and its queued requests. It needs the right administer on the site, its links and its mounts.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /retirements (the `RetireSite` operationId).
+func (c *ClientWithResponses) RetireSiteWithResponse(ctx context.Context, body RetireSiteJSONRequestBody, reqEditors ...RequestEditorFn) (*RetireSiteResponse, error) {
+	rsp, err := c.RetireSite(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRetireSiteResponse(rsp)
 }
 
 // SearchEventsWithResponse Search events on all nodes
@@ -12478,6 +12943,39 @@ func ParseCallFunctionResponse(rsp *http.Response) (*CallFunctionResponse, error
 	return response, nil
 }
 
+// ParseHandOverDeviceResponse parses an HTTP response from a HandOverDeviceWithResponse call
+func ParseHandOverDeviceResponse(rsp *http.Response) (*HandOverDeviceResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &HandOverDeviceResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest HandedOver
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseDeleteHistoryResponse parses an HTTP response from a DeleteHistoryWithResponse call
 func ParseDeleteHistoryResponse(rsp *http.Response) (*DeleteHistoryResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -12834,6 +13332,39 @@ func ParseGetRequestResponse(rsp *http.Response) (*GetRequestResponse, error) {
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest KeptRequest
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseRetireSiteResponse parses an HTTP response from a RetireSiteWithResponse call
+func ParseRetireSiteResponse(rsp *http.Response) (*RetireSiteResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RetireSiteResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Retired
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

@@ -61,6 +61,7 @@ type client struct {
 	session apiv1connect.SessionServiceClient
 	nodes   apiv1connect.NodeServiceClient
 	catalog apiv1connect.CatalogServiceClient
+	sites   apiv1connect.SiteServiceClient
 	account apiv1connect.AccountServiceClient
 	until   time.Time // deadline for the node's response; zero for none
 	limit   time.Duration
@@ -103,6 +104,7 @@ func (c *cli) dial(to *target) (*client, error) {
 	at := &client{
 		target: to, over: over, trees: apiv1connect.NewTreeServiceClient(over, to.url, limit),
 		catalog: apiv1connect.NewCatalogServiceClient(over, to.url, limit), account: apiv1connect.NewAccountServiceClient(over, to.url, limit),
+		sites:   apiv1connect.NewSiteServiceClient(over, to.url, limit),
 		events:  apiv1connect.NewEventServiceClient(over, to.url, limit),
 		alerts:  apiv1connect.NewAlertServiceClient(over, to.url, limit),
 		status:  apiv1connect.NewStatusServiceClient(over, to.url, limit),

@@ -146,7 +146,7 @@ func newRoot(c *cli) *cobra.Command {
 	}
 	add(groupTree, newTree(c), newLs(c), newGet(c), newFreshness(c), newSet(c), newCall(c), newCreate(c), newRemove(c), newWatch(c), newEvents(c), newQuarantine(c), newRules(c), newProcessors(c), newRequests(c), newDiscover(c), newProfiles(c))
 	add(groupTree, newStatus(c), newAlerts(c), newMaintenance(c), newChecks(c), newRoutes(c))
-	add(groupTree, newFind(c), newKinds(c), newMove(c), newPosition(c), newTags(c))
+	add(groupTree, newFind(c), newKinds(c), newMove(c), newHandover(c), newPosition(c), newTags(c))
 	add(groupTree, newHistory(c), newQuery(c))
 	add(groupTree, newTable(c), newReport(c))
 	add(groupTree, newNeighbours(c))
@@ -154,7 +154,7 @@ func newRoot(c *cli) *cobra.Command {
 	add(groupTree, newQueue(c))
 	add(groupTree, newTasks(c))
 	add(groupTree, newExport(c), newDiff(c), newApply(c), newImport(c))
-	add(groupPeople, newLinks(c), newInvite(c), newJoin(c), newInvitations(c), newNodes(c), newExports(c), newMounts(c), newUsers(c), newTokens(c), newLogin(c), newLogout(c))
+	add(groupPeople, newLinks(c), newInvite(c), newJoin(c), newInvitations(c), newNodes(c), newExports(c), newMounts(c), newRetire(c), newUsers(c), newTokens(c), newLogin(c), newLogout(c))
 	add(groupPeople, newPasswd(c), newTotp(c))
 	add(groupPeople, newFleet(c))
 	add(groupPeople, newTenants(c))

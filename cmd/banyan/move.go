@@ -86,20 +86,28 @@ func (c *cli) printMove(q *apiv1.MoveRequest, done *moveJSON) (err error) {
 	default:
 		err = c.printDone("moved "+q.GetPath()+" to "+q.GetTo(), done.doneJSON)
 	}
-	if err != nil || len(done.References) == 0 {
+	if err != nil {
 		return err
+	}
+	return c.printReferences(done.References, q.GetRights())
+}
+
+// printReferences prints the report of a move or a handover.
+func (c *cli) printReferences(report []rest.MoveReference, rights bool) error {
+	if len(report) == 0 {
+		return nil
 	}
 
 	t := &table{}
 	t.add("OUTCOME", "NODE", "SETTING", "BEFORE", "AFTER", "DETAIL")
-	for _, r := range done.References {
+	for _, r := range report {
 		t.add(r.Outcome, r.Node, orDash(strings.Trim(r.Path+":"+r.Setting, ":")), orDash(r.Before), orDash(r.After), r.Detail)
 	}
 	if err := t.write(c.out); err != nil {
 		return err
 	}
 
-	if !q.GetRights() && slices.ContainsFunc(done.References, func(r rest.MoveReference) bool { return r.Outcome == "needs-rights" }) {
+	if !rights && slices.ContainsFunc(report, func(r rest.MoveReference) bool { return r.Outcome == "needs-rights" }) {
 		c.note("Access rules and exports follow a move only with --rights.")
 	}
 	return nil

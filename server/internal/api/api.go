@@ -43,6 +43,7 @@ type API struct {
 	Streams   atomic.Int64
 	Follows   follows
 	Catalog   rest.Catalog // set before the API runs
+	Sites     rest.Sites   // likewise
 	Reports   http.Handler // likewise
 	appender  *dedup.Appender
 }

@@ -51,17 +51,6 @@ func (c *Catalog) move(ctx context.Context, q *apiv1.MoveRequest, dryRun bool) (
 	if err != nil {
 		return nil, err
 	}
-	return &apiv1.MoveResponse{Revision: done.Revision.String(), Mirrored: done.Mirrored, Via: done.Via, References: reportOf(done.Results)}, nil
-}
-
-func reportOf(results []model.Argument) (report []*apiv1.MoveReference) {
-	notes, _ := references.Notes(results)
-	for _, n := range notes {
-		line := &apiv1.MoveReference{Node: n.Node, Setting: n.Setting, Outcome: string(n.Outcome), Before: n.Before, After: n.After, Detail: n.Detail}
-		if !n.Path.IsRoot() {
-			line.Path = n.Path.String()
-		}
-		report = append(report, line)
-	}
-	return report
+	notes, _ := references.Notes(done.Results)
+	return &apiv1.MoveResponse{Revision: done.Revision.String(), Mirrored: done.Mirrored, Via: done.Via, References: references.Wire(notes)}, nil
 }

@@ -96,33 +96,61 @@ func entity(c *tree.Context, name string) access.Entity {
 	return access.Entity{Path: c.Path, Kind: c.Schema.Kind, Name: name, Sort: model.EntryVariable}
 }
 
-// Fetch reads own variables from the archive and asks all mounts for the others at the same time.
-// The archive and each mount get a share of the limit, so that each makes progress.
+// Fetch returns the past of variables, also from the time when another node had them.
 func (h *History) Fetch(ctx context.Context, who access.Principal, q *Request) ([]Series, error) {
 	if err := q.check(); err != nil {
 		return nil, err
 	}
-	out, keys := make([]Series, len(q.Addresses)), make([]archive.Key, len(q.Addresses))
-	var own []int
-	mounted := map[router.MountPoint][]int{}
-	removed, finder := make([]bool, len(q.Addresses)), &resolver{History: h, who: who, op: "history"}
+	wanted, finder := make([]source, len(q.Addresses)), &resolver{History: h, who: who, op: "history"}
 	for i, at := range q.Addresses {
 		c, v, gone, err := finder.find(ctx, at)
 		if kind := model.KindOf(err); err != nil && v == nil && kind != model.KindNotFound && kind != model.KindDenied {
 			return nil, err // it is not known whether a removed series is there
 		}
-		if err != nil || !archive.Recordable(v.Type) || q.Step != 0 && !archive.Numeric(v.Type) {
-			out[i].Failure = NotFound
+		if err != nil || !archive.Recordable(v.Type) || q.Step != 0 && !archive.Numeric(v.Type) || h.isHandedOver(who, c.ID, v.Name) {
 			continue
 		}
-		out[i].Type, keys[i], removed[i] = v.Type, archive.KeyOf(c, v), gone
-		if controller.Own(c) {
-			own = append(own, i)
-		} else {
-			point, _ := h.cfg.Links().PointOf(at.Path) // without one, the owner is down
+		key := archive.KeyOf(c, v)
+		wanted[i] = source{key: key, unit: v.Unit, removed: gone, orphan: gone && finder.isOrphan(ctx, key)}
+	}
+
+	out := h.readSources(ctx, who, q, wanted)
+	step, err := finder.addEarlier(ctx, q, wanted, out)
+	if err == nil && step > q.Step {
+		coarser := *q
+		coarser.Step = step
+		return h.Fetch(ctx, who, &coarser)
+	}
+	return out, err
+}
+
+// source is a series to read. The zero value is one that was not found.
+type source struct {
+	key     archive.Key
+	unit    string
+	removed bool
+	orphan  bool // only this node's copy has it
+}
+
+// readSources reads own series from the archive and asks all mounts for the others at the same time.
+// The archive and each mount get a share of the limit, so that each makes progress.
+func (h *History) readSources(ctx context.Context, who access.Principal, q *Request, wanted []source) []Series {
+	out, keys := make([]Series, len(wanted)), make([]archive.Key, len(wanted))
+	var stored []int
+	mounted := map[router.MountPoint][]int{}
+	for i, s := range wanted {
+		out[i].Type, keys[i] = s.key.Type, s.key
+		switch {
+		case s.key.Name == "":
+			out[i].Failure = NotFound
+		case s.orphan || !s.key.IsCopy():
+			stored = append(stored, i)
+		default:
+			point, _ := h.cfg.Links().PointOf(s.key.Path) // without one, the owner is down
 			mounted[point] = append(mounted[point], i)
 		}
 	}
+
 	share := func(part []int) int { return max(1, q.Limit*len(part)/max(1, len(q.Addresses))) }
 	var asking sync.WaitGroup
 	for point, part := range mounted {
@@ -131,12 +159,15 @@ func (h *History) Fetch(ctx context.Context, who access.Principal, q *Request) (
 			h.useCopies(ctx, q, keys, part, share(part), out)
 		})
 	}
-	h.readOwn(ctx, q, keys, own, share(own), out)
+	h.readOwn(ctx, q, keys, stored, share(stored), out)
 	asking.Wait()
-	for i := range out {
-		out[i].Removed = removed[i]
+
+	for i, s := range wanted {
+		if out[i].Removed = s.removed; s.orphan {
+			endOrphan(&out[i])
+		}
 	}
-	return out, nil
+	return out
 }
 
 // readOwn fills in the part of out that this node has recorded.

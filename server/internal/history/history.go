@@ -5,6 +5,7 @@ package history
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -56,13 +57,16 @@ type History struct {
 	archive *archive.Archive
 	serving sync.Map // for each link by name, a channel with an element for each request being served
 	removed removedLists
+	orphans orphanCache
+	handed  handovers
 	former  formerContexts
 	origin  origin // only startOrigin and then runOrigin use it
 
 	configured  map[model.ContextID]tree.Context // all that is directly below /history; only observe uses it
 	copies      atomic.Pointer[copyRules]
 	jobsChanged chan struct{}
-	resync      sync.Map // the IDs of copies that are to be read again
+	sitesMoved  chan struct{} // a mount has changed
+	resync      sync.Map      // the IDs of copies that are to be read again
 	outbound    *transfer.Node
 	recent      *recent.Copy
 	listing     chan struct{} // has an element while changed series are listed, and for a rest afterwards
@@ -78,6 +82,8 @@ func New(cfg Config) *History {
 	h.former = formerContexts{
 		present: map[model.ContextID]described{}, byPath: map[model.Path]model.ContextID{}, changed: make(chan struct{}, 1), known: map[string]formerContext{}, unsaved: map[string]bool{},
 	}
+	h.orphans.listing, h.sitesMoved = make(chan struct{}, 1), make(chan struct{}, 1)
+	h.handed.set(map[model.ContextID][]predecessor{})
 	h.forecast.Store(&plan.Forecast{})
 	settings, rules := settingsOf(nil)
 	h.copies.Store(&rules)
@@ -113,11 +119,11 @@ func (h *History) Module() controller.Module {
 			{Schema: remoteWriteSchema, Kind: controller.Kind{Controller: remoteWrites{}, Folder: folder}},
 		},
 		Observe: h.observe,
-		Start:   h.startOrigin,
+		Start:   func(ctx context.Context) error { return errors.Join(h.startOrigin(ctx), h.loadHandovers(ctx)) },
 		Tasks: []controller.Task{
 			{Name: "history", Run: h.runArchive}, {Name: "history-jobs", Run: h.runJobs}, {Name: "history-recent", Run: h.recent.Run},
 			{Name: "history-status", Run: h.runStatus}, {Name: "history-forecast", Run: h.runForecasts}, {Name: "history-removed", Run: h.runFormer},
-			{Name: "history-origin", Run: h.runOrigin},
+			{Name: "history-origin", Run: h.runOrigin}, {Name: "history-moves", Run: h.runMoves},
 		},
 		Metrics: append(h.metrics(), h.storageMetrics()...),
 		Checks:  h.checks,
@@ -138,6 +144,7 @@ func (h *History) Module() controller.Module {
 func (h *History) observe(changed []tree.Context, removed []tree.Tombstone) {
 	h.noteFormer(changed, removed)
 	h.markDescribed(removed)
+	h.noteMounts(changed, removed)
 	reconfigure := false
 	for _, gone := range removed {
 		if _, was := h.configured[gone.ID]; was {
@@ -157,6 +164,7 @@ func (h *History) observe(changed []tree.Context, removed []tree.Tombstone) {
 		settings, rules := settingsOf(h.configured)
 		h.archive.Configure(settings)
 		h.copies.Store(&rules)
+		h.orphans.stale.Store(true)
 		controller.Signal(h.jobsChanged)
 		controller.Signal(h.limitsChanged)
 	}

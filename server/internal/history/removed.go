@@ -138,6 +138,7 @@ func (h *History) noteRemovals() {
 		for _, list := range all.of {
 			list.stale = map[model.Path]staleSince{list.point.Path: now}
 		}
+		h.orphans.stale.Store(true)
 		d.Contexts, d.Tombstones = nil, nil
 	}
 	all.change = d.Head
@@ -161,6 +162,7 @@ func (h *History) noteRemovals() {
 	}
 	for i := range d.Tombstones {
 		mark(d.Tombstones[i].Path)
+		h.noteOrphaned(&d.Tombstones[i])
 	}
 }
 
@@ -185,6 +187,7 @@ func (h *History) forgetRemoved() {
 	h.removed.mu.Lock()
 	defer h.removed.mu.Unlock()
 	delete(h.removed.of, router.MountPoint{})
+	h.orphans.stale.Store(true)
 }
 
 // stalePaths returns the subtrees that have to be listed again. The lock is held.
@@ -349,26 +352,40 @@ func (h *History) Removed(ctx context.Context, who access.Principal, below model
 // RemovedWhere is Removed for the series that pass a test. The test is called concurrently.
 func (h *History) RemovedWhere(ctx context.Context, who access.Principal, below model.Path, wanted func(*Removed) bool) (found []Removed, partial bool, err error) {
 	lists := h.removedListsAt(below)
-	parts, partials := make([][]Removed, len(lists)), make([]bool, len(lists))
+	parts, partials := make([][]Removed, len(lists)+1), make([]bool, len(lists)+1)
+	choose := func(i int, all []Removed) {
+		for j := range all {
+			r := &all[j]
+			if below.Contains(r.Context.Path) && wanted(r) && h.seesRemoved(who, r) && !h.isHandedOver(who, r.Context.ID, r.Variable.Name) {
+				parts[i] = append(parts[i], *r)
+			}
+		}
+	}
+
 	var group errgroup.Group
 	group.SetLimit(listedAtOnce)
 	for i, list := range lists {
 		group.Go(func() (err error) {
 			var all []Removed
 			all, partials[i], err = h.readRemoved(ctx, who, list)
-			for j := range all {
-				if r := &all[j]; below.Contains(r.Context.Path) && wanted(r) && h.seesRemoved(who, r) {
-					parts[i] = append(parts[i], *r)
-				}
-			}
+			choose(i, all)
 			return err
 		})
 	}
+	group.Go(func() error {
+		orphans, err := h.readOrphans(ctx, who)
+		choose(len(lists), orphans.series)
+		partials[len(lists)] = slices.ContainsFunc(orphans.unasked, func(p model.Path) bool { return p.Contains(below) || below.Contains(p) })
+		return err
+	})
 	if err := group.Wait(); err != nil {
 		return nil, false, err
 	}
+
+	// Of several at one address the first stays, which is the one that find returns.
 	found = slices.Concat(parts...)
-	slices.SortFunc(found, compareRemoved)
+	slices.SortStableFunc(found, func(a, b Removed) int { return compareAddress(a, b.Address()) })
+	found = slices.CompactFunc(found, func(a, b Removed) bool { return a.Address() == b.Address() })
 	return found, slices.Contains(partials, true), nil
 }
 

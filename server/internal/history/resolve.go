@@ -1,11 +1,13 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/history/archive"
 	"banyan/server/internal/router"
 	"banyan/tree"
 )
@@ -25,6 +27,7 @@ type resolver struct {
 
 	context tree.Context // the last visible one
 	lists   map[router.MountPoint][]Removed
+	orphans *orphanList
 }
 
 // find is as Resolve. The context is valid until the next call.
@@ -44,7 +47,11 @@ func (r *resolver) find(ctx context.Context, at model.Address) (c *tree.Context,
 	if i, found := slices.BinarySearchFunc(list, at, compareAddress); found && r.seesRemoved(r.who, &list[i]) {
 		return list[i].Context, list[i].Variable, true, nil
 	}
-	if failed != nil {
+	orphans, unlisted := r.listOrphans(ctx)
+	if found := orphans.at(at); len(found) > 0 && r.seesRemoved(r.who, &found[0]) {
+		return found[0].Context, found[0].Variable, true, nil
+	}
+	if failed = cmp.Or(failed, unlisted); failed != nil {
 		return c, nil, false, failed
 	}
 	return c, nil, false, err
@@ -68,4 +75,25 @@ func (r *resolver) removedAround(ctx context.Context, path model.Path) (series [
 	}
 	r.lists[point] = series
 	return series, nil
+}
+
+// listOrphans returns the same list throughout a request.
+func (r *resolver) listOrphans(ctx context.Context) (_ *orphanList, err error) {
+	if r.orphans == nil {
+		r.orphans, err = r.readOrphans(ctx, r.who)
+	}
+	return r.orphans, err
+}
+
+// isOrphan reports whether a removed series that find has returned is known only from a copy.
+func (r *resolver) isOrphan(ctx context.Context, key archive.Key) bool {
+	if !key.IsCopy() {
+		return false
+	}
+	listed, _ := r.removedAround(ctx, key.Path) // find has the list, or has done without it
+	if _, found := slices.BinarySearchFunc(listed, key.Address, compareAddress); found {
+		return false
+	}
+	orphans, _ := r.listOrphans(ctx)
+	return len(orphans.at(key.Address)) > 0
 }

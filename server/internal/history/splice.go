@@ -18,17 +18,14 @@ func (h *History) useCopies(ctx context.Context, q *Request, keys []archive.Key,
 		if rules.of(keys[i].Address) == nil || s.Failure == NotFound || answered && !s.hasHoles(from) {
 			continue
 		}
-		copied, err := h.archive.Read(ctx, keys[i], archive.Range{From: from, Until: cmp.Or(s.Next, q.Until), Step: cmp.Or(s.Step, q.Step), Limit: left})
+		copied, err := h.archive.Read(ctx, keys[i], archive.Range{From: from, Until: cmp.Or(s.Next, q.Until), Step: cmp.Or(s.Step, q.Step), Zone: q.Zone, Limit: left})
 		switch {
 		case err != nil || len(copied.Points)+len(copied.Buckets) == 0:
 			continue
 		case !answered:
 			s.Result, s.Copied = copied, true
-		case q.Step == 0:
-			s.Next = cmp.Or(copied.Next, s.Next)
-			s.Points = splicePoints(s.Points, copied.Points, from, cmp.Or(s.Next, q.Until))
-		case copied.Step == s.Step:
-			s.Buckets = spliceBuckets(s.Buckets, copied.Buckets, from-from%s.Step)
+		default:
+			s.splice(q, from, &copied)
 		}
 		left, used = left-len(copied.Points), true
 	}
@@ -44,9 +41,31 @@ func (h *History) useCopies(ctx context.Context, q *Request, keys []archive.Key,
 	}
 }
 
+// splice adds a result for the same range where the series knows nothing.
+func (s *Series) splice(q *Request, from int64, other *archive.Result) {
+	switch {
+	case q.Step == 0:
+		if other.Next != 0 {
+			s.Next = min(other.Next, cmp.Or(s.Next, other.Next))
+		}
+		s.Points = splicePoints(s.Points, other.Points, from, cmp.Or(s.Next, q.Until))
+	case other.Step == s.Step:
+		s.Buckets = spliceBuckets(s.Buckets, other.Buckets, s.firstPeriod(q, from))
+	}
+}
+
 // unknown reports whether a point says only that the node which answered has no history from then on.
 func unknown(p archive.Point) bool {
-	return p.Code == archive.GapStopped || p.Code == archive.GapNotCopied || p.Code == archive.GapLost || lostByCluster(p)
+	switch p.Code {
+	case archive.GapStopped, archive.GapNotCopied, archive.GapLost, archive.GapDisabled:
+		return true
+	}
+	return lostByCluster(p)
+}
+
+// firstPeriod returns the beginning of the first rollup that was asked for.
+func (s *Series) firstPeriod(q *Request, from int64) int64 {
+	return archive.Periods{Step: s.Step, Zone: q.Zone}.Start(from)
 }
 
 // lostByCluster reports whether a point begins a time that a cluster's leader lacks, and a former one had.
@@ -103,14 +122,17 @@ func splicePoints(own, copied []archive.Point, from, until int64) (all []archive
 	return all
 }
 
-// spliceBuckets is like splicePoints. Of two rollups of a period it takes the one with more samples.
+// spliceBuckets is like splicePoints. It adds two rollups of a period if the copy ends before the
+// other begins, and otherwise takes the one with more samples.
 func spliceBuckets(own, copied []archive.Bucket, from int64) (all []archive.Bucket) {
 	for known := false; len(own)+len(copied) > 0; {
 		var b archive.Bucket
 		if len(copied) == 0 || len(own) > 0 && own[0].Time <= copied[0].Time {
 			b, own, known = own[0], own[1:], own[0].Holds
 			if len(copied) > 0 && copied[0].Time == b.Time {
-				if copied[0].Count > b.Count {
+				if precedes(&copied[0], &b) {
+					b = joinBuckets(copied[0], b)
+				} else if copied[0].Count > b.Count {
 					b = copied[0]
 				}
 				copied = copied[1:]
@@ -124,6 +146,19 @@ func spliceBuckets(own, copied []archive.Bucket, from int64) (all []archive.Buck
 		all = append(all, b)
 	}
 	return all
+}
+
+// precedes reports whether the values of a rollup end before those of another begin.
+func precedes(a, b *archive.Bucket) bool {
+	return a.Count > 0 && b.Count > 0 && !a.Holds && a.ReadTime < b.FirstTime
+}
+
+// joinBuckets adds two rollups that were read, and so already cover their whole period.
+func joinBuckets(first, second archive.Bucket) archive.Bucket {
+	area := first.Area + second.Area
+	first.Add(&second)
+	first.Area = area
+	return first
 }
 
 // trim ends the page where the limit is used up, though not before its first point in the range.

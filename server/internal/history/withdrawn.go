@@ -25,6 +25,7 @@ func (h *History) EraseWithdrawn(ctx context.Context, round *withdrawal.Round) e
 		return nil
 	}
 	h.cfg.Log.Warn("deleting the copied history of variables that are no longer exported to this node", "series", len(keys))
+	defer h.orphans.stale.Store(true)
 	return h.archive.Erase(ctx, keys)
 }
 

@@ -90,6 +90,14 @@ func (s *KeptShelf) Of(node model.NodeID) (backup.Kept, bool) {
 	return kept, !kept.Node.IsZero()
 }
 
+// Drop deletes all backups of a node.
+func (s *KeptShelf) Drop(node model.NodeID) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.newest, node)
+	return s.Shelf.Drop(node)
+}
+
 // Take starts receiving a backup from a link's provider.
 func (s *KeptShelf) Take(link string, sum []byte, size int64) (peering.Taking, error) {
 	c, peer, ok := s.links.Provider(link)

@@ -119,6 +119,9 @@ func (s *series) add(page *history.Series, w window) int {
 	if page.Next == s.next { // the limit was used up before it
 		return 0
 	}
+	if page.Partial && page.Failure == "" && len(s.floats) == 0 { // thinned samples stand in for those that the owner has lost
+		s.gaps = append(s.gaps, gap{reasonLost, w.from, w.until})
+	}
 	s.holes = s.holes || page.HasHoles(s.next)
 	s.next, s.found, s.removed, s.state = page.Next, true, page.Removed, page.Result
 	s.state.Points = nil

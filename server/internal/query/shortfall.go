@@ -25,6 +25,7 @@ const ReasonBad = "bad"
 const (
 	reasonLimit       = ReasonLimit
 	reasonDeleted     = "deleted"
+	reasonLost        = "lost"
 	reasonTags        = "tags-unknown"
 	reasonUnlisted    = "removed-unknown"
 	reasonNotRecorded = "not-recorded"

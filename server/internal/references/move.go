@@ -43,6 +43,8 @@ type Edit struct {
 	// Lost is a pattern that selects a moved context only at its old path, and Gained one that does
 	// only at its new path. Both assume that Value is stored.
 	Lost, Gained string
+	// Others is set if it also has a path or pattern that does not name what moves.
+	Others bool
 }
 
 // Edit examines the value of a setting that has this form.
@@ -55,6 +57,7 @@ func (m *Move) Edit(form Form, value model.Value) Edit {
 		return rewritten
 	})
 
+	e.Others = slices.ContainsFunc(after, func(s selector) bool { return s.regexp != nil || !m.To.Contains(s.pattern.Prefix()) })
 	e.Lost, e.Gained = m.compare(before, after)
 	return e
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"banyan/model"
+	"banyan/proto/apiv1"
 )
 
 // Outcome is what a move does to something that refers to the moved contexts.
@@ -18,6 +19,10 @@ const (
 	Selected     Outcome = "selected"     // a pattern now selects them
 	RightsChange Outcome = "rights"
 	Unknown      Outcome = "unknown" // the report is incomplete
+
+	// Of a handover.
+	Carried Outcome = "carried" // it goes to the new node with the device
+	Queued  Outcome = "queued"  // the old node removes it when it is reachable
 )
 
 // Note is one line of a move's report.
@@ -29,6 +34,18 @@ type Note struct {
 	Outcome       Outcome
 	Before, After string
 	Detail        string
+}
+
+// Wire converts a report for the API.
+func Wire(notes []Note) (report []*apiv1.MoveReference) {
+	for _, n := range notes {
+		line := &apiv1.MoveReference{Node: n.Node, Setting: n.Setting, Outcome: string(n.Outcome), Before: n.Before, After: n.After, Detail: n.Detail}
+		if !n.Path.IsRoot() {
+			line.Path = n.Path.String()
+		}
+		report = append(report, line)
+	}
+	return report
 }
 
 // resultName names the report among the results of a request, which is how it crosses links.

@@ -256,6 +256,27 @@ func (l *ledger) Cancel(ctx context.Context, who access.Principal, id store.Requ
 	return l.Put(ctx, row, l.endRows(&row)...)
 }
 
+// Abandon ends the requests that originate here and wait for a site that is gone, so that none
+// reaches another site at its path.
+func (l *ledger) Abandon(ctx context.Context, point model.Path) (err error) {
+	l.turn.Lock()
+	defer l.turn.Unlock()
+	for _, k := range l.OpenFor(point) {
+		if k.Role != store.RoleMade {
+			continue // its origin sends it, and is then told that there is no such site
+		}
+
+		row, problem := k.Ledger, &model.Error{Kind: model.KindCanceled, Detail: "its site was retired, and it was not done"}
+		row.Fate, row.Since = model.FateFailed, model.TimeOf(l.now())
+		if k.Doubt || k.Fate != model.FatePending {
+			row.Fate, problem = model.FateUnknown, &model.Error{Kind: model.KindUnknownFate, Detail: "its site was retired before it answered"}
+		}
+		row.Problem = problemBytes(problem)
+		err = errors.Join(err, l.Put(ctx, row, l.endRows(&row)...))
+	}
+	return err
+}
+
 func NoRequest() error {
 	return &model.Error{Kind: model.KindNotFound, Detail: "there is no such request that you may see", Remedy: "see banyan requests --all"}
 }

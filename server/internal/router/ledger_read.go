@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"banyan/server/internal/audit"
+	"banyan/model"
 	"banyan/store"
 )
 
@@ -110,4 +111,12 @@ func (l *ledger) Await(ctx context.Context, id store.RequestID) {
 			return
 		}
 	}
+}
+
+// OpenFor returns the unfinished requests that are addressed to a path at or below a mount point.
+func (l *ledger) OpenFor(point model.Path) []*Kept {
+	return slices.DeleteFunc(l.OpenBehind(nil), func(k *Kept) bool {
+		path, err := model.ParsePath(k.Path)
+		return err != nil || !point.Contains(path)
+	})
 }

@@ -90,7 +90,7 @@ func (b *batch) moveContext(ctx context.Context, one *Request, own []tree.Contex
 
 func otherOwner() error {
 	return &model.Error{
-		Kind: model.KindUnsupported, Detail: "a context cannot move to another node", Remedy: "create it on the other node, then remove it here",
+		Kind: model.KindUnsupported, Detail: "a context cannot move to another node", Remedy: "use banyan handover for a device; create anything else on the other node, then remove it here",
 	}
 }
 

@@ -73,7 +73,7 @@ func (b *batch) moveMounts(ctx context.Context, mounts []tree.Context) error {
 			return model.Errorf(model.KindInvalid, "the new path of %s would be too long", from)
 		case from.Parent() == tenancy.Workers:
 			return model.Errorf(model.KindUnsupported, "%s is a worker, and its tenants are found by this path", from)
-		case r.Ledger.waitsFor(from):
+		case len(r.Ledger.OpenFor(from)) > 0:
 			return &model.Error{
 				Kind: model.KindConflict, Detail: "requests are queued for " + from.String(), Remedy: "wait until they are done, or cancel them; banyan requests lists them",
 			}
@@ -91,12 +91,4 @@ func (b *batch) moveMounts(ctx context.Context, mounts []tree.Context) error {
 		b.changes = append(b.changes, renamed...)
 	}
 	return nil
-}
-
-// waitsFor reports whether an unfinished request is addressed to a path at or below a mount point.
-func (l *ledger) waitsFor(point model.Path) bool {
-	return slices.ContainsFunc(l.OpenBehind(nil), func(k *Kept) bool {
-		path, err := model.ParsePath(k.Path)
-		return err == nil && point.Contains(path)
-	})
 }

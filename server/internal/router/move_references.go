@@ -42,8 +42,7 @@ func (b *batch) commitMove(ctx context.Context) (Response, error) {
 
 // forwardMove has the owner make a move, and then rewrites this node's own references to it.
 func (b *batch) forwardMove(ctx context.Context) (Response, error) {
-	r := b.base
-	response, err := r.forwardBatch(ctx, b.who, b.q)
+	response, err := b.base.forwardBatch(ctx, b.who, b.q)
 	if err != nil {
 		return response, err
 	}
@@ -55,16 +54,32 @@ func (b *batch) forwardMove(ctx context.Context) (Response, error) {
 		}}
 	}
 
-	f := b.follow(context.WithoutCancel(ctx))
-	if !b.q.DryRun {
-		if err := r.keep(ctx, store.Commit{Changes: f.changes, Conditions: b.q.Relied}); err != nil {
-			f.failed(err)
-		} else {
-			b.runDone()
-		}
-	}
-	response.Results = references.Results(append(f.notes, notes...))
+	response.Results = references.Results(append(b.followAfter(ctx), notes...))
 	return response, nil
+}
+
+// Follow rewrites this node's references to contexts that other requests have given a new path.
+func (r *Router) Follow(ctx context.Context, who access.Principal, moved *references.Move, rights, dryRun bool) []references.Note {
+	q := &Request{Op: controller.OpApply, DryRun: dryRun, Edits: []Edit{{Op: controller.OpMove, Path: moved.From, To: moved.To, Rights: rights}}}
+	q.Draw()
+	b := newBatch(r, who, q, false)
+	b.moved = moved
+	return b.followAfter(ctx)
+}
+
+// followAfter commits the settings that follow a move which has been made, and returns the report.
+func (b *batch) followAfter(ctx context.Context) []references.Note {
+	f := b.follow(context.WithoutCancel(ctx))
+	if b.q.DryRun {
+		return f.notes
+	}
+
+	if err := b.base.keep(ctx, store.Commit{Changes: f.changes, Conditions: b.q.Relied}); err != nil {
+		f.failed(err)
+	} else {
+		b.runDone()
+	}
+	return f.notes
 }
 
 // follower collects the changes to the node's own settings that a move calls for, and the report.
@@ -134,7 +149,7 @@ func (f *follower) examine(ctx context.Context, c *tree.Context) {
 	texts, err := f.validate(ctx, c, texts)
 	for _, note := range pending {
 		if err != nil {
-			note = notRewritten(note, reasonOf(err))
+			note = notRewritten(note, ReasonOf(err))
 		}
 		f.note(c, note)
 	}
@@ -229,7 +244,7 @@ func (f *follower) note(c *tree.Context, n references.Note) {
 func (f *follower) failed(err error) {
 	for i, n := range f.notes {
 		if n.Outcome == references.Rewritten {
-			f.notes[i] = notRewritten(n, reasonOf(err))
+			f.notes[i] = notRewritten(n, ReasonOf(err))
 		}
 	}
 }
@@ -239,7 +254,8 @@ func notRewritten(n references.Note, reason string) references.Note {
 	return n
 }
 
-func reasonOf(err error) string {
+// ReasonOf returns what a report says of an error.
+func ReasonOf(err error) string {
 	if known := (*model.Error)(nil); errors.As(err, &known) && known.Kind != model.KindInternal {
 		return cmp.Or(known.Detail, known.Error())
 	}

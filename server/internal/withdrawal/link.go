@@ -25,11 +25,40 @@ const (
 
 // ask returns the provider's answer for each entry below a mount.
 func (s *Service) ask(ctx context.Context, m *links.Mount, entries []Entry, relays uint32) (*linkv1.WithdrawnResponse, error) {
-	forAll := func(r linkv1.Retention) *linkv1.WithdrawnResponse {
-		return &linkv1.WithdrawnResponse{Entries: slices.Repeat([]linkv1.Retention{r}, len(entries)), ExportsChanged: r == erase}
+	answer, err := s.askProvider(ctx, m, entries, relays)
+	if answer == nil && err == nil {
+		return forAll(entries, keep), nil
 	}
+	return answer, err
+}
+
+func forAll(entries []Entry, r linkv1.Retention) *linkv1.WithdrawnResponse {
+	return &linkv1.WithdrawnResponse{Entries: slices.Repeat([]linkv1.Retention{r}, len(entries)), ExportsChanged: r == erase}
+}
+
+// Confirmed reports for each entry below a mount whether the provider says that it was not withdrawn.
+// An older release confirms none.
+func (s *Service) Confirmed(ctx context.Context, m *links.Mount, entries []Entry) ([]bool, error) {
+	confirmed := make([]bool, len(entries))
+	for first := 0; first < len(entries); first += maxEntries {
+		answer, err := s.askProvider(ctx, m, entries[first:min(first+maxEntries, len(entries))], 0)
+		if err != nil {
+			return nil, err
+		}
+		for i, retention := range answer.GetEntries() {
+			if retention == undecided {
+				return nil, model.Errorf(model.KindUnavailable, "a node behind %s does not answer", m.Path)
+			}
+			confirmed[first+i] = retention == keep
+		}
+	}
+	return confirmed, nil
+}
+
+// askProvider is ask, but returns nil for an older release.
+func (s *Service) askProvider(ctx context.Context, m *links.Mount, entries []Entry, relays uint32) (*linkv1.WithdrawnResponse, error) {
 	if s.isRevoked(m) {
-		return forAll(erase), nil
+		return forAll(entries, erase), nil
 	}
 
 	q := &linkv1.WithdrawnRequest{Relays: relays}
@@ -56,8 +85,8 @@ func (s *Service) ask(ctx context.Context, m *links.Mount, entries []Entry, rela
 	switch kind := model.KindOf(err); {
 	case err != nil && kind != model.KindUnsupported && kind != model.KindDenied:
 		return nil, err
-	case len(answer.GetWithdrawn().GetEntries()) != len(entries): // an older release
-		return forAll(keep), nil
+	case len(answer.GetWithdrawn().GetEntries()) != len(entries):
+		return nil, nil
 	}
 	return answer.GetWithdrawn(), nil
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 
 	"banyan/model"
@@ -19,28 +18,7 @@ const erasedAtOnce = 100_000
 // UnmountedCopies lists the copies at and below some paths whose variable is not in the tree, each
 // at its latest path, which may be elsewhere.
 func (a *Archive) UnmountedCopies(ctx context.Context, below []model.Path) ([]Key, error) {
-	if err := a.withReader(ctx, func(*disk.DB) error { return nil }); err != nil { // loads the journal
-		return nil, err
-	}
-	found := map[Identity]Key{}
-	note := func(key Key) {
-		if key.IsCopy() && disk.VariableOf(a.cfg.Tree, key) == nil {
-			if identity := key.Identity(); found[identity] == (Key{}) {
-				found[identity] = key
-			}
-		}
-	}
-
-	// Memory comes first, because series move from there to the file.
-	for _, key := range a.bufferedCopies() {
-		note(key)
-	}
-	for _, path := range below {
-		if err := a.eachStoredKey(ctx, path, note); err != nil {
-			return nil, err
-		}
-	}
-	return slices.Collect(maps.Values(found)), nil
+	return a.copiesWhere(ctx, below, func(key Key) bool { return disk.VariableOf(a.cfg.Tree, key) == nil })
 }
 
 // bufferedCopies returns the keys of the copies in memory. One that was moved is there at each of

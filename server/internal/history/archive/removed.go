@@ -14,7 +14,14 @@ import (
 // takes their keys. It looks at every series there, which takes about a second for 300,000.
 func (a *Archive) Removed(ctx context.Context, below model.Path) ([]Ended, error) {
 	keys, err := a.removedKeys(ctx, below)
-	var list []Ended
+	if err != nil {
+		return nil, err
+	}
+	return a.Ended(ctx, keys)
+}
+
+// Ended lists, by address, those of some series that have points.
+func (a *Archive) Ended(ctx context.Context, keys []Key) (list []Ended, err error) {
 	for keys := range slices.Chunk(keys, batchSeries) {
 		err = cmp.Or(err, a.withViews(ctx, keys, func(views []disk.View) error {
 			for i := range views {

@@ -155,6 +155,9 @@ type Ended struct {
 func (v *View) Ended(ctx context.Context) (Ended, error) {
 	err := v.Load(ctx, nil, 0)
 	e := Ended{Key: v.Asked, Until: v.Tail().Time}
+	if tail := v.Tail(); tail.Open && v.Asked.IsCopy() { // its last value held for longer
+		e.Until = max(e.Until, tail.Through)
+	}
 	if n := len(v.Spans); n > 0 {
 		e.Unit = v.Spans[n-1].Unit
 	}

@@ -1,0 +1,150 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"banyan/server/internal/history/archive"
+)
+
+// handoverMargin allows for an old owner whose clock is ahead, or which learns of a handover late.
+const handoverMargin = archive.Hour
+
+// addEarlier completes answers with the time when other nodes had the variables: the predecessors of a
+// device that was handed over, and orphans at the same address. It returns the step to ask with if those
+// have only coarser rollups than the answer, and otherwise 0.
+func (r *resolver) addEarlier(ctx context.Context, q *Request, wanted []source, out []Series) (step int64, err error) {
+	rules := *r.copies.Load()
+	if len(rules) == 0 && len(r.handed.index.Load().of) == 0 {
+		return 0, nil
+	}
+
+	all, rounds := make([][]source, len(wanted)), 0
+	for i := range wanted {
+		s := &out[i]
+		if answered := s.Failure == "" || s.Copied; answered && s.hasHoles(q.From[i]) {
+			if all[i], err = r.earlierSources(ctx, &wanted[i], q.From[i], rules); err != nil {
+				return 0, err
+			}
+			rounds = max(rounds, len(all[i]))
+		}
+	}
+
+	for round := range rounds {
+		sub := &Request{Until: q.Until, Limit: q.Limit, Zone: q.Zone, Silent: q.Silent}
+		var sources []source
+		var indexes []int
+		for i := range all {
+			if round < len(all[i]) && out[i].Next != q.From[i] {
+				sources, indexes = append(sources, all[i][round]), append(indexes, i)
+				sub.Addresses, sub.From, sub.Step = append(sub.Addresses, all[i][round].key.Address), append(sub.From, q.From[i]), out[i].Step
+			}
+		}
+
+		for n, old := range r.readEarlier(ctx, sub, sources) {
+			i := indexes[n]
+			if old.Step > out[i].Step {
+				return old.Step, nil
+			}
+			out[i].continueFrom(q, q.From[i], &old, sources[n].unit, wanted[i].unit)
+		}
+	}
+
+	for i, left := 0, q.Limit; i < len(out) && rounds > 0; i++ {
+		left = out[i].trim(q.From[i], left)
+	}
+	return 0, nil
+}
+
+// earlierSources returns the series that may have a part of a variable's past from a time on, the latest first.
+func (r *resolver) earlierSources(ctx context.Context, of *source, from int64, rules copyRules) (found []source, err error) {
+	for _, p := range r.predecessorsOf(of.key.Path) {
+		if from < p.until+handoverMargin {
+			p.key.Name, p.key.Kind, p.key.Type = of.key.Name, of.key.Kind, of.key.Type
+			found = append(found, source{key: p.key, unit: r.unitOf(ctx, p.key, of.unit), orphan: p.orphan})
+		}
+	}
+	if rules.of(of.key.Address) == nil {
+		return found, nil
+	}
+
+	orphans, err := r.listOrphans(ctx)
+	for _, o := range orphans.at(of.key.Address) {
+		key := archive.KeyOf(o.Context, o.Variable)
+		fits := key.Kind == of.key.Kind && key.Type == of.key.Type && key.Context != of.key.Context
+		if fits && from <= o.Until && !r.isHandedOver(r.who, key.Context, key.Name) {
+			found = append(found, source{key: key, unit: o.Variable.Unit, orphan: true})
+		}
+	}
+	return found, err
+}
+
+// unitOf returns the unit in which an owner answers for a predecessor's variable.
+func (r *resolver) unitOf(ctx context.Context, key archive.Key, otherwise string) string {
+	if c, there := r.cfg.Tree.Lookup(key.Path); there && c.Schema.VariableIndex(key.Name) >= 0 {
+		return c.Schema.Variables[c.Schema.VariableIndex(key.Name)].Unit
+	}
+	listed, _ := r.removedAround(ctx, key.Path) // if it fails, so does reading the series
+	if i, found := slices.BinarySearchFunc(listed, key.Address, compareAddress); found {
+		return listed[i].Variable.Unit
+	}
+	return otherwise
+}
+
+// readEarlier reads with the node's own rights: a device's past follows it, as it does in a move.
+func (h *History) readEarlier(ctx context.Context, q *Request, sources []source) []Series {
+	out := h.readSources(ctx, nodeItself, q, sources)
+	for i, s := range sources {
+		old := &out[i]
+		if old.Failure == NotFound && s.key.IsCopy() { // the old owner has lost it
+			s.orphan = true
+			one := *q
+			one.Addresses, one.From = q.Addresses[i:i+1], q.From[i:i+1]
+			*old = h.readSources(ctx, nodeItself, &one, []source{s})[0]
+			continue
+		}
+
+		unanswered := old.Failure != "" && old.Failure != NotFound && !old.Copied
+		if unanswered || s.orphan && len(old.Points)+len(old.Buckets) == 0 && old.Next == 0 && !h.hasCopy(ctx, s.key) {
+			old.Result = missingSince(q, q.From[i])
+		}
+	}
+	return out
+}
+
+func (h *History) hasCopy(ctx context.Context, key archive.Key) bool {
+	tail, err := h.archive.Tail(ctx, key)
+	return err == nil && tail.Time != 0
+}
+
+// missingSince is the result for a series that cannot be read: a gap, so that nobody takes the rest
+// for the whole.
+func missingSince(q *Request, from int64) archive.Result {
+	if q.Step == 0 {
+		return archive.Result{Points: []archive.Point{{Time: from, Code: archive.GapNotCopied}}}
+	}
+	start := archive.Periods{Step: q.Step, Zone: q.Zone}.Start(from)
+	return archive.Result{Step: q.Step, Buckets: []archive.Bucket{{Time: start, Begin: from, LastTime: from, Gap: true}}}
+}
+
+// continueFrom adds an earlier series where s knows nothing.
+func (s *Series) continueFrom(q *Request, from int64, old *Series, oldUnit, unit string) {
+	if old.Unit != "" { // it was read here
+		oldUnit = old.Unit
+	}
+	old.Unit = unit
+	old.Convert(s.Type, []archive.UnitSince{{Unit: oldUnit}}, archive.Periods{Step: old.Step, Zone: q.Zone})
+
+	// Where both nodes polled the device in one period, the rollup of only one can count.
+	for i := range old.Buckets {
+		b := &old.Buckets[i]
+		j, both := slices.BinarySearchFunc(s.Buckets, b.Time, func(own archive.Bucket, at int64) int { return cmp.Compare(own.Time, at) })
+		if both && b.Count > 0 && s.Buckets[j].Count > 0 && !precedes(b, &s.Buckets[j]) {
+			b.Estimated, s.Buckets[j].Estimated = true, true
+		}
+	}
+
+	s.splice(q, from, &old.Result)
+	s.SamplesFrom, s.HoursFrom, s.KeptFrom = max(s.SamplesFrom, old.SamplesFrom), max(s.HoursFrom, old.HoursFrom), max(s.KeptFrom, old.KeptFrom)
+}

@@ -1,0 +1,187 @@
+package sites
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/internal/backoff"
+	"banyan/model"
+	"banyan/proto"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/references"
+	"banyan/server/internal/router"
+	"banyan/tree"
+)
+
+const (
+	opHandOver     = "handover"
+	settingEnabled = "enabled"
+	// mirroredWithin is how long the new device may take to appear in this node's tree.
+	mirroredWithin = time.Minute
+)
+
+// HandOver gives a device to another node.
+func (s *Service) HandOver(ctx context.Context, q *apiv1.HandOverRequest) (*apiv1.HandOverResponse, error) {
+	from, err := model.ParsePath(q.GetPath())
+	if err != nil {
+		return nil, err
+	}
+	to, err := model.ParsePath(q.GetTo())
+	if err != nil {
+		return nil, err
+	}
+
+	h := &handover{Service: s, who: auth.CallerOf(ctx).Principal, q: q, move: &references.Move{From: from, To: to}}
+	if err := h.plan(ctx); err != nil {
+		return nil, s.refused(ctx, opHandOver, from, err)
+	}
+	if q.GetDryRun() {
+		h.follow(ctx)
+		if h.oldIsDown {
+			h.noteQueued()
+		}
+	} else if err := h.run(ctx); err != nil {
+		return nil, controller.About(err, opHandOver, model.Address{Path: from})
+	}
+	return &apiv1.HandOverResponse{References: references.Wire(h.notes), Secrets: h.secrets}, nil
+}
+
+// run makes the changes in an order in which a failure loses nothing: the old device, which alone has
+// its secrets, goes last.
+func (h *handover) run(ctx context.Context) error {
+	old := &h.old[0]
+	if _, busy := h.handing.LoadOrStore(old.ID, true); busy {
+		return model.Errorf(model.KindConflict, "it is being handed over")
+	}
+	defer h.handing.Delete(old.ID)
+	if err := h.cfg.Audit.Write(ctx, auditRow(ctx, opHandOver, old.Path, "to "+h.move.To.String(), audit.OutcomeBegun)); err != nil {
+		return err
+	}
+
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishWithin)
+	defer cancel()
+	if err := h.replace(ctx); err != nil {
+		return err
+	}
+	created, err := h.awaitNew(ctx)
+	if err == nil {
+		err = h.cfg.History.HandOver(ctx, h.old, created.ID)
+	}
+	if err != nil {
+		return &model.Error{
+			Kind: model.KindUnknownFate, Detail: "the new device was created, but does not continue the old one, which may be disabled", Err: err,
+			Remedy: "remove " + h.move.To.String() + ", enable the old device, and try again",
+		}
+	}
+
+	if place := proto.LocationOf(old.Extra); place != (model.Location{}) {
+		if err := h.apply(ctx, false, router.Edit{Op: controller.OpSet, Path: h.move.To, Location: &place}); err != nil {
+			h.note(old, references.Note{Outcome: references.NotRewritten, Detail: "its position was not set: " + err.Error()})
+		}
+	}
+	carried := h.carry(ctx, false)
+	h.follow(ctx)
+	return h.removeOld(ctx, append(carried, *old))
+}
+
+// replace stops the old device and creates the new one. Two nodes must not poll it at once: many devices
+// accept one connection, and two readings of a counter that overlap look like a reset.
+func (h *handover) replace(ctx context.Context) error {
+	old := &h.old[0]
+	enable := func(value model.Value) error {
+		return h.apply(ctx, false, router.Edit{Op: controller.OpSet, Path: old.Path, Settings: []model.Argument{{Name: settingEnabled, Value: value}}})
+	}
+	stops := !h.oldIsDown && old.SettingNamed(settingEnabled).Bool()
+	if stops {
+		if err := enable(model.Bool(false)); err != nil {
+			return err
+		}
+	}
+
+	err := h.apply(ctx, false, h.create)
+	if err != nil && stops {
+		if problem := enable(model.Bool(true)); problem != nil {
+			return &model.Error{Kind: model.KindOf(err), Detail: "the new device was not created, and the old one is still disabled", Err: err, Remedy: "enable it"}
+		}
+	}
+	return err
+}
+
+func (h *handover) awaitNew(ctx context.Context) (tree.Context, error) {
+	ctx, cancel := context.WithTimeout(ctx, mirroredWithin)
+	defer cancel()
+	for {
+		if c, there := h.cfg.Tree.Lookup(h.move.To); there {
+			return c, nil
+		}
+		if !backoff.Sleep(ctx, 50*time.Millisecond) {
+			return tree.Context{}, model.Errorf(model.KindTimeout, "it has not appeared here within %s", mirroredWithin)
+		}
+	}
+}
+
+// follow rewrites this node's own settings, other than those that go with the device.
+func (h *handover) follow(ctx context.Context) {
+	for _, n := range h.cfg.Router.Follow(ctx, h.who, h.move, h.q.GetRights(), h.q.GetDryRun()) {
+		isCarried := func(other references.Note) bool { return other.Outcome == references.Carried && other.Path == n.Path }
+		if !slices.ContainsFunc(h.notes, isCarried) {
+			h.notes = append(h.notes, n)
+		}
+	}
+}
+
+// removeOld removes contexts at the old owner, through the request queue in case it is unreachable.
+func (h *handover) removeOld(ctx context.Context, all []tree.Context) error {
+	queued := false
+	var left []string
+	var failure error
+	for i := range all {
+		q := router.Request{Op: controller.OpRemove, Path: all[i].Path, Below: true, Async: h.oldIsDown}
+		if !controller.Own(&all[i]) {
+			q.Until = model.TimeOf(h.cfg.Now().Add(router.MostUntil))
+		}
+		done, err := h.cfg.Router.Execute(ctx, h.who, q)
+		if err != nil {
+			left, failure = append(left, q.Path.String()), cmp.Or(failure, err)
+		}
+		queued = queued || q.Until != 0 && !done.Fate.Ended()
+	}
+
+	if failure != nil {
+		return &model.Error{
+			Kind: model.KindOf(failure), Detail: "the new device has taken over, but the old node still has " + strings.Join(left, ", "), Err: failure, Remedy: "remove that",
+		}
+	}
+	if queued {
+		h.noteQueued()
+	}
+	return nil
+}
+
+func (h *handover) noteQueued() {
+	h.note(&h.old[0], references.Note{
+		Outcome: references.Queued, Detail: fmt.Sprintf("its node is unreachable, and removes it if it returns within %d days", router.MostUntil/(24*time.Hour)),
+	})
+}
+
+// apply makes one edit as the caller, or only checks it.
+func (h *handover) apply(ctx context.Context, dryRun bool, e router.Edit) error {
+	_, err := h.cfg.Router.Execute(ctx, h.who, router.Request{Op: controller.OpApply, DryRun: dryRun, Edits: []router.Edit{e}})
+	if refusal := (*model.Error)(nil); errors.As(err, &refusal) {
+		refusal.Edit = 0 // the caller sent no batch
+	}
+	return err
+}
+
+func (h *handover) note(about *tree.Context, n references.Note) {
+	n.Node, n.Path = h.cfg.History.Owner(about).Name, about.Path
+	h.notes = append(h.notes, n)
+}

@@ -1,0 +1,115 @@
+package sites
+
+import (
+	"context"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/server/internal/authors"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/references"
+	"banyan/server/internal/router"
+	"banyan/tree"
+)
+
+// carriedKinds go to the new node if they are about the device alone. Others have a past or secrets of
+// their own, or belong to the site.
+var carriedKinds = []string{"alert", "maintenance", "history-policy", access.KindOverride}
+
+// carry creates at the new node the old one's definitions that are about the device, and returns the
+// originals. It reports all other settings below this node that name the device.
+func (h *handover) carry(ctx context.Context, dryRun bool) (carried []tree.Context) {
+	device := &h.old[0]
+	newRoot, hasNewRoot := h.rootOf(h.heir.Node, h.move.To)
+	hops := device.Route
+	if controller.Own(device) {
+		hops = tree.Route{h.cfg.History.Owner(device)}
+	}
+
+	for i, hop := range hops {
+		root, known := h.rootOf(hop.Node, device.Path)
+		if !known {
+			h.notes = append(h.notes, references.Note{Node: hop.Name, Outcome: references.Unknown, Detail: "it does not export /system: check its settings"})
+			continue
+		}
+
+		texts := &references.Move{}
+		texts.From, _ = root.Below(device.Path)
+		texts.To, _ = newRoot.Below(h.move.To)
+		for _, c := range h.referrers(root, hop.Node, device.Path) {
+			mentions := mentionsIn(&c, texts, h.move)
+			if len(mentions) == 0 || !h.seesAllOf(&c) {
+				continue
+			}
+
+			// This node's own settings can name the new path, and follow. An override cannot.
+			if controller.Own(&c) && c.Schema.Kind != access.KindOverride {
+				continue
+			}
+			reason := "it stays at " + hop.Name
+			if isOwner := i == len(hops)-1; isOwner && hasNewRoot && slices.Contains(carriedKinds, c.Schema.Kind) {
+				reason = h.carryOne(ctx, dryRun, &c, mentions, root, newRoot)
+			}
+
+			if reason == "" {
+				carried = append(carried, c)
+			}
+			h.noteMentions(&c, mentions, reason)
+		}
+	}
+	return carried
+}
+
+// carryOne returns why a context is not carried, or "".
+func (h *handover) carryOne(ctx context.Context, dryRun bool, c *tree.Context, mentions []mention, root, newRoot model.Path) (reason string) {
+	if mentions[0].others {
+		return "it names other paths too, so create one for the device at " + h.heir.Name
+	}
+	if !h.cfg.Router.Decide(h.who, access.Entity{Path: c.Path, Kind: c.Schema.Kind}, model.RightConfigure, true).Allowed {
+		return "you may not change it"
+	}
+
+	below, _ := root.Below(c.Path)
+	at, err := newRoot.Join(below)
+	if err != nil {
+		return err.Error()
+	}
+	create := h.copyOf(c, at)
+	create.Settings = slices.DeleteFunc(create.Settings, func(a model.Argument) bool {
+		return authors.Has(c.Schema) && (a.Name == authors.SettingAuthor || a.Name == authors.SettingPrincipal) // the caller becomes its author
+	})
+	for i, a := range create.Settings {
+		if n := slices.IndexFunc(mentions, func(m mention) bool { return m.setting == a.Name }); n >= 0 {
+			create.Settings[i].Value = mentions[n].value
+		}
+	}
+
+	if err := h.apply(ctx, dryRun, create); err != nil {
+		return h.heir.Name + " refuses it: " + router.ReasonOf(err)
+	}
+	return ""
+}
+
+func (h *handover) noteMentions(c *tree.Context, mentions []mention, reason string) {
+	for _, m := range mentions {
+		n := references.Note{Setting: m.setting, Outcome: references.Carried, Before: m.before, After: m.after, Detail: "to " + h.heir.Name}
+		if reason != "" {
+			n.Outcome, n.After, n.Detail = references.NotRewritten, "", reason
+		}
+		h.note(c, n)
+	}
+}
+
+// rootOf returns where a node's root is in this tree, on the way to a path.
+func (h *handover) rootOf(node model.NodeID, path model.Path) (root model.Path, known bool) {
+	for root = path.Parent(); ; root = root.Parent() {
+		system, _ := root.Join(controller.SystemPath)
+		if c, there := h.cfg.Tree.Lookup(system); there && c.Schema.Kind == controller.KindNode && h.cfg.History.Owner(&c).Node == node {
+			return root, true
+		}
+		if root.IsRoot() {
+			return root, false
+		}
+	}
+}

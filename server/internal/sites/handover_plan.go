@@ -1,0 +1,233 @@
+package sites
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/history"
+	"banyan/server/internal/references"
+	"banyan/server/internal/router"
+	"banyan/server/internal/tenancy"
+	"banyan/tree"
+)
+
+// handover is one request to hand a device over.
+type handover struct {
+	*Service
+	who  access.Principal
+	q    *apiv1.HandOverRequest
+	move *references.Move
+
+	old       []tree.Context // the device, then its parts
+	oldIsDown bool
+	heir      tree.Hop // the new owner
+	create    router.Edit
+	secrets   []string
+	notes     []references.Note
+}
+
+// plan checks all that can be checked before anything changes.
+func (h *handover) plan(ctx context.Context) error {
+	if err := h.findDevice(); err != nil {
+		return err
+	}
+	if err := h.findHeir(); err != nil {
+		return err
+	}
+
+	err := h.apply(ctx, true, router.Edit{Op: controller.OpRemove, Path: h.move.From, Below: true})
+	kind := model.KindOf(err)
+	if h.oldIsDown = kind == model.KindUnavailable || kind == model.KindTimeout; err != nil && !h.oldIsDown {
+		return err
+	}
+
+	if err := h.planDevice(ctx); err != nil {
+		return err
+	}
+	if err := h.checkCreate(ctx); err != nil {
+		return err
+	}
+	if h.q.GetDryRun() {
+		h.carry(ctx, true)
+	}
+	return nil
+}
+
+// findDevice requires that the caller sees all of the device, since its whole past will be readable at
+// the new path.
+func (h *handover) findDevice() error {
+	at := model.Address{Path: h.move.From}
+	device, err := h.cfg.Router.Look(h.who, opHandOver, at)
+	if err != nil {
+		return err
+	}
+	if err := h.cfg.Router.Decide(h.who, access.Entity{Path: at.Path, Kind: device.Schema.Kind}, model.RightConfigure, true).Err(opHandOver, at); err != nil {
+		return err
+	}
+	if !h.cfg.IsDevice(device.Schema.Kind) {
+		return model.Errorf(model.KindUnsupported, "only a device can be handed over, and this is of the kind %s", device.Schema.Kind)
+	}
+	if h.cfg.History.Handovers(device.ID) >= history.MaxHandovers {
+		return model.Errorf(model.KindExhausted, "a device can be handed over %d times at most", history.MaxHandovers)
+	}
+
+	h.old, _ = h.cfg.Tree.Snapshot(at.Path)
+	slices.SortFunc(h.old, func(a, b tree.Context) int { return a.Path.Compare(b.Path) })
+	if len(h.old) == 0 || h.old[0].ID != device.ID {
+		return access.NotFound(opHandOver, at)
+	}
+	for i := range h.old {
+		c := &h.old[i]
+		if !h.seesAllOf(c) {
+			return model.Errorf(model.KindDenied, "denied by %s: a part of the device is hidden from you", h.cfg.Name)
+		}
+		h.move.Contexts = append(h.move.Contexts, c.Path)
+	}
+	return nil
+}
+
+func (h *handover) seesAllOf(c *tree.Context) bool {
+	hidesVariable := slices.ContainsFunc(c.Schema.Variables, func(v model.Variable) bool {
+		entity := access.Entity{Path: c.Path, Kind: c.Schema.Kind, Name: v.Name, Sort: model.EntryVariable}
+		return !h.cfg.Router.Decide(h.who, entity, model.RightView, false).Allowed
+	})
+	hidesSetting := slices.ContainsFunc(c.Schema.Settings, func(s model.Setting) bool { return !s.Secret && !h.seesSetting(h.who, c, s.Name) })
+	return h.sees(h.who, c) && !hidesVariable && !hidesSetting
+}
+
+// findHeir finds the node that owns the new path.
+func (h *handover) findHeir() error {
+	device, to := &h.old[0], h.move.To
+	if !h.cfg.Router.Decide(h.who, access.Entity{Path: to, Kind: device.Schema.Kind}, model.RightConfigure, true).Allowed {
+		return model.Errorf(model.KindDenied, "denied by %s: configure is needed at the new path", h.cfg.Name)
+	}
+	if tenantOf(device.Path) != tenantOf(to) {
+		return &model.Error{Kind: model.KindUnsupported, Detail: "a device and its past cannot leave or enter a tenant", Remedy: "create it at the new path, then remove it here"}
+	}
+
+	for above := to.Parent(); h.heir.Node.IsZero() && !above.IsRoot(); above = above.Parent() {
+		if c, there := h.cfg.Tree.Lookup(above); there {
+			h.heir = h.cfg.History.Owner(&c)
+		}
+	}
+	if h.heir.Node == h.cfg.History.Owner(device).Node {
+		return &model.Error{Kind: model.KindInvalid, Detail: "the new path is at the same node", Remedy: "use banyan move"}
+	}
+	return nil
+}
+
+// tenantOf returns the path of the tenant, of any node, that contains a path, or "".
+func tenantOf(path model.Path) string {
+	folder := tenancy.Root.String() + "/"
+	before, after, inside := strings.Cut(path.String(), folder)
+	if !inside {
+		return ""
+	}
+	name, _, _ := strings.Cut(after, "/")
+	return before + folder + name
+}
+
+// planDevice makes the edit that creates the new device.
+func (h *handover) planDevice(ctx context.Context) error {
+	device := &h.old[0]
+	h.create = h.copyOf(device, h.move.To)
+	h.create.Settings = slices.DeleteFunc(h.create.Settings, func(a model.Argument) bool {
+		target, isRef := h.cfg.Router.Shown(h.who, a.Value).Ref()
+		if c, there := h.cfg.Tree.Lookup(target.Path); a.Value.Type() != model.TypeRef || isRef && there && h.cfg.History.Owner(&c).Node == h.heir.Node {
+			return false
+		}
+		h.note(device, references.Note{Setting: a.Name, Outcome: references.NotRewritten, Detail: "it refers to a context that the new node lacks, and is left unset"})
+		return true
+	})
+
+	var unseen []string
+	for _, s := range h.cfg.Kinds[device.Schema.Kind].Schema.Settings {
+		switch {
+		case s.Local:
+		case s.Secret:
+			h.secrets = append(h.secrets, s.Name)
+		case device.Schema.SettingIndex(s.Name) < 0:
+			unseen = append(unseen, s.Name)
+		}
+	}
+	if len(unseen) > 0 {
+		h.note(device, references.Note{Outcome: references.Unknown, Detail: "these settings are not exported, or newer than its node, and get their defaults: " + strings.Join(unseen, ", ")})
+	}
+	for i := range h.old[1:] {
+		if part := &h.old[1+i]; len(proto.TagsOf(part.Extra)) > 0 {
+			h.note(part, references.Note{Outcome: references.NotRewritten, Detail: "set its tags again once the new node has found it"})
+		}
+	}
+
+	if controller.Own(device) {
+		set, err := h.cfg.Store.SecretsSet(ctx)
+		if err != nil {
+			return err
+		}
+		h.secrets = slices.DeleteFunc(h.secrets, func(name string) bool { return !slices.Contains(set[device.ID], name) })
+	}
+	return h.addSecrets()
+}
+
+// copyOf returns the edit that creates a context again, without its secrets.
+func (h *handover) copyOf(c *tree.Context, at model.Path) router.Edit {
+	e := router.Edit{Op: controller.OpCreate, Path: at, Kind: c.Schema.Kind, Label: &c.Label, Tags: proto.TagsOf(c.Extra)}
+	for i, value := range c.Settings {
+		if s := &c.Schema.Settings[i]; !s.Secret && !value.IsNone() {
+			e.Settings = append(e.Settings, model.Argument{Name: s.Name, Value: value})
+		}
+	}
+	return e
+}
+
+func (h *handover) addSecrets() error {
+	given, schema := h.q.GetSecrets(), h.cfg.Kinds[h.create.Kind].Schema
+	if len(h.secrets) > 0 && len(given) == 0 && !h.q.GetNoSecrets() && !h.q.GetDryRun() {
+		return &model.Error{
+			Kind: model.KindInvalid, Detail: "secrets cannot be read from the old node, and the device may have " + strings.Join(h.secrets, ", "),
+			Remedy: "give those that it has, or say that it has none",
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		i := schema.SettingIndex(name)
+		if i < 0 || !schema.Settings[i].Secret {
+			return model.Errorf(model.KindInvalid, "a device of the kind %s has no secret %.64q", schema.Kind, name)
+		}
+		value, err := model.ParseText(schema.Settings[i].Type, given[name])
+		if err != nil { // its text would quote the secret
+			return model.Errorf(model.KindInvalid, "the secret %s is not of the type %s", name, schema.Settings[i].Type)
+		}
+		h.create.Settings = append(h.create.Settings, model.Argument{Name: name, Value: value})
+	}
+	return nil
+}
+
+// checkCreate has the new owner check the device.
+func (h *handover) checkCreate(ctx context.Context) error {
+	err := h.apply(ctx, true, h.create)
+	if err == nil {
+		return nil
+	}
+
+	namesOne := func(names []string) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return strings.Contains(err.Error(), name) })
+	}
+	code, _ := model.CodeOf(err)
+	switch given := slices.Collect(maps.Keys(h.q.GetSecrets())); {
+	case namesOne(given) && (code == model.CodeUnknownSetting || model.KindOf(err) == model.KindNotFound):
+		return &model.Error{
+			Kind: model.KindDenied, Detail: "secrets cannot be written to the new node", Remedy: "set secrets to true in each export on the way to it",
+		}
+	case h.q.GetDryRun() && len(given) == 0 && model.KindOf(err) == model.KindInvalid && namesOne(h.secrets):
+		return nil // it will have them
+	}
+	return &model.Error{Kind: model.KindOf(err), Detail: "the new node refuses it", Err: err}
+}

@@ -1,0 +1,109 @@
+package sites
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/references"
+	"banyan/server/internal/tenancy"
+	"banyan/tree"
+)
+
+// What retiring a site does to something.
+const (
+	outcomeRemoved   = "removed"
+	outcomeCancelled = "cancelled"
+	outcomeKept      = "kept"
+	outcomeLeft      = "left" // a setting that names the site
+)
+
+type inventory []*apiv1.RetiredItem
+
+func (list *inventory) add(outcome, what string, path fmt.Stringer, format string, arguments ...any) {
+	*list = append(*list, &apiv1.RetiredItem{Outcome: outcome, What: what, Path: path.String(), Detail: fmt.Sprintf(format, arguments...)})
+}
+
+// inventory lists what goes with a site, and what stays.
+func (s *Service) inventory(ctx context.Context, who access.Principal, found *site, deleteHistory bool) (list inventory, err error) {
+	for _, c := range found.goes {
+		list.add(outcomeRemoved, strings.Replace(c.Schema.Kind, tenancy.KindProbe, "probe", 1), c.Path, "")
+	}
+	for _, c := range found.shared {
+		list.add(outcomeKept, c.Schema.Kind, c.Path, "for its other links")
+	}
+	if backup, has := s.cfg.Backups.Of(found.peer); has {
+		list.add(outcomeRemoved, "backups", found.points[0], "the newest is of %s", timeText(time.Unix(0, int64(backup.Made))))
+	}
+
+	for _, point := range found.points {
+		s.addContexts(&list, who, point)
+		if queued := len(s.cfg.Router.Ledger.OpenFor(point)); queued > 0 {
+			list.add(outcomeCancelled, "requests", point, "%d queued", queued)
+		}
+		if err := s.addHistory(ctx, &list, point, deleteHistory); err != nil {
+			return nil, err
+		}
+		list.add(outcomeKept, "events", point, "those that were copied, until they expire")
+		s.addSettings(&list, who, point)
+	}
+	return list, nil
+}
+
+func timeText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+func (s *Service) addContexts(list *inventory, who access.Principal, point model.Path) {
+	var all []tree.Context
+	s.cfg.Tree.Walk(point, nil, func(c *tree.Context) bool {
+		if kind := c.Schema.Kind; s.cfg.IsDevice(kind) || kind == access.KindOpenAlert || kind == controller.KindNode {
+			all = append(all, *c)
+		}
+		return true
+	})
+
+	var devices, alerts, nodes int
+	for i := range all {
+		switch c := &all[i]; {
+		case !s.sees(who, c):
+		case c.Schema.Kind == access.KindOpenAlert:
+			alerts++
+		case c.Schema.Kind == controller.KindNode:
+			nodes++
+		default:
+			devices++
+		}
+	}
+	list.add(outcomeRemoved, "contexts", point, "nodes: %d, devices: %d, alerts: %d", nodes, devices, alerts)
+}
+
+func (s *Service) addHistory(ctx context.Context, list *inventory, point model.Path, deleteHistory bool) error {
+	copied, err := s.cfg.History.CopiedBelow(ctx, point)
+	switch {
+	case err != nil:
+		return err
+	case copied.Series == 0:
+		list.add(outcomeRemoved, "history", point, "only the site has it: there is no history copy here")
+	case deleteHistory:
+		list.add(outcomeRemoved, "history", point, "%d copied series", copied.Series)
+	default:
+		list.add(outcomeKept, "history", point, "%d series until %s, readable while %s selects them", copied.Series, timeText(time.UnixMilli(copied.Until)), copied.Rules[0])
+	}
+	return nil
+}
+
+// addSettings lists this node's settings that name a site. They would apply to the next one at its path.
+func (s *Service) addSettings(list *inventory, who access.Principal, point model.Path) {
+	same := &references.Move{From: point, To: point}
+	for _, c := range s.referrers(model.Root, s.cfg.ID, point) {
+		for _, m := range mentionsIn(&c, same, same) {
+			if s.seesSetting(who, &c, m.setting) {
+				list.add(outcomeLeft, "setting", model.Address{Path: c.Path, Name: m.setting}, "names %s", m.before)
+			}
+		}
+	}
+}

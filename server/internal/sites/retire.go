@@ -1,0 +1,180 @@
+package sites
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/server/internal/audit"
+	"banyan/server/internal/auth"
+	"banyan/server/internal/controller"
+	"banyan/server/internal/links"
+	"banyan/server/internal/tenancy"
+	"banyan/store"
+	"banyan/tree"
+)
+
+const opRetire = "retire"
+
+// site is a linked node, with all that this node has of it.
+type site struct {
+	peer   model.NodeID   // zero if nobody has joined
+	points []model.Path   // of its mounts
+	goes   []tree.Context // its links, mounts and exports, and its context in a tenant
+	shared []tree.Context // exports that other links have too
+	links  []string
+}
+
+// Retire removes a site that this node mounts.
+func (s *Service) Retire(ctx context.Context, q *apiv1.RetireRequest) (*apiv1.RetireResponse, error) {
+	path, err := model.ParsePath(q.GetPath())
+	if err != nil {
+		return nil, err
+	}
+	who := auth.CallerOf(ctx).Principal
+	found, err := s.findSite(who, path)
+	if err != nil {
+		return nil, s.refused(ctx, opRetire, path, err)
+	}
+
+	items, err := s.inventory(ctx, who, found, q.GetDeleteHistory())
+	if err == nil && !q.GetDryRun() {
+		err = s.retire(ctx, path, found, q.GetDeleteHistory())
+	}
+	if err != nil {
+		return nil, controller.About(err, opRetire, model.Address{Path: path})
+	}
+	return &apiv1.RetireResponse{Items: items}, nil
+}
+
+// findSite returns the site that is mounted at a path, if a principal administers all of it.
+func (s *Service) findSite(who access.Principal, path model.Path) (*site, error) {
+	administers := func(path model.Path, kind string) error {
+		return s.cfg.Router.Decide(who, access.Entity{Path: path, Kind: kind}, model.RightAdminister, true).Err(opRetire, model.Address{Path: path})
+	}
+	if err := administers(path, ""); err != nil {
+		return nil, err
+	}
+
+	mounts := controller.DirectlyBelow(s.cfg.Tree, controller.MountsPath)
+	at := slices.IndexFunc(mounts, func(m tree.Context) bool { return m.SettingNamed(controller.SettingPath).Text() == path.String() })
+	if at < 0 {
+		return nil, s.notMounted(who, path)
+	}
+	if path.Parent() == tenancy.Workers {
+		return nil, &model.Error{Kind: model.KindUnsupported, Detail: "it is a worker, whose tenants would be lost", Remedy: "delete its tenants, then remove its mount and its link"}
+	}
+
+	found := s.siteOf(mounts[at].SettingNamed(controller.SettingLink).Text(), mounts)
+	for _, c := range slices.Concat(found.goes, found.shared) {
+		if administers(c.Path, c.Schema.Kind) != nil {
+			return nil, model.Errorf(model.KindDenied, "denied by %s: retiring a site needs administer on its links, mounts and exports", s.cfg.Name)
+		}
+	}
+	return found, nil
+}
+
+func (s *Service) notMounted(who access.Principal, path model.Path) error {
+	system, _ := path.Join(controller.SystemPath)
+	if c, there := s.cfg.Tree.Lookup(system); there && len(c.Route) > 1 && s.sees(who, &c) {
+		node := c.Route[len(c.Route)-2].Name
+		return &model.Error{Kind: model.KindUnsupported, Detail: "a site is retired at the node that mounts it", Remedy: "sign in at " + node + ", and use its path there"}
+	}
+	return &model.Error{Kind: model.KindInvalid, Detail: "no site is mounted there", Remedy: "banyan mounts lists the paths"}
+}
+
+// siteOf collects what belongs to the peer of a link, which may have further links with this node.
+func (s *Service) siteOf(name string, mounts []tree.Context) *site {
+	found := &site{links: []string{name}}
+	_, found.peer, _ = s.cfg.Links.Provider(name)
+	for _, link := range controller.DirectlyBelow(s.cfg.Tree, controller.LinksPath) {
+		samePeer := !found.peer.IsZero() && link.SettingNamed(links.SettingPeer).Text() == found.peer.String()
+		if link.Path.Base() == name || samePeer {
+			found.goes, found.links = append(found.goes, link), append(found.links, link.Path.Base())
+		}
+	}
+
+	for _, mount := range mounts {
+		if !slices.Contains(found.links, mount.SettingNamed(controller.SettingLink).Text()) {
+			continue
+		}
+		point, _ := model.ParsePath(mount.SettingNamed(controller.SettingPath).Text()) // the mount's controller has checked it
+		found.goes, found.points = append(found.goes, mount), append(found.points, point)
+		if probe, is := tenancy.ProbeOfMount(s.cfg.Tree, &mount); is {
+			if c, there := s.cfg.Tree.Lookup(probe.Context()); there {
+				found.goes = append(found.goes, c)
+			}
+		}
+	}
+
+	for _, export := range controller.DirectlyBelow(s.cfg.Tree, controller.ExportsPath) {
+		all := controller.SplitList(export.SettingNamed(controller.SettingLinks).Text())
+		switch others := found.otherLinks(&export); {
+		case len(others) == len(all):
+		case len(others) == 0:
+			found.goes = append(found.goes, export)
+		default:
+			found.shared = append(found.shared, export)
+		}
+	}
+	return found
+}
+
+// otherLinks returns the links of an export that do not lead to the site.
+func (found *site) otherLinks(export *tree.Context) []string {
+	all := controller.SplitList(export.SettingNamed(controller.SettingLinks).Text())
+	return slices.DeleteFunc(all, func(name string) bool { return slices.Contains(found.links, name) })
+}
+
+// retire removes the site's contexts in one commit, and then deletes what is stored elsewhere.
+func (s *Service) retire(ctx context.Context, path model.Path, found *site, deleteHistory bool) error {
+	what := "keeping its history"
+	if deleteHistory {
+		what = "deleting its history"
+	}
+	changes := audit.AuditChanges(auditRow(ctx, opRetire, path, what, audit.OutcomeDone))
+	for i := range found.goes {
+		c := &found.goes[i]
+		if c.Schema.Kind == controller.KindLink {
+			if err := s.cfg.Links.MayForget(c); err != nil {
+				return err
+			}
+		}
+		changes = append(changes, store.Remove{Target: store.ByID(c.ID), Below: true})
+	}
+	for i := range found.shared {
+		export := &found.shared[i]
+		others := store.Setting{Name: controller.SettingLinks, Value: model.String(strings.Join(found.otherLinks(export), ","))}
+		changes = append(changes, store.Set{Target: store.ByID(export.ID), Settings: []store.Setting{others}, Expected: export.Version})
+	}
+
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishWithin)
+	defer cancel()
+	for i := 0; i < len(found.points) && !deleteHistory; i++ {
+		if err := s.cfg.History.Remember(ctx, found.points[i]); err != nil {
+			return err
+		}
+	}
+	if _, err := s.cfg.Commits.Do(ctx, store.Commit{Changes: changes}); err != nil {
+		return err
+	}
+	s.cfg.Links.Settle(ctx)
+
+	var err error
+	for _, point := range found.points {
+		if err = errors.Join(err, s.cfg.Router.Ledger.Abandon(ctx, point)); deleteHistory {
+			err = errors.Join(err, s.cfg.History.DeleteCopies(ctx, point))
+		}
+	}
+	if !found.peer.IsZero() {
+		err = errors.Join(err, s.cfg.Backups.Drop(found.peer))
+	}
+	if err != nil {
+		return &model.Error{Kind: model.KindUnavailable, Detail: "the site was removed, but not all that is stored of it", Err: err}
+	}
+	return nil
+}

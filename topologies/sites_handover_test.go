@@ -1,0 +1,164 @@
+package topologies
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"banyan/proto/apiv1"
+)
+
+func (n *alertNetwork) handOver(place string, q *apiv1.HandOverRequest) string {
+	n.Helper()
+	done, err := n.sites(place).HandOver(n.Context(), q)
+	n.must(err)
+	return reportText(done.GetReferences())
+}
+
+// samplesToday returns the number of a meter's samples and their maximum, from a rollup of one day.
+func (n *alertNetwork) samplesToday(place, meter string) string {
+	n.Helper()
+	page, err := n.at(place).History.History(n.Context(), &apiv1.HistoryRequest{Address: meter + ":setpoint", From: "2026-01-02T00:00:00Z", Step: "1d"})
+	n.must(err)
+	day := page.GetRollups()[0]
+	return fmt.Sprint(day.GetCount(), day.GetMax(), day.GetEstimated())
+}
+
+func TestHandedOverDeviceKeepsItsPastAndItsAlerts(t *testing.T) {
+	r := newTold(t)
+	inSiteNetwork(t, func(n *alertNetwork) {
+		n.create("hq", "/channels/ops", "webhook", "url="+r.URL)
+		n.create("hq", "/routes/ops", "route", "channel=/channels/ops", "paths="+berlinMeter)
+		n.create("berlin", "/alerts/high", "alert", "watch=/devices/meter:setpoint", "when=value > 200", "message=high")
+		n.create("berlin", "/alerts/both", "alert", "watch=/devices/meter:setpoint", "when=value > 900", "on_raise=call /devices/horn:reset")
+		n.create("north", "/alerts/region", "alert", "watch=/sites/berlin/devices/meter:setpoint", "when=value > 900")
+		n.meterReads("berlin", "/devices/meter", "100", "110")
+		var before int
+		fmt.Sscan(n.samplesToday("hq", berlinMeter), &before)
+
+		const report = `
+not-rewritten north /north/alerts/region:watch /sites/berlin/devices/meter>
+not-rewritten berlin /north/sites/berlin/alerts/both:watch /devices/meter>
+carried berlin /north/sites/berlin/alerts/high:watch /devices/meter>/devices/hall
+rewritten hq /routes/ops:paths /north/sites/berlin/devices/meter>/north/sites/kiel/devices/hall
+needs-rights hq /users/partial:rules /north/sites/berlin/devices/meter/*>/north/sites/kiel/devices/hall/*
+rights hq /users/kiel:rules none>configure
+rights hq /users/partial:rules none>configure`
+		const moved = "/north/sites/kiel/devices/hall"
+		n.same("the preview", n.handOver("hq", &apiv1.HandOverRequest{Path: berlinMeter, To: moved, DryRun: true}), report)
+		n.same("the new device exists after a preview", n.exists("kiel", "/devices/hall"), false)
+		n.same("the report", n.handOver("hq", &apiv1.HandOverRequest{Path: berlinMeter, To: moved}), report)
+		n.same("the old device exists", n.exists("berlin", "/devices/meter") || n.exists("berlin", "/alerts/high"), false)
+		n.same("the interval", n.get("kiel", "/devices/hall:poll_interval"), "1m0s")
+
+		n.meterReads("kiel@hq", moved, "125", "250")
+		r.expect(n, time.Minute, "raised high 250")
+		for range 2 {
+			n.same("the chart", n.chart("kiel@hq", moved), "100 110 125 250")
+			n.same("a query", n.instant("hq", `max_over_time(setpoint{customer="acme"}[1d] offset 6m)`), moved+" kiel acme 110")
+			n.same("an aggregation", n.instant("hq", `sum(max_over_time(setpoint{customer="acme"}[1d] offset 6m))`), "110")
+			var own int
+			fmt.Sscan(n.samplesToday("kiel", "/devices/hall"), &own)
+			n.same("the rollup of the day", n.samplesToday("hq", moved), fmt.Sprint(before+own, 250, false))
+			n.restart("hq")
+			time.Sleep(10 * time.Second)
+		}
+
+		n.Cut("berlin", "north")
+		time.Sleep(time.Minute)
+		n.same("the chart without the old site", n.chart("hq", moved), "not-copied 125 250")
+	})
+}
+
+func TestDeviceOfADeadProbeIsHandedOver(t *testing.T) {
+	inSiteNetwork(t, func(n *alertNetwork) {
+		n.create("hq", "/history/all", "history-copy")
+		n.tag("laboe", "/devices/meter", "harbour")
+		n.meterReads("laboe", "/devices/meter", "100", "110")
+		n.must(n.Kill("laboe"))
+		time.Sleep(2 * time.Minute)
+
+		n.contains("the report", n.handOver("hq", &apiv1.HandOverRequest{Path: laboeMeter, To: kielMeter}), "queued laboe "+laboeMeter)
+		n.meterReads("hq", kielMeter, "120")
+		const once = `count(max_over_time(setpoint{customer="harbour"}[1d] offset 5m))`
+		n.same("the chart", n.chart("hq", kielMeter), "100 110 not-copied 120")
+		n.same("the number of series while the old one is stale", n.instant("hq", once), "1")
+
+		queued, err := n.at("hq").Tree.Requests(n.Context(), &apiv1.RequestsRequest{})
+		n.must(err)
+		_, err = n.at("hq").Tree.CancelRequest(n.Context(), &apiv1.CancelRequestRequest{Id: queued.GetRequests()[0].GetId()})
+		n.must(err)
+		n.move("hq", "/sites/laboe", "/closed/laboe", false)
+		n.retire("hq", &apiv1.RetireRequest{Path: "/closed/laboe"})
+		n.restart("hq")
+		time.Sleep(10 * time.Second)
+		n.same("the chart once the site is retired", n.chart("hq", kielMeter), "100 110 not-recorded 120")
+		n.same("the number of series then", n.instant("hq", once), "1")
+
+		// A second handover keeps the first one's past.
+		n.handOver("hq", &apiv1.HandOverRequest{Path: kielMeter, To: "/devices/meter"})
+		n.meterReads("hq", "/devices/meter", "130")
+		n.same("the chart after another handover", n.chart("hq", "/devices/meter"), "100 110 not-recorded 120 130")
+	})
+}
+
+func TestOldProbeRemovesADeviceWhenItReturns(t *testing.T) {
+	inSiteNetwork(t, func(n *alertNetwork) {
+		n.meterReads("berlin", "/devices/meter", "100")
+		n.Cut("berlin", "north")
+		time.Sleep(time.Minute)
+		n.contains("the report", n.handOver("north", &apiv1.HandOverRequest{Path: "/sites/berlin/devices/meter", To: "/sites/kiel/devices/meter"}), "queued")
+		n.meterReads("hq", kielMeter, "110")
+
+		n.Heal("berlin", "north")
+		time.Sleep(3 * time.Minute)
+		n.same("the old device exists", n.exists("berlin", "/devices/meter"), false)
+		n.same("the chart a tier above", n.chart("hq", kielMeter), "100 110")
+		n.same("the number of series there", n.instant("hq", `count(max_over_time(setpoint{customer="acme"}[1d] offset 7m))`), "1")
+		n.contains("a rollup in which both polled", n.samplesToday("hq", kielMeter), "true")
+	})
+}
+
+func TestHandoverNeedsRightsAndSecrets(t *testing.T) {
+	var password atomic.Value
+	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, given, _ := r.BasicAuth()
+		password.Store(given)
+		w.Header().Set("Connection", "close")
+	}))
+	t.Cleanup(web.Close)
+	inSiteNetwork(t, func(n *alertNetwork) {
+		const from, to = "/north/sites/berlin/devices/web", "/north/sites/kiel/devices/web"
+		n.create("berlin", "/devices/web", "http", "url="+web.URL, "username=monitor", "password=old", "poll_interval=1h")
+		n.create("kiel", "/devices/taken", "simulator")
+		time.Sleep(10 * time.Second)
+
+		secret := map[string]string{"password": "new"}
+		for _, c := range []struct {
+			place, want string
+			q           *apiv1.HandOverRequest
+		}{
+			{"kiel@hq", "not_found", &apiv1.HandOverRequest{Path: berlinMeter, To: kielMeter}},
+			{"kiel@hq", "configure is needed at the new path", &apiv1.HandOverRequest{Path: "/north/sites/kiel/devices/taken", To: berlinMeter}},
+			{"partial@hq", "hidden from you", &apiv1.HandOverRequest{Path: berlinMeter, To: kielMeter}},
+			{"hq", "already exists", &apiv1.HandOverRequest{Path: berlinMeter, To: "/north/sites/kiel/devices/taken"}},
+			{"hq", "use banyan move", &apiv1.HandOverRequest{Path: berlinMeter, To: berlinMeter + "2"}},
+			{"hq", "only a device", &apiv1.HandOverRequest{Path: "/north/sites/berlin/devices", To: kielMeter}},
+			{"hq", "tenant", &apiv1.HandOverRequest{Path: berlinMeter, To: "/tenants/acme/devices/meter"}},
+			{"hq", "may have", &apiv1.HandOverRequest{Path: from, To: to}},
+			{"hq", "has no secret", &apiv1.HandOverRequest{Path: from, To: to, Secrets: map[string]string{"url": "x"}}},
+			{"hq", "set secrets to true", &apiv1.HandOverRequest{Path: from, To: "/sites/laboe/devices/web", Secrets: secret}},
+		} {
+			_, err := n.sites(c.place).HandOver(n.Context(), c.q)
+			n.contains("the refusal of "+c.q.GetTo(), fmt.Sprint(err), c.want)
+		}
+		n.same("the old devices run", fmt.Sprint(n.get("berlin", "/devices/web:enabled"), n.get("berlin", "/devices/meter:enabled")), "true true")
+
+		n.handOver("hq", &apiv1.HandOverRequest{Path: from, To: to, Secrets: secret})
+		time.Sleep(time.Minute)
+		n.same("the password that the new node sends", password.Load(), "new")
+	})
+}
