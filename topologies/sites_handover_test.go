@@ -34,6 +34,7 @@ func TestHandedOverDeviceKeepsItsPastAndItsAlerts(t *testing.T) {
 		n.create("hq", "/routes/ops", "route", "channel=/channels/ops", "paths="+berlinMeter)
 		n.create("berlin", "/alerts/high", "alert", "watch=/devices/meter:setpoint", "when=value > 200", "message=high")
 		n.create("berlin", "/alerts/both", "alert", "watch=/devices/meter:setpoint", "when=value > 900", "on_raise=call /devices/horn:reset")
+		n.create("berlin", "/alerts/every", "alert", "watch=/devices/*:setpoint", "when=value > 900")
 		n.create("north", "/alerts/region", "alert", "watch=/sites/berlin/devices/meter:setpoint", "when=value > 900")
 		n.meterReads("berlin", "/devices/meter", "100", "110")
 		var before int
@@ -42,6 +43,7 @@ func TestHandedOverDeviceKeepsItsPastAndItsAlerts(t *testing.T) {
 		const report = `
 not-rewritten north /north/alerts/region:watch /sites/berlin/devices/meter>
 not-rewritten berlin /north/sites/berlin/alerts/both:watch /devices/meter>
+deselected berlin /north/sites/berlin/alerts/every:watch /devices/*>
 carried berlin /north/sites/berlin/alerts/high:watch /devices/meter>/devices/hall
 rewritten hq /routes/ops:paths /north/sites/berlin/devices/meter>/north/sites/kiel/devices/hall
 needs-rights hq /users/partial:rules /north/sites/berlin/devices/meter/*>/north/sites/kiel/devices/hall/*
@@ -105,6 +107,24 @@ func TestDeviceOfADeadProbeIsHandedOver(t *testing.T) {
 	})
 }
 
+func TestAnotherDeviceAtTheOldPathSharesNoHistory(t *testing.T) {
+	inSiteNetwork(t, func(n *alertNetwork) {
+		n.meterReads("berlin", "/devices/meter", "100", "110", "120")
+		n.handOver("hq", &apiv1.HandOverRequest{Path: berlinMeter, To: kielMeter})
+		n.meterReads("hq", kielMeter, "130")
+		n.create("hq", berlinMeter, "simulator", "poll_interval=1m")
+		time.Sleep(10 * time.Minute)
+
+		n.must(n.Kill("kiel"))
+		n.meterReads("hq", berlinMeter, "7")
+		n.restart("kiel")
+		time.Sleep(time.Minute)
+		n.same("the chart of the first", n.chart("hq", kielMeter), "100 110 120 130 node-stopped")
+		n.same("the chart of the second", n.chart("hq", berlinMeter), "no-data not-recorded 7")
+		n.same("the sum before the handover", n.instant("hq", `sum(max_over_time(setpoint{node=~"berlin|kiel"}[1h] offset 16m))`), "120")
+	})
+}
+
 func TestOldProbeRemovesADeviceWhenItReturns(t *testing.T) {
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.meterReads("berlin", "/devices/meter", "100")
@@ -133,6 +153,7 @@ func TestHandoverNeedsRightsAndSecrets(t *testing.T) {
 	inSiteNetwork(t, func(n *alertNetwork) {
 		const from, to = "/north/sites/berlin/devices/web", "/north/sites/kiel/devices/web"
 		n.create("berlin", "/devices/web", "http", "url="+web.URL, "username=monitor", "password=old", "poll_interval=1h")
+		n.create("berlin", "/devices/open", "http", "url="+web.URL, "enabled=false")
 		n.create("kiel", "/devices/taken", "simulator")
 		time.Sleep(10 * time.Second)
 
@@ -150,6 +171,7 @@ func TestHandoverNeedsRightsAndSecrets(t *testing.T) {
 			{"hq", "tenant", &apiv1.HandOverRequest{Path: berlinMeter, To: "/tenants/acme/devices/meter"}},
 			{"hq", "may have", &apiv1.HandOverRequest{Path: from, To: to}},
 			{"hq", "has no secret", &apiv1.HandOverRequest{Path: from, To: to, Secrets: map[string]string{"url": "x"}}},
+			{"hq", "web:username: it is missing", &apiv1.HandOverRequest{Path: "/north/sites/berlin/devices/open", To: to, Secrets: secret}},
 			{"hq", "set secrets to true", &apiv1.HandOverRequest{Path: from, To: "/sites/laboe/devices/web", Secrets: secret}},
 		} {
 			_, err := n.sites(c.place).HandOver(n.Context(), c.q)

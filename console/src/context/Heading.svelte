@@ -8,8 +8,10 @@
   import { duration, parseDuration } from '../format/time';
   import CallDialog from '../forms/CallDialog.svelte';
   import CreateDialog from '../forms/CreateDialog.svelte';
+  import HandoverDialog from '../forms/HandoverDialog.svelte';
   import MoveSiteDialog from '../forms/MoveSiteDialog.svelte';
   import RenameDialog from '../forms/RenameDialog.svelte';
+  import RetireDialog from '../forms/RetireDialog.svelte';
   import MaintenanceButton from '../maintenance/MaintenanceButton.svelte';
   import MaintenanceNotice from '../maintenance/MaintenanceNotice.svelte';
   import { alerts } from '../state/alerts.svelte';
@@ -110,11 +112,20 @@
     if (site?.path === path && session.can(join(path, 'system'), 'configure'))
       list.push({ label: 'Rename site…', icon: 'edit', run: () => renameSite().catch(toastFailure) });
     if (site?.path === path && site.via?.length === 1 && session.can('/mounts', 'administer'))
-      list.push({ label: 'Move site…', icon: 'edit', run: () => openDialog(MoveSiteDialog, { path, name }) });
+      list.push(
+        { label: 'Move site…', icon: 'edit', run: () => openDialog(MoveSiteDialog, { path, name }) },
+        { label: 'Retire site…', icon: 'remove', run: () => openDialog(RetireDialog, { path, name }) },
+      );
     if (!context || !session.can(path, 'configure')) return list;
     const rename = context.kind === 'node' ? 'Rename site…' : 'Rename or move…';
     list.push({ label: rename, icon: 'edit', run: () => openDialog(RenameDialog, { context }) });
     if (context.kind === 'node' && context.via?.length) return list;
+    if (isDevice(context) && sites.remote.length > 0)
+      list.push({
+        label: 'Hand over to another site…',
+        icon: 'edit',
+        run: () => openDialog(HandoverDialog, { path, name, root: site?.path ?? '/' }),
+      });
     list.push({ label: 'Edit tags…', icon: 'tag', run: () => openDialog(RenameDialog, { context, tagsOnly: true }) });
     if (['folder', 'devices', 'rules', 'channels'].includes(context.kind))
       list.push({ label: 'Add below…', icon: 'add', run: addBelow });

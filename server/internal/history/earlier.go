@@ -8,8 +8,8 @@ import (
 	"banyan/server/internal/history/archive"
 )
 
-// handoverMargin allows for an old owner whose clock is ahead, or which learns of a handover late.
-const handoverMargin = archive.Hour
+// handoverMargin allows for owners whose clocks differ, and for the time that the new one takes to begin.
+const handoverMargin = archive.Hour / 6
 
 // addEarlier completes answers with the time when other nodes had the variables: the predecessors of a
 // device that was handed over, and orphans at the same address. It returns the step to ask with if those
@@ -23,6 +23,9 @@ func (r *resolver) addEarlier(ctx context.Context, q *Request, wanted []source, 
 	all, rounds := make([][]source, len(wanted)), 0
 	for i := range wanted {
 		s := &out[i]
+		if since := r.vacatedUntil(wanted[i].key.Path); since != 0 {
+			s.dropBefore(q, q.From[i], since)
+		}
 		if answered := s.Failure == "" || s.Copied; answered && s.hasHoles(q.From[i]) {
 			if all[i], err = r.earlierSources(ctx, &wanted[i], q.From[i], rules); err != nil {
 				return 0, err
@@ -47,6 +50,7 @@ func (r *resolver) addEarlier(ctx context.Context, q *Request, wanted []source, 
 			if old.Step > out[i].Step {
 				return old.Step, nil
 			}
+			old.dropFrom(sources[n].until)
 			out[i].continueFrom(q, q.From[i], &old, sources[n].unit, wanted[i].unit)
 		}
 	}
@@ -62,7 +66,7 @@ func (r *resolver) earlierSources(ctx context.Context, of *source, from int64, r
 	for _, p := range r.predecessorsOf(of.key.Path) {
 		if from < p.until+handoverMargin {
 			p.key.Name, p.key.Kind, p.key.Type = of.key.Name, of.key.Kind, of.key.Type
-			found = append(found, source{key: p.key, unit: r.unitOf(ctx, p.key, of.unit), orphan: p.orphan})
+			found = append(found, source{key: p.key, unit: r.unitOf(ctx, p.key, of.unit), orphan: p.orphan, until: p.until + handoverMargin})
 		}
 	}
 	if rules.of(of.key.Address) == nil {
@@ -147,4 +151,37 @@ func (s *Series) continueFrom(q *Request, from int64, old *Series, oldUnit, unit
 
 	s.splice(q, from, &old.Result)
 	s.SamplesFrom, s.HoursFrom, s.KeptFrom = max(s.SamplesFrom, old.SamplesFrom), max(s.HoursFrom, old.HoursFrom), max(s.KeptFrom, old.KeptFrom)
+}
+
+// dropFrom ends a series at a time, unless that is 0.
+func (s *Series) dropFrom(until int64) {
+	if until == 0 {
+		return
+	}
+	if s.Next >= until {
+		s.Next = 0
+	}
+	if i := slices.IndexFunc(s.Points, func(p archive.Point) bool { return p.Time >= until }); i >= 0 {
+		s.Points = append(s.Points[:i], archive.Point{Time: until, Code: archive.GapDisabled})
+	}
+	s.Buckets = slices.DeleteFunc(s.Buckets, func(b archive.Bucket) bool { return b.Begin >= until })
+}
+
+// dropBefore begins a series at a time. A rollup that has samples from before it stays, as an estimate.
+func (s *Series) dropBefore(q *Request, from, since int64) {
+	if s.Next == from { // it has not been read yet
+		return
+	}
+	s.Points = slices.DeleteFunc(s.Points, func(p archive.Point) bool { return p.Time < since })
+	if s.Next != 0 && len(s.Points) == 0 { // a page must have a point, and the next one can skip the rest
+		s.Points = []archive.Point{{Time: from, Code: archive.GapNoData}}
+		if s.Next = max(s.Next, since); s.Next >= q.Until {
+			s.Next = 0
+		}
+	}
+
+	s.Buckets = slices.DeleteFunc(s.Buckets, func(b archive.Bucket) bool { return b.LastTime < since || b.Count > 0 && b.ReadTime < since })
+	if len(s.Buckets) > 0 && s.Buckets[0].Count > 0 && s.Buckets[0].FirstTime < since {
+		s.Buckets[0].Estimated = true
+	}
 }

@@ -129,7 +129,8 @@ type source struct {
 	key     archive.Key
 	unit    string
 	removed bool
-	orphan  bool // only this node's copy has it
+	orphan  bool  // only this node's copy has it
+	until   int64 // of a predecessor: later points are those of another device
 }
 
 // readSources reads own series from the archive and asks all mounts for the others at the same time.

@@ -47,6 +47,13 @@ type handovers struct {
 type handoverIndex struct {
 	of   map[model.ContextID][]predecessor
 	heir map[model.ContextID]heir // by the ID of each context of a predecessor
+	left map[model.Path]departure // by the path of each predecessor
+}
+
+// departure says which device last left a path, by its present ID, and when.
+type departure struct {
+	device model.ContextID
+	until  int64
 }
 
 // heir is the context that continues one of a predecessor.
@@ -56,9 +63,12 @@ type heir struct {
 }
 
 func (all *handovers) set(of map[model.ContextID][]predecessor) {
-	index := &handoverIndex{of: of, heir: map[model.ContextID]heir{}}
+	index := &handoverIndex{of: of, heir: map[model.ContextID]heir{}, left: map[model.Path]departure{}}
 	for device, list := range of {
 		for _, p := range list {
+			if p.Until > index.left[p.Path].until {
+				index.left[p.Path] = departure{device, p.Until}
+			}
 			for below, id := range p.Contexts {
 				index.heir[id] = heir{device, below}
 			}
@@ -195,6 +205,21 @@ func (h *History) predecessorsOf(path model.Path) (found []earlier) {
 		}
 	}
 	return found
+}
+
+// vacatedUntil returns when a device was handed over from a path that another device has now, or 0. The
+// owner has that one continue the series, whose past belongs to the first.
+func (h *History) vacatedUntil(path model.Path) int64 {
+	index := h.handed.index.Load()
+	for device := path; len(index.left) > 0 && !device.IsRoot(); device = device.Parent() {
+		if left, was := index.left[device]; was {
+			c, there := h.cfg.Tree.Lookup(device)
+			if _, isPredecessor := index.heir[c.ID]; there && !isPredecessor && c.ID != left.device {
+				return left.until
+			}
+		}
+	}
+	return 0
 }
 
 // isHandedOver reports whether a principal finds the past of a variable at another path now. It must

@@ -25,9 +25,13 @@ func (h *History) AskAggregate(ctx context.Context, who access.Principal, of []m
 	q.Addresses = make([]string, len(of))
 	for i, at := range of {
 		q.Addresses[i], q.SkipHoles = addressBelow(point.Path, at), q.GetSkipHoles() || rules.of(at) != nil
-		if !q.GetSkipHoles() && (i == 0 || at.Path != of[i-1].Path) {
-			q.SkipHoles = h.predecessorsOf(at.Path) != nil
+		if i > 0 && at.Path == of[i-1].Path {
+			continue
 		}
+		if h.vacatedUntil(at.Path) != 0 { // its owner would count a past that is another device's
+			return nil, false
+		}
+		q.SkipHoles = q.GetSkipHoles() || h.predecessorsOf(at.Path) != nil
 	}
 	response, err := h.exchange(ctx, who, point, &linkv1.HistoryRequest{Aggregate: q, Limit: 1})
 	if err != nil {

@@ -62,6 +62,17 @@ func (m *Move) Edit(form Form, value model.Value) Edit {
 	return e
 }
 
+// Selecting returns a pattern in the text of a setting that selects one of the moved contexts, or "".
+func (m *Move) Selecting(form Form, text string) string {
+	selectors := form.selectors(text)
+	for _, path := range m.Contexts {
+		if found := selecting(selectors, path); found != "" {
+			return found
+		}
+	}
+	return ""
+}
+
 // Rewrite replaces the old path wherever it stands by itself or in quotes.
 func (m *Move) Rewrite(text string) string { return m.rewrite(patterns, text, &Edit{}) }
 

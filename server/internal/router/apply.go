@@ -141,7 +141,8 @@ func (q *Request) locateEdit(e *model.Error) {
 	}
 	edit := &q.Edits[e.Edit-1]
 	e.Op, e.Path = edit.Op.String(), edit.Path
-	if !edit.names(e.Name) {
+	lacksSetting := edit.Op == controller.OpCreate && e.Kind == model.KindInvalid // it may be about one that was not given
+	if !edit.names(e.Name) && !lacksSetting {
 		e.Name = ""
 	}
 	if e.Kind == model.KindNotFound {

@@ -37,18 +37,27 @@ func (h *handover) carry(ctx context.Context, dryRun bool) (carried []tree.Conte
 		texts := &references.Move{}
 		texts.From, _ = root.Below(device.Path)
 		texts.To, _ = newRoot.Below(h.move.To)
+		for _, path := range h.move.Contexts {
+			below, _ := root.Below(path)
+			texts.Contexts = append(texts.Contexts, below)
+		}
+
+		isOwner := i == len(hops)-1
 		for _, c := range h.referrers(root, hop.Node, device.Path) {
+			// This node's own settings can name the new path, and follow. An override cannot.
+			if controller.Own(&c) && c.Schema.Kind != access.KindOverride || !h.seesAllOf(&c) {
+				continue
+			}
 			mentions := mentionsIn(&c, texts, h.move)
-			if len(mentions) == 0 || !h.seesAllOf(&c) {
+			if len(mentions) == 0 {
+				if isOwner && hasNewRoot {
+					h.noteDeselected(&c, texts, root, newRoot)
+				}
 				continue
 			}
 
-			// This node's own settings can name the new path, and follow. An override cannot.
-			if controller.Own(&c) && c.Schema.Kind != access.KindOverride {
-				continue
-			}
 			reason := "it stays at " + hop.Name
-			if isOwner := i == len(hops)-1; isOwner && hasNewRoot && slices.Contains(carriedKinds, c.Schema.Kind) {
+			if isOwner && hasNewRoot && slices.Contains(carriedKinds, c.Schema.Kind) {
 				reason = h.carryOne(ctx, dryRun, &c, mentions, root, newRoot)
 			}
 
@@ -89,6 +98,23 @@ func (h *handover) carryOne(ctx context.Context, dryRun bool, c *tree.Context, m
 		return h.heir.Name + " refuses it: " + router.ReasonOf(err)
 	}
 	return ""
+}
+
+// noteDeselected reports a definition of the old node whose pattern selects the device, unless the new
+// node has one of the same name.
+func (h *handover) noteDeselected(c *tree.Context, texts *references.Move, root, newRoot model.Path) {
+	below, _ := root.Below(c.Path)
+	at, _ := newRoot.Join(below)
+	if twin, there := h.cfg.Tree.Lookup(at); there && h.sees(h.who, &twin) {
+		return
+	}
+
+	for _, setting := range c.Schema.Settings {
+		form, holdsPaths := references.Forms[c.Schema.Kind][setting.Name]
+		if pattern := texts.Selecting(form, c.SettingNamed(setting.Name).Text()); holdsPaths && !form.Grants && pattern != "" {
+			h.note(c, references.Note{Setting: setting.Name, Outcome: references.Deselected, Before: pattern, Detail: h.heir.Name + " has none of this name"})
+		}
+	}
 }
 
 func (h *handover) noteMentions(c *tree.Context, mentions []mention, reason string) {
