@@ -55,13 +55,13 @@ func (r *running) everything(token string) [][]byte {
 	return append(answers, wholeError(r.t, err))
 }
 
-// answers are those over JSON.
+// answers are those over JSON, without the times that pass by themselves.
 func (r *running) answers(token string) [][]byte {
 	r.t.Helper()
 	var answers [][]byte
 	for _, q := range asked {
 		status, raw := r.post(q.procedure, token, q.body)
-		answers = append(answers, append([]byte(http.StatusText(status)+" "), canonical(r.t, raw)...))
+		answers = append(answers, append([]byte(http.StatusText(status)+" "), times.ReplaceAll(canonical(r.t, raw), nil)...))
 	}
 	return answers
 }
