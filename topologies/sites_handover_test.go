@@ -125,6 +125,30 @@ func TestAnotherDeviceAtTheOldPathSharesNoHistory(t *testing.T) {
 	})
 }
 
+func TestHandedOverPastOutlivesTheNewProbe(t *testing.T) {
+	inSiteNetwork(t, func(n *alertNetwork) {
+		const pump, once = "/sites/laboe/devices/pump", `count(max_over_time(setpoint[1h] offset 10m) == 100)`
+		n.create("hq", "/history/all", "history-copy")
+		n.meterReads("berlin", "/devices/meter", "100")
+		time.Sleep(10 * time.Minute)
+		n.handOver("hq", &apiv1.HandOverRequest{Path: berlinMeter, To: pump})
+		n.meterReads("hq", pump, "110")
+
+		n.retire("hq", &apiv1.RetireRequest{Path: "/sites/laboe"})
+		n.same("the chart of the retired site", n.chart("hq", pump), "100 110 not-recorded")
+		n.same("the number of series", n.instant("hq", once), "1")
+		n.linkSpare("hq", "laboe", "/sites/laboe")
+		n.create("hq", pump, "simulator", "poll_interval=1m")
+		n.meterReads("hq", pump, "120")
+		n.same("the chart of the new probe", n.chart("hq", pump), "100 110 not-recorded 120")
+		n.same("the number of series then", n.instant("hq", once), "1")
+
+		n.retire("hq", &apiv1.RetireRequest{Path: "/sites/laboe", DeleteHistory: true})
+		n.contains("the chart once it is deleted", n.chart("hq", pump), "not_found")
+		n.same("the old site's own past", n.chart("hq", berlinMeter), "100 not-recorded")
+	})
+}
+
 func TestOldProbeRemovesADeviceWhenItReturns(t *testing.T) {
 	inSiteNetwork(t, func(n *alertNetwork) {
 		n.meterReads("berlin", "/devices/meter", "100")

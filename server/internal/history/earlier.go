@@ -63,22 +63,22 @@ func (r *resolver) addEarlier(ctx context.Context, q *Request, wanted []source, 
 
 // earlierSources returns the series that may have a part of a variable's past from a time on, the latest first.
 func (r *resolver) earlierSources(ctx context.Context, of *source, from int64, rules copyRules) (found []source, err error) {
-	for _, p := range r.predecessorsOf(of.key.Path) {
-		if from < p.until+handoverMargin {
-			p.key.Name, p.key.Kind, p.key.Type = of.key.Name, of.key.Kind, of.key.Type
-			found = append(found, source{key: p.key, unit: r.unitOf(ctx, p.key, of.unit), orphan: p.orphan, until: p.until + handoverMargin})
-		}
+	orphans := &orphanList{}
+	if rules.of(of.key.Address) != nil {
+		orphans, err = r.listOrphans(ctx)
 	}
-	if rules.of(of.key.Address) == nil {
-		return found, nil
-	}
-
-	orphans, err := r.listOrphans(ctx)
 	for _, o := range orphans.at(of.key.Address) {
 		key := archive.KeyOf(o.Context, o.Variable)
 		fits := key.Kind == of.key.Kind && key.Type == of.key.Type && key.Context != of.key.Context
 		if fits && from <= o.Until && !r.isHandedOver(r.who, key.Context, key.Name) {
 			found = append(found, source{key: key, unit: o.Variable.Unit, orphan: true})
+		}
+	}
+
+	for _, p := range r.predecessorsOf(of.key.Path) {
+		if until := p.until + handoverMargin; from < until {
+			p.key.Name, p.key.Kind, p.key.Type = of.key.Name, of.key.Kind, of.key.Type
+			found = append(found, source{key: p.key, unit: r.unitOf(ctx, p.key, of.unit), orphan: p.orphan, until: until})
 		}
 	}
 	return found, err
@@ -149,7 +149,7 @@ func (s *Series) continueFrom(q *Request, from int64, old *Series, oldUnit, unit
 		}
 	}
 
-	s.splice(q, from, &old.Result)
+	s.splice(q, from, &old.Result, unknownOrElsewhere)
 	s.SamplesFrom, s.HoursFrom, s.KeptFrom = max(s.SamplesFrom, old.SamplesFrom), max(s.HoursFrom, old.HoursFrom), max(s.KeptFrom, old.KeptFrom)
 }
 

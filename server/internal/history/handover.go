@@ -8,21 +8,26 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/controller"
-	"banyan/server/internal/history/archive"
 	"banyan/store"
 	"banyan/tree"
 )
 
 const (
 	// spaceHandovers has a record for each device that was handed over at this node, by the ID that it
-	// has now. Its value is the list of its predecessors, the latest first.
+	// has now. Its value is a lineage.
 	spaceHandovers = "history-handovers"
 	// MaxHandovers is how often one device can be handed over.
 	MaxHandovers = 16
 )
+
+// lineage is where a device has been.
+type lineage struct {
+	// Path is where it was last seen. Once it is gone, what is read there continues its past.
+	Path         model.Path    `json:"path"`
+	Predecessors []predecessor `json:"predecessors"` // the latest first
+}
 
 // predecessor is a device as an earlier owner had it.
 type predecessor struct {
@@ -45,9 +50,10 @@ type handovers struct {
 
 // handoverIndex is immutable.
 type handoverIndex struct {
-	of   map[model.ContextID][]predecessor
-	heir map[model.ContextID]heir // by the ID of each context of a predecessor
-	left map[model.Path]departure // by the path of each predecessor
+	of   map[model.ContextID]lineage
+	at   map[model.Path]model.ContextID // of the latest lineage with that Path
+	heir map[model.ContextID]heir       // by the ID of each context of a predecessor
+	left map[model.Path]departure       // by the path of each predecessor
 }
 
 // departure says which device last left a path, by its present ID, and when.
@@ -62,10 +68,13 @@ type heir struct {
 	below  model.Path
 }
 
-func (all *handovers) set(of map[model.ContextID][]predecessor) {
-	index := &handoverIndex{of: of, heir: map[model.ContextID]heir{}, left: map[model.Path]departure{}}
-	for device, list := range of {
-		for _, p := range list {
+func (all *handovers) set(of map[model.ContextID]lineage) {
+	index := &handoverIndex{of: of, at: map[model.Path]model.ContextID{}, heir: map[model.ContextID]heir{}, left: map[model.Path]departure{}}
+	for device, l := range of {
+		if other, taken := index.at[l.Path]; !taken || of[other].Predecessors[0].Until < l.Predecessors[0].Until {
+			index.at[l.Path] = device
+		}
+		for _, p := range l.Predecessors {
 			if p.Until > index.left[p.Path].until {
 				index.left[p.Path] = departure{device, p.Until}
 			}
@@ -78,12 +87,12 @@ func (all *handovers) set(of map[model.ContextID][]predecessor) {
 }
 
 func (h *History) loadHandovers(ctx context.Context) error {
-	of := map[model.ContextID][]predecessor{}
+	of := map[model.ContextID]lineage{}
 	err := h.cfg.Store.Records(ctx, spaceHandovers, "", func(key string, value []byte) error {
-		var list []predecessor
+		var l lineage
 		id, err := model.ParseContextID(key)
-		if err == nil && json.Unmarshal(value, &list) == nil {
-			of[id] = list
+		if err == nil && json.Unmarshal(value, &l) == nil && len(l.Predecessors) > 0 {
+			of[id] = l
 		}
 		return nil
 	})
@@ -92,10 +101,12 @@ func (h *History) loadHandovers(ctx context.Context) error {
 }
 
 // Handovers returns how often a device has been handed over at this node.
-func (h *History) Handovers(device model.ContextID) int { return len(h.handed.index.Load().of[device]) }
+func (h *History) Handovers(device model.ContextID) int {
+	return len(h.handed.index.Load().of[device].Predecessors)
+}
 
 // HandOver makes a new device continue the history of another, which is given with its parts.
-func (h *History) HandOver(ctx context.Context, old []tree.Context, to model.ContextID) error {
+func (h *History) HandOver(ctx context.Context, old []tree.Context, to *tree.Context) error {
 	device := &old[0]
 	p := predecessor{Path: device.Path, Until: h.cfg.Now().UnixMilli(), Contexts: map[model.Path]model.ContextID{}}
 	if !controller.Own(device) {
@@ -112,23 +123,23 @@ func (h *History) HandOver(ctx context.Context, old []tree.Context, to model.Con
 		}
 	}
 
-	return h.changeHandovers(ctx, func(of map[model.ContextID][]predecessor) []model.ContextID {
-		of[to] = append([]predecessor{p}, of[device.ID]...)
+	return h.changeHandovers(ctx, func(of map[model.ContextID]lineage) []model.ContextID {
+		of[to.ID] = lineage{to.Path, append([]predecessor{p}, of[device.ID].Predecessors...)}
 		delete(of, device.ID)
-		return []model.ContextID{to, device.ID}
+		return []model.ContextID{to.ID, device.ID}
 	})
 }
 
 // changeHandovers stores the records that change names.
-func (h *History) changeHandovers(ctx context.Context, change func(map[model.ContextID][]predecessor) []model.ContextID) error {
+func (h *History) changeHandovers(ctx context.Context, change func(map[model.ContextID]lineage) []model.ContextID) error {
 	h.handed.mu.Lock()
 	defer h.handed.mu.Unlock()
 	of := maps.Clone(h.handed.index.Load().of)
 
 	var changes []store.Change
 	for _, id := range change(of) {
-		if list, has := of[id]; has {
-			value, _ := json.Marshal(list) // paths and IDs always encode
+		if l, has := of[id]; has {
+			value, _ := json.Marshal(l) // paths and IDs always encode
 			changes = append(changes, store.PutRecord{Space: spaceHandovers, Key: id.String(), Value: value})
 		} else {
 			changes = append(changes, store.DeleteRecord{Space: spaceHandovers, Key: id.String()})
@@ -145,16 +156,36 @@ func (h *History) changeHandovers(ctx context.Context, change func(map[model.Con
 	return err
 }
 
-// savePlaces stores where predecessors are now, so that their copies are found once their site is retired.
+// savePlaces stores where devices and their predecessors are now, for the time after their sites.
 func (h *History) savePlaces(ctx context.Context) error {
-	return h.changeHandovers(ctx, func(of map[model.ContextID][]predecessor) (changed []model.ContextID) {
-		for id, list := range of {
-			for i := range list {
-				if now, _ := h.locate(list[i]); now.Path != list[i].Path {
-					list = slices.Clone(list)
-					list[i], of[id] = now, list
-					changed = append(changed, id)
-				}
+	return h.changeHandovers(ctx, func(of map[model.ContextID]lineage) (changed []model.ContextID) {
+		for id, was := range of {
+			now := lineage{Path: was.Path}
+			if paths := h.cfg.Tree.ByID(id); len(paths) > 0 && !slices.Contains(paths, was.Path) {
+				now.Path = paths[0]
+			}
+			for _, p := range was.Predecessors {
+				p, _ = h.locate(p)
+				now.Predecessors = append(now.Predecessors, p)
+			}
+
+			samePlace := func(a, b predecessor) bool { return a.Path == b.Path }
+			if now.Path != was.Path || !slices.EqualFunc(now.Predecessors, was.Predecessors, samePlace) {
+				of[id], changed = now, append(changed, id)
+			}
+		}
+		return changed
+	})
+}
+
+// forgetHandovers ends the lineages of the devices that were below a path, so that none passes to
+// the next device there.
+func (h *History) forgetHandovers(ctx context.Context, below model.Path) error {
+	return h.changeHandovers(ctx, func(of map[model.ContextID]lineage) (changed []model.ContextID) {
+		for id, l := range of {
+			if below.Contains(l.Path) && len(h.cfg.Tree.ByID(id)) == 0 {
+				delete(of, id)
+				changed = append(changed, id)
 			}
 		}
 		return changed
@@ -180,58 +211,4 @@ func (h *History) locate(p predecessor) (_ predecessor, there bool) {
 	}
 	p.Path, p.AnchorPath = path, paths[0]
 	return p, true
-}
-
-// earlier is the series that a variable had at a predecessor, without its name, kind and type.
-type earlier struct {
-	key    archive.Key
-	until  int64
-	orphan bool
-}
-
-// predecessorsOf returns those of a device, or of the device that a context is part of.
-func (h *History) predecessorsOf(path model.Path) (found []earlier) {
-	index := h.handed.index.Load()
-	for device := path; len(index.of) > 0 && !device.IsRoot(); device = device.Parent() {
-		c, _ := h.cfg.Tree.Lookup(device)
-		below, _ := device.Below(path)
-		for _, p := range index.of[c.ID] {
-			p, there := h.locate(p)
-			id, existed := p.Contexts[below]
-			if old, err := p.Path.Join(below); existed && err == nil {
-				key := archive.Key{Address: model.Address{Path: old}, Context: id, Via: p.Via}
-				found = append(found, earlier{key, p.Until, !there})
-			}
-		}
-	}
-	return found
-}
-
-// vacatedUntil returns when a device was handed over from a path that another device has now, or 0. The
-// owner has that one continue the series, whose past belongs to the first.
-func (h *History) vacatedUntil(path model.Path) int64 {
-	index := h.handed.index.Load()
-	for device := path; len(index.left) > 0 && !device.IsRoot(); device = device.Parent() {
-		if left, was := index.left[device]; was {
-			c, there := h.cfg.Tree.Lookup(device)
-			if _, isPredecessor := index.heir[c.ID]; there && !isPredecessor && c.ID != left.device {
-				return left.until
-			}
-		}
-	}
-	return 0
-}
-
-// isHandedOver reports whether a principal finds the past of a variable at another path now. It must
-// not be counted at both.
-func (h *History) isHandedOver(who access.Principal, id model.ContextID, name string) bool {
-	heir, is := h.handed.index.Load().heir[id]
-	if !is {
-		return false
-	}
-	return slices.ContainsFunc(h.cfg.Tree.ByID(heir.device), func(device model.Path) bool {
-		path, _ := device.Join(heir.below) // the root has no variable
-		_, _, err := h.variable(who, "history", model.Address{Path: path, Name: name})
-		return err == nil
-	})
 }

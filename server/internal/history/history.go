@@ -83,7 +83,7 @@ func New(cfg Config) *History {
 		present: map[model.ContextID]described{}, byPath: map[model.Path]model.ContextID{}, changed: make(chan struct{}, 1), known: map[string]formerContext{}, unsaved: map[string]bool{},
 	}
 	h.orphans.listing, h.sitesMoved = make(chan struct{}, 1), make(chan struct{}, 1)
-	h.handed.set(map[model.ContextID][]predecessor{})
+	h.handed.set(map[model.ContextID]lineage{})
 	h.forecast.Store(&plan.Forecast{})
 	settings, rules := settingsOf(nil)
 	h.copies.Store(&rules)

@@ -86,7 +86,7 @@ func (h *History) fillLost(q *Request, points []archive.Point, from int64, s *Se
 		s.Partial = slices.ContainsFunc(recent.Points, archive.Point.Good)
 	}
 	if s.Partial {
-		s.splice(q, from, &recent)
+		s.splice(q, from, &recent, unknown)
 	}
 	return s.Partial
 }

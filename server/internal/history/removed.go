@@ -354,10 +354,20 @@ func (h *History) RemovedWhere(ctx context.Context, who access.Principal, below 
 	lists := h.removedListsAt(below)
 	parts, partials := make([][]Removed, len(lists)+1), make([]bool, len(lists)+1)
 	choose := func(i int, all []Removed) {
-		for j := range all {
-			r := &all[j]
-			if below.Contains(r.Context.Path) && wanted(r) && h.seesRemoved(who, r) && !h.isHandedOver(who, r.Context.ID, r.Variable.Name) {
-				parts[i] = append(parts[i], *r)
+		var r Removed
+		reachesBack := false
+		for _, next := range all {
+			if !below.Contains(next.Context.Path) {
+				continue
+			}
+			if next.Context != r.Context {
+				reachesBack = h.predecessorsOf(next.Context.Path) != nil
+			}
+			if r = next; reachesBack {
+				r.From = 1 // only their owners know how far
+			}
+			if wanted(&r) && h.seesRemoved(who, &r) && !h.isHandedOver(who, r.Context.ID, r.Variable.Name) {
+				parts[i] = append(parts[i], r)
 			}
 		}
 	}

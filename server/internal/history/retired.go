@@ -129,13 +129,18 @@ func (h *History) nameOwners(ctx context.Context, orphans []Removed) error {
 	return err
 }
 
-// DeleteCopies deletes the copies below a path whose variables are no longer in the tree.
-func (h *History) DeleteCopies(ctx context.Context, below model.Path) error {
-	keys, err := h.archive.UnmountedCopies(ctx, []model.Path{below})
-	keys = slices.DeleteFunc(keys, func(key archive.Key) bool { return !below.Contains(key.Path) })
-	if err != nil || len(keys) == 0 {
+// Retire ends the history of a site that has left the tree. Unless copies of it are kept, the next site
+// at its path inherits nothing.
+func (h *History) Retire(ctx context.Context, site model.Path, deleteCopies bool) error {
+	defer h.orphans.stale.Store(true)
+	keys, err := h.archive.UnmountedCopies(ctx, []model.Path{site})
+	keys = slices.DeleteFunc(keys, func(key archive.Key) bool { return !site.Contains(key.Path) })
+	if err != nil || len(keys) > 0 && !deleteCopies {
 		return err
 	}
-	defer h.orphans.stale.Store(true)
+
+	if err := h.forgetHandovers(ctx, site); err != nil || len(keys) == 0 {
+		return err
+	}
 	return h.archive.Erase(ctx, keys)
 }

@@ -25,7 +25,7 @@ func (h *History) useCopies(ctx context.Context, q *Request, keys []archive.Key,
 		case !answered:
 			s.Result, s.Copied = copied, true
 		default:
-			s.splice(q, from, &copied)
+			s.splice(q, from, &copied, unknown)
 		}
 		left, used = left-len(copied.Points), true
 	}
@@ -42,13 +42,13 @@ func (h *History) useCopies(ctx context.Context, q *Request, keys []archive.Key,
 }
 
 // splice adds a result for the same range where the series knows nothing.
-func (s *Series) splice(q *Request, from int64, other *archive.Result) {
+func (s *Series) splice(q *Request, from int64, other *archive.Result, unknown func(archive.Point) bool) {
 	switch {
 	case q.Step == 0:
 		if other.Next != 0 {
 			s.Next = min(other.Next, cmp.Or(s.Next, other.Next))
 		}
-		s.Points = splicePoints(s.Points, other.Points, from, cmp.Or(s.Next, q.Until))
+		s.Points = splicePoints(s.Points, other.Points, from, cmp.Or(s.Next, q.Until), unknown)
 	case other.Step == s.Step:
 		s.Buckets = spliceBuckets(s.Buckets, other.Buckets, s.firstPeriod(q, from))
 	}
@@ -56,12 +56,11 @@ func (s *Series) splice(q *Request, from int64, other *archive.Result) {
 
 // unknown reports whether a point says only that the node which answered has no history from then on.
 func unknown(p archive.Point) bool {
-	switch p.Code {
-	case archive.GapStopped, archive.GapNotCopied, archive.GapLost, archive.GapDisabled:
-		return true
-	}
-	return lostByCluster(p)
+	return p.Code == archive.GapStopped || p.Code == archive.GapNotCopied || p.Code == archive.GapLost || lostByCluster(p)
 }
+
+// unknownOrElsewhere is unknown for a variable that another node may have had while this one did not.
+func unknownOrElsewhere(p archive.Point) bool { return unknown(p) || p.Code == archive.GapDisabled }
 
 // firstPeriod returns the beginning of the first rollup that was asked for.
 func (s *Series) firstPeriod(q *Request, from int64) int64 {
@@ -81,11 +80,11 @@ func (s *Series) hasHoles(from int64) bool {
 	case len(s.Buckets) > 0:
 		return s.Buckets[0].Time >= from-from%s.Step || slices.ContainsFunc(s.Buckets, func(b archive.Bucket) bool { return b.Gap })
 	}
-	return len(s.Points) == 0 || s.Points[0].Time > from || slices.ContainsFunc(s.Points, unknown)
+	return len(s.Points) == 0 || s.Points[0].Time > from || slices.ContainsFunc(s.Points, unknownOrElsewhere)
 }
 
 // splicePoints returns the points before until, and of those before from only the last.
-func splicePoints(own, copied []archive.Point, from, until int64) (all []archive.Point) {
+func splicePoints(own, copied []archive.Point, from, until int64, unknown func(archive.Point) bool) (all []archive.Point) {
 	if len(copied) > 0 && copied[0].Time <= from {
 		own = withoutTakeover(own)
 	}

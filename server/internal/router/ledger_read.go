@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"banyan/server/internal/audit"
 	"banyan/model"
+	"banyan/server/internal/audit"
 	"banyan/store"
 )
 

@@ -73,7 +73,7 @@ func (h *handover) run(ctx context.Context) error {
 	}
 	created, err := h.awaitNew(ctx)
 	if err == nil {
-		err = h.cfg.History.HandOver(ctx, h.old, created.ID)
+		err = h.cfg.History.HandOver(ctx, h.old, &created)
 	}
 	if err != nil {
 		return &model.Error{

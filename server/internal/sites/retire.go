@@ -154,8 +154,8 @@ func (s *Service) retire(ctx context.Context, path model.Path, found *site, dele
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishWithin)
 	defer cancel()
-	for i := 0; i < len(found.points) && !deleteHistory; i++ {
-		if err := s.cfg.History.Remember(ctx, found.points[i]); err != nil {
+	for _, point := range found.points {
+		if err := s.cfg.History.Remember(ctx, point); err != nil {
 			return err
 		}
 	}
@@ -166,9 +166,7 @@ func (s *Service) retire(ctx context.Context, path model.Path, found *site, dele
 
 	var err error
 	for _, point := range found.points {
-		if err = errors.Join(err, s.cfg.Router.Ledger.Abandon(ctx, point)); deleteHistory {
-			err = errors.Join(err, s.cfg.History.DeleteCopies(ctx, point))
-		}
+		err = errors.Join(err, s.cfg.Router.Ledger.Abandon(ctx, point), s.cfg.History.Retire(ctx, point, deleteHistory))
 	}
 	if !found.peer.IsZero() {
 		err = errors.Join(err, s.cfg.Backups.Drop(found.peer))
