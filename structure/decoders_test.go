@@ -26,6 +26,7 @@ var unfuzzed = map[string]string{
 	"backup.readSmall":                        "reads a file of this node as bytes, and makes nothing of them",
 	"backup.readThrough":                      "opens a file for readHeader and open, which are fuzzed",
 	"cmd/banyan.cli.readFile":                 "reads a file as bytes; settings.FuzzRead has what becomes of them",
+	"cmd/banyan.cli.readSecrets":              "takes the whole text of a file as a secret",
 	"cmd/banyan.readKeyFile":                  "reads a file as text for backup.ParseKey",
 	"devices/devicetest.suite.read":           "reads test cases that lie beside it",
 	"failover/failovertest.ParseConfirmation": "reads the ledger of a test",

@@ -6,7 +6,17 @@ const test = shared.extend<object, { alone: boolean }>({ alone: [true, { scope: 
 
 test('hand a device over to another site, with its secret', async ({ net, visit }, { outputDir }) => {
   const web = '/sites/hamburg/devices/handed';
-  await net.at('hq', 'create', web, 'http', 'url=http://127.0.0.1:1/', 'username=monitor', '--label', 'Gate camera');
+  await net.at(
+    'hq',
+    'create',
+    web,
+    'http',
+    'url=http://127.0.0.1:1/',
+    'username=monitor',
+    'password=old',
+    '--label',
+    'Gate camera',
+  );
   await net.at('hq', 'create', '/sites/hamburg/alerts/handed', 'alert', 'watch=/devices/handed:polls', 'when=false');
   await net.at('hq', 'create', '/searches/handed', 'search', `path=${web}`);
   const page = await visit(`tree?path=${web}`);
@@ -17,6 +27,7 @@ test('hand a device over to another site, with its secret', async ({ net, visit 
   await expect(report).toContainText('goes to north with the device');
   await expect(report).toContainText('becomes /regions/north/devices/handed');
   await expect(button(page, 'Hand over')).toBeDisabled();
+  await expect(page.locator('dialog input[type=password]')).toHaveCount(1);
   await fill(page, { password: 's3cret' });
   await page.screenshot({ path: `${outputDir}/handover.png` });
   await submit(page, 'Hand over');

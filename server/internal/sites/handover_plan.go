@@ -166,14 +166,22 @@ func (h *handover) planDevice(ctx context.Context) error {
 		}
 	}
 
-	if controller.Own(device) {
-		set, err := h.cfg.Store.SecretsSet(ctx)
-		if err != nil {
-			return err
-		}
-		h.secrets = slices.DeleteFunc(h.secrets, func(name string) bool { return !slices.Contains(set[device.ID], name) })
-	}
+	h.dropUnsetSecrets(ctx)
 	return h.addSecrets()
+}
+
+// dropUnsetSecrets asks the old owner which secrets are set. Without an answer, any may be.
+func (h *handover) dropUnsetSecrets(ctx context.Context) {
+	if h.oldIsDown {
+		return
+	}
+	paths := []model.Path{h.move.From}
+	answer, _ := h.cfg.Router.Execute(ctx, h.who, router.SecretsRequest(paths))
+	known := router.SecretsIn(&answer, paths)
+	h.secrets = slices.DeleteFunc(h.secrets, func(name string) bool {
+		set, isKnown := known[model.Address{Path: h.move.From, Name: name}]
+		return isKnown && !set
+	})
 }
 
 // copyOf returns the edit that creates a context again, without its secrets.
