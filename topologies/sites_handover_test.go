@@ -18,13 +18,12 @@ func (n *alertNetwork) handOver(place string, q *apiv1.HandOverRequest) string {
 	return reportText(done.GetReferences())
 }
 
-// samplesToday returns the number of a meter's samples and their maximum, from a rollup of one day.
-func (n *alertNetwork) samplesToday(place, meter string) string {
+// today returns a meter's rollup of the day.
+func (n *alertNetwork) today(place, meter string) *apiv1.HistoryRollup {
 	n.Helper()
 	page, err := n.at(place).History.History(n.Context(), &apiv1.HistoryRequest{Address: meter + ":setpoint", From: "2026-01-02T00:00:00Z", Step: "1d"})
 	n.must(err)
-	day := page.GetRollups()[0]
-	return fmt.Sprint(day.GetCount(), day.GetMax(), day.GetEstimated())
+	return page.GetRollups()[0]
 }
 
 func TestHandedOverDeviceKeepsItsPastAndItsAlerts(t *testing.T) {
@@ -37,8 +36,7 @@ func TestHandedOverDeviceKeepsItsPastAndItsAlerts(t *testing.T) {
 		n.create("berlin", "/alerts/every", "alert", "watch=/devices/*:setpoint", "when=value > 900")
 		n.create("north", "/alerts/region", "alert", "watch=/sites/berlin/devices/meter:setpoint", "when=value > 900")
 		n.meterReads("berlin", "/devices/meter", "100", "110")
-		var before int
-		fmt.Sscan(n.samplesToday("hq", berlinMeter), &before)
+		before := n.today("hq", berlinMeter).GetCount()
 
 		const report = `
 not-rewritten north /north/alerts/region:watch /sites/berlin/devices/meter>
@@ -62,9 +60,8 @@ rights hq /users/partial:rules none>configure`
 			n.same("the chart", n.chart("kiel@hq", moved), "100 110 125 250")
 			n.same("a query", n.instant("hq", `max_over_time(setpoint{customer="acme"}[1d] offset 6m)`), moved+" kiel acme 110")
 			n.same("an aggregation", n.instant("hq", `sum(max_over_time(setpoint{customer="acme"}[1d] offset 6m))`), "110")
-			var own int
-			fmt.Sscan(n.samplesToday("kiel", "/devices/hall"), &own)
-			n.same("the rollup of the day", n.samplesToday("hq", moved), fmt.Sprint(before+own, 250, false))
+			day, own := n.today("hq", moved), n.today("kiel", "/devices/hall").GetCount()
+			n.same("the rollup of the day", fmt.Sprint(day.GetCount(), day.GetMax(), day.GetEstimated()), fmt.Sprint(before+own, 250, false))
 			n.restart("hq")
 			time.Sleep(10 * time.Second)
 		}
@@ -162,7 +159,7 @@ func TestOldProbeRemovesADeviceWhenItReturns(t *testing.T) {
 		n.same("the old device exists", n.exists("berlin", "/devices/meter"), false)
 		n.same("the chart a tier above", n.chart("hq", kielMeter), "100 110")
 		n.same("the number of series there", n.instant("hq", `count(max_over_time(setpoint{customer="acme"}[1d] offset 7m))`), "1")
-		n.contains("a rollup in which both polled", n.samplesToday("hq", kielMeter), "true")
+		n.same("a rollup in which both polled is estimated", n.today("hq", kielMeter).GetEstimated(), true)
 	})
 }
 
