@@ -27,7 +27,7 @@ type MoveReference struct {
 	Node    string `json:"node" example:"hq" doc:"The node that has the setting."`
 	Path    string `json:"path,omitempty" example:"/routes/night" doc:"Its context, in this node's tree. Absent if the line is about the whole node."`
 	Setting string `json:"setting,omitempty" example:"paths"`
-	Outcome string `json:"outcome" example:"rewritten" doc:"rewritten, not-rewritten, needs-rights, deselected, selected, rights or unknown."`
+	Outcome string `json:"outcome" example:"rewritten" doc:"rewritten, not-rewritten, needs-rights, deselected, selected, rights, tag or unknown."`
 	Before  string `json:"before,omitempty" example:"/devices/a" doc:"A path or pattern as that node has it, or a right."`
 	After   string `json:"after,omitempty" example:"/devices/hall/b"`
 	Detail  string `json:"detail,omitempty"`

@@ -81,6 +81,8 @@ func TestDeviceOfADeadProbeIsHandedOver(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 
 		n.contains("the report", n.handOver("hq", &apiv1.HandOverRequest{Path: laboeMeter, To: kielMeter}), "queued laboe "+laboeMeter)
+		_, err := n.sites("hq").HandOver(n.Context(), &apiv1.HandOverRequest{Path: laboeMeter, To: "/devices/meter"})
+		n.contains("a second handover of the old device", fmt.Sprint(err), "has been handed over")
 		n.meterReads("hq", kielMeter, "120")
 		const once = `count(max_over_time(setpoint{customer="harbour"}[1d] offset 5m))`
 		n.same("the chart", n.chart("hq", kielMeter), "100 110 not-copied 120")
@@ -143,6 +145,32 @@ func TestHandedOverPastOutlivesTheNewProbe(t *testing.T) {
 		n.retire("hq", &apiv1.RetireRequest{Path: "/sites/laboe", DeleteHistory: true})
 		n.contains("the chart once it is deleted", n.chart("hq", pump), "not_found")
 		n.same("the old site's own past", n.chart("hq", berlinMeter), "100 not-recorded")
+	})
+}
+
+func TestHandoverKeepsTagsAndLeavesChildrenPolled(t *testing.T) {
+	inSiteNetwork(t, func(n *alertNetwork) {
+		const switchAt, moved = "/north/sites/berlin/devices/hall/switch", "/north/sites/kiel/devices/switch"
+		n.create("berlin", "/devices/hall", "folder")
+		n.create("berlin", "/devices/hall/switch", "simulator", "points=1", "parent=/devices/meter")
+		n.create("berlin", "/devices/child", "simulator", "points=1", "parent=/devices/hall/switch")
+		n.create("berlin", "/checks/hall", "check-override", "check=temperature", "target=/devices/hall", "warning=50")
+		n.tag("berlin", "/devices/hall", "hall")
+		n.tag("laboe", "/devices", "pier")
+		time.Sleep(10 * time.Second)
+
+		preview, err := n.catalog("hq").PreviewMove(n.Context(), &apiv1.PreviewMoveRequest{Path: switchAt, To: "/north/sites/berlin/devices/switch"})
+		n.must(err)
+		n.contains("the preview of a move", reportText(preview.GetReferences()), "tag hq "+switchAt+": customer=hall>")
+		elsewhere := n.handOver("hq", &apiv1.HandOverRequest{Path: switchAt, To: "/sites/laboe/devices/switch", DryRun: true})
+		n.contains("the preview", elsewhere, "tag berlin "+switchAt+": customer=hall>customer=pier")
+
+		n.contains("the report", n.handOver("hq", &apiv1.HandOverRequest{Path: switchAt, To: moved}),
+			"not-rewritten berlin "+switchAt+":parent", "carried berlin "+switchAt+": customer=hall>customer=hall",
+			"deselected berlin /north/sites/berlin/checks/hall: temperature>", "rewritten berlin /north/sites/berlin/devices/child:parent")
+		n.expect(2*time.Minute, "hq")
+		n.same("the state of the child", n.get("berlin", "/devices/child:state"), "ok")
+		n.same("the device by its tag", n.instant("hq", `polls{customer="hall"} > bool 0`), moved+" kiel hall 1")
 	})
 }
 

@@ -10,10 +10,11 @@
   const follows = (r: Reference) => r.outcome === 'rewritten' || r.outcome === 'carried';
   const sorted = $derived(references.toSorted((a, b) => Number(follows(a)) - Number(follows(b))));
 
-  function sentence({ outcome, before, after, detail }: Reference): string {
+  function sentence({ outcome, setting, before, after, detail }: Reference): string {
     const sentences: Record<string, string | undefined> = {
-      rewritten: `${before} becomes ${after}`,
-      carried: `goes ${detail} with the device`,
+      rewritten: after ? `${before} becomes ${after}` : detail,
+      carried: setting ? `goes ${detail} with the device` : `keeps ${before} ${detail}`,
+      tag: before ? `its inherited tag ${before} ${after ? `becomes ${after}` : 'is lost'}` : `it inherits ${after}`,
       'not-rewritten': before ? `keeps ${before}: ${detail}` : detail,
       'needs-rights': `keeps ${before}, unless rights follow`,
       deselected: `${before} will no longer select it`,

@@ -105,6 +105,12 @@ func (h *History) Handovers(device model.ContextID) int {
 	return len(h.handed.index.Load().of[device].Predecessors)
 }
 
+// HasHeir reports whether a device has been handed over to one that still exists.
+func (h *History) HasHeir(device model.ContextID) bool {
+	heir, has := h.handed.index.Load().heir[device]
+	return has && len(h.cfg.Tree.ByID(heir.device)) > 0
+}
+
 // HandOver makes a new device continue the history of another, which is given with its parts.
 func (h *History) HandOver(ctx context.Context, old []tree.Context, to *tree.Context) error {
 	device := &old[0]

@@ -2,6 +2,8 @@ package references
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -18,6 +20,7 @@ const (
 	Deselected   Outcome = "deselected"   // a pattern no longer selects them
 	Selected     Outcome = "selected"     // a pattern now selects them
 	RightsChange Outcome = "rights"
+	TagChange    Outcome = "tag"     // an inherited one
 	Unknown      Outcome = "unknown" // the report is incomplete
 
 	// Of a handover.
@@ -34,6 +37,26 @@ type Note struct {
 	Outcome       Outcome
 	Before, After string
 	Detail        string
+}
+
+// TagChanges returns a note about a context for each tag that differs.
+func TagChanges(about Note, before, after model.Tags) (notes []Note) {
+	text := func(tags model.Tags, key string) string {
+		if tags[key] == "" {
+			return ""
+		}
+		return key + "=" + tags[key]
+	}
+
+	keys := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
+	slices.Sort(keys)
+	for _, key := range slices.Compact(keys) {
+		if before[key] != after[key] {
+			about.Outcome, about.Before, about.After, about.Detail = TagChange, text(before, key), text(after, key), "it is inherited"
+			notes = append(notes, about)
+		}
+	}
+	return notes
 }
 
 // Wire converts a report for the API.

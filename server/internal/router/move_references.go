@@ -19,7 +19,7 @@ import (
 // commitMove commits a move on this node together with the settings that follow it.
 func (b *batch) commitMove(ctx context.Context) (Response, error) {
 	f := b.follow(ctx)
-	results := references.Results(f.notes)
+	results := references.Results(append(f.notes, b.tagChanges()...))
 	if b.q.DryRun {
 		return Response{Results: results, Mirrored: true}, nil
 	}
@@ -42,6 +42,7 @@ func (b *batch) commitMove(ctx context.Context) (Response, error) {
 
 // forwardMove has the owner make a move, and then rewrites this node's own references to it.
 func (b *batch) forwardMove(ctx context.Context) (Response, error) {
+	tagChanges := b.tagChanges() // while the context is at its old path
 	response, err := b.base.forwardBatch(ctx, b.who, b.q)
 	if err != nil {
 		return response, err
@@ -54,7 +55,7 @@ func (b *batch) forwardMove(ctx context.Context) (Response, error) {
 		}}
 	}
 
-	response.Results = references.Results(append(b.followAfter(ctx), notes...))
+	response.Results = references.Results(slices.Concat(b.followAfter(ctx), notes, tagChanges))
 	return response, nil
 }
 

@@ -44,10 +44,10 @@ func (s *Service) HandOver(ctx context.Context, q *apiv1.HandOverRequest) (*apiv
 		return nil, s.refused(ctx, opHandOver, from, err)
 	}
 	if q.GetDryRun() {
-		h.follow(ctx)
 		if h.oldIsDown {
 			h.noteQueued()
 		}
+		h.follow(ctx)
 	} else if err := h.run(ctx); err != nil {
 		return nil, controller.About(err, opHandOver, model.Address{Path: from})
 	}
@@ -87,9 +87,9 @@ func (h *handover) run(ctx context.Context) error {
 			h.note(old, references.Note{Outcome: references.NotRewritten, Detail: "its position was not set: " + err.Error()})
 		}
 	}
-	carried := h.carry(ctx, false)
+	err = h.cleanUp(ctx, h.carry(ctx, false))
 	h.follow(ctx)
-	return h.removeOld(ctx, append(carried, *old))
+	return err
 }
 
 // replace stops the old device and creates the new one. Two nodes must not poll it at once: many devices
@@ -128,29 +128,34 @@ func (h *handover) awaitNew(ctx context.Context) (tree.Context, error) {
 	}
 }
 
-// follow rewrites this node's own settings, other than those that go with the device.
+// follow rewrites this node's own settings, other than those that carry has dealt with.
 func (h *handover) follow(ctx context.Context) {
+	dealtWith := slices.Clone(h.notes)
 	for _, n := range h.cfg.Router.Follow(ctx, h.who, h.move, h.q.GetRights(), h.q.GetDryRun()) {
-		isCarried := func(other references.Note) bool { return other.Outcome == references.Carried && other.Path == n.Path }
-		if !slices.ContainsFunc(h.notes, isCarried) {
+		if !slices.ContainsFunc(dealtWith, func(other references.Note) bool { return other.Path == n.Path }) {
 			h.notes = append(h.notes, n)
 		}
 	}
 }
 
-// removeOld removes contexts at the old owner, through the request queue in case it is unreachable.
-func (h *handover) removeOld(ctx context.Context, all []tree.Context) error {
+// cleanUp takes the device and what was carried away from the old owner, through the request queue in
+// case that is unreachable.
+func (h *handover) cleanUp(ctx context.Context, carried []tree.Context) error {
+	requests := h.orphaned
+	for _, c := range append(carried, h.old[0]) {
+		requests = append(requests, router.Request{Op: controller.OpRemove, Path: c.Path, Below: true})
+	}
+
 	queued := false
 	var left []string
 	var failure error
-	for i := range all {
-		q := router.Request{Op: controller.OpRemove, Path: all[i].Path, Below: true, Async: h.oldIsDown}
-		if !controller.Own(&all[i]) {
-			q.Until = model.TimeOf(h.cfg.Now().Add(router.MostUntil))
+	for _, q := range requests {
+		if !controller.Own(&h.old[0]) {
+			q.Until, q.Async = model.TimeOf(h.cfg.Now().Add(router.MostUntil)), h.oldIsDown
 		}
 		done, err := h.cfg.Router.Execute(ctx, h.who, q)
 		if err != nil {
-			left, failure = append(left, q.Path.String()), cmp.Or(failure, err)
+			left, failure = append(left, model.Address{Path: q.Path, Name: q.Name}.String()), cmp.Or(failure, err)
 		}
 		queued = queued || q.Until != 0 && !done.Fate.Ended()
 	}

@@ -10,6 +10,7 @@ import (
 	"banyan/server/internal/controller"
 	"banyan/server/internal/references"
 	"banyan/server/internal/router"
+	"banyan/server/internal/tags"
 	"banyan/tree"
 )
 
@@ -18,7 +19,7 @@ import (
 var carriedKinds = []string{"alert", "maintenance", "history-policy", access.KindOverride}
 
 // carry creates at the new node the old one's definitions that are about the device, and returns the
-// originals. It reports all other settings below this node that name the device.
+// originals. It reports all other settings below this node that concern the device.
 func (h *handover) carry(ctx context.Context, dryRun bool) (carried []tree.Context) {
 	device := &h.old[0]
 	newRoot, hasNewRoot := h.rootOf(h.heir.Node, h.move.To)
@@ -34,40 +35,55 @@ func (h *handover) carry(ctx context.Context, dryRun bool) (carried []tree.Conte
 			continue
 		}
 
-		texts := &references.Move{}
-		texts.From, _ = root.Below(device.Path)
-		texts.To, _ = newRoot.Below(h.move.To)
-		for _, path := range h.move.Contexts {
-			below, _ := root.Below(path)
-			texts.Contexts = append(texts.Contexts, below)
-		}
-
-		isOwner := i == len(hops)-1
+		texts, isOwner := h.moveBetween(root, newRoot), i == len(hops)-1
 		for _, c := range h.referrers(root, hop.Node, device.Path) {
-			// This node's own settings can name the new path, and follow. An override cannot.
-			if controller.Own(&c) && c.Schema.Kind != access.KindOverride || !h.seesAllOf(&c) {
-				continue
-			}
-			mentions := mentionsIn(&c, texts, h.move)
-			if len(mentions) == 0 {
+			mentions, isDevice := mentionsIn(&c, texts, h.move), h.cfg.IsDevice(c.Schema.Kind)
+			switch {
+			case !h.seesAllOf(&c):
+			case isOwner && isDevice:
+				h.unsetReferences(&c, mentions)
+			case controller.Own(&c) && c.Schema.Kind != access.KindOverride: // it can name the new path, and follows
+			case len(mentions) == 0:
 				if isOwner && hasNewRoot {
 					h.noteDeselected(&c, texts, root, newRoot)
 				}
-				continue
+			case isOwner && hasNewRoot && slices.Contains(carriedKinds, c.Schema.Kind):
+				reason := h.carryOne(ctx, dryRun, &c, mentions, root, newRoot)
+				if h.noteMentions(&c, mentions, reason); reason == "" {
+					carried = append(carried, c)
+				}
+			default:
+				h.noteMentions(&c, mentions, "it stays at "+hop.Name)
 			}
-
-			reason := "it stays at " + hop.Name
-			if isOwner && hasNewRoot && slices.Contains(carriedKinds, c.Schema.Kind) {
-				reason = h.carryOne(ctx, dryRun, &c, mentions, root, newRoot)
-			}
-
-			if reason == "" {
-				carried = append(carried, c)
-			}
-			h.noteMentions(&c, mentions, reason)
 		}
 	}
 	return carried
+}
+
+// moveBetween returns the move with the paths that the two nodes at these roots have.
+func (h *handover) moveBetween(root, newRoot model.Path) *references.Move {
+	m := &references.Move{}
+	m.From, _ = root.Below(h.move.From)
+	m.To, _ = newRoot.Below(h.move.To)
+	for _, path := range h.move.Contexts {
+		below, _ := root.Below(path)
+		m.Contexts = append(m.Contexts, below)
+	}
+	return m
+}
+
+// unsetReferences plans to end another device's references, such as its parent. It would not be polled
+// with one that leads nowhere.
+func (h *handover) unsetReferences(c *tree.Context, mentions []mention) {
+	for _, m := range mentions {
+		n := references.Note{Setting: m.setting, Outcome: references.Rewritten, Before: m.before, Detail: "it is unset, since it cannot refer to another node"}
+		if entry, _ := router.Settable(c.Schema, m.setting); h.cfg.Router.May(h.who, controller.OpSet, c, m.setting, &entry) != nil {
+			n.Outcome, n.Detail = references.NotRewritten, "you may not change it, and it will be misconfigured"
+		} else {
+			h.orphaned = append(h.orphaned, router.Request{Op: controller.OpSet, Path: c.Path, Name: m.setting})
+		}
+		h.note(c, n)
+	}
 }
 
 // carryOne returns why a context is not carried, or "".
@@ -109,12 +125,27 @@ func (h *handover) noteDeselected(c *tree.Context, texts *references.Move, root,
 		return
 	}
 
+	detail := h.heir.Name + " has none of this name"
+	if c.Schema.Kind == access.KindOverride && h.overrides(c) {
+		h.note(c, references.Note{Outcome: references.Deselected, Before: c.SettingNamed("check").Text(), Detail: detail})
+	}
 	for _, setting := range c.Schema.Settings {
 		form, holdsPaths := references.Forms[c.Schema.Kind][setting.Name]
 		if pattern := texts.Selecting(form, c.SettingNamed(setting.Name).Text()); holdsPaths && !form.Grants && pattern != "" {
-			h.note(c, references.Note{Setting: setting.Name, Outcome: references.Deselected, Before: pattern, Detail: h.heir.Name + " has none of this name"})
+			h.note(c, references.Note{Setting: setting.Name, Outcome: references.Deselected, Before: pattern, Detail: detail})
 		}
 	}
+}
+
+// overrides reports whether an override for a folder, for some tags or for all devices applies to the device.
+func (h *handover) overrides(c *tree.Context) bool {
+	target, hasTarget := c.SettingNamed("target").Ref()
+	selector, err := tags.ParseSelector(c.SettingNamed("tags").Text())
+	if err != nil || hasTarget && !target.Path.Contains(h.move.From) {
+		return false
+	}
+	reader := tags.NewReader(h.cfg.Tree, h.cfg.Router.Decider(), h.who)
+	return slices.ContainsFunc(h.move.Contexts, func(path model.Path) bool { return selector.Matches(reader.At(path)) })
 }
 
 func (h *handover) noteMentions(c *tree.Context, mentions []mention, reason string) {

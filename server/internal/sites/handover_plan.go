@@ -14,6 +14,7 @@ import (
 	"banyan/server/internal/history"
 	"banyan/server/internal/references"
 	"banyan/server/internal/router"
+	"banyan/server/internal/tags"
 	"banyan/server/internal/tenancy"
 	"banyan/tree"
 )
@@ -30,6 +31,7 @@ type handover struct {
 	heir      tree.Hop // the new owner
 	create    router.Edit
 	secrets   []string
+	orphaned  []router.Request // unset the references of the old node's other devices
 	notes     []references.Note
 }
 
@@ -73,6 +75,9 @@ func (h *handover) findDevice() error {
 	}
 	if !h.cfg.IsDevice(device.Schema.Kind) {
 		return model.Errorf(model.KindUnsupported, "only a device can be handed over, and this is of the kind %s", device.Schema.Kind)
+	}
+	if h.cfg.History.HasHeir(device.ID) {
+		return &model.Error{Kind: model.KindConflict, Detail: "it has been handed over, and only waits for its node to remove it", Remedy: "hand the new device over instead"}
 	}
 	if h.cfg.History.Handovers(device.ID) >= history.MaxHandovers {
 		return model.Errorf(model.KindExhausted, "a device can be handed over %d times at most", history.MaxHandovers)
@@ -147,6 +152,8 @@ func (h *handover) planDevice(ctx context.Context) error {
 		return true
 	})
 
+	h.planTags()
+
 	var unseen []string
 	for _, s := range h.cfg.Kinds[device.Schema.Kind].Schema.Settings {
 		switch {
@@ -168,6 +175,27 @@ func (h *handover) planDevice(ctx context.Context) error {
 
 	h.dropUnsetSecrets(ctx)
 	return h.addSecrets()
+}
+
+// planTags makes the device's own those inherited tags whose key the new place lacks, so that the same
+// routes and reports select it. It reports the others that change.
+func (h *handover) planTags() {
+	device, reader := &h.old[0], tags.NewReader(h.cfg.Tree, h.cfg.Router.Decider(), h.who)
+	before, after := reader.At(device.Path), maps.Collect(maps.All(reader.At(h.move.To)))
+	own := maps.Collect(maps.All(h.create.Tags))
+	for _, key := range slices.Sorted(maps.Keys(before)) {
+		if own[key] == "" && after[key] == "" {
+			own[key] = before[key]
+			tag := key + "=" + before[key]
+			h.note(device, references.Note{Outcome: references.Carried, Before: tag, After: tag, Detail: "as a tag of its own"})
+		}
+	}
+
+	h.create.Tags = own
+	maps.Copy(after, own)
+	for _, n := range references.TagChanges(references.Note{}, before, after) {
+		h.note(device, n)
+	}
 }
 
 // dropUnsetSecrets asks the old owner which secrets are set. Without an answer, any may be.

@@ -3,6 +3,7 @@ package sites
 import (
 	"slices"
 
+	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/references"
 	"banyan/server/internal/router"
@@ -14,7 +15,7 @@ import (
 func (s *Service) referrers(root model.Path, owner model.NodeID, except model.Path) (found []tree.Context) {
 	isRef := func(v model.Value) bool { return v.Type() == model.TypeRef }
 	s.cfg.Tree.Walk(root, func(path model.Path) bool { return !except.Contains(path) }, func(c *tree.Context) bool {
-		hasPaths := references.Forms[c.Schema.Kind] != nil || slices.ContainsFunc(c.Settings, isRef)
+		hasPaths := references.Forms[c.Schema.Kind] != nil || c.Schema.Kind == access.KindOverride || slices.ContainsFunc(c.Settings, isRef)
 		if hasPaths && s.cfg.History.Owner(c).Node == owner && !except.Contains(c.Path) {
 			found = append(found, *c)
 		}
