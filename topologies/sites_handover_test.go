@@ -34,6 +34,7 @@ func TestHandedOverDeviceKeepsItsPastAndItsAlerts(t *testing.T) {
 		n.create("berlin", "/alerts/high", "alert", "watch=/devices/meter:setpoint", "when=value > 200", "message=high")
 		n.create("berlin", "/alerts/both", "alert", "watch=/devices/meter:setpoint", "when=value > 900", "on_raise=call /devices/horn:reset")
 		n.create("berlin", "/alerts/every", "alert", "watch=/devices/*:setpoint", "when=value > 900")
+		n.create("kiel", "/alerts/every", "alert", "watch=/devices/*:setpoint", "when=value > 999")
 		n.create("north", "/alerts/region", "alert", "watch=/sites/berlin/devices/meter:setpoint", "when=value > 900")
 		n.meterReads("berlin", "/devices/meter", "100", "110")
 		before := n.today("hq", berlinMeter).GetCount()
@@ -88,10 +89,7 @@ func TestDeviceOfADeadProbeIsHandedOver(t *testing.T) {
 		n.same("the chart", n.chart("hq", kielMeter), "100 110 not-copied 120")
 		n.same("the number of series while the old one is stale", n.instant("hq", once), "1")
 
-		queued, err := n.at("hq").Tree.Requests(n.Context(), &apiv1.RequestsRequest{})
-		n.must(err)
-		_, err = n.at("hq").Tree.CancelRequest(n.Context(), &apiv1.CancelRequestRequest{Id: queued.GetRequests()[0].GetId()})
-		n.must(err)
+		n.cancelQueued("hq")
 		n.move("hq", "/sites/laboe", "/closed/laboe", false)
 		n.retire("hq", &apiv1.RetireRequest{Path: "/closed/laboe"})
 		n.restart("hq")
@@ -191,6 +189,34 @@ func TestOldProbeRemovesADeviceWhenItReturns(t *testing.T) {
 	})
 }
 
+func TestDeviceThatItsOldProbeKeepsIsNamed(t *testing.T) {
+	inSiteNetwork(t, func(n *alertNetwork) {
+		n.meterReads("laboe", "/devices/meter", "100")
+		n.Cut("laboe", "hq")
+		time.Sleep(time.Minute)
+		n.handOver("hq", &apiv1.HandOverRequest{Path: laboeMeter, To: kielMeter})
+		n.cancelQueued("hq")
+		n.Heal("laboe", "hq")
+		time.Sleep(2 * time.Minute)
+		n.meterReads("laboe", "/devices/meter", "110")
+
+		n.contains("the chart of the old device", n.chart("hq", laboeMeter), "110")
+		n.same("the number of series before", n.instant("hq", `count(max_over_time(setpoint[1h] offset 6m) == 100)`), "1")
+		checks, err := n.at("hq").Tree.Call(n.Context(), &apiv1.CallRequest{Path: "/system", Function: "doctor"})
+		n.must(err)
+		n.contains("the health checks", fmt.Sprint(checks), laboeMeter+" was handed over")
+	})
+}
+
+// cancelQueued cancels the latest queued request.
+func (n *alertNetwork) cancelQueued(place string) {
+	n.Helper()
+	queued, err := n.at(place).Tree.Requests(n.Context(), &apiv1.RequestsRequest{})
+	n.must(err)
+	_, err = n.at(place).Tree.CancelRequest(n.Context(), &apiv1.CancelRequestRequest{Id: queued.GetRequests()[0].GetId()})
+	n.must(err)
+}
+
 func TestHandoverNeedsRightsAndSecrets(t *testing.T) {
 	var password atomic.Value
 	web := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -203,6 +229,10 @@ func TestHandoverNeedsRightsAndSecrets(t *testing.T) {
 		const from, to = "/north/sites/berlin/devices/web", "/north/sites/kiel/devices/web"
 		n.create("berlin", "/devices/web", "http", "url="+web.URL, "username=monitor", "password=old", "poll_interval=1h")
 		n.create("berlin", "/devices/open", "http", "url="+web.URL, "enabled=false")
+		for site, scale := range map[string]string{"berlin": "1", "kiel": "0.1"} {
+			n.create(site, "/profiles/tank", "device-profile", "source=kind: push\npoints:\n  level: {path: $.level, scale: "+scale+"}\n")
+		}
+		n.create("berlin", "/devices/tank", "push", "profile=tank")
 		n.create("kiel", "/devices/taken", "simulator")
 		time.Sleep(10 * time.Second)
 
@@ -218,6 +248,7 @@ func TestHandoverNeedsRightsAndSecrets(t *testing.T) {
 			{"hq", "use banyan move", &apiv1.HandOverRequest{Path: berlinMeter, To: berlinMeter + "2"}},
 			{"hq", "only a device", &apiv1.HandOverRequest{Path: "/north/sites/berlin/devices", To: kielMeter}},
 			{"hq", "tenant", &apiv1.HandOverRequest{Path: berlinMeter, To: "/tenants/acme/devices/meter"}},
+			{"hq", "kiel has a different profile called tank", &apiv1.HandOverRequest{Path: "/north/sites/berlin/devices/tank", To: kielMeter}},
 			{"hq", "may have", &apiv1.HandOverRequest{Path: from, To: to}},
 			{"hq", "has no secret", &apiv1.HandOverRequest{Path: from, To: to, Secrets: map[string]string{"url": "x"}}},
 			{"hq", "web:username: it is missing", &apiv1.HandOverRequest{Path: "/north/sites/berlin/devices/open", To: to, Secrets: secret}},

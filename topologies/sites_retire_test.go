@@ -109,10 +109,30 @@ func TestSiteRetiredAtItsRegionKeepsItsCopyAbove(t *testing.T) {
 		n.retire("north", &apiv1.RetireRequest{Path: "/sites/berlin"})
 		time.Sleep(time.Minute)
 		n.same("the chart", n.chart("hq", berlinMeter), "100 110 not-recorded")
+		n.same("a query", n.instant("hq", `max_over_time(setpoint{customer="acme"}[1h])`), berlinMeter+" berlin acme 110")
+		n.same("an aggregation", n.instant("hq", `sum(max_over_time(setpoint{node="berlin"}[1h]))`), "110")
 
 		n.set("north", "/exports/hq:paths", "/system, /sites/kiel/**")
 		time.Sleep(time.Minute)
 		n.contains("the chart once it is withdrawn", n.chart("hq", berlinMeter), "not_found")
+	})
+}
+
+func TestCopyOfARetiredSiteIsDeletedLater(t *testing.T) {
+	inSiteNetwork(t, func(n *alertNetwork) {
+		n.create("hq", "/history/all", "history-copy")
+		n.meterReads("laboe", "/devices/meter", "100")
+		n.contains("the result", n.retire("north", &apiv1.RetireRequest{Path: "/sites/berlin", DeleteHistory: true}), "kept history")
+		n.retire("hq", &apiv1.RetireRequest{Path: "/sites/laboe"})
+		time.Sleep(time.Minute)
+
+		_, err := n.sites("pier@hq").Retire(n.Context(), &apiv1.RetireRequest{Path: "/sites/laboe", DeleteHistory: true})
+		n.contains("the refusal", fmt.Sprint(err), "configure on /history")
+		for site, meter := range map[string]string{"/north/sites/berlin": berlinMeter, "/sites/laboe": laboeMeter} {
+			n.contains("the chart", n.chart("hq", meter), "not-recorded")
+			n.retire("hq", &apiv1.RetireRequest{Path: site, DeleteHistory: true})
+			n.contains("the chart once it is deleted", n.chart("hq", meter), "not_found")
+		}
 	})
 }
 
@@ -127,7 +147,6 @@ func TestCopiesFollowASiteThatIsDown(t *testing.T) {
 		time.Sleep(time.Minute)
 
 		n.move("hq", "/sites/laboe", "/closed/laboe", false)
-		time.Sleep(time.Second)
 		n.retire("hq", &apiv1.RetireRequest{Path: "/closed/laboe"})
 		for range 2 {
 			n.same("the chart", n.chart("hq", moved), "100 110 120 not-recorded")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"banyan/model"
 	"banyan/server/internal/history/archive"
 )
 
@@ -23,7 +24,7 @@ func (r *resolver) addEarlier(ctx context.Context, q *Request, wanted []source, 
 	all, rounds := make([][]source, len(wanted)), 0
 	for i := range wanted {
 		s := &out[i]
-		if since := r.vacatedUntil(wanted[i].key.Path); since != 0 {
+		if since := r.vacatedUntil(r.who, wanted[i].key.Address); since != 0 {
 			s.dropBefore(q, q.From[i], since)
 		}
 		if answered := s.Failure == "" || s.Copied; answered && s.hasHoles(q.From[i]) {
@@ -70,7 +71,7 @@ func (r *resolver) earlierSources(ctx context.Context, of *source, from int64, r
 	for _, o := range orphans.at(of.key.Address) {
 		key := archive.KeyOf(o.Context, o.Variable)
 		fits := key.Kind == of.key.Kind && key.Type == of.key.Type && key.Context != of.key.Context
-		if fits && from <= o.Until && !r.isHandedOver(r.who, key.Context, key.Name) {
+		if fits && from <= o.Until && !r.isHandedOver(r.who, key.Context, o.Variable) {
 			found = append(found, source{key: key, unit: o.Variable.Unit, orphan: true})
 		}
 	}
@@ -78,20 +79,22 @@ func (r *resolver) earlierSources(ctx context.Context, of *source, from int64, r
 	for _, p := range r.predecessorsOf(of.key.Path) {
 		if until := p.until + handoverMargin; from < until {
 			p.key.Name, p.key.Kind, p.key.Type = of.key.Name, of.key.Kind, of.key.Type
-			found = append(found, source{key: p.key, unit: r.unitOf(ctx, p.key, of.unit), orphan: p.orphan, until: until})
+			v := r.variableAt(ctx, p.key.Address, &model.Variable{Type: of.key.Type, Unit: of.unit})
+			// No series has a key of another type, so such a past is read as missing.
+			found = append(found, source{key: p.key, unit: v.Unit, orphan: p.orphan || v.Type != of.key.Type, until: until})
 		}
 	}
 	return found, err
 }
 
-// unitOf returns the unit in which an owner answers for a predecessor's variable.
-func (r *resolver) unitOf(ctx context.Context, key archive.Key, otherwise string) string {
-	if c, there := r.cfg.Tree.Lookup(key.Path); there && c.Schema.VariableIndex(key.Name) >= 0 {
-		return c.Schema.Variables[c.Schema.VariableIndex(key.Name)].Unit
+// variableAt returns a predecessor's variable as its owner has or lists it, or else otherwise.
+func (r *resolver) variableAt(ctx context.Context, at model.Address, otherwise *model.Variable) *model.Variable {
+	if c, there := r.cfg.Tree.Lookup(at.Path); there && c.Schema.VariableIndex(at.Name) >= 0 {
+		return &c.Schema.Variables[c.Schema.VariableIndex(at.Name)]
 	}
-	listed, _ := r.removedAround(ctx, key.Path) // if it fails, so does reading the series
-	if i, found := slices.BinarySearchFunc(listed, key.Address, compareAddress); found {
-		return listed[i].Variable.Unit
+	listed, _ := r.removedAround(ctx, at.Path) // if it fails, so does reading the series
+	if i, found := slices.BinarySearchFunc(listed, at, compareAddress); found {
+		return listed[i].Variable
 	}
 	return otherwise
 }
@@ -140,17 +143,39 @@ func (s *Series) continueFrom(q *Request, from int64, old *Series, oldUnit, unit
 	old.Unit = unit
 	old.Convert(s.Type, []archive.UnitSince{{Unit: oldUnit}}, archive.Periods{Step: old.Step, Zone: q.Zone})
 
-	// Where both nodes polled the device in one period, the rollup of only one can count.
+	// Where both nodes polled the device for long in one period, the rollup of only one can count.
 	for i := range old.Buckets {
 		b := &old.Buckets[i]
 		j, both := slices.BinarySearchFunc(s.Buckets, b.Time, func(own archive.Bucket, at int64) int { return cmp.Compare(own.Time, at) })
-		if both && b.Count > 0 && s.Buckets[j].Count > 0 && !precedes(b, &s.Buckets[j]) {
+		if !both || b.Count == 0 || s.Buckets[j].Count == 0 {
+			continue
+		}
+		if yieldOverlap(b, &s.Buckets[j]); !precedes(b, &s.Buckets[j]) {
 			b.Estimated, s.Buckets[j].Estimated = true, true
 		}
 	}
 
 	s.splice(q, from, &old.Result, unknownOrElsewhere)
 	s.SamplesFrom, s.HoursFrom, s.KeptFrom = max(s.SamplesFrom, old.SamplesFrom), max(s.HoursFrom, old.HoursFrom), max(s.KeptFrom, old.KeptFrom)
+}
+
+// maxOverlap is for how long both nodes poll a device in a handover that goes well, with room to spare.
+const maxOverlap = archive.Hour / 60
+
+// yieldOverlap ends an old owner's rollup where the new one's begins, if it goes on only briefly. Its last
+// reading of a counter may be above the new one's first, which would otherwise look like a reset.
+func yieldOverlap(old, next *archive.Bucket) {
+	overlap := old.LastTime - next.FirstTime
+	if old.Holds || old.FirstTime >= next.FirstTime || overlap <= 0 || overlap > maxOverlap {
+		return
+	}
+
+	overlap = min(overlap, old.Held)
+	old.Held, old.Area = old.Held-overlap, old.Area-old.Last*float64(overlap)
+	if old.ReadTime >= next.FirstTime && old.First <= next.First && next.First < old.Last {
+		old.Increase, old.Last = old.Increase-(old.Last-next.First), next.First
+	}
+	old.ReadTime = min(old.ReadTime, next.FirstTime-1)
 }
 
 // dropFrom ends a series at a time, unless that is 0.

@@ -107,7 +107,7 @@ func (h *History) Fetch(ctx context.Context, who access.Principal, q *Request) (
 		if kind := model.KindOf(err); err != nil && v == nil && kind != model.KindNotFound && kind != model.KindDenied {
 			return nil, err // it is not known whether a removed series is there
 		}
-		if err != nil || !archive.Recordable(v.Type) || q.Step != 0 && !archive.Numeric(v.Type) || h.isHandedOver(who, c.ID, v.Name) {
+		if err != nil || !archive.Recordable(v.Type) || q.Step != 0 && !archive.Numeric(v.Type) || gone && h.isHandedOver(who, c.ID, v) {
 			continue
 		}
 		key := archive.KeyOf(c, v)

@@ -144,7 +144,7 @@ func (h *History) loadFormer(ctx context.Context) error {
 	return err
 }
 
-// describeRemoved gives own removed series and orphans the label and the tags that their contexts had.
+// describeRemoved gives own removed series the label and the tags that their contexts had.
 func (h *History) describeRemoved(ctx context.Context, list []Removed) error {
 	if len(list) == 0 {
 		return nil

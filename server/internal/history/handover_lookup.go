@@ -4,7 +4,9 @@ import (
 	"slices"
 
 	"banyan/access"
+	"banyan/doctor"
 	"banyan/model"
+	"banyan/server/internal/controller"
 	"banyan/server/internal/history/archive"
 )
 
@@ -37,24 +39,44 @@ func (h *History) predecessorsOf(path model.Path) (found []earlier) {
 	return found
 }
 
-// vacatedUntil returns when a device was handed over from a path that another device has now, or 0. The
-// owner has that one continue the series, whose past belongs to the first.
-func (h *History) vacatedUntil(path model.Path) int64 {
+// vacatedUntil returns when a device was handed over from a path where there is one now, or 0. That may
+// be another, or the same if its node has not removed it. Its owner has it continue the series, whose past
+// belongs to the heir.
+func (h *History) vacatedUntil(who access.Principal, at model.Address) int64 {
 	index := h.handed.index.Load()
-	for device := path; len(index.left) > 0 && !device.IsRoot(); device = device.Parent() {
-		if left, was := index.left[device]; was {
-			c, there := h.cfg.Tree.Lookup(device)
-			if _, isPredecessor := index.heir[c.ID]; there && !isPredecessor && c.ID != left.device {
-				return left.until
-			}
+	for device := at.Path; len(index.left) > 0 && !device.IsRoot(); device = device.Parent() {
+		left, was := index.left[device]
+		if !was {
+			continue
+		}
+		c, v, err := h.variable(who, "history", at)
+		if _, isPredecessor := index.heir[c.ID]; err != nil || isPredecessor && !h.isHandedOver(who, c.ID, v) {
+			return 0
+		}
+		if now, _ := h.cfg.Tree.Lookup(device); now.ID != left.device {
+			return left.until
 		}
 	}
 	return 0
 }
 
+// handoverChecks names the devices that an old owner still polls, as after its restore from a backup.
+func (h *History) handoverChecks(who access.Principal) (found []doctor.Finding) {
+	for id, heir := range h.handed.index.Load().heir {
+		for _, path := range h.cfg.Tree.ByID(id) {
+			c, there := h.cfg.Tree.Lookup(path)
+			_, isStale := h.cfg.Tree.Staleness(path)
+			if there && !isStale && heir.below.IsRoot() && h.HasHeir(id) && controller.Sees(h.cfg.Router.Decider(), who, &c) {
+				found = append(found, warning("banyan remove "+path.String()+" --below", "%s was handed over, but its old node still has it, so it counts twice", path))
+			}
+		}
+	}
+	return found
+}
+
 // isHandedOver reports whether a principal finds the past of a variable at another path now. It must
 // not be counted at both.
-func (h *History) isHandedOver(who access.Principal, id model.ContextID, name string) bool {
+func (h *History) isHandedOver(who access.Principal, id model.ContextID, v *model.Variable) bool {
 	index := h.handed.index.Load()
 	heir, is := index.heir[id]
 	if !is {
@@ -62,13 +84,13 @@ func (h *History) isHandedOver(who access.Principal, id model.ContextID, name st
 	}
 	addressAt := func(device model.Path) model.Address {
 		path, _ := device.Join(heir.below) // the root has no variable
-		return model.Address{Path: path, Name: name}
+		return model.Address{Path: path, Name: v.Name}
 	}
 
 	if paths := h.cfg.Tree.ByID(heir.device); len(paths) > 0 {
 		return slices.ContainsFunc(paths, func(device model.Path) bool {
-			_, _, err := h.variable(who, "history", addressAt(device))
-			return err == nil
+			_, now, err := h.variable(who, "history", addressAt(device))
+			return err == nil && now.Type == v.Type
 		})
 	}
 
@@ -76,5 +98,5 @@ func (h *History) isHandedOver(who access.Principal, id model.ContextID, name st
 	at := addressAt(index.of[heir.device].Path)
 	_, mounted := h.cfg.Links().PointOf(at.Path)
 	isListed := mounted || heir.device.Node == h.cfg.ID || h.copies.Load().of(at) != nil
-	return isListed && h.cfg.Router.Decide(who, access.Entity{Path: at.Path, Name: name, Sort: model.EntryVariable}, model.RightView, false).Allowed
+	return isListed && h.cfg.Router.Decide(who, access.Entity{Path: at.Path, Name: v.Name, Sort: model.EntryVariable}, model.RightView, false).Allowed
 }

@@ -58,6 +58,8 @@ type History struct {
 	serving sync.Map // for each link by name, a channel with an element for each request being served
 	removed removedLists
 	orphans orphanCache
+	owners  ownerRecords
+	places  copyPlaces
 	handed  handovers
 	former  formerContexts
 	origin  origin // only startOrigin and then runOrigin use it
@@ -119,7 +121,9 @@ func (h *History) Module() controller.Module {
 			{Schema: remoteWriteSchema, Kind: controller.Kind{Controller: remoteWrites{}, Folder: folder}},
 		},
 		Observe: h.observe,
-		Start:   func(ctx context.Context) error { return errors.Join(h.startOrigin(ctx), h.loadHandovers(ctx)) },
+		Start: func(ctx context.Context) error {
+			return errors.Join(h.startOrigin(ctx), h.startMoves(ctx), h.loadHandovers(ctx))
+		},
 		Tasks: []controller.Task{
 			{Name: "history", Run: h.runArchive}, {Name: "history-jobs", Run: h.runJobs}, {Name: "history-recent", Run: h.recent.Run},
 			{Name: "history-status", Run: h.runStatus}, {Name: "history-forecast", Run: h.runForecasts}, {Name: "history-removed", Run: h.runFormer},
@@ -197,6 +201,5 @@ func (h *History) metrics() []prometheus.Collector {
 }
 
 func (h *History) checks(_ context.Context, by access.Principal) (found []doctor.Finding) {
-	found = h.storageChecks()
-	return append(found, h.jobChecks(by)...)
+	return slices.Concat(h.storageChecks(), h.jobChecks(by), h.handoverChecks(by))
 }

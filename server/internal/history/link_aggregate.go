@@ -21,6 +21,11 @@ func (h *History) AskAggregate(ctx context.Context, who access.Principal, of []m
 	if !mounted || slices.ContainsFunc(of, func(at model.Address) bool { return !point.Path.Contains(at.Path) }) {
 		return nil, false
 	}
+	orphans, err := h.readOrphans(ctx, who)
+	if err != nil || slices.ContainsFunc(of, func(at model.Address) bool { return len(orphans.at(at)) > 0 }) {
+		return nil, false // the provider knows nothing of them
+	}
+
 	rules := *h.copies.Load()
 	q.Addresses = make([]string, len(of))
 	for i, at := range of {
@@ -28,7 +33,7 @@ func (h *History) AskAggregate(ctx context.Context, who access.Principal, of []m
 		if i > 0 && at.Path == of[i-1].Path {
 			continue
 		}
-		if h.vacatedUntil(at.Path) != 0 { // its owner would count a past that is another device's
+		if h.vacatedUntil(who, at) != 0 { // its owner would count a past that is another device's
 			return nil, false
 		}
 		q.SkipHoles = q.GetSkipHoles() || h.predecessorsOf(at.Path) != nil

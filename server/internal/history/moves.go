@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 	"time"
 
 	"banyan/model"
@@ -11,7 +12,7 @@ import (
 	"banyan/tree"
 )
 
-// followMovesEvery is how often paths are compared without a signal, for moves on the tiers below.
+// followMovesEvery is how often paths are compared without a signal, for what happens on the tiers below.
 const followMovesEvery = time.Minute
 
 // noteMounts wakes runMoves when a mount has changed.
@@ -22,15 +23,24 @@ func (h *History) noteMounts(changed []tree.Context, removed []tree.Tombstone) {
 	}
 }
 
+// copyPlaces has the path at which each mount's copies are stored.
+type copyPlaces struct {
+	mu sync.Mutex // guards of, and is held while copies are moved
+	of map[model.ContextID]model.Path
+}
+
+func (h *History) startMoves(context.Context) error {
+	h.places.of = map[model.ContextID]model.Path{}
+	for _, mount := range controller.DirectlyBelow(h.cfg.Tree, controller.MountsPath) {
+		h.places.of[mount.ID], _ = model.ParsePath(mount.SettingNamed(controller.SettingPath).Text())
+	}
+	return nil
+}
+
 // runMoves keeps what is stored by path in step with the paths of sites.
 func (h *History) runMoves(ctx context.Context) error {
 	ticker := time.NewTicker(followMovesEvery)
 	defer ticker.Stop()
-	points := map[model.ContextID]model.Path{}
-	for _, mount := range controller.DirectlyBelow(h.cfg.Tree, controller.MountsPath) {
-		points[mount.ID], _ = model.ParsePath(mount.SettingNamed(controller.SettingPath).Text())
-	}
-
 	for {
 		select {
 		case <-ctx.Done():
@@ -40,23 +50,30 @@ func (h *History) runMoves(ctx context.Context) error {
 			h.orphans.stale.Store(true)
 		case <-ticker.C:
 		}
-		if err := errors.Join(h.moveCopies(ctx, points), h.savePlaces(ctx)); err != nil && ctx.Err() == nil {
+		if err := h.Remember(ctx); err != nil && ctx.Err() == nil {
 			h.cfg.Log.Warn("history cannot follow a moved site yet", "error", err)
 		}
 	}
 }
 
-// moveCopies updates points, which has the path of each mount's copies.
-func (h *History) moveCopies(ctx context.Context, points map[model.ContextID]model.Path) error {
+// Remember brings all that outlives a site up to date with the tree: the paths of its copies, its labels
+// and tags, and its handovers.
+func (h *History) Remember(ctx context.Context) error {
+	return errors.Join(h.moveCopies(ctx), h.saveOwners(ctx), h.savePlaces(ctx))
+}
+
+func (h *History) moveCopies(ctx context.Context) error {
+	h.places.mu.Lock()
+	defer h.places.mu.Unlock()
 	for _, m := range h.cfg.Links().AllMounts() {
-		if from, known := points[m.ID]; known && from != m.Path {
+		if from, known := h.places.of[m.ID]; known && from != m.Path {
 			err := h.archive.MoveCopies(ctx, m.Peer(), from, m.Path)
 			h.orphans.stale.Store(true)
 			if err != nil {
 				return err
 			}
 		}
-		points[m.ID] = m.Path
+		h.places.of[m.ID] = m.Path
 	}
 	return nil
 }

@@ -174,7 +174,7 @@ func (h *History) describeOrphans(ctx context.Context, keys []archive.Key) (foun
 			c.Route = routeOf(e.Key)
 		}
 	}
-	if err := cmp.Or(h.describeRemoved(ctx, found), h.nameOwners(ctx, found)); err != nil {
+	if err := h.describeFromOwners(ctx, found); err != nil {
 		return nil, err
 	}
 	slices.SortStableFunc(found, compareRemoved)

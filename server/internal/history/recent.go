@@ -83,7 +83,7 @@ func (h *History) fillLost(q *Request, points []archive.Point, from int64, s *Se
 	if q.Step != 0 {
 		s.Partial = slices.ContainsFunc(recent.Buckets, func(b archive.Bucket) bool { return b.Count > 0 && b.ReadTime >= from })
 	} else {
-		s.Partial = slices.ContainsFunc(recent.Points, archive.Point.Good)
+		s.Partial = slices.ContainsFunc(recent.Points, func(p archive.Point) bool { return !p.IsGap() })
 	}
 	if s.Partial {
 		s.splice(q, from, &recent, unknown)

@@ -366,7 +366,7 @@ func (h *History) RemovedWhere(ctx context.Context, who access.Principal, below 
 			if r = next; reachesBack {
 				r.From = 1 // only their owners know how far
 			}
-			if wanted(&r) && h.seesRemoved(who, &r) && !h.isHandedOver(who, r.Context.ID, r.Variable.Name) {
+			if wanted(&r) && h.seesRemoved(who, &r) && !h.isHandedOver(who, r.Context.ID, r.Variable) {
 				parts[i] = append(parts[i], r)
 			}
 		}

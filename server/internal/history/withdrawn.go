@@ -12,6 +12,9 @@ import (
 // EraseWithdrawn is the withdrawal.Store of the history copies, and of the lists of removed series.
 func (h *History) EraseWithdrawn(ctx context.Context, round *withdrawal.Round) error {
 	h.unlistWithdrawn(ctx, round)
+	if err := h.forgetWithdrawnNames(ctx, round); err != nil {
+		return err
+	}
 
 	keys, err := h.archive.UnmountedCopies(ctx, round.Paths())
 	if err != nil {

@@ -22,8 +22,7 @@ import (
 )
 
 const (
-	opHandOver     = "handover"
-	settingEnabled = "enabled"
+	opHandOver = "handover"
 	// mirroredWithin is how long the new device may take to appear in this node's tree.
 	mirroredWithin = time.Minute
 )
@@ -54,8 +53,8 @@ func (s *Service) HandOver(ctx context.Context, q *apiv1.HandOverRequest) (*apiv
 	return &apiv1.HandOverResponse{References: references.Wire(h.notes), Secrets: h.secrets}, nil
 }
 
-// run makes the changes in an order in which a failure loses nothing: the old device, which alone has
-// its secrets, goes last.
+// run makes the changes in an order in which a failure or a crash loses nothing: the old device is polled
+// until the new one exists, and goes last.
 func (h *handover) run(ctx context.Context) error {
 	old := &h.old[0]
 	if _, busy := h.handing.LoadOrStore(old.ID, true); busy {
@@ -68,7 +67,7 @@ func (h *handover) run(ctx context.Context) error {
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishWithin)
 	defer cancel()
-	if err := h.replace(ctx); err != nil {
+	if err := h.apply(ctx, false, h.create); err != nil {
 		return err
 	}
 	created, err := h.awaitNew(ctx)
@@ -77,8 +76,8 @@ func (h *handover) run(ctx context.Context) error {
 	}
 	if err != nil {
 		return &model.Error{
-			Kind: model.KindUnknownFate, Detail: "the new device was created, but does not continue the old one, which may be disabled", Err: err,
-			Remedy: "remove " + h.move.To.String() + ", enable the old device, and try again",
+			Kind: model.KindUnknownFate, Detail: "the new device was created, but does not continue the old one", Err: err,
+			Remedy: "remove " + h.move.To.String() + ", and try again",
 		}
 	}
 
@@ -89,29 +88,6 @@ func (h *handover) run(ctx context.Context) error {
 	}
 	err = h.cleanUp(ctx, h.carry(ctx, false))
 	h.follow(ctx)
-	return err
-}
-
-// replace stops the old device and creates the new one. Two nodes must not poll it at once: many devices
-// accept one connection, and two readings of a counter that overlap look like a reset.
-func (h *handover) replace(ctx context.Context) error {
-	old := &h.old[0]
-	enable := func(value model.Value) error {
-		return h.apply(ctx, false, router.Edit{Op: controller.OpSet, Path: old.Path, Settings: []model.Argument{{Name: settingEnabled, Value: value}}})
-	}
-	stops := !h.oldIsDown && old.SettingNamed(settingEnabled).Bool()
-	if stops {
-		if err := enable(model.Bool(false)); err != nil {
-			return err
-		}
-	}
-
-	err := h.apply(ctx, false, h.create)
-	if err != nil && stops {
-		if problem := enable(model.Bool(true)); problem != nil {
-			return &model.Error{Kind: model.KindOf(err), Detail: "the new device was not created, and the old one is still disabled", Err: err, Remedy: "enable it"}
-		}
-	}
 	return err
 }
 

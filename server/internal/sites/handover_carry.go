@@ -117,15 +117,18 @@ func (h *handover) carryOne(ctx context.Context, dryRun bool, c *tree.Context, m
 }
 
 // noteDeselected reports a definition of the old node whose pattern selects the device, unless the new
-// node has one of the same name.
+// node has an equal one of the same name.
 func (h *handover) noteDeselected(c *tree.Context, texts *references.Move, root, newRoot model.Path) {
 	below, _ := root.Below(c.Path)
 	at, _ := newRoot.Join(below)
-	if twin, there := h.cfg.Tree.Lookup(at); there && h.sees(h.who, &twin) {
-		return
+	detail := h.heir.Name + " has none of this name"
+	if twin, there := h.cfg.Tree.Lookup(at); there && h.seesAllOf(&twin) {
+		if sameSettings(c, &twin) {
+			return
+		}
+		detail = "the one of this name at " + h.heir.Name + " has other settings"
 	}
 
-	detail := h.heir.Name + " has none of this name"
 	if c.Schema.Kind == access.KindOverride && h.overrides(c) {
 		h.note(c, references.Note{Outcome: references.Deselected, Before: c.SettingNamed("check").Text(), Detail: detail})
 	}
@@ -169,4 +172,12 @@ func (h *handover) rootOf(node model.NodeID, path model.Path) (root model.Path, 
 			return root, false
 		}
 	}
+}
+
+// sameSettings reports whether two contexts have equal settings, other than their authors.
+func sameSettings(a, b *tree.Context) bool {
+	return a.Schema.Kind == b.Schema.Kind && !slices.ContainsFunc(a.Schema.Settings, func(s model.Setting) bool {
+		isAuthor := s.Name == authors.SettingAuthor || s.Name == authors.SettingPrincipal
+		return !isAuthor && b.Schema.SettingIndex(s.Name) >= 0 && !a.SettingNamed(s.Name).Equal(b.SettingNamed(s.Name))
+	})
 }

@@ -14,6 +14,7 @@ import (
 	"banyan/server/internal/history"
 	"banyan/server/internal/references"
 	"banyan/server/internal/router"
+	"banyan/server/internal/storedprofiles"
 	"banyan/server/internal/tags"
 	"banyan/server/internal/tenancy"
 	"banyan/tree"
@@ -50,6 +51,9 @@ func (h *handover) plan(ctx context.Context) error {
 		return err
 	}
 
+	if err := h.compareProfiles(); err != nil {
+		return err
+	}
 	if err := h.planDevice(ctx); err != nil {
 		return err
 	}
@@ -77,7 +81,7 @@ func (h *handover) findDevice() error {
 		return model.Errorf(model.KindUnsupported, "only a device can be handed over, and this is of the kind %s", device.Schema.Kind)
 	}
 	if h.cfg.History.HasHeir(device.ID) {
-		return &model.Error{Kind: model.KindConflict, Detail: "it has been handed over, and only waits for its node to remove it", Remedy: "hand the new device over instead"}
+		return &model.Error{Kind: model.KindConflict, Detail: "it has been handed over already", Remedy: "remove it, unless that is queued"}
 	}
 	if h.cfg.History.Handovers(device.ID) >= history.MaxHandovers {
 		return model.Errorf(model.KindExhausted, "a device can be handed over %d times at most", history.MaxHandovers)
@@ -137,6 +141,33 @@ func tenantOf(path model.Path) string {
 	}
 	name, _, _ := strings.Cut(after, "/")
 	return before + folder + name
+}
+
+// compareProfiles refuses a new node that has another stored profile of the device's name, or has one
+// where the old node has none. The same readings would become other values.
+func (h *handover) compareProfiles() error {
+	device := &h.old[0]
+	name := device.SettingNamed("profile").Text()
+	below, err := storedprofiles.Folder.Child(name)
+	if err != nil {
+		return nil //nolint:nilerr // it has no profile that could be stored
+	}
+
+	profileAt := func(node model.NodeID, near model.Path) (tree.Context, bool) {
+		root, known := h.rootOf(node, near)
+		path, _ := root.Join(below)
+		c, there := h.cfg.Tree.Lookup(path)
+		return c, known && there && c.Schema.Kind == storedprofiles.Kind
+	}
+	old, hadOne := profileAt(h.cfg.History.Owner(device).Node, device.Path)
+	next, hasOne := profileAt(h.heir.Node, h.move.To)
+	if hasOne && (!hadOne || !sameSettings(&old, &next)) {
+		return &model.Error{
+			Kind: model.KindConflict, Detail: h.heir.Name + " has a different profile called " + name,
+			Remedy: "make the two equal, or give the device a profile with a name of its own",
+		}
+	}
+	return nil
 }
 
 // planDevice makes the edit that creates the new device.

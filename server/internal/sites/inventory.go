@@ -3,6 +3,7 @@ package sites
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -42,17 +43,28 @@ func (s *Service) inventory(ctx context.Context, who access.Principal, found *si
 	}
 
 	for _, point := range found.points {
-		s.addContexts(&list, who, point)
+		if len(found.goes) > 0 { // otherwise only its history is left
+			s.addContexts(&list, who, point)
+		}
 		if queued := len(s.cfg.Router.Ledger.OpenFor(point)); queued > 0 {
 			list.add(outcomeCancelled, "requests", point, "%d queued", queued)
 		}
 		if err := s.addHistory(ctx, &list, point, deleteHistory); err != nil {
 			return nil, err
 		}
+		if s.isExported(found) {
+			list.add(outcomeKept, "history", point, "what the nodes above have copied: retire the site's path there to delete that")
+		}
 		list.add(outcomeKept, "events", point, "those that were copied, until they expire")
 		s.addSettings(&list, who, point)
 	}
 	return list, nil
+}
+
+// isExported reports whether this node has a consumer other than the site.
+func (s *Service) isExported(found *site) bool {
+	exports := controller.DirectlyBelow(s.cfg.Tree, controller.ExportsPath)
+	return slices.ContainsFunc(exports, func(export tree.Context) bool { return len(found.otherLinks(&export)) > 0 })
 }
 
 func timeText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
@@ -87,9 +99,11 @@ func (s *Service) addHistory(ctx context.Context, list *inventory, point model.P
 	case err != nil:
 		return err
 	case copied.Series == 0:
-		list.add(outcomeRemoved, "history", point, "only the site has it: there is no history copy here")
+		list.add(outcomeRemoved, "history", point, "there is no history copy here")
 	case deleteHistory:
 		list.add(outcomeRemoved, "history", point, "%d copied series", copied.Series)
+	case len(copied.Rules) == 0:
+		list.add(outcomeKept, "history", point, "%d series, unreadable until a history copy selects them", copied.Series)
 	default:
 		list.add(outcomeKept, "history", point, "%d series until %s, readable while %s selects them", copied.Series, timeText(time.UnixMilli(copied.Until)), copied.Rules[0])
 	}

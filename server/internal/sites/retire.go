@@ -1,6 +1,7 @@
 package sites
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -20,6 +21,8 @@ import (
 
 const opRetire = "retire"
 
+var historyFolder = model.MustPath("/history")
+
 // site is a linked node, with all that this node has of it.
 type site struct {
 	peer   model.NodeID   // zero if nobody has joined
@@ -36,7 +39,7 @@ func (s *Service) Retire(ctx context.Context, q *apiv1.RetireRequest) (*apiv1.Re
 		return nil, err
 	}
 	who := auth.CallerOf(ctx).Principal
-	found, err := s.findSite(who, path)
+	found, err := s.findSite(ctx, who, path)
 	if err != nil {
 		return nil, s.refused(ctx, opRetire, path, err)
 	}
@@ -52,7 +55,7 @@ func (s *Service) Retire(ctx context.Context, q *apiv1.RetireRequest) (*apiv1.Re
 }
 
 // findSite returns the site that is mounted at a path, if a principal administers all of it.
-func (s *Service) findSite(who access.Principal, path model.Path) (*site, error) {
+func (s *Service) findSite(ctx context.Context, who access.Principal, path model.Path) (*site, error) {
 	administers := func(path model.Path, kind string) error {
 		return s.cfg.Router.Decide(who, access.Entity{Path: path, Kind: kind}, model.RightAdminister, true).Err(opRetire, model.Address{Path: path})
 	}
@@ -63,7 +66,7 @@ func (s *Service) findSite(who access.Principal, path model.Path) (*site, error)
 	mounts := controller.DirectlyBelow(s.cfg.Tree, controller.MountsPath)
 	at := slices.IndexFunc(mounts, func(m tree.Context) bool { return m.SettingNamed(controller.SettingPath).Text() == path.String() })
 	if at < 0 {
-		return nil, s.notMounted(who, path)
+		return s.remainsAt(ctx, who, path)
 	}
 	if path.Parent() == tenancy.Workers {
 		return nil, &model.Error{Kind: model.KindUnsupported, Detail: "it is a worker, whose tenants would be lost", Remedy: "delete its tenants, then remove its mount and its link"}
@@ -76,6 +79,27 @@ func (s *Service) findSite(who access.Principal, path model.Path) (*site, error)
 		}
 	}
 	return found, nil
+}
+
+// remainsAt returns a site that is gone, if this node still has a copy of its history.
+func (s *Service) remainsAt(ctx context.Context, who access.Principal, path model.Path) (*site, error) {
+	inUse := false
+	s.cfg.Tree.Walk(path, nil, func(*tree.Context) bool {
+		inUse = true
+		return false
+	})
+	if inUse {
+		return nil, s.notMounted(who, path)
+	}
+
+	copied, err := s.cfg.History.CopiedBelow(ctx, path)
+	if err != nil || copied.Series == 0 {
+		return nil, cmp.Or(err, s.notMounted(who, path))
+	}
+	if !s.cfg.Router.Decide(who, access.Entity{Path: historyFolder}, model.RightConfigure, true).Allowed { // the copy is the node's, not the site's
+		return nil, model.Errorf(model.KindDenied, "denied by %s: deleting a history copy needs configure on %s", s.cfg.Name, historyFolder)
+	}
+	return &site{points: []model.Path{path}}, nil
 }
 
 func (s *Service) notMounted(who access.Principal, path model.Path) error {
@@ -154,10 +178,9 @@ func (s *Service) retire(ctx context.Context, path model.Path, found *site, dele
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finishWithin)
 	defer cancel()
-	for _, point := range found.points {
-		if err := s.cfg.History.Remember(ctx, point); err != nil {
-			return err
-		}
+	s.cfg.Links.Settle(ctx) // it may just have been moved
+	if err := s.cfg.History.Remember(ctx); err != nil {
+		return err
 	}
 	if _, err := s.cfg.Commits.Do(ctx, store.Commit{Changes: changes}); err != nil {
 		return err
