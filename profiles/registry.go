@@ -56,6 +56,9 @@ type Registry struct {
 	sources  map[string][]byte // of the stored profiles, valid or not
 	problems map[string]error  // errors in files, by profile name
 	twice    map[string]error  // names that two files share
+
+	// pending are those of the last call of AsIf, so that a batch parses them once and not for each device.
+	pending map[string]pendingProfile
 }
 
 // file is a file in Config.Dir as it was last read.

@@ -153,6 +153,11 @@ func (n *Node) openProfiles(context.Context) error {
 			env.Listen = n.term.Listen
 		}
 		n.cfg.Drivers = Drivers(env)
+		n.driversWith = func(other *profiles.Registry) []devices.Driver {
+			trial := env
+			trial.Profiles = other
+			return Drivers(trial)
+		}
 	}
 	return nil
 }

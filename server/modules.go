@@ -156,7 +156,7 @@ func (n *Node) compose(context.Context) error {
 	var err error
 	n.devices, err = devicehub.New(devicehub.Config{
 		Env: env, Router: n.router, Drivers: n.cfg.Drivers, Profiles: n.profiles, Events: n.logs.All[model.LogEvent], History: n.history,
-		Values: n.checkpoint, Alerts: n.logs.All[model.LogAlert],
+		Values: n.checkpoint, Alerts: n.logs.All[model.LogAlert], ProfilesIn: storedprofiles.In(n.profiles), DriversWith: n.driversWith,
 	})
 	if err != nil {
 		return err
@@ -180,7 +180,7 @@ func (n *Node) compose(context.Context) error {
 	n.correlation = correlation.New(correlation.Config{Env: env, Router: n.router, Logs: n.logs, Searcher: n.searcher, Coverage: n.peers})
 	n.topology = topology.New(topology.Config{Env: env, Decider: n.router.Decider, Prompt: n.devices.Manager.PromptDevice})
 	n.checks = checks.New(checks.Config{
-		Env: env, Router: n.router, IsDevice: n.devices.IsDevice, Of: n.devices.Manager.Checks, Drivers: n.cfg.Drivers, Profiles: n.profiles,
+		Env: env, Router: n.router, IsDevice: n.devices.IsDevice, Of: n.devices.Manager.Checks, Drivers: n.cfg.Drivers, Profiles: storedprofiles.In(n.profiles),
 		Engine: func() checks.Engine { return n.alerts },
 	})
 	n.receivers = receiver.New(receiver.Config{Env: env, Router: n.router, Archive: n.history.Archive()})

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"banyan/devices"
 	"banyan/doorstep"
 	"banyan/failover"
 	"banyan/model"
@@ -104,6 +105,9 @@ type Node struct {
 	system      *system.System
 
 	deviceSchemas map[model.SchemaHash]bool // with which devices are created
+
+	// driversWith makes the built-in drivers for other profiles. It is nil if the program brings its own.
+	driversWith func(*profiles.Registry) []devices.Driver
 }
 
 // New opens a node's directory, begins its epoch, loads its tree, and listens. No request is

@@ -25,8 +25,8 @@ func (f *File) MountedSecrets(state *State) []model.Path {
 	return paths
 }
 
-// UnknownSecrets returns the contexts of an export of scope that may have secrets which Write omits,
-// because it is not known whether they are set.
+// UnknownSecrets returns the contexts of an export of scope that have secrets which Write marks as
+// optional, because it is not known whether they are set.
 func (s *State) UnknownSecrets(scope model.Path) []model.Path {
 	owner := s.OwnerOf(scope)
 	if owner == "" {
@@ -34,11 +34,15 @@ func (s *State) UnknownSecrets(scope model.Path) []model.Path {
 	}
 	return slices.DeleteFunc(s.paths(), func(path model.Path) bool {
 		c := s.Contexts[path]
-		unknown := func(d Setting) bool {
-			_, known := c.secretSet(d.Name)
-			ofNode := d.Local && c.Fixed // every site has these, and they do not belong in a copy
-			return d.Secret && !known && !ofNode
-		}
-		return s.left(c, scope, owner) != "" || !slices.ContainsFunc(slices.Concat(c.Kind.Settings, s.hiddenSecrets(c)), unknown)
+		return s.left(c, scope, owner) != "" || len(s.unknownSecretsOf(c)) == 0
+	})
+}
+
+// unknownSecretsOf returns the secret settings of a context that may or may not be set.
+func (s *State) unknownSecretsOf(c *Context) []Setting {
+	return slices.DeleteFunc(slices.Concat(c.Kind.Settings, s.hiddenSecrets(c)), func(d Setting) bool {
+		_, known := c.secretSet(d.Name)
+		ofNode := d.Local && c.Fixed // every site has these, and they do not belong in a copy
+		return !d.Secret || known || ofNode
 	})
 }

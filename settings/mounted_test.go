@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -19,8 +20,8 @@ func TestMountedSecrets(t *testing.T) {
 	}{
 		"unset":            {answer: map[string]bool{"key": false}, edits: 1},
 		"set":              {answer: map[string]bool{"key": true}, exported: "key: {secret: sites/x/devices/a/key}"},
-		"unknown":          {unchecked: 1, exported: "1 contexts' references to secrets"},
-		"unknown, renewed": {renew: true, edits: 1, exported: "1 contexts' references to secrets"},
+		"unknown":          {unchecked: 1, exported: "key: {secret: sites/x/devices/a/key, optional: true}"},
+		"unknown, renewed": {renew: true, edits: 1, exported: "key: {secret: sites/x/devices/a/key, optional: true}"},
 	} {
 		state := empty()
 		state.put(&Context{Path: path, Kind: state.Kinds["simulator"], Owner: "x", Secrets: test.answer})
@@ -58,6 +59,50 @@ func TestOwnerOfWhatDoesNotExist(t *testing.T) {
 	} {
 		if got := state.OwnerOf(model.MustPath(path)); got != want {
 			t.Errorf("%s belongs to %q, want %q", path, got, want)
+		}
+	}
+}
+
+func TestOptionalSecrets(t *testing.T) {
+	path := model.MustPath("/sites/x/devices/a")
+	hiding := &Kind{Name: "simulator", Creatable: true} // as an export without secrets shows it
+	for name, test := range map[string]struct {
+		optional     string
+		present      *Context
+		given        bool
+		set, without bool
+		problem      string
+	}{
+		"new, given":       {optional: "true", given: true, set: true},
+		"new":              {optional: "true", without: true},
+		"not optional":     {optional: "false", problem: "the secret k is not known"},
+		"not a boolean":    {optional: "perhaps", problem: "optional"},
+		"unset":            {optional: "true", present: &Context{Secrets: map[string]bool{"key": false}}},
+		"unset, given":     {optional: "true", present: &Context{Secrets: map[string]bool{"key": false}}, given: true, set: true},
+		"set, given":       {optional: "true", present: &Context{Secrets: map[string]bool{"key": true}}, given: true},
+		"hidden":           {optional: "true", present: &Context{Kind: hiding}},
+		"hidden and given": {optional: "true", present: &Context{Kind: hiding}, given: true, problem: "`secrets: true`"},
+	} {
+		state := empty()
+		if c := test.present; c != nil {
+			c.Path, c.Owner, c.Kind = path, "x", cmp.Or(c.Kind, state.Kinds["simulator"])
+			state.put(c)
+		}
+		source := "contexts: {/sites/x/devices/a: {kind: simulator, settings: {key: {secret: k, optional: " + test.optional + "}}}}"
+		file, err := Read("f.yaml", []byte(source), readNothing)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		plan, err := file.Plan(state, Options{Secret: func(string) (string, bool) { return "text", test.given }})
+		if err != nil || test.problem != "" {
+			if err == nil || test.problem == "" || !strings.Contains(err.Error(), test.problem) {
+				t.Errorf("%s: the error is %v, want %q", name, err, test.problem)
+			}
+			continue
+		}
+		if plan.Secrets["k"] != test.set || slices.Contains(plan.WithoutSecrets, path) != test.without || plan.Empty() == (test.set || test.without) {
+			t.Errorf("%s: %d edits, secrets %v, without secrets %v", name, plan.Edits(), plan.Secrets, plan.WithoutSecrets)
 		}
 	}
 }

@@ -51,6 +51,7 @@ type Edit struct {
 	at      place            // the context's position in the file; zero for a removal
 	places  map[string]place // the positions of its settings
 	changes []difference
+	skipped bool // an optional secret has no value
 
 	compared *Context // as it was, for a change or removal
 }
@@ -81,6 +82,10 @@ type Plan struct {
 	// Unpruned are the other owners of the file's contexts, if it is pruned. Pruning covers only the
 	// owner of Scope.
 	Unpruned []string
+	// Secrets has the names of the secrets that the file refers to, and whether an edit sets each.
+	Secrets map[string]bool
+	// WithoutSecrets are the contexts that have optional secrets, and are created without any secret.
+	WithoutSecrets []model.Path
 
 	node string
 	file string
@@ -112,7 +117,7 @@ type planner struct {
 // Plan compares the file with a node's state. If there are problems, it returns no plan, and an
 // error that lists them with their positions. Call it only once per File.
 func (f *File) Plan(state *State, options Options) (*Plan, error) {
-	p := &planner{File: f, state: state, options: options, plan: &Plan{Scope: f.Scope, node: state.Node, file: f.Name}}
+	p := &planner{File: f, state: state, options: options, plan: &Plan{Scope: f.Scope, Secrets: map[string]bool{}, node: state.Node, file: f.Name}}
 	p.owner, p.leaving = state.OwnerOf(f.Scope), map[model.Path]bool{}
 	for _, w := range f.wanted {
 		p.context(w)
@@ -150,6 +155,9 @@ func (p *planner) context(w *wanted) {
 	p.label(w, present, e)
 	p.tags(w, present, e)
 	p.settings(w, present, kind, e)
+	if e.Op == Create && e.skipped && len(e.Secrets) == 0 {
+		p.plan.WithoutSecrets = append(p.plan.WithoutSecrets, e.Path)
+	}
 	if e.Op == Create || e.Label != nil || len(e.Tags) > 0 || len(e.Settings) > 0 {
 		p.edits = append(p.edits, e)
 	}
@@ -236,7 +244,7 @@ func (p *planner) unknownSetting(present *Context, kind *Kind, given field) {
 func (p *planner) settings(w *wanted, present *Context, kind *Kind, e *Edit) {
 	given := map[string]field{}
 	for _, s := range w.settings {
-		if kind.setting(s.name) == nil {
+		if kind.setting(s.name) == nil && !p.omitsOptional(w, s) {
 			p.unknownSetting(present, kind, s)
 		}
 		given[s.name], e.places[s.name] = s, w.with.placeOf(s.value, s.at)
@@ -302,12 +310,42 @@ func isStoredAs(kind *Kind, s *Setting, v, stored model.Value) bool {
 	return err == nil && model.Bytes(clean).Equal(stored)
 }
 
+// secretValue looks a secret up by its name in the file.
+func (p *planner) secretValue(name string) (string, bool) {
+	if name == "" || p.options.Secret == nil {
+		return "", false
+	}
+	return p.options.Secret(name)
+}
+
+// omitsOptional reports whether a setting is an optional secret without a value. The kind need not
+// have it: an export may hide it, or the owner may be older.
+func (p *planner) omitsOptional(w *wanted, given field) bool {
+	r := reading{p.File, w.with}
+	if _, optional := referenceParts(r.reader.Resolve(given.value)); optional == nil {
+		return false
+	}
+	ref, ok := r.reference(given.value, given.name)
+	_, known := p.secretValue(ref.name)
+	return ok && ref.optional && !known
+}
+
 // secret plans a secret setting. It is set only if it is unset or being renewed.
 func (p *planner) secret(w *wanted, present *Context, s *Setting, what field, e *Edit) {
-	name, unset, ok := (reading{p.File, w.with}).reference(what.value, s)
+	ref, ok := (reading{p.File, w.with}).reference(what.value, s.Name)
 	if !ok {
 		return
 	}
+	name := ref.name
+	value, known := p.secretValue(name)
+	if ref.optional && !known {
+		e.skipped = true
+		return
+	}
+	if _, noted := p.plan.Secrets[name]; !noted && name != "" {
+		p.plan.Secrets[name] = false
+	}
+
 	set, checked := false, true
 	if present != nil {
 		set, checked = present.secretSet(s.Name)
@@ -320,7 +358,7 @@ func (p *planner) secret(w *wanted, present *Context, s *Setting, what field, e 
 		}
 	}
 
-	if unset {
+	if ref.unset {
 		if set {
 			e.Settings, e.Secrets = append(e.Settings, model.Argument{Name: s.Name}), append(e.Secrets, s.Name)
 			e.changes = append(e.changes, difference{name: s.Name, after: "secret removed"})
@@ -330,10 +368,6 @@ func (p *planner) secret(w *wanted, present *Context, s *Setting, what field, e 
 	if name == "" || set && !p.options.RenewSecrets {
 		keep()
 		return
-	}
-	value, known := "", false
-	if p.options.Secret != nil {
-		value, known = p.options.Secret(name)
 	}
 	if !known {
 		if set {
@@ -350,13 +384,16 @@ func (p *planner) secret(w *wanted, present *Context, s *Setting, what field, e 
 	}
 	e.Settings, e.Secrets = append(e.Settings, model.Argument{Name: s.Name, Value: v}), append(e.Secrets, s.Name)
 	e.changes = append(e.changes, difference{name: s.Name, after: "secret set"})
+	p.plan.Secrets[name] = true
 }
 
 // sort groups the edits by owner, in a valid order. Removals come first, children before parents.
-// Roles are created before the users that have them, and removed after them.
+// Roles are created before the users that have them, and removed after them. Profiles come before
+// the devices, overrides and assignments that use them.
 func (p *planner) sort() {
+	early := p.profilesAndTheirFolders()
 	slices.SortStableFunc(p.edits, func(a, b *Edit) int {
-		if c := cmp.Or(strings.Compare(a.Owner, b.Owner), turn(a)-turn(b)); c != 0 {
+		if c := cmp.Or(strings.Compare(a.Owner, b.Owner), turn(a, early)-turn(b, early)); c != 0 {
 			return c
 		}
 		if a.Op == Remove {
@@ -373,7 +410,21 @@ func (p *planner) sort() {
 	}
 }
 
-func turn(e *Edit) int {
+// profilesAndTheirFolders returns the paths of the stored profiles that are edited, and all above them.
+func (p *planner) profilesAndTheirFolders() map[model.Path]bool {
+	paths := map[model.Path]bool{}
+	for _, e := range p.edits {
+		if e.Kind != kindProfile && (e.compared == nil || e.compared.Kind.Name != kindProfile) {
+			continue
+		}
+		for at := e.Path; !at.IsRoot(); at = at.Parent() {
+			paths[at] = true
+		}
+	}
+	return paths
+}
+
+func turn(e *Edit, early map[model.Path]bool) int {
 	kind := e.Kind
 	switch {
 	case e.Op == Remove && kind == kindUser:
@@ -382,7 +433,7 @@ func turn(e *Edit) int {
 		return 1
 	case e.Op == Remove:
 		return 5
-	case kind == kindRole:
+	case kind == kindRole || early[e.Path]:
 		return 2
 	case kind != kindUser:
 		return 3

@@ -144,6 +144,8 @@ const (
 	kindRole   = "role"
 	kindExport = "export"
 	kindMount  = "mount"
+
+	kindProfile = "device-profile"
 )
 
 // left returns why a context is omitted from a file for scope, or "" if it is included.

@@ -41,7 +41,7 @@ func (r reading) value(n *yaml.Node, s *Setting) (model.Value, bool) {
 }
 
 func (r reading) scalar(n *yaml.Node, t model.Type, what string) (model.Value, bool) {
-	if at := r.reader.Resolve(n); at != nil && at.Kind == yaml.MappingNode && isReference(at) {
+	if name, _ := referenceParts(r.reader.Resolve(n)); name != nil {
 		r.problems.add(r.here(n), "write its value", "%s is not secret", what)
 		return model.Value{}, false
 	}
@@ -94,9 +94,23 @@ func parse(t model.Type, text string) (model.Value, error) {
 	return model.ParseText(t, text)
 }
 
-// isReference reports whether a mapping is {secret: NAME}.
-func isReference(n *yaml.Node) bool {
-	return len(n.Content) == 2 && n.Content[0].Value == "secret"
+// referenceParts returns the values of a mapping {secret: NAME} or {secret: NAME, optional: BOOL}. The
+// name is nil for any other node.
+func referenceParts(n *yaml.Node) (name, optional *yaml.Node) {
+	if n == nil || n.Kind != yaml.MappingNode {
+		return nil, nil
+	}
+	for i := 0; i+1 < len(n.Content); i += 2 {
+		switch key := n.Content[i].Value; {
+		case key == "secret" && name == nil:
+			name = n.Content[i+1]
+		case key == "optional" && optional == nil:
+			optional = n.Content[i+1]
+		default:
+			return nil, nil
+		}
+	}
+	return name, optional
 }
 
 // table parses a list of rows keyed by column name or, if the columns differ from the default's,
@@ -203,32 +217,47 @@ func (r reading) explicit(n *yaml.Node, table *model.Table, what string) bool {
 // keep is the secret name that means "leave the current value".
 const keep = "keep"
 
-// reference parses {secret: NAME}. Null sets unset, which removes the secret. An empty name keeps
-// the current one.
-func (r reading) reference(n *yaml.Node, s *Setting) (name string, unset, ok bool) {
+// reference is what a file says about a secret setting.
+type reference struct {
+	name     string // empty to keep the current value
+	unset    bool   // the secret is to be removed
+	optional bool   // without a value, the setting is left alone
+}
+
+// reference parses {secret: NAME}, with or without optional, or null.
+func (r reading) reference(n *yaml.Node, setting string) (ref reference, ok bool) {
 	at := r.reader.Resolve(n)
 	if at == nil {
-		return "", false, false
+		return ref, false
 	}
 	if at.Tag == "!!null" {
-		return "", true, true
+		return reference{unset: true}, true
 	}
-	if at.Kind != yaml.MappingNode || !isReference(at) { // do not echo the value, which may be the secret itself
+	named, optional := referenceParts(at)
+	if named == nil { // do not echo the value, which may be the secret itself
 		r.problems.add(r.here(n), "write {secret: NAME}, and give NAME with --secrets FILE; {secret: keep} leaves the current value",
-			"setting %s is secret: its value must not be written in this file", s.Name)
-		return "", false, false
+			"setting %s is secret: its value must not be written in this file", setting)
+		return ref, false
 	}
-	written, ok := r.reader.Text(at.Content[1], "the name of the secret")
+	if optional != nil {
+		v, ok := r.scalar(optional, model.TypeBool, "optional")
+		if !ok {
+			return ref, false
+		}
+		ref.optional = v.Bool()
+	}
+
+	written, ok := r.reader.Text(named, "the name of the secret")
 	if !ok {
-		return "", false, false
+		return ref, false
 	}
-	name, where, ok := r.expand(written, r.here(at.Content[1]), r.with)
+	name, where, ok := r.expand(written, r.here(named), r.with)
 	if ok && name == "" {
 		r.problems.add(where, "write {secret: NAME}", "the secret has no name")
-		return "", false, false
+		return ref, false
 	}
-	if name == keep {
-		name = ""
+	if name != keep {
+		ref.name = name
 	}
-	return name, false, ok
+	return ref, ok
 }

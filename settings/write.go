@@ -21,6 +21,12 @@ const header = `# Settings of %s below %s, as of change %d.
 # already set.
 `
 
+// optionalHeader follows it if the owner has not said which secrets are set.
+const optionalHeader = `#
+# %s has not said which secrets are set, so every secret that a context may have is listed with "optional: true".
+# Such a secret is set if --secrets FILE or the environment has its name, and is otherwise left alone.
+`
+
 // Write exports a node's settings at and below scope as a file.
 func Write(state *State, scope model.Path) []byte {
 	w := &writer{state: state, scope: scope, owner: state.OwnerOf(scope), left: map[string]int{}}
@@ -32,12 +38,12 @@ func Write(state *State, scope model.Path) []byte {
 		}
 		w.context(c)
 	}
-	if unknown := state.UnknownSecrets(scope); len(unknown) > 0 {
-		w.left["contexts' references to secrets, since "+w.owner+" has not said which are set"] = len(unknown)
-	}
 
 	var file bytes.Buffer
 	fmt.Fprintf(&file, header, state.Node, scope, state.Change)
+	if len(state.UnknownSecrets(scope)) > 0 {
+		fmt.Fprintf(&file, optionalHeader, w.owner)
+	}
 	if len(w.left) > 0 || w.outside > 0 {
 		file.WriteString("#\n# Left out:\n")
 	}
@@ -70,6 +76,9 @@ func (w *writer) context(c *Context) {
 	var settings strings.Builder
 	for i := range c.Kind.Settings {
 		w.setting(&settings, c, &c.Kind.Settings[i])
+	}
+	for _, s := range w.state.unknownSecretsOf(c) {
+		fmt.Fprintf(&settings, "      %s: {secret: %s, optional: true}\n", s.Name, scalarText(SecretName(c.Path, s.Name), true))
 	}
 	if c.Fixed && settings.Len() == 0 && c.Label == c.Usual && len(c.Tags) == 0 {
 		return // a built-in context with its defaults

@@ -43,7 +43,8 @@ func (f *applyFlags) register(cmd *cobra.Command) {
 const filesHelp = `FILE has the format that "banyan export" writes; - reads standard input. Settings that a
 listed context does not name are reset to their defaults. {secret: NAME} is looked up in
 --secrets FILE, then in the environment: users/alice/password is
-BANYAN_SECRET_USERS_ALICE_PASSWORD. Secrets that are already set are left unchanged.`
+BANYAN_SECRET_USERS_ALICE_PASSWORD. Secrets that are already set are left unchanged, and so is
+a {secret: NAME, optional: true} that is not found.`
 
 func newDiff(c *cli) *cobra.Command {
 	f := &applyFlags{}
@@ -128,7 +129,7 @@ func (c *cli) plan(ctx context.Context, name string, f *applyFlags) (context.Con
 	for _, note := range file.Notes {
 		c.note("%s", clean(note))
 	}
-	secret, err := c.secretsOf(f.secrets)
+	secrets, err := readSecretsFile(f.secrets)
 	if err != nil {
 		return refuse(err)
 	}
@@ -142,12 +143,13 @@ func (c *cli) plan(ctx context.Context, name string, f *applyFlags) (context.Con
 	}
 	var plan *settings.Plan
 	if err == nil {
-		plan, err = c.compare(ctx, at, file, state, settings.Options{Secret: secret, RenewSecrets: f.renew, Prune: f.prune})
+		plan, err = c.compare(ctx, at, file, state, settings.Options{Secret: secrets.lookup, RenewSecrets: f.renew, Prune: f.prune})
 	}
 	if err != nil {
 		stop()
 		return refuse(err)
 	}
+	c.noteUnusedSecrets(secrets, plan)
 	return ctx, at, plan, stop, nil
 }
 
@@ -178,26 +180,6 @@ func beside(name string) settings.Open {
 		defer func() { _ = file.Close() }()
 		return io.ReadAll(io.LimitReader(file, settings.MaxFileBytes+1))
 	}
-}
-
-// secretsOf returns a lookup of secrets that tries a file first, then the environment.
-func (c *cli) secretsOf(name string) (func(string) (string, bool), error) {
-	found := map[string]string{}
-	if name != "" {
-		source, err := os.ReadFile(name)
-		if err != nil {
-			return nil, &model.Error{Kind: model.KindNotFound, Err: err, Remedy: "name a YAML file of secrets by name"}
-		}
-		if found, err = settings.ReadSecrets(name, source, beside(name)); err != nil {
-			return nil, err
-		}
-	}
-	return func(name string) (string, bool) {
-		if value, known := found[name]; known {
-			return value, true
-		}
-		return os.LookupEnv(settings.Variable(name))
-	}, nil
 }
 
 // apply sends a plan, one batch per owning node. Several batches are dry-run first, unless --until

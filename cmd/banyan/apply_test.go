@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -172,11 +173,13 @@ func TestExportedAndAppliedNodesAreEqual(t *testing.T) {
 			t.Fatalf("the second node differs (+):\n%s", difference)
 		}
 		to.banyan(0, "diff", file, "--prune")
-		if told := to.banyan(0, "apply", file, "--secrets", secretsFile, "--prune"); told != "Nothing differs.\n" {
+		if told := to.banyan(0, "apply", file, "--secrets", secretsFile, "--prune"); unusedSecrets.ReplaceAllString(told, "") != "Nothing differs.\n" {
 			t.Errorf("applied again: %s", told)
 		}
 	}
 }
+
+var unusedSecrets = regexp.MustCompile(`These secrets are not used.*\n(  .*\n)+`)
 
 // missingSecretsAreNamed applies a file without its secrets.
 func (n *fileNode) missingSecretsAreNamed(to *fileNode, file string) {

@@ -39,7 +39,7 @@ file's header.`,
 				return err
 			}
 			reasons := at.askSecrets(ctx, state, state.UnknownSecrets(path))
-			c.noteUnknownSecrets(state, state.UnknownSecrets(path), reasons, "the file has no {secret: NAME} for them")
+			c.noteUnknownSecrets(state, state.UnknownSecrets(path), reasons, "the file lists them as optional")
 			c.noteUnreachable(ctx, at, []string{state.OwnerOf(path)})
 			_, err = c.out.Write(settings.Write(state, path))
 			return err

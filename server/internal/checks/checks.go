@@ -27,7 +27,7 @@ type Config struct {
 	// Of returns the checks of a running device, as devices.Checked does.
 	Of       func(model.ContextID) ([]profiles.DeviceCheck, bool)
 	Drivers  []devices.Driver
-	Profiles *profiles.Registry
+	Profiles func(controller.View) *profiles.Registry // as a batch would leave them
 	// Engine returns what evaluates the checks, which is made after this module.
 	Engine func() Engine
 }

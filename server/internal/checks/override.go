@@ -127,7 +127,7 @@ func (s overrides) Check(_ context.Context, p *controller.Proposal) error {
 	if _, mounted := controller.MountPoints(p.Tree).At(o.target); mounted {
 		return invalid.Setting(settingTarget, "create the override below the /checks of that node", "the target belongs to another node")
 	}
-	if err := cmp.Or(mayBelow(p.Tree, p.Rights, p.By, o.target, model.RightConfigure), s.fits(o)); err != nil {
+	if err := cmp.Or(mayBelow(p.Tree, p.Rights, p.By, o.target, model.RightConfigure), s.fits(p.Tree, o)); err != nil {
 		return err
 	}
 	switch twin, count := o.twin(p.Tree, p.Path.Parent()); {
@@ -140,8 +140,8 @@ func (s overrides) Check(_ context.Context, p *controller.Proposal) error {
 }
 
 // fits compares an override with the checks of its name.
-func (s *Service) fits(o *override) error {
-	all := s.declared(Scope(o.path))
+func (s *Service) fits(in controller.View, o *override) error {
+	all := s.declared(in, Scope(o.path))
 	named := all[o.check]
 	if len(named) == 0 {
 		return invalid.Setting(settingCheck, yamlfile.DidYouMean(o.check, slices.Sorted(maps.Keys(all))), "there is no check %.64q", o.check)

@@ -290,14 +290,14 @@ func (s *Service) Quiet(path model.Path) model.Path {
 type lister interface{ Checks() []profiles.DeviceCheck }
 
 // declared returns the checks that a device in a scope has or could have, by name.
-func (s *Service) declared(scope model.Path) map[string][]*profiles.DeviceCheck {
+func (s *Service) declared(in controller.View, scope model.Path) map[string][]*profiles.DeviceCheck {
 	all := map[string][]*profiles.DeviceCheck{}
 	add := func(list []profiles.DeviceCheck) {
 		for i := range list {
 			all[list[i].Name] = append(all[list[i].Name], &list[i])
 		}
 	}
-	sources := []any{s.cfg.Profiles}
+	sources := []any{s.cfg.Profiles(in)}
 	for _, driver := range s.cfg.Drivers {
 		sources = append(sources, driver)
 	}

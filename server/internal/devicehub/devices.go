@@ -39,6 +39,10 @@ type Hub struct {
 	profiles *profiles.Registry
 	values   *store.Checkpoint
 
+	options     devices.Config // of Manager
+	profilesIn  func(controller.View) *profiles.Registry
+	driversWith func(*profiles.Registry) []devices.Driver
+
 	discovery discovery
 	tests     atomic.Int32 // calls of test that are running
 
@@ -69,6 +73,10 @@ type Config struct {
 	History  history
 	// Values is told of the values that are confirmed to their writers.
 	Values *store.Checkpoint
+	// ProfilesIn returns the profiles as a batch would leave them, and DriversWith makes the drivers
+	// for those. If DriversWith is nil, devices are checked against Profiles.
+	ProfilesIn  func(controller.View) *profiles.Registry
+	DriversWith func(*profiles.Registry) []devices.Driver
 }
 
 // New makes the module. Devices start when it runs.
@@ -85,6 +93,7 @@ func New(cfg Config) (*Hub, error) {
 	if cfg.Cluster != nil {
 		options.Elsewhere = cfg.Cluster.Pinned
 	}
+	h.options, h.profilesIn, h.driversWith = options, cfg.ProfilesIn, cfg.DriversWith
 	h.Manager, err = devices.New(options)
 	if err != nil {
 		return nil, err
@@ -299,7 +308,7 @@ func (h *Hub) Check(ctx context.Context, p *controller.Proposal) error {
 			maps.Copy(spec.Settings, devices.Settings{s.Name: s.Value})
 		}
 	}
-	if err := h.Manager.Check(p.Schema.Kind, spec.Settings); err != nil {
+	if err := h.checkSettings(p.Tree, p.Schema.Kind, spec.Settings); err != nil {
 		return err
 	}
 	return h.checkParent(p, spec.Settings[devices.SettingParent])

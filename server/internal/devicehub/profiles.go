@@ -6,6 +6,7 @@ import (
 
 	"banyan/devices"
 	"banyan/model"
+	"banyan/server/internal/controller"
 )
 
 // ProfilesChanged restarts the devices whose settings name one of these profiles. It does not wait,
@@ -16,6 +17,25 @@ func (h *Hub) ProfilesChanged(names []string) {
 	defer h.mu.Unlock()
 	h.changedProfiles = append(h.changedProfiles, names...)
 	h.requestReconcile()
+}
+
+// checkSettings validates a device against the profiles of a view, which the same batch may have changed.
+func (h *Hub) checkSettings(view controller.View, kind string, settings devices.Settings) error {
+	if h.driversWith == nil {
+		return h.Manager.Check(kind, settings)
+	}
+	pending := h.profilesIn(view)
+	if pending == h.profiles {
+		return h.Manager.Check(kind, settings)
+	}
+
+	options := h.options
+	options.Drivers = slices.DeleteFunc(h.driversWith(pending), func(d devices.Driver) bool { return d.Kind() != kind })
+	trial, err := devices.New(options) // it is never run
+	if err != nil {
+		return err
+	}
+	return trial.Check(kind, settings)
 }
 
 // devicesNaming returns the devices that were started with one of these profiles. The caller holds

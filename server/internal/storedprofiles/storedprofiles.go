@@ -41,6 +41,20 @@ func (s stored) Check(_ context.Context, p *controller.Proposal) error {
 	return s.registry.Check(p.Path.Base(), []byte(p.After(SettingSource).Text()))
 }
 
+// In returns a function that gives the profiles as they are in a view of the tree. In a batch, that
+// includes those that earlier edits create, change or remove.
+func In(registry *profiles.Registry) func(controller.View) *profiles.Registry {
+	return func(view controller.View) *profiles.Registry {
+		sources := map[string]string{}
+		for _, c := range controller.DirectlyBelow(view, Folder) {
+			if c.Schema.Kind == Kind && controller.Own(&c) {
+				sources[c.Path.Base()] = c.SettingNamed(SettingSource).Text()
+			}
+		}
+		return registry.AsIf(sources)
+	}
+}
+
 // Module registers the kind, and keeps the registry in step with its contexts. It calls report,
 // which must not block, with the profiles that a commit has changed, before that is confirmed.
 func Module(env controller.Env, registry *profiles.Registry, report func(names []string)) controller.Module {

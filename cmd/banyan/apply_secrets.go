@@ -1,0 +1,62 @@
+package main
+
+import (
+	"maps"
+	"os"
+	"slices"
+
+	"banyan/model"
+	"banyan/settings"
+)
+
+// secretsFile is the file of --secrets: values by name.
+type secretsFile map[string]string
+
+// readSecretsFile returns no secrets for an empty name.
+func readSecretsFile(name string) (secretsFile, error) {
+	if name == "" {
+		return secretsFile{}, nil
+	}
+	source, err := os.ReadFile(name)
+	if err != nil {
+		return nil, &model.Error{Kind: model.KindNotFound, Err: err, Remedy: "name a YAML file of secrets by name"}
+	}
+	return settings.ReadSecrets(name, source, beside(name))
+}
+
+// lookup tries the file first, then the environment.
+func (f secretsFile) lookup(name string) (string, bool) {
+	if value, known := f[name]; known {
+		return value, true
+	}
+	return os.LookupEnv(settings.Variable(name))
+}
+
+// noteUnusedSecrets names the secrets that a plan does not set, and the contexts that get none.
+func (c *cli) noteUnusedSecrets(secrets secretsFile, plan *settings.Plan) {
+	var unnamed, kept, without []string
+	for _, name := range slices.Sorted(maps.Keys(secrets)) {
+		switch set, named := plan.Secrets[name]; {
+		case !named:
+			unnamed = append(unnamed, name)
+		case !set:
+			kept = append(kept, name)
+		}
+	}
+	for _, path := range plan.WithoutSecrets {
+		without = append(without, path.String())
+	}
+
+	c.noteList("These secrets are not used, because the settings file does not refer to them:", unnamed)
+	c.noteList("These secrets are not used, because only --renew-secrets replaces one that may be set:", kept)
+	c.noteList("These contexts are created without any of their optional secrets:", without)
+}
+
+func (c *cli) noteList(heading string, items []string) {
+	if len(items) > 0 {
+		c.note("%s", heading)
+	}
+	for _, item := range items {
+		c.note("  %s", clean(item))
+	}
+}
