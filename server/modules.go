@@ -67,6 +67,7 @@ func (n *Node) list() []controller.Module {
 	n.api.Reports = reporter
 	siteService := sites.New(sites.Config{
 		Env: n.env(), Router: n.router, Audit: n.audit, Links: n.peers.Links, Backups: n.peers.Shelf, History: n.history, IsDevice: n.devices.IsDevice,
+		Assignment: n.fleet.Containing,
 	})
 	n.api.Sites = siteService
 	return []controller.Module{

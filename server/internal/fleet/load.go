@@ -57,11 +57,11 @@ func selectsSite(pattern model.Pattern, root model.Path) bool {
 }
 
 // sitesOf lists the sites that an assignment matches.
-func (r *reconciler) sitesOf(a *assignment) []*site {
-	d, found := r.cfg.Router.Decider(), map[model.NodeID]*site{}
+func (f *Fleet) sitesOf(a *assignment) []*site {
+	d, found := f.cfg.Router.Decider(), map[model.NodeID]*site{}
 	var all []*site
 	for _, pattern := range a.sites {
-		r.cfg.Tree.Walk(pattern.Prefix(), pattern.MayMatchBelow, func(c *tree.Context) bool {
+		f.cfg.Tree.Walk(pattern.Prefix(), pattern.MayMatchBelow, func(c *tree.Context) bool {
 			isSite := isSystem(c) && !controller.Own(c)
 			if isSite && selectsSite(pattern, c.Path.Parent()) && controller.Sees(d, a.author.Principal, c) {
 				all = append(all, &site{Hop: c.Route[len(c.Route)-1], root: c.Path.Parent(), system: *c, hops: len(c.Route)})
@@ -70,7 +70,7 @@ func (r *reconciler) sitesOf(a *assignment) []*site {
 		})
 	}
 	slices.SortFunc(all, func(a, b *site) int { return a.root.Compare(b.root) })
-	reader := tags.NewReader(r.cfg.Tree, d, a.author.Principal)
+	reader := tags.NewReader(f.cfg.Tree, d, a.author.Principal)
 	for _, s := range all {
 		if other := found[s.Node]; (other == nil || s.hops < other.hops) && a.tags.Matches(reader.At(s.root)) {
 			found[s.Node] = s

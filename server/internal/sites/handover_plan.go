@@ -44,6 +44,9 @@ func (h *handover) plan(ctx context.Context) error {
 	if err := h.findHeir(); err != nil {
 		return err
 	}
+	if err := h.checkUnassigned(); err != nil {
+		return err
+	}
 
 	err := h.apply(ctx, true, router.Edit{Op: controller.OpRemove, Path: h.move.From, Below: true})
 	kind := model.KindOf(err)

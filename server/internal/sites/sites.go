@@ -37,6 +37,8 @@ type Config struct {
 	History *history.History
 	// IsDevice reports whether a kind is that of one of this node's drivers.
 	IsDevice func(kind string) bool
+	// Assignment returns the fleet assignment that contains a mounted context.
+	Assignment func(*tree.Context) (tree.Context, bool)
 }
 
 // Service is the module.

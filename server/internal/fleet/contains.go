@@ -1,0 +1,34 @@
+package fleet
+
+import "banyan/tree"
+
+// Containing returns the first enabled assignment of this node that contains a context of a site, and
+// would therefore create it again. It reads the assignments, since the reconciler may be a pass behind.
+func (f *Fleet) Containing(c *tree.Context) (tree.Context, bool) {
+	for _, stored := range assignmentsIn(f.cfg.Tree) {
+		a, err := newAssignment(f.cfg.Tree, f.cfg.Router.Decider(), stored.Path, stored.SettingNamed, "")
+		if err != nil || !a.enabled {
+			continue
+		}
+		for _, s := range f.sitesOf(a) {
+			if s.Node == c.ID.Node && f.containsAt(a, s, c) {
+				return stored, true
+			}
+		}
+	}
+	return tree.Context{}, false
+}
+
+// containsAt compares IDs rather than paths, because a site may be mounted twice.
+func (f *Fleet) containsAt(a *assignment, s *site, c *tree.Context) bool {
+	if !f.variable(a.author.Principal, &s.system, variableManaged).Value.Bool() {
+		return false
+	}
+	for path := range a.paths {
+		here, _ := s.root.Join(path) // too long a path gives the root, which is no context
+		if _, same := f.lookupID(here, c.ID); same {
+			return true
+		}
+	}
+	return false
+}
