@@ -28,6 +28,7 @@ var unfuzzed = map[string]string{
 	"cmd/banyan.cli.readFile":                 "reads a file as bytes; settings.FuzzRead has what becomes of them",
 	"cmd/banyan.cli.readSecrets":              "takes the whole text of a file as a secret",
 	"cmd/banyan.readKeyFile":                  "reads a file as text for backup.ParseKey",
+	"cmd/banyan.readSecretsFile":              "reads a file for settings.ReadSecrets, which is fuzzed",
 	"devices/devicetest.suite.read":           "reads test cases that lie beside it",
 	"failover/failovertest.ParseConfirmation": "reads the ledger of a test",
 	"fault.readOffset":                        "is there only where faults can be planted",
