@@ -1521,7 +1521,7 @@ components:
         path:
           description: The path of the device.
           examples:
-            - /sites/berlin/devices/pump
+            - /sites/berlin/devices/boiler
           maxLength: 1024
           type: string
         rights:
@@ -1535,7 +1535,7 @@ components:
         to:
           description: Its full new path, at another node.
           examples:
-            - /sites/hamburg/devices/pump
+            - /sites/hamburg/devices/boiler
           maxLength: 1024
           type: string
       required:
@@ -2013,7 +2013,7 @@ components:
             - hq
           type: string
         outcome:
-          description: rewritten, not-rewritten, needs-rights, deselected, selected, rights or unknown.
+          description: rewritten, not-rewritten, needs-rights, deselected, selected, rights, tag or unknown.
           examples:
             - rewritten
           type: string

@@ -46,8 +46,8 @@ func RetiredOf(done *apiv1.RetireResponse) Retired {
 // Handover is a device and its path at another node.
 type Handover struct {
 	_         struct{}          `additionalProperties:"false"`
-	Path      string            `json:"path" maxLength:"1024" example:"/sites/berlin/devices/pump" doc:"The path of the device."`
-	To        string            `json:"to" maxLength:"1024" example:"/sites/hamburg/devices/pump" doc:"Its full new path, at another node."`
+	Path      string            `json:"path" maxLength:"1024" example:"/sites/berlin/devices/boiler" doc:"The path of the device."`
+	To        string            `json:"to" maxLength:"1024" example:"/sites/hamburg/devices/boiler" doc:"Its full new path, at another node."`
 	Secrets   map[string]string `json:"secrets,omitempty" doc:"The values of its secret settings, by name. Those that are left out stay unset."`
 	NoSecrets bool              `json:"no_secrets,omitempty" doc:"Confirms that a device which may have secrets has none."`
 	Rights    bool              `json:"rights,omitempty" doc:"Also rewrite the access rules and exports that name the old path."`

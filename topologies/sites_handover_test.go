@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -117,6 +118,7 @@ func TestAnotherDeviceAtTheOldPathSharesNoHistory(t *testing.T) {
 		n.restart("kiel")
 		time.Sleep(time.Minute)
 		n.same("the chart of the first", n.chart("hq", kielMeter), "100 110 120 130 node-stopped")
+		n.same("the second's value in the first", n.instant("hq", `max_over_time((setpoint{node="kiel"} == 7)[1h:10s])`), "lacks node-stopped")
 		n.same("the chart of the second", n.chart("hq", berlinMeter), "no-data not-recorded 7")
 		n.same("the sum before the handover", n.instant("hq", `sum(max_over_time(setpoint{node=~"berlin|kiel"}[1h] offset 16m))`), "120")
 	})
@@ -215,6 +217,31 @@ func (n *alertNetwork) cancelQueued(place string) {
 	n.must(err)
 	_, err = n.at(place).Tree.CancelRequest(n.Context(), &apiv1.CancelRequestRequest{Id: queued.GetRequests()[0].GetId()})
 	n.must(err)
+}
+
+func TestBillOutlivesAHandoverARetirementAndAMove(t *testing.T) {
+	inSiteNetwork(t, func(n *alertNetwork) {
+		n.create("hq", "/history/all", "history-copy")
+		for _, site := range []string{"berlin", "laboe"} {
+			n.meterReads(site, "/devices/meter", "100", "110")
+			n.create(site, "/reports/swap", "meter-change", "meter=/devices/meter:setpoint", "time="+time.Now().Add(-time.Second).Format(time.RFC3339), "old_reading=115", "new_reading=50")
+			n.meterReads(site, "/devices/meter", "60")
+		}
+		total := func(meter string) string {
+			report := n.report("hq", "type=consumption&step=none&variables=setpoint&period=today&paths="+meter)
+			_, row, _ := strings.Cut(report, meter+":setpoint,")
+			return strings.Split(row+",,,", ",")[2]
+		}
+		n.same("the bills", total(berlinMeter)+" "+total(laboeMeter), "125 125")
+
+		n.set("hq", berlinMeter+":enabled", "false") // a new simulator would read 0, unlike a meter
+		n.handOver("hq", &apiv1.HandOverRequest{Path: berlinMeter, To: kielMeter})
+		n.retire("north", &apiv1.RetireRequest{Path: "/sites/berlin"})
+		n.retire("hq", &apiv1.RetireRequest{Path: "/sites/laboe"})
+		n.move("hq", "/north", "/de/north", false)
+		time.Sleep(time.Minute)
+		n.same("the bills afterwards", total("/de"+kielMeter)+" "+total(laboeMeter), "125 125")
+	})
 }
 
 func TestHandoverNeedsRightsAndSecrets(t *testing.T) {

@@ -1722,7 +1722,7 @@ type Handover struct {
 
 	// Path The path of the device.
 	//
-	// Examples: /sites/berlin/devices/pump
+	// Examples: /sites/berlin/devices/boiler
 	Path string `json:"path"`
 
 	// Rights Also rewrite the access rules and exports that name the old path.
@@ -1733,7 +1733,7 @@ type Handover struct {
 
 	// To Its full new path, at another node.
 	//
-	// Examples: /sites/hamburg/devices/pump
+	// Examples: /sites/hamburg/devices/boiler
 	To string `json:"to"`
 }
 
@@ -2102,7 +2102,7 @@ type MoveReference struct {
 	// Examples: hq
 	Node string `json:"node"`
 
-	// Outcome rewritten, not-rewritten, needs-rights, deselected, selected, rights or unknown.
+	// Outcome rewritten, not-rewritten, needs-rights, deselected, selected, rights, tag or unknown.
 	//
 	// Examples: rewritten
 	Outcome string `json:"outcome"`

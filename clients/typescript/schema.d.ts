@@ -1763,7 +1763,7 @@ export interface components {
             no_secrets?: boolean;
             /**
              * @description The path of the device.
-             * @example /sites/berlin/devices/pump
+             * @example /sites/berlin/devices/boiler
              */
             path: string;
             /** @description Also rewrite the access rules and exports that name the old path. */
@@ -1774,7 +1774,7 @@ export interface components {
             };
             /**
              * @description Its full new path, at another node.
-             * @example /sites/hamburg/devices/pump
+             * @example /sites/hamburg/devices/boiler
              */
             to: string;
         };
@@ -2123,7 +2123,7 @@ export interface components {
              */
             node: string;
             /**
-             * @description rewritten, not-rewritten, needs-rights, deselected, selected, rights or unknown.
+             * @description rewritten, not-rewritten, needs-rights, deselected, selected, rights, tag or unknown.
              * @example rewritten
              */
             outcome: string;

@@ -11,6 +11,7 @@ import (
 	"banyan/model"
 	"banyan/proto"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/references"
 	"banyan/server/internal/withdrawal"
 	"banyan/store"
 	"banyan/tree"
@@ -168,6 +169,25 @@ func (h *History) describeFromOwners(ctx context.Context, orphans []Removed) err
 			if record := owners[hop.Node]; record != nil {
 				c.Route[j].Name = record.Name
 			}
+		}
+	}
+	return err
+}
+
+// moveNames gives stored contexts a mount's new path, also those that are no longer in the tree.
+func (h *History) moveNames(ctx context.Context, move *references.Move) error {
+	h.owners.mu.Lock()
+	defer h.owners.mu.Unlock()
+	owners, err := h.loadOwners(ctx)
+	for node, record := range owners {
+		changed := false
+		for i, c := range record.Contexts {
+			if path, moves := move.NewPath(c.Path); moves {
+				record.Contexts[i].Path, changed = path, true
+			}
+		}
+		if changed {
+			err = cmp.Or(err, h.putOwner(ctx, node, record))
 		}
 	}
 	return err

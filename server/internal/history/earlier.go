@@ -79,6 +79,10 @@ func (r *resolver) earlierSources(ctx context.Context, of *source, from int64, r
 	for _, p := range r.predecessorsOf(of.key.Path) {
 		if until := p.until + handoverMargin; from < until {
 			p.key.Name, p.key.Kind, p.key.Type = of.key.Name, of.key.Kind, of.key.Type
+			listed, _ := r.removedAround(ctx, p.key.Path)
+			if i, found := slices.BinarySearchFunc(listed, p.key.Address, compareAddress); found && listed[i].Context.ID == p.key.Context {
+				p.orphan = false // a tier below has a copy
+			}
 			v := r.variableAt(ctx, p.key.Address, &model.Variable{Type: of.key.Type, Unit: of.unit})
 			// No series has a key of another type, so such a past is read as missing.
 			found = append(found, source{key: p.key, unit: v.Unit, orphan: p.orphan || v.Type != of.key.Type, until: until})

@@ -10,6 +10,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/references"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -111,8 +112,9 @@ func (h *History) HasHeir(device model.ContextID) bool {
 	return has && len(h.cfg.Tree.ByID(heir.device)) > 0
 }
 
-// HandOver makes a new device continue the history of another, which is given with its parts.
-func (h *History) HandOver(ctx context.Context, old []tree.Context, to *tree.Context) error {
+// HandOver makes a new device continue the history of another, which is given with its parts. It
+// commits further changes with that.
+func (h *History) HandOver(ctx context.Context, old []tree.Context, to *tree.Context, with []store.Change) error {
 	device := &old[0]
 	p := predecessor{Path: device.Path, Until: h.cfg.Now().UnixMilli(), Contexts: map[model.Path]model.ContextID{}}
 	if !controller.Own(device) {
@@ -133,16 +135,15 @@ func (h *History) HandOver(ctx context.Context, old []tree.Context, to *tree.Con
 		of[to.ID] = lineage{to.Path, append([]predecessor{p}, of[device.ID].Predecessors...)}
 		delete(of, device.ID)
 		return []model.ContextID{to.ID, device.ID}
-	})
+	}, with...)
 }
 
 // changeHandovers stores the records that change names.
-func (h *History) changeHandovers(ctx context.Context, change func(map[model.ContextID]lineage) []model.ContextID) error {
+func (h *History) changeHandovers(ctx context.Context, change func(map[model.ContextID]lineage) []model.ContextID, changes ...store.Change) error {
 	h.handed.mu.Lock()
 	defer h.handed.mu.Unlock()
 	of := maps.Clone(h.handed.index.Load().of)
 
-	var changes []store.Change
 	for _, id := range change(of) {
 		if l, has := of[id]; has {
 			value, _ := json.Marshal(l) // paths and IDs always encode
@@ -178,6 +179,27 @@ func (h *History) savePlaces(ctx context.Context) error {
 			samePlace := func(a, b predecessor) bool { return a.Path == b.Path }
 			if now.Path != was.Path || !slices.EqualFunc(now.Predecessors, was.Predecessors, samePlace) {
 				of[id], changed = now, append(changed, id)
+			}
+		}
+		return changed
+	})
+}
+
+// moveHandovers gives a mount's new path to what has left the tree below it, and so has no anchor to follow.
+func (h *History) moveHandovers(ctx context.Context, move *references.Move) error {
+	return h.changeHandovers(ctx, func(of map[model.ContextID]lineage) (changed []model.ContextID) {
+		for id, l := range of {
+			var moves bool
+			l.Path, moves = move.NewPath(l.Path)
+			l.Predecessors = slices.Clone(l.Predecessors)
+			for i := range l.Predecessors {
+				if p := &l.Predecessors[i]; move.From.Contains(p.Path) {
+					p.Path, moves = move.NewPath(p.Path)
+					p.AnchorPath, _ = move.NewPath(p.AnchorPath)
+				}
+			}
+			if moves {
+				of[id], changed = l, append(changed, id)
 			}
 		}
 		return changed

@@ -9,6 +9,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/references"
 	"banyan/tree"
 )
 
@@ -67,7 +68,8 @@ func (h *History) moveCopies(ctx context.Context) error {
 	defer h.places.mu.Unlock()
 	for _, m := range h.cfg.Links().AllMounts() {
 		if from, known := h.places.of[m.ID]; known && from != m.Path {
-			err := h.archive.MoveCopies(ctx, m.Peer(), from, m.Path)
+			move := &references.Move{From: from, To: m.Path}
+			err := errors.Join(h.archive.MoveCopies(ctx, m.Peer(), from, m.Path), h.moveHandovers(ctx, move), h.moveNames(ctx, move))
 			h.orphans.stale.Store(true)
 			if err != nil {
 				return err

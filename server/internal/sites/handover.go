@@ -72,7 +72,7 @@ func (h *handover) run(ctx context.Context) error {
 	}
 	created, err := h.awaitNew(ctx)
 	if err == nil {
-		err = h.cfg.History.HandOver(ctx, h.old, &created)
+		err = h.cfg.History.HandOver(ctx, h.old, &created, h.changesOf(h.meters))
 	}
 	if err != nil {
 		return &model.Error{

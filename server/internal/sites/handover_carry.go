@@ -39,7 +39,7 @@ func (h *handover) carry(ctx context.Context, dryRun bool) (carried []tree.Conte
 		for _, c := range h.referrers(root, hop.Node, device.Path) {
 			mentions, isDevice := mentionsIn(&c, texts, h.move), h.cfg.IsDevice(c.Schema.Kind)
 			switch {
-			case !h.seesAllOf(&c):
+			case !h.seesAllOf(&c), c.Schema.Kind == kindMeterChange: // see meters.go
 			case isOwner && isDevice:
 				h.unsetReferences(&c, mentions)
 			case controller.Own(&c) && c.Schema.Kind != access.KindOverride: // it can name the new path, and follows
@@ -162,10 +162,10 @@ func (h *handover) noteMentions(c *tree.Context, mentions []mention, reason stri
 }
 
 // rootOf returns where a node's root is in this tree, on the way to a path.
-func (h *handover) rootOf(node model.NodeID, path model.Path) (root model.Path, known bool) {
+func (s *Service) rootOf(node model.NodeID, path model.Path) (root model.Path, known bool) {
 	for root = path.Parent(); ; root = root.Parent() {
 		system, _ := root.Join(controller.SystemPath)
-		if c, there := h.cfg.Tree.Lookup(system); there && c.Schema.Kind == controller.KindNode && h.cfg.History.Owner(&c).Node == node {
+		if c, there := s.cfg.Tree.Lookup(system); there && c.Schema.Kind == controller.KindNode && s.cfg.History.Owner(&c).Node == node {
 			return root, true
 		}
 		if root.IsRoot() {

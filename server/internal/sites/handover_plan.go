@@ -32,6 +32,7 @@ type handover struct {
 	heir      tree.Hop // the new owner
 	create    router.Edit
 	secrets   []string
+	meters    []adoption
 	orphaned  []router.Request // unset the references of the old node's other devices
 	notes     []references.Note
 }
@@ -62,6 +63,12 @@ func (h *handover) plan(ctx context.Context) error {
 	}
 	if err := h.checkCreate(ctx); err != nil {
 		return err
+	}
+	h.meters = h.adoptMeterChanges(nil, model.Root, h.move)
+	for _, a := range h.meters {
+		if h.sees(h.who, &a.original) {
+			h.note(&a.original, references.Note{Setting: settingMeter, Outcome: references.Carried, Detail: "to " + a.create.Path.String() + " at " + h.cfg.Name})
+		}
 	}
 	if h.q.GetDryRun() {
 		h.carry(ctx, true)
@@ -119,6 +126,9 @@ func (h *handover) findHeir() error {
 	device, to := &h.old[0], h.move.To
 	if !h.cfg.Router.Decide(h.who, access.Entity{Path: to, Kind: device.Schema.Kind}, model.RightConfigure, true).Allowed {
 		return model.Errorf(model.KindDenied, "denied by %s: configure is needed at the new path", h.cfg.Name)
+	}
+	if c, there := h.cfg.Tree.Lookup(to); there && h.sees(h.who, &c) {
+		return model.Errorf(model.KindExists, "a context already exists at the new path")
 	}
 	if tenantOf(device.Path) != tenantOf(to) {
 		return &model.Error{Kind: model.KindUnsupported, Detail: "a device and its past cannot leave or enter a tenant", Remedy: "create it at the new path, then remove it here"}

@@ -49,7 +49,7 @@ func (s *Service) inventory(ctx context.Context, who access.Principal, found *si
 		if queued := len(s.cfg.Router.Ledger.OpenFor(point)); queued > 0 {
 			list.add(outcomeCancelled, "requests", point, "%d queued", queued)
 		}
-		if err := s.addHistory(ctx, &list, point, deleteHistory); err != nil {
+		if err := s.addHistory(ctx, &list, found, point, deleteHistory); err != nil {
 			return nil, err
 		}
 		if s.isExported(found) {
@@ -93,7 +93,8 @@ func (s *Service) addContexts(list *inventory, who access.Principal, point model
 	list.add(outcomeRemoved, "contexts", point, "nodes: %d, devices: %d, alerts: %d", nodes, devices, alerts)
 }
 
-func (s *Service) addHistory(ctx context.Context, list *inventory, point model.Path, deleteHistory bool) error {
+// addHistory also plans to keep the site's meter changes with its history.
+func (s *Service) addHistory(ctx context.Context, list *inventory, found *site, point model.Path, deleteHistory bool) error {
 	copied, err := s.cfg.History.CopiedBelow(ctx, point)
 	switch {
 	case err != nil:
@@ -106,6 +107,14 @@ func (s *Service) addHistory(ctx context.Context, list *inventory, point model.P
 		list.add(outcomeKept, "history", point, "%d series, unreadable until a history copy selects them", copied.Series)
 	default:
 		list.add(outcomeKept, "history", point, "%d series until %s, readable while %s selects them", copied.Series, timeText(time.UnixMilli(copied.Until)), copied.Rules[0])
+	}
+
+	if copied.Series > 0 && !deleteHistory {
+		before := len(found.meters)
+		found.meters = s.adoptMeterChanges(found.meters, point, &references.Move{From: point, To: point})
+		for _, a := range found.meters[before:] {
+			list.add(outcomeKept, "history", a.create.Path, "the meter change %s", a.original.Path)
+		}
 	}
 	return nil
 }

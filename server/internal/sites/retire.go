@@ -30,6 +30,7 @@ type site struct {
 	goes   []tree.Context // its links, mounts and exports, and its context in a tenant
 	shared []tree.Context // exports that other links have too
 	links  []string
+	meters []adoption // if its history is kept
 }
 
 // Retire removes a site that this node mounts.
@@ -170,6 +171,7 @@ func (s *Service) retire(ctx context.Context, path model.Path, found *site, dele
 		}
 		changes = append(changes, store.Remove{Target: store.ByID(c.ID), Below: true})
 	}
+	changes = append(changes, s.changesOf(found.meters)...)
 	for i := range found.shared {
 		export := &found.shared[i]
 		others := store.Setting{Name: controller.SettingLinks, Value: model.String(strings.Join(found.otherLinks(export), ","))}
