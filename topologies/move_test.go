@@ -312,3 +312,29 @@ func TestMovedSiteKeepsItsCopiedHistory(t *testing.T) {
 		n.same("the number of samples", samples("/north"), before)
 	})
 }
+
+// TestNoControllerRefusesWhatAMoveRewrites: settings are checked while the site is at its old path.
+func TestNoControllerRefusesWhatAMoveRewrites(t *testing.T) {
+	t.Parallel()
+	inAlertNetwork(t, "", func(n *alertNetwork) {
+		const sim = berlinAtHQ + "/devices/sim"
+		contexts := [][]string{
+			{"/reports/swap", "meter-change", "meter=" + sim + ":setpoint", "time=2026-01-01T00:00:00Z", "old_reading=1"},
+			{"/reports/bill", "consumption-report", "paths=" + sim, "variables=setpoint"},
+			{"/reports/up", "availability-report", "paths=" + sim},
+			{"/reports/now", "table", "paths=" + sim, "variables=setpoint"},
+			{"/searches/one", "search", "path=" + sim},
+			{"/displays/wall", "display", "paths=" + sim},
+			{"/history/one", "history-copy", "paths=" + sim},
+			{"/rules/leak", "rule", `when=path == "` + sim + `"`},
+		}
+		for _, c := range contexts {
+			n.create("hq", c[0], c[1], c[2:]...)
+		}
+
+		report := n.move("hq", "/regions/north", "/north", false)
+		for _, c := range contexts {
+			n.contains("the report", report, "\nrewritten hq "+c[0]+":")
+		}
+	})
+}

@@ -134,6 +134,13 @@ func (f *Fleet) reasonToKeep(s *site, c *tree.Context, leaving map[model.Path]bo
 			return "it is used by " + user
 		}
 	}
+	dependant := staying(s.root, func(other *tree.Context) bool {
+		parent, has := other.SettingNamed("parent").Ref()
+		return has && c.Path.Contains(parent.Path) && f.sees(who, other, model.EntrySetting, "parent")
+	})
+	if dependant != "" {
+		return "it is the parent of " + dependant
+	}
 	if f.cfg.Kinds[c.Schema.Kind].Whole {
 		return "" // what is below it is part of it
 	}

@@ -11,6 +11,8 @@ import (
 type Form struct {
 	// Grants means that the setting gives rights, so that a move changes it only on request.
 	Grants bool
+	// MustExist means that the controller refuses a path where nothing is, as the new one is before a move.
+	MustExist bool
 	// code means a query, a condition, a script or JSON, where only quoted text is a path.
 	code  bool
 	below reach
@@ -65,7 +67,7 @@ var Forms = map[string]map[string]Form{
 	"availability-report": report,
 	"consumption-report":  report,
 	"query-report":        {"query": code},
-	"meter-change":        {"meter": patterns},
+	"meter-change":        {"meter": {MustExist: true}},
 	"kafka-sink":          sink,
 	"nats-sink":           sink,
 	"parquet-sink":        sink,

@@ -184,7 +184,8 @@ func (f *follower) mayRewrite(c *tree.Context, name string, form references.Form
 // validate has a context's controller check new settings. That is left out for a definition, whose
 // controller would make the caller its author, and so lend it the caller's rights.
 func (f *follower) validate(ctx context.Context, c *tree.Context, settings []model.Argument) ([]model.Argument, error) {
-	if len(settings) == 0 || authors.Has(c.Schema) {
+	mustExist := slices.ContainsFunc(settings, func(a model.Argument) bool { return references.Forms[c.Schema.Kind][a.Name].MustExist })
+	if len(settings) == 0 || authors.Has(c.Schema) || mustExist {
 		return settings, nil
 	}
 
