@@ -281,6 +281,9 @@ func (p *placement) searchFiles() {
 // tryRoutes aims every method and route at the hidden device, and those that read at the whole site.
 func (p *placement) tryRoutes() {
 	before, root := p.site.revisionsBelow(hiddenDevice), p.fill("{root}")
+	waittest.Until(p.t, "the pump's event is copied", func() bool {
+		return strings.Contains(string(p.rest(p.token, http.MethodGet, "/events?path="+root+"/devices/pump", "").raw), "worn")
+	})
 	hidden := aimsAt(root+hiddenDevice, root+"/devices/new/x", p.awaitAlert(hiddenDevice, func(*alerts.Alert) bool { return true }).ID)
 	var visible []aim
 	for _, path := range []string{cmp.Or(root, "/"), root + "/devices/pump", root + "/alerts/hot", root + "/alerts/failing", root + "/rules/worn", root + "/checks", root + "/maintenance"} {
