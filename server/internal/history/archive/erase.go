@@ -100,6 +100,9 @@ func (a *Archive) erase(ctx context.Context, keys []Key) error {
 			err = a.transact(ctx, func(ctx context.Context, tx *disk.Tx) error { return tx.DropKeys(ctx, some) })
 		}
 	}
+	if err == nil {
+		err = a.releasePages(ctx)
+	}
 	if err != nil {
 		return err
 	}
@@ -136,6 +139,19 @@ func (a *Archive) scrub(ctx context.Context) error {
 	if left == 0 {
 		return nil
 	}
+	if err := a.releasePages(ctx); err != nil {
+		return err
+	}
+	return a.withDisk(ctx, true, func() error {
+		done, err := a.db.TruncateLog(ctx)
+		if done {
+			a.scrubs.CompareAndSwap(left, left-1)
+		}
+		return err
+	})
+}
+
+func (a *Archive) releasePages(ctx context.Context) error {
 	for more := true; more; {
 		err := a.transact(ctx, func(ctx context.Context, tx *disk.Tx) (err error) {
 			tx.KeepsRows = true
@@ -146,11 +162,5 @@ func (a *Archive) scrub(ctx context.Context) error {
 			return err
 		}
 	}
-	return a.withDisk(ctx, true, func() error {
-		done, err := a.db.TruncateLog(ctx)
-		if done {
-			a.scrubs.CompareAndSwap(left, left-1)
-		}
-		return err
-	})
+	return nil
 }

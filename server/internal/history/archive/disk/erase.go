@@ -1,6 +1,9 @@
 package disk
 
-import "context"
+import (
+	"context"
+	"errors"
+)
 
 // EraseRevisions deletes the revisions of some series.
 func (tx *Tx) EraseRevisions(ctx context.Context, erased map[Identity]bool) error {
@@ -39,12 +42,16 @@ const maxRewritten = 100_000
 
 // RewriteKeys writes the tables that have keys anew. secure_delete zeroes a deleted row, but not the
 // copies that SQLite left in the unused part of a page when it moved the row.
+//
+// SQLite does not clear a free page that it reuses to deepen a tree. So there should be none at the
+// start, and those that become free here are zeroed.
 func (tx *Tx) RewriteKeys(ctx context.Context) error {
 	var count int
 	if err := tx.QueryRowContext(ctx, "SELECT count(*) FROM series").Scan(&count); err != nil || count > maxRewritten {
 		return err
 	}
 	_, err := tx.ExecContext(ctx, `
+		PRAGMA secure_delete = ON;
 		CREATE TABLE old_series AS SELECT * FROM series;
 		CREATE TABLE old_reach AS SELECT * FROM reach;
 		CREATE TABLE old_revisions AS SELECT * FROM revisions;
@@ -54,7 +61,8 @@ func (tx *Tx) RewriteKeys(ctx context.Context) error {
 		INSERT INTO reach SELECT * FROM old_reach;
 		INSERT INTO revisions SELECT * FROM old_revisions;
 		DROP TABLE old_series; DROP TABLE old_reach; DROP TABLE old_revisions`)
-	return err
+	_, restored := tx.ExecContext(ctx, "PRAGMA secure_delete = FAST")
+	return errors.Join(err, restored)
 }
 
 // ReleasePages returns some free pages, which keep their content, to the file system. It reports
