@@ -33,7 +33,7 @@ Nothing is removed that the assignment did not create, or that another assignmen
 			site := strings.Join(args[1:], "")
 			answer, err := at.call(ctx, model.Address{Path: path, Name: "leftovers"}, named{texts: texts("site", site)})
 			if err == nil && yes {
-				answer, err = at.call(ctx, model.Address{Path: path, Name: "prune"}, named{texts: texts("site", site, "token", result(answer, "token"))})
+				answer, err = at.call(ctx, model.Address{Path: path, Name: "prune"}, named{texts: texts("site", site, "digest", result(answer, "digest"))})
 			}
 			if err != nil {
 				return err

@@ -78,11 +78,11 @@ var schema = model.Schema{
 		{
 			Name: functionLeftovers, Right: model.RightConfigure, Idempotent: true, Description: "Lists what it has created at the sites and no longer contains.",
 			Parameters: []model.Field{siteField},
-			Results:    append(slices.Clip(leftoverFields), model.Field{Name: "token", Type: model.TypeString, Description: "Identifies this list for prune."}),
+			Results:    append(slices.Clip(leftoverFields), model.Field{Name: "digest", Type: model.TypeString, Description: "Identifies this list for prune."}),
 		},
 		{
 			Name: functionPrune, Right: model.RightConfigure, Description: "Removes the contexts that leftovers has listed as removable.",
-			Parameters: []model.Field{{Name: "token", Type: model.TypeString, Description: "From leftovers. If the list has changed, nothing is removed."}, siteField},
+			Parameters: []model.Field{{Name: "digest", Type: model.TypeString, Description: "From leftovers. If the list has changed, nothing is removed."}, siteField},
 			Results:    leftoverFields,
 		},
 	},

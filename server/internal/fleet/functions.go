@@ -42,9 +42,9 @@ func (c assignments) Call(ctx context.Context, at *tree.Context, function string
 
 	p := f.planPruning(outcomes, by)
 	if function == functionPrune {
-		return f.prune(ctx, p, given.Text("token", ""), by)
+		return f.prune(ctx, p, given.Text("digest", ""), by)
 	}
-	return append(p.results(), model.Argument{Name: "token", Value: model.String(p.token())}), nil
+	return append(p.results(), model.Argument{Name: "digest", Value: model.String(p.digest())}), nil
 }
 
 // outcomesOf returns an assignment's latest outcomes at the sites that a principal may see, or only

@@ -160,8 +160,8 @@ func leavesWithAncestor(path, top model.Path, leaving map[model.Path]bool) bool 
 	return false
 }
 
-// token identifies the removable contexts.
-func (p *pruning) token() string {
+// digest identifies the removable contexts.
+func (p *pruning) digest() string {
 	sum := sha256.New()
 	for _, row := range p.rows {
 		if row.outcome == pruneRemovable {
@@ -183,8 +183,8 @@ func (p *pruning) results() []model.Argument {
 }
 
 // prune removes the contexts that the caller was shown, with the caller's own rights.
-func (f *Fleet) prune(ctx context.Context, p *pruning, token string, who access.Principal) ([]model.Argument, error) {
-	if token != p.token() {
+func (f *Fleet) prune(ctx context.Context, p *pruning, digest string, who access.Principal) ([]model.Argument, error) {
+	if digest != p.digest() {
 		return nil, &model.Error{Kind: model.KindConflict, Detail: "the list of what would be removed has changed", Remedy: "look at it again"}
 	}
 	bySite := map[*site][]*pruned{}

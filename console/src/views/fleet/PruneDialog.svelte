@@ -28,7 +28,7 @@
 
   async function prune() {
     try {
-      answer = byName((await call(`${path}:prune`, { texts: { token: String(answer?.token) } })).results);
+      answer = byName((await call(`${path}:prune`, { texts: { digest: String(answer?.digest) } })).results);
     } catch (error) {
       await load();
       throw error;
