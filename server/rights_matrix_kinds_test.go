@@ -98,7 +98,7 @@ var matrixArguments = map[string][]string{
 	"acknowledge": {"id={id}"}, "unacknowledge": {"id={id}"}, "shelve": {"id={id}", "until={in an hour}"}, "unshelve": {"id={id}"}, "assign": {"id={id}"},
 	"comment": {"id={id}", "comment=seen"}, "clear": {"id={id}"}, "escalate": {"id={id}"},
 	"put": {"body=a"}, "ack": {"receipt=r"}, "release": {"receipt=r"}, "extend": {"receipt=r", "timeout=1s"}, "purge": {"state=dead"},
-	"fleet-assignment:prune": {"token=0"}, "mqtt-broker:end_session": {"client=a"}, "clear_retained": {"filter=a"},
+	"fleet-assignment:prune": {"digest=0"}, "mqtt-broker:end_session": {"client=a"}, "clear_retained": {"filter=a"},
 	"publish": {"topic=a", "payload=b"}, "push": {"payload={}"}, "read": {"area=holding", "register=0"}, "walk": {"oid=1.3"}, "sleep": {"duration=1ms"},
 	"fault": {"for=1s"}, "disconnect": {"for=1s"}, "retry_quarantined": {"key=1"}, "drop_quarantined": {"key=1"},
 }
