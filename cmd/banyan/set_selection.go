@@ -36,7 +36,8 @@ func (f *selectionFlags) filters() bool { return f.tags != "" || len(f.kinds) > 
 // selects reports whether a command line changes a selection rather than one context.
 func (f *selectionFlags) selects(args []string) bool {
 	severalPaths := len(args) > 1 && !strings.Contains(args[0], ":") && strings.HasPrefix(args[1], "/")
-	return severalPaths || strings.Contains(args[0], "*") || f.filters() || f.secrets != "" || f.dryRun
+	hasSelectionFlag := f.filters() || f.secrets != "" || f.dryRun
+	return severalPaths || strings.Contains(args[0], "*") || hasSelectionFlag
 }
 
 // setSelection changes the same settings of many contexts, which any nodes may own.

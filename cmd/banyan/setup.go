@@ -85,7 +85,8 @@ func (s *setupRun) runSetup(cmd *cobra.Command, args []string) (err error) {
 	}
 	ctx := cmd.Context()
 	file, password, err := s.startNode(ctx)
-	if err != nil || password == "" && token == "" && s.systemEdit() == nil {
+	nothingLeft := password == "" && token == "" && s.systemEdit() == nil
+	if err != nil || nothingLeft {
 		return err
 	}
 	s.began = time.Now() // restart the clock: --timeout applies only to the node's responses

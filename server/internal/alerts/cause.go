@@ -97,7 +97,8 @@ func (e *engine) parentInDoubt(in *instance) bool {
 	}
 	state := e.latest(parent, devices.VariableState).Value.Text()
 	polled := e.latest(parent, devices.VariablePolls).Source
-	return (state == devices.StateOK && polled <= since || state == devices.StateStarting) && e.within(since, parentTimeout)
+	awaitsPoll := state == devices.StateOK && polled <= since || state == devices.StateStarting
+	return awaitsPoll && e.within(since, parentTimeout)
 }
 
 func (e *engine) setBehind(in *instance, behind model.Path) {

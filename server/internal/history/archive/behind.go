@@ -146,7 +146,7 @@ func (a *Archive) finish(ctx context.Context) error {
 }
 
 // uncover restores the values that held before the stretches which have ended, later than after. The gap
-// of a stretch would hide a value that seldom changes for as long as the clock was behind.
+// of a stretch would hide a value that rarely changes for as long as the clock was behind.
 func (a *Archive) uncover(ctx context.Context, after int64) error {
 	for {
 		a.mu.Lock()
