@@ -42,6 +42,22 @@ var standardChecks = []DeviceCheck{
 		Description: "The device declares a module, controller or other part faulty. Its own log has the details.",
 	},
 	{
+		Name: "overall-status", Delay: soon, Message: "{device} reports a fault: {part} is {value}",
+		Description: "The device's own summary of its health is not good, and no other check explains it. Its own log has the details.",
+	},
+	{
+		Name: "redundancy", Delay: soon, Message: "{device}: redundancy is lost: {part} reports {value}",
+		Description: "A stack member, a ring, a standby unit or a redundant part has failed. The next fault may be an outage.",
+	},
+	{
+		Name: "optical-level", Unit: "dBm", Delay: lasting, Message: "{device}: the optical level of {part} is out of range ({measure} dBm)",
+		Description: "A transceiver's light is outside its own limits. Clean the connectors, and check the fibre and the module.",
+	},
+	{
+		Name: "humidity", Unit: "%", Warning: At(70), Critical: At(85), Hysteresis: 3, Delay: lasting, Message: "{device}: the humidity at {part} is {measure} %",
+		Description: "The air in the room is too damp. Check the air conditioning, and look for leaks.",
+	},
+	{
 		Name: "ups-on-battery", Unit: "min", Below: true, Critical: At(10), Delay: 5 * time.Second, Message: "{device} runs on battery",
 		Description: "The UPS has lost mains power. It is critical when the battery is low or few minutes are left.",
 	},
@@ -96,6 +112,10 @@ var standardChecks = []DeviceCheck{
 	{
 		Name: "port-errors", Unit: "%", Warning: At(1), Critical: At(10), Hysteresis: 0.5, Delay: lasting, Message: "{device}: {measure} % of the packets on port {part} have errors",
 		Description: "A port has errors in one direction. Check the cable, the transceiver and the duplex setting.",
+	},
+	{
+		Name: "vpn-tunnel", Delay: soon, Message: "{device}: the tunnel {part} is {value}",
+		Description: "A VPN tunnel that has been up is down. Check the other end, or accept the new state.",
 	},
 	{
 		Name: "bgp-peer", Delay: soon, Message: "{device}: the BGP session with {part} is not established ({value})",

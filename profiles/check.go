@@ -27,6 +27,22 @@ type DeviceCheck struct {
 	Delay      time.Duration // how long a level must hold before it counts
 	ClearAfter time.Duration // for a check on a change, such as a reboot: when its alert ends by itself
 
+	// Unless is an expression that suspends the check, such as while another check explains the fault.
+	// In contrast, a row that has been checked is lost if Where stops selecting it, if its value is no
+	// longer reported or if it is gone. The check is then unknown until a user accepts that.
+	Unless string
+
+	// Transient is an expression that holds for rows that come and go by nature. They are never lost.
+	Transient string
+
+	// Replaceable says that the driver itself shows the loss of a row, and removes one only if it has
+	// been replaced.
+	Replaceable bool
+
+	// Added marks a built-in check that release 0.3.0 did not have. On an upgraded node it notifies
+	// nobody until a user allows that.
+	Added bool
+
 	// ClearWhen is an expression that must hold as well before an alert leaves its level.
 	ClearWhen string
 
@@ -34,7 +50,8 @@ type DeviceCheck struct {
 	KeepAlert bool
 
 	// DependsOn names checks of the same row or of the device, separated by commas. While one of them
-	// fails, this one raises no alert.
+	// fails, this one raises no alert. For a check of the device itself, those of its rows count too,
+	// if they are at least as bad.
 	DependsOn string
 
 	// Window is for a value that the driver counts over this time. The count begins anew when the
@@ -56,6 +73,14 @@ type DeviceCheck struct {
 	// Live keeps the message of an active alert up to date, for a check whose message is the only
 	// account of what is wrong. Otherwise it changes only with the level.
 	Live bool
+}
+
+// OKWhen makes every state at least a warning in which an expression does not hold. Call it after
+// setting the warning level.
+func (c *DeviceCheck) OKWhen(healthy string) {
+	if healthy != "" {
+		c.Warning.When = Any(c.Warning.When, "!("+healthy+")")
+	}
 }
 
 // Level says when a check is at the warning or the critical level. The zero value is never. When and

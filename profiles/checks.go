@@ -25,11 +25,14 @@ type checkKeys struct {
 	Table   string `profile:"table"`
 	Value   string `profile:"value"`
 	Where   string `profile:"where"`
+	Unless  string `profile:"unless"`
 	Measure string `profile:"measure"`
 	Unit    string `profile:"unit"`
 	Below   bool   `profile:"below"`
 	Strict  bool   `profile:"strict"`
 
+	OK            string `profile:"ok"`
+	OKWhen        string `profile:"ok_when"`
 	Warning       string `profile:"warning"`
 	Critical      string `profile:"critical"`
 	WarningWhen   string `profile:"warning_when"`
@@ -41,6 +44,7 @@ type checkKeys struct {
 	Delay      time.Duration `profile:"delay"`
 	ClearAfter time.Duration `profile:"clear_after"`
 	Learn      string        `profile:"learn"`
+	Transient  string        `profile:"transient"`
 	ClearWhen  string        `profile:"clear_when"`
 	DependsOn  []string      `profile:"depends_on"`
 	KeepAlert  bool          `profile:"keep_alert"`
@@ -94,7 +98,11 @@ func checkDependencies(checks []DeviceCheck, sources []*Source) {
 			continue
 		}
 		for name := range strings.SplitSeq(c.DependsOn, ",") {
-			if !slices.ContainsFunc(checks, func(o DeviceCheck) bool { return o.Name == name && (o.Table == "" || o.Table == c.Table) }) {
+			beside := func(o DeviceCheck) bool {
+				return o.Name == name && (o.Table == "" || o.Table == c.Table || c.Table == "")
+			}
+			// The driver or another profile may have a standard check.
+			if !slices.ContainsFunc(checks, beside) && (c.Table != "" || !slices.ContainsFunc(standardChecks, beside)) {
 				sources[i].Fault("depends_on", "name a check of this profile, on the device or the same table", "there is no check %.80q", name)
 			}
 		}
@@ -139,6 +147,8 @@ func (p *Profile) ReadCheck(s *Source, c DeviceCheck) DeviceCheck {
 	}
 	c.Warning = level(s, "warning", c.Warning, k.Warning, k.WarningWhen, k.WarningLimit, numeric)
 	c.Critical = level(s, "critical", c.Critical, k.Critical, k.CriticalWhen, k.CriticalLimit, numeric)
+	c.OKWhen(All(p.healthyStates(s, &k), k.OKWhen))
+	c.Unless, c.Transient = Any(c.Unless, k.Unless), cmp.Or(k.Transient, c.Transient)
 	c.Where, c.Measure, c.Unit, c.Below, c.Learn = All(c.Where, k.Where), k.Measure, k.Unit, k.Below, k.Learn
 	c.Hysteresis, c.Delay, c.ClearAfter = k.Hysteresis, k.Delay, k.ClearAfter
 	c.Message, c.Description, c.Disabled, c.Fallback = k.Message, k.Description, !k.Enabled, k.Fallback
@@ -180,6 +190,7 @@ func (k *checkKeys) checkExpressions(s *Source, scope []model.Variable) {
 		parse     func(string) (*condition.OnValue, error)
 	}{
 		{"where", k.Where, condition.ParseCheck}, {"learn", k.Learn, condition.ParseCheck}, {"clear_when", k.ClearWhen, condition.ParseCheck},
+		{"unless", k.Unless, condition.ParseCheck}, {"transient", k.Transient, condition.ParseCheck}, {"ok_when", k.OKWhen, condition.ParseCheck},
 		{"warning_when", k.WarningWhen, condition.ParseCheck}, {"critical_when", k.CriticalWhen, condition.ParseCheck},
 		{"measure", k.Measure, condition.ParseCheckMeasure},
 		{"warning_limit", k.WarningLimit, condition.ParseCheckMeasure}, {"critical_limit", k.CriticalLimit, condition.ParseCheckMeasure},
@@ -226,7 +237,7 @@ func (c *DeviceCheck) validate(s *Source) {
 	warning, critical := c.Warning.Threshold, c.Critical.Threshold
 	switch {
 	case c.Warning == Level{} && c.Critical == Level{}:
-		s.Fault("", "add warning, critical, warning_when or critical_when", "it can never fail")
+		s.Fault("", "add ok, warning, critical, warning_when or critical_when", "it can never fail")
 	case warning != nil && critical != nil && *warning != *critical && *warning > *critical != c.Below:
 		s.Fault("warning", "give both thresholds, and below: true if low values are bad", "critical (%g) is reached before warning (%g)", *critical, *warning)
 	case c.Hysteresis < 0:

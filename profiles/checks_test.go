@@ -7,11 +7,12 @@ import (
 	"time"
 
 	"banyan/condition"
+	"banyan/model"
 	"banyan/profiles"
 )
 
 func withChecks(checks string) (*profiles.Profile, error) {
-	source := "kind: any\npoints: {heat: {type: float64}, door: {type: string}}\ntables: {probes: {columns: {heat: {type: int64}}}}\nchecks:\n  " + checks + "\n"
+	source := "kind: any\npoints: {heat: {type: float64}, door: {type: string}, pump: {values: {1: running, 2: idle, 3: jammed}}}\ntables: {probes: {columns: {heat: {type: int64}}}}\nchecks:\n  " + checks + "\n"
 	return profiles.Parse("p.yaml", "p", []byte(source), map[string]profiles.Check{"any": func(*profiles.Profile) {}})
 }
 
@@ -32,6 +33,34 @@ func TestChecksTakeDefaultsByName(t *testing.T) {
 	}
 }
 
+func TestOnlyListedStatesAreHealthy(t *testing.T) {
+	for check, healthy := range map[string]string{
+		`{value: pump, ok: Running|idle}`:                     "running idle",
+		`{value: door, ok: run.*}`:                            "running",
+		`{value: pump, ok: idle|7}`:                           "idle 7",
+		`{value: pump, ok_when: 'value == "idle"'}`:           "idle",
+		`{value: pump, ok: .*, warning_when: 'value != "7"'}`: "7",
+	} {
+		p, err := withChecks("pump: " + check)
+		if err != nil {
+			t.Fatal(err)
+		}
+		warns, err := condition.ParseCheck(p.Checks[0].Warning.When)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, state := range []string{"running", "idle", "jammed", "7", ""} {
+			if holds, err := warns.Holds(&condition.Input{Value: model.String(state)}); !holds && err == nil {
+				got = append(got, state)
+			}
+		}
+		if strings.Join(got, " ") != healthy {
+			t.Errorf("%s is ok for %q, expected %q", check, got, healthy)
+		}
+	}
+}
+
 func TestMistakesInChecks(t *testing.T) {
 	for checks, want := range map[string][2]string{
 		"Hot: {value: heat}":                               {"5:3", "cannot be the name of a check"},
@@ -47,6 +76,9 @@ func TestMistakesInChecks(t *testing.T) {
 		"hot: {value: door, warning_when: value == 1}":     {"5:36", "can never hold"},
 		"hot: {value: heat, warning_limit: vars.limit}":    {"5:37", `there is no "limit"`},
 		"hot: {value: heat, warning: 1, measure: '\"a\"'}": {"5:43", "number"},
+		"hot: {value: pump, ok: runing|idle}":              {"5:26", "did you mean running"},
+		"hot: {value: door, ok: '(shut'}":                  {"5:26", "missing closing )"},
+		"hot: {value: pump, ok: idle, unless: vars.dor}":   {"5:40", `there is no "dor"`},
 		"hot: {value: heat, warning: 1, hysteresis: -1}":   {"5:46", "negative"},
 	} {
 		if _, err := withChecks(checks); !strings.Contains(fmt.Sprint(err), "p.yaml:"+want[0]+":") || !strings.Contains(fmt.Sprint(err), want[1]) {

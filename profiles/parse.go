@@ -30,7 +30,7 @@ type Check func(p *Profile)
 // Keys that mean the same in all protocols.
 var (
 	profileKeys = []string{"kind", "title", "description", "match", "options", "points", "tables", "health", "checks", "layout"}
-	pointKeys   = []string{"type", "unit", "description", "scale", "offset", "values", "writable", "right", "min", "max", "rate"}
+	pointKeys   = []string{"type", "unit", "description", "scale", "offset", "values", "writable", "right", "min", "max", "rate", "informative"}
 	tableKeys   = []string{"title", "description", "label", "columns"}
 	typeNames   = []string{"bool", "int64", "float64", "string", "bytes", "time", "duration"}
 )
@@ -225,6 +225,9 @@ func (p *parser) common(point *Point, e yamlfile.Entry, what string) {
 		return
 	case "writable":
 		point.Writable = p.Truth(e.Value, what)
+		return
+	case "informative":
+		point.Informative = p.Truth(e.Value, what)
 		return
 	case "rate":
 		point.Rate = p.Truth(e.Value, what)

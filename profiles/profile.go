@@ -40,6 +40,7 @@ type Point struct {
 	Right       model.Right // required to set it; operate by default
 	Min, Max    *float64    // of the converted value; reads outside are uncertain, writes are refused
 	Rate        bool        // the raw value is a counter; publish its increase per second
+	Informative bool        // it is a state that declares no fault, so it needs no check
 	Source      Source      // the protocol-specific keys, such as its address
 	Driver      any         // the result of the driver's Check
 }

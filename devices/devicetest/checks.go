@@ -19,7 +19,8 @@ import (
 type Checker struct{ learned map[string]bool }
 
 // Failing lists the checks that are not ok, as "LABEL CHECK LEVEL" separated by "; ". The label is
-// that of the row, or the variable's name. An expression that cannot be evaluated fails the test.
+// that of the row, or the variable's name. A check of the device is left out while one that it depends
+// on is at least as bad. An expression that cannot be evaluated fails the test.
 func (k *Checker) Failing(t testing.TB, d devices.Device, record *Recorder) string {
 	t.Helper()
 	checks, known := d.(devices.Checked).Checks()
@@ -30,6 +31,7 @@ func (k *Checker) Failing(t testing.TB, d devices.Device, record *Recorder) stri
 		k.learned = map[string]bool{}
 	}
 	var failing []string
+	explained := map[string][]string{} // for a line of failing: the ends of the lines that explain it
 	for _, c := range checks {
 		rows := map[string]*Recorder{c.Variable: record}
 		if c.Table != "" {
@@ -41,11 +43,23 @@ func (k *Checker) Failing(t testing.TB, d devices.Device, record *Recorder) stri
 			}
 		}
 		for label, row := range rows {
-			if level := k.level(t, &c, label, row); level != "" {
-				failing = append(failing, label+" "+c.Name+" "+level)
+			level := k.level(t, &c, label, row)
+			if level == "" {
+				continue
+			}
+			line := label + " " + c.Name + " " + level
+			failing = append(failing, line)
+			for name := range strings.SplitSeq(c.DependsOn, ",") {
+				if c.Table == "" && name != "" {
+					explained[line] = append(explained[line], " "+name+" "+level, " "+name+" critical")
+				}
 			}
 		}
 	}
+	all := strings.Join(failing, ";") + ";"
+	failing = slices.DeleteFunc(failing, func(line string) bool {
+		return slices.ContainsFunc(explained[line], func(end string) bool { return strings.Contains(all, end+";") })
+	})
 	slices.Sort(failing)
 	return strings.Join(failing, "; ")
 }
@@ -59,7 +73,7 @@ func (k *Checker) level(t testing.TB, c *profiles.DeviceCheck, label string, row
 	}
 	e := evaluation{t, c.Name + " of " + label, all, u.Value}
 	key := fmt.Sprint(c.Name, c.Table, label)
-	if c.Where != "" && !e.holds(c.Where) {
+	if c.Where != "" && !e.holds(c.Where) || c.Unless != "" && e.holds(c.Unless) {
 		return ""
 	}
 	if k.learned[key] = k.learned[key] || c.Learn == "" || e.holds(c.Learn); !k.learned[key] {

@@ -2,13 +2,8 @@ package snmp
 
 import (
 	"fmt"
-	"maps"
-	"regexp"
-	"slices"
 	"strconv"
-	"strings"
 
-	"banyan/model"
 	"banyan/profiles"
 )
 
@@ -35,7 +30,7 @@ func (src *source) derive(p *profiles.Profile, s *profiles.Source, keys *sourceK
 	c := profiles.Standard(name, keys.Table, keys.Value)
 	c.Fallback = keys.Fallback
 	if keys.Ignore != "" {
-		c.Where = "!" + matchExpression("value", declared, keys.Ignore)
+		c.Where = "!" + declared.Matches("value", keys.Ignore)
 	}
 	if src.variable != healthTemperature {
 		stateLevels(&c, declared, keys)
@@ -46,40 +41,20 @@ func (src *source) derive(p *profiles.Profile, s *profiles.Source, keys *sourceK
 	src.check = &c
 }
 
-// stateLevels sets the levels of a check on a state. A state that the profile does not map is
-// neither good nor bad, so its part is not checked.
+// stateLevels sets the levels of a check on a state. A state that the profile does not map is a warning.
 func stateLevels(c *profiles.DeviceCheck, declared *profiles.Point, keys *sourceKeys) {
 	var earlier, known []string
 	for i, text := range []string{keys.OK, keys.Warning, keys.Failed} {
 		if text == "" {
 			continue
 		}
-		is := matchExpression("value", declared, text)
+		is := declared.Matches("value", text)
 		if level := []*profiles.Level{nil, &c.Warning, &c.Critical}[i]; level != nil {
 			level.When = profiles.All(append(earlier, is)...) // the first pattern that matches counts
 		}
 		earlier, known = append(earlier, "!"+is), append(known, is)
 	}
-	c.Where = profiles.All(c.Where, profiles.Any(known...))
-}
-
-var plainNames = regexp.MustCompile(`^[\w|-]+$`)
-
-// matchExpression returns CEL that holds if a pattern of the profile matches a variable. Names of
-// values become a list, which is easier to read and faster than a regular expression.
-func matchExpression(variable string, declared *profiles.Point, text string) string {
-	if declared.Type == model.TypeString && declared.Values != nil && plainNames.MatchString(text) && !slices.Contains(strings.Split(text, "|"), "") {
-		names := slices.Sorted(maps.Values(declared.Values))
-		var list []string
-		for name := range strings.SplitSeq(text, "|") {
-			if at := slices.IndexFunc(names, func(have string) bool { return strings.EqualFold(have, name) }); at >= 0 {
-				name = names[at]
-			}
-			list = append(list, strconv.Quote(name))
-		}
-		return fmt.Sprintf("(%s in [%s])", variable, strings.Join(list, ", "))
-	}
-	return fmt.Sprintf(`(%[1]s == null ? "" : string(%[1]s)).matches(%[2]q)`, variable, "(?is)^(?:"+text+")$")
+	c.OKWhen(profiles.Any(known...))
 }
 
 // expression returns a condition as CEL for a row. The expression of a row cannot read the device's
@@ -89,7 +64,7 @@ func (c condition) expression(t *profiles.Table, points getter) string {
 	for _, one := range c {
 		if one.point == nil {
 			column := &t.Columns[one.column]
-			all = append(all, matchExpression("vars["+strconv.Quote(column.Name)+"]", column, one.text))
+			all = append(all, column.Matches("vars["+strconv.Quote(column.Name)+"]", one.text))
 		} else if holds, _ := (condition{one}).holds(points); !holds {
 			return "false"
 		}

@@ -20,6 +20,7 @@ type Check struct {
 
 	invalid                          error
 	where, measure, learn, clearWhen *condition.OnValue
+	unless, transient                *condition.OnValue
 	warningWhen, warningMax          *condition.OnValue
 	criticalWhen, criticalMax        *condition.OnValue
 }
@@ -47,7 +48,7 @@ func (k *Compiler) Compile(declared *profiles.DeviceCheck) *Check {
 	c.where, c.learn, c.measure = k.parse(c, c.Where, false), k.parse(c, c.Learn, false), k.parse(c, c.Measure, true)
 	c.warningWhen, c.warningMax = k.parse(c, c.Warning.When, false), k.parse(c, c.Warning.Limit, true)
 	c.criticalWhen, c.criticalMax = k.parse(c, c.Critical.When, false), k.parse(c, c.Critical.Limit, true)
-	c.clearWhen = k.parse(c, c.ClearWhen, false)
+	c.clearWhen, c.unless, c.transient = k.parse(c, c.ClearWhen, false), k.parse(c, c.Unless, false), k.parse(c, c.Transient, false)
 	slices.Sort(c.Vars)
 	slices.Sort(c.Settings)
 	c.Vars, c.Settings = slices.Compact(c.Vars), slices.Compact(c.Settings)
@@ -87,7 +88,8 @@ type Reading struct {
 	Measure           float64
 	Warning, Critical float64 // the device's own limits, or NaN
 	State             Level   // by the conditions on states
-	Excluded          bool    // Where does not select the row
+	Excluded          bool    // Where does not select the row, or it is suspended
+	Suspended         bool    // Unless holds
 	Held              bool    // ClearWhen does not hold
 	Unsure            error   // why ClearWhen cannot be evaluated
 }
@@ -104,6 +106,12 @@ func (c *Check) Read(in *condition.Input) (Reading, error) {
 	if c.where != nil {
 		if selected, err := c.where.Holds(in); err != nil || !selected {
 			r.Excluded = err == nil
+			return r, err
+		}
+	}
+	if c.unless != nil {
+		if suspended, err := c.unless.Holds(in); err != nil || suspended {
+			r.Excluded, r.Suspended = err == nil, err == nil
 			return r, err
 		}
 	}
