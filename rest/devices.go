@@ -4,12 +4,13 @@ import "banyan/proto/apiv1"
 
 // DeviceSummary is what a list of devices shows of one. Its texts are the last known ones.
 type DeviceSummary struct {
-	Address      string        `json:"address,omitempty" example:"10.2.0.1" doc:"The host, or host:port, from its settings."`
-	Model        string        `json:"model,omitempty" example:"WS-C3560G-48TS-E" doc:"The last known model of the device or its chassis."`
-	SerialNumber string        `json:"serial_number,omitempty" doc:"The last known serial number of the device or its chassis."`
-	Description  string        `json:"description,omitempty" doc:"The first line of what it says about itself."`
-	Values       []KeyValue    `json:"values,omitempty" nullable:"false" doc:"Up to three of its main measurements."`
-	Matches      []DeviceMatch `json:"matches,omitempty" nullable:"false" doc:"Where each word was found that is not in the path or the label."`
+	Address         string        `json:"address,omitempty" example:"10.2.0.1" doc:"The host, or host:port, from its settings."`
+	Model           string        `json:"model,omitempty" example:"WS-C3560G-48TS-E" doc:"The last known model of the device or its chassis."`
+	SerialNumber    string        `json:"serial_number,omitempty" doc:"The last known serial number of the device or its chassis."`
+	SoftwareVersion string        `json:"software_version,omitempty" example:"15.2(7)E3" doc:"The last known version of its operating system or firmware."`
+	Description     string        `json:"description,omitempty" doc:"The first line of what it says about itself."`
+	Values          []KeyValue    `json:"values,omitempty" nullable:"false" doc:"Up to three of its main measurements."`
+	Matches         []DeviceMatch `json:"matches,omitempty" nullable:"false" doc:"Where each word was found that is not in the path or the label."`
 }
 
 // KeyValue is one of the main measurements of a device.
@@ -33,7 +34,7 @@ func DeviceSummaryOf(d *apiv1.DeviceSummary) *DeviceSummary {
 	if d == nil {
 		return nil
 	}
-	out := &DeviceSummary{Address: d.GetAddress(), Model: d.GetModel(), SerialNumber: d.GetSerialNumber(), Description: d.GetDescription()}
+	out := &DeviceSummary{Address: d.GetAddress(), Model: d.GetModel(), SerialNumber: d.GetSerialNumber(), SoftwareVersion: d.GetSoftwareVersion(), Description: d.GetDescription()}
 	for _, v := range d.GetValues() {
 		out.Values = append(out.Values, KeyValue{v.GetName(), v.GetValue(), v.GetUnit(), Quality(v.GetQuality()), v.GetReason()})
 	}

@@ -922,6 +922,11 @@ components:
         serial_number:
           description: The last known serial number of the device or its chassis.
           type: string
+        software_version:
+          description: The last known version of its operating system or firmware.
+          examples:
+            - 15.2(7)E3
+          type: string
         values:
           description: Up to three of its main measurements.
           items:

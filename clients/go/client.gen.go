@@ -1239,6 +1239,11 @@ type DeviceSummary struct {
 	// SerialNumber The last known serial number of the device or its chassis.
 	SerialNumber *string `json:"serial_number,omitempty"`
 
+	// SoftwareVersion The last known version of its operating system or firmware.
+	//
+	// Examples: 15.2(7)E3
+	SoftwareVersion *string `json:"software_version,omitempty"`
+
 	// Values Up to three of its main measurements.
 	Values *[]KeyValue `json:"values,omitempty"`
 }

@@ -1341,6 +1341,11 @@ export interface components {
             model?: string;
             /** @description The last known serial number of the device or its chassis. */
             serial_number?: string;
+            /**
+             * @description The last known version of its operating system or firmware.
+             * @example 15.2(7)E3
+             */
+            software_version?: string;
             /** @description Up to three of its main measurements. */
             values?: components["schemas"]["KeyValue"][];
         };

@@ -22,8 +22,8 @@ func newFind(c *cli) *cobra.Command {
 		Long: `Search this node and everything mounted on it. A context matches if every WORD occurs in its
 path or label, in any case, and it meets every flag. With --json, each match is one line.
 
-With --devices, list devices with their site, address, model and key values. A WORD may then also
-be an IP address, a subnet, a MAC address, a serial number, a model or a host name.`,
+With --devices, list devices with their site, address, model, version and key values. A WORD may then
+also be an IP address, a subnet, a MAC address, a serial number, a model, a version or a host name.`,
 		Example: `  banyan find pump berlin
   banyan find --kind device --status down,unknown
   banyan find --kind snmp,modbus --path /regions/north

@@ -53,23 +53,23 @@ func (c *cli) printDevices(ctx context.Context, cmd *cobra.Command, at *client, 
 
 func deviceTable(entries []*apiv1.Entry, node string, now time.Time) *table {
 	t := &table{}
-	t.add("PATH", "STATUS", "STALE", "SITE", "KIND", "ADDRESS", "MODEL", "SERIAL", "VALUES", "LABEL")
+	t.add("PATH", "STATUS", "STALE", "SITE", "KIND", "ADDRESS", "MODEL", "SERIAL", "VERSION", "VALUES", "LABEL")
 	for _, e := range entries {
 		d := e.GetDevice()
 		t.add(e.GetPath(), deviceStatus(e)+maintenanceMark(e), orDash(age(e.GetStale(), now)), siteOfEntry(e, node), e.GetKind(),
-			orDash(d.GetAddress()), orDash(d.GetModel()), orDash(d.GetSerialNumber()), orDash(keyValuesText(d)), e.GetLabel())
+			orDash(d.GetAddress()), orDash(d.GetModel()), orDash(d.GetSerialNumber()), orDash(d.GetSoftwareVersion()), orDash(keyValuesText(d)), e.GetLabel())
 	}
 	return t
 }
 
 // deviceSheet has raw cells, which writeSheet escapes.
 func deviceSheet(entries []*apiv1.Entry, node string) *table {
-	t := &table{rows: [][]string{{"path", "label", "status", "stale_since", "site", "kind", "address", "model", "serial_number", "description", "values", "tags"}}}
+	t := &table{rows: [][]string{{"path", "label", "status", "stale_since", "site", "kind", "address", "model", "serial_number", "description", "values", "tags", "software_version"}}}
 	for _, e := range entries {
 		d := e.GetDevice()
 		t.rows = append(t.rows, []string{
 			e.GetPath(), e.GetLabel(), deviceStatus(e), e.GetStale(), siteOfEntry(e, node), e.GetKind(),
-			d.GetAddress(), d.GetModel(), d.GetSerialNumber(), d.GetDescription(), keyValuesText(d), model.Tags(e.GetTags()).String(),
+			d.GetAddress(), d.GetModel(), d.GetSerialNumber(), d.GetDescription(), keyValuesText(d), model.Tags(e.GetTags()).String(), d.GetSoftwareVersion(),
 		})
 	}
 	return t

@@ -47,6 +47,8 @@ func (p *point) prepared(r reading) reading {
 	count, notCount := strconv.ParseUint(strings.TrimSpace(text), 10, 64)
 	whole, notWhole := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
 	switch {
+	case !ok && p.onNameplate: // such as a description without a version in it
+		return reading{form: absent}
 	case !ok || p.declared.Rate && notCount != nil:
 		return reading{form: broken}
 	case p.declared.Rate:

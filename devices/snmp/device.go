@@ -135,6 +135,7 @@ type device struct {
 	unsure    bool                // profile detection was incomplete
 	catalog   []*profiles.Profile // the profiles that were available to choose from
 
+	chassis   chassis
 	watch     watch
 	processes processes
 	services  []string // the setting watch_services
@@ -212,7 +213,12 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 			return err
 		}
 	}
-	publish.Publish(d.values(p, now))
+	batch := d.values(p, now)
+	plate, err := d.nameplate(ctx, p, model.TimeOf(now.wall))
+	if err != nil {
+		return err
+	}
+	publish.Publish(append(batch, plate...))
 	for i, s := range p.sources {
 		d.tallies[i] = tally{source: s}
 	}
@@ -288,7 +294,7 @@ func (d *device) values(p *plan, now *moment) []devices.Update {
 		} else {
 			u.Value, u.Quality = pt.convert(d.charset.decode(pt, r))
 		}
-		if d.current[i] = u; pt.variable >= 0 {
+		if d.current[i] = u; pt.variable >= 0 && !pt.onNameplate {
 			batch = append(batch, u)
 		}
 	}
@@ -326,7 +332,7 @@ func (d *device) pollTable(ctx context.Context, t *tableState, publish devices.P
 		scratches.Put(t.scratch)
 		t.scratch = nil
 	}()
-	t.statics.begin(epoch{d.clock.restarts, d.writes.Load(), d.thorough}, d.session.now())
+	t.statics.begin(d.epoch(), d.session.now())
 	if problems, err = t.read(ctx, d.session); err != nil {
 		return nil, err
 	}

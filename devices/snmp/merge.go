@@ -23,7 +23,7 @@ func (pl *plan) merge() {
 			if !taken && !feeds {
 				variable = len(driverSchema.Variables) + len(merged.Points)
 				merged.Points = append(merged.Points, *declared)
-			} else if len(sources) == 0 && !computes {
+			} else if len(sources) == 0 && !computes && nameplateField(declared) < 0 {
 				continue
 			}
 			pl.pointAt[declared] = len(pl.points)
@@ -40,6 +40,7 @@ func (pl *plan) merge() {
 		return s.table != nil && !slices.ContainsFunc(pl.tables, func(t *tablePlan) bool { return t.declared == s.table })
 	})
 	pl.schema = merged.Schema(driverSchema)
+	pl.addNameplate(merged)
 	pl.firstHealth = len(pl.schema.Variables)
 	for variable := range healthVariables {
 		h := healthVariables[variable].Variable

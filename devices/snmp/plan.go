@@ -18,6 +18,8 @@ type plan struct {
 	pointAt  map[*profiles.Point]int
 	tables   []*tablePlan
 
+	nameplate []platePlan
+
 	sources     []*source
 	health      []int // the healthVariables in the schema
 	firstHealth int   // index of the first of them in the schema
@@ -32,6 +34,8 @@ type point struct {
 	variable int   // -1 for a point that only feeds health variables
 	from     []int // indexes in the plan's objects or the table's columns; the first present is used
 	lookup   int   // index in the table's lookups; -1 for none
+
+	onNameplate bool // it is one of the sources of a nameplate variable, and not published by itself
 }
 
 // tablePlan is a table of a plan.

@@ -29,6 +29,8 @@ type epoch struct {
 	thorough int64 // polls that were called for, or that followed a failure
 }
 
+func (d *device) epoch() epoch { return epoch{d.clock.restarts, d.writes.Load(), d.thorough} }
+
 // statics is what a table remembers of its last complete reading.
 type statics struct {
 	columns []int // those that rows keep: the static ones, and those of the label

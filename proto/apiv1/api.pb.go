@@ -1422,15 +1422,16 @@ func (x *Maintenance) GetComment() string {
 
 // What a list of devices shows of one. The texts are the last known ones, and empty if unknown.
 type DeviceSummary struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Address       string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"` // host or host:port, from its settings
-	Model         string                 `protobuf:"bytes,2,opt,name=model,proto3" json:"model,omitempty"`
-	SerialNumber  string                 `protobuf:"bytes,3,opt,name=serial_number,json=serialNumber,proto3" json:"serial_number,omitempty"`
-	Description   string                 `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"` // first line of what it says about itself
-	Values        []*KeyValue            `protobuf:"bytes,5,rep,name=values,proto3" json:"values,omitempty"`           // up to three
-	Matches       []*DeviceMatch         `protobuf:"bytes,6,rep,name=matches,proto3" json:"matches,omitempty"`         // for each word that is not in the path or the label
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Address         string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"` // host or host:port, from its settings
+	Model           string                 `protobuf:"bytes,2,opt,name=model,proto3" json:"model,omitempty"`
+	SerialNumber    string                 `protobuf:"bytes,3,opt,name=serial_number,json=serialNumber,proto3" json:"serial_number,omitempty"`
+	Description     string                 `protobuf:"bytes,4,opt,name=description,proto3" json:"description,omitempty"` // first line of what it says about itself
+	Values          []*KeyValue            `protobuf:"bytes,5,rep,name=values,proto3" json:"values,omitempty"`           // up to three
+	Matches         []*DeviceMatch         `protobuf:"bytes,6,rep,name=matches,proto3" json:"matches,omitempty"`         // for each word that is not in the path or the label
+	SoftwareVersion string                 `protobuf:"bytes,7,opt,name=software_version,json=softwareVersion,proto3" json:"software_version,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *DeviceSummary) Reset() {
@@ -1503,6 +1504,13 @@ func (x *DeviceSummary) GetMatches() []*DeviceMatch {
 		return x.Matches
 	}
 	return nil
+}
+
+func (x *DeviceSummary) GetSoftwareVersion() string {
+	if x != nil {
+		return x.SoftwareVersion
+	}
+	return ""
 }
 
 // One of the main measurements of a device.
@@ -6411,14 +6419,15 @@ const file_banyan_api_v1_api_proto_rawDesc = "" +
 	"\vMaintenance\x12\x16\n" +
 	"\x06window\x18\x01 \x01(\tR\x06window\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\tR\x05until\x12\x18\n" +
-	"\acomment\x18\x03 \x01(\tR\acomment\"\xed\x01\n" +
+	"\acomment\x18\x03 \x01(\tR\acomment\"\x98\x02\n" +
 	"\rDeviceSummary\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x14\n" +
 	"\x05model\x18\x02 \x01(\tR\x05model\x12#\n" +
 	"\rserial_number\x18\x03 \x01(\tR\fserialNumber\x12 \n" +
 	"\vdescription\x18\x04 \x01(\tR\vdescription\x12/\n" +
 	"\x06values\x18\x05 \x03(\v2\x17.banyan.api.v1.KeyValueR\x06values\x124\n" +
-	"\amatches\x18\x06 \x03(\v2\x1a.banyan.api.v1.DeviceMatchR\amatches\"z\n" +
+	"\amatches\x18\x06 \x03(\v2\x1a.banyan.api.v1.DeviceMatchR\amatches\x12)\n" +
+	"\x10software_version\x18\a \x01(\tR\x0fsoftwareVersion\"z\n" +
 	"\bKeyValue\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x01R\x05value\x12\x12\n" +

@@ -19,8 +19,8 @@ const HEALTH = new Map([
 ]);
 
 /** What a device is, as far as it has these. */
-export const ABOUT = `name hostname manufacturer serial_number firmware platform kernel architecture location contact
-  description profiles_used`.split(/\s+/);
+export const ABOUT = `name hostname manufacturer serial_number software_version firmware platform kernel architecture
+  location contact description profiles_used`.split(/\s+/);
 
 export const isDevice = (context: Context) =>
   Boolean(context.layout) ||

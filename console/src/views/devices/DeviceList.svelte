@@ -12,6 +12,8 @@
     { title: 'Address', by: (d) => d.device?.address },
     { title: 'Kind', by: (d) => d.kind, class: 'roomy' },
     { title: 'Model', by: (d) => d.device?.model ?? d.device?.description, class: 'roomy' },
+    { title: 'Serial number', by: (d) => d.device?.serial_number, class: 'spacious' },
+    { title: 'Version', by: (d) => d.device?.software_version, class: 'roomy' },
     { title: 'Key values', by: valuesKey, class: 'values' },
   ];
 </script>
@@ -75,7 +77,7 @@
   <bdi class="ends" title={hint}><span class="clip">{head}</span><span>{tail}</span></bdi>
 {/snippet}
 
-<div class={['view devices', { selects, narrow, tight: width < 1100 }]} bind:clientWidth={width}>
+<div class={['view devices', { selects, narrow, tight: width < 1100, wide: width >= 1400 }]} bind:clientWidth={width}>
   <div role="table" aria-label="Columns">
     <div class="grid-row head" role="row">
       {#if selects}
@@ -106,6 +108,7 @@
     {#snippet row(one)}
       {#if present.has(one.path)}
         {const { address, model, description, serial_number: serial, values = [] } = $derived(one.device ?? {})}
+        {const version = $derived(one.device?.software_version)}
         {const matches = $derived(matchesOf(one))}
         <div class={['grid-row', { stale: one.stale }]}>
           {#if selects}
@@ -127,10 +130,14 @@
           <span
             role="gridcell"
             class={['clip roomy', model ? 'soft' : 'muted']}
-            title={[model, serial && `Serial number ${serial}`, description].filter(Boolean).join('\n')}
+            title={[model, serial && `Serial number ${serial}`, version && `Version ${version}`, description]
+              .filter(Boolean)
+              .join('\n')}
           >
             <bdi>{model ?? description ?? '–'}</bdi>
           </span>
+          <span role="gridcell" class="soft clip spacious" title={serial}><bdi>{serial ?? '–'}</bdi></span>
+          <span role="gridcell" class="soft clip roomy" title={version}><bdi>{version ?? '–'}</bdi></span>
           <!-- svelte-ignore a11y_interactive_supports_focus (it only formats its tooltip on demand) -->
           <span
             role="gridcell"
@@ -156,12 +163,16 @@
 
 <style>
   .devices {
-    --columns: var(--check,) minmax(0, 5fr) 116px minmax(0, 4.4fr) minmax(0, 3.2fr) 72px minmax(0, 2.8fr) 296px;
+    --columns: var(--check,) minmax(0, 5fr) 116px minmax(0, 4.4fr) minmax(0, 3.4fr) 72px minmax(0, 3.2fr) var(--serial,)
+      minmax(0, 2.4fr) 296px;
     --first: 1;
   }
   .selects {
     --check: 16px;
     --first: 2;
+  }
+  .wide {
+    --serial: minmax(0, 3fr);
   }
   .tight {
     --columns: var(--check,) minmax(0, 5fr) 124px minmax(0, 3fr) minmax(0, 3.4fr) minmax(0, 4fr);
@@ -169,6 +180,7 @@
   .narrow {
     --columns: var(--check,) minmax(0, 1fr) 132px;
   }
+  .devices:not(.wide) :global(.spacious),
   .tight :global(.roomy),
   .narrow :global(.values) {
     display: none;

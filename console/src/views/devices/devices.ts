@@ -69,6 +69,7 @@ export function sheet(devices: Child[], siteOf: (device: Child) => string): stri
     'Key values': (d) => d.device?.values?.map(valueText).join(', '),
     Tags: (d) => tagsOf(d).join(', '),
     Path: (d) => d.path,
+    'Software version': (d) => d.device?.software_version,
   };
   // Some spreadsheets start a new cell after a semicolon or a line break, even within quotes.
   const safe = (text = '') => text.replace(/([;\n])(?=\s*[=+@-])/g, "$1'");

@@ -25,6 +25,7 @@ const (
 	roleMAC
 	roleSerial
 	roleModel
+	roleVersion
 	roleName
 )
 
@@ -46,6 +47,8 @@ func roleOf(name string, part bool) role {
 		return roleSerial
 	case "model":
 		return roleModel
+	case "software_version", "software":
+		return roleVersion
 	case "name", "hostname", "description", "platform":
 		if !part {
 			return roleName

@@ -47,7 +47,7 @@ func office(t testing.TB, hidden ...string) *Reader {
 	add("/devices/core/ipv6_addresses/a", "row", "", good, values{"address": text("2001:db8:7::c")})
 	add("/devices/core/peers/a", "row", "", good, values{"address": text("192.0.2.7")})
 	add("/devices/core/modules/a", "row", "", good, values{"class": text("module"), "model": text("SFP-10G"), "serial_number": text("FAN77")})
-	add("/devices/core/modules/b", "row", "", good, values{"class": text("chassis"), "model": text("WS-C3560"), "serial_number": text("FOC1408")})
+	add("/devices/core/modules/b", "row", "", good, values{"class": text("chassis"), "model": text("WS-C3560"), "serial_number": text("FOC1408"), "software": text("15.0(2)SE")})
 	add("/devices/core/modules/c", "row", "", good, values{"class": text("chassis"), "model": text("WS-C3750"), "serial_number": text("FOC9999")})
 	add("/devices/core/member", "device", "", good, values{"serial_number": text("OTHER1")})
 	add("/devices/core/member/modules/a", "row", "", good, values{"serial_number": text("OTHER2")})
@@ -118,11 +118,11 @@ func FuzzSearch(f *testing.F) {
 
 func TestSummary(t *testing.T) {
 	s := office(t).Summary(core)
-	got := []string{s.GetAddress(), s.GetModel(), s.GetSerialNumber(), s.GetDescription()}
+	got := []string{s.GetAddress(), s.GetModel(), s.GetSerialNumber(), s.GetSoftwareVersion(), s.GetDescription()}
 	for _, v := range s.GetValues() {
 		got = append(got, fmt.Sprint(v.GetName(), " ", v.GetValue(), v.GetUnit(), " ", v.GetQuality()))
 	}
-	want := []string{"[2001:db8::1]:8443", "WS-C3560", "FOC1408", "Switch OS", "cpu_percent 58% bad", "latency 0.5s bad", "a 1% bad"}
+	want := []string{"[2001:db8::1]:8443", "WS-C3560", "FOC1408", "15.0(2)SE", "Switch OS", "cpu_percent 58% bad", "latency 0.5s bad", "a 1% bad"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -130,7 +130,7 @@ func TestSummary(t *testing.T) {
 
 func TestHiddenPartsAreNotSearched(t *testing.T) {
 	open, hiding := office(t), office(t, "/devices/core/modules/*", "/devices/core/interfaces/gi1", "/devices/core/addresses/**")
-	for _, text := range []string{"foc1408", "ws-c3560", "001b2c0d0e0f", "10.0.0.12", "10.0.0.0/8"} {
+	for _, text := range []string{"foc1408", "ws-c3560", "15.0(2)", "001b2c0d0e0f", "10.0.0.12", "10.0.0.0/8"} {
 		if search(open, text) == "none" || search(hiding, text) != "none" {
 			t.Errorf("%q finds %q, and %q where it is hidden", text, search(open, text), search(hiding, text))
 		}

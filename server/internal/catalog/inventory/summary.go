@@ -44,8 +44,9 @@ func (r *Reader) Summary(device model.Path) *apiv1.DeviceSummary {
 	}
 	out := &apiv1.DeviceSummary{Description: firstLine(cmp.Or(r.text(device, "description"), r.text(device, "platform")))}
 	_, out.Address = r.address(&c)
-	fields := r.fields(device, func(of role) bool { return of == roleModel || of == roleSerial })
+	fields := r.fields(device, func(of role) bool { return of == roleModel || of == roleSerial || of == roleVersion })
 	out.Model, out.SerialNumber = r.ofWhole(device, fields, roleModel), r.ofWhole(device, fields, roleSerial)
+	out.SoftwareVersion = r.ofWhole(device, fields, roleVersion)
 	for _, name := range r.layoutOf(c.Schema).values {
 		if value := r.keyValue(device, name); value != nil {
 			if out.Values = append(out.Values, value); len(out.Values) == maxValues {

@@ -81,6 +81,8 @@ func (t *Term) matches(r role, value string) bool {
 			}
 		}
 		return false
+	case r == roleVersion && strings.HasSuffix(t.text, "."): // the start of an IP address
+		return false
 	case r == roleAddress && t.subnet.IsValid():
 		if endpoint, err := netip.ParseAddrPort(value); err == nil {
 			value = endpoint.Addr().String()
