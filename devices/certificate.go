@@ -15,6 +15,7 @@ import (
 const (
 	SettingCA                 = "ca"
 	SettingServerName         = "server_name"
+	SettingServerSubject      = "server_subject"
 	SettingInsecureSkipVerify = "insecure_skip_verify"
 	SettingLegacyTLS          = "legacy_tls"
 )
@@ -60,9 +61,12 @@ type Verification struct {
 	name   string
 	skip   bool
 	legacy bool
+
+	subject       string // replaces the check of the name
+	offersSubject bool   // the driver has that setting
 }
 
-// NewVerification reads the settings of CertificateSettings.
+// NewVerification reads the settings of CertificateSettings, and server_subject if the driver has it.
 func NewVerification(s Settings) (Verification, error) {
 	v := Verification{name: s[SettingServerName].Text(), skip: s[SettingInsecureSkipVerify].Bool(), legacy: s[SettingLegacyTLS].Bool()}
 	if ca := strings.TrimSpace(s[SettingCA].Text()); ca != "" {
@@ -70,6 +74,11 @@ func NewVerification(s Settings) (Verification, error) {
 		if !v.roots.AppendCertsFromPEM([]byte(ca)) {
 			return v, BadSetting(SettingCA, "it contains no certificate; expected PEM text beginning with -----BEGIN CERTIFICATE-----, not a file name")
 		}
+	}
+	subject, offered := s[SettingServerSubject]
+	v.subject, v.offersSubject = subject.Text(), offered
+	if v.subject != "" && (v.roots == nil || v.skip) { // public CAs do not keep subjects unique
+		return v, BadSetting(SettingServerSubject, "it needs ca, and insecure_skip_verify=false")
 	}
 	return v, nil
 }
@@ -121,17 +130,25 @@ func (v Verification) judge(name string, chain []*x509.Certificate) error {
 	for _, c := range chain[1:] {
 		options.Intermediates.AddCert(c)
 	}
+	if v.subject != "" {
+		options.DNSName = ""
+	}
 	leaf := chain[0]
 	_, err := leaf.Verify(options)
 	var unknown x509.UnknownAuthorityError
 	var other x509.HostnameError
 	switch now := time.Now(); {
+	case err == nil && v.subject != "" && leaf.Subject.String() != v.subject:
+		return fmt.Errorf("the certificate has the subject %.200q, which is not %s", leaf.Subject.String(), SettingServerSubject)
 	case err == nil:
 		return nil
 	case now.After(leaf.NotAfter):
 		return fmt.Errorf("the certificate expired on %s", leaf.NotAfter.UTC().Format(time.RFC3339))
 	case now.Before(leaf.NotBefore):
 		return fmt.Errorf("the certificate is not valid until %s: check the clocks", leaf.NotBefore.UTC().Format(time.RFC3339))
+	case errors.As(err, &other) && v.offersSubject && len(leaf.DNSNames)+len(leaf.IPAddresses) == 0:
+		return fmt.Errorf("the certificate has no name, only the subject %.200q (if that is the right one, put it into the setting %s)",
+			leaf.Subject.String(), SettingServerSubject)
 	case errors.As(err, &other):
 		return fmt.Errorf("the certificate is not for %s but for %s", name, namesOf(leaf))
 	case errors.As(err, &unknown):

@@ -10,6 +10,7 @@ import (
 	"encoding/pem"
 	"math/big"
 	"net"
+	"strings"
 	"testing"
 	"time"
 )
@@ -43,16 +44,17 @@ func NewAuthority(t testing.TB) *Authority {
 }
 
 // Issue makes a server's certificate with its key, both as PEM text. Names that are addresses become addresses.
+// A name like CN=web1 is only the subject.
 func (a *Authority) Issue(from, to time.Time, names ...string) (certificate, key string) {
 	a.t.Helper()
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: names[0]}, NotBefore: from, NotAfter: to,
+		SerialNumber: big.NewInt(time.Now().UnixNano()), Subject: pkix.Name{CommonName: strings.TrimPrefix(names[0], "CN=")}, NotBefore: from, NotAfter: to,
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}
 	for _, name := range names {
 		if ip := net.ParseIP(name); ip != nil {
 			template.IPAddresses = append(template.IPAddresses, ip)
-		} else {
+		} else if !strings.HasPrefix(name, "CN=") {
 			template.DNSNames = append(template.DNSNames, name)
 		}
 	}

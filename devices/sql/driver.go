@@ -76,6 +76,7 @@ var schema = &model.Schema{
 		configure("tls", model.Bool(true), "Whether the connection must be encrypted. If false, it is not."),
 		configure(devices.SettingCA, model.String(""), "Trusted CA certificates for the server, as PEM text. Empty uses the system's CAs."),
 		configure(devices.SettingServerName, model.String(""), "Server name to verify in the certificate, if it differs from the host in url."),
+		configure(devices.SettingServerSubject, model.String(""), "Subject to verify in the certificate instead of a name, such as CN=db1. It needs ca."),
 	}, devices.ClientTLSSettings()),
 	Variables: []model.Variable{
 		variableConnectTime:   {Name: "connect_time", Type: model.TypeDuration, Description: "Time for connecting and signing in."},
@@ -103,7 +104,9 @@ func (Driver) Checks() []profiles.DeviceCheck { return mapping.UnreadableChecks 
 
 // SecretsGoBy names the settings that decide who receives the credentials.
 func (Driver) SecretsGoBy() []string {
-	return []string{"url", "socket", "tls", devices.SettingCA, devices.SettingServerName, devices.SettingInsecureSkipVerify, devices.SettingLegacyTLS}
+	return []string{
+		"url", "socket", "tls", devices.SettingCA, devices.SettingServerName, devices.SettingServerSubject, devices.SettingInsecureSkipVerify, devices.SettingLegacyTLS,
+	}
 }
 
 var reserved = []string{

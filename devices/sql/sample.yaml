@@ -11,6 +11,7 @@ socket: ""
 tls: true
 ca: ""
 server_name: ""
+server_subject: ""
 client_certificate: ""
 client_key: ""
 insecure_skip_verify: false

@@ -5,7 +5,6 @@ import (
 	"compress/zlib"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -153,25 +152,4 @@ func decodeHeader(r io.Reader) (size, plain uint64, compressed bool, err error) 
 		return 0, 0, false, fmt.Errorf("byte 6 of the reply: it announces %d bytes, the limit is %d", max(size, plain), maxReply)
 	}
 	return size, plain, compressed, nil
-}
-
-// verifySubject checks a certificate as Zabbix does, by its chain and subject. The certificates of
-// agents often name no host.
-func verifySubject(ca, subject string) func(tls.ConnectionState) error {
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM([]byte(ca))
-	return func(state tls.ConnectionState) error {
-		options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
-		leaf := state.PeerCertificates[0] // crypto/tls refuses a server without one
-		for _, c := range state.PeerCertificates[1:] {
-			options.Intermediates.AddCert(c)
-		}
-		if _, err := leaf.Verify(options); err != nil {
-			return err
-		}
-		if has := leaf.Subject.String(); has != subject {
-			return fmt.Errorf("the agent's certificate has the subject %.200q, which is not %s", has, settingSubject)
-		}
-		return nil
-	}
 }

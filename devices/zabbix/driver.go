@@ -5,7 +5,6 @@
 package zabbix
 
 import (
-	"crypto/tls"
 	_ "embed"
 	"slices"
 	"strings"
@@ -23,7 +22,6 @@ const (
 	defaultPort     = 10050
 	maxRows         = 10_000
 	settingCommands = "allowed_commands"
-	settingSubject  = "server_subject"
 )
 
 // Profiles is where the driver finds device profiles.
@@ -49,7 +47,7 @@ func (Driver) Schema() *model.Schema { return schema }
 
 // SecretsGoBy names the settings that decide to whom the node authenticates itself and sends macros.
 func (Driver) SecretsGoBy() []string {
-	return []string{"address", "tls", devices.SettingCA, devices.SettingServerName, settingSubject, devices.SettingInsecureSkipVerify, devices.SettingLegacyTLS}
+	return []string{"address", "tls", devices.SettingCA, devices.SettingServerName, devices.SettingServerSubject, devices.SettingInsecureSkipVerify, devices.SettingLegacyTLS}
 }
 
 // Reserved lists the names that no point of a profile can have.
@@ -83,7 +81,7 @@ var schema = &model.Schema{
 		{Name: "tls", Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure, Description: "Use TLS with certificates."},
 		textSetting(devices.SettingCA, "Trusted CA certificates for the agent, as PEM text. Empty uses the system's CAs."),
 		textSetting(devices.SettingServerName, "Name to verify in the agent's certificate, if it differs from the host in address."),
-		textSetting(settingSubject, "Subject to verify in the agent's certificate instead of a name, such as CN=web1,O=Example."),
+		textSetting(devices.SettingServerSubject, "Subject to verify in the agent's certificate instead of a name, such as CN=web1,O=Example."),
 	}, devices.ClientTLSSettings(), []model.Setting{
 		{Name: settingSecrets, Type: model.TypeString, Secret: true, Right: model.RightConfigure,
 			Description: "Values for the profile's secret macros, one {$NAME}=VALUE per line."},
@@ -128,8 +126,10 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if made.secrets, err = parseSecrets(s[settingSecrets].Text()); err != nil {
 		return nil, err
 	}
-	if made.agent.tls, err = clientTLS(s, endpoint.Host); err != nil {
-		return nil, err
+	if s["tls"].Bool() {
+		if made.agent.tls, err = devices.ClientTLS(s, endpoint.Host); err != nil {
+			return nil, err
+		}
 	}
 	if made.processes, err = devices.WatchedNames(s, devices.SettingWatchProcesses); err != nil {
 		return nil, err
@@ -168,20 +168,4 @@ func allowedCommands(text string, agent devices.Endpoint) (keys []string, err er
 		keys = append(keys, key)
 	}
 	return keys, nil
-}
-
-// clientTLS returns nil for plain TCP.
-func clientTLS(s devices.Settings, host string) (*tls.Config, error) {
-	config, err := devices.ClientTLS(s, host)
-	subject := s[settingSubject].Text()
-	switch {
-	case err != nil || !s["tls"].Bool():
-		return nil, err
-	case subject == "":
-		return config, nil
-	case strings.TrimSpace(s[devices.SettingCA].Text()) == "" || s[devices.SettingInsecureSkipVerify].Bool():
-		return nil, devices.BadSetting(settingSubject, "it needs ca, and insecure_skip_verify=false")
-	}
-	config.VerifyConnection = verifySubject(s[devices.SettingCA].Text(), subject)
-	return config, nil
 }

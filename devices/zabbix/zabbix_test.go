@@ -333,8 +333,8 @@ func TestTLS(t *testing.T) {
 		good               bool
 	}{
 		{authority.PEM, "server_name", "web1", true}, {authority.PEM, "server_name", "", false},
-		{authority.PEM, settingSubject, "CN=web1", true}, {authority.PEM, settingSubject, "CN=web2", false},
-		{devicetest.NewAuthority(t).PEM, settingSubject, "CN=web1", false},
+		{authority.PEM, devices.SettingServerSubject, "CN=web1", true}, {authority.PEM, devices.SettingServerSubject, "CN=web2", false},
+		{devicetest.NewAuthority(t).PEM, devices.SettingServerSubject, "CN=web1", false},
 	} {
 		r := open(t, f, "points: {a: {key: a}}", devices.Settings{"tls": model.Bool(true), "ca": model.String(c.ca), c.setting: model.String(c.value)})
 		if err := r.device.Poll(t.Context(), r.Recorder); (err == nil) != c.good {
