@@ -346,7 +346,18 @@ func TestHeavyMariaDB(t *testing.T) {
 	// A delayed replica holds back a change that was made 20 minutes ago.
 	s.run("STOP ALL SLAVES", "CHANGE MASTER 'self' TO MASTER_DELAY=86400", "START ALL SLAVES")
 	s.run("SET timestamp = UNIX_TIMESTAMP() - 1200", "UPDATE shop.stock SET n = 7")
-	w.shows("checks [self db-replication-lag critical]")
+	w.shows("replication/self:delay 86400 good", "replication/self:lag 12", "checks []")
+
+	// With a shorter delay, the same lag would be too much.
+	row := w.At("replication", "self")
+	for delay, want := range map[float64]string{900: "self db-replication-lag warning", 0: "self db-replication-lag critical"} {
+		update := row.Named("delay")
+		update.Value = model.Float64(delay)
+		row.Publish([]devices.Update{update})
+		if got := new(devicetest.Checker).Failing(t, w.device, w.Recorder); got != want {
+			t.Errorf("with a delay of %v s: %s", delay, got)
+		}
+	}
 	s.run("STOP ALL SLAVES")
 }
 

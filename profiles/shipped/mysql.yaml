@@ -37,8 +37,9 @@ options:
     replication: SHOW ALL REPLICAS STATUS
 points:
   version: {query: server, type: string, description: Version of the server.}
+  software_version: {query: server, column: version, type: string, description: "Version of the server, under the name that all devices use."}
   uptime: {query: status, row: Uptime, unit: s, description: Time since the server started.}
-  read_only: {query: server, type: bool, description: Whether the server refuses writes of ordinary users.}
+  read_only: {query: server, type: bool, informative: true, description: Whether the server refuses writes of ordinary users.}
   connections: {query: status, row: Threads_connected, type: int64, description: "Client connections, including this one."}
   connection_limit: {query: server, type: int64, description: The value of max_connections.}
   connections_used: {query: connections, unit: "%", description: Share of the connection limit in use.}
@@ -60,6 +61,7 @@ tables:
       receiving: {column: Replica_IO_Running|Slave_IO_Running, type: string, description: "Whether changes are received: Yes, No or Connecting."}
       applying: {column: Replica_SQL_Running|Slave_SQL_Running, type: string, description: "Whether changes are applied: Yes or No."}
       lag: {column: Seconds_Behind_Source|Seconds_Behind_Master, unit: s, description: How far the replica is behind; no value while replication is stopped.}
+      delay: {column: SQL_Delay, unit: s, description: "The lag that the replica is meant to have: SOURCE_DELAY."}
       receive_error: {column: Last_IO_Errno, type: int64, description: "Number of the last error in receiving, or 0."}
       apply_error: {column: Last_SQL_Errno, type: int64, description: "Number of the last error in applying, or 0."}
 checks:
@@ -76,8 +78,9 @@ checks:
     {value: deadlocks_rate, warning_when: value > 0.0, message: "{device}: transactions have deadlocked",
      description: The server has aborted a transaction to end a deadlock. SHOW ENGINE INNODB STATUS has the last one.}
   db-replication:
-    {table: replication, value: receiving, critical_when: value != "Yes" || vars.applying != "Yes", delay: 1m,
+    {table: replication, value: receiving, ok: "Yes", critical_when: value != "Yes" || vars.applying != "Yes", delay: 1m,
      message: "{device}: replication from {vars.source} has stopped", description: Replication has stopped. SHOW REPLICA STATUS has the error.}
   db-replication-lag:
-    {table: replication, value: lag, warning: 60, critical: 600, delay: 1m, message: "{device}: replication is {measure} s behind",
+    {table: replication, value: lag, unless: vars.lag == null && (vars.receiving != "Yes" || vars.applying != "Yes"),
+     measure: "value > vars.delay ? value - vars.delay : 0.0", unit: s, warning: 60, critical: 600, delay: 1m, message: "{device}: replication is {measure} s behind",
      description: The replica applies changes more slowly than it receives them. Check its disks and long statements.}

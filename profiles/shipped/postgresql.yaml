@@ -40,12 +40,21 @@ options:
         CASE WHEN NOT pg_is_in_recovery() THEN NULL
           WHEN greatest(pg_last_wal_receive_lsn(), (SELECT latest_end_lsn FROM pg_stat_wal_receiver)) > pg_last_wal_replay_lsn()
             THEN greatest(extract(epoch FROM now() - coalesce(pg_last_xact_replay_timestamp(), pg_postmaster_start_time())), 0)
-          WHEN receiving THEN 0 END AS replication_lag
+          WHEN receiving THEN 0 END AS replication_lag,
+        coalesce((SELECT setting::bigint / 1000.0 FROM pg_settings WHERE name = 'recovery_min_apply_delay'), 0) AS replication_delay
       FROM (SELECT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE coalesce(status, 'streaming') = 'streaming') AS receiving) r
     archiver: |
       SELECT current_setting('archive_mode') <> 'off'
         AND coalesce(last_failed_time > coalesce(last_archived_time, '-infinity'), false) AS archiving_fails
       FROM pg_stat_archiver
+    # pg_stat_archiver misses a command that is empty, hangs, is not found or is killed. query_to_xml
+    # defers the call, which would fail the whole query before version 12 or without pg_monitor.
+    archive_queue: |
+      SELECT CASE WHEN current_setting('archive_mode') = 'off' OR current_setting('archive_mode') = 'on' AND pg_is_in_recovery() THEN '0'
+        WHEN has_function_privilege(to_regprocedure('pg_ls_archive_statusdir()')::oid, 'EXECUTE') THEN substring(query_to_xml(
+          $$SELECT greatest(extract(epoch FROM now() - min(modification)), 0)::bigint AS age FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready'$$,
+          false, true, '')::text FROM '<age>([0-9]+)</age>') END AS archive_wait
+    checksums: SELECT sum((to_jsonb(d) ->> 'checksum_failures')::bigint) AS checksum_failures FROM pg_stat_database d
     databases: |
       SELECT datname, numbackends AS connections, age(datfrozenxid) AS transaction_id_age
       FROM pg_database JOIN pg_stat_database USING (datname) WHERE NOT datistemplate
@@ -55,8 +64,9 @@ options:
       FROM pg_replication_slots s WHERE NOT temporary
 points:
   version: {query: server, type: string, description: Version of the server.}
+  software_version: {query: server, column: version, type: string, description: "Version of the server, under the name that all devices use."}
   uptime: {query: server, unit: s, description: Time since the server started.}
-  standby: {query: server, type: bool, description: Whether the server is a standby.}
+  standby: {query: server, type: bool, informative: true, description: Whether the server is a standby.}
   sees_all_sessions: {query: server, type: bool, description: "Whether the user may see the sessions of others, as with the role pg_monitor."}
   connections: {query: connections, type: int64, description: "Client connections, including this one."}
   connection_limit: {query: connections, type: int64, description: max_connections without the reserved ones.}
@@ -73,7 +83,10 @@ points:
   wraparound: {query: wraparound, unit: "%", description: How far the oldest transaction or multixact ID is on the way to wraparound.}
   receiving_wal: {query: standby, type: bool, description: Whether a standby streams from its primary.}
   replication_lag: {query: standby, age: true, unit: s, description: How far a standby's replay is behind the changes that it knows of.}
+  replication_delay: {query: standby, unit: s, description: "The lag that a standby is meant to have: recovery_min_apply_delay."}
   archiving_fails: {query: archiver, type: bool, description: Whether the last attempt to archive WAL failed.}
+  archive_wait: {query: archive_queue, unit: s, description: How long the oldest WAL segment has waited to be archived.}
+  checksum_failures: {query: checksums, type: int64, description: "Pages with a wrong checksum since the statistics were reset, if data checksums are on."}
 tables:
   databases:
     title: Databases
@@ -87,12 +100,12 @@ tables:
     query: slots
     index: slot_name
     columns:
-      active: {type: bool, description: Whether a consumer is connected.}
+      active: {type: bool, informative: true, description: Whether a consumer is connected.}
       lost: {type: bool, description: Whether WAL that the slot needs has been removed.}
       retained_wal: {scale: 0.000001, unit: MB, description: WAL that the server keeps for the slot.}
 checks:
   db-privileges:
-    {value: sees_all_sessions, warning_when: value == false, message: "{device}: long transactions are not monitored, because the user lacks the role pg_monitor",
+    {value: sees_all_sessions, warning_when: value == false, message: "{device}: long transactions and waiting WAL are not monitored, because the user lacks the role pg_monitor",
      description: The database user cannot see the sessions of others. Grant it pg_monitor.}
   db-connections:
     {value: connections_used, warning: 80, critical: 95, hysteresis: 5, delay: 1m, message: "{device}: {measure} % of the connections are in use",
@@ -115,11 +128,18 @@ checks:
     {value: receiving_wal, where: vars.standby == true, critical_when: value == false, delay: 1m, message: "{device}: the standby does not stream from its primary",
      description: Replication has stopped. Disable this check for a standby that only restores archived WAL.}
   db-replication-lag:
-    {value: replication_lag, where: vars.standby == true, warning: 60, critical: 600, delay: 1m, message: "{device}: replication is {measure} s behind",
+    {value: replication_lag, where: vars.standby == true, unless: vars.receiving_wal == false && vars.replication_lag == null,
+     measure: "value > vars.replication_delay ? value - vars.replication_delay : 0.0", unit: s,
+     warning: 60, critical: 600, delay: 1m, message: "{device}: replication is {measure} s behind",
      description: The standby falls behind its primary. Check the network and the standby's disks and long queries.}
   db-replication-slot:
-    {table: slots, value: retained_wal, warning: 5000, critical: 20000, critical_when: vars.lost, delay: 5m,
+    {table: slots, value: retained_wal, warning: 5000, critical: 20000, critical_when: vars.lost, delay: 5m, transient: true,
      message: "{device}: the slot {label} is lost or far behind ({measure} MB)", description: A slot's consumer is behind or gone. Its WAL fills the disk until the slot is dropped.}
   db-archiving:
-    {value: archiving_fails, critical_when: value == true, delay: 5m, message: "{device}: WAL archiving fails",
-     description: Backups are incomplete and WAL fills the disk. The server's log has the error.}
+    - {value: archiving_fails, critical_when: value == true, delay: 5m, message: "{device}: WAL archiving fails",
+       description: Backups are incomplete and WAL fills the disk. The server's log has the error.}
+    - {value: archive_wait, unless: vars.archiving_fails == true, warning: 900, critical: 3600, message: "{device}: WAL has waited {measure} s to be archived",
+       description: "Backups are incomplete and WAL fills the disk. archive_command is empty, not found, hanging or too slow; see the server's log."}
+  db-corruption:
+    {value: checksum_failures, critical: 1, message: "{device}: {value} pages had a wrong checksum",
+     description: "Data on the disk is damaged; the server's log names the pages. After the repair, call pg_stat_reset in that database."}
