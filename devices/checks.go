@@ -70,6 +70,7 @@ func ProcessSchema(kind string) *model.Schema {
 func ProcessCheck() profiles.DeviceCheck {
 	c := profiles.Standard("process", processFolder, "count")
 	c.Below, c.Critical = true, profiles.At(0)
+	c.Transient = "true" // a row goes only when a user takes it out of the setting
 	return c
 }
 

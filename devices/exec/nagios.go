@@ -71,14 +71,16 @@ var nagiosSchema = &model.Schema{
 }
 
 // pluginCheck has no delay, because a plugin applies its own thresholds.
-func pluginCheck(variable, warning, critical, message string) profiles.DeviceCheck {
-	return profiles.DeviceCheck{
-		Name: "plugin", Variable: variable, Warning: profiles.Level{When: warning}, Critical: profiles.Level{When: critical}, Message: message, Live: true,
+func pluginCheck(variable, healthy, critical, message string) profiles.DeviceCheck {
+	c := profiles.DeviceCheck{
+		Name: "plugin", Variable: variable, Critical: profiles.Level{When: critical}, Message: message, Live: true,
 		Description: "A Nagios plugin reports a warning, a critical or an unknown state. Its output says why.",
 	}
+	c.OKWhen(healthy)
+	return c
 }
 
-var nagiosChecks = devices.FixedChecks{pluginCheck("status", `value in ["warning", "unknown"]`, `value == "critical"`, "{device}: {vars.output}")}
+var nagiosChecks = devices.FixedChecks{pluginCheck("status", `value == "ok"`, `value == "critical"`, "{device}: {vars.output}")}
 
 // Nagios is the driver for Nagios plugins. Its devices share one concurrency limit.
 type Nagios struct{ runner Driver }

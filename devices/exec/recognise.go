@@ -20,7 +20,7 @@ var variablePluginOutput = model.Variable{
 }
 
 var execChecks = func() devices.FixedChecks {
-	c := pluginCheck("exit_code", "value == 1 || value == 3", "value == 2", "{device}: {vars.plugin_output}")
+	c := pluginCheck("exit_code", "value == 0", "value == 2", "{device}: {vars.plugin_output}")
 	c.Where = `has(vars.plugin_output) && vars.plugin_output != null && vars.plugin_output != ""`
 	return devices.FixedChecks{c}
 }()

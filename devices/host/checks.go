@@ -22,9 +22,12 @@ var checks = func() devices.FixedChecks {
 	// Images are told by their type: in the service's sandbox nearly every mount is read-only.
 	disk := profiles.Standard("filesystem", "disks", "used_percent")
 	disk.Where = `!(vars.file_system in ["squashfs", "iso9660", "udf", "erofs", "cramfs", "romfs", "cd9660", "devfs", "tmpfs", "ramfs"])`
+	disk.Transient = `vars.mount_point.matches("^/(media|run|snap|Volumes|var/snap|var/lib/(docker|containerd|containers|kubelet))/") || vars.device.startsWith("/dev/loop")`
 
 	unit := profiles.Standard("systemd-unit", unitFolder, "state")
 	unit.Critical.When = `value == "failed"`
+	unit.OKWhen(`value in ["active", "inactive", "activating", "deactivating", "reloading", "refreshing"]`)
+	unit.Transient = "true" // a unit is shown for an hour after it has failed
 
 	return devices.FixedChecks{
 		profiles.Standard("cpu", "", "cpu_percent"), profiles.Standard("memory", "", "memory_used_percent"), reboot, disk, devices.ProcessCheck(), unit,

@@ -7,6 +7,7 @@ import (
 	"context"
 	"math"
 	"os"
+	"strings"
 	"sync"
 	"time"
 
@@ -84,7 +85,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	b.readMemory(ctx)
 	b.readSystem(ctx, d)
 	if !d.systemd {
-		b = append(b, devices.Update{Variable: variableFailedUnits, Quality: model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}, Source: model.TimeOf(time.Now())})
+		b.addUnsupported(variableFailedUnits)
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -173,6 +174,9 @@ func (b *batch) readSystem(ctx context.Context, d *device) {
 	b.add(variablePlatform, model.String(info.Platform+" "+info.PlatformVersion), err)
 	b.add(variableKernel, model.String(info.KernelVersion), err)
 	b.add(variableArchitecture, model.String(info.KernelArch), err)
+	b.add(variableSoftwareVersion, model.String(strings.TrimSpace(info.Platform+" "+info.PlatformVersion)), err)
+	b.addFirmware(variableModel, "class/dmi/id/product_name", "firmware/devicetree/base/model")
+	b.addFirmware(variableSerialNumber, "class/dmi/id/product_serial", "firmware/devicetree/base/serial-number")
 }
 
 // system reads once what does not change while the system runs: it takes some twenty files.

@@ -25,6 +25,9 @@ const (
 	variableKernel
 	variableArchitecture
 	variableFailedUnits
+	variableModel
+	variableSerialNumber
+	variableSoftwareVersion
 )
 
 var schema = &model.Schema{
@@ -56,6 +59,9 @@ var schema = &model.Schema{
 		variableKernel:            {Name: "kernel", Type: model.TypeString, Description: "The version of the kernel."},
 		variableArchitecture:      {Name: "architecture", Type: model.TypeString, Description: "CPU architecture."},
 		variableFailedUnits:       {Name: "failed_units", Type: model.TypeInt64, Description: "Number of systemd units that have failed."},
+		variableModel:             {Name: "model", Type: model.TypeString, Description: "Model of the machine, as its firmware gives it."},
+		variableSerialNumber:      {Name: "serial_number", Type: model.TypeString, Description: "Serial number of the machine. On most, only root can read it."},
+		variableSoftwareVersion:   {Name: "software_version", Type: model.TypeString, Description: "The distribution and its version, under the name that all devices use."},
 	},
 }
 
@@ -71,6 +77,7 @@ const (
 	diskWrittenBytes
 	diskReads
 	diskWrites
+	diskMountPoint
 )
 
 var diskSchema = &model.Schema{
@@ -87,6 +94,7 @@ var diskSchema = &model.Schema{
 		diskWrittenBytes: {Name: "written_bytes", Type: model.TypeInt64, Unit: "B", Description: "Written to the device since the system started."},
 		diskReads:        {Name: "reads", Type: model.TypeInt64, Description: "Read operations since the system started."},
 		diskWrites:       {Name: "writes", Type: model.TypeInt64, Description: "Write operations since the system started."},
+		diskMountPoint:   {Name: "mount_point", Type: model.TypeString, Description: "Where it is mounted."},
 	},
 }
 

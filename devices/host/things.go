@@ -46,6 +46,7 @@ func readDisks(ctx context.Context) ([]thing, error) {
 		t.batch.add(diskUsedPercent, model.Float64(usage.UsedPercent), err)
 		t.batch.add(diskDevice, model.String(m.Device), nil)
 		t.batch.add(diskFileSystem, model.String(m.Fstype), nil)
+		t.batch.add(diskMountPoint, model.String(m.Mountpoint), nil)
 		io, told := counters[counterName(m.Device)]
 		err = nil
 		if !told {

@@ -56,7 +56,7 @@ func (d Driver) Open(settings devices.Settings) (devices.Device, error) {
 
 var checks = func() devices.FixedChecks {
 	loss := profiles.Standard("packet-loss", "", "loss")
-	loss.Where = "value < 100" // a host that answers no ping is down, which is an alert of its own
+	loss.Unless = "value >= 100" // a host that answers no ping is down, which is an alert of its own
 	return devices.FixedChecks{loss}
 }()
 
