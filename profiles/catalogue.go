@@ -138,6 +138,10 @@ var standardChecks = []DeviceCheck{
 		Description: "A systemd unit has failed. systemctl status shows why.",
 	},
 	{
+		Name: "exporter-collector", Delay: lasting, Message: "{device}: the exporter's collector {part} fails",
+		Description: "An exporter cannot read a part of its host, so the checks on that part do not work. Its log has the error.",
+	},
+	{
 		Name: "packet-loss", Unit: "%", Warning: At(20), Critical: At(60), Delay: lasting, Message: "{device}: packet loss is {measure} %",
 		Description: "Some pings have been lost in every poll. If all are lost, the alert is device-down.",
 	},

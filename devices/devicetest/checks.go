@@ -72,7 +72,7 @@ func (k *Checker) level(t testing.TB, c *profiles.DeviceCheck, label string, row
 		return ""
 	}
 	e := evaluation{t, c.Name + " of " + label, all, u.Value}
-	key := fmt.Sprint(c.Name, c.Table, label)
+	key := fmt.Sprint(c.Name, c.Table, c.Variable, label)
 	if c.Where != "" && !e.holds(c.Where) || c.Unless != "" && e.holds(c.Unless) {
 		return ""
 	}

@@ -142,6 +142,39 @@ windows_service_start_mode{name="sppsvc",start_mode="auto"} 1
 `
 )
 
+// In these, the host declares faults that no threshold shows.
+const (
+	linuxFaults = `node_dmi_info{product_name="PowerEdge R650",product_serial=""} 1
+node_os_info{pretty_name="Debian 12"} 1
+node_scrape_collector_success{collector="filesystem"} 1>0
+node_scrape_collector_success{collector="hwmon"} 1>0
+node_scrape_collector_success{collector="mdadm"} 0
+node_scrape_collector_success{collector="nfs"} 0
+node_edac_uncorrectable_errors_total{controller="0"} 0>1
+node_md_state{device="md0",state="active"} 1>0
+node_md_state{device="md0",state="inactive"} 0>1
+node_md_state{device="md127",state="inactive"} 1
+node_md_disks_required{device="md1"} 2
+node_md_disks{device="md1",state="active"} 2
+node_md_disks{device="md1",state="failed"} 0>1
+node_zfs_zpool_state{zpool="tank",state="online"} 1>0
+node_zfs_zpool_state{zpool="tank",state="degraded"} 0>1
+node_filesystem_device_error{fstype="ext4",mountpoint="/data"} 0
+node_filesystem_readonly{fstype="ext4",mountpoint="/data"} 0>1
+node_filesystem_device_error{fstype="ext4",mountpoint="/image"} 0
+node_filesystem_readonly{fstype="ext4",mountpoint="/image"} 1
+node_filesystem_device_error{fstype="nfs",mountpoint="/hung"} 0>1
+node_network_flags{device="eth1"} 4099>4098
+node_network_info{device="eth1",operstate="up"}>node_network_info{device="eth1",operstate="down"} 1
+`
+	windowsFaults = `windows_os_info{product="Windows",version="10.0.20348"} 1
+windows_exporter_collector_success{collector="logical_disk"} 1>0
+windows_service_state{name="DNS",state="running"} 1>0
+windows_service_state{name="DNS",state="unknown"} 0>1
+windows_service_start_mode{name="DNS",start_mode="auto"} 1
+`
+)
+
 func TestExporterProfilesFireTheirChecks(t *testing.T) {
 	for _, c := range []struct {
 		profile, scrapes, failing string
@@ -153,6 +186,10 @@ func TestExporterProfilesFireTheirChecks(t *testing.T) {
 				"storage/hung:used_percent - bad", "interfaces/eth0:speed 8000 good", "interfaces/eth0:out_utilization 95 good", "failed_units - bad/not-supported"}},
 		{"windows-exporter", windowsScrapes, "C: filesystem warning; DNS windows-service critical; Intel port-down warning",
 			[]string{"cpu_percent 75 good", "memory_used_percent 75 good", "storage/C:used 92 good", "services/DNS:state stopped good"}},
+		{"node-exporter", linuxFaults, "/data filesystem critical; /hung filesystem warning; filesystem exporter-collector warning; hwmon exporter-collector warning; " +
+			"md0 raid critical; md1 raid warning; memory_errors hardware critical; tank raid critical",
+			[]string{"model PowerEdge R650 good", "serial_number - bad/not-supported", "software_version Debian 12 good"}},
+		{"windows-exporter", windowsFaults, "DNS windows-service warning; logical_disk exporter-collector warning", []string{"software_version 10.0.20348 good"}},
 	} {
 		var round atomic.Int64
 		began := time.Now().UnixMilli()

@@ -217,8 +217,10 @@ func (r *round) reading(p *point, found []match, variable int, name string, earl
 	number, operands := p.computed(number, earlier, r.now)
 	var err error
 	switch text, labelled := found[0].label(p.keys.Label); {
-	case labelled:
+	case labelled && (text != "" || !p.keys.Optional):
 		u.Value, u.Quality = model.String(text), model.QualityGood
+	case p.keys.Label != "" && p.keys.Optional:
+		u.Quality = qualityAbsent
 	case p.keys.Label != "":
 	case math.IsNaN(number) && operands != model.QualityGood:
 		u.Quality = operands

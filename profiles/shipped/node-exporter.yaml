@@ -5,6 +5,9 @@ options: {keep_series: true}
 points:
   name: {metric: node_uname_info, label: nodename, description: Host name.}
   description: {metric: node_os_info, label: pretty_name, optional: true, description: Operating system.}
+  model: {metric: node_dmi_info, label: product_name, optional: true, description: Model of the machine.}
+  serial_number: {metric: node_dmi_info, label: product_serial, optional: true, description: "Serial number, if the exporter runs as root."}
+  software_version: {metric: node_os_info, label: pretty_name, optional: true, description: Operating system and its version.}
   kernel: {metric: node_uname_info, label: release, description: Kernel release.}
   boot_timestamp: {metric: node_boot_time_seconds, type: int64, description: "Start of the system, in seconds since 1970."}
   uptime: {metric: node_time_seconds, compute: value - double(vars.boot_timestamp), type: duration, min: 0, description: Uptime of the operating system.}
@@ -26,6 +29,7 @@ points:
   swap_total: {metric: node_memory_SwapTotal_bytes, type: int64, unit: B, description: Swap space.}
   swap_free: {metric: node_memory_SwapFree_bytes, type: int64, unit: B, description: Swap space that is free.}
   temperature: {metric: node_hwmon_temp_celsius, highest: true, optional: true, unit: °C, min: -100, max: 200, description: The highest temperature of any sensor.}
+  memory_errors: {metric: node_edac_uncorrectable_errors_total, sum: true, optional: true, type: int64, description: Uncorrectable memory errors since the system started.}
   failed_units: {metric: node_systemd_unit_state, labels: {state: failed}, sum: true, optional: true, type: int64, description: "Number of failed systemd units, with the collector systemd."}
 tables:
   storage:
@@ -36,6 +40,7 @@ tables:
     columns:
       name: {metric: node_filesystem_device_error, label: mountpoint, description: Mount point.}
       file_system: {metric: node_filesystem_device_error, label: fstype, description: Type.}
+      unreadable: {metric: node_filesystem_device_error, type: bool, description: Whether it hangs or gives an error.}
       size: {metric: node_filesystem_size_bytes, type: int64, unit: B, description: Size.}
       used: {metric: node_filesystem_free_bytes, compute: double(vars.size) - value, type: int64, unit: B, description: In use.}
       used_percent: {metric: node_filesystem_avail_bytes, compute: 100.0 * double(vars.used) / (double(vars.used) + value), unit: "%", description: "Percentage in use, as df shows it."}
@@ -50,7 +55,7 @@ tables:
     columns:
       name: {metric: node_network_receive_bytes_total, label: device, description: Name.}
       oper_status: {metric: node_network_info, label: operstate, description: "State: up, down, lowerlayerdown, dormant or unknown."}
-      admin_status: {metric: node_network_flags, compute: int(value) % 2, values: {0: down, 1: up}, description: Whether it is switched on.}
+      admin_status: {metric: node_network_flags, compute: int(value) % 2, values: {0: down, 1: up}, informative: true, description: Whether it is switched on.}
       speed: {metric: node_network_speed_bytes, optional: true, compute: 'value > 0.0 ? dyn(8.0 * value) : null', type: int64, unit: bit/s, description: Speed.}
       in_bytes: {metric: node_network_receive_bytes_total, type: int64, unit: B, description: Bytes received.}
       in_rate: {metric: node_network_receive_bytes_total, rate: true, unit: B/s, description: Bytes received per second.}
@@ -97,31 +102,69 @@ tables:
     columns:
       required: {metric: node_md_disks_required, type: int64, description: Number of disks of the complete array.}
       missing: {metric: node_md_disks, labels: {state: active}, compute: double(vars.required) - value, type: int64, description: Number of those that are not active.}
+      failed: {metric: node_md_disks, labels: {state: failed}, optional: true, type: int64, description: "Number of failed disks, including those that a spare has replaced."}
+      activity: {metric: node_md_state, label: state, active: true, optional: true, description: "State: active, check, resync, recovering or inactive."}
+  pools:
+    title: ZFS pools
+    description: A ZFS pool.
+    by: [zpool]
+    columns:
+      health: {metric: node_zfs_zpool_state, label: state, active: true, description: "State, such as online, degraded or faulted."}
+  collectors:
+    title: Collectors
+    description: A collector of the exporter on which checks depend.
+    by: [collector]
+    where: {collector: cpu|edac|filesystem|hwmon|mdadm|meminfo|netclass|netdev|stat|systemd|time|zfs}
+    columns:
+      name: {metric: node_scrape_collector_success, label: collector, description: Name.}
+      success: {metric: node_scrape_collector_success, type: bool, description: Whether it gave data in the last scrape.}
 checks:
   cpu: {value: cpu_percent}
   memory: {value: memory_used_percent}
   reboot: {value: uptime, measure: double(value.getSeconds()) / 60.0, learn: value > duration("16m")}
   temperature: {table: temperatures, value: temperature, warning: 85, critical: 95, where: value < 125}
-  raid: {table: arrays, value: missing, critical: 1, message: "{device}: RAID fault: {label} lacks {value} of its disks"}
+  raid:
+    - {table: arrays, value: missing, critical: 1, message: "{device}: RAID fault: {label} lacks {value} of its disks"}
+    - {table: arrays, value: failed, unless: has(vars.missing) && vars.missing > 0, warning: 1, message: "{device}: RAID fault: {label} has {value} failed disks"}
+    # The container of a firmware RAID is always inactive.
+    - {table: arrays, value: activity, unless: has(vars.missing) && vars.missing > 0, learn: value != "inactive", ok: active|check|resync, critical_when: value == "inactive"}
+    - {table: pools, value: health, ok: online, critical_when: 'value in ["degraded", "faulted", "removed", "suspended", "unavail"]'}
+  hardware: {value: memory_errors, critical: 1, message: "{device}: the memory had {value} uncorrectable errors"}
+  # Some collectors also report a failure where the host has nothing for them to read.
+  exporter-collector: {table: collectors, value: success, warning_when: value == false, learn: 'value == true || !(vars.name in ["edac", "hwmon", "mdadm", "zfs"])'}
   systemd-unit: {value: failed_units, critical: 1, message: "{device}: {value} systemd units have failed"}
   filesystem:
-    - {table: storage, value: used_percent, where: &local '!vars.read_only && !vars.file_system.matches("^(nfs|cifs|smb|ceph|9p|virtiofs|fuse[.])")'}
-    - {table: storage, value: inodes_percent, where: *local, message: "{device}: the file system {label} has {measure} % of its inodes in use"}
+    - table: storage
+      value: used_percent
+      where: &local '!vars.file_system.matches("^(nfs|cifs|smb|ceph|9p|virtiofs|fuse[.])")'
+      unless: &unusable vars.unreadable == true || has(vars.read_only) && vars.read_only == true
+      transient: &passing vars.name.matches("^/(media|run|snap|var/snap|var/lib/(docker|containerd|containers|kubelet))/")
+    - {table: storage, value: inodes_percent, where: *local, unless: *unusable, transient: *passing, message: "{device}: the file system {label} has {measure} % of its inodes in use"}
+    - {table: storage, value: read_only, where: *local, unless: vars.unreadable == true, transient: *passing, learn: value == false, critical_when: value == true,
+       message: "{device}: the file system {label} has become read-only", description: "Linux makes a file system read-only after an error. See the kernel's log, or accept the new state."}
+    # Network file systems are often mounted on demand.
+    - {table: storage, value: unreadable, transient: true, learn: value == false, warning_when: value == true,
+       message: "{device}: the file system {label} cannot be read", description: "The file system hangs or gives errors. Check its disk or its server."}
   port-down:
     table: interfaces
     value: oper_status
     where: &physical '!has(vars.name) || !vars.name.matches("^(docker|br|virbr|vmbr|cni|flannel|tun|tap|wg|bond|team|vlan|vxlan)|[.]")'
+    unless: has(vars.admin_status) && vars.admin_status == "down"
+    transient: &guests has(vars.name) && vars.name.matches("^(vnet|macvtap|vif|fw(br|ln|pr)|ppp|usb|eni|gke|azv|cilium|podman|tailscale|zt)")
     learn: value == "up"
-    warning_when: '!(value in ["up", "dormant", "unknown"]) && !(has(vars.admin_status) && vars.admin_status == "down")'
+    ok: up|dormant
   port-utilization:
     table: interfaces
     value: in_utilization
     where: *physical
+    unless: has(vars.speed) && vars.speed == null # as while the link is down
+    transient: *guests
     measure: 'has(vars.out_utilization) && vars.out_utilization != null && vars.out_utilization > value ? vars.out_utilization : value'
   port-errors:
     table: interfaces
     value: in_error_percent
     where: *physical
+    transient: *guests
     measure: 'has(vars.out_error_percent) && vars.out_error_percent != null && vars.out_error_percent > value ? vars.out_error_percent : value'
 layout:
   tiles: [load5]
@@ -132,5 +175,7 @@ layout:
     storage: [used_percent, used, size, inodes_percent]
     disks_io: [read_rate, write_rate, busy_percent]
     temperatures: [temperature]
-    arrays: [required, missing]
+    arrays: [activity, required, missing, failed]
+    pools: [health]
+    collectors: [success]
   titles: {load1: "Load, 1 min", load5: "Load, 5 min", load15: "Load, 15 min", storage.used_percent: Full, storage.inodes_percent: Inodes used}

@@ -5,6 +5,7 @@ options: {keep_series: true}
 points:
   name: {metric: windows_os_hostname, formerly: [windows_cs_hostname], label: hostname, description: Host name.}
   description: {metric: windows_os_info, label: product, description: Operating system.}
+  software_version: {metric: windows_os_info, label: version, optional: true, description: Version of the operating system.}
   uptime:
     metric: windows_system_boot_time_timestamp
     formerly: [windows_system_boot_time_timestamp_seconds, windows_system_system_up_time]
@@ -42,6 +43,7 @@ tables:
     unless: {volume: 'HarddiskVolume\d+|_Total'}
     columns:
       name: {metric: windows_logical_disk_size_bytes, label: volume, description: Drive letter or mount point.}
+      drive_type: {metric: windows_logical_disk_info, label: type, highest: true, optional: true, description: "Type of the drive, such as fixed or removable."}
       size: {metric: windows_logical_disk_size_bytes, type: int64, unit: B, description: Size.}
       used: {metric: windows_logical_disk_free_bytes, compute: double(vars.size) - value, type: int64, unit: B, description: In use.}
       used_percent: {metric: windows_logical_disk_size_bytes, compute: 100.0 * double(vars.used) / value, unit: "%", description: Percentage in use.}
@@ -87,21 +89,37 @@ tables:
     where: {name: '(?i)NTDS|ADWS|CertSvc|adfssrv|DHCPServer|DNS|Dfs|DFSR|Kdc|Netlogon|LanmanServer|Spooler|ClusSvc|vmms|IAS|W3SVC|MSSQLSERVER|MSSQL\$.+|SQLSERVERAGENT|MSExchange(IS|Transport)'}
     columns:
       state: {metric: windows_service_state, label: state, active: true, description: "State, such as running or stopped."}
-      start_mode: {metric: windows_service_start_mode, label: start_mode, active: true, description: "When it starts: auto, manual or disabled."}
+      start_mode: {metric: windows_service_start_mode, label: start_mode, active: true, informative: true, description: "When it starts: auto, manual or disabled."}
+  collectors:
+    title: Collectors
+    description: A collector of the exporter on which checks depend.
+    by: [collector]
+    where: {collector: cpu|cs|logical_disk|memory|net|os|service|system}
+    columns:
+      success: {metric: windows_exporter_collector_success, type: bool, description: Whether it gave data in the last scrape.}
 checks:
   cpu: {value: cpu_percent}
   memory: {value: memory_used_percent}
   reboot: {value: uptime, measure: double(value.getSeconds()) / 60.0, learn: value > duration("16m")}
-  filesystem: {table: storage, value: used_percent}
-  windows-service: {table: services, value: state, where: vars.start_mode == "auto", warning_when: value == "paused", critical_when: value == "stopped"}
-  port-down: {table: interfaces, value: oper_status, learn: value == "up", warning_when: '!(value in ["up", "dormant", "unknown"])'}
+  exporter-collector: {table: collectors, value: success, warning_when: value == false}
+  filesystem: {table: storage, value: used_percent, transient: 'has(vars.drive_type) && vars.drive_type in ["removable", "cdrom", "remote", "ramdisk"]'}
+  windows-service: {table: services, value: state, where: vars.start_mode == "auto", ok: running, critical_when: value == "stopped"}
+  port-down:
+    table: interfaces
+    value: oper_status
+    transient: &passing has(vars.name) && vars.name.matches("(?i)vpn|tap-|wintun|wireguard|usb|bluetooth|wi-fi direct|hyper-v virtual ethernet")
+    learn: value == "up"
+    ok: up|dormant
   port-utilization:
     table: interfaces
     value: in_utilization
+    unless: has(vars.speed) && vars.speed == null # as while the link is down
+    transient: *passing
     measure: 'has(vars.out_utilization) && vars.out_utilization != null && vars.out_utilization > value ? vars.out_utilization : value'
   port-errors:
     table: interfaces
     value: in_error_percent
+    transient: *passing
     measure: 'has(vars.out_error_percent) && vars.out_error_percent != null && vars.out_error_percent > value ? vars.out_error_percent : value'
 layout:
   groups:
@@ -110,4 +128,5 @@ layout:
   tables:
     storage: [used_percent, used, size]
     services: [state, start_mode]
+    collectors: [success]
   titles: {storage.used_percent: Full}
