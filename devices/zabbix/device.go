@@ -16,7 +16,8 @@ import (
 type device struct {
 	agent       agent
 	secrets     secrets
-	detect      bool // the operating system chooses the profile
+	host        string              // of the address
+	chosen      []*profiles.Profile // nil stands for the default one, which the operating system chooses
 	maxRows     int
 	processes   []string
 	processRows *devices.Rows
@@ -26,30 +27,30 @@ type device struct {
 	counters map[string]counter // of the last poll, if it succeeded
 }
 
-// inUse is a profile with what follows from it.
-type inUse struct {
-	*profiles.Profile
-	shape  *model.Schema
-	checks []profiles.DeviceCheck
-}
-
 var (
 	_ devices.Shaper  = (*device)(nil)
 	_ devices.Checked = (*device)(nil)
 	_ devices.Paced   = (*device)(nil)
 )
 
-func (d *device) use(p *profiles.Profile) {
+// use merges the chosen profiles, with system for the default one.
+func (d *device) use(system *profiles.Profile) {
+	list := slices.Clone(d.chosen)
+	if at := slices.Index(list, nil); at >= 0 {
+		list[at] = system
+	}
+	p := merge(list)
+	p.system = system
+	if len(d.processes) > 0 {
+		p.Checks = append(p.Checks, devices.ProcessCheck())
+	}
+
 	d.tables = make([]tableState, len(p.Tables))
 	for i := range p.Tables {
 		t := &p.Tables[i]
 		d.tables[i] = tableState{declared: t, table: t.Driver.(*table), rows: &devices.Rows{Segment: t.Name, Label: t.Title}}
 	}
-	checks := p.Checks
-	if len(d.processes) > 0 {
-		checks = append(slices.Clip(checks), devices.ProcessCheck())
-	}
-	d.profile.Store(&inUse{p, p.Schema(schema), checks})
+	d.profile.Store(p)
 }
 
 // Shape is the schema with the profile's points.
@@ -63,7 +64,7 @@ func (d *device) Shape() *model.Schema {
 // Checks returns those of the profile.
 func (d *device) Checks() (checks []profiles.DeviceCheck, known bool) {
 	if p := d.profile.Load(); p != nil {
-		return p.checks, true
+		return p.Checks, true
 	}
 	return nil, false
 }
@@ -73,18 +74,21 @@ func (*device) Paces() {}
 
 // Poll requests every key of the profile, one after another.
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
-	r := &round{agent: &d.agent, secrets: d.secrets, builtin: d.detect, replies: map[string]*reply{}, before: d.counters, after: map[string]counter{}}
+	r := &round{agent: &d.agent, secrets: d.secrets, host: d.host, replies: map[string]*reply{}, before: d.counters, after: map[string]counter{}}
+	r.builtin = len(d.chosen) == 1 && d.chosen[0] == nil
 	d.counters = nil
 	if err := d.greet(ctx, r); err != nil {
 		return err
 	}
-	p := d.profile.Load()
-	own := r.values(ctx, p.Points, nil, "")
+	var own []devices.Update
+	for _, points := range d.profile.Load().parts {
+		own = append(own, r.values(ctx, points, nil, "")...)
+	}
 	if r.failed != nil {
 		return r.failed
 	}
 	for i := range own {
-		own[i].Variable += firstPoint
+		own[i].Variable = firstPoint + i
 	}
 	var keep []string
 	for i := range d.tables {
@@ -109,7 +113,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 
 // greet checks that the agent answers, and chooses the default profile.
 func (d *device) greet(ctx context.Context, r *round) error {
-	if err := r.ping(ctx); err != nil || !d.detect {
+	if err := r.ping(ctx); err != nil || !slices.Contains(d.chosen, nil) {
 		return err
 	}
 	system, current := r.get(ctx, "system.uname"), d.profile.Load()
@@ -128,7 +132,7 @@ func (d *device) greet(ctx context.Context, r *round) error {
 	if strings.HasPrefix(system.text, "Windows") {
 		p = windows()
 	}
-	if current != nil && current.Profile == p {
+	if current != nil && current.system == p {
 		return nil
 	}
 	d.use(p)

@@ -22,6 +22,7 @@ const (
 	defaultPort     = 10050
 	maxRows         = 10_000
 	settingCommands = "allowed_commands"
+	defaultProfile  = "@system" // no profile can have this name
 )
 
 // Profiles is where the driver finds device profiles.
@@ -73,7 +74,7 @@ var schema = &model.Schema{
 	Description: "A host with a Zabbix agent.",
 	Settings: slices.Concat([]model.Setting{
 		{Name: "address", Type: model.TypeString, Right: model.RightConfigure, Description: "Host of the agent, with its port if that is not 10050."},
-		textSetting(devices.SettingProfile, "Device profile, which maps item keys to points. Empty reads the health of a Linux or Windows host."),
+		textSetting(devices.SettingProfile, "Device profiles, separated by commas, which map item keys to points. Empty, or @system in the list, reads the health of a Linux or Windows host."),
 		devices.WatchProcessesSetting,
 		{Name: "max_rows", Type: model.TypeInt64, Default: model.Int64(1000), Right: model.RightConfigure, Description: "Maximum number of rows per table, 1 to 10000."},
 		{Name: settingCommands, Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,
@@ -116,7 +117,7 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if err != nil {
 		return nil, err
 	}
-	made := &device{agent: agent{address: endpoint.String()}, maxRows: int(s["max_rows"].Int64()), processRows: devices.ProcessRows()}
+	made := &device{agent: agent{address: endpoint.String()}, host: endpoint.Host, maxRows: int(s["max_rows"].Int64()), processRows: devices.ProcessRows()}
 	if made.maxRows < 1 || made.maxRows > maxRows {
 		return nil, devices.BadSetting("max_rows", "%d is outside of 1 to %d", made.maxRows, maxRows)
 	}
@@ -134,19 +135,36 @@ func (d Driver) Open(s devices.Settings) (devices.Device, error) {
 	if made.processes, err = devices.WatchedNames(s, devices.SettingWatchProcesses); err != nil {
 		return nil, err
 	}
-	name := s[devices.SettingProfile].Text()
-	if made.detect = name == ""; made.detect {
-		return made, nil
+	if made.chosen, err = d.choose(s[devices.SettingProfile].Text()); err != nil {
+		return nil, err
 	}
-	if d.Profiles == nil {
+	if !slices.Contains(made.chosen, nil) {
+		made.use(nil)
+	}
+	return made, nil
+}
+
+// choose returns the profiles that the setting lists, with nil for the default one.
+func (d Driver) choose(setting string) (chosen []*profiles.Profile, err error) {
+	switch {
+	case setting == "":
+		return []*profiles.Profile{nil}, nil
+	case d.Profiles == nil:
 		return nil, devices.BadSetting(devices.SettingProfile, "this node has no profiles")
 	}
-	p, err := d.Profiles.Profile(Kind, name)
-	if err != nil {
-		return nil, &model.Error{Kind: model.KindInvalid, Name: devices.SettingProfile, Err: err}
+	for name := range strings.SplitSeq(setting, ",") {
+		var p *profiles.Profile
+		if name = strings.TrimSpace(name); name != defaultProfile {
+			if p, err = d.Profiles.Profile(Kind, name); err != nil {
+				return nil, &model.Error{Kind: model.KindInvalid, Name: devices.SettingProfile, Err: err}
+			}
+		}
+		if slices.Contains(chosen, p) {
+			return nil, devices.BadSetting(devices.SettingProfile, "it lists %.80q twice", name)
+		}
+		chosen = append(chosen, p)
 	}
-	made.use(p)
-	return made, nil
+	return chosen, nil
 }
 
 // allowedCommands reads the lines "ADDRESS KEY". Each names the agent because address can be set

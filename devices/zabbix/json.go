@@ -16,16 +16,25 @@ const maxJSONValues = 200_000
 // path selects one value in a JSON document.
 type path []step
 
-// step is a member name or an array index. With where, it is the first element of an array that has
-// this text there. The text may contain discovery macros.
+// step is a member name or an array index, or with where the first element of an array that passes
+// all tests. Texts may contain discovery macros.
 type step struct {
 	text  string
-	where path
+	where []equality
 }
+
+// equality tests that an element has a text at a path.
+type equality struct {
+	at   path
+	text string
+}
+
+const equalitySyntax = `\s*@((?:\.[\w-]+)+)\s*==\s*(?:'([^']*)'|"([^"]*)")\s*`
 
 var (
 	pathStep   = regexp.MustCompile(`^(?:\.([^.\[\]()*\s]+)|\.?\[(?:(\d+)|'([^']*)'|"([^"]*)")\])`)
-	filterStep = regexp.MustCompile(`^\.?\[\?\(\s*@((?:\.[\w-]+)+)\s*==\s*(?:'([^']*)'|"([^"]*)")\s*\)\]`)
+	filterStep = regexp.MustCompile(`^\.?\[\?\(` + equalitySyntax + `(?:&&` + equalitySyntax + `)*\)\]`)
+	filterTest = regexp.MustCompile(equalitySyntax)
 )
 
 // parsePath reads the part of JSONPath that selects a single value.
@@ -38,8 +47,12 @@ func parsePath(text string) (path, error) {
 		case !rooted || found == nil && filter == nil:
 			return nil, fmt.Errorf("byte %d of the path: expected a path like $.name[0]['other name']", len(text)-len(rest)+1)
 		case filter != nil:
-			where, _ := parsePath("$" + filter[1]) // it has only names
-			steps, rest = append(steps, step{filter[2] + filter[3], where}), rest[len(filter[0]):]
+			var where []equality
+			for _, test := range filterTest.FindAllStringSubmatch(filter[0], -1) {
+				at, _ := parsePath("$" + test[1]) // it has only names
+				where = append(where, equality{at, test[2] + test[3]})
+			}
+			steps, rest = append(steps, step{where: where}), rest[len(filter[0]):]
 		default:
 			steps, rest = append(steps, step{text: strings.Join(found[1:], "")}), rest[len(found[0]):]
 		}
@@ -47,13 +60,13 @@ func parsePath(text string) (path, error) {
 	return steps, nil
 }
 
-// expand replaces the macros of a step. It returns false if discovery did not give one.
-func (s step) expand(macros map[string]string) (text string, known bool) {
+// withMacros replaces the macros in a text of a path. It returns false if discovery did not give one.
+func withMacros(written string, macros map[string]string) (text string, known bool) {
 	if macros == nil { // the path is not a column's, and a member may be named like a macro
-		return s.text, true
+		return written, true
 	}
 	known = true
-	text = macroPattern.ReplaceAllStringFunc(s.text, func(name string) string {
+	text = macroPattern.ReplaceAllStringFunc(written, func(name string) string {
 		value, found := macros[name]
 		known = known && found
 		return value
@@ -61,18 +74,34 @@ func (s step) expand(macros map[string]string) (text string, known bool) {
 	return text, known
 }
 
+// first returns the index of the first element that passes a step's tests, or -1.
+func (s step) first(list []any, macros map[string]string) int {
+	wanted := make([]string, len(s.where))
+	for i, test := range s.where {
+		var known bool
+		if wanted[i], known = withMacros(test.text, macros); !known {
+			return -1
+		}
+	}
+	return slices.IndexFunc(list, func(element any) bool {
+		for i, test := range s.where {
+			if has, found := test.at.text(element, nil); !found || has != wanted[i] {
+				return false
+			}
+		}
+		return true
+	})
+}
+
 // text returns the selected value; an object or array is given as JSON. null counts as absent.
 func (p path) text(value any, macros map[string]string) (text string, found bool) {
 	for _, step := range p {
-		name, known := step.expand(macros)
+		name, known := withMacros(step.text, macros)
 		object, _ := value.(map[string]any)
 		list, isList := value.([]any)
 		i, err := strconv.Atoi(name)
 		if step.where != nil {
-			i, err = slices.IndexFunc(list, func(element any) bool {
-				has, found := step.where.text(element, nil)
-				return found && has == name
-			}), nil
+			i, err = step.first(list, macros), nil
 		}
 		switch {
 		case !known:
@@ -108,11 +137,7 @@ func decodeJSON(reply string) (value any, err error) {
 }
 
 // parseDiscovery returns the macros of each discovered object. paths defines further macros.
-func parseDiscovery(reply string, paths map[string]path) ([]map[string]string, error) {
-	value, err := decodeJSON(reply)
-	if err != nil {
-		return nil, err
-	}
+func parseDiscovery(value any, paths map[string]path) ([]map[string]string, error) {
 	if wrapper, old := value.(map[string]any); old { // before Zabbix 4.2
 		value = wrapper["data"]
 	}

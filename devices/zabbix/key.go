@@ -15,10 +15,13 @@ import (
 // maxKey is Zabbix's own limit for an item key.
 const maxKey = 2048
 
+// hostMacro stands for the host of the device's address.
+const hostMacro = "{HOST.CONN}"
+
 var (
 	keyName      = regexp.MustCompile(`^[0-9A-Za-z_.-]+`)
 	macroPattern = regexp.MustCompile(`\{#[A-Z0-9_.]+\}`)
-	anyMacro     = regexp.MustCompile(macroPattern.String() + "|" + secretPattern.String())
+	anyMacro     = regexp.MustCompile(macroPattern.String() + "|" + secretPattern.String() + "|" + regexp.QuoteMeta(hostMacro))
 )
 
 // key is an item key: a name, with optional parameters in brackets.
@@ -26,6 +29,7 @@ type key struct {
 	text, name string
 	parameters []span
 	secrets    []string // the secret macros among them
+	host       string   // what replaces hostMacro; the macro itself until a device asks, and empty if the profile does not declare it
 }
 
 // span is where a parameter stands in the key's text, with its quotes.
@@ -109,6 +113,8 @@ func (k key) parameter(p span) (text string, quoted bool) {
 // valueOf returns what stands for a macro. Outside a column, macros is nil.
 func (k key) valueOf(name string, macros map[string]string, given secrets) (string, error) {
 	switch {
+	case name == hostMacro:
+		return cmp.Or(k.host, name), nil
 	case slices.Contains(k.secrets, name):
 		if value, found := given[name]; found {
 			return value, nil

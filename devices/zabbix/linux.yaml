@@ -5,6 +5,9 @@ points:
   memory_used_percent: {key: "vm.memory.size[pavailable]", scale: -1, offset: 100, min: 0, max: 100, unit: "%", description: "Memory in use, without buffers and caches."}
   name: {key: system.hostname, type: string, description: Host name.}
   description: {key: system.uname, type: string, description: Operating system and its version.}
+  model: {key: "vfs.file.contents[/sys/class/dmi/id/product_name]", type: string, optional: true, description: Model of the machine.}
+  serial_number: {key: "vfs.file.contents[/sys/class/dmi/id/product_serial]", type: string, optional: true, description: "Serial number, if the agent runs as root."}
+  software_version: {key: "system.sw.os[name]", type: string, optional: true, description: The distribution and its version.}
   agent_version: {key: agent.version, type: string, description: Version of the agent.}
   uptime: {key: system.uptime, type: duration, description: Time since the system started.}
   processes: {key: "proc.num[]", type: int64, description: Number of processes.}
@@ -46,16 +49,18 @@ checks:
   cpu: {value: cpu_percent}
   memory: {value: memory_used_percent}
   reboot: {value: uptime, measure: "double(value.getSeconds()) / 60.0", learn: 'value > duration("16m")'}
-  filesystem: {table: storage, value: used_percent}
+  filesystem: {table: storage, value: used_percent, transient: 'vars.name.matches("^/(media|Volumes|var/lib/containerd)/")'}
   # Below one error in ten seconds the share is 0, because one error is a large share on an idle port.
   port-errors:
-    - {table: interfaces, value: in_error_rate, measure: "value < 0.1 ? 0.0 : 100.0 * value / (value + vars.in_packet_rate)"}
-    - {table: interfaces, value: out_error_rate, measure: "value < 0.1 ? 0.0 : 100.0 * value / (value + vars.out_packet_rate)"}
-  port-down: {table: interfaces, value: oper_status, learn: 'value == "up"', warning_when: '!(value in ["up", "dormant", "unknown"])'}
+    - {table: interfaces, value: in_error_rate, transient: &passing 'vars.name.matches("^(tun|wg|macvtap|vif|ppp|usb|eni|gke|azv|cilium|cni|flannel|podman|tailscale|zt)")',
+       measure: "value < 0.1 ? 0.0 : 100.0 * value / (value + vars.in_packet_rate)"}
+    - {table: interfaces, value: out_error_rate, transient: *passing, measure: "value < 0.1 ? 0.0 : 100.0 * value / (value + vars.out_packet_rate)"}
+  port-down: {table: interfaces, value: oper_status, transient: *passing, learn: 'value == "up"', ok: up|dormant}
   port-utilization:
     table: interfaces
     value: in_rate
-    where: has(vars.speed) && vars.speed != null && vars.speed > 0
+    unless: "!has(vars.speed) || vars.speed == null || vars.speed <= 0" # as while the link is down
+    transient: *passing
     measure: "800.0 * (has(vars.out_rate) && vars.out_rate != null && vars.out_rate > value ? vars.out_rate : value) / double(vars.speed)"
 layout:
   tables:

@@ -1,6 +1,7 @@
 package zabbix
 
 import (
+	"errors"
 	"maps"
 	"regexp"
 	"slices"
@@ -15,13 +16,20 @@ type (
 		Key   string `profile:"key"`
 		Macro string `profile:"macro"`
 		JSON  string `profile:"json"`
+		XPath string `profile:"xpath"`
+		Cut   string `profile:"cut"`
+		CSV   bool   `profile:"csv"`
 
+		Optional   bool              `profile:"optional"`
 		Preprocess []profiles.Source `profile:"preprocess"`
 		Compute    string            `profile:"compute"`
 	}
 	tableKeys struct {
 		Discovery string            `profile:"discovery,required"`
 		Index     []string          `profile:"index,required"`
+		Cut       string            `profile:"cut"`
+		CSV       bool              `profile:"csv"`
+		Each      string            `profile:"each"`
 		Macros    map[string]string `profile:"macros"`
 		Where     map[string]string `profile:"where"`
 		Unless    map[string]string `profile:"unless"`
@@ -31,10 +39,13 @@ type (
 
 // item is the driver's parsed data for a point or column.
 type item struct {
-	key   key
-	macro string
-	json  string
-	path  path // nil for the whole reply
+	key      key
+	macro    string
+	format   format
+	selector string // the text of path or xpath
+	path     path
+	xpath    xpath // without either, the value is the whole reply
+	optional bool  // its absence is no problem
 
 	steps   profiles.Steps
 	compute *profiles.Expression
@@ -43,6 +54,8 @@ type item struct {
 // table is the driver's parsed data for a table.
 type table struct {
 	discovery     key
+	format        format
+	each          *regexp.Regexp // finds the rows in a reply that is plain text
 	index         []string
 	paths         map[string]path
 	where, unless patterns
@@ -56,7 +69,7 @@ type patterns map[int]*regexp.Regexp
 // Check reads the keys of Zabbix in a profile.
 func Check(p *profiles.Profile) {
 	var none struct{}
-	declared := declaredSecrets(p)
+	declared := declaredMacros(p)
 	p.Match.Decode(&none)
 	for i := range p.Points {
 		checkPoint(p.Points, i, false, declared)
@@ -66,7 +79,7 @@ func Check(p *profiles.Profile) {
 	}
 }
 
-func checkPoint(all []profiles.Point, at int, column bool, declared []string) {
+func checkPoint(all []profiles.Point, at int, column bool, declared declarations) {
 	p, k := &all[at], pointKeys{}
 	made := &item{}
 	p.Driver = made
@@ -86,9 +99,7 @@ func checkPoint(all []profiles.Point, at int, column bool, declared []string) {
 	case k.Key != "":
 		made.key = checkKey(&p.Source, "key", k.Key, declared)
 	}
-	if k.JSON != "" {
-		made.json, made.path = k.JSON, checkPath(&p.Source, "json", k.JSON)
-	}
+	made.checkSelector(&p.Source, &k)
 	if p.Type == model.TypeNone {
 		if p.Type = model.TypeFloat64; k.Macro != "" {
 			p.Type = model.TypeString
@@ -96,7 +107,38 @@ func checkPoint(all []profiles.Point, at int, column bool, declared []string) {
 	}
 }
 
-func checkTable(t *profiles.Table, declared []string) {
+// checkSelector reads the keys that say which part of a reply is the value.
+func (it *item) checkSelector(s *profiles.Source, k *pointKeys) {
+	it.format, it.selector, it.optional = format{cut: checkGroup(s, "cut", k.Cut), csv: k.CSV, xml: k.XPath != ""}, k.JSON+k.XPath, k.Optional
+	switch {
+	case k.XPath != "" && (k.JSON != "" || k.CSV), k.CSV && k.JSON == "":
+		s.Fault("", "give xpath, json, or csv with json", "it must select its value in one way")
+	case k.JSON != "":
+		it.path = checkPath(s, "json", k.JSON)
+	case k.XPath != "":
+		var err error
+		if it.xpath, err = parseXPath(k.XPath); err != nil {
+			s.Fault("xpath", `write it like /list/row[name/text()='a']/field[@id='b']/text()`, "%v", err)
+		}
+	}
+}
+
+// checkGroup reads a regular expression of which the first group is used. It is nil for no text.
+func checkGroup(s *profiles.Source, name, text string) *regexp.Regexp {
+	if text == "" {
+		return nil
+	}
+	pattern, err := regexp.Compile(text)
+	if err == nil && pattern.NumSubexp() == 0 {
+		err = errors.New("it has no group")
+	}
+	if err != nil {
+		s.Fault(name, "write a regular expression with a group in parentheses", "%v", err)
+	}
+	return pattern
+}
+
+func checkTable(t *profiles.Table, declared declarations) {
 	for i := range t.Columns {
 		checkPoint(t.Columns, i, true, declared)
 	}
@@ -107,6 +149,10 @@ func checkTable(t *profiles.Table, declared []string) {
 	made := &table{discovery: checkKey(&t.Source, "discovery", k.Discovery, declared), paths: map[string]path{}, schema: t.Schema(Kind)}
 	if len(k.Index) == 0 {
 		t.Source.Fault("index", "name the macro that tells rows apart", "it names no macro")
+	}
+	made.format, made.each = format{cut: checkGroup(&t.Source, "cut", k.Cut), csv: k.CSV}, checkGroup(&t.Source, "each", k.Each)
+	if k.Each != "" && (len(k.Index) > 1 || k.CSV || len(k.Macros) > 0) {
+		t.Source.Fault("each", "leave csv and macros out, and name one macro in index", "it gives only one macro")
 	}
 	for _, name := range k.Index {
 		made.index = append(made.index, checkMacro(&t.Source, "index", name))
@@ -122,12 +168,15 @@ func checkTable(t *profiles.Table, declared []string) {
 	t.Driver = made
 }
 
-func checkKey(s *profiles.Source, name, text string, declared []string) key {
+func checkKey(s *profiles.Source, name, text string, declared declarations) key {
 	k, err := parseKey(text)
 	if err != nil {
 		s.Fault(name, `write it like "vfs.fs.size[/,pused]"`, "%v", err)
 	}
-	k.secrets = slices.DeleteFunc(secretPattern.FindAllString(text, -1), func(m string) bool { return !slices.Contains(declared, m) })
+	k.secrets = slices.DeleteFunc(secretPattern.FindAllString(text, -1), func(m string) bool { return !slices.Contains(declared.Secrets, m) })
+	if declared.Host {
+		k.host = hostMacro
+	}
 	if len(k.secrets) > 0 && k.runsCommand() { // allowed_commands would have to show the value, or admit any
 		s.Fault(name, "keep the password in a file on the agent's host", "a command cannot have a secret macro")
 	}
@@ -137,7 +186,7 @@ func checkKey(s *profiles.Source, name, text string, declared []string) key {
 func checkPath(s *profiles.Source, name, text string) path {
 	p, err := parsePath(text)
 	if err != nil {
-		s.Fault(name, `wildcards, functions and filters other than [?(@.name == "text")] are not supported`, "%v", err)
+		s.Fault(name, `wildcards, functions and filters other than [?(@.a == "text" && @.b == "text")] are not supported`, "%v", err)
 	}
 	return p
 }

@@ -19,6 +19,7 @@ const maxPollBytes = 32 << 20
 type round struct {
 	agent         *agent
 	secrets       secrets
+	host          string
 	builtin       bool // the profile is a default one, whose keys hold no password
 	replies       map[string]*reply
 	bytes         int
@@ -27,9 +28,7 @@ type round struct {
 	problems      []string
 	causes        [][2]string // the key and the error of each problem
 	moreProblems  int
-
-	decoded  string // the last text that was decoded as JSON
-	document any
+	documents     documents
 }
 
 type reply struct {
@@ -83,6 +82,9 @@ func (r *round) get(ctx context.Context, key string) *reply {
 
 // ask requests a key of the profile, and also returns it as it was sent.
 func (r *round) ask(ctx context.Context, k key, macros map[string]string) (string, *reply) {
+	if k.host != "" {
+		k.host = r.host
+	}
 	sent, err := k.expand(macros, r.secrets)
 	if err != nil {
 		return "", &reply{err: err, at: time.Now()}

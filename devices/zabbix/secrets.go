@@ -58,20 +58,23 @@ func (s secrets) rowName(name string) string {
 	return masked
 }
 
-// declaredSecrets reads a profile's options. Secret macros are declared, so that other text like
+// declarations are the options of a profile.
+type declarations struct {
+	Secrets []string `profile:"secret_macros"`
+	Host    bool     `profile:"host_macro"`
+}
+
+// declaredMacros reads a profile's options. Macros are declared, so that other text like
 // {$NF} is sent as it is, and so that a release without them refuses the profile instead of trying a
 // macro's name as a password.
-func declaredSecrets(p *profiles.Profile) []string {
-	var options struct {
-		Names []string `profile:"secret_macros"`
-	}
+func declaredMacros(p *profiles.Profile) (options declarations) {
 	p.Options.Decode(&options)
-	for i, name := range options.Names {
+	for i, name := range options.Secrets {
 		if !isSecretMacro(name) {
 			p.Options.Fault(settingSecrets, `write it like "{$DB.PASSWORD}", in quotes, and give its value to each device`, "entry %d is not the name of a macro", i+1)
 		}
 	}
-	return options.Names
+	return options
 }
 
 // literals returns the texts that a profile has written into a key's parameters, and their parts, as

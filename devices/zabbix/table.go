@@ -75,7 +75,7 @@ func (t *tableState) discover(ctx context.Context, got *reply, limit int) (found
 	if got.err != nil {
 		return nil, got.err
 	}
-	all, err := parseDiscovery(got.text, t.paths)
+	all, err := t.candidates(got.text)
 	if err != nil {
 		return nil, err
 	}
@@ -99,6 +99,28 @@ func (t *tableState) discover(ctx context.Context, got *reply, limit int) (found
 		return nil, fmt.Errorf("it finds %d rows, and max_rows is %d", len(found), limit)
 	}
 	return found, nil
+}
+
+// candidates returns the macros of each row that a reply lists.
+func (t *tableState) candidates(reply string) (all []map[string]string, err error) {
+	if t.each == nil {
+		document, err := t.format.decode(reply)
+		if err != nil {
+			return nil, err
+		}
+		return parseDiscovery(document, t.paths)
+	}
+	text, err := t.format.part(reply)
+	if err != nil {
+		return nil, err
+	}
+	for _, found := range t.each.FindAllStringSubmatch(text, maxRows+1) {
+		all = append(all, map[string]string{t.index[0]: found[1]})
+	}
+	if len(all) > maxRows {
+		return nil, fmt.Errorf("each matches more than %d times", maxRows)
+	}
+	return all, nil
 }
 
 // admits applies the table's conditions, which see only the macro columns.

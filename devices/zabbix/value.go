@@ -50,7 +50,9 @@ func (r *round) value(ctx context.Context, p *profiles.Point, macros map[string]
 	default:
 		u.Value, u.Quality, err = parseValue(p, text)
 	}
-	if err != nil {
+	if refused := (*refusal)(nil); it.optional && errors.As(err, &refused) && refused.reason == model.ReasonUnsupported {
+		u.Quality = model.Quality{Level: model.Bad, Reason: refused.reason}
+	} else if err != nil {
 		u.Value, u.Quality = model.Value{}, r.problem(what, err)
 	}
 	return u
@@ -71,18 +73,9 @@ func (r *round) source(ctx context.Context, it *item, macros map[string]string) 
 
 // extract selects the part of a reply that an item wants.
 func (r *round) extract(it *item, text string, macros map[string]string) (string, error) {
-	if it.path != nil {
-		if r.document == nil || r.decoded != text {
-			document, err := decodeJSON(text)
-			if err != nil {
-				return "", err
-			}
-			r.decoded, r.document = text, document
-		}
-		var found bool
-		if text, found = it.path.text(r.document, macros); !found {
-			return "", &refusal{model.ReasonUnsupported, "the reply has nothing at " + it.json}
-		}
+	text, err := r.selected(it, text, macros)
+	if err != nil {
+		return "", err
 	}
 	if len(text) > maxText {
 		return "", fmt.Errorf("the value has %d bytes, the limit is %d", len(text), maxText)
@@ -92,6 +85,30 @@ func (r *round) extract(it *item, text string, macros map[string]string) (string
 		return "", errors.New("the value does not fit its preprocessing")
 	}
 	return text, nil
+}
+
+// selected applies an item's cut and its path.
+func (r *round) selected(it *item, reply string, macros map[string]string) (string, error) {
+	if it.selector == "" {
+		return it.format.part(reply)
+	}
+	document, err := r.documents.decode(it.format, reply)
+	if err != nil {
+		return "", err
+	}
+	var found []string
+	if root, isXML := document.(*element); isXML {
+		found = it.xpath.texts(root, macros)
+	} else if text, there := it.path.text(document, macros); there {
+		found = []string{text}
+	}
+	switch len(found) {
+	case 0:
+		return "", &refusal{model.ReasonUnsupported, "the reply has nothing at " + it.selector}
+	case 1:
+		return found[0], nil
+	}
+	return "", fmt.Errorf("the reply has %d values at %s", len(found), it.selector)
 }
 
 // parseValue converts a text to the type of a point.

@@ -5,6 +5,9 @@ points:
   memory_used_percent: {key: "vm.memory.size[pused]", min: 0, max: 100, unit: "%", description: Memory in use.}
   name: {key: system.hostname, type: string, description: Host name.}
   description: {key: system.uname, type: string, description: Operating system and its version.}
+  model: {key: 'wmi.get[root\cimv2,select Model from Win32_ComputerSystem]', type: string, optional: true, description: Model of the machine.}
+  serial_number: {key: 'wmi.get[root\cimv2,select SerialNumber from Win32_BIOS]', type: string, optional: true, description: Serial number.}
+  software_version: {key: system.uname, cut: '^Windows \S+ (\S+)', type: string, description: Version of the operating system.}
   agent_version: {key: agent.version, type: string, description: Version of the agent.}
   uptime: {key: system.uptime, type: duration, description: Time since the system started.}
   processes: {key: "proc.num[]", type: int64, description: Number of processes.}
@@ -43,12 +46,15 @@ tables:
     discovery: service.discovery
     index: "{#SERVICE.NAME}"
     label: name
-    # Delayed and triggered services stop by themselves when they have no work.
-    where: {startup: automatic, triggered: "0|"}
+    # Triggered services stop by themselves when they have no work, and so do those in unless.
+    where: {startup: automatic( delayed)?, triggered: "0|"}
+    unless:
+      service: '(BITS|CDPSvc|DoSvc|MapsBroker|MMCSS|RemoteRegistry|sppsvc|SysmonLog|TrustedInstaller|UsoSvc|WbioSrvc|wuauserv|brave|dbupdate|edgeupdate|gupdate|clr_optimization_.*|GoogleUpdater.*|OneSyncSvc_.*)'
     columns:
+      service: {macro: "{#SERVICE.NAME}", description: Name.}
       name: {macro: "{#SERVICE.DISPLAYNAME}", description: Display name.}
       state: {macro: "{#SERVICE.STATENAME}", description: State.}
-      startup: {macro: "{#SERVICE.STARTUPNAME}", description: Startup type.}
+      startup: {macro: "{#SERVICE.STARTUPNAME}", informative: true, description: Startup type.}
       triggered: {macro: "{#SERVICE.STARTUPTRIGGER}", type: int64, description: 1 if an event starts it.}
 checks:
   cpu: {value: cpu_percent}
@@ -57,9 +63,16 @@ checks:
   filesystem: {table: storage, value: used_percent}
   # Below one error in ten seconds the share is 0, because one error is a large share on an idle port.
   port-errors:
-    - {table: interfaces, value: in_error_rate, measure: "value < 0.1 ? 0.0 : 100.0 * value / (value + vars.in_packet_rate)"}
-    - {table: interfaces, value: out_error_rate, measure: "value < 0.1 ? 0.0 : 100.0 * value / (value + vars.out_packet_rate)"}
-  windows-service: {table: services, value: state, learn: 'value == "running"', warning_when: 'value == "paused"', critical_when: 'value == "stopped"'}
+    - {table: interfaces, value: in_error_rate, transient: &passing 'vars.name.matches("(?i)vpn|tap-|wintun|wireguard|usb|bluetooth|wi-fi direct|hyper-v virtual ethernet")',
+       measure: "value < 0.1 ? 0.0 : 100.0 * value / (value + vars.in_packet_rate)"}
+    - {table: interfaces, value: out_error_rate, transient: *passing, measure: "value < 0.1 ? 0.0 : 100.0 * value / (value + vars.out_packet_rate)"}
+  windows-service:
+    table: services
+    value: state
+    transient: vars.service.matches("^[A-Za-z]+_[0-9a-f]{4,}$") # one for each user who is signed in
+    learn: value == "running"
+    ok: running
+    critical_when: value == "stopped"
 layout:
   tables:
     storage: [used_percent, used, size]

@@ -366,7 +366,14 @@ func FuzzReply(f *testing.F) {
 			t.Fatalf("%d bytes", len(text))
 		}
 		p, _ := parsePath(at)
-		_, _ = parseDiscovery(text, map[string]path{"{#P}": p})
+		for _, f := range []format{{}, {csv: true}, {xml: true}} {
+			document, _ := f.decode(text)
+			_, _ = parseDiscovery(document, map[string]path{"{#P}": p})
+			if root, isXML := document.(*element); isXML && root != nil {
+				x, _ := parseXPath(at)
+				x.texts(root, nil)
+			}
+		}
 		for _, kind := range []model.Type{model.TypeBool, model.TypeInt64, model.TypeFloat64, model.TypeString, model.TypeTime, model.TypeDuration} {
 			if v, _, err := parseValue(&profiles.Point{Type: kind}, text); err == nil && v.Type() != kind {
 				t.Fatalf("%q as %s is %v", text, kind, v)
