@@ -18,6 +18,7 @@ type Steps []func(text string) (result string, ok bool)
 
 type stepKeys struct {
 	Regex     string `profile:"regex"`
+	Reject    string `profile:"reject"`
 	Output    string `profile:"output"`
 	Replace   string `profile:"replace"`
 	With      string `profile:"with"`
@@ -52,10 +53,10 @@ func ReadSteps(p *Point, list []Source) (steps Steps) {
 var group = regexp.MustCompile(`\\\d`)
 
 func (k *stepKeys) step(s *Source) func(string) (string, bool) {
-	given := slices.DeleteFunc([]string{k.Regex, k.Replace, k.TrimLeft + k.TrimRight, k.From}, func(text string) bool { return text == "" })
+	given := slices.DeleteFunc([]string{k.Regex, k.Reject, k.Replace, k.TrimLeft + k.TrimRight, k.From}, func(text string) bool { return text == "" })
 	switch {
 	case len(given)+min(len(k.Map), 1) != 1 || s.Has("output") && k.Regex == "" || s.Has("with") && k.Replace == "":
-		s.Fault("", "give regex and output, replace and with, trim_left and trim_right, map, or from", "a step does one thing")
+		s.Fault("", "give regex and output, reject, replace and with, trim_left and trim_right, map, or from", "a step does one thing")
 	case k.Regex != "":
 		pattern, err := regexp.Compile(k.Regex)
 		if err != nil {
@@ -73,6 +74,12 @@ func (k *stepKeys) step(s *Source) func(string) (string, bool) {
 				return ""
 			}), true
 		}
+	case k.Reject != "":
+		pattern, err := regexp.Compile(k.Reject)
+		if err != nil {
+			s.Fault("reject", "write a regular expression", "%v", err)
+		}
+		return func(text string) (string, bool) { return text, !pattern.MatchString(text) }
 	case k.Replace != "":
 		return func(text string) (string, bool) {
 			if len(text)+strings.Count(text, k.Replace)*len(k.With) > maxStepBytes {

@@ -13,12 +13,19 @@ import (
 // activeOnly are the keys that an agent answers only in active checks.
 var activeOnly = []string{"log", "logrt", "log.count", "logrt.count", "eventlog", "eventlog.count", "mqtt.get"}
 
+// addressMacro stands for the address of the host's interface. A device has one address for all.
+var addressMacro = regexp.MustCompile(`\{(?:HOST\.(?:CONN|IP|DNS)|IPADDRESS)1?\}`)
+
+const connMacro = "{HOST.CONN}"
+
+const equality = `\s*@(?:\.[\w-]+)+\s*==\s*(?:'[^'\\]*'|"[^"\\]*")\s*`
+
 const pathSteps = `(?:\.[^.\[\]()*\s]+|\.?\[(?:\d+|'[^']*'|"[^"]*")\])*`
 
 // The parts of JSONPath that select one value: a plain path, and one with a filter and first().
 var (
 	plainPath    = regexp.MustCompile(`^\$` + pathSteps + `$`)
-	filteredPath = regexp.MustCompile(`^(\$` + pathSteps + `\.?\[\?\(\s*@(?:\.[\w-]+)+\s*==\s*(?:'[^'\\]*'|"[^"\\]*")\s*\)\]` + pathSteps + `)\.first\(\)$`)
+	filteredPath = regexp.MustCompile(`^(\$` + pathSteps + `\.?\[\?\(` + equality + `(?:&&` + equality + `)*\)\]` + pathSteps + `)\.first\(\)$`)
 )
 
 // checkKey refuses a key that the driver cannot ask for.
@@ -27,12 +34,15 @@ func (t *template) checkKey(n *node, key string) error {
 	switch {
 	case slices.Contains(activeOnly, name):
 		return errors.New("the agent answers its key only in active checks")
-	case strings.Contains(key, "{HOST") || strings.Contains(key, "{IPADDRESS"):
-		return errors.New("its key has a macro of the host")
+	case strings.Count(key, "{HOST") > strings.Count(key, connMacro) || strings.Contains(key, "{IPADDRESS"):
+		return errors.New("its key has a macro of the host other than its address")
 	case t.Check("key", []byte("kind: zabbix\ntables: {t: {discovery: d, index: '{#I}', columns: {c: {key: "+quote(key)+"}}}}")) != nil:
 		return errors.New("its key is malformed")
 	case strings.HasPrefix(strings.ToLower(name), "system.run"):
 		t.remark(n, "item", "it runs a command, and has no value until the site lists it in the device's allowed_commands")
+	}
+	if strings.Contains(key, connMacro) {
+		t.draft(kindAgent).usesAddress = true
 	}
 	return nil
 }
@@ -43,7 +53,14 @@ func (t *template) addKey(n *node, p *point, s *scope, o origin) ([]step, error)
 		return nil, errors.New("its key has a discovery macro")
 	}
 	p.keys.text("key", o.address)
-	o.steps = withFields(o.steps)
+	steps, err := t.addFormat(&p.keys, withFields(o.steps))
+	if err != nil {
+		return nil, err
+	}
+	o.steps = steps
+	if at := slices.IndexFunc(steps, step.active); at >= 0 && steps[at].kind == "XMLPATH" && !p.has("csv") {
+		return steps, cmp.Or(t.addXPath(p, s, &steps[at]), t.checkKey(n, o.address))
+	}
 	joined := ""
 	for i, step := range o.steps {
 		if step.passive() {
@@ -65,15 +82,25 @@ func (t *template) addKey(n *node, p *point, s *scope, o origin) ([]step, error)
 		}
 		joined, o.steps[i].kind = cmp.Or(joined, "$")+path[1:], "CHECK_NOT_SUPPORTED" // what remains of it is its error handler
 	}
+	if joined == "" && p.has("csv") {
+		return nil, errors.New("a table is no value; dependent items with JSONPath read its fields directly")
+	}
 	p.keys.text("json", joined)
 	return o.steps, t.checkKey(n, o.address)
 }
 
 // agentTable makes a table whose rows differ in the macros that the prototypes' keys have.
 func (t *template) agentTable(n *node, s *scope, o origin) error {
-	o.steps = slices.DeleteFunc(o.steps, step.projects)
+	steps, err := t.addFormat(&s.keys, o.steps)
+	if err != nil {
+		return err
+	}
+	o.steps = slices.DeleteFunc(steps, step.projects)
 	paths := fields{}
-	if len(o.steps) == 1 && o.steps[0].renames() != nil && len(n.list("lld_macro_paths")) == 0 {
+	if pattern, macro := rowPattern(o.steps); pattern != "" {
+		s.keys.text("each", pattern)
+		s.macro(macro)
+	} else if len(o.steps) == 1 && o.steps[0].renames() != nil && len(n.list("lld_macro_paths")) == 0 {
 		renamed := o.steps[0].renames()
 		for _, name := range slices.Sorted(maps.Keys(renamed)) {
 			paths.text(quote(name), renamed[name])

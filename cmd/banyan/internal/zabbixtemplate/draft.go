@@ -36,6 +36,7 @@ type draft struct {
 	checks                 []*trigger
 	tableNames, checkNames names
 	secrets                []secretMacro // those that its keys use
+	usesAddress            bool          // a key has the host's address
 }
 
 // scope is the device, or one of its tables.
@@ -49,6 +50,7 @@ type scope struct {
 	macros      map[string]*point // the columns of discovery macros, by {#NAME}
 	factors     map[string]*point // the same as numbers, for multipliers
 	blank       []string          // macros that are the empty text where the device lacks them
+	transient   bool              // its rows come and go by nature
 }
 
 // point is a variable or a column.
@@ -96,7 +98,7 @@ func (d *draft) source(title, description string) string {
 	head := fields{"kind: " + d.kind}
 	head.text("title", title)
 	head.text("description", shorten(description, 2000))
-	d.declareSecrets(&head)
+	d.declareMacros(&head)
 	b.WriteString(strings.Join(head, "\n") + "\n")
 	section("", "points", d.device.points)
 	if len(d.tables) > 0 {

@@ -14,6 +14,8 @@ import (
 // function translates a function on other terms.
 func (tr *translator) function(name string, operands []value) value {
 	switch {
+	case name == "now" && len(operands) == 0 && !tr.formula:
+		return value{cel: "double(int(now))"}
 	case name == "length" && len(operands) == 1 && operands[0].typ == isText:
 		return value{cel: "double(size(" + operands[0].cel + "))"}
 	case name == "length" && len(operands) == 1:

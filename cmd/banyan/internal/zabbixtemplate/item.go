@@ -70,6 +70,7 @@ func (t *template) originOf(n *node, g *group) (o origin, err error) {
 	}
 	if o.kind == kindAgent {
 		o.address, err = t.expandKey(o.address)
+		o.address = addressMacro.ReplaceAllString(o.address, connMacro)
 	} else {
 		o.address, err = t.expand(o.address)
 	}
@@ -79,6 +80,7 @@ func (t *template) originOf(n *node, g *group) (o origin, err error) {
 // convertItems converts the items of a group, and queues their triggers.
 func (t *template) convertItems(g *group, items []*node) {
 	var calculated []*node
+	t.found["item"] += len(items)
 	for _, n := range items {
 		for _, tn := range n.list("triggers", "trigger_prototypes") {
 			t.triggers = append(t.triggers, &trigger{node: tn, group: g, key: n.get("key")})

@@ -18,6 +18,7 @@ const snmpIndex = "{#SNMPINDEX}"
 
 // convertRule converts a discovery rule into a table, and its prototypes into columns.
 func (t *template) convertRule(n *node) {
+	t.found["discovery rule"]++
 	items := n.list("item_prototypes")
 	g := newGroup(items, t.items)
 	table, err := t.tableOf(n, items)
@@ -62,6 +63,7 @@ func (t *template) tableOf(n *node, items []*node) (*scope, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.transient = isTransient(n, o)
 	if label := labelOf(s, items); label != nil {
 		s.keys.text("label", label.name)
 	}
@@ -72,6 +74,21 @@ func (t *template) tableOf(n *node, items []*node) (*scope, error) {
 	s.keys.text("filter", filter)
 	s.name = s.tableNames.take(slug(fillers.ReplaceAllString(t.latinName(n), ""), "_", "table"), "_")
 	return s, nil
+}
+
+var transientRows = regexp.MustCompile(`^(?:docker\.|kube\.|proc\.get|service\.discovery|systemd\.unit\.discovery|net\.if\.discovery|vfs\.dev\.discovery|wmi\.getall)`)
+
+// isTransient reports whether the loss of a rule's row is no fault: the rule deletes it at once, or finds
+// what an operating system makes on demand. Other rows, such as fans, file systems and the servers of a
+// load balancer, are expected to stay.
+func isTransient(rule *node, o origin) bool {
+	deletes := rule.get("lifetime_type") == "DELETE_IMMEDIATELY"
+	if lifetime := rule.child("lifetime"); lifetime != nil {
+		period, plain := durationOf(lifetime.text)
+		lifetime.used = plain && period == 0 // any other is reported as left out
+		deletes = deletes || lifetime.used
+	}
+	return deletes || o.kind == kindAgent && transientRows.MatchString(o.address)
 }
 
 var fillers = regexp.MustCompile(`(?i)\b(discovery|discover|lld)\b`)

@@ -96,6 +96,7 @@ func (s step) compact() string {
 
 var (
 	projection = regexp.MustCompile(`^var(\w+)=JSON\.parse\(value\)(?:var)?(\w+)=(\w+)\.map\(function\((\w+)\)\{return\{([^{}]+)\}\}\)returnJSON\.stringify\((\w+)\)$`)
+	replacer   = regexp.MustCompile(`^returnJSON\.stringify\(JSON\.parse\(value\),\[['"\w,]+\]\)$`)
 	member     = regexp.MustCompile(`^['"]?(\w+)['"]?:(\w+)\.(\w+)$`)
 )
 
@@ -103,7 +104,7 @@ var (
 // templates do that so as to discard unchanged lists.
 func (s step) projects() bool {
 	parts := projection.FindStringSubmatch(s.compact())
-	return parts != nil && parts[1] == parts[3] && parts[2] == parts[6] &&
+	return replacer.MatchString(s.compact()) || parts != nil && parts[1] == parts[3] && parts[2] == parts[6] &&
 		!slices.ContainsFunc(strings.Split(strings.TrimSuffix(parts[5], ","), ","), func(text string) bool {
 			m := member.FindStringSubmatch(text)
 			return m == nil || m[1] != m[3] || m[2] != parts[4]

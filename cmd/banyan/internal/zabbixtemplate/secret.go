@@ -79,7 +79,9 @@ func (t *template) useSecret(m macro) string {
 	return placeholder
 }
 
-func (d *draft) declareSecrets(head *fields) {
+// declareMacros writes the options that name the macros which each device replaces.
+func (d *draft) declareMacros(head *fields) {
+	var options fields
 	var names []string
 	for _, s := range d.secrets {
 		if !s.given {
@@ -87,7 +89,13 @@ func (d *draft) declareSecrets(head *fields) {
 		}
 	}
 	if len(names) > 0 {
-		head.value("options", "{secret_macros: ["+strings.Join(names, ", ")+"]}")
+		options.value("secret_macros", "["+strings.Join(names, ", ")+"]")
+	}
+	if d.usesAddress {
+		options.value("host_macro", true)
+	}
+	if len(options) > 0 {
+		head.value("options", options)
 	}
 }
 

@@ -234,6 +234,9 @@ func textStep(s step) (keys fields, err error) {
 		if _, err = compile(first); err == nil {
 			_, err = compile(whole)
 		}
+	case "NOT_MATCHES_REGEX":
+		keys.text("reject", first)
+		_, err = compile(first)
 	default:
 		return nil, errors.New("a profile has no such step")
 	}

@@ -28,7 +28,8 @@ type template struct {
 	triggers  []*trigger
 	intervals map[time.Duration]int // how many converted items have each
 
-	secretNames names
+	secretNames    names
+	found, refused map[string]int // how many items, discovery rules and triggers
 }
 
 // group is the items of a template, or the prototypes of a discovery rule, by their keys.
@@ -64,7 +65,7 @@ func (g *group) point(key string) (*point, error) {
 
 func (c *converter) convertTemplate(n *node, all []*node) {
 	t := &template{converter: c, parts: []*node{n}, valueMaps: map[string]*node{}, drafts: map[string]*draft{}, intervals: map[time.Duration]int{}}
-	t.secretNames = names{}
+	t.secretNames, t.found, t.refused = names{}, map[string]int{}, map[string]int{}
 	t.link(all)
 	t.gatherMacros()
 	for _, m := range slices.Backward(slices.Concat(t.list("valuemaps"), c.export.list("value_maps"))) {
@@ -133,6 +134,29 @@ func (t *template) interval() (usual time.Duration) {
 	return min(usual, max(all[0], time.Minute))
 }
 
+// refuse also counts what is left out.
+func (t *template) refuse(n *node, what string, why error) {
+	t.refused[what]++
+	t.converter.refuse(n, what, why)
+}
+
+// losses sums up what is left out. Prototypes count as items and triggers.
+func (t *template) losses() string {
+	var counts []string
+	for _, what := range []string{"item", "discovery rule", "trigger"} {
+		if t.refused[what] > 0 {
+			counts = append(counts, fmt.Sprintf("%d of %d %ss", t.refused[what], t.found[what], what))
+		}
+	}
+	if n := t.refused["linked template"]; n > 0 {
+		counts = append(counts, fmt.Sprintf("%d linked templates", n))
+	}
+	if len(counts) == 0 {
+		return "All its items, discovery rules and triggers are converted"
+	}
+	return "Not converted: " + strings.Join(counts, ", ")
+}
+
 // finish adds the template's profiles to the result.
 func (t *template) finish(n *node) {
 	label := cmp.Or(n.get("name"), n.get("template"))
@@ -153,8 +177,8 @@ func (t *template) finish(n *node) {
 			continue
 		}
 		t.Profiles = append(t.Profiles, Profile{name, d.kind, source})
-		t.note(n, "template %.200q is the profile %s, with %d variables, %d tables and %d checks. Give its devices of the kind %s profile=%s poll_interval=%s: one interval applies to all items",
-			label, name, len(d.device.points), len(d.tables), len(d.checks), d.kind, name, durationText(t.interval()))
+		t.note(n, "template %.200q is the profile %s, with %d variables, %d tables and %d checks. %s. Give its devices of the kind %s profile=%s poll_interval=%s: one interval applies to all items",
+			label, name, len(d.device.points), len(d.tables), len(d.checks), t.losses(), d.kind, name, durationText(t.interval()))
 		t.noteSecrets(n, d, name)
 	}
 }

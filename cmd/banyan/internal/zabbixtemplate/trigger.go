@@ -24,6 +24,7 @@ type trigger struct {
 
 func (t *template) convertTriggers() {
 	byName := map[string][]*trigger{}
+	t.found["trigger"] = len(t.triggers)
 	for _, tr := range t.triggers {
 		if e := tr.child("expression"); e != nil {
 			e.reported = true
@@ -82,6 +83,9 @@ func (t *template) convertTrigger(tr *trigger) error {
 	tr.keys.text("table", x.scope.name)
 	tr.keys.text("value", x.items[0].name)
 	tr.keys.text("where", where)
+	if x.scope.transient {
+		tr.keys.value("transient", true)
+	}
 	problem, learn := asState(problem, recovery)
 	tr.keys.text("learn", learn)
 	tr.addLevel(problem, severity == "HIGH" || severity == "DISASTER")

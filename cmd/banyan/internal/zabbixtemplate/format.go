@@ -1,0 +1,82 @@
+package zabbixtemplate
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+func (s step) active() bool { return !s.passive() }
+
+// addFormat turns the first steps into keys if they read the reply, or a part of it, as CSV. It returns
+// the steps that remain.
+func (t *template) addFormat(keys *fields, steps []step) ([]step, error) {
+	at := slices.IndexFunc(steps, func(s step) bool { return s.kind == "CSV_TO_JSON" })
+	if at < 0 {
+		return steps, nil
+	}
+	before, csv := slices.DeleteFunc(slices.Clone(steps[:at]), step.passive), steps[at]
+	usual := slices.Contains([]string{"", ","}, csv.parameter(0)) && slices.Contains([]string{"", `"`}, csv.parameter(1)) && csv.parameter(2) == "1"
+	switch {
+	case !usual:
+		return nil, errors.New("only CSV with commas, double quotes and a header is converted")
+	case len(before) == 1 && before[0].kind == "REGEX" && before[0].parameter(1) == `\1` && !before[0].substitute:
+		text, err := t.fixed(before[0].parameter(0))
+		if err != nil {
+			return nil, err
+		}
+		if pattern, err := compile(text); err != nil || pattern.NumSubexp() == 0 {
+			return nil, fmt.Errorf("the pattern %.80q is not RE2 syntax with a group", text)
+		}
+		keys.text("cut", text)
+	case len(before) > 0:
+		return nil, fmt.Errorf("its preprocessing step %.40s comes before CSV_TO_JSON", before[0].kind)
+	}
+	keys.value("csv", true)
+	return slices.Concat(slices.DeleteFunc(slices.Clone(steps[:at]), step.active), steps[at+1:]), nil
+}
+
+// addXPath gives a point the path of a step, of which only the error handler remains.
+func (t *template) addXPath(p *point, s *scope, of *step) error {
+	path, err := t.expand(strings.TrimSpace(of.parameter(0)))
+	switch {
+	case err != nil:
+		return err
+	case s.name == "" && discoveryMacro.MatchString(path):
+		return errors.New("its XPath has a discovery macro")
+	case path == "" || t.Check("path", []byte("kind: zabbix\npoints: {p: {key: k, xpath: "+quote(path)+"}}")) != nil:
+		return fmt.Errorf("its XPath %.200q does not go from the root, child by child, to a text or an attribute", path)
+	}
+	p.keys.text("xpath", path)
+	of.kind = "CHECK_NOT_SUPPORTED"
+	return nil
+}
+
+const scriptMacro = `['"](\{#[A-Z0-9_.]+\})['"]`
+
+var (
+	linesScript = regexp.MustCompile(`^returnJSON\.stringify\(value\.split\(['"]\\n['"]\)\.map\(function\((\w+)\)\{return\(?\{` + scriptMacro + `:(\w+)\}\)?\}\)\)$`)
+	matchScript = regexp.MustCompile(`^var(\w+)=value\.match\(/([^/]+)/\)if\((\w+)\)\{returnJSON\.stringify\(\[\{` + scriptMacro + `:(\w+)\[1\]\}\]\)\}return['"]\[\]['"]$`)
+)
+
+// rowPattern reads a script that discovers a row for each line of a text, or one for the first match of
+// a pattern. It returns the table's key each, and the macro that this gives.
+func rowPattern(steps []step) (pattern, macro string) {
+	if len(steps) != 1 {
+		return "", ""
+	}
+	if parts := linesScript.FindStringSubmatch(steps[0].compact()); parts != nil && parts[1] == parts[3] {
+		return `([^\r\n]+)`, parts[2]
+	}
+	parts := matchScript.FindStringSubmatch(steps[0].compact())
+	if parts == nil || parts[1] != parts[3] || parts[1] != parts[5] || !strings.Contains(steps[0].parameter(0), "/"+parts[2]+"/") { // compact drops spaces
+		return "", ""
+	}
+	pattern = `\A(?s:.*?)(?:` + parts[2] + `)`
+	if compiled, err := compile(pattern); err != nil || compiled.NumSubexp() == 0 {
+		return "", ""
+	}
+	return pattern, parts[4]
+}
