@@ -57,7 +57,17 @@ func (c *counter) next(r reading, at *moment, most float64) (rate float64, quali
 	if r.form == counter32 && most > 0 && most*passed > math.MaxUint32 {
 		c.quality = qualityRange // it may have wrapped more than once
 	}
+	if r.number < before.value && !before.nearWrap(passed) {
+		c.quality = qualityRange // it may have been reset
+	}
 	return c.last()
+}
+
+// nearWrap reports whether a 32-bit counter would reach its end within some seconds at four times its
+// last rate, or has almost reached it.
+func (c *counter) nearWrap(seconds float64) bool {
+	left := float64(math.MaxUint32 - uint32(c.value))
+	return left < 1<<24 || c.rated && left < 4*c.rate*seconds
 }
 
 func (c *counter) last() (float64, model.Quality) {
