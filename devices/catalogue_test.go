@@ -27,13 +27,20 @@ import (
 
 var updateChecks = flag.Bool("update-checks", false, "rewrite the table in docs/shipped-checks.md")
 
-// TestTableOfShippedChecks compares the manual's table with what drivers and profiles declare.
-func TestTableOfShippedChecks(t *testing.T) {
-	const page, begin, end = "../docs/shipped-checks.md", "-update-checks -->\n", "<!-- end of the table -->"
-	registry, err := profiles.NewRegistry(profiles.Config{Checks: map[string]profiles.Check{snmp.Kind: snmp.Check, modbus.Kind: modbus.Check, prometheus.Kind: prometheus.Check, sql.Kind: sql.Check}})
+var profileKinds = map[string]profiles.Check{snmp.Kind: snmp.Check, modbus.Kind: modbus.Check, prometheus.Kind: prometheus.Check, sql.Kind: sql.Check}
+
+func shippedProfiles(t *testing.T) *profiles.Registry {
+	registry, err := profiles.NewRegistry(profiles.Config{Checks: profileKinds})
 	if err != nil {
 		t.Fatal(err)
 	}
+	return registry
+}
+
+// TestTableOfShippedChecks compares the manual's table with what drivers and profiles declare.
+func TestTableOfShippedChecks(t *testing.T) {
+	const page, begin, end = "../docs/shipped-checks.md", "-update-checks -->\n", "<!-- end of the table -->"
+	registry := shippedProfiles(t)
 	from := map[string][]string{}
 	add := func(source string, checks []profiles.DeviceCheck) {
 		for _, c := range checks {
