@@ -114,6 +114,16 @@ var standardChecks = []DeviceCheck{
 		Description: "A port has errors in one direction. Check the cable, the transceiver and the duplex setting.",
 	},
 	{
+		Name: "port-speed", Unit: "Mbit/s", Below: true, Strict: true, Peak: true, Delay: lasting, Added: true,
+		Message:     "{device}: port {part} runs at {measure} Mbit/s instead of {threshold}",
+		Description: "A port is slower than it has been. Check the cable and the other end, or accept the new speed.",
+	},
+	{
+		Name: "port-discards", Unit: "%", Warning: At(1), Hysteresis: 0.5, Delay: sustained, Added: true,
+		Message:     "{device}: {measure} % of the packets on port {part} are discarded",
+		Description: "A port keeps dropping packets in one direction. Outbound, that is congestion; inbound, often a VLAN that it does not carry.",
+	},
+	{
 		Name: "vpn-tunnel", Delay: soon, Message: "{device}: the tunnel {part} is {value}",
 		Description: "A VPN tunnel that has been up is down. Check the other end, or accept the new state.",
 	},

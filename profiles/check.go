@@ -39,6 +39,14 @@ type DeviceCheck struct {
 	// been replaced.
 	Replaceable bool
 
+	// Peak makes the highest measure that a row has had its warning threshold, until a user accepts a
+	// lower one. It survives restarts. It is for a check with Below and Strict.
+	Peak bool
+
+	// Steady saves work for a check whose other variables seldom matter. While it is ok, it is evaluated
+	// only when its own value changes, and every two minutes.
+	Steady bool
+
 	// Added marks a built-in check that release 0.3.0 did not have. On an upgraded node it notifies
 	// nobody until a user allows that.
 	Added bool

@@ -93,6 +93,9 @@ func NewRegistry(config Config) (*Registry, error) {
 			return nil, err
 		}
 		p.Shipped = true
+		for i := range p.Checks {
+			p.Checks[i].Added = p.Adds(&p.Checks[i])
+		}
 		r.shipped[p.Name] = p
 	}
 	r.look()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -23,25 +22,30 @@ type rack struct {
 	rows        map[string]rackRow
 	dead        bool
 	certificate time.Time
+	speeds      map[string]float64 // of the one row of a second table
+	aliases     map[string]string  // of the rows
 }
 
 type rackRow struct {
 	link        string
-	heat, limit float64 // a limit of 0 is not supported
+	heat, limit float64 // a limit of 0 is not supported, and a negative one is unreadable
 }
 
 var (
-	rackSchema    = model.Schema{Kind: "rack", Variables: []model.Variable{{Name: "certificate_not_after", Type: model.TypeTime}}}
+	rackSchema    = model.Schema{Kind: "rack", Settings: []model.Setting{{Name: "only", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure}}, Variables: []model.Variable{{Name: "certificate_not_after", Type: model.TypeTime}}}
 	rackRowSchema = &model.Schema{Kind: "rack.slot", Variables: []model.Variable{
 		{Name: "link", Type: model.TypeString}, {Name: "heat", Type: model.TypeFloat64, Unit: "°C"}, {Name: "limit", Type: model.TypeFloat64},
+		{Name: "alias", Type: model.TypeString},
 	}}
 	rackChecks = []profiles.DeviceCheck{
 		{
 			Name: "heat", Table: "slots", Variable: "heat", Hysteresis: 3, Delay: 30 * time.Second, Message: "{label} is at {measure} {unit}",
+			Where: `vars.link != "odd"`, Transient: `vars.link == "virtual"`,
 			Warning: profiles.Level{Threshold: new(60.0)}, Critical: profiles.Level{Threshold: new(80.0), Limit: "vars.limit"},
 		},
 		{Name: "link", Table: "slots", Variable: "link", Learn: `value == "up"`, Warning: profiles.Level{When: `value == "down"`}, Message: "{device}: {label} is down"},
-		{Name: "changes", Table: "slots", Variable: "limit", Where: `vars.link == "up"`, Window: 10 * time.Minute, Warning: profiles.Level{Threshold: new(500.0)}, Message: "{label} keeps changing"},
+		{Name: "changes", Table: "slots", Variable: "limit", Unless: `vars.link != "up"`, Window: 10 * time.Minute, Warning: profiles.Level{Threshold: new(500.0)}, Message: "{label} keeps changing"},
+		{Name: "slow", Table: "ports", Variable: "limit", Below: true, Strict: true, Peak: true, Added: true, Message: "{label} runs at {measure} instead of {threshold}"},
 		{
 			Name: "expiry", Variable: "certificate_not_after", Where: "value != null", Measure: "(value - now).getHours() / 24", Unit: "days", Below: true,
 			Warning: profiles.Level{Threshold: new(14.0)}, Critical: profiles.Level{Threshold: new(3.0)}, Message: "{measure} days left",
@@ -53,8 +57,8 @@ func (*rack) Kind() string                   { return rackSchema.Kind }
 func (*rack) Schema() *model.Schema          { return new(rackSchema) }
 func (*rack) Checks() []profiles.DeviceCheck { return rackChecks }
 
-func (r *rack) Open(devices.Settings) (devices.Device, error) {
-	return &rackDevice{rack: r, slots: devices.Rows{Segment: "slots", Label: "Slots"}}, nil
+func (r *rack) Open(s devices.Settings) (devices.Device, error) {
+	return &rackDevice{rack: r, only: s["only"].Text(), ports: devices.Rows{Segment: "ports", Label: "Ports"}, slots: devices.Rows{Segment: "slots", Label: "Slots"}}, nil
 }
 
 func (r *rack) change(f func()) {
@@ -68,8 +72,9 @@ func (r *rack) put(name string, row rackRow) { r.change(func() { r.rows[name] = 
 type rackDevice struct {
 	devices.Device // it has no functions and nothing to write
 	rack           *rack
-	slots          devices.Rows
-	answered       bool // guarded by the rack
+	slots, ports   devices.Rows
+	only           string // the one row to show, if it is set
+	answered       bool   // guarded by the rack
 }
 
 func (*rackDevice) Close() error { return nil }
@@ -82,8 +87,11 @@ func (d *rackDevice) Checks() (checks []profiles.DeviceCheck, known bool) {
 func (d *rackDevice) Poll(_ context.Context, p devices.Publisher) error {
 	var shown map[string]rackRow
 	var dead bool
+	var speeds map[string]float64
+	var aliases map[string]string
 	own := devices.Update{Source: model.TimeOf(time.Now())}
 	d.rack.change(func() {
+		speeds, aliases = maps.Clone(d.rack.speeds), maps.Clone(d.rack.aliases)
 		if shown, dead = maps.Clone(d.rack.rows), d.rack.dead; !d.rack.certificate.IsZero() {
 			own.Value = model.Instant(model.TimeOf(d.rack.certificate))
 		}
@@ -91,9 +99,18 @@ func (d *rackDevice) Poll(_ context.Context, p devices.Publisher) error {
 	if dead {
 		return model.Errorf(model.KindTimeout, "no answer")
 	}
+	for name, speed := range speeds {
+		to, err := d.ports.Place(p, []devices.Row{{Name: name, Schema: rackRowSchema}})
+		if err != nil {
+			return err
+		}
+		to[0].Publish([]devices.Update{{Variable: 2, Value: model.Float64(speed), Source: own.Source}})
+	}
 	var rows []devices.Row
 	for name := range shown {
-		rows = append(rows, devices.Row{Name: name, Schema: rackRowSchema})
+		if d.only == "" || d.only == name {
+			rows = append(rows, devices.Row{Name: name, Schema: rackRowSchema})
+		}
 	}
 	to, err := d.slots.Place(p, rows)
 	for i := range to {
@@ -101,8 +118,11 @@ func (d *rackDevice) Poll(_ context.Context, p devices.Publisher) error {
 		limit := devices.Update{Variable: 2, Value: model.Float64(row.limit), Source: own.Source}
 		if row.limit == 0 {
 			limit.Value, limit.Quality = model.Value{}, model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}
+		} else if row.limit < 0 {
+			limit.Value, limit.Quality = model.Value{}, model.Quality{Level: model.Bad, Reason: model.ReasonFailed}
 		}
-		to[i].Publish([]devices.Update{{Value: model.String(row.link), Source: own.Source}, {Variable: 1, Value: model.Float64(row.heat), Source: own.Source}, limit})
+		alias := devices.Update{Variable: 3, Value: model.String(aliases[rows[i].Name]), Source: own.Source}
+		to[i].Publish([]devices.Update{{Value: model.String(row.link), Source: own.Source}, {Variable: 1, Value: model.Float64(row.heat), Source: own.Source}, limit, alias})
 	}
 	p.Publish([]devices.Update{own})
 	d.rack.change(func() { d.answered = true })
@@ -176,24 +196,34 @@ func (n *alertNetwork) mustCallChecks(place, function string, arguments ...strin
 	n.must(err)
 }
 
-// expectChecks compares the rows of one check with "LABEL STATE WARNING CRITICAL SOURCE".
-func (n *alertNetwork) expectChecks(place, check string, want ...string) {
+// checkCells returns some columns of the rows of one check, a line for each.
+func (n *alertNetwork) checkCells(place, check string, columns ...string) string {
 	n.Helper()
 	answer, err := n.callChecks(place, "list")
 	n.must(err)
 	table := answer.GetResults()[0].GetValue().GetStructValue().AsMap()
-	var got []string
+	var lines []string
 	for _, row := range table["rows"].([]any) {
 		cell := map[any]any{}
 		for i, column := range table["columns"].([]any) {
 			cell[column.(map[string]any)["name"]] = row.([]any)[i]
 		}
+		var cells []string
+		for _, name := range columns {
+			cells = append(cells, strings.ReplaceAll(fmt.Sprint(cell[name]), "<nil>", "-"))
+		}
 		if cell["check"] == check {
-			got = append(got, strings.ReplaceAll(fmt.Sprintf("%v %v %v %v %v", cell["label"], cell["state"], cell["warning"], cell["critical"], cell["source"]), "<nil>", "-"))
+			lines = append(lines, strings.Join(cells, " "))
 		}
 	}
-	if !slices.Equal(got, want) {
-		n.Fatalf("%s lists for %q\n%s\nwant\n%s", place, check, strings.Join(got, "\n"), strings.Join(want, "\n"))
+	return strings.Join(lines, "\n")
+}
+
+// expectChecks compares the rows of one check with "LABEL STATE WARNING CRITICAL SOURCE".
+func (n *alertNetwork) expectChecks(place, check string, want ...string) {
+	n.Helper()
+	if got := n.checkCells(place, check, "label", "state", "warning", "critical", "source"); got != strings.Join(want, "\n") {
+		n.Fatalf("%s lists for %q\n%s\nwant\n%s", place, check, got, strings.Join(want, "\n"))
 	}
 }
 

@@ -49,7 +49,6 @@ func TestHeavyCheckIsResolvedOnlyByRecovery(t *testing.T) {
 			"its thresholds were changed": func() { n.mustCallChecks("hq", "set", "path=/devices/r1", "check=heat", "warning=75") },
 			"its check was disabled":      func() { n.mustCallChecks("hq", "set", "path=/devices/r1", "check=heat", "enabled=false") },
 			"its device was disabled":     func() { n.set("berlin", "/devices/r1:enabled", "false") },
-			"it is no longer watched":     func() { r.change(func() { delete(r.rows, "a") }) },
 		} {
 			n.set("berlin", "/devices/r1:enabled", "true")
 			n.mustCallChecks("hq", "set", "path=/devices/r1", "check=heat", "warning=default", "enabled=true")

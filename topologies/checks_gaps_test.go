@@ -14,7 +14,7 @@ func TestHeavyWhatWasLearnedOutlastsItsRow(t *testing.T) {
 		n.expect(time.Minute, "hq")
 		n.restart("berlin")
 		n.expect(time.Minute, "hq")
-		n.expectChecks("hq", "link", "b unused - - default")
+		n.expectChecks("hq", "link", "a unknown - - default", "b unused - - default")
 		r.put("a", rackRow{"down", 20, 0})
 		n.expect(time.Minute, "hq", "r1: a is down")
 	})

@@ -23,14 +23,15 @@ func newChecks(c *cli) *cobra.Command {
 		Short: "List the checks of devices, and change their thresholds",
 		Long: `List the checks of a row, a device or a folder, or of all devices on all tiers, with their states
 and thresholds. SOURCE says where the thresholds come from: the check's default, the device's own
-limits, or an override. A check is unused while its part, such as a port, has never been in use.`,
+limits, or an override. A check is unused while its part, such as a port, has never been in use.
+For a device, a note names the classes of parts that nothing watches.`,
 		Example: `  banyan checks /devices/sw1
   banyan checks --problems
   banyan checks set /devices/sw1 temperature warning=60 critical=70`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: c.completePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			t, listed := &table{}, 0
+			t, listed, unwatched := &table{}, 0, ""
 			t.add("PATH", "CHECK", "STATE", "VALUE", "WARNING", "CRITICAL", "SOURCE", "NOTES")
 			err := c.atCheckNodes(cmd, args, func(ctx context.Context, at *client, node checkNode) error {
 				c.noteQuiet(ctx, at, node)
@@ -45,6 +46,7 @@ limits, or an override. A check is unused while its part, such as a port, has ne
 					} else if err := c.printChecks(&page); err != nil {
 						return err
 					}
+					unwatched = result(answer, "unwatched")
 					if offset = result(answer, "next"); offset == "0" || offset == "" {
 						return nil
 					}
@@ -57,6 +59,9 @@ limits, or an override. A check is unused while its part, such as a port, has ne
 				c.note("There are no checks. They come with the drivers and profiles of devices.")
 			case listed > 0 && !c.json:
 				err = cmp.Or(c.printListing(cmd, t), err)
+			}
+			if unwatched != "" {
+				c.note("Not watched on this device: %s.", clean(unwatched))
 			}
 			return err
 		},
@@ -77,7 +82,15 @@ func addChecks(t *table, page *resultTable) {
 		if names := cell("overrides"); names != "" {
 			source += " (" + names + ")"
 		}
-		t.add(cell("path"), orDash(cell("check")), cell("state"), orDash(value), orDash(cell("warning")), orDash(cell("critical")), source, orDash(cell("detail")))
+		notes := []string{cell("detail")}
+		if cell("severity") != "" {
+			notes = append(notes, "its alerts are "+cell("severity"))
+		}
+		if cell("new") == "true" {
+			notes = append(notes, "new; notifies nobody yet")
+		}
+		detail := strings.TrimPrefix(strings.Join(notes, "; "), "; ")
+		t.add(cell("path"), orDash(cell("check")), cell("state"), orDash(value), orDash(cell("warning")), orDash(cell("critical")), source, orDash(detail))
 	}
 }
 
@@ -191,7 +204,9 @@ func (c *cli) atCheckNodes(cmd *cobra.Command, args []string, do func(context.Co
 
 func (c *cli) noteQuiet(ctx context.Context, at *client, node checkNode) {
 	info, err := at.describe(ctx, node.checks)
-	if notify, has := readingOf(info, "notify"); err == nil && has && !notify.GetValue().GetBoolValue() {
-		c.note("These checks notify nobody. To switch that on, run `banyan set %s:notify true`.", node.checks)
+	for _, which := range [][2]string{{"notify", "These checks"}, {"notify_new", "The checks that came with the upgrade"}} {
+		if notify, has := readingOf(info, which[0]); err == nil && has && !notify.GetValue().GetBoolValue() {
+			c.note("%s notify nobody. To switch that on, run `banyan set %s:%s true`.", which[1], node.checks, which[0])
+		}
 	}
 }

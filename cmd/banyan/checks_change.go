@@ -14,16 +14,40 @@ import (
 	"github.com/spf13/cobra"
 )
 
-var checkParameters = []string{"warning", "critical", "hysteresis", "delay", "enabled"}
+var checkParameters = []string{"warning", "critical", "hysteresis", "delay", "enabled", "severity"}
+
+// checkSelection has the flags that narrow an override, by the names of its settings.
+type checkSelection map[string]*string
+
+func checkSelectionFlags(cmd *cobra.Command) checkSelection {
+	flags := cmd.Flags()
+	return checkSelection{
+		"tags":      flags.String("tags", "", "only where the tags match this `SELECTOR`, like role=access"),
+		"name":      flags.String("name", "", "only ports and other rows whose name matches these `PATTERNS`, like 'Te*,Po*'"),
+		"alias":     flags.String("alias", "", "only ports whose alias matches these `PATTERNS`, like '*uplink*'"),
+		"neighbour": flags.String("neighbour", "", "only ports whose LLDP or CDP neighbour matches these `PATTERNS`, like 'core-*'"),
+	}
+}
+
+// given returns the flags that have a value, as arguments.
+func (s checkSelection) given() map[string]string {
+	all := map[string]string{}
+	for name, value := range s {
+		if *value != "" {
+			all[name] = *value
+		}
+	}
+	return all
+}
 
 // splitSelection reads [PATH] CHECK from the front of the arguments.
-func splitSelection(cmd *cobra.Command, args []string, tags string) (path []string, check string, rest []string, err error) {
+func splitSelection(cmd *cobra.Command, args []string, selection checkSelection) (path []string, check string, rest []string, err error) {
 	if strings.HasPrefix(args[0], "/") {
 		path, args = args[:1], args[1:]
 	}
 	switch {
-	case len(path) == 0 && tags == "":
-		return nil, "", nil, usagef(cmd, "give a path or --tags; /devices is all devices of this node")
+	case len(path) == 0 && len(selection.given()) == 0:
+		return nil, "", nil, usagef(cmd, "give a path or --tags, --name, --alias or --neighbour; /devices is all devices of this node")
 	case len(args) == 0 || strings.Contains(args[0], "="):
 		return nil, "", nil, usagef(cmd, "name a check, such as temperature")
 	}
@@ -38,24 +62,27 @@ func (c *cli) printOverride(verb string, answer *apiv1.CallResponse) error {
 }
 
 func newChecksSet(c *cli) *cobra.Command {
-	var tags string
+	var selection checkSelection
 	cmd := &cobra.Command{
 		Use:   "set [PATH] CHECK NAME=VALUE...",
-		Short: "Override the thresholds of a check, its delay, or whether it runs",
-		Long: `Override warning, critical, hysteresis, delay or enabled for a row, a device, a folder, or what has
-some tags. The value "default" takes one back. The override is stored on the node that polls the
-device. Without a path, or with one above several nodes or tenants, each of them gets it.`,
+		Short: "Override the thresholds of a check, its delay or severity, or whether it runs",
+		Long: `Override warning, critical, hysteresis, delay, enabled or severity for a row, a device or a folder.
+Flags narrow that to some tags, or to ports by name, alias or neighbour. The value "default" takes one
+back. The override is stored on the node that polls the device. Without a path, or with one above
+several nodes or tenants, each of them gets it.`,
 		Example: `  banyan checks set /devices/sw1 temperature warning=60 critical=70
   banyan checks set --tags role=access port-down enabled=false
+  banyan checks set --alias '*uplink*' port-down severity=critical
   banyan checks set /sites/berlin/devices/sw1 temperature warning=default`,
 		Args:              cobra.MinimumNArgs(1),
 		ValidArgsFunction: c.completePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, check, pairs, err := splitSelection(cmd, args, tags)
+			path, check, pairs, err := splitSelection(cmd, args, selection)
 			if err != nil {
 				return err
 			}
-			given := texts("check", check, "tags", tags)
+			given := selection.given()
+			given["check"] = check
 			for _, pair := range pairs {
 				name, value, _ := strings.Cut(pair, "=")
 				if !slices.Contains(checkParameters, name) || value == "" || given[name] != "" {
@@ -75,21 +102,21 @@ device. Without a path, or with one above several nodes or tenants, each of them
 			})
 		},
 	}
-	cmd.Flags().StringVar(&tags, "tags", "", "only where the tags match this `SELECTOR`, like role=access")
+	selection = checkSelectionFlags(cmd)
 	return cmd
 }
 
 func newChecksUnset(c *cli) *cobra.Command {
-	var tags string
+	var selection checkSelection
 	cmd := &cobra.Command{
 		Use:               "unset [PATH] CHECK",
 		Short:             "Remove an override",
-		Long:              "Remove the override that was set with the same path, tags and check.",
+		Long:              "Remove the override that was set with the same path, flags and check.",
 		Example:           "  banyan checks unset /devices/sw1 temperature\n  banyan checks unset --tags role=access port-down",
 		Args:              cobra.RangeArgs(1, 2),
 		ValidArgsFunction: c.completePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			path, check, rest, err := splitSelection(cmd, args, tags)
+			path, check, rest, err := splitSelection(cmd, args, selection)
 			if err != nil {
 				return err
 			}
@@ -99,7 +126,9 @@ func newChecksUnset(c *cli) *cobra.Command {
 			var absent error // at a node that has no such override; it counts only if none has
 			removed := false
 			err = c.atCheckNodes(cmd, path, func(ctx context.Context, at *client, node checkNode) error {
-				answer, err := node.call(ctx, at, "unset", texts("check", check, "tags", tags))
+				given := selection.given()
+				given["check"] = check
+				answer, err := node.call(ctx, at, "unset", given)
 				if model.KindOf(err) == model.KindConflict {
 					absent = err
 					return nil
@@ -115,17 +144,18 @@ func newChecksUnset(c *cli) *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&tags, "tags", "", "the `SELECTOR` with which it was set")
+	selection = checkSelectionFlags(cmd)
 	return cmd
 }
 
 func newChecksAccept(c *cli) *cobra.Command {
 	return &cobra.Command{
 		Use:   "accept PATH",
-		Short: "Take the present state of ports as the expected one",
-		Long: `A port that was up is expected to stay up. This command takes the present state of a port, a
-device or a folder as the expected one: the alerts of ports that are down end, and those ports raise
-none until they have been up again.`,
+		Short: "Take the present state of ports and other parts as the expected one",
+		Long: `A port that was up is expected to stay up and as fast, and a part that was watched to stay there.
+This command takes the present state of a part, a device or a folder as the expected one. The alerts
+of ports that are down or slower and of parts that are lost end. Those parts are watched again once
+they are back.`,
 		Example:           "  banyan checks accept /devices/sw1",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.completePath,
@@ -181,7 +211,7 @@ func newChecksOverrides(c *cli) *cobra.Command {
 }
 
 func (c *cli) printOverrides(ctx context.Context, at *client, entries []*apiv1.Entry) error {
-	names, t := append([]string{"check", "target", "tags"}, checkParameters...), &table{}
+	names, t := slices.Concat([]string{"check", "target", "tags"}, checkParameters, []string{"name", "alias", "neighbour"}), &table{}
 	t.add(strings.Fields(strings.ToUpper("override " + strings.Join(names, " ")))...)
 	for _, e := range entries {
 		path, _ := model.ParsePath(e.GetPath()) // the node wrote it

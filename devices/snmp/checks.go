@@ -33,6 +33,7 @@ func (pl *plan) gatherChecks() {
 			continue
 		}
 		c := candidate{DeviceCheck: *s.check, source: i, table: s.table, value: *s.value}
+		c.Added = s.profile.Adds(s.check)
 		if s.table == nil && !shown(s.value.point) {
 			whole := summaryCheck(s.variable)
 			c.Variable, c.Where, c.summary = whole.Variable, "", true
@@ -58,8 +59,31 @@ func (pl *plan) gatherChecks() {
 			}
 		}
 	}
+	pl.keepNotifying()
 	preferred := slices.DeleteFunc(slices.Clone(pl.candidates), func(c candidate) bool { return c.Fallback })
 	pl.candidates = append(preferred, slices.DeleteFunc(pl.candidates, func(c candidate) bool { return !c.Fallback })...)
+}
+
+// keepNotifying takes the mark Added from the checks on a table that has replaced one with a released
+// check of the same name. Otherwise an upgrade would silence what has notified before.
+func (pl *plan) keepNotifying() {
+	for _, part := range pl.parts {
+		declared := slices.Clone(part.Checks)
+		for _, s := range part.Driver.(*extras).health {
+			if s.check != nil {
+				declared = append(declared, *s.check)
+			}
+		}
+		for i := range pl.candidates {
+			c := &pl.candidates[i]
+			own := slices.IndexFunc(part.Tables, func(t profiles.Table) bool { return t.Name == c.Table })
+			if own >= 0 && c.table != &part.Tables[own] {
+				c.Added = c.Added && !slices.ContainsFunc(declared, func(old profiles.DeviceCheck) bool {
+					return old.Name == c.Name && old.Table == c.Table && !part.Adds(&old)
+				})
+			}
+		}
+	}
 }
 
 // watch selects the checks of one device. Only polls use it, apart from checks.
@@ -153,8 +177,12 @@ func (s *candidateState) note(fault, explained bool) {
 // listChecks makes the checks: those of the profiles first, so that they can replace the driver's.
 func (d *device) listChecks(p *plan, applies []bool, points getter) []profiles.DeviceCheck {
 	var list []profiles.DeviceCheck
+	displaced := map[string]bool{} // released fallbacks with values: what applies in their place must notify as they did
 	for i, c := range p.candidates {
-		switch {
+		displaced[c.Name] = displaced[c.Name] || !applies[i] && !c.Added && d.watch.states[i].valued
+	}
+	for i, c := range p.candidates {
+		switch c.Added = c.Added && !displaced[c.Name]; {
 		case !applies[i]:
 		case c.source >= 0 && !c.summary:
 			list = widen(list, p.sources[c.source].conditioned(c.DeviceCheck, points))

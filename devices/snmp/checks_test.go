@@ -286,9 +286,9 @@ func TestShippedChecksCompile(t *testing.T) {
 	for _, p := range library.All(Kind) {
 		d := open(t, Driver{Profiles: library}, devices.Settings{"address": model.String("192.0.2.1"), "profile": model.String(p.Name)})
 		d.listChecksForTest(func(c profiles.DeviceCheck) {
-			for i, text := range []string{c.Where, c.Learn, c.Warning.When, c.Critical.When, c.Measure, c.Warning.Limit, c.Critical.Limit} {
+			for i, text := range []string{c.Where, c.Unless, c.Transient, c.Learn, c.Warning.When, c.Critical.When, c.Measure, c.Warning.Limit, c.Critical.Limit} {
 				parse := cel.ParseOnValue
-				if i >= 4 {
+				if i >= 6 {
 					parse = cel.ParseMeasure
 				}
 				if !seen[text] {

@@ -49,6 +49,7 @@ type sourceKeys struct {
 
 // source says how one health variable follows from points, or from the rows of a table.
 type source struct {
+	profile  *profiles.Profile
 	variable int             // index in healthVariables
 	table    *profiles.Table // nil for points
 	guard    guard
@@ -85,7 +86,7 @@ func checkHealth(p *profiles.Profile) []*source {
 func checkSource(p *profiles.Profile, variable int, s *profiles.Source) *source {
 	var keys sourceKeys
 	s.Decode(&keys)
-	made := &source{variable: variable, average: keys.Average}
+	made := &source{profile: p, variable: variable, average: keys.Average}
 	if keys.Table != "" {
 		at := slices.IndexFunc(p.Tables, func(t profiles.Table) bool { return t.Name == keys.Table })
 		if at < 0 {

@@ -26,9 +26,10 @@ const (
 // removable are the checks on parts whose loss is a fault.
 var removable = []string{"fan", "power-supply", "disk", "raid"}
 
-// slotAndPort matches the names of ports on stack members and line cards, such as Gi2/0/1. Other
-// interfaces, such as those of containers and dial-up sessions, come and go in normal operation.
-var slotAndPort = regexp.MustCompile(`^[A-Za-z-]* ?\d+(/\d+)+$`)
+// slotAndPort matches the names of ports on stack members and line cards, such as Gi2/0/1, 10GE2/0/1,
+// 2:1, 2/A1, 2/g1 and "Unit: 2 Slot: 0 Port: 1 Gigabit - Level". Other interfaces are not kept, because
+// many come and go in normal operation.
+var slotAndPort = regexp.MustCompile(`^(?:(?:\d*[A-Za-z-]+ ?)?\d+(?:/[A-Za-z]{0,3}\d+)+(?::\d+)?|\d+(?::\d+)+|(?i:unit):? ?\d+.* (?i:port):? ?\d+.*)$`)
 
 // missingParts are the rows of hardware that the device no longer lists. They keep their children,
 // and so their alerts and what checks have learned, for vanishedFor.
@@ -54,12 +55,13 @@ func (pl *plan) stateVariables(t *tablePlan) (states []int) {
 // watchLoss makes a check on a removable part fail when a part that was installed is absent. Other
 // checks on the same variable must not take the loss for a state that the device reports.
 func (d *device) watchLoss(c *profiles.DeviceCheck) {
+	c.Replaceable = slices.ContainsFunc(d.tables, func(t *tableState) bool { return !t.usage && t.declared.Name == c.Table && len(t.missing.states) > 0 })
 	switch {
 	case !slices.ContainsFunc(d.tables, func(t *tableState) bool {
 		return !t.usage && t.declared.Name == c.Table && slices.Contains(t.missing.states, t.schema.VariableIndex(c.Variable))
 	}):
 	case !slices.Contains(removable, c.Name) || c.Learn != "":
-		c.Where = profiles.All(`value != "`+stateMissing+`"`, c.Where)
+		c.Unless = profiles.Any(`value == "`+stateMissing+`"`, c.Unless)
 	default:
 		c.Learn, c.Critical.When = profiles.All("!"+isAbsent, c.Where), profiles.Any(isAbsent, c.Critical.When)
 		if c.Where != "" {

@@ -298,6 +298,9 @@ func (e *engine) attach(d *definition, key string, c *tree.Context, i int, check
 		in.Record.Labels = map[string]string{labelCheck: check.Name}
 		e.touch(in)
 	}
+	if check != nil && in.Record.Open() && !in.Record.Maintenance.IsRoot() {
+		e.windowsApplied = false // it is known now whether the check is a new one
+	}
 	e.read(in)
 	e.schedule(in) // the delays may have changed
 }

@@ -1,10 +1,8 @@
 package alerts
 
 import (
-	"context"
 	"slices"
 
-	"banyan/access"
 	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/alerts/builtin"
@@ -31,16 +29,26 @@ var (
 // checked is what an instance has in addition if a check decides it, rather than its definition.
 type checked struct {
 	*rule.Rule
-	policy  lifecycle.Policy
-	part    checks.Part
-	learned bool
-	yields  *definition // raises the alerts for this variable instead
+	policy   lifecycle.Policy
+	part     checks.Part
+	memo     checks.Memo
+	presence presence
+	yields   *definition // raises the alerts for this variable instead
 
 	reading       rule.Reading
 	state, detail string
 	judged        model.Time
 	memory        *rule.Memory
+	losses        string // for PartLost: the checks that have lost parts, with their numbers
 }
+
+// remembers reports whether the check learns anything of its part.
+func (c *checked) remembers() bool { return c.Learn != "" || c.Peak || c.Transient != "true" }
+
+func (c *checked) countsLosses() bool { return c.DeviceCheck == &checks.PartLost }
+
+// unused reports whether the check waits for its part to be in use.
+func (c *checked) unused() bool { return c.Learn != "" && !c.memo.InUse }
 
 // checksDefinition returns the definition of all checks in the scope of a path, or nil if there is none.
 func (e *engine) checksDefinition(path model.Path) *definition {
@@ -138,9 +146,9 @@ func (e *engine) bindChecks(c *tree.Context) {
 		}
 		k.policy = d.policy
 		k.policy.Delay, k.policy.ClearAfter = r.Wait, r.ClearAfter
-		if r.Learn != "" {
+		if k.remembers() || k.countsLosses() {
 			k.part = e.Checks.Learned.Part(c.Path, r)
-			k.learned = e.Checks.Learned.Has(k.part)
+			k.memo = e.Checks.Learned.Of(k.part)
 		}
 		if d.author.sees(e.decider, c.Path, c.Schema.Kind, model.EntryVariable, r.Variable) {
 			e.attach(d, key, c, i, k)
@@ -156,20 +164,26 @@ func (in *instance) ofCheck() bool {
 
 // releaseCheck deals with an instance of a check that has no variable, unless it can be disposed of.
 func (e *engine) releaseCheck(in *instance) (done bool) {
+	_, there := e.Tree.Read(model.Address{Path: in.path, Name: in.variable})
+	if in.check != nil && !there {
+		e.lapse(in.check)
+	}
 	if !in.def.running() || !in.Record.Open() && !in.followed() {
 		return false
 	}
 	rules, availability := e.Checks.Rules(in.path)
-	listed := slices.ContainsFunc(rules, func(r *rule.Rule) bool {
+	at := slices.IndexFunc(rules, func(r *rule.Rule) bool {
 		return r.Variable == in.variable && (in.def.builtin != builtinChecks || r.Key(in.path) == in.key)
 	})
-	_, there := e.Tree.Read(model.Address{Path: in.path, Name: in.variable})
+	gone := at >= 0 && !there
 	switch step := e.step(in, nil); {
 	case availability == checks.Awaited:
 		e.pause(in, "the checks of its device are not known until it answers")
 	case availability == checks.SwitchedOff:
 		in.Retire(step, "its device was disabled")
-	case listed && !there && e.mayReappear(in):
+	case gone && e.Checks.Expecting(in.path, e.Checks.Learned.Part(in.path, rules[at])) != nil:
+		e.pause(in, "its device no longer lists it")
+	case gone && e.mayReappear(in):
 		e.pause(in, "its variable has not reappeared since a restart")
 	default:
 		in.Retire(step, "it is no longer watched")
@@ -191,11 +205,15 @@ func (s *Service) CheckStates(below model.Path) (states []checks.State) {
 	defer e.mu.Unlock()
 	e.eachCheck(below, func(in *instance) {
 		c := in.check
-		if c.reading.Excluded {
+		if c.presence != lost && c.reading.Excluded || c.countsLosses() && c.losses == "" {
 			return
 		}
 		state := checks.State{Rule: c.Rule, Reading: c.reading, Path: in.path, Kind: in.kind, Value: template.Opaque(in.value), State: c.state, Detail: c.detail}
-		if c.learned && in.level > rule.OK {
+		state.Lost = c.presence == lost && !e.deviceIsDown(c.Rule)
+		if c.countsLosses() {
+			state.Value = model.String(c.losses)
+		}
+		if c.memo.InUse && in.level > rule.OK {
 			state.InUse, _ = c.InUse(e.inputOf(in, c.Vars, c.Settings))
 		}
 		if in.Active() {
@@ -203,7 +221,7 @@ func (s *Service) CheckStates(below model.Path) (states []checks.State) {
 		}
 		states = append(states, state.Listed(in.quality, in.level > in.counted()))
 	})
-	return states
+	return append(states, e.goneStates(below)...)
 }
 
 func (e *engine) eachCheck(below model.Path, visit func(*instance)) {
@@ -217,32 +235,6 @@ func (e *engine) eachCheck(below model.Path, visit func(*instance)) {
 		}
 	}
 	controller.Signal(e.reschedule)
-}
-
-// AcceptChecks makes checks forget the parts that are not in use now, and ends their alerts as a
-// user's action. It returns once the alerts are committed.
-func (s *Service) AcceptChecks(ctx context.Context, below model.Path, by access.Principal) (accepted, unknown int, err error) {
-	e := s.engine
-	e.lock()
-	entry := lifecycle.Entry{Text: "accepted as the expected state"}
-	entry.By, entry.Via = e.actor(by)
-	e.eachCheck(below, func(in *instance) {
-		c := in.check
-		if !c.learned {
-			return
-		}
-		e.read(in) // the ring may hold a newer sample
-		switch inUse, failed := c.InUse(e.inputOf(in, c.Vars, c.Settings)); {
-		case failed != nil || in.quality.Level != model.Good:
-			unknown++
-		case !inUse:
-			accepted, c.learned = accepted+1, false
-			e.Checks.Learned.Set(c.part, false)
-			in.Dismiss(e.step(in, nil), entry)
-			e.judge(in)
-		}
-	})
-	return accepted, unknown, e.unlockAndFlush(ctx)
 }
 
 // ChecksProblem says why no check can run in the scope of a path, or is empty.
@@ -263,6 +255,6 @@ func (s *Service) ChecksProblem(path model.Path) string {
 
 // deviceIsDown reports whether a check's device has failed, whatever its values still say. A
 // driver may publish some of them before it reports the failure.
-func (e *engine) deviceIsDown(c *checked) bool {
-	return e.latest(c.Device, devices.VariableState).Value.Text() != devices.StateOK
+func (e *engine) deviceIsDown(r *rule.Rule) bool {
+	return e.latest(r.Device, devices.VariableState).Value.Text() != devices.StateOK
 }

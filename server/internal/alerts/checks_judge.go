@@ -8,19 +8,24 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/alerts/lifecycle"
+	"banyan/server/internal/alerts/template"
 	"banyan/server/internal/checks"
 	"banyan/server/internal/checks/rule"
+	"banyan/tree"
 )
 
 // inapplicable is the verdict of a check that has nothing to say about its row. It withdraws an alert.
 const inapplicable lifecycle.Verdict = 0
+
+// lossesEvery is how often the lost parts of a device are counted.
+const lossesEvery = 5 * time.Second
 
 // checkVerdict evaluates a check, and notes its state for lists.
 func (e *engine) checkVerdict(in *instance) (verdict lifecycle.Verdict, reason string) {
 	c := in.check
 	in.level, c.judged = rule.OK, e.now
 	verdict, reason = e.readCheck(in)
-	c.state, c.detail = checks.StateName(in.level, verdict == lifecycle.Unknown, c.Learn != "" && !c.learned), reason
+	c.state, c.detail = checks.StateName(in.level, verdict == lifecycle.Unknown, c.unused()), reason
 	if !c.Enabled {
 		in.level, c.state, c.detail = rule.OK, checks.StateDisabled, ""
 		return inapplicable, "its check was disabled"
@@ -34,20 +39,29 @@ func (e *engine) checkVerdict(in *instance) (verdict lifecycle.Verdict, reason s
 
 func (e *engine) readCheck(in *instance) (lifecycle.Verdict, string) {
 	c := in.check
-	if in.quality.Reason == model.ReasonUnsupported && (!c.KeepAlert || !in.Active()) {
-		c.reading.Excluded = true
-		return inapplicable, "its device no longer reports the value"
+	if c.countsLosses() {
+		return e.judgeLosses(in)
+	}
+	if in.quality.Reason == model.ReasonUnsupported {
+		const reason = "its device no longer reports the value"
+		if e.lapse(c) {
+			return lifecycle.Unknown, reason
+		} else if !c.KeepAlert || !in.Active() {
+			c.reading.Excluded = true
+			return inapplicable, reason
+		}
 	}
 	if reason := e.unusable(in); reason != "" {
+		e.noteUnreadable(in)
 		return lifecycle.Unknown, reason
 	}
 	input := e.inputOf(in, c.Vars, c.Settings)
 	var err error
 	c.reading, err = c.Evaluate(c.memory, in.heard, input, in.Active())
-	if err == nil && !c.reading.Excluded && c.Learn != "" && !c.learned {
-		if c.learned, err = c.InUse(input); c.learned || in.Active() { // a crash may have come before it was stored
-			c.learned = true
-			e.Checks.Learned.Set(c.part, true)
+	if err == nil && !c.reading.Excluded && c.unused() {
+		var inUse bool
+		if inUse, err = c.InUse(input); inUse || in.Active() { // a crash may have come before it was stored
+			c.memo = e.Checks.Learned.Change(c.part, func(m *checks.Memo) { m.InUse = true })
 		}
 	}
 	switch undecided := rule.Undecided(err, input); {
@@ -59,17 +73,23 @@ func (e *engine) readCheck(in *instance) (lifecycle.Verdict, string) {
 	case undecided != "":
 		return lifecycle.Unknown, undecided
 	case err != nil:
-		if e.Checks.Quiet(in.path).IsRoot() && c.Enabled { // definition-failing would notify
+		if e.Checks.QuietFor(in.path, c.Added).IsRoot() && c.Enabled { // definition-failing would notify
 			in.def.fail(in, "the check "+c.Name, err)
 		}
 		return lifecycle.Unknown, lifecycle.Shorten("its check cannot be evaluated: "+err.Error(), lifecycle.MaxValueBytes)
+	case c.reading.Excluded && !c.reading.Suspended && e.lapse(c):
+		return lifecycle.Unknown, lifecycle.Shorten("its check no longer applies to it; its value is "+template.Text(in.value), lifecycle.MaxValueBytes)
 	case c.reading.Excluded:
+		e.excuse(c)
 		return inapplicable, "its check no longer applies to it"
-	case c.Learn != "" && !c.learned:
+	case c.unused():
 		return inapplicable, ""
 	}
+	if e.expect(in); c.Peak {
+		e.learnPeak(c)
+	}
 	switch level := c.Level(&c.reading, in.counted()); {
-	case level > rule.OK && e.deviceIsDown(c):
+	case level > rule.OK && e.deviceIsDown(c.Rule):
 		in.recheck = true
 		return lifecycle.Unknown, "the state of its device is not ok"
 	case level > rule.OK:
@@ -90,30 +110,50 @@ func (e *engine) readCheck(in *instance) (lifecycle.Verdict, string) {
 	return lifecycle.Clear, ""
 }
 
-// checkBeside returns a check of an instance's row or device, or nil, and whether it fails.
+// checkBeside returns a check of an instance's row or device, or nil, and whether it fails. For a
+// check of the device itself, one of any row counts too, if it is at least as bad.
 func (e *engine) checkBeside(in *instance, name string) (found *rule.Rule, fails bool) {
 	for _, other := range slices.Concat(e.byPath[in.path], e.byPath[in.check.Device]) {
 		if other.check != nil && other.check.Name == name {
 			found, fails = other.check.Rule, fails || other.Active() || other.level > rule.OK
 		}
 	}
-	return found, fails
+	if in.path != in.check.Device || fails || in.check.countsLosses() {
+		return found, fails
+	}
+	var rows []model.Path
+	e.Tree.Walk(in.path, nil, func(c *tree.Context) bool {
+		rows = append(rows, c.Path)
+		return true
+	})
+	for _, row := range rows {
+		for _, other := range e.byPath[row] {
+			if c := other.check; c != nil && c.Name == name && other.level >= in.level && (c.Severity == 0 || c.Severity >= model.SeverityWarning) {
+				return c.Rule, true
+			}
+		}
+	}
+	return found, false
 }
 
 // everySample reports whether an unchanged value can change the verdict.
 func (in *instance) everySample() bool {
 	if c := in.check; c != nil {
-		return c.Previous || len(c.Windows) > 0 || len(c.Vars) > 0
+		return c.Previous || len(c.Windows) > 0 || len(c.Vars) > 0 && (!c.Steady || in.level > rule.OK || c.state == checks.StateUnknown)
 	}
 	return in.def.everySample
 }
 
 // periodic reports whether the sweep has to judge the instance.
-func (in *instance) periodic(now model.Time) bool {
-	if c := in.check; c != nil {
-		return c.Due(time.Duration(now - c.judged))
+func (e *engine) periodic(in *instance) bool {
+	switch c := in.check; {
+	case c == nil:
+		return in.def.periodic
+	case c.countsLosses():
+		return time.Duration(e.now-c.judged).Abs() >= lossesEvery && (c.losses != "" || in.Active() || e.Checks.Learned.Lapsed(c.part.Device) != nil)
+	default:
+		return c.Due(time.Duration(e.now - c.judged))
 	}
-	return in.def.periodic
 }
 
 func (in *instance) policy() *lifecycle.Policy {

@@ -195,7 +195,7 @@ func (e *engine) sweep() {
 			} else {
 				in.missing = d.missingFor > 0 && (missing || time.Duration(e.now-in.heard) >= d.missingFor)
 			}
-			if in.periodic(e.now) || in.recheck || missing != in.missing {
+			if e.periodic(in) || in.recheck || missing != in.missing {
 				e.judge(in)
 			}
 		}

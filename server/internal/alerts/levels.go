@@ -93,6 +93,8 @@ func (e *engine) severity(in *instance) model.Severity {
 	switch {
 	case !in.graded():
 		return in.def.severity
+	case in.check != nil && in.check.Severity != 0:
+		return in.check.Severity
 	case in.level == rule.Critical && (in.counted() == rule.Critical || time.Duration(e.now-in.critical.Since) >= in.policy().Delay):
 		return model.SeverityCritical
 	}
@@ -130,6 +132,9 @@ func (in *instance) threshold() string {
 	l, level := in.def.levels, max(in.counted(), rule.Warning)
 	if c := in.check; c != nil {
 		limits, _, _ := c.Limits(&c.reading)
+		if c.Severity != 0 {
+			level = max(limits.Level(c.reading.Measure, rule.OK), rule.Warning)
+		}
 		if l = &limits; l.Level(c.reading.Measure, level) < level {
 			return ""
 		}

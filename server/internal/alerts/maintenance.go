@@ -111,8 +111,15 @@ func (e *engine) authorPresent(w *window) bool {
 // hides a real one.
 func (e *engine) windowOf(in *instance, open *windowSet) (window model.Path, hidden bool) {
 	window = open.Covering(e.decider, in.context(), in.path, in.Record.Related())
-	if in.def.builtin == builtinChecks && !e.Checks.Quiet(in.def.path).IsRoot() {
-		return e.Checks.Quiet(in.def.path), !window.IsRoot()
+	if in.def.builtin != builtinChecks {
+		return window, false
+	}
+	added := in.Record.Maintenance == e.Checks.QuietFor(in.def.path, true) // until its check is known again
+	if in.check != nil {
+		added = in.check.Added
+	}
+	if quiet := e.Checks.QuietFor(in.def.path, added); !quiet.IsRoot() {
+		return quiet, !window.IsRoot()
 	}
 	return window, false
 }

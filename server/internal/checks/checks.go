@@ -9,14 +9,11 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
-	"banyan/doctor"
 	"banyan/model"
 	"banyan/profiles"
 	"banyan/server/internal/checks/rule"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
-	"banyan/server/internal/tenancy"
-	"banyan/store"
 )
 
 // Config is what the module needs of a node.
@@ -28,6 +25,8 @@ type Config struct {
 	Of       func(model.ContextID) ([]profiles.DeviceCheck, bool)
 	Drivers  []devices.Driver
 	Profiles func(controller.View) *profiles.Registry // as a batch would leave them
+	// Neighbours returns the names of what a port of a device is cabled to.
+	Neighbours func(device, port model.Path) []string
 	// Engine returns what evaluates the checks, which is made after this module.
 	Engine func() Engine
 }
@@ -37,7 +36,7 @@ type Config struct {
 type Engine interface {
 	// CheckStates returns the state of each check at or below a path, in no order.
 	CheckStates(below model.Path) []State
-	// AcceptChecks makes the checks at or below a path forget the parts that are not in use now, and
+	// AcceptChecks makes the checks at or below a path forget the parts that are lost or not in use now, and
 	// ends their alerts. It counts those that it leaves alone for lack of good data.
 	AcceptChecks(ctx context.Context, below model.Path, by access.Principal) (accepted, unknown int, err error)
 	// ChecksProblem says why no check can run in the scope of a path, or is empty.
@@ -50,11 +49,13 @@ type State struct {
 	Reading rule.Reading
 	Path    model.Path
 	Kind    string
+	Label   string // of a row that is gone
 	Value   model.Value
 	State   string // a level, or one of the constants
 	Detail  string
 	Alert   string // the ID of its active alert
 	InUse   bool   // it fails although its part is in use, so accepting it changes nothing
+	Lost    bool   // it has applied, and its part is gone, unreadable or no longer qualifies
 }
 
 // States besides the levels.
@@ -93,6 +94,9 @@ func (s *Service) Module() controller.Module {
 			if err := s.createQuiet(ctx); err != nil {
 				return err
 			}
+			if err := s.quietenAdded(ctx); err != nil {
+				return err
+			}
 			if err := s.windows.load(ctx); err != nil {
 				return err
 			}
@@ -101,57 +105,4 @@ func (s *Service) Module() controller.Module {
 		Tasks:  []controller.Task{{Name: "what checks learn", Run: s.Learned.run}, {Name: "the windows of checks", Run: s.windows.run}},
 		Checks: s.findings,
 	}
-}
-
-// createQuiet gives a node from an earlier release its context for checks, with notifications off.
-// A new node has it from the beginning.
-func (s *Service) createQuiet(ctx context.Context) error {
-	if _, there := Of(s.cfg.Tree, model.Root); there {
-		return nil
-	}
-	schema := s.cfg.Kinds[Kind].Schema
-	for _, path := range Places(model.Root) {
-		_, taken := s.cfg.Tree.Lookup(path)
-		below, _ := s.cfg.Tree.Children(path, "", 1)
-		for point := range controller.MountPoints(s.cfg.Tree) {
-			taken = taken || path.Contains(point)
-		}
-		if taken || len(below) > 0 {
-			continue
-		}
-		_, err := s.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: []store.Change{
-			store.PutSchema{Schema: schema},
-			store.Create{ID: s.cfg.Commits.NewID(), Path: path, Label: Label, Schema: schema.Hash, Settings: []store.Setting{{Name: SettingNotify, Value: model.Bool(false)}}},
-		}})
-		if model.KindOf(err) != model.KindExhausted { // a node at its limits must still start
-			return err
-		}
-	}
-	s.cfg.Log.Warn("checks cannot be configured, because their context cannot be created", "path", Path)
-	return nil
-}
-
-func (s *Service) findings(_ context.Context, by access.Principal) []doctor.Finding {
-	c, there := Of(s.cfg.Tree, model.Root)
-	problem := s.cfg.Engine().ChecksProblem(model.Root)
-	switch {
-	case !there:
-		return []doctor.Finding{doctor.Found("checks", doctor.Warning, "free the path "+Path.String()+", and restart the node", "they notify nobody, because their context could not be created")}
-	case problem != "":
-		return []doctor.Finding{doctor.Found("checks", doctor.Warning, "see `banyan get /alerts/checks`", "they do not run: %s", problem)}
-	case !c.SettingNamed(SettingNotify).Bool():
-		return []doctor.Finding{doctor.Found("checks", doctor.Warning,
-			"review `banyan checks --problems`, then run `banyan set "+c.Path.String()+":notify true`", "they show their state but notify nobody, as after an upgrade")}
-	}
-	var quiet []model.Path
-	for _, tenant := range controller.DirectlyBelow(s.cfg.Tree, tenancy.Root) {
-		if c, there := Of(s.cfg.Tree, tenant.Path); there && !c.SettingNamed(SettingNotify).Bool() && controller.Sees(s.cfg.Router.Decider(), by, &c) {
-			quiet = append(quiet, c.Path)
-		}
-	}
-	if len(quiet) > 0 {
-		return []doctor.Finding{doctor.Found("checks", doctor.Warning, "review `banyan checks --problems`, then run `banyan set "+quiet[0].String()+":notify true`",
-			"tenants whose checks notify nobody: %d, such as %s", len(quiet), quiet[0].Parent().Base())}
-	}
-	return []doctor.Finding{doctor.Good("checks", "their alerts are notified")}
 }

@@ -46,14 +46,14 @@ func (f functions) Call(ctx context.Context, at *tree.Context, function string, 
 	return f.edit(ctx, by, at.Path, function == functionUnset, given)
 }
 
-// shown reports whether there is anything at or below a path that the caller may see.
+// shown reports whether there is anything at or below a path that the caller may see, even if it is lost.
 func (s *Service) shown(who access.Principal, path model.Path) (found bool) {
 	d := s.cfg.Router.Decider()
 	s.cfg.Tree.Walk(path, nil, func(c *tree.Context) bool {
 		found = found || controller.Sees(d, who, c)
 		return !found
 	})
-	return found
+	return found || slices.ContainsFunc(s.Lapsed(path), func(lost State) bool { return may(d, who, lost.Path, lost.Kind, lost.Rule.Variable, model.RightView) })
 }
 
 // Relay applies this node's rules to a call that it forwards. The owner knows only its export, and
@@ -117,6 +117,9 @@ func (s *Service) accept(ctx context.Context, by access.Principal, path model.Pa
 // edit creates, changes or removes the override with a selection, as a request of the caller.
 func (s *Service) edit(ctx context.Context, by access.Principal, folder model.Path, unset bool, given controller.Arguments) ([]model.Argument, error) {
 	values := controller.Arguments{settingCheck: given[settingCheck], settingTarget: given[parameterPath], settingTags: given[settingTags]}
+	for _, name := range selectors {
+		values[name] = given[name]
+	}
 	wanted, err := parseOverride(folder, func(name string) model.Value { return values[name] })
 	if err != nil {
 		return nil, err
@@ -135,7 +138,7 @@ func (s *Service) edit(ctx context.Context, by access.Principal, folder model.Pa
 	case err != nil:
 		return nil, err
 	case !unset && len(changes) == 0:
-		return nil, invalid.Input("give warning, critical, hysteresis, delay or enabled", "nothing is to be set")
+		return nil, invalid.Input("give warning, critical, hysteresis, delay, severity or enabled", "nothing is to be set")
 	case (unset || empty) && edit.Op == controller.OpCreate:
 		return nil, &model.Error{ // not KindNotFound, whose text does not cross a link
 			Kind: model.KindConflict, Detail: fmt.Sprintf("there is no override of %.64q with this path and these tags", wanted.check), Remedy: "`banyan checks overrides` lists them",
@@ -148,7 +151,7 @@ func (s *Service) edit(ctx context.Context, by access.Principal, folder model.Pa
 		}
 		edit.Settings = changes
 	}
-	for _, name := range []string{settingCheck, settingTarget, settingTags} {
+	for _, name := range append([]string{settingCheck, settingTarget, settingTags}, selectors...) {
 		if edit.Op == controller.OpCreate && !values[name].IsNone() {
 			edit.Settings = append(edit.Settings, model.Argument{Name: name, Value: values[name]})
 		}
@@ -184,14 +187,20 @@ func (s *Service) checkOrder(o *override, values controller.Arguments) (err erro
 		return nil
 	}
 	reader, states := tags.NewNodeReader(s.cfg.Tree), s.cfg.Engine().CheckStates(o.target)
+	applies := func(o *override, state *State) bool {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		d := s.devices[state.Rule.Device]
+		return d != nil && s.selects(o, d, state.Path, func() model.Tags { return reader.At(state.Path) })
+	}
 	before := slices.DeleteFunc(s.before(o), func(b *override) bool {
 		return warning.IsNone() && b.Critical.IsNone() || critical.IsNone() && b.Warning.IsNone()
 	})
 	for _, state := range states {
-		if state.Rule.Name != o.check || !rule.HasNumber(state.Rule.DeviceCheck) || !o.tags.Matches(reader.At(state.Path)) {
+		if state.Rule.Name != o.check || !rule.HasNumber(state.Rule.DeviceCheck) || !applies(o, &state) {
 			continue
 		}
-		if slices.ContainsFunc(before, func(b *override) bool { return b.target.Contains(state.Path) && b.tags.Matches(reader.At(state.Path)) }) {
+		if slices.ContainsFunc(before, func(b *override) bool { return applies(b, &state) }) {
 			continue
 		}
 		l, _, _ := state.Rule.Limits(&state.Reading)
@@ -213,7 +222,8 @@ var notInNames = regexp.MustCompile(`[^a-z0-9]+`)
 // freePath names a new override after its check and its selection.
 func (s *Service) freePath(folder model.Path, o *override) model.Path {
 	below, _ := Beside(folder, controller.DevicesPath).Below(o.target)
-	name := strings.Trim(notInNames.ReplaceAllString(strings.ToLower(o.check+" "+below.String()+" "+o.tagsText), "-"), "-")
+	words := []string{o.check, below.String(), o.tagsText, o.name.text, o.alias.text, o.neighbour.text}
+	name := strings.Trim(notInNames.ReplaceAllString(strings.ToLower(strings.Join(words, " ")), "-"), "-")
 	name = cmp.Or(name[:min(len(name), 56)], "override")
 	for n, segment := 2, name; ; n, segment = n+1, fmt.Sprintf("%s-%d", name, n) {
 		if path, err := folder.Child(segment); err != nil || !s.cfg.Router.Has(path) {

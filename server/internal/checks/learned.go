@@ -3,6 +3,7 @@ package checks
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
@@ -57,8 +58,22 @@ func (p Part) in(t *tree.Tree) (device, row bool) {
 	})
 }
 
-// Learned is the set of parts that were seen in use. Each is a record, so it survives a restart and
-// a failover, and is written once rather than at each poll.
+// Memo is what a check has learned of a part. The zero value is nothing.
+type Memo struct {
+	InUse bool    `json:"in_use,omitempty"` // Learn has held
+	Peak  float64 `json:"peak,omitempty"`
+
+	// Expected says that the check has applied, so that the loss of the part counts. Kind and Label
+	// then describe the row, which may be gone.
+	Expected bool   `json:"expected,omitempty"`
+	Kind     string `json:"kind,omitempty"`
+	Label    string `json:"label,omitempty"`
+
+	Neighbours string `json:"neighbours,omitempty"` // the names at the other end of a port, one on each line
+}
+
+// Learned is what checks know of parts. Each Memo is a record, so it survives a restart and a
+// failover, and is written when it changes rather than at each poll.
 type Learned struct {
 	env      controller.Env
 	wake     chan struct{}
@@ -67,12 +82,13 @@ type Learned struct {
 	absent map[Part]time.Time // since when rows have been missing; only prune uses it
 
 	mu      sync.Mutex // guards the rest
-	parts   map[Part]bool
+	parts   map[Part]Memo
 	unsaved map[Part]bool
+	lapsed  map[model.ContextID]map[Part]bool // by device: expected parts that are not being checked
 }
 
 func newLearned(env controller.Env) *Learned {
-	return &Learned{env: env, wake: make(chan struct{}, 1), parts: map[Part]bool{}, unsaved: map[Part]bool{}}
+	return &Learned{env: env, wake: make(chan struct{}, 1), parts: map[Part]Memo{}, unsaved: map[Part]bool{}, lapsed: map[model.ContextID]map[Part]bool{}}
 }
 
 // Part names a device or a row for one of its checks.
@@ -82,33 +98,80 @@ func (l *Learned) Part(path model.Path, r *rule.Rule) Part {
 	return Part{Device: device.ID, Row: row, Check: r.Name + " " + r.Variable}
 }
 
-// Has reports whether a part is expected to be in use.
-func (l *Learned) Has(p Part) bool {
+// Of returns what is known of a part.
+func (l *Learned) Of(p Part) Memo {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.parts[p]
 }
 
-// Set adds or removes a part. The change is stored shortly after.
-func (l *Learned) Set(p Part, inUse bool) {
+// Change edits what is known of a part, and returns the result. It is stored shortly after.
+func (l *Learned) Change(p Part, edit func(*Memo)) Memo {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.parts[p] == inUse {
-		return
+	m := l.parts[p]
+	if edit(&m); !m.Expected {
+		m.Kind, m.Label = "", ""
+		l.setLapsed(p, false)
 	}
-	if l.parts[p], l.unsaved[p] = true, true; !inUse {
+	if m == l.parts[p] {
+		return m
+	}
+	if l.parts[p], l.unsaved[p] = m, true; m == (Memo{}) {
 		delete(l.parts, p)
 	}
 	controller.Signal(l.wake)
+	return m
+}
+
+// SetLapsed notes whether an expected part has stopped being checked, and reports whether that is news.
+func (l *Learned) SetLapsed(p Part, lapsed bool) (changed bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	lapsed = lapsed && l.parts[p].Expected
+	changed = l.lapsed[p.Device][p] != lapsed
+	l.setLapsed(p, lapsed)
+	return changed
+}
+
+func (l *Learned) setLapsed(p Part, lapsed bool) {
+	of := l.lapsed[p.Device]
+	switch {
+	case lapsed && of == nil:
+		l.lapsed[p.Device] = map[Part]bool{p: true}
+	case lapsed:
+		of[p] = true
+	default:
+		if delete(of, p); len(of) == 0 {
+			delete(l.lapsed, p.Device)
+		}
+	}
+}
+
+// Lapsed returns the expected parts of a device that are not being checked.
+func (l *Learned) Lapsed(device model.ContextID) []Part {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.lapsed[device] == nil {
+		return nil
+	}
+	return slices.Collect(maps.Keys(l.lapsed[device]))
 }
 
 func (l *Learned) load(ctx context.Context) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.env.Store.Records(ctx, learnedSpace, "", func(key string, _ []byte) error {
-		if p, ok := partOf(key); ok {
-			l.parts[p] = true
+	return l.env.Store.Records(ctx, learnedSpace, "", func(key string, value []byte) error {
+		p, ok := partOf(key)
+		if !ok {
+			return nil
 		}
+		var m Memo
+		if json.Unmarshal(value, &m) != nil {
+			m = Memo{InUse: true} // release 0.3.0 stores one byte
+		}
+		l.parts[p] = m
+		l.setLapsed(p, m.Expected)
 		return nil
 	})
 }
@@ -122,10 +185,11 @@ func (l *Learned) flush(ctx context.Context) error {
 	l.unsaved = map[Part]bool{}
 	changes := make([]store.Change, 0, len(taken))
 	for p := range taken {
-		if key := p.key(); l.parts[p] {
-			changes = append(changes, store.PutRecord{Space: learnedSpace, Key: key, Value: []byte{1}})
+		if m, known := l.parts[p]; known {
+			value, _ := json.Marshal(m) // its numbers are finite
+			changes = append(changes, store.PutRecord{Space: learnedSpace, Key: p.key(), Value: value})
 		} else {
-			changes = append(changes, store.DeleteRecord{Space: learnedSpace, Key: key})
+			changes = append(changes, store.DeleteRecord{Space: learnedSpace, Key: p.key()})
 		}
 	}
 	l.mu.Unlock()
@@ -141,7 +205,8 @@ func (l *Learned) flush(ctx context.Context) error {
 	return nil
 }
 
-// prune forgets the devices that no longer exist, and the rows that have been absent for long.
+// prune forgets the devices that no longer exist, and the rows that have been absent for long
+// and are not expected.
 func (l *Learned) prune() {
 	l.mu.Lock()
 	parts := slices.Collect(maps.Keys(l.parts))
@@ -149,11 +214,11 @@ func (l *Learned) prune() {
 	absent := map[Part]time.Time{}
 	for _, p := range parts {
 		device, row := p.in(l.env.Tree)
-		if row {
+		if row || device && l.Of(p).Expected {
 			continue
 		}
 		if absent[p] = cmp.Or(l.absent[p], time.Now()); !device || time.Since(absent[p]) >= absentFor {
-			l.Set(p, false)
+			l.Change(p, func(m *Memo) { *m = Memo{} })
 		}
 	}
 	l.absent = absent

@@ -37,6 +37,7 @@ var columns = []model.Column{
 	{Name: "overrides", Type: model.TypeString}, {Name: "learns", Type: model.TypeBool}, {Name: "alert", Type: model.TypeString},
 	{Name: "detail", Type: model.TypeString}, {Name: "description", Type: model.TypeString}, {Name: "threshold_unit", Type: model.TypeString},
 	{Name: "plain", Type: model.TypeBool}, {Name: "where", Type: model.TypeString}, {Name: "by_state", Type: model.TypeBool},
+	{Name: "lost", Type: model.TypeBool}, {Name: "new", Type: model.TypeBool}, {Name: "severity", Type: model.TypeString},
 }
 
 // list returns a page of the checks that the caller may see. Offsets count all checks, not only the
@@ -75,7 +76,10 @@ func (s *Service) list(by access.Principal, path model.Path, offset int, problem
 			}
 		}
 	}
-	return []model.Argument{{Name: "checks", Value: model.TableValue(table)}, {Name: "next", Value: model.Int64(int64(next))}}, nil
+	return []model.Argument{
+		{Name: "checks", Value: model.TableValue(table)}, {Name: "next", Value: model.Int64(int64(next))},
+		{Name: "unwatched", Value: model.String(s.unwatched(path, visible))},
+	}, nil
 }
 
 // awaitedStates has a row for each device whose checks are not known, or it would look healthy.
@@ -125,19 +129,25 @@ func (s *Service) row(state *State) []model.Value {
 		detail = "the warning threshold has no effect, because it is beyond the critical one"
 	}
 	for _, level := range []rule.Level{rule.Warning, rule.Critical} {
-		if m := state.Reading.Measure; detail == "" && state.State == level.String() && len(r.Overrides) > 0 &&
+		if m := state.Reading.Measure; detail == "" && state.State == level.String() && len(r.Overrides) > 0 && r.Severity == 0 &&
 			r.Warning.When+r.Critical.When != "" && !math.IsNaN(m) && !math.IsNaN(l.At(level)) && l.Level(m, level) < level {
 			detail = "the device itself reports this state, whatever the limit; change it on the device, or disable the check"
 		}
 	}
+	severity := ""
+	if r.Severity != 0 {
+		severity = r.Severity.String()
+	}
+	held := r.Added && s.QuietFor(state.Path, true) != s.Quiet(state.Path)
 	text := model.String
 	return []model.Value{
-		model.Ref(model.Address{Path: state.Path}), model.Ref(model.Address{Path: r.Device}), text(cmp.Or(c.Label, state.Path.Base())),
+		model.Ref(model.Address{Path: state.Path}), model.Ref(model.Address{Path: r.Device}), text(cmp.Or(c.Label, state.Label, state.Path.Base())),
 		text(r.Name), text(r.Variable), text(state.State), text(value), text(unit),
 		number(l.Warning), number(l.Critical), number(l.Hysteresis), model.Bool(l.Below), model.Duration(r.Wait),
 		text(string(source)), text(string(warning)), text(string(critical)),
-		text(strings.Join(r.Overrides, ",")), model.Bool(r.Learn != "" && !state.InUse), text(state.Alert), text(detail), text(r.Description), text(thresholdUnit),
-		model.Bool(plain(r.DeviceCheck)), text(r.Where), model.Bool(r.Warning.When+r.Critical.When != ""),
+		text(strings.Join(r.Overrides, ",")), model.Bool(r.Learn != "" && !state.InUse || warning == rule.FromLearned), text(state.Alert), text(detail), text(r.Description), text(thresholdUnit),
+		model.Bool(plain(r.DeviceCheck)), text(selected(r.DeviceCheck)), model.Bool(r.Warning.When+r.Critical.When != ""),
+		model.Bool(state.Lost), model.Bool(held), text(severity),
 	}
 }
 
@@ -145,6 +155,14 @@ func (s *Service) row(state *State) []model.Value {
 // definition with the same limit, and Where as its condition, would raise the same alerts as they do.
 func plain(c *profiles.DeviceCheck) bool {
 	return rule.HasNumber(c) && c.Measure+c.Learn == "" && c.ClearAfter == 0 && c.Window == 0
+}
+
+// selected is the condition for the rows that a check judges.
+func selected(c *profiles.DeviceCheck) string {
+	if c.Unless == "" {
+		return c.Where
+	}
+	return profiles.All(c.Where, "!("+c.Unless+")")
 }
 
 func number(n float64) model.Value {

@@ -33,6 +33,17 @@ type override struct {
 	target   model.Path
 	tags     tags.Selector
 	tagsText string // its terms in order, so that equal selections have equal texts
+
+	name, alias, neighbour patterns
+}
+
+// conditions counts what narrows the override besides its target.
+func (o *override) conditions() int {
+	n := len(controller.SplitList(o.tagsText))
+	for _, p := range []*patterns{&o.name, &o.alias, &o.neighbour} {
+		n += min(len(p.text), 1)
+	}
+	return n
 }
 
 func parseOverride(path model.Path, get func(string) model.Value) (o *override, err error) {
@@ -49,6 +60,16 @@ func parseOverride(path model.Path, get func(string) model.Value) (o *override, 
 		return nil, invalid.In(settingTags, err)
 	}
 	o.tagsText = sortedTerms(get(settingTags))
+	for i, p := range []*patterns{&o.name, &o.alias, &o.neighbour} {
+		if *p, err = parsePatterns(selectors[i], get(selectors[i]).Text()); err != nil {
+			return nil, err
+		}
+	}
+	if text := get(settingSeverity).Text(); text != "" {
+		if o.Severity, err = model.ParseSeverity(text); err != nil {
+			return nil, invalid.In(settingSeverity, err)
+		}
+	}
 	for _, name := range []string{settingWarning, settingCritical, settingHysteresis} {
 		if n := get(name).Float64(); math.IsNaN(n) || math.IsInf(n, 0) {
 			return nil, invalid.Setting(name, "give a finite number", "%s is not a number", name)
@@ -87,7 +108,10 @@ func (o *override) twin(in controller.View, folder model.Path) (twin *tree.Conte
 		if c.Schema.Kind != KindOverride || c.Path == o.path || c.SettingNamed(settingCheck).Text() != o.check {
 			continue
 		}
-		if target, _ := targetOf(c.Path, c.SettingNamed(settingTarget)); target == o.target && sortedTerms(c.SettingNamed(settingTags)) == o.tagsText {
+		terms := func(setting string) string { return sortedTerms(c.SettingNamed(setting)) }
+		target, _ := targetOf(c.Path, c.SettingNamed(settingTarget))
+		samePatterns := terms(settingName) == o.name.text && terms(settingAlias) == o.alias.text && terms(settingNeighbour) == o.neighbour.text
+		if target == o.target && terms(settingTags) == o.tagsText && samePatterns {
 			twin = c
 		}
 	}
@@ -148,7 +172,7 @@ func (s *Service) fits(in controller.View, o *override) error {
 	}
 	named = slices.DeleteFunc(named, func(c *profiles.DeviceCheck) bool { return !rule.HasNumber(c) })
 	if len(named) == 0 && !(o.Warning.IsNone() && o.Critical.IsNone() && o.Hysteresis.IsNone()) {
-		return invalid.Setting(settingCheck, "set only delay and enabled", "the check %s looks at a state, and has no thresholds", o.check)
+		return invalid.Setting(settingCheck, "set only delay, severity and enabled", "the check %s looks at a state, and has no thresholds", o.check)
 	}
 	if o.Warning.IsNone() || o.Critical.IsNone() {
 		return nil

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"banyan/devices"
 	"banyan/model"
@@ -23,13 +24,16 @@ const maxAwaited = 256
 // applies itself, so a device and the overrides that moved with it are never seen apart.
 type resolver struct {
 	compiler  rule.Compiler
+	partLost  *rule.Check
 	devices   map[model.Path]*device
 	awaited   map[*device]bool // their checks are not known yet
 	overrides map[model.Path]*override
-	byCheck   map[string][]*override    // most specific first
-	tagged    map[model.Path]string     // Extra, which holds the tags, of the contexts that have any
-	byTags    bool                      // an override selects by tags
-	quiet     map[model.Path]model.Path // what Quiet returns, by scope
+	byCheck   map[string][]*override // most specific first
+	tagged    map[model.Path]string  // Extra, which holds the tags, of the contexts that have any
+	byTags    bool                   // an override selects by tags
+	byFacts   bool                   // one selects by patterns
+	factsRead time.Time
+	quiet     map[model.Path]switches // by scope
 
 	affected map[model.Path]bool // devices that Changed has yet to return
 	scopes   map[model.Path]bool // those that Sync has yet to return
@@ -38,8 +42,9 @@ type resolver struct {
 
 func newResolver() resolver {
 	return resolver{
-		devices: map[model.Path]*device{}, awaited: map[*device]bool{}, overrides: map[model.Path]*override{}, tagged: map[model.Path]string{},
-		quiet: map[model.Path]model.Path{}, scopes: map[model.Path]bool{}, affected: map[model.Path]bool{},
+		partLost: new(rule.Compiler).Compile(&PartLost),
+		devices:  map[model.Path]*device{}, awaited: map[*device]bool{}, overrides: map[model.Path]*override{}, tagged: map[model.Path]string{},
+		quiet: map[model.Path]switches{}, scopes: map[model.Path]bool{}, affected: map[model.Path]bool{},
 	}
 }
 
@@ -50,6 +55,10 @@ type device struct {
 	disabled bool
 	declared []profiles.DeviceCheck
 	byTable  map[string][]*rule.Rule // without overrides; nil until they are known
+	rows     map[model.Path]*knownRow
+
+	settings     uint64 // a digest of those that decide which parts it shows
+	excusedUntil time.Time
 }
 
 // Sync applies changes of the tree. It returns the scopes in which the rules of any context may differ
@@ -98,10 +107,7 @@ func (s *Service) drop(path model.Path) {
 func (s *Service) apply(c *tree.Context) {
 	switch {
 	case c.Schema.Kind == Kind:
-		scope, quiet := Scope(c.Path), c.Path
-		if c.SettingNamed(SettingNotify).Bool() {
-			quiet = model.Root
-		}
+		scope, quiet := Scope(c.Path), switches{c.Path, c.SettingNamed(SettingNotify).Bool(), c.SettingNamed(SettingNotifyNew).Bool()}
 		if was, known := s.quiet[scope]; !known || was != quiet {
 			s.quiet[scope], s.scopes[scope] = quiet, true
 		}
@@ -117,6 +123,7 @@ func (s *Service) apply(c *tree.Context) {
 			d = &device{id: c.ID, path: c.Path, disabled: disabled}
 			s.devices[c.Path], s.awaited[d] = d, true
 		}
+		d.noteSettings(c, time.Now())
 		if disabled != d.disabled {
 			d.disabled = disabled
 			s.affect(d.path)
@@ -171,11 +178,12 @@ func (r *resolver) deviceAt(path model.Path) (d *device) {
 	return d
 }
 
-// order sorts the overrides of each check: the deeper target first, then one with tags.
+// order sorts the overrides of each check: the deeper target first, then the one with more conditions.
 func (r *resolver) order() {
-	r.byCheck, r.byTags = map[string][]*override{}, false
+	r.byCheck, r.byTags, r.byFacts = map[string][]*override{}, false, false
 	for _, o := range r.overrides {
 		r.byCheck[o.check], r.byTags = append(r.byCheck[o.check], o), r.byTags || o.tagsText != ""
+		r.byFacts = r.byFacts || o.byFacts()
 	}
 	for _, list := range r.byCheck {
 		slices.SortFunc(list, func(a, b *override) int {
@@ -185,7 +193,7 @@ func (r *resolver) order() {
 }
 
 func bySpecificity(a, b *override) int {
-	return cmp.Or(b.target.Depth()-a.target.Depth(), len(controller.SplitList(b.tagsText))-len(controller.SplitList(a.tagsText)))
+	return cmp.Or(b.target.Depth()-a.target.Depth(), b.conditions()-a.conditions())
 }
 
 // before returns the overrides of the same check that take precedence over one.
@@ -213,8 +221,12 @@ func (s *Service) Changed(all bool) (paths []model.Path) {
 				d.byTable[c.Table] = append(d.byTable[c.Table], rule.New(s.compiler.Compile(c), d.path, nil))
 			}
 		}
+		if len(declared) > 0 {
+			d.byTable[""] = append(d.byTable[""], rule.New(s.partLost, d.path, nil))
+		}
 	}
 	if all {
+		s.followFacts()
 		for _, d := range s.devices {
 			ask(d)
 		}
@@ -264,7 +276,7 @@ func (s *Service) Rules(path model.Path) ([]*rule.Rule, Availability) {
 	for i, r := range rules {
 		var applied []*rule.Override
 		for _, o := range s.byCheck[r.Name] {
-			if o.target.Contains(path) && (o.tagsText == "" || o.tags.Matches(tagsOf())) {
+			if s.selects(o, d, path, tagsOf) {
 				applied = append(applied, &o.Override)
 			}
 		}
@@ -275,23 +287,12 @@ func (s *Service) Rules(path model.Path) ([]*rule.Rule, Availability) {
 	return rules, Known
 }
 
-// Quiet returns the context that keeps the alerts of checks in the scope of a path from being
-// notified, or the root.
-func (s *Service) Quiet(path model.Path) model.Path {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if quiet, known := s.quiet[Scope(path)]; known {
-		return quiet
-	}
-	return Beside(path, Path)
-}
-
 // lister is a driver or a registry of profiles that can name all its checks.
 type lister interface{ Checks() []profiles.DeviceCheck }
 
 // declared returns the checks that a device in a scope has or could have, by name.
 func (s *Service) declared(in controller.View, scope model.Path) map[string][]*profiles.DeviceCheck {
-	all := map[string][]*profiles.DeviceCheck{}
+	all := map[string][]*profiles.DeviceCheck{PartLost.Name: {&PartLost}}
 	add := func(list []profiles.DeviceCheck) {
 		for i := range list {
 			all[list[i].Name] = append(all[list[i].Name], &list[i])

@@ -1,6 +1,8 @@
 package checks
 
 import (
+	"slices"
+
 	"banyan/access"
 	"banyan/model"
 )
@@ -23,14 +25,21 @@ var (
 	sparePath = model.MustPath("/device-checks")
 )
 
-// SettingNotify is the switch of the context at Path.
-const SettingNotify = "notify"
+// The switches of the context at Path.
+const (
+	SettingNotify    = "notify"
+	SettingNotifyNew = "notify_new"
+)
 
 // Settings, which are also parameters of the function set.
 const (
 	settingCheck      = "check"
 	settingTarget     = "target"
 	settingTags       = "tags"
+	settingName       = "name"
+	settingAlias      = "alias"
+	settingNeighbour  = "neighbour"
+	settingSeverity   = "severity"
 	settingWarning    = "warning"
 	settingCritical   = "critical"
 	settingHysteresis = "hysteresis"
@@ -53,6 +62,14 @@ var parameters = []model.Setting{
 	setting(settingHysteresis, model.TypeFloat64, "How far the value must return past a threshold to leave its level."),
 	setting(settingDelay, model.TypeDuration, "How long a level must hold before it counts."),
 	setting(settingEnabled, model.TypeBool, "False withdraws the alerts of the check and raises no more."),
+	setting(settingSeverity, model.TypeString, "The severity of its alerts at any level, such as info or critical."),
+}
+
+// patternSettings are the settings of an override that select rows, in the order of selectors.
+var patternSettings = []model.Setting{
+	setting(settingName, model.TypeString, "Only rows whose name matches, like Te*,Po*. A pattern has * and ?, ignores case, and excludes if it begins with !."),
+	setting(settingAlias, model.TypeString, "Only ports whose alias, the description set on the device, matches, like *uplink*."),
+	setting(settingNeighbour, model.TypeString, "Only ports whose latest LLDP or CDP neighbour has a matching name, like core-*."),
 }
 
 func setting(name string, t model.Type, description string) model.Setting {
@@ -61,11 +78,11 @@ func setting(name string, t model.Type, description string) model.Setting {
 
 var overrideSchema = model.Schema{
 	Kind: KindOverride, Description: "Changes a check for a row, a device, a folder or the devices with some tags. A setting without a value changes nothing.",
-	Settings: append([]model.Setting{
+	Settings: slices.Concat([]model.Setting{
 		setting(settingCheck, model.TypeString, "The name of the check, such as temperature."),
 		setting(settingTarget, model.TypeRef, "The row, device or folder to which it applies. Without it, all devices of the node."),
 		setting(settingTags, model.TypeString, "Applies it only where the tags match, like role=access."),
-	}, parameters...),
+	}, parameters, patternSettings),
 }
 
 var selection = []model.Field{
@@ -79,6 +96,13 @@ func setParameters() []model.Field {
 	for _, p := range parameters {
 		fields = append(fields, model.Field{Name: p.Name, Type: model.TypeString, Optional: true, Description: p.Description + " The text default takes it back."})
 	}
+	return withPatterns(fields)
+}
+
+func withPatterns(fields []model.Field) []model.Field {
+	for _, p := range patternSettings {
+		fields = append(slices.Clip(fields), model.Field{Name: p.Name, Type: p.Type, Optional: true, Description: p.Description})
+	}
 	return fields
 }
 
@@ -90,6 +114,9 @@ var Schema = model.Schema{
 	Settings: []model.Setting{{
 		Name: SettingNotify, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
 		Description: "Whether the alerts of checks are notified. It is false after an upgrade from a release without checks.",
+	}, {
+		Name: SettingNotifyNew, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightConfigure,
+		Description: "Whether that includes the built-in checks that release 0.3.0 lacked. It is false after an upgrade from that release.",
 	}},
 	Functions: []model.Function{
 		{
@@ -101,13 +128,14 @@ var Schema = model.Schema{
 			Results: []model.Field{
 				{Name: "checks", Type: model.TypeTable, Description: "One row for each check of each row or device, in path order."},
 				{Name: "next", Type: model.TypeInt64, Description: "The offset of the next page, or 0 after the last."},
+				{Name: "unwatched", Type: model.TypeString, Description: "For a device: the classes of parts, such as fans, for which it has no check."},
 			},
 		},
 		{Name: functionSet, Right: model.RightConfigure, Idempotent: true, Description: "Creates or changes an override.", Parameters: setParameters(), Results: overrideResult},
-		{Name: functionUnset, Right: model.RightConfigure, Description: "Removes an override.", Parameters: selection, Results: overrideResult},
+		{Name: functionUnset, Right: model.RightConfigure, Description: "Removes an override.", Parameters: withPatterns(selection), Results: overrideResult},
 		{
 			Name: functionAccept, Right: model.RightOperate, Idempotent: true, Parameters: selection[:1],
-			Description: "Takes the present state as the expected one: a port that is down now is not expected to be up, and its alert ends.",
+			Description: "Takes the present state as the expected one: a port that is down or slower, or a part that is lost. Their alerts end.",
 			Results: []model.Field{
 				{Name: "accepted", Type: model.TypeInt64, Description: "How many parts are no longer expected to be in use."},
 				{Name: "unknown", Type: model.TypeInt64, Description: "How many were left as they are, because they have no good value now."},

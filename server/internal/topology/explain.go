@@ -1,6 +1,8 @@
 package topology
 
 import (
+	"slices"
+
 	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/topology/graph"
@@ -88,3 +90,21 @@ func (n *network) blame(node int, since, polled model.Time) (cause model.Path, d
 
 // Affected returns how many devices are cut off by a dead one.
 func (t *Topology) Affected(device model.Path) int { return t.latest.Load().affected[device] }
+
+// Neighbours returns the names of what a port is cabled to, sorted: those that it announces, and
+// that of its own context if it is monitored.
+func (t *Topology) Neighbours(device, port model.Path) (names []string) {
+	n := t.latest.Load().devices[device]
+	if n == nil {
+		return nil
+	}
+	for _, node := range n.facing[port] {
+		if node < len(n.Devices) {
+			names = append(append(names, n.Devices[node].Names...), n.Devices[node].Path.Base())
+		} else {
+			names = append(names, n.Others[node-len(n.Devices)])
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}

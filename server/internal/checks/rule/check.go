@@ -1,6 +1,7 @@
 package rule
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -13,6 +14,8 @@ type Check struct {
 	*profiles.DeviceCheck
 	// Vars and Settings are what its expressions read besides the value.
 	Vars, Settings []string
+	// TransientVars are what Lasting reads.
+	TransientVars []string
 	// Previous and Clock report whether one of them reads the previous value and the time.
 	Previous, Clock bool
 	// Windows are the recent samples that they read.
@@ -48,7 +51,10 @@ func (k *Compiler) Compile(declared *profiles.DeviceCheck) *Check {
 	c.where, c.learn, c.measure = k.parse(c, c.Where, false), k.parse(c, c.Learn, false), k.parse(c, c.Measure, true)
 	c.warningWhen, c.warningMax = k.parse(c, c.Warning.When, false), k.parse(c, c.Warning.Limit, true)
 	c.criticalWhen, c.criticalMax = k.parse(c, c.Critical.When, false), k.parse(c, c.Critical.Limit, true)
-	c.clearWhen, c.unless, c.transient = k.parse(c, c.ClearWhen, false), k.parse(c, c.Unless, false), k.parse(c, c.Transient, false)
+	c.clearWhen, c.unless = k.parse(c, c.ClearWhen, false), k.parse(c, c.Unless, false)
+	var apart Check // it is evaluated only once for a row
+	c.transient = k.parse(&apart, c.Transient, false)
+	c.TransientVars, c.invalid = apart.Vars, cmp.Or(c.invalid, apart.invalid)
 	slices.Sort(c.Vars)
 	slices.Sort(c.Settings)
 	c.Vars, c.Settings = slices.Compact(c.Vars), slices.Compact(c.Settings)
@@ -80,7 +86,7 @@ func (k *Compiler) parse(c *Check, text string, measure bool) *condition.OnValue
 
 // HasNumber reports whether thresholds mean anything to a check, which may only look at a state.
 func HasNumber(c *profiles.DeviceCheck) bool {
-	return c.Measure != "" || c.Warning.Threshold != nil || c.Critical.Threshold != nil || c.Warning.Limit != "" || c.Critical.Limit != ""
+	return c.Measure != "" || c.Peak || c.Warning.Threshold != nil || c.Critical.Threshold != nil || c.Warning.Limit != "" || c.Critical.Limit != ""
 }
 
 // Reading is what a check found on one row. It does not depend on overrides.
@@ -142,6 +148,15 @@ func (c *Check) Read(in *condition.Input) (Reading, error) {
 		r.Measure = condition.NumberOf(in.Value)
 	}
 	return r, err
+}
+
+// Lasting reports whether the loss of a row counts. It does if Transient cannot be evaluated.
+func (c *Check) Lasting(in *condition.Input) bool {
+	if c.transient == nil {
+		return true
+	}
+	transient, err := c.transient.Holds(in)
+	return err != nil || !transient
 }
 
 // InUse evaluates Learn.

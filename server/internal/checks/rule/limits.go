@@ -24,6 +24,7 @@ type Source string
 const (
 	FromDefault  Source = "default"
 	FromDevice   Source = "device"
+	FromLearned  Source = "learned"
 	FromOverride Source = "override"
 )
 

@@ -13,6 +13,7 @@ import (
 type Override struct {
 	Name                                          string
 	Warning, Critical, Hysteresis, Delay, Enabled model.Value
+	Severity                                      model.Severity
 }
 
 // Rule is a check as it applies to a row, with the overrides for that row. It is immutable.
@@ -20,8 +21,9 @@ type Rule struct {
 	*Check
 	Device    model.Path
 	Enabled   bool
-	Wait      time.Duration // the delay
-	Overrides []string      // the names of those that decide anything, most specific first
+	Wait      time.Duration  // the delay
+	Severity  model.Severity // of its alert at any level; 0 if that follows the level
+	Overrides []string       // the names of those that decide anything, most specific first
 
 	set Override
 }
@@ -42,6 +44,9 @@ func New(c *Check, device model.Path, overrides []*Override) *Rule {
 			take(&r.set.Hysteresis, o.Hysteresis)
 		}
 		take(&r.set.Delay, o.Delay)
+		if r.Severity == 0 && o.Severity != 0 {
+			r.Severity, decides = o.Severity, true
+		}
 		if take(&r.set.Enabled, o.Enabled); decides {
 			r.Overrides = append(r.Overrides, o.Name)
 		}
@@ -60,6 +65,9 @@ func (r *Rule) Limits(of *Reading) (l Limits, warning, critical Source) {
 	l = Limits{Hysteresis: r.Hysteresis, Below: r.Below, Strict: r.Strict}
 	l.Warning, warning = threshold(r.set.Warning, of.Warning, r.Warning.Threshold)
 	l.Critical, critical = threshold(r.set.Critical, of.Critical, r.Critical.Threshold)
+	if r.Peak && warning == FromDevice {
+		warning = FromLearned
+	}
 	// A default must not contradict what the device says of itself: a part that is specified to warn
 	// at 95 is not critical at a general 90.
 	if l.Reversed() && critical == FromDefault && warning != FromDefault {
@@ -92,19 +100,27 @@ func threshold(override model.Value, own float64, usual *float64) (float64, Sour
 	return None, ""
 }
 
-// Level returns the level of a reading, given the level that the row is at.
+// Level returns the level of a reading, given the level that the row is at. With a Severity, all
+// failures have one level.
 func (r *Rule) Level(of *Reading, was Level) Level {
 	l, _, _ := r.Limits(of)
+	level := max(of.State, l.Level(of.Measure, was))
 	if of.Held {
-		return max(was, of.State, l.Level(of.Measure, was))
+		level = max(level, was)
 	}
-	return max(of.State, l.Level(of.Measure, was))
+	switch {
+	case level == OK || r.Severity == 0:
+		return level
+	case r.Severity == model.SeverityCritical:
+		return Critical
+	}
+	return Warning
 }
 
 // Basis is a text that changes with everything but the row's own values that could end an alert.
 func (r *Rule) Basis(of *Reading) string {
 	l, warning, critical := r.Limits(of)
-	if warning == FromDevice {
+	if warning == FromDevice || warning == FromLearned {
 		l.Warning = 0
 	}
 	if critical == FromDevice {

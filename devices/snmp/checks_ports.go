@@ -1,0 +1,70 @@
+package snmp
+
+import (
+	"fmt"
+
+	"banyan/profiles"
+)
+
+// physicalPort leaves out interfaces that only follow the state and the traffic of others, so that
+// one cable gives one alert. The numbers are ifTypes without a name in builtin.yaml: sub-interfaces,
+// aggregates and dial-up lines.
+const physicalPort = `!(has(vars.type) && vars.type in ["softwareLoopback", "propVirtual", "propMultiplexor", "l2vlan", "l3ipvlan", "ieee8023adLag", "bridge", ` +
+	`"mpls", "atmSubInterface", "aal5", "ds0", "lapd", "ipForward", "137", "222", "246", "247", "258", "272"])`
+
+// aggregate holds for a link aggregate, but not for its sub-interfaces. It can fail while its members
+// keep their links. Many makers give it a general type, so that only its name tells.
+const aggregate = `vars.type in ["ieee8023adLag", "propVirtual", "propMultiplexor"] && has(vars.name) && vars.name != null && ` +
+	`(vars.type == "ieee8023adLag" && !vars.name.contains(".") || ` +
+	`vars.name.matches(r"(?i)^(po|port-?channel|ae|reth|trk|eth-trunk|lag|bagg|bridge-aggregation|bundle-ether)[ -]?\d+$"))`
+
+// transientPort holds for the interfaces of containers, virtual machines, tunnels and sessions.
+const transientPort = `vars.type in ["ppp", "tunnel", "mplsTunnel", "slip", "other", "ieee80211", "wwanPP", "wwanPP2"] || vars.name.matches(` +
+	`r"(?i)^(veth|vnet|vif|tap|tun|ppp|docker|br-|virbr|cali|lxc|cni|flannel|cilium|fw(br|ln|pr)|epair|macv|vmnet|usb|enx|ovpn|wg|vi\d|virtual-access|<)")`
+
+// share is the percentage of packets in the worse direction that a counter such as "error" counts. Below
+// a minimum rate it is 0, because a single one is a large share on an idle port.
+func share(counter string, minimum float64) string {
+	in := func(direction string) string {
+		rate := func(name string) string {
+			return fmt.Sprintf("(vars.%[1]s_%[2]s_rate == null ? 0.0 : vars.%[1]s_%[2]s_rate)", direction, name)
+		}
+		return fmt.Sprintf("(%[1]s < %[5]g ? 0.0 : 100.0 * %[1]s / (%[1]s + %[2]s + %[3]s + %[4]s))", rate(counter), rate("unicast"), rate("multicast"), rate("broadcast"), minimum)
+	}
+	return fmt.Sprintf("%[1]s > %[2]s ? %[1]s : %[2]s", in("in"), in("out"))
+}
+
+// portChecks are the checks of the interface table. Only port-down notices that a port is gone.
+func portChecks() []profiles.DeviceCheck {
+	port := func(name, variable string) profiles.DeviceCheck {
+		c := profiles.Standard(name, tableInterfaces, variable)
+		c.Where, c.Transient = physicalPort, "true"
+		return c
+	}
+	flapping := port("port-flapping", "recent_changes")
+	flapping.Window = flapWindow
+
+	down := port("port-down", "oper_status")
+	down.Where = profiles.Any(physicalPort, aggregate)
+	down.Unless = profiles.All(physicalPort, fmt.Sprintf("vars.recent_changes != null && vars.recent_changes >= %g", *flapping.Warning.Threshold))
+	down.Transient = fmt.Sprintf("%s || vars.name.matches(%q)", transientPort, slotAndPort) // the driver keeps those
+	down.Learn = `value == "up"`
+	down.Warning.When = `!(value in ["up", "dormant"]) && !(has(vars.admin_status) && vars.admin_status in ["down", "testing"])`
+
+	// Tunnels and many other interfaces report a nominal speed that is no limit.
+	busy := port("port-utilization", "in_utilization")
+	busy.Measure = has("out_utilization") + " && vars.out_utilization > value ? vars.out_utilization : value"
+	busy.Where = profiles.All(physicalPort, `!(vars.type in ["tunnel", "mplsTunnel", "other", "ieee80211"])`)
+
+	faulty := port("port-errors", "in_error_rate")
+	faulty.Measure = share("error", 0.1)
+
+	dropping := port("port-discards", "out_discard_rate")
+	dropping.Measure, dropping.Steady = share("discard", 10), true
+
+	// The speeds of radio and DSL links vary by nature. A port that is down reports any speed.
+	slow := port("port-speed", "speed")
+	slow.Where = `vars.type in ["ethernetCsmacd", "fastEther", "fastEtherFX", "gigabitEthernet", "fibreChannel"]`
+	slow.Unless, slow.Measure, slow.Steady = `vars.oper_status != "up"`, "double(value) / 1e6", true
+	return []profiles.DeviceCheck{down, flapping, busy, faulty, dropping, slow}
+}

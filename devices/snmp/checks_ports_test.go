@@ -1,0 +1,102 @@
+package snmp
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	cel "banyan/condition"
+	"banyan/model"
+)
+
+func TestAggregateThatGoesDownAlone(t *testing.T) {
+	library := shippedProfiles(t)
+	for _, c := range []struct {
+		name   string
+		ifType int
+		alerts bool
+	}{
+		{"ae0", 161, true}, {"Po1", 53, true}, {"Trk2", 54, true}, {"1", 161, true},
+		{"ae0.0", 161, false}, {"Po1.100", 53, false}, {"Vl10", 53, false},
+	} {
+		want := map[bool]string{true: c.name + " port-down warning"}[c.alerts]
+		w := newWatched(t, library, fmt.Sprintf("M.2.2.1.8.1=1; M.2.2.1.3.1=6; M.2.2.1.3.2=%d; M.2.2.1.8.2=1", c.ifType))
+		w.put(text("1.3.6.1.2.1.2.2.1.2.2", c.name))
+		w.reopen(t)
+		w.after(t, "", "")
+		w.after(t, "M.2.2.1.8.2=7", want)
+	}
+}
+
+// TestWhichPortsMayVanish: the driver keeps the ports of stack members, and the loss of any other
+// counts unless it is virtual.
+func TestWhichPortsMayVanish(t *testing.T) {
+	transient, err := cel.ParseCheck(portChecks()[0].Transient)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for want, names := range map[string][]string{
+		"kept":    {"Gi2/0/1", "2:1", "10GE2/0/1", "2/A1", "xe-1/0/3:2", "2/g1", "Unit: 2 Slot: 0 Port: 1 Gigabit - Level"},
+		"lost":    {"eth0", "eno1", "ether3", "igb0", "port12", "24"},
+		"virtual": {"veth3fa1c2", "vnet4", "tap100i0", "ppp0", "cali12ab", "<pppoe-user>", "Vi2"},
+	} {
+		for _, name := range names {
+			got := "lost"
+			if slotAndPort.MatchString(name) {
+				got = "kept"
+			} else if holds, err := transient.Holds(&cel.Input{Vars: map[string]model.Value{"name": model.String(name), "type": model.String("ethernetCsmacd")}}); holds && err == nil {
+				got = "virtual"
+			}
+			if got != want {
+				t.Errorf("%s is %s, expected %s", name, got, want)
+			}
+		}
+	}
+}
+
+func TestPortDiscards(t *testing.T) {
+	const entry = "1.3.6.1.2.1.2.2.1."
+	w := newWatched(t, shippedProfiles(t), "M.2.2.1.8.1=1")
+	var packets, inbound, outbound uint32
+	for _, c := range []struct {
+		packets, inbound, outbound uint32
+		want                       string
+	}{
+		{1, 1, 1, ""}, {60, 60, 0, ""}, {600_000, 0, 1200, ""}, {60_000, 0, 1200, "if1 port-discards warning"}, {60_000, 1200, 0, "if1 port-discards warning"}, {60, 0, 0, ""},
+	} {
+		packets, inbound, outbound = packets+c.packets, inbound+c.inbound, outbound+c.outbound
+		w.put(count32(entry+"11.1", packets), count32(entry+"17.1", packets), count32(entry+"13.1", inbound), count32(entry+"19.1", outbound))
+		w.d.tables[0].requestAllColumns()
+		w.after(t, "", c.want)
+	}
+}
+
+// TestResetThatLooksLikeAWrap: a counter in the upper half of its range is cleared, on a port that is
+// fast enough for the traffic that a wrap would mean.
+func TestResetThatLooksLikeAWrap(t *testing.T) {
+	for step, want := range map[uint32]model.Quality{5000: qualityRange, 400_000_000: model.QualityGood} {
+		w := newWorld(t, 1000, port(3_600_000_000-step, 1_000_000_000)...)
+		for _, count := range []uint32{3_600_000_000, 1000} {
+			w.pass(10 * time.Second)
+			w.put(count32(ifInOctets+".1", count))
+			w.poll(t)
+		}
+		if got := w.record.At("interfaces", "port").Named("in_rate"); got.Quality != want {
+			t.Errorf("after %d bytes in the poll before, the rate is %s, %s", step, got.Value, got.Quality)
+		}
+	}
+}
+
+// TestReleasedChecksStayReleased: an upgrade silences no check of release 0.3.0, and marks the others.
+func TestReleasedChecksStayReleased(t *testing.T) {
+	checks, _ := newWatched(t, shippedProfiles(t), isCisco+"E.9.9.13.1.4.1.3.1=1; M.2.2.1.8.1=1").d.Checks()
+	added := map[string]bool{}
+	for _, c := range checks {
+		added[c.Name+" "+c.Table] = c.Added
+	}
+	for check, want := range map[string]bool{"fan fans": false, "port-down interfaces": false, "reboot ": false, "port-speed interfaces": true} {
+		if got, there := added[check]; !there || got != want {
+			t.Errorf("%s: there %v, added %v", check, there, got)
+		}
+	}
+}

@@ -1,0 +1,31 @@
+package compat
+
+import "testing"
+
+// TestNewChecksOfAnUpgradedNode: a node with devices has to allow them, once. A new node does not.
+func TestNewChecksOfAnUpgradedNode(t *testing.T) {
+	release, current := versions(t)
+	n := newNode(t, release, "site")
+	n.cli("create", "/devices/server", "host")
+	n.stop()
+	n.start(current)
+	if !release.has(t, "checks") {
+		n.await(`^false `, "get", "/checks:notify")
+		n.await(`^true `, "get", "/checks:notify_new") // one switch is enough
+		return
+	}
+
+	n.await(`^true `, "get", "/checks:notify")
+	n.await(`^false `, "get", "/checks:notify_new")
+	n.await(`banyan set /checks:notify_new true`, "doctor")
+	n.cli("set", "/checks:notify_new", "true")
+	n.stop()
+	n.start(current)
+	n.await(`^true `, "get", "/checks:notify_new")
+
+	fresh := newNode(t, current, "fresh")
+	fresh.cli("create", "/devices/server", "host")
+	fresh.stop()
+	fresh.start(current)
+	fresh.await(`^true `, "get", "/checks:notify_new")
+}
