@@ -75,6 +75,7 @@ test('review the checks of a site, override and accept them, and switch notifica
       writeFileSync(faults, 'access-001 fan\naccess-001 port-down\n');
       await patiently(rows.first()).toContainText('Fan 2');
       await patiently(rows.nth(1)).toContainText(/Warning\s*Port down/);
+      await expect(page.getByText(/^Not watched on this device: disks, arrays/)).toBeVisible();
       await inspect(page, 'device');
     });
 
@@ -135,6 +136,19 @@ test('review the checks of a site, override and accept them, and switch notifica
       await expect(rows).not.toContainText(/override/i);
     });
 
+    await test.step('make the ports with some names critical', async () => {
+      await filter.fill('port-down');
+      await port.getByRole('button', { name: /^Override/ }).click();
+      const dialog = page.getByRole('dialog');
+      await dialog.getByLabel('Applies to').selectOption(SWITCH);
+      await dialog.getByLabel(/^Name/).fill('gi1/0/1,Te*');
+      await dialog.getByLabel('Severity').selectOption('critical');
+      await inspect(page, 'ports');
+      await submit(page, 'Save');
+      await patiently(port).toContainText(/Critical.*Alerts: critical/s);
+      await expect(rows.filter({ has: page.getByText('Gi1/0/2', { exact: true }) })).not.toContainText('Alerts:');
+    });
+
     await test.step('accept a port that is down', async () => {
       await filter.fill('port-down');
       await port.getByRole('button', { name: /^Accept/ }).click();
@@ -163,6 +177,17 @@ test('review the checks of a site, override and accept them, and switch notifica
       await button(page, 'Switch on at paris').click();
       await patiently(page.getByText('Checks at paris notify nobody.')).toBeHidden();
       await patiently(fan).not.toContainText('Not notified');
+
+      await net.at('paris', 'set', '/checks:notify_new', 'false');
+      await go(page, `tree?path=${SWITCH}&tab=checks`);
+      await filter.fill('port-speed');
+      await patiently(rows.first()).toContainText('New');
+      await patiently(page.getByText('New checks at paris notify nobody.')).toBeVisible();
+      await inspect(page, 'new');
+      await button(page, 'Review…').click();
+      await button(page, 'Switch on at paris').click();
+      await patiently(rows.first()).not.toContainText('New');
+      await filter.clear();
     });
 
     await test.step('define an alert with two levels', async () => {

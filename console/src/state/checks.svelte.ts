@@ -1,8 +1,7 @@
 import { createContext } from 'svelte';
-import { api, at } from '../api/http';
 import { Resource } from '../api/resource.svelte';
-import { find } from '../api/tree';
-import type { Child, Reading } from '../api/types';
+import { describe, find } from '../api/tree';
+import type { Child } from '../api/types';
 import { join, parent, within } from '../format/paths';
 import { MINUTE } from '../format/time';
 
@@ -11,8 +10,8 @@ export interface CheckNode {
   /** Its /checks, which has the functions, and below it the overrides. */
   path: string;
   root: string;
-  /** Its checks notify nobody, as after an upgrade. */
-  quiet: boolean;
+  /** The switch that keeps all its checks, or the new ones, from notifying, as after an upgrade. */
+  quiet?: 'notify' | 'notify_new';
 }
 
 /** What to call it, given the title of its site. */
@@ -42,15 +41,16 @@ async function load(notifying: Record<string, number>, signal: AbortSignal): Pro
     found.push(...page.children);
     after = page.next;
   } while (after);
-  const nodes = found.map(({ path }) => ({ path, root: parent(path), quiet: false }));
+  const nodes = found.map(({ path }): CheckNode => ({ path, root: parent(path) }));
   const due = nodes.filter(
     ({ path }) => nodes.length <= FEW || performance.now() - (notifying[path] ?? -Infinity) > 5 * MINUTE,
   );
   await eachNode(due, async (node) => {
     // The setting may be hidden. The node's checks can still be listed, and its alerts are marked.
-    const reading = await api<Reading>('GET', at('values', `${node.path}:notify`), { signal }).catch(() => undefined);
-    node.quiet = reading?.value === false;
-    notifying[node.path] = reading?.value === true ? performance.now() : -Infinity;
+    const info = await describe(node.path, signal).catch(() => undefined);
+    const value = (name: string) => info?.settings.find((setting) => setting.name === name)?.value;
+    node.quiet = (['notify', 'notify_new'] as const).find((name) => value(name) === false);
+    notifying[node.path] = value('notify') === true && !node.quiet ? performance.now() : -Infinity;
   });
   return nodes;
 }

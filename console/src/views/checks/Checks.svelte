@@ -72,7 +72,7 @@
 </script>
 
 <Loaded from={all.value ? listing : { value: undefined, problem: all.problem }}>
-  {#snippet children({ complete })}
+  {#snippet children({ complete, unwatched })}
     {#if checks.length === 0 && gaps.length}
       <Empty icon="offline" title="The state of these checks is unknown" text={gaps.join(' ')} />
     {:else if nodes.length === 0}
@@ -117,6 +117,7 @@
           </p>
         </div>
       {/if}
+      {#if unwatched}<p class="hint unwatched">Not watched on this device: {unwatched}.</p>{/if}
       {#if shown.length > first}
         {#key filter}<CheckTable checks={shown} {path} {sort} {first} limit={PAGE} partial={!complete} />{/key}
       {:else}
@@ -146,6 +147,10 @@
     max-height: 25%;
     overflow: auto;
     margin: 8px 16px;
+  }
+  .unwatched {
+    flex: none;
+    padding: 6px 16px;
   }
   footer {
     flex: none;

@@ -5,7 +5,7 @@
   import { call, describe } from '../../api/tree';
   import { join, lineage, within } from '../../format/paths';
   import { duration, parseDuration } from '../../format/time';
-  import { lead } from '../../format/words';
+  import { capital, lead } from '../../format/words';
   import { toDraft } from '../../forms/draft';
   import LimitFields from '../../forms/LimitFields.svelte';
   import { labelOf } from '../../state/labels.svelte';
@@ -19,9 +19,17 @@
   let { check, close }: { check: Check; close: () => void } = $props();
 
   const NUMBERS = ['warning', 'critical', 'hysteresis'] as const;
-  const FIELDS = [...NUMBERS, 'delay', 'enabled'] as const;
+  const FIELDS = [...NUMBERS, 'delay', 'enabled', 'severity'] as const;
+  const CHOICES: readonly string[] = ['enabled', 'severity'];
+  const SEVERITIES = ['info', 'notice', 'warning', 'error', 'critical'];
+  const PATTERNS = [
+    ['name', 'Name', 'Te*,Po*'],
+    ['alias', 'Alias', '*uplink*'],
+    ['neighbour', 'Neighbour', 'core-*'],
+  ] as const;
+  type Pattern = (typeof PATTERNS)[number][0];
   type Name = (typeof FIELDS)[number];
-  type Override = Partial<Record<Name | 'tags', string>> & { target: string };
+  type Override = Partial<Record<Name | Pattern | 'tags', string>> & { target: string };
 
   const sites = useSites();
   const action = new Action();
@@ -35,6 +43,16 @@
   );
   let target = $state(untrack(() => check.path));
   let drafts = $state<Partial<Record<Name, string>>>({});
+  let patterns = $state<Record<Pattern, string>>({ name: '', alias: '', neighbour: '' });
+  /** Patterns choose among the ports of a device or a folder. */
+  const narrowable = $derived(check.check.startsWith('port-') && target !== check.path);
+  const narrowed = $derived(narrowable ? selection(patterns) : {});
+
+  /** The tags and patterns that have a value, as arguments. */
+  function selection(of: Partial<Override>): Record<string, string> {
+    const names = ['tags', ...PATTERNS.map(([name]) => name)] as const;
+    return Object.fromEntries(names.map((name) => [name, of[name]?.trim() ?? '']).filter(([, text]) => text));
+  }
 
   const overrides = new Resource((signal) =>
     Promise.all(
@@ -46,14 +64,16 @@
       }),
     ),
   );
-  const own = $derived(overrides.value?.find((o) => o.target === target && !o.tags));
+  const own = $derived(
+    overrides.value?.find((o) => o.target === target && JSON.stringify(selection(o)) === JSON.stringify(narrowed)),
+  );
   const changed = $derived(
     FIELDS.filter((name) => drafts[name] !== undefined && drafts[name].trim() !== (own?.[name] ?? '')),
   );
 
   const below = $derived(check.below === 'true');
   const typed = (name: Name) => drafts[name] ?? own?.[name] ?? '';
-  const effective = (name: Exclude<Name, 'enabled'>) => typed(name).trim() || check[name];
+  const effective = (name: Exclude<Name, 'enabled' | 'severity'>) => typed(name).trim() || check[name];
   const limit = $derived({
     below,
     when: check.where,
@@ -64,7 +84,7 @@
   });
   const untestable = $derived.by(() => {
     if (check.plain !== 'true') return 'Not tested on history: this check judges more than the value of one variable.';
-    if (changed.some((name) => name !== 'enabled' && !typed(name).trim()))
+    if (changed.some((name) => !CHOICES.includes(name) && !typed(name).trim()))
       return 'Not tested on history: the value that an emptied field inherits is known only after saving.';
     return '';
   });
@@ -79,11 +99,13 @@
     const numbers = NUMBERS.map((name) => override[name] && `${name} ${amount(override[name], check.threshold_unit)}`);
     const delay = override.delay && `delay ${duration(parseDuration(override.delay))}`;
     const enabled = override.enabled && (override.enabled === 'true' ? 'switched on' : 'switched off');
-    return [...numbers, delay, enabled].filter(Boolean).join(', ');
+    return [...numbers, delay, enabled, override.severity && `severity ${override.severity}`]
+      .filter(Boolean)
+      .join(', ');
   }
 
   /** What an empty field means. Where this override has a value, the one behind it is not known. */
-  function placeholder(name: Exclude<Name, 'enabled'>): string {
+  function placeholder(name: Exclude<Name, 'enabled' | 'severity'>): string {
     if (own?.[name] || target !== check.path) return 'Inherited';
     if (name === 'delay') return `Now ${toDraft({ name, type: 'duration' }, check.delay)}`;
     return check[name] ? `Now ${Number(Number(check[name]).toPrecision(6))}` : 'None';
@@ -91,13 +113,15 @@
 
   async function save() {
     const values = Object.fromEntries(changed.map((name) => [name, drafts[name]?.trim() || 'default']));
-    await call(`${check.node.path}:set`, { texts: { path: target, check: check.check, ...values } });
+    await call(`${check.node.path}:set`, { texts: { path: target, check: check.check, ...narrowed, ...values } });
     toast(`Saved at ${site}`);
     close();
   }
 
-  async function reset({ target: path, tags }: Override) {
-    await call(`${check.node.path}:unset`, { texts: { path, check: check.check, ...(tags ? { tags } : {}) } });
+  async function reset(override: Override) {
+    await call(`${check.node.path}:unset`, {
+      texts: { path: override.target, check: check.check, ...selection(override) },
+    });
     toast(`Removed the override at ${site}`);
     close();
   }
@@ -111,6 +135,23 @@
         <span>Applies to</span>
         <select class="input" bind:value={target}>
           {#each targets as path (path)}<option value={path}>{scopeOf(path)}</option>{/each}
+        </select>
+      </label>
+      {#if narrowable}
+        <div class="columns">
+          {#each PATTERNS as [name, title, example] (name)}
+            <label class="field">
+              <span>{title} <span class="hint">like {example}</span></span>
+              <input class="input" autocomplete="off" placeholder="Any" bind:value={patterns[name]} />
+            </label>
+          {/each}
+        </div>
+      {/if}
+      <label class="field">
+        <span>Severity of its alerts</span>
+        <select class="input" value={typed('severity')} onchange={(e) => (drafts.severity = e.currentTarget.value)}>
+          <option value="">Inherited, or by the level</option>
+          {#each SEVERITIES as severity (severity)}<option value={severity}>{capital(severity)}</option>{/each}
         </select>
       </label>
       <LimitFields
@@ -165,7 +206,10 @@
         <div class="stack tight">
           <h3>Overrides that apply, the strongest first</h3>
           {#each all as override, i (i)}
-            {const scope = $derived(scopeOf(override.target) + (override.tags ? `, tagged ${override.tags}` : ''))}
+            {const narrowing = $derived(
+              Object.entries(selection(override)).map(([name, text]) => `${name === 'tags' ? 'tagged' : name} ${text}`),
+            )}
+            {const scope = $derived([scopeOf(override.target), ...narrowing].join(', '))}
             <div class="row">
               <p class="grow wrap">{scope}: <span class="soft">{effect(override)}</span></p>
               {#if session.can(override.target, 'configure')}

@@ -14,8 +14,8 @@ export function accept(node: CheckNode, path: string, part?: string): void {
   openDialog(Confirm, {
     title: `Accept the state of ${part ?? labelOf(path)}?`,
     text: part
-      ? 'It is no longer expected to be up, and its alert ends. It is watched again once it has been up.'
-      : `Every port in ${path} that is down now is no longer expected to be up, and its alert ends, whatever the filter shows. Each is watched again once it has been up.`,
+      ? 'Its present state becomes the expected one, and its alert ends. It is watched again once it is back.'
+      : `This covers every part in ${path} that is down, slower or lost now, whatever the filter shows. Their alerts end. Each is watched again once it is back.`,
     submit: 'Accept',
     run: async () => {
       const { accepted, unknown } = byName((await call(`${node.path}:accept`, { texts: { path } })).results);

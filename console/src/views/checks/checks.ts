@@ -11,15 +11,20 @@ import { eachNode, type CheckNode } from '../../state/checks.svelte';
 type Subject =
   'path' | 'device' | 'label' | 'check' | 'variable' | 'description' | 'learns' | 'plain' | 'where' | 'by_state';
 type Outcome = 'state' | 'value' | 'unit' | 'alert' | 'detail';
+/** Columns that a node of release 0.3.0 lacks. */
+type Later = 'lost' | 'new' | 'severity';
 type Limit = 'warning' | 'critical' | 'hysteresis' | 'threshold_unit' | 'below' | 'delay' | 'source' | 'overrides';
 
 /** One check of one row or device. A missing number is the empty text. */
-export type Check = Record<Subject | Outcome | Limit, string> & { node: CheckNode; key: string };
+export type Check = Record<Subject | Outcome | Limit, string> &
+  Partial<Record<Later, string>> & { node: CheckNode; key: string };
 
 export interface Listing {
   /** All problems, the worst first, and then the other checks as far as they were loaded. */
   checks: Check[];
   complete: boolean;
+  /** For a device: the classes of parts that no check watches. */
+  unwatched: string;
   /** The nodes that gave no answer. None of their checks is listed. */
   failed: { root: string; reason: string }[];
 }
@@ -27,8 +32,9 @@ export interface Listing {
 export const PROBLEMS = ['critical', 'warning', 'unknown'];
 export const isProblem = (check: Check) => PROBLEMS.includes(check.state);
 
-/** Whether it is a part that was in use and is not now, such as a port that has gone down. */
-export const isAcceptable = (check: Check) => check.learns === 'true' && ['warning', 'critical'].includes(check.state);
+/** Whether it is a part that was in use and is not now, such as a port that has gone down, or one that is lost. */
+export const isAcceptable = (check: Check) =>
+  check.lost === 'true' || (check.learns === 'true' && ['warning', 'critical'].includes(check.state));
 
 /** The part of a path that belongs to a node. */
 export const partOf = (node: CheckNode, path: string) => (within(node.root, path) ? join(node.root, 'devices') : path);
@@ -38,7 +44,11 @@ async function page(node: CheckNode, path: string, offset: string, problems: boo
   const checks = records(results.checks).map(
     (row) => ({ ...row, node, key: `${row.path} ${row.check} ${row.variable}` }) as Check,
   );
-  return { checks, next: String(results.next) === '0' ? undefined : String(results.next) };
+  return {
+    checks,
+    unwatched: String(results.unwatched ?? ''),
+    next: String(results.next) === '0' ? undefined : String(results.next),
+  };
 }
 
 const ORDER = [...PROBLEMS, 'ok', 'disabled', 'unused'];
@@ -52,12 +62,14 @@ export async function listChecks(
 ): Promise<Listing> {
   const found = new Map<string, Check>();
   const failed = new Map<string, string>();
+  let unwatched = '';
   let paged = nodes.length > 1;
   /** Takes pages from an offset on for as long as `more` holds. Returns the offset of the rest. */
   const take = async (node: CheckNode, offset: string | undefined, problems: boolean, more: () => boolean) => {
     try {
       while (offset && !failed.has(node.root) && more()) {
-        const { checks, next } = await page(node, path, offset, problems, signal);
+        const { checks, next, unwatched: classes } = await page(node, path, offset, problems, signal);
+        unwatched = classes;
         for (const check of checks) found.set(check.key, check);
         offset = next;
         paged ||= Boolean(next);
@@ -79,7 +91,7 @@ export async function listChecks(
   // Of several pages, the rest keeps the nodes' order, so that a further page only appends.
   const rank = (check: Check) => (!paged || isProblem(check) ? ORDER.indexOf(check.state) : ORDER.length);
   const checks = answered().sort((a, b) => rank(a) - rank(b) || (!paged || isProblem(a) ? natural(a.key, b.key) : 0));
-  return { checks, complete, failed: [...failed].map(([root, reason]) => ({ root, reason })) };
+  return { checks, complete, unwatched, failed: [...failed].map(([root, reason]) => ({ root, reason })) };
 }
 
 export const nameOf = (check: Check) => (check.check ? caption(check.check) : 'All checks');
