@@ -80,7 +80,8 @@ checks:
   db-replication:
     {table: replication, value: receiving, ok: "Yes", critical_when: value != "Yes" || vars.applying != "Yes", delay: 1m,
      message: "{device}: replication from {vars.source} has stopped", description: Replication has stopped. SHOW REPLICA STATUS has the error.}
+  # There is no lag while replication has stopped, which db-replication reports.
   db-replication-lag:
-    {table: replication, value: lag, unless: vars.lag == null && (vars.receiving != "Yes" || vars.applying != "Yes"),
+    {table: replication, value: lag, transient: true,
      measure: "value > vars.delay ? value - vars.delay : 0.0", unit: s, warning: 60, critical: 600, delay: 1m, message: "{device}: replication is {measure} s behind",
      description: The replica applies changes more slowly than it receives them. Check its disks and long statements.}

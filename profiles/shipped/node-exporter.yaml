@@ -157,8 +157,7 @@ checks:
     table: interfaces
     value: in_utilization
     where: *physical
-    unless: has(vars.speed) && vars.speed == null # as while the link is down
-    transient: *guests
+    transient: true # there is no speed while the link is down; port-errors reports a lost port
     measure: 'has(vars.out_utilization) && vars.out_utilization != null && vars.out_utilization > value ? vars.out_utilization : value'
   port-errors:
     table: interfaces

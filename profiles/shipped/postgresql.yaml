@@ -127,8 +127,9 @@ checks:
   db-replication:
     {value: receiving_wal, where: vars.standby == true, critical_when: value == false, delay: 1m, message: "{device}: the standby does not stream from its primary",
      description: Replication has stopped. Disable this check for a standby that only restores archived WAL.}
+  # There is no lag while replication has stopped, which db-replication reports.
   db-replication-lag:
-    {value: replication_lag, where: vars.standby == true, unless: vars.receiving_wal == false && vars.replication_lag == null,
+    {value: replication_lag, where: vars.standby == true, transient: true,
      measure: "value > vars.replication_delay ? value - vars.replication_delay : 0.0", unit: s,
      warning: 60, critical: 600, delay: 1m, message: "{device}: replication is {measure} s behind",
      description: The standby falls behind its primary. Check the network and the standby's disks and long queries.}
