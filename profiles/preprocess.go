@@ -1,6 +1,7 @@
 package profiles
 
 import (
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
@@ -28,6 +29,7 @@ type stepKeys struct {
 	Otherwise string `profile:"otherwise"`
 
 	Map map[string]string `profile:"map"`
+	DBm float64           `profile:"dbm"` // the milliwatts in one unit of the reading
 }
 
 // ReadSteps reads a point's key preprocess, and reports mistakes.
@@ -54,9 +56,12 @@ var group = regexp.MustCompile(`\\\d`)
 
 func (k *stepKeys) step(s *Source) func(string) (string, bool) {
 	given := slices.DeleteFunc([]string{k.Regex, k.Reject, k.Replace, k.TrimLeft + k.TrimRight, k.From}, func(text string) bool { return text == "" })
+	if s.Has("dbm") {
+		given = append(given, "dbm")
+	}
 	switch {
 	case len(given)+min(len(k.Map), 1) != 1 || s.Has("output") && k.Regex == "" || s.Has("with") && k.Replace == "":
-		s.Fault("", "give regex and output, reject, replace and with, trim_left and trim_right, map, or from", "a step does one thing")
+		s.Fault("", "give regex and output, reject, replace and with, trim_left and trim_right, map, from, or dbm", "a step does one thing")
 	case k.Regex != "":
 		pattern, err := regexp.Compile(k.Regex)
 		if err != nil {
@@ -95,6 +100,10 @@ func (k *stepKeys) step(s *Source) func(string) (string, bool) {
 			}
 			return text, passes
 		}
+	case k.DBm > 0:
+		return toDBm(k.DBm)
+	case s.Has("dbm"):
+		s.Fault("dbm", "write the milliwatts in one unit of the reading, like 0.001", "dbm is %g", k.DBm)
 	case k.From == "":
 		return func(text string) (string, bool) {
 			return strings.TrimRight(strings.TrimLeft(text, k.TrimLeft), k.TrimRight), true
@@ -118,6 +127,18 @@ func fromBase(base int) func(string) (string, bool) {
 		}
 		n, err := strconv.ParseUint(text, base, 64)
 		return strconv.FormatUint(n, 10), err == nil
+	}
+}
+
+// noLight is the least power that a transceiver reports, in milliwatts (SFF-8472). It is -40 dBm.
+const noLight = 0.0001
+
+// toDBm converts a power, in units of so many milliwatts, to dBm.
+func toDBm(milliwatts float64) func(string) (string, bool) {
+	return func(text string) (string, bool) {
+		n, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+		level := 10 * math.Log10(max(n*milliwatts, noLight))
+		return strconv.FormatFloat(level, 'f', 2, 64), err == nil && n >= 0 && !math.IsInf(level, 0)
 	}
 }
 
