@@ -105,11 +105,19 @@ func sensorLimit(entries map[string]reading, sensor string, limit int) reading {
 		return failed
 	}
 	var fitting, unranked []reading
+	inUse := map[uint64]bool{} // by severity: IOS XR gives 0 for all limits of one that it does not use
+	for n := 1; n <= maxThresholds; n++ {
+		index := "." + sensor + "." + strconv.Itoa(n)
+		if entries["4"+index].number != 0 {
+			inUse[entries["2"+index].number] = true
+		}
+	}
+
 	high, warning := limit >= 2, limit == 1 || limit == 2
 	for n := 1; n <= maxThresholds; n++ {
 		index := "." + sensor + "." + strconv.Itoa(n)
 		value := entries["4"+index]
-		if number, _ := value.signed(); !value.numeric() || number == thresholdNotInUse {
+		if number, _ := value.signed(); !value.numeric() || number == thresholdNotInUse || !inUse[entries["2"+index].number] {
 			continue
 		}
 		switch severity, relation := entries["2"+index].number, entries["3"+index].number; {

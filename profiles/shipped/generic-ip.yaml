@@ -3,7 +3,7 @@ title: Device with a network stack
 description: Counters of IP, TCP and UDP, for any vendor.
 match: {has: [1.3.6.1.2.1.4], priority: 1}
 points:
-  ip_forwarding: {oid: 1.3.6.1.2.1.4.1.0, values: {1: forwarding, 2: notForwarding}, description: Whether it is a router (ipForwarding).}
+  ip_forwarding: {oid: 1.3.6.1.2.1.4.1.0, values: {1: forwarding, 2: notForwarding}, informative: true, description: Whether it is a router (ipForwarding).}
   ip_in_rate: {oid: 1.3.6.1.2.1.4.3.0, rate: true, unit: 1/s, description: IPv4 packets received per second (ipInReceives).}
   ip_forwarded_rate: {oid: 1.3.6.1.2.1.4.6.0, rate: true, unit: 1/s, description: IPv4 packets forwarded per second (ipForwDatagrams).}
   ip_out_rate: {oid: 1.3.6.1.2.1.4.10.0, rate: true, unit: 1/s, description: Locally generated IPv4 packets sent per second (ipOutRequests).}

@@ -22,7 +22,7 @@ tables:
       port: {index: port, type: int64}
       interface_index: {oid: 1.3.6.1.2.1.17.1.4.1.2, type: int64, description: Index of the port's interface (dot1dBasePortIfIndex).}
       name: {oid: 1.3.6.1.2.1.2.2.1.2, by: interface_index, static: true, as: text, description: Description of the port's interface (ifDescr).}
-      state: {oid: 1.3.6.1.2.1.17.2.15.1.3, values: {1: disabled, 2: blocking, 3: listening, 4: learning, 5: forwarding, 6: broken}, description: Spanning tree state (dot1dStpPortState).}
+      state: {oid: 1.3.6.1.2.1.17.2.15.1.3, values: {1: disabled, 2: blocking, 3: listening, 4: learning, 5: forwarding, 6: broken}, informative: true, description: Spanning tree state (dot1dStpPortState).}
       priority: {oid: 1.3.6.1.2.1.17.2.15.1.2, type: int64, description: Spanning tree port priority (dot1dStpPortPriority).}
       path_cost: {oid: 1.3.6.1.2.1.17.2.15.1.5, type: int64, description: Spanning tree path cost (dot1dStpPortPathCost).}
       forward_transitions: {oid: 1.3.6.1.2.1.17.2.15.1.10, type: int64, description: Number of transitions to forwarding (dot1dStpPortForwardTransitions).}
@@ -38,7 +38,7 @@ tables:
       name: {oid: 1.3.6.1.2.1.17.7.1.4.3.1.1, as: text, description: Name (dot1qVlanStaticName).}
       egress_ports: {oid: 1.3.6.1.2.1.17.7.1.4.3.1.2, as: bits, description: "Member ports, counted from 0 (dot1qVlanStaticEgressPorts)."}
       untagged_ports: {oid: 1.3.6.1.2.1.17.7.1.4.3.1.4, as: bits, description: Untagged member ports (dot1qVlanStaticUntaggedPorts).}
-      status: {oid: 1.3.6.1.2.1.17.7.1.4.3.1.5, values: {1: active, 2: notInService, 3: notReady}, description: Whether it is in use (dot1qVlanStaticRowStatus).}
+      status: {oid: 1.3.6.1.2.1.17.7.1.4.3.1.5, values: {1: active, 2: notInService, 3: notReady}, informative: true, description: Whether it is in use (dot1qVlanStaticRowStatus).}
   modules:
     title: Parts
     description: A physical component of the device.
@@ -50,7 +50,7 @@ tables:
       physical: {index: physical, type: int64}
       name: {oid: [1.3.6.1.2.1.47.1.1.1.1.7, 1.3.6.1.2.1.47.1.1.1.1.2], as: text, description: Name (entPhysicalName or entPhysicalDescr).}
       description: {oid: 1.3.6.1.2.1.47.1.1.1.1.2, as: text, description: Description (entPhysicalDescr).}
-      class: {oid: 1.3.6.1.2.1.47.1.1.1.1.5, values: {1: other, 2: unknown, 3: chassis, 4: backplane, 5: container, 6: powerSupply, 7: fan, 8: sensor, 9: module, 10: port, 11: stack, 12: cpu}, description: Class of the component (entPhysicalClass).}
+      class: {oid: 1.3.6.1.2.1.47.1.1.1.1.5, values: {1: other, 2: unknown, 3: chassis, 4: backplane, 5: container, 6: powerSupply, 7: fan, 8: sensor, 9: module, 10: port, 11: stack, 12: cpu}, informative: true, description: Class of the component (entPhysicalClass).}
       contained_in: {oid: 1.3.6.1.2.1.47.1.1.1.1.4, type: int64, description: Index of the containing component; 0 for none (entPhysicalContainedIn).}
       position: {oid: 1.3.6.1.2.1.47.1.1.1.1.6, type: int64, description: Position in the containing component (entPhysicalParentRelPos).}
       hardware: {oid: 1.3.6.1.2.1.47.1.1.1.1.8, as: text, description: Revision of the hardware (entPhysicalHardwareRev).}
@@ -85,7 +85,7 @@ tables:
       status: {oid: 1.3.6.1.2.1.105.1.3.1.1.3, values: {1: "on", 2: "off", 3: faulty}, description: Operational status (pethMainPseOperStatus).}
       used: {oid: 1.3.6.1.2.1.105.1.3.1.1.4, type: int64, unit: W, description: Power in use (pethMainPseConsumptionPower).}
 checks:
-  hardware: {table: power_over_ethernet, value: status, critical_when: 'value == "faulty"', message: "{device}: the Power over Ethernet supply {label} is faulty"}
+  hardware: {table: power_over_ethernet, value: status, ok: on|off, critical_when: 'value == "faulty"', message: "{device}: the Power over Ethernet supply {label} is faulty"}
 layout:
   tables:
     power_over_ethernet: [status, used, available]

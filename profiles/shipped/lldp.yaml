@@ -31,4 +31,4 @@ tables:
       address: {index: address, type: string, description: Management address (lldpRemManAddr).}
       port: {index: port, type: int64, description: Local port.}
       number: {index: number, type: int64, description: Number of the neighbour on its port (lldpRemIndex).}
-      numbering: {oid: 1.0.8802.1.1.2.1.4.2.1.3, values: {1: unknown, 2: ifIndex, 3: systemPortNumber}, description: How the neighbour numbers the interface of this address (lldpRemManAddrIfSubtype).}
+      numbering: {oid: 1.0.8802.1.1.2.1.4.2.1.3, values: {1: unknown, 2: ifIndex, 3: systemPortNumber}, informative: true, description: How the neighbour numbers the interface of this address (lldpRemManAddrIfSubtype).}
