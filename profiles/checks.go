@@ -102,7 +102,7 @@ func checkDependencies(checks []DeviceCheck, sources []*Source) {
 				return o.Name == name && (o.Table == "" || o.Table == c.Table || c.Table == "")
 			}
 			// The driver or another profile may have a standard check.
-			if !slices.ContainsFunc(checks, beside) && (c.Table != "" || !slices.ContainsFunc(standardChecks, beside)) {
+			if !slices.ContainsFunc(checks, beside) && !slices.ContainsFunc(standardChecks, beside) {
 				sources[i].Fault("depends_on", "name a check of this profile, on the device or the same table", "there is no check %.80q", name)
 			}
 		}

@@ -30,6 +30,8 @@ type pointKeys struct {
 	Set  string   `profile:"set"`
 	On   int64    `profile:"on"`
 
+	NoValue []string `profile:"no_value"` // raw numbers that stand for no value
+
 	Preprocess []profiles.Source `profile:"preprocess"`
 	Compute    string            `profile:"compute"`
 	Suffix     string            `profile:"suffix"` // arcs after the key of by
@@ -85,12 +87,13 @@ type extras struct {
 
 // object is the driver's parsed data for a point: its OIDs and how to format its value.
 type object struct {
-	oids []oid // alternative OIDs; the first one that the device has is used
-	as   string
-	set  string
-	on   int64
-	part int // position in the table's index; -1 for none
-	by   int // lookup key: index parts first, then columns; -1 for none
+	oids    []oid // alternative OIDs; the first one that the device has is used
+	as      string
+	set     string
+	on      int64
+	noValue []int64
+	part    int // position in the table's index; -1 for none
+	by      int // lookup key: index parts first, then columns; -1 for none
 
 	times, percentOf  int // columns of the table; -1 for none
 	decimals, siScale int // also columns of the table; -1 for none

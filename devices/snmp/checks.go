@@ -149,7 +149,7 @@ func (d *device) selectChecks(p *plan) (valued bool) {
 		}
 		s.note(fault, faulty[c.Name])
 		outcomes[i] = !c.Fallback || !covered[c.Name] || s.hold > 0
-		if outcomes[i] {
+		if separate := c.source >= 0 && p.sources[c.source].separate; outcomes[i] && !separate {
 			covered[c.Name], faulty[c.Name] = covered[c.Name] || s.valued, faulty[c.Name] || fault
 		}
 		valued = valued || s.valued && !slices.Contains(notHardware, c.Name)

@@ -3,6 +3,7 @@ package snmp
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -11,9 +12,16 @@ import (
 	"banyan/profiles"
 )
 
-// checkComputed reads the keys preprocess, compute and suffix. all are the point and its siblings.
+// checkComputed reads the keys no_value, preprocess, compute and suffix. all are the point and its siblings.
 func checkComputed(p *profiles.Point, o *object, keys *pointKeys, all []profiles.Point) {
 	o.steps, o.compute = profiles.ReadSteps(p, keys.Preprocess), profiles.ReadCompute(p, keys.Compute, all)
+	for _, text := range keys.NoValue {
+		n, err := strconv.ParseInt(text, 10, 64)
+		if err != nil {
+			p.Source.Fault("no_value", "list whole numbers as the device sends them, like [-1, 65535]", "%.40q is not a whole number", text)
+		}
+		o.noValue = append(o.noValue, n)
+	}
 	if keys.Suffix != "" {
 		o.suffix = "." + keys.Suffix
 	}
@@ -31,9 +39,12 @@ func checkComputed(p *profiles.Point, o *object, keys *pointKeys, all []profiles
 	}
 }
 
-// prepared applies a point's steps to a reading. It also reads a counter that is sent as text or
+// prepared applies a point's no_value and steps to a reading. It also reads a counter that is sent as text or
 // as a float, which would otherwise be shown as its own rate.
 func (p *point) prepared(r reading) reading {
+	if r.numeric() && slices.Contains(p.noValue, int64(r.number)) {
+		return reading{form: absent}
+	}
 	if len(p.steps) == 0 && (!p.declared.Rate || r.numeric()) || !r.there() {
 		return r
 	}

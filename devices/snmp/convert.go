@@ -2,6 +2,7 @@ package snmp
 
 import (
 	"math"
+	"strconv"
 	"time"
 
 	"banyan/model"
@@ -61,6 +62,11 @@ func (p *point) convert(r reading) (model.Value, model.Quality) {
 }
 
 func (p *point) text(r reading) (model.Value, model.Quality, bool) {
+	if r.form == octets && p.declared.Values != nil { // some agents send the number as text
+		if n, err := strconv.ParseInt(r.text, 10, 64); err == nil {
+			r = reading{form: integer, number: uint64(n)}
+		}
+	}
 	if r.numeric() && p.declared.Values != nil {
 		n, _ := r.signed()
 		v, q, err := p.declared.ConvertInt(n)

@@ -135,7 +135,7 @@ type device struct {
 	unsure    bool                // profile detection was incomplete
 	catalog   []*profiles.Profile // the profiles that were available to choose from
 
-	chassis   chassis
+	plate     plateState
 	watch     watch
 	processes processes
 	services  []string // the setting watch_services
@@ -171,7 +171,7 @@ func (d *device) use(p *plan) {
 	d.mu.Lock()
 	d.plan, d.places = p, map[string]map[string]place{}
 	d.mu.Unlock()
-	d.answers = make([]reading, len(p.objects))
+	d.answers, d.plate = make([]reading, len(p.objects)), plateState{}
 	d.counters = make([]counter, len(p.points))
 	d.current, d.tallies = make([]devices.Update, len(p.points)), make([]tally, len(p.sources))
 	d.watch.begin(p)
@@ -213,8 +213,11 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 			return err
 		}
 	}
+	if err := d.refreshNameplate(ctx, p); err != nil {
+		return err
+	}
 	batch := d.values(p, now)
-	plate, err := d.nameplate(ctx, p, model.TimeOf(now.wall))
+	plate, err := d.nameplate(ctx, p)
 	if err != nil {
 		return err
 	}
@@ -287,7 +290,7 @@ func (d *device) values(p *plan, now *moment) []devices.Update {
 	for i := range p.points {
 		pt := &p.points[i]
 		u := devices.Update{Variable: pt.variable, Source: at}
-		if r, which := pt.first(d.answers); pt.declared.Rate && r.numeric() {
+		if r, which := pt.first(d.answersFor(pt)); pt.declared.Rate && r.numeric() {
 			u.Value, u.Quality = pt.rate(&d.counters[i], r, which, now, 0)
 		} else if pt.compute != nil {
 			u.Value, u.Quality = pt.computed(d.current[:i])

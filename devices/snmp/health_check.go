@@ -45,6 +45,7 @@ type sourceKeys struct {
 
 	Check    []profiles.Source `profile:"check"`
 	Fallback bool              `profile:"fallback"`
+	Separate bool              `profile:"separate"`
 }
 
 // source says how one health variable follows from points, or from the rows of a table.
@@ -59,6 +60,7 @@ type source struct {
 	reclaimable        condition // rows whose used memory is cache, and counted in another row as well
 	fahrenheit         condition
 	average            bool
+	separate           bool // no other source shows its parts, so it displaces no fallback
 
 	ignore *regexp.Regexp
 	levels []*regexp.Regexp // ok, warning, failed; or false, true. Nil for one that cannot occur.
@@ -86,7 +88,7 @@ func checkHealth(p *profiles.Profile) []*source {
 func checkSource(p *profiles.Profile, variable int, s *profiles.Source) *source {
 	var keys sourceKeys
 	s.Decode(&keys)
-	made := &source{profile: p, variable: variable, average: keys.Average}
+	made := &source{profile: p, variable: variable, average: keys.Average, separate: keys.Separate}
 	if keys.Table != "" {
 		at := slices.IndexFunc(p.Tables, func(t profiles.Table) bool { return t.Name == keys.Table })
 		if at < 0 {

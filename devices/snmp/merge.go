@@ -27,7 +27,7 @@ func (pl *plan) merge() {
 				continue
 			}
 			pl.pointAt[declared] = len(pl.points)
-			pl.points = append(pl.points, newPoint(declared, variable, &pl.objects, nil))
+			pl.addPoint(declared, variable)
 		}
 		for i := range part.Tables {
 			if !slices.ContainsFunc(pl.tables, func(t *tablePlan) bool { return t.declared.Name == part.Tables[i].Name }) {
@@ -54,6 +54,16 @@ func (pl *plan) merge() {
 	}
 	pl.gatherChecks()
 	pl.schema.Layout = pl.layout().Encoded()
+}
+
+func (pl *plan) addPoint(declared *profiles.Point, variable int) {
+	objects, onNameplate := &pl.objects, nameplateField(declared) >= 0
+	if onNameplate {
+		objects = &pl.plateObjects
+	}
+	p := newPoint(declared, variable, objects, nil)
+	p.onNameplate = onNameplate
+	pl.points = append(pl.points, p)
 }
 
 // layout combines the layouts of the parts. A part that lays out no tables shows those that it checks.

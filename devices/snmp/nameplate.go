@@ -12,8 +12,6 @@ import (
 	"banyan/profiles"
 )
 
-const oidEntity oid = ".1.3.6.1.2.1.47.1.1.1.1" // entPhysicalEntry
-
 // nameplate lists the variables that identify every device, each with its column of ENTITY-MIB.
 var nameplate = [...]struct {
 	model.Variable
@@ -38,6 +36,17 @@ func nameplateField(p *profiles.Point) int {
 	return -1
 }
 
+// pointOperatingSystem is the last resort for the version: what an appliance runs on is not its software.
+const pointOperatingSystem = "operating_system"
+
+// platePlan is where one variable of the nameplate comes from.
+type platePlan struct {
+	field      int   // index in nameplate
+	variable   int   // index in the schema
+	points     []int // indexes in the plan's points, the best profile's first
+	lastResort []int // the same, for those that count after the chassis
+}
+
 // addNameplate finds or adds the nameplate's variables. merged has the points that are shown.
 func (pl *plan) addNameplate(merged *profiles.Profile) {
 	for i, field := range nameplate {
@@ -50,39 +59,75 @@ func (pl *plan) addNameplate(merged *profiles.Profile) {
 		}
 
 		plate := platePlan{field: i, variable: pl.schema.VariableIndex(field.Name)}
-		for at := range pl.points {
-			if pt := &pl.points[at]; nameplateField(pt.declared) == i {
-				pt.onNameplate, plate.points = true, append(plate.points, at)
+		for at, pt := range pl.points {
+			if nameplateField(pt.declared) == i {
+				plate.points = append(plate.points, at)
+			} else if field.Name == "software_version" && pt.declared.Name == pointOperatingSystem {
+				plate.lastResort = append(plate.lastResort, at)
 			}
 		}
 		pl.nameplate = append(pl.nameplate, plate)
 	}
 }
 
-// platePlan is where one variable of the nameplate comes from.
-type platePlan struct {
-	field    int   // index in nameplate
-	variable int   // index in the schema
-	points   []int // indexes in the plan's points, the best profile's first
+// plateState is the last reading of the nameplate's objects, which are read as rarely as static columns.
+type plateState struct {
+	answers []reading                // for the plan's plateObjects
+	chassis *[len(nameplate)]reading // nil until it is needed
+	at      time.Time
+	epoch   epoch
+}
+
+// refreshNameplate reads the objects of the nameplate's points if that is due, or if one has failed.
+func (d *device) refreshNameplate(ctx context.Context, p *plan) error {
+	s, now := &d.plate, d.session.now()
+	if s.at.IsZero() || s.epoch != d.epoch() || now.Sub(s.at) >= staticFor {
+		*s = plateState{}
+	} else if !slices.ContainsFunc(s.answers, func(r reading) bool { return r.form == broken }) {
+		return nil
+	}
+
+	answers := make([]reading, len(p.plateObjects))
+	if err := d.session.get(ctx, p.plateObjects, answers); err != nil {
+		return err
+	}
+	if s.answers = answers; s.at.IsZero() {
+		s.at, s.epoch = now, d.epoch()
+	}
+	return nil
+}
+
+// answersFor returns the answers among which a point of the device finds its own.
+func (d *device) answersFor(p *point) []reading {
+	if p.onNameplate {
+		return d.plate.answers
+	}
+	return d.answers
 }
 
 // nameplate returns the model, serial number and version: each from the first point that has one,
 // or else from the chassis.
-func (d *device) nameplate(ctx context.Context, p *plan, at model.Time) ([]devices.Update, error) {
-	batch := make([]devices.Update, len(p.nameplate))
+func (d *device) nameplate(ctx context.Context, p *plan) (batch []devices.Update, err error) {
+	batch = make([]devices.Update, len(p.nameplate))
 	for i, plate := range p.nameplate {
 		u := &batch[i]
-		*u = devices.Update{Variable: plate.variable, Quality: qualityUnsupported, Source: at}
-		if slices.ContainsFunc(plate.points, func(n int) bool { return offer(u, d.current[n].Value, d.current[n].Quality) }) {
+		*u = devices.Update{Variable: plate.variable, Quality: qualityUnsupported, Source: model.TimeOf(d.plate.at)}
+		fromPoint := func(n int) bool { return offer(u, d.current[n].Value, d.current[n].Quality) }
+		if slices.ContainsFunc(plate.points, fromPoint) {
 			continue
 		}
 
-		if err := d.chassis.refresh(ctx, d.session, d.epoch()); err != nil {
-			return nil, err
+		if d.plate.chassis == nil {
+			if d.plate.chassis, err = readChassis(ctx, d.session); err != nil {
+				return nil, err
+			}
 		}
 		text := &point{object: &object{as: asText}, declared: &profiles.Point{Type: model.TypeString}}
-		if v, q := text.convert(d.charset.decode(text, d.chassis.fields[plate.field])); offer(u, v, q) {
-			u.Source = model.TimeOf(d.chassis.at)
+		if v, q := text.convert(d.charset.decode(text, d.plate.chassis[plate.field])); offer(u, v, q) {
+			continue
+		}
+		for _, n := range plate.lastResort {
+			fromPoint(n)
 		}
 	}
 	return batch, nil
@@ -104,78 +149,4 @@ func offer(u *devices.Update, v model.Value, q model.Quality) bool {
 	}
 	u.Value, u.Quality = model.String(text), q
 	return true
-}
-
-// chassis is what ENTITY-MIB says about the device as a whole. It is read as rarely as a static column.
-type chassis struct {
-	fields [len(nameplate)]reading
-	at     time.Time
-	epoch  epoch
-}
-
-func (c *chassis) refresh(ctx context.Context, s *session, e epoch) error {
-	if !c.at.IsZero() && c.epoch == e && s.now().Sub(c.at) < staticFor {
-		return nil
-	}
-	var search chassisSearch
-	errs, err := s.walkColumns(ctx, []oid{oidEntity + ".5", oidEntity + ".4"}, "", &search)
-	if err != nil {
-		return err
-	}
-
-	var fields [len(nameplate)]reading
-	var list []oid
-	switch index := search.result(); {
-	case search.chassis == "" && errs != nil:
-		for i := range fields {
-			fields[i].form = broken
-		}
-	case index != "":
-		for _, field := range nameplate {
-			list = append(list, field.column+oid("."+index))
-		}
-	}
-	if err := s.get(ctx, list, fields[:]); err != nil {
-		return err
-	}
-	*c = chassis{fields: fields, at: s.now(), epoch: e}
-	return nil
-}
-
-// Values of entPhysicalClass. Those above classChassis are parts.
-const (
-	classChassis = 3
-	classStack   = 11
-)
-
-// chassisSearch walks entPhysicalClass and entPhysicalContainedIn up to the first chassis.
-type chassisSearch struct {
-	chassis string
-	roots   []string // the rows that nothing contains
-	parts   []string // the rows that are known not to be a whole device
-	seen    int
-}
-
-func (*chassisSearch) stamp(reading, time.Time) {}
-
-func (c *chassisSearch) take(column int, index string, r reading) bool {
-	switch {
-	case c.chassis != "" || !r.numeric():
-	case column == 0 && r.number == classChassis:
-		c.chassis = strings.Clone(index)
-	case column == 0 && r.number > classChassis && r.number != classStack:
-		c.parts = append(c.parts, index)
-	case column == 1 && r.number == 0:
-		c.roots = append(c.roots, index)
-	}
-	c.seen++
-	return c.chassis == "" && c.seen < maxRowsLimit
-}
-
-// result returns the index of the first chassis, or else of the one row that contains all others.
-func (c *chassisSearch) result() string {
-	if c.chassis == "" && len(c.roots) == 1 && !slices.Contains(c.parts, c.roots[0]) {
-		return c.roots[0]
-	}
-	return c.chassis
 }

@@ -18,7 +18,8 @@ type plan struct {
 	pointAt  map[*profiles.Point]int
 	tables   []*tablePlan
 
-	nameplate []platePlan
+	nameplate    []platePlan
+	plateObjects []oid // like objects, for the points that are onNameplate
 
 	sources     []*source
 	health      []int // the healthVariables in the schema

@@ -32,7 +32,7 @@ func (d *device) pointProblems(p *plan) []string {
 		problems = append(problems, "the device shows none of the system objects; check the view of the community or user")
 	}
 	for i := range p.points {
-		if r, _ := p.points[i].first(d.answers); r.form == broken {
+		if r, _ := p.points[i].first(d.answersFor(&p.points[i])); r.form == broken {
 			problems = append(problems, p.points[i].declared.Name+": "+r.cause())
 		}
 	}

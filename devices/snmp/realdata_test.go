@@ -211,7 +211,16 @@ func (r *result) comparePoints(d *device) {
 		if p.variable < 0 {
 			continue // it only feeds a health variable
 		}
-		want, which := p.first(answers)
+		from := answers
+		if p.onNameplate {
+			from = r.expect(d.plan.plateObjects, "")
+		}
+		want, which := p.first(from)
+		if p.onNameplate {
+			if want.text = strings.TrimSpace(want.text); placeholder.MatchString(want.plain()) {
+				continue // another source gives the value; see TestNameplate
+			}
+		}
 		u, published := r.record.Last(p.variable)
 		if which >= 0 && !seen[p.oids[which]] {
 			seen[p.oids[which]] = true
@@ -352,7 +361,7 @@ func (r *result) compareCell(d *device, t *tableState, index string, p *point, c
 		}
 	}
 	switch {
-	case p.declared.Rate, which >= 0 && r.varies[p.oids[which]+oid("."+index)]:
+	case p.declared.Rate, p.compute != nil, which >= 0 && r.varies[p.oids[which]+oid("."+index)]:
 	case !p.guard.empty() && u.Quality == qualityUnsupported:
 	case p.decimals >= 0 || p.siScale >= 0:
 		value, quality := p.sensor(want, cells, t.points)
@@ -367,18 +376,22 @@ func (r *result) compareCell(d *device, t *tableState, index string, p *point, c
 
 func (r *result) compareLookup(name string, t *tableState, index string, p *point, cells []reading, u devices.Update) {
 	var key string
-	if p.by < len(t.index) {
+	switch {
+	case !p.guard.empty() && u.Quality == qualityUnsupported:
+		return
+	case p.by < 0: // suffix alone
+	case p.by < len(t.index):
 		parts, _ := decodeIndex(t.index, index)
-		key = parts[p.by].arcs
-	} else {
+		key = "." + parts[p.by].arcs
+	default:
 		by, _ := t.points[p.by-len(t.index)].first(cells)
-		key = by.plain()
+		key = "." + by.plain()
 	}
-	want := r.objects[p.oids[0]+oid("."+key)]
+	want := r.objects[p.oids[0]+oid(key+p.suffix)]
 	if want.there() {
 		r.covered++
 	}
-	value, quality := p.convert(want)
+	value, quality := p.convert(p.prepared(want))
 	r.equal(name, u, value, quality)
 }
 
