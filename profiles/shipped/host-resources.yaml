@@ -7,7 +7,14 @@ points:
   system_time: {oid: 1.3.6.1.2.1.25.1.2.0, type: time, as: time, description: System clock (hrSystemDate).}
   users: {oid: 1.3.6.1.2.1.25.1.5.0, type: int64, description: Number of user sessions (hrSystemNumUsers).}
   processes: {oid: 1.3.6.1.2.1.25.1.6.0, type: int64, description: Number of processes (hrSystemProcesses).}
+  cpu_model: {oid: 1.3.6.1.2.1.1.1.0, type: string, preprocess: [{regex: 'Hardware: (.+?)(?: AT/AT| running at|\.? Software:| - Software:)', output: '\1', otherwise: ''}], description: "The CPU, where sysDescr names it."}
   memory_size: {oid: 1.3.6.1.2.1.25.2.2.0, type: int64, scale: 1024, unit: B, description: Installed memory (hrMemorySize).}
+  operating_system:
+    oid: 1.3.6.1.2.1.1.1.0
+    type: string
+    preprocess:
+      - {regex: '^(Linux|FreeBSD|OpenBSD|NetBSD|SunOS|Darwin) \S+ (\d\S*)|Software: (Linux|FreeBSD) (\d\S*)|Software: (Windows).*\((Build \d+)', output: '\1\3\5 \2\4\6', otherwise: ''}
+    description: Operating system and its version, where sysDescr names them.
 tables:
   read_only_mounts:
     title: Read-only file systems
@@ -20,7 +27,19 @@ tables:
     columns:
       storage: {oid: 1.3.6.1.2.1.25.3.8.1.7, type: int64, description: Index of its row in storage (hrFSStorageIndex).}
       name: {oid: 1.3.6.1.2.1.25.2.3.1.3, by: storage, as: text, description: Description of that row (hrStorageDescr).}
-      access: {oid: 1.3.6.1.2.1.25.3.8.1.5, values: {1: readWrite, 2: readOnly}, description: Access (hrFSAccess).}
+      access: {oid: 1.3.6.1.2.1.25.3.8.1.5, values: {1: readWrite, 2: readOnly}, informative: true, description: Access (hrFSAccess).}
+  ext_mounts:
+    title: File systems with reserved blocks
+    description: An ext2, ext3 or ext4 file system, which by default keeps 5 % for root.
+    index: [mount]
+    label: name
+    static: true
+    rows: kind
+    where: {kind: 1.3.6.1.2.1.25.3.9.23, name: .+}
+    columns:
+      storage: {oid: 1.3.6.1.2.1.25.3.8.1.7, type: int64, description: Index of its row in storage (hrFSStorageIndex).}
+      name: {oid: 1.3.6.1.2.1.25.2.3.1.3, by: storage, as: text, description: Description of that row (hrStorageDescr).}
+      kind: {oid: 1.3.6.1.2.1.25.3.8.1.4, type: string, description: Type of the file system (hrFSType).}
   storage:
     title: Storage
     description: A file system, or a kind of memory.
@@ -33,11 +52,12 @@ tables:
         type: string
         description: "Storage type: 1.3.6.1.2.1.25.2.1.N, where N is 2 for memory, 3 for virtual memory, 4 for a fixed disk, 7 for a compact disc, 10 for a network disk (hrStorageType)."
       unit: {oid: 1.3.6.1.2.1.25.2.3.1.4, type: int64, unit: B, description: Size of an allocation unit (hrStorageAllocationUnits).}
-      size: {oid: 1.3.6.1.2.1.25.2.3.1.5, times: unit, type: int64, unit: B, description: Size (hrStorageSize).}
-      used: {oid: 1.3.6.1.2.1.25.2.3.1.6, times: unit, type: int64, unit: B, description: In use (hrStorageUsed).}
+      size: {oid: 1.3.6.1.2.1.25.2.3.1.5, no_value: &none [-1], times: unit, type: int64, unit: B, description: Size (hrStorageSize).}
+      used: {oid: 1.3.6.1.2.1.25.2.3.1.6, no_value: *none, times: unit, type: int64, unit: B, description: In use (hrStorageUsed).}
       # Reserved blocks allow a little over 100 %. Far more means that the size has overflowed in the agent.
-      used_percent: {oid: 1.3.6.1.2.1.25.2.3.1.6, percent_of: size, type: float64, unit: "%", max: 115, description: Percentage in use.}
+      used_percent: {oid: 1.3.6.1.2.1.25.2.3.1.6, no_value: *none, percent_of: size, type: float64, unit: "%", max: 115, description: Percentage in use.}
       read_only: {listed_in: read_only_mounts, description: Whether it cannot be written.}
+      reserves: {listed_in: ext_mounts, informative: true, description: Whether it keeps blocks for root by default.}
       repeated: {same_as: [kind, size, used, read_only], listed_in: watched_disks, description: Whether an earlier row or watched_disks shows the same file system.}
   processors:
     title: Processors
@@ -64,13 +84,26 @@ health:
     - {table: storage, used: used, total: size, where: {kind: 1.3.6.1.2.1.25.2.1.2}, reclaimable: {name: 'Memory buffers|Cached memory|RAM \((Buffers|Cache)\)'}}
     - {table: storage, used: used, total: size, where: {name: main memory}}
 checks:
-  # Fixed disks and flash memory.
+  hardware:
+    table: devices
+    value: status
+    where: vars.kind == "1.3.6.1.2.1.25.3.1.6" && value != "unknown" && !(vars.name != null && vars.name.matches(r"(?i)\b(cd|dvd)|floppy|^[a-z]:"))
+    learn: value == "running"
+    ok: running|testing
+    critical_when: value == "down"
+    transient: true
+  # Fixed disks and flash memory, but not the small firmware partition of a QNAP.
   filesystem:
     table: storage
     value: used_percent
     where: >-
-      vars.kind in ["1.3.6.1.2.1.25.2.1.4", "1.3.6.1.2.1.25.2.1.9"] && !vars.read_only && !vars.repeated &&
-      (vars.name == null || !vars.name.matches(r"(^|mounted on: )(/\.mount)?(/dev(/(shm|fd|pts|mqueue|hugepages))?$|/(proc|sys|run|var/run|var/lock|snap|var/lib/snapd/snap|packages/mnt|rom|cdrom|system/(contract|object)|devices)(/|$))|^(devfs|procfs|tmpfs|/dev/md\d+)[:,]|/jail/dev$|/(chroot|named|dhcpd)/(dev|proc)$"))
+      vars.kind in ["1.3.6.1.2.1.25.2.1.4", "1.3.6.1.2.1.25.2.1.9"] && !vars.read_only && !(vars.name == "/mnt/ext" && has(vars.size) && vars.size != null && vars.size < 1000000000) &&
+      (vars.name == null || !vars.name.matches(r"(^|mounted on:? )(/\.mount)?(/dev(/(shm|fd|pts|mqueue|hugepages))?$|/(proc|sys|run|var/run|var/lock|snap|var/lib/snapd/snap|packages/mnt|lib/firmware|rom|cdrom|system/(contract|object)|devices)(/|$))|^(\w+:)?(devfs|(junos)?procfs|tmpfs|uswitchd|/dev/(md|loop)\d+(\.uzip)?)[:,]|/jail/dev$|/(chroot|named|dhcpd)/(dev|proc)$|^(NVRAM|SPIFlash|/storage/archive)$"))
+    unless: vars.repeated
+    transient: >-
+      vars.name != null && vars.name.matches(r"^/(media|Volumes|tmp|var/tmp)/|/(docker|containerd|containers|kubelet|rancher|lxc|lxcfs|lxd|incus|machines|iocage|ix-applications|\.ix-apps|\.zfs/snapshot|\.?gvfs|@docker|container-station[^/]*|external|volumeUSB\d*)/|/subvol-\d+-")
+    # The agent counts the reserved blocks as free, so such a file system is full for its users before 95 %.
+    critical_limit: 'vars.reserves ? dyn(93.0) : null'
 layout:
   tables:
     storage: [used_percent, used, size]

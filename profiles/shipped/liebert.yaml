@@ -13,4 +13,4 @@ health:
   battery_health: {value: battery_capacity_status, ignore: unknown, ok: batteryNormal, warning: batteryLow, failed: batteryDepleted}
   on_battery: {value: power_source, ignore: other, "true": battery, "false": .*}
 checks:
-  ups-output: {value: power_source, fallback: true, warning_when: 'value == "bypass"', critical_when: 'value == "none"'}
+  ups-output: {value: power_source, fallback: true, ok: normal|battery|booster|reducer, critical_when: 'value == "none"'}

@@ -47,6 +47,15 @@ tables:
     columns:
       name: {oid: 1.3.6.1.4.1.2021.13.16.2.1.2, as: text, description: Name (lmTempSensorsDevice).}
       temperature: {oid: 1.3.6.1.4.1.2021.13.16.2.1.3, type: float64, scale: 0.001, unit: °C, description: Temperature (lmTempSensorsValue).}
+  sensor_fans:
+    title: Fans
+    description: A fan connector (LM-SENSORS-MIB).
+    index: [sensor]
+    label: name
+    rows: speed
+    columns:
+      name: {oid: 1.3.6.1.4.1.2021.13.16.3.1.2, as: text, description: Name (lmFanSensorsDevice).}
+      speed: {oid: 1.3.6.1.4.1.2021.13.16.3.1.3, type: float64, unit: rpm, description: Speed (lmFanSensorsValue).}
   snmpd_processes:
     title: Processes that snmpd watches
     description: A proc line of snmpd.conf.
@@ -72,28 +81,44 @@ tables:
       used_percent: {oid: 1.3.6.1.4.1.2021.9.1.9, type: float64, unit: "%", description: Percentage in use (dskPercent).}
       inodes_percent: {oid: 1.3.6.1.4.1.2021.9.1.10, type: float64, unit: "%", description: Percentage of inodes in use (dskPercentNode).}
       state: {oid: 1.3.6.1.4.1.2021.9.1.100, values: {0: ok, 1: full}, description: Whether it has the minimum of free space (dskErrorFlag).}
+      used_low: {oid: 1.3.6.1.4.1.2021.9.1.15, type: int64, description: Lower 32 bits of the KiB in use (dskUsedLow).}
+      used_high: {oid: 1.3.6.1.4.1.2021.9.1.16, type: int64, description: Upper 32 bits of the KiB in use (dskUsedHigh).}
+      available_low: {oid: 1.3.6.1.4.1.2021.9.1.13, type: int64, description: Lower 32 bits of the KiB that users can still write (dskAvailLow).}
+      available_high: {oid: 1.3.6.1.4.1.2021.9.1.14, type: int64, description: Upper 32 bits of the KiB that users can still write (dskAvailHigh).}
+      used: {compute: (number(vars.used_high) * 4294967296.0 + number(vars.used_low)) * 1024.0, unit: B, description: In use.}
+      available: {compute: (number(vars.available_high) * 4294967296.0 + number(vars.available_low)) * 1024.0, unit: B, description: "What users can still write, without the blocks that are reserved for root."}
       read_only: {listed_in: read_only_mounts, description: Whether it cannot be written.}
 health:
   memory_used_percent: {total: memory_total, free: [memory_free, memory_buffers, memory_cached]}
-  temperature: {table: temperatures, value: temperature, ignore: 0, check: {warning: 85, critical: 95, where: value < 125}}
+  temperature: {table: temperatures, value: temperature, ignore: 0, check: {warning: 85, critical: 95, unless: value >= 125}}
 checks:
-  process: {table: snmpd_processes, value: state, critical_when: 'value == "failed"', message: "{device}: the process {label} is not running as it should ({vars.count} found)"}
+  process: {table: snmpd_processes, value: state, ok: ok, critical_when: 'value == "failed"', message: "{device}: the process {label} is not running as it should ({vars.count} found)"}
+  fan: {table: sensor_fans, value: speed, learn: value > 0, critical_when: value == 0, delay: 1m, message: "{device}: fan {label} has stopped", fallback: true}
+  # A disk line for a folder that is no mount has no device.
   filesystem:
     - table: watched_disks
       value: used_percent
       where: &real >-
-        !vars.read_only && (vars.device == null || !vars.device.matches("^(/dev/loop|(dev)?tmpfs$|udev$|snapfuse$)")) &&
-        (vars.path == null || !vars.path.matches(r"(^|mounted on: )(/\.mount)?(/dev(/(shm|fd|pts|mqueue|hugepages))?$|/(proc|sys|run|var/run|var/lock|snap|var/lib/snapd/snap|packages/mnt|rom|cdrom|system/(contract|object)|devices)(/|$))|^(devfs|procfs|tmpfs|/dev/md\d+)[:,]|/jail/dev$|/(chroot|named|dhcpd)/(dev|proc)$"))
-      critical_when: vars.state == "full"
-      critical_limit: 'vars.minimum_free_percent == null ? null : dyn(100 - vars.minimum_free_percent)'
-    - {table: watched_disks, value: inodes_percent, where: *real, message: "{device}: the file system {label} has {measure} % of its inodes in use"}
+        !vars.read_only && !(vars.device == "" && value == 0) && (vars.device == null || !vars.device.matches("^(/dev/loop|(dev)?tmpfs$|udev$|snapfuse$)")) &&
+        (vars.path == null || !vars.path.matches(r"(^|mounted on:? )(/\.mount)?(/dev(/(shm|fd|pts|mqueue|hugepages))?$|/(proc|sys|run|var/run|var/lock|snap|var/lib/snapd/snap|packages/mnt|lib/firmware|rom|cdrom|system/(contract|object)|devices)(/|$))|^(\w+:)?(devfs|(junos)?procfs|tmpfs|uswitchd|/dev/(md|loop)\d+(\.uzip)?)[:,]|/jail/dev$|/(chroot|named|dhcpd)/(dev|proc)$"))
+      transient: &passing >-
+        vars.path != null && vars.path.matches(r"^/(media|Volumes|tmp|var/tmp)/|/(docker|containerd|containers|kubelet|rancher|lxc|lxcfs|lxd|incus|machines|iocage|ix-applications|\.ix-apps|\.zfs/snapshot|\.?gvfs|@docker|container-station[^/]*|external|volumeUSB\d*)/|/subvol-\d+-")
+      # As df counts: the blocks that are reserved for root are not free.
+      measure: >-
+        has(vars.used) && has(vars.available) && vars.used != null && vars.available != null && vars.used > 0.0 ?
+        double(int(1000.0 * vars.used / (vars.used + vars.available))) / 10.0 : value
+      ok_when: vars.state in ["ok", "full", null]
+      # No disk in use can meet a minimum of 100 %, which some appliances have.
+      critical_when: vars.state == "full" && vars.minimum_free_percent != 100
+      critical_limit: 'vars.minimum_free_percent in [null, 100] ? null : dyn(100 - vars.minimum_free_percent)'
+    - {table: watched_disks, value: inodes_percent, where: *real, transient: *passing, message: "{device}: the file system {label} has {measure} % of its inodes in use"}
 layout:
   tiles: [load5]
   groups:
     System: [load1, load5, load15]
     Memory: [memory_total, memory_free, memory_cached, swap_total, swap_free]
   tables:
-    watched_disks: [used_percent, inodes_percent, device, state]
+    watched_disks: [used_percent, available, inodes_percent, device, state]
     snmpd_processes: [state, count]
     temperatures: [temperature]
   titles: {load1: "Load, 1 min", load5: "Load, 5 min", load15: "Load, 15 min", watched_disks.used_percent: Full, watched_disks.inodes_percent: Inodes used}

@@ -4,6 +4,10 @@ description: From the SYNOLOGY-SYSTEM, -DISK and -RAID MIBs.
 match: {has: [1.3.6.1.4.1.6574.1], priority: 13}
 options: {with: [linux-host]}
 points:
+  model: {oid: 1.3.6.1.4.1.6574.1.5.1.0, as: text, description: Model (modelName).}
+  serial_number: {oid: 1.3.6.1.4.1.6574.1.5.2.0, as: text, description: Serial number (serialNumber).}
+  software_version: {oid: 1.3.6.1.4.1.6574.1.5.3.0, as: text, description: Version of DSM (version).}
+  upgrade: {oid: 1.3.6.1.4.1.6574.1.5.4.0, values: {1: available, 2: unavailable, 3: connecting, 4: disconnected, 5: other}, informative: true, description: Whether there is a newer DSM (upgradeAvailable).}
   system_status: {oid: 1.3.6.1.4.1.6574.1.1.0, values: {1: normal, 2: failed}, description: State of the system partition (systemStatus).}
   system_temperature: {oid: 1.3.6.1.4.1.6574.1.2.0, type: float64, unit: °C, description: System temperature (temperature).}
   power_status: {oid: 1.3.6.1.4.1.6574.1.3.0, values: {1: normal, 2: failed}, description: State of the power supplies (powerStatus).}
@@ -17,16 +21,28 @@ tables:
       name: {oid: 1.3.6.1.4.1.6574.2.1.1.2, as: text, description: Name (diskID).}
       state: {oid: 1.3.6.1.4.1.6574.2.1.1.5, values: {1: normal, 2: initialized, 3: notInitialized, 4: systemPartitionFailed, 5: crashed}, description: State (diskStatus).}
       temperature: {oid: 1.3.6.1.4.1.6574.2.1.1.6, type: float64, unit: °C, min: 1, description: Temperature (diskTemperature).}
+      health: {oid: 1.3.6.1.4.1.6574.2.1.1.13, values: {1: normal, 2: warning, 3: critical, 4: failing}, description: "Health, since DSM 7.1 (diskHealthStatus)."}
   arrays:
     title: RAID arrays
     label: name
     columns:
       name: {oid: 1.3.6.1.4.1.6574.3.1.1.2, as: text, description: Name (raidName).}
-      state: {oid: 1.3.6.1.4.1.6574.3.1.1.3, values: {1: normal, 11: degraded, 12: crashed}, description: "State; other numbers are maintenance operations (raidStatus)."}
+      state: {oid: 1.3.6.1.4.1.6574.3.1.1.3, values: {1: normal, 2: repairing, 3: migrating, 4: expanding, 5: deleting, 6: creating, 7: syncing, 8: parityChecking, 9: assembling, 10: cancelling, 11: degraded, 12: crashed, 13: dataScrubbing, 14: deploying, 15: undeploying, 16: mountingCache, 17: unmountingCache, 18: expandingUnfinishedSHR, 19: convertingSHRToPool, 20: migratingSHR1ToSHR2, 21: unknown}, description: State (raidStatus).}
 health:
-  temperature: [{value: system_temperature}, {table: drives, value: temperature, check: {warning: 55, critical: 65}}]
+  temperature: [{value: system_temperature}, {table: drives, value: temperature, check: {warning: 55, critical: 65, transient: true}}]
   fan_status: [{value: system_fan, ok: normal, failed: failed}, {value: cpu_fan, ok: normal, failed: failed}]
   power_supply_status: {value: power_status, ok: normal, failed: failed}
 checks:
-  raid: {table: arrays, value: state, warning_when: 'value == "2"', critical_when: 'value in ["degraded", "crashed"]'} # 2 is repairing
-  disk: {table: drives, value: state, warning_when: 'value == "systemPartitionFailed"', critical_when: 'value == "crashed"'}
+  overall-status: {value: system_status, ok: normal, critical_when: 'value == "failed"', depends_on: [raid, disk]}
+  raid:
+    table: arrays
+    value: state
+    ok: normal|migrating|expanding|deleting|creating|syncing|parityChecking|assembling|cancelling|dataScrubbing|deploying|undeploying|mountingCache|unmountingCache|expandingUnfinishedSHR|convertingSHRToPool|migratingSHR1ToSHR2
+    critical_when: value in ["degraded", "crashed"]
+  disk:
+    table: drives
+    value: state
+    ok: normal|initialized|notInitialized
+    warning_when: vars.health != null && vars.health != "normal"
+    critical_when: value == "crashed" || vars.health in ["critical", "failing"]
+    message: "{device}: disk fault: {label} reports {value}, health {vars.health}"

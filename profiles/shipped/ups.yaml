@@ -6,6 +6,7 @@ points:
   manufacturer: {oid: 1.3.6.1.2.1.33.1.1.1.0, as: text, description: Manufacturer (upsIdentManufacturer).}
   model: {oid: 1.3.6.1.2.1.33.1.1.2.0, as: text, description: Model (upsIdentModel).}
   firmware: {oid: 1.3.6.1.2.1.33.1.1.3.0, as: text, description: Firmware (upsIdentUPSSoftwareVersion).}
+  software_version: {oid: [1.3.6.1.2.1.33.1.1.3.0, 1.3.6.1.2.1.33.1.1.4.0], as: text, description: "Firmware of the UPS, or else of its card (upsIdentUPSSoftwareVersion, upsIdentAgentSoftwareVersion)."}
   agent_version: {oid: 1.3.6.1.2.1.33.1.1.4.0, as: text, description: Version of the SNMP agent (upsIdentAgentSoftwareVersion).}
   ups_name: {oid: 1.3.6.1.2.1.33.1.1.5.0, as: text, description: Name (upsIdentName).}
   attached_devices: {oid: 1.3.6.1.2.1.33.1.1.6.0, as: text, description: Devices that it powers (upsIdentAttachedDevices).}
@@ -28,7 +29,7 @@ points:
   nominal_apparent_power: {oid: 1.3.6.1.2.1.33.1.9.5.0, type: float64, unit: VA, description: Rated apparent power (upsConfigOutputVA).}
   nominal_power: {oid: 1.3.6.1.2.1.33.1.9.6.0, type: float64, unit: W, description: Rated active power (upsConfigOutputPower).}
   low_battery_time: {oid: 1.3.6.1.2.1.33.1.9.7.0, type: duration, scale: 60, description: Remaining run time at which the battery counts as low (upsConfigLowBattTime).}
-  beeper: {oid: 1.3.6.1.2.1.33.1.9.8.0, values: {1: disabled, 2: enabled, 3: muted}, writable: true, description: State of the audible alarm (upsConfigAudibleStatus).}
+  beeper: {oid: 1.3.6.1.2.1.33.1.9.8.0, values: {1: disabled, 2: enabled, 3: muted}, writable: true, informative: true, description: State of the audible alarm (upsConfigAudibleStatus).}
 tables:
   inputs:
     title: Input lines
@@ -73,7 +74,14 @@ health:
     - {value: test_result, where: {test_result: error}, warning: error}
   on_battery: {value: output_source, ignore: other, "true": battery, "false": .*}
 checks:
-  ups-output: {value: output_source, fallback: true, warning_when: 'value == "bypass"', critical_when: 'value == "none"'}
+  overall-status:
+    value: alarms
+    fallback: true
+    unless: vars.test_result == "inProgress"
+    warning_when: value > 0
+    depends_on: [ups-on-battery, battery, ups-output, ups-load, temperature, humidity, hardware, sensor]
+    message: "{device} has {value} active alarms"
+  ups-output: {value: output_source, fallback: true, ok: normal|battery|booster|reducer, critical_when: 'value == "none"'}
   ups-load: {table: outputs, value: load, message: "{device}: output line {label} is loaded to {value} %", fallback: true}
   # The well-known alarms that no other check covers.
   hardware:
@@ -81,6 +89,7 @@ checks:
     value: kind
     where: value.matches(r"^1\.3\.6\.1\.2\.1\.33\.1\.6\.3\.(5|13|16|17|18|20)$")
     warning_when: value != ""
+    transient: true
     message: "{device} has the alarm {value} (5 temperature, 13 charger, 16 fan, 17 fuse, 18 general fault, 20 communication)"
 layout:
   groups:

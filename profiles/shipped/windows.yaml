@@ -17,4 +17,5 @@ tables:
       name: {index: service, as: text, description: Display name (svSvcName).}
       state: {oid: 1.3.6.1.4.1.77.1.2.3.1.3, values: {0: stopped, 1: active, 2: continuePending, 3: pausePending, 4: paused}, description: State (svSvcOperatingState).}
 checks:
-  windows-service: {table: services, value: state, warning_when: 'value == "paused"', critical_when: 'value == "stopped"'}
+  # A service that is expected to run stays in the table as stopped. The others come and go.
+  windows-service: {table: services, value: state, ok: active|continuePending|pausePending, critical_when: 'value == "stopped"', transient: true}
