@@ -218,3 +218,11 @@ func TestFortiSwitchTemperature(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+// TestAristaWithoutLight: a doubtful reading would leave the checks of each dark port unknown.
+func TestAristaWithoutLight(t *testing.T) {
+	w := automatic(t, shippedProfiles(t), isArista+columnsOf("M.99.1.1.1", "4", 1, 6, 2, 8, 3, 4, 4, -1_000_000_000, 5, 1))
+	if u := w.record.At("sensors", "4").Named("reading"); u.Quality != qualityUnsupported {
+		t.Errorf("the reading is %s, %s", u.Value, u.Quality)
+	}
+}

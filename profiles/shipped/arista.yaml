@@ -20,7 +20,7 @@ tables:
       scale: {oid: 1.3.6.1.2.1.99.1.1.1.2, static: true, values: {1: yocto, 2: zepto, 3: atto, 4: femto, 5: pico, 6: nano, 7: micro, 8: milli, 9: units, 10: kilo, 11: mega, 12: giga, 13: tera, 14: exa, 15: peta, 16: zetta, 17: yotta}, informative: true, description: SI prefix of the raw value (entPhySensorScale).}
       precision: {oid: 1.3.6.1.2.1.99.1.1.1.3, static: true, type: int64, description: Decimal places of the raw value (entPhySensorPrecision).}
       value: {oid: 1.3.6.1.2.1.99.1.1.1.4, type: int64, where: {status: "ok|"}, description: "The number that the device sends, before scale and precision are applied (entPhySensorValue)."}
-      reading: {oid: 1.3.6.1.2.1.99.1.1.1.4, decimals: precision, si_scale: scale, where: {status: "ok|"}, description: "Measured value, in V, A, W, Hz, °C, % or rpm according to kind."}
+      reading: {oid: 1.3.6.1.2.1.99.1.1.1.4, decimals: precision, si_scale: scale, where: {status: "ok|"}, unless: {value: -1000000000}, description: "Measured value, in V, A, W, Hz, °C, % or rpm according to kind. A port without light has none."}
       status: {oid: 1.3.6.1.2.1.99.1.1.1.5, values: {1: ok, 2: unavailable, 3: nonoperational}, description: Operational status (entPhySensorOperStatus).}
       unit: {oid: 1.3.6.1.2.1.99.1.1.1.6, static: true, as: text, description: "Unit, as the device displays it (entPhySensorUnitsDisplay)."}
       sensor_ok: {oid: 1.3.6.1.2.1.99.1.1.1.5, type: bool, where: {kind: rpm|watts}, description: Whether a sensor of speed or power works (entPhySensorOperStatus).}
