@@ -176,3 +176,12 @@ func TestRecentCopyOutlastsALostHistory(t *testing.T) {
 		n.same("a query for one instant", n.instant("hq", `min_over_time(setpoint{node="laboe"}[1h]) > 0`), "lacks lost")
 	})
 }
+
+func TestRetiringALiveSiteCopiesItsLastSamples(t *testing.T) {
+	inSiteNetwork(t, func(n *alertNetwork) {
+		n.create("hq", "/history/sites", "history-copy", "paths=/sites/**", "every=1h")
+		n.meterReads("laboe", "/devices/meter", "100", "110")
+		n.retire("hq", &apiv1.RetireRequest{Path: "/sites/laboe"})
+		n.same("the chart", n.chart("hq", laboeMeter), "100 110 not-recorded")
+	})
+}

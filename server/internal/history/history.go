@@ -69,6 +69,7 @@ type History struct {
 	jobsChanged chan struct{}
 	sitesMoved  chan struct{} // a mount has changed
 	resync      sync.Map      // the IDs of copies that are to be read again
+	hurry       sync.Map      // by the ID of a copy: it takes a channel, makes a round at once, and closes it
 	outbound    *transfer.Node
 	recent      *recent.Copy
 	listing     chan struct{} // has an element while changed series are listed, and for a rest afterwards

@@ -8,7 +8,6 @@ import (
 
 	"banyan/access"
 	"banyan/doctor"
-	"banyan/internal/backoff"
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/history/remotewrite"
@@ -148,15 +147,30 @@ func (h *History) runJob(ctx context.Context, c *tree.Context, again bool) {
 		h.publish(c, model.String(stateFailing), model.String(err.Error()))
 		return
 	}
+	hurry := make(chan chan struct{})
+	if c.Schema.Kind == kindCopy {
+		h.hurry.Store(c.ID, hurry)
+		defer h.hurry.Delete(c.ID)
+	}
+	caughtUp := func() {}
 	for ctx.Err() == nil {
 		done, err := job.Round(ctx)
 		if ctx.Err() != nil {
 			break
 		}
 		h.publish(c, statusOf(job, done, err)[:len(c.Schema.Variables)]...)
-		if !done.More || err != nil {
-			backoff.Sleep(ctx, options.every)
+		if done.More && err == nil {
+			continue
 		}
+		caughtUp()
+		select {
+		case asked := <-hurry:
+			caughtUp = func() { close(asked) }
+			continue
+		case <-time.After(options.every):
+		case <-ctx.Done():
+		}
+		caughtUp = func() {}
 	}
 	if err := job.Close(context.WithoutCancel(ctx)); err != nil {
 		h.cfg.Log.Warn("the position of a job cannot be saved", "job", c.Path, "error", err)

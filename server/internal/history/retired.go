@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
+	"banyan/internal/backoff"
 	"banyan/model"
 	"banyan/server/internal/history/archive"
 )
@@ -38,6 +40,35 @@ func (h *History) CopiedBelow(ctx context.Context, below model.Path) (copied Cop
 		}
 	}
 	return copied, err
+}
+
+// catchUpWithin is how long copies may take to fetch the last samples of a site.
+const catchUpWithin = 30 * time.Second
+
+// CatchUp has each copy fetch what is new, and returns once that is on disk, also at the other members of
+// a cluster. The copy of a site or device that is about to be removed cannot be completed later.
+func (h *History) CatchUp(ctx context.Context) error {
+	fetching, cancel := context.WithTimeout(ctx, catchUpWithin)
+	defer cancel()
+	for _, hurry := range h.hurry.Range {
+		done := make(chan struct{})
+		select {
+		case hurry.(chan chan struct{}) <- done:
+		case <-fetching.Done():
+		}
+		select {
+		case <-done:
+		case <-fetching.Done():
+		}
+	}
+
+	stored := h.cfg.Now().UnixMilli()
+	if err := h.archive.Sync(ctx); err != nil {
+		return err
+	}
+	for h.outbound.CopiedUntil() <= stored && backoff.Sleep(ctx, 50*time.Millisecond) {
+	}
+	return ctx.Err()
 }
 
 // Retire ends the history of a site that has left the tree. Unless copies of it are kept, the next site

@@ -72,6 +72,9 @@ func (h *handover) run(ctx context.Context) error {
 	}
 	created, err := h.awaitNew(ctx)
 	if err == nil {
+		err = h.cfg.History.CatchUp(ctx)
+	}
+	if err == nil {
 		err = h.cfg.History.HandOver(ctx, h.old, &created, h.changesOf(h.meters))
 	}
 	if err != nil {
@@ -86,9 +89,9 @@ func (h *handover) run(ctx context.Context) error {
 			h.note(old, references.Note{Outcome: references.NotRewritten, Detail: "its position was not set: " + err.Error()})
 		}
 	}
-	err = h.cleanUp(ctx, h.carry(ctx, false))
+	carried := h.carry(ctx, false)
 	h.follow(ctx)
-	return err
+	return h.cleanUp(ctx, carried)
 }
 
 func (h *handover) awaitNew(ctx context.Context) (tree.Context, error) {

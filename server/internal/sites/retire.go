@@ -45,6 +45,11 @@ func (s *Service) Retire(ctx context.Context, q *apiv1.RetireRequest) (*apiv1.Re
 		return nil, s.refused(ctx, opRetire, path, err)
 	}
 
+	if !q.GetDryRun() && !q.GetDeleteHistory() {
+		if err := s.cfg.History.CatchUp(ctx); err != nil {
+			return nil, controller.About(err, opRetire, model.Address{Path: path})
+		}
+	}
 	items, err := s.inventory(ctx, who, found, q.GetDeleteHistory())
 	if err == nil && !q.GetDryRun() {
 		err = s.retire(ctx, path, found, q.GetDeleteHistory())
