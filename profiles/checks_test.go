@@ -76,7 +76,7 @@ func TestMistakesInChecks(t *testing.T) {
 		"hot: {value: door, warning_when: value == 1}":     {"5:36", "can never hold"},
 		"hot: {value: heat, warning_limit: vars.limit}":    {"5:37", `there is no "limit"`},
 		"hot: {value: heat, warning: 1, measure: '\"a\"'}": {"5:43", "number"},
-		"hot: {value: pump, ok: runing|idle}":              {"5:26", "did you mean running"},
+		"hot: {value: pump, ok: runnin|idle}":              {"5:26", "did you mean running"},
 		"hot: {value: door, ok: '(shut'}":                  {"5:26", "missing closing )"},
 		"hot: {value: pump, ok: idle, unless: vars.dor}":   {"5:40", `there is no "dor"`},
 		"hot: {value: heat, warning: 1, hysteresis: -1}":   {"5:46", "negative"},

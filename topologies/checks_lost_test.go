@@ -90,6 +90,11 @@ func TestHeavyIntendedSilenceIsNoLoss(t *testing.T) {
 		r.change(func() { delete(r.rows, "container") })
 		n.expect(time.Minute, "hq")
 
+		r.put("a", rackRow{"up", 20, 100})
+		n.expect(10*time.Second, "hq")
+		r.put("a", rackRow{"testing", 20, 0}) // suspended, and without a value
+		n.expect(time.Minute, "hq")
+
 		n.set("berlin", "/devices/r1:only", "b")
 		n.expect(3*time.Minute, "hq")
 		n.expectChecks("hq", "heat", "b ok 60 100 default, device")

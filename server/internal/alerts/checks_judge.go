@@ -44,6 +44,9 @@ func (e *engine) readCheck(in *instance) (lifecycle.Verdict, string) {
 	}
 	if in.quality.Reason == model.ReasonUnsupported {
 		const reason = "its device no longer reports the value"
+		if c.memo.Expected && c.Suspended(e.inputOf(in, c.Vars, c.Settings)) {
+			e.excuse(c)
+		}
 		if e.lapse(c) {
 			return lifecycle.Unknown, reason
 		} else if !c.KeepAlert || !in.Active() {
@@ -118,7 +121,7 @@ func (e *engine) checkBeside(in *instance, name string) (found *rule.Rule, fails
 			found, fails = other.check.Rule, fails || other.Active() || other.level > rule.OK
 		}
 	}
-	if in.path != in.check.Device || fails || in.check.countsLosses() {
+	if in.path != in.check.Device || fails {
 		return found, fails
 	}
 	var rows []model.Path
@@ -128,7 +131,7 @@ func (e *engine) checkBeside(in *instance, name string) (found *rule.Rule, fails
 	})
 	for _, row := range rows {
 		for _, other := range e.byPath[row] {
-			if c := other.check; c != nil && c.Name == name && other.level >= in.level && (c.Severity == 0 || c.Severity >= model.SeverityWarning) {
+			if c := other.check; c != nil && c.Name == name && other.level >= max(in.level, rule.Warning) && (c.Severity == 0 || c.Severity >= model.SeverityWarning) {
 				return c.Rule, true
 			}
 		}

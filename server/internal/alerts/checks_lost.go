@@ -108,8 +108,11 @@ func (e *engine) goneStates(below model.Path) (states []checks.State) {
 	return states
 }
 
-// judgeLosses evaluates the check PartLost of a device. A loss does not count while another check of
-// the same row fails, whose alert tells of it.
+// sourceChecks fail when a device's source of values does, which explains the loss of any part.
+var sourceChecks = []string{"unreadable", "exporter-collector"}
+
+// judgeLosses evaluates the check PartLost of a device. A loss does not count while another check
+// fails whose alert tells of it: one of the same row, or one of sourceChecks.
 func (e *engine) judgeLosses(in *instance) (lifecycle.Verdict, string) {
 	c := in.check
 	if e.deviceIsDown(c.Rule) {
@@ -122,12 +125,18 @@ func (e *engine) judgeLosses(in *instance) (lifecycle.Verdict, string) {
 		if there && (other == nil || other.check == nil || other.check.presence != lost) {
 			continue
 		}
-		_, reported := e.checkBeside(in, "unreadable")
 		explained := state.Path != in.path && slices.ContainsFunc(e.byPath[state.Path], func(o *instance) bool { return o.check != nil && o.level > rule.OK })
-		if !reported && !explained {
+		if !explained {
 			counts[state.Rule.Name]++
 		}
 	}
+	if len(counts) > 0 && slices.ContainsFunc(sourceChecks, func(name string) bool {
+		_, fails := e.checkBeside(in, name)
+		return fails
+	}) {
+		clear(counts)
+	}
+
 	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		parts = append(parts, fmt.Sprintf("%s (%d)", name, counts[name]))

@@ -150,6 +150,15 @@ func (c *Check) Read(in *condition.Input) (Reading, error) {
 	return r, err
 }
 
+// Suspended reports whether Unless holds. It does not if it cannot be evaluated.
+func (c *Check) Suspended(in *condition.Input) bool {
+	if c.unless == nil {
+		return false
+	}
+	suspended, err := c.unless.Holds(in)
+	return err == nil && suspended
+}
+
 // Lasting reports whether the loss of a row counts. It does if Transient cannot be evaluated.
 func (c *Check) Lasting(in *condition.Input) bool {
 	if c.transient == nil {
