@@ -128,6 +128,26 @@ var standardChecks = []DeviceCheck{
 		Description: "A VPN tunnel that has been up is down. Check the other end, or accept the new state.",
 	},
 	{
+		Name: "link-monitor", Delay: soon, Message: "{device}: the link monitor {part} reports {value}",
+		Description: "A firewall's own probe over an uplink has worked, and now gets no answer. Check that line.",
+	},
+	{
+		Name: "access-point", Delay: lasting, Message: "{device}: the access point {part} is {value}",
+		Description: "An access point or its radio has been up, and is down. Check its cable and power, or accept the new state.",
+	},
+	{
+		Name: "virtual-server", Delay: soon, Message: "{device}: the virtual server {part} is not available ({value})",
+		Description: "An enabled virtual server of a load balancer has been available, and no longer is. Check its pool.",
+	},
+	{
+		Name: "appliance-service", Delay: lasting, Message: "{device}: {part} is {value}",
+		Description: "A service of an appliance, or its connection to its manager, has worked and no longer does.",
+	},
+	{
+		Name: "licence", Delay: lasting, Message: "{device}: the licence {part} is {value}",
+		Description: "A licence that has been valid no longer is. Renew it, or accept the new state.",
+	},
+	{
 		Name: "bgp-peer", Delay: soon, Message: "{device}: the BGP session with {part} is not established ({value})",
 		Description: "A BGP session that is not shut down is not established.",
 	},

@@ -30,7 +30,8 @@ type pointKeys struct {
 	Set  string   `profile:"set"`
 	On   int64    `profile:"on"`
 
-	NoValue []string `profile:"no_value"` // raw numbers that stand for no value
+	NoValue  []string `profile:"no_value"` // raw numbers that stand for no value
+	Unsigned bool     `profile:"unsigned"` // an INTEGER of 2^31 or more arrives as a negative one
 
 	Preprocess []profiles.Source `profile:"preprocess"`
 	Compute    string            `profile:"compute"`
@@ -66,7 +67,8 @@ type tableKeys struct {
 	Vanished       map[string]string `profile:"vanished"`
 	VanishedLabels string            `profile:"vanished_labels"`
 
-	Static bool `profile:"static"` // all its columns are static
+	Static   bool `profile:"static"`   // all its columns are static
+	Distinct bool `profile:"distinct"` // show only the first row of each name
 }
 
 // match holds the parsed conditions under which a profile applies to a device.
@@ -99,7 +101,8 @@ type object struct {
 	decimals, siScale int // also columns of the table; -1 for none
 	guard             guard
 	derivedKeys
-	static bool
+	static   bool
+	unsigned bool
 
 	steps    profiles.Steps
 	suffix   string // with its leading dot
@@ -116,6 +119,7 @@ type table struct {
 
 	vanishing *vanishing // nil if rows that disappear are removed
 	static    bool
+	distinct  bool
 }
 
 // setForms are the SNMP types that a profile can choose for writing.
@@ -184,7 +188,7 @@ func checkOIDs(s *profiles.Source, key string, texts []string) []oid {
 func checkPoint(all []profiles.Point, position int, t *profiles.Table, kept *table) {
 	p, keys := &all[position], pointKeys{On: 1}
 	p.Source.Decode(&keys)
-	o := &object{as: keys.As, set: keys.Set, on: keys.On, part: -1, by: -1, times: -1, percentOf: -1, decimals: -1, siScale: -1, oids: checkOIDs(&p.Source, "oid", keys.OIDs)}
+	o := &object{as: keys.As, set: keys.Set, on: keys.On, unsigned: keys.Unsigned, part: -1, by: -1, times: -1, percentOf: -1, decimals: -1, siScale: -1, oids: checkOIDs(&p.Source, "oid", keys.OIDs)}
 	p.Driver, o.position = o, position
 	checkComputed(p, o, &keys, all)
 	checkStatic(p, o, keys.Static, kept)
@@ -280,7 +284,7 @@ func checkForm(p *profiles.Point, o *object) {
 func checkTable(t *profiles.Table) {
 	var keys tableKeys
 	t.Source.Decode(&keys)
-	kept := &table{rows: -1, static: keys.Static}
+	kept := &table{rows: -1, static: keys.Static, distinct: keys.Distinct}
 	t.Driver = kept
 	for i, text := range keys.Index {
 		name, kind, given := strings.Cut(text, ":")

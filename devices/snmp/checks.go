@@ -163,7 +163,7 @@ func (d *device) selectChecks(p *plan) (valued bool) {
 }
 
 // notHardware are the checks of profiles that say nothing about the health of the device itself.
-var notHardware = []string{"bgp-peer", "ospf-neighbour", "process", "windows-service"}
+var notHardware = []string{"access-point", "bgp-peer", "licence", "link-monitor", "ospf-neighbour", "virtual-server", "vpn-tunnel", "process", "windows-service"}
 
 func (s *candidateState) note(fault, explained bool) {
 	if s.alone++; !fault || explained {

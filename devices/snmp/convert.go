@@ -99,6 +99,9 @@ func (p *point) number(r reading) (model.Value, model.Quality, bool) {
 			return model.Value{}, model.Quality{}, false
 		}
 		n, exact := r.signed()
+		if p.unsigned && n < 0 {
+			n += 1 << 32
+		}
 		if exact {
 			v, q, err := p.declared.ConvertInt(n)
 			return v, q, err == nil

@@ -336,7 +336,7 @@ func (d *device) pollTable(ctx context.Context, t *tableState, publish devices.P
 		t.scratch = nil
 	}()
 	t.statics.begin(d.epoch(), d.session.now())
-	if problems, err = t.read(ctx, d.session); err != nil {
+	if problems, err = t.read(ctx, d); err != nil {
 		return nil, err
 	}
 	defer t.lendLookups(d.lookups)()

@@ -27,6 +27,7 @@ type row struct {
 	keptAt   model.Time // when they were read; 0 if they are not kept
 	name     string     // what the device calls it
 	label    string     // the name, made unique; set while the row is shown
+	gone     string     // its name, if the device no longer lists it and its index is made up; see vanishing
 	hidden   bool
 	counters []counter // counter state for rates, by point
 	began    uint64    // ifCounterDiscontinuityTime
@@ -82,18 +83,36 @@ func (t *tableState) settle(failed bool) {
 
 // name finds out what the device calls each row, and whether it is shown.
 func (t *tableState) name(d *device) {
-	column := slices.IndexFunc(t.points, func(p point) bool { return p.declared.Name == t.declared.Label })
+	column := t.labelColumn()
 	for _, w := range t.order {
 		name := w.name
 		if w.seen == t.polls {
 			name = t.nameOf(d, w, column)
 		}
-		if t.guard.empty() {
+		if t.guard.empty() || w.gone != "" {
 			w.hidden = t.usage && !d.filter.shows(name)
 		} else if w.hidden = t.excludes(d, w); w.hidden {
 			continue
 		}
 		w.name = name
+	}
+	if t.distinct {
+		t.hideRepeats()
+	}
+}
+
+// labelColumn returns the index of the column that names the rows, or -1.
+func (t *tableState) labelColumn() int {
+	return slices.IndexFunc(t.points, func(p point) bool { return p.declared.Name == t.declared.Label })
+}
+
+// hideRepeats leaves the first row of each name.
+func (t *tableState) hideRepeats() {
+	shown := make(map[string]bool, len(t.order))
+	for _, w := range t.order {
+		if !w.hidden {
+			w.hidden, shown[w.name] = shown[w.name], true
+		}
 	}
 }
 

@@ -63,7 +63,8 @@ func newTable(p *tablePlan, clock *clock, maxRows int) *tableState {
 
 // read walks the table. Failures of single columns are returned in problems; an error means that
 // the device does not answer.
-func (t *tableState) read(ctx context.Context, s *session) (problems []string, err error) {
+func (t *tableState) read(ctx context.Context, d *device) (problems []string, err error) {
+	s := d.session
 	t.polls++
 	t.cut, t.moved, t.bad = false, false, 0
 	t.scratch.lines = 0
@@ -121,7 +122,7 @@ func (t *tableState) read(ctx context.Context, s *session) (problems []string, e
 	}
 	t.partial = t.cut || failed && !sure
 	if !t.partial {
-		t.retain(s.now())
+		t.retain(d)
 	}
 	t.forget(sure || !failed)
 	t.settle(failed)
@@ -236,9 +237,9 @@ func (t *tableState) mark(column int) {
 
 // rest decides which columns to skip in the next polls: those that the device lacks, for retryColumnPolls
 // polls, and fallback columns that are not needed. An empty table, such as an alarm table, skips
-// nothing, because the next poll may find rows.
+// nothing, because the next poll may find rows. Nor does one whose rows have all vanished.
 func (t *tableState) rest() {
-	if len(t.order) == 0 {
+	if len(t.order) == 0 || t.vanishing != nil && t.roster.listed == 0 {
 		t.requestAllColumns()
 		return
 	}

@@ -105,6 +105,8 @@ func (t *tableState) getter(d *device, w *row) getter {
 // index, or a column of another table.
 func (t *tableState) unguarded(d *device, w *row, p *point) (model.Value, model.Quality) {
 	switch {
+	case w.gone != "":
+		return t.ofGone(w, p)
 	case p.part >= 0:
 		parts, err := decodeIndex(t.index, w.index)
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/model"
 	"banyan/profiles"
 )
 
@@ -23,6 +24,10 @@ type vanishing struct {
 	column int
 	state  reading
 	labels *regexp.Regexp // the rows that stay; nil for all
+
+	// indexed says that the label is the first part of the index. Otherwise a row that is gone has
+	// nothing but its label and its state.
+	indexed bool
 }
 
 // checkVanished reads the keys vanished and vanished_labels of a table.
@@ -31,10 +36,11 @@ func checkVanished(t *profiles.Table, kept *table, keys *tableKeys) {
 		return
 	}
 	label, labelled := t.Column(t.Label)
-	if len(keys.Vanished) != 1 || !labelled || label.Driver.(*object).part != 0 || !slices.Contains([]string{indexString, indexIP}, kept.index[0].kind) {
-		t.Source.Fault("vanished", "give one COLUMN: STATE, and label the rows by the first part of their index, a string or ip", "rows that vanish cannot be shown")
+	if len(keys.Vanished) != 1 || !labelled || label.Type != model.TypeString {
+		t.Source.Fault("vanished", "give one COLUMN: STATE, and label the rows by a column of text", "rows that vanish cannot be shown")
 		return
 	}
+	indexed := label.Driver.(*object).part == 0 && slices.Contains([]string{indexString, indexIP}, kept.index[0].kind)
 	for name, state := range keys.Vanished {
 		at := columnOf(&t.Source, "vanished", name, t)
 		if at < 0 {
@@ -42,7 +48,7 @@ func checkVanished(t *profiles.Table, kept *table, keys *tableKeys) {
 		}
 		for number, text := range t.Columns[at].Values {
 			if o := t.Columns[at].Driver.(*object); text == state && len(o.oids) > 0 && o.by < 0 {
-				kept.vanishing = &vanishing{column: at, state: reading{form: integer, number: uint64(number)}}
+				kept.vanishing = &vanishing{column: at, state: reading{form: integer, number: uint64(number)}, indexed: indexed}
 			}
 		}
 	}
@@ -53,10 +59,11 @@ func checkVanished(t *profiles.Table, kept *table, keys *tableKeys) {
 	}
 }
 
-// roster is the rows that a table expects, by the first part of their index.
+// roster is the rows that a table expects, by their names.
 type roster struct {
-	seen  map[string]time.Time // when the device last listed each
-	named []string             // those that the settings name
+	seen   map[string]time.Time // when the device last listed each
+	named  []string             // those that the settings name
+	listed int                  // how many rows the device listed in the last complete reading
 }
 
 // recall starts the roster with the rows from before a restart of the node.
@@ -71,9 +78,14 @@ func (t *tableState) recall(d *device, publish devices.Publisher) error {
 			return err
 		}
 		for _, child := range devices.StoredChildren(folder) {
+			name := child.Label
+			if !t.vanishing.indexed {
+				name = storedPart(child).name
+			}
 			// A label that is not ASCII may have been converted from what the index has.
-			if t.expects(child.Label) && !strings.ContainsFunc(child.Label, func(r rune) bool { return r > '~' }) {
-				seen[child.Label] = d.session.now()
+			converted := t.vanishing.indexed && strings.ContainsFunc(name, func(r rune) bool { return r > '~' })
+			if t.expects(name) && !converted {
+				seen[name] = d.session.now()
 			}
 		}
 	}
@@ -89,29 +101,67 @@ func (t *tableState) expects(label string) bool {
 }
 
 // retain adds the expected rows that a complete reading has not found.
-func (t *tableState) retain(now time.Time) {
+func (t *tableState) retain(d *device) {
 	if t.vanishing == nil {
 		return
 	}
-	there := map[string]bool{}
+	t.roster.listed = t.scratch.lines
+	now, there := d.session.now(), map[string]bool{}
 	for _, w := range t.rows {
-		if parts, err := decodeIndex(t.index, w.index); err == nil && w.seen == t.polls {
-			label := strings.TrimSpace(parts[0].value.text)
+		if label, listed := t.listedAs(d, w); listed {
 			if there[strings.ToLower(label)] = true; t.expects(label) {
 				t.roster.seen[label] = now
 			}
 		}
 	}
 	maps.DeleteFunc(t.roster.seen, func(_ string, at time.Time) bool { return now.Sub(at) > vanishedFor })
+
 	t.only, t.origin, t.now = false, t.points[t.vanishing.column].from[:1], t.clock.at(reading{}, now)
 	for _, label := range slices.Concat(slices.Sorted(maps.Keys(t.roster.seen)), t.roster.named) {
-		first := reading{form: octets, text: label}
-		if t.index[0].kind == indexIP {
-			first.form = address
-		}
-		if index, valid := encodePart(t.index[0].kind, first); valid && !there[strings.ToLower(label)] {
+		if index, valid := t.indexOfGone(label); valid && !there[strings.ToLower(label)] {
 			there[strings.ToLower(label)] = true
-			t.take(0, index+strings.Repeat(".0", len(t.index)-1), t.vanishing.state)
+			if t.take(0, index, t.vanishing.state) && !t.vanishing.indexed {
+				t.rows[index].gone = label
+			}
 		}
 	}
+}
+
+// listedAs returns the name under which this poll has found a row.
+func (t *tableState) listedAs(d *device, w *row) (name string, listed bool) {
+	if w.seen != t.polls {
+		return "", false
+	}
+	if !t.vanishing.indexed {
+		return t.nameOf(d, w, t.labelColumn()), t.guard.empty() || !t.excludes(d, w)
+	}
+	parts, err := decodeIndex(t.index, w.index)
+	if err != nil {
+		return "", false
+	}
+	return strings.TrimSpace(parts[0].value.text), true
+}
+
+// indexOfGone makes up an index for a row that the device no longer lists.
+func (t *tableState) indexOfGone(label string) (index string, valid bool) {
+	if !t.vanishing.indexed {
+		return "4294967295." + dotted(label), true
+	}
+	first := reading{form: octets, text: label}
+	if t.index[0].kind == indexIP {
+		first.form = address
+	}
+	index, valid = encodePart(t.index[0].kind, first)
+	return index + strings.Repeat(".0", len(t.index)-1), valid
+}
+
+// ofGone returns a value of a row that is known only by its name.
+func (t *tableState) ofGone(w *row, p *point) (model.Value, model.Quality) {
+	switch p {
+	case &t.points[t.vanishing.column]:
+		return p.convert(t.vanishing.state)
+	case &t.points[t.labelColumn()]:
+		return model.String(w.gone), model.QualityGood
+	}
+	return model.Value{}, qualityUnsupported
 }

@@ -16,4 +16,4 @@ tables:
       state: {oid: 1.3.6.1.2.1.14.10.1.6, values: {0: gone, 1: down, 2: attempt, 3: init, 4: twoWay, 5: exchangeStart, 6: exchange, 7: loading, 8: full}, description: State of the adjacency (ospfNbrState).}
       changes: {oid: 1.3.6.1.2.1.14.10.1.7, type: int64, description: Changes of state and errors (ospfNbrEvents).}
 checks:
-  ospf-neighbour: {table: ospf_neighbours, value: state, learn: 'value != "gone"', critical_when: '!(value in ["full", "twoWay"])'}
+  ospf-neighbour: {table: ospf_neighbours, value: state, learn: 'value != "gone"', ok: full|twoWay, critical_when: '!(value in ["full", "twoWay"])'}

@@ -8,6 +8,9 @@ import (
 	"banyan/server/internal/topology/graph"
 )
 
+// peerTables are the tables of the shipped SNMP profiles whose rows are routing peers.
+var peerTables = []string{"bgp_peers", "bgp_sessions", "bgp_vrf_sessions", "ospf_neighbours"}
+
 // Explain returns the dead device that explains a fault of an own variable, which was first observed
 // at since, or else the root. doubt means that the answer needs polls that are yet to come.
 //
@@ -29,7 +32,7 @@ func (t *Topology) Explain(at model.Address, since model.Time) (cause model.Path
 	switch name := table.Base(); {
 	case name == tableInterfaces && at.Name == variableOperStatus && r.sample(at.Path, at.Name).Value.Text() != "up":
 		far = n.facing[at.Path]
-	case (name == "bgp_peers" || name == "ospf_neighbours") && at.Name == devices.VariableState:
+	case slices.Contains(peerTables, name) && at.Name == devices.VariableState:
 		if peer, found := n.ByAddress(r.sample(at.Path, "address").Value.Text()); found {
 			far = []int{peer}
 		}
