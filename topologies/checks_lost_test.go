@@ -131,7 +131,9 @@ func TestHeavyNewChecksNotifyOnlyOnceAllowed(t *testing.T) {
 		n.set("berlin", "/checks:notify_new", "false")
 		r.change(func() { r.speeds = map[string]float64{"p": 1000} })
 		n.expect(10*time.Second, "hq")
-		r.change(func() { r.speeds["p"], r.rows["a"] = 10, rackRow{"down", 20, 0} })
+		r.change(func() { r.speeds["p"] = 10 })
+		time.Sleep(10 * time.Second) // the newer alert is listed first
+		r.put("a", rackRow{"down", 20, 0})
 		for range 2 {
 			n.expect(time.Minute, "hq", "r1: a is down", "r1: p runs at 10 instead of 1000 [maintenance]")
 			n.restart("berlin")
@@ -150,7 +152,9 @@ func TestHeavyOverridesSelectRowsAndSetTheSeverity(t *testing.T) {
 		n.mustCallChecks("hq", "set", "check=heat", "name=B", "severity=warning")
 		r.change(func() { r.aliases = map[string]string{"a": "uplink to core", "b": "old uplink"} })
 		n.expect(10*time.Second, "hq")
-		r.change(func() { r.rows["a"], r.rows["b"] = rackRow{"down", 20, 0}, rackRow{"down", 120, 100} })
+		r.put("a", rackRow{"down", 20, 0})
+		time.Sleep(10 * time.Second) // the newer alert is listed first
+		r.put("b", rackRow{"down", 120, 100})
 		for range 2 {
 			alerts := n.expect(time.Minute, "hq", "r1: a is down", "r1: b is at 120 °C", "r1: b is down")
 			for i, want := range []string{"critical", "warning", "info"} {

@@ -63,3 +63,19 @@ func TestPortKeepsItsNeighbourWhileItIsDown(t *testing.T) {
 		}
 	})
 }
+
+// FuzzPatterns: a list without ! selects each of its own terms, whatever characters they have.
+func FuzzPatterns(f *testing.F) {
+	f.Add(`Te*,Po?,a\*(b`)
+	f.Fuzz(func(t *testing.T, text string) {
+		p, err := parsePatterns(settingName, text)
+		if err != nil || p.without != nil {
+			return
+		}
+		for _, term := range controller.SplitList(text) {
+			if !p.selects(term) {
+				t.Errorf("%q does not select %q", text, term)
+			}
+		}
+	})
+}
