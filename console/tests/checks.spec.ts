@@ -181,7 +181,7 @@ test('review the checks of a site, override and accept them, and switch notifica
       await net.at('paris', 'set', '/checks:notify_new', 'false');
       await go(page, `tree?path=${SWITCH}&tab=checks`);
       await filter.fill('port-speed');
-      await patiently(rows.first()).toContainText('New');
+      await patiently(rows.first()).toContainText(/New.*<\s1,000/s);
       await patiently(page.getByText('New checks at paris notify nobody.')).toBeVisible();
       await inspect(page, 'new');
       await button(page, 'Review…').click();

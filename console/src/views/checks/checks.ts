@@ -12,7 +12,7 @@ type Subject =
   'path' | 'device' | 'label' | 'check' | 'variable' | 'description' | 'learns' | 'plain' | 'where' | 'by_state';
 type Outcome = 'state' | 'value' | 'unit' | 'alert' | 'detail';
 /** Columns that a node of release 0.3.0 lacks. */
-type Later = 'lost' | 'new' | 'severity';
+type Later = 'lost' | 'new' | 'severity' | 'strict';
 type Limit = 'warning' | 'critical' | 'hysteresis' | 'threshold_unit' | 'below' | 'delay' | 'source' | 'overrides';
 
 /** One check of one row or device. A missing number is the empty text. */
@@ -109,9 +109,10 @@ export function amount(text: string, unit: string): string {
   return Number.isFinite(Number(text)) ? quantity(Number(text), unit) : text;
 }
 
+const signOf = ({ below, strict }: Check) => (strict === 'true' ? '><' : '≥≤').charAt(below === 'true' ? 1 : 0);
+
 export const threshold = (check: Check, level: 'warning' | 'critical') =>
-  check[level] &&
-  `${check.below === 'true' ? '≤' : '≥'} ${amount(check[level], check.threshold_unit)}`.replaceAll(' ', '\u00a0');
+  check[level] && `${signOf(check)} ${amount(check[level], check.threshold_unit)}`.replaceAll(' ', '\u00a0');
 
 /** Where the thresholds come from. If the two differ, the warning's source is first. */
 export function sourceOf(check: Check): string {
