@@ -23,7 +23,7 @@ links:
   - {provider: depot, consumer: hq, dials: provider, export: *all, mount: /sites/depot}
 users:
   hq:
-    viewer: [{pattern: "/sites/paris/devices/*/modules/**", right: none}, {pattern: "/sites/paris/**", right: view}]
+    viewer: [{pattern: "/sites/paris/devices/*/interfaces/**", right: none}, {pattern: "/sites/paris/**", right: view}]
 `;
 const SWITCH = '/sites/paris/devices/recording-1';
 const patiently = expect.configure({ timeout: 120_000 });
@@ -37,16 +37,18 @@ function recordedSwitch() {
   const file = folders.map((data) => join(data, 'snmp/cisco-c3560.snmprec.bz2')).find(existsSync);
   if (file) {
     const walk = execFileSync('bzcat', [file], { maxBuffer: 1 << 28 });
-    return { walk, ip: '10.110.148.1', mac: 'E804.6278.F202', serial: 'FOC1408Z61U', model: 'WS-C3560G-48TS-E' };
+    const nameplate = { serial: 'FOC1408Z61U', model: 'WS-C3560G-48TS-E', version: '12.2(' };
+    return { walk, ip: '10.110.148.1', mac: 'E804.6278.F202', ...nameplate };
   }
   const walk = `${readFileSync(resolve(import.meta.dirname, '../../devices/snmp/testdata/recordings/small-switch.snmprec'))}
 1.3.6.1.2.1.4.20.1.2.198.51.100.1|2|1
 1.3.6.1.2.1.11.1.0|65|1
 1.3.6.1.2.1.47.1.1.1.1.5.1|2|3
+1.3.6.1.2.1.47.1.1.1.1.10.1|4|4.7.1
 1.3.6.1.2.1.47.1.1.1.1.11.1|4|MADEUP42
 1.3.6.1.2.1.47.1.1.1.1.13.1|4|SW-2
 `;
-  return { walk, ip: '198.51.100.1', mac: '001B.2C0D.0E0F', serial: 'MADEUP42', model: 'SW-2' };
+  return { walk, ip: '198.51.100.1', mac: '001B.2C0D.0E0F', serial: 'MADEUP42', model: 'SW-2', version: '4.7.1' };
 }
 
 /** Runs axe-core and takes a picture, in both themes and at the width of a phone. */
@@ -68,7 +70,7 @@ async function inspect(page: Page, name: string) {
 
 test('find a device by its IP address, tag and export devices, and lose a site', async ({ browser }) => {
   test.setTimeout(600_000);
-  const { walk, ip, mac, serial, model } = recordedSwitch();
+  const { walk, ip, mac, serial, model, version } = recordedSwitch();
   const net = await Network.up(TOPOLOGY);
   const [settings, recording] = [join(net.home, 'site.yaml'), join(net.home, 'switch.snmprec')];
   writeFileSync(recording, walk);
@@ -99,13 +101,14 @@ test('find a device by its IP address, tag and export devices, and lose a site',
         await patiently(rows).toHaveText([shown]);
       }
       await inspect(page, 'found');
+      await expect(rows.getByText(version)).toBeVisible();
       await rows.getByText(model).click();
       await expect(page).toHaveURL(new RegExp(`#/tree\\?path=${SWITCH}`));
       await page.goBack();
       await expect(search).toHaveValue(mac);
       expect(JSON.parse(await cli(ip, '--json'))).toMatchObject({
         path: SWITCH,
-        device: { model, serial_number: serial },
+        device: { model, serial_number: serial, software_version: expect.stringContaining(version) },
       });
     });
 
@@ -114,9 +117,9 @@ test('find a device by its IP address, tag and export devices, and lose a site',
       await viewer.getByRole('navigation', { name: 'Views' }).getByRole('link', { name: 'Devices' }).click();
       const list = viewer.getByRole('grid', { name: 'Devices' });
       await expect(list).toContainText('recording-1');
-      await expect(list).not.toContainText(new RegExp(`depot|${model}`));
+      await expect(list).not.toContainText('depot');
       await expect(viewer.getByRole('checkbox')).toHaveCount(0);
-      await viewer.getByLabel('Search devices').fill(serial);
+      await viewer.getByLabel('Search devices').fill(mac);
       await expect(viewer.getByText('No devices match')).toBeVisible();
       await viewer.context().close();
     });
