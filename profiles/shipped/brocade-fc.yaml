@@ -37,4 +37,5 @@ health:
   fan_status: {table: chassis_sensors, value: state, where: {kind: fan}, ignore: absent, ok: nominal, warning: belowMin|aboveMax, failed: faulty}
   power_supply_status: {table: chassis_sensors, value: state, where: {kind: powerSupply}, ignore: absent, ok: nominal, warning: belowMin|aboveMax, failed: faulty}
 checks:
+  fan: {table: chassis_sensors, value: reading, where: vars.kind == "fan", unless: vars.state != "nominal", learn: value > 0, critical_when: value == 0, message: "{device}: {label} has stopped"}
   hardware: {value: switch_status, ok: online, critical_when: 'value == "faulty"'}

@@ -123,7 +123,7 @@ checks:
     - &overall {value: global_status, ok: ok, critical_when: &critical 'value in ["critical", "nonRecoverable"]', depends_on: [fan, power-supply, temperature, raid, disk, sensor, battery, hardware, redundancy]}
     # It is unknown while the server is off, and without a RAID controller.
     - {<<: *overall, value: storage_status, unless: 'value in ["other", "unknown"] || vars.global_status in [value, "critical", "nonRecoverable"]'}
-  fan: {table: chassis_fans, value: speed, learn: value > 0, critical_when: value == 0, message: "{device}: fan {label} has stopped", fallback: true}
+  fan: {table: chassis_fans, value: speed, unless: '!(vars.state in ["ok", null])', learn: value > 0, critical_when: value == 0, message: "{device}: fan {label} has stopped"}
   raid: {table: arrays, value: state, where: &known '!(value in ["other", "unknown"])', ok: online, critical_when: 'value in ["degraded", "failed"]'}
   disk:
     table: drives

@@ -9,7 +9,6 @@ tables:
   pools:
     title: ZFS pools
     label: name
-    rows: name
     columns:
       name: {oid: 1.3.6.1.4.1.50536.1.1.1.1.2, as: text, description: Name (zpoolName).}
       health: {oid: 1.3.6.1.4.1.50536.1.1.1.1.3, as: text, unless: &core {health: '\d*'}, description: Health on SCALE (zpoolHealth).}
