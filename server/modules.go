@@ -182,7 +182,7 @@ func (n *Node) compose(context.Context) error {
 	n.topology = topology.New(topology.Config{Env: env, Decider: n.router.Decider, Prompt: n.devices.Manager.PromptDevice})
 	n.checks = checks.New(checks.Config{
 		Env: env, Router: n.router, IsDevice: n.devices.IsDevice, Of: n.devices.Manager.Checks, Drivers: n.cfg.Drivers, Profiles: storedprofiles.In(n.profiles),
-		Neighbours: n.topology.Neighbours, Engine: func() checks.Engine { return n.alerts },
+		Storable: n.storable, Neighbours: n.topology.Neighbours, Engine: func() checks.Engine { return n.alerts },
 	})
 	n.receivers = receiver.New(receiver.Config{Env: env, Router: n.router, Archive: n.history.Archive()})
 	n.models = models.New(models.Config{Env: env, Decider: n.router.Decider, Query: n.query, Receivers: n.receivers})

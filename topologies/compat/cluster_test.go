@@ -62,6 +62,9 @@ func TestRollingUpgrade(t *testing.T) {
 			c.await(regexp.QuoteMeta(sample), "history", pump+":polls", "--json")
 		}
 	}
+	if release.has(t, "checks") { // stored only now, since the release could not have led with it
+		c.await(`^false `, "get", "/checks:notify_new")
+	}
 	c.cli("audit", "verify")
 	for _, m := range c.members {
 		for _, name := range []string{"cluster/diverged.json", "replaced", "cluster/replaced"} {

@@ -25,6 +25,8 @@ type Config struct {
 	Of       func(model.ContextID) ([]profiles.DeviceCheck, bool)
 	Drivers  []devices.Driver
 	Profiles func(controller.View) *profiles.Registry // as a batch would leave them
+	// Storable reports whether every member of a cluster can read a setting.
+	Storable func(kind, setting string) bool
 	// Neighbours returns the names of what a port of a device is cabled to.
 	Neighbours func(device, port model.Path) []string
 	// Engine returns what evaluates the checks, which is made after this module.
@@ -102,7 +104,9 @@ func (s *Service) Module() controller.Module {
 			}
 			return s.Learned.load(ctx)
 		},
-		Tasks:  []controller.Task{{Name: "what checks learn", Run: s.Learned.run}, {Name: "the windows of checks", Run: s.windows.run}},
+		Tasks: []controller.Task{
+			{Name: "what checks learn", Run: s.Learned.run}, {Name: "the windows of checks", Run: s.windows.run}, {Name: "the upgrade of checks", Run: s.finishUpgrade},
+		},
 		Checks: s.findings,
 	}
 }

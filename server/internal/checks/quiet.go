@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"banyan/access"
 	"banyan/doctor"
+	"banyan/internal/backoff"
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/tenancy"
@@ -37,7 +39,7 @@ func (s *Service) QuietFor(path model.Path, added bool) model.Path {
 	switch set, known := s.quiet[Scope(path)]; {
 	case !known:
 		return Beside(path, Path)
-	case !set.notify || added && !set.notifyNew:
+	case !set.notify || added && (!set.notifyNew || s.upgraded[set.at]):
 		return set.at
 	}
 	return model.Root
@@ -58,28 +60,51 @@ func (s *Service) allScopes() (all []tree.Context) {
 }
 
 // quietenAdded keeps new checks from notifying after an upgrade, wherever devices have had the older
-// ones notified. It does so once. A new node has no devices at its first start.
+// ones notified. A new node has no devices at its first start.
 func (s *Service) quietenAdded(ctx context.Context) error {
-	done := false
-	err := s.cfg.Store.Records(ctx, editionSpace, editionKey, func(string, []byte) error {
-		done = true
-		return nil
-	})
+	_, done, err := s.cfg.Store.Record(ctx, editionSpace, editionKey)
 	if done || err != nil {
 		return err
 	}
-	changes := []store.Change{store.PutRecord{Space: editionSpace, Key: editionKey, Value: []byte{1}}}
+	s.mu.Lock()
+	s.upgraded = map[model.Path]bool{}
 	for _, c := range s.allScopes() {
 		devices, _ := s.cfg.Tree.Children(Beside(c.Path, controller.DevicesPath), "", 1)
 		if len(devices) > 0 && c.SettingNamed(SettingNotify).Bool() {
+			s.upgraded[c.Path] = true
+		}
+	}
+	s.mu.Unlock()
+	if s.cfg.Cluster == nil && s.storeUpgrade(ctx) == nil { // otherwise the task does it
+		clear(s.upgraded)
+	}
+	return nil
+}
+
+// finishUpgrade stores the switches as soon as it can: a member of an earlier release could not lead with them.
+func (s *Service) finishUpgrade(ctx context.Context) error {
+	for !s.cfg.Storable(Kind, SettingNotifyNew) || s.storeUpgrade(ctx) != nil {
+		if !backoff.Sleep(ctx, time.Second) {
+			break
+		}
+	}
+	<-ctx.Done()
+	return nil
+}
+
+func (s *Service) storeUpgrade(ctx context.Context) error {
+	if _, done, err := s.cfg.Store.Record(ctx, editionSpace, editionKey); done || err != nil {
+		return err
+	}
+	changes := []store.Change{store.PutRecord{Space: editionSpace, Key: editionKey, Value: []byte{1}}}
+	s.mu.Lock()
+	for _, c := range s.allScopes() {
+		if s.upgraded[c.Path] {
 			changes = append(changes, store.Set{Target: store.At(c.Path), Settings: []store.Setting{{Name: SettingNotifyNew, Value: model.Bool(false)}}})
 		}
 	}
-	_, err = s.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: changes})
-	if model.KindOf(err) == model.KindExhausted { // a node at its limits must still start
-		s.cfg.Log.Warn("new checks notify without a review, because their switch cannot be stored", "error", err)
-		return nil
-	}
+	s.mu.Unlock()
+	_, err := s.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: changes})
 	return err
 }
 
@@ -121,7 +146,7 @@ func (s *Service) findings(_ context.Context, by access.Principal) []doctor.Find
 		return []doctor.Finding{doctor.Found("checks", doctor.Warning, "see `banyan get /alerts/checks`", "they do not run: %s", problem)}
 	case !c.SettingNamed(SettingNotify).Bool():
 		return quietFinding(&c, SettingNotify, "they show their state but notify nobody, as after an upgrade")
-	case !c.SettingNamed(SettingNotifyNew).Bool():
+	case !c.SettingNamed(SettingNotifyNew).Bool() || s.QuietFor(c.Path, true) != s.Quiet(c.Path):
 		return quietFinding(&c, SettingNotifyNew, "those that came with the upgrade show their state but notify nobody")
 	}
 	for _, setting := range [][2]string{{SettingNotify, "checks"}, {SettingNotifyNew, "new checks"}} {

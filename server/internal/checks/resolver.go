@@ -34,6 +34,7 @@ type resolver struct {
 	byFacts   bool                   // one selects by patterns
 	factsRead time.Time
 	quiet     map[model.Path]switches // by scope
+	upgraded  map[model.Path]bool     // the switches whose notify_new is yet to be stored as false
 
 	affected map[model.Path]bool // devices that Changed has yet to return
 	scopes   map[model.Path]bool // those that Sync has yet to return
@@ -108,6 +109,9 @@ func (s *Service) apply(c *tree.Context) {
 	switch {
 	case c.Schema.Kind == Kind:
 		scope, quiet := Scope(c.Path), switches{c.Path, c.SettingNamed(SettingNotify).Bool(), c.SettingNamed(SettingNotifyNew).Bool()}
+		if !quiet.notifyNew {
+			delete(s.upgraded, c.Path)
+		}
 		if was, known := s.quiet[scope]; !known || was != quiet {
 			s.quiet[scope], s.scopes[scope] = quiet, true
 		}
