@@ -45,6 +45,7 @@ func TestFirewallsThatLoseRedundancy(t *testing.T) {
 		"a Check Point":           {cluster("yes", "active", 0), cluster("yes", "Active Attention", 1), "ha_state redundancy warning"},
 		"one whose cluster stops": {cluster("yes", "standby", 0), cluster("no", "standby", 0), "ha_state redundancy warning"},
 		"one on its own":          {cluster("no", "ClusterXL inactive or machine is down", 2), "E.2620.1.5.101.0=2", ""},
+		"a virtual system":        {cluster("yes", "active", 0) + "; " + columnsOf("E.2620.1.16.22.1.1", "2.0", 3, "vs1", 9, "Active"), "E.2620.1.16.22.1.1.9.2.0=Down", "vs1 redundancy warning"},
 		"an F5 out of sync":       {f5 + "1.1.0=3; " + f5 + "3.1.0=4", f5 + "1.1.0=5", "sync_state redundancy warning"},
 		"an F5 that is offline":   {f5 + "1.1.0=3; " + f5 + "3.1.0=3", f5 + "1.1.0=5; " + f5 + "3.1.0=1", "failover_state redundancy warning"},
 		"a ZoneDirector":          {columnsOf("E.25053.1.2.1.1.1.1", "0", 30, 1, 31, 1), "E.25053.1.2.1.1.1.1.31.0=2", "ha_peer_state redundancy warning"},
@@ -85,6 +86,7 @@ func TestFaultsThatAppliancesDeclare(t *testing.T) {
 		"its licence":             {sophos + "5.3.1.0=3; " + sophos + "5.3.2.0=Dec 31 2030; " + sophos + "5.4.1.0=4", sophos + "5.3.1.0=4", "Web protection licence warning"},
 		"a Check Point's status":  {isCheckPoint + "E.2620.1.6.101.0=0", "E.2620.1.6.101.0=2", "system_status overall-status critical"},
 		"its array":               {"E.2620.1.6.7.7.1.1.6.1.0=0; E.2620.1.6.101.0=0", "E.2620.1.6.7.7.1.1.6.1.0=1; E.2620.1.6.101.0=2", "1.0 raid critical"},
+		"its licence to filter":   {"E.2620.1.43.1.1.0=valid", "E.2620.1.43.1.1.0=expired", "url_filtering_licence licence warning"},
 		"Panorama":                {"E.25461.2.1.2.4.1.0=connected; E.25461.2.1.2.4.2.0=not-connected", "E.25461.2.1.2.4.1.0=not-connected", "panorama_status appliance-service warning"},
 		"a packet filter":         {"M.1.1.0=pfSense fw 2.7.2-RELEASE; E.12325.1.200.1.1.1.0=1", "E.12325.1.200.1.1.1.0=2", "filter_state appliance-service warning"},
 		"a virtual server":        {"E.3375.2.1.4.2.0=17.1; " + columnsOf(server, "1.97", 2, 1, 3, 1), server + ".2.1.97=3", "a virtual-server critical"},
@@ -115,7 +117,10 @@ func TestBGPPeersInTheMakersTables(t *testing.T) {
 		"the same address in a VRF": {
 			standard + "6; " + arista + ".13.1." + peer + "=6; " + arista + ".13.2." + peer + "=6", arista + ".13.2." + peer + "=1", "192.0.2.7 (2." + peer + ") bgp-peer critical",
 		},
-		"Dell OS10": {"E.674.11000.5000.200.1.1.2.1.13.1." + documentation + "=6", "E.674.11000.5000.200.1.1.2.1.13.1." + documentation + "=2", down},
+		"Dell OS10":                  {"E.674.11000.5000.200.1.1.2.1.13.1." + documentation + "=6", "E.674.11000.5000.200.1.1.2.1.13.1." + documentation + "=2", down},
+		"one that OS10 calls halted": {columnsOf("E.674.11000.5000.200.1.1.2.1", "1."+documentation, 12, 1, 13, 6), "E.674.11000.5000.200.1.1.2.1.13.1." + documentation + "=1", down},
+		"Nokia":                      {columnsOf("E.6527.3.1.2.14.4.7.1", "2."+documentation, 6, 2, 59, 6), "E.6527.3.1.2.14.4.7.1.59.2." + documentation + "=3", down},
+		"FireBrick":                  {"E.24693.100.179.1.1.4." + documentation + "=5", "E.24693.100.179.1.1.4." + documentation + "=6", down},
 		"Huawei, with two families": {
 			huawei + ".5.0.2.1." + documentation + "=6; " + huawei + ".5.0.2.128." + documentation + "=6",
 			huawei + ".5.0.2.1." + documentation + "=1; " + huawei + ".5.0.2.128." + documentation + "=1", down,
@@ -173,6 +178,9 @@ func TestRowsThatVanishByName(t *testing.T) {
 				w.after(t, objects, want)
 			}
 			w.after(t, "", "")
+			if tunnels := w.record.At("vpn_tunnels"); tunnels != nil && len(tunnels.Children()) != 1 {
+				t.Errorf("got the tunnels %q, expected one for the site and none for users", tunnels.Children())
+			}
 			replace(c.renumbered, "")
 			replace(c.without, c.want)
 			w.after(t, "", c.want)
@@ -204,4 +212,10 @@ func TestInventoryOfAppliances(t *testing.T) {
 			t.Errorf("%s: got %q, expected %s", objects, got, want)
 		}
 	}
+}
+
+// TestMemoryOfFreeBSD: the row that bsnmpd calls RAM is nearly full on any system.
+func TestMemoryOfFreeBSD(t *testing.T) {
+	w := newWatched(t, shippedProfiles(t), storageRow(1, 2, "Real Memory Metrics", 100, 98)+"M.25.1.6.0=9")
+	w.after(t, "", "")
 }

@@ -3,8 +3,6 @@ title: HPE Aruba wireless controller
 description: From WLSX-SYSTEMEXT-MIB, WLSX-SWITCH-MIB and WLSX-WLAN-MIB.
 match: {has: [1.3.6.1.4.1.14823.2.2.1.2.1], priority: 13}
 points:
-  model: {oid: 1.3.6.1.2.1.1.1.0, type: string, preprocess: [{regex: 'MODEL: ([^)]+)', output: '\1', otherwise: unknown}], description: Model (from sysDescr).}
-  software_version: {oid: 1.3.6.1.2.1.1.1.0, type: string, preprocess: [{regex: 'Version (\S+)', output: '\1', otherwise: unknown}], description: Version (from sysDescr).}
   serial_number: {oid: [1.3.6.1.4.1.14823.2.2.1.2.1.29.0, 1.3.6.1.4.1.14823.2.2.1.2.1.11.0, 1.3.6.1.4.1.14823.2.2.1.1.1.12.0], as: text, description: Serial number (wlsxSysExtSerialNumber or that of the licence).}
   cpu_percent: {oid: 1.3.6.1.4.1.14823.2.2.1.2.1.30.0, type: float64, unit: "%", min: 0, max: 100, description: CPU utilization (wlsxSysExtCpuUsedPercent).}
   memory_used_percent: {oid: 1.3.6.1.4.1.14823.2.2.1.2.1.31.0, type: float64, unit: "%", min: 0, max: 100, description: Memory in use (wlsxSysExtMemoryUsedPercent).}

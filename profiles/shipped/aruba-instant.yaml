@@ -2,9 +2,6 @@ kind: snmp
 title: HPE Aruba Instant access points
 description: From AI-AP-MIB. The device is the cluster; serial numbers are those of its access points.
 match: {has: [1.3.6.1.4.1.14823.2.3.3.1], priority: 13}
-points:
-  model: {oid: 1.3.6.1.2.1.1.1.0, type: string, preprocess: [{regex: 'MODEL: ([^)]+)', output: '\1', otherwise: unknown}], description: Model (from sysDescr).}
-  software_version: {oid: 1.3.6.1.2.1.1.1.0, type: string, preprocess: [{regex: 'Version (\S+)', output: '\1', otherwise: unknown}], description: Version (from sysDescr).}
 tables:
   wireless_access_points:
     title: Access points

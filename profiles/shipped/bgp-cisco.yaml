@@ -28,5 +28,13 @@ tables:
       repeated: {listed_in: [bgp_peers, bgp_sessions], description: Whether another row shows this peer and has its check.}
 checks:
   bgp-peer:
-    - {table: bgp_sessions, value: state, unless: vars.repeated || vars.admin_status == "stop", ok: established, critical_when: value != "established"}
-    - {table: bgp_vrf_sessions, value: state, unless: vars.repeated || vars.admin_status == "stop", ok: established, critical_when: value != "established"}
+    - table: bgp_sessions
+      value: state
+      unless: vars.repeated
+      ok_when: value == "established" || value == "idle" && vars.admin_status == "stop"
+      critical_when: value != "established" && vars.admin_status != "stop"
+    - table: bgp_vrf_sessions
+      value: state
+      unless: vars.repeated
+      ok_when: value == "established" || value == "idle" && vars.admin_status == "stop"
+      critical_when: value != "established" && vars.admin_status != "stop"

@@ -16,4 +16,11 @@ tables:
       remote_as: {oid: 1.3.6.1.4.1.674.11000.5000.200.1.1.2.1.10, type: int64, unsigned: true, description: Autonomous system of the peer (os10bgp4V2PeerRemoteAs).}
       repeated: {listed_in: [bgp_peers], description: Whether another row shows this peer and has its check.}
 checks:
-  bgp-peer: {table: bgp_sessions, value: state, unless: vars.repeated || vars.admin_status == "halted", ok: established, critical_when: value != "established"}
+  # OS10 calls established sessions halted too, so only one that has never been up counts as shut down.
+  bgp-peer:
+    table: bgp_sessions
+    value: state
+    learn: value == "established" || vars.admin_status == "running"
+    unless: vars.repeated
+    ok: established
+    critical_when: value != "established"

@@ -14,4 +14,9 @@ tables:
       remote_as: {oid: 1.3.6.1.4.1.6027.20.1.2.1.1.1.14, type: int64, unsigned: true, description: Autonomous system of the peer (dellNetBgpM2PeerRemoteAs).}
       repeated: {listed_in: [bgp_peers], description: Whether another row shows this peer and has its check.}
 checks:
-  bgp-peer: {table: bgp_sessions, value: state, unless: vars.repeated || vars.admin_status == "halted", ok: established, critical_when: value != "established"}
+  bgp-peer:
+    table: bgp_sessions
+    value: state
+    unless: vars.repeated
+    ok_when: value == "established" || value == "idle" && vars.admin_status == "halted"
+    critical_when: value != "established" && vars.admin_status != "halted"

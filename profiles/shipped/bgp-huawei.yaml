@@ -17,4 +17,9 @@ tables:
       remote_as: {oid: 1.3.6.1.4.1.2011.5.25.177.1.1.2.1.2, type: int64, unsigned: true, description: Autonomous system of the peer (hwBgpPeerRemoteAs).}
       repeated: {listed_in: [bgp_peers], same_as: [instance, address, state], description: Whether another row shows this peer and has its check.}
 checks:
-  bgp-peer: {table: bgp_sessions, value: state, unless: vars.repeated || vars.admin_status == "stop", ok: established, critical_when: value != "established"}
+  bgp-peer:
+    table: bgp_sessions
+    value: state
+    unless: vars.repeated
+    ok_when: value == "established" || value == "idle" && vars.admin_status == "stop"
+    critical_when: value != "established" && vars.admin_status != "stop"

@@ -1,7 +1,7 @@
 kind: snmp
 title: Check Point firewall
 description: From CHECKPOINT-MIB.
-match: {has: [1.3.6.1.4.1.2620.1.6.7], priority: 13}
+match: {has: [1.3.6.1.4.1.2620.1], priority: 13}
 points:
   model: {oid: 1.3.6.1.4.1.2620.1.6.16.7.0, as: text, description: Model (svnApplianceProductName).}
   serial_number: {oid: 1.3.6.1.4.1.2620.1.6.16.3.0, as: text, description: Serial number (svnApplianceSerialNumber).}
@@ -17,6 +17,11 @@ points:
   ram_total: {oid: 1.3.6.1.4.1.2620.1.6.7.4.3.0, type: int64, unit: B, description: Installed memory (memTotalReal64).}
   ram_used: {oid: 1.3.6.1.4.1.2620.1.6.7.4.4.0, type: int64, unit: B, description: Memory in use (memActiveReal64).}
   sessions: {oid: 1.3.6.1.4.1.2620.1.1.25.3.0, type: int64, description: Active connections (fwNumConn).}
+  log_connection: {oid: 1.3.6.1.4.1.2620.1.1.30.1.0, values: {0: ok, 1: warning, 2: error}, description: Connection to the log servers (fwLSConnOverall).}
+  application_control_licence: {oid: 1.3.6.1.4.1.2620.1.39.1.1.0, as: text, description: Subscription to Application Control (applicationControlSubscriptionStatus).}
+  url_filtering_licence: {oid: 1.3.6.1.4.1.2620.1.43.1.1.0, as: text, description: Subscription to URL Filtering (advancedUrlFilteringSubscriptionStatus).}
+  anti_bot_licence: {oid: 1.3.6.1.4.1.2620.1.46.2.1.0, as: text, description: Subscription to Anti-Bot (antiBotSubscriptionStatus).}
+  anti_virus_licence: {oid: 1.3.6.1.4.1.2620.1.46.3.1.0, as: text, description: Subscription to Anti-Virus (antiVirusSubscriptionStatus).}
 tables:
   chassis_temperatures:
     title: Temperatures
@@ -51,6 +56,18 @@ tables:
     title: Disks
     columns:
       state: {oid: 1.3.6.1.4.1.2620.1.6.7.7.2.1.9, values: {0: online, 1: missing, 2: notCompatible, 3: diskFailed, 4: initializing, 5: offlineRequested, 6: failedRequested, 7: unconfiguredSpunUp, 8: unconfiguredSpunDown, 9: unconfiguredBad, 10: hotSpare, 11: offline, 12: rebuild, 13: failed, 15: copyback, 255: otherOffline}, description: State (raidDiskState).}
+  processor_cores:
+    title: Cores
+    columns:
+      load: {oid: 1.3.6.1.4.1.2620.1.6.7.5.1.5, type: float64, unit: "%", description: Utilization (multiProcUsage).}
+  virtual_systems:
+    title: Virtual systems
+    label: name
+    rows: state
+    columns:
+      name: {oid: 1.3.6.1.4.1.2620.1.16.22.1.1.3, static: true, as: text, description: Name (vsxStatusVsName).}
+      state: {oid: 1.3.6.1.4.1.2620.1.16.22.1.1.9, as: text, description: Cluster state (vsxStatusHAState).}
+      member_state: {oid: 1.3.6.1.4.1.2620.1.5.6, suffix: "0", as: text, description: That of the whole member (haState).}
   vpn_tunnels:
     title: VPN tunnels
     description: The tunnel to another gateway.
@@ -69,7 +86,7 @@ tables:
       state: {oid: 1.3.6.1.4.1.2620.500.9003.1.3, values: *tunnel, description: State (permanentTunnelState).}
       repeated: {listed_in: [vpn_tunnels], description: Whether the other table of tunnels has it too.}
 health:
-  cpu_percent: {value: cpu_percent}
+  cpu_percent: [{value: cpu_percent}, {table: processor_cores, value: load, average: true}]
   memory_used_percent: {used: ram_used, total: ram_total}
   temperature: {table: chassis_temperatures, value: temperature, check: {warning: 85, critical: 95, ok_when: 'vars.state == null || vars.state == "ok"'}}
   fan_status: {table: chassis_fans, value: state, ok: ok, failed: outOfRange}
@@ -89,14 +106,25 @@ checks:
     critical_when: value in ["diskFailed", "failed", "failedRequested", "unconfiguredBad", "offline", "otherOffline"]
   # A gateway that is in no cluster calls that a problem.
   redundancy:
-    value: ha_state
-    learn: vars.ha_started == "yes" || value.matches("(?i)^(active|standby|backup)")
-    ok_when: value.matches("(?i)^(active|standby|backup)$") && vars.ha_started != "no" && (vars.ha_status == null || vars.ha_status == "ok")
-    message: "{device}: redundancy is lost: this member is {value}, with the cluster status {vars.ha_status}"
+    - value: ha_state
+      learn: vars.ha_started == "yes" || value.matches("(?i)^(active|standby|backup)")
+      ok_when: value.matches("(?i)^(active|standby|backup)$") && vars.ha_started != "no" && (vars.ha_status == null || vars.ha_status == "ok")
+      message: "{device}: redundancy is lost: this member is {value}, with the cluster status {vars.ha_status}"
+    - table: virtual_systems
+      value: state
+      learn: value.matches("(?i)^(active|standby|backup)")
+      unless: vars.member_state != null && !vars.member_state.matches("(?i)^(active|standby|backup)$")
+      ok: active|standby|backup
+  licence:
+    - {value: application_control_licence, learn: value == "valid", ok: valid}
+    - {value: url_filtering_licence, learn: value == "valid", ok: valid}
+    - {value: anti_bot_licence, learn: value == "valid", ok: valid}
+    - {value: anti_virus_licence, learn: value == "valid", ok: valid}
   appliance-service:
     - {value: policy_status, learn: 'value.matches("(?i)^installed$")', ok: installed, message: "{device}: the policy is {value}"}
     - {value: management_status, learn: value == "ok", ok: ok, message: "{device}: the management server reports {value}"}
     - {value: log_server_status, learn: value == "ok", ok: ok, message: "{device}: the log server reports {value}"}
+    - {value: log_connection, learn: value == "ok", ok: ok, message: "{device}: the connection to the log servers reports {value}"}
   vpn-tunnel:
     - table: vpn_tunnels
       value: state

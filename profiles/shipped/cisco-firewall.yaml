@@ -2,7 +2,6 @@ kind: snmp
 title: Cisco ASA or Firepower firewall
 description: Failover and connections, from CISCO-FIREWALL-MIB.
 match: {has: [1.3.6.1.4.1.9.9.147.1.2], priority: 31}
-options: {with: [entity-sensors]}
 points:
   sessions: {oid: 1.3.6.1.4.1.9.9.147.1.2.2.2.1.5.40.6, type: int64, description: Connections in use (cfwConnectionStatValue).}
   primary_unit: {oid: 1.3.6.1.4.1.9.9.147.1.2.1.1.1.3.6, values: &states {1: other, 2: up, 3: down, 4: error, 5: overTemp, 6: busy, 7: noMedia, 8: backup, 9: active, 10: standby}, description: Failover state of the primary unit (cfwHardwareStatusValue).}

@@ -3,9 +3,9 @@ title: Cisco AireOS wireless controller
 description: From AIRESPACE-SWITCHING-MIB and AIRESPACE-WIRELESS-MIB.
 match: {has: [1.3.6.1.4.1.14179.1.1.5], priority: 13}
 points:
-  model: {oid: 1.3.6.1.4.1.14179.1.1.1.3.0, as: text, description: Model (agentInventoryMachineModel).}
-  serial_number: {oid: 1.3.6.1.4.1.14179.1.1.1.4.0, as: text, description: Serial number (agentInventorySerialNumber).}
-  software_version: {oid: 1.3.6.1.4.1.14179.1.1.1.14.0, as: text, description: Version (agentInventoryProductVersion).}
+  model: {oid: [1.3.6.1.4.1.14179.1.1.1.3.0, 1.3.6.1.2.1.47.1.1.1.1.13.1], as: text, description: Model (agentInventoryMachineModel).}
+  serial_number: {oid: [1.3.6.1.4.1.14179.1.1.1.4.0, 1.3.6.1.2.1.47.1.1.1.1.11.1], as: text, description: Serial number (agentInventorySerialNumber).}
+  software_version: {oid: [1.3.6.1.4.1.14179.1.1.1.14.0, 1.3.6.1.2.1.47.1.1.1.1.10.1], as: text, description: Version (agentInventoryProductVersion).}
   supply1_working: {oid: 1.3.6.1.4.1.14179.1.1.3.3.0, type: bool, description: Whether the first power supply works (agentSwitchInfoPowerSupply1Operational).}
   supply2_working: {oid: 1.3.6.1.4.1.14179.1.1.3.5.0, type: bool, description: Whether the second power supply works (agentSwitchInfoPowerSupply2Operational).}
   cpu_percent: {oid: 1.3.6.1.4.1.14179.1.1.5.1.0, type: float64, unit: "%", min: 0, max: 100, description: CPU utilization (agentCurrentCPUUtilization).}

@@ -144,6 +144,7 @@ health:
   memory_used_percent:
     - {value: supervisor_memory}
     - {table: memory_pools, used: used, free: free, where: {kind: 2}}
+    - {table: memory_pools, used: used, free: free, where: {name: (DP )?System memory}}
     - {table: memory, used: used, free: free, where: {name: Processor|System memory}}
     - {table: processors, used: memory_used, free: memory_free}
   temperature:

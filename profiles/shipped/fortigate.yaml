@@ -84,14 +84,14 @@ health:
   fan_status: {table: hardware_sensors, value: alarm, where: {name: .*fan.*}, ok: "false", failed: "true", check: &alarm {message: "{device}: {label} is in alarm"}}
   # A supply has several sensors, of which one kind is enough.
   power_supply_status:
-    - {table: hardware_sensors, value: alarm, where: {name: 'PSU? ?\d.*status.*'}, ok: "false", failed: "true", check: *alarm}
+    - {table: hardware_sensors, value: alarm, where: {name: 'PSU? ?\d.*status.*|PSU *'}, ok: "false", failed: "true", check: *alarm}
     - {table: hardware_sensors, value: alarm, where: {name: 'PSU? ?\d.*vin.*'}, ok: "false", failed: "true", check: *alarm, fallback: true}
     - {table: hardware_sensors, value: alarm, where: {name: 'PSU? ?\d.*vout.*'}, ok: "false", failed: "true", check: *alarm, fallback: true}
 checks:
   sensor:
     table: hardware_sensors
     value: alarm
-    where: '!vars.name.matches(r"(?i)temp|fan|^DTS |^T[DS]\d+$|^CPU ?\d+ Core|^PSU? ?\d")'
+    where: '!vars.name.matches(r"(?i)temp|fan|^DTS |^T[DS]\d+$|^CPU ?\d+ Core|^PSU? ?\d|^PSU *$")'
     ok: "false"
     message: "{device}: {label} is in alarm at {vars.value}"
   fan:

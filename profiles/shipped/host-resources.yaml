@@ -81,7 +81,8 @@ tables:
 health:
   cpu_percent: {table: processors, value: load, average: true}
   memory_used_percent:
-    - {table: storage, used: used, total: size, where: {kind: 1.3.6.1.2.1.25.2.1.2}, reclaimable: {name: 'Memory buffers|Cached memory|RAM \((Buffers|Cache)\)'}}
+    # The "metrics" of FreeBSD's bsnmpd compare active memory with that in use, not with the total.
+    - {table: storage, used: used, total: size, where: {kind: 1.3.6.1.2.1.25.2.1.2}, unless: {name: .*Real Memory Metrics}, reclaimable: {name: 'Memory buffers|Cached memory|RAM \((Buffers|Cache)\)'}}
     - {table: storage, used: used, total: size, where: {name: main memory}}
 checks:
   hardware:

@@ -19,6 +19,7 @@ checks:
   redundancy:
     - value: ha_state
       ok: disabled|(primary-|secondary-)?(active|passive)|active-(primary|secondary)
+      critical_when: value in ["non-functional", "suspended"] && vars.ha_peer_state in ["non-functional", "suspended"]
       message: "{device}: redundancy is lost: this unit is {value}"
     # Two units in the same state are both active, or neither is.
     - value: ha_peer_state

@@ -1,8 +1,7 @@
 kind: snmp
 title: pfSense or OPNsense firewall
-description: From BEGEMOT-PF-MIB and HOST-RESOURCES-MIB. These systems do not report CARP or VPN tunnels.
+description: From BEGEMOT-PF-MIB. These systems do not report CARP or VPN tunnels.
 match: {sys_descr: ['\b(pf|OPN)sense\b', '^FreeBSD .*\bstable/\d\d\.\d'], priority: 13}
-options: {with: [host-resources]}
 points:
   model: {oid: 1.3.6.1.2.1.1.1.0, type: string, preprocess: [{regex: '(?i)pfsense( plus)?|opnsense', output: '\0', otherwise: OPNsense}], description: Product (from sysDescr).}
   software_version: {oid: 1.3.6.1.2.1.1.1.0, type: string, preprocess: [{regex: '(?i)^(?:(?:pf|OPN)sense (?:\S+ )??|FreeBSD .*\bstable/)(\d+\.\d+(?:\.\d+)?(?:[-_][\w-]+)?)(?:[\s)]|$)', output: '\1', otherwise: unknown}], description: Version (from sysDescr).}

@@ -64,7 +64,7 @@ checks:
   power-supply: {table: chassis_power, value: state, learn: value == "up", ok: up, critical_when: value == "down"}
   redundancy:
     value: ha_state
-    learn: vars.ha_mode == "enabled" || value in ["primary", "auxiliary"]
+    learn: vars.ha_mode == "enabled" || value in ["primary", "auxiliary", "faulty"]
     ok_when: value in ["primary", "auxiliary"] && (vars.ha_peer_state == null || vars.ha_peer_state in ["primary", "auxiliary"])
     critical_when: value == vars.ha_peer_state && value == "primary"
     message: "{device}: redundancy is lost: this unit is {value}, and its peer is {vars.ha_peer_state}"
