@@ -39,6 +39,10 @@ type DeviceCheck struct {
 	// been replaced.
 	Replaceable bool
 
+	// Identity names the variables, separated by commas, by which a row is known under a new name. It is
+	// not lost if another row of its table has the same values.
+	Identity string
+
 	// Peak makes the highest measure that a row has had its warning threshold, until a user accepts a
 	// lower one. It survives restarts. It is for a check with Below and Strict.
 	Peak bool

@@ -40,10 +40,10 @@ var (
 	rackChecks = []profiles.DeviceCheck{
 		{
 			Name: "heat", Table: "slots", Variable: "heat", Hysteresis: 3, Delay: 30 * time.Second, Message: "{label} is at {measure} {unit}",
-			Where: `vars.link != "odd"`, Transient: `vars.link == "virtual"`,
+			Where: `vars.link != "odd"`, Transient: `vars.link == "virtual"`, Identity: "alias",
 			Warning: profiles.Level{Threshold: new(60.0)}, Critical: profiles.Level{Threshold: new(80.0), Limit: "vars.limit"},
 		},
-		{Name: "link", Table: "slots", Variable: "link", Learn: `value == "up"`, Warning: profiles.Level{When: `value == "down"`}, Message: "{device}: {label} is down"},
+		{Name: "link", Table: "slots", Variable: "link", Identity: "alias", Learn: `value == "up"`, Warning: profiles.Level{When: `value == "down"`}, Message: "{device}: {label} is down"},
 		{Name: "changes", Table: "slots", Variable: "limit", Unless: `vars.link != "up"`, Window: 10 * time.Minute, Warning: profiles.Level{Threshold: new(500.0)}, Message: "{label} keeps changing"},
 		{Name: "slow", Table: "ports", Variable: "limit", Below: true, Strict: true, Peak: true, Added: true, Message: "{label} runs at {measure} instead of {threshold}"},
 		{

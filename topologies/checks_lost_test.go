@@ -4,20 +4,22 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"banyan/proto/apiv1"
 )
 
-const lostParts = "r1: parts that were watched are gone or unreadable: "
+const lostParts = "r1: 1 watched part is gone or unreadable "
 
 func TestHeavyLostPartIsUnknownUntilAccepted(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		lose         func(*rack)
-		check, count string
+		check, names string
 	}{
-		"gone":                {func(r *rack) { delete(r.rows, "c") }, "heat", "changes (1), heat (1), link (1)"},
-		"no longer qualifies": {func(r *rack) { r.rows["c"] = rackRow{"odd", 20, 100} }, "heat", "heat (1)"},
-		"no longer reported":  {func(r *rack) { r.rows["c"] = rackRow{"up", 20, 0} }, "changes", "changes (1)"},
-		"unreadable":          {func(r *rack) { r.rows["c"] = rackRow{"up", 20, -1} }, "changes", "changes (1)"},
+		"gone":                {func(r *rack) { delete(r.rows, "c") }, "heat", "(changes, heat, link)"},
+		"no longer qualifies": {func(r *rack) { r.rows["c"] = rackRow{"odd", 20, 100} }, "heat", "(heat)"},
+		"no longer reported":  {func(r *rack) { r.rows["c"] = rackRow{"up", 20, 0} }, "changes", "(changes)"},
+		"unreadable":          {func(r *rack) { r.rows["c"] = rackRow{"up", 20, -1} }, "changes", "(changes)"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -32,7 +34,7 @@ func TestHeavyLostPartIsUnknownUntilAccepted(t *testing.T) {
 					if got := n.checkCells("hq", c.check, "label", "state", "lost"); !strings.Contains(got, "c unknown true") {
 						n.Fatalf("the list has %q", got)
 					}
-					n.expect(30*time.Second, "hq", lostParts+c.count)
+					n.expect(30*time.Second, "hq", lostParts+c.names)
 				}
 				lose()
 				r.put("c", rackRow{"up", 20, 100})
@@ -41,7 +43,7 @@ func TestHeavyLostPartIsUnknownUntilAccepted(t *testing.T) {
 				lose()
 				n.must(n.Kill("berlin"))
 				n.restart("berlin")
-				id := n.expect(2*time.Minute, "hq", lostParts+c.count)[0].GetId()
+				id := n.expect(2*time.Minute, "hq", lostParts+c.names)[0].GetId()
 				n.mustCallChecks("hq", "accept", "path=/devices/r1/slots/c")
 				n.expect(2*time.Second, "hq")
 				if got := n.timeline("berlin", id); !strings.Contains(got, "cleared admin@hq") {
@@ -55,6 +57,44 @@ func TestHeavyLostPartIsUnknownUntilAccepted(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestHeavyFurtherLossIsNotifiedAgain(t *testing.T) {
+	t.Parallel()
+	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
+		n.mustCallChecks("hq", "set", "check=part-lost", "delay=1m")
+		r.change(func() { delete(r.rows, "a") })
+		id := n.expect(80*time.Second, "hq", lostParts+"(heat, link)")[0].GetId()
+		_, err := n.act("hq", &apiv1.ActOnAlertRequest{Id: id, Action: "acknowledge"})
+		n.must(err)
+		n.restart("berlin")
+		n.expect(2*time.Minute, "hq", lostParts+"(heat, link) [admin@hq]")
+
+		const both = "r1: 2 watched parts are gone or unreadable (heat, link)"
+		r.change(func() { delete(r.rows, "b") })
+		n.expect(50*time.Second, "hq", both+" [admin@hq]")
+		if a := n.expect(3*time.Minute, "hq", both)[0]; a.GetId() != id || a.GetWorsened() != 1 {
+			n.Errorf("HQ has %v", a)
+		}
+	})
+}
+
+func TestHeavyRenamedPartIsNotLost(t *testing.T) {
+	t.Parallel()
+	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
+		n.mustCallChecks("hq", "set", "check=part-lost", "delay=10s")
+		r.change(func() {
+			r.aliases, r.rows["old"] = map[string]string{"old": "serial 7", "new": "serial 7"}, rackRow{"up", 20, 0}
+		})
+		n.expect(10*time.Second, "hq")
+		r.change(func() {
+			r.rows["new"] = r.rows["old"]
+			delete(r.rows, "old")
+		})
+		n.expect(time.Minute, "hq")
+		r.change(func() { delete(r.rows, "new") })
+		n.expect(time.Minute, "hq", lostParts+"(heat, link)")
+	})
 }
 
 func TestHeavyAlertOutlastsItsPart(t *testing.T) {

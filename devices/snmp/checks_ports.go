@@ -18,9 +18,13 @@ const aggregate = `vars.type in ["ieee8023adLag", "propVirtual", "propMultiplexo
 	`(vars.type == "ieee8023adLag" && !vars.name.contains(".") || ` +
 	`vars.name.matches(r"(?i)^(po|port-?channel|ae|reth|trk|eth-trunk|lag|bagg|bridge-aggregation|bundle-ether)[ -]?\d+$"))`
 
-// transientPort holds for the interfaces of containers, virtual machines, tunnels and sessions.
+// guestPort holds for the interfaces and bridges of containers and virtual machines, which go down with them.
+const guestPort = `has(vars.name) && vars.name != null && vars.name.matches(` +
+	`r"^(veth[0-9a-zA-Z]|vnet\d|vif\d|tap\d+i\d|docker|br-[0-9a-f]{12}$|virbr|podman|lx[cd]|incusbr|cali|cni|flannel|cilium|fw(br|ln|pr)\d|epair|macvtap|vmnet|vboxnet)")`
+
+// transientPort holds for tunnels, sessions and adapters that are plugged in.
 const transientPort = `vars.type in ["ppp", "tunnel", "mplsTunnel", "slip", "other", "ieee80211", "wwanPP", "wwanPP2"] || vars.name.matches(` +
-	`r"(?i)^(veth|vnet|vif|tap|tun|ppp|docker|br-|virbr|cali|lxc|cni|flannel|cilium|fw(br|ln|pr)|epair|macv|vmnet|usb|enx|ovpn|wg|vi\d|virtual-access|<)")`
+	`r"(?i)^(veth|tap|tun|ppp|br-|macv|usb|enx|ovpn|wg|vi\d|virtual-access|<)")`
 
 // share is the percentage of packets in the worse direction that a counter such as "error" counts. Below
 // a minimum rate it is 0, because a single one is a large share on an idle port.
@@ -42,10 +46,11 @@ func portChecks() []profiles.DeviceCheck {
 		return c
 	}
 	flapping := port("port-flapping", "recent_changes")
-	flapping.Window = flapWindow
+	flapping.Window, flapping.Unless = flapWindow, "value > 0 && "+guestPort
 
 	down := port("port-down", "oper_status")
-	down.Where = profiles.Any(physicalPort, aggregate)
+	down.Where = profiles.All("!("+guestPort+")", profiles.Any(physicalPort, aggregate))
+	down.Identity = "index,hardware_address"
 	down.Unless = profiles.All(physicalPort, fmt.Sprintf("vars.recent_changes != null && vars.recent_changes >= %g", *flapping.Warning.Threshold))
 	down.Transient = fmt.Sprintf("%s || vars.name.matches(%q)", transientPort, slotAndPort) // the driver keeps those
 	down.Learn = `value == "up"`

@@ -28,6 +28,15 @@ func TestAggregateThatGoesDownAlone(t *testing.T) {
 	}
 }
 
+func TestBridgeOfStoppedContainersRaisesNothing(t *testing.T) {
+	library := shippedProfiles(t)
+	for name, want := range map[string]string{"docker0": "", "virbr0": "", "br-0123456789ab": "", "veth3fa1c2": "", "br-lan": "br-lan port-down warning"} {
+		w := newWatched(t, library, "M.2.2.1.8.1=1; M.2.2.1.3.1=6; M.2.2.1.2.1="+name)
+		w.after(t, "", "")
+		w.after(t, "M.2.2.1.8.1=2", want)
+	}
+}
+
 // TestWhichPortsMayVanish: the driver keeps the ports of stack members, and the loss of any other
 // counts unless it is virtual.
 func TestWhichPortsMayVanish(t *testing.T) {
@@ -38,7 +47,7 @@ func TestWhichPortsMayVanish(t *testing.T) {
 	for want, names := range map[string][]string{
 		"kept":    {"Gi2/0/1", "2:1", "10GE2/0/1", "2/A1", "xe-1/0/3:2", "2/g1", "Unit: 2 Slot: 0 Port: 1 Gigabit - Level"},
 		"lost":    {"eth0", "eno1", "ether3", "igb0", "port12", "24"},
-		"virtual": {"veth3fa1c2", "vnet4", "tap100i0", "ppp0", "cali12ab", "<pppoe-user>", "Vi2"},
+		"virtual": {"tun0", "enx00e04c680001", "ppp0", "<pppoe-user>", "Vi2"},
 	} {
 		for _, name := range names {
 			got := "lost"

@@ -19,12 +19,16 @@ const (
 	startingFor = 10 * time.Minute
 
 	stateMissing = "missing"
+	isMissing    = `(value == "` + stateMissing + `")`
 	// isAbsent holds for the states with which devices, and this driver, report an empty slot.
 	isAbsent = `(value in ["` + stateMissing + `", "notPresent", "notpresent", "absent", "entityAbsent", "fault_absent", "empty", "noDisk"])`
 )
 
 // removable are the checks on parts whose loss is a fault.
 var removable = []string{"fan", "power-supply", "disk", "raid"}
+
+// redundancy is the check on the members of a stack or a cluster, whose loss is a fault too.
+const redundancy = "redundancy"
 
 // slotAndPort matches the names of ports on stack members and line cards, such as Gi2/0/1, 10GE2/0/1,
 // 2:1, 2/A1, 2/g1 and "Unit: 2 Slot: 0 Port: 1 Gigabit - Level". Other interfaces are not kept, because
@@ -44,10 +48,18 @@ func (pl *plan) stateVariables(t *tablePlan) (states []int) {
 	if t.usage {
 		return []int{usage.oper}
 	}
+	var members []int
 	for _, c := range pl.candidates {
-		if at := t.schema.VariableIndex(c.Variable); c.table == t.declared && slices.Contains(removable, c.Name) && at >= 0 && t.schema.Variables[at].Type == model.TypeString {
+		switch at := t.schema.VariableIndex(c.Variable); {
+		case c.table != t.declared || at < 0 || t.schema.Variables[at].Type != model.TypeString:
+		case slices.Contains(removable, c.Name):
 			states = append(states, at)
+		case c.Name == redundancy && c.Transient == "":
+			members = append(members, at)
 		}
+	}
+	if len(states) == 0 { // one check is enough to tell of a loss
+		return members[:min(len(members), 1)]
 	}
 	return states
 }
@@ -60,8 +72,19 @@ func (d *device) watchLoss(c *profiles.DeviceCheck) {
 	case !slices.ContainsFunc(d.tables, func(t *tableState) bool {
 		return !t.usage && t.declared.Name == c.Table && slices.Contains(t.missing.states, t.schema.VariableIndex(c.Variable))
 	}):
-	case !slices.Contains(removable, c.Name) || c.Learn != "":
-		c.Unless = profiles.Any(`value == "`+stateMissing+`"`, c.Unless)
+	case c.Name == redundancy || slices.Contains(removable, c.Name) && c.Learn != "":
+		c.Learn, c.Critical.When = profiles.All("!"+isMissing, c.Learn), profiles.Any(isMissing, c.Critical.When)
+		if c.Where != "" {
+			c.Where = profiles.Any(isMissing, c.Where)
+		}
+		if c.Unless != "" {
+			c.Unless = profiles.All("!"+isMissing, c.Unless)
+		}
+		if c.Warning.When != "" {
+			c.Warning.When = profiles.All("!"+isMissing, c.Warning.When)
+		}
+	case !slices.Contains(removable, c.Name):
+		c.Unless = profiles.Any(isMissing, c.Unless)
 	default:
 		c.Learn, c.Critical.When = profiles.All("!"+isAbsent, c.Where), profiles.Any(isAbsent, c.Critical.When)
 		if c.Where != "" {

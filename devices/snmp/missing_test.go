@@ -75,3 +75,13 @@ func TestRebootWhileTheNodeIsStopped(t *testing.T) {
 	w.Checker = newWatched(t, w.library, "M.2.2.1.8.1=1").Checker
 	w.after(t, "", "") // a device that is added soon after its start
 }
+
+func TestMemberThatIsNoLongerListed(t *testing.T) {
+	const first = isCisco + "E.9.9.500.1.2.1.1.6.1001=4"
+	w := newWatched(t, shippedProfiles(t), first+"; E.9.9.500.1.2.1.1.6.2001=4; E.9.9.500.1.2.1.1.6.3001=9")
+	w.after(t, "", "")
+	w.drop(".1.3.6.1.4.1.9.9.500")
+	w.after(t, first, "")
+	w.after(t, "", "2001 redundancy critical") // the third was only provisioned
+	w.after(t, "E.9.9.500.1.2.1.1.6.2001=4", "")
+}

@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"slices"
 
 	"banyan/devices"
@@ -39,7 +40,7 @@ type checked struct {
 	state, detail string
 	judged        model.Time
 	memory        *rule.Memory
-	losses        string // for PartLost: the checks that have lost parts, with their numbers
+	losses        string // for PartLost: what has been lost
 }
 
 // remembers reports whether the check learns anything of its part.
@@ -211,7 +212,7 @@ func (s *Service) CheckStates(below model.Path) (states []checks.State) {
 		state := checks.State{Rule: c.Rule, Reading: c.reading, Path: in.path, Kind: in.kind, Value: template.Opaque(in.value), State: c.state, Detail: c.detail}
 		state.Lost = c.presence == lost && !e.deviceIsDown(c.Rule)
 		if c.countsLosses() {
-			state.Value = model.String(c.losses)
+			state.Value, state.Detail = model.Value{}, cmp.Or(state.Detail, c.losses)
 		}
 		if c.memo.InUse && in.level > rule.OK {
 			state.InUse, _ = c.InUse(e.inputOf(in, c.Vars, c.Settings))

@@ -33,7 +33,11 @@ func (e *engine) expect(in *instance) {
 	c.presence = present
 	lasting := c.Enabled && c.Lasting(e.inputOf(in, c.TransientVars, nil))
 	row, _ := e.Tree.Lookup(in.path)
-	c.memo = e.Checks.Learned.Change(c.part, func(m *checks.Memo) { m.Expected, m.Kind, m.Label = lasting, in.kind, row.Label })
+	identity := e.Checks.Identity(in.path, c.Rule)
+	c.memo = e.Checks.Learned.Change(c.part, func(m *checks.Memo) {
+		m.Expected, m.Told = lasting, false
+		m.Kind, m.Label, m.Identity = in.kind, row.Label, identity
+	})
 	e.Checks.Learned.SetLapsed(c.part, false)
 }
 
@@ -111,42 +115,77 @@ func (e *engine) goneStates(below model.Path) (states []checks.State) {
 // sourceChecks fail when a device's source of values does, which explains the loss of any part.
 var sourceChecks = []string{"unreadable", "exporter-collector"}
 
-// judgeLosses evaluates the check PartLost of a device. A loss does not count while another check
-// fails whose alert tells of it: one of the same row, or one of sourceChecks.
+// losses returns the lost checks of a device. One does not count while another check fails whose alert
+// tells of it: one of the same row, or one of sourceChecks.
+func (e *engine) losses(in *instance) []checks.State {
+	all := slices.DeleteFunc(e.Checks.Lapsed(in.path), func(state checks.State) bool {
+		other := e.instanceOf(state.Path, state.Rule)
+		_, there := e.Tree.Read(model.Address{Path: state.Path, Name: state.Rule.Variable})
+		if there && (other == nil || other.check == nil || other.check.presence != lost) {
+			return true
+		}
+		return state.Path != in.path && slices.ContainsFunc(e.byPath[state.Path], func(o *instance) bool { return o.check != nil && o.level > rule.OK })
+	})
+	for _, name := range sourceChecks {
+		if len(all) == 0 {
+			break
+		} else if _, fails := e.checkBeside(in, name); fails {
+			return nil
+		}
+	}
+	return all
+}
+
+// lossText counts the parts, and names their checks. It does not name the parts, since a reader of the
+// device's alerts may not be allowed to see them.
+func lossText(losses []checks.State) string {
+	parts, names := map[model.Address]bool{}, map[string]bool{}
+	for _, state := range losses {
+		part := model.Address{Path: state.Path}
+		if state.Path == state.Rule.Device {
+			part.Name = state.Rule.Variable
+		}
+		parts[part], names[state.Rule.Name] = true, true
+	}
+	subject := "1 watched part is"
+	if len(parts) > 1 {
+		subject = fmt.Sprint(len(parts), " watched parts are")
+	}
+	return fmt.Sprintf("%s gone or unreadable (%s)", subject, strings.Join(slices.Sorted(maps.Keys(names)), ", "))
+}
+
+// judgeLosses evaluates the check PartLost of a device.
 func (e *engine) judgeLosses(in *instance) (lifecycle.Verdict, string) {
 	c := in.check
 	if e.deviceIsDown(c.Rule) {
 		return lifecycle.Unknown, "the state of its device is not ok"
 	}
-	counts := map[string]int{}
-	for _, state := range e.Checks.Lapsed(in.path) {
-		other := e.instanceOf(state.Path, state.Rule)
-		_, there := e.Tree.Read(model.Address{Path: state.Path, Name: state.Rule.Variable})
-		if there && (other == nil || other.check == nil || other.check.presence != lost) {
-			continue
-		}
-		explained := state.Path != in.path && slices.ContainsFunc(e.byPath[state.Path], func(o *instance) bool { return o.check != nil && o.level > rule.OK })
-		if !explained {
-			counts[state.Rule.Name]++
-		}
-	}
-	if len(counts) > 0 && slices.ContainsFunc(sourceChecks, func(name string) bool {
-		_, fails := e.checkBeside(in, name)
-		return fails
-	}) {
-		clear(counts)
-	}
-
-	var parts []string
-	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		parts = append(parts, fmt.Sprintf("%s (%d)", name, counts[name]))
-	}
-	if c.losses, c.reading.Excluded = strings.Join(parts, ", "), len(parts) == 0; len(parts) == 0 {
+	losses := e.losses(in)
+	if c.losses, c.reading.Excluded = "", len(losses) == 0; len(losses) == 0 {
 		return lifecycle.Clear, ""
 	}
-	in.level = c.Level(&rule.Reading{Measure: rule.None, State: rule.Warning}, rule.OK)
-	e.refreshMessage(in)
+	c.losses, in.level = lossText(losses), c.Level(&rule.Reading{Measure: rule.None, State: rule.Warning}, rule.OK)
+	if e.refreshMessage(in); in.Active() {
+		e.tellLosses(in, losses)
+	}
 	return lifecycle.Raise, ""
+}
+
+// tellLosses makes an active alert worse when a further part has been lost for the delay. Otherwise an
+// old loss that someone has acknowledged would hide all later ones.
+func (e *engine) tellLosses(in *instance, losses []checks.State) {
+	told, further := max(in.Record.Since, in.Record.WorseAt), false
+	for _, state := range losses {
+		part := e.Checks.Learned.Part(state.Path, state.Rule)
+		if e.Checks.Learned.Of(part).Told || state.LostSince > told && e.within(state.LostSince, in.check.Wait) {
+			continue
+		}
+		further = further || state.LostSince > told
+		e.Checks.Learned.Change(part, func(m *checks.Memo) { m.Told = true })
+	}
+	if further {
+		in.Worsen(e.step(in, nil), in.check.losses)
+	}
 }
 
 // AcceptChecks makes checks forget the parts that are lost or not in use now, and ends their alerts as

@@ -26,7 +26,9 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 	message, measure, unit := in.def.message, r.Value, r.Unit
 	if k := in.check; k != nil {
 		message, measure, unit = template.OfCheck(k.Name, k.Message, variableNames, in.device), cmp.Or(k.losses, checks.Rounded(k.reading.Measure), r.Value), cmp.Or(k.Unit, unit)
-		r.Value = cmp.Or(k.losses, r.Value)
+		if k.countsLosses() {
+			r.Value = "" // the state of the device says nothing about them
+		}
 		r.Labels, r.Description = map[string]string{labelCheck: k.Name}, lifecycle.Shorten(cmp.Or(in.def.description, k.Description), lifecycle.MaxMessageBytes)
 	}
 	r.Message = message.Render(func(name string) string {

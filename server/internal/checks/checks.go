@@ -47,17 +47,18 @@ type Engine interface {
 
 // State is a check of one row at one time.
 type State struct {
-	Rule    *rule.Rule
-	Reading rule.Reading
-	Path    model.Path
-	Kind    string
-	Label   string // of a row that is gone
-	Value   model.Value
-	State   string // a level, or one of the constants
-	Detail  string
-	Alert   string // the ID of its active alert
-	InUse   bool   // it fails although its part is in use, so accepting it changes nothing
-	Lost    bool   // it has applied, and its part is gone, unreadable or no longer qualifies
+	Rule      *rule.Rule
+	Reading   rule.Reading
+	Path      model.Path
+	Kind      string
+	Label     string // of a row that is gone
+	Value     model.Value
+	State     string // a level, or one of the constants
+	Detail    string
+	Alert     string     // the ID of its active alert
+	InUse     bool       // it fails although its part is in use, so accepting it changes nothing
+	Lost      bool       // it has applied, and its part is gone, unreadable or no longer qualifies
+	LostSince model.Time // for Lapsed
 }
 
 // States besides the levels.

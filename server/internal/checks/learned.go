@@ -68,6 +68,8 @@ type Memo struct {
 	Expected bool   `json:"expected,omitempty"`
 	Kind     string `json:"kind,omitempty"`
 	Label    string `json:"label,omitempty"`
+	Identity string `json:"identity,omitempty"` // the values of the variables that the check's Identity names
+	Told     bool   `json:"told,omitempty"`     // an alert has reported its loss
 
 	Neighbours string `json:"neighbours,omitempty"` // the names at the other end of a port, one on each line
 }
@@ -84,11 +86,11 @@ type Learned struct {
 	mu      sync.Mutex // guards the rest
 	parts   map[Part]Memo
 	unsaved map[Part]bool
-	lapsed  map[model.ContextID]map[Part]bool // by device: expected parts that are not being checked
+	lapsed  map[model.ContextID]map[Part]model.Time // by device: since when expected parts have not been checked
 }
 
 func newLearned(env controller.Env) *Learned {
-	return &Learned{env: env, wake: make(chan struct{}, 1), parts: map[Part]Memo{}, unsaved: map[Part]bool{}, lapsed: map[model.ContextID]map[Part]bool{}}
+	return &Learned{env: env, wake: make(chan struct{}, 1), parts: map[Part]Memo{}, unsaved: map[Part]bool{}, lapsed: map[model.ContextID]map[Part]model.Time{}}
 }
 
 // Part names a device or a row for one of its checks.
@@ -111,7 +113,7 @@ func (l *Learned) Change(p Part, edit func(*Memo)) Memo {
 	defer l.mu.Unlock()
 	m := l.parts[p]
 	if edit(&m); !m.Expected {
-		m.Kind, m.Label = "", ""
+		m.Kind, m.Label, m.Identity, m.Told = "", "", "", false
 		l.setLapsed(p, false)
 	}
 	if m == l.parts[p] {
@@ -129,8 +131,9 @@ func (l *Learned) SetLapsed(p Part, lapsed bool) (changed bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	lapsed = lapsed && l.parts[p].Expected
-	changed = l.lapsed[p.Device][p] != lapsed
-	l.setLapsed(p, lapsed)
+	if changed = (l.lapsed[p.Device][p] != 0) != lapsed; changed {
+		l.setLapsed(p, lapsed)
+	}
 	return changed
 }
 
@@ -138,9 +141,9 @@ func (l *Learned) setLapsed(p Part, lapsed bool) {
 	of := l.lapsed[p.Device]
 	switch {
 	case lapsed && of == nil:
-		l.lapsed[p.Device] = map[Part]bool{p: true}
+		l.lapsed[p.Device] = map[Part]model.Time{p: model.TimeOf(l.env.Now())}
 	case lapsed:
-		of[p] = true
+		of[p] = model.TimeOf(l.env.Now())
 	default:
 		if delete(of, p); len(of) == 0 {
 			delete(l.lapsed, p.Device)
@@ -148,14 +151,11 @@ func (l *Learned) setLapsed(p Part, lapsed bool) {
 	}
 }
 
-// Lapsed returns the expected parts of a device that are not being checked.
-func (l *Learned) Lapsed(device model.ContextID) []Part {
+// Lapsed returns the expected parts of a device that are not being checked, and since when.
+func (l *Learned) Lapsed(device model.ContextID) map[Part]model.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.lapsed[device] == nil {
-		return nil
-	}
-	return slices.Collect(maps.Keys(l.lapsed[device]))
+	return maps.Clone(l.lapsed[device])
 }
 
 func (l *Learned) load(ctx context.Context) error {

@@ -10,6 +10,7 @@ import (
 	"banyan/model"
 	"banyan/profiles"
 	"banyan/server/internal/checks/rule"
+	"banyan/server/internal/controller"
 	"banyan/tree"
 )
 
@@ -18,8 +19,8 @@ import (
 // Its delay outlasts the start of a large device, which lists its parts late.
 var PartLost = profiles.DeviceCheck{
 	Name: "part-lost", Variable: devices.VariableState, Warning: profiles.Level{When: "false"}, Delay: 15 * time.Minute, Transient: "true", Live: true, Added: true,
-	Message:     "{device}: parts that were watched are gone or unreadable: {measure}",
-	Description: "Parts that were watched are gone, unreadable or in an unknown state; their checks are unknown. Repair them, or accept the new state.",
+	Message:     "{device}: {measure}",
+	Description: "Parts that were watched are gone, unreadable or in an unknown state. The device's checks list them as unknown. Repair them, or accept the new state.",
 }
 
 // neutralSettings do not decide which parts a device shows.
@@ -74,12 +75,13 @@ func (s *Service) Lapsed(below model.Path) (states []State) {
 	}
 	s.mu.Unlock()
 	for id, device := range owners {
-		for _, p := range s.Learned.Lapsed(id) {
+		for p, since := range s.Learned.Lapsed(id) {
 			path, _ := device.Join(p.Row)
 			if r := s.Expecting(path, p); r != nil && below.Contains(path) {
 				m := s.Learned.Of(p)
 				states = append(states, State{
-					Rule: r, Reading: rule.Unread, Path: path, Kind: m.Kind, Label: m.Label, State: StateUnknown, Detail: "its device no longer lists it", Lost: true,
+					Rule: r, Reading: rule.Unread, Path: path, Kind: m.Kind, Label: m.Label,
+					State: StateUnknown, Detail: "its device no longer lists it", Lost: true, LostSince: since,
 				})
 			}
 		}
@@ -88,18 +90,40 @@ func (s *Service) Lapsed(below model.Path) (states []State) {
 }
 
 // Expecting returns the check that expects a part at a path, or nil. It ends the expectation if the
-// check no longer exists or is disabled, or if the driver has replaced the row.
+// check no longer exists or is disabled, or if the row has been replaced or renamed.
 func (s *Service) Expecting(path model.Path, p Part) *rule.Rule {
 	rules, availability := s.Rules(path)
 	if availability != Known || !s.Learned.Of(p).Expected {
 		return nil
 	}
 	at := slices.IndexFunc(rules, func(r *rule.Rule) bool { return r.Name+" "+r.Variable == p.Check })
-	if _, there := s.cfg.Tree.Lookup(path); at < 0 || !rules[at].Enabled || rules[at].Replaceable && !there {
+	if _, there := s.cfg.Tree.Lookup(path); at < 0 || !rules[at].Enabled || !there && s.replaced(path, p, rules[at]) {
 		s.Learned.Change(p, Unexpect)
 		return nil
 	}
 	return rules[at]
+}
+
+func (s *Service) replaced(path model.Path, p Part, r *rule.Rule) bool {
+	identity := s.Learned.Of(p).Identity
+	if r.Replaceable || identity == "" {
+		return r.Replaceable
+	}
+	rows := controller.DirectlyBelow(s.cfg.Tree, path.Parent())
+	return slices.ContainsFunc(rows, func(row tree.Context) bool { return s.Identity(row.Path, r) == identity })
+}
+
+// Identity returns the values by which a check knows a row under any name. It is empty if one of them is.
+func (s *Service) Identity(row model.Path, r *rule.Rule) string {
+	var values []string
+	for _, name := range controller.SplitList(r.Identity) {
+		read, _ := s.cfg.Tree.Read(model.Address{Path: row, Name: name})
+		if v := read.Sample.Value; v.IsNone() || v.String() == "" {
+			return ""
+		}
+		values = append(values, read.Sample.Value.String())
+	}
+	return strings.Join(values, " ")
 }
 
 // classes are the kinds of parts that a piece of equipment may have, each with its check.
