@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 
 	"banyan/model"
@@ -72,12 +73,23 @@ For a device, a note names the classes of parts that nothing watches.`,
 	return cmd
 }
 
+// addChecks adds a line for each check. A value gets its variable's name unless it speaks for itself.
 func addChecks(t *table, page *resultTable) {
+	sameName := map[[2]string]int{}
+	for i := range page.rows {
+		sameName[[2]string{page.cell(i, "path"), page.cell(i, "check")}]++
+	}
+
 	for i := range page.rows {
 		cell := func(name string) string { return page.cell(i, name) }
 		value, source := cell("value"), cell("source")
 		if value != "" {
 			value = strings.TrimSpace(value + " " + cell("unit"))
+		}
+		_, notNumber := strconv.ParseFloat(value, 64)
+		bare := notNumber == nil || value == "true" || value == "false"
+		if value != "" && (bare || sameName[[2]string{cell("path"), cell("check")}] > 1) {
+			value = cell("variable") + "=" + value
 		}
 		if names := cell("overrides"); names != "" {
 			source += " (" + names + ")"
