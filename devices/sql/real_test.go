@@ -287,6 +287,8 @@ func TestHeavyPostgreSQL(t *testing.T) {
 	w.shows("replication_lag - bad", "checks [receiving_wal db-replication critical]")
 	s.start()
 	w.shows("replication_lag 0 good", "checks []")
+	standby.run("SELECT pg_promote()")
+	w.shows("standby false", "checks [standby db-replication warning]")
 
 	for name, value := range map[string]string{"PGPASSWORD": password, "PGOPTIONS": "-c nonsense=1", "PGSSLROOTCERT": s.home + "/none", "PGTARGETSESSIONATTRS": "standby"} {
 		t.Setenv(name, value)

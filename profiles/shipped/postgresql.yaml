@@ -66,7 +66,7 @@ points:
   version: {query: server, type: string, description: Version of the server.}
   software_version: {query: server, column: version, type: string, description: "Version of the server, under the name that all devices use."}
   uptime: {query: server, unit: s, description: Time since the server started.}
-  standby: {query: server, type: bool, informative: true, description: Whether the server is a standby.}
+  standby: {query: server, type: bool, description: Whether the server is a standby.}
   sees_all_sessions: {query: server, type: bool, description: "Whether the user may see the sessions of others, as with the role pg_monitor."}
   connections: {query: connections, type: int64, description: "Client connections, including this one."}
   connection_limit: {query: connections, type: int64, description: max_connections without the reserved ones.}
@@ -125,8 +125,10 @@ checks:
     {value: wraparound, warning: 50, critical: 75, hysteresis: 2, message: "{device}: {measure} % of the transaction IDs are used",
      description: Near 100 % the server refuses writes. Find what prevents vacuum.}
   db-replication:
-    {value: receiving_wal, where: vars.standby == true, critical_when: value == false, delay: 1m, message: "{device}: the standby does not stream from its primary",
-     description: Replication has stopped. Disable this check for a standby that only restores archived WAL.}
+    - {value: receiving_wal, where: vars.standby == true, transient: true, critical_when: value == false, delay: 1m, message: "{device}: the standby does not stream from its primary",
+       description: Replication has stopped. Disable this check for a standby that only restores archived WAL.}
+    - {value: standby, learn: value == true, warning_when: value == false, message: "{device}: the standby has been promoted, and no longer replicates",
+       description: "The server is now a primary. If that was intended, accept the new state."}
   # There is no lag while replication has stopped, which db-replication reports.
   db-replication-lag:
     {value: replication_lag, where: vars.standby == true, transient: true,
