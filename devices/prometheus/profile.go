@@ -31,6 +31,8 @@ type (
 		By     []string          `profile:"by,required"` // labels whose values name a row
 		Where  map[string]string `profile:"where"`       // patterns that a series' labels must all match
 		Unless map[string]string `profile:"unless"`      // patterns that they must not match
+
+		ShownIf map[string]string `profile:"shown_if"` // texts that columns must have, or have had lately
 	}
 )
 
@@ -49,6 +51,7 @@ type tablePlan struct {
 	where, unless      labelPatterns
 	schema             *model.Schema
 	columns            []*point
+	shownIf            map[int]string // by column
 }
 
 type point struct {
@@ -80,6 +83,7 @@ func Check(p *profiles.Profile) {
 		}
 		checkFormulas(made.columns)
 		made.where, made.unless = checkPatterns(&t.Source, "where", k.Where), checkPatterns(&t.Source, "unless", k.Unless)
+		made.shownIf = checkShownIf(t, k.ShownIf)
 		l.tables = append(l.tables, made)
 		l.utf8 = l.utf8 || slices.ContainsFunc(k.By, needsUTF8) || slices.ContainsFunc(made.columns, (*point).needsUTF8)
 	}
@@ -124,14 +128,14 @@ func (p *point) needsUTF8() bool {
 // profiled is the view of a profile.
 type profiled struct {
 	plan   *plan
-	rows   []*devices.Rows
+	rows   []*shownRows
 	before counterReadings
 }
 
 func newProfiled(p *plan) *profiled {
 	v := &profiled{plan: p, before: counterReadings{}}
 	for i := range p.tables {
-		v.rows = append(v.rows, &devices.Rows{Segment: p.tables[i].name, Label: p.tables[i].title})
+		v.rows = append(v.rows, &shownRows{Rows: devices.Rows{Segment: p.tables[i].name, Label: p.tables[i].title}})
 	}
 	return v
 }
@@ -247,7 +251,11 @@ func (p *point) number(m match) float64 {
 }
 
 // table publishes one row for each combination of label values in the series of its columns.
-func (r *round) table(publish devices.Publisher, t *tablePlan, placed *devices.Rows) error {
+func (r *round) table(publish devices.Publisher, t *tablePlan, placed *shownRows) error {
+	if err := placed.begin(publish, t, r.now); err != nil {
+		return err
+	}
+
 	cells := map[string][][]match{}
 	for c, p := range t.columns {
 		for _, m := range p.fitting(r.all) {
@@ -276,7 +284,9 @@ func (r *round) table(publish devices.Publisher, t *tablePlan, placed *devices.R
 				row.Label = list[c].Value.Text()
 			}
 		}
-		rows, readings = append(rows, row), append(readings, list)
+		if placed.shows(t, row, list, r.now) {
+			rows, readings = append(rows, row), append(readings, list)
+		}
 	}
 	to, err := placed.Place(publish, rows)
 	if err != nil {

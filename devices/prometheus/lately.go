@@ -1,0 +1,71 @@
+package prometheus
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"banyan/devices"
+	"banyan/model"
+	"banyan/profiles"
+)
+
+// shownFor is how long a row is still shown after it last met shown_if, so that its alert clears
+// instead of being withdrawn.
+const shownFor = time.Hour
+
+// checkShownIf reads a table's key shown_if.
+func checkShownIf(t *profiles.Table, texts map[string]string) map[int]string {
+	byColumn := map[int]string{}
+	for name, text := range texts {
+		at := slices.IndexFunc(t.Columns, func(c profiles.Point) bool { return c.Name == name && c.Type == model.TypeString })
+		if at < 0 {
+			t.Source.Fault("shown_if", "name a column of text", "the table has no such column %.40q", name)
+			continue
+		}
+		byColumn[at] = text
+	}
+	return byColumn
+}
+
+// shownRows are the rows of a profile's table.
+type shownRows struct {
+	devices.Rows
+	met map[string]model.Time // by label, when a row last met shown_if; nil before the first scrape
+}
+
+// begin forgets the rows whose time is up. The first scrape starts with those from before a restart of the node.
+func (s *shownRows) begin(publish devices.Publisher, t *tablePlan, now model.Time) error {
+	maps.DeleteFunc(s.met, func(_ string, at model.Time) bool { return now.Std().Sub(at.Std()) > shownFor })
+	if len(t.shownIf) == 0 || s.met != nil {
+		return nil
+	}
+
+	folder, err := publish.Child(s.Segment, s.Label, devices.FolderSchema)
+	if err != nil {
+		return err
+	}
+	s.met = map[string]model.Time{}
+	for _, child := range devices.StoredChildren(folder) {
+		s.met[child.Label] = now
+	}
+	return nil
+}
+
+// shows reports whether a row with these readings is shown.
+func (s *shownRows) shows(t *tablePlan, row devices.Row, readings []devices.Update, now model.Time) bool {
+	if len(t.shownIf) == 0 {
+		return true
+	}
+
+	label := cmp.Or(row.Label, row.Name)
+	for column, text := range t.shownIf {
+		if v := readings[column].Value; v.IsNone() || v.Text() != text {
+			_, lately := s.met[label]
+			return lately
+		}
+	}
+	s.met[label] = now
+	return true
+}
