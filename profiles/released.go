@@ -6,7 +6,7 @@ import (
 )
 
 // releasedChecks has a line "PROFILE CHECK TABLE:VALUE" for each check of the built-in profiles of
-// release 0.3.0. A check that has moved to another profile is listed for that one too.
+// release 0.3.0. A check that has moved to another profile, or has been split, is listed as it is now.
 //
 //go:embed released-checks.txt
 var releasedChecks string

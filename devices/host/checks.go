@@ -13,6 +13,11 @@ import (
 
 var _ devices.Checked = (*device)(nil)
 
+// transientMount matches the mounts of removable media, containers, snapshots and automounts. The
+// profiles of other drivers repeat it.
+const transientMount = `^/efi$|^/(media|Volumes|run|snap|var/snap|tmp|var/tmp)/|/(docker|containerd|containers|kubelet|rancher|lxc|lxcfs|lxd|incus|machines|schroot|` +
+	`iocage|ix-applications|\.ix-apps|\.zfs/snapshot|\.?gvfs|@docker|container-station[^/]*|external|volumeUSB\d*)/|/(sub|base)vol-\d+-`
+
 var checks = func() devices.FixedChecks {
 	// The node restarts with its host, so it cannot compare uptimes. What is learned survives,
 	// and tells a reboot from a node that is set up on a machine which has just started.
@@ -22,7 +27,7 @@ var checks = func() devices.FixedChecks {
 	// Images are told by their type: in the service's sandbox nearly every mount is read-only.
 	disk := profiles.Standard("filesystem", "disks", "used_percent")
 	disk.Where = `!(vars.file_system in ["squashfs", "iso9660", "udf", "erofs", "cramfs", "romfs", "cd9660", "devfs", "tmpfs", "ramfs"])`
-	disk.Transient = `vars.mount_point.matches("^/(media|run|snap|Volumes|var/snap|var/lib/(docker|containerd|containers|kubelet))/") || vars.device.startsWith("/dev/loop")`
+	disk.Transient = `vars.mount_point.matches(r"` + transientMount + `") || vars.device.startsWith("/dev/loop")`
 
 	unit := profiles.Standard("systemd-unit", unitFolder, "state")
 	unit.Critical.When = `value == "failed"`

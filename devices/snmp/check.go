@@ -49,6 +49,7 @@ type pointKeys struct {
 	Unless   map[string]string `profile:"unless"`   // matching rows have no value
 
 	ListedIn []string `profile:"listed_in"`
+	SizeIn   []string `profile:"size_in"`
 	SameAs   []string `profile:"same_as"`
 	Limit    string   `profile:"limit"`
 

@@ -115,6 +115,9 @@ func (d *device) Checks() (checks []profiles.DeviceCheck, known bool) {
 
 func (w *watch) begin(p *plan) {
 	w.plan, w.states, w.outcomes = p, make([]candidateState, len(p.candidates)), nil
+	for i := range w.states {
+		w.states[i].alone = confirmPolls - 1 // an alert from before a restart needs its check at once
+	}
 }
 
 // see notes which candidates of the checks sections have a value in a row, or with a nil table in

@@ -8,9 +8,20 @@ import (
 	"banyan/profiles"
 )
 
-// selfTest holds while a UPS tests its battery, unless it gives another reason for using it.
-const selfTest = `has(vars.test_result) && vars.test_result in ["testInProgress", "inProgress"] && ` +
-	`!(has(vars.last_transfer) && vars.last_transfer != null && vars.last_transfer != "selfTest")`
+// Why a UPS may use its battery although it has mains power.
+const (
+	selfTest = `has(vars.test_result) && vars.test_result in ["testInProgress", "inProgress"] || ` +
+		`has(vars.battery_test) && vars.battery_test in ["testInProgress", "inProgress"]`
+	calibration = `has(vars.calibration) && vars.calibration == "inProgress" || ` +
+		`has(vars.test_kind) && vars.test_kind == "1.3.6.1.2.1.33.1.7.7.5" && has(vars.test_result) && vars.test_result == "inProgress"`
+)
+
+// byChoice holds during a test, unless the UPS gives another reason for using its battery or its input is dead.
+func byChoice(test string) string {
+	otherReason := has("last_transfer") + ` && vars.last_transfer != "selfTest"`
+	noInput := has("input_voltage") + ` && vars.input_voltage < 50`
+	return fmt.Sprintf("((%s) && !(%s) && !(%s))", test, otherReason, noInput)
+}
 
 // has holds if another variable has a good value. Reading a doubtful one would leave the whole check
 // undecided, which must not happen because of a detail.
@@ -25,10 +36,13 @@ func deviceChecks() []profiles.DeviceCheck {
 	reboot.Measure = `double((` + has("system_uptime") + ` && vars.system_uptime > value ? vars.system_uptime : value).getSeconds()) / 60.0`
 	reboot.Learn = `vars.restarts > 0 || ` + reboot.Measure + ` > 16.0`
 
+	// A calibration drains the battery on purpose.
+	draining := "value && !" + byChoice(calibration) + " && "
 	onBattery := profiles.Standard("ups-on-battery", "", "on_battery")
-	onBattery.Measure = `value && ` + has("battery_runtime") + ` ? dyn(double(vars.battery_runtime.getSeconds()) / 60.0) : null`
-	onBattery.Warning.When = "value && !(" + selfTest + ")"
-	onBattery.Critical.When = `value && (has(vars.battery_health) && vars.battery_health in ["warning", "failed"] || ` + has("battery_charge") + ` && vars.battery_charge <= 20)`
+	onBattery.Measure = draining + has("battery_runtime") + ` ? dyn(double(vars.battery_runtime.getSeconds()) / 60.0) : null`
+	onBattery.Warning.When = draining + "!" + byChoice(selfTest)
+	onBattery.Critical.When = `value && has(vars.battery_health) && vars.battery_health == "failed" || ` +
+		draining + `(has(vars.battery_health) && vars.battery_health == "warning" || ` + has("battery_charge") + ` && vars.battery_charge <= 20)`
 	onBattery.Critical.Limit = `vars.low_battery_time != null && vars.low_battery_time > duration("0s") ? dyn(double(vars.low_battery_time.getSeconds()) / 60.0) : null`
 
 	// While the UPS runs on battery, a low battery is part of that alert.
@@ -36,7 +50,11 @@ func deviceChecks() []profiles.DeviceCheck {
 	battery.Unless, battery.Message = "has(vars.on_battery) && vars.on_battery == true", "{device}: the battery is low, worn or faulty ({value})"
 	battery.Warning.When, battery.Critical.When = `value != "ok"`, `value == "failed"`
 
-	return []profiles.DeviceCheck{reboot, profiles.Standard("cpu", "", "cpu_percent"), profiles.Standard("memory", "", "memory_used_percent"), onBattery, battery}
+	// Many printers always report all their memory as used.
+	memory := profiles.Standard("memory", "", "memory_used_percent")
+	memory.Unless = "has(vars.printer_status) && value >= 100"
+
+	return []profiles.DeviceCheck{reboot, profiles.Standard("cpu", "", "cpu_percent"), memory, onBattery, battery}
 }
 
 // Checks lists the checks that the driver has, besides those in the checks sections of profiles.

@@ -13,6 +13,7 @@ import (
 // derivedKeys are the keys of columns that are computed from other rows, for checks.
 type derivedKeys struct {
 	listedIn []string // tables in which a row of the same label makes it true
+	sizeIn   []string // tables in which a row of the same label has the true size
 	sameAs   []int    // columns that make it true if an earlier row has the same values in all
 	limit    int      // 1 + the index in limitNames; 0 for none
 }
@@ -25,6 +26,9 @@ func (k *derivedKeys) compares() bool { return len(k.listedIn)+len(k.sameAs) > 0
 
 func checkDerived(p *profiles.Point, o *object, keys *pointKeys, t *profiles.Table) {
 	o.listedIn, o.limit = keys.ListedIn, 1+slices.Index(limitNames, keys.Limit)
+	if o.sizeIn = keys.SizeIn; len(o.sizeIn) > 0 && keys.Times == "" {
+		p.Source.Fault("size_in", "add times", "only a count of allocation units is compared with a size")
+	}
 	if t == nil {
 		if len(keys.ListedIn)+len(keys.SameAs)+len(keys.Limit) > 0 {
 			p.Source.Fault("", "leave listed_in, same_as and limit out", "only a column of a table can have one of these")

@@ -28,6 +28,7 @@ type row struct {
 	name     string     // what the device calls it
 	label    string     // the name, made unique; set while the row is shown
 	gone     string     // its name, if the device no longer lists it and its index is made up; see vanishing
+	size     float64    // its column size, for size_in; 0 if that is not good
 	hidden   bool
 	counters []counter // counter state for rates, by point
 	began    uint64    // ifCounterDiscontinuityTime

@@ -1,7 +1,6 @@
 package snmp
 
 import (
-	"math"
 	"strings"
 
 	"banyan/devices"
@@ -35,35 +34,18 @@ func (t *tableState) batch(d *device, w *row) []devices.Update {
 		} else {
 			u.Value, u.Quality = t.value(d, w, p)
 		}
+		if p.declared.Name == "size" {
+			w.size = goodNumber(u)
+		}
 		batch = append(batch, u)
 	}
-	t.doubtOverflows(cells, batch)
+	t.doubtOverflows(d, w, batch)
 	t.compare(d, w, batch)
 	if t.usage {
 		batch = w.flaps.add(addUsage(batch, speed, source), w.at)
 	}
 	t.scratch.batch = batch
 	return batch
-}
-
-// doubtOverflows makes a row's sizes uncertain, and the share of them, if a count of allocation units
-// has overflowed in the agent. Some let it wrap, so that the share is out of range, and some stop at
-// the largest number.
-func (t *tableState) doubtOverflows(cells []reading, batch []devices.Update) {
-	for i := range t.points {
-		if t.points[i].percentOf < 0 {
-			continue
-		}
-		total := &t.points[t.points[i].percentOf]
-		if count, _ := total.first(cells); total.times < 0 || batch[i].Quality != qualityRange && count.number != math.MaxInt32 {
-			continue
-		}
-		for k := range t.points {
-			if k == i || t.points[k].times == total.times {
-				batch[k].Quality = batch[k].Quality.Worse(qualityRange)
-			}
-		}
-	}
 }
 
 // failedBatch returns the updates for a row that could not be read because the table's walk failed.

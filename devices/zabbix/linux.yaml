@@ -49,13 +49,18 @@ checks:
   cpu: {value: cpu_percent}
   memory: {value: memory_used_percent}
   reboot: {value: uptime, measure: "double(value.getSeconds()) / 60.0", learn: 'value > duration("16m")'}
-  filesystem: {table: storage, value: used_percent, transient: 'vars.name.matches("^/(media|Volumes|var/lib/containerd)/")'}
+  filesystem:
+    table: storage
+    value: used_percent
+    transient: >-
+      vars.name.matches(r"^/efi$|^/(media|Volumes|run|snap|var/snap|tmp|var/tmp)/|/(docker|containerd|containers|kubelet|rancher|lxc|lxcfs|lxd|incus|machines|schroot|iocage|ix-applications|\.ix-apps|\.zfs/snapshot|\.?gvfs|@docker|container-station[^/]*|external|volumeUSB\d*)/|/(sub|base)vol-\d+-")
   # Below one error in ten seconds the share is 0, because one error is a large share on an idle port.
   port-errors:
-    - {table: interfaces, value: in_error_rate, transient: &passing 'vars.name.matches("^(tun|wg|macvtap|vif|ppp|usb|eni|gke|azv|cilium|cni|flannel|podman|tailscale|zt)")',
+    - {table: interfaces, value: in_error_rate, transient: &passing 'vars.name.matches("^(veth|vnet|macvtap|vif|tap|tun|wg|ovpn|ppp|usb|enx|wwan|fw(br|ln|pr)|docker|br-|virbr|lx[cd]|incus|cali|cni|flannel|cilium|kube-|eni|gke|azv|podman|tailscale|zt)")',
        measure: "value < 0.1 ? 0.0 : 100.0 * value / (value + vars.in_packet_rate)"}
     - {table: interfaces, value: out_error_rate, transient: *passing, measure: "value < 0.1 ? 0.0 : 100.0 * value / (value + vars.out_packet_rate)"}
-  port-down: {table: interfaces, value: oper_status, transient: *passing, learn: 'value == "up"', ok: up|dormant}
+  # A bridge goes down with its last guest.
+  port-down: {table: interfaces, value: oper_status, where: '!vars.name.matches("^(podman|lxdbr|incusbr|kube-|cni|flannel)")', transient: *passing, learn: 'value == "up"', ok: up|dormant}
   port-utilization:
     table: interfaces
     value: in_rate

@@ -26,6 +26,7 @@ points:
   output_current: {oid: 1.3.6.1.4.1.318.1.1.1.4.2.4.0, type: float64, unit: A, description: Output current (upsAdvOutputCurrent).}
   test_result: {oid: 1.3.6.1.4.1.318.1.1.1.7.2.3.0, values: {1: ok, 2: failed, 3: invalidTest, 4: testInProgress}, description: Result of the last self-test (upsAdvTestDiagnosticsResults).}
   test_date: {oid: 1.3.6.1.4.1.318.1.1.1.7.2.4.0, as: text, description: Date of the last self-test (upsAdvTestLastDiagnosticsDate).}
+  calibration: {oid: 1.3.6.1.4.1.318.1.1.1.7.2.6.0, values: {1: ok, 2: invalid, 3: inProgress, 4: refused, 5: aborted, 6: pending, 7: unknown}, informative: true, description: Result of the last calibration of the run time (upsAdvTestCalibrationResults).}
   low_battery_time: {oid: 1.3.6.1.4.1.318.1.1.1.5.2.8.0, type: duration, description: Remaining run time at which the battery counts as low (upsAdvConfigLowBatteryRunTime).}
   bad_battery_packs: {oid: 1.3.6.1.4.1.318.1.1.1.2.2.6.0, type: int64, no_value: [-1], description: Defective external battery packs (upsAdvBatteryNumOfBadBattPacks).}
   exact_battery_temperature: {oid: 1.3.6.1.4.1.318.1.1.1.2.3.2.0, type: float64, scale: 0.1, unit: °C, no_value: [-1, 4294967295], description: Battery temperature in tenths of a degree (upsHighPrecBatteryTemperature).}
@@ -55,6 +56,7 @@ checks:
   overall-status:
     value: state_flags
     where: value.matches("^[01]+$")
+    unless: vars.calibration == "inProgress"
     ok_when: '!value.matches("^(|.{20}|.{22,27}|.{32}|.{36,38}|.{40,42}|.{44,45}|.{47,49}|.{52}|.{54,55}|.{59})1")'
     critical_when: value.matches("^(.{49}|.{52})1")
     depends_on: [ups-on-battery, battery, ups-output, ups-load, temperature, humidity, hardware, sensor]

@@ -105,12 +105,14 @@ tables:
       state: {oid: 1.3.6.1.4.1.9.9.117.1.4.1.1.1, values: {1: unknown, 2: up, 3: down, 4: warning}, description: State (cefcFanTrayOperStatus).}
   power_modules:
     title: Power modules
+    index: [physical]
     label: name
     rows: state
     where: {class: powerSupply}
     columns:
       name: {oid: [1.3.6.1.2.1.47.1.1.1.1.7, 1.3.6.1.2.1.47.1.1.1.1.2], static: true, as: text, description: Name (entPhysicalName or entPhysicalDescr).}
       class: {oid: 1.3.6.1.2.1.47.1.1.1.1.5, static: true, values: {6: powerSupply}, informative: true, description: Kind (entPhysicalClass).}
+      supply_state: &supply {oid: 1.3.6.1.4.1.9.9.13.1.5.1.3, by: physical, values: {1: normal, 2: warning, 3: critical, 4: shutdown, 5: notPresent, 6: notFunctioning}, informative: true, description: "Its state in power_supplies, which tells an empty bay (ciscoEnvMonSupplyState)."}
       state: {oid: 1.3.6.1.4.1.9.9.117.1.1.2.1.2, values: &power {1: offEnvOther, 2: "on", 3: offAdmin, 4: offDenied, 5: offEnvPower, 6: offEnvTemp, 7: offEnvFan, 8: failed, 9: onButFanFail, 10: offCooling, 11: offConnectorRating, 12: onButInlinePowerFail}, description: State (cefcFRUPowerOperStatus).}
   cards:
     title: Modules
@@ -123,6 +125,7 @@ tables:
       class: {oid: 1.3.6.1.2.1.47.1.1.1.1.5, by: physical, static: true, values: {1: other, 3: chassis, 5: container, 6: powerSupply, 7: fan, 9: module, 10: port}, informative: true, description: Kind (entPhysicalClass).}
       state: {oid: 1.3.6.1.4.1.9.9.117.1.2.1.1.2, values: {1: unknown, 2: ok, 3: disabled, 4: okButDiagFailed, 5: boot, 6: selfTest, 7: failed, 8: missing, 9: mismatchWithParent, 10: mismatchConfig, 11: diagFailed, 12: dormant, 13: outOfServiceAdmin, 14: outOfServiceEnvTemp, 15: poweredDown, 16: poweredUp, 17: powerDenied, 18: powerCycled, 19: okButPowerOverWarning, 20: okButPowerOverCritical, 21: syncInProgress, 22: upgrading, 23: okButAuthFailed, 24: mdr, 25: fwMismatchFound, 26: fwDownloadSuccess, 27: fwDownloadFailure}, description: State (cefcModuleOperStatus).}
       power: {oid: 1.3.6.1.4.1.9.9.117.1.1.2.1.2, values: *power, description: State of its power (cefcFRUPowerOperStatus).}
+      supply_state: *supply
   stack_members:
     title: Stack members
     description: A switch of a stack (CISCO-STACKWISE-MIB).
@@ -172,7 +175,7 @@ health:
     - {table: fan_trays, value: state, ignore: unknown, ok: up, warning: warning, failed: down, fallback: true}
   power_supply_status:
     - {table: power_supplies, value: state, ignore: notPresent, ok: normal, warning: warning, failed: critical|shutdown|notFunctioning}
-    - {table: power_modules, value: state, ignore: offAdmin, ok: "on", warning: onBut.*, failed: off.*|failed, fallback: true}
+    - {table: power_modules, value: state, unless: {supply_state: notPresent}, ignore: offAdmin, ok: "on", warning: onBut.*, failed: off.*|failed, fallback: true}
 checks:
   # Some switches give the state of a sensor, and no reading.
   temperature:
@@ -202,7 +205,10 @@ checks:
         !(vars.kind in ["amperes", "dBm"]) || vars.name != null && vars.name.matches("Receive|Rx") ||
         (vars.low_warning == null || value >= vars.low_warning) && (vars.low_critical == null || value >= vars.low_critical)
       warning_when: vars.low_warning != null && value < vars.low_warning || vars.high_warning != null && value > vars.high_warning
-      critical_when: vars.low_critical != null && value < vars.low_critical || vars.high_critical != null && value > vars.high_critical
+      # Some critical limits of IOS XR lie between the warning limits.
+      critical_when: >-
+        vars.low_critical != null && value < vars.low_critical && (vars.low_warning == null || value < vars.low_warning) ||
+        vars.high_critical != null && value > vars.high_critical && (vars.high_warning == null || value > vars.high_warning)
       message: "{device}: sensor {label} is outside its limits at {value}"
     - {table: voltages, value: state, where: 'value != "notPresent"', ok: normal, critical_when: 'value in ["critical", "shutdown"]'}
     - table: entity_sensors
@@ -232,6 +238,7 @@ checks:
       critical_when: value in ["failed", "missing", "diagFailed", "outOfServiceEnvTemp", "poweredDown", "powerDenied", "okButPowerOverCritical"]
     - table: cards
       value: power
+      where: vars.class != null || vars.supply_state == null
       unless: value == "offAdmin" || vars.state != null && vars.state != "ok"
       transient: *removable
       ok: "on"

@@ -13,6 +13,7 @@ points:
   output_status: {oid: 1.3.6.1.4.1.3808.1.1.1.4.1.1.0, values: {1: unknown, 2: onLine, 3: onBattery, 4: onBoost, 5: onSleep, 6: "off", 7: rebooting, 8: onECO, 9: onBypass, 10: onBuck, 11: onOverload}, description: Operating mode (upsBaseOutputStatus).}
   output_load: {oid: 1.3.6.1.4.1.3808.1.1.1.4.2.3.0, type: float64, unit: "%", description: Load as a share of the rating (upsAdvanceOutputLoad).}
   replace_battery: {oid: 1.3.6.1.4.1.3808.1.1.1.2.2.5.0, values: {1: "no", 2: "yes"}, description: Whether the battery has to be replaced (upsAdvanceBatteryReplaceIndicator).}
+  calibration: {oid: 1.3.6.1.4.1.3808.1.1.1.7.2.7.0, values: {1: ok, 2: invalid, 3: inProgress}, informative: true, description: Result of the last calibration of the run time (upsAdvanceTestEstimationResults).}
   test_result: {oid: 1.3.6.1.4.1.3808.1.1.1.7.2.3.0, values: {1: ok, 2: failed, 3: invalidTest, 4: testInProgress}, description: Result of the last self-test (upsAdvanceTestDiagnosticsResults).}
   system_status: {oid: 1.3.6.1.4.1.3808.1.1.1.10.1.0, values: {1: normal, 2: overheat, 3: hardwareFault}, description: Overall status (upsStatus).}
   probe_temperature: {oid: 1.3.6.1.4.1.3808.1.1.4.2.1.0, type: float64, scale: 0.05555555555555555, offset: -17.77777777777778, unit: °C, no_value: [0], description: "Temperature at the room probe, which sends tenths of °F (envirTemperature)."}

@@ -126,13 +126,20 @@ checks:
   fan: {table: chassis_fans, value: speed, unless: '!(vars.state in ["ok", null])', learn: value > 0, critical_when: value == 0, message: "{device}: fan {label} has stopped"}
   raid: {table: arrays, value: state, where: &known '!(value in ["other", "unknown"])', ok: online, critical_when: 'value in ["degraded", "failed"]'}
   disk:
-    table: drives
-    value: state
-    where: *known
-    ok: ready|online|nonRaid
-    warning_when: vars.failure_predicted == true || !(vars.condition in ["ok", "other", "unknown", null])
-    critical_when: value in ["offline", "failed", "removed"]
-    message: "{device}: {label} is {value}; failure predicted: {vars.failure_predicted}"
+    - {table: drives, value: state, where: *known, ok: ready|online|nonRaid, critical_when: 'value in ["offline", "failed", "removed"]'}
+    - table: drives
+      value: failure_predicted
+      unless: '!(vars.state in ["ready", "online", "nonRaid", null])'
+      transient: true
+      warning_when: value
+      message: "{device}: disk fault: {label} is expected to fail"
+    - table: drives
+      value: condition
+      where: *known
+      unless: '!(vars.state in ["ready", "online", "nonRaid", null]) || vars.failure_predicted == true'
+      transient: true
+      ok: ok
+      message: "{device}: disk fault: the health of {label} is {value}"
   # The voltages and currents of a supply fail with it.
   sensor:
     - &reading {table: voltages, value: state, where: '!(value in ["other", "unknown"] || vars.name != null && vars.name.startsWith("PS"))', ok: ok, critical_when: 'value.matches("^(critical|nonRecoverable|failed)")'}

@@ -45,10 +45,14 @@ checks:
     ok: ready|online|verifying|resynching|formatting|reconstructing|initializing|backgroundInit
     critical_when: value in ["failed", "offline", "degraded", "failedRedundancy", "permanentlyDegraded"]
   disk:
-    table: raid_drives
-    value: state
-    where: value != "unknown"
-    ok: ready|online|nonRaid|recovering|resynching|replacing|spinningDown|rebuilding|formatting|diagnostics|initializing|clear
-    warning_when: vars.failure_predicted == true
-    critical_when: value in ["failed", "offline", "removed", "unusable"]
-    message: "{device}: {label} is {value}; failure predicted: {vars.failure_predicted}"
+    - table: raid_drives
+      value: state
+      where: value != "unknown"
+      ok: ready|online|nonRaid|recovering|resynching|replacing|spinningDown|rebuilding|formatting|diagnostics|initializing|clear
+      critical_when: value in ["failed", "offline", "removed", "unusable"]
+    - table: raid_drives
+      value: failure_predicted
+      unless: vars.state in ["failed", "offline", "removed", "unusable", "degraded", "predictiveFailure", "foreign"]
+      transient: true
+      warning_when: value
+      message: "{device}: disk fault: {label} is expected to fail"

@@ -52,7 +52,7 @@ tables:
         type: string
         description: "Storage type: 1.3.6.1.2.1.25.2.1.N, where N is 2 for memory, 3 for virtual memory, 4 for a fixed disk, 7 for a compact disc, 10 for a network disk (hrStorageType)."
       unit: {oid: 1.3.6.1.2.1.25.2.3.1.4, type: int64, unit: B, description: Size of an allocation unit (hrStorageAllocationUnits).}
-      size: {oid: 1.3.6.1.2.1.25.2.3.1.5, no_value: &none [-1], times: unit, type: int64, unit: B, description: Size (hrStorageSize).}
+      size: {oid: 1.3.6.1.2.1.25.2.3.1.5, no_value: &none [-1], times: unit, size_in: [watched_disks, volume_space], type: int64, unit: B, description: Size (hrStorageSize).}
       used: {oid: 1.3.6.1.2.1.25.2.3.1.6, no_value: *none, times: unit, type: int64, unit: B, description: In use (hrStorageUsed).}
       # Reserved blocks allow a little over 100 %. Far more means that the size has overflowed in the agent.
       used_percent: {oid: 1.3.6.1.2.1.25.2.3.1.6, no_value: *none, percent_of: size, type: float64, unit: "%", max: 115, description: Percentage in use.}
@@ -102,7 +102,7 @@ checks:
       (vars.name == null || !vars.name.matches(r"(^|mounted on:? )(/\.mount)?(/dev(/(shm|fd|pts|mqueue|hugepages))?$|/(proc|sys|run|var/run|var/lock|snap|var/lib/snapd/snap|packages/mnt|lib/firmware|rom|cdrom|system/(contract|object)|devices)(/|$))|^(\w+:)?(devfs|(junos)?procfs|tmpfs|uswitchd|/dev/(md|loop)\d+(\.uzip)?)[:,]|/jail/dev$|/(chroot|named|dhcpd)/(dev|proc)$|^(NVRAM|SPIFlash|/storage/archive)$"))
     unless: vars.repeated
     transient: >-
-      vars.name != null && vars.name.matches(r"^/(media|Volumes|tmp|var/tmp)/|/(docker|containerd|containers|kubelet|rancher|lxc|lxcfs|lxd|incus|machines|iocage|ix-applications|\.ix-apps|\.zfs/snapshot|\.?gvfs|@docker|container-station[^/]*|external|volumeUSB\d*)/|/subvol-\d+-")
+      vars.name != null && vars.name.matches(r"^/efi$|^/(media|Volumes|run|snap|var/snap|tmp|var/tmp)/|/(docker|containerd|containers|kubelet|rancher|lxc|lxcfs|lxd|incus|machines|schroot|iocage|ix-applications|\.ix-apps|\.zfs/snapshot|\.?gvfs|@docker|container-station[^/]*|external|volumeUSB\d*)/|/(sub|base)vol-\d+-")
     # The agent counts the reserved blocks as free, so such a file system is full for its users before 95 %.
     critical_limit: 'vars.reserves ? dyn(93.0) : null'
 layout:

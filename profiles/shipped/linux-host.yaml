@@ -81,10 +81,13 @@ tables:
       used_percent: {oid: 1.3.6.1.4.1.2021.9.1.9, type: float64, unit: "%", description: Percentage in use (dskPercent).}
       inodes_percent: {oid: 1.3.6.1.4.1.2021.9.1.10, type: float64, unit: "%", description: Percentage of inodes in use (dskPercentNode).}
       state: {oid: 1.3.6.1.4.1.2021.9.1.100, values: {0: ok, 1: full}, description: Whether it has the minimum of free space (dskErrorFlag).}
+      size_low: {oid: 1.3.6.1.4.1.2021.9.1.11, type: int64, description: Lower 32 bits of the size in KiB (dskTotalLow).}
+      size_high: {oid: 1.3.6.1.4.1.2021.9.1.12, type: int64, description: Upper 32 bits of the size in KiB (dskTotalHigh).}
       used_low: {oid: 1.3.6.1.4.1.2021.9.1.15, type: int64, description: Lower 32 bits of the KiB in use (dskUsedLow).}
       used_high: {oid: 1.3.6.1.4.1.2021.9.1.16, type: int64, description: Upper 32 bits of the KiB in use (dskUsedHigh).}
       available_low: {oid: 1.3.6.1.4.1.2021.9.1.13, type: int64, description: Lower 32 bits of the KiB that users can still write (dskAvailLow).}
       available_high: {oid: 1.3.6.1.4.1.2021.9.1.14, type: int64, description: Upper 32 bits of the KiB that users can still write (dskAvailHigh).}
+      size: {compute: (number(vars.size_high) * 4294967296.0 + number(vars.size_low)) * 1024.0, unit: B, description: Size.}
       used: {compute: (number(vars.used_high) * 4294967296.0 + number(vars.used_low)) * 1024.0, unit: B, description: In use.}
       available: {compute: (number(vars.available_high) * 4294967296.0 + number(vars.available_low)) * 1024.0, unit: B, description: "What users can still write, without the blocks that are reserved for root."}
       read_only: {listed_in: read_only_mounts, description: Whether it cannot be written.}
@@ -102,7 +105,7 @@ checks:
         !vars.read_only && !(vars.device == "" && value == 0) && (vars.device == null || !vars.device.matches("^(/dev/loop|(dev)?tmpfs$|udev$|snapfuse$)")) &&
         (vars.path == null || !vars.path.matches(r"(^|mounted on:? )(/\.mount)?(/dev(/(shm|fd|pts|mqueue|hugepages))?$|/(proc|sys|run|var/run|var/lock|snap|var/lib/snapd/snap|packages/mnt|lib/firmware|rom|cdrom|system/(contract|object)|devices)(/|$))|^(\w+:)?(devfs|(junos)?procfs|tmpfs|uswitchd|/dev/(md|loop)\d+(\.uzip)?)[:,]|/jail/dev$|/(chroot|named|dhcpd)/(dev|proc)$"))
       transient: &passing >-
-        vars.path != null && vars.path.matches(r"^/(media|Volumes|tmp|var/tmp)/|/(docker|containerd|containers|kubelet|rancher|lxc|lxcfs|lxd|incus|machines|iocage|ix-applications|\.ix-apps|\.zfs/snapshot|\.?gvfs|@docker|container-station[^/]*|external|volumeUSB\d*)/|/subvol-\d+-")
+        vars.path != null && vars.path.matches(r"^/efi$|^/(media|Volumes|run|snap|var/snap|tmp|var/tmp)/|/(docker|containerd|containers|kubelet|rancher|lxc|lxcfs|lxd|incus|machines|schroot|iocage|ix-applications|\.ix-apps|\.zfs/snapshot|\.?gvfs|@docker|container-station[^/]*|external|volumeUSB\d*)/|/(sub|base)vol-\d+-")
       # As df counts: the blocks that are reserved for root are not free.
       measure: >-
         has(vars.used) && has(vars.available) && vars.used != null && vars.available != null && vars.used > 0.0 ?

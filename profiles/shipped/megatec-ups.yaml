@@ -13,6 +13,7 @@ points:
   replace_battery: {oid: 1.3.6.1.4.1.935.1.1.1.2.2.5.0, values: {0: unknown, 1: "no", 2: "yes"}, description: Whether the battery has to be replaced (upsSmartBatteryReplaceIndicator).}
   output_status: {oid: 1.3.6.1.4.1.935.1.1.1.4.1.1.0, values: {1: unknown, 2: onLine, 3: onBattery, 4: onBoost, 5: sleeping, 6: onBypass, 7: rebooting, 8: standBy, 9: onBuck}, description: Operating mode (upsBaseOutputStatus).}
   output_load: {oid: 1.3.6.1.4.1.935.1.1.1.4.2.3.0, type: float64, unit: "%", description: Load as a share of the rating (upsSmartOutputLoad).}
+  calibration: {oid: 1.3.6.1.4.1.935.1.1.1.7.2.7.0, values: {1: ok, 2: invalid, 3: inProgress}, informative: true, description: Result of the last calibration of the run time (upsSmartTestCalibrationResults).}
   battery_test: {oid: 1.3.6.1.4.1.935.1.1.1.7.2.3.0, values: {1: ok, 2: failed, 3: invalidTest, 4: testInProgress}, description: Result of the last self-test (upsSmartTestDiagnosticsResults).}
   probe_temperature: {oid: 1.3.6.1.4.1.935.1.1.1.9.1.1.0, type: float64, scale: 0.1, unit: °C, no_value: [0], description: Temperature at the room probe (upsEnvTemperature).}
   probe_humidity: {oid: 1.3.6.1.4.1.935.1.1.1.9.1.2.0, type: float64, unit: "%", no_value: [0], description: Relative humidity at the room probe (upsEnvHumidity).}

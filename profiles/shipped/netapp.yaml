@@ -61,7 +61,7 @@ checks:
     ok: ok
     critical_when: value in ["critical", "nonRecoverable"]
     depends_on: [fan, power-supply, temperature, raid, disk, battery, hardware, redundancy]
-    message: "{device} reports {value}: {vars.global_message}"
+    message: "{device} reports {value}. {vars.global_message}"
   redundancy:
     - {value: failover_state, where: 'vars.failover_setting != "notConfigured"', ok: canTakeover, critical_when: &taken 'value in ["dead", "takeover"]'}
     - {table: failover_nodes, value: state, where: 'vars.setting != "notConfigured"', ok: canTakeover, critical_when: *taken}
@@ -70,7 +70,7 @@ checks:
     value: contact
     ok: active|initializing|transitioning|reconfiguring
     critical_when: '!(vars.failed_power_supplies in ["", null] && vars.failed_fans in ["", null] && vars.failed_modules in ["", null])'
-    message: "{device}: shelf {label} is {value}; failed supplies: {vars.failed_power_supplies}, fans: {vars.failed_fans}, modules: {vars.failed_modules}"
+    message: "{device}: shelf {label} is {value}; failed supplies [{vars.failed_power_supplies}], fans [{vars.failed_fans}], modules [{vars.failed_modules}]"
   temperature: {value: over_temperature, ok: "no", critical_when: 'value == "yes"', message: "{device} is too hot"}
   disk: {value: failed_disks, critical_when: value > 0, message: "{device} has {value} failed disks"}
   raid:

@@ -110,6 +110,13 @@ tables:
     by: [zpool]
     columns:
       health: {metric: node_zfs_zpool_state, label: state, active: true, description: "State, such as online, degraded or faulted."}
+  systemd_units:
+    title: Failed systemd units
+    description: A systemd unit that has failed within the last hour, with the collector systemd.
+    by: [name]
+    shown_if: {state: failed}
+    columns:
+      state: {metric: node_systemd_unit_state, label: state, active: true, description: "Its active state, such as failed, active or inactive."}
   collectors:
     title: Collectors
     description: A collector of the exporter on which checks depend.
@@ -132,13 +139,14 @@ checks:
   hardware: {value: memory_errors, critical: 1, message: "{device}: the memory had {value} uncorrectable errors"}
   # Some collectors also report a failure where the host has nothing for them to read.
   exporter-collector: {table: collectors, value: success, warning_when: value == false, learn: 'value == true || !(vars.name in ["edac", "hwmon", "mdadm", "zfs"])'}
-  systemd-unit: {value: failed_units, critical: 1, message: "{device}: {value} systemd units have failed"}
+  systemd-unit: {table: systemd_units, value: state, ok: active|inactive|activating|deactivating|reloading|refreshing, critical_when: value == "failed", transient: true}
   filesystem:
     - table: storage
       value: used_percent
       where: &local '!vars.file_system.matches("^(nfs|cifs|smb|ceph|9p|virtiofs|fuse[.])")'
       unless: &unusable vars.unreadable == true || has(vars.read_only) && vars.read_only == true
-      transient: &passing vars.name.matches("^/(media|run|snap|var/snap|var/lib/(docker|containerd|containers|kubelet))/")
+      transient: &passing >-
+        vars.name.matches(r"^/efi$|^/(media|Volumes|run|snap|var/snap|tmp|var/tmp)/|/(docker|containerd|containers|kubelet|rancher|lxc|lxcfs|lxd|incus|machines|schroot|iocage|ix-applications|\.ix-apps|\.zfs/snapshot|\.?gvfs|@docker|container-station[^/]*|external|volumeUSB\d*)/|/(sub|base)vol-\d+-")
     - {table: storage, value: inodes_percent, where: *local, unless: *unusable, transient: *passing, message: "{device}: the file system {label} has {measure} % of its inodes in use"}
     - {table: storage, value: read_only, where: *local, unless: vars.unreadable == true, transient: *passing, learn: value == false, critical_when: value == true,
        message: "{device}: the file system {label} has become read-only", description: "Linux makes a file system read-only after an error. See the kernel's log, or accept the new state."}
@@ -148,9 +156,9 @@ checks:
   port-down:
     table: interfaces
     value: oper_status
-    where: &physical '!has(vars.name) || !vars.name.matches("^(docker|br|virbr|vmbr|cni|flannel|tun|tap|wg|bond|team|vlan|vxlan)|[.]")'
+    where: &physical '!has(vars.name) || !vars.name.matches("^(docker|podman|lxdbr|incusbr|kube-|br|virbr|vmbr|cni|flannel|tun|tap|wg|bond|team|vlan|vxlan)|[.]")'
     unless: has(vars.admin_status) && vars.admin_status == "down"
-    transient: &guests has(vars.name) && vars.name.matches("^(vnet|macvtap|vif|fw(br|ln|pr)|ppp|usb|eni|gke|azv|cilium|podman|tailscale|zt)")
+    transient: &guests has(vars.name) && vars.name.matches("^(veth|vnet|macvtap|vif|tap|tun|wg|ovpn|ppp|usb|enx|wwan|fw(br|ln|pr)|docker|br-|virbr|lx[cd]|incus|cali|cni|flannel|cilium|kube-|eni|gke|azv|podman|tailscale|zt)")
     learn: value == "up"
     ok: up|dormant
   port-utilization:
@@ -176,5 +184,6 @@ layout:
     temperatures: [temperature]
     arrays: [activity, required, missing, failed]
     pools: [health]
+    systemd_units: [state]
     collectors: [success]
   titles: {load1: "Load, 1 min", load5: "Load, 5 min", load15: "Load, 15 min", storage.used_percent: Full, storage.inodes_percent: Inodes used}

@@ -56,7 +56,7 @@ checks:
     unless: value == "unknown" && vars.printer_errors in ["", null]
     delay: 15m
     depends_on: [printer-supply]
-    message: "{device} reports {value}; errors: {vars.printer_errors} (1 no paper, 2 low on toner, 3 no toner, 4 door open, 5 jammed, 6 offline, 7 service requested)"
+    message: "{device} reports {value}, with the errors [{vars.printer_errors}] (1 no paper, 2 low on toner, 3 no toner, 4 door open, 5 jammed, 6 offline, 7 service requested)"
   # Printers disagree on whether a waste container's level rises or falls. Many stop measuring a refilled cartridge.
   printer-supply: {table: supplies, value: left_percent, where: 'vars.class != "filled" && !(vars.kind in [4, 8, 14, 24, 26])', transient: true}
 layout:

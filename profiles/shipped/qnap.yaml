@@ -89,12 +89,8 @@ checks:
     - {<<: *array, table: raid_groups, message: "{device}: RAID group {label} reports {value}"}
     - {table: pools, value: state, ok: ready, critical_when: 'value in ["notReady", "error"]', message: "{device}: storage pool {label} reports {value}"}
   disk:
-    - table: drives
-      value: state
-      ok: ready
-      warning_when: vars.smart != null && vars.smart.matches("(?i)warning|abnormal")
-      critical_when: value in ["invalid", "rwError"]
-      message: "{device}: disk fault: {label} reports {value}, SMART {vars.smart}"
+    - {table: drives, value: state, ok: ready, critical_when: 'value in ["invalid", "rwError"]'}
+    - {table: drives, value: smart, unless: '!(vars.state in ["ready", null])', transient: true, warning_when: 'value.matches("(?i)warning|abnormal")', message: "{device}: disk fault: SMART of {label} reports {value}"}
     - table: enclosure_drives
       value: smart
       unless: vars.drive_state != null && vars.drive_state != "ready" || vars.drive_smart != null && vars.drive_smart.matches("(?i)warning|abnormal")

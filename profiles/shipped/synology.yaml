@@ -28,6 +28,15 @@ tables:
     columns:
       name: {oid: 1.3.6.1.4.1.6574.3.1.1.2, as: text, description: Name (raidName).}
       state: {oid: 1.3.6.1.4.1.6574.3.1.1.3, values: {1: normal, 2: repairing, 3: migrating, 4: expanding, 5: deleting, 6: creating, 7: syncing, 8: parityChecking, 9: assembling, 10: cancelling, 11: degraded, 12: crashed, 13: dataScrubbing, 14: deploying, 15: undeploying, 16: mountingCache, 17: unmountingCache, 18: expandingUnfinishedSHR, 19: convertingSHRToPool, 20: migratingSHR1ToSHR2, 21: unknown}, description: State (raidStatus).}
+  volume_space:
+    title: Space on volumes
+    label: path
+    rows: size
+    where: {path: /volume\d+}
+    columns:
+      path: {oid: 1.3.6.1.4.1.6574.3.1.1.2, type: string, preprocess: [{replace: "Volume ", with: /volume}], description: Mount point (from raidName).}
+      size: {oid: 1.3.6.1.4.1.6574.3.1.1.5, type: int64, unit: B, description: Size (raidTotalSize).}
+      free: {oid: 1.3.6.1.4.1.6574.3.1.1.4, type: int64, unit: B, description: Free (raidFreeSize).}
 health:
   temperature: [{value: system_temperature}, {table: drives, value: temperature, check: {warning: 55, critical: 65, transient: true}}]
   fan_status: [{value: system_fan, ok: normal, failed: failed}, {value: cpu_fan, ok: normal, failed: failed}]
@@ -40,9 +49,10 @@ checks:
     ok: normal|migrating|expanding|deleting|creating|syncing|parityChecking|assembling|cancelling|dataScrubbing|deploying|undeploying|mountingCache|unmountingCache|expandingUnfinishedSHR|convertingSHRToPool|migratingSHR1ToSHR2
     critical_when: value in ["degraded", "crashed"]
   disk:
-    table: drives
-    value: state
-    ok: normal|initialized|notInitialized
-    warning_when: vars.health != null && vars.health != "normal"
-    critical_when: value == "crashed" || vars.health in ["critical", "failing"]
-    message: "{device}: disk fault: {label} reports {value}, health {vars.health}"
+    - {table: drives, value: state, ok: normal|initialized|notInitialized, critical_when: 'value == "crashed" || vars.health in ["critical", "failing"] && value == "systemPartitionFailed"'}
+    - table: drives
+      value: health
+      unless: vars.state in ["crashed", "systemPartitionFailed"]
+      ok: normal
+      critical_when: value in ["critical", "failing"]
+      message: "{device}: disk fault: the health of {label} is {value}"

@@ -23,6 +23,7 @@ points:
   bypass_frequency: {oid: 1.3.6.1.2.1.33.1.5.1.0, type: float64, scale: 0.1, unit: Hz, description: Bypass frequency (upsBypassFrequency).}
   alarms: {oid: 1.3.6.1.2.1.33.1.6.1.0, type: int64, description: Number of active alarms (upsAlarmsPresent).}
   test_result: {oid: 1.3.6.1.2.1.33.1.7.3.0, values: {1: passed, 2: warning, 3: error, 4: aborted, 5: inProgress, 6: noTestsInitiated}, description: Result of the last test (upsTestResultsSummary).}
+  test_kind: {oid: 1.3.6.1.2.1.33.1.7.1.0, type: string, description: "The last test: 1.3.6.1.2.1.33.1.7.7.N, where N is 3 for a general test, 4 for a battery test, 5 for a calibration (upsTestId)."}
   test_detail: {oid: 1.3.6.1.2.1.33.1.7.4.0, as: text, description: Details of the last test (upsTestResultsDetail).}
   nominal_input_voltage: {oid: 1.3.6.1.2.1.33.1.9.1.0, type: float64, unit: V, description: Nominal input voltage (upsConfigInputVoltage).}
   nominal_output_voltage: {oid: 1.3.6.1.2.1.33.1.9.3.0, type: float64, unit: V, description: Nominal output voltage (upsConfigOutputVoltage).}
