@@ -14,6 +14,8 @@ const (
 	// missingAfter is how long a part may be unlisted before it counts as missing. Agents leave out
 	// rows for a moment while they rebuild a table.
 	missingAfter = time.Minute
+	// missingAfterStart is that time for a part that the device has not listed since the node started.
+	missingAfterStart = 15 * time.Second
 	// startingFor is the uptime below which no part counts as missing: stack members and line cards
 	// start later than the agent.
 	startingFor = 10 * time.Minute
@@ -129,7 +131,9 @@ func (t *tableState) keepMissing(d *device, m *matching, taken map[string]bool) 
 		case added > 0 && (p.lost.IsZero() || !t.usage):
 			added--
 		case len(missing) < t.maxRows:
-			if p.lost.IsZero() {
+			if p.lost.IsZero() && p.row == nil { // it may have an alert from before the node's start, which is unknown meanwhile
+				p.lost = now.Add(missingAfterStart - missingAfter)
+			} else if p.lost.IsZero() {
 				p.lost = now
 			}
 			missing = append(missing, p)

@@ -33,7 +33,10 @@ func TestPartsThatVanishAreMissing(t *testing.T) {
 		t.Error("an interface that is no port has stayed")
 	}
 	w.reopen(t)
-	w.after(t, "", memberGone)
+	w.pass(missingAfterStart)
+	if w.poll(t); w.Failing(t, w.d, w.record) != memberGone {
+		t.Errorf("soon after a restart of the node, these fail: %s", w.Failing(t, w.d, w.record))
+	}
 	w.after(t, secondMember, "")
 }
 

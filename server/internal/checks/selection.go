@@ -1,7 +1,6 @@
 package checks
 
 import (
-	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -72,14 +71,14 @@ func (p *patterns) selects(texts ...string) bool {
 // facts is what patterns are matched against. A port keeps its alias and neighbours while it or its
 // device is down, which is when they matter.
 type facts struct {
-	name, alias, neighbours string
+	name, segment, alias, neighbours string
 }
 
 // byFacts reports whether the override selects rows by patterns.
 func (o *override) byFacts() bool { return o.name.text+o.alias.text+o.neighbour.text != "" }
 
 func (o *override) selectsFacts(f facts) bool {
-	return o.name.selects(f.name) && o.alias.selects(f.alias) && o.neighbour.selects(strings.Split(f.neighbours, "\n")...)
+	return o.name.selects(f.name, f.segment) && o.alias.selects(f.alias) && o.neighbour.selects(strings.Split(f.neighbours, "\n")...)
 }
 
 // knownRow is a row whose facts an override has needed.
@@ -104,7 +103,7 @@ func (s *Service) factsOf(d *device, path model.Path) facts {
 func (s *Service) readFacts(d *device, path model.Path) bool {
 	k := d.rows[path]
 	c, there := s.cfg.Tree.Lookup(path)
-	k.name = cmp.Or(c.Label, path.Base())
+	k.name, k.segment = c.Label, path.Base()
 	if alias, _ := s.cfg.Tree.Read(model.Address{Path: path, Name: settingAlias}); !alias.Sample.Value.IsNone() {
 		k.alias = alias.Sample.Value.Text()
 	}
