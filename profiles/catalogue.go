@@ -11,6 +11,7 @@ import (
 const (
 	atOnce    = 12 * time.Second // a declared state; at exactly the default poll interval, one sample would count by chance
 	soon      = time.Minute
+	booting   = 3 * time.Minute // for links and sessions to come up
 	lasting   = 5 * time.Minute
 	sustained = 15 * time.Minute
 )
@@ -46,7 +47,7 @@ var standardChecks = []DeviceCheck{
 		Description: "The device's own summary of its health is not good, and no other check explains it. Its own log has the details.",
 	},
 	{
-		Name: "redundancy", Delay: soon, Message: "{device}: redundancy is lost: {part} reports {value}",
+		Name: "redundancy", Delay: soon, AfterBoot: booting, Message: "{device}: redundancy is lost: {part} reports {value}",
 		Description: "A stack member, a ring, a standby unit or a redundant part has failed. The next fault may be an outage.",
 	},
 	{
@@ -98,7 +99,7 @@ var standardChecks = []DeviceCheck{
 		Description: "The device has restarted. The alert clears when its uptime passes the threshold.",
 	},
 	{
-		Name: "port-down", Delay: atOnce, Message: "{device}: port {part} is down",
+		Name: "port-down", Delay: atOnce, AfterBoot: booting, Message: "{device}: port {part} is down",
 		Description: "An enabled port that has been up is down. Check the cable and the other end, or accept the new state.",
 	},
 	{
@@ -124,15 +125,15 @@ var standardChecks = []DeviceCheck{
 		Description: "A port keeps dropping packets in one direction. Outbound, that is congestion; inbound, often a VLAN that it does not carry.",
 	},
 	{
-		Name: "vpn-tunnel", Delay: soon, Message: "{device}: the tunnel {part} is {value}",
+		Name: "vpn-tunnel", Delay: soon, AfterBoot: booting, Message: "{device}: the tunnel {part} is {value}",
 		Description: "A VPN tunnel that has been up is down. Check the other end, or accept the new state.",
 	},
 	{
-		Name: "link-monitor", Delay: soon, Message: "{device}: the link monitor {part} reports {value}",
+		Name: "link-monitor", Delay: soon, AfterBoot: booting, Message: "{device}: the link monitor {part} reports {value}",
 		Description: "A firewall's own probe over an uplink has worked, and now gets no answer. Check that line.",
 	},
 	{
-		Name: "access-point", Delay: lasting, Message: "{device}: the access point {part} is {value}",
+		Name: "access-point", Delay: lasting, AfterBoot: booting, Message: "{device}: the access point {part} is {value}",
 		Description: "An access point or its radio has been up, and is down. Check its cable and power, or accept the new state.",
 	},
 	{
@@ -148,11 +149,11 @@ var standardChecks = []DeviceCheck{
 		Description: "A licence that has been valid no longer is. Renew it, or accept the new state.",
 	},
 	{
-		Name: "bgp-peer", Delay: soon, Message: "{device}: the BGP session with {part} is not established ({value})",
+		Name: "bgp-peer", Delay: soon, AfterBoot: booting, Message: "{device}: the BGP session with {part} is not established ({value})",
 		Description: "A BGP session that is not shut down is not established.",
 	},
 	{
-		Name: "ospf-neighbour", Delay: soon, Message: "{device}: the OSPF neighbour {part} is not adjacent ({value})",
+		Name: "ospf-neighbour", Delay: soon, AfterBoot: booting, Message: "{device}: the OSPF neighbour {part} is not adjacent ({value})",
 		Description: "An OSPF neighbour is gone, or its adjacency is not completed. Two-way neighbours are normal.",
 	},
 	{

@@ -39,6 +39,10 @@ type DeviceCheck struct {
 	// been replaced.
 	Replaceable bool
 
+	// AfterBoot is how long the part may take to come up when its device starts. While the device's uptime
+	// is shorter, the check raises no alert, unless an override sets its delay.
+	AfterBoot time.Duration
+
 	// Identity names the variables, separated by commas, by which a row is known under a new name. It is
 	// not lost if another row of its table has the same values.
 	Identity string

@@ -22,8 +22,9 @@ type rack struct {
 	rows        map[string]rackRow
 	dead        bool
 	certificate time.Time
-	speeds      map[string]float64 // of the one row of a second table
-	aliases     map[string]string  // of the rows
+	uptime      func() time.Duration // nil if it has none
+	speeds      map[string]float64   // of the one row of a second table
+	aliases     map[string]string    // of the rows
 }
 
 type rackRow struct {
@@ -32,7 +33,7 @@ type rackRow struct {
 }
 
 var (
-	rackSchema    = model.Schema{Kind: "rack", Settings: []model.Setting{{Name: "only", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure}}, Variables: []model.Variable{{Name: "certificate_not_after", Type: model.TypeTime}}}
+	rackSchema    = model.Schema{Kind: "rack", Settings: []model.Setting{{Name: "only", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure}}, Variables: []model.Variable{{Name: "certificate_not_after", Type: model.TypeTime}, {Name: "uptime", Type: model.TypeDuration}}}
 	rackRowSchema = &model.Schema{Kind: "rack.slot", Variables: []model.Variable{
 		{Name: "link", Type: model.TypeString}, {Name: "heat", Type: model.TypeFloat64, Unit: "°C"}, {Name: "limit", Type: model.TypeFloat64},
 		{Name: "alias", Type: model.TypeString},
@@ -43,7 +44,7 @@ var (
 			Where: `vars.link != "odd"`, Transient: `vars.link == "virtual"`, Identity: "alias",
 			Warning: profiles.Level{Threshold: new(60.0)}, Critical: profiles.Level{Threshold: new(80.0), Limit: "vars.limit"},
 		},
-		{Name: "link", Table: "slots", Variable: "link", Identity: "alias", Learn: `value == "up"`, Warning: profiles.Level{When: `value == "down"`}, Message: "{device}: {label} is down"},
+		{Name: "link", Table: "slots", Variable: "link", AfterBoot: 3 * time.Minute, Identity: "alias", Learn: `value == "up"`, Warning: profiles.Level{When: `value == "down"`}, Message: "{device}: {label} is down"},
 		{Name: "changes", Table: "slots", Variable: "limit", Unless: `vars.link != "up"`, Window: 10 * time.Minute, Warning: profiles.Level{Threshold: new(500.0)}, Message: "{label} keeps changing"},
 		{Name: "slow", Table: "ports", Variable: "limit", Below: true, Strict: true, Peak: true, Added: true, Message: "{label} runs at {measure} instead of {threshold}"},
 		{
@@ -125,7 +126,11 @@ func (d *rackDevice) Poll(_ context.Context, p devices.Publisher) error {
 		to[i].Publish([]devices.Update{{Value: model.String(row.link), Source: own.Source}, {Variable: 1, Value: model.Float64(row.heat), Source: own.Source}, limit, alias})
 	}
 	p.Publish([]devices.Update{own})
-	d.rack.change(func() { d.answered = true })
+	d.rack.change(func() {
+		if d.answered = true; d.rack.uptime != nil {
+			p.Publish([]devices.Update{{Variable: 1, Value: model.Duration(d.rack.uptime()), Source: own.Source}})
+		}
+	})
 	return err
 }
 

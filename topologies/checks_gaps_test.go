@@ -32,3 +32,18 @@ func TestHeavyCountThatBeginsAnewResolvesNothing(t *testing.T) {
 		n.expect(2*time.Minute, "berlin", "r1: a keeps changing [cleared]")
 	})
 }
+
+func TestHeavyPortsMayComeUpLateAfterABoot(t *testing.T) {
+	t.Parallel()
+	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
+		booted := time.Now()
+		for _, uptime := range []func() time.Duration{func() time.Duration { return time.Since(booted) }, func() time.Duration { return 0 }} {
+			r.change(func() { r.uptime, r.rows["a"] = uptime, rackRow{"up", 20, 0} })
+			time.Sleep(5 * time.Second)
+			r.put("a", rackRow{"down", 20, 0})
+			n.expect(170*time.Second, "hq")
+			n.expect(20*time.Second, "hq", "r1: a is down")
+			n.mustCallChecks("hq", "accept", "path=/devices/r1")
+		}
+	})
+}

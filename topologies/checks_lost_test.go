@@ -79,6 +79,21 @@ func TestHeavyFurtherLossIsNotifiedAgain(t *testing.T) {
 	})
 }
 
+func TestHeavyHiddenPartStaysHiddenWhenItIsLost(t *testing.T) {
+	t.Parallel()
+	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
+		r.change(func() { delete(r.rows, "b") })
+		time.Sleep(10 * time.Second)
+		n.expectChecks("hq", "heat", "a ok 60 80 default", "b unknown 60 80 default")
+		n.expectChecks("partial@hq", "heat", "a ok 60 80 default")
+		for _, path := range []string{"path=/devices/r1", "path=/devices/r1/slots/b"} {
+			if answer, err := n.callChecks("partial@hq", "accept", path); err == nil {
+				n.Errorf("a user accepts a part that is hidden from them: %v", answer)
+			}
+		}
+	})
+}
+
 func TestHeavyRenamedPartIsNotLost(t *testing.T) {
 	t.Parallel()
 	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
@@ -113,6 +128,11 @@ func TestHeavyAlertOutlastsItsPart(t *testing.T) {
 		r.change(func() { r.dead = false })
 		n.expect(3*time.Minute, "hq", "r1: a is at 70 °C [unknown]")
 
+		preview, err := n.callChecks("hq", "accept", "path=/devices/r1", "dry_run=true")
+		if n.must(err); !strings.Contains(preview.String(), "/sites/berlin/devices/r1/slots/a") {
+			n.Errorf("the preview is %v", preview)
+		}
+		n.expect(10*time.Second, "hq", "r1: a is at 70 °C [unknown]")
 		n.mustCallChecks("hq", "accept", "path=/devices/r1")
 		n.expect(time.Minute, "hq")
 		if got := n.timeline("berlin", id); !strings.HasSuffix(got, "accepted as the expected state; closed") {

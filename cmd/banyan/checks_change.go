@@ -149,20 +149,25 @@ func newChecksUnset(c *cli) *cobra.Command {
 }
 
 func newChecksAccept(c *cli) *cobra.Command {
-	return &cobra.Command{
+	var dryRun bool
+	cmd := &cobra.Command{
 		Use:   "accept PATH",
 		Short: "Take the present state of ports and other parts as the expected one",
 		Long: `A port that was up is expected to stay up and as fast, and a part that was watched to stay there.
 This command takes the present state of a part, a device or a folder as the expected one. The alerts
 of ports that are down or slower and of parts that are lost end. Those parts are watched again once
 they are back.`,
-		Example:           "  banyan checks accept /devices/sw1",
+		Example:           "  banyan checks accept /devices/sw1 --dry-run\n  banyan checks accept /devices/sw1/interfaces/Gi1-0-7",
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.completePath,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			counts, answered := map[string]int{"accepted": 0, "unknown": 0}, false
 			err := c.atCheckNodes(cmd, args, func(ctx context.Context, at *client, node checkNode) error {
-				answer, err := node.call(ctx, at, "accept", texts())
+				answer, err := node.call(ctx, at, "accept", texts("dry_run", map[bool]string{true: "true"}[dryRun]))
+				parts := tableOf(answer, "parts")
+				for i := range parts.rows {
+					c.note("%s %s", map[bool]string{false: "Accepted", true: "Would accept"}[dryRun], clean(parts.cell(i, "path")))
+				}
 				for name := range counts {
 					n, _ := strconv.Atoi(result(answer, name))
 					counts[name] += n
@@ -179,9 +184,14 @@ they are back.`,
 			if c.json {
 				return cmp.Or(err, c.printJSON(counts))
 			}
+			if dryRun {
+				return cmp.Or(err, c.printf("parts that would be accepted: %d\n", counts["accepted"]))
+			}
 			return cmp.Or(err, c.printf("parts no longer expected to be in use: %d\n", counts["accepted"]))
 		},
 	}
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only list the parts that would be accepted")
+	return cmd
 }
 
 func newChecksOverrides(c *cli) *cobra.Command {

@@ -30,24 +30,24 @@ func TestFirewallsThatLoseRedundancy(t *testing.T) {
 	}
 	const f5 = "E.3375.2.1.14."
 	trySwitchFaults(t, map[string]switchFault{
-		"a Palo Alto":             {pan("passive", "active"), pan("non-functional", "active"), "ha_state redundancy warning"},
-		"its peer":                {pan("active", "passive"), pan("active", "unknown"), "ha_peer_state redundancy warning"},
+		"a Palo Alto":             {pan("passive", "active"), pan("non-functional", "active"), "ha_state redundancy critical"},
+		"its peer":                {pan("active", "passive"), pan("active", "unknown"), "ha_peer_state redundancy critical"},
 		"both active":             {pan("active", "passive"), pan("active", "active"), "ha_peer_state redundancy critical"},
 		"a Palo Alto on its own":  {pan("disabled", "unknown"), pan("disabled", "unknown"), ""},
-		"an ASA's standby unit":   {asa("2", "9", "10"), asa("3", "9", "4"), "primary_unit redundancy warning"},
+		"an ASA's standby unit":   {asa("2", "9", "10"), asa("3", "9", "4"), "primary_unit redundancy critical"},
 		"its failover link":       {asa("2", "9", "10"), asa("3", "9", "10"), "failover_link redundancy warning"},
 		"an ASA that fails over":  {asa("2", "9", "10"), asa("2", "10", "9"), ""},
 		"an ASA on its own":       {asa("3", "3", "3"), asa("3", "3", "3"), ""},
 		"a FortiGate out of sync": {fortiPair, fortiHA + ".12.2=0", "FG-B redundancy warning"},
 		"a FortiGate on its own":  {isFortiGate + "E.12356.101.13.1.1.0=1; " + columnsOf(fortiHA, "1", 2, "FG-A", 12, 0), fortiHA + ".12.1=0", ""},
-		"a Sophos without a peer": {sophos(1, 3, 1), sophos(1, 2, 4), "ha_state redundancy warning"},
+		"a Sophos without a peer": {sophos(1, 3, 1), sophos(1, 2, 4), "ha_state redundancy critical"},
 		"a Sophos on its own":     {sophos(0, 0, 0), sophos(0, 2, 0), ""},
 		"a Check Point":           {cluster("yes", "active", 0), cluster("yes", "Active Attention", 1), "ha_state redundancy warning"},
 		"one whose cluster stops": {cluster("yes", "standby", 0), cluster("no", "standby", 0), "ha_state redundancy warning"},
 		"one on its own":          {cluster("no", "ClusterXL inactive or machine is down", 2), "E.2620.1.5.101.0=2", ""},
 		"a virtual system":        {cluster("yes", "active", 0) + "; " + columnsOf("E.2620.1.16.22.1.1", "2.0", 3, "vs1", 9, "Active"), "E.2620.1.16.22.1.1.9.2.0=Down", "vs1 redundancy warning"},
 		"an F5 out of sync":       {f5 + "1.1.0=3; " + f5 + "3.1.0=4", f5 + "1.1.0=5", "sync_state redundancy warning"},
-		"an F5 that is offline":   {f5 + "1.1.0=3; " + f5 + "3.1.0=3", f5 + "1.1.0=5; " + f5 + "3.1.0=1", "failover_state redundancy warning"},
+		"an F5 that is offline":   {f5 + "1.1.0=3; " + f5 + "3.1.0=3", f5 + "1.1.0=5; " + f5 + "3.1.0=1", "failover_state redundancy critical"},
 		"a ZoneDirector":          {columnsOf("E.25053.1.2.1.1.1.1", "0", 30, 1, 31, 1), "E.25053.1.2.1.1.1.1.31.0=2", "ha_peer_state redundancy warning"},
 		"CARP":                    {columnsOf("E.30155.6.2.2.1", "1", 2, "carp0", 7, 1), "E.30155.6.2.2.1.7.1=0", "carp0 redundancy warning"},
 	})
@@ -159,7 +159,7 @@ func TestRowsThatVanishByName(t *testing.T) {
 		},
 		"a FortiGate's primary": {
 			fortiHA, fortiPair, columnsOf(fortiHA, "1", 2, "FG-B", 12, 1) + "; " + columnsOf(fortiHA, "2", 2, "FG-A", 12, 1),
-			columnsOf(fortiHA, "1", 2, "FG-B", 12, 1), "FG-A redundancy warning",
+			columnsOf(fortiHA, "1", 2, "FG-B", 12, 1), "FG-A redundancy critical",
 		},
 		"an access point": {
 			ciscoAP, columnsOf(ciscoAP, "2.0.0.0.0.1", 3, "hall", 6, 1), columnsOf(ciscoAP, "2.0.0.0.0.2", 3, "hall", 6, 1),

@@ -109,6 +109,7 @@ checks:
     - value: ha_state
       learn: vars.ha_started == "yes" || value.matches("(?i)^(active|standby|backup)")
       ok_when: value.matches("(?i)^(active|standby|backup)$") && vars.ha_started != "no" && (vars.ha_status == null || vars.ha_status == "ok")
+      critical_when: value.matches("(?i)^down")
       message: "{device}: redundancy is lost: this member is {value}, with the cluster status {vars.ha_status}"
     - table: virtual_systems
       value: state

@@ -13,7 +13,7 @@ checks:
     - value: primary_unit
       learn: vars.secondary_unit != null && (value in ["active", "standby", "error"] || vars.secondary_unit in ["active", "standby", "error"])
       ok_when: value in ["active", "standby"] && vars.secondary_unit in ["active", "standby"]
-      critical_when: value == "standby" && vars.secondary_unit == "standby"
+      critical_when: value == "error" || vars.secondary_unit == "error" || value == "standby" && vars.secondary_unit == "standby"
       message: "{device}: redundancy is lost: the primary unit is {value}, and the secondary is {vars.secondary_unit}"
     - value: failover_link
       learn: value == "up"

@@ -54,7 +54,7 @@ checks:
   fan: {table: processor_sensors, value: fan_speed, fallback: true, learn: value > 0, critical_when: value == 0, message: "{device}: fan fault: the fan of processor {label} has stopped"}
   disk: {table: array_disks, value: state, where: value != "undefined", ok: ok, critical_when: value == "failed"}
   redundancy:
-    - {value: failover_state, ok: active|standby, message: "{device}: redundancy is lost: this unit is {value}"}
+    - {value: failover_state, ok: active|standby, critical_when: value == "offline", message: "{device}: redundancy is lost: this unit is {value}"}
     - value: sync_state
       unless: vars.failover_state in ["offline", "forcedOffline"]
       ok: inSync|syncing|standalone

@@ -107,6 +107,7 @@ checks:
     learn: value != "gone" && vars.mode != "standalone"
     unless: vars.mode == "standalone"
     ok: synchronized
+    critical_when: value == "gone"
     message: "{device}: redundancy is lost: the cluster member {label} is {value}"
   # The tunnel of a dial-up user is named after its template, with a number, and is listed only while it is up.
   vpn-tunnel:

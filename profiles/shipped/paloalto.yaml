@@ -19,13 +19,13 @@ checks:
   redundancy:
     - value: ha_state
       ok: disabled|(primary-|secondary-)?(active|passive)|active-(primary|secondary)
-      critical_when: value in ["non-functional", "suspended"] && vars.ha_peer_state in ["non-functional", "suspended"]
+      critical_when: value == "non-functional" || value == "suspended" && vars.ha_peer_state in ["non-functional", "suspended"]
       message: "{device}: redundancy is lost: this unit is {value}"
     # Two units in the same state are both active, or neither is.
     - value: ha_peer_state
       unless: vars.ha_state != null && !vars.ha_state.matches("(?i)active|passive")
       ok: (primary-|secondary-)?(active|passive)|active-(primary|secondary)
-      critical_when: value == vars.ha_state
+      critical_when: value in ["non-functional", "unknown"] || value == vars.ha_state
       message: "{device}: redundancy is lost: the peer is {value}, and this unit is {vars.ha_state}"
   appliance-service:
     - {value: panorama_status, learn: value == "connected", ok: connected, message: "{device}: Panorama is {value}"}

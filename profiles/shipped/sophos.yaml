@@ -66,7 +66,7 @@ checks:
     value: ha_state
     learn: vars.ha_mode == "enabled" || value in ["primary", "auxiliary", "faulty"]
     ok_when: value in ["primary", "auxiliary"] && (vars.ha_peer_state == null || vars.ha_peer_state in ["primary", "auxiliary"])
-    critical_when: value == vars.ha_peer_state && value == "primary"
+    critical_when: value == "faulty" || vars.ha_peer_state == "faulty" || value == vars.ha_peer_state && value == "primary"
     message: "{device}: redundancy is lost: this unit is {value}, and its peer is {vars.ha_peer_state}"
   appliance-service: {table: firewall_services, value: state, learn: 'value in ["running", "dead", "frozen"]', ok: running, message: "{device}: the service {label} is {value}"}
   licence: {table: licences, value: state, learn: value == "subscribed", ok: subscribed|evaluating}

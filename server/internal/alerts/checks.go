@@ -39,6 +39,7 @@ type checked struct {
 	reading       rule.Reading
 	state, detail string
 	judged        model.Time
+	bootSeen      model.Time // since when it has been failing while its device starts
 	memory        *rule.Memory
 	losses        string // for PartLost: what has been lost
 }

@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -91,12 +92,19 @@ func (e *engine) readCheck(in *instance) (lifecycle.Verdict, string) {
 	if e.expect(in); c.Peak {
 		e.learnPeak(c)
 	}
-	switch level := c.Level(&c.reading, in.counted()); {
+	level := c.Level(&c.reading, in.counted())
+	if level == rule.OK {
+		c.bootSeen = 0
+	}
+	switch {
 	case level > rule.OK && e.deviceIsDown(c.Rule):
 		in.recheck = true
 		return lifecycle.Unknown, "the state of its device is not ok"
 	case level > rule.OK:
-		in.level = level
+		if in.level = level; !in.Active() && e.booting(c) {
+			in.recheck = true
+			return lifecycle.Hold, "its device has only just started"
+		}
 		if reason := c.HeldBack(c.memory, e.now, func(name string) (*rule.Rule, bool) { return e.checkBeside(in, name) }); reason != "" && !in.Active() {
 			in.recheck = true
 			return lifecycle.Hold, reason
@@ -111,6 +119,19 @@ func (e *engine) readCheck(in *instance) (lifecycle.Verdict, string) {
 		return lifecycle.Hold, ""
 	}
 	return lifecycle.Clear, ""
+}
+
+// booting reports whether a failing part may yet come up after a start of its device. It stops waiting
+// for a device whose uptime does not advance.
+func (e *engine) booting(c *checked) bool {
+	uptime := e.latest(c.Device, "uptime")
+	known := uptime.Quality.Level == model.Good && uptime.Value.Type() == model.TypeDuration
+	if !known || uptime.Value.Duration() >= c.AfterBoot || c.Wait != c.Delay {
+		c.bootSeen = 0
+		return false
+	}
+	c.bootSeen = cmp.Or(c.bootSeen, e.now)
+	return e.within(c.bootSeen, c.AfterBoot)
 }
 
 // checkBeside returns a check of an instance's row or device, or nil, and whether it fails. For a

@@ -189,8 +189,8 @@ func (e *engine) tellLosses(in *instance, losses []checks.State) {
 }
 
 // AcceptChecks makes checks forget the parts that are lost or not in use now, and ends their alerts as
-// a user's action. It returns once the alerts are committed.
-func (s *Service) AcceptChecks(ctx context.Context, below model.Path, by access.Principal) (accepted, unknown int, err error) {
+// a user's action. It returns their paths once the alerts are committed.
+func (s *Service) AcceptChecks(ctx context.Context, below model.Path, by access.Principal, dryRun bool) (accepted []model.Path, unknown int, err error) {
 	e := s.engine
 	e.lock()
 	entry := lifecycle.Entry{Text: "accepted as the expected state"}
@@ -205,7 +205,10 @@ func (s *Service) AcceptChecks(ctx context.Context, below model.Path, by access.
 		if memo, sure := e.accepted(in); !sure {
 			left[in.path] = true
 		} else if memo != c.memo {
-			done[in.path], c.presence = true, unsettled
+			if done[in.path] = true; dryRun {
+				return
+			}
+			c.presence = unsettled
 			c.memo = e.Checks.Learned.Change(c.part, func(m *checks.Memo) { *m = memo })
 			in.Dismiss(e.step(in, nil), entry)
 			e.judge(in)
@@ -216,7 +219,9 @@ func (s *Service) AcceptChecks(ctx context.Context, below model.Path, by access.
 			left[state.Path] = true
 			continue
 		}
-		done[state.Path] = true
+		if done[state.Path] = true; dryRun {
+			continue
+		}
 		e.Checks.Learned.Change(e.Checks.Learned.Part(state.Path, state.Rule), func(m *checks.Memo) { *m = checks.Memo{} })
 		if in := e.instanceOf(state.Path, state.Rule); in != nil {
 			in.Dismiss(e.step(in, nil), entry)
@@ -226,7 +231,7 @@ func (s *Service) AcceptChecks(ctx context.Context, below model.Path, by access.
 		below = device.Path
 	}
 	e.eachCheck(below, func(in *instance) {
-		if in.check.countsLosses() && in.Active() {
+		if in.check.countsLosses() && in.Active() && !dryRun {
 			if verdict, _ := e.judgeLosses(in); verdict == lifecycle.Clear {
 				in.Dismiss(e.step(in, nil), entry)
 			}
@@ -234,7 +239,7 @@ func (s *Service) AcceptChecks(ctx context.Context, below model.Path, by access.
 		}
 	})
 	maps.DeleteFunc(left, func(path model.Path, _ bool) bool { return done[path] })
-	return len(done), len(left), e.unlockAndFlush(ctx)
+	return slices.SortedFunc(maps.Keys(done), model.Path.Compare), len(left), e.unlockAndFlush(ctx)
 }
 
 // accepted returns what a check knows of its row once the present state is the expected one. It is not

@@ -40,7 +40,7 @@ type Engine interface {
 	CheckStates(below model.Path) []State
 	// AcceptChecks makes the checks at or below a path forget the parts that are lost or not in use now, and
 	// ends their alerts. It counts those that it leaves alone for lack of good data.
-	AcceptChecks(ctx context.Context, below model.Path, by access.Principal) (accepted, unknown int, err error)
+	AcceptChecks(ctx context.Context, below model.Path, by access.Principal, dryRun bool) (accepted []model.Path, unknown int, err error)
 	// ChecksProblem says why no check can run in the scope of a path, or is empty.
 	ChecksProblem(path model.Path) string
 }

@@ -41,7 +41,7 @@ func (f functions) Call(ctx context.Context, at *tree.Context, function string, 
 	case functionList:
 		return f.list(by, path, int(given["offset"].Int64()), given["problems"].Bool())
 	case functionAccept:
-		return f.accept(ctx, by, path)
+		return f.accept(ctx, by, path, given["dry_run"].Bool())
 	}
 	return f.edit(ctx, by, at.Path, function == functionUnset, given)
 }
@@ -102,16 +102,25 @@ func may(d *access.Decider, who access.Principal, path model.Path, kind, variabl
 		d.Decide(access.Question{Principal: who, Entity: access.Entity{Path: path, Kind: kind, Sort: model.EntryVariable, Name: variable}, Need: model.RightView}).Allowed)
 }
 
-func (s *Service) accept(ctx context.Context, by access.Principal, path model.Path) ([]model.Argument, error) {
+func (s *Service) accept(ctx context.Context, by access.Principal, path model.Path, dryRun bool) ([]model.Argument, error) {
 	d := s.cfg.Router.Decider()
 	if err := mayBelow(s.cfg.Tree, d, by, path, model.RightOperate); err != nil {
 		return nil, err
 	}
-	accepted, unknown, err := s.cfg.Engine().AcceptChecks(ctx, path, by)
+	if slices.ContainsFunc(s.Lapsed(path), func(lost State) bool { return !may(d, by, lost.Path, lost.Kind, "", model.RightOperate) }) {
+		return nil, model.Errorf(model.KindDenied, "operate is needed on the devices that this affects, and on all their parts")
+	}
+	accepted, unknown, err := s.cfg.Engine().AcceptChecks(ctx, path, by, dryRun)
 	if err = cmp.Or(err, s.Learned.flush(ctx)); err != nil {
 		return nil, err
 	}
-	return []model.Argument{{Name: "accepted", Value: model.Int64(int64(accepted))}, {Name: "unknown", Value: model.Int64(int64(unknown))}}, nil
+	parts := &model.Table{Columns: columns[:1]}
+	for _, part := range accepted[:min(len(accepted), pageRows)] {
+		parts.Rows = append(parts.Rows, []model.Value{model.Ref(model.Address{Path: part})})
+	}
+	return []model.Argument{
+		{Name: "accepted", Value: model.Int64(int64(len(accepted)))}, {Name: "unknown", Value: model.Int64(int64(unknown))}, {Name: "parts", Value: model.TableValue(parts)},
+	}, nil
 }
 
 // edit creates, changes or removes the override with a selection, as a request of the caller.

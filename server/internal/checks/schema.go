@@ -134,11 +134,13 @@ var Schema = model.Schema{
 		{Name: functionSet, Right: model.RightConfigure, Idempotent: true, Description: "Creates or changes an override.", Parameters: setParameters(), Results: overrideResult},
 		{Name: functionUnset, Right: model.RightConfigure, Description: "Removes an override.", Parameters: withPatterns(selection), Results: overrideResult},
 		{
-			Name: functionAccept, Right: model.RightOperate, Idempotent: true, Parameters: selection[:1],
+			Name: functionAccept, Right: model.RightOperate, Idempotent: true,
+			Parameters:  []model.Field{selection[0], {Name: "dry_run", Type: model.TypeBool, Optional: true, Description: "Only says what would be accepted."}},
 			Description: "Takes the present state as the expected one: a port that is down or slower, or a part that is lost. Their alerts end.",
 			Results: []model.Field{
 				{Name: "accepted", Type: model.TypeInt64, Description: "How many parts are no longer expected to be in use."},
 				{Name: "unknown", Type: model.TypeInt64, Description: "How many were left as they are, because they have no good value now."},
+				{Name: "parts", Type: model.TypeTable, Description: "The paths of the first 2,000 of the accepted parts."},
 			},
 		},
 	},
