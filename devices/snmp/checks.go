@@ -19,6 +19,8 @@ type candidate struct {
 	summary bool            // it watches the health variable, because its source is not shown
 	table   *profiles.Table // nil for a point
 	value   ref
+
+	separate bool // it displaces no fallback
 }
 
 // gatherChecks lists the candidates of a plan, fallbacks last. A check on a point or table that
@@ -33,7 +35,7 @@ func (pl *plan) gatherChecks() {
 			continue
 		}
 		c := candidate{DeviceCheck: *s.check, source: i, table: s.table, value: *s.value}
-		c.Added = s.profile.Adds(s.check)
+		c.Added, c.separate = s.profile.Adds(s.check), s.separate
 		if s.table == nil && !shown(s.value.point) {
 			whole := summaryCheck(s.variable)
 			c.Variable, c.Where, c.summary = whole.Variable, "", true
@@ -53,6 +55,8 @@ func (pl *plan) gatherChecks() {
 			}
 			var declared *profiles.Point
 			c.value, declared = scope{c.table, part}.resolve(&profiles.Source{}, "", check.Variable)
+			// The state of a temperature sensor does not replace thresholds on its reading.
+			c.separate = c.Name == partChecks[healthTemperature] && declared != nil && declared.Values != nil
 			c.summary = c.table == nil && slices.ContainsFunc(part.Derived, func(v model.Variable) bool { return v.Name == check.Variable })
 			if c.summary || c.table == nil && shown(declared) || slices.ContainsFunc(pl.tables, func(t *tablePlan) bool { return t.declared == c.table }) {
 				pl.candidates = append(pl.candidates, c)
@@ -152,7 +156,7 @@ func (d *device) selectChecks(p *plan) (valued bool) {
 		}
 		s.note(fault, faulty[c.Name])
 		outcomes[i] = !c.Fallback || !covered[c.Name] || s.hold > 0
-		if separate := c.source >= 0 && p.sources[c.source].separate; outcomes[i] && !separate {
+		if outcomes[i] && !c.separate {
 			covered[c.Name], faulty[c.Name] = covered[c.Name] || s.valued, faulty[c.Name] || fault
 		}
 		valued = valued || s.valued && !slices.Contains(notHardware, c.Name)

@@ -27,7 +27,11 @@ func TestWhatIsNormalRaisesNothing(t *testing.T) {
 		"CyberPower: a calibration":         {under("E.3808.1.1.1", "2.1.1.0=2; 4.1.1.0=3; 7.2.7.0=3"), "E.3808.1.1.1.7.2.7.0=1", onBattery + "warning"},
 		"Eaton: a self-test":                {under("E.534.1", "4.5.0=5; 8.2.0=4"), "E.534.1.8.2.0=2", onBattery + "warning"},
 		"limits that contradict each other": {crossed, "E.9.9.91.1.1.1.1.4.1=2800", "1 sensor critical"},
-		"a printer's memory":                {storageRow(1, 2, "RAM", 512, 512) + isPrinter + "; M.25.3.5.1.1.1=3", "M.25.2.3.1.6.1=500", "memory_used_percent memory warning"},
+		"a SquashFS image":                  {isLinux + storageRow(1, 4, "/", 300, 300) + storageRow(2, 4, "/data", 200, 5) + "M.25.2.3.1.4.1=131072; M.25.2.3.1.4.2=131072", "M.25.2.3.1.6.2=200", "/data filesystem critical"},
+		"an image and flash in disk lines": {
+			isLinux + under("E.2021.9.1", "2.1=/; 9.1=100; 10.1=100; 2.2=/jffs; 3.2=/dev/mtdblock6; 9.2=29; 10.2=100"), "E.2021.9.1.9.2=100", "/jffs filesystem critical",
+		},
+		"a printer's memory": {storageRow(1, 2, "RAM", 512, 512) + isPrinter + "; M.25.3.5.1.1.1=3", "M.25.2.3.1.6.1=500", "memory_used_percent memory warning"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWatched(t, library, c.normal)
@@ -89,6 +93,14 @@ func TestAFallbackKeepsItsAlertAcrossARestart(t *testing.T) {
 		}
 	}
 	w.after(t, "", want)
+}
+
+func TestASensorsStateDoesNotReplaceItsThresholds(t *testing.T) {
+	t.Parallel()
+	fan := under("E.11.2.14.11.1.2.6.1", "2.1=.1.3.6.1.4.1.11.2.3.7.8.3.2; 4.1=4")
+	w := newWatched(t, shippedProfiles(t), "M.1.2.0=.1.3.6.1.4.1.11.2.3.7.8.5.2; "+fan+"; "+under("M.99.1.1.1", "1.25=8; 2.25=9; 3.25=0; 4.25=20"))
+	w.after(t, "", "")
+	w.after(t, "M.99.1.1.1.4.25=95", "25 temperature critical")
 }
 
 func TestAWrappedSizeIsNotGood(t *testing.T) {

@@ -287,14 +287,24 @@ func TestHeavyPostgreSQL(t *testing.T) {
 	w.shows("replication_lag - bad", "checks [receiving_wal db-replication critical]")
 	s.start()
 	w.shows("replication_lag 0 good", "checks []")
-	standby.run("SELECT pg_promote()")
-	w.shows("standby false", "checks [standby db-replication warning]")
+	standby.promote(w)
 
 	for name, value := range map[string]string{"PGPASSWORD": password, "PGOPTIONS": "-c nonsense=1", "PGSSLROOTCERT": s.home + "/none", "PGTARGETSESSIONATTRS": "standby"} {
 		t.Setenv(name, value)
 	}
 	s.watch("monitor", "password=").fails("password authentication failed")
 	s.must(s.watch("monitor").poll())
+}
+
+// promote makes a standby a primary. Only a checker that has known it as a standby warns.
+func (s *server) promote(w *watched) {
+	var checker devicetest.Checker
+	checker.Failing(w.t, w.device, w.Recorder)
+	s.run("SELECT pg_promote()")
+	w.shows("standby false", "checks []")
+	if got := checker.Failing(w.t, w.device, w.Recorder); got != "standby db-replication warning" {
+		s.Errorf("after a promotion the failing checks are %q", got)
+	}
 }
 
 // lag drives the check of a standby that has replayed no transaction yet. The profile's clock is set

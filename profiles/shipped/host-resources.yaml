@@ -101,6 +101,8 @@ checks:
       vars.kind in ["1.3.6.1.2.1.25.2.1.4", "1.3.6.1.2.1.25.2.1.9"] && !vars.read_only && !(vars.name == "/mnt/ext" && has(vars.size) && vars.size != null && vars.size < 1000000000) &&
       (vars.name == null || !vars.name.matches(r"(^|mounted on:? )(/\.mount)?(/dev(/(shm|fd|pts|mqueue|hugepages))?$|/(proc|sys|run|var/run|var/lock|snap|var/lib/snapd/snap|packages/mnt|lib/firmware|rom|cdrom|system/(contract|object)|devices)(/|$))|^(\w+:)?(devfs|(junos)?procfs|tmpfs|uswitchd|/dev/(md|loop)\d+(\.uzip)?)[:,]|/jail/dev$|/(chroot|named|dhcpd)/(dev|proc)$|^(NVRAM|SPIFlash|/storage/archive)$"))
     unless: vars.repeated
+    # Agents without hrFSAccess show images too. They have never had space, and the block size of ISO 9660 or SquashFS.
+    learn: '!(value == 100 && has(vars.size) && (vars.unit == 2048 || vars.unit >= 65536 && vars.size < 500000000))'
     transient: >-
       vars.name != null && vars.name.matches(r"^/efi$|^/(media|Volumes|run|snap|var/snap|tmp|var/tmp)/|/(docker|containerd|containers|kubelet|rancher|lxc|lxcfs|lxd|incus|machines|schroot|iocage|ix-applications|\.ix-apps|\.zfs/snapshot|\.?gvfs|@docker|container-station[^/]*|external|volumeUSB\d*)/|/(sub|base)vol-\d+-")
     # The agent counts the reserved blocks as free, so such a file system is full for its users before 95 %.

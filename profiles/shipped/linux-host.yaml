@@ -106,6 +106,7 @@ checks:
         (vars.path == null || !vars.path.matches(r"(^|mounted on:? )(/\.mount)?(/dev(/(shm|fd|pts|mqueue|hugepages))?$|/(proc|sys|run|var/run|var/lock|snap|var/lib/snapd/snap|packages/mnt|lib/firmware|rom|cdrom|system/(contract|object)|devices)(/|$))|^(\w+:)?(devfs|(junos)?procfs|tmpfs|uswitchd|/dev/(md|loop)\d+(\.uzip)?)[:,]|/jail/dev$|/(chroot|named|dhcpd)/(dev|proc)$"))
       transient: &passing >-
         vars.path != null && vars.path.matches(r"^/efi$|^/(media|Volumes|run|snap|var/snap|tmp|var/tmp)/|/(docker|containerd|containers|kubelet|rancher|lxc|lxcfs|lxd|incus|machines|schroot|iocage|ix-applications|\.ix-apps|\.zfs/snapshot|\.?gvfs|@docker|container-station[^/]*|external|volumeUSB\d*)/|/(sub|base)vol-\d+-")
+      learn: '!(value == 100 && has(vars.inodes_percent) && vars.inodes_percent == 100)' # an image has never had any of either
       # As df counts: the blocks that are reserved for root are not free.
       measure: >-
         has(vars.used) && has(vars.available) && vars.used != null && vars.available != null && vars.used > 0.0 ?
@@ -114,7 +115,13 @@ checks:
       # No disk in use can meet a minimum of 100 %, which some appliances have.
       critical_when: vars.state == "full" && vars.minimum_free_percent != 100
       critical_limit: 'vars.minimum_free_percent in [null, 100] ? null : dyn(100 - vars.minimum_free_percent)'
-    - {table: watched_disks, value: inodes_percent, where: *real, transient: *passing, message: "{device}: the file system {label} has {measure} % of its inodes in use"}
+    - table: watched_disks
+      value: inodes_percent
+      where: *real
+      transient: *passing
+      # Flash file systems have no count of inodes, which old agents call 100 %.
+      learn: '!(value == 100 && (vars.used_percent == 100 || vars.device != null && vars.device.matches("mtd|ubi")))'
+      message: "{device}: the file system {label} has {measure} % of its inodes in use"
 layout:
   tiles: [load5]
   groups:
