@@ -61,6 +61,7 @@ nodes:
   berlin:
     listeners: {api: "%[1]s.11:8443"}
     contexts:
+      /checks/new-switches: {kind: check-override, check: port-down, delay: 13s} # by default it waits for ports after a boot
       /alerts/uplink: {kind: alert, watch: "/devices/*/interfaces/*:oper_status", when: value != "up", delay: 5s, severity: critical}
     devices:
       /devices/leaf-ping: {kind: ping, host: %[3]s, poll_interval: 2s, timeout: 5s}

@@ -124,9 +124,13 @@ func (e *engine) readCheck(in *instance) (lifecycle.Verdict, string) {
 // booting reports whether a failing part may yet come up after a start of its device. It stops waiting
 // for a device whose uptime does not advance.
 func (e *engine) booting(c *checked) bool {
-	uptime := e.latest(c.Device, "uptime")
-	known := uptime.Quality.Level == model.Good && uptime.Value.Type() == model.TypeDuration
-	if !known || uptime.Value.Duration() >= c.AfterBoot || c.Wait != c.Delay {
+	uptime := time.Duration(-1)
+	for _, name := range []string{"uptime", "system_uptime"} { // the second tells a boot from a restart of the agent alone
+		if s := e.latest(c.Device, name); s.Quality.Level == model.Good && s.Value.Type() == model.TypeDuration {
+			uptime = max(uptime, s.Value.Duration())
+		}
+	}
+	if uptime < 0 || uptime >= c.AfterBoot || c.Wait != c.Delay {
 		c.bootSeen = 0
 		return false
 	}
