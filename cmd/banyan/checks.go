@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strconv"
 	"strings"
 
 	"banyan/model"
@@ -73,7 +72,8 @@ For a device, a note names the classes of parts that nothing watches.`,
 	return cmd
 }
 
-// addChecks adds a line for each check. A value gets its variable's name unless it speaks for itself.
+// addChecks adds a line for each check. A value gets its variable's name if it is a boolean, or if its
+// row has several checks of that name.
 func addChecks(t *table, page *resultTable) {
 	sameName := map[[2]string]int{}
 	for i := range page.rows {
@@ -86,8 +86,7 @@ func addChecks(t *table, page *resultTable) {
 		if value != "" {
 			value = strings.TrimSpace(value + " " + cell("unit"))
 		}
-		_, notNumber := strconv.ParseFloat(value, 64)
-		bare := notNumber == nil || value == "true" || value == "false"
+		bare := value == "true" || value == "false"
 		if value != "" && (bare || sameName[[2]string{cell("path"), cell("check")}] > 1) {
 			value = cell("variable") + "=" + value
 		}

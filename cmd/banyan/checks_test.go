@@ -22,7 +22,7 @@ func TestChecksNameTheVariableOfAnUnclearValue(t *testing.T) {
 
 	var shown table
 	addChecks(&shown, &page)
-	for i, want := range []string{"used_percent=5 %", "inodes_percent=1 %", "sensor_ok=false", "missing=0", "normal", "3 %"} {
+	for i, want := range []string{"used_percent=5 %", "inodes_percent=1 %", "sensor_ok=false", "0", "normal", "3 %"} {
 		if got := shown.rows[i][3]; got != want {
 			t.Errorf("got %q, expected %q", got, want)
 		}
