@@ -19,6 +19,7 @@ func TestNewChecksOfAnUpgradedNode(t *testing.T) {
 	n.await(`^false `, "get", "/checks:notify_new")
 	n.await(`banyan set /checks:notify_new true`, "doctor")
 	n.cli("set", "/checks:notify_new", "true")
+	n.cli("checks", "set", "/devices", "systemd-unit", "warning=1", "critical=2")
 	n.stop()
 	n.start(current)
 	n.await(`^true `, "get", "/checks:notify_new")

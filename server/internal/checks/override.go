@@ -23,6 +23,8 @@ import (
 const (
 	maxOverrides = 10_000
 	maxDelay     = 366 * 24 * time.Hour
+	// onceCounted had thresholds in release 0.3.0. Settings files that give them must still apply.
+	onceCounted = "systemd-unit"
 )
 
 // override is the parsed settings of a context of the kind KindOverride. It is immutable.
@@ -171,10 +173,10 @@ func (s *Service) fits(in controller.View, o *override) error {
 		return invalid.Setting(settingCheck, yamlfile.DidYouMean(o.check, slices.Sorted(maps.Keys(all))), "there is no check %.64q", o.check)
 	}
 	named = slices.DeleteFunc(named, func(c *profiles.DeviceCheck) bool { return !rule.HasNumber(c) })
-	if len(named) == 0 && !(o.Warning.IsNone() && o.Critical.IsNone() && o.Hysteresis.IsNone()) {
+	if len(named) == 0 && o.check != onceCounted && !(o.Warning.IsNone() && o.Critical.IsNone() && o.Hysteresis.IsNone()) {
 		return invalid.Setting(settingCheck, "set only delay, severity and enabled", "the check %s looks at a state, and has no thresholds", o.check)
 	}
-	if o.Warning.IsNone() || o.Critical.IsNone() {
+	if len(named) == 0 || o.Warning.IsNone() || o.Critical.IsNone() {
 		return nil
 	}
 	var l rule.Limits
