@@ -33,8 +33,8 @@ var recordedFaults = map[string][]string{
 	"huawei-s5720":            nil,
 	// The file systems that are full are devfs, procfs and the images below /packages/mnt.
 	"juniper-mx960-13-3r9-13": nil,
-	// hrStorageUsed of /export is 94 % of its size.
-	"slackware": {"warning /storage/export"},
+	// hrStorageUsed of /export is 94 % of its size. It is an ext2 file system, which keeps 5 % for root.
+	"slackware": {"critical /storage/export"},
 	// Two of four cores are busy, and the hottest is at 69 °C.
 	"vyatta-unknown": nil,
 }
