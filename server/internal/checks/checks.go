@@ -90,7 +90,7 @@ func (s *Service) Module() controller.Module {
 	return controller.Module{
 		Name: "checks",
 		Kinds: []controller.Declaration{
-			{Schema: Schema, Kind: controller.Kind{Controller: functions{Service: s}, Fixed: true, Shows: map[string]bool{functionList: true}}},
+			{Schema: Schema, Kind: controller.Kind{Controller: functions{Service: s}, Fixed: true, Implied: implied, Shows: map[string]bool{functionList: true}}},
 			{Schema: overrideSchema, Kind: controller.Kind{Controller: overrides{Service: s}, Folder: Path}},
 		},
 		Start: func(ctx context.Context) error {

@@ -28,6 +28,10 @@ type switches struct {
 	notify, notifyNew bool
 }
 
+// implied keeps notify_new out of settings files. A file resets what it omits, so one from before the
+// upgrade would let the new checks notify without a review.
+func implied(_ *tree.Context, setting string) bool { return setting == SettingNotifyNew }
+
 // Quiet returns the context that keeps the alerts of checks in the scope of a path from being
 // notified, or the root.
 func (s *Service) Quiet(path model.Path) model.Path { return s.QuietFor(path, false) }
