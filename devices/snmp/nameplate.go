@@ -117,7 +117,9 @@ func (d *device) nameplate(ctx context.Context, p *plan) (batch []devices.Update
 			continue
 		}
 
-		if d.plate.chassis == nil {
+		if d.plate.chassis == nil && len(d.tables) == 0 { // its agent may answer nothing but GET
+			d.plate.chassis = new([len(nameplate)]reading)
+		} else if d.plate.chassis == nil {
 			if d.plate.chassis, err = readChassis(ctx, d.session); err != nil {
 				return nil, err
 			}
