@@ -68,24 +68,15 @@ func (d *dispatcher) reauthorize(now time.Time) {
 	d.decider = decider
 
 	for _, r := range d.routes {
-		if r.tracker == nil || r.tracker.route.author == nil {
+		if r.tracker == nil || r.route.author == nil {
 			continue
 		}
 		for id, a := range d.open {
-			known := r.tracker.alerts[id]
-			taken, allowed := known != nil && !known.Closed, d.sightOf(r.tracker.route, a) != sightHidden
+			known := r.tracker.Entry(id)
+			taken, allowed := known != nil && !known.Closed, d.sightOf(r.route, a) != sightHidden
 			if taken && !allowed || !taken && allowed && a.Active {
-				r.tracker.observe(d.observedOf(a, false), true, now)
+				r.offer(d.observedOf(a, false), true, now)
 			}
 		}
-	}
-}
-
-// conceal withdraws an alert that the route's author may not see, without its present value.
-func (t *tracker) conceal(id string, now time.Time) {
-	if a := t.alerts[id]; a != nil && !a.Closed {
-		a.Alert.Value, a.Alert.Current = "", ""
-		t.vanish(a, reasonHidden)
-		t.review(a, now, t.route.schedule.covers(now))
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/alerts"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/notify/paging"
 	"banyan/server/internal/tags"
 	"banyan/tree"
 )
@@ -103,9 +104,9 @@ type coverage struct {
 }
 
 // selectsAnAlert reports whether the route's paths lead to one of the alerts that it tracks.
-func (t *tracker) selectsAnAlert() bool {
-	for _, a := range t.alerts {
-		if path, _ := model.ParsePath(a.Alert.Path); a.Reached || selects(t.route.paths, path) {
+func (r *routed) selectsAnAlert() bool {
+	for e := range r.tracker.Entries() {
+		if path, _ := model.ParsePath(e.Alert.Path); e.Match == paging.Reached || selects(r.route.paths, path) {
 			return true
 		}
 	}
@@ -119,7 +120,7 @@ func (d *dispatcher) coverageOf(r *routed, now time.Time) coverage {
 		wait = scanInterval
 	}
 	if head := d.cfg.Tree.ChangeHead(); c.at.IsZero() || head != c.change && now.Sub(c.at).Abs() >= wait {
-		*c = coverage{head, now, d.selectsNothing(r.tracker.route), d.danglingPath(r.tracker.route)}
+		*c = coverage{head, now, d.selectsNothing(r.route), d.danglingPath(r.route)}
 	}
 	return *c
 }
@@ -178,7 +179,7 @@ func (s *Service) checks(ctx context.Context, by access.Principal) (found []doct
 		}
 		for _, r := range d.routes {
 			all, routes = append(all, &r.bound), routes+1
-			if r.tracker != nil && r.tracker.route.author == nil && controller.Sees(decider, by, &r.context) {
+			if r.tracker != nil && r.route.author == nil && controller.Sees(decider, by, &r.context) {
 				found = append(found, doctor.Found("authors", doctor.Warning, "check where it sends, then set its channel again to become its author",
 					"%s was saved by an older release, and sends alerts regardless of its author's rights", r.context.Path))
 			}
@@ -218,7 +219,7 @@ func (s *Service) checks(ctx context.Context, by access.Principal) (found []doct
 // takes reports whether a route matches an alert.
 func (d *dispatcher) takes(id string) bool {
 	for _, r := range d.routes {
-		if r.tracker != nil && r.tracker.alerts[id] != nil {
+		if r.tracker != nil && r.tracker.Entry(id) != nil {
 			return true
 		}
 	}

@@ -10,11 +10,12 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/server/internal/alerts"
+	"banyan/server/internal/notify/paging"
 )
 
 const (
-	scanInterval = time.Second     // the resolution of reminders, escalation and fallback
-	saveTimeout  = 5 * time.Second // also the pause after a save that failed
+	scanInterval = paging.ScanInterval // the resolution of reminders, escalation and fallback
+	saveTimeout  = 5 * time.Second     // also the pause after a save that failed
 )
 
 // dispatcher connects the alerts, the trackers of the routes, the queue and the senders.
@@ -121,9 +122,9 @@ func (d *dispatcher) step(ctx context.Context) (next time.Time) {
 			continue
 		}
 		if scan {
-			r.tracker.scan(now)
+			r.tracker.Scan(now)
 		}
-		out, due := r.tracker.flush(now)
+		out, due := r.tracker.Flush(now)
 		d.enqueue(ctx, r, out, now)
 		sooner(due)
 	}
@@ -150,26 +151,26 @@ func (d *dispatcher) step(ctx context.Context) (next time.Time) {
 	return next
 }
 
-func (d *dispatcher) enqueue(ctx context.Context, r *routed, out []outgoing, now time.Time) {
+func (d *dispatcher) enqueue(ctx context.Context, r *routed, out []paging.Message, now time.Time) {
 	for _, o := range out {
-		d.addCurrent(o.alerts)
-		next := delivery{Notification: Notification{ID: o.id, Event: o.event, Sender: d.cfg.Name, Route: r.tracker.route.path, Alerts: o.alerts}, Channel: o.channel}
-		if o.fallback != "" {
-			next.Fallback, next.FallbackAt = o.fallback, now.Add(r.tracker.route.fallbackAfter)
+		d.addCurrent(o.Alerts)
+		next := delivery{Notification: Notification{ID: o.ID, Event: o.Event, Sender: d.cfg.Name, Route: r.route.path, Alerts: o.Alerts}, Channel: o.Channel}
+		if o.Fallback != "" {
+			next.Fallback, next.FallbackAt = o.Fallback, now.Add(r.route.fallbackAfter)
 		}
 		d.queue.add(next, now)
 		r.notifications++
-		if o.event == eventEscalated {
+		if o.Event == eventEscalated {
 			d.work.Go(func() { d.escalate(ctx, &o) })
 		}
 	}
 }
 
 // escalate marks own alerts as escalated. A route has no rights on other nodes.
-func (d *dispatcher) escalate(ctx context.Context, o *outgoing) {
-	for i := range o.alerts {
-		if a, open := d.cfg.Alerts.Lookup(o.alerts[i].ID); open && len(a.Via) == 0 {
-			if err := d.cfg.Alerts.Escalate(ctx, access.Principal{}, a.ID, "sent to "+o.channel); err != nil && ctx.Err() == nil {
+func (d *dispatcher) escalate(ctx context.Context, o *paging.Message) {
+	for i := range o.Alerts {
+		if a, open := d.cfg.Alerts.Lookup(o.Alerts[i].ID); open && len(a.Via) == 0 {
+			if err := d.cfg.Alerts.Escalate(ctx, access.Principal{}, a.ID, "sent to "+o.Channel); err != nil && ctx.Err() == nil {
 				d.cfg.Log.Warn("an alert could not be marked as escalated", "alert", a.ID, "error", err)
 			}
 		}
@@ -181,7 +182,7 @@ func (d *dispatcher) firing(path string) []Alert {
 	var all []Alert
 	for _, r := range d.routes {
 		if r.tracker != nil {
-			all = append(all, r.tracker.firing(path)...)
+			all = append(all, r.tracker.Firing(path)...)
 		}
 	}
 	slices.SortFunc(all, func(a, b Alert) int { return compareAlerts(&a, &b) })
@@ -237,7 +238,7 @@ func (d *dispatcher) report(of *delivery) {
 
 func (d *dispatcher) fellBack(of *delivery) {
 	if r := d.routeAt(of.Route); r != nil && r.tracker != nil {
-		r.tracker.informed(of.Fallback, of.Alerts)
+		r.tracker.Informed(of.Fallback, of.Alerts)
 	}
 }
 

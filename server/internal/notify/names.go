@@ -2,6 +2,7 @@ package notify
 
 import (
 	"banyan/server/internal/notify/message"
+	"banyan/server/internal/notify/paging"
 	"banyan/server/internal/notify/transport"
 )
 
@@ -37,4 +38,6 @@ var (
 	sample        = message.Sample
 	clip          = message.Clip
 	marshal       = message.Marshal
+	derivedID     = paging.DeriveID
+	unlessAhead   = paging.UnlessAhead
 )

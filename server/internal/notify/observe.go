@@ -9,6 +9,7 @@ import (
 	"banyan/server/internal/alerts"
 	"banyan/server/internal/alerts/template"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/notify/paging"
 	"banyan/server/internal/tags"
 )
 
@@ -45,7 +46,7 @@ func (d *dispatcher) apply(changes []alerts.Change) {
 		o := d.observedOf(c.After, c.Closed)
 		for _, r := range d.routes {
 			if r.tracker != nil {
-				r.tracker.observe(o, false, now)
+				r.offer(o, false, now)
 			}
 		}
 	}
@@ -53,12 +54,14 @@ func (d *dispatcher) apply(changes []alerts.Change) {
 
 var clockSkew = model.MustPath("/alerts/clock-skew")
 
+var silencedBy = map[string]paging.Reason{alerts.SuppressedShelved: paging.ReasonShelved, alerts.SuppressedMaintenance: paging.ReasonMaintenance}
+
 // observedOf converts an alert. Long texts are clipped, so that a notification has a bounded size.
 func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
-	o := &observed{
-		path: a.Path, definition: a.Definition, severity: a.Severity, closed: closed, quiet: a.Quiet,
-		silenced: a.Suppressed == alerts.SuppressedShelved || a.Suppressed == alerts.SuppressedMaintenance,
-		serial:   a.Serial, worsened: a.Worsened, mounted: len(a.Via) > 0, stale: a.Unreachable, blind: a.Blind, covers: a.Covers,
+	o := &observed{path: a.Path, severity: a.Severity}
+	o.Observation = paging.Observation{
+		Definition: a.Definition, Quiet: a.Quiet, Stale: a.Unreachable, Silenced: silencedBy[a.Suppressed],
+		Facts: paging.Facts{Serial: a.Serial, Worsened: a.Worsened, Closed: closed, Mounted: len(a.Via) > 0, Blind: a.Blind, Covers: a.Covers},
 	}
 	o.sight = func(r *route) sight { return s.sightOf(r, a) }
 	o.Alert = Alert{
@@ -69,19 +72,21 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 		Reason: clip(a.UnknownReason, maxMessageBytes), Tags: tags.NewNodeReader(s.cfg.Tree).At(a.Path),
 	}
 	if !a.Active || closed {
-		o.Reason, o.Unknown, o.Ended = a.EndReason, false, cmp.Or(a.ClearedAt, model.TimeOf(s.cfg.Now())).Std().UTC()
+		o.Alert.Reason = a.EndReason
+		o.Alert.Unknown = false
+		o.Alert.Ended = cmp.Or(a.ClearedAt, model.TimeOf(s.cfg.Now())).Std().UTC()
 	}
 	if !a.Unknown {
-		o.Current = a.Current
+		o.Alert.Current = a.Current
 	}
 	if a.Missing { // the last value before the silence would read as if all were well
-		o.Value = ""
+		o.Alert.Value = ""
 	}
 	if len(a.Labels) > 0 {
-		o.Labels = a.Labels
+		o.Alert.Labels = a.Labels
 	}
 	if a.Suppressed == alerts.SuppressedRootCause {
-		o.cause = a.Cause
+		o.Cause = a.Cause
 	}
 	if a.Affected > 0 {
 		o.affected = func(r *route) int { return a.AffectedFor(s.cfg.Tree, s.cfg.Router.Decider(), r.author.Principal) }
@@ -94,8 +99,13 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 		o.reaches = func(r *route) bool { return s.reaches(r, s.cfg.Subjects.MountedOver(a.Path)) }
 	}
 	for _, p := range a.Pending {
-		if o.silenced = o.silenced || p.Action == "shelve"; p.Action == "acknowledge" && o.AcknowledgedBy == "" {
-			o.AcknowledgedBy, o.Comment, o.ackHere = p.By, p.Comment, true
+		switch {
+		case p.Action == "shelve":
+			o.Silenced = paging.ReasonShelved
+		case p.Action == "acknowledge" && o.Alert.AcknowledgedBy == "":
+			o.Alert.AcknowledgedBy = p.By
+			o.Alert.Comment = p.Comment
+			o.AckPending = true
 		}
 	}
 	return o
@@ -166,7 +176,7 @@ func (d *dispatcher) closeMissing(now time.Time) {
 	}
 	d.missing = false
 	for _, r := range d.routes {
-		if r.tracker != nil && r.tracker.closeMissing(func(id string) bool { return d.open[id] != nil }, mayReturn) {
+		if r.tracker != nil && r.tracker.CloseMissing(func(id string) bool { return d.open[id] != nil }, mayReturn) {
 			d.missing = true
 		}
 	}
@@ -187,12 +197,12 @@ func (d *dispatcher) retag(now time.Time) {
 	d.retagged = coverage{change: head, at: now}
 	reader := tags.NewNodeReader(d.cfg.Tree)
 	for _, r := range d.routes {
-		if r.tracker == nil || r.tracker.route.tags.IsZero() {
+		if r.tracker == nil || r.route.tags.IsZero() {
 			continue
 		}
 		for id, a := range d.open {
-			if a.Active && r.tracker.alerts[id] == nil && r.tracker.route.tags.Matches(reader.At(a.Path)) {
-				r.tracker.observe(d.observedOf(a, false), true, now)
+			if a.Active && r.tracker.Entry(id) == nil && r.route.tags.Matches(reader.At(a.Path)) {
+				r.offer(d.observedOf(a, false), true, now)
 			}
 		}
 	}

@@ -3,8 +3,6 @@ package notify
 import (
 	"cmp"
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/base32"
 	"fmt"
 	"slices"
 	"strconv"
@@ -135,12 +133,6 @@ func (q *queue) nextKey(prefix string) string {
 }
 
 func newID() string { return strings.ToLower(rand.Text()[:20]) }
-
-// derivedID is an ID that depends only on its parts, so that a repeat has it too.
-func derivedID(parts ...string) string {
-	sum := sha256.Sum256([]byte(strings.Join(parts, "\x00")))
-	return strings.ToLower(base32.StdEncoding.EncodeToString(sum[:])[:20])
-}
 
 // split makes deliveries like d, as many as the channel needs to take all of d's alerts. Their IDs
 // are derived from d's, or are random if it has none.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/notify/paging"
 	"banyan/server/internal/tenancy"
 	"banyan/tree"
 )
@@ -32,7 +33,8 @@ type bound struct {
 // routed is a route at work.
 type routed struct {
 	bound
-	tracker       *tracker // nil while the route is disabled or cannot be used
+	route         *route
+	tracker       *paging.Tracker // nil while the route is disabled or cannot be used
 	notifications int64
 	coverage      coverage
 }
@@ -109,20 +111,20 @@ func (d *dispatcher) reconcileRoute(c *tree.Context, running bool) {
 		d.forget(id, r)
 		return
 	}
-	settings.version = fmt.Sprint(c.ID, c.Version)
+	settings.Version = fmt.Sprint(c.ID, c.Version)
 	if d.inTenant(c.Path) {
 		settings.within, _ = tenancy.PlaceOf(c.Path)
 	}
 	if r.tracker == nil {
-		r.tracker = newTracker(settings)
-		r.tracker.ended = d.ended
+		r.tracker = paging.NewTracker(&settings.Policy)
+		r.tracker.Ended = d.ended
 	}
-	r.tracker.route = settings
-	clear(r.tracker.groups) // their keys and times follow from the old settings
+	r.route = settings
+	r.tracker.SetPolicy(&settings.Policy)
 	if running {
 		now := d.cfg.Now()
 		for _, a := range d.open {
-			r.tracker.observe(d.observedOf(a, false), true, now)
+			r.offer(d.observedOf(a, false), true, now)
 		}
 	}
 }
@@ -132,9 +134,8 @@ func (d *dispatcher) forget(id string, r *routed) {
 	if r.tracker == nil {
 		return
 	}
-	for _, alert := range slices.Concat(slices.Collect(maps.Keys(r.tracker.alerts)), slices.Collect(maps.Keys(r.tracker.over)), slices.Collect(maps.Keys(r.tracker.dirty))) {
-		d.queue.journal[trackedPrefix+id+"/"+alert] = nil
-	}
+	r.tracker.Forget()
+	d.journalRoute(id, r)
 	r.tracker = nil
 }
 
@@ -153,11 +154,11 @@ func (d *dispatcher) routeState(r *routed, now time.Time) (state, detail string,
 		return stateFailing, r.problem, 0
 	case r.tracker == nil:
 		return stateDisabled, "", 0
-	case d.orphaned(r.tracker.route):
+	case d.orphaned(r.route):
 		return stateFailing, detailOrphan, 0
 	}
-	alerts = len(r.tracker.alerts)
-	for _, use := range r.tracker.route.uses() {
+	alerts = r.tracker.Len()
+	for _, use := range r.route.uses() {
 		if d.channels[use.channel] == nil {
 			return stateFailing, "there is no channel " + use.channel, alerts
 		}
@@ -166,14 +167,14 @@ func (d *dispatcher) routeState(r *routed, now time.Time) (state, detail string,
 		state, _ := d.channelState(channel)
 		return channel != "" && state != stateDisabled
 	}
-	if route := r.tracker.route; !slices.ContainsFunc(route.channels, enabled) && !enabled(route.fallback) {
+	if route := r.route; !slices.ContainsFunc(route.Channels, enabled) && !enabled(route.Fallback) {
 		return stateFailing, "its channels are disabled", alerts
 	}
 	covered := d.coverageOf(r, now)
-	if covered.problem != "" && !r.tracker.selectsAnAlert() {
+	if covered.problem != "" && !r.selectsAnAlert() {
 		return stateFailing, covered.problem, alerts
 	}
-	if !r.tracker.route.schedule.covers(now) {
+	if !r.route.schedule.covers(now) {
 		return stateOffDuty, covered.warning, alerts
 	}
 	return stateOK, covered.warning, alerts

@@ -10,58 +10,44 @@ import (
 	"banyan/model"
 	"banyan/server/internal/authors"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/notify/paging"
 	"banyan/server/internal/tags"
 	"banyan/yamlfile"
 )
 
 // route is the validated settings of a route. It is immutable.
 type route struct {
+	paging.Policy
 	path               string
-	version            string          // identifies the route and its settings, on every member of a cluster
 	within             model.Path      // it matches only alerts that are defined there: its tenant, or the root
 	author             *authors.Author // nil if a release up to 0.3.0 saved it
-	channels           []string
 	severity           model.Severity
 	paths, definitions []model.Pattern
 	tags, labels       tags.Selector
 	schedule           schedule
-	groupBy            []string
-	groupWait          time.Duration
-	groupInterval      time.Duration
-	repeat             time.Duration
-	steps              []step
-	fallback           string
 	fallbackAfter      time.Duration
-	sendAcknowledged   bool
-	sendResolved       bool
-	unknownAfter       time.Duration
-}
-
-// step is an escalation: a further channel, some time after the first notification.
-type step struct {
-	after   time.Duration
-	channel string
 }
 
 var groupFields = []string{"definition", "node", "path", "severity", "alert"}
 
 func newRoute(path string, get settings) (*route, error) {
-	r := &route{
-		path: path, groupBy: controller.SplitList(get(settingGroupBy).Text()),
-		sendAcknowledged: get(settingSendAcknowledged).Bool(), sendResolved: get(settingSendResolved).Bool(),
-	}
+	r := &route{path: path, Policy: paging.Policy{
+		GroupBy:          controller.SplitList(get(settingGroupBy).Text()),
+		SendAcknowledged: get(settingSendAcknowledged).Bool(), SendResolved: get(settingSendResolved).Bool(),
+	}}
+	r.OnDuty = r.schedule.covers
 	for _, d := range []struct {
 		name string
 		to   *time.Duration
 	}{
-		{settingGroupWait, &r.groupWait}, {settingGroupInterval, &r.groupInterval}, {settingRepeat, &r.repeat}, {settingFallbackAfter, &r.fallbackAfter},
-		{settingUnknownAfter, &r.unknownAfter},
+		{settingGroupWait, &r.GroupWait}, {settingGroupInterval, &r.GroupInterval}, {settingRepeat, &r.Repeat}, {settingFallbackAfter, &r.fallbackAfter},
+		{settingUnknownAfter, &r.UnknownAfter},
 	} {
 		if *d.to = get(d.name).Duration(); *d.to < 0 {
 			return nil, invalid.Setting(d.name, "use 0s or more", "%s is negative", *d.to)
 		}
 	}
-	for _, field := range r.groupBy {
+	for _, field := range r.GroupBy {
 		if !slices.Contains(groupFields, field) && !strings.HasPrefix(field, "labels.") && !strings.HasPrefix(field, "tags.") {
 			return nil, invalid.Setting(settingGroupBy, yamlfile.DidYouMean(field, append(slices.Clone(groupFields), "labels.NAME", "tags.NAME")), "alerts have no field %.40q", field)
 		}
@@ -96,15 +82,15 @@ func newRoute(path string, get settings) (*route, error) {
 }
 
 func (r *route) setChannels(get settings) (err error) {
-	if r.channels = controller.SplitList(get(settingChannel).Text()); len(r.channels) == 0 {
+	if r.Channels = controller.SplitList(get(settingChannel).Text()); len(r.Channels) == 0 {
 		return invalid.Setting(settingChannel, "set it, like channel=/channels/ops", "a route needs a channel")
 	}
-	slices.Sort(r.channels)
-	r.channels = slices.Compact(r.channels)
-	if r.fallback = strings.TrimSpace(get(settingFallback).Text()); slices.Contains(r.channels, r.fallback) {
-		return invalid.Setting(settingFallback, "name another channel", "%s is already a channel of the route", r.fallback)
+	slices.Sort(r.Channels)
+	r.Channels = slices.Compact(r.Channels)
+	if r.Fallback = strings.TrimSpace(get(settingFallback).Text()); slices.Contains(r.Channels, r.Fallback) {
+		return invalid.Setting(settingFallback, "name another channel", "%s is already a channel of the route", r.Fallback)
 	}
-	r.steps, err = parseSteps(get(settingEscalate).Text())
+	r.Steps, err = parseSteps(get(settingEscalate).Text())
 	return err
 }
 
@@ -121,19 +107,19 @@ func parsePatterns(setting, text string) ([]model.Pattern, error) {
 }
 
 // parseSteps reads "15m /channels/oncall, 1h /channels/boss".
-func parseSteps(text string) ([]step, error) {
+func parseSteps(text string) ([]paging.Step, error) {
 	const hint = "write it like 15m /channels/oncall, 1h /channels/boss"
-	var steps []step
+	var steps []paging.Step
 	for i, item := range controller.SplitList(text) {
 		words := strings.Fields(item)
 		after, err := time.ParseDuration(words[0])
 		if err != nil || after <= 0 || len(words) != 2 {
 			return nil, invalid.Setting(settingEscalate, hint, "step %d: expected a duration and a channel, not %.60q", i+1, item)
 		}
-		if i > 0 && after < steps[i-1].after {
+		if i > 0 && after < steps[i-1].After {
 			return nil, invalid.Setting(settingEscalate, "each delay counts from the first notification; list them in order", "step %d comes before step %d", i+1, i)
 		}
-		steps = append(steps, step{after, words[1]})
+		steps = append(steps, paging.Step{After: after, Channel: words[1]})
 	}
 	return steps, nil
 }
@@ -161,14 +147,14 @@ type use struct{ setting, channel string }
 
 func (r *route) uses() []use {
 	var uses []use
-	for _, channel := range r.channels {
+	for _, channel := range r.Channels {
 		uses = append(uses, use{settingChannel, channel})
 	}
-	for _, s := range r.steps {
-		uses = append(uses, use{settingEscalate, s.channel})
+	for _, s := range r.Steps {
+		uses = append(uses, use{settingEscalate, s.Channel})
 	}
-	if r.fallback != "" {
-		uses = append(uses, use{settingFallback, r.fallback})
+	if r.Fallback != "" {
+		uses = append(uses, use{settingFallback, r.Fallback})
 	}
 	return uses
 }
@@ -183,35 +169,9 @@ func selects(patterns []model.Pattern, path model.Path) bool {
 
 // admits applies the filters that do not depend on what an alert is about.
 func (r *route) admits(o *observed) bool {
-	return r.within.Contains(o.definition) && o.severity >= r.severity && selects(r.definitions, o.definition) && r.labels.Matches(o.Labels)
+	return r.within.Contains(o.Definition) && o.severity >= r.severity && selects(r.definitions, o.Definition) && r.labels.Matches(o.Alert.Labels)
 }
 
 func (r *route) matches(o *observed) bool {
-	return r.admits(o) && selects(r.paths, o.path) && r.tags.Matches(o.Tags)
-}
-
-func (r *route) groupKey(a *Alert) string {
-	var key strings.Builder
-	for _, field := range r.groupBy {
-		switch field {
-		case "definition":
-			key.WriteString(a.Definition)
-		case "node":
-			key.WriteString(a.Node)
-		case "path":
-			key.WriteString(a.Path)
-		case "severity":
-			key.WriteString(a.Severity)
-		case "alert":
-			key.WriteString(a.ID)
-		default:
-			if name, isTag := strings.CutPrefix(field, "tags."); isTag {
-				key.WriteString(a.Tags[name])
-			} else {
-				key.WriteString(a.Labels[strings.TrimPrefix(field, "labels.")])
-			}
-		}
-		key.WriteByte(0)
-	}
-	return key.String()
+	return r.admits(o) && selects(r.paths, o.path) && r.tags.Matches(o.Alert.Tags)
 }

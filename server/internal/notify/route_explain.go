@@ -46,15 +46,15 @@ func (c routes) Call(_ context.Context, at *tree.Context, _ string, arguments []
 	o := &observed{}
 	subject, inside := given["path"].Ref()
 	definition, defined := given["definition"].Ref()
-	o.path, o.definition = subject.Path, definition.Path
+	o.path, o.Definition = subject.Path, definition.Path
 	if o.severity, err = model.ParseSeverity(cmp.Or(given["severity"].Text(), model.SeverityWarning.String())); err != nil {
 		return nil, err
 	}
-	if o.Labels, err = tags.ParseLabels(given[settingLabels].Text()); err != nil {
+	if o.Alert.Labels, err = tags.ParseLabels(given[settingLabels].Text()); err != nil {
 		return nil, err
 	}
 	decider := s.cfg.Router.Decider()
-	o.Tags = tags.NewReader(s.cfg.Tree, decider, by).At(o.path)
+	o.Alert.Tags = tags.NewReader(s.cfg.Tree, decider, by).At(o.path)
 	when := cmp.Or(given["at"].Time(), model.TimeOf(s.cfg.Now()))
 
 	reason, matches := r.explain(o, at.SettingNamed(settingEnabled).Bool(), when)
@@ -62,7 +62,7 @@ func (c routes) Call(_ context.Context, at *tree.Context, _ string, arguments []
 		reason, matches = "the maintenance window "+window.String()+" covers it", false
 	}
 	if matches && r.author != nil {
-		supposed := &alerts.Alert{Path: o.path, Definition: o.definition}
+		supposed := &alerts.Alert{Path: o.path, Definition: o.Definition}
 		supposed.Root, supposed.Context = s.placeOfAlert(o)
 		if s.sightOf(r, supposed) == sightHidden {
 			reason, matches = "its author may not see that alert", false
@@ -82,14 +82,14 @@ func (c routes) Call(_ context.Context, at *tree.Context, _ string, arguments []
 		}
 		table.Rows = append(table.Rows, []model.Value{model.String(channel), model.String(role), after, model.String(state)})
 	}
-	for i := 0; matches && i < len(r.channels); i++ {
-		add(r.channels[i], "first", model.Duration(0))
+	for i := 0; matches && i < len(r.Channels); i++ {
+		add(r.Channels[i], "first", model.Duration(0))
 	}
-	for i := 0; matches && i < len(r.steps); i++ {
-		add(r.steps[i].channel, "escalation", model.Duration(r.steps[i].after))
+	for i := 0; matches && i < len(r.Steps); i++ {
+		add(r.Steps[i].Channel, "escalation", model.Duration(r.Steps[i].After))
 	}
-	if matches && r.fallback != "" {
-		add(r.fallback, "fallback", model.Duration(r.fallbackAfter))
+	if matches && r.Fallback != "" {
+		add(r.Fallback, "fallback", model.Duration(r.fallbackAfter))
 	}
 	return []model.Argument{{Name: "channels", Value: model.TableValue(table)}, {Name: "reason", Value: model.String(reason)}}, nil
 }
@@ -97,7 +97,7 @@ func (c routes) Call(_ context.Context, at *tree.Context, _ string, arguments []
 // placeOfAlert returns the root of the node that would own an alert, and a path like the one that the
 // alert would have. Without a definition, it supposes a check at the node that owns the subject.
 func (s *Service) placeOfAlert(o *observed) (root, path model.Path) {
-	for root = cmp.Or(o.definition, o.path); !root.IsRoot(); root = root.Parent() {
+	for root = cmp.Or(o.Definition, o.path); !root.IsRoot(); root = root.Parent() {
 		if folder, _ := root.Child("alerts"); s.cfg.Router.Has(folder) {
 			break
 		}
@@ -105,34 +105,34 @@ func (s *Service) placeOfAlert(o *observed) (root, path model.Path) {
 
 	checks, _ := root.Join(model.MustPath("/alerts/checks"))
 	subject, _ := root.Below(o.path)
-	path, _ = cmp.Or(o.definition, checks).Join(subject)
+	path, _ = cmp.Or(o.Definition, checks).Join(subject)
 	path, _ = path.Child(lifecycle.Digest(""))
 	return root, path
 }
 
 // explain reports whether the route would send an alert, and why not or on what condition.
 func (r *route) explain(o *observed, enabled bool, when model.Time) (reason string, matches bool) {
-	anyDefinition := o.definition.IsRoot()
+	anyDefinition := o.Definition.IsRoot()
 	switch {
 	case !enabled:
 		return "it is disabled", false
-	case !r.within.Contains(cmp.Or(o.definition, o.path)):
+	case !r.within.Contains(cmp.Or(o.Definition, o.path)):
 		return "it takes only the alerts of its tenant", false
 	case o.severity < r.severity:
 		return "it takes only " + r.severity.String() + " and above", false
 	case !selects(r.paths, o.path):
 		return "its paths do not match", false
-	case !r.tags.Matches(o.Tags):
+	case !r.tags.Matches(o.Alert.Tags):
 		return "its tags do not match", false
-	case !anyDefinition && !selects(r.definitions, o.definition):
+	case !anyDefinition && !selects(r.definitions, o.Definition):
 		return "its definitions do not match", false
-	case o.Labels != nil && !r.labels.Matches(o.Labels):
+	case o.Alert.Labels != nil && !r.labels.Matches(o.Alert.Labels):
 		return "its labels do not match", false
 	case !r.schedule.covers(when.Std()):
 		return "it is off duty then", false
 	case anyDefinition && len(r.definitions) > 0:
 		return "only for some definitions", true
-	case o.Labels == nil && !r.labels.IsZero():
+	case o.Alert.Labels == nil && !r.labels.IsZero():
 		return "only for some labels", true
 	}
 	return "", true

@@ -41,12 +41,7 @@ func (d *dispatcher) restore(key string, value []byte) error {
 			q.journal[key] = nil
 			return nil
 		}
-		a := &tracked{}
-		if err := json.Unmarshal(value, a); err != nil {
-			return err
-		}
-		r.tracker.put(a)
-		return nil
+		return r.tracker.Restore(value)
 	}
 	if ours, err := q.restoreLane(key, value); ours {
 		return err
@@ -72,21 +67,20 @@ func (d *dispatcher) restore(key string, value []byte) error {
 	return nil
 }
 
+// journalRoute passes what has changed in a route's tracker to the journal.
+func (d *dispatcher) journalRoute(id string, r *routed) {
+	for alert, record := range r.tracker.Changes() {
+		d.queue.journal[trackedPrefix+id+"/"+alert] = record
+	}
+}
+
 // save commits what has changed, and writes outcomes to the alerts' timelines. After a failure the
 // journal keeps the changes for the next try.
 func (d *dispatcher) save(ctx context.Context, now time.Time) {
 	for id, r := range d.routes {
-		if r.tracker == nil {
-			continue
+		if r.tracker != nil {
+			d.journalRoute(id, r)
 		}
-		for alert := range r.tracker.dirty {
-			var record []byte
-			if a := r.tracker.stored(alert); a != nil {
-				record = marshal(a)
-			}
-			d.queue.journal[trackedPrefix+id+"/"+alert] = record
-		}
-		clear(r.tracker.dirty)
 	}
 	if len(d.queue.journal) == 0 && len(d.notes) == 0 {
 		return

@@ -1,4 +1,4 @@
-package notify
+package paging
 
 import (
 	"maps"
@@ -8,16 +8,16 @@ import (
 	"banyan/model"
 )
 
-func critical(o *observed) { o.severity, o.Severity = model.SeverityCritical, "critical" }
-func unknown(o *observed)  { o.Unknown = true }
-func known(o *observed)    { o.Unknown, o.blind, o.cause = false, false, "" }
+func critical(o *Observation) { o.Alert.Severity = "critical" }
+func unknown(o *Observation)  { o.Alert.Unknown = true }
+func known(o *Observation)    { o.Alert.Unknown, o.Blind, o.Cause = false, false, "" }
 
-func behind(cause string) func(*observed) {
-	return func(o *observed) { o.cause, o.blind, o.Unknown = cause, true, true }
+func behind(cause string) func(*Observation) {
+	return func(o *Observation) { o.Cause, o.Blind, o.Alert.Unknown = cause, true, true }
 }
 
-func occurrenceOf(key string, serial uint64) func(*observed) {
-	return func(o *observed) { o.Key, o.serial = key, serial }
+func occurrenceOf(key string, serial uint64) func(*Observation) {
+	return func(o *Observation) { o.Alert.Key, o.Serial = key, serial }
 }
 
 func TestLastMessageIsAboutTheLatestOccurrence(t *testing.T) {
@@ -35,10 +35,10 @@ func TestLastMessageIsAboutTheLatestOccurrence(t *testing.T) {
 
 func TestCauseThatIsNotReportedHidesNothing(t *testing.T) {
 	t.Parallel()
-	s := newStory(t, "severity=critical", "repeat=100s", "unknown_after=0s")
+	s := newStory(t, "repeat=100s", "unknown_after=0s")
 	s.set("oven", critical)
 	s.expect(5*time.Second, "1 ops raised oven")
-	s.set("down") // only a warning
+	s.set("down", func(o *Observation) { o.Match = Unmatched })
 	s.set("oven", behind("down"))
 	s.expect(100*time.Second, "97 ops reminder oven")
 }
@@ -50,11 +50,11 @@ func TestCauseIsAsSevereAsWhatItHides(t *testing.T) {
 	s.expect(5*time.Second, "1 ops raised down")
 	s.set("silent", critical, behind("down"))
 	s.expect(time.Minute, "2 ops raised down")
-	if told := s.tracker.alerts["down"].Told; told != model.SeverityCritical {
+	if told := s.entries["down"].Sent.Severity; told != model.SeverityCritical {
 		t.Errorf("the cause was reported as %s", told)
 	}
 	s.set("down", cleared)
-	s.set("silent", func(o *observed) { o.cause = "" }) // it has had no sample yet
+	s.set("silent", func(o *Observation) { o.Cause = "" }) // it has had no sample yet
 	s.expect(20*time.Second, "1 ops resolved down")
 	s.set("silent", known, cleared)
 	s.expect(time.Hour)
@@ -101,7 +101,7 @@ func TestWorseAlertIsRaisedAgain(t *testing.T) {
 	s := newStory(t)
 	s.set("ups", acknowledged)
 	s.expect(10*time.Second, "1 ops raised ups", "1 ops acknowledged ups")
-	s.set("ups", critical, func(o *observed) { o.worsened, o.AcknowledgedBy = 1, "" })
+	s.set("ups", critical, func(o *Observation) { o.Worsened, o.Alert.AcknowledgedBy = 1, "" })
 	s.restart("ups")
 	s.expect(time.Minute, "1 ops raised ups")
 }
@@ -111,12 +111,12 @@ func TestStaleMirrorTakesNothingBack(t *testing.T) {
 	s := newStory(t, "unknown_after=0s")
 	s.set("a", occurrenceOf("door", 2), acknowledged)
 	s.expect(10*time.Second, "1 ops raised a", "1 ops acknowledged a")
-	past := func(o *observed) { o.serial, o.AcknowledgedBy, o.stale, o.Unknown = 1, "", true, true }
+	past := func(o *Observation) { o.Serial, o.Alert.AcknowledgedBy, o.Stale, o.Alert.Unknown = 1, "", true, true }
 	past(s.alerts["a"])
 	s.restart("a")
 	s.set("long-closed", past)
 	s.expect(30 * time.Second)
-	s.set("a", known, acknowledged, func(o *observed) { o.serial, o.stale = 2, false })
+	s.set("a", known, acknowledged, func(o *Observation) { o.Serial, o.Stale = 2, false })
 	s.set("long-closed", cleared, closed)
 	s.expect(time.Hour)
 }
@@ -124,7 +124,7 @@ func TestStaleMirrorTakesNothingBack(t *testing.T) {
 func TestRestartsDoNotPostponeADoubtfulAlertForEver(t *testing.T) {
 	t.Parallel()
 	s := newStory(t, "unknown_after=0s")
-	s.set("a", func(o *observed) { o.serial, o.stale, o.Unknown = 1, true, true })
+	s.set("a", func(o *Observation) { o.Serial, o.Stale, o.Alert.Unknown = 1, true, true })
 	s.expect(40 * time.Second)
 	s.restart("a")
 	s.expect(40*time.Second, "21 ops raised a")
@@ -133,8 +133,8 @@ func TestRestartsDoNotPostponeADoubtfulAlertForEver(t *testing.T) {
 func TestOlderStateCountsOnlyIfItLasts(t *testing.T) {
 	t.Parallel()
 	s := newStory(t, "group_interval=0s")
-	active := func(o *observed) { o.mounted, o.serial, o.Active, o.closed = true, 1, true, false }
-	over := func(o *observed) { o.serial, o.Active, o.closed = 3, false, true }
+	active := func(o *Observation) { o.Mounted, o.Serial, o.Alert.Active, o.Closed = true, 1, true, false }
+	over := func(o *Observation) { o.Serial, o.Alert.Active, o.Closed = 3, false, true }
 	s.set("a", active)
 	s.expect(5*time.Second, "1 ops raised a")
 	s.set("a", over)
@@ -153,18 +153,19 @@ func TestRepeatAfterAFailoverHasTheSameID(t *testing.T) {
 	t.Parallel()
 	s := newStory(t)
 	ids := map[string]bool{}
-	for _, change := range []func(*observed){known, acknowledged, cleared} {
-		s.set("a", change, func(o *observed) { o.Since = noon })
+	for _, change := range []func(*Observation){known, acknowledged, cleared} {
+		s.set("a", change, func(o *Observation) { o.Alert.Since = noon })
 		s.restart("a")
 		stored := maps.Clone(s.stored)
-		first, _ := s.flush(s.now.Add(time.Minute))
-		s.stored, s.dirty = stored, nil
+		first, _ := s.Flush(s.now.Add(time.Minute))
+		s.stored = stored
+		clear(s.dirty)
 		s.restart("a")
-		again, _ := s.flush(s.now.Add(2 * time.Minute))
-		if len(first) != 1 || len(again) != 1 || first[0].id != again[0].id || ids[first[0].id] {
+		again, _ := s.Flush(s.now.Add(2 * time.Minute))
+		if len(first) != 1 || len(again) != 1 || first[0].ID != again[0].ID || ids[first[0].ID] {
 			t.Fatalf("got %+v and then %+v", first, again)
 		}
-		ids[first[0].id] = true
+		ids[first[0].ID] = true
 	}
 }
 
@@ -175,7 +176,7 @@ func TestCauseThatOutlastsItsOwnCauseIsOnePage(t *testing.T) {
 	s.set("leaf", behind("head"))
 	s.expect(5*time.Second, "1 ops raised head")
 	s.set("head", cleared)
-	s.set("leaf", func(o *observed) { o.cause = "" }) // it may yet answer
+	s.set("leaf", func(o *Observation) { o.Cause = "" }) // it may yet answer
 	s.set("port", behind("leaf"))
 	s.expect(20*time.Second, "1 ops resolved head")
 	s.set("leaf", known)
