@@ -2,7 +2,6 @@ package transport
 
 import (
 	"cmp"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -25,7 +24,8 @@ type preset struct {
 	bearer   bool   // the token goes into the Authorization header
 	prepare  func(w *webhook) error
 	payloads func(n *message.Notification, token, to string) []any
-	check    func(answer []byte) *Failure // see Endpoint
+	complete func(body []byte, to string) []byte // adds what the JSON of a template must have; may be nil
+	check    func(answer []byte) *Failure        // see Endpoint
 }
 
 type object = map[string]any
@@ -35,7 +35,7 @@ var presets = map[string]preset{
 	"slack":         {example: "https://hooks.slack.com/services/..., in secret_url", payloads: one(slackPayload), check: service(slackFailure)},
 	"teams":         {example: "the https:// address of the workflow, in secret_url", payloads: one(teamsPayload), check: service(teamsFailure)},
 	"telegram":      {example: "https://api.telegram.org", prepare: prepareTelegram, payloads: one(telegramPayload), check: service(telegramFailure)},
-	"ntfy":          {example: "https://ntfy.sh/TOPIC", bearer: true, prepare: prepareNtfy, payloads: one(ntfyPayload), check: service(ntfyFailure)},
+	"ntfy":          {example: "https://ntfy.sh/TOPIC", bearer: true, prepare: prepareNtfy, payloads: one(ntfyPayload), complete: withNtfyTopic, check: service(ntfyFailure)},
 	PresetPagerDuty: {example: "https://events.pagerduty.com/v2/enqueue", prepare: preparePagerDuty, payloads: pagerDutyEvents, check: service(pagerDutyFailure)},
 }
 
@@ -103,39 +103,6 @@ func prepareTelegram(w *webhook) error {
 // telegramPayload calls sendMessage. Without parse_mode the text, 4,096 characters at most, is plain.
 func telegramPayload(n *message.Notification, _, to string) any {
 	return object{"chat_id": to, "text": message.Clip(n.Title+"\n"+n.Text, 4096), "link_preview_options": object{"is_disabled": true}}
-}
-
-// prepareNtfy moves a topic out of the address, because ntfy takes JSON only at its root.
-func prepareNtfy(w *webhook) error {
-	if topic := strings.TrimSuffix(w.url.Path, "/"); w.to == "" && topic != "" {
-		w.url.Path, w.to = path.Split(topic)
-	}
-	if w.to == "" {
-		return invalid.Setting(SettingTo, "set it, or end the address with the topic", "ntfy needs a topic")
-	}
-	return nil
-}
-
-// ntfyPayload stays below the 4,096 bytes from which ntfy turns a message into an attachment.
-func ntfyPayload(n *message.Notification, _, to string) any {
-	priority, tag := 3, "warning"
-	switch level := levelOf(n); {
-	case n.Event == message.EventResolved:
-		priority, tag = 2, "white_check_mark"
-	case n.Event == message.EventUnknown, n.Event == message.EventWithdrawn:
-		tag = "grey_question"
-	case !n.Urgent(), level < model.SeverityWarning:
-		priority, tag = 2, "information_source"
-	case level == model.SeverityCritical:
-		priority, tag = 5, "rotating_light"
-	case level == model.SeverityError:
-		priority = 4
-	}
-	payload := object{"topic": to, "title": n.Title, "message": message.Clip(n.Text, 3500), "priority": priority, "tags": []string{tag}}
-	if n.Link != "" {
-		payload["click"] = n.Link
-	}
-	return payload
 }
 
 func preparePagerDuty(w *webhook) error {

@@ -55,18 +55,20 @@ func NewWebhook(get Settings) (Sender, error) {
 	if w.check = p.check; p.bearer {
 		w.useBearer(get)
 	}
+	if w.key, err = parseSigningKey(get(SettingSigningKey).Text()); err != nil {
+		return nil, err
+	}
+	if source := get(SettingTemplate).Text(); source != "" {
+		if err := w.useTemplate(source, get(SettingContentType).Text()); err != nil {
+			return nil, err
+		}
+	}
 	if p.prepare != nil {
 		if err := p.prepare(w); err != nil {
 			return nil, err
 		}
 	}
-	if w.key, err = parseSigningKey(get(SettingSigningKey).Text()); err != nil {
-		return nil, err
-	}
-	if source := get(SettingTemplate).Text(); source != "" {
-		err = w.useTemplate(source, get(SettingContentType).Text())
-	}
-	return w, err
+	return w, nil
 }
 
 // useTemplate chooses the escaping by the media type.
@@ -106,6 +108,9 @@ func parseSigningKey(text string) ([]byte, error) {
 func (w *webhook) payloads(n *message.Notification, token string) ([][]byte, error) {
 	if w.template != nil {
 		body, err := w.fill(n)
+		if err == nil && w.isJSON && w.preset.complete != nil {
+			body = w.preset.complete(body, w.to)
+		}
 		return [][]byte{body}, err
 	}
 	var all [][]byte
