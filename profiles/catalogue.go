@@ -20,7 +20,7 @@ const (
 func At(threshold float64) Level { return Level{Threshold: &threshold} }
 
 // standardChecks are the defaults of the checks that have the same name on all devices. In a
-// message, {part} stands for the row's label or, on the device itself, the variable's name.
+// message, {part} stands for the row's label or, on the device itself, the variable's name in words.
 var standardChecks = []DeviceCheck{
 	{
 		Name: "fan", Delay: atOnce, Message: "{device}: fan fault: {part} reports {value}",
@@ -71,7 +71,7 @@ var standardChecks = []DeviceCheck{
 		Description: "The UPS is on bypass, its output is off, or its card has lost contact with it.",
 	},
 	{
-		Name: "ups-load", Unit: "%", Warning: At(90), Critical: At(100), Hysteresis: 5, Delay: soon, Message: "{device}: {part} is loaded to {value} %",
+		Name: "ups-load", Unit: "%", Warning: At(90), Critical: At(100), Hysteresis: 5, Delay: soon, Message: "{device}: {part} is at {value} % of the rating",
 		Description: "The load is near the rating of the UPS. Move some of it elsewhere.",
 	},
 	{
@@ -198,7 +198,7 @@ func Standard(name, table, variable string) DeviceCheck {
 	}
 	part := "{label}"
 	if table == "" {
-		part = variable
+		part = strings.ReplaceAll(variable, "_", " ")
 	}
 	c.Table, c.Variable, c.Message = table, variable, strings.ReplaceAll(c.Message, "{part}", part)
 	return c

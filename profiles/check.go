@@ -82,6 +82,10 @@ type DeviceCheck struct {
 	Message  string // template as in an alert definition, with {device} for the device's label
 	Disabled bool   // off until an override enables it
 
+	// Details are templates, separated by commas, that follow the message in parentheses. One is left
+	// out while a placeholder of it has no good value.
+	Details string
+
 	// Fallback marks a check on parts that another check of this name may show as well. The SNMP
 	// driver, which combines profiles, leaves it out where that one has values.
 	Fallback bool

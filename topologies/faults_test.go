@@ -31,7 +31,7 @@ var defaultFaults = []defaultFault{
 	{"power-supply", "access-001", refsite.PowerSupplyFailed, ""},
 	{"temperature", "access-001", refsite.Overheated, ""},
 	{"sensor", "router-1", refsite.SensorFailed, ""},
-	{"ups-on-battery", "ups-01", refsite.OnBattery, "battery"},
+	{"ups-on-battery", "ups-01", refsite.OnBattery, "on battery (45 min left, 90 % charge)"},
 	{"battery", "ups-02", refsite.BatteryLow, "battery"},
 	{"raid", "nas-01", refsite.RAIDDegraded, ""},
 	{"disk", "nas-01", refsite.DiskFailed, ""},
@@ -254,6 +254,9 @@ func (w *faultWatch) checkAlert(f defaultFault, a *apiv1.Alert) {
 		w.Errorf("%q must be mailed once as raised and once as resolved:\n%s", a.GetMessage(), strings.Join(cards, "\n"))
 	} else if !f.namedIn(cards[0]) || !strings.Contains(cards[0], "berlin") {
 		w.Errorf("the mail does not name the site, the device and the part:\n%s", cards[0])
+	}
+	if all := strings.Join(cards, "\n"); strings.Contains(all, "Value: true") || strings.Contains(all, "Value: false") {
+		w.Errorf("a mail has a bare flag as its value:\n%s", all)
 	}
 }
 

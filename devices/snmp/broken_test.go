@@ -262,6 +262,22 @@ func TestBrokenAgents(t *testing.T) {
 	}
 }
 
+// TestSilenceAfterAnAnswerDoesNotBlameTheCommunity: the device has accepted it.
+func TestSilenceAfterAnAnswerDoesNotBlameTheCommunity(t *testing.T) {
+	a := newAgent(t, system("dying", "1.3.6.1.4.1.99999.2", 5)...)
+	d := generic(t, a, nil)
+	record := devicetest.NewRecorder(d.Shape())
+	if err := pollWithin(t, d, record, 5*time.Second); err != nil {
+		t.Fatal(err)
+	}
+
+	a.behave(func(a *agent) { a.mangle = func(_, _ *gosnmp.SnmpPacket) bool { return false } })
+	err := pollWithin(t, d, record, 300*time.Millisecond)
+	if model.KindOf(err) != model.KindTimeout || strings.Contains(err.Error(), "community") {
+		t.Errorf("got %v, want a timeout without a hint", err)
+	}
+}
+
 // TestFailingColumnLeavesTheRest: what can be read is good, what cannot is bad and named.
 func TestFailingColumnLeavesTheRest(t *testing.T) {
 	a := newAgent(t, append(system("broken", "1.3.6.1.4.1.99999.2", 5), interfaces(3)...)...)

@@ -40,6 +40,7 @@ func deviceChecks() []profiles.DeviceCheck {
 	draining := "value && !" + byChoice(calibration) + " && "
 	onBattery := profiles.Standard("ups-on-battery", "", "on_battery")
 	onBattery.Measure = draining + has("battery_runtime") + ` ? dyn(double(vars.battery_runtime.getSeconds()) / 60.0) : null`
+	onBattery.Details, onBattery.Live = "{measure} min left, {vars.battery_charge} % charge", true
 	onBattery.Warning.When = draining + "!" + byChoice(selfTest)
 	onBattery.Critical.When = `value && has(vars.battery_health) && vars.battery_health == "failed" || ` +
 		draining + `(has(vars.battery_health) && vars.battery_health == "warning" || ` + has("battery_charge") + ` && vars.battery_charge <= 20)`

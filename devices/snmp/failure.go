@@ -82,7 +82,7 @@ func (s *session) silence() error {
 		if s.target.priv != gosnmp.NoPriv {
 			e.Remedy = "check priv_password, priv_protocol and context_name"
 		}
-	case !v3:
+	case !v3 && !s.accepted:
 		e.Remedy = "a wrong community or version looks the same, because devices ignore such requests"
 	}
 	return e

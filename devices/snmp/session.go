@@ -46,6 +46,7 @@ type session struct {
 	answered int           // requests answered in this poll
 	slowest  time.Duration // longest response time in this poll
 	latency  latency
+	accepted bool // the device has answered with these credentials, so silence is not their fault
 	patient  bool // wait for a large request instead of trying a smaller one; see request
 }
 
@@ -111,6 +112,7 @@ func (s *session) request(ctx context.Context, kind gosnmp.PDUType, list []oid, 
 	switch {
 	case err == nil:
 		s.answered++
+		s.accepted = true
 		s.slowest = max(s.slowest, time.Since(began))
 		s.latency.add(time.Since(began))
 		pace.Answered()

@@ -60,7 +60,7 @@ checks:
     ok_when: '!value.matches("^(|.{20}|.{22,27}|.{32}|.{36,38}|.{40,42}|.{44,45}|.{47,49}|.{52}|.{54,55}|.{59})1")'
     critical_when: value.matches("^(.{49}|.{52})1")
     depends_on: [ups-on-battery, battery, ups-output, ups-load, temperature, humidity, hardware, sensor]
-    message: "{device} reports an abnormal condition (upsBasicStateOutputState is {value})"
+    message: "{device} reports an abnormal condition; state_flags has the details"
   ups-load: {value: output_load, fallback: true}
 layout:
   tiles: [output_load]

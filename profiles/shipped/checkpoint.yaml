@@ -117,10 +117,10 @@ checks:
       unless: vars.member_state != null && !vars.member_state.matches("(?i)^(active|standby|backup)$")
       ok: active|standby|backup
   licence:
-    - {value: application_control_licence, learn: value == "valid", ok: valid}
-    - {value: url_filtering_licence, learn: value == "valid", ok: valid}
-    - {value: anti_bot_licence, learn: value == "valid", ok: valid}
-    - {value: anti_virus_licence, learn: value == "valid", ok: valid}
+    - {value: application_control_licence, learn: value == "valid", ok: valid, message: "{device}: the Application Control licence is {value}"}
+    - {value: url_filtering_licence, learn: value == "valid", ok: valid, message: "{device}: the URL Filtering licence is {value}"}
+    - {value: anti_bot_licence, learn: value == "valid", ok: valid, message: "{device}: the Anti-Bot licence is {value}"}
+    - {value: anti_virus_licence, learn: value == "valid", ok: valid, message: "{device}: the Anti-Virus licence is {value}"}
   appliance-service:
     - {value: policy_status, learn: 'value.matches("(?i)^installed$")', ok: installed, message: "{device}: the policy is {value}"}
     - {value: management_status, learn: value == "ok", ok: ok, message: "{device}: the management server reports {value}"}

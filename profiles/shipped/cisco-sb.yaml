@@ -68,7 +68,7 @@ checks:
   redundancy:
     - {value: stack_topology, learn: value == "ring", ok: ring, message: "{device}: the stack's ring is open ({value})"}
     # A member that fails is no longer listed.
-    - {table: stack_members, value: number, ok_when: value > 0}
+    - {table: stack_members, value: number, ok_when: value > 0, message: "{device}: stack member {label} has failed"}
   optical-level:
     table: optical_levels
     value: alarm

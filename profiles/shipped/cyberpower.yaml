@@ -40,7 +40,7 @@ health:
 checks:
   ups-output: {value: output_status, fallback: true, ok: onLine|onBattery|onBoost|onECO|onBuck, critical_when: 'value in ["off", "onSleep"]'}
   overall-status: {value: system_status, ok: normal, critical_when: 'value == "hardwareFault"', depends_on: [temperature]}
-  humidity: {value: probe_humidity}
+  humidity: {value: probe_humidity, message: "{device}: the humidity at the probe is {measure} %"}
   sensor: {table: room_contacts, value: state, ok: normal}
   ups-load: {value: output_load, fallback: true}
 layout:

@@ -39,7 +39,7 @@ checks:
   ups-output: {value: power_source, fallback: true, ok: normal|battery|reducing|boosting, critical_when: 'value == "none"'}
   ups-load: {value: output_load, fallback: true}
   overall-status: {value: ups_fault, critical_when: value, depends_on: [hardware, ups-output], message: "{device} reports a fault"}
-  humidity: {value: probe_humidity}
+  humidity: {value: probe_humidity, message: "{device}: the humidity at the probe is {measure} %"}
   hardware:
     - &alarm {value: card_disconnected, warning_when: value, message: "{device} has the alarm {part}"}
     - {<<: *alarm, value: ground_fault}

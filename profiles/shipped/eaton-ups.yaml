@@ -72,7 +72,7 @@ checks:
     warning_when: value > 0
     depends_on: [ups-on-battery, battery, ups-output, ups-load, temperature, humidity, hardware, sensor]
     message: "{device} has {value} active alarms"
-  humidity: {value: probe_humidity}
+  humidity: {value: probe_humidity, message: "{device}: the humidity at the probe is {measure} %"}
   sensor:
     - {table: room_probes, value: connection, where: value != "unknown", ok: ok, message: "{device}: the connection to the probe {label} is {value}"}
     - {table: room_contacts, value: state, ok: open|closed}

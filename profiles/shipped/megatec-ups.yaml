@@ -33,7 +33,7 @@ health:
 checks:
   ups-output: {value: output_status, fallback: true, ok: onLine|onBattery|onBoost|onBuck, critical_when: 'value in ["sleeping", "standBy"]'}
   ups-load: {value: output_load, fallback: true}
-  humidity: {value: probe_humidity}
+  humidity: {value: probe_humidity, message: "{device}: the humidity at the probe is {measure} %"}
   sensor:
     - &detected {value: water, ok: normal, critical_when: value == "abnormal"}
     - {<<: *detected, value: smoke}

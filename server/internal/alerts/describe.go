@@ -31,7 +31,7 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 		}
 		r.Labels, r.Description = map[string]string{labelCheck: k.Name}, lifecycle.Shorten(cmp.Or(in.def.description, k.Description), lifecycle.MaxMessageBytes)
 	}
-	r.Message = message.Render(func(name string) string {
+	lookup := func(name string) string {
 		switch group, member, _ := strings.Cut(name, "."); group {
 		case "device":
 			device, _ := e.deviceOf(in.path)
@@ -59,7 +59,14 @@ func (e *engine) describeVariable(in *instance, r *lifecycle.Record) {
 		default:
 			return template.Text(e.neighbours(in, model.EntrySetting, []string{member})[member])
 		}
-	})
+	}
+	if k := in.check; k == nil {
+		r.Message = message.Render(lookup)
+	} else {
+		r.Message = message.WithoutRepeat("label", lookup("label")).Render(lookup)
+		measure = checks.Rounded(k.reading.Measure) // in a detail, the value does not stand in for it
+		r.Message += template.Details(k.Details, variableNames, lookup)
+	}
 	if in.isEstimate() {
 		r.Message += " (from incomplete data)"
 	}

@@ -133,6 +133,21 @@ var Definitions = map[string]map[string]model.Value{
 	Checks: {"watch": model.String("/checks:none"), "when": model.String("false"), "flap_count": model.Int64(10)},
 }
 
+// CauseLead returns the words before the cause, if the message of a built-in definition ends with
+// one, such as " failed: ". Otherwise it returns "".
+func CauseLead(name string) string {
+	message := Definitions[name]["message"].Text()
+	if !strings.HasSuffix(message, "}") {
+		return ""
+	}
+
+	before := message[:strings.LastIndex(message, "{")]
+	if !strings.HasSuffix(before, ": ") {
+		return ""
+	}
+	return before[strings.LastIndex(before, "}")+1:]
+}
+
 // Setting names the built-in definition that a definition is. Only the node writes it.
 const Setting = "builtin"
 

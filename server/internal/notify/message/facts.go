@@ -74,7 +74,12 @@ func sections(n *Notification) []section {
 }
 
 func cardOf(n *Notification, a *Alert, event string, detailed bool) card {
-	c := card{State: a.Severity, Message: OneLine(a.Message), Link: a.Link, alert: a, event: event}
+	what, cause := headline(a)
+	if over(event) {
+		cause = withoutHint(cause)
+	}
+
+	c := card{State: a.Severity, Message: OneLine(what), Link: a.Link, alert: a, event: event}
 	c.Open = !over(event) && event != EventTest && a.AcknowledgedBy == ""
 	if over(event) || event == EventUnknown || event == EventAcknowledged {
 		c.State = event + " (" + a.Severity + ")"
@@ -88,8 +93,11 @@ func cardOf(n *Notification, a *Alert, event string, detailed bool) card {
 	if a.AcknowledgedBy != "" {
 		add("Acknowledged", joined(": ", "by "+a.AcknowledgedBy, a.Comment))
 	}
+	add("Cause", cause)
 	add("Where", joined(", ", place(a), a.Path+" on "+a.Node))
-	add("Value", valueOf(a, event, n.Attempted))
+	if valueAdds(a, event) {
+		add("Value", valueOf(a, event, n.Attempted))
+	}
 	if detailed {
 		add("Limit", a.Limit)
 	}
@@ -133,6 +141,22 @@ func stateOf(a *Alert, event string) string {
 		return "worse: it was " + a.Was
 	}
 	return ""
+}
+
+// valueAdds reports whether an alert's value tells a reader anything that its message does not.
+func valueAdds(a *Alert, event string) bool {
+	ofCheck, quoted := a.Labels["check"] != "", mentions(a.Message, a.Value)
+	unchanged := a.Current == "" || a.Current == a.Value
+
+	switch {
+	case ofCheck && (a.Value == "true" || a.Value == "false"): // the message says what that means
+		return false
+	case ofCheck && isNumber(a.Value) && a.Unit == "": // a code, unless the message counts with it
+		return quoted
+	case event == EventRaised && !isNumber(a.Value): // a state or a text
+		return !quoted || !unchanged
+	}
+	return true
 }
 
 // valueOf never gives the value that raised an alert, or one that has waited in the queue, as the
@@ -186,13 +210,10 @@ func formatDuration(d time.Duration) string {
 }
 
 // defaultTitle differs between the events of an alert only in its tag, which mail programs ignore
-// when they group by subject.
+// when they group by subject, unless the message itself changes.
 func defaultTitle(n *Notification) string {
 	a := n.Alert()
-	if strings.HasPrefix(a.Message, a.Label+" ") {
-		a.Label = ""
-	}
-	tag, summary, subject := n.Event, "", joined(": ", place(&a), a.Message)
+	tag, summary := n.Event, ""
 	switch {
 	case n.Event == EventDigest:
 		var counts []string
@@ -213,7 +234,7 @@ func defaultTitle(n *Notification) string {
 	case EventKnown:
 		tag = "still active"
 	}
-	return "[" + strings.ToUpper(tag) + "] " + joined(": ", summary, subject)
+	return "[" + strings.ToUpper(tag) + "] " + joined(": ", summary, subject(&a))
 }
 
 func defaultText(n *Notification) string {
@@ -248,7 +269,7 @@ func Brief(n *Notification) string {
 	lines := []string{n.Title}
 	if local := n.local(); n.More() == 0 {
 		for _, f := range cardOf(local, &local.Alerts[0], cmp.Or(n.Alerts[0].Event, n.Event), true).Facts {
-			if slices.Contains([]string{"State", "Acknowledged", "Value", "Limit", "Lasted"}, f.Name) {
+			if slices.Contains([]string{"State", "Acknowledged", "Cause", "Value", "Limit", "Lasted"}, f.Name) {
 				lines = append(lines, Clip(f.Name+": "+f.Value, 160))
 			}
 		}
