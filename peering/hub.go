@@ -241,7 +241,7 @@ func (h *Hub) Reconcile(wanted []LinkConfig) {
 			continue
 		}
 		h.refusals[name] = pki.Revoked
-		if keep {
+		if keep && cfg.ID == r.link.cfg.ID {
 			h.refusals[name] = pki.RefusedOtherwise // a stopped link restarts with the new configuration
 			if cfg.Refused {
 				h.refusals[name] = cfg.Refusal

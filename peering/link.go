@@ -16,6 +16,7 @@ import (
 // LinkConfig configures a link. Any change restarts the link, except that exports and mounts are
 // added and removed individually while it runs.
 type LinkConfig struct {
+	ID        model.ContextID // tells a link from a removed one of the same name
 	Name      string
 	Peer      model.NodeID
 	Role      pki.Role      // this node's role on the link
@@ -74,7 +75,7 @@ func (l *link) beat() time.Duration {
 
 // sameLink reports whether two configurations are equal apart from exports and mounts.
 func (c *LinkConfig) sameLink(other *LinkConfig) bool {
-	return c.Name == other.Name && c.Peer == other.Peer && c.Role == other.Role && c.Dials == other.Dials &&
+	return c.ID == other.ID && c.Name == other.Name && c.Peer == other.Peer && c.Role == other.Role && c.Dials == other.Dials &&
 		slices.Equal(c.Addresses, other.Addresses) && c.Proxy == other.Proxy && c.Beat == other.Beat && c.Refused == other.Refused && c.Refusal == other.Refusal &&
 		c.FollowMembers == other.FollowMembers
 }

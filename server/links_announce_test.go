@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"maps"
@@ -193,5 +194,38 @@ func TestRevokedLinkLeavesItsSuccessorAlone(t *testing.T) {
 	berlin.waits("/links/hq-2:state", is("up good"))
 	if dials.Load() != before || berlin.read("/links/hq:state") != "revoked good" {
 		t.Errorf("the revoked link is %s, and has dialled %d times", berlin.read("/links/hq:state"), dials.Load()-before)
+	}
+}
+
+// A busy node may see the removal of a link and a new one with its name and peer as one change.
+func TestLinkThatIsCreatedAgainInheritsNothing(t *testing.T) {
+	t.Parallel()
+	hq, berlin := makeNode(t, "hq"), makeNode(t, "berlin")
+	linkUp(berlin, hq, "berlin", "/sites/berlin", "view")
+	hq.waits("/links/berlin:state", is("up good"))
+	berlin.call("/links/hq", "revoke")
+	hq.waits("/links/berlin:state", is("refused good"))
+	berlin.set("/links/hq", "addresses", model.String(listener(t, func(conn net.Conn) { _ = conn.Close() })))
+	berlin.peers.Links.Settle(t.Context())
+
+	hq.peers.Pinning.Lock() // holds up hq's reconcile loop
+	resume := sync.OnceFunc(hq.peers.Pinning.Unlock)
+	defer resume()
+	hq.remove("/mounts/berlin")
+	hq.remove("/links/berlin")
+	invitation := hq.call("/links", "invite", textArgument("name", "berlin"), textArgument("role", "consumer"), textArgument("mount", "/sites/berlin"))
+
+	// Berlin gives up before it has the answer, so the new link never gets a connection.
+	ctx, giveUp := context.WithCancel(t.Context())
+	var joining sync.WaitGroup
+	joining.Go(func() { _, _ = berlin.peers.Join(ctx, []model.Argument{{Name: "token", Value: invitation["token"]}}) })
+	hq.waits("/links/berlin:peer_name", is("berlin good"))
+	giveUp()
+	joining.Wait()
+
+	resume()
+	hq.peers.Links.Settle(t.Context())
+	if got := hq.read("/links/berlin:state"); got != "connecting good" {
+		t.Errorf("the new link is %s: %s", got, hq.read("/links/berlin:detail"))
 	}
 }

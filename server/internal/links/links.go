@@ -149,7 +149,7 @@ func (l *Links) Reconcile(ctx context.Context) {
 
 // configOf builds a link's configuration. It returns false for a link that no node has joined.
 func (l *Links) configOf(ctx context.Context, c *tree.Context, roots map[model.NodeID][]*x509.Certificate) (peering.LinkConfig, bool) {
-	cfg := peering.LinkConfig{Name: c.Path.Base(), Dials: c.SettingNamed(SettingDials).Bool(), Addresses: controller.SplitList(c.SettingNamed(SettingAddresses).Text())}
+	cfg := peering.LinkConfig{ID: c.ID, Name: c.Path.Base(), Dials: c.SettingNamed(SettingDials).Bool(), Addresses: controller.SplitList(c.SettingNamed(SettingAddresses).Text())}
 	peer, err := model.ParseNodeID(c.SettingNamed(SettingPeer).Text())
 	if c.Schema.Kind != controller.KindLink || err != nil {
 		return cfg, false
