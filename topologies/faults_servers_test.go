@@ -56,8 +56,9 @@ func startMailbox(t *testing.T) *mailbox {
 	}
 	m := &mailbox{address: fmt.Sprint("127.0.0.1:", port)}
 	go func() {
-		for mail := (struct{ Text string }{}); lines.Decode(&mail) == nil; {
+		for mail := (receivedMail{}); lines.Decode(&mail) == nil; mail = (receivedMail{}) {
 			m.mu.Lock()
+			m.mails = append(m.mails, mail)
 			m.cards = append(m.cards, strings.Split(strings.ReplaceAll(mail.Text, "\r", ""), "\n\n")...)
 			m.mu.Unlock()
 		}

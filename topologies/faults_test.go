@@ -264,8 +264,14 @@ func (w *faultWatch) checkAlert(f defaultFault, a *apiv1.Alert) {
 type mailbox struct {
 	address string
 
-	mu    sync.Mutex // guards cards
+	mu    sync.Mutex // guards the rest
 	cards []string
+	mails []receivedMail
+}
+
+type receivedMail struct {
+	Headers    struct{ Subject, Date string }
+	Text, HTML string
 }
 
 func (m *mailbox) about(alert string) []string {

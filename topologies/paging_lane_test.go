@@ -54,7 +54,8 @@ type pagingMessage struct {
 	Alerts    []struct {
 		ID, Path, Definition, Severity, Was, Reason string
 		AcknowledgedBy                              string `json:"acknowledged_by"`
-		Unknown                                     bool
+		Event                                       string
+		Unknown, Missed                             bool
 	}
 	tick int
 }

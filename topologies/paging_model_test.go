@@ -1,6 +1,7 @@
 package topologies
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
@@ -83,8 +84,9 @@ func (w *pagingWorld) ServeHTTP(answer http.ResponseWriter, request *http.Reques
 		}
 		answer.WriteHeader(http.StatusServiceUnavailable)
 	default:
-		m.tick = w.tick
-		l.got = append(l.got, m)
+		for i, a := range m.Alerts { // each alert of a digest has its own event
+			l.got = append(l.got, pagingMessage{ID: m.ID, Event: cmp.Or(a.Event, m.Event), Alerts: m.Alerts[i : i+1], tick: w.tick})
+		}
 	}
 }
 

@@ -179,7 +179,7 @@ func (s *Service) checks(ctx context.Context, by access.Principal) (found []doct
 		}
 		for _, r := range d.routes {
 			all, routes = append(all, &r.bound), routes+1
-			if r.tracker != nil && r.route.author == nil && controller.Sees(decider, by, &r.context) {
+			if r.works() && r.route.author == nil && controller.Sees(decider, by, &r.context) {
 				found = append(found, doctor.Found("authors", doctor.Warning, "check where it sends, then set its channel again to become its author",
 					"%s was saved by an older release, and sends alerts regardless of its author's rights", r.context.Path))
 			}
@@ -219,7 +219,7 @@ func (s *Service) checks(ctx context.Context, by access.Principal) (found []doct
 // takes reports whether a route matches an alert.
 func (d *dispatcher) takes(id string) bool {
 	for _, r := range d.routes {
-		if r.tracker != nil && r.tracker.Entry(id) != nil {
+		if r.works() && r.tracker.Entry(id) != nil {
 			return true
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/internal/invalid"
+	"banyan/server/internal/notify/message"
 )
 
 // backlogAge is how long a notification may wait for a slow channel before the backlog is merged.
@@ -54,6 +55,31 @@ func (l *lane) behind(now time.Time) bool {
 	return l.owes(now) || slices.ContainsFunc(l.waiting, func(d *delivery) bool { return d.Attempts > 0 || now.Sub(d.Time) >= backlogAge })
 }
 
+// single returns an ordinary notification of one of a delivery's alerts.
+func (d *delivery) single(a Alert) Notification {
+	n := d.Notification
+	n.Event = cmp.Or(a.Event, n.Event)
+	n.Severity = a.Severity
+	n.Summary = nil
+	a.Event = ""
+	n.Alerts = []Alert{a}
+	return n
+}
+
+// singles takes a digest apart for a receiver that keeps incidents. What the digest only mentions is
+// left out, since nothing would end it.
+func (d *delivery) singles() (all []*delivery) {
+	for _, a := range d.Alerts {
+		if !a.Missed && !a.Restart {
+			one := *d
+			one.Notification = d.single(a)
+			one.ID = derivedID(d.ID, a.ID)
+			all = append(all, &one)
+		}
+	}
+	return all
+}
+
 // thread is what a lane has to tell about one alert, over all its occurrences, oldest first.
 type thread []mention
 
@@ -66,14 +92,21 @@ type mention struct {
 func (t thread) latest() mention { return t[len(t)-1] }
 
 // news reports whether the receiver hears of the occurrence for the first time.
-func (m mention) news() bool { return m.Event == eventRaised && m.alert.Was == "" || m.Untold }
+func (m mention) news() bool {
+	return m.event() == eventRaised && m.alert.Was == "" || m.Untold || m.alert.Missed
+}
+
+// event is the alert's own in a digest, and else that of the delivery.
+func (m mention) event() string { return cmp.Or(m.alert.Event, m.Event) }
+
+func (m mention) over() bool { return message.IsEnd(m.event()) }
 
 // rank puts what needs attention first, then what has ended, then what came and went.
 func (t thread) rank() int {
 	switch last := t.latest(); {
-	case !last.Over() && last.alert.AcknowledgedBy == "":
+	case !last.over() && last.alert.AcknowledgedBy == "":
 		return 0
-	case !last.Over():
+	case !last.over():
 		return 1
 	case !t[0].news():
 		return 2
@@ -101,7 +134,7 @@ func (t thread) transitions() []Alert {
 	all := make([]Alert, len(t))
 	for i, m := range t {
 		all[i] = *m.alert
-		all[i].Event = m.Event
+		all[i].Event = m.event()
 	}
 	return all
 }
@@ -117,8 +150,8 @@ func (t thread) present() []Alert {
 		if !seen {
 			i, at[a.ID], news[a.ID], all = len(all), len(all), m.news(), append(all, Alert{})
 		}
-		a.Event, a.Missed = m.Event, news[a.ID] && m.Over()
-		if !m.Over() && a.AcknowledgedBy == "" && (news[a.ID] || all[i].Event == eventRaised) {
+		a.Event, a.Missed = m.event(), news[a.ID] && m.over()
+		if !m.over() && a.AcknowledgedBy == "" && (news[a.ID] || all[i].Event == eventRaised) {
 			a.Event, a.Was = eventRaised, cmp.Or(all[i].Was, a.Was)
 		}
 		if news[a.ID] {
@@ -173,8 +206,9 @@ func (l *lane) merge(threads []thread, present bool) *delivery {
 		}
 	}
 	d.ID, d.Event, d.Severity = derivedID(parts...), d.Alerts[0].Event, first.alert.Severity
-	if slices.ContainsFunc(d.Alerts, func(a Alert) bool { return a.Event != d.Event || a.Missed }) {
+	if slices.ContainsFunc(d.Alerts, func(a Alert) bool { return a.Event != d.Event || a.Missed || a.Restart }) {
 		d.Event = eventDigest
 	}
+	d.Summary = nil // what it says is back may be down again
 	return d
 }

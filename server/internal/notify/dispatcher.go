@@ -154,7 +154,7 @@ func (d *dispatcher) step(ctx context.Context) (next time.Time) {
 func (d *dispatcher) enqueue(ctx context.Context, r *routed, out []paging.Message, now time.Time) {
 	for _, o := range out {
 		d.addCurrent(o.Alerts)
-		next := delivery{Notification: Notification{ID: o.ID, Event: o.Event, Sender: d.cfg.Name, Route: r.route.path, Alerts: o.Alerts}, Channel: o.Channel}
+		next := delivery{Notification: Notification{ID: o.ID, Event: o.Event, Sender: d.cfg.Name, Route: r.route.path, Alerts: o.Alerts, Summary: o.Summary}, Channel: o.Channel}
 		if o.Fallback != "" {
 			next.Fallback, next.FallbackAt = o.Fallback, now.Add(r.route.fallbackAfter)
 		}
@@ -164,6 +164,13 @@ func (d *dispatcher) enqueue(ctx context.Context, r *routed, out []paging.Messag
 			d.work.Go(func() { d.escalate(ctx, &o) })
 		}
 	}
+}
+
+// readByPeople reports whether a channel is mail or a chat. One that cannot be used does not count,
+// so that its notifications go to the fallback at once.
+func (d *dispatcher) readByPeople(channel string) bool {
+	l := d.queue.lanes[channel]
+	return l != nil && l.channel != nil && l.channel.merges
 }
 
 // escalate marks own alerts as escalated. A route has no rights on other nodes.

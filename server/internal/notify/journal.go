@@ -11,10 +11,11 @@ import (
 // Records of this module in the store. The prefixes sort in the order in which they must be
 // written: a notification is in the queue before a route records it as sent.
 const (
-	space         = "notify"
-	logPrefix     = "l/" // + sequence number: a finished delivery
-	queuePrefix   = "q/" // + sequence number: a delivery that waits
-	trackedPrefix = "t/" // + route ID + "/" + alert ID
+	space          = "notify"
+	logPrefix      = "l/" // + sequence number: a finished delivery
+	queuePrefix    = "q/" // + sequence number: a delivery that waits
+	gatheredPrefix = "s/" // + route ID + " " + a name: what waits for the summary of an outage
+	trackedPrefix  = "t/" // + route ID + "/" + alert ID
 )
 
 // Limits of one commit.

@@ -45,6 +45,7 @@ const (
 	settingGroupBy          = "group_by"
 	settingGroupWait        = "group_wait"
 	settingGroupInterval    = "group_interval"
+	settingGather           = "gather"
 	settingRepeat           = "repeat"
 	settingEscalate         = "escalate"
 	settingFallback         = "fallback"
@@ -209,6 +210,7 @@ var routeSchema = model.Schema{
 		option(settingGroupBy, model.String("definition"), "What alerts in one notification share: definition, node, path, severity, alert, tags.NAME or labels.NAME, separated by commas."),
 		option(settingGroupWait, model.Duration(time.Second), "How long to wait for more alerts of a group."),
 		option(settingGroupInterval, model.Duration(5*time.Second), "The minimum time between notifications of a group."),
+		option(settingGather, model.Duration(2*time.Minute), "How long a site that comes back must be quiet before mail and chats get one summary of it. 0s sends each message at once."),
 		option(settingRepeat, model.Duration(4*time.Hour), "The time between reminders of an active, unacknowledged alert. 0s sends none."),
 		text(settingEscalate, "Further channels for an alert that stays unacknowledged, like 15m /channels/oncall, 1h /channels/boss."),
 		text(settingFallback, "The channel that gets a copy of a notification that fails or is late."),
@@ -216,7 +218,7 @@ var routeSchema = model.Schema{
 		option(settingSendAcknowledged, model.Bool(true), "Whether acknowledgements are sent."),
 		option(settingSendResolved, model.Bool(true), "Whether the end of an alert is sent."),
 		option(settingUnknownAfter, model.Duration(time.Minute), "How long the input of an alert may be stale or bad before that is sent. 0s sends nothing."),
-		option(settingEnabled, model.Bool(true), "If false, the route sends nothing and forgets what it has sent."),
+		option(settingEnabled, model.Bool(true), "If false, the route sends only the acknowledgement and the end of what it has sent."),
 	}, authors.Settings),
 	Variables: []model.Variable{
 		{Name: "state", Type: model.TypeString, Description: "ok, off-duty (outside its schedule), failing or disabled."},

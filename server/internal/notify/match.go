@@ -10,8 +10,8 @@ import (
 // observed is the current state of an alert, with what each route needs to match it.
 type observed struct {
 	paging.Observation
-	path     model.Path
-	severity model.Severity
+	path, definition model.Path
+	severity         model.Severity
 
 	sight    func(*route) sight
 	affected func(*route) int // as the route's author may know it; nil if the alert has no count

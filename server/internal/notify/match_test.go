@@ -28,7 +28,7 @@ func newMatcher(t *testing.T, pairs ...string) *matcher {
 // set offers an active warning about /devices/ID.
 func (m *matcher) set(id string, changes ...func(*observed)) {
 	o := &observed{path: model.MustPath("/devices/" + id), severity: model.SeverityWarning, sight: func(*route) sight { return sightVisible }}
-	o.Definition = model.MustPath("/alerts/hot")
+	o.definition = model.MustPath("/alerts/hot")
 	o.Alert = Alert{ID: id, Severity: "warning", Active: true}
 	for _, change := range changes {
 		change(o)
@@ -56,7 +56,7 @@ func TestMatching(t *testing.T) {
 	m := newMatcher(t, "severity=warning", "paths=/devices/a,/devices/b,/devices/c", "definitions=/**/hot")
 	m.set("a")
 	m.set("b", func(o *observed) { o.severity = model.SeverityNotice })
-	m.set("c", func(o *observed) { o.Definition = model.MustPath("/alerts/cold") })
+	m.set("c", func(o *observed) { o.definition = model.MustPath("/alerts/cold") })
 	m.set("d")
 	m.expect(time.Minute, "raised a")
 }

@@ -58,16 +58,16 @@ var silencedBy = map[string]paging.Reason{alerts.SuppressedShelved: paging.Reaso
 
 // observedOf converts an alert. Long texts are clipped, so that a notification has a bounded size.
 func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
-	o := &observed{path: a.Path, severity: a.Severity}
+	o := &observed{path: a.Path, definition: a.Definition, severity: a.Severity}
 	o.Observation = paging.Observation{
-		Definition: a.Definition, Quiet: a.Quiet, Stale: a.Unreachable, Silenced: silencedBy[a.Suppressed],
-		Facts: paging.Facts{Serial: a.Serial, Worsened: a.Worsened, Closed: closed, Mounted: len(a.Via) > 0, Blind: a.Blind, Covers: a.Covers},
+		Quiet: a.Quiet, Stale: a.Unreachable, Silenced: silencedBy[a.Suppressed],
+		Facts: paging.Facts{Serial: a.Serial, Worsened: a.Worsened, Closed: closed, Mounted: len(a.Via) > 0, Site: a.Root, Blind: a.Blind, Covers: a.Covers},
 	}
 	o.sight = func(r *route) sight { return s.sightOf(r, a) }
 	o.Alert = Alert{
 		ID: a.ID, Key: a.Context.String(), Path: a.Path.String(), Variable: a.Variable, Definition: a.Definition.String(), Node: a.Node,
 		Severity: a.Severity.String(), Message: clip(a.Message, maxMessageBytes), Value: clip(a.Value, maxValueBytes), Affected: a.Affected,
-		Since: a.Since.Std().UTC(), Active: a.Active, Unknown: a.Unknown, AcknowledgedBy: a.AcknowledgedBy, Comment: a.Comment,
+		Since: a.Since.Std().UTC(), Active: a.Active, Unknown: a.Unknown, AcknowledgedBy: a.AcknowledgedBy, Comment: a.Comment, Flapping: a.Flapping,
 		Site: s.siteOf(a), Label: a.Label, Unit: a.Unit, Limit: a.Limit, Description: a.Description, Runbook: a.Runbook,
 		Reason: clip(a.UnknownReason, maxMessageBytes), Tags: tags.NewNodeReader(s.cfg.Tree).At(a.Path),
 	}
@@ -197,7 +197,7 @@ func (d *dispatcher) retag(now time.Time) {
 	d.retagged = coverage{change: head, at: now}
 	reader := tags.NewNodeReader(d.cfg.Tree)
 	for _, r := range d.routes {
-		if r.tracker == nil || r.route.tags.IsZero() {
+		if !r.works() || r.route.tags.IsZero() {
 			continue
 		}
 		for id, a := range d.open {

@@ -30,15 +30,16 @@ func (q *queue) owe(l *lane, failed *delivery) {
 	for i := range failed.Alerts {
 		a := &failed.Alerts[i]
 		before := l.owed[a.ID]
-		if before != nil && before.Of > failed.key {
+		if before != nil && before.Of > failed.key || a.Restart {
 			continue
 		}
+		untold := cmp.Or(a.Event, failed.Event) == eventRaised && a.Since.After(cmp.Or(l.parent, l).last) && !l.mentions(a.ID, failed.key)
 		d := &delivery{
-			Notification: failed.Notification, AlertIDs: []string{a.ID}, Channel: failed.Channel, Recipient: failed.Recipient, Tenant: failed.Tenant,
-			Of: failed.key, Untold: failed.Event == eventRaised && a.Since.After(cmp.Or(l.parent, l).last) && !l.mentions(a.ID, failed.key),
+			Notification: failed.single(*a), AlertIDs: []string{a.ID}, Channel: failed.Channel, Recipient: failed.Recipient, Tenant: failed.Tenant,
+			Of: failed.key, Untold: untold || a.Missed,
 			key: owedPrefix + l.name() + " " + a.ID, size: failed.size / len(failed.Alerts), urgency: a.Level(),
 		}
-		if d.Alerts, d.Severity = []Alert{*a}, a.Severity; before != nil {
+		if before != nil {
 			d.Untold = before.Untold
 		}
 		if d.Untold && d.Over() && (l.channel == nil || len(l.owed) > maxQueued) && !l.mentions(a.ID, failed.key) {

@@ -162,6 +162,13 @@ func (l *lane) split(d delivery) []*delivery {
 func (q *queue) add(d delivery, now time.Time) {
 	d.Tenant = cmp.Or(d.Tenant, q.lane(d.Channel).tenant)
 	l := q.laneOf(&d)
+	if d.Event == eventDigest && l.channel != nil && l.channel.stateful {
+		for _, single := range d.singles() {
+			q.add(*single, now)
+		}
+		return
+	}
+
 	d.Time, d.Updated, d.Outcome = now.UTC(), now.UTC(), outcomeQueued
 	for _, part := range l.split(d) {
 		for i := range part.Alerts {

@@ -34,7 +34,7 @@ type bound struct {
 type routed struct {
 	bound
 	route         *route
-	tracker       *paging.Tracker // nil while the route is disabled or cannot be used
+	tracker       *paging.Tracker // nil while the route cannot be used
 	notifications int64
 	coverage      coverage
 }
@@ -62,8 +62,9 @@ func (d *dispatcher) reconcile(ctx context.Context, running bool) {
 	d.noteUsers(contexts)
 	for id, r := range d.routes {
 		if !present[id] {
-			d.forget(id, r)
 			delete(d.routes, id)
+			d.withdraw(ctx, r, present)
+			d.forget(id, r)
 		}
 	}
 	for path := range d.channels {
@@ -106,8 +107,6 @@ func (d *dispatcher) reconcileRoute(c *tree.Context, running bool) {
 	settings, err := newRoute(c.Path.String(), c.SettingNamed)
 	if err != nil {
 		r.problem = err.Error()
-	}
-	if err != nil || !c.SettingNamed(settingEnabled).Bool() {
 		d.forget(id, r)
 		return
 	}
@@ -118,6 +117,8 @@ func (d *dispatcher) reconcileRoute(c *tree.Context, running bool) {
 	if r.tracker == nil {
 		r.tracker = paging.NewTracker(&settings.Policy)
 		r.tracker.Ended = d.ended
+		r.tracker.ReadByPeople = d.readByPeople
+		r.tracker.MayGather = func() bool { return d.cfg.Storable(KindRoute, settingGather) }
 	}
 	r.route = settings
 	r.tracker.SetPolicy(&settings.Policy)
@@ -128,6 +129,41 @@ func (d *dispatcher) reconcileRoute(c *tree.Context, running bool) {
 		}
 	}
 }
+
+// withdraw tells the receivers of a removed route that it will not send the end of its alerts, unless
+// another route will. present has the paths of the channels that exist.
+func (d *dispatcher) withdraw(ctx context.Context, r *routed, present map[string]bool) {
+	if r.tracker == nil {
+		return
+	}
+
+	now := d.cfg.Now()
+	for _, m := range r.tracker.Withdraw("the route "+r.route.path+" was removed", now) {
+		if m.Event == eventWithdrawn {
+			m.Alerts = slices.DeleteFunc(m.Alerts, func(a Alert) bool { return d.sends(a.ID, m.Channel) })
+		}
+		if present[m.Channel] && len(m.Alerts) > 0 {
+			d.enqueue(ctx, r, []paging.Message{m}, now)
+		}
+	}
+}
+
+// sends reports whether a route has sent an alert to a channel, or is about to.
+func (d *dispatcher) sends(id, channel string) bool {
+	for _, r := range d.routes {
+		if r.tracker == nil {
+			continue
+		}
+		e := r.tracker.Entry(id)
+		if e != nil && (slices.Contains(e.Sent.Channels, channel) || e.Phase == paging.PhaseUntold && slices.Contains(r.route.Channels, channel)) {
+			return true
+		}
+	}
+	return false
+}
+
+// works reports whether the route is enabled and can be used.
+func (r *routed) works() bool { return r.tracker != nil && !r.route.Disabled }
 
 // forget drops what a route has recorded.
 func (d *dispatcher) forget(id string, r *routed) {
@@ -152,7 +188,7 @@ func (d *dispatcher) routeState(r *routed, now time.Time) (state, detail string,
 	switch {
 	case r.problem != "":
 		return stateFailing, r.problem, 0
-	case r.tracker == nil:
+	case !r.works():
 		return stateDisabled, "", 0
 	case d.orphaned(r.route):
 		return stateFailing, detailOrphan, 0

@@ -28,11 +28,14 @@ type route struct {
 	fallbackAfter      time.Duration
 }
 
+// maxGather bounds how long a new alert can wait for the summary of an outage.
+const maxGather = 15 * time.Minute
+
 var groupFields = []string{"definition", "node", "path", "severity", "alert"}
 
 func newRoute(path string, get settings) (*route, error) {
 	r := &route{path: path, Policy: paging.Policy{
-		GroupBy:          controller.SplitList(get(settingGroupBy).Text()),
+		GroupBy: controller.SplitList(get(settingGroupBy).Text()), Disabled: !get(settingEnabled).Bool(),
 		SendAcknowledged: get(settingSendAcknowledged).Bool(), SendResolved: get(settingSendResolved).Bool(),
 	}}
 	r.OnDuty = r.schedule.covers
@@ -41,11 +44,14 @@ func newRoute(path string, get settings) (*route, error) {
 		to   *time.Duration
 	}{
 		{settingGroupWait, &r.GroupWait}, {settingGroupInterval, &r.GroupInterval}, {settingRepeat, &r.Repeat}, {settingFallbackAfter, &r.fallbackAfter},
-		{settingUnknownAfter, &r.UnknownAfter},
+		{settingUnknownAfter, &r.UnknownAfter}, {settingGather, &r.Gather},
 	} {
 		if *d.to = get(d.name).Duration(); *d.to < 0 {
 			return nil, invalid.Setting(d.name, "use 0s or more", "%s is negative", *d.to)
 		}
+	}
+	if r.Gather > maxGather {
+		return nil, invalid.Setting(settingGather, "use 0s to 15m", "%s is too long", r.Gather)
 	}
 	for _, field := range r.GroupBy {
 		if !slices.Contains(groupFields, field) && !strings.HasPrefix(field, "labels.") && !strings.HasPrefix(field, "tags.") {
@@ -169,7 +175,7 @@ func selects(patterns []model.Pattern, path model.Path) bool {
 
 // admits applies the filters that do not depend on what an alert is about.
 func (r *route) admits(o *observed) bool {
-	return r.within.Contains(o.Definition) && o.severity >= r.severity && selects(r.definitions, o.Definition) && r.labels.Matches(o.Alert.Labels)
+	return r.within.Contains(o.definition) && o.severity >= r.severity && selects(r.definitions, o.definition) && r.labels.Matches(o.Alert.Labels)
 }
 
 func (r *route) matches(o *observed) bool {

@@ -46,7 +46,7 @@ func (c routes) Call(_ context.Context, at *tree.Context, _ string, arguments []
 	o := &observed{}
 	subject, inside := given["path"].Ref()
 	definition, defined := given["definition"].Ref()
-	o.path, o.Definition = subject.Path, definition.Path
+	o.path, o.definition = subject.Path, definition.Path
 	if o.severity, err = model.ParseSeverity(cmp.Or(given["severity"].Text(), model.SeverityWarning.String())); err != nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func (c routes) Call(_ context.Context, at *tree.Context, _ string, arguments []
 		reason, matches = "the maintenance window "+window.String()+" covers it", false
 	}
 	if matches && r.author != nil {
-		supposed := &alerts.Alert{Path: o.path, Definition: o.Definition}
+		supposed := &alerts.Alert{Path: o.path, Definition: o.definition}
 		supposed.Root, supposed.Context = s.placeOfAlert(o)
 		if s.sightOf(r, supposed) == sightHidden {
 			reason, matches = "its author may not see that alert", false
@@ -97,7 +97,7 @@ func (c routes) Call(_ context.Context, at *tree.Context, _ string, arguments []
 // placeOfAlert returns the root of the node that would own an alert, and a path like the one that the
 // alert would have. Without a definition, it supposes a check at the node that owns the subject.
 func (s *Service) placeOfAlert(o *observed) (root, path model.Path) {
-	for root = cmp.Or(o.Definition, o.path); !root.IsRoot(); root = root.Parent() {
+	for root = cmp.Or(o.definition, o.path); !root.IsRoot(); root = root.Parent() {
 		if folder, _ := root.Child("alerts"); s.cfg.Router.Has(folder) {
 			break
 		}
@@ -105,18 +105,18 @@ func (s *Service) placeOfAlert(o *observed) (root, path model.Path) {
 
 	checks, _ := root.Join(model.MustPath("/alerts/checks"))
 	subject, _ := root.Below(o.path)
-	path, _ = cmp.Or(o.Definition, checks).Join(subject)
+	path, _ = cmp.Or(o.definition, checks).Join(subject)
 	path, _ = path.Child(lifecycle.Digest(""))
 	return root, path
 }
 
 // explain reports whether the route would send an alert, and why not or on what condition.
 func (r *route) explain(o *observed, enabled bool, when model.Time) (reason string, matches bool) {
-	anyDefinition := o.Definition.IsRoot()
+	anyDefinition := o.definition.IsRoot()
 	switch {
 	case !enabled:
 		return "it is disabled", false
-	case !r.within.Contains(cmp.Or(o.Definition, o.path)):
+	case !r.within.Contains(cmp.Or(o.definition, o.path)):
 		return "it takes only the alerts of its tenant", false
 	case o.severity < r.severity:
 		return "it takes only " + r.severity.String() + " and above", false
@@ -124,7 +124,7 @@ func (r *route) explain(o *observed, enabled bool, when model.Time) (reason stri
 		return "its paths do not match", false
 	case !r.tags.Matches(o.Alert.Tags):
 		return "its tags do not match", false
-	case !anyDefinition && !selects(r.definitions, o.Definition):
+	case !anyDefinition && !selects(r.definitions, o.definition):
 		return "its definitions do not match", false
 	case o.Alert.Labels != nil && !r.labels.Matches(o.Alert.Labels):
 		return "its labels do not match", false

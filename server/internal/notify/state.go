@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/server/internal/alerts"
+	"banyan/server/internal/notify/paging"
 )
 
 // load restores the queue and what the routes have sent, and compares that with the open alerts.
@@ -35,13 +36,12 @@ func (d *dispatcher) load(ctx context.Context, open []alerts.Change) error {
 func (d *dispatcher) restore(key string, value []byte) error {
 	q := d.queue
 	if rest, is := strings.CutPrefix(key, trackedPrefix); is {
-		at := max(strings.LastIndexByte(rest, '/'), 0)
-		r := d.routes[rest[:at]]
-		if r == nil || r.tracker == nil {
-			q.journal[key] = nil
-			return nil
-		}
-		return r.tracker.Restore(value)
+		id := rest[:max(strings.LastIndexByte(rest, '/'), 0)]
+		return d.restoreRoute(id, key, value, (*paging.Tracker).Restore)
+	}
+	if rest, is := strings.CutPrefix(key, gatheredPrefix); is {
+		id, _, _ := strings.Cut(rest, " ")
+		return d.restoreRoute(id, key, value, (*paging.Tracker).RestoreGathered)
 	}
 	if ours, err := q.restoreLane(key, value); ours {
 		return err
@@ -67,10 +67,22 @@ func (d *dispatcher) restore(key string, value []byte) error {
 	return nil
 }
 
+// restoreRoute passes a record to the tracker of a route, or deletes it if there is none.
+func (d *dispatcher) restoreRoute(id, key string, value []byte, restore func(*paging.Tracker, []byte) error) error {
+	if r := d.routes[id]; r != nil && r.tracker != nil {
+		return restore(r.tracker, value)
+	}
+	d.queue.journal[key] = nil
+	return nil
+}
+
 // journalRoute passes what has changed in a route's tracker to the journal.
 func (d *dispatcher) journalRoute(id string, r *routed) {
 	for alert, record := range r.tracker.Changes() {
 		d.queue.journal[trackedPrefix+id+"/"+alert] = record
+	}
+	for name, record := range r.tracker.GatheredChanges() {
+		d.queue.journal[gatheredPrefix+id+" "+name] = record
 	}
 }
 

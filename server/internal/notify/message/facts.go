@@ -17,7 +17,11 @@ const maxDetailed = 10
 type section struct {
 	Heading string
 	Cards   []card
+	Lines   []line
 }
+
+// Len is the number of its entries.
+func (s section) Len() int { return len(s.Cards) + len(s.Lines) }
 
 // card is what the text and the HTML say about one alert. All of it is single lines of plain text.
 type card struct {
@@ -40,6 +44,9 @@ const (
 // sections lays a notification out. A digest has each alert once, in its latest state, however often
 // it occurred.
 func sections(n *Notification) []section {
+	if n.Summary != nil {
+		return summarySections(n)
+	}
 	if n.Event != EventDigest {
 		var all section
 		for i := range n.Alerts {
@@ -59,9 +66,9 @@ func sections(n *Notification) []section {
 	}
 	for _, i := range slices.Sorted(maps.Values(latest)) {
 		a, at := &n.Alerts[i], sectionActive
-		if over(a.Event) && told[a.Series()] {
+		if IsEnd(a.Event) && told[a.Series()] {
 			at = sectionEnded
-		} else if over(a.Event) {
+		} else if IsEnd(a.Event) || a.Restart {
 			at = sectionMissed
 		}
 		c := cardOf(n, a, a.Event, at == sectionActive && len(all[at].Cards) < maxDetailed)
@@ -75,13 +82,13 @@ func sections(n *Notification) []section {
 
 func cardOf(n *Notification, a *Alert, event string, detailed bool) card {
 	what, cause := headline(a)
-	if over(event) {
+	if IsEnd(event) {
 		cause = withoutHint(cause)
 	}
 
 	c := card{State: a.Severity, Message: OneLine(what), Link: a.Link, alert: a, event: event}
-	c.Open = !over(event) && event != EventTest && a.AcknowledgedBy == ""
-	if over(event) || event == EventUnknown || event == EventAcknowledged {
+	c.Open = !IsEnd(event) && event != EventTest && a.AcknowledgedBy == ""
+	if IsEnd(event) || event == EventUnknown || event == EventAcknowledged {
 		c.State = event + " (" + a.Severity + ")"
 	}
 	add := func(name, value string) {
@@ -90,6 +97,9 @@ func cardOf(n *Notification, a *Alert, event string, detailed bool) card {
 		}
 	}
 	add("State", stateOf(a, event))
+	if !IsEnd(event) {
+		add("Flapping", flappingOf(a))
+	}
 	if a.AcknowledgedBy != "" {
 		add("Acknowledged", joined(": ", "by "+a.AcknowledgedBy, a.Comment))
 	}
@@ -106,7 +116,7 @@ func cardOf(n *Notification, a *Alert, event string, detailed bool) card {
 		if ended.IsZero() {
 			ended = n.Time
 		}
-		add("Lasted", fmt.Sprintf("%s, from %s to %s", formatDuration(ended.Truncate(time.Second).Sub(a.Since.Truncate(time.Second))), formatTime(a.Since), formatTime(ended)))
+		add("Lasted", fmt.Sprintf("%s, from %s to %s", formatSpan(a.Since, ended), formatTime(a.Since), formatTime(ended)))
 	} else {
 		add("Since", formatTime(a.Since))
 	}
@@ -114,7 +124,7 @@ func cardOf(n *Notification, a *Alert, event string, detailed bool) card {
 		add("Affected", fmt.Sprint(a.Affected, " devices"))
 	}
 	add("Labels", labelsOf(a))
-	if detailed && !over(event) {
+	if detailed && !IsEnd(event) {
 		add("Description", a.Description)
 		add("Runbook", cmp.Or(a.Runbook, a.Labels["runbook_url"]))
 	}
@@ -212,6 +222,10 @@ func formatDuration(d time.Duration) string {
 // defaultTitle differs between the events of an alert only in its tag, which mail programs ignore
 // when they group by subject, unless the message itself changes.
 func defaultTitle(n *Notification) string {
+	if n.Summary != nil {
+		return summaryTitle(n)
+	}
+
 	a := n.Alert()
 	tag, summary := n.Event, ""
 	switch {
@@ -228,14 +242,18 @@ func defaultTitle(n *Notification) string {
 	case n.More() > 0:
 		summary = fmt.Sprint(len(n.Alerts), " alerts")
 	}
-	switch n.Event {
-	case EventRaised:
+	switch {
+	case a.Flapping && (n.Event == EventRaised || n.Event == EventReminder):
+		tag = n.Severity + ", flapping"
+	case n.Event == EventRaised:
 		tag = n.Severity
-	case EventKnown:
+	case n.Event == EventKnown:
 		tag = "still active"
 	}
-	return "[" + strings.ToUpper(tag) + "] " + joined(": ", summary, subject(&a))
+	return tagged(tag, joined(": ", summary, subject(&a)))
 }
+
+func tagged(tag, title string) string { return "[" + strings.ToUpper(tag) + "] " + title }
 
 func defaultText(n *Notification) string {
 	var out strings.Builder
@@ -243,8 +261,14 @@ func defaultText(n *Notification) string {
 		fmt.Fprintf(&out, "All alerts: %s\n\n", n.Link)
 	}
 	for _, s := range sections(n) {
-		if s.Heading != "" && len(s.Cards) > 0 {
-			fmt.Fprintf(&out, "%s (%d)\n\n", s.Heading, len(s.Cards))
+		if s.Heading != "" && s.Len() > 0 {
+			fmt.Fprintf(&out, "%s (%d)\n\n", s.Heading, s.Len())
+		}
+		for _, l := range s.Lines {
+			fmt.Fprintln(&out, joined("\n  ", l.Text, l.Link))
+		}
+		if len(s.Lines) > 0 {
+			out.WriteByte('\n')
 		}
 		for _, c := range s.Cards {
 			fmt.Fprintf(&out, "%s: %s\n", c.State, c.Message)
@@ -267,9 +291,9 @@ func Brief(n *Notification) string {
 		return joined("\n", n.Title, n.Text)
 	}
 	lines := []string{n.Title}
-	if local := n.local(); n.More() == 0 {
+	if local := n.local(); n.More() == 0 && n.Summary == nil {
 		for _, f := range cardOf(local, &local.Alerts[0], cmp.Or(n.Alerts[0].Event, n.Event), true).Facts {
-			if slices.Contains([]string{"State", "Acknowledged", "Cause", "Value", "Limit", "Lasted"}, f.Name) {
+			if slices.Contains([]string{"State", "Flapping", "Acknowledged", "Cause", "Value", "Limit", "Lasted"}, f.Name) {
 				lines = append(lines, Clip(f.Name+": "+f.Value, 160))
 			}
 		}

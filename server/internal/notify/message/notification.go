@@ -56,6 +56,11 @@ type Alert struct {
 	Event  string `json:"event,omitempty"`
 	Missed bool   `json:"missed,omitempty"` // it came and went before the receiver could be told
 
+	// These are set for an alert in the summary of an outage, or one that is flapping.
+	Restart     bool `json:"restart,omitempty"`     // it only says that a device has restarted; its end is not sent
+	Occurrences int  `json:"occurrences,omitempty"` // that this mention stands for
+	Flapping    bool `json:"flapping,omitempty"`
+
 	// Key is the same for all occurrences of an alert. Messages with one key must stay in order.
 	Key   string `json:"key,omitempty"`
 	Site  string `json:"site,omitempty"`  // the label of the site, or the owner's name
@@ -93,6 +98,7 @@ type Notification struct {
 	Text     string    `json:"text,omitempty"`
 	Link     string    `json:"link,omitempty"` // opens its alert in the console, or the list if it has several
 	Alerts   []Alert   `json:"alerts"`         // most severe first, never empty
+	Summary  *Summary  `json:"summary,omitempty"`
 
 	Recipients []string  `json:"-"` // those of the channel's who get this attempt; nil for all
 	Attempted  time.Time `json:"-"` // the time of this attempt
@@ -103,13 +109,17 @@ type Notification struct {
 
 // Alert is the first alert, or in a digest the first that has not ended, if there is one.
 func (n *Notification) Alert() Alert {
-	at := slices.IndexFunc(n.Alerts, func(a Alert) bool { return !over(a.Event) })
+	at := slices.IndexFunc(n.Alerts, func(a Alert) bool { return !IsEnd(a.Event) && !a.Restart })
 	return n.Alerts[max(at, 0)]
 }
 
 // Urgent reports whether it asks somebody to act.
 func (n *Notification) Urgent() bool {
-	event := cmp.Or(n.Alert().Event, n.Event)
+	a := n.Alert()
+	return asksToAct(cmp.Or(a.Event, n.Event)) && !a.Restart
+}
+
+func asksToAct(event string) bool {
 	return event == EventRaised || event == EventEscalated || event == EventReminder || event == EventTest
 }
 
@@ -117,9 +127,10 @@ func (n *Notification) Urgent() bool {
 func (n *Notification) More() int { return len(n.Alerts) - 1 }
 
 // Over reports whether this is the last notification about its alerts. Only EventResolved is a recovery.
-func (n *Notification) Over() bool { return over(n.Event) }
+func (n *Notification) Over() bool { return IsEnd(n.Event) }
 
-func over(event string) bool { return event == EventResolved || event == EventWithdrawn }
+// IsEnd reports whether an event is the last about its alert.
+func IsEnd(event string) bool { return event == EventResolved || event == EventWithdrawn }
 
 // Series identifies the alerts whose messages must stay in order.
 func (a *Alert) Series() string { return cmp.Or(a.Key, a.ID) }

@@ -1,7 +1,6 @@
 package paging
 
 import (
-	"maps"
 	"time"
 
 	"banyan/fault"
@@ -21,11 +20,11 @@ const (
 type causes struct {
 	consequences map[string]*Entry         // the alerts that have a root cause
 	urgency      map[string]model.Severity // by the ID of a cause
-	dark         map[model.Path]time.Time  // subtrees below a reported cause, and until when
+	dark         map[model.Path]darkness   // the trees below the links that were reported as down
 }
 
 func newCauses() causes {
-	return causes{consequences: map[string]*Entry{}, urgency: map[string]model.Severity{}, dark: map[model.Path]time.Time{}}
+	return causes{consequences: map[string]*Entry{}, urgency: map[string]model.Severity{}, dark: map[model.Path]darkness{}}
 }
 
 // explanation returns the root cause that stands in for an alert on this route, or nil.
@@ -53,8 +52,8 @@ func (t *Tracker) explanation(e *Entry) *Entry {
 	return nil
 }
 
-// updateHiding decides whether a root cause hides an alert. When that ends, an alert that was
-// announced before is announced again.
+// updateHiding decides whether a root cause hides an alert. When that ends, an alert that was sent
+// before is not repeated: the receivers know it, and a link that flaps would repeat it each time.
 func (t *Tracker) updateHiding(e *Entry, now time.Time) {
 	if t.entries[e.Alert.ID] != e {
 		return
@@ -68,9 +67,8 @@ func (t *Tracker) updateHiding(e *Entry, now time.Time) {
 		e.Hiding = AwaitingInput
 		e.causeEnded = now
 	case was == AwaitingInput && e.Blind && now.Sub(e.causeEnded) < causeGrace:
-	case was != Shown:
+	default:
 		e.Hiding = Shown
-		e.outdate(ReasonSuppressionEnded)
 	}
 
 	if e.Hiding != was {
@@ -94,30 +92,4 @@ func (t *Tracker) weigh() {
 // severityOf is the severity with which an alert is reported.
 func (t *Tracker) severityOf(e *Entry) model.Severity {
 	return max(e.Alert.Level(), t.urgency[e.Alert.ID])
-}
-
-// noteDark remembers what a reported root cause covers.
-func (t *Tracker) noteDark(e *Entry, now time.Time) {
-	if !e.Told() || !e.live() {
-		return
-	}
-	for _, cover := range e.Covers {
-		t.dark[cover] = now
-	}
-}
-
-func (t *Tracker) forgetDark(now time.Time) {
-	maps.DeleteFunc(t.dark, func(_ model.Path, until time.Time) bool { return now.Sub(until) > causeGrace })
-}
-
-// endedInTheDark reports whether an alert that is first seen when it is over is from a site whose
-// outage the route has reported, and ended during that outage.
-func (t *Tracker) endedInTheDark(o *Observation, now time.Time) bool {
-	for path := o.Definition; !path.IsRoot() && len(t.dark) > 0; path = path.Parent() {
-		until, dark := t.dark[path]
-		if dark && now.Sub(until) <= causeGrace && !o.Alert.Ended.After(until.Add(ScanInterval)) {
-			return true
-		}
-	}
-	return false
 }

@@ -13,11 +13,13 @@ type Situation struct {
 	Now      time.Time
 	OnDuty   bool
 	Severity model.Severity // of the alert, or of the worst that it hides
+	Flapping bool           // it is a root cause that keeps ending and returning
+	Withheld bool           // nobody has heard of it yet, because it waits for the summary of an outage
 }
 
 // Decision is what to send about an alert, and why.
 type Decision struct {
-	Event  string // one of message.Events, or empty to send nothing
+	Event  string // one of message.Events, a digest for a mere mention, or empty to send nothing
 	Reason Reason
 }
 
@@ -34,6 +36,11 @@ func Decide(e *Entry, s Situation) Decision {
 		return nothing(ReasonEnded)
 	case PhaseHandled:
 		return nothing(ReasonHandled)
+	case PhaseMissed:
+		if !s.OnDuty {
+			return nothing(ReasonOffDuty)
+		}
+		return send(message.EventDigest, ReasonDuringOutage)
 	case PhaseUntold:
 		return decideUntold(e, s)
 	case PhaseTold, PhaseAcknowledged:
@@ -43,6 +50,10 @@ func Decide(e *Entry, s Situation) Decision {
 	// Nothing that was done about a lesser state covers a worse one.
 	case e.worse(s) && e.muted(s) == "":
 		return send(message.EventRaised, ReasonWorse)
+
+	// Its occurrences may all be too short to escalate while they are active.
+	case s.Flapping && e.escalationDue(s):
+		return send(message.EventEscalated, ReasonUnattended)
 
 	// Whoever was told hears of the acknowledgement and of the end, whatever suppresses the alert.
 	case e.acknowledged() && e.Phase == PhaseTold && s.SendAcknowledged:
@@ -81,8 +92,11 @@ func decideActive(e *Entry, s Situation) Decision {
 	longUnknown := e.Alert.Unknown && s.Now.Sub(e.unknownSince) >= s.UnknownAfter
 
 	switch {
+	case s.Withheld:
+		return nothing(ReasonGathered)
+
 	// A root cause does not stop an escalation: the problem was there before, and nobody has taken it.
-	case e.Hold == "" && s.OnDuty && e.escalationDue(s):
+	case e.escalationDue(s):
 		return send(message.EventEscalated, ReasonUnattended)
 	case muted != "":
 		return nothing(muted)
@@ -123,7 +137,8 @@ func (e *Entry) worse(s Situation) bool {
 }
 
 func (e *Entry) escalationDue(s Situation) bool {
-	if e.acknowledged() || e.Sent.Steps >= len(s.Steps) {
+	attended := e.acknowledged() || e.Hold != ""
+	if attended || !s.OnDuty || e.Sent.Steps >= len(s.Steps) {
 		return false
 	}
 	return s.Now.Sub(e.Sent.First) >= s.Steps[e.Sent.Steps].After
@@ -177,6 +192,13 @@ func (e *Entry) record(event string, s Situation) (shown message.Alert, to []str
 	case message.EventAcknowledged:
 		e.Phase = PhaseAcknowledged
 		sent.Input = max(sent.Input, inputOf(&shown))
+
+	case message.EventDigest:
+		shown.Event = message.EventResolved
+		shown.Missed = true
+		e.Phase = PhaseSkipped
+		e.Skipped = ReasonDuringOutage
+		return shown, s.Channels
 
 	default:
 		e.Phase = PhaseEnded

@@ -27,10 +27,11 @@ type Entry struct {
 
 // Facts is what an alert's state says beyond what receivers are shown.
 type Facts struct {
-	Serial   uint64 // grows with each transition
-	Worsened int    // grows each time that it gets worse
-	Closed   bool   // it is no longer open; if it is still active, it was withdrawn
-	Mounted  bool   // another node owns it
+	Serial   uint64     // grows with each transition
+	Worsened int        // grows each time that it gets worse
+	Closed   bool       // it is no longer open; if it is still active, it was withdrawn
+	Mounted  bool       // another node owns it
+	Site     model.Path // the root of its owner's tree
 	Match    Match
 
 	Cause  string       // the ID of its root cause
@@ -45,6 +46,7 @@ type Phase uint8
 const (
 	PhaseUntold       Phase = iota // it will be sent once nothing holds it back
 	PhaseHandled                   // it was acknowledged before the route could send it
+	PhaseMissed                    // it came and went while its site was unreachable, which is yet to be mentioned
 	PhaseSkipped                   // it ended untold, and is not sent any more
 	PhaseTold                      // it was sent as raised
 	PhaseAcknowledged              // its acknowledgement was sent too
@@ -82,6 +84,7 @@ type Sent struct {
 	Severities []string // all with which it was raised, oldest first
 	Input      Input
 	Outdated   Reason // why the last message is out of date, so that a reminder is due at once; or empty
+	Folded     bool   // it is a restart that an outage's summary lists; people are sent nothing more
 	Chain      string // identifies the latest message by all that came before it
 }
 
@@ -124,7 +127,7 @@ func (e *Entry) doubtful() bool     { return !e.Doubted.IsZero() }
 
 // skip finishes an alert that was never sent. The first reason stands.
 func (e *Entry) skip(why Reason) {
-	if !e.Told() && e.Phase != PhaseSkipped {
+	if e.Phase == PhaseUntold || e.Phase == PhaseHandled {
 		e.Phase = PhaseSkipped
 		e.Skipped = why
 	}

@@ -20,11 +20,13 @@ type Message struct {
 	Channel  string
 	Fallback string
 	Event    string
-	Alerts   []message.Alert // most severe first
+	Alerts   []message.Alert  // most severe first
+	Summary  *message.Summary // set in the digest that sums up an outage
 }
 
 // group collects entries that have something to report, until it is due.
 type group struct {
+	key     string
 	waiting map[string]*Entry
 	due     time.Time
 	last    time.Time
@@ -35,7 +37,7 @@ func (t *Tracker) await(e *Entry, now time.Time) {
 	key := t.policy.groupKey(&e.Alert)
 	g := t.groups[key]
 	if g == nil {
-		g = &group{waiting: map[string]*Entry{}}
+		g = &group{key: key, waiting: map[string]*Entry{}}
 		t.groups[key] = g
 	}
 
@@ -71,11 +73,11 @@ func (t *Tracker) Flush(now time.Time) (out []Message, next time.Time) {
 	if len(due) > 0 {
 		t.weigh()
 	}
-	slices.SortFunc(due, func(a, b *group) int { return a.due.Compare(b.due) })
+	slices.SortFunc(due, func(a, b *group) int { return cmp.Or(a.due.Compare(b.due), cmp.Compare(a.key, b.key)) })
 	for _, g := range due {
 		out = append(out, t.flushGroup(g, t.situation(now))...)
 	}
-	return out, next
+	return append(out, t.summaries(now)...), next
 }
 
 // flushGroup reports every transition of the waiting alerts: one that was raised and has cleared
@@ -149,6 +151,7 @@ func (t *Tracker) report(r *round, e *Entry, event string, s Situation) {
 	}
 	e.Sent.Chain = DeriveID(e.Sent.Chain, e.Alert.ID, event, s.Version)
 
+	channels = t.gather(e, event, &shown, channels, s)
 	fallback := s.Fallback
 	if slices.Contains(channels, fallback) {
 		fallback = "" // it gets this event anyway

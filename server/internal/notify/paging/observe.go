@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"banyan/model"
 	"banyan/server/internal/notify/message"
 )
 
@@ -15,7 +14,6 @@ type Observation struct {
 	Alert message.Alert
 	Facts
 
-	Definition model.Path
 	Silenced   Reason // ReasonShelved, ReasonMaintenance or empty
 	Quiet      bool   // it cleared while it was silenced
 	Stale      bool   // its owner is unreachable, and the mirror may be older than what was sent
@@ -39,7 +37,7 @@ func (t *Tracker) Observe(o Observation, now time.Time) {
 	case e != nil:
 		before = *e
 		e.keepNewer(&o, now)
-	case o.Match == Unmatched:
+	case o.Match == Unmatched, t.policy.Disabled:
 		return
 	default:
 		e = t.newEntry(&o, now)
@@ -52,6 +50,7 @@ func (t *Tracker) Observe(o Observation, now time.Time) {
 	e.ackSeen = e.ackSeen || ackSeen
 
 	t.closeEarlier(e, now)
+	t.noteFlapping(e)
 	t.review(e, t.situation(now))
 }
 
@@ -64,8 +63,8 @@ func (t *Tracker) newEntry(o *Observation, now time.Time) *Entry {
 	switch over := !o.Alert.Active; {
 	case over && o.Adopted:
 		e.skip(ReasonBeforeRoute)
-	case over && t.endedInTheDark(o, now):
-		e.skip(ReasonDuringOutage)
+	case over && t.endedInTheDark(o):
+		t.miss(e, o)
 	case o.Adopted && o.Alert.AcknowledgedBy != "":
 		e.Phase = PhaseHandled
 	}
@@ -75,7 +74,10 @@ func (t *Tracker) newEntry(o *Observation, now time.Time) *Entry {
 // update applies an observation to an entry. Each step compares the two, so the order matters.
 func (t *Tracker) update(e *Entry, o *Observation, now time.Time) {
 	hold := o.Silenced
-	if o.Match == Unmatched {
+	switch {
+	case t.policy.Disabled:
+		hold = ReasonDisabled
+	case o.Match == Unmatched:
 		hold = cmp.Or(hold, ReasonUnmatched)
 	}
 	if moved := e.Alert.Key != "" && e.Alert.Key != o.Alert.Key; moved {
@@ -83,6 +85,11 @@ func (t *Tracker) update(e *Entry, o *Observation, now time.Time) {
 		e.Hold = hold // its route may have been rewritten a moment earlier, which is no reason for a reminder
 	}
 
+	if e.Phase == PhaseUntold && !o.Alert.Active {
+		if e.doubtful() || e.Hiding != Shown && t.endedInTheDark(o) {
+			t.miss(e, o)
+		}
+	}
 	e.updatePhase(o)
 
 	lacking := func(channel string) bool { return !slices.Contains(e.Sent.Channels, channel) }

@@ -19,6 +19,10 @@ type Policy struct {
 	GroupWait     time.Duration
 	GroupInterval time.Duration
 
+	// Disabled routes take no alerts, and send only the acknowledgement and the end of those that they have sent.
+	Disabled bool
+
+	Gather           time.Duration // the quiet after an outage until its summary; 0 gathers nothing
 	Repeat           time.Duration // 0 sends no reminders
 	UnknownAfter     time.Duration // 0 never reports unknown input
 	SendAcknowledged bool

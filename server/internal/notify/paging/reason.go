@@ -25,8 +25,11 @@ const (
 	ReasonHandled       Reason = "handled"
 	ReasonShelved       Reason = "shelved"
 	ReasonMaintenance   Reason = "maintenance"
-	ReasonSuppressed    Reason = "suppressed" // one of the two before, or the next
+	ReasonSuppressed    Reason = "suppressed" // by one of the two before
 	ReasonUnmatched     Reason = "unmatched"
+	ReasonDisabled      Reason = "disabled"
+	ReasonGathered      Reason = "gathered"
+	ReasonFlapping      Reason = "flapping"
 	ReasonRootCause     Reason = "root-cause"
 	ReasonAwaitingInput Reason = "awaiting-input"
 	ReasonOffDuty       Reason = "off-duty"
@@ -56,6 +59,9 @@ var reasonTexts = map[Reason]string{
 	ReasonMaintenance:   "a maintenance window covers it, or its check notifies nobody",
 	ReasonSuppressed:    "it is shelved or in maintenance",
 	ReasonUnmatched:     "the route no longer matches it",
+	ReasonDisabled:      "the route is disabled",
+	ReasonGathered:      "it will be in the summary of an outage",
+	ReasonFlapping:      "it is flapping, and the next message says how it has settled",
 	ReasonRootCause:     "the route reports its root cause instead",
 	ReasonAwaitingInput: "its root cause has just ended, and it has had no input since",
 	ReasonOffDuty:       "the route is off duty",

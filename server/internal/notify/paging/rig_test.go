@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"banyan/model"
 	"banyan/server/internal/notify/message"
 )
 
@@ -17,9 +16,9 @@ var noon = time.Date(2026, 1, 5, 12, 0, 0, 0, time.UTC)
 type story struct {
 	*testing.T
 	*Tracker
-	now    time.Time
-	stored map[string][]byte
-	alerts map[string]*Observation
+	now               time.Time
+	stored, summaries map[string][]byte
+	alerts            map[string]*Observation
 }
 
 // newPolicy has a route's defaults and the channel ops. Pairs are written like a route's settings.
@@ -28,6 +27,7 @@ func newPolicy(t testing.TB, pairs ...string) *Policy {
 	p := &Policy{
 		Channels: []string{"ops"}, OnDuty: func(time.Time) bool { return true }, SendAcknowledged: true, SendResolved: true,
 		GroupBy: []string{"definition"}, GroupWait: time.Second, GroupInterval: 5 * time.Second, Repeat: 4 * time.Hour, UnknownAfter: time.Minute,
+		Gather: 2 * time.Minute,
 	}
 	duration := func(text string) time.Duration {
 		d, err := time.ParseDuration(text)
@@ -36,7 +36,7 @@ func newPolicy(t testing.TB, pairs ...string) *Policy {
 		}
 		return d
 	}
-	durations := map[string]*time.Duration{"group_wait": &p.GroupWait, "group_interval": &p.GroupInterval, "repeat": &p.Repeat, "unknown_after": &p.UnknownAfter}
+	durations := map[string]*time.Duration{"group_wait": &p.GroupWait, "group_interval": &p.GroupInterval, "repeat": &p.Repeat, "unknown_after": &p.UnknownAfter, "gather": &p.Gather}
 
 	for _, pair := range pairs {
 		switch name, text, _ := strings.Cut(pair, "="); name {
@@ -58,16 +58,24 @@ func newPolicy(t testing.TB, pairs ...string) *Policy {
 	return p
 }
 
+// trackerOf takes the channels mail and boss to be read by people.
+func trackerOf(p *Policy) *Tracker {
+	t := NewTracker(p)
+	t.ReadByPeople = func(channel string) bool { return channel == "mail" || channel == "boss" }
+	t.MayGather = func() bool { return true }
+	return t
+}
+
 func newStory(t *testing.T, pairs ...string) *story {
 	t.Helper()
-	return &story{T: t, Tracker: NewTracker(newPolicy(t, pairs...)), now: noon, stored: map[string][]byte{}, alerts: map[string]*Observation{}}
+	return &story{T: t, Tracker: trackerOf(newPolicy(t, pairs...)), now: noon, stored: map[string][]byte{}, summaries: map[string][]byte{}, alerts: map[string]*Observation{}}
 }
 
 // set changes an alert, which starts as an active warning about /devices/ID.
 func (s *story) set(id string, changes ...func(*Observation)) {
 	o := s.alerts[id]
 	if o == nil {
-		o = &Observation{Definition: model.MustPath("/alerts/hot")}
+		o = &Observation{}
 		o.Alert = message.Alert{ID: id, Path: "/devices/" + id, Definition: "/alerts/hot", Node: "berlin", Severity: "warning", Active: true}
 		s.alerts[id] = o
 	}
@@ -86,22 +94,46 @@ func audible(o *Observation)      { o.Silenced = "" }
 // expect lets time pass and compares what is sent, as "SECONDS CHANNEL EVENT IDS".
 func (s *story) expect(d time.Duration, want ...string) {
 	s.Helper()
-	var got []string
+	if got := s.run(d); !slices.Equal(got, want) {
+		s.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func (s *story) run(d time.Duration) (got []string) {
 	for began := s.now; s.now.Sub(began) < d; {
 		s.now = s.now.Add(time.Second)
 		s.Scan(s.now)
 		out, _ := s.Flush(s.now)
-		for _, m := range out {
-			var ids []string
-			for _, a := range m.Alerts {
-				ids = append(ids, a.ID)
-			}
-			got = append(got, fmt.Sprintf("%.0f %s %s %s", s.now.Sub(began).Seconds(), m.Channel, m.Event, strings.Join(ids, ",")))
+		for _, text := range describe(out) {
+			got = append(got, fmt.Sprintf("%.0f %s", s.now.Sub(began).Seconds(), text))
 		}
 	}
-	if !slices.Equal(got, want) {
-		s.Errorf("got %q, want %q", got, want)
+	return got
+}
+
+func describe(out []Message) (all []string) {
+	for _, m := range out {
+		var ids []string
+		for _, a := range m.Alerts {
+			ids = append(ids, a.ID+marksOf(a))
+		}
+		all = append(all, m.Channel+" "+m.Event+" "+strings.Join(ids, ","))
 	}
+	return all
+}
+
+func marksOf(a message.Alert) string {
+	switch {
+	case a.Restart:
+		return ":restart"
+	case a.Missed:
+		return ":missed"
+	case a.Event != "":
+		return ":" + a.Event
+	case a.Flapping:
+		return ":flapping"
+	}
+	return ""
 }
 
 // restart keeps only what the tracker has asked to store.
@@ -112,7 +144,17 @@ func (s *story) restart(open ...string) {
 			delete(s.stored, id)
 		}
 	}
-	s.Tracker = NewTracker(s.policy)
+	for name, record := range s.GatheredChanges() {
+		if s.summaries[name] = record; record == nil {
+			delete(s.summaries, name)
+		}
+	}
+	s.Tracker = trackerOf(s.policy)
+	for _, record := range s.summaries {
+		if err := s.RestoreGathered(record); err != nil {
+			s.Fatal(err)
+		}
+	}
 	for _, record := range s.stored {
 		if err := s.Restore(record); err != nil {
 			s.Fatal(err)

@@ -46,31 +46,38 @@ type storedEntry struct {
 	Again        bool           `json:"again,omitempty"`
 
 	// Added after 0.3.0.
-	DoneFor  Reason `json:"done_for,omitempty"`
-	HeldFor  Reason `json:"held_for,omitempty"`
-	AgainFor Reason `json:"again_for,omitempty"`
+	DoneFor  Reason     `json:"done_for,omitempty"`
+	HeldFor  Reason     `json:"held_for,omitempty"`
+	AgainFor Reason     `json:"again_for,omitempty"`
+	Missed   bool       `json:"missed,omitempty"` // refines Done
+	Folded   bool       `json:"folded,omitempty"`
+	Site     model.Path `json:"site,omitzero"`
 }
 
 func storedOf(e *Entry) *storedEntry {
 	sent := &e.Sent
 	return &storedEntry{
 		Alert: e.Alert, Serial: e.Serial, Worsened: e.Worsened, Closed: e.Closed, Mounted: e.Mounted, Reached: e.Match == Reached,
-		Cause: e.Cause, Blind: e.Blind, Covers: e.Covers,
+		Cause: e.Cause, Blind: e.Blind, Covers: e.Covers, Site: e.Site,
 
-		Handled: e.Phase == PhaseHandled, AckSent: e.Phase == PhaseAcknowledged, Done: e.Finished(), DoneFor: e.Skipped,
+		Handled: e.Phase == PhaseHandled, AckSent: e.Phase == PhaseAcknowledged,
+		Done: e.Finished() || e.Phase == PhaseMissed, DoneFor: e.Skipped, Missed: e.Phase == PhaseMissed,
 		Held: e.Hold != "", HeldFor: e.Hold, Hidden: e.Hiding != Shown, Doubtful: e.doubtful(), Doubted: e.Doubted,
 
 		Channels: sent.Channels, First: sent.First, Last: sent.Last, Steps: sent.Steps,
 		Told: sent.Severity, ToldWorse: sent.Worsened, Announced: sent.Severities, Chain: sent.Chain,
 		UnknownSent: sent.Input == InputUnknown, UnknownShown: sent.Input == InputMixed,
-		Again: sent.Outdated != "", AgainFor: sent.Outdated,
+		Again: sent.Outdated != "", AgainFor: sent.Outdated, Folded: sent.Folded,
 	}
 }
 
 func (s *storedEntry) entry() *Entry {
 	e := &Entry{
 		Alert: s.Alert, Phase: s.phase(), Sent: s.sent(),
-		Facts: Facts{Serial: s.Serial, Worsened: s.Worsened, Closed: s.Closed, Mounted: s.Mounted, Cause: s.Cause, Blind: s.Blind, Covers: s.Covers},
+		Facts: Facts{
+			Serial: s.Serial, Worsened: s.Worsened, Closed: s.Closed, Mounted: s.Mounted, Site: s.Site,
+			Cause: s.Cause, Blind: s.Blind, Covers: s.Covers,
+		},
 	}
 	if s.Reached {
 		e.Match = Reached
@@ -98,6 +105,8 @@ func (s *storedEntry) phase() Phase {
 		return PhaseAcknowledged
 	case told:
 		return PhaseTold
+	case s.Missed:
+		return PhaseMissed
 	case s.Done:
 		return PhaseSkipped
 	case s.Handled:
@@ -109,7 +118,7 @@ func (s *storedEntry) phase() Phase {
 func (s *storedEntry) sent() Sent {
 	sent := Sent{
 		Channels: s.Channels, First: s.First, Last: s.Last, Steps: max(s.Steps, 0),
-		Severity: s.Told, Worsened: s.ToldWorse, Severities: s.Announced, Chain: s.Chain,
+		Severity: s.Told, Worsened: s.ToldWorse, Severities: s.Announced, Chain: s.Chain, Folded: s.Folded,
 	}
 	if !s.First.IsZero() && s.Told == 0 { // stored by release 0.2.0
 		sent.Severity = s.Alert.Level()
@@ -167,16 +176,26 @@ func (t *Tracker) recordOf(id string) []byte {
 	return nil
 }
 
-// Forget drops all that the tracker knows. Changes then deletes its records.
+// Forget drops all that the tracker knows. Changes and GatheredChanges then delete its records.
 func (t *Tracker) Forget() {
-	dirty := t.dirty
 	for id := range t.entries {
-		dirty[id] = true
+		t.dirty[id] = true
 	}
 	for id := range t.over {
-		dirty[id] = true
+		t.dirty[id] = true
+	}
+	for _, o := range t.outages {
+		t.touchOutage(o)
+	}
+	for _, n := range t.notes {
+		t.dropNote(n)
+	}
+	for _, f := range t.flaps {
+		t.touchFlap(f)
 	}
 
-	*t = *NewTracker(t.policy)
-	t.dirty = dirty
+	empty := NewTracker(t.policy)
+	empty.dirty = t.dirty
+	empty.changed = t.changed
+	*t = *empty
 }

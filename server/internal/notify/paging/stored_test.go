@@ -59,9 +59,11 @@ func FuzzRestore(f *testing.F) {
 	for record := range releasedRecords {
 		f.Add([]byte(record))
 	}
+	f.Add([]byte(`{"note":{"outage":"o","alert":{"id":"a","event":"resolved"},"channels":["mail"]}}`))
+	f.Add([]byte(`{"flap":{"key":"k","drops":3,"channels":["mail"],"latest":` + storedTold + `}}}`))
 	f.Fuzz(func(t *testing.T, record []byte) {
-		tracker := NewTracker(newPolicy(t, "escalate=1m boss"))
-		if tracker.Restore(record) != nil {
+		tracker := trackerOf(newPolicy(t, "escalate=1m boss"))
+		if tracker.Restore(record) != nil && tracker.RestoreGathered(record) != nil {
 			return
 		}
 		tracker.Scan(noon)

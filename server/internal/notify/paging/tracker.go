@@ -16,6 +16,10 @@ const ScanInterval = time.Second
 type Tracker struct {
 	// Ended completes an alert that is no longer open, if it can tell how that ended. It may be nil.
 	Ended func(*message.Alert) bool
+	// ReadByPeople reports whether a channel is mail or a chat, and not a program. It may be nil.
+	ReadByPeople func(channel string) bool
+	// MayGather reports whether all who may lead next can read what is gathered. If nil, nothing is.
+	MayGather func() bool
 
 	policy  *Policy
 	entries map[string]*Entry   // by the alert's ID
@@ -24,13 +28,14 @@ type Tracker struct {
 	dirty   map[string]bool // the IDs of records to store or delete
 	causes
 	mirrors
+	gathered
 }
 
 // NewTracker makes a tracker that knows no alert.
 func NewTracker(p *Policy) *Tracker {
 	return &Tracker{
 		policy: p, entries: map[string]*Entry{}, byKey: map[string][]*Entry{}, groups: map[string]*group{}, dirty: map[string]bool{},
-		causes: newCauses(), mirrors: newMirrors(),
+		causes: newCauses(), mirrors: newMirrors(), gathered: newGathered(),
 	}
 }
 
@@ -59,6 +64,10 @@ func (t *Tracker) situation(now time.Time) Situation {
 func (t *Tracker) decide(e *Entry, s Situation) Decision {
 	e.followClock(s.Now)
 	s.Severity = t.severityOf(e)
+	s.Flapping = t.flaps[e.Alert.Series()].flapping()
+	if n := t.notes[e.Alert.Series()]; n != nil {
+		s.Withheld = n.Withheld && n.Alert.ID == e.Alert.ID
+	}
 	return Decide(e, s)
 }
 
@@ -102,6 +111,7 @@ func (t *Tracker) Scan(now time.Time) {
 		t.review(e, s)
 	}
 	t.forgetDark(now)
+	t.settleFlaps(now)
 }
 
 // review puts an entry into its group if it has something to report, and drops it once it is over.
@@ -117,6 +127,10 @@ func (t *Tracker) review(e *Entry, s Situation) {
 		e.unknownSince = time.Time{}
 	} else if e.unknownSince.IsZero() {
 		e.unknownSince = s.Now
+	}
+
+	if e.Told() && !e.Finished() {
+		t.noteRecovery(e, s.Now) // before its group is due, so that it gathers from now on
 	}
 
 	if d := t.decide(e, s); d.Event == "" {
@@ -152,12 +166,34 @@ func (t *Tracker) settle(e *Entry, why Reason, now time.Time) {
 	t.touch(e)
 }
 
-func (*Tracker) finish(e *Entry, why Reason) {
-	if e.Told() {
+// finish ends an entry without a message.
+func (t *Tracker) finish(e *Entry, why Reason) {
+	switch {
+	case e.Finished():
+	case e.Told():
 		e.Phase = PhaseEnded
-	} else {
-		e.skip(why)
+		t.noteUnsentEnd(e)
+	default:
+		e.Phase = PhaseSkipped
+		e.Skipped = why
 	}
+}
+
+// Withdraw ends all that the route has sent, and returns the last messages at once.
+func (t *Tracker) Withdraw(reason string, now time.Time) []Message {
+	t.MayGather = nil
+	for _, e := range t.entries {
+		if !e.Closed {
+			t.vanish(e, reason)
+		}
+	}
+	t.Scan(now)
+
+	for _, g := range t.groups {
+		g.due = now
+	}
+	out, _ := t.Flush(now)
+	return out
 }
 
 // Informed notes that a fallback channel got these alerts, so that it also hears of their end.

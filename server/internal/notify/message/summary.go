@@ -1,0 +1,236 @@
+package message
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"banyan/model"
+)
+
+// Summary marks a digest that sums up an outage. Only channels that people read get one.
+type Summary struct {
+	Back []Return `json:"back,omitempty"` // the longest outage first
+}
+
+// Return is the end of the outage of one link or device, or of its flapping.
+type Return struct {
+	Name  string    `json:"name"`
+	Site  string    `json:"site,omitempty"`
+	Link  bool      `json:"link,omitempty"`
+	Since time.Time `json:"since"`
+	Ended time.Time `json:"ended"`
+	Drops int       `json:"drops,omitempty"` // if it was flapping
+	Down  bool      `json:"down,omitempty"`  // it has settled, but down
+}
+
+// maxReturns is how many links or devices a summary's first lines name. Its lists have them all.
+const maxReturns = 10
+
+// Sections of a summary, in their order: a chat cuts the end off.
+const (
+	summaryNew = iota
+	summaryKnown
+	summaryMissed
+	summaryEnded
+	summaryRestarted
+)
+
+func summarySection(a *Alert) int {
+	switch {
+	case a.Restart:
+		return summaryRestarted
+	case a.Missed:
+		return summaryMissed
+	case IsEnd(a.Event):
+		return summaryEnded
+	case asksToAct(a.Event):
+		return summaryNew
+	}
+	return summaryKnown
+}
+
+// CompareInSummary orders what needs attention first, and then like Compare.
+func CompareInSummary(a, b *Alert) int {
+	if a.Restart && b.Restart {
+		return cmp.Or(cmp.Compare(a.Path, b.Path), Compare(a, b))
+	}
+	return cmp.Or(cmp.Compare(summarySection(a), summarySection(b)), Compare(a, b))
+}
+
+// line is a short entry of a list, for what needs no attention.
+type line struct{ Text, Link string }
+
+// summarySections gives what is still active in full, and the rest as one line each.
+func summarySections(n *Notification) []section {
+	intro := section{}
+	for _, r := range n.Summary.Back[:min(len(n.Summary.Back), maxReturns)] {
+		intro.Lines = append(intro.Lines, line{Text: OneLine(r.story(n.Time.Location()))})
+	}
+	if more := len(n.Summary.Back) - maxReturns; more > 0 {
+		intro.Lines = append(intro.Lines, line{Text: fmt.Sprintf("And %d more.", more)})
+	}
+
+	all := []section{
+		summaryNew: {Heading: "New"}, summaryKnown: {Heading: "Still active"},
+		summaryMissed: {Heading: "Came and went"}, summaryEnded: {Heading: "Ended"}, summaryRestarted: {Heading: "Restarted"},
+	}
+	for i, a := range newsIn(n) {
+		if at := summarySection(a); at <= summaryKnown {
+			event := a.Event
+			if event == EventKnown { // the heading says that
+				event = EventReminder
+			}
+			all[at].Cards = append(all[at].Cards, cardOf(n, a, event, i < maxDetailed))
+		} else {
+			all[at].Lines = append(all[at].Lines, lineOf(a))
+		}
+	}
+	return append([]section{intro}, all...)
+}
+
+// newsIn returns a summary's alerts, without the outage of each device that only took its time to restart.
+func newsIn(n *Notification) (news []*Alert) {
+	restarted := map[string]bool{}
+	for i := range n.Alerts {
+		if a := &n.Alerts[i]; a.Restart {
+			restarted[a.Path] = true
+		}
+	}
+	for i := range n.Alerts {
+		a := &n.Alerts[i]
+		if booting := a.Missed && a.Variable == "state" && restarted[a.Path]; !booting {
+			news = append(news, a)
+		}
+	}
+	return news
+}
+
+func lineOf(a *Alert) line {
+	if a.Restart {
+		return line{Text: OneLine(cmp.Or(place(a), a.Path))}
+	}
+
+	text := a.Event + " (" + a.Severity + "): " + subject(a)
+	if a.Missed {
+		text = a.Severity + ": " + subject(a)
+	}
+	switch {
+	case a.Event == EventWithdrawn:
+		text += "; " + stateOf(a, a.Event)
+	case a.Occurrences > 1:
+		text += fmt.Sprintf("; %d times, until %s", a.Occurrences, formatTime(a.Ended))
+	default:
+		text += joined("; ", "; lasted "+formatSpan(a.Since, a.Ended)+" from "+formatTime(a.Since), a.Reason)
+	}
+
+	if a.Missed { // it may be waiting to be acknowledged
+		return line{OneLine(text), a.Link}
+	}
+	return line{Text: OneLine(text)}
+}
+
+func formatSpan(from, to time.Time) string {
+	return formatDuration(to.Truncate(time.Second).Sub(from.Truncate(time.Second)))
+}
+
+func (r Return) subject() string {
+	if r.Link {
+		return "the link to " + Clip(r.Name, 60)
+	}
+	return joined(" / ", Clip(r.Site, 60), Clip(r.Name, 60))
+}
+
+func (r Return) story(zone *time.Location) string {
+	since, ended := formatTime(r.Since.In(zone)), formatTime(r.Ended.In(zone))
+	name := r.subject()
+	if r.Link {
+		name = "T" + name[1:]
+	}
+
+	switch {
+	case r.Drops == 0:
+		return fmt.Sprintf("%s was down for %s, from %s to %s.", name, formatSpan(r.Since, r.Ended), since, ended)
+	case r.Down:
+		return fmt.Sprintf("%s went down %d times since %s, and has stayed down since %s.", name, r.Drops, since, ended)
+	}
+	return fmt.Sprintf("%s went down %d times since %s, and has stayed up since %s.", name, r.Drops, since, ended)
+}
+
+// summaryTitle says what is back, and then the worst that is still active or that came and went.
+func summaryTitle(n *Notification) string {
+	back := n.Summary.Back
+	tag := "summary"
+	switch {
+	case n.Urgent():
+		tag = n.Alert().Severity
+	case len(back) > 0 && !slices.ContainsFunc(back, func(r Return) bool { return r.Down }):
+		tag = "recovered"
+	}
+
+	fresh, known, missed := inSection(n, summaryNew), inSection(n, summaryKnown), inSection(n, summaryMissed)
+	if len(back) == 1 && back[0].Down { // the title begins with that
+		fresh = slices.DeleteFunc(fresh, func(a *Alert) bool { return a.Occurrences == back[0].Drops })
+	}
+	if len(fresh)+len(known) > 0 {
+		missed = slices.DeleteFunc(missed, func(a *Alert) bool { return a.Level() < model.SeverityCritical })
+	}
+
+	title := joined("; ", whatIsBack(back), firstOf(fresh, "new"), firstOf(known, "still active"), firstOf(missed, "came and went"))
+	if title == "" {
+		title = cmp.Or(firstOf(inSection(n, summaryEnded), "ended"), firstOf(inSection(n, summaryRestarted), "restarted"))
+	}
+	return tagged(tag, title)
+}
+
+func inSection(n *Notification, wanted int) []*Alert {
+	return slices.DeleteFunc(newsIn(n), func(a *Alert) bool { return summarySection(a) != wanted })
+}
+
+func firstOf(alerts []*Alert, what string) string {
+	switch len(alerts) {
+	case 0:
+		return ""
+	case 1:
+		return what + ": " + subject(alerts[0])
+	}
+	return fmt.Sprintf("%s: %s (+%d)", what, subject(alerts[0]), len(alerts)-1)
+}
+
+func whatIsBack(back []Return) string {
+	if len(back) == 0 {
+		return ""
+	}
+	first := back[0]
+	settled := slices.ContainsFunc(back, func(r Return) bool { return r.Drops > 0 })
+	many := fmt.Sprintf("%d devices at %s", len(back), Clip(first.Site, 60))
+	if first.Link {
+		many = fmt.Sprint(len(back), " links")
+	}
+
+	switch {
+	case len(back) > 1 && settled:
+		return many + " have stopped flapping"
+	case len(back) > 1:
+		return many + " are back after up to " + formatSpan(first.Since, slices.MaxFunc(back, endsLater).Ended)
+	case first.Down:
+		return first.subject() + " has stopped flapping, and is down"
+	case settled:
+		return first.subject() + " has stopped flapping, and is up"
+	}
+	return first.subject() + " is back after " + formatSpan(first.Since, first.Ended)
+}
+
+func endsLater(a, b Return) int { return a.Ended.Compare(b.Ended) }
+
+// flappingOf explains an alert that is flapping, or is empty.
+func flappingOf(a *Alert) string {
+	switch {
+	case !a.Flapping:
+		return ""
+	case a.Occurrences > 0:
+		return fmt.Sprintf("down %d times so far; a message follows when it has settled", a.Occurrences)
+	}
+	return "it stays active until its input is steady"
+}

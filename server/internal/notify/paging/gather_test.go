@@ -1,0 +1,256 @@
+package paging
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"banyan/model"
+)
+
+// raise begins an occurrence of the alert of a definition about a subject.
+func (s *story) raise(id, definition, subject string, changes ...func(*Observation)) {
+	s.set(id, append([]func(*Observation){func(o *Observation) {
+		o.Alert.Key = definition + subject
+		o.Alert.Definition = definition
+		o.Alert.Path = subject
+		o.Alert.Since = s.now
+		o.Serial = uint64(s.now.Unix())
+	}}, changes...)...)
+}
+
+func (s *story) end(id string) {
+	s.set(id, cleared, func(o *Observation) { o.Alert.Ended = s.now })
+}
+
+func (s *story) linkDown(id, site string) {
+	s.raise(id, "/alerts/link-down", "/links/"+site, critical, func(o *Observation) { o.Covers = []model.Path{model.MustPath("/" + site)} })
+}
+
+func (s *story) deviceDown(id, name string) {
+	s.at(id, "device-down", name, func(o *Observation) { o.Covers = []model.Path{model.MustPath(o.Alert.Path)} })
+}
+
+// at raises an alert at the site berlin.
+func (s *story) at(id, definition, device string, changes ...func(*Observation)) {
+	s.raise(id, "/berlin/alerts/"+definition, "/berlin/devices/"+device, append(changes, func(o *Observation) { o.Site = model.MustPath("/berlin") })...)
+}
+
+func reboot(o *Observation) { o.Alert.Labels = map[string]string{"check": "reboot"} }
+
+// outage is a reported outage of berlin that has just ended.
+func (s *story) outage() {
+	s.linkDown("link", "berlin")
+	s.expect(10*time.Minute, "1 mail raised link")
+	s.end("link")
+}
+
+func TestRecoveryIsOneMessage(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail")
+	s.at("old", "hot", "oven")
+	s.at("ups", "battery", "ups")
+	s.expect(time.Minute, "1 mail raised ups", "1 mail raised old")
+	s.outage()
+
+	s.end("ups")
+	s.deviceDown("slow", "slow")
+	s.deviceDown("dead", "dead")
+	s.expect(time.Minute)
+	s.end("slow")
+	s.at("boot", "checks", "slow", reboot)
+	s.raise("elsewhere", "/alerts/hot", "/devices/kiln")
+	s.expect(time.Minute, "1 mail raised elsewhere")
+	if g, _ := s.Gathering(s.Entry("dead").Alert.Key); g.Reason != ReasonGathered || !g.Due.After(s.now) {
+		t.Errorf("got %+v", g)
+	}
+	s.because("dead", nothing(ReasonGathered))
+
+	s.restart("old", "ups", "link", "slow", "dead", "boot", "elsewhere")
+	s.expect(10*time.Minute, "61 mail digest dead:raised,old:known,slow:missed,link:resolved,ups:resolved,boot:restart")
+	s.end("boot")
+	s.expect(time.Hour)
+	s.end("dead")
+	s.expect(time.Hour, "1 mail resolved dead")
+
+	s.restart()
+	if len(s.summaries) != 0 {
+		t.Errorf("records are left: %s", s.summaries)
+	}
+}
+
+func TestProgramsGetEveryTransition(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=hook,mail", "group_interval=0s")
+	s.linkDown("link", "berlin")
+	s.expect(time.Minute, "1 hook raised link", "1 mail raised link")
+	s.end("link")
+	s.expect(time.Second, "1 hook resolved link")
+	s.at("boot", "checks", "switch", reboot)
+	s.expect(15*time.Minute, "1 hook raised boot", "121 mail digest link:resolved,boot:restart")
+	s.end("boot")
+	s.expect(time.Hour, "1 hook resolved boot")
+}
+
+func TestCriticalFaultDoesNotWaitForTheSummary(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail")
+	s.outage()
+	s.at("fire", "smoke", "kitchen", critical)
+	s.at("oven", "hot", "oven")
+	s.expect(10*time.Second, "1 mail raised fire")
+	s.set("oven", critical)
+	s.expect(time.Hour, "1 mail raised oven", "111 mail digest fire:known,oven:known,link:resolved")
+}
+
+func TestSummaryWaitsOnlySoLong(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail", "escalate=3m boss")
+	s.linkDown("link", "berlin")
+	s.expect(time.Minute, "1 mail raised link")
+	s.end("link")
+	s.at("oven", "hot", "oven")
+	for i := range 5 {
+		s.expect(time.Minute)
+		s.at(fmt.Sprint("b", i), "checks", fmt.Sprint(i), reboot)
+	}
+	s.expect(time.Hour, "60 mail digest oven:raised,link:resolved,b0:restart,b1:restart,b2:restart,b3:restart,b4:restart", "241 boss escalated oven")
+}
+
+func TestNothingIsGatheredWithoutTheSetting(t *testing.T) {
+	t.Parallel()
+	off, upgrading := newStory(t, "channel=mail", "gather=0s"), newStory(t, "channel=mail")
+	upgrading.MayGather = func() bool { return false }
+	for _, s := range []*story{off, upgrading} {
+		s.outage()
+		s.expect(time.Hour, "1 mail resolved link")
+		for name := range s.GatheredChanges() {
+			t.Errorf("%s is stored", name)
+		}
+	}
+}
+
+func TestLinksThatFailedTogetherShareASummary(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail")
+	s.linkDown("early", "rome")
+	s.expect(time.Hour, "1 mail raised early")
+	s.linkDown("a", "berlin")
+	s.linkDown("b", "paris")
+	s.expect(time.Hour, "1 mail raised a,b")
+	s.end("a")
+	s.end("early")
+	s.expect(time.Minute)
+	s.end("b")
+	s.expect(time.Hour, "61 mail resolved early", "121 mail digest a:resolved,b:resolved")
+}
+
+func TestSingleDeviceIsNotGathered(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail")
+	s.deviceDown("a", "a")
+	s.expect(time.Minute, "1 mail raised a")
+	s.end("a")
+	s.expect(time.Hour, "1 mail resolved a")
+}
+
+func TestDevicesThatFailInTurnAreGathered(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail")
+	for i, want := range [][]string{{"1 mail raised a"}, {"1 mail raised b"}, nil, nil, nil} {
+		s.deviceDown("abcde"[i:i+1], fmt.Sprint(i))
+		s.expect(10*time.Second, want...)
+	}
+	s.expect(time.Hour, "91 mail digest c:raised,d:raised,e:raised,a:known,b:known")
+
+	for _, id := range []string{"a", "b", "c", "d"} {
+		s.end(id)
+		s.expect(30 * time.Second)
+	}
+	s.expect(time.Hour, "91 mail digest e:known,a:resolved,b:resolved,c:resolved,d:resolved")
+}
+
+// flap lets the link drop, numbered from first on, and compares all that is sent.
+func (s *story) flap(first, last int, want ...string) {
+	s.Helper()
+	var got []string
+	for i := first; i <= last; i++ {
+		id := fmt.Sprint("l", i)
+		s.linkDown(id, "berlin")
+		got = append(got, s.run(15*time.Second)...)
+		s.end(id)
+		got = append(got, s.run(30*time.Second)...)
+	}
+	if fmt.Sprint(got) != fmt.Sprint(want) {
+		s.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestFlappingIsSaidOnceAndEscalates(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail", "escalate=4m boss")
+	s.flap(1, 4, "1 mail raised l1", "1 mail raised l3:flapping")
+	s.restart("l4")
+	s.flap(5, 20, "1 boss escalated l6:flapping")
+	s.expect(time.Hour, "281 mail digest l20:resolved", "281 boss digest l20:resolved")
+	s.flap(21, 21, "1 mail raised l21")
+}
+
+func TestAcknowledgedFlappingDoesNotEscalate(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail", "escalate=4m boss", "repeat=5m")
+	s.flap(1, 3, "1 mail raised l1", "1 mail raised l3:flapping")
+	s.set("l3", acknowledged, closed)
+	s.flap(4, 20)
+	s.linkDown("last", "berlin")
+	s.expect(6*time.Minute, "242 boss escalated last:flapping", "311 mail digest last:raised", "311 boss digest last:raised")
+}
+
+func TestFlappingIsRepeatedLikeAnyAlert(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail", "repeat=10m")
+	s.flap(1, 20, "1 mail raised l1", "1 mail raised l3:flapping", "1 mail raised l17:flapping")
+}
+
+func TestWhatCameAndWentInAnOutageIsMentioned(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=hook,mail", "group_interval=0s")
+	s.linkDown("link", "berlin")
+	s.raise("silence", "/alerts/missing", "/berlin/devices/oven", behind("link"))
+	s.expect(time.Minute, "1 hook raised link", "1 mail raised link")
+
+	over := func(o *Observation) { o.Alert.Ended = s.now.Add(-30 * time.Second) }
+	s.at("smoke", "smoke", "cellar", critical, cleared, over)
+	s.at("window", "hot", "oven", cleared, over, func(o *Observation) { o.Quiet = true })
+	s.end("silence") // the outage caused it
+	s.restart("link", "silence", "smoke", "window")
+	s.expect(time.Second, "1 hook digest smoke:missed")
+	s.end("link")
+	s.expect(time.Hour, "1 hook resolved link", "121 mail digest smoke:missed,link:resolved")
+	s.because("smoke", nothing(ReasonDuringOutage))
+}
+
+func TestReturningLinkRepeatsNothing(t *testing.T) {
+	t.Parallel()
+	s := newStory(t)
+	s.at("oven", "hot", "oven")
+	s.linkDown("link", "berlin")
+	s.expect(time.Second, "1 ops raised link", "1 ops raised oven")
+	s.set("oven", behind("link"))
+	s.expect(time.Hour)
+	s.end("link")
+	s.set("oven", known)
+	s.expect(time.Hour, "1 ops resolved link")
+}
+
+func TestRemovedRouteSendsWhatItHasGathered(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail")
+	s.at("oven", "hot", "oven")
+	s.expect(time.Minute, "1 mail raised oven")
+	s.outage()
+	s.expect(time.Minute)
+	if got := fmt.Sprint(describe(s.Withdraw("removed", s.now))); got != "[mail withdrawn oven mail resolved link]" {
+		t.Error(got)
+	}
+}
