@@ -21,18 +21,19 @@ type pagingLane struct {
 	delay            time.Duration
 
 	// The model.
-	value       float64 // 0 while there is no good sample
-	limit       float64
-	enabled     bool
-	edited      bool // the limit was changed since the alert last held
-	severity    string
-	over        time.Duration // observed above the limit, until overSince
-	overSince   time.Time
-	current     *occurrence // the active one
-	occurrences map[string]*occurrence
-	maintenance time.Time // when the latest window ends
-	waitingFor  int       // the tick since which the route's tier shows an alert that needs attention
-	log         []string
+	value           float64 // 0 while there is no good sample
+	limit           float64
+	enabled         bool
+	edited          bool // the limit was changed since the alert last held
+	severity        string
+	shelvedCritical bool          // somebody has asked to shelve that level
+	over            time.Duration // observed above the limit, until overSince
+	overSince       time.Time
+	current         *occurrence // the active one
+	occurrences     map[string]*occurrence
+	maintenance     time.Time // when the latest window ends
+	waitingFor      int       // the tick since which the route's tier shows an alert that needs attention
+	log             []string
 
 	// The receiver.
 	broken        bool
@@ -41,12 +42,15 @@ type pagingLane struct {
 }
 
 type occurrence struct {
-	id       string
-	began    time.Time
-	ended    string // resolved or withdrawn
-	severity string
-	quiet    bool           // it has been in maintenance since it began
-	acked    map[int64]bool // the stages at which somebody acknowledged it
+	id          string
+	began       time.Time
+	ended       string // resolved or withdrawn
+	severity    string
+	worsened    int64 // how often it may have got worse
+	wasCritical bool
+	peakEnds    time.Time      // until when a return to critical is not worse
+	quiet       bool           // it has been in maintenance since it began
+	acked       map[int64]bool // the stages at which somebody acknowledged it
 }
 
 type pagingMessage struct {
@@ -92,7 +96,27 @@ func (l *pagingLane) condition() (setting, text string) {
 	if l.kind == "query" {
 		return "query", fmt.Sprintf(`t{path="%s/values"} > %v`, l.device(), l.limit)
 	}
+	if l.kind == "levels" {
+		return "warning_at", fmt.Sprint(l.limit)
+	}
 	return "when", fmt.Sprint("value > ", l.limit)
+}
+
+// pagingCritical is the critical threshold of a lane with levels. It is above each of its limits.
+const pagingCritical = 200
+
+// grade moves the active occurrence to a severity.
+func (l *pagingLane) grade(severity string) {
+	o, now := l.current, time.Now()
+	switch {
+	case o == nil || o.severity == severity:
+		return
+	case severity == "critical" && !now.Before(o.peakEnds):
+		o.worsened++
+	case l.kind == "levels" && now.After(l.maintenance.Add(pagingTick)):
+		o.peakEnds = now.Add(30 * time.Minute)
+	}
+	o.severity = severity
 }
 
 func (l *pagingLane) define(url string) {
@@ -104,6 +128,8 @@ func (l *pagingLane) define(url string) {
 	case "variable":
 		l.delay = []time.Duration{0, 23 * time.Second}[l.random.IntN(2)]
 		settings = []string{setting + "=" + text, "watch=" + l.device() + "/values:t", "delay=" + l.delay.String()}
+	case "levels":
+		settings = []string{setting + "=" + text, "watch=" + l.device() + "/values:t", fmt.Sprint("critical_at=", pagingCritical)}
 	case "event":
 		settings = []string{"log=event", "severity=event", fmt.Sprintf(`when=source == %q`, l.name), fmt.Sprintf(`clear=source == %q && message == "ok"`, l.name)}
 	}
@@ -124,6 +150,9 @@ func (l *pagingLane) push(value float64) {
 	_, err := l.at("berlin").Tree.Call(l.Context(), &apiv1.CallRequest{Path: l.device(), Function: "push", Texts: map[string]string{"payload": payload}})
 	l.must(err)
 	l.value = value
+	if l.kind == "levels" && value != 0 {
+		l.severity = map[bool]string{false: "warning", true: "critical"}[value >= pagingCritical]
+	}
 }
 
 func (l *pagingLane) begin(severity string, at time.Time) {
@@ -155,6 +184,10 @@ func (l *pagingLane) evaluate() {
 	case l.kind == "event" || l.value == 0:
 	case l.value > l.limit:
 		l.overSince, l.edited = now, false
+		if l.kind == "levels" && l.current == nil { // it has no delay
+			l.begin(l.severity, now)
+		}
+		l.grade(l.severity)
 	case l.edited:
 		l.over = 0
 		l.end("withdrawn")
@@ -182,7 +215,7 @@ func (l *pagingLane) emitEvent(message, severity string) {
 	case l.current == nil:
 		l.begin(severity, time.Now())
 	case severity == "critical":
-		l.current.severity = severity
+		l.grade(severity)
 	}
 }
 
@@ -196,6 +229,9 @@ func (l *pagingLane) act(listed listing) {
 		l.emitEvent(e[0], e[1])
 	case n < 14:
 		value := []float64{95, 95, 95, 20, 20, 0}[l.random.IntN(6)]
+		if l.kind == "levels" {
+			value = []float64{199, 199, 199, 201, 201, 201, 20, 0}[l.random.IntN(8)]
+		}
 		l.note("push %v", value)
 		l.push(value)
 	case n < 15 && l.kind != "event":
@@ -205,12 +241,11 @@ func (l *pagingLane) act(listed listing) {
 		setting, text := l.condition()
 		l.set("berlin", l.definition()+":"+setting, text)
 		l.edited = true
-	case n < 16 && l.kind != "event":
+	case n < 16 && l.kind != "event" && l.kind != "levels":
 		l.severity = map[string]string{"warning": "critical", "critical": "warning"}[l.severity]
 		l.note("severity %s", l.severity)
-		if l.set("berlin", l.definition()+":severity", l.severity); l.current != nil {
-			l.current.severity = l.severity
-		}
+		l.set("berlin", l.definition()+":severity", l.severity)
+		l.grade(l.severity)
 	case n == 16 || n > 45 && !l.enabled:
 		l.enabled = !l.enabled
 		l.note("enabled %v", l.enabled)
@@ -235,6 +270,7 @@ func (l *pagingLane) handle(listed listing, action string) {
 		q := &apiv1.ActOnAlertRequest{Id: a.GetId(), Action: action}
 		if action == "shelve" {
 			q.Until = "35s"
+			l.noteShelving(a)
 		}
 		if o := l.occurrences[a.GetId()]; o != nil && action == "acknowledge" {
 			o.acked[a.GetWorsened()] = true
@@ -247,6 +283,15 @@ func (l *pagingLane) handle(listed listing, action string) {
 				l.Errorf("%s: %v", action, err)
 			}
 		}()
+	}
+}
+
+// noteShelving notes what a request to shelve may cover. The owner applies it to its current severity,
+// which differs from the one shown only after a return to a level that users know of.
+func (l *pagingLane) noteShelving(shown *apiv1.Alert) {
+	o := l.occurrences[shown.GetId()]
+	if shown.GetSeverity() == "critical" || o != nil && l.kind == "levels" && o.wasCritical {
+		l.shelvedCritical = true
 	}
 }
 
@@ -279,7 +324,10 @@ func (l *pagingLane) checkState(listed listing) {
 	}
 	if o != nil {
 		o.id, l.occurrences[a.GetId()] = a.GetId(), o
-		if a.GetSeverity() != o.severity || a.GetAcknowledged() && !o.acked[a.GetWorsened()] {
+		o.wasCritical = o.wasCritical || o.severity == "critical"
+		lesserAcknowledged := a.GetAcknowledged() && !o.acked[a.GetWorsened()]
+		lesserShelved := a.GetSuppressed() == "shelved" && o.severity == "critical" && !l.shelvedCritical
+		if a.GetSeverity() != o.severity || lesserAcknowledged || lesserShelved || a.GetWorsened() > o.worsened {
 			l.fail("W4", "the owner has %v, and the model has %+v", a, o)
 		}
 	}

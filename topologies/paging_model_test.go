@@ -203,7 +203,7 @@ func (w *pagingWorld) addLane(seed int, url string) {
 	random := rand.New(rand.NewPCG(uint64(seed), 31))
 	l := &pagingLane{
 		pagingWorld: w, random: random, name: "s" + strconv.Itoa(seed), tier: []string{"berlin", "north", "hq", "hq"}[random.IntN(4)],
-		kind: []string{"variable", "variable", "variable", "event", "query"}[random.IntN(5)], limit: 80, enabled: true, severity: "warning",
+		kind: []string{"variable", "variable", "variable", "event", "query", "levels"}[random.IntN(6)], limit: 80, enabled: true, severity: "warning",
 		occurrences: map[string]*occurrence{},
 	}
 	w.mu.Lock()

@@ -143,6 +143,7 @@ func (e *engine) restate(in *instance) {
 	}
 	if d.severity != 0 && d.levels == nil && !in.ofCheck() && (d.rule == nil || !d.rule.Alerting.Grades()) {
 		e.regrade(in, d.severity)
+		r.Peak = lifecycle.Peak{} // an edit is no oscillation
 	}
 }
 
@@ -157,9 +158,8 @@ func (e *engine) regrade(in *instance, severity model.Severity) {
 			e.describeVariable(in, r)
 		}
 	}
-	if severity > was {
-		in.Worsen(e.step(in, nil), "from "+was.String()+" to "+severity.String())
-	} else if severity < was {
+	if severity != was {
+		in.Regrade(e.step(in, nil), was)
 		e.touch(in)
 	}
 }

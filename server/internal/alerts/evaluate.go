@@ -206,6 +206,9 @@ func (e *engine) sweep() {
 			e.touchLater(in)
 			e.schedule(in)
 		}
+		if in.ExpirePeak(e.now) {
+			e.touchLater(in)
+		}
 		switch {
 		case !in.bound && in.variable != "" && in.Record.Open():
 			e.release(in)

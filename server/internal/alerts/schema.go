@@ -121,14 +121,15 @@ func actionFunctions() []model.Function {
 			{Name: lifecycle.ParameterToken, Type: model.TypeString, Optional: true, Description: "A call with a nonce seen before is ignored."},
 		}
 		switch name {
-		case lifecycle.Acknowledge:
-			parameters = append(parameters, model.Field{
-				Name: lifecycle.ParameterStage, Type: model.TypeInt64, Optional: true, Description: "1 for the alert as raised, and one more each time it got worse. An earlier stage is refused.",
-			})
 		case lifecycle.Shelve:
 			parameters = append(parameters, model.Field{Name: lifecycle.ParameterUntil, Type: model.TypeTime, Description: "When shelving ends."})
 		case lifecycle.Assign:
 			parameters = append(parameters, model.Field{Name: lifecycle.ParameterAssignee, Type: model.TypeString, Optional: true, Description: "Empty removes the assignment."})
+		}
+		if lifecycle.TakesStage(name) {
+			parameters = append(parameters, model.Field{
+				Name: lifecycle.ParameterStage, Type: model.TypeInt64, Optional: true, Description: "1 for the alert as raised, and one more each time it got worse. An earlier stage is refused.",
+			})
 		}
 		functions[i] = model.Function{
 			Name: name, Description: "The action " + name + " on one occurrence.", Right: model.RightOperate, Idempotent: true, Parameters: parameters,

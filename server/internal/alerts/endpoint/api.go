@@ -242,11 +242,10 @@ func instant(name, text string, now time.Time, direction time.Duration) (model.T
 func (s *Server) RequestOf(a *index.Alert, action *lifecycle.Action) router.Request {
 	q := router.Request{Op: controller.OpCall, Path: a.Context, Name: action.Name}
 	q.Arguments = lifecycle.TextFields(lifecycle.ParameterID, action.Alert, lifecycle.ParameterToken, action.Token, lifecycle.ParameterComment, action.Comment)
+	if c, there := s.Tree.Lookup(a.Context); there && takesStage(c.Schema, action.Name) {
+		q.Arguments = append(q.Arguments, model.Argument{Name: lifecycle.ParameterStage, Value: model.Int64(int64(a.Worsened) + 1)})
+	}
 	switch action.Name {
-	case lifecycle.Acknowledge:
-		if c, there := s.Tree.Lookup(a.Context); there && takesStage(c.Schema) {
-			q.Arguments = append(q.Arguments, model.Argument{Name: lifecycle.ParameterStage, Value: model.Int64(int64(a.Worsened) + 1)})
-		}
 	case lifecycle.Shelve:
 		q.Arguments = append(q.Arguments, model.Argument{Name: lifecycle.ParameterUntil, Value: model.Instant(action.Until)})
 	case lifecycle.Assign:
@@ -255,9 +254,10 @@ func (s *Server) RequestOf(a *index.Alert, action *lifecycle.Action) router.Requ
 	return q
 }
 
-// takesStage is false for the alerts of release 0.2.0, which refuses the parameter.
-func takesStage(s *model.Schema) bool {
-	i := s.FunctionIndex(lifecycle.Acknowledge)
+// takesStage asks the owner's schema, since a release refuses a parameter that it does not know.
+// Acknowledging has it since 0.3.0, and shelving since the release after that.
+func takesStage(s *model.Schema, action string) bool {
+	i := s.FunctionIndex(action)
 	return i >= 0 && slices.ContainsFunc(s.Functions[i].Parameters, func(f model.Field) bool { return f.Name == lifecycle.ParameterStage })
 }
 

@@ -42,7 +42,7 @@ type Action struct {
 	Comment  string
 	Assignee string     // for Assign; empty removes the assignment
 	Until    model.Time // for Shelve
-	Stage    int        // for Acknowledge: one more than the Worsened that the user saw; 0 if not known
+	Stage    int        // for Acknowledge and Shelve: one more than the Worsened that the user saw; 0 if not known
 }
 
 // Validate checks what can be checked without the alert.
@@ -69,9 +69,12 @@ func ErrOver() error {
 	return &model.Error{Kind: model.KindNotFound, Detail: "this occurrence of the alert is over", Remedy: "list the open alerts: a new occurrence has a new ID"}
 }
 
-// Outdated reports whether the action acknowledges a lesser state than the alert has now.
+// TakesStage reports whether an action applies only to the state that its user saw.
+func TakesStage(action string) bool { return action == Acknowledge || action == Shelve }
+
+// Outdated reports whether the action acknowledges or shelves a lesser state than the alert has now.
 func (a *Action) Outdated(r *Record) bool {
-	return a.Name == Acknowledge && a.Stage != 0 && a.Stage <= r.Worsened
+	return TakesStage(a.Name) && a.Stage != 0 && a.Stage <= r.Worsened
 }
 
 // Act applies an action. Applying the same action again changes nothing.
@@ -88,6 +91,8 @@ func (m *Machine) Act(s Step, a Action) error {
 	}
 	e := Entry{Kind: Commented, By: a.By, Via: a.Via, Text: a.Comment, Token: a.Token}
 	switch {
+	case a.Outdated(r) && a.Name == Shelve:
+		return &model.Error{Kind: model.KindConflict, Detail: "the alert got worse after it was shelved", Remedy: "read it, and shelve it again"}
 	case a.Outdated(r):
 		return &model.Error{Kind: model.KindConflict, Detail: "the alert got worse after it was acknowledged", Remedy: "read it, and acknowledge it again"}
 	case a.Name == ClearByHand && !r.Clearable:
@@ -120,9 +125,10 @@ func (r *Record) apply(now model.Time, a *Action, e *Entry) bool {
 		e.Kind, r.AcknowledgedBy, r.AcknowledgedAt = Unacknowledged, "", 0
 	case a.Name == Shelve:
 		e.Kind, r.ShelvedAt, r.ShelvedUntil = Shelved, now, a.Until
+		r.Shelf = Shelf{Severity: r.Severity, Missing: r.Missing, Until: a.Until}
 		describe("until " + a.Until.Std().Format(time.RFC3339))
-	case a.Name == Unshelve && r.ShelvedUntil != 0:
-		e.Kind, r.ShelvedUntil = Unshelved, 0
+	case a.Name == Unshelve && (r.ShelvedUntil != 0 || r.Shelf.Until > now):
+		e.Kind, r.ShelvedUntil, r.Shelf = Unshelved, 0, Shelf{}
 	case a.Name == Assign && r.AssignedTo != a.Assignee:
 		e.Kind, r.AssignedTo = Assigned, a.Assignee
 		if describe("to " + a.Assignee); a.Assignee == "" {

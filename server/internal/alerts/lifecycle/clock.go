@@ -50,11 +50,12 @@ func (m *Machine) start(began model.Time) model.Time {
 	return began
 }
 
-// shelvedUntil returns when the shelving ends, or 0.
+// shelvedUntil returns when the shelving ends, or 0. It may be that of a lesser state.
 func (m *Machine) shelvedUntil() model.Time {
 	r := m.Record
-	if r.ShelvedUntil == 0 {
+	until := r.shelf(r.Severity).Until
+	if until == 0 {
 		return 0
 	}
-	return m.start(r.ShelvedAt) + r.ShelvedUntil - r.ShelvedAt
+	return m.start(r.ShelvedAt) + until - r.ShelvedAt
 }

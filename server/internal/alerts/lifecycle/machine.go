@@ -143,17 +143,6 @@ func (m *Machine) Listen(s Step) {
 	}
 }
 
-// Worsen records that an active alert got worse, after the caller has changed its severity or its
-// message. What users did about the lesser state does not cover the new one.
-func (m *Machine) Worsen(s Step, text string) {
-	r := m.Record
-	r.Worsened, r.WorseAt, r.Escalated, r.ShelvedUntil = r.Worsened+1, s.Now, false, 0
-	if !fault.Planted(fault.AckCoversWorse) {
-		r.AcknowledgedBy, r.AcknowledgedAt = "", 0
-	}
-	r.Note(s, Entry{Kind: Worsened, Text: text})
-}
-
 // Retire closes an alert that its definition no longer watches. One that is active is withdrawn,
 // not cleared: nothing says that the problem has ended.
 func (m *Machine) Retire(s Step, why string) {
@@ -253,7 +242,7 @@ func (m *Machine) Tick(s Step) {
 			r.Escalated = true
 			r.Note(s, Entry{Kind: Escalated, Text: "not acknowledged within " + s.Policy.EscalateAfter.String()})
 		case unshelveTimer:
-			r.ShelvedUntil = 0
+			r.ShelvedUntil, r.Shelf = 0, Shelf{}
 			r.Note(s, Entry{Kind: Unshelved, Text: "the time is up"})
 		case closeTimer:
 			m.close(s, "")
@@ -262,8 +251,8 @@ func (m *Machine) Tick(s Step) {
 	}
 }
 
-// raise begins a new occurrence. Shelving and the flap history carry over; an acknowledgement
-// never does.
+// raise begins a new occurrence. The flap history carries over, and shelving unless this one is
+// worse; an acknowledgement never does.
 func (m *Machine) raise(s Step) {
 	r := &Record{Active: true, Since: s.Now, Count: 1}
 	if old := m.Record; old != nil {
@@ -273,12 +262,15 @@ func (m *Machine) raise(s Step) {
 		}
 		r.Previous = old.End()
 		if m.shelvedUntil() > s.Now {
-			r.ShelvedAt, r.ShelvedUntil, r.SetBack = old.ShelvedAt, old.ShelvedUntil, old.SetBack
+			r.ShelvedAt, r.Shelf, r.SetBack = old.ShelvedAt, old.shelf(old.Severity), old.SetBack
 		}
 		r.Raises, r.Event, r.Log, r.Due, r.Timeline = old.Raises, old.Event, old.Log, old.Due, old.Timeline
 	}
 	m.Record = r
 	s.Host.Describe(r)
+	if r.Shelf.covers(r) {
+		r.ShelvedUntil = r.Shelf.Until
+	}
 	r.Note(s, Entry{Kind: Raised})
 	if p := s.Policy; p.FlapCount > 0 {
 		r.Raises = slices.DeleteFunc(append(slices.Clone(r.Raises), s.Now), func(t model.Time) bool {
@@ -295,6 +287,7 @@ func (m *Machine) clear(s Step, e Entry) {
 	r := m.Record
 	r.Active, r.ClearedAt, r.Expires, r.Flapping = false, s.Now, 0, false
 	r.Unknown, r.Behind, r.Recovered = "", model.Root, ""
+	r.Peak = Peak{}
 	r.Quiet = r.ShelvedUntil > s.Now || !r.Maintenance.IsRoot()
 	e.Kind = Cleared
 	r.Note(s, e)

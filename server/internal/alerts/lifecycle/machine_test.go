@@ -12,15 +12,18 @@ import (
 // rig is a machine with a clock, and a host that remembers all transitions.
 type rig struct {
 	Machine
-	policy  Policy
-	now     model.Time
-	log     []Entry
-	lagging int // how many of the latest transitions count as not logged yet
+	policy   Policy
+	now      model.Time
+	log      []Entry
+	severity model.Severity // of the next occurrence
+	lagging  int            // how many of the latest transitions count as not logged yet
 }
 
 func newRig(p Policy) *rig { return &rig{policy: p, now: model.Time(time.Hour)} }
 
-func (r *rig) Describe(record *Record) { record.ID = fmt.Sprint("alert-", len(r.log)) }
+func (r *rig) Describe(record *Record) {
+	record.ID, record.Severity = fmt.Sprint("alert-", len(r.log)), r.severity
+}
 
 func (r *rig) Transition(_ *Record, e Entry) (serial, logged uint64) {
 	r.log = append(r.log, e)
@@ -39,13 +42,15 @@ func (r *rig) wait(d time.Duration) {
 	r.now = end
 }
 
-// play runs a script of verdicts, durations and actions, and returns the kinds of the transitions.
+// play runs a script of verdicts, severities, durations and actions, and returns the kinds of the transitions.
 func (r *rig) play(t *testing.T, script string) string {
 	t.Helper()
 	verdicts := map[string]Verdict{"high": Raise, "low": Clear, "between": Hold, "stale": Unknown}
 	for word := range strings.FieldsSeq(script) {
 		if d, err := time.ParseDuration(word); err == nil {
 			r.wait(d)
+		} else if severity, err := model.ParseSeverity(word); err == nil {
+			r.grade(severity)
 		} else if v, known := verdicts[word]; known {
 			r.Observe(r.step(), v, "stale")
 		} else if err := r.Act(r.step(), Action{Name: word, Alert: r.Record.ID, By: "alice@hq", Until: after(r.now, time.Hour)}); err != nil {

@@ -96,6 +96,7 @@ type Record struct {
 	Escalated bool       `json:"escalated,omitempty"`
 	Worsened  int        `json:"worsened,omitempty"` // how often it got worse
 	WorseAt   model.Time `json:"worse_at,omitempty"`
+	Peak      Peak       `json:"peak,omitzero"`
 	Quiet     bool       `json:"quiet,omitempty"`     // it cleared while shelved or in maintenance
 	Recovered string     `json:"recovered,omitempty"` // the clearing event, while flapping holds it active
 	Previous  End        `json:"previous,omitzero"`   // for a tier that missed the end of the last occurrence
@@ -105,7 +106,8 @@ type Record struct {
 	AcknowledgedAt model.Time `json:"acknowledged_at,omitempty"`
 	AssignedTo     string     `json:"assigned_to,omitempty"`
 	ShelvedAt      model.Time `json:"shelved_at,omitempty"`
-	ShelvedUntil   model.Time `json:"shelved_until,omitempty"`
+	ShelvedUntil   model.Time `json:"shelved_until,omitempty"` // 0 while it is worse than the Shelf
+	Shelf          Shelf      `json:"shelf,omitzero"`
 	Maintenance    model.Path `json:"maintenance,omitzero"`
 	MaintenanceEnd model.Time `json:"maintenance_end,omitempty"` // for a tier that cannot reach the owner then
 	QuietInWindow  bool       `json:"quiet_in_window,omitempty"` // a window covers it, though Maintenance is the switch of quiet checks
