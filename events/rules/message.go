@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -24,13 +25,40 @@ const (
 	distinctPart
 )
 
+// defaultMessage returns a template that says what the rule has found, and for which group. A finding
+// needs a text, since it may become an alert.
+func (r *Rule) defaultMessage() string {
+	text := "{count} matching events within {window}"
+	switch {
+	case r.Unless != "":
+		text = "an expected event did not follow within {window}"
+	case r.Then != "":
+		text = "a sequence of matching events within {window}"
+	case r.Distinct != "":
+		text = "matching events within {window} with different values of " + r.Distinct + ": {" + FieldDistinct + "}"
+	case r.Usual != 0:
+		text += ", more than usual"
+	case r.Count <= 1:
+		text = "a matching event"
+	}
+
+	var group []string
+	for _, name := range r.By {
+		group = append(group, name+" {"+name+"}")
+	}
+	if len(group) > 0 {
+		text += " (" + strings.Join(group, ", ") + ")"
+	}
+	return text
+}
+
 // readMessage parses the rule's message template. Placeholders are names in braces.
 func (m *matcher) readMessage() ([]piece, error) {
 	if len(m.Message) > maxMessage {
 		return nil, invalid.Input("", "the message has %d bytes, at most %d are allowed", len(m.Message), maxMessage)
 	}
 	var pieces []piece
-	for left := m.Message; left != ""; {
+	for left := cmp.Or(m.Message, m.defaultMessage()); left != ""; {
 		before, rest, found := strings.Cut(left, "{")
 		if before != "" {
 			pieces = append(pieces, piece{text: before, part: noPart})

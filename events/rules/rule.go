@@ -27,7 +27,7 @@ type Rule struct {
 	Unless   string          // condition of an event whose absence within the window causes a finding
 	Usual    float64         // fire at this multiple of the baseline per window, and at least Count; 0 turns it off
 	Severity model.Severity
-	Message  string // the finding's message; {count} and the names in By are placeholders
+	Message  string // the finding's message; {count} and the names in By are placeholders; empty gives a default
 	Version  string // the settings' revision, copied into findings; it has no other effect
 }
 
