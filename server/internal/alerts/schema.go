@@ -151,4 +151,5 @@ var maintenanceSchema = model.Schema{
 		setting("timezone", model.TypeString, model.String("UTC"), "The time zone of at and days, like Europe/Berlin."),
 		text("comment", "What the window is for."),
 	}, authors.Settings),
+	Variables: []model.Variable{authors.Variable},
 }

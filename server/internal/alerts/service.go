@@ -13,6 +13,7 @@ import (
 	"banyan/server/internal/alerts/lifecycle"
 	"banyan/server/internal/alerts/metrics"
 	"banyan/server/internal/alerts/series"
+	"banyan/server/internal/authors"
 	"banyan/server/internal/checks"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/eventlog"
@@ -48,6 +49,8 @@ type Service struct {
 	*server
 	engine *engine
 	index  *index.Index
+
+	windowAuthors *authors.Monitor
 }
 
 // server is embedded one level deep, so that its fields do not compete with those of Config.
@@ -67,6 +70,7 @@ func New(cfg Config) *Service {
 	}
 	s.engine.openWindows.Store(new(windowSet))
 	s.index = index.New(index.Config{Env: cfg.Env, Router: cfg.Router, Windows: func() index.Windows { return s.engine.openWindows.Load() }})
+	s.windowAuthors = authors.NewMonitor(cfg.Env, func(kind string) bool { return kind == KindMaintenance }, s.engine.windowProblem)
 	s.server = &server{endpoint.Server{Env: cfg.Env, Router: cfg.Router, Index: s.index, API: cfg.API}}
 	return s
 }
@@ -82,6 +86,7 @@ func (s *Service) Module() controller.Module {
 			{Schema: openSchema, Kind: controller.Kind{Controller: openAlerts{engine: e}, Fixed: true}},
 			{Schema: maintenanceSchema, Kind: controller.Kind{Controller: windows{}, Implied: implied, Folder: Root}},
 		},
+		Observe: s.windowAuthors.Observe, Checks: s.checkWindows,
 		Start: func(ctx context.Context) error {
 			if err := s.createBuiltins(ctx); err != nil {
 				return err
@@ -91,6 +96,7 @@ func (s *Service) Module() controller.Module {
 		Metrics: []prometheus.Collector{metrics.Collector(s.figures)},
 		Tasks: []controller.Task{
 			{Name: "alert timers", Run: e.runCheckpoints},
+			{Name: "authors of maintenance windows", Run: s.windowAuthors.Run},
 			{Name: "alerts on queries", Run: e.runQueries},
 			{Name: "alert evaluation", Run: e.evaluate}, {Name: "alert commits", Run: e.runWriter},
 			{Name: "alert index", Run: s.index.Run}, {Name: "corrective actions", Run: e.runActions},

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/alerts/builtin"
 	"banyan/server/internal/authors"
 )
 
@@ -81,6 +82,7 @@ func schema(kind, description string, own ...model.Setting) model.Schema {
 			{Name: "next_run", Type: model.TypeTime, Description: "When it is made next."},
 			{Name: "stored_runs", Type: model.TypeInt64, Description: "How many of its runs are stored."},
 			{Name: "dropped_runs", Type: model.TypeInt64, Description: "How many runs a size limit has kept out, or deleted before their retention ended."},
+			authors.Variable, // last, since it is published apart from the others
 		},
 		Functions: append([]model.Function{{
 			Name: "send", Right: model.RightOperate, Description: "Mails it now, once, with its author's rights.",
@@ -113,5 +115,5 @@ var schemas = map[string]model.Schema{
 }
 
 func isReport(kind string) bool {
-	return slices.Contains([]string{kindTable, kindAvailability, kindAlerts, kindConsumption, kindQuery}, kind)
+	return slices.Contains(builtin.ReportKinds, kind)
 }

@@ -23,10 +23,19 @@ func (s *Service) authorOf(c *tree.Context) (access.Principal, error) {
 	a, err := authors.Parse(c.SettingNamed(authors.SettingPrincipal).Text())
 	if err != nil || !a.Present(s.cfg.Tree, s.cfg.Router.Decider(), c.Path, c.Schema.Kind) {
 		return access.Principal{}, &model.Error{
-			Kind: model.KindDenied, Detail: "its author was removed or disabled, or may no longer see it", Remedy: "set one of its settings again to take it over",
+			Kind: model.KindDenied, Detail: authors.Gone, Remedy: "set one of its settings again to take it over",
 		}
 	}
 	return a.Principal, nil
+}
+
+// authorProblem says why a report's schedule cannot run, or is empty.
+func (s *Service) authorProblem(c *tree.Context) string {
+	scheduled := c.SettingNamed(settingSchedule).Text() != "" && c.SettingNamed(settingEnabled).Bool()
+	if _, err := s.authorOf(c); scheduled && err != nil {
+		return authors.Gone
+	}
+	return ""
 }
 
 func checkDelivery(p *controller.Proposal, now time.Time) error {
@@ -75,28 +84,35 @@ func mailChannel(view controller.View, rights *access.Decider, who access.Princi
 	return c, decision.Err("mail through", model.Address{Path: path})
 }
 
-// mail sends a report as of a time: of a scheduled run, the file that was stored. The remark,
-// if any, goes into the mail's text.
-func (s *Service) mail(ctx context.Context, c *tree.Context, at time.Time, scheduled bool, remark string) (answer string, err error) {
+// mailing is one mail of a report.
+type mailing struct {
+	at         time.Time // the report is as of this time
+	scheduled  bool      // the file that was stored is sent, if there is one
+	remark     string    // goes into the text
+	recipients []string  // nil means all of the channel's
+}
+
+// mail makes one attempt to send a report.
+func (s *Service) mail(ctx context.Context, c *tree.Context, m mailing) (sent notify.Receipt, err error) {
 	who, err := s.authorOf(c)
 	if err != nil {
-		return "", err
+		return sent, err
 	}
 	channel, err := mailChannel(s.cfg.Tree, s.cfg.Router.Decider(), who, c.Path, c.SettingNamed(settingChannel).Text())
 	if err != nil {
-		return "", spelledOut(err)
+		return sent, spelledOut(err)
 	}
 	var e *edition
-	if scheduled {
-		e = s.storedEdition(ctx, who, c, at)
+	if m.scheduled {
+		e = s.storedEdition(ctx, who, c, m.at)
 	}
 	if e == nil {
-		if e, err = s.makeEdition(ctx, who, c, at); err != nil {
-			return "", err
+		if e, err = s.makeEdition(ctx, who, c, m.at); err != nil {
+			return sent, err
 		}
 	}
 	return s.cfg.Notify.Mail(ctx, &channel, notify.Letter{
-		ID: fmt.Sprintf("%s.%d", c.ID, at.UnixMilli()), Subject: e.mail.Subject, Text: strings.Join([]string{e.mail.Text, remark, e.mail.Origin}, "\n"),
-		FileName: e.File, MediaType: document.MediaTypes[e.Format], Content: e.content,
+		ID: fmt.Sprintf("%s.%d", c.ID, m.at.UnixMilli()), Subject: e.mail.Subject, Text: strings.Join([]string{e.mail.Text, m.remark, e.mail.Origin}, "\n"),
+		FileName: e.File, MediaType: document.MediaTypes[e.Format], Content: e.content, Recipients: m.recipients,
 	})
 }

@@ -46,6 +46,7 @@ type Service struct {
 	running chan struct{} // one element for each report that is being made
 	wake    chan struct{}
 	shelf   shelf
+	authors *authors.Monitor
 
 	mu    sync.Mutex // guards saved
 	saved map[model.ContextID]model.Path
@@ -54,17 +55,19 @@ type Service struct {
 // New makes the module.
 func New(cfg Config) *Service {
 	cfg.Log = cfg.Log.Named("reports")
-	return &Service{
+	s := &Service{
 		cfg: cfg, running: make(chan struct{}, maxRunning), wake: make(chan struct{}, 1), saved: map[model.ContextID]model.Path{},
 		shelf: shelf{dropped: map[string]int64{}},
 	}
+	s.authors = authors.NewMonitor(cfg.Env, isReport, s.authorProblem)
+	return s
 }
 
 // Module describes the module to the node.
 func (s *Service) Module() controller.Module {
 	m := controller.Module{
 		Name: "reports", Roots: []controller.Root{{Path: Root, Label: "Reports"}}, Observe: s.observe,
-		Tasks:  []controller.Task{{Name: "report schedules", Run: s.runSchedules}},
+		Tasks:  []controller.Task{{Name: "report schedules", Run: s.runSchedules}, {Name: "authors of reports", Run: s.authors.Run}},
 		Routes: []controller.Route{{Pattern: "GET /v1/report", Requirement: access.Requirement{Who: access.Filtered, Right: model.RightView}, Handler: s}},
 	}
 	for _, name := range slices.Sorted(maps.Keys(schemas)) {
@@ -76,6 +79,8 @@ func (s *Service) Module() controller.Module {
 }
 
 func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
+	s.authors.Observe(changed, removed)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i := range removed {
@@ -146,9 +151,9 @@ func (s *Service) Call(ctx context.Context, at *tree.Context, function string, g
 		}
 		return []model.Argument{{Name: "id", Value: model.String(runID(now))}}, nil
 	}
-	answer, err := s.mail(ctx, at, s.cfg.Now(), false, "")
+	sent, err := s.mail(ctx, at, mailing{at: s.cfg.Now()})
 	if err != nil {
 		return nil, err
 	}
-	return []model.Argument{{Name: "outcome", Value: model.String(answer)}}, nil
+	return []model.Argument{{Name: "outcome", Value: model.String(sent.Answer)}}, nil
 }

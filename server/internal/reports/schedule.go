@@ -29,21 +29,23 @@ const (
 // job is the state of a report's schedule. A run is recorded after its mail was accepted, so a
 // crash in between repeats the mail, with the same Message-ID, and never loses it.
 type job struct {
-	Schedule string    `json:"schedule"`        // with its zone; empty while nothing is to be sent
-	Done     time.Time `json:"done"`            // the runs up to this time are sent or skipped
-	Stored   time.Time `json:"stored,omitzero"` // the runs up to this time are stored or skipped
-	Dropped  int64     `json:"dropped,omitempty"`
-	Sent     time.Time `json:"sent,omitzero"`
-	Detail   string    `json:"detail,omitempty"`
-	Failing  bool      `json:"failing,omitempty"`
+	Schedule string     `json:"schedule"`        // with its zone; empty while nothing is to be sent
+	Done     time.Time  `json:"done"`            // the runs up to this time are sent or skipped
+	Stored   time.Time  `json:"stored,omitzero"` // the runs up to this time are stored or skipped
+	Dropped  int64      `json:"dropped,omitempty"`
+	Sent     time.Time  `json:"sent,omitzero"`
+	Detail   string     `json:"detail,omitempty"`
+	Failing  bool       `json:"failing,omitempty"`
+	Deferred []deferral `json:"deferred,omitempty"`
 
-	change    uint64 // of the context, when next was calculated
-	next      time.Time
-	retry     time.Time // of what has failed, or is still due
-	held      int       // how many runs are stored
-	failures  int
-	unsaved   bool
-	published []model.Value
+	change       uint64 // of the context, when next was calculated
+	next         time.Time
+	retry        time.Time // of what has failed, or is still due
+	held         int       // how many runs are stored
+	failures     int
+	onlyDeferred bool // the retry is only for some recipients, so a new run does not wait for it
+	unsaved      bool
+	published    []model.Value
 }
 
 // runSchedules stores and mails the reports that are due, one at a time.
@@ -142,6 +144,7 @@ func (s *Service) tend(ctx context.Context, c *tree.Context, j *job) {
 	}
 	if key != j.Schedule {
 		j.Schedule, j.Done, j.Stored, j.Failing, j.unsaved = key, now, now, false, true
+		j.Deferred = nil
 	}
 	changed := j.change != c.Change
 	if j.change, j.next = c.Change, (time.Time{}); key == "" {
@@ -150,7 +153,7 @@ func (s *Service) tend(ctx context.Context, c *tree.Context, j *job) {
 	if j.Stored.IsZero() { // as 0.2.0 wrote it
 		j.Stored = j.Done
 	}
-	if _, _, j.next = backlog(schedule, now.In(zone), now); !j.retry.After(now) || changed {
+	if _, _, j.next = backlog(schedule, now.In(zone), now); !j.retry.After(now) || changed || j.onlyDeferred {
 		j.retry = time.Time{}
 		s.deliver(ctx, c, j, now, func(done time.Time) ([]time.Time, int) {
 			due, skipped, _ := backlog(schedule, done.In(zone), now)
@@ -184,24 +187,34 @@ func (s *Service) storeDue(ctx context.Context, c *tree.Context, j *job, due []t
 func (s *Service) deliver(ctx context.Context, c *tree.Context, j *job, now time.Time, since func(time.Time) (due []time.Time, skipped int)) {
 	unstored, lost := since(j.Stored)
 	due, skipped := since(j.Done)
-	if len(due) == 0 && len(unstored) == 0 {
+	mailed := c.SettingNamed(settingChannel).Text() != ""
+	if len(due) == 0 && len(unstored) == 0 && len(j.Deferred) == 0 {
 		return
 	}
+
 	tooLarge, err := s.storeDue(ctx, c, j, unstored)
 	detail := "stored"
 	if lost > 0 {
 		detail = fmt.Sprintf("stored; %d earlier runs were skipped", lost)
 	}
-	if c.SettingNamed(settingChannel).Text() == "" {
-		j.Done = j.Stored
+
+	var givenUp error
+	if mailed && len(j.Deferred) > 0 {
+		givenUp, detail = s.retryDeferred(ctx, c, j), "mailed to the deferred recipients"
+	}
+	if !mailed {
+		j.Done, j.Deferred = j.Stored, nil
 	} else if len(due) > 0 {
 		remark := ""
 		if skipped > 0 {
 			remark = fmt.Sprintf("%d earlier runs could not be sent, and were skipped.", skipped)
 		}
-		answer, failed := s.mail(ctx, c, due[0], true, remark)
+		sent, failed := s.mail(ctx, c, mailing{at: due[0], scheduled: true, remark: remark})
+		if len(sent.Deferred) > 0 {
+			j.Deferred = append(j.Deferred, deferral{Run: due[0], Since: now, Recipients: sent.Deferred})
+		}
 		if err = cmp.Or(failed, err); failed == nil {
-			if j.Done, j.Sent, detail = due[0], s.cfg.Now(), answer; len(due) > 1 {
+			if j.Done, j.Sent, detail = due[0], s.cfg.Now(), sent.Answer; len(due) > 1 {
 				j.retry = now
 			}
 		}
@@ -209,14 +222,20 @@ func (s *Service) deliver(ctx context.Context, c *tree.Context, j *job, now time
 	if ctx.Err() != nil {
 		return
 	}
-	j.Detail, j.Failing, j.unsaved = detail, err != nil || tooLarge != nil, true
+
+	problem := cmp.Or(err, givenUp, j.deferredError(), tooLarge)
+	j.Detail, j.Failing, j.unsaved = detail, problem != nil, true
 	if j.Failing {
-		s.cfg.Log.Warn("a report was not stored or not mailed", "path", c.Path, "error", cmp.Or(err, tooLarge))
-		j.Detail = cmp.Or(err, tooLarge).Error()
+		s.cfg.Log.Warn("a report was not stored or not mailed", "path", c.Path, "error", problem)
+		j.Detail = problem.Error()
 	}
-	if j.failures++; err == nil {
+
+	j.failures++
+	j.onlyDeferred = err == nil && len(j.Deferred) > 0
+	switch {
+	case err == nil && len(j.Deferred) == 0:
 		j.failures = 0
-	} else {
+	case err != nil || j.retry.IsZero(): // otherwise a further run is due at once
 		j.retry = s.cfg.Now().Add(backoff.Policy{First: firstRetry, Max: lastRetry}.Delay(j.failures))
 	}
 }
@@ -257,7 +276,7 @@ func (s *Service) publish(c *tree.Context, j *job) {
 	}
 	// Mailing takes time, and the slots of a report that was removed meanwhile are another's.
 	now, there := s.cfg.Tree.Lookup(c.Path)
-	if !there || now.ID != c.ID || int(now.Slots.Count) != len(values) || slices.EqualFunc(j.published, values, model.Value.Equal) {
+	if !there || now.ID != c.ID || int(now.Slots.Count) < len(values) || slices.EqualFunc(j.published, values, model.Value.Equal) {
 		return
 	}
 	var batch tree.Batch

@@ -3,6 +3,7 @@ package tasks
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -132,6 +133,18 @@ func (s *Service) authorOf(stored string, path model.Path) (access.Principal, er
 
 func (s *Service) author(d *definition) (access.Principal, error) {
 	return s.authorOf(d.text(authors.SettingPrincipal), d.Path)
+}
+
+// authorProblem says why a task cannot run on its triggers, or is empty. A run on request fails
+// before its caller's eyes.
+func (s *Service) authorProblem(c *tree.Context) string {
+	d := &definition{Context: *c}
+	triggers := []string{settingSchedule, settingOnEvent, settingOnAlert, settingOnClear, settingQueue}
+	unattended := slices.ContainsFunc(triggers, func(name string) bool { return d.trigger(name) != "" })
+	if _, err := s.author(d); unattended && err != nil {
+		return authors.Gone
+	}
+	return ""
 }
 
 var everything = []access.Rule{{Pattern: model.MustPattern("/**"), Right: model.RightAdminister}}

@@ -103,6 +103,7 @@ var schema = model.Schema{
 		{Name: "next_run", Type: model.TypeTime, Description: "When the schedule is due next."},
 		{Name: "succeeded_total", Type: model.TypeInt64, Description: "Runs that succeeded."},
 		{Name: "failed_total", Type: model.TypeInt64, Description: "Runs that failed after all retries, or were skipped."},
+		authors.Variable, // last, since it is published apart from the others
 	},
 	Functions: []model.Function{{
 		Name: functionRun, Right: model.RightOperate, Description: "Runs the script with its author's rights.",

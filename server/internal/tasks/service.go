@@ -48,6 +48,7 @@ type Service struct {
 	processes, tests chan struct{} // semaphores
 	wake             chan struct{}
 	lineage          lineage
+	authors          *authors.Monitor
 
 	mu    sync.Mutex // guards tasks; never held during a commit
 	tasks map[model.ContextID]*task
@@ -56,10 +57,12 @@ type Service struct {
 // New makes the module.
 func New(cfg Config) *Service {
 	cfg.Log = cfg.Log.Named("tasks")
-	return &Service{
+	s := &Service{
 		cfg: cfg, processes: make(chan struct{}, maxProcesses), tests: make(chan struct{}, maxTests),
 		wake: make(chan struct{}, 1), tasks: map[model.ContextID]*task{},
 	}
+	s.authors = authors.NewMonitor(cfg.Env, func(k string) bool { return k == kind }, s.authorProblem)
+	return s
 }
 
 // Module describes the module to the node.
@@ -67,7 +70,7 @@ func (s *Service) Module() controller.Module {
 	return controller.Module{
 		Name: "tasks", Roots: []controller.Root{{Path: root, Label: "Tasks"}}, Observe: s.observe, Start: s.load,
 		Kinds: []controller.Declaration{{Schema: schema, Kind: controller.Kind{Controller: s, Folder: root, Implied: authors.Implied}}},
-		Tasks: []controller.Task{{Name: "tasks", Run: s.supervise}},
+		Tasks: []controller.Task{{Name: "tasks", Run: s.supervise}, {Name: "authors of tasks", Run: s.authors.Run}},
 		Routes: []controller.Route{{
 			Pattern: "POST /v1/tasks", Requirement: access.Requirement{Who: access.Entitled, Right: model.RightOperate, Field: "path"}, Handler: s,
 		}},
@@ -75,6 +78,8 @@ func (s *Service) Module() controller.Module {
 }
 
 func (s *Service) observe(changed []tree.Context, removed []tree.Tombstone) {
+	s.authors.Observe(changed, removed)
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i := range removed {

@@ -170,7 +170,7 @@ func (t *task) publish() {
 		instant(p.LastEnded), instant(t.nextDue), model.Int64(p.Succeeded), model.Int64(p.Failed),
 	}
 	c, there := t.s.cfg.Tree.Lookup(d.Path)
-	if !there || c.ID != t.id || int(c.Slots.Count) != len(values) {
+	if !there || c.ID != t.id || int(c.Slots.Count) != len(schema.Variables) {
 		return
 	}
 	var batch tree.Batch

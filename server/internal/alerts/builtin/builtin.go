@@ -28,9 +28,12 @@ var LinkDownStates = []string{"connecting", "starting", "stale", "stalled", "ref
 // ChannelKinds are the kinds of package notify that deliver notifications.
 var ChannelKinds = []string{"webhook", "email", "alertmanager", "xmpp", "heartbeat"}
 
+// ReportKinds are the kinds of package reports that have a schedule.
+var ReportKinds = []string{"table", "availability-report", "alert-report", "consumption-report", "query-report"}
+
 // Kinds are the only kinds for which the condition of a built-in definition can hold. The
 // state of every other context need not be watched.
-var Kinds = map[string][]string{"channel-failing": ChannelKinds, "route-failing": {"route"}}
+var Kinds = map[string][]string{"channel-failing": ChannelKinds, "route-failing": {"route"}, "report-failing": ReportKinds}
 
 // Definitions are the definitions that every node has. They apply to own contexts only, since a
 // mounted node raises these alerts itself. Their delays outlast a restart of the other end.
@@ -121,6 +124,15 @@ var Definitions = map[string]map[string]model.Value{
 		"watch": model.String("/**:state"), "when": model.String(`value == "failing" && kind == "route"`),
 		"severity": model.String("critical"), "message": model.String("the route {path} does not work: {vars.detail}"),
 		"delay": model.Duration(5 * time.Minute), "close_after": model.Duration(0),
+	},
+	"author-lost": {
+		"watch": model.String("/**:author_problem"), "when": model.String(`value != ""`),
+		"message": model.String("{path} does not work: {value}"), "delay": model.Duration(time.Minute), "close_after": model.Duration(0),
+	},
+	// Its delay outlasts greylisting.
+	"report-failing": {
+		"watch": model.String("/**:state"), "when": model.String(`value == "failing" && kind in ["` + strings.Join(ReportKinds, `", "`) + `"]`),
+		"message": model.String("the report {path} is not delivered: {vars.detail}"), "delay": model.Duration(30 * time.Minute), "close_after": model.Duration(0),
 	},
 	// The node's own entries about a full disk are left to disk-full, which also clears.
 	"alert-log": {

@@ -20,22 +20,30 @@ type Letter struct {
 	Subject, Text       string
 	FileName, MediaType string
 	Content             []byte
+	Recipients          []string // nil means all of the channel's
+}
+
+// Receipt is the outcome of a letter that some recipients have got.
+type Receipt struct {
+	Answer   string
+	Deferred []string // the recipients who may get it in a later attempt
 }
 
 // Mailer is a Sender that can send letters.
 type Mailer interface {
-	Mail(ctx context.Context, letter Letter, now time.Time) (answer string, err error)
+	Mail(ctx context.Context, letter Letter, now time.Time) (Receipt, error)
 }
 
 // Mail makes one attempt. If only some recipients get the letter, the answer names the others.
-func (e *email) Mail(ctx context.Context, letter Letter, now time.Time) (string, error) {
+func (e *email) Mail(ctx context.Context, letter Letter, now time.Time) (Receipt, error) {
 	m := e.compose(letter.ID, now, message.OneLine(letter.Subject), letter.Text)
 	if err := m.AttachReader(letter.FileName, bytes.NewReader(letter.Content), mail.WithFileContentType(mail.ContentType(letter.MediaType))); err != nil {
-		return "", err
+		return Receipt{}, err
 	}
-	answer, err := e.submit(ctx, m, nil)
+	answer, err := e.submit(ctx, m, letter.Recipients)
 	if refused := (*Failure)(nil); errors.As(err, &refused) && refused.Partial {
-		return "SMTP 250" + NotDeliveredTo + strings.Join(slices.Sorted(maps.Keys(*refused.Deferred)), ", ") + " (" + refused.Text + ")", nil
+		deferred := slices.Sorted(maps.Keys(*refused.Deferred))
+		return Receipt{"SMTP 250" + NotDeliveredTo + strings.Join(deferred, ", ") + " (" + refused.Text + ")", deferred}, nil
 	}
-	return answer, err
+	return Receipt{Answer: answer}, err
 }
