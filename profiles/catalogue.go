@@ -95,7 +95,7 @@ var standardChecks = []DeviceCheck{
 		Description: "Memory use, without caches, has stayed high. Look for a leak, or add memory.",
 	},
 	{
-		Name: "reboot", Unit: "min", Below: true, Warning: At(15), Message: "{device} has restarted",
+		Name: "reboot", Unit: "min", Below: true, Age: true, Warning: At(15), Message: "{device} has restarted",
 		Description: "The device has restarted. The alert clears when its uptime passes the threshold.",
 	},
 	{

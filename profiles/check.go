@@ -74,6 +74,10 @@ type DeviceCheck struct {
 	// device or the node starts, so until the window is full, a low one ends no alert.
 	Window time.Duration
 
+	// Age says that the measure is the minutes since an event, such as a reboot. If that happened in a
+	// maintenance window, the alert notifies nobody when the window ends. It is for a check with Below.
+	Age bool
+
 	// Learn is an expression that holds while the part is in use, such as a port that is up. The
 	// check applies to a row only once this has held, and until a user accepts a state in which it
 	// does not. What was learned survives restarts. Empty means that the check always applies.

@@ -1,9 +1,12 @@
 package topologies
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"banyan/profiles"
 	"banyan/proto/apiv1"
 )
 
@@ -103,5 +106,173 @@ func TestCheckAroundAThresholdStaysAcknowledged(t *testing.T) {
 		if a := n.alerts("hq")[0]; a.GetSeverity() != "critical" || !a.GetAcknowledged() {
 			n.Errorf("HQ has %v", a)
 		}
+	})
+}
+
+// An outage two tiers above the owner, which cannot know of it.
+func TestRecoveryBehindADeadUpperLinkIsResolved(t *testing.T) {
+	for name, values := range map[string][]string{"once": {"20"}, "recurring": {"20", "91", "20", "91", "20"}} {
+		t.Run(name, func(t *testing.T) {
+			paging(t, "", promptHot, func(n *alertNetwork, r *toldReceiver) {
+				n.defineHot("berlin", "close_after=0s")
+				n.set("berlin", setpoint, "91")
+				r.expect(n, 10*time.Second, "raised hot 91")
+				n.actOnOnly("hq", "acknowledge")
+				r.expect(n, 10*time.Second, "acknowledged hot 91")
+
+				n.Cut("north", "hq")
+				for _, value := range values {
+					n.set("berlin", setpoint, value)
+					time.Sleep(5 * time.Minute)
+				}
+				n.restart("berlin")
+				n.restart("hq")
+				time.Sleep(10 * time.Minute)
+				n.Heal("north", "hq")
+				time.Sleep(3 * time.Minute)
+
+				r.mu.Lock()
+				defer r.mu.Unlock()
+				if len(r.lines) != 1 || !strings.HasPrefix(r.lines[0], "resolved hot") {
+					n.Errorf("the receiver got %q", r.lines)
+				}
+			})
+		})
+	}
+}
+
+func inMinutes(minutes time.Duration) string {
+	return "until=" + time.Now().Add(minutes*time.Minute).Format(time.RFC3339)
+}
+
+func TestEventInMaintenancePagesNobodyAfterwards(t *testing.T) {
+	for tier, paths := range map[string]string{"berlin": "/devices", "hq": berlinAtHQ} {
+		t.Run(tier, func(t *testing.T) {
+			paging(t, "", []string{"definitions=/**/ours/*", "group_interval=0s", "unknown_after=0s"}, func(n *alertNetwork, r *toldReceiver) {
+				n.create("berlin", "/alerts/ours/trap", "alert", "log=event", `when=message == "cold start"`, "clear_after=1h")
+				n.create("berlin", "/alerts/ours/door", "alert", "log=event", `when=message == "open"`, `clear=message == "closed"`, "clear_after=24h")
+				n.create("berlin", "/alerts/ours/count", "alert", "watch="+setpoint, "when=value > previous", "clear=false", "clear_after=1h", "message=counted")
+				n.create(tier, "/maintenance/work", "maintenance", "paths="+paths, inMinutes(2))
+				time.Sleep(5 * time.Second)
+
+				n.emit("event", "/devices/sim", "card", "cold start")
+				n.emit("event", "/devices/sim", "hatch", "open")
+				n.set("berlin", setpoint, "50")
+				r.expect(n, time.Minute, "")
+				r.expect(n, 5*time.Minute, "raised open")
+
+				n.emit("event", "/devices/sim", "card", "cold start")
+				r.expect(n, time.Minute, "raised cold start")
+				n.set("berlin", setpoint, "51")
+				r.expect(n, time.Minute, "raised counted 51")
+			})
+		})
+	}
+}
+
+func TestRebootInMaintenanceStaysThere(t *testing.T) {
+	t.Parallel()
+	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
+		reboot := func() {
+			booted := time.Now()
+			r.change(func() { r.uptime = func() time.Duration { return time.Since(booted) } })
+		}
+		check := profiles.Standard("reboot", "", "uptime")
+		check.Measure = "double(value.getSeconds()) / 60.0"
+		r.change(func() { r.more = []profiles.DeviceCheck{check} })
+
+		n.create("berlin", "/maintenance/work", "maintenance", "paths=/devices", inMinutes(2))
+		r.change(func() { r.dead = true })
+		time.Sleep(time.Minute)
+		reboot()
+		time.Sleep(2 * time.Minute) // it answers only after the window
+		r.change(func() { r.dead = false })
+		n.expect(time.Minute, "hq", "r1 has restarted [maintenance]")
+		n.restart("berlin")
+		n.expect(time.Minute, "hq", "r1 has restarted [maintenance]")
+
+		reboot()
+		n.expect(time.Minute, "hq", "r1 has restarted")
+	})
+}
+
+func TestCountFromMaintenanceStaysThere(t *testing.T) {
+	t.Parallel()
+	inRacks(t, "configure", func(n *alertNetwork, r *rack) {
+		n.create("berlin", "/maintenance/work", "maintenance", "paths=/devices", inMinutes(2))
+		r.put("a", rackRow{"up", 20, 600})
+		n.expect(4*time.Minute, "hq", "r1: a keeps changing [maintenance]")
+		r.put("a", rackRow{"up", 20, 550})
+		n.expect(time.Minute, "hq", "r1: a keeps changing [maintenance]")
+		r.put("a", rackRow{"up", 20, 551})
+		n.expect(time.Minute, "hq", "r1: a keeps changing")
+	})
+}
+
+func TestLostAuthorIsAnAlert(t *testing.T) {
+	t.Parallel()
+	inAlertNetwork(t, "", func(n *alertNetwork) {
+		setRules := func(rows string) {
+			n.set("berlin", "/users/carol:rules", `{"columns": [{"name": "pattern", "type": "string"}, {"name": "right", "type": "string"}], "rows": [`+rows+`]}`)
+		}
+		expect := func(want ...string) {
+			n.Helper()
+			time.Sleep(90 * time.Second)
+			var got []string
+			for _, a := range n.alerts("hq") {
+				got = append(got, a.GetMessage())
+			}
+			if slices.Sort(got); !slices.Equal(got, want) {
+				n.Fatalf("HQ has %q", got)
+			}
+		}
+		setRules(`["/**", "configure"]`)
+		n.create("carol@berlin", "/maintenance/weekly", "maintenance", "paths=/devices/*", "at=02:00", "duration=1h")
+		n.create("carol@berlin", "/maintenance/over", "maintenance", "paths=/devices/sim", inMinutes(1))
+		n.create("carol@berlin", "/reports/monthly", "availability-report", "schedule=@monthly")
+		n.create("carol@berlin", "/reports/saved", "availability-report")
+		n.create("carol@berlin", "/tasks/monthly", "task", "script=pass", "schedule=@monthly")
+		n.create("carol@berlin", "/tasks/manual", "task", "script=pass")
+		expect()
+
+		setRules(`["/alerts/*/devices/sim/**", "operate"], ["/**", "view"]`)
+		expect()
+		setRules(`["/**", "view"]`)
+		expect("/maintenance/weekly does not work: its author may not operate the alerts of /devices/*")
+		if found := n.invoke("berlin", "/system", "doctor").String(); !strings.Contains(found, "/maintenance/weekly does not work") || strings.Contains(found, "/maintenance/over") {
+			n.Errorf("doctor finds %s", found)
+		}
+
+		n.set("berlin", "/users/carol:enabled", "false")
+		const gone = " does not work: its author was removed or disabled, or may no longer see it"
+		expect("/maintenance/weekly does not work: its author may not operate the alerts of /devices/*", "/reports/monthly"+gone, "/tasks/monthly"+gone)
+
+		n.set("berlin", "/maintenance/weekly:comment", "ours now")
+		n.set("berlin", "/reports/monthly:format", "csv")
+		n.set("berlin", "/tasks/monthly:enabled", "false")
+		expect()
+	})
+}
+
+func TestWindowsOfConfinedAuthorsAreNoAlert(t *testing.T) {
+	t.Parallel()
+	inAlertNetwork(t, "", func(n *alertNetwork) {
+		n.setRelatedRule("hq", "local", berlinAtHQ+"/devices/sim/**")
+		n.create("local@hq", "/maintenance/sim", "maintenance", "paths="+berlinAtHQ+"/devices/sim", farAhead)
+		n.create("local@hq", berlinAtHQ+"/maintenance/sim", "maintenance", "paths=/devices/sim", farAhead)
+		n.expect(2*time.Minute, "hq")
+		n.restart("berlin")
+		n.expect(2*time.Minute, "hq")
+	})
+}
+
+func TestRuleWithoutAMessageRaisesAnAlertWithOne(t *testing.T) {
+	t.Parallel()
+	inAlertNetwork(t, "", func(n *alertNetwork) {
+		n.create("berlin", "/rules/guesses", "rule", `when=message == "wrong password"`, "by=source", "count=2", "log=alert")
+		time.Sleep(5 * time.Second)
+		n.emit("event", "/devices/sim", "gate", "wrong password")
+		n.emit("event", "/devices/sim", "gate", "wrong password")
+		n.expect(10*time.Second, "hq", "2 matching events within 1m0s (source gate) [2 times]")
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -22,9 +23,10 @@ type rack struct {
 	rows        map[string]rackRow
 	dead        bool
 	certificate time.Time
-	uptime      func() time.Duration // nil if it has none
-	speeds      map[string]float64   // of the one row of a second table
-	aliases     map[string]string    // of the rows
+	uptime      func() time.Duration   // nil if it has none
+	speeds      map[string]float64     // of the one row of a second table
+	aliases     map[string]string      // of the rows
+	more        []profiles.DeviceCheck // besides rackChecks
 }
 
 type rackRow struct {
@@ -81,8 +83,12 @@ type rackDevice struct {
 func (*rackDevice) Close() error { return nil }
 
 func (d *rackDevice) Checks() (checks []profiles.DeviceCheck, known bool) {
-	d.rack.change(func() { known = d.answered })
-	return rackChecks, known
+	d.rack.change(func() {
+		if known, checks = d.answered, rackChecks; d.rack.more != nil {
+			checks = slices.Concat(rackChecks, d.rack.more)
+		}
+	})
+	return checks, known
 }
 
 func (d *rackDevice) Poll(_ context.Context, p devices.Publisher) error {

@@ -32,7 +32,8 @@ type pagingLane struct {
 	current         *occurrence // the active one
 	occurrences     map[string]*occurrence
 	maintenance     time.Time // when the latest window ends
-	waitingFor      int       // the tick since which the route's tier shows an alert that needs attention
+	lastWithdrawn   time.Time
+	waitingFor      int // the tick since which the route's tier shows an alert that needs attention
 	log             []string
 
 	// The receiver.
@@ -161,6 +162,9 @@ func (l *pagingLane) begin(severity string, at time.Time) {
 
 func (l *pagingLane) end(how string) {
 	if o := l.current; o != nil {
+		if how == "withdrawn" {
+			l.lastWithdrawn = time.Now()
+		}
 		o.ended, o.quiet, l.current = how, o.quiet && time.Now().Before(l.maintenance), nil
 	}
 }
@@ -360,6 +364,10 @@ func (l *pagingLane) checkState(listed listing) {
 	}
 }
 
+// withdrawnSince reports whether a later occurrence was withdrawn, after which a record no longer tells
+// of earlier recoveries.
+func (l *pagingLane) withdrawnSince(o *occurrence) bool { return l.lastWithdrawn.After(o.began) }
+
 // checkMessages checks all that the receiver was told, once things are quiet.
 func (l *pagingLane) checkMessages(listed listing) {
 	l.mu.Lock()
@@ -383,6 +391,8 @@ func (l *pagingLane) checkMessages(listed listing) {
 				l.fail("W6", "a message names %s", a.Path)
 			case m.Event == "resolved" && o.ended != "resolved", (m.Event == "withdrawn" || m.Event == "unknown") && a.Reason == "":
 				l.fail("W1", "%s was reported as %s for the reason %q, and the model has %+v", a.ID, m.Event, a.Reason, o)
+			case m.Event == "withdrawn" && o.ended == "resolved" && !l.withdrawnSince(o):
+				l.fail("W2", "%s was reported as withdrawn for the reason %q, although it has recovered", a.ID, a.Reason)
 			case lastID != "" && o.began.Before(l.occurrences[lastID].began):
 				l.fail("W2", "%s of %s comes after a message about a later occurrence", m.Event, a.ID)
 			case o.quiet && o.ended != "" && before.event == "" && !a.Unknown: // a tier that is cut off cannot know that

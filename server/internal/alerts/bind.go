@@ -277,6 +277,7 @@ func (e *engine) attach(d *definition, key string, c *tree.Context, i int, check
 	}
 	if check != nil && in.check != nil && check.Check == in.check.Check {
 		check.reading = in.check.reading // for a device that is down
+		check.lastCount = in.check.lastCount
 	}
 	in.bound, in.slot, in.typ, in.kind, in.check = true, c.Slots.First+tree.Slot(i), v.Type, c.Schema.Kind, check
 	in.mounted, in.device = !controller.Own(c), isDevice(c.Schema)

@@ -41,7 +41,8 @@ type checked struct {
 	judged        model.Time
 	bootSeen      model.Time // since when it has been failing while its device starts
 	memory        *rule.Memory
-	losses        string // for PartLost: what has been lost
+	lastCount     float64 // for a check with a Window: its previous measure during an alert
+	losses        string  // for PartLost: what has been lost
 }
 
 // remembers reports whether the check learns anything of its part.

@@ -67,6 +67,7 @@ type definition struct {
 	instances map[string]*instance // by key
 	removed   bool
 	loaded    bool // it is from before the start
+	retained  int  // instances whose closed records are there only for other tiers
 	moves     int  // how often an instance has followed its subject
 
 	invalid  string    // what is wrong with its settings

@@ -2,11 +2,9 @@ package alerts
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"banyan/model"
-	"banyan/server/internal/alerts/builtin"
 	"banyan/server/internal/controller"
 	"banyan/tree"
 )
@@ -200,8 +198,8 @@ func (e *engine) sweep() {
 			}
 		}
 	}
-	disposable := e.disposableBefore()
-	for at, in := range e.records {
+	var closed []*instance
+	for _, in := range e.records {
 		if in.NoteSetBack(e.now) {
 			e.touchLater(in)
 			e.schedule(in)
@@ -215,42 +213,16 @@ func (e *engine) sweep() {
 		case in.def.onEvents && in.def.running() && in.Active():
 			e.listen(in)
 		}
-		if in.Disposable(e.step(in, nil), e.logged) && disposable(in.Record.ClosedAt) {
-			in.Record = nil
-			delete(e.records, at)
-			if e.touch(in); !in.bound {
-				delete(in.def.instances, in.key)
-			}
+		if in.Record.Open() && !in.Active() {
+			e.setExpectedIn(in, model.Root)
+		}
+		if in.Disposable(e.step(in, nil), e.logged) {
+			closed = append(closed, in)
 		}
 	}
+	e.dispose(closed)
 	if len(e.dirty) > 0 {
 		controller.Signal(e.write)
 	}
 	e.publish()
-}
-
-// maxUnseenEnd limits how long a closed alert is kept for a consumer that is away.
-const maxUnseenEnd = 24 * time.Hour
-
-// disposableBefore returns a test of whether the consumers have had time to see that an alert
-// closed. One that finds it gone can only report it as withdrawn.
-func (e *engine) disposableBefore() func(closed model.Time) bool {
-	checked, away := false, false
-	return func(closed model.Time) bool {
-		if !checked {
-			checked, away = true, e.consumerAway()
-		}
-		return !away || !e.within(closed, maxUnseenEnd)
-	}
-}
-
-// consumerAway reports whether a link to a consumer is down, or has only just come up.
-func (e *engine) consumerAway() bool {
-	return slices.ContainsFunc(controller.DirectlyBelow(e.Tree, controller.LinksPath), func(link tree.Context) bool {
-		state := e.latest(link.Path, "state").Value.Text()
-		if link.SettingNamed("role").Text() != "provider" || state == "disabled" || state == "invited" {
-			return false
-		}
-		return slices.Contains(builtin.LinkDownStates, state) || e.within(e.latest(link.Path, "since").Value.Time(), time.Minute)
-	})
 }

@@ -158,7 +158,7 @@ func (m *match) describe(in *instance, r *lifecycle.Record) {
 		return
 	}
 
-	r.Message = m.def.message.Render(m.part)
+	r.Message = cmp.Or(m.def.message.Render(m.part), "an event without a message: "+m.subject.Name)
 	paths := []model.Path{m.entity.Path}
 	if finding := m.entity.Subject; finding != nil {
 		paths = append(paths, finding.Named...)
@@ -217,6 +217,11 @@ func (e *engine) applyEvent(m match) {
 		if d.policy.ClearAfter > 0 {
 			in.Record.Expires = e.now + model.Time(d.policy.ClearAfter)
 		}
+		if d.isMomentary() {
+			e.setHappened(in, e.now)
+		} else {
+			e.setHappened(in, 0)
+		}
 	} else {
 		in.Resolve(step, lifecycle.Shorten(event.Message, lifecycle.MaxValueBytes))
 	}
@@ -254,7 +259,7 @@ func (d *definition) group(identity string, path model.Path, create bool) *insta
 	if in := d.instances[key]; in != nil || !create {
 		return in
 	}
-	if len(d.instances) >= maxGroups {
+	if len(d.instances)-d.retained >= maxGroups {
 		key, path = overflowKey, controller.EventsPath
 	}
 	if d.instances[key] == nil {

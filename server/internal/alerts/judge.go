@@ -27,12 +27,13 @@ func (e *engine) judge(in *instance) {
 	} else {
 		e.grade(in, verdict, condition.NumberOf(in.value))
 	}
+	defer e.followEvent(in)
 	r, active := in.Record, in.Active()
 	if verdict == in.Verdict() && verdict != lifecycle.Unknown && (!active || r.Basis == in.basis() && (verdict != lifecycle.Raise || r.Missing == in.missing)) {
 		return
 	}
 	switch {
-	case active && verdict != lifecycle.Raise && verdict != lifecycle.Unknown && in.hasState() && in.value.Text() == devices.StateDisabled:
+	case active && verdict != lifecycle.Raise && verdict != lifecycle.Unknown && in.switchedOff():
 		in.Retire(e.step(in, nil), in.path.Base()+" was disabled")
 	case active && verdict == lifecycle.Raise && r.Missing && !in.missing:
 		r.Severity = e.severity(in)
@@ -72,6 +73,16 @@ func (e *engine) observe(in *instance, verdict lifecycle.Verdict, reason string)
 // hasState reports whether the variable is the state of a device or of a part of the node.
 func (in *instance) hasState() bool {
 	return in.variable == devices.VariableState && (in.device || slices.Contains(statefulKinds, in.kind))
+}
+
+// switchedOff reports whether the variable is a state which says that its context was disabled. A report
+// is idle once its schedule is removed.
+func (in *instance) switchedOff() bool {
+	state := in.value.Text()
+	if in.variable == devices.VariableState && slices.Contains(builtin.ReportKinds, in.kind) {
+		return state == devices.StateDisabled || state == "idle"
+	}
+	return in.hasState() && state == devices.StateDisabled
 }
 
 var statefulKinds = slices.Concat([]string{"link", "route"}, builtin.ChannelKinds)

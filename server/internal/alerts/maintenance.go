@@ -1,6 +1,7 @@
 package alerts
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -110,7 +111,7 @@ func (e *engine) authorPresent(w *window) bool {
 // one, because nodes of every release leave an alert in maintenance alone; hidden says whether that
 // hides a real one.
 func (e *engine) windowOf(in *instance, open *windowSet) (window model.Path, hidden bool) {
-	window = open.Covering(e.decider, in.context(), in.path, in.Record.Related())
+	window = cmp.Or(open.Covering(e.decider, in.context(), in.path, in.Record.Related()), in.Record.ExpectedIn)
 	if in.def.builtin != builtinChecks {
 		return window, false
 	}
@@ -133,13 +134,7 @@ func (e *engine) endOfWindow(path model.Path) model.Time {
 
 // updateWindows finds the windows that are in effect, and applies them to the own alerts.
 func (e *engine) updateWindows(rightsChanged bool) {
-	var open windowSet
-	for _, w := range e.windows {
-		if w.Open(e.now) && e.authorPresent(w) {
-			open = append(open, w)
-		}
-	}
-	slices.SortFunc(open, func(a, b *window) int { return a.path.Compare(b.path) })
+	open := *e.findWindows(e.now)
 	// The first pass also ends the windows that stored alerts name, and that closed while the node was down.
 	if e.windowsApplied && slices.Equal(open, *e.openWindows.Load()) && !(rightsChanged && len(open) > 0) {
 		return
@@ -157,7 +152,11 @@ func (e *engine) updateWindows(rightsChanged bool) {
 func (e *engine) applyWindows(in *instance) {
 	r := in.Record
 	by, hidden := e.windowOf(in, e.openWindows.Load())
-	if end := e.endOfWindow(by); end != r.MaintenanceEnd || hidden != r.QuietInWindow {
+	end := e.endOfWindow(by)
+	if !r.ExpectedIn.IsRoot() { // it stays in maintenance, also at a tier that is cut off
+		end = 0
+	}
+	if end != r.MaintenanceEnd || hidden != r.QuietInWindow {
 		r.MaintenanceEnd, r.QuietInWindow = end, hidden
 		e.touch(in)
 	}

@@ -51,7 +51,7 @@ func (e *engine) relocate(in *instance, to model.Path) {
 
 	watched := in.variable == "" || in.ofCheck() || d.watchesVariable(to, in.variable)
 	other := d.instances[key]
-	taken := other != nil && other.Record != nil
+	taken := other != nil && other.Record.Open()
 	if !watched || key == in.key || taken {
 		return
 	}

@@ -47,7 +47,7 @@ func (x *Index) derive(s *stored, now model.Time) *Alert {
 				window = model.Root
 			}
 		}
-		window = cmp.Or(x.basis.windows.Covering(x.basis.decider, s.context, s.Path, s.Related()), window)
+		window = cmp.Or(x.ownWindowOf(s), window)
 	}
 	a.Unknown, a.Blind = a.UnknownReason != "", !behind.IsRoot()
 	a.InWindow = !window.IsRoot() && !a.isQuietSwitch(window) || s.QuietInWindow && !a.Unreachable
@@ -61,6 +61,20 @@ func (x *Index) derive(s *stored, now model.Time) *Alert {
 		a.Suppressed, a.Cause, a.cause = SuppressedRootCause, cause.id, cause
 	}
 	return a
+}
+
+// ownWindowOf returns the window of this node that covers a mounted alert. One that only remembers an
+// event stays in the window in which that happened.
+func (x *Index) ownWindowOf(s *stored) model.Path {
+	window := x.basis.windows.Covering(x.basis.decider, s.context, s.Path, s.Related())
+	if !s.Active || s.Happened == 0 {
+		return window
+	}
+
+	if s.event.happened != s.Happened {
+		s.event = sighting{s.Happened, window}
+	}
+	return cmp.Or(window, s.event.window)
 }
 
 // causeOf returns the active alert that explains why the subtree at behind is dark.
@@ -129,6 +143,9 @@ func (x *Index) final(last *Alert, now model.Time) *Alert {
 		a := x.derive(x.ends[last.record.ID], now)
 		a.ID = last.ID
 		return a
+	}
+	if later := cmp.Or(x.entries[last.Context], x.closed[last.Context]); !told && later != nil && later.contextID == last.record.contextID {
+		end.End, told = later.EndOfEarlier(&last.record.Record)
 	}
 	final := *last
 	switch _, defined := x.Tree.Lookup(last.Definition); {

@@ -89,6 +89,14 @@ type stored struct {
 	contextID        model.ContextID
 	route            tree.Route
 	root             model.Path // where its owner's tree is
+	event            sighting
+}
+
+// sighting is the event of a mounted alert that only remembers one, with the window of this node that
+// covered the alert when the event was first seen. It needs no agreement between the two clocks.
+type sighting struct {
+	happened model.Time
+	window   model.Path
 }
 
 // Run keeps the index current until ctx ends.
@@ -127,6 +135,9 @@ func (x *Index) refresh(ctx context.Context) {
 		x.forgetEnds(path)
 		if old := x.unlink(path); old != nil {
 			touched[old.id] = true
+			if next != nil && next.ID == old.ID {
+				next.event = old.event
+			}
 		}
 		if next != nil && next.Open() {
 			x.link(next)

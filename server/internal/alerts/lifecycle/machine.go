@@ -22,7 +22,7 @@ const (
 	occurred         // an event raised the alert, and no later one has cleared it
 )
 
-// linger is how long a closed record is retained. Other tiers get time to see its final state,
+// linger is how long every closed record is retained. Other tiers get time to see its final state,
 // and an alert that comes back soon reuses the record.
 const linger = time.Minute
 
@@ -260,7 +260,7 @@ func (m *Machine) raise(s Step) {
 			r.AssignedTo = old.AssignedTo
 			m.close(s, "raised again")
 		}
-		r.Previous = old.End()
+		r.Previous, r.Earlier = old.End(), old.recoveries()
 		if m.shelvedUntil() > s.Now {
 			r.ShelvedAt, r.Shelf, r.SetBack = old.ShelvedAt, old.shelf(old.Severity), old.SetBack
 		}

@@ -100,6 +100,7 @@ type Record struct {
 	Quiet     bool       `json:"quiet,omitempty"`     // it cleared while shelved or in maintenance
 	Recovered string     `json:"recovered,omitempty"` // the clearing event, while flapping holds it active
 	Previous  End        `json:"previous,omitzero"`   // for a tier that missed the end of the last occurrence
+	Earlier   Recoveries `json:"earlier,omitzero"`    // for one that missed several
 	SetBack   model.Time `json:"set_back,omitempty"`  // when the clock was found to be before these times
 
 	AcknowledgedBy string     `json:"acknowledged_by,omitempty"`
@@ -111,6 +112,10 @@ type Record struct {
 	Maintenance    model.Path `json:"maintenance,omitzero"`
 	MaintenanceEnd model.Time `json:"maintenance_end,omitempty"` // for a tier that cannot reach the owner then
 	QuietInWindow  bool       `json:"quiet_in_window,omitempty"` // a window covers it, though Maintenance is the switch of quiet checks
+
+	// Of an alert that only remembers an event: when that last happened, and the window that covered it then.
+	Happened   model.Time `json:"happened,omitempty"`
+	ExpectedIn model.Path `json:"expected_in,omitzero"`
 
 	Raises   []model.Time   `json:"raises,omitempty"` // within the flap window
 	Event    model.EventKey `json:"event,omitempty"`  // the last event applied, so that a replay is harmless

@@ -1,0 +1,63 @@
+package lifecycle
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"banyan/model"
+)
+
+// Limits of the closed records that a node retains for the tiers above. It cannot see whether a link
+// further up is down, and a tier that finds a record gone can only report the alert as withdrawn.
+const (
+	RetainFor   = 14 * 24 * time.Hour
+	MaxRetained = 2000
+)
+
+// Recoveries is a run of consecutive occurrences that have all cleared. It has a constant size however
+// often an alert recurs while a tier is cut off.
+type Recoveries struct {
+	Since model.Time `json:"since"` // when the first was raised
+	Until model.Time `json:"until"` // when the last cleared
+}
+
+// recoveries returns the run that ends with this occurrence, which is over.
+func (r *Record) recoveries() Recoveries {
+	end := r.End()
+	if end.Withdrawn {
+		return Recoveries{}
+	}
+	return Recoveries{Since: cmp.Or(r.Earlier.Since, r.Since), Until: end.At}
+}
+
+// EndOfEarlier returns the end of an earlier occurrence of the same alert, if that is known to have cleared.
+func (r *Record) EndOfEarlier(earlier *Record) (End, bool) {
+	run := r.Earlier
+	if run.Since == 0 || earlier.Since < run.Since || earlier.Since > run.Until {
+		return End{}, false
+	}
+	return End{ID: earlier.ID, At: run.Until, Reason: "it cleared while this node was cut off, and has recurred since"}, true
+}
+
+// TellsOfRecovery reports whether a closed record is worth retaining for other tiers.
+func (r *Record) TellsOfRecovery(now model.Time) bool {
+	recovered := !r.Active || r.Previous.ID != "" && !r.Previous.Withdrawn
+	return recovered && !r.Local && time.Duration(now-r.ClosedAt).Abs() < RetainFor
+}
+
+// Surplus returns those of the closed records that exceed MaxRetained. A tier waits for an end only
+// if its outage began while the alert was active, so those go first that were short and long ago.
+func Surplus[T any](closed []T, record func(T) *Record, now model.Time) []T {
+	if len(closed) <= MaxRetained {
+		return nil
+	}
+
+	worth := func(item T) float64 {
+		r := record(item)
+		active := cmp.Or(r.ClearedAt, r.ClosedAt) - cmp.Or(r.Earlier.Since, r.Since)
+		return float64(active) / float64(max(now-r.ClosedAt, 1))
+	}
+	slices.SortFunc(closed, func(a, b T) int { return cmp.Compare(worth(b), worth(a)) })
+	return closed[MaxRetained:]
+}
