@@ -109,6 +109,23 @@ func TestCheckAroundAThresholdStaysAcknowledged(t *testing.T) {
 	})
 }
 
+// stopAllFor lets a long time pass, which would be slow with the nodes running.
+func (n *alertNetwork) stopAllFor(d time.Duration) {
+	n.Helper()
+	for place, c := range n.clients {
+		c.Close()
+		delete(n.clients, place)
+	}
+	for _, tier := range pagingTiers {
+		n.must(n.Kill(tier))
+	}
+
+	time.Sleep(d)
+	for _, tier := range pagingTiers {
+		n.must(n.Restart(tier))
+	}
+}
+
 // An outage two tiers above the owner, which cannot know of it.
 func TestRecoveryBehindADeadUpperLinkIsResolved(t *testing.T) {
 	for name, values := range map[string][]string{"once": {"20"}, "recurring": {"20", "91", "20", "91", "20"}} {
@@ -125,8 +142,7 @@ func TestRecoveryBehindADeadUpperLinkIsResolved(t *testing.T) {
 					n.set("berlin", setpoint, value)
 					time.Sleep(5 * time.Minute)
 				}
-				n.restart("berlin")
-				n.restart("hq")
+				n.stopAllFor(3 * 24 * time.Hour)
 				time.Sleep(10 * time.Minute)
 				n.Heal("north", "hq")
 				time.Sleep(3 * time.Minute)

@@ -51,7 +51,8 @@ func TestAlertAcrossTiers(t *testing.T) {
 		if got := n.timeline("hq", a.GetId()); got != "raised; acknowledged admin@hq hq>north>berlin on my way; cleared; closed" {
 			n.Errorf("the timeline of the closed alert is %s", got)
 		}
-		time.Sleep(2 * time.Minute)
+		n.stopAllFor(14 * 24 * time.Hour)
+		time.Sleep(3 * time.Minute)
 		if there(n.Simulation, "hq", a.GetContext()) {
 			n.Error("the context of a closed alert stays")
 		}
