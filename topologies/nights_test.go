@@ -209,7 +209,7 @@ func TestOutageNamesWhatCameAndWent(t *testing.T) {
 		mails := mail.read(t, 5)
 		n.contains("the mail that did not wait", mails[3].Headers.Subject, "[CRITICAL]", "fire")
 		n.contains("the summary", mails[4].Headers.Subject, "the link to north is back after 4", "came and went", "smoke in the cellar")
-		n.contains("the summary", mails[4].Text, "Still active (2)", "Came and went (1)", "Ended (2)")
+		n.contains("the summary", mails[4].Text, "Still active (2)", "Came and went (2)", "the door was opened", "Ended (2)")
 		n.same("the webhook's mentions", hook.count("digest smoke in the cellar"), 1)
 	})
 }

@@ -1,6 +1,7 @@
 package topologies
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
@@ -19,6 +20,7 @@ type pagingLane struct {
 	random           *rand.Rand
 	name, tier, kind string // tier has the route
 	delay            time.Duration
+	gather           time.Duration // of a route to people; 0 if the receiver is a program
 
 	// The model.
 	value           float64 // 0 while there is no good sample
@@ -33,7 +35,10 @@ type pagingLane struct {
 	occurrences     map[string]*occurrence
 	maintenance     time.Time // when the latest window ends
 	lastWithdrawn   time.Time
-	waitingFor      int // the tick since which the route's tier shows an alert that needs attention
+	latest          *occurrence
+	routeOff        bool
+	mutedUntil      time.Time // by maintenance, shelving or a disabled route, with time to spare
+	waitingFor      int       // the tick since which the route's tier shows an alert that needs attention
 	log             []string
 
 	// The receiver.
@@ -51,6 +56,7 @@ type occurrence struct {
 	wasCritical bool
 	peakEnds    time.Time      // until when a return to critical is not worse
 	quiet       bool           // it has been in maintenance since it began
+	muted       bool           // it may have been, at some time
 	acked       map[int64]bool // the stages at which somebody acknowledged it
 }
 
@@ -59,7 +65,7 @@ type pagingMessage struct {
 	Alerts    []struct {
 		ID, Path, Definition, Severity, Was, Reason string
 		AcknowledgedBy                              string `json:"acknowledged_by"`
-		Event                                       string
+		Event, Key                                  string
 		Unknown, Missed                             bool
 	}
 	tick int
@@ -135,10 +141,14 @@ func (l *pagingLane) define(url string) {
 		settings = []string{"log=event", "severity=event", fmt.Sprintf(`when=source == %q`, l.name), fmt.Sprintf(`clear=source == %q && message == "ok"`, l.name)}
 	}
 	l.create("berlin", l.definition(), "alert", append(settings, "close_after="+[]string{"0s", "24h"}[l.random.IntN(2)])...)
-	l.create(l.tier, "/channels/"+l.name, "webhook", "url="+url+"/"+l.name)
+	channel := []string{"url=" + url + "/" + l.name}
+	if l.gather = []time.Duration{0, 0, 20 * time.Second, 40 * time.Second}[l.random.IntN(4)]; l.gather > 0 {
+		channel = append(channel, "preset=slack", "template={{json .}}")
+	}
+	l.create(l.tier, "/channels/"+l.name, "webhook", channel...)
 	// A route that selects by path hears that the site is unreachable; one that selects by definition does not.
 	selects := []string{"paths=" + pagingPrefixes[l.tier] + l.device(), "definitions=" + pagingPrefixes[l.tier] + l.definition()}[l.random.IntN(2)]
-	l.create(l.tier, "/routes/"+l.name, "route", "channel=/channels/"+l.name, selects, "repeat=50s",
+	l.create(l.tier, "/routes/"+l.name, "route", "channel=/channels/"+l.name, selects, "repeat=50s", "gather="+cmp.Or(l.gather, time.Minute).String(),
 		"group_interval="+[]string{"0s", "5s", "25s"}[l.random.IntN(3)], "group_by="+[]string{"definition", "alert"}[l.random.IntN(2)])
 }
 
@@ -178,6 +188,15 @@ func (l *pagingLane) evaluate() {
 		}
 		l.over, l.overSince = l.over+now.Sub(l.overSince), time.Time{}
 	}
+	if l.routeOff {
+		l.mute(pagingTick)
+	}
+	if l.current != nil {
+		l.latest = l.current
+	}
+	if l.latest != nil && now.Before(l.mutedUntil) {
+		l.latest.muted = true
+	}
 	if l.current != nil && !now.Before(l.maintenance) {
 		l.current.quiet = false
 	}
@@ -199,6 +218,20 @@ func (l *pagingLane) evaluate() {
 		l.over = 0
 		l.end("resolved")
 	}
+}
+
+// mute notes that the route may rightly be silent for some time.
+func (l *pagingLane) mute(d time.Duration) {
+	if until := time.Now().Add(d); until.After(l.mutedUntil) {
+		l.mutedUntil = until
+	}
+}
+
+func (l *pagingLane) switchRoute() {
+	l.routeOff = !l.routeOff
+	l.note("route off %v", l.routeOff)
+	l.mute(pagingTick)
+	l.set(l.tier, "/routes/"+l.name+":enabled", fmt.Sprint(!l.routeOff))
 }
 
 // loseInput is a restart of the owner, after which the last sample is stale.
@@ -257,12 +290,15 @@ func (l *pagingLane) act(listed listing) {
 	case n == 17:
 		l.maintenance = time.Now().Add(45 * time.Second).Truncate(time.Second)
 		l.note("maintenance")
+		l.mute(time.Minute)
 		l.create("berlin", fmt.Sprintf("/maintenance/%s-%d", l.name, l.tick), "maintenance", "paths="+l.device(), "until="+l.maintenance.Format(time.RFC3339))
 	case n == 18 || n > 54 && l.broken:
 		l.mu.Lock()
 		l.broken, l.refusingSince = !l.broken, 0
 		l.mu.Unlock()
 		l.note("receiver broken %v", l.broken)
+	case n == 24 && l.tick%3 == 0 || n > 30 && n < 40 && l.routeOff:
+		l.switchRoute()
 	case n >= 19 && n < 24:
 		l.handle(listed, []string{"acknowledge", "acknowledge", "acknowledge", "unacknowledge", "shelve"}[n-19])
 	}
@@ -274,6 +310,7 @@ func (l *pagingLane) handle(listed listing, action string) {
 		q := &apiv1.ActOnAlertRequest{Id: a.GetId(), Action: action}
 		if action == "shelve" {
 			q.Until = "35s"
+			l.mute(5 * time.Minute) // the request may wait for a link
 			l.noteShelving(a)
 		}
 		if o := l.occurrences[a.GetId()]; o != nil && action == "acknowledge" {
@@ -305,6 +342,9 @@ func (l *pagingLane) calm() {
 	l.mu.Lock()
 	l.broken, l.refusingSince = false, 0
 	l.mu.Unlock()
+	if l.routeOff {
+		l.switchRoute()
+	}
 	if l.kind != "event" && l.value == 0 {
 		l.push([]float64{95, 20}[l.random.IntN(2)])
 	}
@@ -357,9 +397,9 @@ func (l *pagingLane) checkState(listed listing) {
 	}
 	// An alert that needs attention is followed by a message: about itself, or about its root cause.
 	a = activeOf(listed[l.tier][l.name])
-	if a == nil || a.GetUnknown() && settled[a.GetId()] || a.GetAcknowledged() || len(a.GetPending()) > 0 || broken || a.GetSuppressed() == "shelved" || a.GetSuppressed() == "maintenance" {
+	if a == nil || a.GetUnknown() && settled[a.GetId()] || a.GetAcknowledged() || len(a.GetPending()) > 0 || broken || l.routeOff || a.GetSuppressed() == "shelved" || a.GetSuppressed() == "maintenance" {
 		l.waitingFor = l.tick
-	} else if l.tick-max(l.waitingFor, heard) > 12 {
+	} else if l.tick-max(l.waitingFor, heard) > 12+int(3*l.gather/pagingTick) {
 		l.fail("W3", "nothing was said since tick %d about %v", heard, a)
 	}
 }
@@ -367,6 +407,21 @@ func (l *pagingLane) checkState(listed listing) {
 // withdrawnSince reports whether a later occurrence was withdrawn, after which a record no longer tells
 // of earlier recoveries.
 func (l *pagingLane) withdrawnSince(o *occurrence) bool { return l.lastWithdrawn.After(o.began) }
+
+// checkLinkMessages checks that the last word about each link is that it is up, however it has flapped.
+func (l *pagingLane) checkLinkMessages(got []pagingMessage) {
+	last := map[string]string{}
+	for _, m := range got {
+		if a := m.Alerts[0]; filepath.Base(a.Definition) == "link-down" {
+			last[a.Key] = m.Event
+		}
+	}
+	for key, event := range last {
+		if event != "resolved" && event != "withdrawn" {
+			l.fail("W2", "the last message about %s is %s", key, event)
+		}
+	}
+}
 
 // checkMessages checks all that the receiver was told, once things are quiet.
 func (l *pagingLane) checkMessages(listed listing) {
@@ -377,6 +432,7 @@ func (l *pagingLane) checkMessages(listed listing) {
 		event, severity, raisedIn string
 		acknowledged, unknown     bool
 	}
+	l.checkLinkMessages(got)
 	last, lastID := map[string]told{}, ""
 	for _, m := range got {
 		for _, a := range m.Alerts {
@@ -397,6 +453,8 @@ func (l *pagingLane) checkMessages(listed listing) {
 				l.fail("W2", "%s of %s comes after a message about a later occurrence", m.Event, a.ID)
 			case o.quiet && o.ended != "" && before.event == "" && !a.Unknown: // a tier that is cut off cannot know that
 				l.fail("W3", "%s began and ended in maintenance", a.ID)
+			case a.Missed && before.event != "" && l.gather == 0:
+				l.fail("W2", "%s is called missed after it was sent", a.ID)
 			case m.Event == "raised" && a.Was == "" && before.raisedIn != "" && before.raisedIn != m.ID:
 				l.fail("W2", "%s was raised twice", a.ID)
 			}
@@ -411,9 +469,13 @@ func (l *pagingLane) checkMessages(listed listing) {
 	}
 	a := activeOf(listed["berlin"][l.name])
 	for id, m := range last {
-		if over := m.event == "resolved" || m.event == "withdrawn"; over != (id != a.GetId()) {
+		superseded := l.gather > 0 && id != lastID // people hear only of the latest occurrence
+		if over := m.event == "resolved" || m.event == "withdrawn"; over != (id != a.GetId()) && !superseded {
 			l.fail("W2", "the last message about %s is %s, and the owner has %v", id, m.event, a)
 		}
+	}
+	if o := l.latest; o != nil && o.id != "" && o.ended == "resolved" && !o.muted && len(o.acked) == 0 && last[o.id].event == "" {
+		l.fail("W3", "%s came and went, and no message mentions it", o.id)
 	}
 	switch m, heard := last[a.GetId()]; {
 	case a == nil, !heard && a.GetAcknowledged():

@@ -63,6 +63,7 @@ type pagingWorld struct {
 	random *rand.Rand
 	order  []*pagingLane
 	healAt [2]int // the tick at which a link is healed; 0 while it is up
+	drops  [2]int // how many more cuts of a link follow at once
 
 	mu    sync.Mutex // guards the rest, and the receivers of the lanes
 	lanes map[string]*pagingLane
@@ -84,7 +85,8 @@ func (w *pagingWorld) ServeHTTP(answer http.ResponseWriter, request *http.Reques
 		}
 		answer.WriteHeader(http.StatusServiceUnavailable)
 	default:
-		for i, a := range m.Alerts { // each alert of a digest has its own event
+		_, _ = answer.Write([]byte("ok")) // as Slack does
+		for i, a := range m.Alerts {      // each alert of a digest has its own event
 			l.got = append(l.got, pagingMessage{ID: m.ID, Event: cmp.Or(a.Event, m.Event), Alerts: m.Alerts[i : i+1], tick: w.tick})
 		}
 	}
@@ -106,6 +108,7 @@ func (w *pagingWorld) run() {
 	for range 20 {
 		w.advance(false)
 	}
+	time.Sleep(4 * time.Minute) // a link that has flapped settles
 	listed := w.listAll()
 	for _, l := range w.order {
 		l.checkMessages(listed)
@@ -162,17 +165,25 @@ func (w *pagingWorld) disturb() {
 			w.noteAll("the link above " + pagingTiers[link] + " is healed")
 			w.Heal(pagingTiers[link], pagingTiers[link+1])
 			w.healAt[link] = 0
+		} else if at == 0 && w.drops[link] > 0 {
+			w.drops[link]--
+			w.cut(link, 2)
 		}
 	}
 	link, tier := w.random.IntN(2), pagingTiers[w.random.IntN(3)]
 	switch n := w.random.IntN(30); {
 	case n < 2 && w.healAt[link] == 0:
-		w.noteAll("the link above " + pagingTiers[link] + " is cut")
-		w.Cut(pagingTiers[link], pagingTiers[link+1])
-		w.healAt[link] = w.tick + []int{1, 3, 16}[w.random.IntN(3)]
+		w.cut(link, []int{1, 3, 16}[w.random.IntN(3)])
+		w.drops[link] = []int{0, 1, 4}[w.random.IntN(3)]
 	case n >= 2 && n < 7:
 		w.crash(tier, n < 4)
 	}
+}
+
+func (w *pagingWorld) cut(link, ticks int) {
+	w.noteAll("the link above " + pagingTiers[link] + " is cut")
+	w.Cut(pagingTiers[link], pagingTiers[link+1])
+	w.healAt[link] = w.tick + ticks
 }
 
 // crash stops a node and starts it again. After a failover, the new leader has all that was

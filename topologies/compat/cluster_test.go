@@ -205,7 +205,8 @@ type load struct {
 	clients sync.WaitGroup
 }
 
-func (c *cluster) startLoad() *load {
+// newLoad makes a client that has not begun to write.
+func (c *cluster) newLoad() *load {
 	pem, err := os.ReadFile(c.file("data/ca.pem"))
 	if err != nil {
 		c.t.Fatal(err)
@@ -219,6 +220,11 @@ func (c *cluster) startLoad() *load {
 	}}
 	l.client = &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}}}
 	c.t.Cleanup(l.stop)
+	return l
+}
+
+func (c *cluster) startLoad() *load {
+	l := c.newLoad()
 	for i, w := range l.writes {
 		l.clients.Go(func() { l.run(i, w) })
 	}

@@ -166,9 +166,9 @@ func (d *dispatcher) enqueue(ctx context.Context, r *routed, out []paging.Messag
 	}
 }
 
-// readByPeople reports whether a channel is mail or a chat. One that cannot be used does not count,
+// reachesPeople reports whether a channel is mail or a chat. One that cannot be used does not count,
 // so that its notifications go to the fallback at once.
-func (d *dispatcher) readByPeople(channel string) bool {
+func (d *dispatcher) reachesPeople(channel string) bool {
 	l := d.queue.lanes[channel]
 	return l != nil && l.channel != nil && l.channel.merges
 }

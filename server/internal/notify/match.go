@@ -11,7 +11,7 @@ import (
 type observed struct {
 	paging.Observation
 	path, definition model.Path
-	severity         model.Severity
+	severity, peak   model.Severity
 
 	sight    func(*route) sight
 	affected func(*route) int // as the route's author may know it; nil if the alert has no count
@@ -44,6 +44,7 @@ func (r *routed) offer(state *observed, adopted bool, now time.Time) {
 // the tags that it was routed by, so that its end is sent even if its context is gone.
 func (r *route) match(o *observed, known *paging.Entry) {
 	if known != nil && known.Told() {
+		o.severity = max(o.severity, o.peak) // or a value around a threshold would leave and enter the route each time
 		o.Alert.Tags = known.Alert.Tags
 		if !r.labels.Matches(o.Alert.Labels) { // another system can change them
 			o.Alert.Labels = known.Alert.Labels

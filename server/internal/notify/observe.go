@@ -44,6 +44,7 @@ func (d *dispatcher) apply(changes []alerts.Change) {
 			}
 		}
 		o := d.observedOf(c.After, c.Closed)
+		o.Unseen = c.Unseen
 		for _, r := range d.routes {
 			if r.tracker != nil {
 				r.offer(o, false, now)
@@ -58,7 +59,7 @@ var silencedBy = map[string]paging.Reason{alerts.SuppressedShelved: paging.Reaso
 
 // observedOf converts an alert. Long texts are clipped, so that a notification has a bounded size.
 func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
-	o := &observed{path: a.Path, definition: a.Definition, severity: a.Severity}
+	o := &observed{path: a.Path, definition: a.Definition, severity: a.Severity, peak: a.Peak}
 	o.Observation = paging.Observation{
 		Quiet: a.Quiet, Stale: a.Unreachable, Silenced: silencedBy[a.Suppressed],
 		Facts: paging.Facts{Serial: a.Serial, Worsened: a.Worsened, Closed: closed, Mounted: len(a.Via) > 0, Site: a.Root, Blind: a.Blind, Covers: a.Covers},

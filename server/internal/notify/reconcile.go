@@ -117,7 +117,7 @@ func (d *dispatcher) reconcileRoute(c *tree.Context, running bool) {
 	if r.tracker == nil {
 		r.tracker = paging.NewTracker(&settings.Policy)
 		r.tracker.Ended = d.ended
-		r.tracker.ReadByPeople = d.readByPeople
+		r.tracker.ReachesPeople = d.reachesPeople
 		r.tracker.MayGather = func() bool { return d.cfg.Storable(KindRoute, settingGather) }
 	}
 	r.route = settings

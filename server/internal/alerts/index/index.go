@@ -40,7 +40,8 @@ type Index struct {
 	covering    map[model.Path][]*stored
 	closed      map[model.Path]*stored // records that are not open
 	ends        map[string]*stored     // by the ID of an occurrence whose end the record tells
-	mounts      controller.Mounts      // nil until a refresh needs them
+	gaps        map[model.Path]gap
+	mounts      controller.Mounts // nil until a refresh needs them
 	queued      queuedActions
 	open        map[string]*Alert
 	sorted      []*Alert // nil after a change
@@ -67,7 +68,7 @@ func New(cfg Config) *Index {
 		Config: cfg, wake: make(chan struct{}, 1),
 		entries: map[model.Path]*stored{}, byID: map[string][]*stored{}, covering: map[model.Path][]*stored{},
 		ends: map[string]*stored{}, closed: map[model.Path]*stored{}, open: map[string]*Alert{}, subscribers: map[*subscription]bool{},
-		queued: queuedActions{map[store.RequestID]*queuedAction{}, map[string][]*queuedAction{}},
+		gaps: map[model.Path]gap{}, queued: queuedActions{map[store.RequestID]*queuedAction{}, map[string][]*queuedAction{}},
 	}
 }
 
@@ -123,6 +124,7 @@ func (x *Index) Run(ctx context.Context) error {
 func (x *Index) refresh(ctx context.Context) {
 	now := model.TimeOf(x.Now())
 	current := basis{x.Tree.OverlayGeneration(), x.Windows(), x.Router.Decider()}
+	x.noteGaps(now)
 	all := current != x.basis || x.expiry != 0 && now >= x.expiry
 	x.basis, x.mounts = current, nil
 	touched := map[string]bool{}
@@ -132,6 +134,7 @@ func (x *Index) refresh(ctx context.Context) {
 				all = all || len(s.Covers) > 0
 			}
 		}
+		x.reportUnseen(cmp.Or(x.entries[path], x.closed[path]), next, now)
 		x.forgetEnds(path)
 		if old := x.unlink(path); old != nil {
 			touched[old.id] = true
@@ -289,7 +292,7 @@ func (x *Index) update(id string, now model.Time) {
 	}
 	x.sorted = nil
 	for s := range x.subscribers {
-		s.add(id, Change{before, after, closed})
+		s.add(id, Change{Before: before, After: after, Closed: closed})
 	}
 }
 

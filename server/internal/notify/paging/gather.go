@@ -52,8 +52,8 @@ func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []stri
 	}
 	t.noteFlapping(e)
 
-	programs := slices.DeleteFunc(slices.Clone(to), t.readByPeople)
-	people := slices.DeleteFunc(slices.Clone(to), func(channel string) bool { return !t.readByPeople(channel) })
+	programs := slices.DeleteFunc(slices.Clone(to), t.reachesPeople)
+	people := slices.DeleteFunc(slices.Clone(to), func(channel string) bool { return !t.reachesPeople(channel) })
 	f := t.flaps[e.Alert.Series()]
 	if f.flapping() {
 		shown.Flapping = true
@@ -85,8 +85,8 @@ func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []stri
 	return programs
 }
 
-func (t *Tracker) readByPeople(channel string) bool {
-	return t.ReadByPeople != nil && t.ReadByPeople(channel)
+func (t *Tracker) reachesPeople(channel string) bool {
+	return t.ReachesPeople != nil && t.ReachesPeople(channel)
 }
 
 // gatheringFor returns the outage that keeps an event for its summary, or nil if it is sent now.

@@ -61,7 +61,7 @@ func newPolicy(t testing.TB, pairs ...string) *Policy {
 // trackerOf takes the channels mail and boss to be read by people.
 func trackerOf(p *Policy) *Tracker {
 	t := NewTracker(p)
-	t.ReadByPeople = func(channel string) bool { return channel == "mail" || channel == "boss" }
+	t.ReachesPeople = func(channel string) bool { return channel == "mail" || channel == "boss" }
 	t.MayGather = func() bool { return true }
 	return t
 }

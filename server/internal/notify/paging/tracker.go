@@ -16,8 +16,8 @@ const ScanInterval = time.Second
 type Tracker struct {
 	// Ended completes an alert that is no longer open, if it can tell how that ended. It may be nil.
 	Ended func(*message.Alert) bool
-	// ReadByPeople reports whether a channel is mail or a chat, and not a program. It may be nil.
-	ReadByPeople func(channel string) bool
+	// ReachesPeople reports whether a channel is mail or a chat, and not a program. It may be nil.
+	ReachesPeople func(channel string) bool
 	// MayGather reports whether all who may lead next can read what is gathered. If nil, nothing is.
 	MayGather func() bool
 
