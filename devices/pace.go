@@ -20,18 +20,22 @@ type Paced interface {
 	Paces()
 }
 
-// Pace is the context of one poll of a Paced device. The methods that it adds to a context may be
-// called on nil, which stands for a poll with a fixed deadline.
+// Pace is the context of one poll. The time that the poll waits for its own node does not count
+// towards its deadline. Only a Paced device gets it from PaceOf. The exported methods that it adds to
+// a context may be called on nil, which stands for any other poll.
 type Pace struct {
 	context.Context //nolint:containedctx // it is a context itself
 
+	values  func(key any) any
+	paced   bool
 	began   time.Time
 	timing  timing
 	routine bool
 	slow    func() // called once, at the first answer after the poll has outlasted its timeout
 
 	mu       sync.Mutex // guards the rest
-	deadline time.Time
+	deadline time.Time  // without the credit of wait
+	wait     nodeWait
 	timer    *time.Timer
 	heard    bool
 }
@@ -45,21 +49,45 @@ func PaceOf(ctx context.Context) *Pace {
 }
 
 func newPace(ctx context.Context, t timing, routine bool) (*Pace, context.CancelFunc) {
+	values := context.WithoutCancel(ctx).Value
 	ctx, cancel := context.WithCancelCause(ctx)
 	now := time.Now()
-	p := &Pace{Context: ctx, began: now, timing: t, routine: routine, deadline: now.Add(t.timeout)}
-	p.timer = time.AfterFunc(t.timeout, func() { cancel(context.DeadlineExceeded) })
+	p := &Pace{Context: ctx, values: values, began: now, timing: t, routine: routine, deadline: now.Add(t.timeout)}
+
+	p.mu.Lock() // expire uses the timer
+	defer p.mu.Unlock()
+	p.timer = time.AfterFunc(t.timeout, func() { p.expire(cancel) })
 	return p, func() {
 		cancel(nil)
 		p.timer.Stop()
 	}
 }
 
+// expire ends the poll, unless its deadline has moved since the timer was set.
+func (p *Pace) expire(cancel context.CancelCauseFunc) {
+	const recheck = 10 * time.Millisecond // while the clock stands, the time left does not shrink
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	now := time.Now()
+	switch left := p.due(now).Sub(now); {
+	case left <= 0 || p.Context.Err() != nil:
+		cancel(context.DeadlineExceeded)
+	case p.wait.calls > 0:
+		p.timer.Reset(max(left, recheck))
+	default:
+		p.timer.Reset(left)
+	}
+}
+
+// due returns the deadline. The caller holds mu.
+func (p *Pace) due(now time.Time) time.Time { return p.deadline.Add(p.wait.credit(now)) }
+
 // Deadline is the time by which the device must answer next.
 func (p *Pace) Deadline() (time.Time, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.deadline, true
+	return p.due(time.Now()), true
 }
 
 // Err is context.DeadlineExceeded once the deadline has passed.
@@ -71,13 +99,17 @@ func (p *Pace) Err() error {
 	return err
 }
 
-// Value lets PaceOf find the pace through derived contexts.
+// Value lets PaceOf find the pace through derived contexts. It hides the embedded context from them,
+// or they would end with its error, which is context.Canceled, instead of with Err.
 func (p *Pace) Value(key any) any {
-	if key == (paceKey{}) {
+	if key == (paceKey{}) && p.paced {
 		return p
 	}
-	return p.Context.Value(key)
+	return p.values(key)
 }
+
+// AfterFunc saves each derived context a goroutine; see context.AfterFunc.
+func (p *Pace) AfterFunc(f func()) (stop func() bool) { return context.AfterFunc(p.Context, f) }
 
 // Answered reports that the device has answered, and gives it the whole timeout again.
 func (p *Pace) Answered() {
@@ -117,7 +149,8 @@ func (p *Pace) allow(wait time.Duration) {
 	wait = min(wait, MaxPacedPoll-time.Since(p.began))
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.deadline = time.Now().Add(wait)
+	now := time.Now()
+	p.deadline = now.Add(wait - p.wait.credit(now)) // earlier waits for the node no longer matter
 	p.timer.Reset(wait)
 }
 
@@ -136,22 +169,17 @@ func (p *Pace) Interval() time.Duration {
 
 // wasHeard reports whether the device has answered in this poll.
 func (p *Pace) wasHeard() bool {
-	if p == nil {
-		return false
-	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.heard
 }
 
 // pollContext returns the context of a poll that begins now.
-func (l *instance) pollContext(ctx context.Context, t timing, requested bool) (context.Context, context.CancelFunc) {
+func (l *instance) pollContext(ctx context.Context, t timing, requested bool) (*Pace, context.CancelFunc) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if _, paced := l.device.(Paced); !paced {
-		return context.WithTimeout(ctx, t.timeout)
-	}
 	p, cancel := newPace(ctx, t, !requested && l.report.began && l.report.poll.none())
+	_, p.paced = l.device.(Paced)
 	p.slow = func() { l.showAnswering(p) }
 	return p, cancel
 }

@@ -89,6 +89,8 @@ type valve struct {
 
 	watched atomic.Bool // the next publish must call the function in first
 	first   func()
+
+	poll atomic.Pointer[Pace] // the running poll, whose timeout stands still in the node; may be nil
 }
 
 func (v *valve) set(shut bool) {
@@ -99,6 +101,10 @@ func (v *valve) set(shut bool) {
 
 // pass runs publish unless the valve is shut.
 func (v *valve) pass(publish func()) {
+	poll := v.poll.Load()
+	poll.enterNode()
+	defer poll.leaveNode()
+
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	if !v.shut {
@@ -130,6 +136,10 @@ func (g *gate) Record(ctx context.Context, events []model.Event, mark []byte) er
 	if err := g.open("events"); err != nil {
 		return err
 	}
+
+	poll := g.valve.poll.Load()
+	poll.enterNode()
+	defer poll.leaveNode()
 	return g.to.Record(ctx, events, mark)
 }
 
@@ -155,6 +165,10 @@ func (g *gate) Child(segment, label string, schema *model.Schema) (Publisher, er
 }
 
 func (g *gate) SeriesChild(segment, label string, schema *model.Schema, labels string) (Publisher, error) {
+	poll := g.valve.poll.Load()
+	poll.enterNode()
+	defer poll.leaveNode()
+
 	g.valve.mu.RLock()
 	defer g.valve.mu.RUnlock()
 	if g.valve.shut {
@@ -162,7 +176,7 @@ func (g *gate) SeriesChild(segment, label string, schema *model.Schema, labels s
 	}
 	to, err := SeriesChild(g.to, segment, label, schema, labels)
 	if err != nil {
-		return nil, err
+		return nil, ownFailure(err)
 	}
 	return &gate{valve: g.valve, to: to}, nil
 }

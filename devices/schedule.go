@@ -115,6 +115,8 @@ func (l *instance) poll(ctx context.Context, regular bool, since late) {
 	defer cancel()
 	l.stopPoll.Store(&cancel)
 	defer l.stopPoll.Store(nil)
+	l.pollPipe.poll.Store(pollCtx)
+	defer l.pollPipe.poll.Store(nil)
 	if suspension := l.polling.dependencies.suspension(l.id); !suspension.none() {
 		release()
 		l.mu.Lock()
@@ -169,7 +171,7 @@ func (l *instance) begin(regular bool) (*pollRequest, timing) {
 }
 
 // ended publishes the result of a poll and answers its callers.
-func (l *instance) ended(ctx, pollCtx context.Context, t *pollRequest, e *driverCall, returned bool, began time.Time, limit time.Duration) {
+func (l *instance) ended(ctx context.Context, pollCtx *Pace, t *pollRequest, e *driverCall, returned bool, began time.Time, limit time.Duration) {
 	took := time.Since(began)
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -178,9 +180,12 @@ func (l *instance) ended(ctx, pollCtx context.Context, t *pollRequest, e *driver
 		return
 	}
 	var err error
+	l.stuck = !returned
+	timedOut := !returned || e.err != nil && errors.Is(pollCtx.Err(), context.DeadlineExceeded)
 	switch {
+	case timedOut && pollCtx.starved():
+		err = l.failure("", model.KindExhausted, "this node took more than %s to store what it has read", maxNodeWait)
 	case !returned:
-		l.stuck = true
 		err = l.failure("", model.KindTimeout, "the device hangs: its poll did not end when it was cancelled")
 	case e.err != nil && errors.Is(pollCtx.Err(), context.Canceled):
 		// The callers gave up or the device is being suspended, which is no fault of the device.
@@ -202,7 +207,7 @@ func (l *instance) ended(ctx, pollCtx context.Context, t *pollRequest, e *driver
 	} else if f.none() && !l.report.poll.none() {
 		l.log.Info("device answers again", "path", l.where())
 	}
-	l.report.halfway = !f.none() && PaceOf(pollCtx).wasHeard()
+	l.report.halfway = !f.none() && pollCtx.wasHeard()
 	l.publishPoll(f, took)
 	l.answer(t, Poll{Began: model.TimeOf(began), Took: took, Polls: l.report.polls}, l.callError(err))
 	if l.stuck {

@@ -116,6 +116,10 @@ func (l *instance) ask(ctx context.Context, publish Publisher) error {
 // reshape binds the context to the device's current shape. It tries once; the next poll retries.
 func (l *instance) reshape(ctx context.Context) error {
 	defer PaceOf(ctx).Pause()()
+	poll := l.pollPipe.poll.Load()
+	poll.enterNode()
+	defer poll.leaveNode()
+
 	schema, err := l.kind.shapeOf(l.device, l.settings)
 	if err != nil {
 		return err
@@ -123,7 +127,7 @@ func (l *instance) reshape(ctx context.Context) error {
 	if schema == nil {
 		return model.Errorf(model.KindInternal, "the %s driver has a new shape and does not say which", l.kind.name)
 	}
-	return l.rebind(ctx, schema)
+	return ownFailure(l.rebind(ctx, schema))
 }
 
 func (l *instance) needsRebind() bool {
