@@ -120,6 +120,8 @@ func (l *pagingLane) grade(severity string) {
 		return
 	case severity == "critical" && !now.Before(o.peakEnds):
 		o.worsened++
+	case severity == "critical":
+		o.peakEnds = time.Time{}
 	case l.kind == "levels" && now.After(l.maintenance.Add(pagingTick)):
 		o.peakEnds = now.Add(30 * time.Minute)
 	}
