@@ -38,9 +38,15 @@ const (
 	ReasonFailed   Reason = 8 // the device answered with an error
 
 	ReasonUnsupported Reason = 9 // the device does not support it
+
+	ReasonHeldBack   Reason = 10 // not recorded, because a node or a part of history that it needs is missing
+	ReasonIncomplete Reason = 11 // recorded without an input that has failed
 )
 
-var reasonNames = [...]string{"", "stale", "no-response", "out-of-range", "not-configured", "not-yet-read", "disabled", "suspended", "device-error", "not-supported"}
+var reasonNames = [...]string{
+	"", "stale", "no-response", "out-of-range", "not-configured", "not-yet-read", "disabled", "suspended", "device-error", "not-supported",
+	"held-back", "incomplete",
+}
 
 // String is the reason's name, empty for none.
 func (r Reason) String() string {
@@ -62,6 +68,12 @@ var (
 	QualityStale   = Quality{Uncertain, ReasonStale}
 	QualityNotRead = Quality{Uncertain, ReasonNotRead}
 	QualityNoReply = Quality{Bad, ReasonNoReply}
+)
+
+// The qualities of a recorded series whose rule lacks input.
+var (
+	QualityHeldBack   = Quality{Uncertain, ReasonHeldBack}
+	QualityIncomplete = Quality{Uncertain, ReasonIncomplete}
 )
 
 // Code packs the quality into 16 bits, good being 0: level in the high byte, reason in the low one.

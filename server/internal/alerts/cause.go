@@ -63,8 +63,13 @@ func (e *engine) behind(in *instance, verdict lifecycle.Verdict) model.Path {
 	case in.cut || !in.suspended():
 		return in.path
 	}
-	c, there := e.Tree.Lookup(in.path)
-	for path := in.path; !path.IsRoot() && (!there || !isDevice(c.Schema)); {
+	return e.downAncestor(in.path)
+}
+
+// downAncestor returns the device that a path is part of or, if that is suspended, the parent that is down.
+func (e *engine) downAncestor(of model.Path) model.Path {
+	c, there := e.Tree.Lookup(of)
+	for path := of; !path.IsRoot() && (!there || !isDevice(c.Schema)); {
 		path = path.Parent()
 		c, there = e.Tree.Lookup(path)
 	}
@@ -78,7 +83,7 @@ func (e *engine) behind(in *instance, verdict lifecycle.Verdict) model.Path {
 		}
 		c, there = e.Tree.Lookup(parent)
 	}
-	return in.path
+	return of
 }
 
 // parentInDoubt reports whether a device that stopped answering has a parent that was not polled

@@ -25,7 +25,8 @@ import (
 // therefore never waits for the disk, and a storm becomes a few large commits.
 type engine struct {
 	*Config
-	changed     func() // tells the index to look again
+	changed     func()                // tells the index to look again
+	hasCause    func(model.Path) bool // asks the index whether a root cause covers a path
 	openWindows atomic.Pointer[windowSet]
 	write       chan struct{} // capacity 1: there is something to commit
 	reschedule  chan struct{} // capacity 1: a timer was added from outside the evaluation loop

@@ -10,20 +10,22 @@ import (
 	"time"
 
 	"banyan/access"
+	"banyan/devices"
 	"banyan/internal/backoff"
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerts/lifecycle"
 	"banyan/server/internal/alerts/series"
 	"banyan/server/internal/alerts/template"
+	"banyan/server/internal/controller"
 	"banyan/server/internal/tenancy"
 )
 
 // maxPolls is how many definitions run their queries at a time, and again those of tenants.
 const maxPolls = 2
 
-// retryAfterStart is how soon a query runs again while its result may be due to the node's start.
-const retryAfterStart = model.Time(10 * time.Second)
+// retrySoon is how soon a query runs again while a series of its result is deferred.
+const retrySoon = model.Time(10 * time.Second)
 
 // poll is the state of a definition on a query, until its settings change.
 type poll struct {
@@ -32,6 +34,7 @@ type poll struct {
 	spec    *spec
 	due     model.Time
 	running bool
+	waiting map[string]model.Time // since when each series waits for the alert of its root cause
 }
 
 func (c *Config) rangeOf(who access.Principal, text string) series.Range {
@@ -106,6 +109,7 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 	}
 	judged := map[*instance]*series.Sample{}
 	deferred := e.deferPremature(d, p, &o)
+	e.deferUntilCause(d, p, &o)
 	for i := range o.Samples {
 		s := &o.Samples[i]
 		subject := o.Subject(s.Labels, func(path model.Path) bool { _, is := e.deviceOf(path); return is })
@@ -116,7 +120,8 @@ func (e *engine) runQuery(ctx context.Context, d *definition, p *poll, clock fun
 			if judged[in] = s; o.Good != nil && s.Verdict == lifecycle.Raise && !in.followed() {
 				in.inputs, in.ended, in.began = o.Good.Agreeing(s.Labels), o.Ended, model.TimeOf(p.Time)
 			}
-			in.describe, in.labels, in.sample = describeSeries(p.spec, s, in.inputs), s.Labels, s
+			outage, _ := e.outageOf(s)
+			in.describe, in.labels, in.sample = describeSeries(p.spec, s, in.inputs, outage), s.Labels, s
 			if t := s.Texts; t != nil && t.Severity != 0 && in.Active() && t.Severity != in.Record.Severity {
 				e.regrade(in, t.Severity)
 			}
@@ -154,7 +159,7 @@ func (e *engine) deferPremature(d *definition, p *poll, o *series.Outcome) map[s
 	})
 	if len(deferred) > 0 || p.AwaitsNodes(uptime) {
 		deferred[overflowKey] = true // its series may be among those that are missing
-		p.due = min(p.due, e.now+retryAfterStart)
+		p.due = min(p.due, e.now+retrySoon)
 	}
 	return deferred
 }
@@ -170,24 +175,7 @@ func (e *engine) judgeSeries(in *instance, p *poll, o *series.Outcome, s *series
 		verdict, reason = s.Verdict, s.Reason
 	}
 	if verdict == lifecycle.Clear && in.followed() && in.key != overflowKey {
-		needed, edited := in.inputs, false
-		if in.Active() {
-			needed, edited = in.Record.Inputs, in.Record.Basis != "" && in.Record.Basis != in.def.basis
-		}
-		measured := s != nil || o.Measured.Agreeing(in.labels) > 0
-		gone := o.Inputs.Agreeing(in.labels) < needed || !measured && o.Inputs.Agreeing(in.labels) == 0
-		switch reason = p.Doubt(in.labels, o.NotGood(in.ended)); {
-		case reason != "", edited && (measured || gone):
-		case gone && e.mayReappear(in):
-			reason = "a variable that its query selected has not reappeared since a restart"
-		case gone:
-			in.Retire(e.step(in, nil), "a variable that its query selected is gone")
-		case o.Good.Agreeing(in.labels) < needed:
-			reason = "a variable that its query selects has no good value"
-		case !measured:
-			reason = "its query finds no samples"
-		}
-		if reason != "" {
+		if reason = e.doubtRecovery(in, p, o, s != nil); reason != "" {
 			verdict = lifecycle.Unknown
 		}
 	}
@@ -204,12 +192,61 @@ func (e *engine) judgeSeries(in *instance, p *poll, o *series.Outcome, s *series
 		e.grade(in, verdict, math.NaN())
 	}
 	e.observe(in, verdict, reason)
-	if behind := model.Root; in.Active() && verdict != lifecycle.Clear {
-		if verdict == lifecycle.Unknown {
-			behind = in.path
-		}
-		e.setBehind(in, behind)
+	switch {
+	case !in.Active(), verdict == lifecycle.Clear:
+	case verdict == lifecycle.Unknown:
+		e.setBehind(in, in.path)
+	case in.key == overflowKey: // it stands for series with different causes
+		e.setBehind(in, model.Root)
+	default:
+		e.followOutage(in, p, s)
 	}
+}
+
+// doubtRecovery says why a series that is no longer over the limit may not have recovered, or is
+// empty. It withdraws the alert if an input is gone for good.
+func (e *engine) doubtRecovery(in *instance, p *poll, o *series.Outcome, inResult bool) string {
+	needed, edited := in.inputs, false
+	if in.Active() {
+		needed, edited = in.Record.Inputs, in.Record.Basis != "" && in.Record.Basis != in.def.basis
+	}
+	inputs := o.Inputs.Agreeing(in.labels)
+	measured := inResult || o.Measured.Agreeing(in.labels) > 0
+	gone := inputs < needed || !measured && inputs == 0
+
+	switch doubt := p.Doubt(in.labels); {
+	case doubt != "":
+		return doubt
+	case o.Missed(in.labels, in.ended):
+		return "a variable that its query selects is stale or bad"
+	case edited && (measured || gone): // observe withdraws it
+	case gone && !e.scrapedInFull(in) && e.mayReappear(in):
+		return "a variable that its query selected has not reappeared since a restart"
+	case gone:
+		in.Retire(e.step(in, nil), "a variable that its query selected is gone")
+	case o.Left(in.labels, in.ended, needed):
+		in.Retire(e.step(in, nil), "a series that its query selected is no longer reported by its source")
+	case o.Usable(in.labels, in.ended) < needed:
+		return "a variable that its query selects has no good value"
+	case !measured:
+		return "its query finds no samples"
+	}
+	return ""
+}
+
+// scrapedInFull reports whether an alert is about a scrape target that answers. Each scrape has all
+// of its series, so one that is missing is not just late.
+func (e *engine) scrapedInFull(in *instance) bool {
+	device, there := e.deviceOf(in.path)
+	if !there || device.Schema.Kind != "prometheus" {
+		return false
+	}
+
+	state, since := e.latest(device.Path, devices.VariableState), e.latest(device.Path, devices.VariableStateSince).Value.Time()
+	answers := state.Quality.Level == model.Good && state.Value.Text() == devices.StateOK
+	// The contexts of a mounted device can arrive after its state.
+	mirrorLags := !controller.Own(&device) && (e.within(since, settleTime) || e.within(e.started, reappearWithin))
+	return answers && !mirrorLags
 }
 
 // noteCurrent keeps a series' latest value for notifications: at its end, and at most once a minute.
@@ -224,10 +261,12 @@ func (e *engine) noteCurrent(in *instance, value float64, known, ending bool) {
 	}
 }
 
-func describeSeries(s *spec, sample *series.Sample, inputs int) func(*lifecycle.Record) {
+func describeSeries(s *spec, sample *series.Sample, inputs int, outage model.Path) func(*lifecycle.Record) {
 	return func(r *lifecycle.Record) {
 		sample.Describe(r, s.message, s.ownMessage, s.description, s.runbook)
-		if r.Inputs = inputs; r.Key == overflowKey {
+		r.Inputs, r.Behind = inputs, outage
+		if r.Key == overflowKey {
+			r.Behind = model.Root
 			r.Message, r.Labels = fmt.Sprintf("%s has more than %d alerts", r.Definition, maxGroups), nil
 		}
 	}

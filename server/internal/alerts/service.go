@@ -63,7 +63,7 @@ func New(cfg Config) *Service {
 	cfg.Log = cfg.Log.Named("alerts")
 	s := &Service{Config: cfg}
 	s.engine = &engine{
-		Config: &s.Config, changed: func() { s.index.Wake() },
+		Config: &s.Config, changed: func() { s.index.Wake() }, hasCause: func(path model.Path) bool { return s.index.HasCause(path) },
 		write: make(chan struct{}, 1), reschedule: make(chan struct{}, 1), correct: make(chan struct{}, 1),
 		definitions: map[model.Path]*definition{}, windows: map[model.Path]*window{}, records: map[model.Path]*instance{},
 		bindings: bindings{byPath: map[model.Path][]*instance{}}, next: &flush{done: make(chan struct{})},

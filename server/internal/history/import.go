@@ -104,7 +104,7 @@ func parseSample(t model.Type, s *apiv1.HistorySample, now int64) (p archive.Poi
 		return p, model.Errorf(model.KindInvalid, "the quality must be good, uncertain, bad or gap")
 	}
 	quality := model.Quality{Level: level}
-	for reason := model.ReasonStale; level != model.Good && reason <= model.ReasonUnsupported; reason++ {
+	for reason := model.ReasonStale; level != model.Good && reason <= model.ReasonIncomplete; reason++ {
 		if reason.String() == s.GetReason() {
 			quality.Reason = reason
 		}

@@ -9,7 +9,10 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/alerts/series"
+	"banyan/server/internal/controller"
 	"banyan/server/internal/models/formula"
+	"banyan/server/internal/query/lineage"
 	"banyan/server/internal/tags"
 	"banyan/tree"
 )
@@ -108,12 +111,19 @@ func (r *runner) latest(at model.Address) (model.Sample, string) {
 }
 
 // list leaves out variables without a usable value, which makes the list uncertain; if none is
-// left, there is no list. With onlyGood, all that are not good are left out without consequence.
+// left, there is no list. With onlyGood, all that are not good are left out without consequence,
+// unless they may only be waiting for their first value since the start.
 func (r *runner) list(found []model.Address, onlyGood bool, units *[]string) (any, model.Quality) {
 	list, quality := make([]float64, 0, len(found)), model.QualityGood
 	for _, at := range found {
 		s, unit := r.latest(at)
-		if s.Quality.Reason == model.ReasonUnsupported || onlyGood && s.Quality.Level != model.Good {
+		if s.Quality.Reason == model.ReasonUnsupported {
+			continue
+		}
+		if onlyGood && s.Quality.Level != model.Good {
+			if r.awaits(at, s.Quality) {
+				quality = model.QualityNotRead
+			}
 			continue
 		}
 		if quality = worse(quality, s.Quality); !s.Value.IsNone() {
@@ -128,6 +138,17 @@ func (r *runner) list(found []model.Address, onlyGood bool, units *[]string) (an
 	}
 	quality.Level = min(quality.Level, model.Uncertain)
 	return list, quality
+}
+
+// awaits reports whether a variable may be without a good value only because the node has just started.
+func (r *runner) awaits(at model.Address, q model.Quality) bool {
+	uptime := r.m.Now().Sub(r.m.started)
+	if uptime >= series.ReconnectWithin || q != model.QualityStale && q != model.QualityNotRead {
+		return false
+	}
+
+	c, there := r.m.Tree.Lookup(at.Path)
+	return uptime < series.FirstPollWithin || there && !controller.Own(&c)
 }
 
 // number converts as queries do: booleans are 0 and 1, times and durations are seconds.
@@ -158,15 +179,15 @@ func (r *runner) ask(ctx context.Context, in *input) (any, model.Quality, error)
 	if err != nil {
 		return nil, misconfigured, err
 	}
-	answer, err := r.m.Query.Instant(ctx, r.author.Principal, in.Text, r.m.Now())
+	answer, lacks, err := r.m.Query.Trace(ctx, r.author.Principal, in.Text, r.m.Now(), r.m.Lacking(r.author.Principal, in.selectors))
 	if err != nil {
 		return nil, misconfigured, err
 	}
 	quality := model.QualityGood
-	if len(answer.GetMissing()) > 0 {
+	if len(answer.GetMissing()) > 0 || lacks.Has(lineage.Unanswered) {
 		quality = model.QualityStale
 	}
-	if answer.GetIncomplete() || answer.GetEstimated() {
+	if answer.GetIncomplete() || answer.GetEstimated() || !lacks.Empty() {
 		quality = quality.Worse(model.Quality{Level: model.Uncertain})
 	}
 	for i := range notGood {
@@ -175,7 +196,7 @@ func (r *runner) ask(ctx context.Context, in *input) (any, model.Quality, error)
 	switch series := answer.GetSeries(); {
 	case len(series) > 1:
 		return nil, misconfigured, fmt.Errorf("the query gives %d series: aggregate them, for example with sum or max", len(series))
-	case len(series) == 0 && count == 0:
+	case len(series) == 0 && count == 0 && lacks.Empty():
 		return nil, misconfigured, errors.New("the query selects no variable that the author may see")
 	case len(series) == 0 || math.IsNaN(series[0].GetValues()[0]):
 		return nil, worse(quality, model.QualityNotRead), nil

@@ -67,7 +67,8 @@ type Config struct {
 type Models struct {
 	controller.Passive
 	Config
-	wake chan struct{}
+	wake    chan struct{}
+	started time.Time // when run began
 
 	mu        sync.Mutex // guards the fields below
 	stored    map[model.ContextID]tree.Context
@@ -119,6 +120,7 @@ func (m *Models) observe(changed []tree.Context, removed []tree.Tombstone) {
 func (m *Models) run(ctx context.Context) error {
 	var wait sync.WaitGroup
 	defer wait.Wait()
+	m.started = m.Now()
 	runners := map[model.ContextID]*runner{}
 	var decider *access.Decider
 	for {

@@ -5,14 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"sync"
 	"time"
 
 	"banyan/internal/backoff"
-	"banyan/proto/apiv1"
+	"banyan/model"
 	"banyan/server/internal/alerts/series"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/query/lineage"
 	"banyan/tree"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -23,7 +25,8 @@ import (
 const lookEvery = 500 * time.Millisecond
 
 // recorder evaluates the recording rules of one model, in order and for the same time, so that each
-// reads the results of those before it. A series that a rule no longer gives is marked stale.
+// reads the results of those before it. A series that a rule no longer gives is marked stale,
+// unless that may be for lack of input: see qualityOf.
 type recorder struct {
 	*runner
 	current []map[string]map[string]string // for each rule, the labels of its series by their text
@@ -31,11 +34,15 @@ type recorder struct {
 	mu     sync.Mutex // guards the fields below
 	done   time.Time  // of the latest complete evaluation
 	latest []series.Evaluation
+	lacks  map[*series.Recording]*lineage.Lacks // of the latest evaluation of each rule
 }
 
 func newRecorder(r *runner) *recorder {
 	n := len(r.records.rules)
-	return &recorder{runner: r, current: make([]map[string]map[string]string, n), latest: make([]series.Evaluation, n)}
+	return &recorder{
+		runner: r, current: make([]map[string]map[string]string, n), latest: make([]series.Evaluation, n),
+		lacks: map[*series.Recording]*lineage.Lacks{},
+	}
 }
 
 func (r *recorder) isDue(now time.Time) bool {
@@ -83,59 +90,118 @@ func (r *recorder) run(ctx context.Context) {
 	}
 }
 
+// result is one series of a rule at one time.
+type result struct {
+	labels  map[string]string
+	value   float64 // noValue if it is held back, or has ended
+	quality model.Quality
+}
+
+var noValue = math.Float64frombits(value.StaleNaN)
+
 // record evaluates one rule. If its query fails, its series end: an old value must not stay good.
 func (r *recorder) record(ctx context.Context, i int, at time.Time) error {
 	receiver, err := r.open()
 	if err != nil {
 		return err
 	}
-	now, values, failed := r.query(ctx, &r.records.rules[i], at)
+
+	rule := &r.records.rules[i]
+	results, lacks, failed := r.query(ctx, rule, at)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	return cmp.Or(failed, r.store(ctx, &receiver, i, at, now, values))
+	r.mu.Lock()
+	r.lacks[rule] = lacks
+	r.mu.Unlock()
+
+	if !lacks.Empty() {
+		failed = r.mark(ctx, &receiver, i, results, lacks)
+	}
+	return cmp.Or(failed, r.store(ctx, &receiver, i, at, results))
 }
 
-// query returns the series of a rule. It leaves out those that rest on incomplete history.
-func (r *recorder) query(ctx context.Context, rule *series.Recording, at time.Time) (map[string]map[string]string, map[string]float64, error) {
-	evaluator := series.NewEvaluator(&series.Rule{}, func(ctx context.Context, start, end time.Time, step time.Duration) (*apiv1.QueryResponse, error) {
-		return r.m.Query.Range(ctx, r.author.Principal, rule.Query, start, end, step)
-	})
-	samples, err := evaluator.Evaluate(r.m.Query.ForAlert(ctx, r.path), func() time.Time { return at })
-	if err != nil {
+// query returns the series of a rule by the text of their labels, and what they lack.
+func (r *recorder) query(ctx context.Context, rule *series.Recording, at time.Time) (map[string]result, *lineage.Lacks, error) {
+	who := r.author.Principal
+	answer, lacks, err := r.m.Query.Trace(r.m.Query.ForAlert(ctx, r.path), who, rule.Query, at, r.m.lacking(who, rule.Selectors, rule))
+	if err := cmp.Or(err, series.CheckSize(answer)); err != nil {
 		return nil, nil, err
 	}
-	all, values := map[string]map[string]string{}, map[string]float64{}
-	for _, s := range samples {
-		b := labels.NewBuilder(labels.FromMap(s.Labels)).Set(labelName, rule.Name)
+
+	results := map[string]result{}
+	for _, s := range answer.GetSeries() {
+		if len(s.GetValues()) == 0 {
+			continue
+		}
+		b := labels.NewBuilder(labels.FromMap(s.GetLabels())).Set(labelName, rule.Name)
 		for name, text := range rule.Labels {
 			b.Set(name, text)
 		}
-		if of := b.Labels(); all[of.String()] != nil {
+
+		of := b.Labels()
+		if _, twice := results[of.String()]; twice {
 			return nil, nil, fmt.Errorf("several series of the result become %s", of)
-		} else if evaluator.Doubt(s.Labels, nil) == "" {
-			all[of.String()], values[of.String()] = of.Map(), s.Value
+		}
+		results[of.String()] = result{labels: of.Map(), value: s.GetValues()[0]}
+	}
+	return results, lacks.Labelled(rule.Labels), nil
+}
+
+// mark gives the results that lack input their quality. It adds the series that may be missing from
+// them for that reason, so that no reader takes these to have ended.
+func (r *recorder) mark(ctx context.Context, receiver *tree.Context, i int, results map[string]result, lacks *lineage.Lacks) (err error) {
+	rule := &r.records.rules[i]
+	if r.m.reads(rule, rule) { // it would find its own marks, and never recover
+		maps.DeleteFunc(results, func(_ string, s result) bool { return qualityOf(lacks.Of(s.labels)) == model.QualityHeldBack })
+		return nil
+	}
+
+	before := r.current[i]
+	if before == nil {
+		before, err = r.earlier(ctx, receiver, rule)
+	}
+	for key, s := range results {
+		if s.quality = qualityOf(lacks.Of(s.labels)); s.quality == model.QualityHeldBack {
+			delete(results, key)
+		} else {
+			results[key] = s
 		}
 	}
-	return all, values, nil
+	for key, of := range before {
+		if _, has := results[key]; has {
+			continue
+		}
+		if quality := qualityOf(lacks.Of(of)); quality != model.QualityGood {
+			results[key] = result{of, noValue, quality}
+		}
+	}
+	return err
 }
 
 // store records the series of a rule, and marks those stale that it gave last time and no longer does.
-func (r *recorder) store(ctx context.Context, receiver *tree.Context, i int, at time.Time, now map[string]map[string]string, values map[string]float64) error {
+func (r *recorder) store(ctx context.Context, receiver *tree.Context, i int, at time.Time, results map[string]result) error {
 	var all []map[string]string
-	var numbers []float64
-	for key, of := range now {
-		all, numbers = append(all, of), append(numbers, values[key])
+	var values []float64
+	var qualities []model.Quality
+	add := func(s result) {
+		all, values, qualities = append(all, s.labels), append(values, s.value), append(qualities, s.quality)
+	}
+
+	now := make(map[string]map[string]string, len(results))
+	for key, s := range results {
+		now[key] = s.labels
+		add(s)
 	}
 	for key, of := range r.current[i] {
 		if now[key] == nil {
-			all, numbers = append(all, of), append(numbers, math.Float64frombits(value.StaleNaN))
+			add(result{of, noValue, model.QualityStale})
 		}
 	}
 	if r.current[i] = now; all == nil {
 		return nil
 	}
-	return r.m.Receivers.Record(ctx, receiver, at, all, numbers)
+	return r.m.Receivers.Record(ctx, receiver, at, all, values, qualities)
 }
 
 // end marks all series stale after the model was changed or removed, just after their last samples.
@@ -146,6 +212,6 @@ func (r *recorder) end(ctx context.Context) {
 	}
 	receiver, err := r.m.Receivers.Open(r.author.Principal, r.records.receiver)
 	for i := 0; i < len(r.current) && err == nil; i++ {
-		err = r.store(ctx, &receiver, i, r.latest[i].Time.Add(time.Millisecond-r.records.offset), nil, nil)
+		err = r.store(ctx, &receiver, i, r.latest[i].Time.Add(time.Millisecond-r.records.offset), nil)
 	}
 }

@@ -39,7 +39,9 @@ var recordSettings = []model.Setting{
 type Receivers interface {
 	// Open returns the receiver at a path, if somebody may push to it.
 	Open(who access.Principal, path model.Path) (tree.Context, error)
-	Record(ctx context.Context, receiver *tree.Context, at time.Time, series []map[string]string, values []float64) error
+	Record(ctx context.Context, receiver *tree.Context, at time.Time, series []map[string]string, values []float64, qualities []model.Quality) error
+	// Known returns the labels of the series of a metric that a receiver has or has had.
+	Known(ctx context.Context, receiver *tree.Context, metric string) ([]map[string]string, error)
 }
 
 // records is the parsed recording rules of a model. It is immutable.
@@ -72,7 +74,10 @@ func (m *Models) recordsOf(get func(string) model.Value) (*records, error) {
 		if !promrules.MetricName.MatchString(r.Name) {
 			return nil, invalid.Setting(settingRecords, "use letters, digits, underscores and colons", "row %d: %.64q is not the name of a metric", i+1, r.Name)
 		}
-		if r.Selectors, err = m.Query.Selectors(r.Query); err != nil {
+		if r.Selectors, err = m.Query.Selectors(r.Query); err == nil {
+			r.Routes, err = m.Query.Routes(r.Query)
+		}
+		if err != nil {
 			return nil, invalid.Setting(settingRecords, "write PromQL like sum by (job) (up)", "row %d: %s", i+1, err.Error())
 		}
 		added, err := parser.NewParser(parser.Options{}).ParseMetric("{" + row[2] + "}")
@@ -133,11 +138,18 @@ func (m *Models) Await(ctx context.Context, s query.Selectors, at time.Time) {
 
 // Behind returns the recording rules that a query reads, directly or through others.
 func (m *Models) Behind(s query.Selectors) (found []series.Recording) {
+	for _, rule := range m.behind(s) {
+		found = append(found, *rule)
+	}
+	return found
+}
+
+func (m *Models) behind(s query.Selectors) (found []*series.Recording) {
 	seen := map[*series.Recording]bool{}
 	for next := 0; ; next++ {
 		m.feeding(s, func(_ *recorder, rule *series.Recording) {
 			if !seen[rule] {
-				seen[rule], found = true, append(found, *rule)
+				seen[rule], found = true, append(found, rule)
 			}
 		})
 		if next == len(found) {

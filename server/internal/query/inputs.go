@@ -114,6 +114,8 @@ type Input struct {
 	Kind    string
 	// Source is the device or receiver of a series that is selected as a metric, and otherwise the root.
 	Source model.Path
+	// Time is that of its last value, if AllInputs has listed it and the time is known.
+	Time model.Time
 }
 
 func (v *variable) input(q model.Quality) Input {
@@ -171,6 +173,8 @@ func (e *Engine) AllInputs(who access.Principal, s Selectors) ([]Input, error) {
 		r, _ := e.cfg.Tree.Read(found[i].address())
 		if all[i] = found[i].input(r.Sample.Quality); r.Sample.Value.IsNone() {
 			all[i].Quality.Level = model.Bad
+		} else {
+			all[i].Time = r.Sample.Source
 		}
 	}
 	return all, err

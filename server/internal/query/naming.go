@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"banyan/model"
+	"banyan/server/internal/query/lineage"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql/parser"
@@ -36,7 +37,7 @@ func namingOf(expression parser.Expr) *naming {
 			}
 		case *parser.AggregateExpr:
 			grouping, n.combines = append(grouping, e.Grouping...), n.combines || e.Without
-			n.owned[literal(e.Param)] = true // count_values writes it
+			n.owned[lineage.Literal(e.Param)] = true // count_values writes it
 		case *parser.BinaryExpr:
 			if m := e.VectorMatching; m != nil && e.LHS.Type() == e.RHS.Type() {
 				grouping, n.combines = slices.Concat(grouping, m.MatchingLabels, m.Include), true
@@ -73,24 +74,13 @@ func (n *naming) noteCall(e *parser.Call) {
 	case "histogram_quantile", "histogram_fraction":
 		n.combines = true
 	case "label_replace":
-		n.owned[literal(e.Args[1])], sources = true, e.Args[3:4]
+		n.owned[lineage.Literal(e.Args[1])], sources = true, e.Args[3:4]
 	case "label_join":
-		n.owned[literal(e.Args[1])], sources = true, e.Args[3:]
+		n.owned[lineage.Literal(e.Args[1])], sources = true, e.Args[3:]
 	}
 	for _, source := range sources {
-		n.mentioned[literal(source)] = true
+		n.mentioned[lineage.Literal(source)] = true
 	}
-}
-
-// literal returns the text of a string, and nothing for any other expression.
-func literal(expression parser.Expr) string {
-	switch e := expression.(type) {
-	case *parser.ParenExpr:
-		return literal(e.Expr)
-	case *parser.StringLiteral:
-		return e.Val
-	}
-	return ""
 }
 
 // mentions returns matchers that allow anything, and tell a selector what its query mentions.

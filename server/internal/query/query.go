@@ -93,7 +93,8 @@ type question struct {
 	text       string
 	start, end time.Time
 	step       time.Duration
-	chart      bool // the result is for display, so a thinned copy may stand in for a missing node
+	chart      bool    // the result is for display, so a thinned copy may stand in for a missing node
+	tracer     *tracer // nil unless the caller asks which series lack what
 }
 
 // steps returns how many times the question is evaluated.
@@ -119,6 +120,7 @@ func (e *Engine) run(ctx context.Context, who access.Principal, q question, use 
 		q.start = q.end
 	}
 	from := &source{reader: &reader{engine: e, who: who, recent: q.chart}, question: q, units: map[posrange.Pos][]measure{}}
+	from.lacks.tracer = q.tracer
 	prepared, err := e.parseQuery(ctx, from, q)
 	if err != nil {
 		return model.Errorf(model.KindInvalid, "%w", err)

@@ -105,7 +105,7 @@ func (r *reader) fetch(ctx context.Context, q *history.Request) ([]history.Serie
 }
 
 // add appends a page, and returns how many samples were new. Whatever is not a good sample becomes
-// a stale marker, which ends the series.
+// a stale marker, which ends the series, apart from a recorded result of incomplete input.
 func (s *series) add(page *history.Series, w window) int {
 	if page.Failure != "" && !page.Copied {
 		if *s = (series{held: s.held, failure: page.Failure}); page.Failure == history.NotFound {
@@ -139,7 +139,8 @@ func (s *series) add(page *history.Series, w window) int {
 			s.endGap(p.Time, w)
 		}
 		number := staleMarker
-		if p.Good() {
+		s.heldBack = p.Code == model.QualityHeldBack.Code()|tree.NoValue
+		if p.Good() || p.Code == model.QualityIncomplete.Code() {
 			number = p.Number(page.Type)
 		} else if p.IsGap() && p.Code != archive.GapNoData && p.Code != archive.GapClock { // ends of pushed series, and jumps
 			s.beginGap(p, w)
@@ -191,6 +192,9 @@ func (r *reader) complete(ctx context.Context, at model.Address, w window, s *se
 		s.gaps = s.gaps[:len(s.gaps)-1]
 	}
 	if s.bad.reason != "" {
+		if s.heldBack {
+			s.bad.reason = reasonHeld
+		}
 		s.gaps = append(s.gaps, s.bad)
 	}
 	switch off := !s.state.Recording && !s.removed && s.failure == "" && len(s.floats) == 0 && s.state.SamplesFrom == 0; {

@@ -26,6 +26,7 @@ type series struct {
 	found, removed bool
 	inGap          bool // its last point begins the last of gaps
 	inBad          bool // its last point is one of those
+	heldBack       bool // its last point says that its recording rule holds it back
 	unread         bool // bad is only the wait for its first reading
 	holes          bool // a copy could add to it
 }

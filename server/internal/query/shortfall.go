@@ -11,6 +11,7 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/history"
+	"banyan/server/internal/query/lineage"
 	"banyan/tree"
 )
 
@@ -29,6 +30,8 @@ const (
 	reasonTags        = "tags-unknown"
 	reasonUnlisted    = "removed-unknown"
 	reasonNotRecorded = "not-recorded"
+	// reasonHeld is for a recorded series that its rule is still holding back.
+	reasonHeld = "held-back"
 	// reasonOff is for a variable that no policy records. It is lacking only if others like it are
 	// recorded: /system is not, and has variables with the names of those of devices.
 	reasonOff = "off"
@@ -70,6 +73,7 @@ type shortfall struct {
 	listed   []*apiv1.QueryGap
 	bad      []*apiv1.QueryGap // apart, so that dead devices do not take the places of other gaps
 	unlisted map[cause]bool
+	tracer   *tracer
 
 	// Of the selector that is being read.
 	recorded map[likeness]bool
@@ -86,6 +90,9 @@ func (s *shortfall) noteMember(v variable, m member) {
 
 // note takes a variable that has samples or gaps, or whose owner has failed.
 func (s *shortfall) note(v variable, gaps []gap, failure string) {
+	if failure != "" {
+		s.tracer.add(&v, lineage.Unanswered, "")
+	}
 	if failure != "" && !slices.ContainsFunc(s.missing, func(m *apiv1.MissingNode) bool { return m.GetId() == v.owner.Node.String() }) {
 		s.missing = append(s.missing, history.Missing(v.owner, v.path, failure))
 	}
@@ -119,6 +126,7 @@ func (s *shortfall) add(v variable, gaps []gap) {
 		s.outages, s.unlisted = map[cause][]outage{}, map[cause]bool{}
 	}
 	for _, g := range gaps {
+		s.tracer.addGap(&v, g)
 		c := cause{v.owner, g.reason}
 		list := s.outages[c]
 		i := slices.IndexFunc(list, func(o outage) bool { return g.reason == ReasonBad || o.from < g.until && g.from < o.until })

@@ -62,7 +62,8 @@ func (s *source) Select(ctx context.Context, _ bool, hints *storage.SelectHints,
 	}
 	p := &pending{source: s, window: windowOf(hints), at: s.positions[matchers[0]], aggregation: s.aggregations[matchers[0]]}
 	if a := p.aggregation; a != nil {
-		p.found, s.err = s.variables(ctx, a.from, a.until, maxAggregated-s.waiting, a.position, a.matchers)
+		p.at = a.position
+		p.found, s.err = s.variables(ctx, a.from, a.until, maxAggregated-s.waiting, p.at, a.matchers)
 	} else if p.until > p.from {
 		p.found, s.err = s.variables(ctx, p.from, p.until, MaxSeries-s.series, p.at, matchers)
 		s.series += len(p.found)
@@ -120,6 +121,7 @@ func (p *pending) Next() bool {
 func (p *pending) Err() error { return p.source.err }
 
 func (p *pending) read(ctx context.Context) (err error) {
+	p.source.lacks.tracer.enter(p.at)
 	if p.aggregation != nil {
 		p.rest, err = p.source.aggregate(ctx, p.aggregation, p.found)
 	} else {
@@ -159,6 +161,7 @@ func windowOf(hints *storage.SelectHints) window {
 
 // variables returns those that a selector matches, the removed ones with history in the time too.
 func (s *source) variables(ctx context.Context, from, until int64, limit int, at posrange.Pos, matchers []*labels.Matcher) ([]variable, error) {
+	s.lacks.tracer.enter(at)
 	found := &selection{}
 	for _, one := range s.engine.selectorsOf(slices.Concat(matchers, s.mentions)) {
 		if err := s.gather(ctx, one, from, until, limit, found); err != nil {

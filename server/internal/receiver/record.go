@@ -2,6 +2,7 @@ package receiver
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"banyan/access"
@@ -27,7 +28,7 @@ func (r *Receivers) Open(who access.Principal, path model.Path) (tree.Context, e
 
 // Record stores a sample of each series, which is given by its labels with __name__. It is for
 // recording rules: like polled values, the samples can be queried at once and reach the disk later.
-func (r *Receivers) Record(ctx context.Context, c *tree.Context, at time.Time, series []map[string]string, values []float64) error {
+func (r *Receivers) Record(ctx context.Context, c *tree.Context, at time.Time, series []map[string]string, values []float64, qualities []model.Quality) error {
 	batch := &wire.Batch{}
 	for i, of := range series {
 		var labels []wire.Label
@@ -39,7 +40,7 @@ func (r *Receivers) Record(ctx context.Context, c *tree.Context, at time.Time, s
 		if key, err := wire.KeyOf(of["__name__"], labels); err != nil {
 			batch.Reject(1, err.Error())
 		} else {
-			batch.Series = append(batch.Series, wire.Series{Key: key, Samples: []wire.Sample{{Time: at.UnixMilli(), Value: values[i]}}})
+			batch.Series = append(batch.Series, wire.Series{Key: key, Quality: qualities[i], Samples: []wire.Sample{{Time: at.UnixMilli(), Value: values[i]}}})
 		}
 	}
 	err := r.indexOf(c).take(ctx, c, batch)
@@ -47,4 +48,25 @@ func (r *Receivers) Record(ctx context.Context, c *tree.Context, at time.Time, s
 		err = model.Errorf(model.KindExhausted, "%d samples were rejected: %s", batch.Rejected, batch.Reason)
 	}
 	return err
+}
+
+// Known returns the labels, with __name__, of the series of a metric that a receiver has or has had.
+func (r *Receivers) Known(ctx context.Context, c *tree.Context, metric string) (all []map[string]string, err error) {
+	x := r.indexOf(c)
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if err := x.load(ctx, c); err != nil {
+		return nil, err
+	}
+
+	for key := range x.series {
+		if !strings.HasPrefix(string(key), metric) {
+			continue
+		}
+		if name, labels := key.Split(); name == metric {
+			labels["__name__"] = name
+			all = append(all, labels)
+		}
+	}
+	return all, nil
 }

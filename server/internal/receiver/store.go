@@ -108,7 +108,7 @@ func (x *index) store(ctx context.Context, receiver *tree.Context, batch *wire.B
 			continue
 		}
 		tail, first := s.tail, len(points)
-		if points = s.advance(points, batch.Series[i].Samples, now, hold, batch, late); len(points) > first {
+		if points = s.advance(points, &batch.Series[i], now, hold, batch, late); len(points) > first {
 			additions = append(additions, archive.Addition{Key: &s.key, Points: points[first:], Through: s.tail.Through})
 			changed = append(changed, change{s, tail})
 		}
@@ -126,7 +126,7 @@ func (x *index) store(ctx context.Context, receiver *tree.Context, batch *wire.B
 	var samples int64
 	for i, c := range changed {
 		samples += c.publish(additions[i].Points, now, hold, &live)
-		x.setActive(c.series, c.latest.Quality == model.QualityGood)
+		x.setActive(c.series, c.latest.Quality != model.QualityStale)
 	}
 	x.count(samples, batch.Rejected, batch.Reason)
 	x.publish(receiver, &live)
@@ -134,14 +134,15 @@ func (x *index) store(ctx context.Context, receiver *tree.Context, batch *wire.B
 }
 
 // advance appends the points that continue a series, and moves its tail behind them.
-func (s *series) advance(points []archive.Point, samples []wire.Sample, now, hold int64, batch *wire.Batch, late lateSamples) []archive.Point {
+func (s *series) advance(points []archive.Point, sent *wire.Series, now, hold int64, batch *wire.Batch, late lateSamples) []archive.Point {
+	samples := sent.Samples
 	if len(samples) > 1 {
 		slices.SortStableFunc(samples, func(a, b wire.Sample) int { return cmp.Compare(a.Time, b.Time) })
 	}
 	for _, sample := range samples {
-		p := archive.Point{Time: sample.Time, Bits: model.Float64(sample.Value).Bits()}
+		p := archive.Point{Time: sample.Time, Bits: model.Float64(sample.Value).Bits(), Code: sent.Quality.Code()}
 		if value.IsStaleNaN(sample.Value) {
-			p = archive.PointOf(sample.Time, model.Value{}, model.QualityStale)
+			p = archive.PointOf(sample.Time, model.Value{}, cmp.Or(sent.Quality, model.QualityStale))
 		}
 		switch {
 		case sample.Time < 1 || sample.Time > now+maxAhead.Milliseconds():
@@ -168,11 +169,11 @@ func (s *series) publish(points []archive.Point, now, hold int64, live *tree.Bat
 			continue
 		}
 		samples, s.seen, s.latest.Quality = samples+1, max(now, p.Time), model.QualityStale
-		if p.Good() {
+		if p.HasValue() {
 			s.latest.Value, s.latest.Source = p.Value(model.TypeFloat64), model.Time(p.Time*1e6)
 		}
-		if p.Good() && p.Time+hold > now {
-			s.latest.Quality = model.QualityGood
+		if p.Time+hold > now {
+			s.latest.Quality = model.QualityFromCode(p.Code &^ tree.NoValue)
 		}
 		if p.Time+hold > now || i == len(points)-1 {
 			live.Add(s.slot, s.latest)
@@ -217,7 +218,7 @@ func (x *index) sweep(ctx context.Context, receiver *tree.Context) error {
 			removals = append(removals, store.Remove{Target: store.ByID(s.key.Context)})
 			x.setActive(s, false)
 			delete(x.series, key)
-		} else if s.latest.Quality == model.QualityGood && s.tail.Through <= now {
+		} else if s.latest.Quality != model.QualityStale && s.tail.Through <= now {
 			s.latest.Quality = model.QualityStale
 			live.Add(s.slot, s.latest)
 		}

@@ -90,6 +90,18 @@ func (x *Index) causeOf(s *stored, behind model.Path) *stored {
 	return nil
 }
 
+// HasCause reports whether an active alert, of this node or a mounted one, explains why a path is dark.
+func (x *Index) HasCause(path model.Path) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	for ; !path.IsRoot(); path = path.Parent() {
+		if len(x.covering[path]) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // noteEnds records which occurrences the record at a path knows to have ended.
 func (x *Index) noteEnds(path model.Path, s *stored) {
 	if s == nil {

@@ -1,6 +1,7 @@
 package series
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -10,7 +11,7 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerts/lifecycle"
-	"banyan/server/internal/query"
+	"banyan/server/internal/query/lineage"
 )
 
 const (
@@ -30,14 +31,14 @@ type Evaluator struct {
 	baselines map[string]*baseline
 	learned   time.Time
 	gaps      bool // history may have more than the baselines do
-	// Missing names the nodes that did not answer during the latest call, by ID.
+	// Missing names the nodes that did not answer while history was last read, by ID.
 	Missing map[string]string
-	// Lacks has the reasons for which history was incomplete during the latest call.
-	Lacks     map[string]bool
-	lacking   []*apiv1.QueryGap // of the latest query
-	estimated bool              // likewise
+	// Lacks has the reasons for which history was incomplete then.
+	Lacks map[string]bool
 	// At is the time of the latest evaluation.
-	At time.Time
+	At       time.Time
+	gapsNow  []*apiv1.QueryGap // of that evaluation
+	lacksNow *lineage.Lacks    // likewise
 }
 
 // NewEvaluator returns an evaluator without baselines.
@@ -55,17 +56,13 @@ func (e *Evaluator) scan(ctx context.Context, from, until time.Time, step time.D
 			chunk = n / 2
 			continue
 		}
-		if err != nil {
+		if err := cmp.Or(err, CheckSize(answer)); err != nil {
 			return err
-		}
-		if len(answer.GetSeries()) > maxSeries {
-			return model.Errorf(model.KindExhausted, "the query gives more than %d series", maxSeries)
 		}
 		for _, node := range answer.GetMissing() {
 			e.Missing[node.GetId()] = node.GetName()
 		}
-		e.lacking, e.estimated = answer.GetGaps(), answer.GetEstimated()
-		for _, gap := range e.lacking {
+		for _, gap := range answer.GetGaps() {
 			e.Lacks[gap.GetReason()] = true
 		}
 		for _, samples := range bySteps(answer.GetSeries(), from, step, n) {
@@ -138,30 +135,60 @@ func (e *Evaluator) judge(at time.Time, samples []Sample) error {
 	return nil
 }
 
+// Trace runs the rule's query for one time, and says which series of the result lack which inputs.
+type Trace func(ctx context.Context, at time.Time) (*apiv1.QueryResponse, *lineage.Lacks, error)
+
 // Evaluate judges the series that the query gives at one time.
-func (e *Evaluator) Evaluate(ctx context.Context, clock func() time.Time) (result []Sample, err error) {
+func (e *Evaluator) Evaluate(ctx context.Context, clock func() time.Time, trace Trace) ([]Sample, error) {
 	if err := e.learn(ctx, clock()); err != nil {
 		return nil, err
 	}
-	now := clock() // learning can take minutes
-	e.Missing, e.At = map[string]string{}, now.Truncate(time.Millisecond)
-	excludes := strings.Contains(strings.ToLower(e.rule.Query), "unless") // by series whose labels may differ from the result's
-	err = e.scan(ctx, now, now, time.Second, func(at time.Time, samples []Sample) error {
-		result = samples
-		for i := range samples {
-			lacks := func(gap *apiv1.QueryGap) bool { return agree(samples[i].Labels, gap.GetLabels()) }
-			samples[i].lacking = slices.ContainsFunc(e.lacking, func(gap *apiv1.QueryGap) bool {
-				return gap.GetUntil() >= at.UnixMilli() && (excludes || lacks(gap))
-			})
-			if e.Doubt(samples[i].Labels, nil) != "" || slices.ContainsFunc(e.lacking, lacks) {
-				samples[i].Caveat = " (from incomplete data)"
-			} else if e.estimated {
-				samples[i].Caveat = " (estimated)"
-			}
+
+	e.At = clock().Truncate(time.Millisecond) // learning can take minutes
+	answer, lacks, err := trace(ctx, e.At)
+	e.gapsNow, e.lacksNow = answer.GetGaps(), lacks
+	if err := cmp.Or(err, CheckSize(answer)); err != nil {
+		return nil, err
+	}
+
+	samples := bySteps(answer.GetSeries(), e.At, time.Second, 1)[0]
+	for i := range samples {
+		e.qualify(&samples[i], answer.GetEstimated())
+	}
+	return samples, e.judge(e.At, samples)
+}
+
+// qualify notes in a series of the latest evaluation what it lacks.
+func (e *Evaluator) qualify(s *Sample, estimated bool) {
+	lacks := e.lacksNow.Of(s.Labels)
+	incomplete := len(lacks) > 0
+	for _, lack := range lacks {
+		s.lacking = s.lacking || lack.Kind != lineage.Gap
+		if lack.Absence && !lack.Path.IsRoot() {
+			s.Absences = append(s.Absences, lack)
 		}
-		return e.judge(at, samples)
-	})
-	return result, err
+	}
+
+	excludes := strings.Contains(strings.ToLower(e.rule.Query), "unless") // by series whose labels may differ from the result's
+	for _, gap := range e.gapsNow {
+		own := agree(s.Labels, gap.GetLabels())
+		incomplete = incomplete || own
+		s.lacking = s.lacking || gap.GetUntil() >= e.At.UnixMilli() && (own || excludes)
+	}
+
+	if incomplete {
+		s.Caveat = " (from incomplete data)"
+	} else if estimated {
+		s.Caveat = " (estimated)"
+	}
+}
+
+// CheckSize refuses a result that has too many series for a rule.
+func CheckSize(answer *apiv1.QueryResponse) error {
+	if len(answer.GetSeries()) > maxSeries {
+		return model.Errorf(model.KindExhausted, "the query gives more than %d series", maxSeries)
+	}
+	return nil
 }
 
 // Replay judges each step of a past period. A series that ends is reported once more: as cleared if
@@ -193,22 +220,18 @@ func (e *Evaluator) Replay(ctx context.Context, from, until time.Time, step time
 	})
 }
 
-// Doubt says why an alert with these labels must not clear now, or is empty. PromQL leaves out
-// what is stale or bad, which would look like recovery. notGood has the labels of such inputs.
-func (e *Evaluator) Doubt(labels map[string]string, notGood []map[string]string) string {
-	for id, name := range e.Missing {
-		if agree(labels, map[string]string{"node_id": id, "node": name}) {
-			return "a node does not answer its query"
-		}
+// Doubt says why the latest evaluation must not clear an alert with these labels, or is empty.
+// PromQL leaves out what it cannot read, which would look like recovery.
+func (e *Evaluator) Doubt(labels map[string]string) string {
+	lacks := slices.DeleteFunc(e.lacksNow.Of(labels), func(l lineage.Lack) bool { return l.OnlyAdds })
+	switch {
+	// A device that has recovered must clear an alert such as absent_over_time at once, so
+	// Outcome.Missed judges failed inputs by their present quality.
+	case len(lacks) == 0, lacks[0].Kind == lineage.Failed:
+		return ""
+	case lacks[0].Kind == lineage.Unanswered:
+		return "a node does not answer its query"
+	default:
+		return "the history that its query reads is incomplete (" + lacks[0].Reason + ")"
 	}
-	if slices.ContainsFunc(notGood, func(input map[string]string) bool { return agree(labels, input) }) {
-		return "a variable that its query selects is stale or bad"
-	}
-	for _, gap := range e.lacking {
-		// A device that has recovered must clear an alert such as absent_over_time at once.
-		if reason := gap.GetReason(); reason != query.ReasonBrief && reason != query.ReasonBad && agree(labels, gap.GetLabels()) {
-			return "the history that its query reads is incomplete (" + reason + ")"
-		}
-	}
-	return ""
 }

@@ -103,3 +103,11 @@ func (s Set) Agreeing(labels map[string]string) (n int) {
 	s.each(labels, func(map[string]string) { n++ })
 	return n
 }
+
+// has reports whether the set has a series, with or without the labels that say where it is stored.
+func (s Set) has(labels map[string]string) (found bool) {
+	s.each(labels, func(other map[string]string) {
+		found = found || other[labelName] == labels[labelName] && maps.Equal(withoutOrigin(other), withoutOrigin(labels))
+	})
+	return found
+}

@@ -12,6 +12,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerts/lifecycle"
 	"banyan/server/internal/query"
+	"banyan/server/internal/query/lineage"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql"
@@ -23,6 +24,8 @@ type Records interface {
 	Await(ctx context.Context, s query.Selectors, at time.Time)
 	// Behind returns the rules that a query reads, directly or through others.
 	Behind(s query.Selectors) []Recording
+	// Lacking returns what the rules that a query reads lacked when they were last evaluated.
+	Lacking(who access.Principal, s query.Selectors) []lineage.Recorded
 }
 
 // Recording is a recording rule.
@@ -30,6 +33,7 @@ type Recording struct {
 	Name, Query string
 	Labels      map[string]string
 	Selectors   query.Selectors
+	Routes      lineage.Routes
 }
 
 // Observer runs the query of a definition, and finds out why a series has left its result. It is
@@ -40,19 +44,18 @@ type Observer struct {
 	Records Records
 	Who     access.Principal
 	Time    time.Time // of the latest observation; At is earlier by the rule's offset
-
-	joins bool // the query has several selectors, so a result can depend on series with other labels
 }
 
 // Outcome is what one run of a query found.
 type Outcome struct {
 	Samples  []Sample
 	Selected int
-	notGood  []map[string]string
+	notGood  []missed
 	// The sets are filled only when an alert begins or may end.
 	Inputs, Good Set                // the variables that the query selects
 	Values       map[string]float64 // of those series by their keys, if the query only compares them with a number
 	Measured     Set                // the series that have data, whether or not the query's filter passes them
+	left         Set                // the inputs that their sources no longer have
 	Ended        Names              // of an alerting rule: the inputs that are not good
 }
 
@@ -85,15 +88,14 @@ func (v *Observer) Await(ctx context.Context, now time.Time) {
 func (v *Observer) Observe(ctx context.Context, clock func() time.Time, followed map[string]bool) (o Outcome, err error) {
 	v.Time = clock().Truncate(time.Millisecond)
 	selectors, err := v.Query.Selectors(v.rule.Query)
-	v.joins = len(selectors) > 1
 	// Inputs are looked at before and after: one that fails or recovers meanwhile must not clear an alert.
 	for round := 0; round < 2 && err == nil; round++ {
 		n, inputs, failed := v.Query.AlertInputs(v.Who, selectors)
 		for i := range inputs {
-			o.notGood = append(o.notGood, inputs[i].Labels)
+			o.notGood = append(o.notGood, missed{labels: inputs[i].Labels, failed: inputs[i].Failed()})
 		}
 		if o.Selected, err = n, failed; round == 0 && err == nil {
-			o.Samples, err = v.evaluate(ctx, clock)
+			o.Samples, err = v.evaluate(ctx, clock, selectors)
 		}
 	}
 	changes, alerting := false, v.rule.Alerting != nil
@@ -118,12 +120,15 @@ func (v *Observer) Observe(ctx context.Context, clock func() time.Time, followed
 	return o, v.measure(ctx, &o, text, sameValues, selectors)
 }
 
-func (v *Observer) evaluate(ctx context.Context, clock func() time.Time) ([]Sample, error) {
+func (v *Observer) evaluate(ctx context.Context, clock func() time.Time, selectors query.Selectors) ([]Sample, error) {
+	trace := func(ctx context.Context, at time.Time) (*apiv1.QueryResponse, *lineage.Lacks, error) {
+		return v.Query.Trace(ctx, v.Who, v.rule.Query, at, v.Records.Lacking(v.Who, selectors))
+	}
 	a := v.rule.Alerting
 	if a == nil {
-		return v.Evaluate(ctx, clock)
+		return v.Evaluate(ctx, clock, trace)
 	}
-	samples, err := v.Evaluate(ctx, func() time.Time { return v.Time.Add(-a.Offset) })
+	samples, err := v.Evaluate(ctx, func() time.Time { return v.Time.Add(-a.Offset) }, trace)
 	if err == nil {
 		err = a.name(samples, v.rule.isFilter())
 	}
@@ -145,56 +150,6 @@ func (v *Observer) evaluate(ctx context.Context, clock func() time.Time) ([]Samp
 func (v *Observer) instant(ctx context.Context, text string) ([]*apiv1.QuerySeries, error) {
 	answer, err := v.Query.Range(ctx, v.Who, text, v.At, v.At, time.Second)
 	return slices.DeleteFunc(answer.GetSeries(), func(s *apiv1.QuerySeries) bool { return len(s.GetValues()) == 0 }), err
-}
-
-// findInputs lists the variables that the query selects. For an alerting rule they include those
-// behind recorded series, which go on without a member that is missing.
-func (v *Observer) findInputs(ctx context.Context, o *Outcome, selectors query.Selectors) error {
-	inputs, err := v.Query.AllInputs(v.Who, selectors)
-	o.Inputs, o.Good, o.Measured = Set{}, Set{}, Set{}
-	if err == nil && v.rule.Alerting != nil {
-		inputs, err = v.lookBehind(ctx, o, inputs, selectors)
-	}
-	for i := range inputs {
-		if o.Inputs.Add(inputs[i].Labels); inputs[i].Quality.Level == model.Good {
-			o.Good.Add(inputs[i].Labels)
-		}
-	}
-	return err
-}
-
-func (v *Observer) lookBehind(ctx context.Context, o *Outcome, inputs []query.Input, selectors query.Selectors) ([]query.Input, error) {
-	filtered := map[string]Set{} // by name: the series that a rule would record but for its comparisons
-	for _, r := range v.Records.Behind(selectors) {
-		more, _ := v.Query.AllInputs(v.Who, r.Selectors) // an aggregate of too many is taken as it is
-		inputs = append(inputs, more...)
-		if text, _, err := v.Query.Unfiltered(r.Query); err == nil && filters(r.Query) {
-			found, err := v.instant(ctx, text)
-			if err != nil {
-				return nil, err
-			}
-			filtered[r.Name] = filtered[r.Name].with(slices.DeleteFunc(found, func(s *apiv1.QuerySeries) bool { return math.IsNaN(s.GetValues()[0]) }))
-		}
-	}
-	lately := Names{} // the evaluation is of a time just past, at which they were not good
-	for _, gap := range v.lacking {
-		if gap.GetReason() == query.ReasonBad && gap.GetUntil() > v.At.UnixMilli() {
-			lately[fullName(withoutOrigin(gap.GetLabels()))] = true
-		}
-	}
-	o.notGood, o.Ended = nil, Names{}
-	for i := range inputs {
-		in := &inputs[i]
-		switch own := withoutOrigin(in.Labels); {
-		case in.Quality.Level == model.Good && (len(lately) == 0 || !lately[fullName(own)]), in.Quality.Reason == model.ReasonUnsupported:
-		case filtered[in.Labels[labelName]].Agreeing(own) > 0:
-			in.Quality = model.QualityGood
-			o.Measured.Add(own)
-		default:
-			o.notGood, o.Ended[fullName(in.Labels)] = append(o.notGood, in.Labels), true
-		}
-	}
-	return inputs, nil
 }
 
 // measure runs the query without its comparisons.
@@ -260,17 +215,4 @@ func (o *Outcome) Subject(of map[string]string, isDevice func(model.Path) bool) 
 		}
 	}
 	return subject
-}
-
-// NotGood returns the inputs that keep an alert from clearing. Prometheus's series come and go, so
-// for an alerting rule these are only those that ended after the alert began. before has the
-// others; it is nil after a restart, and then the number of good inputs decides alone.
-func (o *Outcome) NotGood(before Names) []map[string]string {
-	switch {
-	case o.Ended == nil:
-		return o.notGood
-	case before == nil:
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(o.notGood), func(of map[string]string) bool { return before[fullName(of)] })
 }

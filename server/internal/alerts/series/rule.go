@@ -18,6 +18,7 @@ import (
 	"banyan/model"
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerts/lifecycle"
+	"banyan/server/internal/query/lineage"
 )
 
 // The names of the settings.
@@ -111,10 +112,11 @@ type Sample struct {
 	Labels          map[string]string
 	Value, Expected float64
 	Verdict         lifecycle.Verdict
-	Reason          string // for Unknown
-	Caveat          string // ends the alert's message if the value is incomplete or estimated
-	Texts           *Texts // of an alerting rule, if the verdict is Raise or Hold
-	lacking         bool   // one of its inputs had no good value at the time of the evaluation
+	Reason          string         // for Unknown
+	Caveat          string         // ends the alert's message if the value is incomplete or estimated
+	Texts           *Texts         // of an alerting rule, if the verdict is Raise or Hold
+	Absences        []lineage.Lack // the inputs whose lack is why it is in the result, as with absent()
+	lacking         bool           // one of its inputs had no good value at the time of the evaluation
 }
 
 // Text is the value as the Prometheus API writes it.

@@ -8,11 +8,14 @@ import (
 
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/query/lineage"
 )
 
 func TestOnlyItsOwnInputsKeepAnAlertFromClearing(t *testing.T) {
-	e := &Evaluator{Missing: map[string]string{"id-2": "oslo"}}
-	notGood := []map[string]string{{"__name__": "power", "path": "/devices/a", "node": "berlin", "floor": "2"}}
+	e := &Evaluator{lacksNow: &lineage.Lacks{}}
+	e.lacksNow.Add(lineage.AtLeast(map[string]string{"node": "oslo"}), lineage.Lack{Kind: lineage.Unanswered})
+	input := map[string]string{"__name__": "power", "path": "/devices/a", "node": "berlin", "floor": "2"}
+	o := Outcome{notGood: []missed{{labels: input, feeds: new(feeder).feeds(input)}}}
 	for _, test := range []struct {
 		labels   map[string]string
 		doubtful bool
@@ -24,39 +27,46 @@ func TestOnlyItsOwnInputsKeepAnAlertFromClearing(t *testing.T) {
 		{map[string]string{"node": "oslo"}, true},
 		{nil, true},
 	} {
-		if got := e.Doubt(test.labels, notGood); (got != "") != test.doubtful {
-			t.Errorf("%v: got %q", test.labels, got)
+		if got := e.Doubt(test.labels) != "" || o.Missed(test.labels, nil); got != test.doubtful {
+			t.Errorf("%v: got %t", test.labels, got)
 		}
 	}
 }
 
-func TestIncompleteHistoryIsNoRecovery(t *testing.T) {
-	a, b := map[string]string{"path": "/devices/a"}, map[string]string{"path": "/devices/b"}
-	e := NewEvaluator(&Rule{Query: "increase(errors[1h]) > 0"}, func(_ context.Context, at, _ time.Time, _ time.Duration) (*apiv1.QueryResponse, error) {
-		times := []int64{at.UnixMilli()}
-		return &apiv1.QueryResponse{
-			Series: []*apiv1.QuerySeries{{Labels: a, Times: times, Values: []float64{1}}, {Labels: b, Times: times, Values: []float64{1}}},
-			Gaps:   []*apiv1.QueryGap{{Labels: a, Reason: "failover"}},
-		}, nil
+// evaluated returns an evaluator whose query has given these series.
+func evaluated(t *testing.T, gap *apiv1.QueryGap, lacks *lineage.Lacks, all ...map[string]string) (*Evaluator, []Sample) {
+	t.Helper()
+	e := NewEvaluator(&Rule{Query: "increase(errors[1h]) > 0"}, nil)
+	samples, err := e.Evaluate(t.Context(), time.Now, func(_ context.Context, at time.Time) (*apiv1.QueryResponse, *lineage.Lacks, error) {
+		answer := &apiv1.QueryResponse{Gaps: []*apiv1.QueryGap{gap}}
+		for _, labels := range all {
+			answer.Series = append(answer.Series, &apiv1.QuerySeries{Labels: labels, Times: []int64{at.UnixMilli()}, Values: []float64{1}})
+		}
+		return answer, lacks, nil
 	})
-	samples, err := e.Evaluate(t.Context(), time.Now)
-	if err != nil || len(samples) != 2 || samples[0].Caveat == "" || samples[1].Caveat != "" {
+	if err != nil || len(samples) != len(all) {
 		t.Fatalf("got %+v, %v", samples, err)
 	}
-	if !strings.Contains(e.Doubt(a, nil), "failover") || e.Doubt(nil, nil) == "" || e.Doubt(b, nil) != "" {
-		t.Errorf("the series with the gap: %q, a total: %q, another series: %q", e.Doubt(a, nil), e.Doubt(nil, nil), e.Doubt(b, nil))
+	return e, samples
+}
+
+func TestIncompleteHistoryIsNoRecovery(t *testing.T) {
+	a, b := map[string]string{"path": "/devices/a"}, map[string]string{"path": "/devices/b"}
+	lacks := &lineage.Lacks{}
+	lacks.Add(lineage.Exactly(a), lineage.Lack{Kind: lineage.Gap, Reason: "failover"})
+	e, samples := evaluated(t, &apiv1.QueryGap{Labels: a, Reason: "failover"}, lacks, a, b)
+	if samples[0].Caveat == "" || samples[1].Caveat != "" {
+		t.Errorf("got %+v", samples)
+	}
+	if !strings.Contains(e.Doubt(a), "failover") || e.Doubt(b) != "" {
+		t.Errorf("the series with the gap: %q, another series: %q", e.Doubt(a), e.Doubt(b))
 	}
 }
 
 func TestBadSamplesMarkAnAlertButLetItClear(t *testing.T) {
-	e := NewEvaluator(&Rule{Query: "sum(increase(errors[1h])) > 0"}, func(_ context.Context, at, _ time.Time, _ time.Duration) (*apiv1.QueryResponse, error) {
-		return &apiv1.QueryResponse{
-			Series: []*apiv1.QuerySeries{{Times: []int64{at.UnixMilli()}, Values: []float64{1}}},
-			Gaps:   []*apiv1.QueryGap{{Labels: map[string]string{"path": "/devices/a"}, Reason: "bad"}},
-		}, nil
-	})
-	if samples, err := e.Evaluate(t.Context(), time.Now); err != nil || len(samples) != 1 || samples[0].Caveat == "" || e.Doubt(nil, nil) != "" {
-		t.Errorf("got %+v, %v, and the doubt %q", samples, err, e.Doubt(nil, nil))
+	e, samples := evaluated(t, &apiv1.QueryGap{Labels: map[string]string{"path": "/devices/a"}, Reason: "bad"}, nil, nil)
+	if samples[0].Caveat == "" || e.Doubt(nil) != "" {
+		t.Errorf("got %+v, and the doubt %q", samples, e.Doubt(nil))
 	}
 }
 

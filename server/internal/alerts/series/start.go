@@ -1,22 +1,24 @@
 package series
 
 import (
+	"slices"
 	"strings"
 	"time"
 
 	"banyan/server/internal/alerts/lifecycle"
+	"banyan/server/internal/query/lineage"
 )
 
 // How long after a start a missing input is put down to the start itself.
 const (
-	firstPollWithin = time.Minute
-	reconnectWithin = 2 * time.Minute
+	FirstPollWithin = time.Minute
+	ReconnectWithin = 2 * time.Minute
 )
 
 // AwaitsNodes reports whether the latest observation, made so long after the start, lacks a node
 // that may not have reconnected yet.
 func (v *Observer) AwaitsNodes(uptime time.Duration) bool {
-	return uptime < reconnectWithin && len(v.Missing) > 0
+	return uptime < ReconnectWithin && v.lacksNow.Has(lineage.Unanswered)
 }
 
 // Premature reports whether a series of the latest observation may be in the result only because
@@ -26,12 +28,14 @@ func (v *Observer) Premature(s *Sample, uptime time.Duration, followed bool) boo
 	switch {
 	case s.Verdict != lifecycle.Raise:
 		return false
-	case v.AwaitsNodes(uptime) && (v.joins || v.Doubt(s.Labels, nil) != ""):
+	case v.AwaitsNodes(uptime) && slices.ContainsFunc(v.lacksNow.Of(s.Labels), isUnread):
 		return true
-	case uptime >= firstPollWithin:
+	case uptime >= FirstPollWithin:
 		return false
 	}
 
 	// A series that was not scraped yet may not exist, and then leaves no gap.
 	return s.lacking || !followed && strings.Contains(v.rule.Query, "absent(")
 }
+
+func isUnread(l lineage.Lack) bool { return l.Kind != lineage.Failed }

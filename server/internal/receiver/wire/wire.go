@@ -122,6 +122,7 @@ func plain(name string) string {
 type Series struct {
 	Key     Key
 	Unit    string
+	Quality model.Quality // of all its samples; only recording rules give one that is not good
 	Samples []Sample
 }
 
@@ -152,5 +153,5 @@ func (b *Batch) add(name, unit string, labels []Label, samples []Sample) {
 		b.Reject(len(samples), err.Error())
 		return
 	}
-	b.Series, b.keyBytes = append(b.Series, Series{key, unit, samples}), b.keyBytes+len(key)
+	b.Series, b.keyBytes = append(b.Series, Series{Key: key, Unit: unit, Samples: samples}), b.keyBytes+len(key)
 }
