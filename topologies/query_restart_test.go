@@ -27,11 +27,15 @@ func (n *alertNetwork) expectQueryAlerts(after time.Duration, want ...string) {
 	n.must(err)
 
 	var got []string
+	names := map[string]string{} // by the alert's ID: only a raise names its definition
 	for _, e := range page.GetEvents() {
 		for _, f := range e.GetFields() {
 			if name, is := strings.CutPrefix(f.GetValue().GetStringValue(), "/alerts/q-"); is && f.GetName() == "definition" {
-				got = append(got, name+" "+strings.TrimPrefix(e.GetName(), "alert_"))
+				names[e.GetSource()] = name
 			}
+		}
+		if name := names[e.GetSource()]; name != "" {
+			got = append(got, name+" "+strings.TrimPrefix(e.GetName(), "alert_"))
 		}
 	}
 	if slices.Sort(got); !slices.Equal(got, want) {
@@ -81,6 +85,6 @@ func TestSiteThatStaysDownAfterARestartIsAbsent(t *testing.T) {
 		n.expectQueryAlerts(2*time.Minute, "absent raised", "hot raised")
 
 		n.restart("hq")
-		n.expectQueryAlerts(time.Minute, "absent raised", "hot raised")
+		n.expectQueryAlerts(time.Minute, "absent raised", "hot cleared", "hot raised") // the simulator forgets its setpoint
 	})
 }
