@@ -49,6 +49,8 @@ type Feed interface {
 	Lookup(id string) (*Alert, bool)
 	// End returns how an alert that is no longer open ended, if a record still tells.
 	End(id string) (End, bool)
+	// EndAt is End for an alert whose context is known, even if it has recurred several times since.
+	EndAt(id string, context model.Path) (End, bool)
 	Subscribe() Subscription
 	// Note adds entries to the timelines of alerts, own or mounted, open or closed. They are
 	// durable events of this node that belong to the context of, such as a channel.

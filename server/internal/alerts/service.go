@@ -126,6 +126,9 @@ func (s *Service) Lookup(id string) (*Alert, bool) { return s.index.Lookup(conte
 // End returns how an alert that is no longer open ended, if a record still tells.
 func (s *Service) End(id string) (End, bool) { return s.index.End(id) }
 
+// EndAt is End for an alert whose context is known, even if it has recurred several times since.
+func (s *Service) EndAt(id string, at model.Path) (End, bool) { return s.index.EndAt(id, at) }
+
 // Subscribe returns a subscription whose first changes are all open alerts.
 func (s *Service) Subscribe() Subscription { return s.index.Subscribe(context.Background()) }
 

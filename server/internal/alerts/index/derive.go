@@ -133,6 +133,23 @@ func (x *Index) End(id string) (End, bool) {
 	return x.endOf(id)
 }
 
+// EndAt is End for an alert whose context is known. That also tells of an occurrence which several
+// later ones have followed.
+func (x *Index) EndAt(id string, context model.Path) (End, bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if end, told := x.endOf(id); told {
+		return end, true
+	}
+
+	later := cmp.Or(x.entries[context], x.closed[context])
+	if later == nil {
+		return End{}, false
+	}
+	end, told := later.EndOfEarlier(id)
+	return End{end, context}, told
+}
+
 // endOf returns how an occurrence ended, if a record tells.
 func (x *Index) endOf(id string) (End, bool) {
 	s := x.ends[id]
@@ -157,7 +174,7 @@ func (x *Index) final(last *Alert, now model.Time) *Alert {
 		return a
 	}
 	if later := cmp.Or(x.entries[last.Context], x.closed[last.Context]); !told && later != nil && later.contextID == last.record.contextID {
-		end.End, told = later.EndOfEarlier(&last.record.Record)
+		end.End, told = later.EndOfEarlier(last.record.ID)
 	}
 	final := *last
 	switch _, defined := x.Tree.Lookup(last.Definition); {

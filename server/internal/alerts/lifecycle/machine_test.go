@@ -1,7 +1,6 @@
 package lifecycle
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -22,7 +21,7 @@ type rig struct {
 func newRig(p Policy) *rig { return &rig{policy: p, now: model.Time(time.Hour)} }
 
 func (r *rig) Describe(record *Record) {
-	record.ID, record.Severity = fmt.Sprint("alert-", len(r.log)), r.severity
+	record.ID, record.Severity = NewID(r.now), r.severity
 }
 
 func (r *rig) Transition(_ *Record, e Entry) (serial, logged uint64) {

@@ -32,12 +32,14 @@ func (r *Record) recoveries() Recoveries {
 }
 
 // EndOfEarlier returns the end of an earlier occurrence of the same alert, if that is known to have cleared.
-func (r *Record) EndOfEarlier(earlier *Record) (End, bool) {
-	run := r.Earlier
-	if run.Since == 0 || earlier.Since < run.Since || earlier.Since > run.Until {
+func (r *Record) EndOfEarlier(id string) (End, bool) {
+	second, valid := TimeOfID(id)
+	raised, run := model.TimeOf(second.Add(time.Second))-1, r.Earlier // at the latest
+	inRun := run.Since != 0 && run.Since <= raised && raised <= run.Until
+	if !valid || !inRun {
 		return End{}, false
 	}
-	return End{ID: earlier.ID, At: run.Until, Reason: "it cleared while this node was cut off, and has recurred since"}, true
+	return End{ID: id, At: run.Until, Reason: "it cleared while this node was cut off, and has recurred since"}, true
 }
 
 // TellsOfRecovery reports whether a closed record is worth retaining for other tiers.

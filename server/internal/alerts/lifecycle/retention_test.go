@@ -17,11 +17,11 @@ func TestRecordTellsOfEarlierRecoveries(t *testing.T) {
 	r.play(t, "1m high")
 	cleared := *r.Record
 	r.play(t, "1m low 1h high 1m low 1h high 1m low 1h high")
-	if end, known := r.Record.EndOfEarlier(&cleared); !known || end.Withdrawn || end.ID != cleared.ID {
+	if end, known := r.Record.EndOfEarlier(cleared.ID); !known || end.Withdrawn || end.ID != cleared.ID {
 		t.Errorf("the one that cleared: %+v, %v", end, known)
 	}
 	for _, other := range []*Record{&withdrawn, r.Record} {
-		if end, known := r.Record.EndOfEarlier(other); known {
+		if end, known := r.Record.EndOfEarlier(other.ID); known {
 			t.Errorf("%s has not cleared: %+v", other.ID, end)
 		}
 	}
