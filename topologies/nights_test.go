@@ -171,6 +171,17 @@ func TestFlappingLinkIsOneStory(t *testing.T) {
 	})
 }
 
+// From its tenth outage, link-down stays active until the link is steady.
+func TestLinkThatFlapsForLongIsOneStory(t *testing.T) {
+	onCall(t, nil, func(n *alertNetwork, mail *mailbox, _ *toldReceiver) {
+		n.drop(16)
+		time.Sleep(11 * time.Minute)
+
+		mails := mail.read(t, 5)
+		n.contains("the last mail", mails[len(mails)-1].Text, "went down at least 10 times", "now stays up")
+	})
+}
+
 func TestFlappingLinkEscalatesAndSettlesDown(t *testing.T) {
 	onCall(t, []string{"escalate=3m /channels/boss", "severity=critical"}, func(n *alertNetwork, mail *mailbox, _ *toldReceiver) {
 		n.acknowledgeAll("hq")

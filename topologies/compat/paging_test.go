@@ -57,7 +57,7 @@ func (p *pager) await(t *testing.T, want map[string]int) {
 func TestRollingUpgradeRepeatsNoPage(t *testing.T) {
 	release, current := versions(t)
 	if !release.has(t, "checks") {
-		t.Log("this release may repeat a notification with another ID")
+		t.Log("the promise is for upgrades from 0.3.0 on")
 		return
 	}
 	p := &pager{counts: map[string]int{}, seen: map[string]bool{}}

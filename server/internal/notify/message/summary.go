@@ -23,6 +23,8 @@ type Return struct {
 	Ended time.Time `json:"ended"`
 	Drops int       `json:"drops,omitempty"` // if it was flapping
 	Down  bool      `json:"down,omitempty"`  // it has settled, but down
+	// Uncounted means that there may have been more drops, and that the last was before Ended.
+	Uncounted bool `json:"uncounted,omitempty"`
 }
 
 // maxReturns is how many links or devices a summary's first lines name. Its lists have them all.
@@ -120,7 +122,7 @@ func lineOf(a *Alert) line {
 	case a.Event == EventWithdrawn:
 		text += "; " + stateOf(a, a.Event)
 	case a.Occurrences > 1:
-		text += fmt.Sprintf("; %d times, until %s", a.Occurrences, formatTime(a.Ended))
+		text += fmt.Sprintf("; %d times or more, until %s", a.Occurrences, formatTime(a.Ended))
 	default:
 		text += joined("; ", "; lasted "+formatSpan(a.Since, a.Ended)+" from "+formatTime(a.Since), a.Reason)
 	}
@@ -149,13 +151,18 @@ func (r Return) story(zone *time.Location) string {
 		name = "T" + name[1:]
 	}
 
+	state := "up"
+	if r.Down {
+		state = "down"
+	}
+
 	switch {
 	case r.Drops == 0:
 		return fmt.Sprintf("%s was down for %s, from %s to %s.", name, formatSpan(r.Since, r.Ended), since, ended)
-	case r.Down:
-		return fmt.Sprintf("%s went down %d times since %s, and has stayed down since %s.", name, r.Drops, since, ended)
+	case r.Uncounted:
+		return fmt.Sprintf("%s went down at least %d times since %s, and now stays %s.", name, r.Drops, since, state)
 	}
-	return fmt.Sprintf("%s went down %d times since %s, and has stayed up since %s.", name, r.Drops, since, ended)
+	return fmt.Sprintf("%s went down %d times since %s, and has stayed %s since %s.", name, r.Drops, since, state, ended)
 }
 
 // summaryTitle says what is back, and then the worst that is still active or that came and went.
@@ -177,11 +184,11 @@ func summaryTitle(n *Notification) string {
 		missed = slices.DeleteFunc(missed, func(a *Alert) bool { return a.Level() < model.SeverityCritical })
 	}
 
-	title := joined("; ", whatIsBack(back), firstOf(fresh, "new"), firstOf(known, "still active"), firstOf(missed, "came and went"))
-	if title == "" {
-		title = cmp.Or(firstOf(inSection(n, summaryEnded), "ended"), firstOf(inSection(n, summaryRestarted), "restarted"))
+	lead := whatIsBack(back)
+	if lead == "" && len(fresh)+len(missed) == 0 { // the title must have some news
+		lead = cmp.Or(firstOf(inSection(n, summaryEnded), "ended"), firstOf(inSection(n, summaryRestarted), "restarted"))
 	}
-	return tagged(tag, title)
+	return tagged(tag, joined("; ", lead, firstOf(fresh, "new"), firstOf(known, "still active"), firstOf(missed, "came and went")))
 }
 
 func inSection(n *Notification, wanted int) []*Alert {
@@ -230,7 +237,7 @@ func flappingOf(a *Alert) string {
 	case !a.Flapping:
 		return ""
 	case a.Occurrences > 0:
-		return fmt.Sprintf("down %d times so far; a message follows when it has settled", a.Occurrences)
+		return fmt.Sprintf("down %d times or more; a message follows when it has settled", a.Occurrences)
 	}
 	return "it stays active until its input is steady"
 }

@@ -25,8 +25,10 @@ type flap struct {
 	Steps   int         `json:"steps,omitempty"` // of escalation
 
 	// These are set while it flaps.
-	Since        time.Time      `json:"since,omitzero"`
-	Drops        int            `json:"drops,omitempty"`
+	Since time.Time `json:"since,omitzero"`
+	Drops int       `json:"drops,omitempty"`
+	// Uncounted is set once its definition's flap_count holds it active, so that changes are not seen.
+	Uncounted    bool           `json:"uncounted,omitempty"`
 	Told         time.Time      `json:"told,omitzero"` // when people last heard of it
 	Severity     model.Severity `json:"severity,omitempty"`
 	Acknowledged bool           `json:"acknowledged,omitempty"`
@@ -91,6 +93,7 @@ func (t *Tracker) noteFlapping(e *Entry) {
 	if f.flapping() && (f.Latest == nil || f.Latest.Serial <= e.Serial) {
 		f.Latest = storedOf(e)
 		f.Acknowledged = f.Acknowledged || e.acknowledged()
+		f.Uncounted = f.Uncounted || e.Alert.Flapping
 	}
 	f.Steps = max(f.Steps, e.Sent.Steps)
 	t.touchFlap(f)
@@ -119,16 +122,24 @@ func (t *Tracker) settleFlaps(now time.Time) {
 		f.Since = UnlessAhead(f.Since, now)
 		f.Told = UnlessAhead(f.Told, now)
 
-		wait := flapWindow
-		if f.flapping() {
-			wait = flapSettle
+		if live := t.liveOccurrence(key); live != nil && live.Alert.Flapping {
+			f.Changed = now
 		}
-		live := t.liveOccurrence(key)
-		heldActive := live != nil && live.Alert.Flapping // by its definition's flap_count, so its changes are not seen
-		if now.Sub(f.Changed) >= wait && !heldActive || !t.gathers() {
+		if now.Sub(f.Changed) >= f.steadyAfter() || !t.gathers() {
 			t.settleFlap(f, now)
 		}
 	}
+}
+
+// steadyAfter is how long it must not change before it is over.
+func (f *flap) steadyAfter() time.Duration {
+	switch {
+	case f.Uncounted: // its definition has waited already
+		return settledWait
+	case f.flapping():
+		return flapSettle
+	}
+	return flapWindow
 }
 
 // settleFlap passes a root cause that has flapped to an outage, whose summary says how it ended.
@@ -149,7 +160,7 @@ func (t *Tracker) settleFlap(f *flap, now time.Time) {
 	}
 
 	o := t.outageFor(e, now)
-	o.noteReturn(e, message.Return{Since: f.Since, Ended: f.Changed, Drops: f.Drops, Down: e.Alert.Active})
+	o.noteReturn(e, message.Return{Since: f.Since, Ended: f.Changed, Drops: f.Drops, Uncounted: f.Uncounted, Down: e.Alert.Active})
 	t.limit(o, now.Add(settledWait))
 
 	n := &note{Outage: o.ID, Alert: e.Alert, Channels: f.Channels, Heard: f.Severity, Chain: DeriveID(e.Sent.Chain, "settled")}

@@ -233,7 +233,7 @@ type Gathering struct {
 // Gathering reports whether the messages about an alert are kept for a summary. key is its Series.
 func (t *Tracker) Gathering(key string) (Gathering, bool) {
 	if f := t.flaps[key]; f.flapping() && len(f.Channels) > 0 {
-		return Gathering{ReasonFlapping, f.Channels, f.Changed.Add(flapSettle)}, true
+		return Gathering{ReasonFlapping, f.Channels, f.Changed.Add(f.steadyAfter())}, true
 	}
 	if n := t.notes[key]; n != nil {
 		return Gathering{ReasonGathered, n.Channels, t.outages[n.Outage].Due}, true

@@ -210,7 +210,8 @@ func (t *Tracker) Informed(channel string, alerts []message.Alert) {
 func (t *Tracker) Firing(channel string) []message.Alert {
 	var alerts []message.Alert
 	for _, e := range t.entries {
-		if e.live() && slices.Contains(e.Sent.Channels, channel) {
+		folded := e.Sent.Folded && t.reachesPeople(channel)
+		if e.live() && !folded && slices.Contains(e.Sent.Channels, channel) {
 			shown := e.Alert
 			shown.Severity = t.severityOf(e).String()
 			shown.Announced = e.Sent.Severities

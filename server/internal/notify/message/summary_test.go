@@ -1,0 +1,82 @@
+package message
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+var outageBegan = time.Date(2026, 1, 5, 3, 0, 0, 0, time.UTC)
+
+func listed(label, event, severity, text string, changes ...func(*Alert)) Alert {
+	a := Alert{
+		ID: "id-" + label, Path: "/devices/" + label, Node: "berlin", Site: "Berlin", Label: label, Event: event, Severity: severity, Message: text,
+		Since: outageBegan, Ended: outageBegan.Add(time.Minute), Active: !IsEnd(event),
+	}
+	for _, change := range changes {
+		change(&a)
+	}
+	return a
+}
+
+func missed(a *Alert)    { a.Missed = true }
+func restarted(a *Alert) { a.Restart = true }
+func ofState(a *Alert)   { a.Variable = "state" }
+
+func summaryOf(back []Return, alerts ...Alert) *Notification {
+	n := &Notification{Event: EventDigest, Time: outageBegan, Sender: "hq", Summary: &Summary{Back: back}, Alerts: alerts}
+	return Wording{console: "https://hq.example.com"}.RenderOrDefault(n)
+}
+
+func TestSummaryOfAnOutage(t *testing.T) {
+	t.Parallel()
+	n := summaryOf([]Return{{Name: "Berlin", Link: true, Since: outageBegan, Ended: outageBegan.Add(42 * time.Minute)}},
+		listed("sw7", EventRaised, "error", "sw7 is down"),
+		listed("oven", EventKnown, "warning", "oven is hot"),
+		listed("cellar", EventResolved, "critical", "smoke in the <cellar>", missed),
+		listed("sw1", EventResolved, "error", "sw1 is down", missed, ofState),
+		listed("ups", EventResolved, "critical", "ups runs on battery"),
+		listed("sw1", EventRaised, "warning", "sw1 has restarted", restarted),
+	)
+
+	const title = "[ERROR] the link to Berlin is back after 42 min; new: Berlin: sw7 is down; still active: Berlin: oven is hot; came and went: Berlin: smoke in the <cellar>"
+	const end = `Came and went (1)
+
+critical: Berlin: smoke in the <cellar>; lasted 1 min from 2026-01-05 03:00:00 UTC
+  https://hq.example.com/#/alert?id=id-cellar
+
+Ended (1)
+
+resolved (critical): Berlin: ups runs on battery; lasted 1 min from 2026-01-05 03:00:00 UTC
+
+Restarted (1)
+
+Berlin / sw1`
+	if n.Title != title || !strings.HasSuffix(n.Text, end) || !n.Urgent() {
+		t.Errorf("got %s\n%s", n.Title, n.Text)
+	}
+	if page := HTML(n); strings.Contains(page, "<cellar>") || !strings.Contains(page, "was down for 42 min") || !strings.Contains(page, "Restarted (1)") {
+		t.Errorf("got %s", page)
+	}
+}
+
+func TestTitlesOfSummaries(t *testing.T) {
+	t.Parallel()
+	ended := listed("sw1", EventResolved, "error", "sw1 is down")
+	down := listed("sw1", EventRaised, "error", "sw1 is down", func(a *Alert) { a.Occurrences = 5 })
+	device := Return{Name: "sw1", Site: "Berlin", Since: outageBegan, Ended: outageBegan.Add(time.Hour)}
+	settledDown := Return{Name: "sw1", Site: "Berlin", Drops: 5, Down: true}
+
+	for want, n := range map[string]*Notification{
+		"[RECOVERED] Berlin / sw1 is back after 1 h":                              summaryOf([]Return{device}, ended),
+		"[RECOVERED] 2 devices at Berlin are back after up to 1 h":                summaryOf([]Return{device, device}, ended),
+		"[ERROR] Berlin / sw1 has stopped flapping, and is down":                  summaryOf([]Return{settledDown}, down),
+		"[SUMMARY] restarted: Berlin: sw2 has restarted":                          summaryOf(nil, listed("sw2", EventRaised, "warning", "sw2 has restarted", restarted)),
+		"[SUMMARY] ended: Berlin: sw1 is down (+1)":                               summaryOf(nil, ended, ended),
+		"[SUMMARY] ended: Berlin: sw1 is down; still active: Berlin: sw7 is down": summaryOf(nil, listed("sw7", EventKnown, "error", "sw7 is down"), ended),
+	} {
+		if n.Title != want {
+			t.Errorf("got %q, want %q", n.Title, want)
+		}
+	}
+}
