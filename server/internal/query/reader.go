@@ -140,7 +140,7 @@ func (s *series) add(page *history.Series, w window) int {
 		}
 		number := staleMarker
 		s.heldBack = p.Code == model.QualityHeldBack.Code()|tree.NoValue
-		if p.Good() || p.Code == model.QualityIncomplete.Code() {
+		if p.Usable() {
 			number = p.Number(page.Type)
 		} else if p.IsGap() && p.Code != archive.GapNoData && p.Code != archive.GapClock { // ends of pushed series, and jumps
 			s.beginGap(p, w)

@@ -124,7 +124,7 @@ func (s *sender) write(ctx context.Context, pages []page, pointsOf func(*page) [
 		samples := make([]prompb.Sample, len(points))
 		for i, point := range points {
 			samples[i] = prompb.Sample{Timestamp: point.Time, Value: math.Float64frombits(value.StaleNaN)}
-			if point.Good() {
+			if point.Usable() {
 				samples[i].Value = point.Number(p.key.Type)
 			}
 		}

@@ -79,6 +79,10 @@ func (p Point) HasValue() bool { return p.Code&(gapFlag|tree.NoValue) == 0 }
 // Good reports whether the point is a value of good quality.
 func (p Point) Good() bool { return p.Code == 0 }
 
+// Usable reports whether the point is good, or is a recorded result that lacks only a failed input. In
+// a large fleet some device is always down, and the totals must still have a history.
+func (p Point) Usable() bool { return p.Good() || p.Code == model.QualityIncomplete.Code() }
+
 // Quality returns the quality and its reason in words. A gap has the quality "gap".
 func (p Point) Quality() (quality, reason string) {
 	if !p.IsGap() {

@@ -22,7 +22,7 @@ type Bucket struct {
 	Holds bool // the last point is a good sample
 	Gap   bool // the period has a point that is not
 	// Estimated is set if release 0.2.0 made the rollup, if it was changed after its samples were
-	// deleted, or if it was cut out of a longer one.
+	// deleted, if it was cut out of a longer one, or if it has incomplete results of a recording rule.
 	Estimated bool
 }
 
