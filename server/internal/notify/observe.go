@@ -156,7 +156,8 @@ func (s *Service) addCurrent(list []Alert) {
 
 // ended completes an alert that is no longer open from the record that tells of its end.
 func (s *Service) ended(a *Alert) bool {
-	end, known := s.cfg.Alerts.End(a.ID)
+	at, _ := model.ParsePath(a.Key)
+	end, known := s.cfg.Alerts.EndAt(a.ID, at)
 	if known = known && (a.Key == "" || a.Key == end.Context.String()); known {
 		a.Active, a.Unknown, a.Reason, a.Ended = end.Withdrawn, false, end.Reason, end.At.Std().UTC()
 	}
