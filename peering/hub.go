@@ -127,9 +127,10 @@ type Hub struct {
 	// reconciling lets one Reconcile run at a time: a mirror must not be in use by an old link and a new one.
 	reconciling sync.Mutex
 
-	// mu guards links and refusals.
+	// mu guards links, starting and refusals.
 	mu       sync.Mutex
 	links    map[string]*running
+	starting []LinkConfig           // what Reconcile adds to links once the old ones have stopped
 	refusals map[string]pki.Refusal // why each stopped link was stopped
 	ctx      context.Context        //nolint:containedctx // the links' own: it ends with Run, and Reconcile is called by others
 }
@@ -250,12 +251,14 @@ func (h *Hub) Reconcile(wanted []LinkConfig) {
 		delete(h.links, name)
 		work.Go(r.stop)
 	}
+	h.starting = slices.DeleteFunc(slices.Clone(wanted), func(c LinkConfig) bool { return h.links[c.Name] != nil })
 	h.mu.Unlock()
 	work.Wait()
 	h.cfg.Lines.Forget(func(link string) bool {
 		return slices.ContainsFunc(wanted, func(c LinkConfig) bool { return c.Name == link })
 	})
 	h.mu.Lock()
+	h.starting = nil
 	var kept []*running
 	for name, cfg := range byName {
 		if r := h.links[name]; r != nil {

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"sync"
 )
 
@@ -95,7 +96,8 @@ func (h *Hub) admit(who pki.Peer) error {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	known, bothDial, reason := false, false, error(nil)
+	var unusable []*link
+	known, bothDial := false, false
 	for _, r := range h.links {
 		cfg := r.link.cfg
 		if cfg.Peer != who.Node {
@@ -104,23 +106,47 @@ func (h *Hub) admit(who pki.Peer) error {
 		switch known = true; {
 		case cfg.Role != who.Role().Other():
 		case cfg.Refused:
-			reason = refuse(cfg.Refusal) // applies unless the peer has another link, such as a recreated one
+			unusable = append(unusable, r.link) // it counts unless the peer has another link, such as a recreated one
 		case cfg.Dials:
 			bothDial = true
 		default:
 			return r.link.checkBlocked()
 		}
 	}
+
+	if err := h.checkStarting(who.Node, who.Role().Other()); err != nil {
+		return err
+	}
 	if bothDial {
 		return pki.Refuse(pki.WrongRole, "both nodes are set to dial this link")
 	}
-	if reason != nil {
-		return reason
+	if len(unusable) > 0 {
+		return refuseFor(unusable)
 	}
 	if known {
 		return pki.Refuse(pki.WrongRole, "the link with this node has the opposite roles")
 	}
 	return pki.Refuse(pki.UnknownNode, "there is no link with this node")
+}
+
+// checkStarting returns a temporary error while Reconcile has yet to start a link with a peer. Until
+// then, the peer's other links do not tell how it stands. The caller holds mu.
+func (h *Hub) checkStarting(peer model.NodeID, role pki.Role) error {
+	if slices.ContainsFunc(h.starting, func(c LinkConfig) bool { return c.Peer == peer && c.Role == role }) {
+		return model.Errorf(model.KindUnavailable, "the link is restarting at %s", h.cfg.Self.Name)
+	}
+	return nil
+}
+
+// refuseFor returns the error for a peer that has only these unusable links. It says revoked only if
+// all of them are, because a consumer then deletes what it has copied.
+func refuseFor(unusable []*link) *model.Error {
+	for _, l := range unusable {
+		if l.cfg.Refusal != pki.Revoked {
+			return refuse(l.cfg.Refusal)
+		}
+	}
+	return refuse(pki.Revoked)
 }
 
 // refuse returns the error for a link that may not be used.

@@ -27,7 +27,7 @@ func (h *Hub) caller(ctx context.Context) (*link, *peerConn, error) {
 	proven.conn.heard.Store(int64(h.now()))
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	refused := pki.Refuse(pki.WrongRole, "nothing is provided over this link")
+	var unusable []*link
 	for _, r := range h.links {
 		cfg := &r.link.cfg
 		switch {
@@ -35,14 +35,24 @@ func (h *Hub) caller(ctx context.Context) (*link, *peerConn, error) {
 		case !cfg.Refused:
 			return r.link, proven.conn, nil
 		default:
-			refused = refuse(cfg.Refusal) // applies unless the peer has another usable link
-			r.link.hasTold()
+			unusable = append(unusable, r.link)
 		}
 	}
+
 	if h.ctx != nil && h.ctx.Err() != nil { // Run removes the links before it stops serving
 		return nil, nil, model.Errorf(model.KindUnavailable, "the node is stopping")
 	}
-	return nil, nil, refused
+	if err := h.checkStarting(who.Node, pki.RoleProvider); err != nil {
+		return nil, nil, err
+	}
+	if len(unusable) == 0 {
+		return nil, nil, pki.Refuse(pki.WrongRole, "nothing is provided over this link")
+	}
+
+	for _, l := range unusable {
+		l.hasTold()
+	}
+	return nil, nil, refuseFor(unusable)
 }
 
 // Follow serves a consumer's urgent stream.
