@@ -62,7 +62,9 @@ import (
 // list is every module of a node. A new feature is one more line here. Observers are called, and
 // tasks are started, in this order: rights first, the API last.
 func (n *Node) list() []controller.Module {
-	notifier := notify.New(notify.Config{Env: n.env(), Alerts: n.alerts, Router: n.router, Pulse: n.alerts.Pulse, Address: n.APIAddress, Storable: n.storable})
+	notifier := notify.New(notify.Config{
+		Env: n.env(), Alerts: n.alerts, Router: n.router, Pulse: n.alerts.Pulse, Address: n.APIAddress, Storable: n.storable, CheckNames: n.checks.Names,
+	})
 	reporter := reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, IsDevice: n.devices.IsDevice, Search: n.api.Search})
 	n.api.Reports = reporter
 	siteService := sites.New(sites.Config{

@@ -73,17 +73,22 @@ func (r *Reader) Err() error {
 	return &model.Error{Kind: model.KindInvalid, Err: r.problems}
 }
 
-// DidYouMean returns a hint for an unknown name: the closest valid name, or else a list of them.
-func DidYouMean(name string, there []string) string {
-	best, least := "", max(2, len(name)/3)+1
+// Nearest returns the candidate that is closest to name, if one is within so many edits of it.
+func Nearest(name string, there []string, edits int) (best string, found bool) {
+	least := edits + 1
 	for _, candidate := range there {
 		if d := distance(strings.ToLower(name), strings.ToLower(candidate)); d < least {
 			best, least = candidate, d
 		}
 	}
+	return best, best != ""
+}
+
+// DidYouMean returns a hint for an unknown name: the closest valid name, or else a list of them.
+func DidYouMean(name string, there []string) string {
 	const most = 12
-	switch {
-	case best != "":
+	switch best, found := Nearest(name, there, max(2, len(name)/3)); {
+	case found:
 		return "did you mean " + best + "?"
 	case len(there) == 0:
 		return "there is none at all"

@@ -49,6 +49,7 @@ one setting from standard input, such as a table in CSV. Other settings take the
 			if ended, err := c.settled(cmd.Context(), at, &keep, done.GetRequest()); !ended || err != nil {
 				return err
 			}
+			c.warnOfRoute(ctx, at, path)
 			return c.printDone("created "+path.String(), doneJSON{done.GetId(), done.GetRevision(), done.GetMirrored(), done.GetVia()})
 		},
 	}

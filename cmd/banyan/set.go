@@ -126,6 +126,7 @@ hold back the others, and makes the exit code nonzero. Secrets cannot be argumen
 			if ended, err := c.settled(cmd.Context(), at, &keep, done.GetRequest()); !ended || err != nil {
 				return err
 			}
+			c.warnOfRoute(ctx, at, address.Path)
 			return c.printDone("set "+address.String(), doneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
 		},
 	}
@@ -170,6 +171,7 @@ func (c *cli) setSeveral(cmd *cobra.Command, args []string, flags *namedFlags, k
 	if ended, err := c.settled(cmd.Context(), at, keep, done.GetRequest()); !ended || err != nil {
 		return err
 	}
+	c.warnOfRoute(ctx, at, path)
 	return c.printDone("set "+path.String(), doneJSON{Revision: done.GetRevision(), Mirrored: done.GetMirrored(), Via: done.GetVia()})
 }
 

@@ -296,20 +296,14 @@ type lister interface{ Checks() []profiles.DeviceCheck }
 
 // declared returns the checks that a device in a scope has or could have, by name.
 func (s *Service) declared(in controller.View, scope model.Path) map[string][]*profiles.DeviceCheck {
-	all := map[string][]*profiles.DeviceCheck{PartLost.Name: {&PartLost}}
+	all := map[string][]*profiles.DeviceCheck{}
 	add := func(list []profiles.DeviceCheck) {
 		for i := range list {
 			all[list[i].Name] = append(all[list[i].Name], &list[i])
 		}
 	}
-	sources := []any{s.cfg.Profiles(in)}
-	for _, driver := range s.cfg.Drivers {
-		sources = append(sources, driver)
-	}
-	for _, source := range sources {
-		if l, lists := source.(lister); lists {
-			add(l.Checks())
-		}
+	for _, list := range s.listed(in) {
+		add(list)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -319,4 +313,15 @@ func (s *Service) declared(in controller.View, scope model.Path) map[string][]*p
 		}
 	}
 	return all
+}
+
+// listed returns the checks that profiles and drivers have, whether or not a device uses them.
+func (s *Service) listed(in controller.View) [][]profiles.DeviceCheck {
+	lists := [][]profiles.DeviceCheck{{PartLost}, s.cfg.Profiles(in).Checks()}
+	for _, driver := range s.cfg.Drivers {
+		if l, has := driver.(lister); has {
+			lists = append(lists, l.Checks())
+		}
+	}
+	return lists
 }

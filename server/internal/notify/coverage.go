@@ -101,6 +101,7 @@ type coverage struct {
 	at      time.Time
 	problem string // why the route can match no alert
 	warning string // names a path of the route that matches nothing
+	labels  labelCoverage
 }
 
 // selectsAnAlert reports whether the route's paths lead to one of the alerts that it tracks.
@@ -120,7 +121,7 @@ func (d *dispatcher) coverageOf(r *routed, now time.Time) coverage {
 		wait = scanInterval
 	}
 	if head := d.cfg.Tree.ChangeHead(); c.at.IsZero() || head != c.change && now.Sub(c.at).Abs() >= wait {
-		*c = coverage{head, now, d.selectsNothing(r.route), d.danglingPath(r.route)}
+		*c = coverage{head, now, d.selectsNothing(r.route), d.danglingPath(r.route), c.labels}
 	}
 	return *c
 }
@@ -179,6 +180,9 @@ func (s *Service) checks(ctx context.Context, by access.Principal) (found []doct
 		}
 		for _, r := range d.routes {
 			all, routes = append(all, &r.bound), routes+1
+			if doubt := r.doubt(); doubt != "" && controller.Sees(decider, by, &r.context) {
+				found = append(found, doctor.Found(check, doctor.Warning, "correct it, unless what it names is yet to come", "%s may have a misspelt setting: %s", r.context.Path, doubt))
+			}
 			if r.works() && r.route.author == nil && controller.Sees(decider, by, &r.context) {
 				found = append(found, doctor.Found("authors", doctor.Warning, "check where it sends, then set its channel again to become its author",
 					"%s was saved by an older release, and sends alerts regardless of its author's rights", r.context.Path))
@@ -214,6 +218,14 @@ func (s *Service) checks(ctx context.Context, by access.Principal) (found []doct
 		found = append(found, doctor.Good(check, "channels and routes work, and a route takes every active alert"))
 	}
 	return found
+}
+
+// doubt returns the warning of a route that is not failing.
+func (r *routed) doubt() string {
+	if len(r.published) < 2 || r.published[0].Text() == stateFailing {
+		return ""
+	}
+	return r.published[1].Text()
 }
 
 // takes reports whether a route matches an alert.

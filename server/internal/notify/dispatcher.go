@@ -31,6 +31,7 @@ type dispatcher struct {
 	work     sync.WaitGroup
 	vanished map[string]vanishing // by the alert's ID
 	retagged coverage
+	origins  labelOrigins
 	decider  *access.Decider     // that the open alerts were last compared with
 	named    map[string][]string // the routes and heartbeats that name each channel
 	scanAt   time.Time

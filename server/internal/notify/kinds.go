@@ -222,9 +222,9 @@ var routeSchema = model.Schema{
 	}, authors.Settings),
 	Variables: []model.Variable{
 		{Name: "state", Type: model.TypeString, Description: "ok, off-duty (outside its schedule), failing or disabled."},
-		{Name: "detail", Type: model.TypeString, Description: "Why it is failing."},
+		{Name: "detail", Type: model.TypeString, Description: "Why it is failing, or what it names that is unknown."},
 		{Name: "alerts", Type: model.TypeInt64, Description: "Open alerts that it matches."},
 		{Name: "notifications", Type: model.TypeInt64, Description: "Notifications that it has queued since the node started."},
 	},
-	Functions: []model.Function{routeTestFunction},
+	Functions: []model.Function{routeTestFunction, routeCheckFunction},
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"banyan/model"
@@ -210,10 +211,16 @@ func (d *dispatcher) routeState(r *routed, now time.Time) (state, detail string,
 	if covered.problem != "" && !r.selectsAnAlert() {
 		return stateFailing, covered.problem, alerts
 	}
-	if !r.route.schedule.covers(now) {
-		return stateOffDuty, covered.warning, alerts
+	labels := d.labelCoverageOf(r, now)
+	if labels.problem != "" {
+		return stateFailing, labels.problem, alerts
 	}
-	return stateOK, covered.warning, alerts
+
+	detail = strings.Trim(covered.warning+"; "+labels.warning, "; ")
+	if !r.route.schedule.covers(now) {
+		return stateOffDuty, detail, alerts
+	}
+	return stateOK, detail, alerts
 }
 
 // publishValues publishes the values that have changed. They are in the order of the schema.

@@ -34,7 +34,10 @@ var routeTestColumns = []model.Column{
 }
 
 // Call answers which channels the route would notify.
-func (c routes) Call(_ context.Context, at *tree.Context, _ string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
+func (c routes) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
+	if function == functionCheck {
+		return c.service.checkRoute(ctx, at)
+	}
 	s, given := c.service, controller.ArgumentsOf(arguments)
 	r, err := newRoute(at.Path.String(), at.SettingNamed)
 	if err != nil {

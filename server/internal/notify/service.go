@@ -29,6 +29,8 @@ type Config struct {
 	Pulse func(ctx context.Context) error
 	// Address is the API listener's HOST:PORT, for links to the console.
 	Address func() string
+	// CheckNames is checks.Service.Names.
+	CheckNames func(below model.Path, sees func(*tree.Context) bool) (names map[string]bool, complete bool)
 }
 
 // Service is the module. The routes and the queue belong to the goroutine of Run.
@@ -72,7 +74,7 @@ func (s *Service) Module() controller.Module {
 			{Schema: webhookSchema, Kind: channel}, {Schema: emailSchema, Kind: channel}, {Schema: alertmanagerSchema, Kind: channel},
 			{Schema: xmppSchema, Kind: channel},
 			{Schema: heartbeatSchema, Kind: controller.Kind{Controller: heartbeats{service: s}, Folder: channelsPath}},
-			{Schema: routeSchema, Kind: controller.Kind{Controller: routes{service: s}, Folder: routesPath, Implied: authors.Implied, Shows: map[string]bool{functionTest: true}}},
+			{Schema: routeSchema, Kind: controller.Kind{Controller: routes{service: s}, Folder: routesPath, Implied: authors.Implied, Shows: map[string]bool{functionCheck: true, functionTest: true}}},
 		},
 		Roots:   []controller.Root{{Path: channelsPath, Label: "Channels"}, {Path: routesPath, Label: "Routes"}},
 		Observe: s.observe,

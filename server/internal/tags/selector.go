@@ -81,3 +81,26 @@ func (s Selector) Matches(tags model.Tags) bool {
 	}
 	return true
 }
+
+// Term is one condition of a selector. KEY alone is a negated term with the empty value.
+type Term struct {
+	Key, Value string
+	Negated    bool
+}
+
+// Terms returns the conditions, sorted by key. Those of one key that are not negated are alternatives.
+func (s Selector) Terms() (terms []Term) {
+	for key, values := range s.oneOf {
+		for _, value := range values {
+			terms = append(terms, Term{Key: key, Value: value})
+		}
+	}
+	for key, values := range s.noneOf {
+		for _, value := range values {
+			terms = append(terms, Term{Key: key, Value: value, Negated: true})
+		}
+	}
+
+	slices.SortStableFunc(terms, func(a, b Term) int { return strings.Compare(a.Key, b.Key) })
+	return terms
+}
