@@ -453,7 +453,8 @@ func (l *pagingLane) checkMessages(listed listing) {
 				l.fail("W2", "%s was reported as withdrawn for the reason %q, although it has recovered", a.ID, a.Reason)
 			case lastID != "" && o.began.Before(l.occurrences[lastID].began):
 				l.fail("W2", "%s of %s comes after a message about a later occurrence", m.Event, a.ID)
-			case o.quiet && o.ended != "" && before.event == "" && !a.Unknown: // a tier that is cut off cannot know that
+			// A tier that is cut off cannot know that, and a later occurrence replaces the record that says so.
+			case o.quiet && o.ended != "" && before.event == "" && !a.Unknown && !(a.Missed && o != l.latest):
 				l.fail("W3", "%s began and ended in maintenance", a.ID)
 			case a.Missed && before.event != "" && l.gather == 0:
 				l.fail("W2", "%s is called missed after it was sent", a.ID)

@@ -266,11 +266,10 @@ nodes:
 		t.Errorf("a user who may see one device of the site is told %s", got)
 	}
 	tr.signal(berlin, syscall.SIGCONT)
-	const again = "reminder /north/berlin/alerts/hot 1" // it is still active when its suppression ends
-	expect("warning 0 0 1", again, "resolved /north/alerts/link-down 1")
+	expect("warning 0 0 1", "resolved /north/alerts/link-down 1") // a link that returns repeats nothing
 
 	tr.setText("berlin", "/devices/switch:hang", "true")
 	expect("down 1 500 2", "raised /north/berlin/alerts/device-down 1")
 	tr.setText("berlin", "/devices/switch:hang", "false")
-	expect("warning 0 0 1", again, "resolved /north/berlin/alerts/device-down 1")
+	expect("warning 0 0 1", "reminder /north/berlin/alerts/hot 1", "resolved /north/berlin/alerts/device-down 1")
 }

@@ -53,22 +53,29 @@ func (t *Tracker) explanation(e *Entry) *Entry {
 }
 
 // updateHiding decides whether a root cause hides an alert. When that ends, an alert that was sent
-// before is not repeated: the receivers know it, and a link that flaps would repeat it each time.
+// before is repeated only after the single outage of a device. A link's outage changes nothing at its
+// site, and whatever flaps would repeat it each time.
 func (t *Tracker) updateHiding(e *Entry, now time.Time) {
 	if t.entries[e.Alert.ID] != e {
 		return
 	}
 	was := e.Hiding
 
-	switch {
-	case e.Cause != "" && (t.explanation(e) != nil || fault.Planted(fault.UntoldCauseSuppresses)):
+	switch cause := t.explanation(e); {
+	case cause != nil:
+		e.Hiding = BehindCause
+		e.repeatAfterCause = !cause.ofLink() && !t.flaps[cause.Alert.Series()].recurring()
+	case e.Cause != "" && fault.Planted(fault.UntoldCauseSuppresses):
 		e.Hiding = BehindCause
 	case was == BehindCause && e.Blind:
 		e.Hiding = AwaitingInput
 		e.causeEnded = now
 	case was == AwaitingInput && e.Blind && now.Sub(e.causeEnded) < causeGrace:
-	default:
+	case was != Shown:
 		e.Hiding = Shown
+		if e.repeatAfterCause {
+			e.outdate(ReasonSuppressionEnded)
+		}
 	}
 
 	if e.Hiding != was {

@@ -107,10 +107,11 @@ func inputOf(a *message.Alert) Input {
 
 // watch is not stored, so its timers count only the time for which this process has watched.
 type watch struct {
-	unknownSince time.Time
-	causeEnded   time.Time // in AwaitingInput
-	holdEnds     time.Time // of a hold that a stale mirror no longer shows
-	ackSeen      bool      // an observation has had the acknowledgement
+	unknownSince     time.Time
+	causeEnded       time.Time // in AwaitingInput
+	repeatAfterCause bool      // a reminder is due when it is Shown again
+	holdEnds         time.Time // of a hold that a stale mirror no longer shows
+	ackSeen          bool      // an observation has had the acknowledgement
 }
 
 // Told reports whether the route has sent the alert.

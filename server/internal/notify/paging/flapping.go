@@ -38,6 +38,9 @@ type flap struct {
 
 func (f *flap) flapping() bool { return f != nil && f.Drops > 0 }
 
+// recurring reports whether it has had more than one outage lately.
+func (f *flap) recurring() bool { return f != nil && len(f.Raises) > 1 || f.flapping() }
+
 // noteRaise counts a new occurrence of a root cause. One that flaps continues the escalation of those
 // before it, since none of them may last long enough to escalate.
 func (t *Tracker) noteRaise(e *Entry, s Situation) {

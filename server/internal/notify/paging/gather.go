@@ -170,7 +170,11 @@ func (t *Tracker) keep(o *outage, e *Entry, event string, shown message.Alert, p
 	}
 
 	before := n.Alert
-	if event != message.EventDigest {
+	switch event {
+	case message.EventDigest:
+	case message.EventReminder: // it is no news
+		shown.Event = e.presentEvent()
+	default:
 		shown.Event = event
 	}
 	if before.Event == message.EventRaised && e.live() && !e.acknowledged() { // they have yet to hear that

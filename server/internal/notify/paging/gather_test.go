@@ -243,6 +243,23 @@ func TestReturningLinkRepeatsNothing(t *testing.T) {
 	s.expect(time.Hour, "1 ops resolved link")
 }
 
+func TestReturningDeviceRepeatsItsAlertsOnlyOnce(t *testing.T) {
+	t.Parallel()
+	s := newStory(t)
+	s.at("oven", "hot", "oven")
+	s.expect(time.Minute, "1 ops raised oven")
+	for id, reminder := range [][]string{{"1 ops reminder oven"}, nil, nil} {
+		down := fmt.Sprint("down", id)
+		s.deviceDown(down, "oven")
+		s.set("oven", behind(down))
+		s.run(30 * time.Second)
+		s.end(down)
+		s.run(10 * time.Second)
+		s.set("oven", known)
+		s.expect(time.Minute, reminder...)
+	}
+}
+
 func TestRemovedRouteSendsWhatItHasGathered(t *testing.T) {
 	t.Parallel()
 	s := newStory(t, "channel=mail")

@@ -148,10 +148,9 @@ func (t *Tracker) noteRecovery(e *Entry, now time.Time) {
 		t.touchFlap(f)
 	}
 
-	again := f != nil && len(f.Raises) > 1
 	switch {
 	case f.flapping():
-	case e.ofLink(), e.Alert.Affected > 0, again, t.outageOf(e) != nil, t.failedTogether(e):
+	case e.ofLink(), e.Alert.Affected > 0, f.recurring(), t.outageOf(e) != nil, t.failedTogether(e):
 		o := t.outageFor(e, now)
 		o.noteReturn(e, message.Return{Since: e.Alert.Since, Ended: e.Alert.Ended})
 		t.prolong(o, now)
