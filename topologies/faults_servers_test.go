@@ -36,7 +36,13 @@ func noError(t *testing.T, err error) {
 func background(t *testing.T, cmd *exec.Cmd) (stop func()) {
 	t.Helper()
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	noError(t, cmd.Start())
+
+	// Pdeathsig comes when the starting thread ends, and another test's nursery may take and end any free one.
+	own, started := newNursery(false), make(chan error)
+	t.Cleanup(own.close)
+	own.orders <- func() { started <- cmd.Start() }
+	noError(t, <-started)
+
 	stop = func() {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
