@@ -10,6 +10,7 @@ import (
 	"banyan/access"
 	"banyan/model"
 	"banyan/proto/apiv1"
+	"banyan/server/internal/alerts/lifecycle"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/references"
 	"banyan/server/internal/tenancy"
@@ -83,7 +84,9 @@ func (s *Service) addContexts(list *inventory, who access.Principal, point model
 		switch c := &all[i]; {
 		case !s.sees(who, c):
 		case c.Schema.Kind == access.KindOpenAlert:
-			alerts++
+			if lifecycle.IsOpen(c.SettingNamed(lifecycle.SettingState).Text()) {
+				alerts++
+			}
 		case c.Schema.Kind == controller.KindNode:
 			nodes++
 		default:

@@ -2,6 +2,7 @@ package lifecycle
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 	"time"
 
@@ -46,6 +47,12 @@ func (r *Record) EndOfEarlier(id string) (End, bool) {
 func (r *Record) TellsOfRecovery(now model.Time) bool {
 	recovered := !r.Active || r.Previous.ID != "" && !r.Previous.Withdrawn
 	return recovered && !r.Local && time.Duration(now-r.ClosedAt).Abs() < RetainFor
+}
+
+// IsOpen reports whether a stored record is of an open alert, and not only retained.
+func IsOpen(state string) bool {
+	var r Record
+	return json.Unmarshal([]byte(state), &r) == nil && r.Open()
 }
 
 // Surplus returns those of the closed records that exceed MaxRetained. A tier waits for an end only
