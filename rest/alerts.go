@@ -13,6 +13,7 @@ import (
 type Alerts interface {
 	ListAlerts(context.Context, *apiv1.ListAlertsRequest) (*apiv1.ListAlertsResponse, error)
 	GetAlert(context.Context, *apiv1.GetAlertRequest) (*apiv1.GetAlertResponse, error)
+	ExplainAlert(context.Context, *apiv1.ExplainAlertRequest) (*apiv1.ExplainAlertResponse, error)
 	ActOnAlert(context.Context, *apiv1.ActOnAlertRequest) (*apiv1.ActOnAlertResponse, error)
 	GetAlertStats(context.Context, *apiv1.GetAlertStatsRequest) (*apiv1.AlertStats, error)
 	// StreamAlerts sends all open alerts and then their changes, until the context ends.
@@ -110,6 +111,7 @@ func (h *Handler) addAlerts() {
 		})
 		return &alertStatsAnswer{AlertStatsOf(stats)}, err
 	})
+	h.addAlertExplanation()
 	h.api.OpenAPI().Components.Schemas.Schema(alertChangesType, true, "AlertChanges")
 	register(h, operation{
 		id: "watchAlerts", tag: "alerts", method: http.MethodGet, path: "/alert-stream", summary: "Subscribe to open alerts",

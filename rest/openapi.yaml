@@ -258,6 +258,34 @@ components:
         - open_shelved
         - open_in_maintenance
       type: object
+    AlertDelivery:
+      properties:
+        channel:
+          description: The channel's path.
+          type: string
+        detail:
+          description: The receiver's answer, or the error.
+          type: string
+        event:
+          description: The notification's event.
+          examples:
+            - raised
+          type: string
+        fallback:
+          description: It is the copy of a notification that failed or was late.
+          type: boolean
+        outcome:
+          description: queued, retrying, delivered or failed.
+          type: string
+        time:
+          description: The time of its outcome.
+          type: string
+      required:
+        - time
+        - channel
+        - event
+        - outcome
+      type: object
     AlertDetail:
       properties:
         alert:
@@ -323,6 +351,40 @@ components:
         - node
         - before
       type: object
+    AlertExplanation:
+      properties:
+        alert:
+          $ref: "#/components/schemas/Alert"
+          description: Its latest state.
+        closed:
+          description: It is no longer open.
+          type: boolean
+        gaps:
+          description: What the answer lacks.
+          items:
+            $ref: "#/components/schemas/AlertRoutingGap"
+          type: array
+        other_deliveries:
+          description: Deliveries that belong to none of routes, such as those of a removed route or an older release.
+          items:
+            $ref: "#/components/schemas/AlertDelivery"
+          type: array
+        routes:
+          description: The routes of this node and of those below it; unmatched ones last.
+          items:
+            $ref: "#/components/schemas/AlertRouting"
+          type: array
+        summary:
+          description: The answer in one sentence.
+          examples:
+            - No route takes it.
+          type: string
+      required:
+        - alert
+        - closed
+        - summary
+        - routes
+      type: object
     AlertFlood:
       properties:
         from:
@@ -339,6 +401,24 @@ components:
         - from
         - until
         - raised
+      type: object
+    AlertNextStep:
+      properties:
+        channel:
+          description: The channel's path.
+          type: string
+        event:
+          description: The notification's event, or fallback.
+          examples:
+            - escalated
+          type: string
+        time:
+          description: The earliest time at which it is sent.
+          type: string
+      required:
+        - time
+        - channel
+        - event
       type: object
     AlertOccurrence:
       properties:
@@ -397,6 +477,70 @@ components:
       required:
         - alerts
         - total
+      type: object
+    AlertRouting:
+      properties:
+        assumed:
+          description: Nothing was recorded, and the reason follows from the present settings.
+          type: boolean
+        cause:
+          description: The ID of the root-cause alert.
+          type: string
+        cause_message:
+          description: The message of that alert.
+          type: string
+        deliveries:
+          description: Oldest first.
+          items:
+            $ref: "#/components/schemas/AlertDelivery"
+          type: array
+        next:
+          description: What it will send unless the alert changes, earliest first.
+          items:
+            $ref: "#/components/schemas/AlertNextStep"
+          type: array
+        node:
+          description: The node that has the route.
+          type: string
+        reason:
+          description: Why it sends nothing, or nothing more.
+          examples:
+            - shelved
+          type: string
+        route:
+          description: The route's path.
+          type: string
+        state:
+          description: notified, failing, sent, pending, held, skipped, unmatched or unknown.
+          examples:
+            - held
+          type: string
+        text:
+          description: The reason as a clause.
+          type: string
+        window:
+          description: The path of the maintenance window.
+          type: string
+      required:
+        - route
+        - node
+        - state
+      type: object
+    AlertRoutingGap:
+      properties:
+        node:
+          description: The node that it concerns.
+          type: string
+        reason:
+          description: unreachable, too-old, not-visible, unsearched or truncated.
+          type: string
+        text:
+          description: The same as a sentence.
+          type: string
+      required:
+        - node
+        - reason
+        - text
       type: object
     AlertSource:
       properties:
@@ -3863,6 +4007,66 @@ paths:
                 $ref: "#/components/schemas/Problem"
           description: An internal error. The node's log has the details.
       summary: Acknowledge, shelve, assign or comment on an alert
+      tags:
+        - alerts
+  /alerts/{id}/explanation:
+    get:
+      description: For an open or a closed alert. It has only the routes, channels, maintenance windows and root causes that the caller may see.
+      operationId: explainAlert
+      parameters:
+        - description: The alert's ID. For an open alert, a unique prefix of at least 4 characters is enough.
+          in: path
+          name: id
+          required: true
+          schema:
+            description: The alert's ID. For an open alert, a unique prefix of at least 4 characters is enough.
+            examples:
+              - k3v9q2xa1njd5c8
+            maxLength: 64
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AlertExplanation"
+          description: OK
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request is malformed or invalid.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The token is missing, invalid or expired.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The resource does not exist, or is hidden from the caller.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An internal error. The node's log has the details.
+      summary: Explain who was notified of an alert, or why not
       tags:
         - alerts
   /children/{path}:

@@ -147,7 +147,8 @@ var routeAsks = map[string]ask{
 	"GET /api/v1/tail":                 {},
 	"GET /api/v1/search":               {},
 	"GET /api/v1/alerts":               {}, "GET /api/v1/alert-stream": {}, "GET /api/v1/alert-stats": {}, "GET /api/v1/alerts/{id}": {hides: true},
-	"POST /api/v1/alerts/{id}/actions": {body: `{"action":"comment","comment":"x"}`, need: model.RightOperate},
+	"GET /api/v1/alerts/{id}/explanation": {hides: true},
+	"POST /api/v1/alerts/{id}/actions":    {body: `{"action":"comment","comment":"x"}`, need: model.RightOperate},
 
 	"GET /api/v1/status":   {},
 	"GET /api/v1/count":    {},

@@ -34,6 +34,7 @@ import (
 	"banyan/server/internal/links"
 	"banyan/server/internal/models"
 	"banyan/server/internal/notify"
+	"banyan/server/internal/notify/explanation"
 	"banyan/server/internal/outage"
 	"banyan/server/internal/proxies"
 	"banyan/server/internal/push"
@@ -188,7 +189,10 @@ func (n *Node) compose(context.Context) error {
 	})
 	n.receivers = receiver.New(receiver.Config{Env: env, Router: n.router, Archive: n.history.Archive()})
 	n.models = models.New(models.Config{Env: env, Decider: n.router.Decider, Query: n.query, Receivers: n.receivers})
-	n.alerts = alerts.New(alerts.Config{Env: env, Router: n.router, Logs: n.logs, History: n.history, Query: n.query, Records: n.models, Checks: n.checks, Topology: n.topology, API: func() alerts.API { return n.api }})
+	n.alerts = alerts.New(alerts.Config{
+		Env: env, Router: n.router, Logs: n.logs, History: n.history, Query: n.query, Records: n.models, Checks: n.checks, Topology: n.topology,
+		API: func() alerts.API { return n.api }, Explainer: explanation.Service{Env: env, Router: n.router},
+	})
 	n.tenants = tenants.New(tenants.Config{
 		Env: env, Policies: n.auth.Policies, Router: n.router, Logs: n.logs, History: n.history, IsDevice: n.devices.IsDevice,
 		Enrolment: n.peers.Enrolment,

@@ -391,6 +391,9 @@ func (o *outsider) handlesAlert() {
 	id := member(data["alerts"].([]any)[0], "id")
 	done := o.good("actOnAlert", outsiderGiven{"id": id, "body": map[string]any{"action": "acknowledge"}})
 	listed, shown := o.good("listAlerts", outsiderGiven{"path": "/alerts/always"}), o.good("getAlert", outsiderGiven{"id": id})
+	if explained := o.good("explainAlert", outsiderGiven{"id": id}); explained["summary"] != "No route takes it." {
+		o.t.Errorf("%v", explained)
+	}
 	stats := o.good("getAlertStats", outsiderGiven{"path": "/alerts/always"})
 	if member(done, "alert", "acknowledged_by") != "admin@hq" || listed["total"] != 1.0 || len(shown["timeline"].([]any)) < 2 || stats["open"] != 1.0 {
 		o.t.Errorf("%v, %v, %v, %v", done, listed, shown, stats)

@@ -91,7 +91,7 @@ var matrixKinds = map[string]matrixEntry{
 
 // matrixArguments are given to the functions that need them. The key is KIND:FUNCTION or FUNCTION.
 var matrixArguments = map[string][]string{
-	"alert:test": {"from={hour ago}"}, "route:test": {"path={root}/devices/pump"}, "devices:test": {"kind=simulator",
+	"alert:test": {"from={hour ago}"}, "route:explain": {"alert={id}"}, "route:test": {"path={root}/devices/pump"}, "devices:test": {"kind=simulator",
 		`hints={"columns":[{"name":"name","type":"string"},{"name":"value","type":"string"}],"rows":[]}`},
 	"checks:set": {"check=certificate", "delay=2s"}, "checks:unset": {"check=certificate"}, "checks:accept": {"path={root}/devices"},
 	"discover": {"subnet=no subnet"}, "download": {"id={run}"}, "log": {"run=1"}, "cancel": {"run=1"}, "behind": {"position=1"},

@@ -774,6 +774,29 @@ type AlertCounts struct {
 	Withdrawn int64 `json:"withdrawn"`
 }
 
+// AlertDelivery defines model for AlertDelivery.
+type AlertDelivery struct {
+	// Channel The channel's path.
+	Channel string `json:"channel"`
+
+	// Detail The receiver's answer, or the error.
+	Detail *string `json:"detail,omitempty"`
+
+	// Event The notification's event.
+	//
+	// Examples: raised
+	Event string `json:"event"`
+
+	// Fallback It is the copy of a notification that failed or was late.
+	Fallback *bool `json:"fallback,omitempty"`
+
+	// Outcome queued, retrying, delivered or failed.
+	Outcome string `json:"outcome"`
+
+	// Time The time of its outcome.
+	Time string `json:"time"`
+}
+
 // AlertDetail defines model for AlertDetail.
 type AlertDetail struct {
 	Alert Alert `json:"alert"`
@@ -822,6 +845,28 @@ type AlertExpiry struct {
 	Node string `json:"node"`
 }
 
+// AlertExplanation defines model for AlertExplanation.
+type AlertExplanation struct {
+	Alert Alert `json:"alert"`
+
+	// Closed It is no longer open.
+	Closed bool `json:"closed"`
+
+	// Gaps What the answer lacks.
+	Gaps *[]AlertRoutingGap `json:"gaps,omitempty"`
+
+	// OtherDeliveries Deliveries that belong to none of routes, such as those of a removed route or an older release.
+	OtherDeliveries *[]AlertDelivery `json:"other_deliveries,omitempty"`
+
+	// Routes The routes of this node and of those below it; unmatched ones last.
+	Routes []AlertRouting `json:"routes"`
+
+	// Summary The answer in one sentence.
+	//
+	// Examples: No route takes it.
+	Summary string `json:"summary"`
+}
+
 // AlertFlood defines model for AlertFlood.
 type AlertFlood struct {
 	// From Its start.
@@ -832,6 +877,20 @@ type AlertFlood struct {
 
 	// Until Its end.
 	Until string `json:"until"`
+}
+
+// AlertNextStep defines model for AlertNextStep.
+type AlertNextStep struct {
+	// Channel The channel's path.
+	Channel string `json:"channel"`
+
+	// Event The notification's event, or fallback.
+	//
+	// Examples: escalated
+	Event string `json:"event"`
+
+	// Time The earliest time at which it is sent.
+	Time string `json:"time"`
 }
 
 // AlertOccurrence defines model for AlertOccurrence.
@@ -871,6 +930,58 @@ type AlertPage struct {
 
 	// Total How many there are on all pages.
 	Total int64 `json:"total"`
+}
+
+// AlertRouting defines model for AlertRouting.
+type AlertRouting struct {
+	// Assumed Nothing was recorded, and the reason follows from the present settings.
+	Assumed *bool `json:"assumed,omitempty"`
+
+	// Cause The ID of the root-cause alert.
+	Cause *string `json:"cause,omitempty"`
+
+	// CauseMessage The message of that alert.
+	CauseMessage *string `json:"cause_message,omitempty"`
+
+	// Deliveries Oldest first.
+	Deliveries *[]AlertDelivery `json:"deliveries,omitempty"`
+
+	// Next What it will send unless the alert changes, earliest first.
+	Next *[]AlertNextStep `json:"next,omitempty"`
+
+	// Node The node that has the route.
+	Node string `json:"node"`
+
+	// Reason Why it sends nothing, or nothing more.
+	//
+	// Examples: shelved
+	Reason *string `json:"reason,omitempty"`
+
+	// Route The route's path.
+	Route string `json:"route"`
+
+	// State notified, failing, sent, pending, held, skipped, unmatched or unknown.
+	//
+	// Examples: held
+	State string `json:"state"`
+
+	// Text The reason as a clause.
+	Text *string `json:"text,omitempty"`
+
+	// Window The path of the maintenance window.
+	Window *string `json:"window,omitempty"`
+}
+
+// AlertRoutingGap defines model for AlertRoutingGap.
+type AlertRoutingGap struct {
+	// Node The node that it concerns.
+	Node string `json:"node"`
+
+	// Reason unreachable, too-old, not-visible, unsearched or truncated.
+	Reason string `json:"reason"`
+
+	// Text The same as a sentence.
+	Text string `json:"text"`
 }
 
 // AlertSource defines model for AlertSource.
@@ -3872,6 +3983,13 @@ type ClientInterface interface {
 	// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
 	ActOnAlert(ctx context.Context, id string, body ActOnAlertJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ExplainAlert Explain who was notified of an alert, or why not
+	//
+	// For an open or a closed alert. It has only the routes, channels, maintenance windows and root causes that the caller may see.
+	//
+	// Corresponds with GET /alerts/{id}/explanation (the `ExplainAlert` operationId).
+	ExplainAlert(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListChildren List the children of a path
 	//
 	// Paged, in name order. The root can always be listed. Any other path must be visible to the caller, or be an ancestor of one that is.
@@ -4392,6 +4510,23 @@ func (c *Client) ActOnAlertWithBody(ctx context.Context, id string, contentType 
 // Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
 func (c *Client) ActOnAlert(ctx context.Context, id string, body ActOnAlertJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewActOnAlertRequest(c.Server, id, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ExplainAlert Explain who was notified of an alert, or why not
+//
+// For an open or a closed alert. It has only the routes, channels, maintenance windows and root causes that the caller may see.
+//
+// Corresponds with GET /alerts/{id}/explanation (the `ExplainAlert` operationId).
+func (c *Client) ExplainAlert(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewExplainAlertRequest(c.Server, id)
 	if err != nil {
 		return nil, err
 	}
@@ -5654,6 +5789,40 @@ func NewActOnAlertRequestWithBody(server string, id string, contentType string, 
 	}
 
 	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewExplainAlertRequest constructs an http.Request for the ExplainAlert method
+func NewExplainAlertRequest(server string, id string) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/alerts/%s/explanation", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
 
 	return req, nil
 }
@@ -8871,6 +9040,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /alerts/{id}/actions (the `ActOnAlert` operationId).
 	ActOnAlertWithResponse(ctx context.Context, id string, body ActOnAlertJSONRequestBody, reqEditors ...RequestEditorFn) (*ActOnAlertResponse, error)
 
+	// ExplainAlertWithResponse Explain who was notified of an alert, or why not
+	//
+	// For an open or a closed alert. It has only the routes, channels, maintenance windows and root causes that the caller may see.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /alerts/{id}/explanation (the `ExplainAlert` operationId).
+	ExplainAlertWithResponse(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*ExplainAlertResponse, error)
+
 	// ListChildrenWithResponse List the children of a path
 	//
 	// Paged, in name order. The root can always be listed. Any other path must be visible to the caller, or be an ancestor of one that is.
@@ -9560,6 +9738,54 @@ func (r ActOnAlertResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ActOnAlertResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ExplainAlertResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *AlertExplanation
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ExplainAlertResponse) GetJSON200() *AlertExplanation {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ExplainAlertResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ExplainAlertResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ExplainAlertResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ExplainAlertResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ExplainAlertResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -11537,6 +11763,21 @@ func (c *ClientWithResponses) ActOnAlertWithResponse(ctx context.Context, id str
 	return ParseActOnAlertResponse(rsp)
 }
 
+// ExplainAlertWithResponse Explain who was notified of an alert, or why not
+//
+// For an open or a closed alert. It has only the routes, channels, maintenance windows and root causes that the caller may see.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /alerts/{id}/explanation (the `ExplainAlert` operationId).
+func (c *ClientWithResponses) ExplainAlertWithResponse(ctx context.Context, id string, reqEditors ...RequestEditorFn) (*ExplainAlertResponse, error) {
+	rsp, err := c.ExplainAlert(ctx, id, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseExplainAlertResponse(rsp)
+}
+
 // ListChildrenWithResponse List the children of a path
 //
 // Paged, in name order. The root can always be listed. Any other path must be visible to the caller, or be an ancestor of one that is.
@@ -12433,6 +12674,39 @@ func ParseActOnAlertResponse(rsp *http.Response) (*ActOnAlertResponse, error) {
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest AlertOutcome
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseExplainAlertResponse parses an HTTP response from a ExplainAlertWithResponse call
+func ParseExplainAlertResponse(rsp *http.Response) (*ExplainAlertResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ExplainAlertResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest AlertExplanation
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

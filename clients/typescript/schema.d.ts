@@ -112,6 +112,26 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/alerts/{id}/explanation": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Explain who was notified of an alert, or why not
+         * @description For an open or a closed alert. It has only the routes, channels, maintenance windows and root causes that the caller may see.
+         */
+        get: operations["explainAlert"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/children/{path}": {
         parameters: {
             query?: never;
@@ -900,6 +920,23 @@ export interface components {
              */
             withdrawn: number;
         };
+        AlertDelivery: {
+            /** @description The channel's path. */
+            channel: string;
+            /** @description The receiver's answer, or the error. */
+            detail?: string;
+            /**
+             * @description The notification's event.
+             * @example raised
+             */
+            event: string;
+            /** @description It is the copy of a notification that failed or was late. */
+            fallback?: boolean;
+            /** @description queued, retrying, delivered or failed. */
+            outcome: string;
+            /** @description The time of its outcome. */
+            time: string;
+        };
         AlertDetail: {
             /** @description Its latest state. */
             alert: components["schemas"]["Alert"];
@@ -936,6 +973,23 @@ export interface components {
              */
             node: string;
         };
+        AlertExplanation: {
+            /** @description Its latest state. */
+            alert: components["schemas"]["Alert"];
+            /** @description It is no longer open. */
+            closed: boolean;
+            /** @description What the answer lacks. */
+            gaps?: components["schemas"]["AlertRoutingGap"][];
+            /** @description Deliveries that belong to none of routes, such as those of a removed route or an older release. */
+            other_deliveries?: components["schemas"]["AlertDelivery"][];
+            /** @description The routes of this node and of those below it; unmatched ones last. */
+            routes: components["schemas"]["AlertRouting"][];
+            /**
+             * @description The answer in one sentence.
+             * @example No route takes it.
+             */
+            summary: string;
+        };
         AlertFlood: {
             /** @description Its start. */
             from: string;
@@ -946,6 +1000,17 @@ export interface components {
             raised: number;
             /** @description Its end. */
             until: string;
+        };
+        AlertNextStep: {
+            /** @description The channel's path. */
+            channel: string;
+            /**
+             * @description The notification's event, or fallback.
+             * @example escalated
+             */
+            event: string;
+            /** @description The earliest time at which it is sent. */
+            time: string;
         };
         AlertOccurrence: {
             /** @description Its latest known state. The severity is empty if retention has deleted the event that raised it. */
@@ -978,6 +1043,44 @@ export interface components {
              * @description How many there are on all pages.
              */
             total: number;
+        };
+        AlertRouting: {
+            /** @description Nothing was recorded, and the reason follows from the present settings. */
+            assumed?: boolean;
+            /** @description The ID of the root-cause alert. */
+            cause?: string;
+            /** @description The message of that alert. */
+            cause_message?: string;
+            /** @description Oldest first. */
+            deliveries?: components["schemas"]["AlertDelivery"][];
+            /** @description What it will send unless the alert changes, earliest first. */
+            next?: components["schemas"]["AlertNextStep"][];
+            /** @description The node that has the route. */
+            node: string;
+            /**
+             * @description Why it sends nothing, or nothing more.
+             * @example shelved
+             */
+            reason?: string;
+            /** @description The route's path. */
+            route: string;
+            /**
+             * @description notified, failing, sent, pending, held, skipped, unmatched or unknown.
+             * @example held
+             */
+            state: string;
+            /** @description The reason as a clause. */
+            text?: string;
+            /** @description The path of the maintenance window. */
+            window?: string;
+        };
+        AlertRoutingGap: {
+            /** @description The node that it concerns. */
+            node: string;
+            /** @description unreachable, too-old, not-visible, unsearched or truncated. */
+            reason: string;
+            /** @description The same as a sentence. */
+            text: string;
         };
         AlertSource: {
             /** @description The path of its definition. */
@@ -3493,6 +3596,76 @@ export interface operations {
             };
             /** @description The caller may see the resource, but lacks the right for this operation. The problem names the node and the rule. */
             403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The resource does not exist, or is hidden from the caller. */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description An internal error. The node's log has the details. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    explainAlert: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The alert's ID. For an open alert, a unique prefix of at least 4 characters is enough. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["AlertExplanation"];
+                };
+            };
+            /** @description The request is malformed or invalid. */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The token is missing, invalid or expired. */
+            401: {
                 headers: {
                     [name: string]: unknown;
                 };

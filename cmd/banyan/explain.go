@@ -14,13 +14,13 @@ import (
 func newExplain(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "explain",
-		Short:   "Explain an access decision or diagnose a link",
-		Long:    `Explain why a user is allowed or denied something, or diagnose a link.`,
-		Example: "  banyan explain right alice /devices/plc-7:setpoint operate\n  banyan explain link hq",
+		Short:   "Explain an access decision or an alert's notifications, or diagnose a link",
+		Long:    `Explain why a user is allowed or denied something, or who was notified of an alert, or diagnose a link.`,
+		Example: "  banyan explain right alice /devices/plc-7:setpoint operate\n  banyan explain alert k3v9\n  banyan explain link hq",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(newExplainRight(c), newExplainLink(c))
+	cmd.AddCommand(newExplainRight(c), newExplainAlert(c), newExplainLink(c))
 	return cmd
 }
 

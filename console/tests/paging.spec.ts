@@ -68,6 +68,7 @@ test('read the mail on a phone, and acknowledge from its link', async ({ net, br
     await page.reload(); // now with a session, as a scanner in the user's browser would
     await expect(main).toContainText(/Kiln 2 at berlin.*71.*value > 60.*burner <valve>/is);
     await expect(main.getByRole('button')).toHaveText(['Acknowledge']);
+    await expect(main.getByRole('region', { name: 'Notifications' })).toContainText(/Raised to phone: delivered/i);
     await look(page, 'alert');
     expect([changes, await isAcknowledged()]).toEqual([[], false]);
 
@@ -95,6 +96,56 @@ test('read the mail on a phone, and acknowledge from its link', async ({ net, br
     server.kill();
     for (const path of ['/routes/phone', '/channels/phone']) await net.at('hq', 'remove', path).catch(() => {});
     for (const path of ['/alerts/firing', '/devices/kiln-2'])
+      await net.at('berlin', 'remove', '--below', path).catch(() => {});
+  }
+});
+
+test('see who was notified of an alert, and why the others were not', async ({ net, visit }) => {
+  const routes = {
+    kilns: ['escalate=15m /channels/sms'],
+    'kilns-critical': ['severity=critical'],
+    'kilns-later': [`schedule=${['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'][(new Date().getDay() + 3) % 7]}`],
+  };
+  try {
+    await net.at('hq', 'create', '/channels/sms', 'webhook', `url=${net.url('hq')}`, 'enabled=false');
+    for (const [name, settings] of Object.entries(routes))
+      await net.at(
+        'hq',
+        'create',
+        `/routes/${name}`,
+        'route',
+        'channel=/channels/sms',
+        'definitions=/**/glaze',
+        ...settings,
+      );
+    await net.at('berlin', 'create', '/devices/kiln-3', 'simulator');
+    await net.at(
+      'berlin',
+      ...[
+        'create',
+        '/alerts/glaze',
+        'alert',
+        'watch=/devices/kiln-3:setpoint',
+        'when=value > 60',
+        'message=Glaze runs',
+      ],
+    );
+    await expect(() => net.at('berlin', 'set', '/devices/kiln-3:setpoint', '71')).toPass();
+    await expect.poll(() => atOwner(net, 'Glaze runs')).toBeTruthy();
+
+    const page = await visit(`alerts?alert=${(await atOwner(net, 'Glaze runs'))?.id}`);
+    const section = page.getByRole('region', { name: 'Notifications' });
+    await expect(section).toContainText(/Raised to sms: failed.*the channel is disabled/is);
+    await expect(section).toContainText(/Next: escalation to sms.*in 1\d min/is);
+    await expect(section).toContainText('The route is off duty');
+    await section.getByText(/not take it/).click();
+    await expect(section.getByText('It takes only critical and above')).toBeVisible();
+    await section.scrollIntoViewIfNeeded();
+    await page.screenshot({ path: test.info().outputPath('notified.png') });
+  } finally {
+    for (const path of [...Object.keys(routes).map((name) => `/routes/${name}`), '/channels/sms'])
+      await net.at('hq', 'remove', path).catch(() => {});
+    for (const path of ['/alerts/glaze', '/devices/kiln-3'])
       await net.at('berlin', 'remove', '--below', path).catch(() => {});
   }
 });

@@ -783,6 +783,465 @@ func (x *GetAlertResponse) GetTruncated() bool {
 	return false
 }
 
+type ExplainAlertRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"` // for an open alert, a unique prefix of at least 4 characters is enough
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExplainAlertRequest) Reset() {
+	*x = ExplainAlertRequest{}
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExplainAlertRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExplainAlertRequest) ProtoMessage() {}
+
+func (x *ExplainAlertRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExplainAlertRequest.ProtoReflect.Descriptor instead.
+func (*ExplainAlertRequest) Descriptor() ([]byte, []int) {
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ExplainAlertRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+// It has only the routes, channels, maintenance windows and root causes that the caller may see.
+type ExplainAlertResponse struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Alert   *Alert                 `protobuf:"bytes,1,opt,name=alert,proto3" json:"alert,omitempty"`
+	Closed  bool                   `protobuf:"varint,2,opt,name=closed,proto3" json:"closed,omitempty"`
+	Summary string                 `protobuf:"bytes,3,opt,name=summary,proto3" json:"summary,omitempty"` // one sentence, like "No route takes it."
+	Routes  []*AlertRouting        `protobuf:"bytes,4,rep,name=routes,proto3" json:"routes,omitempty"`   // of this node and of those below it; unmatched ones last
+	// Deliveries that belong to none of routes, such as those of a removed route or an older release.
+	OtherDeliveries []*AlertDelivery   `protobuf:"bytes,5,rep,name=other_deliveries,json=otherDeliveries,proto3" json:"other_deliveries,omitempty"`
+	Gaps            []*AlertRoutingGap `protobuf:"bytes,6,rep,name=gaps,proto3" json:"gaps,omitempty"` // what the answer lacks
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *ExplainAlertResponse) Reset() {
+	*x = ExplainAlertResponse{}
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExplainAlertResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExplainAlertResponse) ProtoMessage() {}
+
+func (x *ExplainAlertResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExplainAlertResponse.ProtoReflect.Descriptor instead.
+func (*ExplainAlertResponse) Descriptor() ([]byte, []int) {
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ExplainAlertResponse) GetAlert() *Alert {
+	if x != nil {
+		return x.Alert
+	}
+	return nil
+}
+
+func (x *ExplainAlertResponse) GetClosed() bool {
+	if x != nil {
+		return x.Closed
+	}
+	return false
+}
+
+func (x *ExplainAlertResponse) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
+}
+
+func (x *ExplainAlertResponse) GetRoutes() []*AlertRouting {
+	if x != nil {
+		return x.Routes
+	}
+	return nil
+}
+
+func (x *ExplainAlertResponse) GetOtherDeliveries() []*AlertDelivery {
+	if x != nil {
+		return x.OtherDeliveries
+	}
+	return nil
+}
+
+func (x *ExplainAlertResponse) GetGaps() []*AlertRoutingGap {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
+// What one route has done about an alert.
+type AlertRouting struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Route         string                 `protobuf:"bytes,1,opt,name=route,proto3" json:"route,omitempty"`
+	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`        // the name of the node that has the route
+	State         string                 `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`      // notified, failing, sent, pending, held, skipped, unmatched or unknown
+	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`    // why it sends nothing, or nothing more, like shelved or root-cause
+	Text          string                 `protobuf:"bytes,5,opt,name=text,proto3" json:"text,omitempty"`        // the reason as a clause
+	Assumed       bool                   `protobuf:"varint,6,opt,name=assumed,proto3" json:"assumed,omitempty"` // nothing was recorded, and the reason follows from the present settings
+	Window        string                 `protobuf:"bytes,7,opt,name=window,proto3" json:"window,omitempty"`    // the path of the maintenance window
+	Cause         string                 `protobuf:"bytes,8,opt,name=cause,proto3" json:"cause,omitempty"`      // the ID of the root-cause alert
+	CauseMessage  string                 `protobuf:"bytes,9,opt,name=cause_message,json=causeMessage,proto3" json:"cause_message,omitempty"`
+	Deliveries    []*AlertDelivery       `protobuf:"bytes,10,rep,name=deliveries,proto3" json:"deliveries,omitempty"` // oldest first
+	Next          []*AlertNextStep       `protobuf:"bytes,11,rep,name=next,proto3" json:"next,omitempty"`             // unless the alert changes; earliest first
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AlertRouting) Reset() {
+	*x = AlertRouting{}
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AlertRouting) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AlertRouting) ProtoMessage() {}
+
+func (x *AlertRouting) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AlertRouting.ProtoReflect.Descriptor instead.
+func (*AlertRouting) Descriptor() ([]byte, []int) {
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *AlertRouting) GetRoute() string {
+	if x != nil {
+		return x.Route
+	}
+	return ""
+}
+
+func (x *AlertRouting) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *AlertRouting) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *AlertRouting) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *AlertRouting) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *AlertRouting) GetAssumed() bool {
+	if x != nil {
+		return x.Assumed
+	}
+	return false
+}
+
+func (x *AlertRouting) GetWindow() string {
+	if x != nil {
+		return x.Window
+	}
+	return ""
+}
+
+func (x *AlertRouting) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *AlertRouting) GetCauseMessage() string {
+	if x != nil {
+		return x.CauseMessage
+	}
+	return ""
+}
+
+func (x *AlertRouting) GetDeliveries() []*AlertDelivery {
+	if x != nil {
+		return x.Deliveries
+	}
+	return nil
+}
+
+func (x *AlertRouting) GetNext() []*AlertNextStep {
+	if x != nil {
+		return x.Next
+	}
+	return nil
+}
+
+type AlertDelivery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Time          string                 `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"` // of its outcome
+	Channel       string                 `protobuf:"bytes,2,opt,name=channel,proto3" json:"channel,omitempty"`
+	Event         string                 `protobuf:"bytes,3,opt,name=event,proto3" json:"event,omitempty"`        // raised, escalated, reminder, resolved, digest, ...
+	Outcome       string                 `protobuf:"bytes,4,opt,name=outcome,proto3" json:"outcome,omitempty"`    // queued, retrying, delivered or failed
+	Detail        string                 `protobuf:"bytes,5,opt,name=detail,proto3" json:"detail,omitempty"`      // the receiver's answer, or the error
+	Fallback      bool                   `protobuf:"varint,6,opt,name=fallback,proto3" json:"fallback,omitempty"` // it is the copy of a notification that failed or was late
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AlertDelivery) Reset() {
+	*x = AlertDelivery{}
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AlertDelivery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AlertDelivery) ProtoMessage() {}
+
+func (x *AlertDelivery) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AlertDelivery.ProtoReflect.Descriptor instead.
+func (*AlertDelivery) Descriptor() ([]byte, []int) {
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *AlertDelivery) GetTime() string {
+	if x != nil {
+		return x.Time
+	}
+	return ""
+}
+
+func (x *AlertDelivery) GetChannel() string {
+	if x != nil {
+		return x.Channel
+	}
+	return ""
+}
+
+func (x *AlertDelivery) GetEvent() string {
+	if x != nil {
+		return x.Event
+	}
+	return ""
+}
+
+func (x *AlertDelivery) GetOutcome() string {
+	if x != nil {
+		return x.Outcome
+	}
+	return ""
+}
+
+func (x *AlertDelivery) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
+func (x *AlertDelivery) GetFallback() bool {
+	if x != nil {
+		return x.Fallback
+	}
+	return false
+}
+
+type AlertNextStep struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Time          string                 `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"` // the earliest
+	Channel       string                 `protobuf:"bytes,2,opt,name=channel,proto3" json:"channel,omitempty"`
+	Event         string                 `protobuf:"bytes,3,opt,name=event,proto3" json:"event,omitempty"` // as in AlertDelivery, or fallback
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AlertNextStep) Reset() {
+	*x = AlertNextStep{}
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AlertNextStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AlertNextStep) ProtoMessage() {}
+
+func (x *AlertNextStep) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AlertNextStep.ProtoReflect.Descriptor instead.
+func (*AlertNextStep) Descriptor() ([]byte, []int) {
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *AlertNextStep) GetTime() string {
+	if x != nil {
+		return x.Time
+	}
+	return ""
+}
+
+func (x *AlertNextStep) GetChannel() string {
+	if x != nil {
+		return x.Channel
+	}
+	return ""
+}
+
+func (x *AlertNextStep) GetEvent() string {
+	if x != nil {
+		return x.Event
+	}
+	return ""
+}
+
+type AlertRoutingGap struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"` // unreachable, too-old, not-visible, unsearched or truncated
+	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AlertRoutingGap) Reset() {
+	*x = AlertRoutingGap{}
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AlertRoutingGap) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AlertRoutingGap) ProtoMessage() {}
+
+func (x *AlertRoutingGap) ProtoReflect() protoreflect.Message {
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AlertRoutingGap.ProtoReflect.Descriptor instead.
+func (*AlertRoutingGap) Descriptor() ([]byte, []int) {
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *AlertRoutingGap) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *AlertRoutingGap) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *AlertRoutingGap) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 type ActOnAlertRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -796,7 +1255,7 @@ type ActOnAlertRequest struct {
 
 func (x *ActOnAlertRequest) Reset() {
 	*x = ActOnAlertRequest{}
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[7]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -808,7 +1267,7 @@ func (x *ActOnAlertRequest) String() string {
 func (*ActOnAlertRequest) ProtoMessage() {}
 
 func (x *ActOnAlertRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[7]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -821,7 +1280,7 @@ func (x *ActOnAlertRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActOnAlertRequest.ProtoReflect.Descriptor instead.
 func (*ActOnAlertRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{7}
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ActOnAlertRequest) GetId() string {
@@ -869,7 +1328,7 @@ type ActOnAlertResponse struct {
 
 func (x *ActOnAlertResponse) Reset() {
 	*x = ActOnAlertResponse{}
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[8]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -881,7 +1340,7 @@ func (x *ActOnAlertResponse) String() string {
 func (*ActOnAlertResponse) ProtoMessage() {}
 
 func (x *ActOnAlertResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[8]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -894,7 +1353,7 @@ func (x *ActOnAlertResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActOnAlertResponse.ProtoReflect.Descriptor instead.
 func (*ActOnAlertResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{8}
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ActOnAlertResponse) GetAlert() *Alert {
@@ -921,7 +1380,7 @@ type WatchAlertsRequest struct {
 
 func (x *WatchAlertsRequest) Reset() {
 	*x = WatchAlertsRequest{}
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[9]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -933,7 +1392,7 @@ func (x *WatchAlertsRequest) String() string {
 func (*WatchAlertsRequest) ProtoMessage() {}
 
 func (x *WatchAlertsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[9]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -946,7 +1405,7 @@ func (x *WatchAlertsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchAlertsRequest.ProtoReflect.Descriptor instead.
 func (*WatchAlertsRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{9}
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *WatchAlertsRequest) GetPath() string {
@@ -974,7 +1433,7 @@ type WatchAlertsResponse struct {
 
 func (x *WatchAlertsResponse) Reset() {
 	*x = WatchAlertsResponse{}
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[10]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -986,7 +1445,7 @@ func (x *WatchAlertsResponse) String() string {
 func (*WatchAlertsResponse) ProtoMessage() {}
 
 func (x *WatchAlertsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[10]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -999,7 +1458,7 @@ func (x *WatchAlertsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchAlertsResponse.ProtoReflect.Descriptor instead.
 func (*WatchAlertsResponse) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{10}
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *WatchAlertsResponse) GetAlerts() []*Alert {
@@ -1037,7 +1496,7 @@ type GetAlertStatsRequest struct {
 
 func (x *GetAlertStatsRequest) Reset() {
 	*x = GetAlertStatsRequest{}
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[11]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1049,7 +1508,7 @@ func (x *GetAlertStatsRequest) String() string {
 func (*GetAlertStatsRequest) ProtoMessage() {}
 
 func (x *GetAlertStatsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[11]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1062,7 +1521,7 @@ func (x *GetAlertStatsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAlertStatsRequest.ProtoReflect.Descriptor instead.
 func (*GetAlertStatsRequest) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{11}
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *GetAlertStatsRequest) GetSince() string {
@@ -1135,7 +1594,7 @@ type AlertStats struct {
 
 func (x *AlertStats) Reset() {
 	*x = AlertStats{}
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[12]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1147,7 +1606,7 @@ func (x *AlertStats) String() string {
 func (*AlertStats) ProtoMessage() {}
 
 func (x *AlertStats) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[12]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1160,7 +1619,7 @@ func (x *AlertStats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertStats.ProtoReflect.Descriptor instead.
 func (*AlertStats) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{12}
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *AlertStats) GetFrom() string {
@@ -1314,7 +1773,7 @@ type AlertExpiry struct {
 
 func (x *AlertExpiry) Reset() {
 	*x = AlertExpiry{}
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[13]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1326,7 +1785,7 @@ func (x *AlertExpiry) String() string {
 func (*AlertExpiry) ProtoMessage() {}
 
 func (x *AlertExpiry) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[13]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1339,7 +1798,7 @@ func (x *AlertExpiry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertExpiry.ProtoReflect.Descriptor instead.
 func (*AlertExpiry) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{13}
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *AlertExpiry) GetNode() string {
@@ -1370,7 +1829,7 @@ type AlertSummary struct {
 
 func (x *AlertSummary) Reset() {
 	*x = AlertSummary{}
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[14]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1382,7 +1841,7 @@ func (x *AlertSummary) String() string {
 func (*AlertSummary) ProtoMessage() {}
 
 func (x *AlertSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[14]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1395,7 +1854,7 @@ func (x *AlertSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertSummary.ProtoReflect.Descriptor instead.
 func (*AlertSummary) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{14}
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *AlertSummary) GetTotal() *AlertCounts {
@@ -1451,7 +1910,7 @@ type AlertCounts struct {
 
 func (x *AlertCounts) Reset() {
 	*x = AlertCounts{}
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[15]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1463,7 +1922,7 @@ func (x *AlertCounts) String() string {
 func (*AlertCounts) ProtoMessage() {}
 
 func (x *AlertCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[15]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1476,7 +1935,7 @@ func (x *AlertCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCounts.ProtoReflect.Descriptor instead.
 func (*AlertCounts) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{15}
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AlertCounts) GetNode() string {
@@ -1554,7 +2013,7 @@ type AlertOccurrence struct {
 
 func (x *AlertOccurrence) Reset() {
 	*x = AlertOccurrence{}
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[16]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1566,7 +2025,7 @@ func (x *AlertOccurrence) String() string {
 func (*AlertOccurrence) ProtoMessage() {}
 
 func (x *AlertOccurrence) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[16]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1579,7 +2038,7 @@ func (x *AlertOccurrence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertOccurrence.ProtoReflect.Descriptor instead.
 func (*AlertOccurrence) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{16}
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AlertOccurrence) GetAlert() *Alert {
@@ -1622,7 +2081,7 @@ type AlertFlood struct {
 
 func (x *AlertFlood) Reset() {
 	*x = AlertFlood{}
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[17]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1634,7 +2093,7 @@ func (x *AlertFlood) String() string {
 func (*AlertFlood) ProtoMessage() {}
 
 func (x *AlertFlood) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[17]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1647,7 +2106,7 @@ func (x *AlertFlood) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertFlood.ProtoReflect.Descriptor instead.
 func (*AlertFlood) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{17}
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *AlertFlood) GetFrom() string {
@@ -1683,7 +2142,7 @@ type AlertSource struct {
 
 func (x *AlertSource) Reset() {
 	*x = AlertSource{}
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[18]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1695,7 +2154,7 @@ func (x *AlertSource) String() string {
 func (*AlertSource) ProtoMessage() {}
 
 func (x *AlertSource) ProtoReflect() protoreflect.Message {
-	mi := &file_banyan_api_v1_alerts_proto_msgTypes[18]
+	mi := &file_banyan_api_v1_alerts_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1708,7 +2167,7 @@ func (x *AlertSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertSource.ProtoReflect.Descriptor instead.
 func (*AlertSource) Descriptor() ([]byte, []int) {
-	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{18}
+	return file_banyan_api_v1_alerts_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AlertSource) GetDefinition() string {
@@ -1829,7 +2288,46 @@ const file_banyan_api_v1_alerts_proto_rawDesc = "" +
 	"\x06closed\x18\x02 \x01(\bR\x06closed\x125\n" +
 	"\btimeline\x18\x03 \x03(\v2\x19.banyan.api.v1.AlertEntryR\btimeline\x12\x18\n" +
 	"\amissing\x18\x04 \x03(\tR\amissing\x12\x1c\n" +
-	"\ttruncated\x18\x05 \x01(\bR\ttruncated\"\x87\x01\n" +
+	"\ttruncated\x18\x05 \x01(\bR\ttruncated\"%\n" +
+	"\x13ExplainAlertRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\xa6\x02\n" +
+	"\x14ExplainAlertResponse\x12*\n" +
+	"\x05alert\x18\x01 \x01(\v2\x14.banyan.api.v1.AlertR\x05alert\x12\x16\n" +
+	"\x06closed\x18\x02 \x01(\bR\x06closed\x12\x18\n" +
+	"\asummary\x18\x03 \x01(\tR\asummary\x123\n" +
+	"\x06routes\x18\x04 \x03(\v2\x1b.banyan.api.v1.AlertRoutingR\x06routes\x12G\n" +
+	"\x10other_deliveries\x18\x05 \x03(\v2\x1c.banyan.api.v1.AlertDeliveryR\x0fotherDeliveries\x122\n" +
+	"\x04gaps\x18\x06 \x03(\v2\x1e.banyan.api.v1.AlertRoutingGapR\x04gaps\"\xd7\x02\n" +
+	"\fAlertRouting\x12\x14\n" +
+	"\x05route\x18\x01 \x01(\tR\x05route\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x12\x14\n" +
+	"\x05state\x18\x03 \x01(\tR\x05state\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x12\n" +
+	"\x04text\x18\x05 \x01(\tR\x04text\x12\x18\n" +
+	"\aassumed\x18\x06 \x01(\bR\aassumed\x12\x16\n" +
+	"\x06window\x18\a \x01(\tR\x06window\x12\x14\n" +
+	"\x05cause\x18\b \x01(\tR\x05cause\x12#\n" +
+	"\rcause_message\x18\t \x01(\tR\fcauseMessage\x12<\n" +
+	"\n" +
+	"deliveries\x18\n" +
+	" \x03(\v2\x1c.banyan.api.v1.AlertDeliveryR\n" +
+	"deliveries\x120\n" +
+	"\x04next\x18\v \x03(\v2\x1c.banyan.api.v1.AlertNextStepR\x04next\"\xa1\x01\n" +
+	"\rAlertDelivery\x12\x12\n" +
+	"\x04time\x18\x01 \x01(\tR\x04time\x12\x18\n" +
+	"\achannel\x18\x02 \x01(\tR\achannel\x12\x14\n" +
+	"\x05event\x18\x03 \x01(\tR\x05event\x12\x18\n" +
+	"\aoutcome\x18\x04 \x01(\tR\aoutcome\x12\x16\n" +
+	"\x06detail\x18\x05 \x01(\tR\x06detail\x12\x1a\n" +
+	"\bfallback\x18\x06 \x01(\bR\bfallback\"S\n" +
+	"\rAlertNextStep\x12\x12\n" +
+	"\x04time\x18\x01 \x01(\tR\x04time\x12\x18\n" +
+	"\achannel\x18\x02 \x01(\tR\achannel\x12\x14\n" +
+	"\x05event\x18\x03 \x01(\tR\x05event\"Q\n" +
+	"\x0fAlertRoutingGap\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
+	"\x04text\x18\x03 \x01(\tR\x04text\"\x87\x01\n" +
 	"\x11ActOnAlertRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\tR\x06action\x12\x18\n" +
@@ -1915,11 +2413,12 @@ const file_banyan_api_v1_alerts_proto_rawDesc = "" +
 	"definition\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x1a\n" +
 	"\bvariable\x18\x03 \x01(\tR\bvariable\x12\x16\n" +
-	"\x06raised\x18\x04 \x01(\x03R\x06raised2\xaa\x03\n" +
+	"\x06raised\x18\x04 \x01(\x03R\x06raised2\x83\x04\n" +
 	"\fAlertService\x12Q\n" +
 	"\n" +
 	"ListAlerts\x12 .banyan.api.v1.ListAlertsRequest\x1a!.banyan.api.v1.ListAlertsResponse\x12K\n" +
-	"\bGetAlert\x12\x1e.banyan.api.v1.GetAlertRequest\x1a\x1f.banyan.api.v1.GetAlertResponse\x12Q\n" +
+	"\bGetAlert\x12\x1e.banyan.api.v1.GetAlertRequest\x1a\x1f.banyan.api.v1.GetAlertResponse\x12W\n" +
+	"\fExplainAlert\x12\".banyan.api.v1.ExplainAlertRequest\x1a#.banyan.api.v1.ExplainAlertResponse\x12Q\n" +
 	"\n" +
 	"ActOnAlert\x12 .banyan.api.v1.ActOnAlertRequest\x1a!.banyan.api.v1.ActOnAlertResponse\x12V\n" +
 	"\vWatchAlerts\x12!.banyan.api.v1.WatchAlertsRequest\x1a\".banyan.api.v1.WatchAlertsResponse0\x01\x12O\n" +
@@ -1937,7 +2436,7 @@ func file_banyan_api_v1_alerts_proto_rawDescGZIP() []byte {
 	return file_banyan_api_v1_alerts_proto_rawDescData
 }
 
-var file_banyan_api_v1_alerts_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_banyan_api_v1_alerts_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_banyan_api_v1_alerts_proto_goTypes = []any{
 	(*Alert)(nil),                // 0: banyan.api.v1.Alert
 	(*PendingAlertAction)(nil),   // 1: banyan.api.v1.PendingAlertAction
@@ -1946,53 +2445,67 @@ var file_banyan_api_v1_alerts_proto_goTypes = []any{
 	(*ListAlertsResponse)(nil),   // 4: banyan.api.v1.ListAlertsResponse
 	(*GetAlertRequest)(nil),      // 5: banyan.api.v1.GetAlertRequest
 	(*GetAlertResponse)(nil),     // 6: banyan.api.v1.GetAlertResponse
-	(*ActOnAlertRequest)(nil),    // 7: banyan.api.v1.ActOnAlertRequest
-	(*ActOnAlertResponse)(nil),   // 8: banyan.api.v1.ActOnAlertResponse
-	(*WatchAlertsRequest)(nil),   // 9: banyan.api.v1.WatchAlertsRequest
-	(*WatchAlertsResponse)(nil),  // 10: banyan.api.v1.WatchAlertsResponse
-	(*GetAlertStatsRequest)(nil), // 11: banyan.api.v1.GetAlertStatsRequest
-	(*AlertStats)(nil),           // 12: banyan.api.v1.AlertStats
-	(*AlertExpiry)(nil),          // 13: banyan.api.v1.AlertExpiry
-	(*AlertSummary)(nil),         // 14: banyan.api.v1.AlertSummary
-	(*AlertCounts)(nil),          // 15: banyan.api.v1.AlertCounts
-	(*AlertOccurrence)(nil),      // 16: banyan.api.v1.AlertOccurrence
-	(*AlertFlood)(nil),           // 17: banyan.api.v1.AlertFlood
-	(*AlertSource)(nil),          // 18: banyan.api.v1.AlertSource
-	nil,                          // 19: banyan.api.v1.Alert.LabelsEntry
+	(*ExplainAlertRequest)(nil),  // 7: banyan.api.v1.ExplainAlertRequest
+	(*ExplainAlertResponse)(nil), // 8: banyan.api.v1.ExplainAlertResponse
+	(*AlertRouting)(nil),         // 9: banyan.api.v1.AlertRouting
+	(*AlertDelivery)(nil),        // 10: banyan.api.v1.AlertDelivery
+	(*AlertNextStep)(nil),        // 11: banyan.api.v1.AlertNextStep
+	(*AlertRoutingGap)(nil),      // 12: banyan.api.v1.AlertRoutingGap
+	(*ActOnAlertRequest)(nil),    // 13: banyan.api.v1.ActOnAlertRequest
+	(*ActOnAlertResponse)(nil),   // 14: banyan.api.v1.ActOnAlertResponse
+	(*WatchAlertsRequest)(nil),   // 15: banyan.api.v1.WatchAlertsRequest
+	(*WatchAlertsResponse)(nil),  // 16: banyan.api.v1.WatchAlertsResponse
+	(*GetAlertStatsRequest)(nil), // 17: banyan.api.v1.GetAlertStatsRequest
+	(*AlertStats)(nil),           // 18: banyan.api.v1.AlertStats
+	(*AlertExpiry)(nil),          // 19: banyan.api.v1.AlertExpiry
+	(*AlertSummary)(nil),         // 20: banyan.api.v1.AlertSummary
+	(*AlertCounts)(nil),          // 21: banyan.api.v1.AlertCounts
+	(*AlertOccurrence)(nil),      // 22: banyan.api.v1.AlertOccurrence
+	(*AlertFlood)(nil),           // 23: banyan.api.v1.AlertFlood
+	(*AlertSource)(nil),          // 24: banyan.api.v1.AlertSource
+	nil,                          // 25: banyan.api.v1.Alert.LabelsEntry
 }
 var file_banyan_api_v1_alerts_proto_depIdxs = []int32{
-	19, // 0: banyan.api.v1.Alert.labels:type_name -> banyan.api.v1.Alert.LabelsEntry
+	25, // 0: banyan.api.v1.Alert.labels:type_name -> banyan.api.v1.Alert.LabelsEntry
 	1,  // 1: banyan.api.v1.Alert.pending:type_name -> banyan.api.v1.PendingAlertAction
 	0,  // 2: banyan.api.v1.ListAlertsResponse.alerts:type_name -> banyan.api.v1.Alert
 	0,  // 3: banyan.api.v1.GetAlertResponse.alert:type_name -> banyan.api.v1.Alert
 	2,  // 4: banyan.api.v1.GetAlertResponse.timeline:type_name -> banyan.api.v1.AlertEntry
-	0,  // 5: banyan.api.v1.ActOnAlertResponse.alert:type_name -> banyan.api.v1.Alert
-	0,  // 6: banyan.api.v1.WatchAlertsResponse.alerts:type_name -> banyan.api.v1.Alert
-	17, // 7: banyan.api.v1.AlertStats.floods:type_name -> banyan.api.v1.AlertFlood
-	18, // 8: banyan.api.v1.AlertStats.top:type_name -> banyan.api.v1.AlertSource
-	18, // 9: banyan.api.v1.AlertStats.chattering:type_name -> banyan.api.v1.AlertSource
-	0,  // 10: banyan.api.v1.AlertStats.stale:type_name -> banyan.api.v1.Alert
-	13, // 11: banyan.api.v1.AlertStats.expired:type_name -> banyan.api.v1.AlertExpiry
-	14, // 12: banyan.api.v1.AlertStats.summary:type_name -> banyan.api.v1.AlertSummary
-	15, // 13: banyan.api.v1.AlertSummary.total:type_name -> banyan.api.v1.AlertCounts
-	15, // 14: banyan.api.v1.AlertSummary.nodes:type_name -> banyan.api.v1.AlertCounts
-	16, // 15: banyan.api.v1.AlertSummary.alerts:type_name -> banyan.api.v1.AlertOccurrence
-	0,  // 16: banyan.api.v1.AlertOccurrence.alert:type_name -> banyan.api.v1.Alert
-	3,  // 17: banyan.api.v1.AlertService.ListAlerts:input_type -> banyan.api.v1.ListAlertsRequest
-	5,  // 18: banyan.api.v1.AlertService.GetAlert:input_type -> banyan.api.v1.GetAlertRequest
-	7,  // 19: banyan.api.v1.AlertService.ActOnAlert:input_type -> banyan.api.v1.ActOnAlertRequest
-	9,  // 20: banyan.api.v1.AlertService.WatchAlerts:input_type -> banyan.api.v1.WatchAlertsRequest
-	11, // 21: banyan.api.v1.AlertService.GetAlertStats:input_type -> banyan.api.v1.GetAlertStatsRequest
-	4,  // 22: banyan.api.v1.AlertService.ListAlerts:output_type -> banyan.api.v1.ListAlertsResponse
-	6,  // 23: banyan.api.v1.AlertService.GetAlert:output_type -> banyan.api.v1.GetAlertResponse
-	8,  // 24: banyan.api.v1.AlertService.ActOnAlert:output_type -> banyan.api.v1.ActOnAlertResponse
-	10, // 25: banyan.api.v1.AlertService.WatchAlerts:output_type -> banyan.api.v1.WatchAlertsResponse
-	12, // 26: banyan.api.v1.AlertService.GetAlertStats:output_type -> banyan.api.v1.AlertStats
-	22, // [22:27] is the sub-list for method output_type
-	17, // [17:22] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	0,  // 5: banyan.api.v1.ExplainAlertResponse.alert:type_name -> banyan.api.v1.Alert
+	9,  // 6: banyan.api.v1.ExplainAlertResponse.routes:type_name -> banyan.api.v1.AlertRouting
+	10, // 7: banyan.api.v1.ExplainAlertResponse.other_deliveries:type_name -> banyan.api.v1.AlertDelivery
+	12, // 8: banyan.api.v1.ExplainAlertResponse.gaps:type_name -> banyan.api.v1.AlertRoutingGap
+	10, // 9: banyan.api.v1.AlertRouting.deliveries:type_name -> banyan.api.v1.AlertDelivery
+	11, // 10: banyan.api.v1.AlertRouting.next:type_name -> banyan.api.v1.AlertNextStep
+	0,  // 11: banyan.api.v1.ActOnAlertResponse.alert:type_name -> banyan.api.v1.Alert
+	0,  // 12: banyan.api.v1.WatchAlertsResponse.alerts:type_name -> banyan.api.v1.Alert
+	23, // 13: banyan.api.v1.AlertStats.floods:type_name -> banyan.api.v1.AlertFlood
+	24, // 14: banyan.api.v1.AlertStats.top:type_name -> banyan.api.v1.AlertSource
+	24, // 15: banyan.api.v1.AlertStats.chattering:type_name -> banyan.api.v1.AlertSource
+	0,  // 16: banyan.api.v1.AlertStats.stale:type_name -> banyan.api.v1.Alert
+	19, // 17: banyan.api.v1.AlertStats.expired:type_name -> banyan.api.v1.AlertExpiry
+	20, // 18: banyan.api.v1.AlertStats.summary:type_name -> banyan.api.v1.AlertSummary
+	21, // 19: banyan.api.v1.AlertSummary.total:type_name -> banyan.api.v1.AlertCounts
+	21, // 20: banyan.api.v1.AlertSummary.nodes:type_name -> banyan.api.v1.AlertCounts
+	22, // 21: banyan.api.v1.AlertSummary.alerts:type_name -> banyan.api.v1.AlertOccurrence
+	0,  // 22: banyan.api.v1.AlertOccurrence.alert:type_name -> banyan.api.v1.Alert
+	3,  // 23: banyan.api.v1.AlertService.ListAlerts:input_type -> banyan.api.v1.ListAlertsRequest
+	5,  // 24: banyan.api.v1.AlertService.GetAlert:input_type -> banyan.api.v1.GetAlertRequest
+	7,  // 25: banyan.api.v1.AlertService.ExplainAlert:input_type -> banyan.api.v1.ExplainAlertRequest
+	13, // 26: banyan.api.v1.AlertService.ActOnAlert:input_type -> banyan.api.v1.ActOnAlertRequest
+	15, // 27: banyan.api.v1.AlertService.WatchAlerts:input_type -> banyan.api.v1.WatchAlertsRequest
+	17, // 28: banyan.api.v1.AlertService.GetAlertStats:input_type -> banyan.api.v1.GetAlertStatsRequest
+	4,  // 29: banyan.api.v1.AlertService.ListAlerts:output_type -> banyan.api.v1.ListAlertsResponse
+	6,  // 30: banyan.api.v1.AlertService.GetAlert:output_type -> banyan.api.v1.GetAlertResponse
+	8,  // 31: banyan.api.v1.AlertService.ExplainAlert:output_type -> banyan.api.v1.ExplainAlertResponse
+	14, // 32: banyan.api.v1.AlertService.ActOnAlert:output_type -> banyan.api.v1.ActOnAlertResponse
+	16, // 33: banyan.api.v1.AlertService.WatchAlerts:output_type -> banyan.api.v1.WatchAlertsResponse
+	18, // 34: banyan.api.v1.AlertService.GetAlertStats:output_type -> banyan.api.v1.AlertStats
+	29, // [29:35] is the sub-list for method output_type
+	23, // [23:29] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_banyan_api_v1_alerts_proto_init() }
@@ -2007,7 +2520,7 @@ func file_banyan_api_v1_alerts_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_banyan_api_v1_alerts_proto_rawDesc), len(file_banyan_api_v1_alerts_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   20,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -24,6 +24,7 @@ const _ = grpc.SupportPackageIsVersion9
 const (
 	AlertService_ListAlerts_FullMethodName    = "/banyan.api.v1.AlertService/ListAlerts"
 	AlertService_GetAlert_FullMethodName      = "/banyan.api.v1.AlertService/GetAlert"
+	AlertService_ExplainAlert_FullMethodName  = "/banyan.api.v1.AlertService/ExplainAlert"
 	AlertService_ActOnAlert_FullMethodName    = "/banyan.api.v1.AlertService/ActOnAlert"
 	AlertService_WatchAlerts_FullMethodName   = "/banyan.api.v1.AlertService/WatchAlerts"
 	AlertService_GetAlertStats_FullMethodName = "/banyan.api.v1.AlertService/GetAlertStats"
@@ -37,6 +38,8 @@ type AlertServiceClient interface {
 	ListAlerts(ctx context.Context, in *ListAlertsRequest, opts ...grpc.CallOption) (*ListAlertsResponse, error)
 	// Returns one alert, open or closed, with its timeline.
 	GetAlert(ctx context.Context, in *GetAlertRequest, opts ...grpc.CallOption) (*GetAlertResponse, error)
+	// Says for each route who was notified of an alert and when, or why not, and what comes next.
+	ExplainAlert(ctx context.Context, in *ExplainAlertRequest, opts ...grpc.CallOption) (*ExplainAlertResponse, error)
 	// Acknowledges, shelves, assigns, comments on or clears an alert at its owner.
 	ActOnAlert(ctx context.Context, in *ActOnAlertRequest, opts ...grpc.CallOption) (*ActOnAlertResponse, error)
 	// Sends all open alerts, then changes as they happen.
@@ -67,6 +70,16 @@ func (c *alertServiceClient) GetAlert(ctx context.Context, in *GetAlertRequest, 
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(GetAlertResponse)
 	err := c.cc.Invoke(ctx, AlertService_GetAlert_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *alertServiceClient) ExplainAlert(ctx context.Context, in *ExplainAlertRequest, opts ...grpc.CallOption) (*ExplainAlertResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ExplainAlertResponse)
+	err := c.cc.Invoke(ctx, AlertService_ExplainAlert_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -120,6 +133,8 @@ type AlertServiceServer interface {
 	ListAlerts(context.Context, *ListAlertsRequest) (*ListAlertsResponse, error)
 	// Returns one alert, open or closed, with its timeline.
 	GetAlert(context.Context, *GetAlertRequest) (*GetAlertResponse, error)
+	// Says for each route who was notified of an alert and when, or why not, and what comes next.
+	ExplainAlert(context.Context, *ExplainAlertRequest) (*ExplainAlertResponse, error)
 	// Acknowledges, shelves, assigns, comments on or clears an alert at its owner.
 	ActOnAlert(context.Context, *ActOnAlertRequest) (*ActOnAlertResponse, error)
 	// Sends all open alerts, then changes as they happen.
@@ -141,6 +156,9 @@ func (UnimplementedAlertServiceServer) ListAlerts(context.Context, *ListAlertsRe
 }
 func (UnimplementedAlertServiceServer) GetAlert(context.Context, *GetAlertRequest) (*GetAlertResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetAlert not implemented")
+}
+func (UnimplementedAlertServiceServer) ExplainAlert(context.Context, *ExplainAlertRequest) (*ExplainAlertResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ExplainAlert not implemented")
 }
 func (UnimplementedAlertServiceServer) ActOnAlert(context.Context, *ActOnAlertRequest) (*ActOnAlertResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ActOnAlert not implemented")
@@ -208,6 +226,24 @@ func _AlertService_GetAlert_Handler(srv interface{}, ctx context.Context, dec fu
 	return interceptor(ctx, in, info, handler)
 }
 
+func _AlertService_ExplainAlert_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ExplainAlertRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AlertServiceServer).ExplainAlert(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AlertService_ExplainAlert_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AlertServiceServer).ExplainAlert(ctx, req.(*ExplainAlertRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _AlertService_ActOnAlert_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ActOnAlertRequest)
 	if err := dec(in); err != nil {
@@ -269,6 +305,10 @@ var AlertService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "GetAlert",
 			Handler:    _AlertService_GetAlert_Handler,
+		},
+		{
+			MethodName: "ExplainAlert",
+			Handler:    _AlertService_ExplainAlert_Handler,
 		},
 		{
 			MethodName: "ActOnAlert",

@@ -4,6 +4,8 @@ import type { components } from '../../../clients/typescript/schema';
 type Schemas = components['schemas'];
 
 export type Alert = Schemas['Alert'];
+export type AlertDelivery = Schemas['AlertDelivery'];
+export type AlertExplanation = Schemas['AlertExplanation'];
 export type AlertDetail = Schemas['AlertDetail'];
 export type AlertStats = Schemas['AlertStats'];
 export type Child = Schemas['Child'];

@@ -40,6 +40,9 @@ const (
 	AlertServiceListAlertsProcedure = "/banyan.api.v1.AlertService/ListAlerts"
 	// AlertServiceGetAlertProcedure is the fully-qualified name of the AlertService's GetAlert RPC.
 	AlertServiceGetAlertProcedure = "/banyan.api.v1.AlertService/GetAlert"
+	// AlertServiceExplainAlertProcedure is the fully-qualified name of the AlertService's ExplainAlert
+	// RPC.
+	AlertServiceExplainAlertProcedure = "/banyan.api.v1.AlertService/ExplainAlert"
 	// AlertServiceActOnAlertProcedure is the fully-qualified name of the AlertService's ActOnAlert RPC.
 	AlertServiceActOnAlertProcedure = "/banyan.api.v1.AlertService/ActOnAlert"
 	// AlertServiceWatchAlertsProcedure is the fully-qualified name of the AlertService's WatchAlerts
@@ -56,6 +59,8 @@ type AlertServiceClient interface {
 	ListAlerts(context.Context, *apiv1.ListAlertsRequest) (*apiv1.ListAlertsResponse, error)
 	// Returns one alert, open or closed, with its timeline.
 	GetAlert(context.Context, *apiv1.GetAlertRequest) (*apiv1.GetAlertResponse, error)
+	// Says for each route who was notified of an alert and when, or why not, and what comes next.
+	ExplainAlert(context.Context, *apiv1.ExplainAlertRequest) (*apiv1.ExplainAlertResponse, error)
 	// Acknowledges, shelves, assigns, comments on or clears an alert at its owner.
 	ActOnAlert(context.Context, *apiv1.ActOnAlertRequest) (*apiv1.ActOnAlertResponse, error)
 	// Sends all open alerts, then changes as they happen.
@@ -87,6 +92,12 @@ func NewAlertServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 			connect.WithSchema(alertServiceMethods.ByName("GetAlert")),
 			connect.WithClientOptions(opts...),
 		),
+		explainAlert: connect.NewClient[apiv1.ExplainAlertRequest, apiv1.ExplainAlertResponse](
+			httpClient,
+			baseURL+AlertServiceExplainAlertProcedure,
+			connect.WithSchema(alertServiceMethods.ByName("ExplainAlert")),
+			connect.WithClientOptions(opts...),
+		),
 		actOnAlert: connect.NewClient[apiv1.ActOnAlertRequest, apiv1.ActOnAlertResponse](
 			httpClient,
 			baseURL+AlertServiceActOnAlertProcedure,
@@ -112,6 +123,7 @@ func NewAlertServiceClient(httpClient connect.HTTPClient, baseURL string, opts .
 type alertServiceClient struct {
 	listAlerts    *connect.Client[apiv1.ListAlertsRequest, apiv1.ListAlertsResponse]
 	getAlert      *connect.Client[apiv1.GetAlertRequest, apiv1.GetAlertResponse]
+	explainAlert  *connect.Client[apiv1.ExplainAlertRequest, apiv1.ExplainAlertResponse]
 	actOnAlert    *connect.Client[apiv1.ActOnAlertRequest, apiv1.ActOnAlertResponse]
 	watchAlerts   *connect.Client[apiv1.WatchAlertsRequest, apiv1.WatchAlertsResponse]
 	getAlertStats *connect.Client[apiv1.GetAlertStatsRequest, apiv1.AlertStats]
@@ -129,6 +141,15 @@ func (c *alertServiceClient) ListAlerts(ctx context.Context, req *apiv1.ListAler
 // GetAlert calls banyan.api.v1.AlertService.GetAlert.
 func (c *alertServiceClient) GetAlert(ctx context.Context, req *apiv1.GetAlertRequest) (*apiv1.GetAlertResponse, error) {
 	response, err := c.getAlert.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
+// ExplainAlert calls banyan.api.v1.AlertService.ExplainAlert.
+func (c *alertServiceClient) ExplainAlert(ctx context.Context, req *apiv1.ExplainAlertRequest) (*apiv1.ExplainAlertResponse, error) {
+	response, err := c.explainAlert.CallUnary(ctx, connect.NewRequest(req))
 	if response != nil {
 		return response.Msg, err
 	}
@@ -164,6 +185,8 @@ type AlertServiceHandler interface {
 	ListAlerts(context.Context, *apiv1.ListAlertsRequest) (*apiv1.ListAlertsResponse, error)
 	// Returns one alert, open or closed, with its timeline.
 	GetAlert(context.Context, *apiv1.GetAlertRequest) (*apiv1.GetAlertResponse, error)
+	// Says for each route who was notified of an alert and when, or why not, and what comes next.
+	ExplainAlert(context.Context, *apiv1.ExplainAlertRequest) (*apiv1.ExplainAlertResponse, error)
 	// Acknowledges, shelves, assigns, comments on or clears an alert at its owner.
 	ActOnAlert(context.Context, *apiv1.ActOnAlertRequest) (*apiv1.ActOnAlertResponse, error)
 	// Sends all open alerts, then changes as they happen.
@@ -191,6 +214,12 @@ func NewAlertServiceHandler(svc AlertServiceHandler, opts ...connect.HandlerOpti
 		connect.WithSchema(alertServiceMethods.ByName("GetAlert")),
 		connect.WithHandlerOptions(opts...),
 	)
+	alertServiceExplainAlertHandler := connect.NewUnaryHandlerSimple(
+		AlertServiceExplainAlertProcedure,
+		svc.ExplainAlert,
+		connect.WithSchema(alertServiceMethods.ByName("ExplainAlert")),
+		connect.WithHandlerOptions(opts...),
+	)
 	alertServiceActOnAlertHandler := connect.NewUnaryHandlerSimple(
 		AlertServiceActOnAlertProcedure,
 		svc.ActOnAlert,
@@ -215,6 +244,8 @@ func NewAlertServiceHandler(svc AlertServiceHandler, opts ...connect.HandlerOpti
 			alertServiceListAlertsHandler.ServeHTTP(w, r)
 		case AlertServiceGetAlertProcedure:
 			alertServiceGetAlertHandler.ServeHTTP(w, r)
+		case AlertServiceExplainAlertProcedure:
+			alertServiceExplainAlertHandler.ServeHTTP(w, r)
 		case AlertServiceActOnAlertProcedure:
 			alertServiceActOnAlertHandler.ServeHTTP(w, r)
 		case AlertServiceWatchAlertsProcedure:
@@ -236,6 +267,10 @@ func (UnimplementedAlertServiceHandler) ListAlerts(context.Context, *apiv1.ListA
 
 func (UnimplementedAlertServiceHandler) GetAlert(context.Context, *apiv1.GetAlertRequest) (*apiv1.GetAlertResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("banyan.api.v1.AlertService.GetAlert is not implemented"))
+}
+
+func (UnimplementedAlertServiceHandler) ExplainAlert(context.Context, *apiv1.ExplainAlertRequest) (*apiv1.ExplainAlertResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("banyan.api.v1.AlertService.ExplainAlert is not implemented"))
 }
 
 func (UnimplementedAlertServiceHandler) ActOnAlert(context.Context, *apiv1.ActOnAlertRequest) (*apiv1.ActOnAlertResponse, error) {

@@ -69,4 +69,5 @@ type Note struct {
 	Alert  string // its ID
 	Failed bool   // recorded as a warning
 	Entry
+	Fields []model.Argument // further fields of its event
 }

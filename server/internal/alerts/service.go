@@ -38,6 +38,8 @@ type Config struct {
 	Topology Topology
 	// API returns the node's API, which is made after this module.
 	API func() API
+	// Explainer says who was notified of an alert.
+	Explainer endpoint.Explainer
 }
 
 // API is what the alerts service shares with the other services of a node.
@@ -71,7 +73,7 @@ func New(cfg Config) *Service {
 	s.engine.openWindows.Store(new(windowSet))
 	s.index = index.New(index.Config{Env: cfg.Env, Router: cfg.Router, Windows: func() index.Windows { return s.engine.openWindows.Load() }})
 	s.windowAuthors = authors.NewMonitor(cfg.Env, func(kind string) bool { return kind == KindMaintenance }, s.engine.windowProblem)
-	s.server = &server{endpoint.Server{Env: cfg.Env, Router: cfg.Router, Index: s.index, API: cfg.API}}
+	s.server = &server{endpoint.Server{Env: cfg.Env, Router: cfg.Router, Index: s.index, API: cfg.API, Explainer: cfg.Explainer}}
 	return s
 }
 
@@ -108,7 +110,8 @@ func (s *Service) Module() controller.Module {
 			Methods: access.Methods{
 				apiv1connect.AlertServiceListAlertsProcedure: filtered, apiv1connect.AlertServiceGetAlertProcedure: filtered,
 				apiv1connect.AlertServiceWatchAlertsProcedure: filtered, apiv1connect.AlertServiceGetAlertStatsProcedure: filtered,
-				apiv1connect.AlertServiceActOnAlertProcedure: {Who: access.Declared, Right: model.RightView, Field: "id"},
+				apiv1connect.AlertServiceExplainAlertProcedure: filtered,
+				apiv1connect.AlertServiceActOnAlertProcedure:   {Who: access.Declared, Right: model.RightView, Field: "id"},
 			},
 			Handler: func(options ...connect.HandlerOption) (string, http.Handler) {
 				return apiv1connect.NewAlertServiceHandler(s, options...)

@@ -63,6 +63,7 @@ func (s *Service) Note(ctx context.Context, of model.ContextID, notes ...Note) e
 				Time: n.Time, Context: of, Source: n.Alert, Name: lifecycle.EventPrefix + lifecycle.KindDelivery, Severity: model.SeverityInfo, Message: text,
 				Fields: lifecycle.TextFields(lifecycle.FieldBy, n.By, lifecycle.FieldVia, s.Name, lifecycle.FieldText, text),
 			}
+			e.Fields = append(e.Fields, n.Fields...)
 			if lifecycle.IsTransition(lifecycle.EventPrefix + n.Kind) {
 				e.Name = lifecycle.EventPrefix + n.Kind
 			}

@@ -220,7 +220,6 @@ func (d *dispatcher) start(ctx context.Context, l *lane, now time.Time) {
 
 // report adds a delivery's outcome to the timeline of each of its alerts.
 func (d *dispatcher) report(of *delivery) {
-	line := fmt.Sprintf("%s notification to %s: %s (%s)", of.Event, of.Channel, of.Outcome, of.Detail)
 	if of.Outcome != outcomeRetrying {
 		d.outcomes.WithLabelValues(of.Outcome).Inc()
 	}
@@ -238,8 +237,9 @@ func (d *dispatcher) report(of *delivery) {
 	} else {
 		return // both are gone; the node's log has it
 	}
+	note := d.noteOf(of)
 	for _, id := range of.AlertIDs {
-		note := alerts.Note{Alert: id, Failed: of.Outcome != outcomeDelivered, Entry: alerts.Entry{Time: model.TimeOf(of.Updated), Text: line}}
+		note.Alert = id
 		d.notes[owner] = append(d.notes[owner], note)
 	}
 }

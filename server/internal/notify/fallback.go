@@ -31,7 +31,7 @@ func (q *queue) fallBack(l *lane, first *delivery, now time.Time) {
 	for _, d := range chain {
 		news := d.narrowed(func(id string) bool { return !overtaken[id] })
 		q.fellBack(news)
-		copied := delivery{Notification: news.Notification, Channel: fallback}
+		copied := delivery{Notification: news.Notification, Channel: fallback, Copy: true}
 		if samePlace(d.Channel, fallback) {
 			copied.Tenant = d.Tenant
 		}

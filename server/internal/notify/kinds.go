@@ -6,6 +6,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/authors"
+	"banyan/server/internal/notify/explanation"
 	"banyan/server/internal/notify/message"
 	"banyan/server/internal/notify/transport"
 )
@@ -226,5 +227,5 @@ var routeSchema = model.Schema{
 		{Name: "alerts", Type: model.TypeInt64, Description: "Open alerts that it matches."},
 		{Name: "notifications", Type: model.TypeInt64, Description: "Notifications that it has queued since the node started."},
 	},
-	Functions: []model.Function{routeTestFunction, routeCheckFunction},
+	Functions: []model.Function{routeTestFunction, routeCheckFunction, explanation.Function},
 }

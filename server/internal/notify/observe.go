@@ -89,6 +89,9 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 	if a.Suppressed == alerts.SuppressedRootCause {
 		o.Cause = a.Cause
 	}
+	if a.InMaintenance() {
+		o.Window, _ = model.ParsePath(a.Cause)
+	}
 	if a.Affected > 0 {
 		o.affected = func(r *route) int { return a.AffectedFor(s.cfg.Tree, s.cfg.Router.Decider(), r.author.Principal) }
 	}

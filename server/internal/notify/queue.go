@@ -39,6 +39,7 @@ type delivery struct {
 	Recipient    string    `json:"recipient,omitempty"` // the only one who gets it; empty for all
 	Tenant       string    `json:"tenant,omitempty"`    // ID of the channel's tenant, whose name can be reused
 	Fallback     string    `json:"fallback,omitempty"`  // cleared once the fallback channel has a copy
+	Copy         bool      `json:"copy,omitempty"`      // it is the fallback channel's copy
 	FallbackAt   time.Time `json:"fallback_at,omitzero"`
 	NotBefore    time.Time `json:"not_before,omitzero"`
 	Attempts     int       `json:"attempts"`

@@ -118,6 +118,7 @@ func (d *dispatcher) reconcileRoute(c *tree.Context, running bool) {
 	if r.tracker == nil {
 		r.tracker = paging.NewTracker(&settings.Policy)
 		r.tracker.Ended = d.ended
+		r.tracker.Unsent = func(alert string, why paging.Grounds) { d.noteUnsent(r, alert, why) }
 		r.tracker.ReachesPeople = d.reachesPeople
 		r.tracker.MayGather = func() bool { return d.cfg.Storable(KindRoute, settingGather) }
 	}

@@ -9,6 +9,7 @@ import (
 	"banyan/server/internal/alerts"
 	"banyan/server/internal/alerts/lifecycle"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/notify/explanation"
 	"banyan/server/internal/tags"
 	"banyan/server/internal/tenancy"
 	"banyan/tree"
@@ -33,12 +34,20 @@ var routeTestColumns = []model.Column{
 	{Name: "channel", Type: model.TypeString}, {Name: "role", Type: model.TypeString}, {Name: "after", Type: model.TypeDuration}, {Name: "state", Type: model.TypeString},
 }
 
-// Call answers which channels the route would notify.
+// Call runs a function of a route.
 func (c routes) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, by access.Principal) ([]model.Argument, error) {
-	if function == functionCheck {
+	given := controller.ArgumentsOf(arguments)
+	switch function {
+	case functionCheck:
 		return c.service.checkRoute(ctx, at)
+	case explanation.Function.Name:
+		return c.service.standing(ctx, at, given[explanation.ParameterAlert].Text(), by)
 	}
-	s, given := c.service, controller.ArgumentsOf(arguments)
+	return c.service.testRoute(at, given, by)
+}
+
+// testRoute answers which channels the route would notify.
+func (s *Service) testRoute(at *tree.Context, given controller.Arguments, by access.Principal) ([]model.Argument, error) {
 	r, err := newRoute(at.Path.String(), at.SettingNamed)
 	if err != nil {
 		return nil, err

@@ -26,6 +26,7 @@
   import { mayAct, perform, person, stateOf } from './actions';
   import Guidance from './Guidance.svelte';
   import { subjectOf } from './names';
+  import Notified from './Notified.svelte';
 
   let { id }: { id: string } = $props();
 
@@ -154,6 +155,7 @@
         {#each Object.entries(alert.labels ?? {}) as [name, value] (name)}<dt>{name}</dt>
           <dd>{value}</dd>{/each}
       </dl>
+      <Notified id={alert.id} />
       <div class="row timeline">
         <h3 class="grow">Timeline</h3>
         <a class="link small" href={route.to('events', { q: `path:${alert.path}` })}>Events of this context</a>

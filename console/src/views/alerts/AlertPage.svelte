@@ -20,6 +20,7 @@
   import Value from '../../ui/Value.svelte';
   import { mayAct, perform, person, stateOf } from './actions';
   import Guidance from './Guidance.svelte';
+  import Notified from './Notified.svelte';
 
   let { id }: { id: string } = $props();
 
@@ -86,6 +87,7 @@
           {#each Object.entries(alert.labels ?? {}) as [name, value] (name)}<dt>{name}</dt>
             <dd>{value}</dd>{/each}
         </dl>
+        <Notified id={alert.id} />
         <a class="link" href={route.to('alerts', { alert: id })}>Timeline and other actions</a>
       </div>
       <footer class="stack tight" aria-live="polite">

@@ -94,18 +94,23 @@ func subjectOf(e *apiv1.Event) model.Path {
 // GetAlert returns an alert with its timeline. The record has the latest transitions; earlier ones,
 // notes and closed alerts are in the event logs.
 func (s *Server) GetAlert(ctx context.Context, q *apiv1.GetAlertRequest) (*apiv1.GetAlertResponse, error) {
-	id := q.GetId()
+	answer, _, err := s.detail(ctx, q.GetId())
+	return answer, err
+}
+
+// detail returns an alert with its timeline, and the events that are about it, newest first.
+func (s *Server) detail(ctx context.Context, id string) (*apiv1.GetAlertResponse, []*apiv1.Event, error) {
 	a, err := s.find(ctx, id)
 	if err == nil {
 		id = a.ID
 	} else if model.KindOf(err) != model.KindNotFound {
-		return nil, err
+		return nil, nil, err
 	}
 	var h history
 	if raised, valid := lifecycle.TimeOfID(id); valid {
 		filter := &apiv1.EventFilter{Source: id, Where: fmt.Sprintf("name.startsWith(%q)", lifecycle.EventPrefix)}
 		if h, err = s.search(ctx, filter, model.TimeOf(raised.Add(-clockSlack)), 0, maxTimeline, 2*time.Second); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
 	answer := &apiv1.GetAlertResponse{Closed: a == nil, Missing: h.missing, Truncated: h.truncated}
@@ -115,13 +120,13 @@ func (s *Server) GetAlert(ctx context.Context, q *apiv1.GetAlertRequest) (*apiv1
 		a = reconstruct(id, h.events, s.owners(&f))
 	}
 	if a == nil {
-		return nil, noAlert(id)
+		return nil, nil, noAlert(id)
 	}
 	answer.Alert = f.message(a)
 	for _, e := range timeline {
 		answer.Timeline = append(answer.Timeline, &apiv1.AlertEntry{Time: e.Time.String(), Kind: e.Kind, By: e.By, Via: e.Via, Text: e.Text})
 	}
-	return answer, nil
+	return answer, h.events, nil
 }
 
 // mergeTimeline combines events, newest first, with the timeline of an alert that may be nil.

@@ -17,6 +17,8 @@ type Server struct {
 	Router *router.Router
 	Index  *index.Index
 	API    func() API
+
+	Explainer Explainer
 }
 
 // API is what the alerts service shares with the other services of a node.

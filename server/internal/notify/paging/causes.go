@@ -64,6 +64,7 @@ func (t *Tracker) updateHiding(e *Entry, now time.Time) {
 	switch cause := t.explanation(e); {
 	case cause != nil:
 		e.Hiding = BehindCause
+		e.hiddenBy = cause.Alert.ID
 		e.repeatAfterCause = !cause.ofLink() && !t.flaps[cause.Alert.Series()].recurring()
 	case e.Cause != "" && fault.Planted(fault.UntoldCauseSuppresses):
 		e.Hiding = BehindCause

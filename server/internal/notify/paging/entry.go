@@ -112,6 +112,10 @@ type watch struct {
 	repeatAfterCause bool      // a reminder is due when it is Shown again
 	holdEnds         time.Time // of a hold that a stale mirror no longer shows
 	ackSeen          bool      // an observation has had the acknowledgement
+
+	hiddenBy   string     // the ID of the root cause that last stood in for it
+	window     model.Path // the maintenance window that last covered it
+	unreported bool       // it was skipped, and Tracker.Unsent has not heard of that
 }
 
 // Told reports whether the route has sent the alert.
@@ -131,6 +135,7 @@ func (e *Entry) skip(why Reason) {
 	if e.Phase == PhaseUntold || e.Phase == PhaseHandled {
 		e.Phase = PhaseSkipped
 		e.Skipped = why
+		e.unreported = true
 	}
 }
 

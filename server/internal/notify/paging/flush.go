@@ -151,7 +151,11 @@ func (t *Tracker) report(r *round, e *Entry, event string, s Situation) {
 	}
 	e.Sent.Chain = DeriveID(e.Sent.Chain, e.Alert.ID, event, s.Version)
 
+	meant := len(channels)
 	channels = t.gather(e, event, &shown, channels, s)
+	if event == message.EventRaised && shown.Was == "" && len(channels) < meant {
+		t.reportGathered(e)
+	}
 	fallback := s.Fallback
 	if slices.Contains(channels, fallback) {
 		fallback = "" // it gets this event anyway

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"banyan/model"
 	"banyan/server/internal/notify/message"
 )
 
@@ -14,11 +15,12 @@ type Observation struct {
 	Alert message.Alert
 	Facts
 
-	Silenced   Reason // ReasonShelved, ReasonMaintenance or empty
-	Quiet      bool   // it cleared while it was silenced
-	Stale      bool   // its owner is unreachable, and the mirror may be older than what was sent
-	Unseen     bool   // it came, went and closed while its owner was unreachable
-	AckPending bool   // its acknowledgement waits on this node for the owner
+	Silenced   Reason     // ReasonShelved, ReasonMaintenance or empty
+	Window     model.Path // the maintenance window that silences it, or the root
+	Quiet      bool       // it cleared while it was silenced
+	Stale      bool       // its owner is unreachable, and the mirror may be older than what was sent
+	Unseen     bool       // it came, went and closed while its owner was unreachable
+	AckPending bool       // its acknowledgement waits on this node for the owner
 
 	// Adopted is set if the route is new or was changed. It then picks up alerts that still need
 	// attention, and not those that are already over or handled.
@@ -49,6 +51,7 @@ func (t *Tracker) Observe(o Observation, now time.Time) {
 		t.touch(e)
 	}
 	e.ackSeen = e.ackSeen || ackSeen
+	e.window = cmp.Or(o.Window, e.window)
 
 	t.closeEarlier(e, now)
 	t.noteFlapping(e)
@@ -125,7 +128,7 @@ func (e *Entry) updatePhase(o *Observation) {
 	case !o.Alert.Active && o.Quiet:
 		e.skip(ReasonSuppressed)
 	case o.Alert.Active && o.Closed:
-		e.skip(ReasonWithdrawn)
+		e.skip(cmp.Or(e.suppression(), ReasonWithdrawn))
 	}
 
 	if o.Alert.AcknowledgedBy != "" {

@@ -20,6 +20,8 @@ type Tracker struct {
 	ReachesPeople func(channel string) bool
 	// MayGather reports whether all who may lead next can read what is gathered. If nil, nothing is.
 	MayGather func() bool
+	// Unsent hears once of an alert that ends unsent, or whose raising is kept from people. It may be nil.
+	Unsent func(id string, why Grounds)
 
 	policy  *Policy
 	entries map[string]*Entry   // by the alert's ID
@@ -142,6 +144,8 @@ func (t *Tracker) review(e *Entry, s Situation) {
 
 // settle updates an entry that has nothing to report now, for the given reason.
 func (t *Tracker) settle(e *Entry, why Reason, now time.Time) {
+	defer t.reportSkip(e)
+
 	seenAsItIs := e.Told() && e.acknowledged()
 	switch {
 	case t.entries[e.Alert.ID] != e:
@@ -176,6 +180,7 @@ func (t *Tracker) finish(e *Entry, why Reason) {
 	default:
 		e.Phase = PhaseSkipped
 		e.Skipped = why
+		e.unreported = true
 	}
 }
 

@@ -1,0 +1,115 @@
+package main
+
+import (
+	"cmp"
+	"strings"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/rest"
+
+	"github.com/spf13/cobra"
+)
+
+func newExplainAlert(c *cli) *cobra.Command {
+	return &cobra.Command{
+		Use:   "alert ID",
+		Short: "Show who was notified of an alert and when, or why not",
+		Long: `Show for each route, on this node and on the nodes below it, which channels were notified of an
+alert and with what outcome, or why none was, and what the route will send next. You get only the
+routes, channels, maintenance windows and root causes that you may see.
+
+For an open alert, the first four characters of its ID are enough. A closed alert needs its full
+ID, which "banyan alerts closed" lists. If a node does not answer, the result is incomplete and the
+exit code is 5.`,
+		Example:           "  banyan explain alert k3v9\n  banyan explain alert k3v9q2xa1njd5c8 --json",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: c.completeAlert,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, at, stop, err := c.connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+			explained, err := ask(ctx, at, "explain alert", model.Address{}, at.alerts.ExplainAlert, &apiv1.ExplainAlertRequest{Id: args[0]})
+			if err != nil {
+				return err
+			}
+
+			var silent []string
+			for _, gap := range explained.GetGaps() {
+				if gap.GetReason() == "unreachable" || gap.GetReason() == "unsearched" {
+					silent = append(silent, clean(gap.GetNode()))
+				}
+			}
+			return cmp.Or(c.printAlertExplanation(explained), incomplete("explain alert", strings.Join(silent, ", ")))
+		},
+	}
+}
+
+func (c *cli) printAlertExplanation(e *apiv1.ExplainAlertResponse) error {
+	if c.json {
+		return c.printJSON(rest.AlertExplanationOf(e))
+	}
+
+	a := e.GetAlert()
+	state := alertState(a)
+	if e.GetClosed() {
+		state = "closed"
+	}
+	lines := []string{a.GetId() + " (" + strings.TrimPrefix(a.GetSeverity()+", "+state, ", ") + "): " + a.GetMessage(), e.GetSummary()}
+	for _, gap := range e.GetGaps() {
+		lines = append(lines, gap.GetText())
+	}
+	for _, line := range lines {
+		if err := c.printf("%s\n", clean(line)); err != nil {
+			return err
+		}
+	}
+
+	for _, r := range e.GetRoutes() {
+		if err := c.printRouting(routingHeading(r, a), r.GetDeliveries(), r.GetNext()); err != nil {
+			return err
+		}
+	}
+	if others := e.GetOtherDeliveries(); len(others) > 0 {
+		return c.printRouting("Other notifications", others, nil)
+	}
+	return nil
+}
+
+func routingHeading(r *apiv1.AlertRouting, a *apiv1.Alert) string {
+	heading := r.GetRoute() + " at " + r.GetNode() + ": " + r.GetState()
+	if r.GetText() != "" {
+		heading += "; " + r.GetText()
+	}
+	if r.GetState() != "skipped" && r.GetReason() == "shelved" && a.GetShelvedUntil() != "" {
+		heading += " until " + wholeSeconds(a.GetShelvedUntil())
+	}
+	if r.GetCause() != "" {
+		heading += ": " + r.GetCause() + " (" + r.GetCauseMessage() + ")"
+	}
+	return heading
+}
+
+func (c *cli) printRouting(heading string, deliveries []*apiv1.AlertDelivery, next []*apiv1.AlertNextStep) error {
+	if err := c.printf("\n%s\n", clean(heading)); err != nil {
+		return err
+	}
+
+	t := &table{}
+	for _, d := range deliveries {
+		outcome := d.GetOutcome()
+		if d.GetFallback() {
+			outcome += " as fallback"
+		}
+		if d.GetDetail() != "" {
+			outcome += ": " + d.GetDetail()
+		}
+		t.add("", wholeSeconds(d.GetTime()), d.GetEvent(), d.GetChannel(), outcome)
+	}
+	for _, step := range next {
+		t.add("", wholeSeconds(step.GetTime()), step.GetEvent(), step.GetChannel(), "next")
+	}
+	return t.write(c.out)
+}
