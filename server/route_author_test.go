@@ -41,6 +41,12 @@ func TestHeavyRouteSendsWhatItsAuthorSees(t *testing.T) {
 			t.Errorf("the test for %s says %q", device, got)
 		}
 	}
+	for _, a := range n.alerts.Open() {
+		got := n.ok(n.token, "call /routes/r:explain", "alert="+a.ID)
+		if (got["reason"] == "author") != (a.Path.Base() == "vault") {
+			t.Errorf("the explanation for %s is %v", a.Path, got)
+		}
+	}
 
 	n.must(setRequest("/users/eva", auth.SettingRules, auth.RulesValue(without("pump"))))
 	n.untilText(in.String, "/devices/vault")

@@ -116,7 +116,7 @@ BERLIN/routes/local failing
 		}
 
 		// The route's own function applies the rules of HQ, two tiers down.
-		for hidden, secret := range map[string]string{"/channels/horn": "horn", "/devices": "sent"} {
+		for hidden, secret := range map[string]string{"/channels/horn": "retrying", "/devices": "sent"} {
 			call := &apiv1.CallRequest{Path: berlinAtHQ + "/routes/local", Function: "explain", Texts: map[string]string{"alert": id}}
 			n.hideFrom("partial", berlinAtHQ+hidden)
 			for place, sees := range map[string]bool{"viewer@hq": true, "partial@hq": false} {
@@ -205,5 +205,20 @@ func TestExplainAlertThatNoRouteTakes(t *testing.T) {
 		n.create("berlin", "/routes/local", "route", "channel=/channels/horn")
 		time.Sleep(5 * time.Second)
 		n.expectExplained("hq", id, "\nNobody has been notified yet.\nBERLIN/routes/local held it is shelved")
+	})
+}
+
+func TestExplainAlertThatWaitsForASummary(t *testing.T) {
+	paging(t, "", nil, func(n *alertNetwork, _ *toldReceiver) {
+		n.set("hq", "/channels/ops:preset", "slack")
+		n.Cut("berlin", "north")
+		time.Sleep(5 * time.Minute)
+		n.Heal("berlin", "north")
+		time.Sleep(70 * time.Second)
+		id := n.raiseHot()
+		n.contains("gathered", n.explained("hq", id), "/routes/ops pending it will be in the summary of an outage\n- next digest /channels/ops")
+
+		time.Sleep(5 * time.Minute)
+		n.contains("summed up", n.explained("hq", id), "/routes/ops notified\n- digest /channels/ops delivered\n- next reminder")
 	})
 }
