@@ -3,6 +3,7 @@ package explanation
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -68,8 +69,14 @@ func nodesOf(t *tree.Tree, a *apiv1.Alert) map[tree.Hop]model.Path {
 // routesOf lists the visible routes of this node and of the given ones, each once. It leaves out
 // those of tenants that the alert does not belong to.
 func routesOf(v Viewer, a *apiv1.Alert, nodes map[tree.Hop]model.Path) (routes []tree.Context) {
+	elsewhere := controller.MountPoints(v.Tree) // the walk locks the tree, and other sites are most of it
+	for _, through := range nodes {
+		maps.DeleteFunc(elsewhere, func(point model.Path, _ bool) bool { return point.Contains(through) })
+	}
+	descend := func(at model.Path) bool { return !elsewhere[at] && v.Decider.MayMatchBelow(v.Who, at) }
+
 	seen := map[model.ContextID]bool{}
-	v.Tree.Walk(model.Root, func(at model.Path) bool { return v.Decider.MayMatchBelow(v.Who, at) }, func(c *tree.Context) bool {
+	v.Tree.Walk(model.Root, descend, func(c *tree.Context) bool {
 		if c.Schema.Kind != kindRoute || seen[c.ID] || !controller.Sees(v.Decider, v.Who, c) {
 			return true
 		}
