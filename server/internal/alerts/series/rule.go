@@ -19,6 +19,8 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerts/lifecycle"
 	"banyan/server/internal/query/lineage"
+
+	"github.com/prometheus/prometheus/promql/parser"
 )
 
 // The names of the settings.
@@ -100,7 +102,16 @@ func (r *Rule) Message() string {
 	if r.season != 0 {
 		return "{series} is {value}, and usually {expected}"
 	}
+	if r.asksForAbsence() { // its value is always 1
+		return "no data for {series}"
+	}
 	return "{series} is {value}"
+}
+
+func (r *Rule) asksForAbsence() bool {
+	expression, _ := parser.NewParser(parser.Options{}).ParseExpr(r.Query) // nil if it is malformed
+	call, is := expression.(*parser.Call)
+	return is && (call.Func.Name == "absent" || call.Func.Name == "absent_over_time")
 }
 
 // Range runs the rule's query for each step from start to end.

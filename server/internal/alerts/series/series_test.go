@@ -91,3 +91,17 @@ func TestAnAlertIsAboutItsTargetWhileThatIsDown(t *testing.T) {
 		}
 	}
 }
+
+func TestDefaultMessageOfAbsence(t *testing.T) {
+	t.Parallel()
+	for query, want := range map[string]string{
+		`absent(load{site="a"})`:     "no data for {series}",
+		`absent_over_time(load[5m])`: "no data for {series}",
+		`absent(load) or load > 5`:   "{series} is {value}",
+		`absent(`:                    "{series} is {value}",
+	} {
+		if got := (&Rule{Query: query}).Message(); got != want {
+			t.Errorf("%s: got %q, want %q", query, got, want)
+		}
+	}
+}
