@@ -182,6 +182,18 @@ func TestLinkThatFlapsForLongIsOneStory(t *testing.T) {
 	})
 }
 
+func TestTwoOutagesAreNotAddedUpWithTheTimeBetween(t *testing.T) {
+	onCall(t, nil, func(n *alertNetwork, mail *mailbox, _ *toldReceiver) {
+		n.drop(1)
+		time.Sleep(time.Minute)
+		n.drop(1)
+		time.Sleep(3 * time.Minute)
+
+		mails := mail.read(t, 4)
+		n.contains("the last mail", mails[len(mails)-1].Text, "was down 2 times between", "for 5") // 25 s each, and the time to reconnect
+	})
+}
+
 func TestFlappingLinkEscalatesAndSettlesDown(t *testing.T) {
 	onCall(t, []string{"escalate=3m /channels/boss", "severity=critical"}, func(n *alertNetwork, mail *mailbox, _ *toldReceiver) {
 		n.acknowledgeAll("hq")
@@ -219,7 +231,7 @@ func TestOutageNamesWhatCameAndWent(t *testing.T) {
 
 		mails := mail.read(t, 5)
 		n.contains("the mail that did not wait", mails[3].Headers.Subject, "[CRITICAL]", "fire")
-		n.contains("the summary", mails[4].Headers.Subject, "the link to north is back after 4", "came and went", "smoke in the cellar")
+		n.contains("the summary", mails[4].Headers.Subject, "the link to north is back after 42 min", "came and went", "smoke in the cellar")
 		n.contains("the summary", mails[4].Text, "Still active (2)", "Came and went (2)", "the door was opened", "Ended (2)")
 		n.same("the webhook's mentions", hook.count("digest smoke in the cellar"), 1)
 	})

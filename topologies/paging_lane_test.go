@@ -23,23 +23,24 @@ type pagingLane struct {
 	gather           time.Duration // of a route to people; 0 if the receiver is a program
 
 	// The model.
-	value           float64 // 0 while there is no good sample
-	limit           float64
-	enabled         bool
-	edited          bool // the limit was changed since the alert last held
-	severity        string
-	shelvedCritical bool          // somebody has asked to shelve that level
-	over            time.Duration // observed above the limit, until overSince
-	overSince       time.Time
-	current         *occurrence // the active one
-	occurrences     map[string]*occurrence
-	maintenance     time.Time // when the latest window ends
-	lastWithdrawn   time.Time
-	latest          *occurrence
-	routeOff        bool
-	mutedUntil      time.Time // by maintenance, shelving or a disabled route, with time to spare
-	waitingFor      int       // the tick since which the route's tier shows an alert that needs attention
-	log             []string
+	value            float64 // 0 while there is no good sample
+	limit            float64
+	enabled          bool
+	edited           bool // the limit was changed since the alert last held
+	severity         string
+	shelvedCritical  bool          // somebody has asked to shelve that level
+	over             time.Duration // observed above the limit, until overSince
+	overSince        time.Time
+	current          *occurrence // the active one
+	occurrences      map[string]*occurrence
+	maintenance      time.Time // when the latest window ends
+	lastWithdrawn    time.Time
+	latest           *occurrence
+	routeOff         bool
+	everAcknowledged bool
+	mutedUntil       time.Time // by maintenance, shelving or a disabled route, with time to spare
+	waitingFor       int       // the tick since which the route's tier shows an alert that needs attention
+	log              []string
 
 	// The receiver.
 	broken        bool
@@ -66,7 +67,7 @@ type pagingMessage struct {
 		ID, Path, Definition, Severity, Was, Reason string
 		AcknowledgedBy                              string `json:"acknowledged_by"`
 		Event, Key                                  string
-		Unknown, Missed                             bool
+		Unknown, Missed, Flapping                   bool
 	}
 	tick int
 }
@@ -317,6 +318,7 @@ func (l *pagingLane) handle(listed listing, action string) {
 		}
 		if o := l.occurrences[a.GetId()]; o != nil && action == "acknowledge" {
 			o.acked[a.GetWorsened()] = true
+			l.everAcknowledged = true
 		}
 		l.note("%s %s at %s", action, a.GetId(), tier)
 		client, ctx := l.at(tier), l.Context()
@@ -386,10 +388,12 @@ func (l *pagingLane) checkState(listed listing) {
 	}
 	l.mu.Lock()
 	broken, refusingSince, heard := l.broken, l.refusingSince, 0
+	flapping := false            // people hear nothing more until it has settled, if they have acknowledged it
 	settled := map[string]bool{} // the receiver knows better than a mirror that has gone back in time
 	for _, m := range l.got {
 		heard = m.tick
 		for _, a := range m.Alerts {
+			flapping = a.Flapping && l.gather > 0 || flapping && !strings.HasSuffix(a.Definition, l.definition())
 			settled[a.ID] = m.Event == "resolved" || m.Event == "withdrawn" || a.AcknowledgedBy != ""
 		}
 	}
@@ -399,7 +403,7 @@ func (l *pagingLane) checkState(listed listing) {
 	}
 	// An alert that needs attention is followed by a message: about itself, or about its root cause.
 	a = activeOf(listed[l.tier][l.name])
-	if a == nil || a.GetUnknown() && settled[a.GetId()] || a.GetAcknowledged() || len(a.GetPending()) > 0 || broken || l.routeOff || a.GetSuppressed() == "shelved" || a.GetSuppressed() == "maintenance" {
+	if a == nil || a.GetUnknown() && settled[a.GetId()] || a.GetAcknowledged() || len(a.GetPending()) > 0 || broken || l.routeOff || flapping && l.everAcknowledged || a.GetSuppressed() == "shelved" || a.GetSuppressed() == "maintenance" {
 		l.waitingFor = l.tick
 	} else if l.tick-max(l.waitingFor, heard) > 12+int(3*l.gather/pagingTick) {
 		l.fail("W3", "nothing was said since tick %d about %v", heard, a)

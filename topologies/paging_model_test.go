@@ -108,7 +108,7 @@ func (w *pagingWorld) run() {
 	for range 20 {
 		w.advance(false)
 	}
-	time.Sleep(4 * time.Minute) // a link that has flapped settles
+	time.Sleep(10 * time.Minute) // a link that has flapped settles, even if its flap_count holds it
 	listed := w.listAll()
 	for _, l := range w.order {
 		l.checkMessages(listed)

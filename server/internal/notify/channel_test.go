@@ -158,7 +158,7 @@ func TestPresetsKeepToTheLimitsOfTheirServices(t *testing.T) {
 		n.Alerts = append(n.Alerts, n.Alerts[0])
 	}
 	if text := field(t, post(t, n, "preset=telegram", "url=URL", "token=t", "to=1").body, "text").(string); utf8.RuneCountInString(text) > 4096 ||
-		!strings.Contains(text, "500 alerts") || !strings.HasSuffix(text, "…") {
+		!strings.Contains(text, "500 alerts") || !strings.HasSuffix(text, " more") {
 		t.Errorf("Telegram got %d characters: %.60s", utf8.RuneCountInString(text), text)
 	}
 	if body := post(t, n, "preset=ntfy", "url=URL/t").body; len(body) > 8192 || len(field(t, body, "message").(string)) > 4096 {

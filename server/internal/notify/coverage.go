@@ -126,11 +126,16 @@ func (d *dispatcher) coverageOf(r *routed, now time.Time) coverage {
 	return *c
 }
 
-// danglingPath names one of several paths of a route, if it matches nothing.
+// danglingPath names one of several paths or definitions of a route, if it matches nothing.
 func (s *Service) danglingPath(r *route) string {
 	for i := 0; i < len(r.paths) && len(r.paths) > 1; i++ {
 		if one := (&route{paths: r.paths[i : i+1], within: r.within, author: r.author}); s.selectsNothing(one) != "" {
 			return r.paths[i].String() + " matches no context that its author may see"
+		}
+	}
+	for i := 0; i < len(r.definitions) && len(r.definitions) > 1; i++ {
+		if one := (&route{definitions: r.definitions[i : i+1], within: r.within, author: r.author}); s.selectsNothing(one) != "" {
+			return r.definitions[i].String() + " matches no definition"
 		}
 	}
 	return ""

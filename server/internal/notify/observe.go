@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/alerts"
 	"banyan/server/internal/alerts/template"
@@ -96,6 +97,7 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 		o.affected = func(r *route) int { return a.AffectedFor(s.cfg.Tree, s.cfg.Router.Decider(), r.author.Principal) }
 	}
 	if len(a.Covers) > 0 {
+		o.Began = s.lostAt(a)
 		covers := sync.OnceValue(func() []model.Path { return s.withDependents(a) })
 		o.reaches = func(r *route) bool { return s.reaches(r, covers()) }
 	}
@@ -113,6 +115,26 @@ func (s *Service) observedOf(a *alerts.Alert, closed bool) *observed {
 		}
 	}
 	return o
+}
+
+// lostAt returns when the link or device of an active root cause was lost, or zero.
+func (s *Service) lostAt(a *alerts.Alert) time.Time {
+	var at model.Time
+	if a.Covers[0] == a.Path {
+		r, _ := s.cfg.Tree.Read(model.Address{Path: a.Path, Name: devices.VariableStateSince})
+		if r.Sample.Value.Type() == model.TypeTime {
+			at = r.Sample.Value.Time()
+		}
+	} else if overlay, stale := s.cfg.Tree.Staleness(a.Covers[0]); stale && overlay.Path == a.Covers[0] {
+		at = overlay.Since
+	}
+
+	// A much earlier time says that this node was down itself, or that the alert has another reason.
+	const maxDelay = 5 * time.Minute
+	if ahead := time.Duration(a.Since - at); !a.Active || ahead < 0 || ahead > maxDelay {
+		return time.Time{}
+	}
+	return at.Std().UTC()
 }
 
 // siteOf names the site that an alert is about: by the label of its node, or else by its name.

@@ -142,7 +142,9 @@ func (d *dispatcher) withdraw(ctx context.Context, r *routed, present map[string
 	now := d.cfg.Now()
 	for _, m := range r.tracker.Withdraw("the route "+r.route.path+" was removed", now) {
 		if m.Event == eventWithdrawn {
-			m.Alerts = slices.DeleteFunc(m.Alerts, func(a Alert) bool { return d.sends(a.ID, m.Channel) })
+			l := d.queue.lanes[m.Channel]
+			pagesAgain := l != nil && l.channel != nil && l.channel.stateful // to these, withdrawn is a trigger
+			m.Alerts = slices.DeleteFunc(m.Alerts, func(a Alert) bool { return pagesAgain || d.sends(a.ID, m.Channel) })
 		}
 		if present[m.Channel] && len(m.Alerts) > 0 {
 			d.enqueue(ctx, r, []paging.Message{m}, now)

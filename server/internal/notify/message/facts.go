@@ -18,10 +18,11 @@ type section struct {
 	Heading string
 	Cards   []card
 	Lines   []line
+	folded  int // entries that share a line with another
 }
 
 // Len is the number of its entries.
-func (s section) Len() int { return len(s.Cards) + len(s.Lines) }
+func (s section) Len() int { return len(s.Cards) + len(s.Lines) + s.folded }
 
 // card is what the text and the HTML say about one alert. All of it is single lines of plain text.
 type card struct {
@@ -137,6 +138,8 @@ func cardOf(n *Notification, a *Alert, event string, detailed bool) card {
 // stateOf explains what the event's name does not.
 func stateOf(a *Alert, event string) string {
 	switch {
+	case event == EventResolved && regraded(a):
+		return joined("; ", a.Reason, "it was sent as "+strings.Join(a.Announced, ", then as "))
 	case event == EventResolved:
 		return a.Reason
 	case event == EventWithdrawn:
@@ -153,12 +156,19 @@ func stateOf(a *Alert, event string) string {
 	return ""
 }
 
+// regraded reports whether an alert was sent with another severity than it has.
+func regraded(a *Alert) bool {
+	return slices.ContainsFunc(a.Announced, func(severity string) bool { return severity != a.Severity })
+}
+
 // valueAdds reports whether an alert's value tells a reader anything that its message does not.
 func valueAdds(a *Alert, event string) bool {
 	ofCheck, quoted := a.Labels["check"] != "", mentions(a.Message, a.Value)
 	unchanged := a.Current == "" || a.Current == a.Value
 
 	switch {
+	case strings.HasSuffix(a.Definition, "link-down"): // "connecting" would read as if it were coming back
+		return a.Active && slices.Contains([]string{"refused", "stalled"}, cmp.Or(a.Current, a.Value))
 	case ofCheck && (a.Value == "true" || a.Value == "false"): // the message says what that means
 		return false
 	case ofCheck && isNumber(a.Value) && a.Unit == "": // a code, unless the message counts with it
@@ -181,7 +191,11 @@ func valueOf(a *Alert, event string, attempted time.Time) string {
 		now = joined(" ", a.Current, a.Unit, when)
 	}
 	if a.Value != "" && (now == "" || a.Value != a.Current) {
-		then = joined(" ", a.Value, a.Unit, "when raised")
+		when := "when raised"
+		if regraded(a) && a.Limit != "" && a.Affected == 0 { // each level has its own message and value
+			when = "when it became " + a.Severity
+		}
+		then = joined(" ", a.Value, a.Unit, when)
 	}
 	return joined(", ", now, then)
 }

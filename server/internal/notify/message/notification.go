@@ -57,9 +57,11 @@ type Alert struct {
 	Missed bool   `json:"missed,omitempty"` // it came and went before the receiver could be told
 
 	// These are set for an alert in the summary of an outage, or one that is flapping.
-	Restart     bool `json:"restart,omitempty"`     // it only says that a device has restarted; its end is not sent
-	Occurrences int  `json:"occurrences,omitempty"` // that this mention stands for
-	Flapping    bool `json:"flapping,omitempty"`
+	Restart       bool      `json:"restart,omitempty"`     // it only says that a device has restarted; its end is not sent
+	Occurrences   int       `json:"occurrences,omitempty"` // that this mention stands for
+	Flapping      bool      `json:"flapping,omitempty"`
+	FlappingSince time.Time `json:"flapping_since,omitzero"`
+	Settled       bool      `json:"settled,omitempty"` // it has stopped flapping
 
 	// Key is the same for all occurrences of an alert. Messages with one key must stay in order.
 	Key   string `json:"key,omitempty"`

@@ -3,7 +3,9 @@ package message
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"banyan/model"
@@ -16,13 +18,18 @@ type Summary struct {
 
 // Return is the end of the outage of one link or device, or of its flapping.
 type Return struct {
+	Alert string    `json:"alert"` // the ID of its latest occurrence
 	Name  string    `json:"name"`
 	Site  string    `json:"site,omitempty"`
 	Link  bool      `json:"link,omitempty"`
 	Since time.Time `json:"since"`
 	Ended time.Time `json:"ended"`
-	Drops int       `json:"drops,omitempty"` // if it was flapping
-	Down  bool      `json:"down,omitempty"`  // it has settled, but down
+	// Earlier counts the outages between Since and the latest, and Between is the time up between them.
+	Earlier int           `json:"earlier,omitempty"`
+	Between time.Duration `json:"between,omitempty"`
+	Drops   int           `json:"drops,omitempty"` // if it was flapping
+	Down    bool          `json:"down,omitempty"`  // it has settled down, or is down again
+	Again   time.Time     `json:"again,omitzero"`  // since when it is down again
 	// Uncounted means that there may have been more drops, and that the last was before Ended.
 	Uncounted bool `json:"uncounted,omitempty"`
 }
@@ -47,7 +54,7 @@ func summarySection(a *Alert) int {
 		return summaryMissed
 	case IsEnd(a.Event):
 		return summaryEnded
-	case asksToAct(a.Event):
+	case a.Event == EventRaised:
 		return summaryNew
 	}
 	return summaryKnown
@@ -58,7 +65,18 @@ func CompareInSummary(a, b *Alert) int {
 	if a.Restart && b.Restart {
 		return cmp.Or(cmp.Compare(a.Path, b.Path), Compare(a, b))
 	}
-	return cmp.Or(cmp.Compare(summarySection(a), summarySection(b)), Compare(a, b))
+	return cmp.Or(cmp.Compare(summarySection(a), summarySection(b)), cmp.Compare(interest(b), interest(a)), Compare(a, b))
+}
+
+// interest puts a root cause before the alerts that are unknown behind it.
+func interest(a *Alert) int {
+	switch {
+	case a.Settled:
+		return 2
+	case a.Unknown:
+		return 0
+	}
+	return 1
 }
 
 // line is a short entry of a list, for what needs no attention.
@@ -89,7 +107,28 @@ func summarySections(n *Notification) []section {
 			all[at].Lines = append(all[at].Lines, lineOf(a))
 		}
 	}
+	all[summaryRestarted].foldLines()
 	return append([]section{intro}, all...)
+}
+
+// foldLines puts a long list of names into one line.
+func (s *section) foldLines() {
+	if len(s.Lines) <= maxDetailed {
+		return
+	}
+
+	var names []string
+	site := ""
+	for _, l := range s.Lines {
+		at, name, hasSite := strings.Cut(l.Text, " / ")
+		if !hasSite || at != site {
+			name = l.Text
+		}
+		site = at
+		names = append(names, name)
+	}
+	s.folded = len(s.Lines) - 1
+	s.Lines = []line{{Text: strings.Join(names, ", ")}}
 }
 
 // newsIn returns a summary's alerts, without the outage of each device that only took its time to restart.
@@ -106,7 +145,7 @@ func newsIn(n *Notification) (news []*Alert) {
 			news = append(news, a)
 		}
 	}
-	return news
+	return variedFirst(news)
 }
 
 func lineOf(a *Alert) line {
@@ -157,8 +196,13 @@ func (r Return) story(zone *time.Location) string {
 	}
 
 	switch {
+	case !r.Again.IsZero():
+		back := formatSpan(r.Ended, r.Again)
+		return fmt.Sprintf("%s went down at %s, was back for %s, and is down again since %s.", name, since, back, formatTime(r.Again.In(zone)))
+	case r.Earlier > 0:
+		return fmt.Sprintf("%s was down %d times between %s and %s, for %s in all.", name, r.Earlier+1, since, ended, formatDuration(r.downtime()))
 	case r.Drops == 0:
-		return fmt.Sprintf("%s was down for %s, from %s to %s.", name, formatSpan(r.Since, r.Ended), since, ended)
+		return fmt.Sprintf("%s was down for %s, from %s to %s.", name, formatDuration(r.downtime()), since, ended)
 	case r.Uncounted:
 		return fmt.Sprintf("%s went down at least %d times since %s, and now stays %s.", name, r.Drops, since, state)
 	}
@@ -178,13 +222,23 @@ func summaryTitle(n *Notification) string {
 
 	fresh, known, missed := inSection(n, summaryNew), inSection(n, summaryKnown), inSection(n, summaryMissed)
 	if len(back) == 1 && back[0].Down { // the title begins with that
-		fresh = slices.DeleteFunc(fresh, func(a *Alert) bool { return a.Occurrences == back[0].Drops })
+		itself := func(a *Alert) bool { return a.Occurrences > 1 && cmp.Or(a.Label, path.Base(a.Path)) == back[0].Name }
+		fresh = slices.DeleteFunc(fresh, itself)
+		known = slices.DeleteFunc(known, itself)
 	}
 	if len(fresh)+len(known) > 0 {
 		missed = slices.DeleteFunc(missed, func(a *Alert) bool { return a.Level() < model.SeverityCritical })
 	}
 
 	lead := whatIsBack(back)
+	if settled := slices.DeleteFunc(newsIn(n), func(a *Alert) bool { return !a.Settled }); lead == "" && len(settled) > 0 {
+		state := "active"
+		if IsEnd(settled[0].Event) {
+			state = settled[0].Event
+		}
+		lead = firstOf(settled, "stopped flapping, and "+state)
+		known = slices.DeleteFunc(known, func(a *Alert) bool { return a == settled[0] })
+	}
 	if lead == "" && len(fresh)+len(missed) == 0 { // the title must have some news
 		lead = cmp.Or(firstOf(inSection(n, summaryEnded), "ended"), firstOf(inSection(n, summaryRestarted), "restarted"))
 	}
@@ -209,6 +263,9 @@ func whatIsBack(back []Return) string {
 	if len(back) == 0 {
 		return ""
 	}
+	if up := slices.DeleteFunc(slices.Clone(back), func(r Return) bool { return !r.Again.IsZero() }); len(up) > 0 {
+		back = up // the others are listed as new
+	}
 	first := back[0]
 	settled := slices.ContainsFunc(back, func(r Return) bool { return r.Drops > 0 })
 	many := fmt.Sprintf("%d devices at %s", len(back), Clip(first.Site, 60))
@@ -217,27 +274,44 @@ func whatIsBack(back []Return) string {
 	}
 
 	switch {
+	case len(back) > 1 && !first.Again.IsZero():
+		return many + " are down again"
+	case !first.Again.IsZero():
+		return first.subject() + " is down again"
 	case len(back) > 1 && settled:
 		return many + " have stopped flapping"
 	case len(back) > 1:
-		return many + " are back after up to " + formatSpan(first.Since, slices.MaxFunc(back, endsLater).Ended)
+		return many + " are back after up to " + formatDuration(slices.MaxFunc(back, downLonger).downtime())
 	case first.Down:
 		return first.subject() + " has stopped flapping, and is down"
 	case settled:
 		return first.subject() + " has stopped flapping, and is up"
+	case first.Earlier > 0:
+		return fmt.Sprintf("%s is back after %d outages", first.subject(), first.Earlier+1)
 	}
-	return first.subject() + " is back after " + formatSpan(first.Since, first.Ended)
+	return first.subject() + " is back after " + formatDuration(first.downtime())
 }
 
-func endsLater(a, b Return) int { return a.Ended.Compare(b.Ended) }
+func (r Return) downtime() time.Duration {
+	return r.Ended.Truncate(time.Second).Sub(r.Since.Truncate(time.Second)) - r.Between
+}
 
-// flappingOf explains an alert that is flapping, or is empty.
+func downLonger(a, b Return) int { return cmp.Compare(a.downtime(), b.downtime()) }
+
+// flappingOf explains an alert that is flapping or has been, or is empty.
 func flappingOf(a *Alert) string {
 	switch {
+	case a.Settled:
+		return fmt.Sprintf("it has stopped, after %d occurrences or more", a.Occurrences)
 	case !a.Flapping:
 		return ""
-	case a.Occurrences > 0:
-		return fmt.Sprintf("down %d times or more; a message follows when it has settled", a.Occurrences)
+	case a.Occurrences == 0:
+		return "it stays active until its input is steady"
 	}
-	return "it stays active until its input is steady"
+
+	text := fmt.Sprintf("%d times or more since %s", a.Occurrences, formatTime(a.FlappingSince))
+	if !a.Active {
+		text += ", and not active at the moment"
+	}
+	return text + "; a message follows when it has settled"
 }

@@ -1,6 +1,7 @@
 package message
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -67,10 +68,20 @@ func TestTitlesOfSummaries(t *testing.T) {
 	device := Return{Name: "sw1", Site: "Berlin", Since: outageBegan, Ended: outageBegan.Add(time.Hour)}
 	settledDown := Return{Name: "sw1", Site: "Berlin", Drops: 5, Down: true}
 
+	twice, late := device, device
+	twice.Earlier, twice.Between = 1, 10*time.Minute
+	late.Since, late.Ended = device.Ended, device.Ended.Add(time.Minute)
+	again := Return{Name: "sw1", Site: "Berlin", Down: true, Again: outageBegan}
+	settled := listed("oven", EventResolved, "warning", "oven is hot", func(a *Alert) { a.Settled = true })
+
 	for want, n := range map[string]*Notification{
 		"[RECOVERED] Berlin / sw1 is back after 1 h":                              summaryOf([]Return{device}, ended),
 		"[RECOVERED] 2 devices at Berlin are back after up to 1 h":                summaryOf([]Return{device, device}, ended),
 		"[ERROR] Berlin / sw1 has stopped flapping, and is down":                  summaryOf([]Return{settledDown}, down),
+		"[ERROR] Berlin / sw1 is down again":                                      summaryOf([]Return{again}, down),
+		"[SUMMARY] stopped flapping, and resolved: Berlin: oven is hot":           summaryOf(nil, settled),
+		"[RECOVERED] 2 devices at Berlin are back after up to 50 min":             summaryOf([]Return{twice, late}, ended),
+		"[RECOVERED] Berlin / sw1 is back after 2 outages":                        summaryOf([]Return{twice}, ended),
 		"[SUMMARY] restarted: Berlin: sw2 has restarted":                          summaryOf(nil, listed("sw2", EventRaised, "warning", "sw2 has restarted", restarted)),
 		"[SUMMARY] ended: Berlin: sw1 is down (+1)":                               summaryOf(nil, ended, ended),
 		"[SUMMARY] ended: Berlin: sw1 is down; still active: Berlin: sw7 is down": summaryOf(nil, listed("sw7", EventKnown, "error", "sw7 is down"), ended),
@@ -78,5 +89,43 @@ func TestTitlesOfSummaries(t *testing.T) {
 		if n.Title != want {
 			t.Errorf("got %q, want %q", n.Title, want)
 		}
+	}
+}
+
+func TestChatGetsEverySectionOfALongSummary(t *testing.T) {
+	t.Parallel()
+	var alerts []Alert
+	for i := range 200 {
+		alerts = append(alerts, listed(fmt.Sprint("sw", i), EventRaised, "warning", "a port is down", func(a *Alert) { a.Labels = map[string]string{"check": "port-down"} }))
+	}
+	alerts = append(alerts, listed("ups", EventRaised, "warning", "ups runs on battery"), listed("ulm", EventKnown, "critical", "ulm is down"),
+		listed("cellar", EventResolved, "critical", "smoke", missed), listed("sw1", EventRaised, "warning", "sw1 has restarted", restarted))
+
+	text := FitWithTitle(summaryOf(nil, alerts...), 2000)
+	for _, want := range []string{"New (201)", "ups runs on battery", " more\n", "critical: Berlin: ulm is down", "Came and went (1)", "Restarted (1)\nBerlin / sw1"} {
+		if !strings.Contains(text, want) || len(text) > 2000 {
+			t.Fatalf("%d bytes lack %q:\n%s", len(text), want, text)
+		}
+	}
+}
+
+func TestEndOfAnAlertThatWasCriticalSaysSo(t *testing.T) {
+	t.Parallel()
+	a := listed("oven", "", "warning", "oven is at 75")
+	a.Value, a.Current, a.Limit, a.Announced = "75", "0", "value >= 70", []string{"critical"}
+	text := Wording{}.RenderOrDefault(&Notification{Event: EventResolved, Alerts: []Alert{a}}).Text
+	if !strings.Contains(text, "it was sent as critical") || !strings.Contains(text, "0 now, 75 when it became warning") {
+		t.Error(text)
+	}
+}
+
+func TestManyRestartsAreOneLine(t *testing.T) {
+	t.Parallel()
+	var alerts []Alert
+	for i := range 12 {
+		alerts = append(alerts, listed(fmt.Sprint("sw", i), EventRaised, "warning", "it has restarted", restarted))
+	}
+	if text := summaryOf(nil, alerts...).Text; !strings.Contains(text, "Restarted (12)\n\nBerlin / sw0, sw1, sw2,") || !strings.HasSuffix(text, "sw11") {
+		t.Error(text)
 	}
 }

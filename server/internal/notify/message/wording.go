@@ -133,6 +133,7 @@ func (n *Notification) local() *Notification {
 	for i := range local.Alerts {
 		a := &local.Alerts[i]
 		a.Since, a.Ended, a.CurrentAt = a.Since.In(zone), a.Ended.In(zone), a.CurrentAt.In(zone)
+		a.FlappingSince = a.FlappingSince.In(zone)
 	}
 	return &local
 }

@@ -13,8 +13,8 @@ type Situation struct {
 	Now      time.Time
 	OnDuty   bool
 	Severity model.Severity // of the alert, or of the worst that it hides
-	Flapping bool           // it is a root cause that keeps ending and returning
-	Withheld bool           // nobody has heard of it yet, because it waits for the summary of an outage
+	Flapping bool           // it keeps ending and returning, and nobody has acknowledged that
+	Withheld bool           // people have yet to hear of it, in the summary of an outage or once it has settled
 }
 
 // Decision is what to send about an alert, and why.

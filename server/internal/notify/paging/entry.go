@@ -37,6 +37,7 @@ type Facts struct {
 	Cause  string       // the ID of its root cause
 	Blind  bool         // it has no input, because a device or a link is down
 	Covers []model.Path // the subtrees for which it is the root cause
+	Began  time.Time    // of a root cause: when contact was lost, before its delay; zero if that is not known
 }
 
 // Phase is how far a route has got with an alert.

@@ -32,8 +32,19 @@ type note struct {
 	Chain    string         `json:"chain"`
 	Channels []string       `json:"channels"`
 	Heard    model.Severity `json:"heard,omitempty"` // at which they believe it to be active; 0 if they do not
+	// First is when the escalation of its latest occurrence began.
+	First time.Time `json:"first,omitzero"`
 	// Withheld is set if no channel at all was sent its latest occurrence.
 	Withheld bool `json:"withheld,omitempty"`
+}
+
+// stillDown reports whether a root cause is back that people have not heard to have ended, and that
+// nobody had taken. They are right about it, and its escalation goes on.
+func (n *note) stillDown(e *Entry) bool {
+	if n == nil || len(e.Covers) == 0 {
+		return false
+	}
+	return n.Heard >= e.Alert.Level() && n.Alert.ID != e.Alert.ID && n.Alert.AcknowledgedBy == ""
 }
 
 func (t *Tracker) gathers() bool {
@@ -43,11 +54,11 @@ func (t *Tracker) gathers() bool {
 // gather takes an event that was just recorded, and returns the channels that are sent it now.
 func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []string, s Situation) []string {
 	fresh := event == message.EventRaised && shown.Was == ""
-	if t.gathers() && fresh && len(e.Covers) > 0 {
+	if t.gathers() && fresh {
 		t.noteRaise(e, s)
 		to = include(to, e.Sent.Channels...)
 	}
-	if event == message.EventResolved {
+	if event == message.EventResolved || event == message.EventDigest && len(e.Covers) == 0 {
 		t.noteRecovery(e, s.Now)
 	}
 	t.noteFlapping(e)
@@ -58,6 +69,7 @@ func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []stri
 	if f.flapping() {
 		shown.Flapping = true
 		shown.Occurrences = f.Drops
+		shown.FlappingSince = f.Since.UTC()
 		f.Channels = include(f.Channels, people...)
 	}
 
@@ -70,7 +82,7 @@ func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []stri
 		return programs
 
 	case f.flapping():
-		if f.passes(event, s) {
+		if f.passes(event, shown.Was != "" && shown.Was == shown.Severity, s) {
 			return to
 		}
 		return programs
@@ -81,7 +93,11 @@ func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []stri
 		t.overtake(e, event, people)
 		return to
 	}
-	t.keep(o, e, event, *shown, people, s.Now).Withheld = fresh && len(programs) == 0
+	known := t.notes[e.Alert.Series()].stillDown(e)
+	n := t.keep(o, e, event, *shown, people, s.Now)
+	if fresh {
+		n.Withheld = len(programs) == 0 && !known
+	}
 	return programs
 }
 
@@ -92,14 +108,9 @@ func (t *Tracker) reachesPeople(channel string) bool {
 // gatheringFor returns the outage that keeps an event for its summary, or nil if it is sent now.
 func (t *Tracker) gatheringFor(e *Entry, event string, fresh bool, s Situation) *outage {
 	n := t.notes[e.Alert.Series()]
-	var heard model.Severity
-	if n != nil {
-		heard = n.Heard
-	}
-
 	switch {
 	// A new critical fault does not wait, and neither does an escalation.
-	case event == message.EventRaised && heard < model.SeverityCritical && t.isCriticalNews(e):
+	case event == message.EventRaised && t.isCriticalNews(e) && (!n.stillDown(e) || n.Heard < s.Severity):
 		return nil
 	case event == message.EventEscalated:
 		return nil
@@ -107,7 +118,7 @@ func (t *Tracker) gatheringFor(e *Entry, event string, fresh bool, s Situation) 
 	// It must not overtake what was gathered about the same alert.
 	case n != nil:
 		o := t.outages[n.Outage]
-		if isRecovery(e, event) || len(e.Covers) > 0 {
+		if o.ID != settledID && (isRecovery(e, event) || len(e.Covers) > 0) {
 			t.prolong(o, s.Now)
 		}
 		return o
@@ -181,6 +192,9 @@ func (t *Tracker) keep(o *outage, e *Entry, event string, shown message.Alert, p
 		shown.Event = message.EventRaised
 		shown.Was = before.Was
 	}
+	if shown.Settled = before.Settled && before.ID == shown.ID; shown.Settled && event == message.EventReminder {
+		shown.Event = event
+	}
 	shown.Occurrences = before.Occurrences
 	if before.ID != shown.ID {
 		shown.Occurrences++
@@ -193,6 +207,7 @@ func (t *Tracker) keep(o *outage, e *Entry, event string, shown message.Alert, p
 	}
 
 	n.Alert = shown
+	n.First = e.Sent.First
 	n.Chain = DeriveID(n.Chain, e.Sent.Chain)
 	n.Channels = include(n.Channels, people...)
 	t.putNote(n)

@@ -203,13 +203,80 @@ func TestAcknowledgedFlappingDoesNotEscalate(t *testing.T) {
 	s.set("l3", acknowledged, closed)
 	s.flap(4, 20)
 	s.linkDown("last", "berlin")
-	s.expect(6*time.Minute, "242 boss escalated last:flapping", "311 mail digest last:raised", "311 boss digest last:raised")
+	s.expect(9*time.Minute+30*time.Second, "311 mail digest last:reminder", "552 boss escalated last")
 }
 
 func TestFlappingIsRepeatedLikeAnyAlert(t *testing.T) {
 	t.Parallel()
 	s := newStory(t, "channel=mail", "repeat=10m")
 	s.flap(1, 20, "1 mail raised l1", "1 mail raised l3:flapping", "1 mail raised l17:flapping")
+}
+
+func TestFlappingInMaintenanceIsNotSettled(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail")
+	s.flap(1, 3, "1 mail raised l1", "1 mail raised l3:flapping")
+	s.expect(4 * time.Minute)
+	s.raise("held", "/alerts/link-down", "/links/berlin", silenced)
+	s.expect(time.Hour)
+	s.end("held")
+	s.expect(time.Hour, "310 mail digest l3:resolved")
+}
+
+func TestValueAroundAThresholdFlaps(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail")
+	var got []string
+	for i := range 20 {
+		s.at(fmt.Sprint("o", i), "hot", "oven")
+		got = append(got, s.run(12*time.Second)...)
+		s.end(fmt.Sprint("o", i))
+		got = append(got, s.run(12*time.Second)...)
+	}
+	if want := "[1 mail raised o0 1 mail resolved o0 1 mail raised o1 1 mail resolved o1 1 mail raised o2:flapping]"; fmt.Sprint(got) != want {
+		t.Errorf("got %q", got)
+	}
+
+	s.at("worse", "hot", "oven", critical)
+	s.expect(time.Minute, "1 mail raised worse:flapping")
+	s.expect(time.Hour, "251 mail digest worse:reminder")
+	s.deviceDown("down", "oven") // no outage is left over
+	s.expect(time.Minute, "1 mail raised down")
+}
+
+func TestLinkThatIsDownAgainGoesOnEscalating(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail", "escalate=4m boss")
+	s.flap(1, 1, "1 mail raised l1")
+	s.linkDown("l2", "berlin")
+	s.expect(time.Hour, "121 mail digest l2:raised", "197 boss escalated l2")
+}
+
+func TestCriticalFaultThatRecursInAnOutageDoesNotWait(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail")
+	s.at("first", "smoke", "kitchen", critical)
+	s.expect(time.Hour, "1 mail raised first")
+	s.outage()
+	s.end("first")
+	s.expect(10 * time.Second)
+	s.at("second", "smoke", "kitchen", critical)
+	s.expect(time.Second, "1 mail raised second")
+}
+
+func TestSummaryLeavesOutWhatWasShelvedMeanwhile(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail")
+	s.outage()
+	s.at("a", "hot", "a")
+	s.at("b", "hot", "b")
+	s.expect(time.Minute)
+	s.set("a", silenced)
+	s.set("b", silenced)
+	s.expect(time.Hour, "61 mail resolved link")
+	s.end("a")
+	s.set("b", audible)
+	s.expect(time.Hour, "1 mail reminder b")
 }
 
 func TestWhatCameAndWentInAnOutageIsMentioned(t *testing.T) {

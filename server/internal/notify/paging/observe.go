@@ -53,8 +53,11 @@ func (t *Tracker) Observe(o Observation, now time.Time) {
 	e.ackSeen = e.ackSeen || ackSeen
 	e.window = cmp.Or(o.Window, e.window)
 
-	t.closeEarlier(e, now)
+	if !e.Closed || o.Unseen {
+		t.closeEarlier(e, now)
+	}
 	t.noteFlapping(e)
+	t.noteHeldChange(e, &before, now)
 	t.review(e, t.situation(now))
 }
 
@@ -106,6 +109,7 @@ func (t *Tracker) update(e *Entry, o *Observation, now time.Time) {
 
 	e.updateDoubt(o, now)
 	e.Alert = o.Alert
+	o.Began = cmp.Or(e.Began, o.Began)
 	e.Facts = o.Facts
 	e.Hold = hold
 	t.put(e)
@@ -156,9 +160,6 @@ func (e *Entry) updateDoubt(o *Observation, now time.Time) {
 
 // closeEarlier closes the occurrences that a later one has replaced.
 func (t *Tracker) closeEarlier(e *Entry, now time.Time) {
-	if e.Closed {
-		return
-	}
 	for _, earlier := range slices.Clone(t.byKey[e.Alert.Key]) {
 		if !earlier.Closed && earlier.Serial < e.Serial {
 			t.vanish(earlier, "a later occurrence has replaced it")

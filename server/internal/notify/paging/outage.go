@@ -47,7 +47,8 @@ func (o *outage) gathering() bool { return !o.Due.IsZero() }
 // includes reports whether an alert is in the outage's scope. The devices behind a dead one are not
 // all known, so the scope of devices has every outage and restart of a device at their site.
 func (o *outage) includes(e *Entry) bool {
-	if !o.Links && e.Site == o.Site && (e.ofDevice() || e.restart()) {
+	ofDevices := !o.Links && len(o.Covers) > 0
+	if ofDevices && e.Site == o.Site && (e.ofDevice() || e.restart()) {
 		return true
 	}
 
@@ -137,9 +138,10 @@ func (t *Tracker) limit(o *outage, until time.Time) {
 	}
 }
 
-// noteRecovery starts gathering when a reported root cause ends, unless that is of a single device.
+// noteRecovery takes the end of a reported alert. That of a root cause starts gathering, unless it is
+// of a single device.
 func (t *Tracker) noteRecovery(e *Entry, now time.Time) {
-	if len(e.Covers) == 0 || e.Alert.Active || !t.gathers() {
+	if e.Alert.Active || !t.gathers() {
 		return
 	}
 	f := t.flaps[e.Alert.Series()]
@@ -149,21 +151,27 @@ func (t *Tracker) noteRecovery(e *Entry, now time.Time) {
 	}
 
 	switch {
-	case f.flapping():
+	case f.flapping(), len(e.Covers) == 0:
 	case e.ofLink(), e.Alert.Affected > 0, f.recurring(), t.outageOf(e) != nil, t.failedTogether(e):
 		o := t.outageFor(e, now)
-		o.noteReturn(e, message.Return{Since: e.Alert.Since, Ended: e.Alert.Ended})
+		o.noteReturn(e, message.Return{Since: cmp.Or(e.Began, e.Alert.Since), Ended: e.Alert.Ended})
 		t.prolong(o, now)
 	}
 }
 
-// noteReturn completes and remembers the end of a root cause. One that ends twice was out since the
-// first began.
+// noteReturn completes and remembers the end of a root cause, which may have ended before.
 func (o *outage) noteReturn(cause *Entry, r message.Return) {
 	r.Name = cmp.Or(cause.Alert.Label, path.Base(cause.Alert.Path))
 	r.Site = cause.Alert.Site
 	r.Link = cause.ofLink()
-	if before, twice := o.Back[cause.Alert.Series()]; twice && before.Since.Before(r.Since) {
+	r.Alert = cause.Alert.ID
+	if before, known := o.Back[cause.Alert.Series()]; known && r.Drops == 0 {
+		r.Earlier = before.Earlier
+		r.Between = before.Between
+		if before.Alert != r.Alert {
+			r.Earlier++
+			r.Between += max(r.Since.Sub(before.Ended), 0)
+		}
 		r.Since = before.Since
 	}
 

@@ -61,7 +61,7 @@ var reasonTexts = map[Reason]string{
 	ReasonUnmatched:     "the route no longer matches it",
 	ReasonDisabled:      "the route is disabled",
 	ReasonGathered:      "it will be in the summary of an outage",
-	ReasonFlapping:      "it is flapping, and the next message says how it has settled",
+	ReasonFlapping:      "it is flapping; people were told so with an earlier occurrence or this one, and will hear how it has settled",
 	ReasonRootCause:     "the route reports its root cause instead",
 	ReasonAwaitingInput: "its root cause has just ended, and it has had no input since",
 	ReasonOffDuty:       "the route is off duty",

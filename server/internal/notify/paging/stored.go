@@ -52,13 +52,14 @@ type storedEntry struct {
 	Missed   bool       `json:"missed,omitempty"` // refines Done
 	Folded   bool       `json:"folded,omitempty"`
 	Site     model.Path `json:"site,omitzero"`
+	Began    time.Time  `json:"began,omitzero"`
 }
 
 func storedOf(e *Entry) *storedEntry {
 	sent := &e.Sent
 	return &storedEntry{
 		Alert: e.Alert, Serial: e.Serial, Worsened: e.Worsened, Closed: e.Closed, Mounted: e.Mounted, Reached: e.Match == Reached,
-		Cause: e.Cause, Blind: e.Blind, Covers: e.Covers, Site: e.Site,
+		Cause: e.Cause, Blind: e.Blind, Covers: e.Covers, Site: e.Site, Began: e.Began,
 
 		Handled: e.Phase == PhaseHandled, AckSent: e.Phase == PhaseAcknowledged,
 		Done: e.Finished() || e.Phase == PhaseMissed, DoneFor: e.Skipped, Missed: e.Phase == PhaseMissed,
@@ -76,7 +77,7 @@ func (s *storedEntry) entry() *Entry {
 		Alert: s.Alert, Phase: s.phase(), Sent: s.sent(),
 		Facts: Facts{
 			Serial: s.Serial, Worsened: s.Worsened, Closed: s.Closed, Mounted: s.Mounted, Site: s.Site,
-			Cause: s.Cause, Blind: s.Blind, Covers: s.Covers,
+			Cause: s.Cause, Blind: s.Blind, Covers: s.Covers, Began: s.Began,
 		},
 	}
 	if s.Reached {

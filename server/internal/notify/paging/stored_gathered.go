@@ -19,7 +19,13 @@ type storedGathered struct {
 }
 
 func (t *Tracker) touchOutage(o *outage) { t.changed["outage "+o.ID] = true }
-func (t *Tracker) touchFlap(f *flap)     { t.changed["flap "+f.Key] = true }
+
+// touchFlap stores nothing for a single occurrence, which most alerts are.
+func (t *Tracker) touchFlap(f *flap) {
+	if f.stored = f.stored || f.recurring(); f.stored {
+		t.changed["flap "+f.Key] = true
+	}
+}
 
 func (t *Tracker) putNote(n *note) {
 	t.notes[n.Alert.Series()] = n
@@ -77,6 +83,7 @@ func (t *Tracker) RestoreGathered(record []byte) error {
 		}
 	case s.Flap != nil:
 		s.Flap.Steps = max(s.Flap.Steps, 0)
+		s.Flap.stored = true
 		t.flaps[s.Flap.Key] = s.Flap
 	default:
 		return errors.New("the record is empty")

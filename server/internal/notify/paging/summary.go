@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"banyan/model"
 	"banyan/server/internal/notify/message"
 )
 
@@ -33,7 +34,7 @@ func (t *Tracker) summarize(o *outage, now time.Time) (out []Message) {
 	var notes []*note
 	var channels []string
 	for _, key := range slices.Sorted(maps.Keys(t.notes)) {
-		if n := t.notes[key]; n.Outage == o.ID {
+		if n := t.notes[key]; n.Outage == o.ID && !t.dropIfHeld(n) {
 			notes = append(notes, n)
 			channels = include(channels, n.Channels...)
 		}
@@ -63,6 +64,22 @@ func (t *Tracker) summarize(o *outage, now time.Time) (out []Message) {
 	return out
 }
 
+// dropIfHeld drops a note that would ask for attention to an alert that has been shelved, put in
+// maintenance or left by its route since. The end of that hold sends a reminder.
+func (t *Tracker) dropIfHeld(n *note) bool {
+	e := t.entries[n.Alert.ID]
+	if e == nil || !e.live() || e.Hold == "" || n.Alert.Restart || n.Alert.Settled {
+		return false
+	}
+
+	if n.Heard == 0 { // they do not know it, so they need not hear of its end
+		e.Sent.Channels = slices.DeleteFunc(slices.Clone(e.Sent.Channels), func(channel string) bool { return slices.Contains(n.Channels, channel) })
+		t.touch(e)
+	}
+	t.dropNote(n)
+	return true
+}
+
 // summaryFor is one channel's message: what it has missed, and what else is still active.
 func (t *Tracker) summaryFor(channel string, o *outage, notes []*note) Message {
 	m := Message{Channel: channel, Event: message.EventDigest, Summary: &message.Summary{Back: t.returns(o)}}
@@ -78,7 +95,8 @@ func (t *Tracker) summaryFor(channel string, o *outage, notes []*note) Message {
 
 	for _, e := range t.entries {
 		known := e.live() && e.Hold == "" && !e.Sent.Folded && slices.Contains(e.Sent.Channels, channel)
-		if known && !listed[e.Alert.Series()] && o.includes(e) {
+		criticalThere := len(o.Covers) > 0 && !o.Links && e.Site == o.Site && e.Alert.Level() == model.SeverityCritical
+		if known && !listed[e.Alert.Series()] && (criticalThere || o.includes(e)) {
 			shown := e.Alert
 			shown.Event = e.presentEvent()
 			m.Alerts = append(m.Alerts, shown)
@@ -122,7 +140,12 @@ func (t *Tracker) returns(o *outage) (all []message.Return) {
 		if n := t.notes[key]; n != nil && n.Alert.Event == message.EventWithdrawn {
 			continue
 		}
-		if down := t.liveOccurrence(key) != nil; down == r.Down {
+		switch live := t.liveOccurrence(key); {
+		case (live != nil) == r.Down:
+			all = append(all, r)
+		case live != nil && live.Told() && live.Hold == "" && r.Drops == 0:
+			r.Down = true
+			r.Again = cmp.Or(live.Began, live.Alert.Since)
 			all = append(all, r)
 		}
 	}

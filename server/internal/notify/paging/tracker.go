@@ -66,7 +66,10 @@ func (t *Tracker) situation(now time.Time) Situation {
 func (t *Tracker) decide(e *Entry, s Situation) Decision {
 	e.followClock(s.Now)
 	s.Severity = t.severityOf(e)
-	s.Flapping = t.flaps[e.Alert.Series()].flapping()
+	if f := t.flaps[e.Alert.Series()]; f.flapping() {
+		s.Flapping = !f.Acknowledged
+		s.Withheld = f.Acknowledged && len(f.Channels) > 0 && !e.acknowledged()
+	}
 	if n := t.notes[e.Alert.Series()]; n != nil {
 		s.Withheld = n.Withheld && n.Alert.ID == e.Alert.ID
 	}

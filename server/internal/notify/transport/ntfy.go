@@ -58,7 +58,7 @@ func ntfyPayload(n *message.Notification, _, to string) any {
 	case level == model.SeverityError:
 		priority = 4
 	}
-	payload := object{"topic": to, "title": n.Title, "message": message.Clip(n.Text, 3500), "priority": priority, "tags": []string{tag}}
+	payload := object{"topic": to, "title": n.Title, "message": message.Fit(n, 3500, 3500), "priority": priority, "tags": []string{tag}}
 	if n.Link != "" {
 		payload["click"] = n.Link
 	}

@@ -53,7 +53,7 @@ var slackEscapes = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 // slackPayload is a message for an incoming webhook. Slack advises at most 4,000 characters.
 func slackPayload(n *message.Notification, _, _ string) any {
-	return object{"text": slackEscapes.Replace(message.Clip(n.Title+"\n"+n.Text, 4000)), "mrkdwn": false, "unfurl_links": false, "unfurl_media": false}
+	return object{"text": slackEscapes.Replace(message.FitWithTitle(n, 4000)), "mrkdwn": false, "unfurl_links": false, "unfurl_media": false}
 }
 
 // teamsPayload is an Adaptive Card. Unlike a TextBlock, a TextRun is not read as Markdown. Teams
@@ -70,7 +70,7 @@ func teamsPayload(n *message.Notification, _, _ string) any {
 		color = "attention"
 	}
 	body := []object{block(object{"text": n.Title, "weight": "bolder", "size": "medium", "color": color})}
-	lines := strings.Split(message.Clip(n.Text, 8000), "\n")
+	lines := strings.Split(message.Fit(n, 8000, 60), "\n")
 	if len(lines) > 60 {
 		lines = append(lines[:60], "…")
 	}
@@ -102,7 +102,7 @@ func prepareTelegram(w *webhook) error {
 
 // telegramPayload calls sendMessage. Without parse_mode the text, 4,096 characters at most, is plain.
 func telegramPayload(n *message.Notification, _, to string) any {
-	return object{"chat_id": to, "text": message.Clip(n.Title+"\n"+n.Text, 4096), "link_preview_options": object{"is_disabled": true}}
+	return object{"chat_id": to, "text": message.FitWithTitle(n, 4096), "link_preview_options": object{"is_disabled": true}}
 }
 
 func preparePagerDuty(w *webhook) error {

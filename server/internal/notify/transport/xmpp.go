@@ -90,7 +90,7 @@ func splitJIDs(setting, text string) ([]string, error) {
 }
 
 func (*chat) Body(n *message.Notification) (string, error) {
-	return message.Clip(n.Title+"\n"+n.Text, maxChatText), nil
+	return message.FitWithTitle(n, maxChatText), nil
 }
 
 func (c *chat) Send(ctx context.Context, n *message.Notification) (string, error) {
