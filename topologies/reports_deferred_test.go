@@ -76,6 +76,7 @@ func TestDeferredReportIsRetriedAndIsAnAlert(t *testing.T) {
 		n.create("hq", "/reports/daily", "availability-report", "channel=/channels/mail", "format=csv", "timezone=UTC", "schedule=5,45 3 * * *")
 		n.expect(35*time.Minute, "hq", "the report /reports/daily is not delivered: the mail server has deferred the mail to full@example.com; it is retried")
 		smtp.expect(n, "map[ops:1]")
+		n.contains("doctor", n.invoke("hq", "/system", "doctor").String(), "/reports/daily is failing: the mail server has deferred")
 
 		time.Sleep(7 * time.Minute)
 		smtp.expect(n, "map[ops:2]")

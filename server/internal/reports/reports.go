@@ -66,7 +66,7 @@ func New(cfg Config) *Service {
 // Module describes the module to the node.
 func (s *Service) Module() controller.Module {
 	m := controller.Module{
-		Name: "reports", Roots: []controller.Root{{Path: Root, Label: "Reports"}}, Observe: s.observe,
+		Name: "reports", Roots: []controller.Root{{Path: Root, Label: "Reports"}}, Observe: s.observe, Checks: s.checks,
 		Tasks:  []controller.Task{{Name: "report schedules", Run: s.runSchedules}, {Name: "authors of reports", Run: s.authors.Run}},
 		Routes: []controller.Route{{Pattern: "GET /v1/report", Requirement: access.Requirement{Who: access.Filtered, Right: model.RightView}, Handler: s}},
 	}
