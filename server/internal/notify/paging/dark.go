@@ -62,8 +62,8 @@ func (t *Tracker) miss(e *Entry, o *Observation) {
 	case o.Quiet:
 		e.skip(ReasonSuppressed)
 
-	// An old mirror can show what was sent, closed and forgotten long ago.
-	case e.doubtful() && o.Alert.Ended.Before(unreachable.Add(-together)):
+	// An old mirror can show what was sent, closed and forgotten long ago, or has recurred since.
+	case e.doubtful() && o.Alert.Ended.Before(unreachable.Add(-together)), t.superseded(o):
 		e.skip(ReasonUnconfirmed)
 	default:
 		e.Phase = PhaseMissed

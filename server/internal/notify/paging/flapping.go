@@ -43,6 +43,15 @@ type flap struct {
 
 func (f *flap) flapping() bool { return f != nil && f.Drops > 0 }
 
+// mark adds to an alert that it flaps, if it does.
+func (f *flap) mark(shown *message.Alert) {
+	if f.flapping() {
+		shown.Flapping = true
+		shown.Occurrences = f.Drops
+		shown.FlappingSince = f.Since.UTC()
+	}
+}
+
 // recurring reports whether it has had more than one outage lately.
 func (f *flap) recurring() bool { return f != nil && len(f.Raises) > 1 || f.flapping() }
 

@@ -66,10 +66,7 @@ func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []stri
 	programs := slices.DeleteFunc(slices.Clone(to), t.reachesPeople)
 	people := slices.DeleteFunc(slices.Clone(to), func(channel string) bool { return !t.reachesPeople(channel) })
 	f := t.flaps[e.Alert.Series()]
-	if f.flapping() {
-		shown.Flapping = true
-		shown.Occurrences = f.Drops
-		shown.FlappingSince = f.Since.UTC()
+	if f.mark(shown); f.flapping() {
 		f.Channels = include(f.Channels, people...)
 	}
 

@@ -297,6 +297,18 @@ func TestWhatCameAndWentInAnOutageIsMentioned(t *testing.T) {
 	s.because("smoke", nothing(ReasonDuringOutage))
 }
 
+func TestOldMirrorBringsNoMentionOfAnEarlierOccurrence(t *testing.T) {
+	t.Parallel()
+	s := newStory(t)
+	mounted := func(o *Observation) { o.Mounted = true }
+	s.set("later", mounted, occurrenceOf("tank", 5), cleared, closed)
+	s.expect(time.Minute, "1 ops raised later", "1 ops resolved later")
+	s.restart()
+	s.set("earlier", mounted, occurrenceOf("tank", 2), unknown, func(o *Observation) { o.Stale = true })
+	s.end("earlier")
+	s.expect(time.Hour)
+}
+
 func TestReturningLinkRepeatsNothing(t *testing.T) {
 	t.Parallel()
 	s := newStory(t)

@@ -2,6 +2,8 @@ package paging
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 	"time"
 
 	"banyan/server/internal/notify/message"
@@ -16,15 +18,17 @@ const rememberClosed = 10 * time.Minute
 // mirrors is what a tracker needs to see through mirrors that go back in time. A tier in between
 // that has crashed passes on its older state a moment before it marks that as stale.
 type mirrors struct {
-	over map[string]closure    // by the alert's ID
-	held map[string]regression // states that are older than what is known, and not marked as stale
+	over   map[string]closure    // by the alert's ID
+	newest map[string]closure    // the latest of those, by the alert's key
+	held   map[string]regression // states that are older than what is known, and not marked as stale
 }
 
 func newMirrors() mirrors {
-	return mirrors{over: map[string]closure{}, held: map[string]regression{}}
+	return mirrors{over: map[string]closure{}, newest: map[string]closure{}, held: map[string]regression{}}
 }
 
 type closure struct {
+	key    string
 	serial uint64
 	at     time.Time
 	ended  bool // it cleared; otherwise it may only be out of sight
@@ -74,13 +78,28 @@ func (t *Tracker) holdBack(o *Observation, now time.Time) bool {
 
 // noteClosed remembers an alert of another node that the tracker drops.
 func (t *Tracker) noteClosed(e *Entry, now time.Time) {
-	c := closure{serial: e.Serial, at: now, ended: !e.Alert.Active, chain: e.Sent.Chain}
+	c := closure{key: e.Alert.Key, serial: e.Serial, at: now, ended: !e.Alert.Active, chain: e.Sent.Chain}
 	if c.ended {
 		c.serial++
 	}
 	if e.Mounted {
-		t.over[e.Alert.ID] = c
+		t.remember(e.Alert.ID, c)
 	}
+}
+
+func (t *Tracker) remember(id string, c closure) {
+	t.over[id] = c
+	if c.key != "" && c.serial >= t.newest[c.key].serial {
+		t.newest[c.key] = c
+	}
+}
+
+// superseded reports whether the route has had a later occurrence of an alert.
+func (t *Tracker) superseded(o *Observation) bool {
+	later := func(other *Entry) bool {
+		return other.Alert.ID != o.Alert.ID && other.Serial > o.Serial && other.Told()
+	}
+	return t.newest[o.Alert.Key].serial > o.Serial || slices.ContainsFunc(t.byKey[o.Alert.Key], later)
 }
 
 // acceptRegressions takes an older state for the truth once it has lasted: its owner was restored
@@ -92,6 +111,8 @@ func (t *Tracker) acceptRegressions(now time.Time) {
 			t.dirty[id] = true
 		}
 	}
+
+	maps.DeleteFunc(t.newest, func(_ string, c closure) bool { return now.Sub(c.at) > rememberClosed })
 
 	for id, r := range t.held {
 		if now.Sub(r.since) < confirmWithin {

@@ -148,7 +148,7 @@ func (t *Tracker) Restore(record []byte) error {
 	if s.Dropped.IsZero() {
 		t.put(s.entry())
 	} else {
-		t.over[s.Alert.ID] = closure{serial: s.Serial, at: s.Dropped, ended: !s.Alert.Active, chain: s.Chain}
+		t.remember(s.Alert.ID, closure{key: s.Alert.Key, serial: s.Serial, at: s.Dropped, ended: !s.Alert.Active, chain: s.Chain})
 	}
 	return nil
 }
@@ -171,7 +171,7 @@ func (t *Tracker) recordOf(id string) []byte {
 		return message.Marshal(storedOf(e))
 	}
 	if c, over := t.over[id]; over {
-		alert := message.Alert{ID: id, Active: !c.ended}
+		alert := message.Alert{ID: id, Key: c.key, Active: !c.ended}
 		return message.Marshal(&storedEntry{Alert: alert, Closed: true, Done: true, Serial: c.serial, Chain: c.chain, Dropped: c.at})
 	}
 	return nil

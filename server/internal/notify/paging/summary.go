@@ -99,6 +99,7 @@ func (t *Tracker) summaryFor(channel string, o *outage, notes []*note) Message {
 		if known && !listed[e.Alert.Series()] && (criticalThere || o.includes(e)) {
 			shown := e.Alert
 			shown.Event = e.presentEvent()
+			t.flaps[e.Alert.Series()].mark(&shown)
 			m.Alerts = append(m.Alerts, shown)
 		}
 	}
