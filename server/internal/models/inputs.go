@@ -120,10 +120,10 @@ func (r *runner) list(found []model.Address, onlyGood bool, units *[]string) (an
 		if s.Quality.Reason == model.ReasonUnsupported {
 			continue
 		}
+		if onlyGood && r.awaits(at, s.Quality) {
+			quality = model.QualityNotRead
+		}
 		if onlyGood && s.Quality.Level != model.Good {
-			if r.awaits(at, s.Quality) {
-				quality = model.QualityNotRead
-			}
 			continue
 		}
 		if quality = worse(quality, s.Quality); !s.Value.IsNone() {
@@ -141,9 +141,20 @@ func (r *runner) list(found []model.Address, onlyGood bool, units *[]string) (an
 }
 
 // awaits reports whether a variable may be without a good value only because the node has just started.
+// One that has been good since then has really failed.
 func (r *runner) awaits(at model.Address, q model.Quality) bool {
 	uptime := r.m.Now().Sub(r.m.started)
-	if uptime >= series.ReconnectWithin || q != model.QualityStale && q != model.QualityNotRead {
+	switch {
+	case uptime >= series.ReconnectWithin:
+		r.answered = nil
+		return false
+	case q.Level == model.Good:
+		if r.answered == nil {
+			r.answered = map[model.Address]bool{}
+		}
+		r.answered[at] = true
+		return false
+	case r.answered[at], q != model.QualityStale && q != model.QualityNotRead:
 		return false
 	}
 

@@ -47,6 +47,8 @@ type runner struct {
 	previous []model.Sample // nil until something is published
 	problem  string
 	units    []string // of the results so far; that of its inputs where a variable names none
+
+	answered map[model.Address]bool // the members of good() that have been good, in the first minutes after a start
 }
 
 // plan is what depends on the other models.
