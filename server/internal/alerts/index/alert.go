@@ -137,7 +137,7 @@ type Change struct {
 	// Closed means that the alert is no longer open: it was cleared and acknowledged, a new
 	// occurrence replaced it, or it was withdrawn (After.Active is then still true).
 	Closed bool
-	// Unseen marks an alert that was raised, cleared and closed while its owner was unreachable.
+	// Unseen marks an alert that was raised and cleared while its owner was unreachable. It may be closed too.
 	Unseen bool
 }
 

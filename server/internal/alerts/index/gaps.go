@@ -46,17 +46,23 @@ func (x *Index) noteGaps(now model.Time) {
 // is the record that was at its path before, or nil. Any other closed record that is new here is
 // from before this node could see its site.
 func (x *Index) reportUnseen(known, s *stored, now model.Time) {
-	if s == nil || s.Open() || s.Active || known != nil && known.ID == s.ID {
+	unseen := s != nil && (known == nil || known.ID != s.ID)
+	if !unseen || s.Open() || s.Active || !x.inGap(s.context, s.Since) {
 		return
 	}
 
-	for path := s.context; !path.IsRoot() && len(x.gaps) > 0; path = path.Parent() {
-		if g, there := x.gaps[path]; there && s.Since >= g.since {
-			change := Change{After: x.derive(s, now), Closed: true, Unseen: true}
-			for subscriber := range x.subscribers {
-				subscriber.add(s.id, change)
-			}
-			return
+	change := Change{After: x.derive(s, now), Closed: true, Unseen: true}
+	for subscriber := range x.subscribers {
+		subscriber.add(s.id, change)
+	}
+}
+
+// inGap reports whether an alert was raised in a gap that lasts, or has just ended.
+func (x *Index) inGap(context model.Path, raised model.Time) bool {
+	for path := context; !path.IsRoot() && len(x.gaps) > 0; path = path.Parent() {
+		if g, there := x.gaps[path]; there && raised >= g.since {
+			return true
 		}
 	}
+	return false
 }

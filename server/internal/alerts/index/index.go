@@ -291,8 +291,9 @@ func (x *Index) update(id string, now model.Time) {
 		delete(x.open, id)
 	}
 	x.sorted = nil
+	unseen := before == nil && !after.Active && x.inGap(after.Context, after.Since)
 	for s := range x.subscribers {
-		s.add(id, Change{Before: before, After: after, Closed: closed})
+		s.add(id, Change{Before: before, After: after, Closed: closed, Unseen: unseen})
 	}
 }
 

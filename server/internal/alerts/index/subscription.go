@@ -35,6 +35,7 @@ const maxUnseen = 100_000
 func (s *subscription) add(id string, c Change) {
 	if earlier, waiting := s.changes[id]; waiting {
 		c.Before = earlier.Before
+		c.Unseen = c.Unseen || earlier.Unseen
 	}
 	if s.changes[id] = c; c.Closed && c.Before == nil && len(s.changes) > maxUnseen {
 		delete(s.changes, id)

@@ -63,7 +63,7 @@ func (t *Tracker) miss(e *Entry, o *Observation) {
 		e.skip(ReasonSuppressed)
 
 	// An old mirror can show what was sent, closed and forgotten long ago, or has recurred since.
-	case e.doubtful() && o.Alert.Ended.Before(unreachable.Add(-together)), t.superseded(o):
+	case e.doubtful() && !o.Unseen && o.Alert.Ended.Before(unreachable.Add(-together)), t.superseded(o):
 		e.skip(ReasonUnconfirmed)
 	default:
 		e.Phase = PhaseMissed

@@ -297,6 +297,15 @@ func TestWhatCameAndWentInAnOutageIsMentioned(t *testing.T) {
 	s.because("smoke", nothing(ReasonDuringOutage))
 }
 
+func TestRelayMentionsWhatCameAndWentWhileItsSiteIsStillDown(t *testing.T) {
+	t.Parallel()
+	s := newStory(t)
+	longAgo := func(o *Observation) { o.Stale, o.Alert.Ended = true, s.now.Add(-time.Hour) }
+	s.set("forgotten", cleared, longAgo)
+	s.set("smoke", cleared, longAgo, func(o *Observation) { o.Unseen = true })
+	s.expect(time.Hour, "1 ops digest smoke:missed")
+}
+
 func TestOldMirrorBringsNoMentionOfAnEarlierOccurrence(t *testing.T) {
 	t.Parallel()
 	s := newStory(t)

@@ -19,7 +19,7 @@ type Observation struct {
 	Window     model.Path // the maintenance window that silences it, or the root
 	Quiet      bool       // it cleared while it was silenced
 	Stale      bool       // its owner is unreachable, and the mirror may be older than what was sent
-	Unseen     bool       // it came, went and closed while its owner was unreachable
+	Unseen     bool       // it came and went while its owner was unreachable
 	AckPending bool       // its acknowledgement waits on this node for the owner
 
 	// Adopted is set if the route is new or was changed. It then picks up alerts that still need
@@ -70,7 +70,7 @@ func (t *Tracker) newEntry(o *Observation, now time.Time) *Entry {
 	switch over := !o.Alert.Active; {
 	case over && o.Adopted:
 		e.skip(ReasonBeforeRoute)
-	case over && (o.Unseen || t.endedInTheDark(o)):
+	case over && (o.Unseen && o.Closed || t.endedInTheDark(o)):
 		t.miss(e, o)
 	case o.Adopted && o.Alert.AcknowledgedBy != "":
 		e.Phase = PhaseHandled
