@@ -35,6 +35,7 @@ type pagingLane struct {
 	occurrences      map[string]*occurrence
 	maintenance      time.Time // when the latest window ends
 	lastWithdrawn    time.Time
+	shown            string // the ID of the alert that the route's tier last listed as active
 	latest           *occurrence
 	routeOff         bool
 	everAcknowledged bool
@@ -58,6 +59,7 @@ type occurrence struct {
 	peakEnds    time.Time      // until when a return to critical is not worse
 	quiet       bool           // it has been in maintenance since it began
 	muted       bool           // it may have been, at some time
+	seenOver    bool           // the route's tier has listed it as active, and then no longer
 	acked       map[int64]bool // the stages at which somebody acknowledged it
 }
 
@@ -403,6 +405,13 @@ func (l *pagingLane) checkState(listed listing) {
 	}
 	// An alert that needs attention is followed by a message: about itself, or about its root cause.
 	a = activeOf(listed[l.tier][l.name])
+	if was := l.occurrences[l.shown]; was != nil && was.ended != "" && l.shown != a.GetId() {
+		was.seenOver = true
+	}
+	l.shown = a.GetId()
+	if shown := l.occurrences[l.shown]; shown != nil && shown.seenOver { // so does the route, even if it sent nothing
+		settled[l.shown] = true
+	}
 	if a == nil || a.GetUnknown() && settled[a.GetId()] || a.GetAcknowledged() || len(a.GetPending()) > 0 || broken || l.routeOff || flapping && l.everAcknowledged || a.GetSuppressed() == "shelved" || a.GetSuppressed() == "maintenance" {
 		l.waitingFor = l.tick
 	} else if l.tick-max(l.waitingFor, heard) > 12+int(3*l.gather/pagingTick) {
