@@ -306,6 +306,19 @@ func TestRelayMentionsWhatCameAndWentWhileItsSiteIsStillDown(t *testing.T) {
 	s.expect(time.Hour, "1 ops digest smoke:missed")
 }
 
+func TestInputThatASummaryShowedAsUnknownIsReportedBack(t *testing.T) {
+	t.Parallel()
+	s := newStory(t, "channel=mail")
+	s.at("oven", "hot", "oven")
+	s.expect(time.Minute, "1 mail raised oven")
+	s.outage()
+	s.expect(100 * time.Second)
+	s.set("oven", unknown)
+	s.expect(30*time.Second, "21 mail digest oven:unknown,link:resolved")
+	s.set("oven", known)
+	s.expect(time.Hour, "1 mail known oven")
+}
+
 func TestOldMirrorBringsNoMentionOfAnEarlierOccurrence(t *testing.T) {
 	t.Parallel()
 	s := newStory(t)

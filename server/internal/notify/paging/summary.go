@@ -47,6 +47,7 @@ func (t *Tracker) summarize(o *outage, now time.Time) (out []Message) {
 	for _, channel := range channels {
 		m := t.summaryFor(channel, o, notes)
 		m.Fallback = fallback
+		t.noteUnknownShown(m.Alerts)
 		out = append(out, m)
 	}
 
@@ -62,6 +63,16 @@ func (t *Tracker) summarize(o *outage, now time.Time) (out []Message) {
 	o.Due = time.Time{}
 	t.touchOutage(o)
 	return out
+}
+
+// noteUnknownShown makes a message follow when the input is back of what a summary shows as unknown.
+func (t *Tracker) noteUnknownShown(alerts []message.Alert) {
+	for i := range alerts {
+		if e := t.entries[alerts[i].ID]; e != nil && alerts[i].Unknown && e.Sent.Input == InputKnown {
+			e.Sent.Input = InputMixed
+			t.touch(e)
+		}
+	}
 }
 
 // dropIfHeld drops a note that would ask for attention to an alert that has been shelved, put in
