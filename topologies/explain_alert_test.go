@@ -112,7 +112,7 @@ north not-visible
 BERLIN/routes/local failing
 - raised BERLIN/channels/horn retrying`)
 		if _, err := n.at("stranger@hq").Alerts.ExplainAlert(n.Context(), &apiv1.ExplainAlertRequest{Id: id}); connect.CodeOf(err) != connect.CodeNotFound {
-			n.Errorf("a stranger is told %v", err)
+			n.Errorf("a user without rights on the alert gets %v", err)
 		}
 
 		// The route's own function applies the rules of HQ, two tiers down.

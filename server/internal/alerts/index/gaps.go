@@ -47,7 +47,8 @@ func (x *Index) noteGaps(now model.Time) {
 // from before this node could see its site.
 func (x *Index) reportUnseen(known, s *stored, now model.Time) {
 	unseen := s != nil && (known == nil || known.ID != s.ID)
-	if !unseen || s.Open() || s.Active || !x.inGap(s.context, s.Since) {
+	clearedAndClosed := unseen && !s.Open() && !s.Active
+	if !clearedAndClosed || !x.inGap(s.context, s.Since) {
 		return
 	}
 

@@ -55,7 +55,7 @@ func Decide(e *Entry, s Situation) Decision {
 	case s.Flapping && e.escalationDue(s):
 		return send(message.EventEscalated, ReasonUnattended)
 
-	// Whoever was told hears of the acknowledgement and of the end, whatever suppresses the alert.
+	// Notified channels are sent the acknowledgement and the end, even while the alert is suppressed.
 	case e.acknowledged() && e.Phase == PhaseTold && s.SendAcknowledged:
 		return send(message.EventAcknowledged, ReasonAcknowledged)
 	case !e.live() && !s.SendResolved:
