@@ -128,9 +128,11 @@ func (l *instance) poll(ctx context.Context, regular bool, since late) {
 	if since.interval > 0 {
 		l.polling.late(suspect).add(began.Sub(since.due), since.interval)
 	}
-	e, err := l.send(cancel, "poll", func() error { return l.ask(egress.With(pollCtx, l.egress), &gate{valve: l.pollPipe, to: l.sink}) })
+	askCtx, endScrape := l.beginScrape(egress.With(pollCtx, l.egress))
+	e, err := l.send(cancel, "poll", func() error { return l.ask(askCtx, &gate{valve: l.pollPipe, to: l.sink}) })
 	if err != nil {
 		release()
+		endScrape()
 		return
 	}
 	if t != nil && !regular {
@@ -142,6 +144,7 @@ func (l *instance) poll(ctx context.Context, regular bool, since late) {
 		l.pollPipe.set(true)
 	}
 	l.ended(ctx, pollCtx, t, e, returned, began, current.timeout)
+	endScrape()
 	if returned {
 		return
 	}

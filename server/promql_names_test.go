@@ -149,7 +149,7 @@ func TestScrapedSeriesHaveTheirPrometheusNames(t *testing.T) {
 			`pause`, `{__name__=pause,instance=w,job=app,quantile=0.75} 4`,
 			`free_bytes unless size_bytes`, ``,
 			`count by (node) (label_replace(hits_total, "node", "x", "code", "200"))`, `{node=x} 1; {} 1`,
-			`count({job="app"})`, `{} 14`,
+			`count({job="app"})`, `{} 16`,
 			`value{path="`+root+`/devices/app/queue/name-mail"}`, `{__name__=value,kind=prometheus.series,node=berlin,path=`+root+`/devices/app/queue/name-mail} 7`,
 			`count by (__name__) ({path=~".*/app/wait/.+"})`, `{__name__=count} 1; {__name__=p50} 1; {__name__=p90} 1; {__name__=p99} 1; {__name__=sum} 1`,
 		)

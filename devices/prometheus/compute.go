@@ -12,8 +12,6 @@ import (
 	"banyan/profiles"
 )
 
-var qualityAbsent = model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}
-
 // formula is a point's compute expression.
 type formula struct {
 	*condition.OnValue
@@ -63,7 +61,7 @@ func (p *point) computed(number float64, earlier []devices.Update, now model.Tim
 	case err != nil:
 		return math.NaN(), model.Quality{Level: model.Bad, Reason: model.ReasonRange}
 	case math.IsNaN(result), math.IsInf(result, 0): // null, or a share of nothing
-		return math.NaN(), qualityAbsent
+		return math.NaN(), devices.QualityAbsent
 	default:
 		return result, quality
 	}

@@ -23,12 +23,17 @@ type device struct {
 	points                     *profiled   // nil without a profile
 	series                     *everything // nil if only the profile applies
 	last                       *scraped    // the last published scrape, without values; nil if the next must be parsed
+	known                      []uint64    // the identities of the last scrape that was parsed
 }
 
 var (
-	_ devices.Shaper = (*device)(nil)
-	_ devices.Paced  = (*device)(nil)
+	_ devices.Shaper  = (*device)(nil)
+	_ devices.Paced   = (*device)(nil)
+	_ devices.Scraper = (*device)(nil)
 )
+
+// Scrapes makes queries see a poll whole or not at all.
+func (*device) Scrapes() {}
 
 // Paces lets timeout limit the scrape alone. Storing the series of hundreds of new targets takes
 // the node minutes, in which they would all be down.
@@ -43,7 +48,10 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	defer b.release()
 
 	began := time.Now()
-	now := model.TimeOf(began)
+	scrape := devices.ScrapeOf(ctx)
+	now := scrape.Time
+	d.target.defaultJob(scrape.Device)
+
 	all, size, err := d.scrape(ctx, b)
 	if errors.Is(ctx.Err(), context.Canceled) { // the device is being stopped, which says nothing of the target
 		return cmp.Or(err, ctx.Err())
@@ -51,7 +59,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	if err == nil {
 		defer devices.PaceOf(ctx).Pause()()
 	}
-	if unreported := d.target.report(publish, all, began); err != nil || unreported != nil {
+	if unreported := d.target.report(publish, all, now, time.Since(began)); err != nil || unreported != nil {
 		return cmp.Or(err, unreported)
 	}
 	own, leftOut, err := d.take(ctx, publish, all, now)
@@ -72,7 +80,7 @@ func (d *device) take(ctx context.Context, publish devices.Publisher, all *scrap
 	d.last = nil // a failure may leave contexts of two layouts
 	keep := []string{devices.SegmentScrapeTarget}
 	if d.points != nil {
-		if own, leftOut, err = d.points.take(ctx, publish, all, now); err != nil {
+		if own, leftOut, err = d.points.take(ctx, publish, cmp.Or(all.sent, all), now); err != nil {
 			return nil, 0, err
 		}
 		for _, table := range d.points.rows {

@@ -85,6 +85,8 @@ var schema = &model.Schema{
 			Description: "Whether a series' own label wins over job, instance and labels, as a Pushgateway needs. Otherwise it gets the prefix exported_."},
 		{Name: "keep_series", Type: model.TypeBool, Default: model.Bool(false), Right: model.RightConfigure,
 			Description: "With a profile: whether each series also becomes a context, so that PromQL has it. metrics and max_series then apply."},
+		{Name: "metric_relabel_configs", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure,
+			Description: "Rules that drop, rename or relabel series before metrics and max_series apply: a YAML or JSON list, as in prometheus.yml."},
 	}, devices.ClientTLSSettings()),
 	Variables: []model.Variable{
 		variableSeries:   {Name: "series", Type: model.TypeInt64, Description: "Number of series in the last scrape."},

@@ -2,8 +2,10 @@ package prometheus
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"math"
+	"slices"
 	"strconv"
 
 	"banyan/model"
@@ -135,7 +137,7 @@ func (s *series) load(shape shapeOf, values []measurement) {
 func (d *device) remember(all *scraped) {
 	unsettled := d.series != nil && d.series.unsettled
 	if all.layout != (layout{}) && !unsettled {
-		d.last = &scraped{layout: all.layout, repeated: true, found: all.found, series: all.series, dropped: all.dropped}
+		d.last = &scraped{layout: all.layout, repeated: true, found: cmp.Or(all.sent, all).found, series: all.series, kept: all.kept, dropped: all.dropped}
 	}
 }
 
@@ -155,9 +157,41 @@ func (d *device) decode(b *buffers, contentType string) (*scraped, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := e.group()
+	all, err := d.group(e)
+	if err != nil {
+		return nil, err
+	}
 	if e.linewise && len(e.values) == len(b.values) { // split and the parser found the same samples
 		all.layout = current
+	}
+
+	for _, id := range all.identities {
+		if _, known := slices.BinarySearch(d.known, id); !known {
+			all.added++
+		}
+	}
+	d.known = all.identities
+	d.last = nil
+	return all, nil
+}
+
+// group relabels the samples and sorts them into families. A profile still reads them as they were
+// sent, so that dropping a series to save space does not break a check.
+func (d *device) group(e *exposition) (*scraped, error) {
+	if d.target.honor {
+		e.target = d.target
+	}
+	if len(d.target.rules) == 0 {
+		return e.group(), nil
+	}
+
+	relabeled, err := d.target.relabel(e)
+	if err != nil {
+		return nil, err
+	}
+	all := relabeled.group()
+	if d.points != nil {
+		all.sent = e.group()
 	}
 	return all, nil
 }

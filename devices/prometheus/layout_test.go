@@ -144,6 +144,11 @@ func TestAKnownLayoutPublishesWhatParsingDoes(t *testing.T) {
 		for round := range 40 {
 			maxSeries, honor := 4+rng.IntN(20), round%4 > 0
 			warm, cold := newTranscript(t, maxSeries, honor), newTranscript(t, maxSeries, honor)
+			if round%3 == 0 {
+				rules := `[{source_labels: [le], regex: "1", action: drop}, {regex: n, action: labeldrop}]`
+				warm.target.rules = open(t, warm.url, devices.Settings{"metric_relabel_configs": model.String(rules)}).target.rules
+				cold.target.rules = warm.target.rules
+			}
 			lines := usualLines[:len(usualLines)-4]
 			for range 25 {
 				next := mutate(rng, lines)

@@ -2,11 +2,13 @@ package prometheus
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"mime"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"banyan/model"
@@ -30,6 +32,20 @@ type sample struct {
 	labels labels.Labels // the labels, without the metric name
 	from   position
 	bound  string // le or quantile as it was written; the parser turns 1 into 1.0
+
+	// untouched is the sample before relabeling, if that has left its labels alone. Its context is
+	// named after those, so that adding rules does not give other series new contexts.
+	untouched *sample
+}
+
+// written returns the value of le or quantile as the target spelled it.
+func (s *sample) written(label string) string {
+	text := s.labels.Get(label)
+	bound, err := strconv.ParseFloat(text, 64)
+	if written, malformed := strconv.ParseFloat(s.bound, 64); cmp.Or(err, malformed) == nil && written == bound {
+		return s.bound
+	}
+	return text
 }
 
 var writtenBound = regexp.MustCompile(`[{,] *(?:le|quantile)="([^"]*)"`)
@@ -41,7 +57,8 @@ type exposition struct {
 	types   map[string]names.MetricType
 	helps   map[string]string
 
-	linewise bool // it is in the text format, and no sample spans lines
+	linewise bool    // it is in the text format, and no sample spans lines
+	target   *target // whose labels those of the samples replace; nil if they do not
 }
 
 // isText reports whether a content type is read as the text format.
@@ -129,6 +146,10 @@ func (e *exposition) add(parser textparse.Parser) error {
 // without drops one label. Unlike labels.Builder it keeps labels whose value is empty, which are part
 // of a context's name.
 func without(all labels.Labels, name string) labels.Labels {
+	if !all.Has(name) {
+		return all
+	}
+
 	rest := labels.NewScratchBuilder(all.Len())
 	all.Range(func(l labels.Label) {
 		if l.Name != name {

@@ -202,7 +202,7 @@ var qualityMissing = model.Quality{Level: model.Bad, Reason: model.ReasonNotRead
 func (r *round) reading(p *point, found []match, variable int, name string, earlier []devices.Update) devices.Update {
 	u := devices.Update{Variable: variable, Source: r.now, Quality: qualityMissing}
 	if len(found) == 0 && p.keys.Optional {
-		u.Quality = qualityAbsent
+		u.Quality = devices.QualityAbsent
 	}
 	if len(found) == 0 || len(found) > 1 && !p.keys.Sum && !p.keys.Highest {
 		return u
@@ -224,7 +224,7 @@ func (r *round) reading(p *point, found []match, variable int, name string, earl
 	case labelled && (text != "" || !p.keys.Optional):
 		u.Value, u.Quality = model.String(text), model.QualityGood
 	case p.keys.Label != "" && p.keys.Optional:
-		u.Quality = qualityAbsent
+		u.Quality = devices.QualityAbsent
 	case p.keys.Label != "":
 	case math.IsNaN(number) && operands != model.QualityGood:
 		u.Quality = operands

@@ -8,13 +8,6 @@ import (
 	"banyan/model"
 )
 
-// How far a sample's timestamp may be from the scrape. Both are Prometheus's own bounds: its lookback
-// for instant queries, and what it stores of the future.
-const (
-	maxAge   = 5 * time.Minute
-	maxAhead = 10 * time.Minute
-)
-
 // time is when a series was measured.
 func (s *series) time(now model.Time) model.Time {
 	if s.at == 0 {
@@ -27,7 +20,7 @@ func (s *series) time(now model.Time) model.Time {
 func dated(u devices.Update, at, now model.Time) devices.Update {
 	u.Source = at
 	age := time.Duration(now - at)
-	if age > maxAge || age < -maxAhead {
+	if age > devices.MaxSampleAge || age < -devices.MaxSampleAhead {
 		u.Quality = u.Quality.Worse(model.QualityStale)
 		u.Source = min(at, now)
 	}

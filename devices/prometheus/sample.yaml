@@ -4,6 +4,7 @@ job: node
 instance: web-1
 labels: "env=production, rack=7"
 honor_labels: false
+metric_relabel_configs: ""
 profile: ""
 keep_series: false
 metrics: "node_*, up, !node_scrape_*"

@@ -2,6 +2,7 @@ package prometheus
 
 import (
 	"cmp"
+	"hash/maphash"
 	"math"
 	"slices"
 	"strconv"
@@ -30,11 +31,15 @@ type scraped struct {
 	series  int
 	dropped int                // samples that repeat another, or that do not fit their metric's type
 	found   map[string]*family // the results of find, which depend on the layout alone
+	kept    int                // samples after relabeling
+	added   int                // those of them that the scrape before did not have
 
-	repeated bool // it has the layout of the scrape before, was not parsed, and lacks the fields below
-	families map[string]*family
-	samples  []sample
-	byName   map[string][]*sample // by escaped name; made when search needs it
+	repeated   bool // it has the layout of the scrape before, was not parsed, and lacks the fields below
+	families   map[string]*family
+	samples    []sample
+	byName     map[string][]*sample // by escaped name; made when search needs it
+	identities []uint64             // hashes of the samples' names and labels, in order
+	sent       *scraped             // for a profile: the scrape before relabeling; nil if there is none
 }
 
 // family is one metric. A counter has the name of its samples, so that it is called the same in the
@@ -79,7 +84,8 @@ func (e *exposition) group() *scraped {
 			f = &family{name: name, help: cmp.Or(e.helps[declared], e.helps[name]), shape: shape, declared: e.types[declared], byLabels: map[string]*series{}}
 			all.families[name] = f
 		}
-		id := identity{s.name, string(s.labels.WithoutEmpty().Bytes(nil))} // to PromQL, an empty label is none
+		id := identity{s.name, string(e.target.distinguishing(s.labels).Bytes(nil))}
+		all.identities = append(all.identities, maphash.Comparable(identitySeed, id))
 		if seen[id] || !f.add(s, s.name[len(name):]) {
 			all.dropped++
 		}
@@ -89,8 +95,14 @@ func (e *exposition) group() *scraped {
 		f.finish()
 		all.series += len(f.series)
 	}
+
+	all.kept = len(e.samples)
+	slices.Sort(all.identities)
+	all.identities = slices.Clone(slices.Compact(all.identities))
 	return all
 }
+
+var identitySeed = maphash.MakeSeed()
 
 // classify finds the family of a sample, and the name under which its metadata was declared.
 func (e *exposition) classify(sample string) (name, declared string, shape shapeOf) {
@@ -127,10 +139,10 @@ func shapeOfType(typ names.MetricType) shapeOf {
 func (f *family) add(s *sample, suffix string) bool {
 	switch {
 	case f.shape < shapeHistogram, suffix == "_count", suffix == "_gcount":
-		f.seriesOf(s.labels, s.from).from.value = s.from
+		f.seriesOf(s, "").from.value = s.from
 		return true
 	case suffix == "_sum", suffix == "_gsum":
-		f.seriesOf(s.labels, s.from).from.sum = s.from
+		f.seriesOf(s, "").from.sum = s.from
 		return true
 	}
 	label := names.QuantileLabel
@@ -141,19 +153,19 @@ func (f *family) add(s *sample, suffix string) bool {
 	if err != nil || math.IsNaN(bound) {
 		return false
 	}
-	to, text := f.seriesOf(without(s.labels, label), s.from), s.labels.Get(label)
-	if written, err := strconv.ParseFloat(s.bound, 64); err == nil && written == bound {
-		text = s.bound
-	}
-	to.steps = append(to.steps, step{bound: bound, from: s.from, label: text})
+	to := f.seriesOf(s, label)
+	to.steps = append(to.steps, step{bound: bound, from: s.from, label: s.written(label)})
 	return true
 }
 
-func (f *family) seriesOf(l labels.Labels, first position) *series {
+// seriesOf finds or adds the series of a sample. step is the label of a bucket or quantile, or empty.
+func (f *family) seriesOf(of *sample, step string) *series {
+	l := without(of.labels, step)
 	key := string(l.Bytes(nil))
 	s := f.byLabels[key]
 	if s == nil {
-		s = &series{name: nameOf(l), labels: l, from: positions{at: first, value: absent, sum: absent}}
+		name := nameOf(without(cmp.Or(of.untouched, of).labels, step))
+		s = &series{name: name, labels: l, from: positions{at: of.from, value: absent, sum: absent}}
 		f.byLabels[key], f.series = s, append(f.series, s)
 	}
 	return s

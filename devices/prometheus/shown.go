@@ -26,12 +26,14 @@ type keyedSchema struct {
 
 // shownSeries is a series that has a context.
 type shownSeries struct {
-	name    string
-	labels  string // in JSON
-	to      devices.Publisher
-	from    positions
-	counter counterReading
-	steps   *shownSteps // nil without buckets or quantiles
+	name   string
+	labels string // in JSON
+	to     devices.Publisher
+	from   positions
+	// countless is set if relabeling may have dropped the count, for which no bucket must then stand in.
+	countless bool
+	counter   counterReading
+	steps     *shownSteps // nil without buckets or quantiles
 }
 
 type shownSteps struct {
@@ -63,6 +65,7 @@ func (f *shownFamily) place(publish devices.Publisher, t *target, metric *family
 			one.steps.named, stepNames[i] = s.namedSteps(f.shape)
 		}
 
+		one.countless = stores && len(t.rules) > 0 && s.from.value == absent
 		shown[i] = one
 		rows[i] = devices.Row{Name: cmp.Or(one.name, "value"), Labels: one.labels}
 		if one.name == "" {
@@ -165,6 +168,7 @@ func (one *shownSeries) readings(list []devices.Update, shape shapeOf, values []
 		for i, q := range []float64{0.5, 0.9, 0.99} {
 			list = append(list, reading(histogramP50+i, s.quantile(shape, q)))
 		}
+		one.markAbsent(list[first:])
 	}
 	for _, from := range steps.named {
 		list = append(list, devices.Update{Variable: len(list) - first, Value: model.Float64(from.in(values))})
@@ -174,4 +178,18 @@ func (one *shownSeries) readings(list []devices.Update, shape shapeOf, values []
 		list[i] = dated(list[i], at, now)
 	}
 	return list
+}
+
+// markAbsent keeps a count or a sum that the scrape lacks from being taken for NaN in PromQL.
+func (one *shownSeries) markAbsent(updates []devices.Update) {
+	if one.labels == "" {
+		return
+	}
+
+	if one.countless || one.from.value == absent && updates[seriesValue].Value.IsNone() {
+		updates[seriesValue] = devices.Update{Variable: seriesValue, Quality: devices.QualityAbsent}
+	}
+	if one.from.sum == absent {
+		updates[histogramSum] = devices.Update{Variable: histogramSum, Quality: devices.QualityAbsent}
+	}
 }

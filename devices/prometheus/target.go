@@ -11,10 +11,12 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/internal/relabeling"
 	"banyan/model"
 
 	names "github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/model/labels"
+	"github.com/prometheus/prometheus/model/relabel"
 )
 
 const (
@@ -30,6 +32,8 @@ var targetSchema = &model.Schema{
 		{Name: devices.VariableScrapeUp, Type: model.TypeBool, Description: "Whether the scrape succeeded. In PromQL it is called up."},
 		{Name: "scrape_duration_seconds", Type: model.TypeFloat64, Description: "How long the scrape took."},
 		{Name: "scrape_samples_scraped", Type: model.TypeInt64, Description: "Number of samples that the target sent."},
+		{Name: "scrape_samples_post_metric_relabeling", Type: model.TypeInt64, Description: "Number of samples that metric_relabel_configs kept."},
+		{Name: "scrape_series_added", Type: model.TypeInt64, Description: "Number of series that the last successful scrape before did not have."},
 	},
 }
 
@@ -37,7 +41,11 @@ var targetSchema = &model.Schema{
 type target struct {
 	labels map[string]string
 	honor  bool // a series' own label wins
-	to     devices.Publisher
+	rules  []*relabel.Config
+	// impliedJob is the device's name, if that is the job. It is not stored: queries supply it, so that
+	// renaming the device does not rewrite its series.
+	impliedJob string
+	to         devices.Publisher
 }
 
 func targetOf(s devices.Settings, address *url.URL) (*target, error) {
@@ -53,7 +61,19 @@ func targetOf(s devices.Settings, address *url.URL) (*target, error) {
 	if size := len(t.labelsOf(labels.EmptyLabels())); size > maxTargetLabelBytes {
 		return nil, devices.BadSetting("labels", "with job and instance they have %d bytes, and the limit is %d", size, maxTargetLabelBytes)
 	}
+
+	if t.rules, err = relabeling.Parse(s["metric_relabel_configs"].Text()); err != nil {
+		return nil, devices.BadSetting("metric_relabel_configs", "%v", err)
+	}
 	return t, nil
+}
+
+// defaultJob sets the job, unless a setting has.
+func (t *target) defaultJob(device string) {
+	if t.labels["job"] == "" && device != "" {
+		t.labels["job"] = device
+		t.impliedJob = device
+	}
 }
 
 // parseLabels reads name=value pairs, or a JSON object for values that have commas.
@@ -86,19 +106,59 @@ func parseLabels(text string) (map[string]string, error) {
 	return all, nil
 }
 
-// labelsOf returns the labels of a series with those of the target, in JSON. As in Prometheus, a
-// label that conflicts gets the prefix exported_. Queries supply the default of job.
-func (t *target) labelsOf(own labels.Labels) string {
+// merge returns the labels of a series with those of the target, as in Prometheus. An honored label
+// wins even if it is empty. Otherwise one that conflicts gets the prefix exported_, shorter names first.
+func (t *target) merge(own labels.Labels, honor bool) map[string]string {
 	all := maps.Clone(t.labels)
+	var conflicting []labels.Label
 	own.Range(func(l labels.Label) {
-		name := l.Name
-		for !t.honor && (name == "job" || all[name] != "" || name != l.Name && own.Get(name) != "") {
-			name = names.ExportedLabelPrefix + name
-		}
-		if l.Value != "" {
-			all[name] = l.Value
+		if taken := l.Name == "job" || t.labels[l.Name] != ""; honor || !taken {
+			all[l.Name] = l.Value
+		} else {
+			conflicting = append(conflicting, l)
 		}
 	})
+
+	slices.SortStableFunc(conflicting, func(a, b labels.Label) int { return cmp.Compare(len(a.Name), len(b.Name)) })
+	for _, l := range conflicting {
+		name := names.ExportedLabelPrefix + l.Name
+		for all[name] != "" {
+			name = names.ExportedLabelPrefix + name
+		}
+		all[name] = l.Value
+	}
+	return all
+}
+
+// distinguishing returns the labels that tell a sample from the others of its scrape. t is nil if they
+// cannot replace the target's. To PromQL, an empty label is none.
+func (t *target) distinguishing(own labels.Labels) labels.Labels {
+	if t == nil {
+		return own.WithoutEmpty()
+	}
+
+	rest := labels.NewScratchBuilder(own.Len())
+	own.Range(func(l labels.Label) {
+		if l.Value != t.labels[l.Name] {
+			rest.Add(l.Name, l.Value)
+		}
+	})
+	return rest.Labels()
+}
+
+// honors reports whether the labels of a grouped series replace the target's.
+func (t *target) honors() bool { return t.honor || len(t.rules) > 0 }
+
+// labelsOf returns all labels of a series in JSON. An empty job says that it has none.
+func (t *target) labelsOf(own labels.Labels) string {
+	all := t.merge(own, t.honors())
+	maps.DeleteFunc(all, func(name, value string) bool {
+		if name == "job" {
+			return value != "" && value == t.impliedJob
+		}
+		return value == ""
+	})
+
 	var text strings.Builder
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
@@ -107,7 +167,7 @@ func (t *target) labelsOf(own labels.Labels) string {
 }
 
 // report publishes the outcome of a scrape; all is nil if it failed.
-func (t *target) report(publish devices.Publisher, all *scraped, began time.Time) (err error) {
+func (t *target) report(publish devices.Publisher, all *scraped, at model.Time, took time.Duration) (err error) {
 	if !devices.StoresSeries(publish) {
 		return nil
 	}
@@ -116,14 +176,14 @@ func (t *target) report(publish devices.Publisher, all *scraped, began time.Time
 			return err
 		}
 	}
-	samples, at := 0, model.TimeOf(began)
-	if all != nil {
-		samples = len(all.values)
-	}
+
+	counted := cmp.Or(all, &scraped{})
 	t.to.Publish([]devices.Update{
 		{Variable: 0, Value: model.Bool(all != nil), Source: at},
-		{Variable: 1, Value: model.Float64(time.Since(began).Seconds()), Source: at},
-		{Variable: 2, Value: model.Int64(int64(samples)), Source: at},
+		{Variable: 1, Value: model.Float64(took.Seconds()), Source: at},
+		{Variable: 2, Value: model.Int64(int64(len(counted.values))), Source: at},
+		{Variable: 3, Value: model.Int64(int64(counted.kept)), Source: at},
+		{Variable: 4, Value: model.Int64(int64(counted.added)), Source: at},
 	})
 	return nil
 }

@@ -36,7 +36,7 @@ const INTERNAL = words(
 );
 
 export const MULTILINE = words(
-  'ca client_ca push_ca certificate key client_certificate client_key nats-sink:credentials template text body headers script points_yaml widgets formulas file device-profile:source sql:queries secret_macros',
+  'ca client_ca push_ca certificate key client_certificate client_key nats-sink:credentials template text body headers script points_yaml widgets formulas file device-profile:source sql:queries metric_relabel_configs secret_macros',
 );
 export const CODE = words(
   'formulas query when clear unless where watch paths definitions template on_raise on_clear on_escalate',

@@ -106,10 +106,10 @@ func ownLabels(c *tree.Context) map[string]string {
 	if own == nil {
 		own = map[string]string{}
 	}
-	maps.DeleteFunc(own, func(name, value string) bool { return name == "" || name == labelName || value == "" }) // a provider may send anything
-	if c.Schema.Kind != archive.KindReceived && own[labelJob] == "" {
+	if _, stated := own[labelJob]; !stated && c.Schema.Kind != archive.KindReceived {
 		own[labelJob] = sourceOf(c).Base()
 	}
+	maps.DeleteFunc(own, func(name, value string) bool { return name == "" || name == labelName || value == "" }) // a provider may send anything
 	return own
 }
 
