@@ -7017,10 +7017,13 @@ type HistoryRequest struct {
 	Revision uint32 `protobuf:"varint,8,opt,name=revision,proto3" json:"revision,omitempty"` // 1: the consumer reads rollups with all their columns
 	Zone     string `protobuf:"bytes,9,opt,name=zone,proto3" json:"zone,omitempty"`          // IANA name; steps of whole days follow its midnights
 	// A request with one of these has no addresses.
-	Removed       *RemovedRequest        `protobuf:"bytes,10,opt,name=removed,proto3" json:"removed,omitempty"`
-	Aggregate     *AggregateRequest      `protobuf:"bytes,11,opt,name=aggregate,proto3" json:"aggregate,omitempty"`
-	Changes       *HistoryChangesRequest `protobuf:"bytes,12,opt,name=changes,proto3" json:"changes,omitempty"`
-	Withdrawn     *WithdrawnRequest      `protobuf:"bytes,13,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"` // unknown to 0.3.0, whose response lacks it
+	Removed   *RemovedRequest        `protobuf:"bytes,10,opt,name=removed,proto3" json:"removed,omitempty"`
+	Aggregate *AggregateRequest      `protobuf:"bytes,11,opt,name=aggregate,proto3" json:"aggregate,omitempty"`
+	Changes   *HistoryChangesRequest `protobuf:"bytes,12,opt,name=changes,proto3" json:"changes,omitempty"`
+	Withdrawn *WithdrawnRequest      `protobuf:"bytes,13,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"` // unknown to 0.3.0, whose response lacks it
+	// A random number that all requests of one query share, so that they find the same scrapes. With 0,
+	// a request finds whatever is recorded. Unknown to 0.3.0.
+	Snapshot      uint64 `protobuf:"fixed64,14,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7144,6 +7147,13 @@ func (x *HistoryRequest) GetWithdrawn() *WithdrawnRequest {
 		return x.Withdrawn
 	}
 	return nil
+}
+
+func (x *HistoryRequest) GetSnapshot() uint64 {
+	if x != nil {
+		return x.Snapshot
+	}
+	return 0
 }
 
 type HistoryResponse struct {
@@ -8988,7 +8998,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"exactTerms\"S\n" +
 	"\rCountedSource\x12.\n" +
 	"\x06source\x18\x01 \x01(\v2\x16.banyan.link.v1.OriginR\x06source\x12\x12\n" +
-	"\x04from\x18\x02 \x01(\x04R\x04from\"\xfe\x03\n" +
+	"\x04from\x18\x02 \x01(\x04R\x04from\"\x9a\x04\n" +
 	"\x0eHistoryRequest\x127\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x19.banyan.link.v1.PrincipalR\tprincipal\x12\x16\n" +
 	"\x06export\x18\x02 \x01(\tR\x06export\x12\x1c\n" +
@@ -9003,7 +9013,8 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	" \x01(\v2\x1e.banyan.link.v1.RemovedRequestR\aremoved\x12>\n" +
 	"\taggregate\x18\v \x01(\v2 .banyan.link.v1.AggregateRequestR\taggregate\x12?\n" +
 	"\achanges\x18\f \x01(\v2%.banyan.link.v1.HistoryChangesRequestR\achanges\x12>\n" +
-	"\twithdrawn\x18\r \x01(\v2 .banyan.link.v1.WithdrawnRequestR\twithdrawn\"\xdb\x02\n" +
+	"\twithdrawn\x18\r \x01(\v2 .banyan.link.v1.WithdrawnRequestR\twithdrawn\x12\x1a\n" +
+	"\bsnapshot\x18\x0e \x01(\x06R\bsnapshot\"\xdb\x02\n" +
 	"\x0fHistoryResponse\x125\n" +
 	"\x06series\x18\x01 \x03(\v2\x1d.banyan.link.v1.HistorySeriesR\x06series\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\rR\brevision\x129\n" +

@@ -59,6 +59,7 @@ type Hub struct {
 	changedProfiles []string                 // names of the profiles that changed since then
 	sinks           map[model.ContextID]*contextSink
 	pendingByParent map[model.ContextID]*pendingChildren
+	scraped         map[model.Path]*scrapeTarget
 	schemas         map[*model.Schema]*model.Schema // encoded schemas of children, by declaration
 }
 
@@ -87,6 +88,7 @@ func New(cfg Config) (*Hub, error) {
 		drivers: cfg.Drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{},
 		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{}, left: map[model.ContextID]bool{},
 		sinks: map[model.ContextID]*contextSink{}, pendingByParent: map[model.ContextID]*pendingChildren{}, schemas: map[*model.Schema]*model.Schema{},
+		scraped: map[model.Path]*scrapeTarget{},
 	}
 	var err error
 	options := devices.Config{Drivers: cfg.Drivers, Sink: h.Sink, Log: h.log}
@@ -146,6 +148,7 @@ func (h *Hub) observe(changed []tree.Context, removed []tree.Tombstone) {
 		}
 		if h.kinds[removed[i].Kind] {
 			h.touched[id], h.left[id] = true, true
+			delete(h.scraped, removed[i].Path)
 		}
 	}
 	for i := range changed {

@@ -10,6 +10,8 @@ import (
 type history interface {
 	// Take accepts readings of a context, and calls publish once, which returns the ring's head.
 	Take(c *tree.Context, readings []devices.Reading, publish func() uint64) (devices.Commit, error)
+	// BeginScrape makes all that a device publishes until end is called visible at once.
+	BeginScrape(device model.Path) (at model.Time, end func(grew bool))
 }
 
 var _ devices.Historian = (*contextSink)(nil)

@@ -2,6 +2,7 @@ package devicehub
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -244,6 +245,9 @@ func (p *contextSink) SeriesChild(segment, label string, schema *model.Schema, l
 	if err == nil {
 		err = p.hub.checkPart(encoded, settings)
 	}
+	if err == nil {
+		err = p.claimChild(path, label)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -330,20 +334,16 @@ func (p *contextSink) Keep(segments []string) {
 		named[segment] = true
 	}
 	p.hub.BroodOf(p.id).keep(named)
-	var changes []store.Change
+
+	var gone []model.Path
 	p.hub.tree.Walk(s.path, func(at model.Path) bool { return at == s.path }, func(c *tree.Context) bool {
 		if c.Path != s.path && controller.Own(c) && !named[c.Path.Base()] {
-			changes = append(changes, store.Remove{Target: controller.Target(c), Below: true})
+			gone = append(gone, c.Path)
 		}
 		return true
 	})
-	for len(changes) > 0 {
-		n := min(len(changes), 1000)
-		if err := p.hub.commitChild(p.id, changes[:n]); err != nil {
-			p.hub.log.Warn("cannot remove the contexts that a device no longer has", "path", s.path, "error", err)
-			return
-		}
-		changes = changes[n:]
+	if err := p.remove(slices.DeleteFunc(gone, p.hub.linger)); err != nil {
+		p.hub.log.Warn("cannot remove the contexts that a device no longer has", "path", s.path, "error", err)
 	}
 }
 

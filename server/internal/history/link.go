@@ -33,6 +33,7 @@ func (h *History) exchange(ctx context.Context, who access.Principal, point rout
 	defer cancel()
 	l := h.cfg.Links()
 	request.Principal, request.Export, request.Revision = l.PrincipalOf(who), point.Export, linkRevision
+	request.Snapshot = archive.SnapshotID(ctx)
 	return l.Hub.AskHistory(ctx, point.Link, request)
 }
 
@@ -162,6 +163,7 @@ func (h *History) Serve(ctx context.Context, link string, wire *linkv1.HistoryRe
 	if err != nil {
 		return nil, err
 	}
+	ctx = h.archive.JoinSnapshot(ctx, wire.GetSnapshot())
 	switch {
 	case wire.GetChanges() != nil:
 		return h.serveChanges(ctx, who, root, wire.GetChanges())

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"banyan/access"
+	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/history"
 
@@ -130,10 +131,20 @@ func (v *variable) input(q model.Quality) Input {
 // have another of that name. Their source is always there, for the results that it tells apart.
 func (e *Engine) inputs(who access.Principal, limit int, s Selectors) ([]variable, error) {
 	found, err := e.find(who, limit, s...)
+	found = slices.DeleteFunc(found, e.isAbsent)
 	n := namingOfSelectors(s)
 	n.mentioned[labelSource], n.combines = true, true
 	n.apply(found)
 	return found, err
+}
+
+// isAbsent reports whether a variable is of a series that its target does not have. It counts as removed.
+func (e *Engine) isAbsent(v variable) bool {
+	if v.kind != devices.KindScraped {
+		return false
+	}
+	r, _ := e.cfg.Tree.Read(v.address())
+	return r.Sample.Quality == devices.QualityAbsent
 }
 
 // Inputs counts the variables that a query selects, and lists those that are not good now. PromQL

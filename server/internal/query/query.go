@@ -18,6 +18,7 @@ import (
 	"banyan/server/internal/auth"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/history"
+	"banyan/server/internal/history/archive"
 
 	"connectrpc.com/connect"
 	"github.com/prometheus/prometheus/promql"
@@ -136,7 +137,7 @@ func (e *Engine) run(ctx context.Context, who access.Principal, q question, use 
 		return err
 	}
 	defer leave()
-	result := prepared.Exec(ctx)
+	result := prepared.Exec(archive.WithSnapshot(ctx))
 	if err := cmp.Or(from.err, result.Err); err != nil {
 		return explain(ctx, err)
 	}

@@ -66,6 +66,9 @@ type Archive struct {
 	intake   intake
 	crowded  chan struct{} // wakes the writer when the buffers should be compacted
 
+	scrapes   scrapeLog
+	snapshots remoteSnapshots
+
 	opened atomic.Pointer[disk.DB] // db, for those who do not take the disk lock
 	// filling is set during the first compaction since the start, when only some series may have blocks.
 	filling atomic.Bool

@@ -4,6 +4,7 @@ import (
 	"hash/maphash"
 	"unique"
 
+	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/history/archive/disk"
 )
@@ -17,10 +18,12 @@ type packedKey struct {
 	// Each sample needs these parts of the rest.
 	Type     model.Type
 	received bool
+	scraped  bool
 }
 
 func pack(key Key) packedKey {
 	p := packedKey{Path: key.Path, number: key.Context.Number, Type: key.Type, received: key.Via == disk.ViaReceiver}
+	p.scraped = key.Kind == devices.KindScraped
 	key.Path, key.Context.Number = model.Root, 0
 	p.rest = unique.Make(key)
 	return p

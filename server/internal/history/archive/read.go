@@ -82,7 +82,7 @@ func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Resul
 		err = v.Buckets(ctx, r, now, result)
 	} else if _, err = v.Reach(ctx, now, result); err == nil {
 		result.Points = scratch.Found[:0]
-		if err = v.Points(ctx, r, result); len(result.Points) <= 2*disk.BlockRows {
+		if err = a.visiblePoints(ctx, v, r, result); len(result.Points) <= 2*disk.BlockRows {
 			scratch.Found, result.Points = result.Points, append([]Point(nil), result.Points...)
 		} else {
 			scratch.Found = nil

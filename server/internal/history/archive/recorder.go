@@ -36,6 +36,7 @@ type recorder struct {
 	refilled    time.Time
 	jumped      time.Time // to when the clock last jumped
 	withholding []*series
+	committed   <-chan struct{} // of late samples that a scrape waits for; may be nil
 }
 
 func (r *recorder) init(a *Archive) {
@@ -90,6 +91,7 @@ func (r *recorder) wait(ctx context.Context, idle bool) {
 	select {
 	case <-r.wake:
 	case <-again:
+	case <-r.committed:
 	case <-ctx.Done():
 	}
 }
@@ -143,7 +145,11 @@ func (r *recorder) recordRun(run *tree.Run) {
 			r.lose(s, min(r.through, published-1), GapOverload)
 		}
 		s.formerUnit = slot != s.ringSlot
-		r.record(s, pointAt(run, i), run.Source[i], millis(run.Owner[i]))
+		if s.key.scraped {
+			r.recordScraped(s, pointAt(run, i), run.Source[i], millis(run.Owner[i]), positionAt(run, i))
+		} else {
+			r.record(s, pointAt(run, i), run.Source[i], millis(run.Owner[i]))
+		}
 		s.formerUnit = false
 	}
 	if n := len(run.Owner); n > 0 && !run.Lapped && run.Slots[n-1] != tree.NoSlot {
@@ -155,6 +161,14 @@ func (r *recorder) recordRun(run *tree.Run) {
 }
 
 func millis(t model.Time) int64 { return int64(t) / 1e6 }
+
+// positionAt returns where in the ring a sample of a run was published.
+func positionAt(run *tree.Run, i int) uint64 {
+	if run.Lapped {
+		return run.Versions[i] - 1
+	}
+	return run.First + uint64(i)
+}
 
 // pointAt returns a sample of a run, without a time.
 func pointAt(run *tree.Run, i int) Point {
@@ -272,6 +286,7 @@ func (r *recorder) settle(stopping bool) {
 	if len(r.retired) == 0 {
 		r.released.Store(r.seen)
 	}
+	r.committed = r.scrapes.settle(r.reader.Position())
 	now := r.now()
 	if stopping {
 		now = math.MaxInt64

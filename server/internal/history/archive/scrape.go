@@ -1,0 +1,135 @@
+package archive
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"banyan/model"
+)
+
+// scrape is what one poll of a Prometheus target has published: a range of the ring, as far as it is
+// of the target's contexts.
+type scrape struct {
+	device model.Path
+	at     int64
+	first  uint64
+	commit *Commit // the last one that has late samples of it; belongs to the recorder
+
+	// Guarded by scrapeLog.mu.
+	end      uint64                  // math.MaxUint64 while it runs
+	grew     bool                    // it has added series
+	recorded time.Time               // since when reads find all of it; zero before
+	stamped  map[model.Address]int64 // the times of its samples that have a timestamp
+}
+
+// scrapeLog has the scrapes that a running query may have to be kept from seeing.
+type scrapeLog struct {
+	mu       sync.RWMutex             // guards the fields below; taken after Archive.mu
+	byDevice map[model.Path][]*scrape // oldest first
+	ended    []*scrape                // but not recorded yet
+	pruned   time.Time
+}
+
+// BeginScrape makes all that a device and its parts publish until end is called one scrape. Reads with
+// a snapshot find it whole or not at all. grew says that it has added series.
+//
+// at is the source time for samples without a timestamp. It is never a whole millisecond, which tells
+// them from those that have one.
+func (a *Archive) BeginScrape(device model.Path) (at model.Time, end func(grew bool)) {
+	l := &a.scrapes
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	at = model.TimeOf(a.cfg.Now()) | 1
+	sc := &scrape{device: device, at: millis(at), first: a.cfg.Tree.Head(), end: math.MaxUint64}
+	if l.byDevice == nil {
+		l.byDevice = map[model.Path][]*scrape{}
+	}
+	l.byDevice[device] = append(l.byDevice[device], sc)
+
+	return at, func(grew bool) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		sc.end = a.cfg.Tree.Head()
+		sc.grew = grew
+		l.ended = append(l.ended, sc)
+		signal(a.recorder.wake)
+	}
+}
+
+// of returns the scrapes of the device that a context is, or is a part of. mu is held.
+func (l *scrapeLog) of(path model.Path) []*scrape {
+	const levels = 3 // DEVICE/METRIC/SERIES
+	for i := 0; i < levels && len(l.byDevice) > 0; i++ {
+		if found := l.byDevice[path]; found != nil {
+			return found
+		}
+		path = path.Parent()
+	}
+	return nil
+}
+
+// containing returns the scrape that has published to a context at a position of the ring, or nil.
+func (l *scrapeLog) containing(path model.Path, position uint64) *scrape {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	for _, sc := range slices.Backward(l.of(path)) {
+		if sc.first <= position && position < sc.end {
+			return sc
+		}
+	}
+	return nil
+}
+
+// noteStamped is called before a scrape adds a sample that has its own time.
+func (l *scrapeLog) noteStamped(sc *scrape, of model.Address, at int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if sc.stamped == nil {
+		sc.stamped = map[model.Address]int64{}
+	}
+	sc.stamped[of] = cmp.Or(sc.stamped[of], at)
+}
+
+// settle notes which scrapes are whole, now that the ring is recorded up to a position. If others wait
+// for a commit, it returns a channel that is closed when it should be called again.
+func (l *scrapeLog) settle(position uint64) (again <-chan struct{}) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	now := time.Now()
+	l.ended = slices.DeleteFunc(l.ended, func(sc *scrape) bool {
+		if sc.end > position {
+			return false
+		}
+		if sc.commit != nil {
+			select {
+			case <-sc.commit.done:
+			default:
+				again = sc.commit.done
+				return false
+			}
+		}
+		sc.recorded = now
+		return true
+	})
+
+	if now.Sub(l.pruned) > snapshotLifetime/4 {
+		l.prune(now)
+	}
+	return again
+}
+
+// prune drops the scrapes that every snapshot includes. mu is held.
+func (l *scrapeLog) prune(now time.Time) {
+	l.pruned = now
+	oldest := &snapshot{taken: now.Add(-snapshotLifetime), remote: true}
+	for device, list := range l.byDevice {
+		if l.byDevice[device] = slices.DeleteFunc(list, oldest.includes); len(l.byDevice[device]) == 0 {
+			delete(l.byDevice, device)
+		}
+	}
+}
