@@ -80,6 +80,13 @@ func awaitResults(t *testing.T, n *Node, pairs ...string) {
 // pushSeries sends series, which are followed by their values, by remote write.
 func (r *running) pushSeries(pairs ...any) {
 	r.t.Helper()
+	if answer := r.tryPushSeries(pairs...); answer != "" {
+		r.t.Fatal(answer)
+	}
+}
+
+func (r *running) tryPushSeries(pairs ...any) (answer string) {
+	r.t.Helper()
 	var write prompb.WriteRequest
 	for pair := range slices.Chunk(pairs, 2) {
 		set, err := parser.NewParser(parser.Options{}).ParseMetric(pair[0].(string))
@@ -90,9 +97,7 @@ func (r *running) pushSeries(pairs ...any) {
 		write.Timeseries = append(write.Timeseries, prompb.TimeSeries{Labels: prompb.FromLabels(set, nil), Samples: []prompb.Sample{sample}})
 	}
 	encoded, _ := write.Marshal()
-	if answer := r.promAPI(http.MethodPost, "write", snappy.Encode(nil, encoded)); answer != "" {
-		r.t.Fatal(answer)
-	}
+	return r.promAPI(http.MethodPost, "write", snappy.Encode(nil, encoded))
 }
 
 func (r *running) promAPI(method, path string, body []byte) string {

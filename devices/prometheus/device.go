@@ -59,6 +59,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	if err == nil {
 		defer devices.PaceOf(ctx).Pause()()
 	}
+	defer d.reportOmitted(now)
 	if unreported := d.target.report(publish, all, now, time.Since(began)); err != nil || unreported != nil {
 		return cmp.Or(err, unreported)
 	}

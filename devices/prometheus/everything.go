@@ -28,6 +28,7 @@ type placement struct {
 	families  []*shownFamily
 	folders   []string
 	leftOut   int
+	omitted   devices.LeftOut
 	unsettled bool // the next scrape must be placed too, even if it has the same layout
 }
 
@@ -56,6 +57,7 @@ func (e *everything) place(ctx context.Context, publish devices.Publisher, all *
 	if len(e.shown) == 0 {
 		e.namer.Restore(publish)
 	}
+	left := omitted{target: e.target}
 	room, present := e.most, map[string]bool{}
 	storeTime := max(minStoreTime, devices.PaceOf(ctx).Interval()*4/5)
 	for _, segment := range taken {
@@ -68,7 +70,7 @@ func (e *everything) place(ctx context.Context, publish devices.Publisher, all *
 			continue
 		}
 		list := f.series[:min(len(f.series), room)]
-		e.leftOut += len(f.series) - len(list)
+		left.add(f, f.series[len(list):])
 		if room -= len(list); len(list) == 0 {
 			continue
 		}
@@ -83,7 +85,7 @@ func (e *everything) place(ctx context.Context, publish devices.Publisher, all *
 		e.folders = append(e.folders, e.namer.Segment(name)) // it may exist from an earlier run
 		began, isNew := time.Now(), e.shown[name] == nil
 		if isNew && storeTime <= 0 {
-			e.leftOut += len(list)
+			left.add(f, list)
 			e.unsettled = true
 			continue
 		} else if isNew {
@@ -95,10 +97,14 @@ func (e *everything) place(ctx context.Context, publish devices.Publisher, all *
 		}
 		publishFamilies(publish, all.values, now, e.shown[name])
 		e.families = append(e.families, e.shown[name])
-		if e.leftOut += unnamed; isNew {
+		left.add(f, unnamed)
+		if isNew {
 			storeTime -= time.Since(began)
 		}
 	}
+
+	e.leftOut = left.count
+	e.omitted = devices.NewLeftOut(left.metrics, left.labels)
 	maps.DeleteFunc(e.shown, func(name string, _ *shownFamily) bool { return !present[name] })
 	e.namer.Forget(func(name string) bool { return present[name] })
 	return nil

@@ -41,9 +41,9 @@ type shownSteps struct {
 	named []position // of those that are variables
 }
 
-// place gives each series its context. It returns how many PromQL does not get whole, because they
+// place gives each series its context. It returns those that PromQL does not get whole, because they
 // exceed a limit.
-func (f *shownFamily) place(publish devices.Publisher, t *target, metric *family, list []*series) (leftOut int, err error) {
+func (f *shownFamily) place(publish devices.Publisher, t *target, metric *family, list []*series) (leftOut []*series, err error) {
 	if f.shape != metric.shape {
 		*f = shownFamily{rows: f.rows, shape: metric.shape}
 	}
@@ -59,7 +59,7 @@ func (f *shownFamily) place(publish devices.Publisher, t *target, metric *family
 		}
 		if len(one.labels) > maxSeriesLabelBytes || len(metric.name) > model.MaxPathBytes || len(s.steps) > maxSteps {
 			one.labels = ""
-			leftOut++
+			leftOut = append(leftOut, s)
 		}
 		if one.labels != "" && one.steps != nil {
 			one.steps.named, stepNames[i] = s.namedSteps(f.shape)
@@ -76,7 +76,7 @@ func (f *shownFamily) place(publish devices.Publisher, t *target, metric *family
 
 	to, err := f.rows.Place(publish, rows)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	for i := range shown {
 		shown[i].to = to[i]

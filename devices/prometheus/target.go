@@ -34,6 +34,7 @@ var targetSchema = &model.Schema{
 		{Name: "scrape_samples_scraped", Type: model.TypeInt64, Description: "Number of samples that the target sent."},
 		{Name: "scrape_samples_post_metric_relabeling", Type: model.TypeInt64, Description: "Number of samples that metric_relabel_configs kept."},
 		{Name: "scrape_series_added", Type: model.TypeInt64, Description: "Number of series that the last successful scrape before did not have."},
+		devices.LeftOutMetrics,
 	},
 }
 

@@ -5,11 +5,14 @@ import (
 	"slices"
 	"sync"
 
+	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/history"
 	"banyan/server/internal/history/archive"
 	"banyan/tree"
 )
+
+const kindReceiver = "metrics-receiver"
 
 // index finds the contexts that have a numeric variable of some name. It goes from names to schemas
 // and from those to paths, so it takes about 40 bytes for a context and nothing for a variable.
@@ -22,6 +25,7 @@ type index struct {
 	schemas map[string][]*model.Schema             // by the names of their numeric variables, and of their metrics
 	owning  map[*model.Schema]bool                 // whether one of its series may have a label like a built-in one
 	pushed  map[*model.Schema]map[string]*postings // by the names of the labels that queries have asked for
+	sources map[model.Path]struct{}                // of the contexts that say which series they leave out
 	posted  int                                    // entries in all of them
 	change  uint64                                 // of the tree, up to which it is complete
 	size    int                                    // when it was built
@@ -62,6 +66,14 @@ func (x *index) candidates(t *tree.Tree, s *selector) (found []model.Path) {
 	return found
 }
 
+// sourcePaths returns the paths of scrape targets and receivers, in no order.
+func (x *index) sourcePaths(t *tree.Tree) []model.Path {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.update(t)
+	return slices.Collect(maps.Keys(x.sources))
+}
+
 func (x *index) update(t *tree.Tree) {
 	if x.paths != nil && x.changes <= x.size+1000 {
 		x.change = t.ChangesOf(x.change, 1,
@@ -72,6 +84,7 @@ func (x *index) update(t *tree.Tree) {
 	}
 	x.paths, x.schemas = map[*model.Schema]map[model.Path]struct{}{}, map[string][]*model.Schema{}
 	x.owning = map[*model.Schema]bool{}
+	x.sources = map[model.Path]struct{}{}
 	x.change, x.size, x.changes, x.pushed, x.posted = t.ChangeHead(), 0, 0, nil, 0
 	t.Walk(model.Root, nil, func(c *tree.Context) bool {
 		x.add(c)
@@ -98,6 +111,9 @@ func (x *index) add(c *tree.Context) {
 	}
 	if paths != nil {
 		paths[c.Path] = struct{}{}
+	}
+	if c.Schema.Kind == devices.KindScrapeTarget || c.Schema.Kind == kindReceiver {
+		x.sources[c.Path] = struct{}{}
 	}
 	if history.MayHaveLabel(c, builtIn) {
 		x.owning[c.Schema] = true

@@ -109,9 +109,12 @@ func ownLabels(c *tree.Context) map[string]string {
 	if _, stated := own[labelJob]; !stated && c.Schema.Kind != archive.KindReceived {
 		own[labelJob] = sourceOf(c).Base()
 	}
-	maps.DeleteFunc(own, func(name, value string) bool { return name == "" || name == labelName || value == "" }) // a provider may send anything
+	maps.DeleteFunc(own, isUnusableLabel)
 	return own
 }
+
+// isUnusableLabel is needed because a provider may send anything.
+func isUnusableLabel(name, value string) bool { return name == "" || name == labelName || value == "" }
 
 func newMetric(c *tree.Context, name, variable string, own map[string]string) *metric {
 	m := &metric{name: name, own: own, schema: c.Schema, source: sourceOf(c)}

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"sync"
 	"time"
 
 	"banyan/access"
@@ -121,6 +122,7 @@ func (e *Engine) run(ctx context.Context, who access.Principal, q question, use 
 		q.start = q.end
 	}
 	from := &source{reader: &reader{engine: e, who: who, recent: q.chart}, question: q, units: map[posrange.Pos][]measure{}}
+	from.limited = sync.OnceValue(func() []limitedSource { return e.limitedSources(who) })
 	from.lacks.tracer = q.tracer
 	prepared, err := e.parseQuery(ctx, from, q)
 	if err != nil {

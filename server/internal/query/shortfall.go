@@ -203,6 +203,8 @@ func (o outage) String() string {
 	switch node := o.example.owner.Name; o.reason {
 	case reasonLimit:
 		return fmt.Sprintf("incomplete: node %s does not record %s, because it has reached max_series of /history/storage", node, which)
+	case ReasonSourceLimit:
+		return fmt.Sprintf("incomplete: node %s leaves out series, such as of %s at %s, because of max_series or another limit there", node, o.example.Name, o.example.path)
 	case reasonTags:
 		return fmt.Sprintf("incomplete: the result leaves out %s, because the tags of removed devices are not known", which)
 	case reasonUnlisted:

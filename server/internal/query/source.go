@@ -40,6 +40,7 @@ type source struct {
 	positions    map[*labels.Matcher]posrange.Pos
 	aggregations map[*labels.Matcher]*aggregation
 
+	limited  func() []limitedSource
 	naming   *naming
 	mentions []*labels.Matcher
 	pending  []*pending
@@ -166,6 +167,9 @@ func (s *source) variables(ctx context.Context, from, until int64, limit int, at
 	for _, one := range s.engine.selectorsOf(slices.Concat(matchers, s.mentions)) {
 		if err := s.gather(ctx, one, from, until, limit, found); err != nil {
 			return nil, err
+		}
+		if one.mode != asVariables || len(found.list) > 0 {
+			s.noteLeftOut(one, from, until)
 		}
 		if len(found.list) > limit {
 			return nil, errTooManySeries(limit)

@@ -67,6 +67,8 @@ func (t *tracer) add(v *variable, kind lineage.Kind, reason string) {
 func (t *tracer) addGap(v *variable, g gap) {
 	switch {
 	case t == nil, g.reason == ReasonBrief, g.reason == reasonRollups:
+	case g.reason == ReasonSourceLimit:
+		t.lacks.AddUnknown(t.current, lineage.AtLeast(v.metric.own), lineage.Lack{Kind: lineage.Failed, Path: v.path})
 	case g.reason != ReasonBad:
 		t.add(v, lineage.Gap, g.reason)
 	case t.failedThen(v, g):

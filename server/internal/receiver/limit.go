@@ -6,7 +6,9 @@ import (
 	"maps"
 	"slices"
 	"time"
+	"unique"
 
+	"banyan/devices"
 	"banyan/server/internal/receiver/wire"
 	"banyan/tree"
 
@@ -27,8 +29,16 @@ var leftOutSeed = maphash.MakeSeed()
 
 // limit counts the series of a receiver that have not ended, and those that it had to leave out.
 type limit struct {
-	active  int
-	leftOut map[uint64]int64 // when each was last rejected, by the hash of its key
+	active     int
+	leftOut    map[uint64]rejection // by the hash of its key
+	overflowed int64                // when a series last found no room in leftOut; 0 if that has expired
+	described  devices.LeftOut      // empty if it has to be made anew
+}
+
+// rejection is the last rejected sample of a series.
+type rejection struct {
+	at     int64
+	metric unique.Handle[string]
 }
 
 func (l *limit) setActive(s *series, active bool) {
@@ -64,6 +74,7 @@ func (x *index) admit(receiver *tree.Context, batch *wire.Batch, unknown []int, 
 			counted[s.Key] = true
 		}
 		delete(x.leftOut, maphash.Comparable(leftOutSeed, s.Key))
+		x.described = ""
 	}
 	return units
 }
@@ -77,14 +88,48 @@ func (x *index) turnAway(receiver *tree.Context, batch *wire.Batch, s *wire.Seri
 		reason = fmt.Sprintf("%s has %d active series, which is its max_series", receiver.Path, receiver.SettingNamed("max_series").Int64())
 	}
 	batch.Reject(len(s.Samples), reason)
-	if x.leftOut == nil {
-		x.leftOut = map[uint64]int64{}
+	x.noteLeftOut(s.Key, now)
+}
+
+func (l *limit) noteLeftOut(key wire.Key, now int64) {
+	if l.leftOut == nil {
+		l.leftOut = map[uint64]rejection{}
 	}
-	if hash := maphash.Comparable(leftOutSeed, s.Key); len(x.leftOut) < maxLeftOut || x.leftOut[hash] != 0 {
-		x.leftOut[hash] = now
+
+	hash := maphash.Comparable(leftOutSeed, key)
+	switch last, known := l.leftOut[hash]; {
+	case known:
+		l.leftOut[hash] = rejection{now, last.metric}
+	case len(l.leftOut) < maxLeftOut:
+		name, _ := key.Split()
+		l.leftOut[hash] = rejection{now, unique.Make(name)}
+		l.described = ""
+	default:
+		l.overflowed = now
 	}
 }
 
+// leftOutMetrics describes the series that are left out, for the warnings of queries.
+func (l *limit) leftOutMetrics() devices.LeftOut {
+	if l.overflowed != 0 {
+		return "*"
+	}
+
+	if l.described == "" {
+		metrics := map[string]bool{}
+		for _, r := range l.leftOut {
+			metrics[r.metric.Value()] = true
+		}
+		l.described = devices.NewLeftOut(slices.Collect(maps.Keys(metrics)), nil)
+	}
+	return l.described
+}
+
 func (l *limit) expire(now int64) {
-	maps.DeleteFunc(l.leftOut, func(_ uint64, at int64) bool { return now-at > leftOutFor.Milliseconds() })
+	oldest := now - leftOutFor.Milliseconds()
+	maps.DeleteFunc(l.leftOut, func(_ uint64, r rejection) bool { return r.at < oldest })
+	l.described = ""
+	if l.overflowed < oldest {
+		l.overflowed = 0
+	}
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/history/archive"
@@ -40,6 +41,7 @@ var schema = model.Schema{
 		{Name: "detail", Type: model.TypeString, Description: "Why samples were last rejected."},
 		{Name: "active", Type: model.TypeInt64, Description: "Series whose last sample is still valid. They count against max_series."},
 		{Name: "left_out", Type: model.TypeInt64, Description: "Series that a limit has kept out within the last 15 minutes."},
+		devices.LeftOutMetrics,
 	},
 }
 

@@ -190,7 +190,7 @@ func (x *index) publish(receiver *tree.Context, live *tree.Batch) {
 	}
 	for i, v := range []model.Value{
 		model.Int64(int64(len(x.series))), model.Int64(x.samples), model.Int64(x.rejected), model.String(x.detail),
-		model.Int64(int64(x.active)), model.Int64(int64(len(x.leftOut))),
+		model.Int64(int64(x.active)), model.Int64(int64(len(x.leftOut))), model.String(string(x.leftOutMetrics())),
 	} {
 		was, _ := x.cfg.Tree.Read(model.Address{Path: c.Path, Name: schema.Variables[i].Name})
 		if !was.Sample.Value.Equal(v) || was.Sample.Quality != model.QualityGood {

@@ -182,7 +182,9 @@ func lackOf(answer *apiv1.QueryResponse, notGood []query.Input) (lack string, pr
 		return fmt.Sprintf("%s is %s", notGood[0].Address, notGood[0].Quality), true
 	}
 	if answer.GetIncomplete() || answer.GetEstimated() {
-		return answer.GetWarnings()[0], slices.ContainsFunc(answer.GetGaps(), func(g *apiv1.QueryGap) bool { return g.GetReason() == query.ReasonLimit })
+		return answer.GetWarnings()[0], slices.ContainsFunc(answer.GetGaps(), func(g *apiv1.QueryGap) bool {
+			return g.GetReason() == query.ReasonLimit || g.GetReason() == query.ReasonSourceLimit
+		})
 	}
 	return "", false
 }

@@ -83,6 +83,14 @@ func (l *Lacks) AddInput(r *Route, input Pattern, lack Lack) {
 	l.Add(r.follow(input), lack)
 }
 
+// AddUnknown is AddInput for series that were never stored, and of which only some labels are known.
+// They matter only where series are mixed: elsewhere the pattern would blame their stored siblings.
+func (l *Lacks) AddUnknown(r *Route, inputs Pattern, lack Lack) {
+	if r == nil || r.mixes {
+		l.AddInput(r, inputs, lack)
+	}
+}
+
 // compare puts the lack first that says most. It does not depend on the order in which nodes answer.
 func compare(a, b Lack) int {
 	if a.Kind != b.Kind {
