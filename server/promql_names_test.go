@@ -152,6 +152,13 @@ func TestScrapedSeriesHaveTheirPrometheusNames(t *testing.T) {
 			`wait_bucket{le="3e+00"} + ignoring (le) wait_sum / wait_count`, `{instance=w,job=app} 10`,
 			`sum by (le) (wait_bucket{le="1.0"})`, `{le=1} 0`,
 			`pause`, `{__name__=pause,instance=w,job=app,quantile=0.75} 4`,
+			`free_bytes{path!="/x"} / size_bytes`, `{disk=a,instance=w,job=app} 0.02`,
+			`free_bytes{path=~".*/app/.+"} / size_bytes`, `{disk=a,instance=w,job=app} 0.02`,
+			`free_bytes{path!="/x"} unless size_bytes`, ``,
+			`count(free_bytes{path=~".+"} or size_bytes)`, `{} 2`,
+			`wait_sum{kind!="x"} * up`, `{instance=w,job=app} 16`,
+			`sum without (disk) (free_bytes{path!="/x"})`, `{instance=w,job=app} 2`,
+			`wait_sum{path!="/x"} / wait_count`, `{instance=w,job=app,kind=prometheus.series,node=berlin,path=`+root+`/devices/app/wait/value} 2`,
 			`free_bytes unless size_bytes`, ``,
 			`count by (node) (label_replace(hits_total, "node", "x", "code", "200"))`, `{node=x} 1; {} 1`,
 			`count({job="app"})`, `{} 16`,
@@ -185,6 +192,26 @@ func TestScrapedSeriesHaveTheirPrometheusNames(t *testing.T) {
 	}
 	berlin.set("/devices/app", "labels", model.String("rack=7"))
 	awaitResults(t, berlin.Node, `free_bytes`, `{__name__=free_bytes,disk=a,instance=w,job=app,rack=7} 2`)
+}
+
+func TestSitesWithEqualLabelsAggregateAsWithExternalLabels(t *testing.T) {
+	t.Parallel()
+	hq := makeNode(t, "hq")
+	address, _ := exposing(t, "sessions 10\npods{node=\"w\"} 1\n")
+	for name, instances := range map[string][]string{"north": {"a", "b"}, "south": {"a", "b", "c"}} {
+		site := makeNode(t, name)
+		for _, instance := range instances {
+			createFromText(t, site.Node, "/devices/"+instance, "prometheus", address, "job=web", "instance="+instance, "poll_interval=100ms", "timeout=1m")
+		}
+		linkUp(site, hq, name, "/"+name, "view")
+	}
+
+	awaitResults(t, hq.Node,
+		`sum without (instance) (sessions)`, `{job=web,node=north} 20; {job=web,node=south} 30`,
+		`sum without (instance) (sessions * up)`, `{job=web,node=north} 20; {job=web,node=south} 30`,
+		`sum without (instance, node) (sessions)`, `{job=web} 50`,
+		`sessions{instance="a"} / ignoring (instance) sessions{instance="b"}`, `{job=web,node=north} 1; {job=web,node=south} 1`,
+		`sum without (instance) (pods)`, `{job=web,node=w} 2; {job=web,node=w} 3`) // by node_id
 }
 
 func TestListingsIncludeSeriesThatHaveGone(t *testing.T) {

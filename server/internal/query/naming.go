@@ -1,11 +1,9 @@
 package query
 
 import (
-	"hash/maphash"
 	"maps"
 	"slices"
 
-	"banyan/model"
 	"banyan/server/internal/query/lineage"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -21,26 +19,39 @@ type naming struct {
 	mentioned map[string]bool
 	combines  bool // the query matches or groups series by labels that it does not name
 
+	listed        map[string]bool // the labels that it groups or matches by, ignores, or passes to a function
+	required      map[string]bool // the labels that a selector finds nothing without
+	matchesAll    bool            // an operator matches series without on
+	intersects    bool            // one of those gives nothing for series that do not match
+	groupsWithout bool
+	dropsTarget   bool // without or ignoring names job or instance
+
 	owned   map[string]bool // built-in labels that the query or its metrics use for something else
 	all     bool            // it is written for Banyan's labels, and gets them as in release 0.2.0
 	clashes map[target]bool // that have series with the same labels from several sources
 }
 
 func namingOf(expression parser.Expr) *naming {
-	n := &naming{mentioned: map[string]bool{}, owned: map[string]bool{}}
+	n := &naming{mentioned: map[string]bool{}, owned: map[string]bool{}, listed: map[string]bool{}, required: map[string]bool{}}
 	var grouping []string
 	parser.Inspect(expression, func(node parser.Node, _ []parser.Node) error {
 		switch e := node.(type) {
 		case *parser.VectorSelector:
 			for _, m := range e.LabelMatchers {
 				n.mentioned[m.Name] = true
+				n.required[m.Name] = n.required[m.Name] || !m.Matches("")
 			}
 		case *parser.AggregateExpr:
 			grouping, n.combines = append(grouping, e.Grouping...), n.combines || e.Without
 			n.owned[lineage.Literal(e.Param)] = true // count_values writes it
+			if e.Without {
+				n.groupsWithout = true
+				n.noteDropped(e.Grouping)
+			}
 		case *parser.BinaryExpr:
 			if m := e.VectorMatching; m != nil && e.LHS.Type() == e.RHS.Type() {
 				grouping, n.combines = slices.Concat(grouping, m.MatchingLabels, m.Include), true
+				n.noteMatching(e)
 			}
 		case *parser.Call:
 			n.noteCall(e)
@@ -49,6 +60,7 @@ func namingOf(expression parser.Expr) *naming {
 	})
 	maps.DeleteFunc(n.owned, func(name string, _ bool) bool { return n.mentioned[name] })
 	for _, name := range grouping {
+		n.listed[name] = true
 		if !n.owned[name] {
 			n.mentioned[name] = true
 		}
@@ -68,6 +80,18 @@ func namingOfSelectors(selectors [][]*labels.Matcher) *naming {
 	return n
 }
 
+func (n *naming) noteMatching(e *parser.BinaryExpr) {
+	if !e.VectorMatching.On {
+		n.matchesAll = true
+		n.intersects = n.intersects || e.Op != parser.LOR && e.Op != parser.LUNLESS
+		n.noteDropped(e.VectorMatching.MatchingLabels)
+	}
+}
+
+func (n *naming) noteDropped(names []string) {
+	n.dropsTarget = n.dropsTarget || slices.Contains(names, labelJob) || slices.Contains(names, labelInstance)
+}
+
 func (n *naming) noteCall(e *parser.Call) {
 	var sources parser.Expressions
 	switch e.Func.Name {
@@ -80,6 +104,7 @@ func (n *naming) noteCall(e *parser.Call) {
 	}
 	for _, source := range sources {
 		n.mentioned[lineage.Literal(source)] = true
+		n.listed[lineage.Literal(source)] = true
 	}
 }
 
@@ -93,6 +118,7 @@ func (n *naming) mentions() (matchers []*labels.Matcher) {
 
 // apply gives the metrics of all selectors of a query their labels.
 func (n *naming) apply(selected ...[]variable) {
+	n.hideFilters(selected)
 	for _, list := range selected {
 		for _, v := range list {
 			if v.metric == nil {
@@ -105,53 +131,42 @@ func (n *naming) apply(selected ...[]variable) {
 				}
 			}
 		}
-		n.findClashes(list)
 	}
 	uses := func(name string) bool { return n.mentioned[name] && !n.owned[name] }
 	n.all = uses(labelPath) || !n.combines && slices.ContainsFunc(builtIn, uses)
+	n.tellApart(selected)
 }
 
-var clashSeed = maphash.MakeSeed()
-
-// findClashes looks for series that only their source tells apart, such as those of localhost:9100
-// at two sites.
-func (n *naming) findClashes(list []variable) {
-	first := slices.IndexFunc(list, func(v variable) bool { return v.metric != nil })
-	if first < 0 || !slices.ContainsFunc(list, func(v variable) bool { return v.metric != nil && v.metric.source != list[first].metric.source }) {
-		return
-	}
-	// Only a target that two sources claim needs a look at the labels, and that is rare.
-	sources, shared := map[target]model.Path{}, map[target]bool{}
-	for _, v := range list {
-		if m := v.metric; m != nil {
-			if source, known := sources[m.target()]; !known {
-				sources[m.target()] = m.source
-			} else if source != m.source {
-				shared[m.target()] = true
-			}
-		}
-	}
-	seen := map[uint64]model.Path{}
-	for i := 0; i < len(list) && len(shared) > 0; i++ {
-		m := list[i].metric
-		if m == nil || !shared[m.target()] {
+// hideFilters takes path and kind from the metrics if the query only selects by them, and they would
+// keep series apart that it means to combine: a{path!="/x"} / b has the result that it has in Prometheus.
+func (n *naming) hideFilters(selected [][]variable) {
+	for _, name := range []string{labelPath, labelKind} {
+		if !n.mentioned[name] || n.listed[name] {
 			continue
 		}
-		sum := maphash.String(clashSeed, m.name)
-		if m.step != "" {
-			sum += maphash.Comparable(clashSeed, [2]string{m.step, m.bound})
+
+		splitsGroups := n.groupsWithout && name == labelPath
+		// a{path="/x"} or b{path="/y"} is written for Banyan's labels, and means both.
+		mustMatch := n.intersects || n.matchesAll && !n.required[name]
+		if splitsGroups || mustMatch && !shareValue(selected, name) {
+			n.owned[name] = true
 		}
-		for name, value := range m.own {
-			sum += maphash.Comparable(clashSeed, [2]string{name, value})
-		}
-		if source, known := seen[sum]; known && source != m.source {
-			if n.clashes == nil {
-				n.clashes = map[target]bool{}
-			}
-			n.clashes[m.target()] = true
-		}
-		seen[sum] = m.source
 	}
+}
+
+// shareValue reports whether there is a value of a label that every selector has a series with.
+func shareValue(selected [][]variable, name string) bool {
+	lists := map[string]int{} // how many of the first ones have a value
+	for i, list := range selected {
+		for j := range list {
+			if value := list[j].label(name); lists[value] == i {
+				if lists[value]++; i == len(selected)-1 {
+					return true
+				}
+			}
+		}
+	}
+	return false
 }
 
 // shows reports whether a metric gets one of Banyan's labels.
