@@ -78,7 +78,7 @@ func TestTargetsFollowFilesAndStayWhenTheyBreak(t *testing.T) {
 	n = runNode(t, n.dir, n.password)
 	n.until(list+":state", "failing")
 	n.refuses("no file matches", n.token, refresh)
-	n.hasTargets(list, stays)
+	n.hasTargets(list, "127.0.0.1-"+port+at+"/metrics nodes", stays)
 	if now, _ := n.tree.Lookup(first.Path); now.ID != first.ID || now.SettingNamed("enabled").Bool() {
 		t.Error("the device was made anew, or lost a setting of its own")
 	}
@@ -89,6 +89,45 @@ func TestTargetsFollowFilesAndStayWhenTheyBreak(t *testing.T) {
 	}
 	n.must(router.Request{Op: controller.OpRemove, Path: model.MustPath(list)})
 	n.hasTargets(list)
+}
+
+func TestTargetsOfSeveralSourcesAreRelabeled(t *testing.T) {
+	t.Parallel()
+	n := startNode(t)
+	port, _, _ := trap(t, func(net.Conn) {})
+	first, setFirst := serveTargets(t, `[{"targets": ["b"], "labels": {"k8s.zone": "x"}}, {"targets": ["c"]}]`)
+	second, setSecond := serveTargets(t, `[{"targets": ["d"]}]`)
+	const list, refresh = "/devices/probes", "call /devices/probes:refresh"
+	const create = "create " + list + " prometheus-targets"
+	probe := func(name string) string {
+		return name + " http://127.0.0.1:" + port + "/metrics?module=icmp&module=tcp&target=" + name + " probes"
+	}
+
+	n.refuses("unknown relabel action", n.token, create, "url="+first, "relabel_configs=- action: none")
+	n.refuses("did you mean targets", n.token, create, "static_configs=- target: a")
+	n.ok(n.token, create, "url="+first+"\n"+second, "static_configs=- targets: [a, test]", "params=module: [icmp, tcp]", "refresh_interval=1h", `relabel_configs=
+- {source_labels: [__address__], regex: test, action: drop}
+- {source_labels: [__address__], target_label: __param_target}
+- {source_labels: [__address__], target_label: instance}
+- {target_label: __address__, replacement: "127.0.0.1:`+port+`"}`)
+	n.ok(n.token, refresh)
+	b := probe("b") + ` {"k8s_zone":"x"}`
+	n.hasTargets(list, probe("a"), b, probe("c"), probe("d"))
+	n.until(list+":dropped", "1")
+
+	// An invalid target keeps its device, and the others come and go.
+	setFirst(`[{"targets": ["b"], "labels": {"__scheme__": "ftp"}}, {"targets": ["e"]}]`)
+	n.refuses("__scheme__ is http or https", n.token, refresh)
+	n.hasTargets(list, probe("a"), b, probe("d"), probe("e"))
+
+	// While a source fails, targets only come.
+	setFirst(`[{"targets": ["f"]}]`)
+	setSecond("broken")
+	n.refuses("URL 2: reply:1: this is not JSON", n.token, refresh)
+	n.hasTargets(list, probe("a"), b, probe("d"), probe("e"), probe("f"))
+	setSecond("[]")
+	n.ok(n.token, refresh)
+	n.hasTargets(list, probe("a"), probe("f"))
 }
 
 func TestTargetsGetOnlyTheCredentialsMeantForThem(t *testing.T) {
@@ -127,8 +166,19 @@ func TestTargetsGetOnlyTheCredentialsMeantForThem(t *testing.T) {
 	n.ok(n.token, refresh)
 	gets("127.0.0.1", "Bearer renewed")
 
+	seen.Clear()
+	n.ok(n.token, "set "+list+":relabel_configs", "- {target_label: __address__, replacement: 'localhost:"+port+"'}")
+	n.refuses("scraped without credentials", n.token, refresh)
+	gets("localhost", "")
+	n.ok(n.token, "set "+list+":relabel_configs", "- action: keep")
+	n.ok(n.token, refresh)
+	gets("127.0.0.1", "Bearer renewed")
+
 	bob := n.user("bob", rule("/devices/**", model.RightConfigure))
-	for name, value := range map[string]string{"credentials_for": "*", "url": exporter.URL, "server_name": "other"} {
+	for name, value := range map[string]string{
+		"credentials_for": "*", "url": exporter.URL, "server_name": "other",
+		"static_configs": "[]", "params": "a: b", "relabel_configs": "[]",
+	} {
 		if _, err := n.execute(bob, setRequest(list, name, model.String(value))); model.KindOf(err) != model.KindDenied {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -151,6 +201,13 @@ func TestTargetsObeyATenantsLimits(t *testing.T) {
 	c.ok(acme.token, "create "+list+" prometheus-targets", "url="+source)
 	c.refuses("quota of devices", acme.token, "call "+list+":refresh")
 	c.hasTargets(list, only)
+	c.untilError(list+"/a", notAllowed)
+
+	// The allow-list applies to the address after relabeling.
+	c.ok(acme.token, "remove "+list)
+	c.ok(acme.token, "create "+list+" prometheus-targets", "static_configs=- {targets: ['"+strings.TrimPrefix(source, "http://")+"'], labels: {instance: a}}",
+		"relabel_configs=- {target_label: __address__, replacement: '127.0.0.1:"+port+"'}")
+	c.ok(acme.token, "call "+list+":refresh")
 	c.untilError(list+"/a", notAllowed)
 }
 

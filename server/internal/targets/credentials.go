@@ -39,7 +39,7 @@ func checkCredentials(s devices.Settings) error {
 	return nil
 }
 
-// trusts reports whether a target gets the credentials. Hosts are compared as the source writes them,
+// trusts reports whether a target gets the credentials. Hosts are compared as relabeling leaves them,
 // without DNS, and __scheme__ cannot take credentials from HTTPS to HTTP.
 func trusts(s devices.Settings, target string) bool {
 	u, err := url.Parse(target)
@@ -60,7 +60,7 @@ func trusts(s devices.Settings, target string) bool {
 var redirects = []struct{ secrets, by []string }{
 	{[]string{"source_token", "source_password"}, []string{"url", "source_ca"}},
 	{targetSecrets, []string{
-		"url", "source_ca", "files", "credentials_for", "scheme", "metrics_path",
+		"url", "source_ca", "files", "credentials_for", "scheme", "metrics_path", "static_configs", "params", "relabel_configs",
 		devices.SettingCA, devices.SettingServerName, devices.SettingInsecureSkipVerify, devices.SettingLegacyTLS,
 	}},
 }

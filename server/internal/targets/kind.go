@@ -4,15 +4,12 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"net/url"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"banyan/devices"
 	"banyan/devices/prometheus"
-	"banyan/internal/invalid"
+	"banyan/internal/promtargets"
 	"banyan/model"
 	"banyan/server/internal/authors"
 	"banyan/server/internal/controller"
@@ -22,9 +19,6 @@ import (
 
 // Kind is the kind of a list of targets.
 const Kind = "prometheus-targets"
-
-// maxLists is how many lists a node, and each tenant, can have.
-const maxLists = 100
 
 // States of a list.
 const (
@@ -52,11 +46,12 @@ func text(name, standard, description string) model.Setting {
 }
 
 var schema = model.Schema{
-	Kind: Kind, Description: "Prometheus scrape targets from file or HTTP service discovery. Each becomes a device below it.",
+	Kind: Kind, Description: "Prometheus scrape targets from static lists, files or HTTP service discovery. Each becomes a device below it.",
 	Settings: slices.Concat([]model.Setting{
+		text("static_configs", "", "Fixed targets, as a YAML list like that of prometheus.yml."),
 		{Name: "files", Type: model.TypeString, Default: model.String(""), Right: model.RightAdminister, Local: true,
 			Description: "Comma-separated absolute paths of .json, .yml or .yaml files. A * in a file name matches several."},
-		text("url", "", "Instead of files: the URL of an HTTP service discovery."),
+		text("url", "", "The URL of an HTTP service discovery, or several, one on each line."),
 		{Name: "refresh_interval", Type: model.TypeDuration, Default: model.Duration(30 * time.Second), Right: model.RightConfigure,
 			Description: "How often the files or the URL are read, 1s to 24h."},
 		{Name: "source_token", Type: model.TypeString, Secret: true, Right: model.RightConfigure,
@@ -67,13 +62,16 @@ var schema = model.Schema{
 		text("job", "", "The label job of targets that have none. Empty uses the name of this context."),
 		text("scheme", "http", "Scheme of targets without the label __scheme__: http or https."),
 		text("metrics_path", "/metrics", "Path of targets without the label __metrics_path__."),
+		text("params", "", "URL parameters of each scrape, as a YAML mapping like that of prometheus.yml."),
+		text("relabel_configs", "", "Rules that rewrite or drop targets, as a YAML list like that of prometheus.yml."),
 		text("credentials_for", "", "Comma-separated hosts that get token, password and client_key: names, *.DOMAIN, addresses, prefixes like 10.0.0.0/8, or * for all."),
 	}, offered(), authors.Settings),
 	Variables: []model.Variable{
-		{Name: "state", Type: model.TypeString, Description: "ok; incomplete if some targets are not scraped as listed; failing if the list cannot be read, and the devices stay."},
+		{Name: "state", Type: model.TypeString, Description: "ok; incomplete if some targets are not scraped as listed; failing if a source cannot be read, and no device is removed."},
 		{Name: "detail", Type: model.TypeString, Description: "What is wrong."},
 		{Name: "targets", Type: model.TypeInt64, Description: "Number of devices below it."},
 		{Name: "last_read", Type: model.TypeTime, Description: "When the list was last read without an error."},
+		{Name: "dropped", Type: model.TypeInt64, Description: "Number of targets that relabel_configs dropped when the list was last read."},
 	},
 	Functions: []model.Function{{Name: "refresh", Right: model.RightOperate, Idempotent: true, Description: "Reads the list now, and returns when the devices match it."}},
 }
@@ -96,7 +94,7 @@ func (m *module) Check(ctx context.Context, p *controller.Proposal) error {
 			s[declared.Name] = p.After(declared.Name)
 		}
 	}
-	if err := cmp.Or(checkSource(s), checkRedirect(p, stored), checkCredentials(s)); err != nil {
+	if err := cmp.Or(checkSource(s), checkJob(s), checkRedirect(p, stored), checkCredentials(s)); err != nil {
 		return err
 	}
 	sample := devices.Settings{"url": model.String("https://target/")}
@@ -141,36 +139,8 @@ func checkPlace(p *controller.Proposal) error {
 		}
 		return true
 	})
-	if lists >= maxLists {
+	if lists >= promtargets.MaxJobs {
 		return model.Errorf(model.KindExhausted, "%s has %d lists of targets, which is the limit", folder, lists)
 	}
 	return nil
-}
-
-func checkSource(s devices.Settings) error {
-	files, address := controller.SplitList(s["files"].Text()), s["url"].Text()
-	switch every, scheme := s["refresh_interval"].Duration(), s["scheme"].Text(); {
-	case (len(files) == 0) == (address == ""):
-		return invalid.Setting("url", "set one of them", "a list of targets needs either files or url")
-	case every < time.Second || every > 24*time.Hour:
-		return invalid.Setting("refresh_interval", "use 1s to 24h", "it is out of range")
-	case scheme != "http" && scheme != "https":
-		return invalid.Setting("scheme", "write http or https", "it is not a scheme")
-	case strings.Contains(s["metrics_path"].Text(), "?"):
-		return invalid.Setting("metrics_path", "give the targets labels like __param_NAME", "a path has no parameters")
-	case len(files) > maxFiles:
-		return invalid.Setting("files", "use a *", "it names too many files")
-	}
-	if u, err := url.Parse(address); address != "" && (err != nil || u.Hostname() == "" || u.User != nil || u.Scheme != "http" && u.Scheme != "https") {
-		return invalid.Setting("url", "write it like https://HOST/PATH; user and password have settings of their own", "it is not a plain HTTP URL")
-	}
-	for _, pattern := range files {
-		_, err := filepath.Match(pattern, "")
-		if err != nil || !filepath.IsAbs(pattern) || filepath.Clean(pattern) != pattern || strings.ContainsAny(filepath.Dir(pattern), "*?[") || parserOf(pattern) == nil {
-			return invalid.Setting("files", "write it like /etc/prometheus/targets/*.json",
-				"each must be an absolute path that ends in .json, .yml or .yaml, with * only in its last element")
-		}
-	}
-	_, err := sourceTLS(s)
-	return err
 }

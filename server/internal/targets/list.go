@@ -1,7 +1,6 @@
 package targets
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,10 +9,10 @@ import (
 
 	"banyan/devices"
 	"banyan/egress"
+	"banyan/internal/promtargets"
 	"banyan/model"
 	"banyan/server/internal/authors"
 	"banyan/server/internal/controller"
-	"banyan/server/internal/targets/groups"
 	"banyan/server/internal/tenancy"
 	"banyan/tree"
 )
@@ -35,8 +34,9 @@ type list struct {
 	// The rest belongs to its goroutine. It only saves work, so it may be lost in a failover.
 	version  model.Version                     // of the list, for which checked and refused hold
 	checked  map[model.ContextID]model.Version // devices whose secrets are known to be right
-	refused  map[groups.Target]refusal
+	refused  map[promtargets.Target]refusal
 	lastRead model.Value
+	dropped  model.Value
 }
 
 // refresh makes the devices match the source, and returns when to do that again.
@@ -53,10 +53,8 @@ func (l *list) refresh(ctx context.Context) (time.Duration, error) {
 	switch {
 	case err != nil:
 		state, detail = stateFailing, err.Error()
-	case len(problems) == 1:
-		state, detail = stateIncomplete, problems[0]
-	case len(problems) > 1:
-		state, detail = stateIncomplete, fmt.Sprintf("%d problems: %s", len(problems), strings.Join(problems[:min(len(problems), 3)], "; "))
+	case len(problems) > 0:
+		state, detail = stateIncomplete, summary(problems)
 	}
 	detail = strings.ToValidUTF8(fmt.Sprintf("%.*s", maxDetail, detail), "?")
 	if ctx.Err() == nil {
@@ -68,8 +66,15 @@ func (l *list) refresh(ctx context.Context) (time.Duration, error) {
 	return c.SettingNamed("refresh_interval").Duration(), model.Errorf(model.KindInvalid, "%s", detail)
 }
 
-// follow reads the source and applies it. If it cannot be read, the devices stay as they are, except
-// that credentials can still be withdrawn from them.
+func summary(problems []string) string {
+	if len(problems) == 1 {
+		return problems[0]
+	}
+	return fmt.Sprintf("%d problems: %s", len(problems), strings.Join(problems[:min(len(problems), 3)], "; "))
+}
+
+// follow reads the sources and applies them. While one cannot be read, no device is removed: it may be
+// one of that source's. Credentials can still be withdrawn from it.
 func (l *list) follow(ctx context.Context, c *tree.Context) (problems []string, err error) {
 	s, err := l.settingsOf(ctx, c)
 	if err != nil {
@@ -79,37 +84,46 @@ func (l *list) follow(ctx context.Context, c *tree.Context) (problems []string, 
 	if err != nil || !author.Present(l.Tree, l.Router.Decider(), l.path, Kind) {
 		return nil, errors.New("its author " + s[authors.SettingAuthor].Text() + " is gone or may not see it: change a setting to become the author")
 	}
-	wanted, unread := l.load(ctx, s)
+
+	found, failures := l.load(ctx, s)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	present := controller.DirectlyBelow(l.Tree, l.path)
-	r := &round{list: l, settings: s, author: author.Principal}
-	if unread != nil {
-		for i := range present {
-			r.withdraw(ctx, &present[i])
-		}
-		return nil, unread
+
+	r := &round{list: l, settings: s, author: author.Principal, partial: len(failures) > 0, invalid: map[identity]bool{}}
+	for _, t := range found.Invalid {
+		r.invalid[identity{t.Job, t.Instance, ""}] = true
+		r.problems = append(r.problems, t.Err.Error())
 	}
+	r.apply(ctx, found.Targets, controller.DirectlyBelow(l.Tree, l.path))
+	if r.partial {
+		return nil, errors.New(summary(append(failures, r.problems...)))
+	}
+
 	l.lastRead = model.Instant(model.TimeOf(l.Now()))
-	r.apply(ctx, wanted, present)
+	l.dropped = model.Int64(int64(found.Dropped))
 	return r.problems, nil
 }
 
-func (l *list) load(ctx context.Context, s devices.Settings) (_ []groups.Target, err error) {
-	var all []groups.Group
+// load returns the targets of the sources that can be read, and what is wrong with the others.
+func (l *list) load(ctx context.Context, s devices.Settings) (found promtargets.Result, failures []string) {
+	job, err := jobOf(s, l.path.Base())
+	if err != nil {
+		return found, []string{err.Error()}
+	}
 	if tenancy.Root.Contains(l.path) {
 		ctx = egress.With(ctx, tenancy.Egress(l.Tree, l.path))
 	}
-	if s["url"].Text() != "" {
-		all, err = fetch(ctx, s)
-	} else {
-		all, err = loadFiles(s["files"].Text())
+
+	d := discover(ctx, s)
+	found, err = job.Targets(ctx, d.groups)
+	switch {
+	case err != nil:
+		return found, append(d.failures, err.Error())
+	case len(found.Targets) == 0 && len(found.Invalid) > 0: // a broken generator or rule, rather than an empty list
+		return found, append(d.failures, "no target is valid")
 	}
-	if err != nil {
-		return nil, err
-	}
-	return groups.Targets(all, groups.Defaults{Job: cmp.Or(s["job"].Text(), l.path.Base()), Scheme: s["scheme"].Text(), Path: s["metrics_path"].Text()})
+	return found, d.failures
 }
 
 func (l *list) publish(state, detail string) {
@@ -122,7 +136,7 @@ func (l *list) publish(state, detail string) {
 	}
 	var batch tree.Batch
 	count := len(controller.DirectlyBelow(l.Tree, l.path))
-	for i, v := range []model.Value{model.String(state), model.String(detail), model.Int64(int64(count)), l.lastRead} {
+	for i, v := range []model.Value{model.String(state), model.String(detail), model.Int64(int64(count)), l.lastRead, l.dropped} {
 		if !v.IsNone() {
 			batch.Add(c.Slots.First+tree.Slot(i), model.Sample{Value: v, Source: model.TimeOf(l.Now())})
 		}

@@ -1,5 +1,5 @@
 // Package targets provides the kind prometheus-targets, which keeps a prometheus device for each target
-// of a file or HTTP service discovery. It stores nothing of its own: the devices are ordinary contexts,
+// of static, file or HTTP service discovery. It stores nothing of its own: the devices are ordinary contexts,
 // changed through the router as the list's author, so rights, quotas, the audit log and replication
 // apply to them. It does not scrape.
 package targets

@@ -10,10 +10,10 @@ import (
 	"banyan/access"
 	"banyan/devices"
 	"banyan/devices/prometheus"
+	"banyan/internal/promtargets"
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
-	"banyan/server/internal/targets/groups"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -32,12 +32,14 @@ type round struct {
 	*list
 	settings devices.Settings
 	author   access.Principal
+	partial  bool              // some targets are unknown, because a source has failed
+	invalid  map[identity]bool // jobs and instances that are listed, but cannot be scraped as listed
 	problems []string
 	stopped  error // a refusal that all further requests of its operation would get too
 }
 
-func targetOf(device *tree.Context) groups.Target {
-	return groups.Target{
+func targetOf(device *tree.Context) promtargets.Target {
+	return promtargets.Target{
 		URL: device.SettingNamed("url").Text(), Job: device.SettingNamed("job").Text(),
 		Instance: device.SettingNamed("instance").Text(), Labels: device.SettingNamed("labels").Text(),
 	}
@@ -48,9 +50,9 @@ type identity struct{ job, instance, labels string }
 
 // apply removes first, which frees quota. A device stays, with its history and alerts, as long as its
 // job and instance do.
-func (r *round) apply(ctx context.Context, wanted []groups.Target, present []tree.Context) {
+func (r *round) apply(ctx context.Context, wanted []promtargets.Target, present []tree.Context) {
 	seen := map[identity]bool{}
-	wanted = slices.DeleteFunc(wanted, func(t groups.Target) bool {
+	wanted = slices.DeleteFunc(wanted, func(t promtargets.Target) bool {
 		key := identity{t.Job, t.Instance, t.Labels}
 		twice := seen[key]
 		if seen[key] = true; twice {
@@ -58,30 +60,20 @@ func (r *round) apply(ctx context.Context, wanted []groups.Target, present []tre
 		}
 		return twice
 	})
-	matched, taken := make([]*tree.Context, len(wanted)), map[model.ContextID]bool{}
-	for _, key := range []func(groups.Target) identity{
-		func(t groups.Target) identity { return identity{t.Job, t.Instance, t.Labels} },
-		func(t groups.Target) identity { return identity{t.Job, t.Instance, t.URL} },
-		func(t groups.Target) identity { return identity{t.Job, t.Instance, ""} },
-	} {
-		free := map[identity]*tree.Context{}
-		for i := range present {
-			if !taken[present[i].ID] {
-				free[key(targetOf(&present[i]))] = &present[i]
-			}
-		}
-		for i, t := range wanted {
-			if device := free[key(t)]; matched[i] == nil && device != nil && !taken[device.ID] {
-				matched[i], taken[device.ID] = device, true
-			}
-		}
-	}
+
+	matched, taken := r.match(wanted, present)
 	for i := range present {
-		if device := &present[i]; !taken[device.ID] {
+		device := &present[i]
+		switch t := targetOf(device); {
+		case taken[device.ID]:
+		case r.partial, r.invalid[identity{t.Job, t.Instance, ""}]:
+			r.withdraw(ctx, device)
+		default:
 			delete(r.checked, device.ID)
-			r.execute(ctx, targetOf(device), router.Request{Op: controller.OpRemove, Path: device.Path, Expected: device.Version})
+			r.execute(ctx, t, router.Request{Op: controller.OpRemove, Path: device.Path, Expected: device.Version})
 		}
 	}
+
 	r.stopped = nil
 	for i, t := range wanted {
 		if matched[i] != nil {
@@ -96,8 +88,35 @@ func (r *round) apply(ctx context.Context, wanted []groups.Target, present []tre
 	}
 }
 
+// match finds the device of each target, the closest matches first.
+func (r *round) match(wanted []promtargets.Target, present []tree.Context) (matched []*tree.Context, taken map[model.ContextID]bool) {
+	keys := []func(promtargets.Target) identity{
+		func(t promtargets.Target) identity { return identity{t.Job, t.Instance, t.Labels} },
+		func(t promtargets.Target) identity { return identity{t.Job, t.Instance, t.URL} },
+	}
+	if !r.partial { // otherwise a device with other labels and another URL may be the failed source's
+		keys = append(keys, func(t promtargets.Target) identity { return identity{t.Job, t.Instance, ""} })
+	}
+
+	matched, taken = make([]*tree.Context, len(wanted)), map[model.ContextID]bool{}
+	for _, key := range keys {
+		free := map[identity]*tree.Context{}
+		for i := range present {
+			if !taken[present[i].ID] {
+				free[key(targetOf(&present[i]))] = &present[i]
+			}
+		}
+		for i, t := range wanted {
+			if device := free[key(t)]; matched[i] == nil && device != nil && !taken[device.ID] {
+				matched[i], taken[device.ID] = device, true
+			}
+		}
+	}
+	return matched, taken
+}
+
 // arguments returns all settings that a list manages on a device; a default is no value.
-func (r *round) arguments(t groups.Target) []model.Argument {
+func (r *round) arguments(t promtargets.Target) []model.Argument {
 	all := []model.Argument{
 		{Name: "url", Value: model.String(t.URL)}, {Name: "job", Value: model.String(t.Job)},
 		{Name: "instance", Value: model.String(t.Instance)}, {Name: "labels", Value: model.String(t.Labels)},
@@ -124,7 +143,7 @@ func (r *round) arguments(t groups.Target) []model.Argument {
 	return all
 }
 
-func (r *round) create(ctx context.Context, t groups.Target) {
+func (r *round) create(ctx context.Context, t promtargets.Target) {
 	segment := new(devices.Namer).Segment(t.Instance)
 	path, err := r.path.Child(segment)
 	if r.Router.Has(path) {
@@ -150,7 +169,7 @@ func (r *round) withdraw(ctx context.Context, device *tree.Context) {
 }
 
 // update sets the address and the credentials in one commit, so that a new address never has the old ones.
-func (r *round) update(ctx context.Context, device *tree.Context, t groups.Target, all []model.Argument) {
+func (r *round) update(ctx context.Context, device *tree.Context, t promtargets.Target, all []model.Argument) {
 	// A point of the device's profile may hide a setting.
 	all = slices.DeleteFunc(all, func(a model.Argument) bool { return device.Schema.SettingIndex(a.Name) < 0 })
 	differs := slices.ContainsFunc(all, func(a model.Argument) bool {
@@ -174,7 +193,7 @@ func (r *round) update(ctx context.Context, device *tree.Context, t groups.Targe
 }
 
 // execute runs a request as the author, on the condition that the list is still as it was read.
-func (r *round) execute(ctx context.Context, t groups.Target, q router.Request) {
+func (r *round) execute(ctx context.Context, t promtargets.Target, q router.Request) {
 	err := r.stopped
 	if earlier := r.refused[t]; err == nil && r.Now().Before(earlier.until) {
 		err = earlier.err
@@ -187,8 +206,8 @@ func (r *round) execute(ctx context.Context, t groups.Target, q router.Request) 
 		case kind == model.KindExhausted:
 			r.stopped = err
 		case kind == model.KindInvalid, kind == model.KindDenied, kind == model.KindNotFound:
-			if r.refused == nil || len(r.refused) > 2*groups.MaxTargets {
-				r.refused = map[groups.Target]refusal{}
+			if r.refused == nil || len(r.refused) > 2*promtargets.MaxTargets {
+				r.refused = map[promtargets.Target]refusal{}
 			}
 			r.refused[t] = refusal{err, r.Now().Add(retryAfter)}
 		}

@@ -17,60 +17,87 @@ import (
 	"banyan/devices"
 	"banyan/internal/httpclient"
 	"banyan/internal/invalid"
+	"banyan/internal/promtargets"
 	"banyan/server/internal/controller"
-	"banyan/server/internal/targets/groups"
 )
 
-// Limits of one reading. All files together have at most groups.MaxBytes.
+// Limits of one reading. All files together have at most promtargets.MaxBytes.
 const (
 	maxFiles     = 1000
 	fetchTimeout = 30 * time.Second
 )
 
-// parserOf returns the parser for a file's extension, or nil.
-func parserOf(name string) func(string, []byte) ([]groups.Group, error) {
-	switch strings.ToLower(filepath.Ext(name)) {
-	case ".json":
-		return groups.ParseJSON
-	case ".yml", ".yaml":
-		return groups.ParseYAML
-	}
-	return nil
+// discovery is one reading of all sources of a list. One that fails holds up no other.
+type discovery struct {
+	groups       []promtargets.Group
+	failures     []string
+	files, bytes int // read so far
 }
 
-// loadFiles returns the groups of all files, or an error. A pattern without a match is one, because an
-// unmounted volume or a cluster member without the files must not remove every device.
-func loadFiles(patterns string) (all []groups.Group, err error) {
-	files, room := 0, groups.MaxBytes
-	for _, pattern := range controller.SplitList(patterns) {
-		folder, before := filepath.Dir(pattern), files
-		entries, err := os.ReadDir(folder) // filepath.Glob would hide this error
-		if err != nil {
-			return nil, err
-		}
-		for _, entry := range entries {
-			name := filepath.Join(folder, entry.Name())
-			if matches, _ := filepath.Match(pattern, name); !matches {
-				continue
-			}
-			if files++; files > maxFiles {
-				return nil, fmt.Errorf("more than %d files match", maxFiles)
-			}
-			source, err := loadFile(name, room)
-			if err != nil {
-				return nil, err
-			}
-			some, err := parserOf(pattern)(name, source)
-			if err != nil {
-				return nil, err
-			}
-			all, room = append(all, some...), room-len(source)
-		}
-		if files == before {
-			return nil, fmt.Errorf("no file matches %s; a file with [] lists no targets", pattern)
+func discover(ctx context.Context, s devices.Settings) *discovery {
+	d := &discovery{}
+	static, err := staticGroups(s)
+	d.add(static, nil, err)
+
+	for _, pattern := range controller.SplitList(s["files"].Text()) {
+		if err := d.addFiles(pattern); err != nil {
+			d.failures = append(d.failures, err.Error())
 		}
 	}
-	return all, nil
+
+	urls := urlsOf(s)
+	for i, address := range urls {
+		some, err := fetch(ctx, s, address)
+		if err != nil && len(urls) > 1 {
+			err = fmt.Errorf("URL %d: %w", i+1, err) // its query may hold a token
+		}
+		d.add(some, map[string]string{"__meta_url": address}, err)
+	}
+	return d
+}
+
+func (d *discovery) add(some []promtargets.Group, meta map[string]string, err error) {
+	if err != nil {
+		d.failures = append(d.failures, err.Error())
+		return
+	}
+	for _, g := range some {
+		g.Meta = meta
+		d.groups = append(d.groups, g)
+	}
+}
+
+// addFiles reads the files of a pattern. It is an error if there are none, because an unmounted
+// volume or a cluster member without the files must not remove every device.
+func (d *discovery) addFiles(pattern string) error {
+	folder, before := filepath.Dir(pattern), d.files
+	entries, err := os.ReadDir(folder) // filepath.Glob would hide this error
+	if err != nil {
+		return err
+	}
+
+	for _, entry := range entries {
+		name := filepath.Join(folder, entry.Name())
+		if matches, _ := filepath.Match(pattern, name); !matches {
+			continue
+		}
+		if d.files++; d.files > maxFiles {
+			return fmt.Errorf("more than %d files match", maxFiles)
+		}
+
+		var some []promtargets.Group
+		source, err := loadFile(name, promtargets.MaxBytes-d.bytes)
+		if err == nil {
+			d.bytes += len(source)
+			some, err = promtargets.ParserOf(pattern)(name, source)
+		}
+		d.add(some, map[string]string{"__meta_filepath": name}, err)
+	}
+
+	if d.files == before {
+		return fmt.Errorf("no file matches %s; a file with [] lists no targets", pattern)
+	}
+	return nil
 }
 
 func loadFile(name string, room int) ([]byte, error) {
@@ -84,7 +111,7 @@ func loadFile(name string, room int) ([]byte, error) {
 	}
 	source, err := io.ReadAll(io.LimitReader(file, int64(room)+1))
 	if len(source) > room {
-		return nil, fmt.Errorf("with %s the files have more than %d bytes", name, groups.MaxBytes)
+		return nil, fmt.Errorf("with %s the files have more than %d bytes", name, promtargets.MaxBytes)
 	}
 	return source, err
 }
@@ -100,12 +127,12 @@ func sourceTLS(s devices.Settings) (*tls.Config, error) {
 }
 
 // fetch asks an HTTP service discovery. It follows no redirect, and obeys the allow-list in ctx.
-func fetch(ctx context.Context, s devices.Settings) ([]groups.Group, error) {
+func fetch(ctx context.Context, s devices.Settings, address string) ([]promtargets.Group, error) {
 	config, err := sourceTLS(s)
 	if err != nil {
 		return nil, err
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s["url"].Text(), nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
 		return nil, httpclient.WithoutURL(err)
 	}
@@ -127,9 +154,9 @@ func fetch(ctx context.Context, s devices.Settings) ([]groups.Group, error) {
 	if response.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("the server answers %d %s", response.StatusCode, http.StatusText(response.StatusCode))
 	}
-	body, err := io.ReadAll(io.LimitReader(response.Body, groups.MaxBytes+1))
+	body, err := io.ReadAll(io.LimitReader(response.Body, promtargets.MaxBytes+1))
 	if err != nil {
 		return nil, fmt.Errorf("reading the reply: %w", err)
 	}
-	return groups.ParseJSON("reply", body)
+	return promtargets.ParseJSON("reply", body)
 }

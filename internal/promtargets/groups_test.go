@@ -1,21 +1,22 @@
-package groups
+package promtargets
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
 )
 
 func targetsOf(name, source string) ([]Target, error) {
-	parse := ParseYAML
-	if name == "t.json" {
-		parse = ParseJSON
-	}
-	all, err := parse(name, []byte(source))
+	all, err := ParserOf(name)(name, []byte(source))
 	if err != nil {
 		return nil, err
 	}
-	return Targets(all, Defaults{Job: "node", Scheme: "http", Path: "/metrics"})
+	result, err := (&Job{Name: "node", Scheme: "http", Path: "/metrics"}).Targets(context.Background(), all)
+	if len(result.Invalid) > 0 {
+		err = result.Invalid[0].Err
+	}
+	return result.Targets, err
 }
 
 func TestBothFormatsGiveTheSameTargets(t *testing.T) {
@@ -52,17 +53,20 @@ func TestErrorsHavePositions(t *testing.T) {
 		"[{},\nnull]":               "t.json:2: a group cannot be null",
 		"[{},\n\n{\"target\": []}]": `t.json:3: json: unknown field "target"`,
 		`[{"labels": {"a": 1}}]`:    "t.json:1: group.labels cannot be a number",
-		`[{"targets": [` + many.String() + `"x"]}]`: "t.json:1: there are more than 5000",
-		strings.Repeat(" ", MaxBytes) + "[]":        "t.json has more than",
-		"# none\n":                                  "t.yaml:1:1: the file is empty",
-		"---\n":                                     "t.yaml:1:1: the file is empty",
-		"- targets: [a]\n- target: [b]":             "t.yaml:2:3:",
-		"- targets: [a]\n- targets: [http://b]":     `t.yaml:2: the target "http://b" is not HOST:PORT`,
-		"- targets: [user@a]":                       "t.yaml:1: the target",
-		"- targets: [a:99999]":                      "t.yaml:1: the target",
-		"- targets: ['a?b']":                        "t.yaml:1: the target",
-		"- labels: {a-b: c}":                        `t.yaml:1: "a-b" is not a label name`,
-		"- labels: {__scheme__: file}":              "t.yaml:1: __scheme__ is http or https",
+		`[{"targets": [` + many.String() + `"x"]}]`:                  "t.json:1: there are more than 5000",
+		strings.Repeat(" ", MaxBytes) + "[]":                         "t.json has more than",
+		"# none\n":                                                   "t.yaml:1:1: the file is empty",
+		"---\n":                                                      "t.yaml:1:1: the file is empty",
+		"- targets: [a]\n- target: [b]":                              "t.yaml:2:3:",
+		"- targets: [a]\n- targets: [http://b]":                      `t.yaml:2: the target "http://b" is not HOST:PORT`,
+		"- targets: [user@a]":                                        "t.yaml:1: the target",
+		"- targets: [a:99999]":                                       "t.yaml:1: the target",
+		"- targets: ['a?b']":                                         "t.yaml:1: the target",
+		"- targets: [a:9100.0]":                                      `t.yaml:1: the target "a:9100.0" has the port "9100.0"`,
+		"- {targets: [a], labels: {'': c}}":                          `t.yaml:1: "" is not a label name`,
+		"- {targets: [a], labels: {a.b: c, a_b: d}}":                 `t.yaml:1: two labels become "a_b"`,
+		"- {targets: [a], labels: {__scheme__: file}}":               "t.yaml:1: __scheme__ is http or https",
+		"- targets: [" + strings.Repeat("a,", maxDiscovered+1) + "]": "t.yaml:1: there are more than 50000",
 	} {
 		if _, err := targetsOf(want[:6], source); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.60q: %v, want %s", source, err, want)
@@ -73,9 +77,8 @@ func TestErrorsHavePositions(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add(`[{"targets": ["a:1"], "labels": {"__param_a": "b", "c": "d"}}]`)
 	f.Fuzz(func(_ *testing.T, source string) {
-		for _, parse := range []func(string, []byte) ([]Group, error){ParseJSON, ParseYAML} {
-			all, _ := parse("t", []byte(source))
-			_, _ = Targets(all, Defaults{Scheme: "http"})
-		}
+		_, _ = targetsOf("t.json", source)
+		_, _ = targetsOf("t.yaml", source)
+		_, _ = ParseParams(source)
 	})
 }

@@ -1,15 +1,19 @@
-// Package groups reads the target groups of Prometheus's file and HTTP service discovery, in JSON and
-// YAML. It does not fetch them, and knows nothing of devices.
-package groups
+// Package promtargets reads the target groups of Prometheus's static, file and HTTP service discovery,
+// and relabels them into targets. It does not fetch them, and knows nothing of devices.
+package promtargets
 
 import (
 	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/url"
+	"path/filepath"
 	"strings"
 
 	"banyan/yamlfile"
+
+	"go.yaml.in/yaml/v4"
 )
 
 // MaxBytes is the maximum size of a file or a reply.
@@ -20,6 +24,33 @@ type Group struct {
 	Targets []string          `json:"targets"`
 	Labels  map[string]string `json:"labels"`
 	At      string            `json:"-"` // FILE:LINE
+	Meta    map[string]string `json:"-"` // labels that its source adds, like __meta_url
+}
+
+// ParserOf returns the parser for a file's extension, or nil.
+func ParserOf(name string) func(string, []byte) ([]Group, error) {
+	switch strings.ToLower(filepath.Ext(name)) {
+	case ".json":
+		return ParseJSON
+	case ".yml", ".yaml":
+		return ParseYAML
+	}
+	return nil
+}
+
+// IsFilePattern reports whether a text is an absolute path that has a parser, with wildcards only in its last element.
+func IsFilePattern(pattern string) bool {
+	_, err := filepath.Match(pattern, "")
+	canonical := filepath.IsAbs(pattern) && filepath.Clean(pattern) == pattern
+	oneFolder := err == nil && !strings.ContainsAny(filepath.Dir(pattern), "*?[")
+	return canonical && oneFolder && ParserOf(pattern) != nil
+}
+
+// IsURL reports whether a text is an HTTP URL without credentials.
+func IsURL(text string) bool {
+	u, err := url.Parse(text)
+	isHTTP := err == nil && (u.Scheme == "http" || u.Scheme == "https")
+	return isHTTP && u.Hostname() != "" && u.User == nil
 }
 
 // ParseJSON reads a list of groups. An error begins with name:LINE.
@@ -77,10 +108,15 @@ func ParseYAML(name string, source []byte) ([]Group, error) {
 	if root.Tag == "!!null" {
 		r.Add(yamlfile.Start, r.Begin, "the file is empty")
 	}
-	var all []Group
-	items, _ := r.List(root, "the file")
+	all := ReadGroups(r, root, "the file")
+	return all, r.Err()
+}
+
+// ReadGroups reads a list of groups within a larger file. what names the list in problems.
+func ReadGroups(r *yamlfile.Reader, list *yaml.Node, what string) (all []Group) {
+	items, _ := r.List(list, what)
 	for _, item := range items {
-		g := Group{At: fmt.Sprintf("%s:%d", name, item.Line), Labels: map[string]string{}}
+		g := Group{At: fmt.Sprintf("%s:%d", r.File, item.Line), Labels: map[string]string{}}
 		r.Fields(item, "a group", []string{"targets", "labels"}, func(e yamlfile.Entry) {
 			if e.Name == "targets" {
 				nodes, _ := r.List(e.Value, "targets")
@@ -91,13 +127,20 @@ func ParseYAML(name string, source []byte) ([]Group, error) {
 				return
 			}
 			labels, _ := r.Mapping(e.Value, "labels")
+			size := 0
 			for _, label := range labels {
 				if label.Value.Tag != "!!null" {
 					g.Labels[label.Name], _ = r.Text(label.Value, "the label "+label.Name)
+					size += len(g.Labels[label.Name])
 				}
 			}
+			if size > MaxBytes {
+				r.Add(yamlfile.MarkOf(e.Value), "use fewer aliases", "the labels expand to more than %d bytes", MaxBytes)
+			}
 		})
-		all = append(all, g)
+		if len(g.Targets) > 0 {
+			all = append(all, g)
+		}
 	}
-	return all, r.Err()
+	return all
 }
