@@ -222,6 +222,8 @@ func (p *preamble) word(rest string) bool {
 	case len(word) == 1 && !nameFollows(behind):
 	case shouted && len(first) > 2 && first != word && p.judge(first):
 		return p.certain(len(first))
+	case word == "V" && waited == 2 && p.judge("verbose"): // logcat, after process and thread; elsewhere V is a unit
+		return p.certain(len(word))
 	case (apart || shouted) && p.judge(word):
 		return p.certain(len(word))
 	}
