@@ -97,12 +97,16 @@ var (
 	bareHex     = regexp.MustCompile(`^(?:\d[0-9A-Fa-f]{0,3}|[0-9A-Fa-f]{4})$`)
 )
 
-var groupedNumber = regexp.MustCompile(`^([1-9]|[1-6]\d)[,. '’](\d{3})$`)
+var (
+	wholeNumber   = regexp.MustCompile(`^\d+$`)
+	roundThousand = regexp.MustCompile(`^\d+[,.]000$`)
+	groupedNumber = regexp.MustCompile(`^([1-9]|[1-6]\d)[,. '’](\d{3})$`)
+)
 
 // ungrouped removes the thousands separator that a spreadsheet puts into an address up to 65,535. It
-// leaves 100,101, which may be two registers, and 40.000, which may be 40.
-func ungrouped(text string) string {
-	if strings.HasSuffix(text, ".000") || strings.HasSuffix(text, ",000") {
+// leaves 100,101, which may be two registers, and 40.000 if the column may have three decimals.
+func (c *converter) ungrouped(text string) string {
+	if !c.whole && roundThousand.MatchString(text) {
 		return text
 	}
 	return groupedNumber.ReplaceAllString(text, "$1$2")

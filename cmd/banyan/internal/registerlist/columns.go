@@ -230,7 +230,7 @@ func (c *converter) cell(row []model.Cell, role string) string {
 		return ""
 	}
 	if role == "address" || role == "end" {
-		return ungrouped(text)
+		return c.ungrouped(text)
 	}
 	return text
 }

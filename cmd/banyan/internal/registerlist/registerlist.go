@@ -81,6 +81,7 @@ type converter struct {
 	workbook bool
 	columns  map[string]int // by role
 	hex      bool           // addresses are hexadecimal even without 0x
+	whole    bool           // some address has no decimals, so 3,000 is not 3
 	perSize  int            // units of the size column in one register; 0 if unknown
 	perChars int            // units of the length in a type like String[8] in one register; 0 if unknown
 	hasBits  bool           // an address like 100.0 is a bit, because others have other bits

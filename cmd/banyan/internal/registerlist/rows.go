@@ -112,6 +112,7 @@ func (c *converter) survey() {
 	votes := map[int]int{}
 	for _, row := range c.table.Rows {
 		address := c.cell(row, "address")
+		c.whole = c.whole || c.table.Fit(row) && wholeNumber.MatchString(address)
 		c.hex = c.hex || c.table.Fit(row) && bareHex.MatchString(address) && strings.ContainsAny(address, "abcdefABCDEF") && strings.ContainsAny(address, "0123456789")
 		size, _ := strconv.Atoi(c.cell(row, "size"))
 		if format, registers := formatOf(c.cell(row, "type")); registers > 0 && format != "bit" && size%registers == 0 {
@@ -183,9 +184,13 @@ func (c *converter) fill(p *point, row []model.Cell) error {
 
 // place reads the address, the bit, and the size if the row gives one.
 func (c *converter) place(p *point, row []model.Cell) (err error) {
-	m := addressForm.FindStringSubmatch(c.cell(row, "address"))
-	if m == nil {
-		return fmt.Errorf("%.40q is not an address", c.cell(row, "address"))
+	address := c.cell(row, "address")
+	m := addressForm.FindStringSubmatch(address)
+	switch {
+	case roundThousand.MatchString(address):
+		return fmt.Errorf("%.40q is not an address: its zeros may be thousands or decimals, so write it without a separator", address)
+	case m == nil:
+		return fmt.Errorf("%.40q is not an address", address)
 	}
 	if p.number, err = c.number(m[1]); err != nil {
 		return err
