@@ -36,7 +36,7 @@ func ParseEndpoint(name, text string, usual uint16) (Endpoint, error) {
 	}
 	port, err := strconv.ParseUint(digits, 10, 16)
 	if err != nil || port == 0 {
-		return Endpoint{}, BadSetting(name, "%q is not a port: use a number from 1 to 65535", digits)
+		return Endpoint{}, BadSetting(name, "%q is not a port: use a whole number from 1 to 65535", digits)
 	}
 	return Endpoint{Host: host, Port: uint16(port)}, CheckHost(name, host)
 }

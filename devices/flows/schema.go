@@ -119,7 +119,7 @@ func parse(s devices.Settings) (options, error) {
 		return o, devices.BadSetting("listen", "%q is no port to listen at: write :2055, or HOST:PORT", o.listen)
 	}
 	if port, err := strconv.ParseUint(digits, 10, 16); err != nil || port == 0 {
-		return o, devices.BadSetting("listen", "%q is not a port: use a number from 1 to 65535", digits)
+		return o, devices.BadSetting("listen", "%q is not a port: use a whole number from 1 to 65535", digits)
 	}
 	if host != "" {
 		if err := devices.CheckHost("listen", host); err != nil {

@@ -69,7 +69,10 @@ func target(text string) (string, error) {
 			host = host[1 : len(host)-1]
 		}
 	}
-	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || host == "" {
+	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
+		return "", devices.BadSetting("address", "%.80q is not HOST or HOST:PORT: the port %.20q must be a whole number from 1 to 65535", text, port)
+	}
+	if host == "" {
 		return "", devices.BadSetting("address", "%.80q is not HOST or HOST:PORT", text)
 	}
 	return net.JoinHostPort(host, port), nil

@@ -340,3 +340,9 @@ func FuzzSettings(f *testing.F) {
 		}
 	})
 }
+
+func TestPortWithDecimalsIsNamed(t *testing.T) {
+	if _, err := target("meter:502.0"); err == nil || !strings.Contains(err.Error(), `the port "502.0" must be a whole number`) {
+		t.Error(err)
+	}
+}

@@ -147,7 +147,7 @@ func splitAddress(text string) (host string, port uint16, err error) {
 	}
 	n, err := strconv.ParseUint(digits, 10, 16)
 	if err != nil || n == 0 {
-		return "", 0, devices.BadSetting("address", "%.20q is not a port", digits)
+		return "", 0, devices.BadSetting("address", "%.20q is not a port: use a whole number from 1 to 65535", digits)
 	}
 	if host == "" || strings.ContainsAny(host, " /@\t\r\n") {
 		return "", 0, devices.BadSetting("address", "%.100q is not a host", host)

@@ -80,7 +80,7 @@ func checkListen(text string) error {
 		return devices.BadSetting("listen", "%.100q is not HOST:PORT or :PORT, like 192.0.2.1:162 or [2001:db8::1]:162", text)
 	}
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
-		return devices.BadSetting("listen", "%.20q is not a port: use a number from 1 to 65535, or 0 for one that is free", port)
+		return devices.BadSetting("listen", "%.20q is not a port: use a whole number from 1 to 65535, or 0 for one that is free", port)
 	}
 	if host == "" {
 		return nil
