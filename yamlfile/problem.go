@@ -69,6 +69,9 @@ func (r *Reader) Err() error {
 	if len(r.problems) == 0 {
 		return nil
 	}
+	if space, found := FalseSpace(r.File, r.source); found && !slices.Contains(r.problems, space) {
+		r.problems = slices.Insert(r.problems, 0, space)
+	}
 	slices.SortStableFunc(r.problems, func(a, b Problem) int { return cmp.Or(a.Line-b.Line, a.Column-b.Column) })
 	return &model.Error{Kind: model.KindInvalid, Err: r.problems}
 }

@@ -41,6 +41,7 @@ type Reader struct {
 	// be nil.
 	KeyRemedy func(name string) string
 
+	source   []byte
 	problems Problems
 	entries  int
 }
@@ -51,6 +52,7 @@ func (r *Reader) Document(source []byte) *yaml.Node {
 		r.Add(Start, "split the "+r.What+" into several files", "the file has %d bytes, at most %d are read", len(source), most)
 		return nil
 	}
+	r.source = source
 	var document yaml.Node
 	err := yaml.Load(source, &document)
 	if err == nil && document.Kind == yaml.DocumentNode && len(document.Content) == 1 {

@@ -16,6 +16,21 @@ func TestDidYouMean(t *testing.T) {
 	}
 }
 
+func TestNoBreakSpaceIsNamed(t *testing.T) {
+	for source, want := range map[string]string{
+		"base: a\nnames:\u00a0b":  "x.yaml:2:7: this is a no-break or other special space, U+00A0",
+		"names:\n\u00a0\u00a0- a": "x.yaml:2:1: this is a no-break",
+		"names:\n- a\n-\u202fb":   "x.yaml:3:2: this is a no-break",
+	} {
+		if r, _ := read(source); r.Good() || !strings.Contains(r.Err().Error(), want) {
+			t.Errorf("%q: %v, want %s", source, r.Err(), want)
+		}
+	}
+	if r, _ := read("nmes: 10\u00a0kV"); strings.Contains(r.Err().Error(), "no-break") {
+		t.Errorf("one within a value is blamed: %v", r.Err())
+	}
+}
+
 func read(source string) (*Reader, []string) {
 	r := &Reader{File: "x.yaml", What: "list", Begin: "begin with `names:`", MaxBytes: 200}
 	var names []string

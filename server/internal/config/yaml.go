@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/yamlfile"
 
 	"go.yaml.in/yaml/v4"
 )
@@ -18,6 +19,14 @@ const maxFileBytes = 64 << 10
 // ParseFile parses a configuration file. It refuses unknown keys, duplicate keys and values of the
 // wrong type, giving the line and column.
 func ParseFile(name string, raw []byte) (File, error) {
+	f, err := parseFile(name, raw)
+	if space, found := yamlfile.FalseSpace(name, raw); err != nil && found {
+		err = fmt.Errorf("%w; %s", err, space)
+	}
+	return f, err
+}
+
+func parseFile(name string, raw []byte) (File, error) {
 	var f File
 	if len(raw) > maxFileBytes {
 		return f, model.Errorf(model.KindInvalid, "%s: %d bytes, at most %d are allowed", name, len(raw), maxFileBytes)
