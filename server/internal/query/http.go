@@ -34,7 +34,7 @@ func (e *Engine) routes() (routes []controller.Route) {
 	for name, answer := range map[string]endpoint{
 		"query": e.instant, "query_range": e.overRange, "series": e.series, "labels": e.labelNames,
 		"label/{name}/values": e.labelValues, "metadata": e.metadata, "status/buildinfo": e.buildInfo,
-		"query_exemplars": e.exemplars, "format_query": e.format,
+		"query_exemplars": e.exemplars, "format_query": e.format, "targets": e.targets,
 	} {
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
 			routes = append(routes, controller.Route{Pattern: method + " /prometheus/api/v1/" + name, Requirement: requirement, Handler: answer})
