@@ -15,6 +15,7 @@
     ['Equipment', 'push', 'Push', 'Sends values by HTTP or WebSocket'],
     ['Servers', 'host', 'Host', 'The machine that the node runs on'],
     ['Servers', 'prometheus', 'Prometheus', 'Any exporter’s metrics'],
+    ['Servers', 'prometheus-targets', 'Scrape job', 'Prometheus targets, listed or discovered'],
     ['Servers', 'zabbix', 'Zabbix agent', 'Linux and Windows hosts that have one'],
     ['Servers', 'sql', 'SQL', 'PostgreSQL, MySQL and MariaDB'],
     ['Servers', 'exec', 'Exec', 'The output of a program'],

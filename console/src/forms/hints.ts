@@ -24,6 +24,7 @@ const OF_KIND = new Map([
   ['opcua', words('url security server_fingerprint user password profile')],
   ['coap', words('url resources profile psk_identity psk poll_interval')],
   ['sql', words('url user password tls profile poll_interval')],
+  ['prometheus-targets', words('static_configs files url metrics_path params relabel_configs profile poll_interval')],
   ['meter-change', words('meter time old_reading new_reading')],
   ['amqp', words('url queue user password store_as')],
   ['heartbeat', words('url secret_url channel route interval')],
@@ -36,7 +37,8 @@ const INTERNAL = words(
 );
 
 export const MULTILINE = words(
-  'ca client_ca push_ca certificate key client_certificate client_key nats-sink:credentials template text body headers script points_yaml widgets formulas file device-profile:source sql:queries metric_relabel_configs secret_macros',
+  'ca client_ca push_ca certificate key client_certificate client_key nats-sink:credentials template text body headers script points_yaml widgets formulas file device-profile:source sql:queries secret_macros ' +
+    'static_configs relabel_configs metric_relabel_configs source_ca prometheus-targets:params prometheus-targets:url',
 );
 export const CODE = words(
   'formulas query when clear unless where watch paths definitions template on_raise on_clear on_escalate',
@@ -56,6 +58,9 @@ const EXAMPLES = new Map([
   ['amqp:url', 'amqps://broker.example.org'],
   ['xmpp:username', 'banyan@example.org'],
   ['xmpp:server', 'chat.example.org:5222'],
+  ['static_configs', '- targets: [web1:9100, web2:9100]'],
+  ['prometheus-targets:params', 'module: [http_2xx]'],
+  ['relabel_configs', '- {source_labels: [__address__], target_label: instance}'],
   ['rate_limit', '10/1m'],
   ['console_url', 'https://banyan.example.org'],
   ['subnet', '10.0.4.0/24'],
