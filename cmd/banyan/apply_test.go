@@ -42,7 +42,7 @@ type fileNode struct {
 }
 
 // startFileNode runs a node in this process. Its device "everything" has settings of every type.
-func startFileNode(t testing.TB, name string) *fileNode {
+func startFileNode(t testing.TB, name string, more ...devices.Driver) *fileNode {
 	t.Helper()
 	n := &fileNode{t: t, name: name, dir: filepath.Join(t.TempDir(), name), log: &bytes.Buffer{}}
 	made, err := server.Init(t.Context(), n.dir, name, nil)
@@ -52,7 +52,7 @@ func startFileNode(t testing.TB, name string) *fileNode {
 	n.password = made.Password
 	file := server.File{Name: name, Data: n.dir, Listeners: server.Listeners{API: "127.0.0.1:0", Links: "127.0.0.1:0"}}
 	n.Node, err = server.New(t.Context(), server.Config{
-		File: file, Drivers: []devices.Driver{simulator.Driver{}, everything{}}, Logger: hclog.New(&hclog.LoggerOptions{Output: n.log, Level: hclog.Trace}),
+		File: file, Drivers: append([]devices.Driver{simulator.Driver{}, everything{}}, more...), Logger: hclog.New(&hclog.LoggerOptions{Output: n.log, Level: hclog.Trace}),
 	})
 	if err != nil {
 		t.Fatal(err)

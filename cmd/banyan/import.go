@@ -5,7 +5,7 @@ import "github.com/spf13/cobra"
 func newImport(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "import",
-		Short: "Convert rules, templates and register lists of other products",
+		Short: "Convert scrape jobs, rules, templates and register lists of other products",
 		Long: `Convert a file of another product into a settings file for "banyan apply", and print it.
 Everything that could not be converted is reported on standard error, with the reason. An
 import contacts no node and changes nothing.`,
@@ -14,6 +14,7 @@ import contacts no node and changes nothing.`,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newImportModbusRegisters(c))
+	cmd.AddCommand(newImportPrometheusConfig(c))
 	cmd.AddCommand(newImportPrometheusRules(c))
 	cmd.AddCommand(newImportZabbixTemplate(c))
 	return cmd

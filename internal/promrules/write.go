@@ -68,8 +68,8 @@ func durationText(d time.Duration) string {
 	return common.Duration(d).String()
 }
 
-// quoted prefers single quotes, in which PromQL and templates stay readable. Go's escapes are also YAML's.
-func quoted(text string) string {
+// Quoted writes a text as YAML. It prefers single quotes, in which PromQL and templates stay readable. Go's escapes are also YAML's.
+func Quoted(text string) string {
 	if bytes.ContainsFunc([]byte(text), func(r rune) bool { return r == '\'' || !strconv.IsPrint(r) }) {
 		return strconv.Quote(text)
 	}
@@ -84,14 +84,14 @@ func (im *Import) File() []byte {
 		for _, s := range c.Settings {
 			switch out = fmt.Appendf(out, "      %s:", s.Name); s.value.Type() {
 			case model.TypeString:
-				out = fmt.Appendf(out, " %s", quoted(s.value.Text()))
+				out = fmt.Appendf(out, " %s", Quoted(s.value.Text()))
 			case model.TypeDuration:
 				out = fmt.Appendf(out, " %s", durationText(s.value.Duration()))
 			}
 			for _, row := range s.rows {
 				lead := "\n        - {"
 				for _, cell := range row {
-					out, lead = fmt.Appendf(out, "%s%s: %s", lead, cell.name, quoted(cell.value)), ", "
+					out, lead = fmt.Appendf(out, "%s%s: %s", lead, cell.name, Quoted(cell.value)), ", "
 				}
 				out = append(out, '}')
 			}

@@ -1,0 +1,124 @@
+package promconfig
+
+import (
+	"cmp"
+	"crypto/x509"
+	"encoding/pem"
+	"regexp"
+	"strings"
+
+	"banyan/devices"
+	"banyan/yamlfile"
+)
+
+// secret is a value that is given in place, or as the name of a file.
+type secret struct{ text, file string }
+
+func (s secret) given() bool { return s != secret{} }
+
+func secretOf(s *section, key string) secret {
+	found := secret{text: s.text(key)}
+	if s.text(key+"_file") != "" {
+		found.file = s.path(s.value(key + "_file"))
+	}
+	if found.text != "" && found.file != "" {
+		s.Add(s.at(key), "remove one of them", "both %s and %[1]s_file are given", key)
+	}
+	return found
+}
+
+func (j *job) contentOf(s secret, at yamlfile.Mark) string {
+	if s.file == "" {
+		return s.text
+	}
+
+	content, err := j.of.Open(s.file)
+	if err != nil {
+		j.refuse(at, "%s", err)
+	}
+	return strings.TrimSpace(string(content))
+}
+
+// client is what a scrape and an HTTP service discovery both can have.
+type client struct {
+	user, ca        string
+	password, token secret
+	tokenType       string // empty for Bearer
+}
+
+func (j *job) clientOf(s, tls *section) client {
+	basic, authorization := s.section("basic_auth"), s.section("authorization")
+	bearer, credentials := secretOf(s, "bearer_token"), secretOf(authorization, "credentials")
+	c := client{
+		user: j.contentOf(secretOf(basic, "username"), basic.start), password: secretOf(basic, "password"),
+		token: cmp.Or(credentials, bearer), ca: j.certificates(tls, "ca"),
+	}
+	if kind := strings.TrimSpace(authorization.text("type")); !strings.EqualFold(kind, "Bearer") {
+		c.tokenType = kind
+	}
+	basic.finish(referenceKeys)
+	authorization.finish(referenceKeys)
+
+	switch {
+	case bearer.given() && credentials.given(), c.token.given() && len(basic.entries) > 0:
+		s.Add(s.start, "keep one of them", "%s has more than one of basic_auth, authorization and bearer_token", s.what)
+	case c.password.given() != (c.user != ""): // a name alone is usually an API key, which must not be printed
+		j.refuse(basic.start, "basic_auth needs both a username and a password")
+	}
+	return c
+}
+
+func (j *job) setClient(prefix string, c client) {
+	j.set(prefix+"user", c.user)
+	j.setSecret(prefix+"password", c.password)
+	j.setSecret(prefix+"token", c.token)
+	j.set(prefix+"ca", c.ca)
+}
+
+// scrapeCredentials converts authentication and TLS, and reports whether targets get a secret.
+func (j *job) scrapeCredentials() bool {
+	tls := j.section.section("tls_config")
+	c := j.clientOf(j.section, tls)
+	if c.tokenType != "" {
+		j.refuse(j.at("authorization"), "the only type of authorization for scrapes is Bearer")
+	}
+	j.setClient("", c)
+
+	key := secretOf(tls, "key")
+	if key.given() != secretOf(tls, "cert").given() {
+		j.Add(tls.start, "give both", "tls_config has only one of a client certificate and its key")
+	}
+	j.set(devices.SettingClientCertificate, j.certificates(tls, "cert"))
+	j.setSecret(devices.SettingClientKey, key)
+	j.set(devices.SettingServerName, tls.text("server_name"))
+	j.copyTruth(tls, devices.SettingInsecureSkipVerify, false)
+	tls.finish(tlsKeys, referenceKeys)
+
+	return c.password.given() || c.token.given() || key.given()
+}
+
+// certificates returns only the certificates of a PEM text, since it may hold their key too.
+func (j *job) certificates(tls *section, key string) string {
+	text := j.contentOf(secretOf(tls, key), tls.at(key+"_file"))
+	var all []byte
+	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
+		if _, err := x509.ParseCertificate(block.Bytes); err == nil {
+			all = append(all, pem.EncodeToMemory(block)...)
+		}
+	}
+
+	if all == nil && secretOf(tls, key).given() && len(j.refusals) == 0 {
+		j.refuse(tls.at(key+"_file"), "the %s of tls_config has no PEM certificate", key)
+	}
+	return string(all)
+}
+
+// embeddedSecret matches a URL parameter with a name like token, and a password before a host.
+var embeddedSecret = regexp.MustCompile(`(?i)([?&]|__param_)([\w.-]*(token|secret|passw(or)?d|community|(api|access|auth)[_-]?key)|key|pass|pwd|sig)\b|:[^\s/@]+@[\w\[]`)
+
+// refuseSecretIn refuses a job that has a secret where a node has no secret setting for it.
+func (j *job) refuseSecretIn(key, text string) {
+	if embeddedSecret.MatchString(text) {
+		j.refuse(j.at(key), "%s seems to put a secret into a URL, which viewers would see: remove it, and add it to the list afterwards if that is acceptable", key)
+	}
+}
