@@ -284,7 +284,7 @@ export function addDevice(site = '/'): void {
     site: session.tenant && !within(site, session.tenant.home) ? session.tenant.home : site,
     folder: '/devices',
     anywhere: !session.tenant,
-    accepts: (kind) => Boolean(kind.device),
+    accepts: (kind) => Boolean(kind.device) || kind.name === 'prometheus-targets',
   });
 }
 
