@@ -74,7 +74,14 @@
           </option>{/each}
       </select>
     {:else if MULTILINE.includes(spec.name) || MULTILINE.includes(`${kind}:${spec.name}`) || value.includes('\n')}
-      <textarea class="input mono" {...common} {value} rows="2" spellcheck="false" oninput={typed}></textarea>
+      <textarea
+        class="input mono"
+        {...common}
+        {value}
+        rows="2"
+        spellcheck="false"
+        placeholder={placeholder(spec, kind)}
+        oninput={typed}></textarea>
     {:else}
       <div class="row wrapping control">
         <input
