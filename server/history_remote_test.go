@@ -203,6 +203,7 @@ func TestPushedMetrics(t *testing.T) {
 	}
 	expect(write(n.token, "a", 1, 2, 20, -21, 30), "204")
 	expect(write(n.token, "a", 30), "204")
+	expect(write(n.token, "a", -30), "already has another value")
 	expect(write(n.token, "a", 31, 3, 12), "204") // late, and out of order
 	expect(write(n.token, "a", 1, 2, 3), "204")
 	expect(write(n.token, "a", 300), "ahead of the node's clock")
@@ -230,7 +231,14 @@ func TestPushedMetrics(t *testing.T) {
 	}
 	expect(query("by_http + by_grpc", start), "[14]")
 	expect(query("by_http + on (node) by_grpc", start), "[14]")
-	// Those three have ended, so they leave room for three that have not.
+	lag := func(unit string, at time.Time) []byte {
+		return []byte(strings.NewReplacer(`"gauge"`, `"unit":"`+unit+`","gauge"`, fmt.Sprint(start.UnixNano()), fmt.Sprint(at.UnixNano())).Replace(gauge("lag")))
+	}
+	expect(push("/v1/metrics", n.token, "application/json", lag("ms", start)), "200 {}")
+	expect(push("/v1/metrics", n.token, "application/json", lag("s", start.Add(time.Second))), "200 {}")
+	expect(push("/v1/metrics", n.token, "application/json", lag("By", start.Add(2*time.Second))), "cannot be converted")
+	expect(query("lag", start.Add(time.Minute)), "[7000]")
+	// Those have ended, so they leave room for three that have not.
 	current := func(name string) []byte {
 		return []byte(strings.Replace(gauge(name), fmt.Sprint(start.UnixNano()), fmt.Sprint(time.Now().UnixNano()), 1))
 	}

@@ -40,6 +40,7 @@ type index struct {
 type series struct {
 	key    archive.Key
 	slot   tree.Slot
+	unit   string
 	tail   archive.Tail
 	seen   int64        // the later of the newest sample and its arrival
 	latest model.Sample // as it was published
@@ -81,6 +82,7 @@ func (x *index) load(ctx context.Context, receiver *tree.Context) error {
 
 func (x *index) seriesOf(ctx context.Context, c *tree.Context) (s *series, err error) {
 	s = &series{key: archive.KeyOf(c, &c.Schema.Variables[0]), slot: c.Slots.First, latest: model.Sample{Quality: model.QualityStale}}
+	s.unit = c.Schema.Variables[0].Unit
 	s.released = c.Schema.SettingIndex(history.SettingSent) < 0
 	s.tail, err = x.cfg.Archive.Tail(ctx, s.key)
 	s.seen = cmp.Or(s.tail.Time, x.cfg.Now().UnixMilli())

@@ -3,9 +3,11 @@ package receiver
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
+	"banyan/internal/units"
 	"banyan/model"
 	"banyan/server/internal/history/archive"
 	"banyan/server/internal/receiver/wire"
@@ -107,6 +109,10 @@ func (x *index) store(ctx context.Context, receiver *tree.Context, batch *wire.B
 			x.turnAway(receiver, batch, &batch.Series[i], now)
 			continue
 		}
+		if !s.convert(&batch.Series[i]) {
+			batch.Reject(len(batch.Series[i].Samples), fmt.Sprintf("%s has the unit %q, to which %q cannot be converted: give the metric another name", s.key.Name, s.unit, batch.Series[i].Unit))
+			continue
+		}
 		tail, first := s.tail, len(points)
 		if points = s.advance(points, &batch.Series[i], now, hold, batch, late); len(points) > first {
 			additions = append(additions, archive.Addition{Key: &s.key, Points: points[first:], Through: s.tail.Through})
@@ -133,6 +139,28 @@ func (x *index) store(ctx context.Context, receiver *tree.Context, batch *wire.B
 	return nil
 }
 
+// convert puts samples into the unit that their series began with, and reports whether that is
+// possible. Two spellings of what is counted, like {request} and {requests}, need no conversion.
+func (s *series) convert(sent *wire.Series) bool {
+	switch {
+	case sent.Unit == s.unit, sent.Unit == "", s.unit == "":
+		return true
+	case !units.Compatible(sent.Unit, s.unit):
+		return !units.Known(sent.Unit) && !units.Known(s.unit)
+	}
+
+	for i, sample := range sent.Samples {
+		if !value.IsStaleNaN(sample.Value) {
+			sent.Samples[i].Value, _ = units.Convert(sample.Value, sent.Unit, s.unit)
+		}
+	}
+	return true
+}
+
+func (s *series) hasPublished(p archive.Point) bool {
+	return s.latest.Source == model.Time(p.Time*1e6) && s.latest.Value.Bits() == p.Bits
+}
+
 // advance appends the points that continue a series, and moves its tail behind them.
 func (s *series) advance(points []archive.Point, sent *wire.Series, now, hold int64, batch *wire.Batch, late lateSamples) []archive.Point {
 	samples := sent.Samples
@@ -148,10 +176,10 @@ func (s *series) advance(points []archive.Point, sent *wire.Series, now, hold in
 		case sample.Time < 1 || sample.Time > now+maxAhead.Milliseconds():
 			batch.Reject(1, "a sample of "+s.key.Name+" has no time, or one more than "+maxAhead.String()+" ahead of the node's clock")
 			continue
-		case sample.Time < s.tail.Time:
-			late[s] = append(late[s], p)
+		case sample.Time == s.tail.Time && s.hasPublished(p): // sent again
 			continue
-		case sample.Time == s.tail.Time: // sent again
+		case sample.Time <= s.tail.Time: // as in Prometheus, another value for a stored time is rejected
+			late[s] = append(late[s], p)
 			continue
 		case s.tail.Open && s.tail.Through > s.tail.Time && sample.Time > s.tail.Through:
 			points = append(points, archive.Point{Time: s.tail.Through, Code: archive.GapNoData})
