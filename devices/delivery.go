@@ -28,6 +28,8 @@ type Reading struct {
 	Timed bool
 	// Hold is how long it is valid if no other follows. 0 means that this is not known.
 	Hold time.Duration
+	// Origin lets a timed reading correct another. Without one, both are kept.
+	Origin *Origin
 }
 
 // Commit is a write to the disk that many readings share. Its values can be compared.

@@ -45,7 +45,7 @@ type HistoryRollup struct {
 
 // History is the past of a variable.
 type History struct {
-	Type      string          `json:"type" example:"float64" doc:"The type of the variable."`
+	Type      string          `json:"type" example:"float64" doc:"The type of the variable; float64 for integers whose past has fractions."`
 	Unit      string          `json:"unit,omitempty" doc:"The unit of the variable."`
 	Samples   []HistorySample `json:"samples" nullable:"false" doc:"Oldest first; empty with step."`
 	Previous  *HistorySample  `json:"previous,omitempty" doc:"The last sample before the range: what held when it began."`
@@ -62,6 +62,7 @@ type History struct {
 	Removed     bool     `json:"removed,omitempty" doc:"The variable no longer exists."`
 	Copy        bool     `json:"copy,omitempty" doc:"The owner is missing, and the answer comes from a copy."`
 	Partial     bool     `json:"partial,omitempty" doc:"That copy has only some of the samples."`
+	Corrected   int64    `json:"corrected,omitempty" doc:"How many samples in the time of this answer have replaced others."`
 }
 
 // HistoryImport is past samples of a variable.
@@ -70,7 +71,8 @@ type HistoryImport struct {
 	Samples []HistorySample `json:"samples" maxItems:"20000" doc:"In any order."`
 	Hold    string          `json:"hold,omitempty" example:"15m" doc:"How long a sample is valid if no other follows; default 15m."`
 
-	DryRun bool `json:"dry_run,omitempty" doc:"Check the samples, and count what would be added, without storing anything."`
+	DryRun  bool `json:"dry_run,omitempty" doc:"Check the samples, and count what would be added, without storing anything."`
+	Replace bool `json:"replace,omitempty" doc:"Let the samples correct the stored ones of their times."`
 }
 
 // HistoryImported is the outcome of an import.
@@ -79,6 +81,7 @@ type HistoryImported struct {
 	Skipped int32 `json:"skipped" doc:"The variable already has a sample of that time."`
 
 	Conflicting int32 `json:"conflicting,omitempty" doc:"Of the skipped: the stored sample has another value."`
+	Replaced    int32 `json:"replaced,omitempty" doc:"Stored samples that were corrected."`
 }
 
 // HistoryDeleted is the outcome of a deletion.
@@ -120,10 +123,10 @@ func (h *Handler) addHistory() {
 	}, h.history)
 	register(h, operation{
 		id: "importHistory", tag: "values", method: http.MethodPost, path: "/history/{address}", summary: "Add past values to a variable",
-		description: "For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.",
+		description: "For a variable that this node owns, with the right to configure its context. Stored samples stay unless replace is set. It is safe to repeat.",
 		problems:    []problemCase{badRequest, denied, notThere, tooLarge, wrongType},
 	}, func(ctx context.Context, in *importRequest) (*importAnswer, error) {
-		q := &apiv1.ImportHistoryRequest{Address: in.address(), Hold: in.Body.Hold}
+		q := &apiv1.ImportHistoryRequest{Address: in.address(), Hold: in.Body.Hold, Replace: in.Body.Replace}
 		for _, s := range in.Body.Samples {
 			q.Samples = append(q.Samples, &apiv1.HistorySample{Time: s.Time, Value: s.Value.of, Quality: s.Quality, Reason: s.Reason})
 		}
@@ -134,7 +137,7 @@ func (h *Handler) addHistory() {
 		if err != nil {
 			return nil, err
 		}
-		return &importAnswer{HistoryImported{done.GetAdded(), done.GetSkipped(), done.GetConflicting()}}, nil
+		return &importAnswer{HistoryImported{done.GetAdded(), done.GetSkipped(), done.GetConflicting(), done.GetReplaced()}}, nil
 	})
 	register(h, operation{
 		id: "deleteHistory", tag: "values", method: http.MethodDelete, path: "/history/{address}", summary: "Delete past values of a variable",
@@ -167,7 +170,7 @@ func (h *Handler) history(ctx context.Context, in *historyQuery) (*historyAnswer
 		Type: past.GetType(), Unit: past.GetUnit(), Samples: []HistorySample{}, Next: past.GetNext(), Rollups: []HistoryRollup{},
 		Initial: past.Initial, Step: past.GetStep(), Recording: past.GetRecording(), Missing: missingOf(past.GetMissing()),
 		Warnings: past.GetWarnings(), SamplesFrom: past.GetSamplesFrom(), KeptFrom: past.GetKeptFrom(), Removed: past.GetRemoved(),
-		Copy: past.GetCopy(), Partial: past.GetPartial(),
+		Copy: past.GetCopy(), Partial: past.GetPartial(), Corrected: past.GetCorrected(),
 	}
 	if past.GetPrevious() != nil {
 		out.Previous = sample(past.GetPrevious())

@@ -1696,6 +1696,10 @@ components:
         copy:
           description: The owner is missing, and the answer comes from a copy.
           type: boolean
+        corrected:
+          description: How many samples in the time of this answer have replaced others.
+          format: int64
+          type: integer
         initial:
           description: "With step: the good value that held when the range began."
           format: double
@@ -1745,7 +1749,7 @@ components:
             - 1h0m0s
           type: string
         type:
-          description: The type of the variable.
+          description: The type of the variable; float64 for integers whose past has fractions.
           examples:
             - float64
           type: string
@@ -1784,6 +1788,9 @@ components:
           examples:
             - 15m
           type: string
+        replace:
+          description: Let the samples correct the stored ones of their times.
+          type: boolean
         samples:
           description: In any order.
           items:
@@ -1801,6 +1808,10 @@ components:
           type: integer
         conflicting:
           description: "Of the skipped: the stored sample has another value."
+          format: int32
+          type: integer
+        replaced:
+          description: Stored samples that were corrected.
           format: int32
           type: integer
         skipped:
@@ -5738,7 +5749,7 @@ paths:
       tags:
         - values
     post:
-      description: For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+      description: For a variable that this node owns, with the right to configure its context. Stored samples stay unless replace is set. It is safe to repeat.
       operationId: importHistory
       parameters:
         - description: "PATH:NAME, like /devices/local:cpu_percent: a context's path, and the name of one of its entries. The leading slash is optional, and slashes and the colon may be sent as they are or as %2F and %3A."

@@ -59,6 +59,7 @@ var matrixKinds = map[string]matrixEntry{
 	"queue":            madeIn("/queues"),
 	"metrics-receiver": madeIn("/metrics"),
 	"history-policy":   madeIn("/history", "paths=/devices/**"),
+	"history-unit":     madeIn("/history", "paths=/devices/**", "variables=energy", "unit=Wh", "recorded_as=none"),
 	"history-copy":     madeIn("/history"),
 	"history-storage":  {at: "/history/storage"},
 	"remote-write":     madeIn("/history", "url=http://{inbox}"),

@@ -1858,6 +1858,9 @@ type History struct {
 	// Copy The owner is missing, and the answer comes from a copy.
 	Copy *bool `json:"copy,omitempty"`
 
+	// Corrected How many samples in the time of this answer have replaced others.
+	Corrected *int64 `json:"corrected,omitempty"`
+
 	// Initial With step: the good value that held when the range began.
 	Initial *float64 `json:"initial,omitempty"`
 
@@ -1894,7 +1897,7 @@ type History struct {
 	// Examples: 1h0m0s
 	Step *string `json:"step,omitempty"`
 
-	// Type The type of the variable.
+	// Type The type of the variable; float64 for integers whose past has fractions.
 	//
 	// Examples: float64
 	Type string `json:"type"`
@@ -1922,6 +1925,9 @@ type HistoryImport struct {
 	// Examples: 15m
 	Hold *string `json:"hold,omitempty"`
 
+	// Replace Let the samples correct the stored ones of their times.
+	Replace *bool `json:"replace,omitempty"`
+
 	// Samples In any order.
 	Samples []HistorySample `json:"samples"`
 }
@@ -1933,6 +1939,9 @@ type HistoryImported struct {
 
 	// Conflicting Of the skipped: the stored sample has another value.
 	Conflicting *int32 `json:"conflicting,omitempty"`
+
+	// Replaced Stored samples that were corrected.
+	Replaced *int32 `json:"replaced,omitempty"`
 
 	// Skipped The variable already has a sample of that time.
 	Skipped int32 `json:"skipped"`
@@ -4127,7 +4136,7 @@ type ClientInterface interface {
 
 	// ImportHistoryWithBody Add past values to a variable
 	//
-	// For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+	// For a variable that this node owns, with the right to configure its context. Stored samples stay unless replace is set. It is safe to repeat.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -4136,7 +4145,7 @@ type ClientInterface interface {
 
 	// ImportHistory Add past values to a variable
 	//
-	// For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+	// For a variable that this node owns, with the right to configure its context. Stored samples stay unless replace is set. It is safe to repeat.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -4844,7 +4853,7 @@ func (c *Client) GetHistory(ctx context.Context, address string, params *GetHist
 
 // ImportHistoryWithBody Add past values to a variable
 //
-// For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+// For a variable that this node owns, with the right to configure its context. Stored samples stay unless replace is set. It is safe to repeat.
 //
 // Takes any type of body and a specified content type.
 //
@@ -4863,7 +4872,7 @@ func (c *Client) ImportHistoryWithBody(ctx context.Context, address string, cont
 
 // ImportHistory Add past values to a variable
 //
-// For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+// For a variable that this node owns, with the right to configure its context. Stored samples stay unless replace is set. It is safe to repeat.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -9204,7 +9213,7 @@ type ClientWithResponsesInterface interface {
 
 	// ImportHistoryWithBodyWithResponse Add past values to a variable
 	//
-	// For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+	// For a variable that this node owns, with the right to configure its context. Stored samples stay unless replace is set. It is safe to repeat.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -9213,7 +9222,7 @@ type ClientWithResponsesInterface interface {
 
 	// ImportHistoryWithResponse Add past values to a variable
 	//
-	// For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+	// For a variable that this node owns, with the right to configure its context. Stored samples stay unless replace is set. It is safe to repeat.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -12035,7 +12044,7 @@ func (c *ClientWithResponses) GetHistoryWithResponse(ctx context.Context, addres
 
 // ImportHistoryWithBodyWithResponse Add past values to a variable
 //
-// For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+// For a variable that this node owns, with the right to configure its context. Stored samples stay unless replace is set. It is safe to repeat.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -12050,7 +12059,7 @@ func (c *ClientWithResponses) ImportHistoryWithBodyWithResponse(ctx context.Cont
 
 // ImportHistoryWithResponse Add past values to a variable
 //
-// For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+// For a variable that this node owns, with the right to configure its context. Stored samples stay unless replace is set. It is safe to repeat.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //

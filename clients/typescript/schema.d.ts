@@ -351,7 +351,7 @@ export interface paths {
         put?: never;
         /**
          * Add past values to a variable
-         * @description For a variable that this node owns, with the right to configure its context. Stored samples are never replaced, so it is safe to repeat.
+         * @description For a variable that this node owns, with the right to configure its context. Stored samples stay unless replace is set. It is safe to repeat.
          */
         post: operations["importHistory"];
         /**
@@ -1890,6 +1890,11 @@ export interface components {
             /** @description The owner is missing, and the answer comes from a copy. */
             copy?: boolean;
             /**
+             * Format: int64
+             * @description How many samples in the time of this answer have replaced others.
+             */
+            corrected?: number;
+            /**
              * Format: double
              * @description With step: the good value that held when the range began.
              */
@@ -1929,7 +1934,7 @@ export interface components {
              */
             step?: string;
             /**
-             * @description The type of the variable.
+             * @description The type of the variable; float64 for integers whose past has fractions.
              * @example float64
              */
             type: string;
@@ -1953,6 +1958,8 @@ export interface components {
              * @example 15m
              */
             hold?: string;
+            /** @description Let the samples correct the stored ones of their times. */
+            replace?: boolean;
             /** @description In any order. */
             samples: components["schemas"]["HistorySample"][];
         };
@@ -1967,6 +1974,11 @@ export interface components {
              * @description Of the skipped: the stored sample has another value.
              */
             conflicting?: number;
+            /**
+             * Format: int32
+             * @description Stored samples that were corrected.
+             */
+            replaced?: number;
             /**
              * Format: int32
              * @description The variable already has a sample of that time.

@@ -108,6 +108,9 @@ func (c *cli) showHistory(ctx context.Context, at *client, address model.Address
 				c.note("warning: %s", clean(warning))
 			}
 		}
+		if n := page.GetCorrected(); n > 0 {
+			c.note("Corrections have replaced %d of these samples.", n)
+		}
 		if len(page.GetSamples())+len(page.GetRollups()) == 0 {
 			if first && missing == nil {
 				c.noteNoSamples(page)

@@ -18,10 +18,16 @@ import (
 	"github.com/spf13/cobra"
 )
 
+// importManner is how the node is to store the samples of a file.
+type importManner struct {
+	hold            string
+	dryRun, replace bool
+}
+
 func newHistoryImport(c *cli) *cobra.Command {
 	var o historyfile.Options
-	var zone, hold string
-	var dryRun bool
+	var zone string
+	var how importManner
 	cmd := &cobra.Command{
 		Use:   "import PATH:NAME FILE",
 		Short: "Add past values of a variable from a CSV file or a workbook",
@@ -34,15 +40,17 @@ The whole file is checked before anything is sent. Where it is ambiguous, the er
 line and the flag that settles it. --dry-run shows how the file is read, and has the node check
 rights, retention and disk space.
 
-Stored samples are never replaced, so an import can be repeated. It needs the right configure.`,
+Stored samples stay unless you give --replace. An import can be repeated, and needs the right
+configure.`,
 		Example: `  banyan history import /devices/meter:power power-2025.csv --zone Europe/Berlin --dry-run
   banyan history import /devices/meter:energy export.xlsx --tag Hall.Energy --date-order mdy`,
 		Args: cobra.ExactArgs(2),
 	}
 	flags := cmd.Flags()
-	flags.BoolVar(&dryRun, "dry-run", false, "show how the file is read and what would be added, without storing anything")
+	flags.BoolVar(&how.dryRun, "dry-run", false, "show how the file is read and what would be added, without storing anything")
+	flags.BoolVar(&how.replace, "replace", false, "let the rows correct the stored samples of their times")
 	flags.StringVar(&zone, "zone", "UTC", "time `ZONE` of times that name none, like Europe/Berlin or +01:00")
-	flags.StringVar(&hold, "hold", "", "how long a sample is valid if no other follows, as a `DURATION` (default three times their median interval)")
+	flags.StringVar(&how.hold, "hold", "", "how long a sample is valid if no other follows, as a `DURATION` (default three times their median interval)")
 	flags.StringVar(&o.Column, "column", "", "`NAME` or number of the column with the values (default value, the variable's name, or the only one)")
 	flags.StringVar(&o.TimeColumn, "time-column", "", "`NAME` or number of the column with the times, or DATE,TIME for two")
 	flags.StringVar(&o.QualityColumn, "quality-column", "", "`NAME` or number of the column with the qualities, or none")
@@ -82,12 +90,12 @@ Stored samples are never replaced, so an import can be repeated. It needs the ri
 				return usagef(cmd, "--zone %q: write a time zone like Europe/Berlin, or an offset like +01:00", zone)
 			}
 		}
-		return c.importFile(cmd.Context(), address, args[1], o, hold, dryRun)
+		return c.importFile(cmd.Context(), address, args[1], o, how)
 	}
 	return cmd
 }
 
-func (c *cli) importFile(ctx context.Context, address model.Address, name string, o historyfile.Options, hold string, dryRun bool) (err error) {
+func (c *cli) importFile(ctx context.Context, address model.Address, name string, o historyfile.Options, how importManner) (err error) {
 	var source []byte
 	if name == "-" {
 		source, err = io.ReadAll(c.in)
@@ -114,25 +122,25 @@ func (c *cli) importFile(ctx context.Context, address model.Address, name string
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	if hold = cmp.Or(hold, historyfile.DefaultHold(file.Samples).String()); dryRun {
-		return c.dryImport(ctx, at, address, file, hold)
+	if how.hold = cmp.Or(how.hold, historyfile.DefaultHold(file.Samples).String()); how.dryRun {
+		return c.dryImport(ctx, at, address, file, how)
 	}
 	for _, note := range file.Notes {
 		c.note("%s", clean(note))
 	}
-	return c.importHistory(ctx, at, address, file.Samples, hold)
+	return c.importHistory(ctx, at, address, file.Samples, how)
 }
 
 // dryImport shows how a file was read, with its first and last samples, and what the node would do.
-func (c *cli) dryImport(ctx context.Context, at *client, address model.Address, file *historyfile.File, hold string) error {
+func (c *cli) dryImport(ctx context.Context, at *client, address model.Address, file *historyfile.File, how importManner) error {
 	const ends = 5
 	type sample struct {
 		Time    string          `json:"time"`
 		Value   json.RawMessage `json:"value"`
 		Quality string          `json:"quality"`
 	}
-	if d, err := model.ParseText(model.TypeDuration, hold); err != nil || d.Duration() < time.Millisecond {
-		return model.Errorf(model.KindInvalid, "--hold %q is not a duration like 15m", hold)
+	if d, err := model.ParseText(model.TypeDuration, how.hold); err != nil || d.Duration() < time.Millisecond {
+		return model.Errorf(model.KindInvalid, "--hold %q is not a duration like 15m", how.hold)
 	}
 	form := struct {
 		Samples      int            `json:"samples"`
@@ -141,7 +149,7 @@ func (c *cli) dryImport(ctx context.Context, at *client, address model.Address, 
 		Notes        []string       `json:"notes"`
 		Preview      []sample       `json:"preview"`
 		*importTotal                // absent if the node cannot tell
-	}{Samples: len(file.Samples), Qualities: map[string]int{}, Hold: hold, Notes: file.Notes}
+	}{Samples: len(file.Samples), Qualities: map[string]int{}, Hold: how.hold, Notes: file.Notes}
 	t := &table{}
 	t.add("TIME", "VALUE", "QUALITY")
 	for i, s := range file.Samples {
@@ -154,7 +162,7 @@ func (c *cli) dryImport(ctx context.Context, at *client, address model.Address, 
 			t.add("...", "", "")
 		}
 	}
-	total, refusal := sendImport(ctx, at, address, file.Samples, hold, true)
+	total, refusal := sendImport(ctx, at, address, file.Samples, how)
 	if refusal == nil && total.checked {
 		form.importTotal = &total
 	} else if refusal == nil {
@@ -172,12 +180,12 @@ func (c *cli) dryImport(ctx context.Context, at *client, address model.Address, 
 		return err
 	}
 	q := form.Qualities
-	err := c.printf("%d rows read (%d good, %d uncertain, %d bad, %d gaps), each valid for at most %s; nothing was stored\n", form.Samples, q["good"], q["uncertain"], q["bad"], q["gap"], hold)
+	err := c.printf("%d rows read (%d good, %d uncertain, %d bad, %d gaps), each valid for at most %s; nothing was stored\n", form.Samples, q["good"], q["uncertain"], q["bad"], q["gap"], how.hold)
 	if err != nil || form.importTotal == nil {
 		return cmp.Or(err, refusal)
 	}
 	c.noteSkipped(total)
-	return c.printf("%d samples would be added, %d skipped\n", total.Added, total.Skipped)
+	return c.printf("%d samples would be added, %s\n", total.Added, total.rest())
 }
 
 // importTotal is what became of the samples of a file.
@@ -185,32 +193,48 @@ type importTotal struct {
 	Added       int32 `json:"added"`
 	Skipped     int32 `json:"skipped"`
 	Conflicting int32 `json:"conflicting,omitempty"`
+	Replaced    int32 `json:"replaced,omitempty"`
 
 	checked bool // the node knows dry runs
 }
 
-func sendImport(ctx context.Context, at *client, address model.Address, samples []historyfile.Sample, hold string, dryRun bool) (total importTotal, err error) {
+// rest says what became of the samples that were not added.
+func (t importTotal) rest() string {
+	if t.Replaced > 0 {
+		return fmt.Sprintf("%d replaced, %d skipped", t.Replaced, t.Skipped)
+	}
+	return fmt.Sprintf("%d skipped", t.Skipped)
+}
+
+func sendImport(ctx context.Context, at *client, address model.Address, samples []historyfile.Sample, how importManner) (total importTotal, err error) {
 	for len(samples) > 0 {
 		var batch []*apiv1.HistorySample
 		for _, s := range samples[:historyfile.FirstBatch(samples)] {
 			batch = append(batch, s.Wire)
 		}
 		samples = samples[len(batch):]
-		q := &apiv1.ImportHistoryRequest{Address: address.String(), Hold: hold, Samples: batch, Following: int64(len(samples))}
-		if dryRun {
+		q := &apiv1.ImportHistoryRequest{Address: address.String(), Hold: how.hold, Replace: how.replace, Samples: batch, Following: int64(len(samples))}
+		if how.dryRun {
 			q.Samples, q.DryRunSamples = nil, batch
 		}
 		done, err := askPage(ctx, at, "history import", address, at.history().ImportHistory, q)
 		if err != nil {
 			return total, err
 		}
-		total = importTotal{total.Added + done.GetAdded(), total.Skipped + done.GetSkipped(), total.Conflicting + done.GetConflicting(), done.GetDryRun()}
+		total.Added += done.GetAdded()
+		total.Skipped += done.GetSkipped()
+		total.Conflicting += done.GetConflicting()
+		total.Replaced += done.GetReplaced()
+		total.checked = done.GetDryRun()
+		if how.replace && total.Conflicting > 0 { // the file has no two rows with one time
+			return total, model.Errorf(model.KindUnsupported, "the node is too old to replace samples: upgrade it, or delete that range first")
+		}
 	}
 	return total, nil
 }
 
-func (c *cli) importHistory(ctx context.Context, at *client, address model.Address, samples []historyfile.Sample, hold string) error {
-	total, err := sendImport(ctx, at, address, samples, hold, false)
+func (c *cli) importHistory(ctx context.Context, at *client, address model.Address, samples []historyfile.Sample, how importManner) error {
+	total, err := sendImport(ctx, at, address, samples, how)
 	if err != nil {
 		if total.Added > 0 {
 			c.note("%d samples were added before the error. The import can be repeated.", total.Added)
@@ -221,12 +245,12 @@ func (c *cli) importHistory(ctx context.Context, at *client, address model.Addre
 		return c.printJSON(total)
 	}
 	c.noteSkipped(total)
-	return c.printf("%d samples added, %d skipped\n", total.Added, total.Skipped)
+	return c.printf("%d samples added, %s\n", total.Added, total.rest())
 }
 
 func (c *cli) noteSkipped(total importTotal) {
 	if total.Conflicting > 0 {
-		c.note("%d of the skipped samples differ from what is stored at their time, which stays. To replace it, delete that range first.", total.Conflicting)
+		c.note("%d of the skipped samples differ from what is stored at their time, which stays. To correct it, add --replace.", total.Conflicting)
 	} else if total.Skipped > 0 {
 		c.note("Skipped samples have the time of a stored one.")
 	}

@@ -204,7 +204,9 @@ func (d *device) takeMessage(publish devices.Publisher, m *amqp091.Delivery, wai
 	}
 
 	at := timeOf(m.Timestamp)
-	return d.view.Take(publish, mapping.Message{Key: key, Payload: body, At: at, Timed: at != 0, Stale: at == 0 && waited, Delivery: delivery})
+	return d.view.Take(publish, mapping.Message{
+		Key: key, Payload: body, At: at, Timed: at != 0, Stale: at == 0 && waited, Redelivered: m.Redelivered, Delivery: delivery,
+	})
 }
 
 // reject sends a message to the queue's dead letter exchange, or discards it if there is none.

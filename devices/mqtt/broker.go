@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"banyan/devices"
 	"banyan/model"
 )
 
@@ -67,7 +68,13 @@ type message struct {
 	at       model.Time
 	will     bool     // the message is a last will; known only on the node's own broker
 	receipt  *receipt // may be nil
+
+	duplicate bool            // it has the DUP flag
+	origin    *devices.Origin // of its timed readings
 }
+
+// redelivered reports whether the message may have come before.
+func (m *message) redelivered() bool { return m.duplicate || m.retained }
 
 // handlers are what run calls. take may run at the same time as the others.
 type handlers struct {

@@ -85,6 +85,8 @@ const (
 type Sender struct {
 	// Replays says that its next message was retained by another broker, and may be old.
 	Replays bool
+	// Repeats says that its next message has the DUP flag.
+	Repeats bool
 
 	members map[*member]bool
 	receipt receipt // of the message that is being taken
@@ -139,6 +141,7 @@ func (g *Gateway) TakeInto(delivery *devices.Delivery, from *Sender, r *Route, p
 		heard.receipt = &from.receipt
 		heard.retained = from.Replays
 		heard.replayed = from.Replays
+		heard.duplicate = from.Repeats
 	}
 	result := m.view.take(m.to, heard, g.tell)
 	var why error

@@ -83,6 +83,7 @@ func (d *discovered) take(_ devices.Publisher, m message, _ func(send)) outcome 
 	}
 
 	result := m.unreadable(err)
+	m.origin = mapping.OriginOf(records, d.stamp, m.at, m.redelivered())
 	for _, i := range mapping.Order(records, d.stamp, m.at) {
 		if records[i].Series != nil {
 			result = max(result, d.series.take(records[i], &m))
@@ -99,7 +100,7 @@ func (d *discovered) takeRecord(record *mapping.Content, m *message) outcome {
 		d.mark(qualityUnreadable)
 		return m.unreadable(err)
 	}
-	when, err := mapping.When{At: m.at}.In(record, d.stamp, m.at)
+	when, err := mapping.When{At: m.at, Origin: m.origin}.In(record, d.stamp, m.at)
 	if err != nil {
 		mapping.ReportClock(d.to, err)
 		d.mark(model.QualityStale) // the device has said something newer

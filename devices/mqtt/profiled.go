@@ -99,6 +99,7 @@ func (v *profiled) take(publish devices.Publisher, m message, _ func(send)) outc
 	}
 
 	result := m.unreadable(err)
+	m.origin = mapping.OriginOf(records, reader.stamp, m.at, m.redelivered())
 	for _, i := range mapping.Order(records, reader.stamp, m.at) {
 		result = max(result, v.takeObject(publish, records[i], m))
 	}

@@ -16,7 +16,7 @@ type batch struct {
 func (p *point) read(b *batch, to devices.Publisher, c *mapping.Content, variable int, m *message, last *devices.Update) outcome {
 	value, quality, ok := p.Value(c)
 	u := devices.Update{Variable: variable, Source: m.at, Value: value, Quality: quality}
-	when, err := mapping.When{At: m.at, Present: m.retained}, error(nil)
+	when, err := mapping.When{At: m.at, Present: m.retained, Origin: m.origin}, error(nil)
 	if p.stamp != nil && c.IsJSON() {
 		when, err = when.In(c, p.stamp, m.at)
 	}

@@ -78,7 +78,7 @@ func (s *session3) read(take func(message)) error {
 		}
 		switch p := packet.(type) {
 		case *packets.PublishPacket:
-			acks.receive(message{topic: p.TopicName, payload: p.Payload, retained: p.Retain, at: model.TimeOf(time.Now())}, p.Qos, take, s.acknowledgement(p.MessageID))
+			acks.receive(message{topic: p.TopicName, payload: p.Payload, retained: p.Retain, duplicate: p.Dup, at: model.TimeOf(time.Now())}, p.Qos, take, s.acknowledgement(p.MessageID))
 		case *packets.PubackPacket, *packets.SubackPacket:
 			if waiter := s.claim(packet.Details().MessageID); waiter != nil {
 				waiter <- packet

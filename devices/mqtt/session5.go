@@ -34,7 +34,7 @@ func (b *broker) connect5(ctx context.Context, conn *bounded, will *send, take f
 			fail(errors.New("the broker disconnected: " + (&packets.Disconnect{ReasonCode: d.ReasonCode}).Reason()))
 		},
 		OnPublishReceived: []func(paho.PublishReceived) (bool, error){func(p paho.PublishReceived) (bool, error) {
-			m := message{topic: p.Packet.Topic, payload: p.Packet.Payload, retained: p.Packet.Retain, at: model.TimeOf(time.Now())}
+			m := message{topic: p.Packet.Topic, payload: p.Packet.Payload, retained: p.Packet.Retain, duplicate: p.Packet.Duplicate(), at: model.TimeOf(time.Now())}
 			s.acks.receive(m, p.Packet.QoS, take, func() { _ = p.Client.Ack(p.Packet) }) // it fails only after the connection
 			return true, nil
 		}},

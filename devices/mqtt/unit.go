@@ -292,6 +292,14 @@ func (r *report) deliver(p *page, live []devices.Update) outcome {
 	for _, u := range live {
 		readings = append(readings, devices.Reading{Update: u, Timed: timed(u)})
 	}
+
+	// Only a time that is clearly past identifies a reading: see timed.
+	origin := &devices.Origin{Redelivered: m.redelivered()}
+	for i := range readings {
+		if time.Duration(m.at-readings[i].Source) > time.Second {
+			readings[i].Origin = origin
+		}
+	}
 	return m.deliver(p.to, live, readings)
 }
 

@@ -45,6 +45,7 @@ const momentary = time.Millisecond
 // take publishes changes, and adds them to a delivery.
 func (m *monitor) take(changes []*ua.MonitoredItemNotification, sent, now time.Time, delivery *devices.Delivery) {
 	readings, latest := map[devices.Publisher][]devices.Reading{}, map[*item]int{}
+	origin := &devices.Origin{}
 	for _, change := range changes {
 		it := m.monitored[change.ClientHandle]
 		if it == nil || change.Value == nil {
@@ -55,6 +56,9 @@ func (m *monitor) take(changes []*ua.MonitoredItemNotification, sent, now time.T
 		var why fault
 		if r.Value, r.Quality, why = it.reading(change.Value); r.Value.IsNone() {
 			r.Value = it.last.Value
+		}
+		if m.sourceTime && r.Quality == model.QualityGood { // a failure often repeats the last timestamp
+			r.Origin = origin
 		}
 		list := readings[it.to]
 		if r.Source < it.last.Source && it.last.Source <= model.TimeOf(now) {

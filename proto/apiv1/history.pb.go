@@ -110,7 +110,7 @@ func (x *HistoryRequest) GetZone() string {
 
 type HistoryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"`
+	Type          string                 `protobuf:"bytes,1,opt,name=type,proto3" json:"type,omitempty"` // of the variable; float64 for integers whose past has fractions
 	Unit          string                 `protobuf:"bytes,2,opt,name=unit,proto3" json:"unit,omitempty"`
 	Samples       []*HistorySample       `protobuf:"bytes,3,rep,name=samples,proto3" json:"samples,omitempty"`                             // oldest first
 	Previous      *HistorySample         `protobuf:"bytes,4,opt,name=previous,proto3" json:"previous,omitempty"`                           // the last one before from: what held when the range began
@@ -126,6 +126,7 @@ type HistoryResponse struct {
 	Removed       bool                   `protobuf:"varint,14,opt,name=removed,proto3" json:"removed,omitempty"`                           // the variable no longer exists
 	Copy          bool                   `protobuf:"varint,15,opt,name=copy,proto3" json:"copy,omitempty"`                                 // the owner is missing, and the answer comes from a copy
 	Partial       bool                   `protobuf:"varint,16,opt,name=partial,proto3" json:"partial,omitempty"`                           // that copy has only some of the samples
+	Corrected     int64                  `protobuf:"varint,17,opt,name=corrected,proto3" json:"corrected,omitempty"`                       // samples in the time of this answer that have replaced others
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -270,6 +271,13 @@ func (x *HistoryResponse) GetPartial() bool {
 		return x.Partial
 	}
 	return false
+}
+
+func (x *HistoryResponse) GetCorrected() int64 {
+	if x != nil {
+		return x.Corrected
+	}
+	return 0
 }
 
 // A sample holds until the next one.
@@ -475,6 +483,7 @@ type ImportHistoryRequest struct {
 	// because a node that does not know it must store nothing.
 	DryRunSamples []*HistorySample `protobuf:"bytes,4,rep,name=dry_run_samples,json=dryRunSamples,proto3" json:"dry_run_samples,omitempty"`
 	Following     int64            `protobuf:"varint,5,opt,name=following,proto3" json:"following,omitempty"` // samples of the same import in later requests, which have to fit on disk too
+	Replace       bool             `protobuf:"varint,6,opt,name=replace,proto3" json:"replace,omitempty"`     // the samples correct the stored ones of their times
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -544,12 +553,20 @@ func (x *ImportHistoryRequest) GetFollowing() int64 {
 	return 0
 }
 
+func (x *ImportHistoryRequest) GetReplace() bool {
+	if x != nil {
+		return x.Replace
+	}
+	return false
+}
+
 type ImportHistoryResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Added         int32                  `protobuf:"varint,1,opt,name=added,proto3" json:"added,omitempty"`
 	Skipped       int32                  `protobuf:"varint,2,opt,name=skipped,proto3" json:"skipped,omitempty"`             // the variable already has a sample of that time
 	Conflicting   int32                  `protobuf:"varint,3,opt,name=conflicting,proto3" json:"conflicting,omitempty"`     // of the skipped: that sample has another value
 	DryRun        bool                   `protobuf:"varint,4,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"` // the numbers say what an import of dry_run_samples would do
+	Replaced      int32                  `protobuf:"varint,5,opt,name=replaced,proto3" json:"replaced,omitempty"`           // stored samples that were corrected
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -610,6 +627,13 @@ func (x *ImportHistoryResponse) GetDryRun() bool {
 		return x.DryRun
 	}
 	return false
+}
+
+func (x *ImportHistoryResponse) GetReplaced() int32 {
+	if x != nil {
+		return x.Replaced
+	}
+	return 0
 }
 
 type DeleteHistoryRequest struct {
@@ -1025,7 +1049,7 @@ const file_banyan_api_v1_history_proto_rawDesc = "" +
 	"\x05until\x18\x03 \x01(\tR\x05until\x12\x12\n" +
 	"\x04step\x18\x04 \x01(\tR\x04step\x12\x14\n" +
 	"\x05limit\x18\x05 \x01(\x05R\x05limit\x12\x12\n" +
-	"\x04zone\x18\x06 \x01(\tR\x04zone\"\xae\x04\n" +
+	"\x04zone\x18\x06 \x01(\tR\x04zone\"\xcc\x04\n" +
 	"\x0fHistoryResponse\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x12\n" +
 	"\x04unit\x18\x02 \x01(\tR\x04unit\x126\n" +
@@ -1043,7 +1067,8 @@ const file_banyan_api_v1_history_proto_rawDesc = "" +
 	"\tkept_from\x18\r \x01(\tR\bkeptFrom\x12\x18\n" +
 	"\aremoved\x18\x0e \x01(\bR\aremoved\x12\x12\n" +
 	"\x04copy\x18\x0f \x01(\bR\x04copy\x12\x18\n" +
-	"\apartial\x18\x10 \x01(\bR\apartialB\n" +
+	"\apartial\x18\x10 \x01(\bR\apartial\x12\x1c\n" +
+	"\tcorrected\x18\x11 \x01(\x03R\tcorrectedB\n" +
 	"\n" +
 	"\b_initial\"\x83\x01\n" +
 	"\rHistorySample\x12\x12\n" +
@@ -1069,18 +1094,20 @@ const file_banyan_api_v1_history_proto_rawDesc = "" +
 	"\x05_meanB\a\n" +
 	"\x05_lastB\x15\n" +
 	"\x13_time_weighted_meanB\v\n" +
-	"\t_coverage\"\xe0\x01\n" +
+	"\t_coverage\"\xfa\x01\n" +
 	"\x14ImportHistoryRequest\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x126\n" +
 	"\asamples\x18\x02 \x03(\v2\x1c.banyan.api.v1.HistorySampleR\asamples\x12\x12\n" +
 	"\x04hold\x18\x03 \x01(\tR\x04hold\x12D\n" +
 	"\x0fdry_run_samples\x18\x04 \x03(\v2\x1c.banyan.api.v1.HistorySampleR\rdryRunSamples\x12\x1c\n" +
-	"\tfollowing\x18\x05 \x01(\x03R\tfollowing\"\x82\x01\n" +
+	"\tfollowing\x18\x05 \x01(\x03R\tfollowing\x12\x18\n" +
+	"\areplace\x18\x06 \x01(\bR\areplace\"\x9e\x01\n" +
 	"\x15ImportHistoryResponse\x12\x14\n" +
 	"\x05added\x18\x01 \x01(\x05R\x05added\x12\x18\n" +
 	"\askipped\x18\x02 \x01(\x05R\askipped\x12 \n" +
 	"\vconflicting\x18\x03 \x01(\x05R\vconflicting\x12\x17\n" +
-	"\adry_run\x18\x04 \x01(\bR\x06dryRun\"Z\n" +
+	"\adry_run\x18\x04 \x01(\bR\x06dryRun\x12\x1a\n" +
+	"\breplaced\x18\x05 \x01(\x05R\breplaced\"Z\n" +
 	"\x14DeleteHistoryRequest\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x14\n" +

@@ -7023,7 +7023,9 @@ type HistoryRequest struct {
 	Withdrawn *WithdrawnRequest      `protobuf:"bytes,13,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"` // unknown to 0.3.0, whose response lacks it
 	// A random number that all requests of one query share, so that they find the same scrapes. With 0,
 	// a request finds whatever is recorded. Unknown to 0.3.0.
-	Snapshot      uint64 `protobuf:"fixed64,14,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	Snapshot uint64 `protobuf:"fixed64,14,opt,name=snapshot,proto3" json:"snapshot,omitempty"`
+	// 0: the points as they are stored; 1: a reading holds until the next is due; 2: with holes, for a sum.
+	Cadence       uint32 `protobuf:"varint,15,opt,name=cadence,proto3" json:"cadence,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7152,6 +7154,13 @@ func (x *HistoryRequest) GetWithdrawn() *WithdrawnRequest {
 func (x *HistoryRequest) GetSnapshot() uint64 {
 	if x != nil {
 		return x.Snapshot
+	}
+	return 0
+}
+
+func (x *HistoryRequest) GetCadence() uint32 {
+	if x != nil {
+		return x.Cadence
 	}
 	return 0
 }
@@ -7422,17 +7431,21 @@ func (x *WithdrawnResponse) GetExportsChanged() bool {
 }
 
 type HistorySeries struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Failure       string                 `protobuf:"bytes,1,opt,name=failure,proto3" json:"failure,omitempty"` // empty, or not-found, down, timeout, version, refused or failed
-	Type          uint32                 `protobuf:"varint,2,opt,name=type,proto3" json:"type,omitempty"`      // of the variable
-	Data          []byte                 `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`       // samples or rollups, as in server/internal/history/archive/encoding.go
-	Step          int64                  `protobuf:"varint,4,opt,name=step,proto3" json:"step,omitempty"`      // of the rollups
-	Next          int64                  `protobuf:"varint,5,opt,name=next,proto3" json:"next,omitempty"`      // if not 0, the limit was reached: the rest begins at this time
-	Recording     bool                   `protobuf:"varint,6,opt,name=recording,proto3" json:"recording,omitempty"`
-	SamplesFrom   int64                  `protobuf:"varint,7,opt,name=samples_from,json=samplesFrom,proto3" json:"samples_from,omitempty"` // before it only rollups exist; 0 if nothing was deleted
-	KeptFrom      int64                  `protobuf:"varint,8,opt,name=kept_from,json=keptFrom,proto3" json:"kept_from,omitempty"`          // before it everything was deleted
-	Unrecorded    bool                   `protobuf:"varint,9,opt,name=unrecorded,proto3" json:"unrecorded,omitempty"`                      // a limit keeps the variable from being recorded
-	HoursFrom     int64                  `protobuf:"varint,10,opt,name=hours_from,json=hoursFrom,proto3" json:"hours_from,omitempty"`      // before it only daily rollups exist
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Failure     string                 `protobuf:"bytes,1,opt,name=failure,proto3" json:"failure,omitempty"` // empty, or not-found, down, timeout, version, refused or failed
+	Type        uint32                 `protobuf:"varint,2,opt,name=type,proto3" json:"type,omitempty"`      // of the variable
+	Data        []byte                 `protobuf:"bytes,3,opt,name=data,proto3" json:"data,omitempty"`       // samples or rollups, as in server/internal/history/archive/encoding.go
+	Step        int64                  `protobuf:"varint,4,opt,name=step,proto3" json:"step,omitempty"`      // of the rollups
+	Next        int64                  `protobuf:"varint,5,opt,name=next,proto3" json:"next,omitempty"`      // if not 0, the limit was reached: the rest begins at this time
+	Recording   bool                   `protobuf:"varint,6,opt,name=recording,proto3" json:"recording,omitempty"`
+	SamplesFrom int64                  `protobuf:"varint,7,opt,name=samples_from,json=samplesFrom,proto3" json:"samples_from,omitempty"` // before it only rollups exist; 0 if nothing was deleted
+	KeptFrom    int64                  `protobuf:"varint,8,opt,name=kept_from,json=keptFrom,proto3" json:"kept_from,omitempty"`          // before it everything was deleted
+	Unrecorded  bool                   `protobuf:"varint,9,opt,name=unrecorded,proto3" json:"unrecorded,omitempty"`                      // a limit keeps the variable from being recorded
+	HoursFrom   int64                  `protobuf:"varint,10,opt,name=hours_from,json=hoursFrom,proto3" json:"hours_from,omitempty"`      // before it only daily rollups exist
+	// The fields from here on are unknown to 0.3.0.
+	Fractions     []byte  `protobuf:"bytes,11,opt,name=fractions,proto3" json:"fractions,omitempty"`  // of a variable of integers: the samples that are not whole, as floats; data has gaps there
+	Holes         []int64 `protobuf:"varint,12,rep,packed,name=holes,proto3" json:"holes,omitempty"`  // pairs of from and until: readings were due then, and are missing
+	Corrected     int64   `protobuf:"varint,13,opt,name=corrected,proto3" json:"corrected,omitempty"` // how many of the samples have replaced others
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7533,6 +7546,27 @@ func (x *HistorySeries) GetUnrecorded() bool {
 func (x *HistorySeries) GetHoursFrom() int64 {
 	if x != nil {
 		return x.HoursFrom
+	}
+	return 0
+}
+
+func (x *HistorySeries) GetFractions() []byte {
+	if x != nil {
+		return x.Fractions
+	}
+	return nil
+}
+
+func (x *HistorySeries) GetHoles() []int64 {
+	if x != nil {
+		return x.Holes
+	}
+	return nil
+}
+
+func (x *HistorySeries) GetCorrected() int64 {
+	if x != nil {
+		return x.Corrected
 	}
 	return 0
 }
@@ -8409,12 +8443,14 @@ func (x *HistoryChange) GetVariables() []byte {
 
 // A range that was changed behind the end of a series: by late readings, an import or a deletion.
 type HistoryRevision struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Address       string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
-	Number        int64                  `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
-	From          int64                  `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"`
-	Until         int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // exclusive
-	Deleted       bool                   `protobuf:"varint,5,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Address string                 `protobuf:"bytes,1,opt,name=address,proto3" json:"address,omitempty"`
+	Number  int64                  `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	From    int64                  `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"`
+	Until   int64                  `protobuf:"varint,4,opt,name=until,proto3" json:"until,omitempty"` // exclusive
+	Deleted bool                   `protobuf:"varint,5,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	// Samples of the range were replaced. deleted is set too, so that 0.3.0 drops them before it reads again.
+	Corrected     bool `protobuf:"varint,6,opt,name=corrected,proto3" json:"corrected,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -8480,6 +8516,13 @@ func (x *HistoryRevision) GetUntil() int64 {
 func (x *HistoryRevision) GetDeleted() bool {
 	if x != nil {
 		return x.Deleted
+	}
+	return false
+}
+
+func (x *HistoryRevision) GetCorrected() bool {
+	if x != nil {
+		return x.Corrected
 	}
 	return false
 }
@@ -8998,7 +9041,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"exactTerms\"S\n" +
 	"\rCountedSource\x12.\n" +
 	"\x06source\x18\x01 \x01(\v2\x16.banyan.link.v1.OriginR\x06source\x12\x12\n" +
-	"\x04from\x18\x02 \x01(\x04R\x04from\"\x9a\x04\n" +
+	"\x04from\x18\x02 \x01(\x04R\x04from\"\xb4\x04\n" +
 	"\x0eHistoryRequest\x127\n" +
 	"\tprincipal\x18\x01 \x01(\v2\x19.banyan.link.v1.PrincipalR\tprincipal\x12\x16\n" +
 	"\x06export\x18\x02 \x01(\tR\x06export\x12\x1c\n" +
@@ -9014,7 +9057,8 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\taggregate\x18\v \x01(\v2 .banyan.link.v1.AggregateRequestR\taggregate\x12?\n" +
 	"\achanges\x18\f \x01(\v2%.banyan.link.v1.HistoryChangesRequestR\achanges\x12>\n" +
 	"\twithdrawn\x18\r \x01(\v2 .banyan.link.v1.WithdrawnRequestR\twithdrawn\x12\x1a\n" +
-	"\bsnapshot\x18\x0e \x01(\x06R\bsnapshot\"\xdb\x02\n" +
+	"\bsnapshot\x18\x0e \x01(\x06R\bsnapshot\x12\x18\n" +
+	"\acadence\x18\x0f \x01(\rR\acadence\"\xdb\x02\n" +
 	"\x0fHistoryResponse\x125\n" +
 	"\x06series\x18\x01 \x03(\v2\x1d.banyan.link.v1.HistorySeriesR\x06series\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\rR\brevision\x129\n" +
@@ -9033,7 +9077,7 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\x04sort\x18\x05 \x01(\rR\x04sort\"q\n" +
 	"\x11WithdrawnResponse\x123\n" +
 	"\aentries\x18\x01 \x03(\x0e2\x19.banyan.link.v1.RetentionR\aentries\x12'\n" +
-	"\x0fexports_changed\x18\x02 \x01(\bR\x0eexportsChanged\"\x96\x02\n" +
+	"\x0fexports_changed\x18\x02 \x01(\bR\x0eexportsChanged\"\xe8\x02\n" +
 	"\rHistorySeries\x12\x18\n" +
 	"\afailure\x18\x01 \x01(\tR\afailure\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\rR\x04type\x12\x12\n" +
@@ -9048,7 +9092,10 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"unrecorded\x12\x1d\n" +
 	"\n" +
 	"hours_from\x18\n" +
-	" \x01(\x03R\thoursFrom\"<\n" +
+	" \x01(\x03R\thoursFrom\x12\x1c\n" +
+	"\tfractions\x18\v \x01(\fR\tfractions\x12\x14\n" +
+	"\x05holes\x18\f \x03(\x03R\x05holes\x12\x1c\n" +
+	"\tcorrected\x18\r \x01(\x03R\tcorrected\"<\n" +
 	"\x0eRemovedRequest\x12\x14\n" +
 	"\x05below\x18\x01 \x01(\tR\x05below\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\tR\x05after\"\x92\x01\n" +
@@ -9122,13 +9169,14 @@ const file_banyan_link_v1_link_proto_rawDesc = "" +
 	"\rHistoryChange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x16\n" +
 	"\x06schema\x18\x02 \x01(\x06R\x06schema\x12\x1c\n" +
-	"\tvariables\x18\x03 \x01(\fR\tvariables\"\x87\x01\n" +
+	"\tvariables\x18\x03 \x01(\fR\tvariables\"\xa5\x01\n" +
 	"\x0fHistoryRevision\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x03R\x06number\x12\x12\n" +
 	"\x04from\x18\x03 \x01(\x03R\x04from\x12\x14\n" +
 	"\x05until\x18\x04 \x01(\x03R\x05until\x12\x18\n" +
-	"\adeleted\x18\x05 \x01(\bR\adeleted*F\n" +
+	"\adeleted\x18\x05 \x01(\bR\adeleted\x12\x1c\n" +
+	"\tcorrected\x18\x06 \x01(\bR\tcorrected*F\n" +
 	"\x06Resume\x12\x16\n" +
 	"\x12RESUME_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fRESUME_DELTA\x10\x01\x12\x12\n" +

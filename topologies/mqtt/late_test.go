@@ -2,6 +2,8 @@ package mqtt
 
 import (
 	"fmt"
+	"net"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -42,4 +44,45 @@ func TestHeavyLateReadingsAtTheBroker(t *testing.T) {
 		t.Errorf("%v: %s", err, out)
 	}
 	s.await("/devices/broker:unreadable", "3", "good")
+}
+
+// duplicating is a connection that can set the DUP flag of the messages at QoS 1.
+type duplicating struct {
+	net.Conn
+	dup atomic.Bool
+}
+
+func (d *duplicating) Write(p []byte) (int, error) {
+	if len(p) > 0 && p[0] == 0x32 && d.dup.Swap(false) {
+		p = append([]byte{0x3a}, p[1:]...)
+	}
+	return d.Conn.Write(p)
+}
+
+func TestRedeliveryDoesNotUndoACorrection(t *testing.T) {
+	t.Parallel()
+	s := at(t, simulate(t, "network: one\nnodes: {plant: {}}"), "plant")
+	s.create("/profiles/meter", "device-profile", "source=kind: mqtt\noptions: {time: $.ts}\npoints:\n  v: {topic: m, path: $.v, expire: 1h}\n")
+	s.addBroker("profiles=meter")
+	plain, err := net.Dial("tcp", s.addresses["mqtt"])
+	check(t, err)
+	conn := &duplicating{Conn: plain}
+	c, _, err := s.connectOver(conn, s.user("meter", "/devices/** operate"))
+	check(t, err)
+
+	const address = "/devices/broker/profiles/meter:v"
+	ts := time.Now().UnixMilli()
+	for _, step := range []struct {
+		dup        bool
+		sent, want string
+	}{{false, "10", "10"}, {false, "11", "11"}, {true, "10", "11"}, {true, "12", "12"}, {false, "10", "10"}} {
+		conn.dup.Store(step.dup)
+		c.publish("m", fmt.Sprintf(`{"ts":%d,"v":%s}`, ts, step.sent))
+		s.await(address, step.want, "good")
+		past, err := s.History.History(t.Context(), &apiv1.HistoryRequest{Address: address})
+		check(t, err)
+		if all := past.GetSamples(); len(all) != 1 || fmt.Sprint(all[0].GetValue().AsInterface()) != step.want {
+			t.Errorf("after %+v, history has %v", step, all)
+		}
+	}
 }

@@ -23,6 +23,8 @@ export interface Series {
   weights?: number[];
   /** How much earlier it was, for a series that is drawn for comparison. */
   shift?: number;
+  /** How many of its samples have replaced others. */
+  corrected?: number;
 }
 
 export interface Loaded {
@@ -97,7 +99,8 @@ export async function loadVariable(address: string, grid: Grid, shift: number, s
     warnings.push(`${name} is not being recorded`);
   // A door that was open for a moment must show as open, not as 3 % open.
   const values = unit === 'bool' ? columns.max : columns.values;
-  return { series: [{ labels: { path, __name__: name }, unit, shift, ...columns, values }], warnings };
+  const { corrected = 0 } = history;
+  return { series: [{ labels: { path, __name__: name }, unit, shift, corrected, ...columns, values }], warnings };
 }
 
 /** One variable that fails does not hide the others. */

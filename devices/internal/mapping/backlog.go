@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"banyan/devices"
 	"banyan/model"
 )
 
@@ -100,4 +101,18 @@ func Order(objects []*Content, stamp *Point, now model.Time) []int {
 	}
 	slices.SortStableFunc(indexes, func(a, b int) int { return cmp.Compare(rank[b], rank[a]) })
 	return indexes
+}
+
+// OriginOf describes a message for history. It returns nil if its records have no times.
+func OriginOf(records []*Content, stamp *Point, now model.Time, redelivered bool) *devices.Origin {
+	if stamp == nil {
+		return nil
+	}
+	o := &devices.Origin{Redelivered: redelivered, Single: len(records) == 1}
+	for i := 0; i < len(records) && !o.Single; i++ {
+		if w, err := (When{}).In(records[i], stamp, now); err == nil && w.Timed {
+			o.Expect(w.At)
+		}
+	}
+	return o
 }

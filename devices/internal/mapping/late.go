@@ -33,6 +33,7 @@ type When struct {
 	Timed bool // At is the sender's, rather than the time of arrival
 	// Present is set if the sender says that the readings still hold, however old they are.
 	Present bool
+	Origin  *devices.Origin // nil if the time is too coarse to identify a reading
 }
 
 // Own returns w with a time that the sender has given. It refuses one more than MaxSkew ahead.
@@ -80,13 +81,18 @@ func (w When) Withdraws(last *devices.Update) bool { return w.Timed || last.Qual
 // is to get it. One that is older than valid is stale at once, so that no alert takes it for current.
 func (w When) Advance(to devices.Publisher, last *devices.Update, u devices.Update, valid time.Duration, now model.Time) devices.Reading {
 	u.Source = w.At
-	r := devices.Reading{Update: u, Timed: w.Timed, Hold: valid}
+	r := devices.Reading{Update: u, Timed: w.Timed, Hold: valid, Origin: w.Origin}
 	newest := last.Source
 	if newest == 0 && w.Timed && !w.Present {
 		newest = devices.Newest(to, u.Variable)
 	}
 	// newest is in the future if the device's clock is ahead, or the node's was set back.
 	if w.At < newest && (newest <= now || w.Timed && time.Duration(newest-now) <= MaxSkew) {
+		r.Standing = devices.Superseded
+		return r
+	}
+	redelivered := w.Timed && w.Origin != nil && w.Origin.Redelivered
+	if redelivered && w.At == newest && devices.WasReplaced(to, u) {
 		r.Standing = devices.Superseded
 		return r
 	}

@@ -60,8 +60,9 @@ func (v *View) takeEach(publish devices.Publisher, m Message, records []*Content
 		defer v.withdrawUnseen(publish, &m)
 	}
 
-	problems := make([]error, len(records))
-	for _, i := range Order(records, v.stamp, model.TimeOf(time.Now())) {
+	problems, now := make([]error, len(records)), model.TimeOf(time.Now())
+	m.origin = OriginOf(records, v.stamp, now, m.Redelivered)
+	for _, i := range Order(records, v.stamp, now) {
 		m.content = records[i]
 		problems[i] = v.takeRecord(publish, m)
 	}
@@ -118,6 +119,7 @@ func (v *View) when(m *Message, now model.Time) (When, error) {
 	switch {
 	case v.stamp != nil && m.content.IsJSON() && !v.stamp.Absent(m.content):
 		m.Stale = false
+		w.Origin = m.origin
 		return w.In(m.content, v.stamp, now)
 	case m.Timed:
 		return w.Own(m.At, now)

@@ -18,13 +18,16 @@ type Message struct {
 	Payload  []byte
 	Opaque   bool       // see Content
 	At       model.Time // when it was measured; 0 for now
-	Timed    bool       // At is the sender's
+	Timed    bool       // At is the sender's time of sending, so another value with that time corrects nothing
 	Stale    bool       // the message was queued for an unknown time
 	Complete bool       // it is the device's present state: a value that it omits does not exist
+	// Redelivered is as in devices.Origin.
+	Redelivered bool
 	// Delivery is what the sender's acknowledgement waits for; nil if there is none.
 	Delivery *devices.Delivery
 
 	when    When
+	origin  *devices.Origin
 	content *Content      // the record that is being taken
 	seen    map[slot]bool // what its records have set; nil unless it is complete and not a single record
 	taken   receipt       // nil unless the sender is told what was stored

@@ -210,6 +210,7 @@ func (c *client) Publish(ctx context.Context, m engine.Message, acknowledged boo
 		return engine.Result{Err: err}
 	}
 	c.sender.Replays = m.Replayed
+	c.sender.Repeats = m.Dup
 	if !acknowledged {
 		return engine.Result{Relay: true, Err: c.broker.gateway.Take(&c.sender, r, m.Payload)}
 	}

@@ -12,6 +12,7 @@ type history interface {
 	Take(c *tree.Context, readings []devices.Reading, publish func() uint64) (devices.Commit, error)
 	// BeginScrape makes all that a device publishes until end is called visible at once.
 	BeginScrape(device model.Path) (at model.Time, end func(grew bool))
+	WasReplaced(c *tree.Context, u *devices.Update) bool
 }
 
 var _ devices.Historian = (*contextSink)(nil)
@@ -45,6 +46,12 @@ func (p *contextSink) Deliver(live []devices.Update, readings []devices.Reading)
 		}
 		return p.hub.tree.Publish(batch)
 	})
+}
+
+// WasReplaced implements devices.Corrector.
+func (p *contextSink) WasReplaced(u devices.Update) bool {
+	c, there := p.context()
+	return there && p.hub.history != nil && p.hub.history.WasReplaced(&c, &u)
 }
 
 // Newest returns the source time of a variable's live value.

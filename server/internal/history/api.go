@@ -13,6 +13,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/auth"
 	"banyan/server/internal/history/archive"
+	"banyan/server/internal/history/archive/codec"
 	"banyan/server/internal/router"
 	"banyan/tree"
 
@@ -85,8 +86,9 @@ func (h *History) History(ctx context.Context, wire *apiv1.HistoryRequest) (*api
 		return nil, err
 	}
 	s := &series[0]
+	s.Type, s.Points = codec.Widen(s.Type, s.Points)
 	out := &apiv1.HistoryResponse{
-		Type: v.Type.String(), Unit: v.Unit, Recording: s.Recording, Next: timeText(s.Next), Warnings: s.lacks(q),
+		Type: s.Type.String(), Corrected: s.Corrected, Unit: v.Unit, Recording: s.Recording, Next: timeText(s.Next), Warnings: s.lacks(q),
 		SamplesFrom: timeText(s.SamplesFrom), KeptFrom: timeText(s.KeptFrom), Removed: s.Removed, Copy: s.Copied, Partial: s.Partial,
 	}
 	switch {

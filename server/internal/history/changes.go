@@ -93,7 +93,9 @@ func (h *History) ownRevisions(ctx context.Context, q transfer.ChangesQuery, out
 		out.Revision = r.Number
 		if c, there := h.contextOf(r.Key); there && !r.Key.IsCopy() {
 			at := model.Address{Path: c.Path, Name: r.Key.Name}
-			out.Revisions = append(out.Revisions, transfer.Revision{At: at, Number: r.Number, From: max(1, r.From), Until: min(r.Until, maxTime), Deleted: r.Deleted})
+			out.Revisions = append(out.Revisions, transfer.Revision{
+				At: at, Number: r.Number, From: max(1, r.From), Until: min(r.Until, maxTime), Deleted: r.Deleted || r.Corrected, Corrected: r.Corrected,
+			})
 		}
 	}
 	return err
@@ -135,7 +137,7 @@ func (h *History) encodeChanges(who access.Principal, root model.Path, found *tr
 	for _, r := range found.Revisions {
 		if _, _, hidden := h.variable(who, "history", r.At); hidden == nil && root.Contains(r.At.Path) {
 			wire.Revisions = append(wire.Revisions, &linkv1.HistoryRevision{
-				Address: addressBelow(root, r.At), Number: r.Number, From: r.From, Until: r.Until, Deleted: r.Deleted,
+				Address: addressBelow(root, r.At), Number: r.Number, From: r.From, Until: r.Until, Deleted: r.Deleted, Corrected: r.Corrected,
 			})
 		}
 	}
@@ -198,7 +200,9 @@ func decodeChanges(mount model.Path, q transfer.ChangesQuery, wire *linkv1.Histo
 	}
 	for _, r := range wire.GetRevisions() {
 		if at, err := addressFrom(mount, r.GetAddress()); err == nil {
-			out.Revisions = append(out.Revisions, transfer.Revision{At: at, Number: r.GetNumber(), From: r.GetFrom(), Until: r.GetUntil(), Deleted: r.GetDeleted()})
+			out.Revisions = append(out.Revisions, transfer.Revision{
+				At: at, Number: r.GetNumber(), From: r.GetFrom(), Until: r.GetUntil(), Deleted: r.GetDeleted(), Corrected: r.GetCorrected(),
+			})
 		}
 	}
 	if slices.ContainsFunc(out.Revisions, func(r transfer.Revision) bool {

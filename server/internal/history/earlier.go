@@ -7,6 +7,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/history/archive"
+	"banyan/server/internal/history/archive/codec"
 )
 
 // handoverMargin allows for owners whose clocks differ, and for the time that the new one takes to begin.
@@ -36,7 +37,7 @@ func (r *resolver) addEarlier(ctx context.Context, q *Request, wanted []source, 
 	}
 
 	for round := range rounds {
-		sub := &Request{Until: q.Until, Limit: q.Limit, Zone: q.Zone, Silent: q.Silent}
+		sub := &Request{Until: q.Until, Limit: q.Limit, Zone: q.Zone, Silent: q.Silent, Verbatim: q.Verbatim, Counted: q.Counted}
 		var sources []source
 		var indexes []int
 		for i := range all {
@@ -70,7 +71,7 @@ func (r *resolver) earlierSources(ctx context.Context, of *source, from int64, r
 	}
 	for _, o := range orphans.at(of.key.Address) {
 		key := archive.KeyOf(o.Context, o.Variable)
-		fits := key.Kind == of.key.Kind && key.Type == of.key.Type && key.Context != of.key.Context
+		fits := key.Kind == of.key.Kind && codec.Continues(key.Type, of.key.Type) && key.Context != of.key.Context
 		if fits && from <= o.Until && !r.isHandedOver(r.who, key.Context, o.Variable) {
 			found = append(found, source{key: key, unit: o.Variable.Unit, orphan: true})
 		}
@@ -84,8 +85,11 @@ func (r *resolver) earlierSources(ctx context.Context, of *source, from int64, r
 				p.orphan = false // a tier below has a copy
 			}
 			v := r.variableAt(ctx, p.key.Address, &model.Variable{Type: of.key.Type, Unit: of.unit})
+			if codec.Continues(v.Type, p.key.Type) {
+				p.key.Type = v.Type
+			}
 			// No series has a key of another type, so such a past is read as missing.
-			found = append(found, source{key: p.key, unit: v.Unit, orphan: p.orphan || v.Type != of.key.Type, until: until})
+			found = append(found, source{key: p.key, unit: v.Unit, orphan: p.orphan || v.Type != p.key.Type, until: until})
 		}
 	}
 	return found, err
@@ -144,8 +148,8 @@ func (s *Series) continueFrom(q *Request, from int64, old *Series, oldUnit, unit
 	if old.Unit != "" { // it was read here
 		oldUnit = old.Unit
 	}
-	old.Unit = unit
-	old.Convert(s.Type, []archive.UnitSince{{Unit: oldUnit}}, archive.Periods{Step: old.Step, Zone: q.Zone})
+	codec.Retype(old.Points, old.Type, s.Type)
+	old.Convert(s.Type, oldUnit, unit)
 
 	// Where both nodes polled the device for long in one period, the rollup of only one can count.
 	for i := range old.Buckets {

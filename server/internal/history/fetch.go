@@ -10,6 +10,7 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/history/archive"
+	"banyan/server/internal/history/archive/cadence"
 	"banyan/server/internal/router"
 	"banyan/tree"
 )
@@ -46,6 +47,18 @@ type Request struct {
 	Recent bool
 	// Silent is set if the owners have just failed to answer in time: only copies are read.
 	Silent bool
+	// Verbatim and Counted ask for those modes of package cadence, in place of Held.
+	Verbatim, Counted bool
+}
+
+func (q *Request) cadence() cadence.Mode {
+	switch {
+	case q.Verbatim:
+		return cadence.Verbatim
+	case q.Counted:
+		return cadence.Counted
+	}
+	return cadence.Held
 }
 
 // Series is the answer for one address. If the limit was used up before it, Next is its From.
@@ -56,6 +69,7 @@ type Series struct {
 	Copied  bool   // despite the failure there is a result, from a copy on the way
 	Partial bool   // that copy lacks samples
 	Removed bool   // the variable no longer exists
+	Metric  bool   // it is scraped, or a series of a metrics-receiver
 	err     error  // why this node's own storage failed
 }
 
@@ -164,6 +178,7 @@ func (h *History) readSources(ctx context.Context, who access.Principal, q *Requ
 	asking.Wait()
 
 	for i, s := range wanted {
+		out[i].Metric = isSeries(s.key.Kind)
 		if out[i].Removed = s.removed; s.orphan {
 			endOrphan(&out[i])
 		}
@@ -178,7 +193,7 @@ func (h *History) readOwn(ctx context.Context, q *Request, keys []archive.Key, p
 	}
 	wanted, ranges := make([]archive.Key, len(part)), make([]archive.Range, len(part))
 	for n, i := range part {
-		wanted[n], ranges[n] = keys[i], archive.Range{From: q.From[i], Until: q.Until, Step: q.Step, Zone: q.Zone, Limit: limit}
+		wanted[n], ranges[n] = keys[i], archive.Range{From: q.From[i], Until: q.Until, Step: q.Step, Zone: q.Zone, Limit: limit, Cadence: q.cadence()}
 	}
 	results, err := h.archive.ReadMany(ctx, wanted, ranges, limit)
 	if err != nil && len(part) > 1 && ctx.Err() == nil { // one damaged series must not hide the others

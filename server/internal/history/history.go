@@ -117,6 +117,7 @@ func (h *History) Module() controller.Module {
 		Name: "history",
 		Kinds: []controller.Declaration{
 			{Schema: policySchema, Kind: controller.Kind{Controller: policies{}, Folder: folder}},
+			{Schema: unitSchema, Kind: controller.Kind{Controller: unitController{}, Folder: folder}},
 			{Schema: storageSchema, Kind: controller.Kind{Controller: storage{}}},
 			{Schema: copySchema, Kind: controller.Kind{Controller: copies{history: h}, Folder: folder}},
 			{Schema: remoteWriteSchema, Kind: controller.Kind{Controller: remoteWrites{}, Folder: folder}},
@@ -158,7 +159,7 @@ func (h *History) observe(changed []tree.Context, removed []tree.Tombstone) {
 		}
 	}
 	for i := range changed {
-		if c := &changed[i]; c.Path.Parent() == folder && slices.Contains([]string{kindPolicy, kindStorage, kindCopy, kindRemoteWrite}, c.Schema.Kind) {
+		if c := &changed[i]; c.Path.Parent() == folder && slices.Contains([]string{kindPolicy, kindUnit, kindStorage, kindCopy, kindRemoteWrite}, c.Schema.Kind) {
 			h.configured[c.ID], reconfigure = *c, true
 		} else if _, was := h.configured[c.ID]; was { // moved away
 			delete(h.configured, c.ID)
@@ -196,6 +197,8 @@ func (h *History) metrics() []prometheus.Collector {
 			func() float64 { return float64(status().Bytes) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("samples_total", "Samples recorded.")),
 			func() float64 { return float64(status().Samples) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("corrections_total", "Samples replaced by a correction.")),
+			func() float64 { return float64(status().Corrected) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts(opts("gaps_total", "Gaps caused by overload or by the disk.")),
 			func() float64 { return float64(status().Gaps) }),
 	}

@@ -36,6 +36,9 @@ func (h *History) ImportHistory(ctx context.Context, wire *apiv1.ImportHistoryRe
 		Who: audit.Text(auth.Actor(ctx, caller.Principal)), From: audit.Text(caller.From), Operation: "import", Path: c.Path.String(),
 		What: fmt.Sprintf("%d past samples of %s", len(given), v.Name), Outcome: audit.OutcomeBegun,
 	}
+	if wire.GetReplace() {
+		row.What += ", replacing stored ones"
+	}
 	if err := h.cfg.Router.Decide(caller.Principal, entity(&c, v.Name), model.RightConfigure, true).Err(op, at); err != nil {
 		row.Outcome = audit.Text(audit.FailedText(err))
 		h.cfg.Audit.Refused(ctx, row)
@@ -60,7 +63,9 @@ func (h *History) ImportHistory(ctx context.Context, wire *apiv1.ImportHistoryRe
 			return nil, err
 		}
 	}
-	imported, err := h.archive.ImportPart(ctx, archive.KeyOf(&c, v), archive.Part{Samples: points, Hold: hold, Following: wire.GetFollowing(), DryRun: dryRun})
+	imported, err := h.archive.ImportPart(ctx, archive.KeyOf(&c, v), archive.Part{
+		Samples: points, Hold: hold, Following: wire.GetFollowing(), DryRun: dryRun, Replace: wire.GetReplace(),
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +76,8 @@ func (h *History) ImportHistory(ctx context.Context, wire *apiv1.ImportHistoryRe
 		}
 	}
 	return &apiv1.ImportHistoryResponse{
-		Added: int32(imported.Added), Skipped: int32(samples - imported.Added), Conflicting: int32(imported.Conflicting), DryRun: dryRun,
+		Added: int32(imported.Added), Replaced: int32(imported.Replaced), Skipped: int32(samples - imported.Added - imported.Replaced),
+		Conflicting: int32(imported.Conflicting), DryRun: dryRun,
 	}, nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"banyan/model"
 	"banyan/proto/linkv1"
 	"banyan/server/internal/history/archive"
+	"banyan/server/internal/history/archive/cadence"
 	"banyan/server/internal/router"
 )
 
@@ -53,7 +54,7 @@ func addressFrom(root model.Path, text string) (at model.Address, err error) {
 
 // ask fills in the part of out that lies below one mount.
 func (h *History) ask(ctx context.Context, who access.Principal, point router.MountPoint, q *Request, part []int, limit int, out []Series) {
-	request := &linkv1.HistoryRequest{Until: q.Until, Step: q.Step, Limit: uint32(limit), Zone: zoneName(q.Zone)}
+	request := &linkv1.HistoryRequest{Until: q.Until, Step: q.Step, Limit: uint32(limit), Zone: zoneName(q.Zone), Cadence: uint32(q.cadence())}
 	series := make([]Series, len(part))
 	for n, i := range part {
 		request.Addresses = append(request.Addresses, addressBelow(point.Path, q.Addresses[i]))
@@ -128,6 +129,9 @@ func decodeAnswer(q *linkv1.HistoryRequest, answer *linkv1.HistoryResponse, seri
 			}
 			left -= n
 		}
+		if err == nil && (s.Failure == "" || s.Copied) {
+			err = s.decodeRemarks(wire)
+		}
 		if err != nil {
 			return err
 		}
@@ -185,6 +189,8 @@ func (h *History) Serve(ctx context.Context, link string, wire *linkv1.HistoryRe
 
 func decodeRequest(wire *linkv1.HistoryRequest, root model.Path) (*Request, error) {
 	q := &Request{From: wire.GetFrom(), Until: wire.GetUntil(), Step: wire.GetStep(), Limit: int(wire.GetLimit())}
+	mode := cadence.Mode(wire.GetCadence())
+	q.Verbatim, q.Counted = mode == cadence.Verbatim, mode == cadence.Counted
 	for _, text := range wire.GetAddresses() {
 		at, err := addressFrom(root, text)
 		if err != nil {
@@ -207,6 +213,7 @@ func encodeAnswer(q *Request, series []Series, revision uint32) *linkv1.HistoryR
 		s := &series[i]
 		wire := &linkv1.HistorySeries{Failure: s.Failure, Type: uint32(s.Type), Step: s.Step, Next: s.Next, Recording: s.Recording}
 		wire.SamplesFrom, wire.HoursFrom, wire.KeptFrom, wire.Unrecorded = s.SamplesFrom, s.HoursFrom, s.KeptFrom, s.Unrecorded
+		s.encodeRemarks(wire)
 		switch {
 		case s.Failure != "" && !s.Copied:
 		case q.Step != 0 && revision == 0:

@@ -50,7 +50,7 @@ func (h *History) newOutbound() *transfer.Node {
 }
 
 func (h *History) fetchForJob(ctx context.Context, point router.MountPoint, keys []archive.Key, from []int64, r archive.Range) []transfer.Answer {
-	q := &Request{From: from, Until: r.Until, Step: r.Step, Limit: r.Limit}
+	q := &Request{From: from, Until: r.Until, Step: r.Step, Limit: r.Limit, Verbatim: true}
 	series, all := make([]Series, len(keys)), make([]int, len(keys))
 	for i := range keys {
 		q.Addresses, series[i].Type, all[i] = append(q.Addresses, keys[i].Address), keys[i].Type, i

@@ -7,10 +7,12 @@ import (
 	"math"
 	"path"
 	"slices"
+	"time"
 
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/history/archive"
+	"banyan/server/internal/history/archive/cadence"
 	"banyan/tree"
 )
 
@@ -39,6 +41,8 @@ var policySchema = model.Schema{
 		setting("deadband", model.Float64(0), "A number is recorded only if it differs from the last recorded one by more than this; 0 records all."),
 		setting("retention", model.Duration(0), "How long samples are stored; 0 for as long as they fit."),
 		setting("rollup_retention", model.Duration(0), "How long rollups are stored, and at least as long as their samples; 0 for as long as they fit."),
+		setting("same_time", model.String("replace"), "What another value for the time of a stored reading does: replace it, as a correction, or keep both, for senders with coarse clocks."),
+		setting("expected_interval", model.String("auto"), "How often a reading is due, like 15m, so that sums can tell when one is missing; auto learns it, and none is for irregular readings."),
 	},
 }
 
@@ -94,15 +98,37 @@ func policyOf(setting func(string) model.Value) (p policy, err error) {
 		Record: setting("record").Bool(), Interval: setting("interval").Duration(), Deadband: setting("deadband").Float64(),
 		Retention: setting("retention").Duration(), RollupRetention: setting("rollup_retention").Duration(),
 	}
+	if p.Expected, err = parseExpected(setting("expected_interval").Text()); err != nil {
+		return p, err
+	}
+	sameTime := cmp.Or(setting("same_time").Text(), "replace")
+	p.KeepsSameTime = sameTime == "keep"
+
 	switch p.selection, err = selectionOf(setting); {
 	case err != nil:
 		return p, err
+	case sameTime != "replace" && sameTime != "keep":
+		return p, model.Errorf(model.KindInvalid, "same_time must be replace or keep")
 	case p.Interval < 0 || p.Retention < 0 || p.RollupRetention < 0:
 		return p, model.Errorf(model.KindInvalid, "interval, retention and rollup_retention must not be negative")
 	case p.Deadband < 0 || math.IsNaN(p.Deadband) || math.IsInf(p.Deadband, 0):
 		return p, model.Errorf(model.KindInvalid, "deadband must be a number of at least 0")
 	}
 	return p, nil
+}
+
+func parseExpected(text string) (int64, error) {
+	switch text {
+	case "", "auto":
+		return cadence.Learn, nil
+	case "none":
+		return cadence.None, nil
+	}
+	d, err := model.ParseDuration(text)
+	if err != nil || d < time.Second {
+		return 0, model.Errorf(model.KindInvalid, "expected_interval must be auto, none, or a duration of at least 1s, like 15m")
+	}
+	return d.Milliseconds(), nil
 }
 
 func (p *selection) reaches(at model.Path) bool {
@@ -122,6 +148,7 @@ func settingsOf(configured map[model.ContextID]tree.Context) (*archive.Settings,
 	limits := tree.Context{Schema: &storageSchema}
 	var all []policy
 	var copied copyRules
+	var declared pastUnits
 	for _, c := range slices.SortedFunc(maps.Values(configured), func(a, b tree.Context) int { return a.Path.Compare(b.Path) }) {
 		if c.Schema.Kind == kindStorage {
 			limits = c
@@ -129,6 +156,10 @@ func settingsOf(configured map[model.ContextID]tree.Context) (*archive.Settings,
 			if rule, err := copyRuleOf(c.SettingNamed); err == nil {
 				rule.id = c.ID
 				copied = append(copied, rule)
+			}
+		} else if c.Schema.Kind == kindUnit {
+			if u, err := pastUnitOf(c.SettingNamed); err == nil {
+				declared = append(declared, u)
 			}
 		} else if p, err := policyOf(c.SettingNamed); err == nil && c.Schema.Kind == kindPolicy {
 			all = append(all, p)
@@ -146,6 +177,7 @@ func settingsOf(configured map[model.ContextID]tree.Context) (*archive.Settings,
 		MaxBytes:  cmp.Or(limits.SettingNamed("max_bytes").Int64(), archive.FollowDisk),
 		MaxSeries: int(limits.SettingNamed("max_series").Int64()),
 		MaxRate:   int(limits.SettingNamed("max_rate").Int64()),
+		UnitsOf:   declared.of,
 		RuleOf: func(key archive.Key) *archive.Rule {
 			if key.IsCopy() {
 				if rule := copied.of(key.Address); rule != nil {

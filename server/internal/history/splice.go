@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"banyan/server/internal/history/archive"
+	"banyan/server/internal/history/archive/cadence"
 )
 
 // useCopies completes the answers of one mount from this node's copies: wholly if the owner is
@@ -18,7 +19,7 @@ func (h *History) useCopies(ctx context.Context, q *Request, keys []archive.Key,
 		if rules.of(keys[i].Address) == nil || s.Failure == NotFound || answered && !s.hasHoles(from) {
 			continue
 		}
-		copied, err := h.archive.Read(ctx, keys[i], archive.Range{From: from, Until: cmp.Or(s.Next, q.Until), Step: cmp.Or(s.Step, q.Step), Zone: q.Zone, Limit: left})
+		copied, err := h.archive.Read(ctx, keys[i], archive.Range{From: from, Until: cmp.Or(s.Next, q.Until), Step: cmp.Or(s.Step, q.Step), Zone: q.Zone, Limit: left, Cadence: q.cadence()})
 		switch {
 		case err != nil || len(copied.Points)+len(copied.Buckets) == 0:
 			continue
@@ -48,10 +49,18 @@ func (s *Series) splice(q *Request, from int64, other *archive.Result, unknown f
 		if other.Next != 0 {
 			s.Next = min(other.Next, cmp.Or(s.Next, other.Next))
 		}
+		s.Holes = append(unfilled(s.Holes, other.Points), unfilled(other.Holes, s.Points)...)
 		s.Points = splicePoints(s.Points, other.Points, from, cmp.Or(s.Next, q.Until), unknown)
 	case other.Step == s.Step:
 		s.Buckets = spliceBuckets(s.Buckets, other.Buckets, s.firstPeriod(q, from))
 	}
+}
+
+// unfilled returns the holes in which another node has no sample either.
+func unfilled(holes []cadence.Hole, others []archive.Point) []cadence.Hole {
+	return slices.DeleteFunc(holes, func(h cadence.Hole) bool {
+		return slices.ContainsFunc(others, func(p archive.Point) bool { return p.Good() && h.From <= p.Time && p.Time < h.Until })
+	})
 }
 
 // unknown reports whether a point says only that the node which answered has no history from then on.

@@ -1,8 +1,12 @@
 package history
 
 import (
+	"context"
+
 	"banyan/devices"
+	"banyan/model"
 	"banyan/server/internal/history/archive"
+	"banyan/server/internal/history/archive/fill"
 	"banyan/tree"
 )
 
@@ -12,13 +16,10 @@ func (h *History) Take(c *tree.Context, readings []devices.Reading, publish func
 	taken := make([]archive.Reading, 0, len(readings))
 	for i := range readings {
 		r := &readings[i]
-		if r.Variable < 0 || r.Variable >= len(c.Schema.Variables) {
-			continue
-		}
-		if v := &c.Schema.Variables[r.Variable]; archive.Recordable(v.Type) && (r.Value.IsNone() || r.Value.Type() == v.Type) {
+		if key, p, ok := sampleFor(c, &r.Update); ok {
 			taken = append(taken, archive.Reading{
-				Key: archive.KeyOf(c, v), Point: archive.PointOf(max(int64(r.Source)/1e6, 1), r.Value, r.Quality), Source: r.Source,
-				Timed: r.Timed, Hold: r.Hold.Milliseconds(), Published: r.Standing != devices.Superseded, Current: r.Standing == devices.Current,
+				Key: key, Point: p, Source: r.Source, Timed: r.Timed, Hold: r.Hold.Milliseconds(), Claim: claimOf(c, r, p),
+				Published: r.Standing != devices.Superseded, Current: r.Standing == devices.Current,
 			})
 		}
 	}
@@ -27,4 +28,38 @@ func (h *History) Take(c *tree.Context, readings []devices.Reading, publish func
 		return nil, err
 	}
 	return commit, err
+}
+
+// sampleFor returns false for an update that cannot be recorded.
+func sampleFor(c *tree.Context, u *devices.Update) (key archive.Key, p archive.Point, ok bool) {
+	if u.Variable < 0 || u.Variable >= len(c.Schema.Variables) {
+		return key, p, false
+	}
+	v := &c.Schema.Variables[u.Variable]
+	if !archive.Recordable(v.Type) || !u.Value.IsNone() && u.Value.Type() != v.Type {
+		return key, p, false
+	}
+	return archive.KeyOf(c, v), archive.PointOf(max(int64(u.Source)/1e6, 1), u.Value, u.Quality), true
+}
+
+func claimOf(c *tree.Context, r *devices.Reading, p archive.Point) fill.Claim {
+	if !r.Timed || r.Origin == nil {
+		return fill.Claim{}
+	}
+	claim := fill.Claim{Corrects: true, Redelivered: r.Origin.Redelivered, Source: r.Source}
+	claim.Yields = !p.HasValue() || p.Silent() || r.Quality.Level == model.Bad
+	claim.Nth, claim.Of = r.Origin.Count(c.ID, &r.Update)
+	return claim
+}
+
+// WasReplaced is as in devices.Corrector.
+func (h *History) WasReplaced(c *tree.Context, u *devices.Update) bool {
+	key, p, ok := sampleFor(c, u)
+	if !ok {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), askWithin)
+	defer cancel()
+	replaced, _ := h.archive.WasReplaced(ctx, key, p) // storing the reading will fail too, and say why
+	return replaced
 }

@@ -23,6 +23,9 @@ func tallies(node parser.Node) bool {
 
 // markBrief changes the reasons of the gaps of a series that was read from one time until another.
 func (s *source) markBrief(gaps []gap, from, until int64) []gap {
+	if s.alerting { // a logger that uploads late always lacks the newest time, and its alerts must clear
+		gaps = slices.DeleteFunc(gaps, func(g gap) bool { return g.reason == reasonNoData })
+	}
 	if !s.lenient {
 		return gaps
 	}

@@ -133,7 +133,8 @@ func (e *Engine) run(ctx context.Context, who access.Principal, q question, use 
 	if err != nil {
 		return model.Errorf(model.KindInvalid, "%w", err)
 	}
-	from.lenient = ctx.Value(existingKey{}) != nil && !tallies(written)
+	from.alerting = ctx.Value(existingKey{}) != nil
+	from.lenient = from.alerting && !tallies(written)
 	leave, err := e.admit(ctx)
 	if err != nil {
 		return err

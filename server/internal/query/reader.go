@@ -60,7 +60,7 @@ func (r *reader) readFrom(ctx context.Context, of []model.Address, w window, sil
 	}
 	for size := history.MaxAddresses; len(queue) > 0; {
 		part := queue[:min(len(queue), size)]
-		q := &history.Request{Until: w.until, Limit: history.MaxSamples, Recent: r.recent, Silent: silent}
+		q := &history.Request{Until: w.until, Limit: history.MaxSamples, Recent: r.recent, Silent: silent, Counted: w.sums()}
 		q.Addresses, q.From = make([]model.Address, len(part)), make([]int64, len(part))
 		for n, i := range part {
 			q.Addresses[n], q.From[n] = of[i], all[i].next
@@ -125,6 +125,8 @@ func (s *series) add(page *history.Series, w window) int {
 	s.holes = s.holes || page.HasHoles(s.next)
 	s.next, s.found, s.removed, s.state = page.Next, true, page.Removed, page.Result
 	s.state.Points = nil
+	s.missed = append(s.missed, page.Holes...)
+	page.Points = withoutMissedPolls(page, w)
 	before := len(s.floats)
 	s.floats = slices.Grow(s.floats, len(page.Points))
 	for i := range page.Points {
@@ -142,7 +144,7 @@ func (s *series) add(page *history.Series, w window) int {
 		s.heldBack = p.Code == model.QualityHeldBack.Code()|tree.NoValue
 		if p.Usable() {
 			number = p.Number(page.Type)
-		} else if p.IsGap() && p.Code != archive.GapNoData && p.Code != archive.GapClock { // ends of pushed series, and jumps
+		} else if p.IsGap() && w.lacks(p, page) {
 			s.beginGap(p, w)
 		}
 		s.floats = append(s.floats, promql.FPoint{T: p.Time, F: number})
@@ -188,7 +190,7 @@ func (r *reader) complete(ctx context.Context, at model.Address, w window, s *se
 	if !s.found {
 		return nil
 	}
-	if s.removed && s.inGap && s.gaps[len(s.gaps)-1].reason == reasonNotRecorded { // nothing is lacking after its end
+	if s.removed && s.inGap && slices.Contains([]string{reasonNotRecorded, reasonNoData}, s.gaps[len(s.gaps)-1].reason) { // nothing is lacking after its end
 		s.gaps = s.gaps[:len(s.gaps)-1]
 	}
 	if s.bad.reason != "" {
@@ -197,6 +199,7 @@ func (r *reader) complete(ctx context.Context, at model.Address, w window, s *se
 		}
 		s.gaps = append(s.gaps, s.bad)
 	}
+	s.addHoles(w)
 	switch off := !s.state.Recording && !s.removed && s.failure == "" && len(s.floats) == 0 && s.state.SamplesFrom == 0; {
 	case s.failure != "": // the owner is named as missing
 		s.gaps = nil

@@ -2,6 +2,7 @@ package query
 
 import (
 	"banyan/server/internal/history/archive"
+	"banyan/server/internal/history/archive/cadence"
 
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/promql"
@@ -17,6 +18,7 @@ type series struct {
 	floats []promql.FPoint
 
 	gaps    []gap
+	missed  []cadence.Hole
 	bad     gap    // from the first to the last time in which it was not good; without a reason if it always was
 	failure string // why its owner is missing
 	state   archive.Result

@@ -35,6 +35,7 @@ type source struct {
 	*reader
 	question question
 	cost     *cost
+	alerting bool // the query is that of an alert
 	lenient  bool // gaps may be brief
 	// Select is given only the matchers of a selector, so these two find it by the first of them.
 	positions    map[*labels.Matcher]posrange.Pos

@@ -58,6 +58,7 @@ var Forms = map[string]map[string]Form{
 	"model":               {"formulas": code, "records": code},
 	"task":                {"script": code, "on_event": code, "on_alert": patterns, "on_alert_clear": patterns},
 	"history-policy":      {"paths": patterns},
+	"history-unit":        {"paths": patterns},
 	"history-copy":        {"paths": patterns},
 	"remote-write":        {"paths": patterns},
 	"fleet-assignment":    {"sites": patterns},

@@ -202,7 +202,7 @@ export const SECTIONS: Section[] = [
       folder: '/history',
       noun: 'history setting',
       icon: 'explore',
-      kinds: ['history-policy', 'history-copy', 'remote-write', 'history-storage'],
+      kinds: ['history-policy', 'history-copy', 'remote-write', 'history-storage', 'history-unit'],
       columns: ['state', 'paths', 'series', 'complete_until', 'detail'],
     },
   ),

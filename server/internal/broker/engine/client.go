@@ -23,6 +23,7 @@ type Message struct {
 	Payload []byte
 	// Replayed marks a retained message that a bridge sends because it has connected. It may be old.
 	Replayed bool
+	Dup      bool // the client may have sent it before
 }
 
 // Result is what becomes of a message that a client has published.

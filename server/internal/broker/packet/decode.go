@@ -2,18 +2,18 @@ package packet
 
 // Publish is a PUBLISH packet, or a last will. Its payload is part of the decoded bytes.
 type Publish struct {
-	Topic      string // empty if an alias stands for it
-	Payload    []byte
-	QoS        byte
-	Retain     bool
-	ID         uint16
-	Properties *Properties
+	Topic       string // empty if an alias stands for it
+	Payload     []byte
+	QoS         byte
+	Retain, Dup bool
+	ID          uint16
+	Properties  *Properties
 }
 
 // DecodePublish decodes the body of a PUBLISH.
 func DecodePublish(v Version, flags byte, body []byte) (Publish, error) {
 	r := reader{rest: body}
-	p := Publish{Topic: r.text(), QoS: flags >> 1 & 3, Retain: flags&flagRetain != 0}
+	p := Publish{Topic: r.text(), QoS: flags >> 1 & 3, Retain: flags&flagRetain != 0, Dup: flags&flagDup != 0}
 	r.require(p.QoS < 3, Malformed, "the QoS is 3")
 	r.require(p.QoS > 0 || flags&flagDup == 0, ProtocolError, "a message at QoS 0 is marked as a duplicate")
 	if p.QoS > 0 {

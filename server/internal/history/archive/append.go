@@ -24,6 +24,8 @@ type Addition struct {
 	// Through is the time until which the last value is known to hold; 0 leaves it as it is. Reads
 	// show a gap from then on.
 	Through int64
+	// Corrections name the points that Insert lets replace stored ones.
+	Corrections []codec.Correction
 }
 
 // Append adds points to the buffers, and waits while those are half full: the rest is for the
@@ -48,7 +50,7 @@ func (a *Archive) Append(ctx context.Context, additions []Addition) error {
 	}
 	defer a.mu.Unlock()
 	for i := range additions {
-		add := &additions[i]
+		add := additions[i].widened()
 		s := a.inMemory(*add.Key)
 		if s == nil {
 			s = &series{}

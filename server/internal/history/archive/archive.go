@@ -45,6 +45,8 @@ type Settings struct {
 	RuleOf func(Key) *Rule
 	// Reaches is false where nothing at or below a path is recorded.
 	Reaches func(model.Path) bool
+	// UnitsOf returns what users have said about the past units of a series. It may be nil.
+	UnitsOf func(Key) []Declaration
 }
 
 // Rule is how a variable is recorded. Zeros mean every sample, for as long as it fits.
@@ -53,6 +55,10 @@ type Rule struct {
 	Interval                   time.Duration
 	Deadband                   float64
 	Retention, RollupRetention time.Duration
+	// KeepsSameTime is for senders with coarse clocks: no reading corrects another.
+	KeepsSameTime bool
+	// Expected is the interval of readings, as in cadence.Question.
+	Expected int64
 }
 
 // Archive is the history of one node's own variables, and its copies of mounted ones.
@@ -64,7 +70,8 @@ type Archive struct {
 	recorder recorder
 	keeper   keeper
 	intake   intake
-	crowded  chan struct{} // wakes the writer when the buffers should be compacted
+	expected func(Key) int64 // Rule.Expected
+	crowded  chan struct{}   // wakes the writer when the buffers should be compacted
 
 	scrapes   scrapeLog
 	snapshots remoteSnapshots
@@ -161,14 +168,15 @@ func (s *series) dropWithheld() {
 
 // Status is how recording goes.
 type Status struct {
-	Series   int   // variables being recorded
-	Full     bool  // others are not, because of MaxSeries
-	LeftOut  int   // how many those are
-	Samples  int64 // recorded since the start
-	Gaps     int64 // caused by overload or the disk since the start
-	LastGap  time.Time
-	Bytes    int64 // on disk
-	WriteErr error // why the last write failed; nil if it did not
+	Series    int   // variables being recorded
+	Full      bool  // others are not, because of MaxSeries
+	LeftOut   int   // how many those are
+	Samples   int64 // recorded since the start
+	Gaps      int64 // caused by overload or the disk since the start
+	Corrected int64 // samples of own variables that were replaced since the start
+	LastGap   time.Time
+	Bytes     int64 // on disk
+	WriteErr  error // why the last write failed; nil if it did not
 }
 
 // New makes an archive that records what is published from now on, once it runs. It does no I/O.
@@ -178,6 +186,7 @@ func New(cfg Config, settings *Settings) *Archive {
 	a := &Archive{cfg: cfg, crowded: make(chan struct{}, 1), disk: make(chan struct{}, 1), series: map[slot]*series{}}
 	a.pulses, a.changes.tick = map[uint64]*pulse{}, 1
 	a.settings.Store(settings)
+	a.expected = func(key Key) int64 { return a.settings.Load().RuleOf(key).Expected }
 	a.recorder.init(a)
 	return a
 }
@@ -245,6 +254,7 @@ func (a *Archive) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	db.Expected = a.expected
 	continues, err := a.openReplica(ctx, db)
 	if err == nil {
 		err = a.recoverFrom(ctx, db, continues)

@@ -308,7 +308,7 @@ func (r *recorder) release() {
 			if s.bindings--; s.bindings > 0 {
 				continue
 			}
-			if s.since != 0 {
+			if next := r.retyped(s.key.unpack()); s.since != 0 && (next == nil || next.bindings == 0) {
 				r.gap(s, r.now(), GapDisabled)
 			}
 			r.status.Series--

@@ -239,10 +239,10 @@ func TestValuesKeepTheirUnit(t *testing.T) {
 		var means []float64
 		for _, b := range r.result(key, Range{From: 1, Until: span.Until, Step: Hour}).Buckets {
 			if b.Count > 0 {
-				means = append(means, b.Mean())
+				means = append(means, b.Sum/float64(b.Count))
 			}
 		}
-		if !slices.Equal(means, []float64{1, 1500}) { // the hours in which the unit changed have none
+		if !slices.Equal(means, []float64{1, 1, 1500, 1500}) {
 			t.Errorf("means %v", means)
 		}
 		r.put(2, "/devices/p", ports(1, "kW"))

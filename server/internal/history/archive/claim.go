@@ -55,8 +55,18 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimed, err erro
 	if r.Timed && p.Time > s.clock(now) {
 		s.ahead = p.Time
 	}
+	sameMillisecond := r.Source != s.source && millis(r.Source) == millis(s.source)
+	if rule.KeepsSameTime || sameMillisecond {
+		r.Claim = fill.Claim{}
+	}
+	if other := a.retyped(r.Key); other != nil {
+		s.fence = max(s.fence, other.last.Time, other.fence)
+	}
+
 	if now = s.clock(now); r.Current {
-		c = a.claimCurrent(s, rule, r, p, head, now)
+		if c = a.claimCurrent(s, rule, r, p, head, now); c.late.Time == p.Time {
+			c.late.Claim = r.Claim
+		}
 		if r.Timed { // only a sender's own times can show that nothing was missed before
 			c.late.Hold = hold
 		}
@@ -72,7 +82,10 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimed, err erro
 	if r.Published && until > s.last.Time && (p.Time > s.last.Time || s.last.Silent()) {
 		s.last, s.withheld, s.fence = Point{Time: until, Code: GapNoData}, nil, max(s.fence, until)
 	}
-	return claimed{recorded: true, late: fill.Reading{Point: p, Hold: hold, Until: until}}, nil
+	if r.Claim.Corrects { // the next one with this time must not overtake it
+		s.fence = max(s.fence, p.Time)
+	}
+	return claimed{recorded: true, late: fill.Reading{Point: p, Hold: hold, Until: until, Claim: r.Claim}}, nil
 }
 
 // claimCurrent is claim for a reading that is the live value now.
@@ -83,7 +96,15 @@ func (a *Archive) claimCurrent(s *series, rule *Rule, r *Reading, p Point, head 
 		end, s.fence = 0, 0
 	}
 	again := r.Timed && millis(r.Source) == millis(s.source) && s.since != 0 && !s.last.Silent()
+	settled := p == s.last && s.fence < p.Time
+	corrects := r.Claim.Corrects && p.Time <= s.last.Time && !settled
 	switch {
+	case again && corrects && r.Claim.Yields: // the recorder will note that the live value is bad
+		return c
+	case again && corrects:
+		s.taken, s.fence = head, max(s.fence, s.last.Time)
+		c.late = fill.Reading{Point: p, Until: max(now, end) + 1, Live: true}
+		return c
 	case again && p.SameAs(s.last):
 		if s.taken, s.source = head, r.Source; s.last.Time <= s.fence { // it was left to a commit, which may have failed
 			c.late = fill.Reading{Point: s.last, Until: max(now, end) + 1, Live: true}
@@ -106,7 +127,11 @@ func (a *Archive) claimCurrent(s *series, rule *Rule, r *Reading, p Point, head 
 		a.status.Samples++
 		c.lead = p.Time - now
 	case p.Time <= s.last.Time && !s.last.Silent():
-		// History has something newer. The recorder will note that this is the live value all the same.
+		// History has something newer. The recorder will note that this is the live value all the same,
+		// unless it expires by itself: a sum would count it twice.
+		if r.Claim.Corrects && r.Hold >= maxLead {
+			s.taken, s.source = head, r.Source
+		}
 		c.late = fill.Reading{Point: p, Until: fill.ValidUntil(p.Time, cmp.Or(r.Hold, defaultHold), now)}
 		return c
 	default:
@@ -152,10 +177,8 @@ func (a *Archive) inserted(all []insertion) {
 const maxLookBack = 16
 
 // around returns the stored points next to each of some ordered times: from the last one before it
-// that is not silent to the first such one after it. end is the time of the series' newest point.
-// The disk lock is held.
-func (a *Archive) around(ctx context.Context, key Key, times []Point) (near []Point, end int64, err error) {
-	v, err := a.view(ctx, key)
+// that is not silent to the first such one after it. The disk lock is held.
+func around(ctx context.Context, v *disk.View, times []Point) (near []Point, err error) {
 	v.Newest = Point{} // it may stand for a reading that is still to be stored
 	for len(times) > 0 && err == nil {
 		from := times[0].Time
@@ -188,5 +211,5 @@ func (a *Archive) around(ctx context.Context, key Key, times []Point) (near []Po
 	if errors.Is(err, codec.ErrDamaged) {
 		err = nil // the merge drops such a block
 	}
-	return codec.InOrder(near), v.Tail().Time, err
+	return codec.InOrder(near), err
 }

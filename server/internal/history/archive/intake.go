@@ -30,6 +30,7 @@ type Reading struct {
 	Hold   int64      // how long it is valid if no other follows; 0 if that is not known
 	// Published says that the tree gets it. Current adds that it is not so old as to be stale there.
 	Published, Current bool
+	Claim              fill.Claim // of a timed reading
 }
 
 // intake groups the readings of many senders into commits.
@@ -133,15 +134,18 @@ func (a *Archive) storeTaken(ctx context.Context, late map[Key][]fill.Reading) e
 	// A sample that is appended between the plan and the insertion may take the millisecond that was
 	// planned for a reading. The next round finds it another, and sees the others as repeats.
 	for ctx.Err() == nil {
-		additions, fresh := make([]Addition, 0, len(late)), 0
+		plans, fresh := make([]planned, 0, len(late)), 0
 		for key, readings := range late {
-			add, f, err := a.plan(ctx, key, readings, false)
+			p, err := a.plan(ctx, key, readings, false)
 			if err != nil {
 				return err
 			}
-			additions, fresh = append(additions, add), fresh+f.Fresh
+			plans, fresh = append(plans, p), fresh+p.Added
+			for i := range readings {
+				readings[i].Redelivered = true
+			}
 		}
-		if added, err := a.insertEverywhere(ctx, additions); err != nil || added >= fresh {
+		if done, err := a.carryOut(ctx, plans); err != nil || done.Added >= fresh {
 			return err
 		}
 	}

@@ -17,7 +17,7 @@ const insertPoints = 20_000
 
 // Insert stores points of any series, recorded ones too, at their own times and in any order. They
 // are on disk when it returns, and repeating it changes nothing: a stored sample wins over another of
-// the same time.
+// the same time, unless that is a later correction.
 //
 // An addition with Through is all that happened from its first point until then. Where one of its
 // samples holds, the stored marks of silence (see Point.Silent) are removed.
@@ -57,6 +57,8 @@ type insertion struct {
 	points []Point
 	hidden []int64 // the times of the marks of silence that it removes
 	behind bool    // it begins before the end of the series
+
+	corrections []codec.Correction
 }
 
 // insertSome stores additions in one transaction. The disk lock is held.
@@ -64,15 +66,19 @@ func (a *Archive) insertSome(ctx context.Context, additions []Addition) (added i
 	var all []insertion
 	var revised []Key
 	for _, add := range additions {
-		in := insertion{key: *add.Key, points: codec.InOrder(slices.Clone(add.Points))}
+		in := insertion{key: *add.Key, points: codec.InOrder(slices.Clone(add.Points)), corrections: add.Corrections}
 		if len(in.points) == 0 {
 			continue
 		}
-		stored, end, err := a.around(ctx, in.key, in.points)
+		v, err := a.view(ctx, in.key)
 		if err != nil {
 			return 0, err
 		}
-		in.behind, in.hidden = in.points[0].Time <= end, fill.HiddenBy(in.points, add.Through, stored)
+		stored, err := around(ctx, &v, in.points)
+		if err != nil {
+			return 0, err
+		}
+		in.behind, in.hidden = in.points[0].Time <= v.Tail().Time, fill.HiddenBy(in.points, add.Through, stored)
 		if n := len(stored); n > 0 && stored[n-1].Code == GapDeleted {
 			in.behind = true // what was deleted may have been sent on
 		}
@@ -98,8 +104,9 @@ func (a *Archive) insertSome(ctx context.Context, additions []Addition) (added i
 	a.inserted(all)
 	for i := range all {
 		a.noteChanged(all[i].key)
+		err = errors.Join(err, a.followCorrections(context.WithoutCancel(ctx), all[i].key, all[i].corrections))
 	}
-	return added, nil
+	return added, err
 }
 
 func (a *Archive) insertOne(ctx context.Context, tx *disk.Tx, in *insertion) (added int, err error) {
@@ -113,7 +120,7 @@ func (a *Archive) insertOne(ctx context.Context, tx *disk.Tx, in *insertion) (ad
 		a.cfg.Log.Error("a damaged block of history was dropped", "variable", in.key.Address)
 	}
 	if err == nil {
-		err = tx.NoteUnit(ctx, in.key)
+		err = errors.Join(tx.Correct(ctx, in.key, in.points, in.corrections), tx.NoteUnit(ctx, in.key))
 	}
 	if err != nil || !in.behind || in.key.IsCopy() || added+len(in.hidden) == 0 {
 		return added, err
@@ -130,6 +137,7 @@ type Imported struct {
 	Added int
 	// Conflicting were skipped because the series, or the import itself, has another sample at their time.
 	Conflicting int
+	Replaced    int // stored samples, if the import asks for that
 }
 
 // Import is ImportSamples for those who need only the number of new samples.
@@ -151,6 +159,7 @@ type Part struct {
 	Hold      int64
 	Following int64 // samples in later parts, which need room too
 	DryRun    bool  // nothing is stored
+	Replace   bool  // its samples correct the stored ones of their times
 }
 
 // ImportPart is ImportSamples for a part of an import.
@@ -161,53 +170,21 @@ func (a *Archive) ImportPart(ctx context.Context, key Key, part Part) (imported 
 		if err := rule.checkAge(key.Type, p.Time, now); err != nil {
 			return imported, err
 		}
-		readings[i] = fill.Reading{Point: p, Hold: hold, Until: fill.ValidUntil(p.Time, hold, now)}
+		readings[i] = fill.Reading{Point: p, Hold: hold, Until: fill.ValidUntil(p.Time, hold, now), Claim: fill.Claim{Corrects: part.Replace}}
 	}
 	a.intake.turn.Lock()
 	defer a.intake.turn.Unlock()
-	add, f, err := a.fit(ctx, key, readings, true)
-	if err == nil && f.Fresh > 0 {
-		err = a.checkRoom(ctx, add, 1+float64(part.Following)/float64(len(readings)))
+	p, err := a.fit(ctx, key, readings, true)
+	if err == nil && p.Added > 0 {
+		err = a.checkRoom(ctx, p.filled, 1+float64(part.Following)/float64(len(readings)))
 	}
 	if err != nil {
 		return imported, err
 	} else if part.DryRun {
-		return Imported{f.Fresh, f.Conflicting}, a.cfg.Writable()
+		return p.Imported, a.cfg.Writable()
 	}
-	a.fenceOff(add)
-	imported.Conflicting = f.Conflicting
-	imported.Added, err = a.insertEverywhere(ctx, []Addition{add})
-	return imported, err
-}
-
-// plan works out the addition that stores late readings of a series, and reserves its times.
-func (a *Archive) plan(ctx context.Context, key Key, readings []fill.Reading, imported bool) (add Addition, f fill.Filling, err error) {
-	if add, f, err = a.fit(ctx, key, readings, imported); err == nil {
-		a.fenceOff(add)
-	}
-	return add, f, err
-}
-
-// fit is plan without any effect.
-func (a *Archive) fit(ctx context.Context, key Key, readings []fill.Reading, imported bool) (add Addition, f fill.Filling, err error) {
-	times := make([]Point, len(readings))
-	for i := range readings {
-		times[i].Time = readings[i].Time
-	}
-	var stored []Point
-	err = a.withDisk(ctx, false, func() (err error) {
-		if stored, _, err = a.around(ctx, key, codec.InOrder(times)); err == nil {
-			readings, err = a.inUnitOfTheirTime(ctx, key, readings, imported)
-		}
-		return err
-	})
-	if err != nil {
-		return add, f, err
-	}
-	f = fill.Filling{Stored: stored, Imported: imported}
-	add.Key = &key
-	add.Points, add.Through = f.Fill(f.Place(readings))
-	return add, f, err
+	a.fenceOff(p.filled)
+	return a.carryOut(ctx, []planned{p})
 }
 
 // checkAge refuses a time of which neither a sample nor a rollup would be kept.

@@ -16,7 +16,7 @@ type Backfilled struct {
 // Backfill is ImportSamples for many series in few transactions. Samples beyond retention are
 // skipped, and the others stored. The keys are distinct, and Through is not used.
 func (a *Archive) Backfill(ctx context.Context, late []Addition, hold int64) (done Backfilled, err error) {
-	now, additions := a.now(), make([]Addition, 0, len(late))
+	now, plans := a.now(), make([]planned, 0, len(late))
 	a.intake.turn.Lock()
 	defer a.intake.turn.Unlock()
 	for _, one := range late {
@@ -31,12 +31,12 @@ func (a *Archive) Backfill(ctx context.Context, late []Addition, hold int64) (do
 		if len(readings) == 0 {
 			continue
 		}
-		add, f, err := a.plan(ctx, *one.Key, readings, true)
+		p, err := a.plan(ctx, *one.Key, readings, true)
 		if err != nil {
 			return done, err
 		}
-		additions, done.Conflicting = append(additions, add), done.Conflicting+f.Conflicting
+		plans = append(plans, p)
 	}
-	done.Added, err = a.insertEverywhere(ctx, additions)
+	done.Imported, err = a.carryOut(ctx, plans)
 	return done, err
 }

@@ -9,6 +9,7 @@ import (
 
 	"banyan/internal/seedtest"
 	"banyan/model"
+	"banyan/server/internal/history/archive/fill"
 	"banyan/tree"
 )
 
@@ -18,6 +19,7 @@ const lateHold = 5 * 60_000
 type sender struct {
 	*rig
 	began, newest int64
+	claim         fill.Claim
 }
 
 func newSender(t *testing.T) *sender {
@@ -35,6 +37,7 @@ func (s *sender) live(at int64, v float64, quality model.Quality) uint64 {
 
 func (s *sender) take(at int64, v float64) error {
 	r := Reading{Key: keyOf(model.TypeFloat64), Point: number(at, v), Source: model.Time(at * 1e6), Timed: true, Hold: lateHold, Published: at >= s.newest}
+	r.Claim = s.claim
 	r.Current, s.newest = r.Published && s.now()-at <= lateHold, max(s.newest, at)
 	commit, err := s.Take([]Reading{r}, func() uint64 {
 		switch {
@@ -222,7 +225,7 @@ func TestImportIntoRecordedTime(t *testing.T) {
 		samples = append(samples, number(s.minute(m), m))
 	}
 	samples[3] = number(s.minute(30), 99)
-	for _, want := range []Imported{{3, 1}, {0, 1}} {
+	for _, want := range []Imported{{3, 1, 0}, {0, 1, 0}} {
 		if got, err := s.ImportSamples(t.Context(), keyOf(model.TypeFloat64), slices.Clone(samples), lateHold); err != nil || got != want {
 			t.Fatalf("got %+v, want %+v: %v", got, want, err)
 		}
@@ -240,7 +243,7 @@ func TestImportAmongManySamples(t *testing.T) {
 	}
 	s.must(s.Insert(t.Context(), []Addition{{Key: &key, Points: dense}}))
 	sparse := []Point{number(dense[5].Time+500, 2), dense[1500], number(dense[2900].Time, 2), number(dense[2950].Time+500, 2)}
-	if got, err := s.ImportSamples(t.Context(), key, sparse, lateHold); err != nil || got != (Imported{2, 1}) {
+	if got, err := s.ImportSamples(t.Context(), key, sparse, lateHold); err != nil || got != (Imported{2, 1, 0}) {
 		t.Fatalf("got %+v: %v", got, err)
 	}
 	if all := s.all(model.TypeFloat64, 5000); len(all) != 3002 || slices.ContainsFunc(all, Point.IsGap) {

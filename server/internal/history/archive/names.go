@@ -21,6 +21,8 @@ type (
 	Ended     = disk.Ended
 	Revision  = disk.Revision
 	UnitSince = disk.UnitSince
+
+	Declaration = disk.Declaration
 )
 
 // Their constants.

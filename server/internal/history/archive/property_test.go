@@ -46,6 +46,8 @@ func TestRollupsEqualAPlainComputation(t *testing.T) {
 			for range 30 {
 				s.measure()
 				s.deliver()
+				s.correct()
+				s.retype()
 				s.disturb()
 				s.check()
 			}
@@ -102,11 +104,29 @@ func (s *story) deliver() {
 		for _, p := range part {
 			s.told[p.Time] = p
 		}
-		if additions := []Addition{{Key: &s.key, Points: part}}; s.rng.IntN(2) == 0 {
+		if additions := []Addition{{Key: &s.key, Points: codec.Retype(part, model.TypeFloat64, s.key.Type)}}; s.rng.IntN(2) == 0 {
 			s.must(s.Insert(s.t.Context(), additions))
 		} else {
 			s.must(s.Append(s.t.Context(), additions))
 		}
+	}
+}
+
+// correct gives some readings other values.
+func (s *story) correct() {
+	for _, p := range s.points() {
+		if s.rng.IntN(200) > 0 || !p.Good() || p.Time <= s.cut+Day {
+			continue
+		}
+		s.told[p.Time] = number(p.Time, float64(s.rng.IntN(1000))/2)
+		s.replace(s.key, codec.Retype([]Point{s.told[p.Time]}, model.TypeFloat64, s.key.Type)...)
+	}
+}
+
+// retype sometimes changes the variable between whole numbers and decimals.
+func (s *story) retype() {
+	if s.rng.IntN(3) == 0 {
+		s.key, _ = s.key.Retyped()
 	}
 }
 
@@ -135,7 +155,7 @@ func (s *story) disturb() {
 		p := s.points()[s.rng.IntN(len(s.told))]
 		from, until := max(s.points()[0].Time, p.Time-s.rng.Int64N(1<<s.rng.IntN(28))), p.Time+1+s.rng.Int64N(1<<s.rng.IntN(28))
 		kept, err := s.Read(ctx, s.key, Range{From: 1, Until: 2, Limit: 1})
-		if s.must(err); codec.BucketOf(p, s.key.Type).Count == 0 || from <= s.cut+Day && !s.careless || from < kept.KeptFrom {
+		if s.must(err); codec.BucketOf(p, model.TypeFloat64).Count == 0 || from <= s.cut+Day && !s.careless || from < kept.KeptFrom {
 			return
 		}
 		want := 0
@@ -197,7 +217,7 @@ func (s *story) check() {
 	}
 	from := max(got.SamplesFrom, s.began)
 	samples, err := s.Read(s.t.Context(), s.key, Range{From: from + 1, Until: math.MaxInt64, Limit: math.MaxInt})
-	if s.must(err); !slices.Equal(samples.Points, all[max(0, codec.FirstFrom(all, from+1)-1):]) {
+	if s.must(err); !slices.Equal(codec.Retype(samples.Points, s.key.Type, model.TypeFloat64), all[max(0, codec.FirstFrom(all, from+1)-1):]) {
 		s.t.Fatalf("the %d points from %d on are not those that were sent", len(samples.Points), from)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"banyan/server/internal/history/archive/cadence"
 	"banyan/server/internal/history/archive/disk"
 )
 
@@ -58,8 +59,8 @@ func (a *Archive) ReadMany(ctx context.Context, keys []Key, ranges []Range, limi
 
 func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Result) error {
 	key, now, from, scratch := v.Asked, a.now(), r.From, v.DB
-	if r.Step != 0 {
-		from = 0 // periods begin earlier, and rollups may end earlier
+	if r.Step != 0 || r.Cadence == cadence.Counted {
+		from = 0 // periods begin earlier, rollups may end earlier, and intervals are learnt from earlier points
 	}
 	if scratch == nil {
 		scratch = &disk.DB{}
@@ -78,6 +79,7 @@ func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Resul
 	if cap(v.Buffered) <= 4*disk.BlockRows {
 		scratch.Points = v.Buffered
 	}
+	a.describe(v, r, result)
 	if result.Recording = v.Recording; r.Step != 0 {
 		err = v.Buckets(ctx, r, now, result)
 	} else if _, err = v.Reach(ctx, now, result); err == nil {
@@ -87,8 +89,12 @@ func (a *Archive) read(ctx context.Context, v *disk.View, r Range, result *Resul
 		} else {
 			scratch.Found = nil
 		}
+		err = cmp.Or(err, v.ApplyCadence(ctx, r, now, result))
+		v.Conversion.Points(result.Points)
 	}
-	a.describe(v, r, result)
+	if err == nil {
+		result.Corrected, err = v.CountCorrections(ctx, r.From, cmp.Or(result.Next, r.Until))
+	}
 	a.markHoles(key, r, result)
 	a.markLost(key, r, result)
 	return err
@@ -107,7 +113,7 @@ func (a *Archive) describe(v *disk.View, r Range, result *Result) {
 	if r.AnyUnit {
 		result.Units = v.Spans
 	} else {
-		result.Convert(key.Type, v.Spans, Periods{Step: result.Step, Zone: r.Zone})
+		v.Conversion = a.conversionOf(v, result.Unit)
 	}
 }
 
@@ -122,12 +128,15 @@ func (a *Archive) view(ctx context.Context, key Key) (v disk.View, err error) {
 
 // look begins a view with what is in memory, and reports whether that is being stored. mu is held.
 func (a *Archive) look(v *disk.View, db *disk.DB, key Key) (storing bool) {
-	*v = disk.View{DB: db, Asked: key, Typ: key.Type, Recording: key.Via == disk.ViaReceiver, Full: a.status.Full}
+	*v = disk.View{DB: db, Asked: key, Typ: key.Type, Recording: key.Via == disk.ViaReceiver, Full: a.status.Full, Expected: a.expected}
+	if other := a.retyped(key); other != nil {
+		v.Retyped, storing = other.snapshot(), other.storing
+	}
 	s := a.inMemory(key)
 	if s == nil {
-		return false
+		return storing
 	}
 	v.Memory, v.Newest, v.Unit, v.Bound = s.snapshot(), s.last, s.unit, s.bindings > 0
 	v.Recording = v.Recording || v.Bound
-	return s.storing
+	return storing || s.storing
 }

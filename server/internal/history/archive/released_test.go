@@ -35,7 +35,8 @@ func TestFileOfReleaseOpensWhole(t *testing.T) {
 		for _, k := range []Key{keyOf(model.TypeFloat64), keyOf(model.TypeString), keyOf(model.TypeInt64), keyOf(model.TypeBool), copied, received} {
 			result, err := r.Read(t.Context(), k, Range{From: 1, Until: math.MaxInt64, Limit: 10_000})
 			r.must(err)
-			fmt.Fprintln(&got, k.Name, k.Via, len(result.Points), crc32.ChecksumIEEE(fmt.Append(nil, result.Points)))
+			printed := strings.ReplaceAll(fmt.Sprint(result.Points), " false}", "}") // the release had no field Float
+			fmt.Fprintln(&got, k.Name, k.Via, len(result.Points), crc32.ChecksumIEEE([]byte(printed)))
 		}
 		result, err := r.Read(t.Context(), keyOf(model.TypeFloat64), Range{From: 1, Until: now, Step: Hour})
 		r.must(err)

@@ -65,8 +65,9 @@ func (a *Archive) shipInsert(additions []Addition) (done func()) {
 		return func() {}
 	}
 	done = a.Replica().Inserting()
-	for _, add := range additions {
-		a.Replica().Add(ship.Part{Key: add.Key.Text(), Points: convert[ship.Point](add.Points), Through: add.Through, Inserted: true})
+	for i := range additions {
+		add := additions[i].widened()
+		a.Replica().Add(ship.Part{Key: add.Key.Text(), Points: convert[ship.Point](add.Points), Through: add.Through, Inserted: true, Corrections: add.Corrections})
 	}
 	return done
 }

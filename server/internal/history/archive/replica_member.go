@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -64,7 +65,10 @@ func (m member) Store(ctx context.Context, parts []ship.Part, current bool) (err
 		var appended, inserted []Addition
 		for kind := parts[0].Inserted; len(parts) > 0 && parts[0].Inserted == kind; parts = parts[1:] {
 			key, err := m.locate(parts[0].Key)
-			add := Addition{Key: &key, Points: convert[Point](parts[0].Points), Through: parts[0].Through}
+			add := Addition{Key: &key, Points: convert[Point](parts[0].Points), Through: parts[0].Through, Corrections: parts[0].Corrections}
+			if err == nil && kind && current {
+				err = m.preferLeader(ctx, &add)
+			}
 			if err == nil && !kind && !current && add.Through != 0 {
 				var tail Tail
 				if tail, err = m.Tail(ctx, key); tail.Through >= add.Through {
@@ -99,6 +103,9 @@ func (member) Covers(d *ship.Deletion, text string) bool {
 	}
 	deleted, err := disk.ParseKey(d.Key)
 	key, failure := disk.ParseKey(text)
+	if other, ok := key.Retyped(); ok && other.Type == deleted.Type {
+		key = other
+	}
 	return err == nil && failure == nil && key.Via == deleted.Via && (key.Identity() == deleted.Identity() || key.Place() == deleted.Place())
 }
 
@@ -178,14 +185,20 @@ func (m member) Scan(ctx context.Context, part *ship.Swept, from, until int64, l
 			for _, span := range v.Spans {
 				part.Units = codec.AppendText(binary.AppendUvarint(part.Units, uint64(span.Time)), span.Unit)
 			}
-			return v.Scan(ctx, from, until, func(p Point) bool {
-				if limit <= 0 && len(part.Points) > 0 {
+			var points []Point
+			err := v.Scan(ctx, from, until, func(p Point) bool {
+				if limit <= 0 && len(points) > 0 {
 					next = p.Time
 				} else if p.Time >= from {
-					part.Points, limit = append(part.Points, ship.Point(p)), limit-p.Cost()
+					points, limit = append(points, p), limit-p.Cost()
 				}
 				return next == 0
 			})
+			add := (&Addition{Key: &key, Points: points}).widened()
+			if part.Key, part.Points = add.Key.Text(), convert[ship.Point](add.Points); err == nil {
+				part.Corrections, err = v.Corrections(ctx, from, cmp.Or(next, until))
+			}
+			return err
 		})
 	}
 	if err == nil && next == 0 && v.Expired > 0 && part.From <= v.Expired {
@@ -220,7 +233,9 @@ func (m member) Merge(ctx context.Context, parts []ship.Swept, covered int64) (e
 	for i := 0; i < len(parts) && err == nil; i++ {
 		p := &parts[i]
 		err = m.adoptRollups(ctx, keys[i], Coarse{Days: p.Days, Hours: p.Hours, Expired: p.Expired, HoursFrom: p.HoursFrom, KeptFrom: p.KeptFrom})
-		m.noteChanged(keys[i])
+		if m.noteChanged(keys[i]); err == nil && len(p.Corrections) > 0 {
+			err = m.withDisk(ctx, true, func() error { return m.followCorrections(ctx, keys[i], p.Corrections) })
+		}
 	}
 	return err
 }
@@ -231,7 +246,7 @@ func (m member) mergeSwept(ctx context.Context, tx *disk.Tx, key Key, part *ship
 	if n := len(fresh); err == nil && n > 0 && fresh[0].Time <= before.Last {
 		var own []ship.Point
 		var void []int64
-		err = tx.EachPoint(ctx, before.ID, key.Type, fresh[0].Time-Hour, fresh[n-1].Time+1, func(p Point) { own = append(own, ship.Point(p)) })
+		err = tx.EachPoint(ctx, &before, key.Type, fresh[0].Time-Hour, fresh[n-1].Time+1, func(p Point) { own = append(own, ship.Point(p)) })
 		isGap := func(p ship.Point) bool { return Point(p).IsGap() }
 		isRemoved := func(p ship.Point) bool {
 			return p.Time > max(part.Points[0].Time, part.Expired) && p.Time < covered && !isGap(p) && Point(p).Silent()
@@ -247,6 +262,9 @@ func (m member) mergeSwept(ctx context.Context, tx *disk.Tx, key Key, part *ship
 		return err
 	}
 	added, err := tx.Merge(ctx, key, convert[Point](fresh), through)
+	if err == nil {
+		err = tx.Correct(ctx, key, convert[Point](part.Points), part.Corrections)
+	}
 	if identity := key.Identity(); err == nil && (part.Units != nil || part.Expired != 0) {
 		// The list of units only grows, so the longer one is the newer. Rollups bring their own expiry.
 		const update = "UPDATE series SET units = iif(coalesce(length(units), 0) < length(?1), ?1, units), expired = iif(?2, expired, max(expired, ?3)) WHERE identity = ?4"

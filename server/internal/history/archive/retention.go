@@ -46,30 +46,39 @@ func (a *Archive) expire(ctx context.Context, settings *Settings) error {
 	return nil
 }
 
-// expireNext applies retention to some series after an ID, and returns the last ID.
+// expireNext applies retention and declared units to some series after an ID, and returns the last ID.
 func (a *Archive) expireNext(ctx context.Context, tx *disk.Tx, after int64, settings *Settings) (_ int64, more bool, err error) {
 	type limited struct {
-		id   int64
-		rule *Rule
-		key  Key
+		id       int64
+		rule     *Rule
+		key      Key
+		declared bool // its past has declared units, or had some
 	}
 	var found []limited
 	var text string
-	err = disk.EachRow(ctx, tx, "SELECT id, key FROM series WHERE id > ? ORDER BY id LIMIT 4096", []any{after}, []any{&after, &text}, func() error {
+	var declared bool
+	err = disk.EachRow(ctx, tx, "SELECT id, key, declared != 0 FROM series WHERE id > ? ORDER BY id LIMIT 4096", []any{after}, []any{&after, &text, &declared}, func() error {
 		more = true
 		key, err := disk.ParseKey(text)
 		if err != nil {
 			return err
 		}
-		if rule := settings.RuleOf(key); rule.Retention > 0 || rule.RollupRetention > 0 {
-			if found = append(found, limited{after, rule, key}); len(found) == batchSeries {
+		declared = declared || len(settings.declared(key)) > 0
+		if rule := settings.RuleOf(key); rule.Retention > 0 || rule.RollupRetention > 0 || declared {
+			if found = append(found, limited{after, rule, key, declared}); len(found) == batchSeries {
 				return disk.ErrEnough
 			}
 		}
 		return nil
 	})
 	for i := 0; i < len(found) && err == nil; i++ {
-		err = a.expireSeries(ctx, tx, found[i].id, found[i].rule, found[i].key)
+		f := &found[i]
+		if f.declared {
+			err = tx.NoteDeclared(ctx, f.key, settings.declared(f.key))
+		}
+		if err == nil && f.rule.Retention+f.rule.RollupRetention != 0 {
+			err = a.expireSeries(ctx, tx, f.id, f.rule, f.key)
+		}
 	}
 	if err == nil && !more {
 		_, err = tx.ExecContext(ctx, "DELETE FROM cursors WHERE time < ?", a.cutoff(forgetCursorsAfter))

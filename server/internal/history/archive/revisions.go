@@ -12,11 +12,17 @@ func (a *Archive) Revisions(ctx context.Context, after int64, limit int) (list [
 		if a.db == nil {
 			return nil
 		}
-		const query = "SELECT number, key, first, until, deleted FROM revisions WHERE number > ? ORDER BY number LIMIT ?"
+		const query = "SELECT number, key, first, until, deleted, corrected FROM revisions WHERE number > ? ORDER BY number LIMIT ?"
 		var r Revision
 		var key string
-		return disk.EachRow(ctx, a.db.SQL, query, []any{after, limit}, []any{&r.Number, &key, &r.From, &r.Until, &r.Deleted}, func() (err error) {
-			r.Key, err = disk.ParseKey(key)
+		return disk.EachRow(ctx, a.db.SQL, query, []any{after, limit}, []any{&r.Number, &key, &r.From, &r.Until, &r.Deleted, &r.Corrected}, func() (err error) {
+			if r.Key, err = disk.ParseKey(key); err == nil && r.Corrected {
+				// A sink withdraws the range, so it must have nothing that cannot be read again.
+				var s disk.Series
+				s, err = a.db.FindSeries(ctx, a.db.SQL, r.Key)
+				r.From = max(r.From, s.Expired+1)
+				r.Corrected = r.From < r.Until
+			}
 			list = append(list, r)
 			return err
 		})

@@ -183,12 +183,11 @@ func (a *Archive) storeBuffers(ctx context.Context, keys ...Key) error {
 	var list []*series
 	a.mu.Lock()
 	for _, key := range keys {
-		if s := a.inMemory(key); s != nil && (len(s.buffer) > 0 || s.through != 0) && !s.storing {
-			s.storing, list = true, append(list, s)
+		for _, s := range []*series{a.inMemory(key), a.retyped(key)} {
+			if s != nil && (len(s.buffer) > 0 || s.through != 0) {
+				list = append(list, s)
+			}
 		}
-	}
-	for _, s := range list {
-		s.storing = false
 	}
 	a.mu.Unlock()
 	for len(list) > 0 {
@@ -203,47 +202,81 @@ func (a *Archive) storeBuffers(ctx context.Context, keys ...Key) error {
 
 // compactSome compacts the first series of a list, and returns how many. The same transaction notes
 // in the journal that their buffers are empty, so a point is never in both. The disk lock is held.
-func (a *Archive) compactSome(ctx context.Context, list []*series) (int, error) {
-	var buffers []disk.Snapshot
-	var keys []Key
+func (a *Archive) compactSome(ctx context.Context, list []*series) (n int, err error) {
+	var groups [][]takenBuffer
 	var cleared journal.Row
 	a.mu.Lock()
-	for size := 0; len(buffers) < min(len(list), batchSeries) && size < batchBytes; {
-		s := list[len(buffers)]
-		a.endRun(s)
-		buffers, keys, size, s.storing = append(buffers, s.snapshot()), append(keys, s.key.unpack()), size+len(s.buffer), true
-		if s.number != 0 {
-			cleared.Add(&journal.Part{Number: s.number, Cleared: true, Placed: s.placed()})
+	for size := 0; n < min(len(list), batchSeries) && size < batchBytes; n++ {
+		var group []takenBuffer
+		for _, s := range a.storedWith(list[n]) {
+			if s.storing {
+				continue
+			}
+			a.endRun(s)
+			group = append(group, takenBuffer{s, s.key.unpack(), s.snapshot()})
+			size += len(s.buffer)
+			if s.storing = true; s.number != 0 {
+				cleared.Add(&journal.Part{Number: s.number, Cleared: true, Placed: s.placed()})
+			}
 		}
+		groups = append(groups, group)
 	}
 	a.mu.Unlock()
-	err := a.write(ctx, a.db, func(ctx context.Context, tx *disk.Tx) error {
-		var points []Point
-		for i, b := range buffers {
-			decoded, units, err := b.Decode(points[:0], keys[i].Type, 0)
-			if points = decoded; err == nil {
-				err = a.mergeBuffer(ctx, tx, keys[i], points, b.Through)
-			}
-			if err == nil {
-				err = tx.AddUnits(ctx, keys[i], units)
-			}
-			if err != nil {
-				return err
-			}
+
+	err = a.write(ctx, a.db, func(ctx context.Context, tx *disk.Tx) error {
+		if err := a.mergeBuffers(ctx, tx, groups); err != nil {
+			return err
 		}
 		return tx.AddRow(ctx, cleared.Data)
 	})
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for i, b := range buffers {
-		if list[i].storing = false; err == nil {
-			a.cut(list[i], b)
+	for _, b := range slices.Concat(groups...) {
+		if b.of.storing = false; err == nil {
+			a.cut(b.of, b.Snapshot)
 		}
 	}
 	if a.stored++; err != nil {
 		return 0, err
 	}
-	return len(buffers), nil
+	return n, nil
+}
+
+// takenBuffer is a buffer that a transaction stores.
+type takenBuffer struct {
+	of  *series
+	key Key
+	disk.Snapshot
+}
+
+// mergeBuffers stores buffers, which are grouped as by storedWith.
+func (a *Archive) mergeBuffers(ctx context.Context, tx *disk.Tx, groups [][]takenBuffer) error {
+	var points []Point
+	for _, group := range groups {
+		var marks []UnitSince
+		var key Key
+		var through int64
+		for _, b := range group {
+			decoded, units, err := b.Decode(points[:0], b.key.Type, 0)
+			key, through = b.key, max(through, b.Through)
+			if points = decoded; err == nil {
+				err = a.mergeBuffer(ctx, tx, key, points, through)
+			}
+			if err != nil {
+				return err
+			}
+			marks = append(marks, units...)
+		}
+
+		if len(group) > 1 {
+			disk.SortUnits(marks)
+		}
+		if err := tx.AddUnits(ctx, key, marks); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // cut removes what was stored from the beginning of a buffer. mu is held.

@@ -44,7 +44,8 @@ type Change struct {
 type Revision struct {
 	At                  model.Address
 	Number, From, Until int64
-	Deleted             bool
+	Deleted             bool // what was read of it is void
+	Corrected           bool // because samples were replaced
 }
 
 func shortHash(s *model.Schema) uint64 { return binary.BigEndian.Uint64(s.Hash[:]) }

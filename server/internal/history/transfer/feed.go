@@ -93,7 +93,7 @@ func (*Feed) settle(context.Context, *source) error { return nil }
 func (f *Feed) begin(_ context.Context, series []*followed) error {
 	for _, one := range series {
 		one.from = f.start()
-		if sent, known := f.positions.get(one.key().Identity()); known {
+		if sent, known := f.positionOf(one.key()); known {
 			one.from, one.continued = sent+1, true
 		}
 	}

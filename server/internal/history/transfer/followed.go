@@ -126,8 +126,19 @@ func (f *Job) notePlaces() {
 	}
 }
 
+// positionOf returns the cursor of a series, which it may have got with the other type of numbers.
+func (f *Job) positionOf(key seriesKey) (sent int64, known bool) {
+	sent, known = f.positions.get(key.Identity())
+	if other, ok := key.Retyped(); ok {
+		if before, was := f.positions.get(other.Identity()); was {
+			return max(sent, before), true
+		}
+	}
+	return sent, known
+}
+
 func (f *Job) hasPosition(key seriesKey) bool {
-	_, known := f.positions.get(key.Identity())
+	_, known := f.positionOf(key)
 	return known
 }
 
@@ -231,11 +242,16 @@ func (f *Job) replace(found []*followedContext) {
 // successor returns what stands for a series after its context has changed, or else the series.
 func (f *Job) successor(s *followed) *followed {
 	if s.context != nil && f.contexts[s.context.Path] != s.context {
-		if next := f.contexts[s.context.Path].named(s.variable().Name, int(s.index)); next != nil && next.key() == s.key() {
+		if next := f.contexts[s.context.Path].named(s.variable().Name, int(s.index)); next != nil && sameSeries(next.key(), s.key()) {
 			return next
 		}
 	}
 	return s
+}
+
+func sameSeries(a, b seriesKey) bool {
+	retyped, _ := a.Retyped()
+	return a == b || retyped == b
 }
 
 // leaving reports whether a context that is no longer selected was removed, and has yet to be read

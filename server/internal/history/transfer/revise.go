@@ -19,6 +19,7 @@ type lateRange struct {
 	*followed
 	from, until int64
 	deletion    int64 // the number of the revision, if that deleted the range and the sink does not know yet
+	corrected   bool  // the deleted samples were replaced
 }
 
 // beginPass asks the owner what has changed, and queues that.
@@ -129,9 +130,14 @@ func (f *Job) note(src *source, changed *Changes) {
 		if s == nil {
 			continue
 		}
-		if s.pending = true; r.Deleted {
+		_, replaces := f.sink.(*copier) // others can only withdraw a sample, and send another
+		switch s.pending = true; {
+		case r.Deleted && !r.Corrected:
 			src.ranges = append(src.ranges, &lateRange{followed: s, from: r.From, until: r.Until, deletion: r.Number})
-		} else if r.From < s.from { // the rest is new
+		case r.From >= s.from: // it is new
+		case r.Corrected && !replaces:
+			src.ranges = append(src.ranges, &lateRange{followed: s, from: r.From, until: min(r.Until, s.from), deletion: r.Number, corrected: true})
+		default:
 			src.ranges = append(src.ranges, &lateRange{followed: s, from: r.From, until: min(r.Until, s.from)})
 		}
 	}

@@ -56,11 +56,10 @@ func (s *sender) lose(format string, arguments ...any) {
 // begin stores the cursors of new series at once, so that a restart does not move their beginning.
 func (s *sender) begin(ctx context.Context, series []*followed) error {
 	for _, one := range series {
-		identity := one.key().Identity()
-		if sent, known := s.positions.get(identity); known {
+		if sent, known := s.positionOf(one.key()); known {
 			one.from, one.continued = sent+1, true
 		} else {
-			s.positions.raise(identity, one.from-1)
+			s.positions.raise(one.key().Identity(), one.from-1)
 		}
 	}
 	return s.positions.commit(ctx, 0)
@@ -96,6 +95,10 @@ func (s *sender) amend(ctx context.Context, pages []page) error {
 // erase can only report: the protocol has no way to delete.
 func (s *sender) erase(_ context.Context, ranges []*lateRange) error {
 	r := ranges[len(ranges)-1]
+	if r.corrected {
+		s.lose("%s was corrected from %s until %s; the new values are sent, but the store may refuse them or keep both", r.key().Address, timeText(r.from), timeText(r.until))
+		return nil
+	}
 	s.lose("%s was deleted from %s until %s; remote write cannot delete, so the store keeps what it got", r.key().Address, timeText(r.from), timeText(r.until))
 	return nil
 }

@@ -33,6 +33,9 @@ type Point struct {
 	Bits uint64 // of a scalar
 	Text string // of a string or bytes
 	Code uint16 // model.Quality.Code, with tree.NoValue if there is no value; or one of the gaps
+	// Float is set in a series of integers if Bits is a float64: the value has a fraction, because
+	// the variable had another type or unit then. Encodings do not have it; see Widen.
+	Float bool
 }
 
 const gapFlag = 1 << 14
@@ -100,6 +103,8 @@ func (p Point) Value(t model.Type) model.Value {
 	switch {
 	case !p.HasValue():
 		return model.Value{}
+	case p.Float:
+		return model.Scalar(model.TypeFloat64, p.Bits)
 	case t == model.TypeString:
 		return model.String(p.Text)
 	case t == model.TypeBytes:
@@ -110,10 +115,10 @@ func (p Point) Value(t model.Type) model.Value {
 
 // Number returns the value of a numeric type: booleans as 0 or 1, durations and times in seconds.
 func (p Point) Number(t model.Type) float64 {
-	switch t {
-	case model.TypeFloat64:
+	switch {
+	case t == model.TypeFloat64, p.Float:
 		return math.Float64frombits(p.Bits)
-	case model.TypeTime, model.TypeDuration:
+	case t == model.TypeTime, t == model.TypeDuration:
 		return float64(int64(p.Bits)) / 1e9
 	}
 	return float64(int64(p.Bits))
@@ -142,5 +147,6 @@ func (p Point) Silent() bool {
 }
 
 func (p Point) SameAs(other Point) bool {
-	return p.Code == other.Code && p.Bits == other.Bits && p.Text == other.Text
+	other.Time = p.Time
+	return p == other
 }

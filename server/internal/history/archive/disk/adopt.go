@@ -3,6 +3,7 @@ package disk
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 
 	"banyan/server/internal/history/archive/codec"
@@ -15,7 +16,40 @@ type Coarse struct {
 	Expired, HoursFrom, KeptFrom int64
 }
 
-func (tx *Tx) Adopt(ctx context.Context, key Key, c Coarse, daily, hourly []Bucket) error {
+// CoarseOf returns what cannot be computed from the samples of a numeric series.
+func (d *DB) CoarseOf(ctx context.Context, s Series) (c Coarse, err error) {
+	if s.Expired == 0 {
+		return c, nil
+	}
+	r, err := ReachOf(ctx, d.SQL, s)
+	c = Coarse{Expired: s.Expired, HoursFrom: r.HoursFrom, KeptFrom: r.KeptFrom}
+	for _, l := range r.Parts(s.Expired + 1) {
+		var rows []Bucket
+		err = errors.Join(err, l.Scan(ctx, d, s.ID, 0, l.Until, func(b Bucket) bool { rows = append(rows, b); return true }))
+		if len(rows) > 0 && l.Step == Day {
+			c.Days = codec.EncodeRollups(rows)
+		} else if len(rows) > 0 {
+			c.Hours = codec.EncodeRollups(rows)
+		}
+	}
+	return c, err
+}
+
+// Adopt takes over rollups where they tell more than those of the series.
+func (tx *Tx) Adopt(ctx context.Context, key Key, c Coarse) (err error) {
+	var rows [2][]Bucket
+	for i, data := range [][]byte{c.Days, c.Hours} {
+		if len(data) > 0 && err == nil {
+			rows[i], err = codec.DecodeRollups(data, math.MaxInt)
+		}
+	}
+	if err != nil || len(rows[0])+len(rows[1]) == 0 {
+		return err
+	}
+	return tx.adopt(ctx, key, c, rows[0], rows[1])
+}
+
+func (tx *Tx) adopt(ctx context.Context, key Key, c Coarse, daily, hourly []Bucket) error {
 	clear(tx.DB.cache)
 	s, err := tx.DB.FindSeries(ctx, tx, key)
 	if err != nil || s.ID == 0 {

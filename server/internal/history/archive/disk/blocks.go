@@ -31,6 +31,11 @@ func (l level[T]) put(ctx context.Context, tx *Tx, series int64, rows []T) error
 		if l.common != nil {
 			size = l.common(rows[:n])
 		}
+		if l.number == LevelSamples && encoded[0] == otherTypeMark {
+			if err := tx.noteMixed(ctx); err != nil {
+				return err
+			}
+		}
 		common, err := tx.share(ctx, encoded[:size])
 		if err != nil {
 			return err

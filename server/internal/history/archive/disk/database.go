@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"database/sql"
 	_ "embed"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"net/url"
@@ -27,6 +26,8 @@ var (
 	Schema2 string
 	//go:embed schema3.sql
 	schema3 string
+	//go:embed extension.sql
+	extension string
 	// migrations[n] leads from version n to the next.
 	migrations = []string{Schema1, Schema2, schema3}
 )
@@ -57,6 +58,8 @@ type DB struct {
 	offered map[[sha256.Size]byte][]byte
 	readers readers
 	log     writeAheadLog
+	// Expected is as in View.
+	Expected func(Key) int64
 }
 
 func DataSource(file string) string {
@@ -115,16 +118,22 @@ func (d *DB) prepare(ctx context.Context) error {
 	if _, err := d.SQL.ExecContext(ctx, pragmas); err != nil {
 		return err
 	}
+	const look = "SELECT user_version, EXISTS (SELECT 1 FROM pragma_table_info('series') WHERE name = 'corrected') FROM pragma_user_version"
 	var version int
-	if err := d.SQL.QueryRowContext(ctx, "PRAGMA user_version").Scan(&version); err != nil || version == len(migrations) {
+	var extended bool
+	switch err := d.SQL.QueryRowContext(ctx, look).Scan(&version, &extended); {
+	case err != nil:
 		return err
-	}
-	if version < 0 || version > len(migrations) {
+	case version < 0 || version > mixedVersion:
 		return model.Errorf(model.KindUnsupported, "it was written by a later version (schema %d)", version)
+	case extended:
+		return nil
 	}
 	return d.Write(ctx, func(ctx context.Context, tx *Tx) error {
-		_, err := tx.ExecContext(ctx, strings.Join(migrations[version:], "\n"))
-		return err
+		if _, err := tx.ExecContext(ctx, strings.Join(migrations[min(version, len(migrations)):], "\n")+extension); err != nil {
+			return err
+		}
+		return tx.joinRetyped(ctx)
 	})
 }
 
@@ -224,17 +233,6 @@ const (
 	LevelDays    = 2
 	BlockRows    = 512
 )
-
-func samplesOf(t model.Type) level[Point] {
-	return level[Point]{
-		LevelSamples, 7 * 24 * Hour,
-		func(points []Point) []byte { return codec.EncodePoints(t, points) },
-		func(data []byte) ([]Point, error) { return codec.DecodePoints(t, data, BlockRows) },
-		func(points []Point) int {
-			return len(codec.AppendTimes(binary.AppendUvarint(nil, uint64(len(points))), points))
-		},
-	}
-}
 
 // Scan visits the rows before until in order, beginning with the block that has the last row before
 // from. It ends when visit returns false.

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"banyan/model"
@@ -32,7 +33,7 @@ func (tx *Tx) DeleteRange(ctx context.Context, key Key, from, until int64) (dele
 	} else {
 		complete = 0
 	}
-	err = tx.EachPoint(ctx, s.ID, key.Type, from, until, func(p Point) {
+	err = tx.EachPoint(ctx, &s, key.Type, from, until, func(p Point) {
 		if found = found || p.Code != codec.GapDeleted; !p.IsGap() && (p.Time >= complete || p.Time > s.rolled) {
 			deleted++
 		}
@@ -59,7 +60,7 @@ func (tx *Tx) DeleteRange(ctx context.Context, key Key, from, until int64) (dele
 		err = tx.deleteRollups(ctx, s, key.Type, parts[i], gap, until)
 	}
 	if err == nil {
-		err = tx.Revise(ctx, key, gap.Time, until, true)
+		err = errors.Join(tx.forgetCorrections(ctx, &s, from, until), tx.Revise(ctx, key, gap.Time, until, true))
 	}
 	return deleted, gap, err
 }
@@ -70,7 +71,7 @@ func (tx *Tx) deletePoints(ctx context.Context, s Series, t model.Type, gap Poin
 	if _, err := tx.ExecContext(ctx, inner, s.ID, gap.Time, until); err != nil {
 		return err
 	}
-	err := samplesOf(t).replace(ctx, tx, s.ID, gap.Time, until-1, func(points []Point) []Point {
+	err := s.samples(t).replace(ctx, tx, s.ID, gap.Time, until-1, func(points []Point) []Point {
 		return slices.Replace(points, codec.FirstFrom(points, gap.Time), codec.FirstFrom(points, until), gap)
 	})
 	if err == nil && s.Last < until {
@@ -87,7 +88,7 @@ func (tx *Tx) deleteRollups(ctx context.Context, s Series, t model.Type, l part,
 	}
 	from, end := periods.Start(max(gap.Time, l.from)), min(periods.End(until-1), l.Until)
 	var left []Bucket // of the points that are left in those periods
-	if err := tx.EachPoint(ctx, s.ID, t, from, end, func(p Point) { left = rollup.Fold(left, codec.BucketOf(p, t), l.Step) }); err != nil {
+	if err := tx.EachPoint(ctx, &s, t, from, end, func(p Point) { left = rollup.Fold(left, codec.BucketOf(p, t), l.Step) }); err != nil {
 		return err
 	}
 	return l.replace(ctx, tx, s.ID, from, end-1, func(rows []Bucket) []Bucket {

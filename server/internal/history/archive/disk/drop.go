@@ -3,6 +3,9 @@ package disk
 import (
 	"context"
 	"slices"
+
+	"banyan/model"
+	"banyan/server/internal/history/archive/codec"
 )
 
 // DropPoints removes the stored points at some ordered times.
@@ -15,26 +18,35 @@ func (tx *Tx) DropPoints(ctx context.Context, key Key, times []int64) error {
 	if err != nil || s.ID == 0 {
 		return err
 	}
-	marks, samples := make([]Point, len(times)), samplesOf(key.Type)
+	marks := make([]Point, len(times))
 	for i, at := range times {
 		marks[i].Time = at
 	}
-	var removed []Point // as far as rollups cover them
-	err = samples.rewrite(ctx, tx, s, marks, func(old, _ []Point) []Point {
-		return slices.DeleteFunc(old, func(p Point) bool {
-			_, found := slices.BinarySearch(times, p.Time)
-			if found && p.Time <= s.rolled {
+	return tx.exchange(ctx, s, key.Type, marks, nil)
+}
+
+// exchange removes the stored points at the times of some, and stores others as they are. Both lists
+// are in order.
+func (tx *Tx) exchange(ctx context.Context, s Series, t model.Type, out, in []Point) error {
+	samples, touched := s.samples(t), codec.InOrder(slices.Concat(out, in))
+	var removed []Point
+	err := samples.rewrite(ctx, tx, s, touched, func(old, here []Point) []Point {
+		old = slices.DeleteFunc(old, func(p Point) bool {
+			found := len(between(here, p.Time, p.Time+1)) > 0
+			if found {
 				removed = append(removed, p)
 			}
 			return found
 		})
+		return codec.InOrder(append(old, between(in, here[0].Time, here[len(here)-1].Time+1)...))
 	})
 	if err == nil {
-		err = tx.amend(ctx, s, key.Type, nil, removed)
+		err = tx.amend(ctx, s, t, between(in, 0, s.rolled+1), between(removed, 0, s.rolled+1))
 	}
-	if err != nil || times[len(times)-1] < s.Last {
+	if err != nil || touched[len(touched)-1].Time < s.Last {
 		return err
 	}
+
 	var last Point
 	var packed []byte
 	const newest = "SELECT data FROM blocks WHERE series = ? AND level = 0 ORDER BY first DESC LIMIT 1"

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"database/sql"
@@ -56,6 +57,8 @@ func (k Key) Slot() Key {
 
 func (k Key) Place() string { return k.Address.String() + " " + k.Kind + " " + k.Type.String() }
 
+func (k Key) placeOfAnyType() string { return k.Address.String() + " " + k.Kind }
+
 func (k Key) Text() string {
 	if k.Context.IsZero() {
 		return k.Place()
@@ -102,33 +105,49 @@ func Moved(t *tree.Tree, k Key) bool {
 // Series is a row of the table series. Its ID is 0 if there is none.
 type Series struct {
 	ID, Last, Expired, rolled, Through int64
-	open                               bool
+	open, corrected                    bool
+	blockType                          model.Type // 0 for that of the key
 	key, units                         string
 }
 
 const (
-	seriesColumns = "id, last, expired, rolled, through, open, key, coalesce(units, '')"
+	seriesColumns = "id, last, expired, rolled, through, open, key, coalesce(units, ''), corrected, block_type"
 	SelectSeries  = "SELECT " + seriesColumns + " FROM series WHERE "
 )
 
 func (s *Series) Columns() []any {
-	return []any{&s.ID, &s.Last, &s.Expired, &s.rolled, &s.Through, &s.open, &s.key, &s.units}
+	return []any{&s.ID, &s.Last, &s.Expired, &s.rolled, &s.Through, &s.open, &s.key, &s.units, &s.corrected, &s.blockType}
 }
 
 // FindSeries returns the series of a context, or else the one that a removed context left at its path.
+// It may have had the other type of numbers.
 func (d *DB) FindSeries(ctx context.Context, q querier, key Key) (found Series, err error) {
-	identity := key.Identity()
-	err = q.QueryRowContext(context.WithoutCancel(ctx), SelectSeries+"identity = ?", identity[:]).Scan(found.Columns()...)
-	if !errors.Is(err, sql.ErrNoRows) {
+	byIdentity := func(k Key) error {
+		identity := k.Identity()
+		return q.QueryRowContext(context.WithoutCancel(ctx), SelectSeries+"identity = ?", identity[:]).Scan(found.Columns()...)
+	}
+	if err = byIdentity(key); !errors.Is(err, sql.ErrNoRows) {
 		return found, err
+	}
+	if other, ok := key.Retyped(); ok {
+		if err = byIdentity(other); !errors.Is(err, sql.ErrNoRows) {
+			found.blockType = cmp.Or(found.blockType, other.Type)
+			return found, err
+		}
 	}
 	if key.IsCopy() || Moved(d.tree, key) {
 		return Series{}, nil
 	}
+
 	var s Series
-	err = EachRow(ctx, q, SelectSeries+"key >= ?1 AND key < ?1 || '!' ORDER BY last", []any{key.Place()}, s.Columns(), func() error {
-		if other, err := ParseKey(s.key); err == nil && other.Via == key.Via && !Moved(d.tree, other) {
+	err = EachRow(ctx, q, SelectSeries+"key >= ?1 AND key < ?1 || '!' ORDER BY last", []any{key.placeOfAnyType()}, s.Columns(), func() error {
+		switch other, err := ParseKey(s.key); {
+		case err != nil || other.Via != key.Via || Moved(d.tree, other):
+		case other.Type == key.Type:
 			found = s
+		case other.Type == codec.OtherType(key.Type):
+			found = s
+			found.blockType = cmp.Or(s.blockType, other.Type)
 		}
 		return nil
 	})

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"banyan/model"
+	"banyan/server/internal/history/archive/codec"
 	"banyan/tree"
 )
 
@@ -60,7 +61,7 @@ func VariableOf(t *tree.Tree, k Key) *model.Variable {
 	if !there || c.Schema.Kind != k.Kind || len(c.Route) > 0 != k.IsCopy() {
 		return nil
 	}
-	if i := c.Schema.VariableIndex(k.Name); i >= 0 && c.Schema.Variables[i].Type == k.Type {
+	if i := c.Schema.VariableIndex(k.Name); i >= 0 && codec.Continues(k.Type, c.Schema.Variables[i].Type) {
 		return &c.Schema.Variables[i]
 	}
 	return nil

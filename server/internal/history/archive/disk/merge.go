@@ -20,16 +20,20 @@ func (tx *Tx) Merge(ctx context.Context, key Key, points []Point, through int64)
 	}
 	if text := key.Text(); s.key != text {
 		const upsert = `INSERT INTO series (id, key, identity, last, open, expired) VALUES (nullif(?1, 0), ?2, ?3, 0, 0, 0)
-			ON CONFLICT (id) DO UPDATE SET key = ?2, identity = ?3 RETURNING id`
+			ON CONFLICT (id) DO UPDATE SET key = ?2, identity = ?3, block_type = ?4 RETURNING id`
 		identity := key.Identity()
-		if err := tx.QueryRowContext(ctx, upsert, s.ID, text, identity[:]).Scan(&s.ID); err != nil {
+		if err := tx.QueryRowContext(ctx, upsert, s.ID, text, identity[:], s.blockType).Scan(&s.ID); err != nil {
 			return 0, err
 		}
-		s.key = text
+		if s.key = text; s.blockType != 0 {
+			if err := tx.noteMixed(ctx); err != nil {
+				return 0, err
+			}
+		}
 	}
 	var added, removed []Point // as far as rollups cover them
 	newest, filled := s, false
-	err = samplesOf(key.Type).rewrite(ctx, tx, s, points, func(old, incoming []Point) []Point {
+	err = s.samples(key.Type).rewrite(ctx, tx, s, points, func(old, incoming []Point) []Point {
 		merged := interleave(old, incoming, key.Via != "", func(p Point) {
 			if !p.IsGap() {
 				samples++

@@ -60,7 +60,7 @@ func (d *DB) cacheAbsent(ctx context.Context, keys []*Key) error {
 	const query = `SELECT place.key FROM json_each(?) AS place
 		WHERE EXISTS (SELECT 1 FROM series WHERE series.key >= place.value AND series.key < place.value || '!')`
 	var n int
-	err := EachRow(ctx, d.SQL, query, []any{jsonList(keys, (*Key).Place)}, []any{&n}, func() error {
+	err := EachRow(ctx, d.SQL, query, []any{jsonList(keys, (*Key).placeOfAnyType)}, []any{&n}, func() error {
 		keys[n] = nil
 		return nil
 	})

@@ -12,6 +12,7 @@ type Revision struct {
 	Key         Key
 	From, Until int64
 	Deleted     bool
+	Corrected   bool // samples in it have other values now
 }
 
 const (
@@ -29,10 +30,10 @@ func (tx *Tx) Revise(ctx context.Context, key Key, from, until int64, deleted bo
 // AddRevision is Revise with a minimum for the number. One from a clock that is far behind would be
 // forgotten as old before it is read.
 func (tx *Tx) AddRevision(ctx context.Context, r Revision) error {
-	const insert = `INSERT INTO revisions (number, key, first, until, deleted)
-		VALUES (max(?, (SELECT coalesce(max(number), 0) + 1 FROM revisions)), ?, ?, ?, ?) RETURNING number`
+	const insert = `INSERT INTO revisions (number, key, first, until, deleted, corrected)
+		VALUES (max(?, (SELECT coalesce(max(number), 0) + 1 FROM revisions)), ?, ?, ?, ?, ?) RETURNING number`
 	now, number := time.Now(), int64(0)
-	err := tx.QueryRowContext(ctx, insert, max(now.UnixMicro(), r.Number), r.Key.Text(), r.From, r.Until, r.Deleted).Scan(&number)
+	err := tx.QueryRowContext(ctx, insert, max(now.UnixMicro(), r.Number), r.Key.Text(), r.From, r.Until, r.Deleted, r.Corrected).Scan(&number)
 	if err != nil || number%tidyEvery != 0 {
 		return err
 	}
@@ -42,8 +43,8 @@ func (tx *Tx) AddRevision(ctx context.Context, r Revision) error {
 // tidyRevisions bounds the table. A reader that is far behind then reads more again than has changed.
 func (tx *Tx) tidyRevisions(ctx context.Context, now time.Time, keep int) error {
 	const old = "NOT deleted AND number <= (SELECT number FROM revisions ORDER BY number DESC LIMIT 1 OFFSET ?1)"
-	const join = `REPLACE INTO revisions (number, key, first, until, deleted)
-		SELECT max(number), key, min(first), max(until), 0 FROM revisions WHERE ` + old + ` GROUP BY key HAVING count(*) > 1`
+	const join = `REPLACE INTO revisions (number, key, first, until, deleted, corrected)
+		SELECT max(number), key, min(first), max(until), 0, max(corrected) FROM revisions WHERE ` + old + ` GROUP BY key HAVING count(*) > 1`
 	if _, err := tx.ExecContext(ctx, join, keep); err != nil {
 		return err
 	}

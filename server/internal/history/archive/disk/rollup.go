@@ -76,12 +76,12 @@ func (r reach) Parts(until int64) []part {
 
 // EachPoint visits the stored points from one time until just before another. It skips a damaged
 // block, because it must remain possible to delete that.
-func (tx *Tx) EachPoint(ctx context.Context, series int64, t model.Type, from, until int64, visit func(Point)) error {
+func (tx *Tx) EachPoint(ctx context.Context, s *Series, t model.Type, from, until int64, visit func(Point)) error {
 	const query = `SELECT data FROM blocks WHERE series = ?1 AND level = 0 AND last >= ?2 AND first < ?3 AND first >= coalesce(
 		(SELECT max(first) FROM blocks WHERE series = ?1 AND level = 0 AND first <= ?2), 0) ORDER BY first`
 	var packed []byte
-	return EachRow(ctx, tx, query, []any{series, from, until}, []any{&packed}, func() error {
-		if points, err := samplesOf(t).open(tx.DB, packed); err == nil {
+	return EachRow(ctx, tx, query, []any{s.ID, from, until}, []any{&packed}, func() error {
+		if points, err := s.samples(t).open(tx.DB, packed); err == nil {
 			for _, p := range between(points, from, until) {
 				visit(p)
 			}
@@ -103,7 +103,7 @@ func (tx *Tx) RollUp(ctx context.Context, s *Series, t model.Type, through int64
 		}
 	}
 	var buckets []Bucket
-	err := tx.EachPoint(ctx, s.ID, t, s.rolled+1, through+1, func(p Point) { buckets = rollup.Fold(buckets, codec.BucketOf(p, t), Hour) })
+	err := tx.EachPoint(ctx, s, t, s.rolled+1, through+1, func(p Point) { buckets = rollup.Fold(buckets, codec.BucketOf(p, t), Hour) })
 	if err == nil && len(buckets) > 0 {
 		err = tx.appendRollups(ctx, s, buckets)
 	}
@@ -178,7 +178,7 @@ func between[T codec.Row](rows []T, from, until int64) []T {
 func (tx *Tx) amendPart(ctx context.Context, s Series, t model.Type, l part, keptFrom int64, added, removed []Point) error {
 	var before, after []Bucket // of the stored samples without the change, and with it
 	toAdd, toRemove := added, removed
-	err := tx.EachPoint(ctx, s.ID, t, l.from, l.Until, func(p Point) {
+	err := tx.EachPoint(ctx, &s, t, l.from, l.Until, func(p Point) {
 		for ; len(toRemove) > 0 && toRemove[0].Time <= p.Time; toRemove = toRemove[1:] {
 			before = rollup.Fold(before, codec.BucketOf(toRemove[0], t), l.Step)
 		}
@@ -205,7 +205,9 @@ func (tx *Tx) amendPart(ctx context.Context, s Series, t model.Type, l part, kep
 			if start <= s.Expired && len(old) > 0 && !isOf(&old[0], between(before, start, end)) {
 				var replaced int64
 				for _, p := range gone {
-					replaced = p.Time
+					if !p.Usable() { // a corrected sample is in the sum already
+						replaced = p.Time
+					}
 				}
 				old[0].Absorb(codec.BucketsOf(late, t), replaced)
 				continue

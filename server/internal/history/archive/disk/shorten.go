@@ -53,8 +53,9 @@ func (tx *Tx) DropSeries(ctx context.Context, series int64) error {
 	if _, err := tx.ExecContext(ctx, "DELETE FROM blocks WHERE series = ?", series); err != nil {
 		return err
 	}
-	_, err := tx.ExecContext(ctx, "DELETE FROM series WHERE id = ?", series)
-	return err
+	s := Series{ID: series}
+	err := EachRow(ctx, tx, "DELETE FROM series WHERE id = ? RETURNING corrected", []any{series}, []any{&s.corrected}, func() error { return nil })
+	return errors.Join(err, tx.forgetCorrections(ctx, &s, 0, codec.EndOfTime))
 }
 
 // markRemnant hides the blocks up to a time from the disk budget, once they have given way.
@@ -73,7 +74,7 @@ func (tx *Tx) Thin(ctx context.Context, s Series, ended, through int64) error {
 	clear(tx.DB.cache)
 	expired := s.Expired
 	var rest []Point
-	err := samplesOf(model.TypeString).replace(ctx, tx, s.ID, 0, through, func(points []Point) []Point {
+	err := s.samples(model.TypeString).replace(ctx, tx, s.ID, 0, through, func(points []Point) []Point {
 		old := points[:codec.FirstFrom(points, through+1)]
 		rest = points[len(old):]
 		old = slices.CompactFunc(old, func(a, b Point) bool { return a.Code == b.Code && a.Text == b.Text })
@@ -95,10 +96,14 @@ func (tx *Tx) Thin(ctx context.Context, s Series, ended, through int64) error {
 	if _, err := tx.ExecContext(ctx, "UPDATE series SET expired = ? WHERE id = ?", expired, s.ID); err != nil {
 		return err
 	}
-	return samplesOf(model.TypeString).put(ctx, tx, s.ID, rest)
+	return s.samples(model.TypeString).put(ctx, tx, s.ID, rest)
 }
 
 func (tx *Tx) shortenSamples(ctx context.Context, s *Series, t model.Type, through int64) error {
+	if err := tx.storeHolds(ctx, s, through); err != nil {
+		return err
+	}
+
 	const newest = "SELECT first, last FROM blocks WHERE series = ? AND level = 0 AND first <= ? ORDER BY first DESC LIMIT 1"
 	var first, last int64
 	if err := tx.QueryRowContext(ctx, newest, s.ID, through).Scan(&first, &last); errors.Is(err, sql.ErrNoRows) {
@@ -107,7 +112,7 @@ func (tx *Tx) shortenSamples(ctx context.Context, s *Series, t model.Type, throu
 		return err
 	}
 	var points []Point // none if the block is damaged
-	if err := tx.EachPoint(ctx, s.ID, t, first, last+1, func(p Point) { points = append(points, p) }); err != nil {
+	if err := tx.EachPoint(ctx, s, t, first, last+1, func(p Point) { points = append(points, p) }); err != nil {
 		return err
 	}
 	n, expired := codec.FirstFrom(points, through+1), last
@@ -121,7 +126,7 @@ func (tx *Tx) shortenSamples(ctx context.Context, s *Series, t model.Type, throu
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(samplesOf(t).put(ctx, tx, s.ID, points[max(0, n-1):n]), samplesOf(t).put(ctx, tx, s.ID, points[n:])); err != nil {
+	if err := errors.Join(s.samples(t).put(ctx, tx, s.ID, points[max(0, n-1):n]), s.samples(t).put(ctx, tx, s.ID, points[n:])); err != nil {
 		return err
 	}
 	if _, err := tx.ExecContext(ctx, markRemnant, s.ID, LevelSamples, last); err != nil {
@@ -132,7 +137,7 @@ func (tx *Tx) shortenSamples(ctx context.Context, s *Series, t model.Type, throu
 	}
 	s.Expired = max(s.Expired, expired)
 	_, err = tx.ExecContext(ctx, "UPDATE series SET expired = ? WHERE id = ?", s.Expired, s.ID)
-	return err
+	return errors.Join(err, tx.forgetCorrections(ctx, s, 0, s.Expired+1))
 }
 
 // shortenHours folds the hourly rollups that end by a time into daily ones.

@@ -1,13 +1,14 @@
 package disk
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
-	"math"
+	"fmt"
+	"hash/crc32"
 	"slices"
+	"time"
 
-	"banyan/internal/units"
-	"banyan/model"
 	"banyan/server/internal/history/archive/codec"
 )
 
@@ -39,11 +40,18 @@ func (tx *Tx) AddUnits(ctx context.Context, key Key, marks []UnitSince) error {
 		return nil
 	}
 	s, err := tx.DB.FindSeries(ctx, tx, key)
+	if err != nil {
+		return err
+	}
+	return tx.putUnits(ctx, s, withUnits(s.units, marks))
+}
+
+func (tx *Tx) putUnits(ctx context.Context, s Series, spans []UnitSince) (err error) {
 	var column []byte
-	for _, span := range withUnits(s.units, marks) {
+	for _, span := range spans {
 		column = codec.AppendText(binary.AppendUvarint(column, uint64(span.Time)), span.Unit)
 	}
-	if clear(tx.DB.cache); err == nil && string(column) != s.units {
+	if clear(tx.DB.cache); string(column) != s.units {
 		_, err = tx.ExecContext(ctx, "UPDATE series SET units = ? WHERE id = ?", column, s.ID)
 	}
 	return err
@@ -58,46 +66,30 @@ func (tx *Tx) NoteUnit(ctx context.Context, key Key) error {
 	return err
 }
 
-// UnitAt returns the index of the span that contains a time.
-func UnitAt(spans []UnitSince, at int64) (i int) {
-	for i+1 < len(spans) && spans[i+1].Time <= at {
-		i++
-	}
-	return i
+// SortUnits orders the marks of several buffers.
+func SortUnits(marks []UnitSince) []UnitSince {
+	slices.SortStableFunc(marks, func(a, b UnitSince) int { return cmp.Compare(a.Time, b.Time) })
+	return marks
 }
 
-// Convert puts a result into its Unit. What cannot be converted becomes a gap: values of an
-// incompatible unit, integers, and buckets in which the unit changed.
-func (r *Result) Convert(t model.Type, spans []UnitSince, periods Periods) {
-	if !slices.ContainsFunc(spans, func(s UnitSince) bool { return s.Unit != r.Unit }) {
-		return
+// NoteDeclared has copies and sinks read a series again, if declarations give its past other units
+// than when it was last called.
+func (tx *Tx) NoteDeclared(ctx context.Context, key Key, declared []Declaration) error {
+	s, err := tx.DB.FindSeries(ctx, tx, key)
+	if err != nil {
+		return err
 	}
-	for i, p := range r.Points {
-		if unit := spans[UnitAt(spans, p.Time)].Unit; unit != r.Unit && p.HasValue() {
-			v, ok := units.Convert(p.Number(t), unit, r.Unit)
-			if r.Points[i].Bits = math.Float64bits(v); !ok || t != model.TypeFloat64 {
-				r.Points[i] = Point{Time: p.Time, Code: codec.GapOtherUnit}
-			}
-		}
-	}
-	for i := range r.Buckets {
-		b := &r.Buckets[i]
-		first := UnitAt(spans, b.Time-1) // a value from before may hold into it
-		if unit := spans[first].Unit; first != UnitAt(spans, periods.End(b.Time)-1) || unit != r.Unit && (t != model.TypeFloat64 || !convertBucket(b, unit, r.Unit)) {
-			*b = Bucket{Time: b.Time, Begin: b.Begin, LastTime: b.LastTime, Gap: true}
-		}
-	}
-}
 
-func convertBucket(b *Bucket, from, to string) bool {
-	zero, ok := units.Convert(0, from, to)
-	scaled := func(v float64) float64 {
-		v, _ = units.Convert(v, from, to)
-		return v - zero
+	var hash uint32
+	if recorded := withUnits(s.units, nil); !slices.Equal(withDeclared(recorded, declared), recorded) {
+		hash = crc32.ChecksumIEEE(fmt.Append(nil, declared)) | 1
 	}
-	b.Sum, b.Area, b.Increase = scaled(b.Sum)+zero*float64(b.Count), scaled(b.Area)+zero*float64(b.Held), scaled(b.Increase)
-	for _, v := range []*float64{&b.Min, &b.Max, &b.First, &b.Last} {
-		*v, _ = units.Convert(*v, from, to)
+	done, err := tx.ExecContext(ctx, "UPDATE series SET declared = ?1 WHERE id = ?2 AND declared != ?1", hash, s.ID)
+	if err != nil {
+		return err
 	}
-	return ok
+	if changed, err := done.RowsAffected(); err != nil || changed == 0 {
+		return err
+	}
+	return tx.AddRevision(ctx, Revision{Key: key, From: 1, Until: max(s.Last, time.Now().UnixMilli()) + 1, Corrected: true})
 }

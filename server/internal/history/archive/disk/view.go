@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"banyan/model"
+	"banyan/server/internal/history/archive/cadence"
 	"banyan/server/internal/history/archive/codec"
 )
 
@@ -21,6 +22,8 @@ type Range struct {
 	// AnyUnit asks for values whatever their unit. Otherwise those with another unit than the
 	// variable has now are converted, or are a gap if they cannot be.
 	AnyUnit bool
+	// Cadence says what follows from the interval at which readings are expected.
+	Cadence cadence.Mode
 }
 
 // Result is a part of a series. Its first point or bucket may be the last one before the range,
@@ -36,6 +39,9 @@ type Result struct {
 	Unit       string      // of the variable, or its last one if it is gone
 	Units      []UnitSince // all that the series has had, if AnyUnit was set
 
+	Holes     []cadence.Hole // for cadence.Counted
+	Corrected int64          // samples of this part that have replaced others
+
 	// How far back each level reaches; 0 if it has lost nothing. Before SamplesFrom only rollups are
 	// complete, before HoursFrom only daily ones, and before KeptFrom everything was deleted.
 	SamplesFrom, HoursFrom, KeptFrom int64
@@ -48,10 +54,15 @@ type View struct {
 	Asked    Key
 	Typ      model.Type
 	Memory   Snapshot
+	Retyped  Snapshot // the buffer that it has with the other type of numbers
 	Buffered []Point
 	Newest   Point // of a series that is being recorded; its block may have been deleted
 	Spans    []UnitSince
 	Unit     string // of the variable, if bound
+	// Conversion is applied by Buckets.
+	Conversion Conversion
+	// Expected returns the interval that is declared for a series, as in cadence.Question.
+	Expected func(Key) int64
 
 	Recording, Bound bool
 	Full             bool // MaxSeries keeps some variables out
@@ -60,10 +71,24 @@ type View struct {
 // Load completes a view. Of the buffered points before from it may leave out all but the last.
 func (v *View) Load(ctx context.Context, scratch []Point, from int64) (err error) {
 	var marks []UnitSince
-	if v.Buffered, marks, err = v.Memory.Decode(scratch, v.Typ, from); err == nil && v.DB != nil {
+	if v.Buffered, marks, err = v.Memory.Decode(scratch, v.Typ, from); err != nil {
+		return err
+	}
+	if len(v.Retyped.Buffer) > 0 {
+		other := codec.OtherType(v.Typ)
+		points, more, err := v.Retyped.Decode(nil, other, from)
+		if err != nil {
+			return err
+		}
+		v.Buffered = codec.InOrder(append(v.Buffered, codec.Retype(points, other, v.Typ)...))
+		marks = SortUnits(append(more, marks...))
+	}
+
+	if v.DB != nil {
 		v.Series, err = v.DB.cachedSeries(ctx, v.Asked)
 	}
-	v.Through, v.Spans = cmp.Or(v.Memory.Through, v.Through), withUnits(v.units, marks)
+	v.Through = cmp.Or(max(v.Memory.Through, v.Retyped.Through), v.Through)
+	v.Spans = withUnits(v.units, marks)
 	return err
 }
 
@@ -96,9 +121,9 @@ func (v *View) Scan(ctx context.Context, from, until int64, visit func(Point) bo
 	// The blocks have nothing to add if a later point than theirs is before the range already.
 	superseded := previous.Time >= v.Last || len(buffered) > 0 && buffered[0].Time < from && buffered[0].Time >= v.Last
 	if v.ID != 0 && !superseded {
-		samples, block := samplesOf(v.Typ), v.DB.block
+		samples, block := v.samples(v.Typ), v.DB.block
 		v.DB.block, samples.decode = nil, func(data []byte) (_ []Point, err error) {
-			block, err = codec.DecodePointsTo(block, v.Typ, data, BlockRows)
+			block, err = decodeSamples(block, data, cmp.Or(v.blockType, v.Typ), v.Typ)
 			return block, err
 		}
 		defer func() { v.DB.block = block }()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"banyan/server/internal/history/archive/cadence"
 	"banyan/server/internal/history/archive/codec"
 	"banyan/server/internal/history/archive/rollup"
 )
@@ -54,16 +55,25 @@ func (v *View) Buckets(ctx context.Context, r Range, now int64, result *Result) 
 	if v.Last < rest {
 		samples.ID = 0
 	}
-	err = samples.collectPoints(ctx, c, rest, c.Until)
+	scan := samples.Scan
+	if r.Cadence != cadence.Verbatim {
+		scan = func(ctx context.Context, from, until int64, visit func(Point) bool) error {
+			return samples.scanHeld(ctx, from, until, now, visit)
+		}
+	}
+	err = v.collectPoints(ctx, scan, c, rest, c.Until)
 	result.Buckets, result.Step = c.Finish(now), c.Step
 	return err
 }
 
+// scanner is View.Scan, or a function like it.
+type scanner func(ctx context.Context, from, until int64, visit func(Point) bool) error
+
 // collectPoints adds the points from one time until just before another.
-func (v *View) collectPoints(ctx context.Context, c *rollup.Collector, from, until int64) error {
-	return v.Scan(ctx, min(max(from, c.From), until), until, func(p Point) bool {
+func (v *View) collectPoints(ctx context.Context, scan scanner, c *rollup.Collector, from, until int64) error {
+	return scan(ctx, min(max(from, c.From), until), until, func(p Point) bool {
 		if p.Time >= from && p.Time < until {
-			b := codec.BucketOf(p, v.Typ)
+			b := codec.BucketOf(v.Conversion.Point(p), v.Typ)
 			c.Add(&b)
 		}
 		return true
@@ -79,6 +89,7 @@ func (v *View) collectRollups(ctx context.Context, c *rollup.Collector, stored r
 		rest = min(rest, max(first-first%Hour, codec.RoundUp(v.Expired+min(v.Expired, 1), Hour), stored.HoursFrom))
 	}
 	late := slices.DeleteFunc(slices.Clone(v.Buffered[:codec.FirstFrom(v.Buffered, rest)]), func(p Point) bool { return p.Time == v.Last })
+	v.Conversion.Points(late)
 	addLate := func(before int64) {
 		for ; len(late) > 0 && late[0].Time < before; late = late[1:] {
 			b := codec.BucketOf(late[0], v.Typ)
@@ -94,10 +105,11 @@ func (v *View) collectRollups(ctx context.Context, c *rollup.Collector, stored r
 				if b.Time < done {
 					return true
 				}
-				if addLate(b.Time); b.Time > v.Expired && c.Straddles(&b) {
+				if addLate(b.Time); b.Time > v.Expired && (c.Straddles(&b) || v.Conversion.mixes(&b)) {
 					exact = b.Time
 					return false
 				}
+				v.Conversion.Bucket(&b)
 				if n := codec.FirstFrom(late, min(b.Time+l.Step, l.Until)); n > 0 {
 					b.Absorb(codec.BucketsOf(late[:n], v.Typ), 0)
 					late = late[n:]
@@ -108,7 +120,7 @@ func (v *View) collectRollups(ctx context.Context, c *rollup.Collector, stored r
 			if from = exact; exact >= 0 && err == nil {
 				from, done = exact+l.Step, exact+l.Step
 				late = late[codec.FirstFrom(late, min(done, l.Until)):]
-				err = v.collectPoints(ctx, c, exact, min(done, l.Until))
+				err = v.collectPoints(ctx, v.Scan, c, exact, min(done, l.Until))
 			}
 		}
 	}

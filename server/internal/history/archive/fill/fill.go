@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 
+	"banyan/model"
 	"banyan/server/internal/history/archive/codec"
 )
 
@@ -14,6 +15,7 @@ type Reading struct {
 	Hold  int64 // how long readings of its kind are valid
 	Until int64 // it is known to hold until then, unless another follows
 	Live  bool  // it was the live value until then, so the recorder will note its end
+	Claim
 }
 
 // ValidUntil is the end of a reading that is not the live value. Nothing is known of the future.
@@ -24,9 +26,19 @@ type Filling struct {
 	Stored []codec.Point
 	// Imported readings yield to every stored sample. A device's own readings also replace the marks
 	// of its silence, and one whose time is taken by another value gets the next free millisecond.
+	// Neither applies to a reading that corrects.
 	Imported    bool
 	Conflicting int
 	Fresh       int // how many samples are not stored yet
+
+	// Corrections need these.
+	Type    model.Type
+	Now     int64
+	Earlier []codec.Correction // of the stored points, in order
+
+	taken     map[int64]codec.Point // the samples by time, those that have been placed included
+	sources   map[int64]model.Time  // of the readings that have been placed
+	corrected map[int64]codec.Correction
 }
 
 // firm reports whether a stored point stays.
@@ -40,7 +52,11 @@ func (f *Filling) Place(readings []Reading) (placed []Reading) {
 			taken[p.Time] = p
 		}
 	}
+	f.taken, f.sources = taken, map[int64]model.Time{}
 	for _, r := range readings {
+		if !f.correct(&r) {
+			continue
+		}
 		other, clash := taken[r.Time]
 		for clash && !other.SameAs(r.Point) && !f.Imported {
 			r.Time++

@@ -3,6 +3,7 @@ package ship
 import (
 	"context"
 	"errors"
+	"slices"
 )
 
 const noteSynced = "REPLACE INTO replica_synced (run, number) VALUES (?, ?)"
@@ -55,6 +56,9 @@ func (l *Log) replay(ctx context.Context) error {
 		err = l.cfg.Series.Store(ctx, l.dropDeleted(c.Parts, frames[i].Stamp), false)
 	}
 	if err == nil {
+		err = l.replayCorrections(ctx)
+	}
+	if err == nil {
 		err = l.cfg.Series.Sync(ctx)
 	}
 	if err != nil {
@@ -62,8 +66,34 @@ func (l *Log) replay(ctx context.Context) error {
 	}
 	err = l.cfg.File.Write(ctx, func(ctx context.Context, tx SQL) error {
 		_, err := tx.ExecContext(ctx, "DELETE FROM replica_synced WHERE run != ?", l.run)
+		if err == nil {
+			_, err = tx.ExecContext(ctx, noteSynced, correctedRun, 0)
+		}
 		return err
 	})
 	l.replayed.Store(err == nil)
 	return err
+}
+
+// correctedRun is no run. Its row in replica_synced says that the corrections of all logged frames
+// were stored. Release 0.3.0 logs them without storing them, and deletes that row when it starts.
+const correctedRun = -1
+
+// replayCorrections stores those that this member has ignored before it was upgraded.
+func (l *Log) replayCorrections(ctx context.Context) error {
+	var parts []Part
+	err := l.cfg.File.Read(ctx, func(db SQL) error {
+		const query = "SELECT stamp, data FROM replica_frames WHERE NOT EXISTS (SELECT 1 FROM replica_synced WHERE run = ?) ORDER BY id"
+		var f Frame
+		return eachRow(ctx, db, query, []any{correctedRun}, []any{&f.Stamp, &f.Data}, func() bool {
+			c, _ := decodeContent(f.Data) // a damaged one has nothing to store
+			c.Parts = slices.DeleteFunc(c.Parts, func(p Part) bool { return len(p.Corrections) == 0 })
+			parts = append(parts, l.dropDeleted(c.Parts, f.Stamp)...)
+			return ctx.Err() == nil
+		})
+	})
+	if err = errors.Join(err, ctx.Err()); err != nil || len(parts) == 0 {
+		return err
+	}
+	return l.cfg.Series.Store(ctx, parts, false)
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"banyan/model"
+	"banyan/server/internal/history/archive/codec"
 	"banyan/server/internal/history/archive/runs"
 
 	"github.com/klauspost/compress/zstd"
@@ -40,10 +41,11 @@ type content struct {
 
 // Point is as in the archive.
 type Point struct {
-	Time int64
-	Bits uint64
-	Text string
-	Code uint16
+	Time  int64
+	Bits  uint64
+	Text  string
+	Code  uint16
+	Float bool // never set, since 0.3.0 would ignore it
 }
 
 // Part is an addition to one series.
@@ -52,6 +54,8 @@ type Part struct {
 	Points   []Point
 	Through  int64
 	Inserted bool // it may lie behind the end of the series
+
+	Corrections []codec.Correction // of some inserted points
 }
 
 // Cursor is a row of the archive's table of that name. Its time only rises.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"banyan/model"
+	"banyan/server/internal/history/archive/codec"
 	"banyan/server/internal/history/archive/runs"
 )
 
@@ -42,6 +43,8 @@ type Swept struct {
 	Key    string
 	From   int64 // where its first part begins
 	Points []Point
+	// Corrections name the points that have replaced others.
+	Corrections []codec.Correction
 	// The other fields are set in its last part, and mean what they do in the archive.
 	Through                      int64
 	Units, Days, Hours           []byte
