@@ -85,7 +85,10 @@ func (s *source) plan(prepared promql.Query) (written parser.Expr, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.replaceAggregations(&planned); len(s.aggregations) > 0 {
+	if s.planMeans(statement.Expr); len(s.weighted) == 0 { // owners would not weigh
+		s.replaceAggregations(&planned)
+	}
+	if len(s.aggregations) > 0 {
 		if statement.Expr, err = promql.PreprocessExpr(planned, q.start, q.end, q.step); err != nil {
 			return nil, err
 		}

@@ -96,6 +96,7 @@ type question struct {
 	start, end time.Time
 	step       time.Duration
 	chart      bool    // the result is for display, so a thinned copy may stand in for a missing node
+	weigh      Weigher // nil unless avg_over_time is weighted by time
 	tracer     *tracer // nil unless the caller asks which series lack what
 }
 

@@ -40,6 +40,7 @@ type source struct {
 	// Select is given only the matchers of a selector, so these two find it by the first of them.
 	positions    map[*labels.Matcher]posrange.Pos
 	aggregations map[*labels.Matcher]*aggregation
+	weighted     map[posrange.Pos]*weightedRange
 
 	limited  func() []limitedSource
 	naming   *naming
@@ -67,7 +68,7 @@ func (s *source) Select(ctx context.Context, _ bool, hints *storage.SelectHints,
 		p.at = a.position
 		p.found, s.err = s.variables(ctx, a.from, a.until, maxAggregated-s.waiting, p.at, a.matchers)
 	} else if p.until > p.from {
-		p.found, s.err = s.variables(ctx, p.from, p.until, MaxSeries-s.series, p.at, matchers)
+		p.found, s.err = s.variables(ctx, p.from-s.weighted[p.at].reach(), p.until, MaxSeries-s.series, p.at, matchers)
 		s.series += len(p.found)
 	}
 	s.noteOwners(p.found)
@@ -126,6 +127,8 @@ func (p *pending) read(ctx context.Context) (err error) {
 	p.source.lacks.tracer.enter(p.at)
 	if p.aggregation != nil {
 		p.rest, err = p.source.aggregate(ctx, p.aggregation, p.found)
+	} else if weighted := p.source.weighted[p.at]; weighted != nil {
+		p.rest, err = p.readMeans(ctx, weighted)
 	} else {
 		p.rest, err = p.source.selectSamples(ctx, p.window, p.at, p.found)
 	}

@@ -46,6 +46,7 @@ func (r *run) fetch(ctx context.Context, s *series, from, until, step int64, lim
 		}
 	}
 	s.keptFrom, s.unrecorded = max(s.keptFrom, got.KeptFrom), s.unrecorded || got.Unrecorded
+	s.off = !got.Recording && !got.Removed
 	return &got.Result, nil
 }
 

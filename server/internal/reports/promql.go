@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"banyan/model"
+	"banyan/proto/apiv1"
 	"banyan/server/internal/reports/document"
 	"banyan/server/internal/reports/tally"
 )
@@ -23,65 +24,81 @@ type answers struct {
 }
 
 func (r *run) promQL(ctx context.Context) error {
-	asked, selector := *r.spec, r.meanSelector()
-	if selector != "" {
-		asked.query = fmt.Sprintf("last_over_time(%s[$__interval]) or %[1]s", selector) // only to find the series
-	}
-	results, err := r.evaluate(ctx, &asked)
-	if err == nil && selector != "" && slices.ContainsFunc(results, func(a *answers) bool { return !r.isVariable(ctx, a.labels) }) {
-		selector = "" // a scraped or pushed metric, whose samples come at even intervals
-		results, err = r.evaluate(ctx, r.spec)
-	}
-	note := "Evaluated at the end of each period, over good samples only: "
-	if err == nil && selector != "" {
-		note, err = "The mean of each period, with each good value weighted by how long it held: ", r.weigh(ctx, results)
-	} else if strings.Contains(r.query, "avg_over_time") {
-		r.doc.Notes = append(r.doc.Notes, "Within a longer query, avg_over_time weighs all samples alike. Over a subquery like [$__interval:1m] it weighs by time.")
-	}
+	results, err := r.evaluate(ctx)
 	if err != nil {
 		return err
 	}
+
+	r.doc.Warnings, r.doc.Notes = capped(r.doc.Warnings), capped(r.doc.Notes)
+	r.doc.Notes = append(r.doc.Notes, "Evaluated at the end of each period, over good samples only: "+r.query)
+	if strings.Contains(r.query, "avg_over_time") {
+		r.doc.Notes = append(r.doc.Notes, "avg_over_time weighs each value of a variable by how long it held, and the samples of a scraped or pushed metric alike.")
+	}
+	if strings.HasPrefix(strings.TrimSpace(r.query), "avg_over_time") {
+		dropSoleName(results)
+	}
+
 	r.listAnswers(results)
 	r.doc.Title = "Query"
-	r.doc.Notes = append(r.doc.Notes, note+r.query)
 	return nil
 }
 
-// evaluate runs a query at the end of each step, and returns its series in order. A range query
+// capped returns the first of a query's distinct warnings, and says how many more there are.
+func capped(texts []string) (kept []string) {
+	seen := map[string]bool{}
+	for _, text := range texts {
+		if !seen[text] && len(kept) < maxQueryWarnings {
+			kept = append(kept, text)
+		}
+		seen[text] = true
+	}
+
+	if more := len(seen) - len(kept); more > 0 {
+		kept = append(kept, fmt.Sprintf("The query has %d more warnings; a shorter period or fewer series shows them.", more))
+	}
+	return kept
+}
+
+// dropSoleName drops the name of means, as avg_over_time does, unless it tells them apart.
+func dropSoleName(results []*answers) {
+	if slices.ContainsFunc(results, func(a *answers) bool { return a.labels["__name__"] != results[0].labels["__name__"] }) {
+		return
+	}
+	for _, a := range results {
+		delete(a.labels, "__name__")
+	}
+}
+
+// evaluate runs the query at the end of each step, and returns its series in order. A range query
 // would not do: days and months differ in length.
-func (r *run) evaluate(ctx context.Context, asked *spec) (all []*answers, err error) {
-	results, doubts := map[string]*answers{}, make([]tally.Doubts, len(r.steps))
+func (r *run) evaluate(ctx context.Context) (all []*answers, err error) {
+	results := map[string]*answers{}
+	means := &weigher{run: r, ofSteps: map[model.Address][]tally.Mean{}, doubts: map[doubted]tally.Doubts{}, lacking: map[string]bool{}}
+	perSeries := r.cfg.Query.PerSeries(r.queryOver(r.period.Length()))
+
 	for i, step := range r.steps {
-		answer, err := r.cfg.Query.Instant(ctx, r.who, asked.queryOver(step.Length()), step.Until)
+		answer, err := r.cfg.Query.InstantWeighted(ctx, r.who, r.queryOver(step.Length()), step.Until, means.forStep(i))
 		if err != nil {
 			return nil, err
 		}
-		r.miss(answer.GetMissing()...)
-		if answer.GetIncomplete() {
-			doubts[i] |= tally.Partial
-		}
-		if answer.GetEstimated() {
-			doubts[i] |= tally.Estimated
-		}
-		for _, warning := range answer.GetWarnings() {
-			into := &r.doc.Notes
-			if answer.GetIncomplete() {
-				into = &r.doc.Warnings
-			}
-			if !slices.Contains(*into, warning) && len(*into) < maxQueryWarnings {
-				*into = append(*into, warning)
-			}
-		}
+
+		doubts := r.noteShortfall(answer)
 		for _, series := range answer.GetSeries() {
 			key := fmt.Sprintf("%q", series.GetLabels()) // maps are printed in the order of their keys
 			if results[key] == nil {
-				results[key] = &answers{series.GetLabels(), make([]any, len(r.steps)), doubts}
+				results[key] = &answers{series.GetLabels(), make([]any, len(r.steps)), make([]tally.Doubts, len(r.steps))}
 			}
 			results[key].values[i] = series.GetValues()[0]
+			results[key].doubts[i] = doubts
+			if len(results)*len(r.steps) > document.MaxRows {
+				return nil, model.Errorf(model.KindExhausted, "the report has more than %d rows: select fewer series or a longer step", document.MaxRows)
+			}
 		}
-		if len(results)*len(r.steps) > document.MaxRows {
-			return nil, model.Errorf(model.KindExhausted, "the report has more than %d rows: select fewer series or a longer step", document.MaxRows)
-		}
+		means.mark(results, i, perSeries)
+	}
+
+	if len(means.lacking) > 0 {
+		r.doc.Warn("No good value in a whole range of avg_over_time: %s.", document.Some(slices.Sorted(maps.Keys(means.lacking))))
 	}
 	for _, key := range slices.Sorted(maps.Keys(results)) {
 		all = append(all, results[key])
@@ -89,23 +106,20 @@ func (r *run) evaluate(ctx context.Context, asked *spec) (all []*answers, err er
 	return all, nil
 }
 
-// weigh replaces the values with the means weighted by time.
-func (r *run) weigh(ctx context.Context, results []*answers) error {
-	several := slices.ContainsFunc(results, func(a *answers) bool { return a.labels["__name__"] != results[0].labels["__name__"] })
-	return inParallel(ctx, len(results), func(ctx context.Context, i int) error {
-		a := results[i]
-		means, err := r.means(ctx, a.labels)
-		a.values, a.doubts = make([]any, len(r.steps)), make([]tally.Doubts, len(r.steps))
-		for j, mean := range means {
-			if a.doubts[j] = mean.Doubts; mean.Held > 0 {
-				a.values[j] = mean.Value
-			}
-		}
-		if !several {
-			delete(a.labels, "__name__") // as avg_over_time does
-		}
-		return err
-	})
+// noteShortfall adds what an answer lacks to the document, and returns the doubts about its values.
+func (r *run) noteShortfall(answer *apiv1.QueryResponse) (doubts tally.Doubts) {
+	r.miss(answer.GetMissing()...)
+	into := &r.doc.Notes
+	if answer.GetIncomplete() {
+		into = &r.doc.Warnings
+		doubts |= tally.Partial
+	}
+	if answer.GetEstimated() {
+		doubts |= tally.Estimated
+	}
+
+	*into = append(*into, answer.GetWarnings()...)
+	return doubts
 }
 
 func (r *run) listAnswers(results []*answers) {

@@ -23,6 +23,7 @@ type series struct {
 	// What reading it has shown:
 	silent     bool // its owner did not answer
 	unrecorded bool
+	off        bool // no policy records it
 	keptFrom   int64
 }
 
