@@ -119,6 +119,7 @@ func TestTablesAndReportsThroughALink(t *testing.T) {
 	expect(bob, "^site,2025-10-25,124\nsite,2025-10-26,136\nsite,2025-10-27,\n# Incomplete", "type=query", "query=max by (node) (max_over_time(setpoint[$__interval]))", days, zone)
 	expect(hq.token, ",2,0,0,,\n$", "type=alerts", "period=1h", "step=none", "paths=/site/devices/*")
 	expect(hq.token, ",1,0,0,,\n$", "type=alerts", "period=1h", "step=none", "paths=/site/devices/b")
+	expect(bob, "Made with limited rights", "type=alerts", "format=html")
 	if _, got := hq.report(bob, "type=alerts", "period=1h", "format=html"); strings.Contains(got, "secret") || !strings.Contains(got, "Alert statistics") {
 		t.Errorf("alert statistics show what is hidden: %s", got)
 	}

@@ -142,9 +142,10 @@ func (r *run) alerts(ctx context.Context) error {
 		node, source := [2]string{o.node}, [2]string{o.subject, o.definition}
 		perStep[i], perNode[node], perSource[source] = append(perStep[i], o), append(perNode[node], o), append(perSource[source], o)
 	}
+	completeFrom := r.explainRetention()
 	t := r.addTable("Alerts by period", append([]document.Column{words("period")}, alertColumns...)...)
 	for i, group := range perStep {
-		t.Add(false, append([]any{r.steps[i].Name(r.step)}, alertFigures(group)...)...)
+		t.Add(r.steps[i].From.Before(completeFrom), append([]any{r.steps[i].Name(r.step)}, alertFigures(group)...)...)
 	}
 	r.ranking("Alerts by node", perNode, len(perNode), words("node"))
 	r.ranking("Most frequent alerts", perSource, frequentAlerts, words("about"), words("definition"))
@@ -155,7 +156,10 @@ func (r *run) alerts(ctx context.Context) error {
 	r.figure("Acknowledged", total[2])
 	r.figure("Median time to acknowledge", total[3])
 	r.doc.Title = "Alert statistics"
-	r.doc.Notes = []string{"Counts the alerts raised in the period whose events the logs still hold. An acknowledgement counts even if it came after the period."}
+	r.doc.Notes = append(r.doc.Notes, "Counts the alerts raised in the period, as far as other nodes export them. An acknowledgement counts even if it came after the period.")
+	if !r.decider.Covers(r.who, model.Everything, model.RightView) { // whether or not there are any, which would give them away
+		r.doc.Notes = append(r.doc.Notes, "Made with limited rights: alerts whose definition or subject they hide are not counted.")
+	}
 	return nil
 }
 
