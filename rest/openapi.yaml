@@ -6167,6 +6167,27 @@ paths:
           schema:
             description: "consumption: the reading at which the counters wrap to 0."
             type: string
+        - description: "consumption, for meters that no meter-type context declares: auto (the default), rising, daily, session, net, interval-end, interval-start or power."
+          explode: false
+          in: query
+          name: meter_type
+          schema:
+            description: "consumption, for meters that no meter-type context declares: auto (the default), rising, daily, session, net, interval-end, interval-start or power."
+            type: string
+        - description: "consumption: the time between readings, like 15m; by default it is learnt from them."
+          explode: false
+          in: query
+          name: interval
+          schema:
+            description: "consumption: the time between readings, like 15m; by default it is learnt from them."
+            type: string
+        - description: "consumption: when a daily meter restarts from 0, in timezone; default 00:00."
+          explode: false
+          in: query
+          name: reset_time
+          schema:
+            description: "consumption: when a daily meter restarts from 0, in timezone; default 00:00."
+            type: string
         - description: "consumption: true adds the start and end reading to each row."
           explode: false
           in: query

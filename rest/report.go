@@ -93,6 +93,9 @@ type reportQuery struct {
 	Up          string `query:"up" doc:"availability, with variables: a CEL condition on value that holds while it is up."`
 	Maintenance string `query:"maintenance" doc:"availability: patterns of maintenance windows whose time is left out, like /maintenance/**."`
 	Rollover    string `query:"rollover" doc:"consumption: the reading at which the counters wrap to 0."`
+	MeterType   string `query:"meter_type" doc:"consumption, for meters that no meter-type context declares: auto (the default), rising, daily, session, net, interval-end, interval-start or power."`
+	Interval    string `query:"interval" doc:"consumption: the time between readings, like 15m; by default it is learnt from them."`
+	ResetTime   string `query:"reset_time" doc:"consumption: when a daily meter restarts from 0, in timezone; default 00:00."`
 	Readings    string `query:"readings" doc:"consumption: true adds the start and end reading to each row."`
 	Query       string `query:"query" doc:"query: PromQL, in which $__interval is the length of the step."`
 	Logo        string `query:"logo" doc:"The path of a logo, or none; default /reports/logo."`

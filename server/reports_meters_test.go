@@ -283,7 +283,7 @@ func TestHeavyConsumptionIsExactOrMarked(t *testing.T) {
 func checkConsumption(t *testing.T, n *running, phase string, start time.Time, meters map[string]*randomMeter) {
 	t.Helper()
 	period := "period=" + start.Format(time.DateOnly) + ".." + start.AddDate(0, 0, meterDays-1).Format(time.DateOnly)
-	_, text := n.report(n.token, "type=consumption", "variables=setpoint", "timezone=UTC", "rollover=65536", period)
+	_, text := n.report(n.token, "type=consumption", "variables=setpoint", "timezone=UTC", "rollover=65536", "readings=true", period)
 	rows, err := csv.NewReader(strings.NewReader(text)).ReadAll()
 	if err != nil || len(rows) < len(meters)*meterDays {
 		t.Fatalf("%s: %v: %.300s", phase, err, text)
@@ -293,7 +293,9 @@ func checkConsumption(t *testing.T, n *running, phase string, start time.Time, m
 		m, day, status := meters[row[0]], i%meterDays, row[5]
 		want := m.counted[(day+1)*meterSlots] - m.counted[day*meterSlots]
 		got, _ := strconv.ParseFloat(row[3], 64)
-		exact := slices.Contains([]string{"complete", "dip", "spike", "dip, spike"}, status)
+		onlyDropped := slices.Contains([]string{"dip", "spike", "dip, spike"}, strings.TrimPrefix(status, "estimated, "))
+		betweenSamples := phase == "with samples" && row[7] != "" && row[9] != ""
+		exact := status == "complete" || onlyDropped && betweenSamples
 		if statuses[status]++; exact && got != want || !m.faulty && status != "complete" {
 			t.Errorf("%s: %v, want %v", phase, row, want)
 		}

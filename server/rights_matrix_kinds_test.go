@@ -48,6 +48,7 @@ var matrixKinds = map[string]matrixEntry{
 	"alert-report":        madeIn("/reports", "period=1h", "format=csv"),
 	"availability-report": madeIn("/reports", "period=1h", "format=csv"),
 	"consumption-report":  madeIn("/reports", "variables=setpoint", "period=1h", "format=csv"),
+	"meter-type":          madeIn("/reports", "paths=/devices/pump", "variables=setpoint"),
 	"meter-change":        madeIn("/reports", "meter=/devices/pump:setpoint", "time=2020-01-01T00:00:00Z", "old_reading=1", "new_reading=0"),
 	"logo":                {only: "it holds a picture"},
 	"site-plan":           {only: "it holds a picture"},

@@ -320,6 +320,7 @@ func TestNoControllerRefusesWhatAMoveRewrites(t *testing.T) {
 		const sim = berlinAtHQ + "/devices/sim"
 		contexts := [][]string{
 			{"/reports/swap", "meter-change", "meter=" + sim + ":setpoint", "time=2026-01-01T00:00:00Z", "old_reading=1"},
+			{"/reports/net", "meter-type", "paths=" + sim, "variables=setpoint"},
 			{"/reports/bill", "consumption-report", "paths=" + sim, "variables=setpoint"},
 			{"/reports/up", "availability-report", "paths=" + sim},
 			{"/reports/now", "table", "paths=" + sim, "variables=setpoint"},

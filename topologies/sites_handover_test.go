@@ -225,14 +225,15 @@ func TestBillOutlivesAHandoverARetirementAndAMove(t *testing.T) {
 		for _, site := range []string{"berlin", "laboe"} {
 			n.meterReads(site, "/devices/meter", "100", "110")
 			n.create(site, "/reports/swap", "meter-change", "meter=/devices/meter:setpoint", "time="+time.Now().Add(-time.Second).Format(time.RFC3339), "old_reading=115", "new_reading=50")
-			n.meterReads(site, "/devices/meter", "60")
+			n.meterReads(site, "/devices/meter", "60", "20")
+			n.create(site, "/reports/net", "meter-type", "paths=/devices/*", "variables=setpoint", "meter_type=net")
 		}
 		total := func(meter string) string {
 			report := n.report("hq", "type=consumption&step=none&variables=setpoint&period=today&paths="+meter)
 			_, row, _ := strings.Cut(report, meter+":setpoint,")
 			return strings.Split(row+",,,", ",")[2]
 		}
-		n.same("the bills", total(berlinMeter)+" "+total(laboeMeter), "125 125")
+		n.same("the bills", total(berlinMeter)+" "+total(laboeMeter), "85 85")
 
 		n.set("hq", berlinMeter+":enabled", "false") // a new simulator would read 0, unlike a meter
 		n.handOver("hq", &apiv1.HandOverRequest{Path: berlinMeter, To: kielMeter})
@@ -240,7 +241,7 @@ func TestBillOutlivesAHandoverARetirementAndAMove(t *testing.T) {
 		n.retire("hq", &apiv1.RetireRequest{Path: "/sites/laboe"})
 		n.move("hq", "/north", "/de/north", false)
 		time.Sleep(time.Minute)
-		n.same("the bills afterwards", total("/de"+kielMeter)+" "+total(laboeMeter), "125 125")
+		n.same("the bills afterwards", total("/de"+kielMeter)+" "+total(laboeMeter), "85 85")
 	})
 }
 

@@ -3629,6 +3629,15 @@ type RunReportParams struct {
 	// Rollover consumption: the reading at which the counters wrap to 0.
 	Rollover *string `form:"rollover,omitempty" json:"rollover,omitempty"`
 
+	// MeterType consumption, for meters that no meter-type context declares: auto (the default), rising, daily, session, net, interval-end, interval-start or power.
+	MeterType *string `form:"meter_type,omitempty" json:"meter_type,omitempty"`
+
+	// Interval consumption: the time between readings, like 15m; by default it is learnt from them.
+	Interval *string `form:"interval,omitempty" json:"interval,omitempty"`
+
+	// ResetTime consumption: when a daily meter restarts from 0, in timezone; default 00:00.
+	ResetTime *string `form:"reset_time,omitempty" json:"reset_time,omitempty"`
+
 	// Readings consumption: true adds the start and end reading to each row.
 	Readings *string `form:"readings,omitempty" json:"readings,omitempty"`
 
@@ -7575,6 +7584,42 @@ func NewRunReportRequest(server string, params *RunReportParams) (*http.Request,
 		if params.Rollover != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "rollover", *params.Rollover, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.MeterType != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "meter_type", *params.MeterType, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Interval != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "interval", *params.Interval, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.ResetTime != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "reset_time", *params.ResetTime, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

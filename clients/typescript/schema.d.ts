@@ -5558,6 +5558,12 @@ export interface operations {
                 maintenance?: string;
                 /** @description consumption: the reading at which the counters wrap to 0. */
                 rollover?: string;
+                /** @description consumption, for meters that no meter-type context declares: auto (the default), rising, daily, session, net, interval-end, interval-start or power. */
+                meter_type?: string;
+                /** @description consumption: the time between readings, like 15m; by default it is learnt from them. */
+                interval?: string;
+                /** @description consumption: when a daily meter restarts from 0, in timezone; default 00:00. */
+                reset_time?: string;
                 /** @description consumption: true adds the start and end reading to each row. */
                 readings?: string;
                 /** @description query: PromQL, in which $__interval is the length of the step. */

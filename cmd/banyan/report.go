@@ -56,11 +56,13 @@ func newReport(c *cli) *cobra.Command {
 Types, and their settings besides period and timezone:
   availability   paths, target, and variables with up to judge values instead of devices
   alerts         paths, step
-  consumption    paths, variables, step, rollover, readings
+  consumption    paths, variables, step, meter_type, interval, reset_time, rollover, readings
   query          query, step
 
 A period is like 24h, 7d, yesterday, last-week, this-month, 2026-11 or 2026-11-01..2026-11-15.
 A step is hour, day, week, month or none.
+A meter_type is rising, daily or session (reset to 0), net, interval-end or interval-start (amounts),
+or power. It applies to the meters that no context of the kind meter-type declares.
 
 The scheduled runs of a saved report or table are stored. --list shows them, also for one of another
 node, and --stored downloads one, under its own name unless you give --output.` + reportOutputHelp,

@@ -47,6 +47,18 @@ test('make a consumption report, download it, save it, and lose its site', async
     await page.getByRole('button', { name: 'Run', exact: true }).click();
     await expect(page.getByRole('row', { name: '2025-11-04' }).first()).toContainText(/30.*complete/s);
 
+    await page.getByRole('button', { name: 'Declare a meter type' }).click();
+    const declaration = page.getByRole('dialog', { name: 'Add meter type' });
+    await declaration.getByLabel('Label').fill('Daily amounts');
+    await declaration.getByLabel('Paths', { exact: true }).fill('/sites/berlin/devices/meter');
+    await declaration.getByLabel('Variables').fill('setpoint');
+    await declaration.getByLabel('Meter type', { exact: true }).selectOption('interval-start');
+    await page.screenshot({ path: join(outputDir, 'meter-type.png') });
+    await declaration.getByRole('button', { name: 'Add meter type' }).click();
+    await expect(declaration).toBeHidden();
+    await page.getByRole('button', { name: 'Run', exact: true }).click();
+    await expect(page.getByRole('row', { name: '2025-11-04' }).first()).toContainText(/230.*complete/s);
+
     await page.getByRole('button', { name: 'Save or schedule' }).click();
     await page.getByRole('dialog').getByLabel('Label').fill('First week');
     await page.getByRole('button', { name: 'Add report' }).click();

@@ -26,6 +26,7 @@ const OF_KIND = new Map([
   ['sql', words('url user password tls profile poll_interval')],
   ['prometheus-targets', words('static_configs files url metrics_path params relabel_configs profile poll_interval')],
   ['meter-change', words('meter time old_reading new_reading')],
+  ['meter-type', words('paths variables meter_type interval reset_time timezone')],
   ['amqp', words('url queue user password store_as')],
   ['heartbeat', words('url secret_url channel route interval')],
   ['xmpp', words('username password to rooms server')],
@@ -51,6 +52,7 @@ const EXAMPLES = new Map([
   ['critical_at', '90'],
   ['formulas', 'power [kW] = sum(values("/devices/*:power"))'],
   ['meter', '/devices/main-meter:energy'],
+  ['meter-type:variables', 'energy_today'],
   ['opcua:url', 'opc.tcp://plc.example.org:4840'],
   ['coap:url', 'coaps://sensor.example.org'],
   ['coap:resources', '/sensors/temp, /battery'],
@@ -112,11 +114,15 @@ export function arrange<T extends FieldSpec>(specs: T[], kind = ''): { first: T[
   return rest.length <= 1 || first.length === 0 ? { first: [...first, ...rest], rest: [] } : { first, rest };
 }
 
+const METER_TYPES = words('rising daily session net interval-end interval-start power');
+
 /** The values of a setting that has a closed set of them. */
 export function choices(spec: Pick<FieldSpec, 'name'>, kind = ''): string[] | undefined {
   if (spec.name === 'right') return RIGHTS;
   if (isReport(kind) && spec.name === 'step') return words('hour day week month none');
   if (isReport(kind) && spec.name === 'format') return words('pdf xlsx csv html');
+  if (isReport(kind) && spec.name === 'meter_type') return ['auto', ...METER_TYPES];
+  if (kind === 'meter-type' && spec.name === 'meter_type') return METER_TYPES;
   if (spec.name === 'severity') return kind === 'alert' ? [...SEVERITIES, 'event'] : SEVERITIES;
   if (kind === 'alert' && spec.name === 'direction') return words('above below');
   if (kind === 'opcua' && spec.name === 'security') return words('encrypt sign none');

@@ -18,7 +18,7 @@ export interface Naming {
 
 const CHANNELS = 'email,webhook,xmpp,alertmanager';
 /** The kinds whose `paths` are in the tree. Those of a log file, for one, are not. */
-const WITH_PATHS = /^(maintenance|route|export|table|remote-write|history-.*|.*-sink|.*-report)$/;
+const WITH_PATHS = /^(maintenance|route|export|table|meter-type|remote-write|history-.*|.*-sink|.*-report)$/;
 
 export function namingOf({ name }: FieldSpec, kind: string): Naming | undefined {
   if (name === 'paths' && WITH_PATHS.test(kind)) return { noun: 'paths', patterns: true };

@@ -68,6 +68,7 @@ var Forms = map[string]map[string]Form{
 	"availability-report": report,
 	"consumption-report":  report,
 	"query-report":        {"query": code},
+	"meter-type":          report,
 	"meter-change":        {"meter": {MustExist: true}},
 	"kafka-sink":          sink,
 	"nats-sink":           sink,

@@ -15,11 +15,12 @@ import (
 // doubtTexts explain the words of a status.
 var doubtTexts = [][2]string{
 	{"no data", "No readings in the period"}, {"partial", "Readings cover only a part of the period"},
-	{"estimated", "Readings are missing, and the increase was spread evenly over that time"},
-	{"reset", "The counter was reset, and counts from 0 again"},
+	{"estimated", "Readings are missing, frozen or ignored, or do not line up with the period"},
+	{"reset", "The counter was reset, and what it counted just before may be missing"},
 	{"dip", "Readings that were too low were ignored"}, {"spike", "Readings that were too high were ignored"},
-	{"jump", "The reading jumped; if the meter was replaced, record a meter change"},
-	{"falling", "The value keeps falling, so it is no counter, and the amount is the end reading less the start reading"},
+	{"jump", "The reading jumped; if the meter was replaced, record a meter change, and if it was real use, set meter_type=rising"},
+	{"falling", "The value keeps falling, so the amount is the end reading less the start reading; set meter_type to net, interval-end, interval-start or power"},
+	{"undeclared", "It does not look like a rising counter; set meter_type to " + typeNames},
 }
 
 var readingColumns = []document.Column{words("start time"), number("start reading", ""), words("end time"), number("end reading", "")}
@@ -53,8 +54,9 @@ func (r *run) consumption(ctx context.Context) error {
 		return model.Errorf(model.KindExhausted, "the report has more than %d rows: select fewer counters or a longer step", document.MaxRows)
 	}
 	usage, changes := make([][]tally.Usage, len(all)), r.meterChanges(all)
+	meterings := r.meterings(all)
 	err = inParallel(ctx, len(all), func(ctx context.Context, i int) (err error) {
-		usage[i], err = r.meter(ctx, all[i], changes[all[i]])
+		usage[i], err = r.meter(ctx, all[i], meterings[i], changes[all[i]])
 		if gone := all[i].removed; err == nil && !gone.IsZero() {
 			if after := slices.IndexFunc(r.steps, func(step tally.Period) bool { return !step.From.Before(gone) }); after >= 0 {
 				usage[i] = usage[i][:after]
@@ -74,6 +76,9 @@ func (r *run) consumption(ctx context.Context) error {
 	r.listChanges(all, changes)
 	r.figure("Counters", int64(len(all)))
 	r.doc.Title = "Consumption"
+	if !slices.ContainsFunc(meterings, func(m metering) bool { return !m.Type.IsFlow() }) {
+		return nil
+	}
 	r.doc.Notes = append(r.doc.Notes, "Consumption is the difference between a counter's readings at the start and the end of a period. "+
 		"Where none is within a few minutes, the reading is interpolated and left empty, and the amount is estimated.")
 	return nil

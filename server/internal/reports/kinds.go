@@ -109,7 +109,9 @@ var schemas = map[string]model.Schema{
 	"consumption": schema(kindConsumption, "What counters such as energy meters counted in each hour, day, week or month.", paths,
 		text(settingVariables, "The counters, separated by commas; * stands for any text."), period("this-month"), step,
 		option(settingRollover, model.Float64(0), "The reading at which the counters wrap to 0, like 4294967296; 0 if they do not."),
-		option(settingReadings, model.Bool(false), "Whether each row also has its start and end reading, with their times.")),
+		option(settingReadings, model.Bool(false), "Whether each row also has its start and end reading, with their times."),
+		option(settingMeterType, model.String(typeAuto), "Of the meters that no meter-type context declares: "+typeNames+". auto assumes rising, and marks those that look otherwise."),
+		meterInterval, meterResetTime),
 	"query": schema(kindQuery, "A PromQL query, evaluated at the end of each hour, day, week or month.",
 		text(settingQuery, "PromQL. $__interval stands for the length of the step, as in max_over_time(cpu_percent[$__interval])."), period("7d"), step),
 }

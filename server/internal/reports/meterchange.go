@@ -10,6 +10,7 @@ import (
 	"banyan/internal/invalid"
 	"banyan/model"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/meterscope"
 	"banyan/server/internal/reports/tally"
 	"banyan/tree"
 )
@@ -124,7 +125,7 @@ func meterOf(c *tree.Context, byAddress map[model.Address]*series) *series {
 			mount = model.Root
 		}
 		at, err := model.ParseAddress(strings.TrimSuffix(mount.String(), "/") + text)
-		if s := byAddress[at]; err == nil && s != nil && len(s.Route) >= len(c.Route) && slices.Equal(s.Route[:len(c.Route)], c.Route) {
+		if s := byAddress[at]; err == nil && s != nil && meterscope.Reaches(c, &s.Context) {
 			return s
 		} else if mount.IsRoot() {
 			return nil

@@ -45,6 +45,7 @@ type spec struct {
 	steps            []tally.Period
 	target, rollover float64
 	readings         bool
+	declared         tally.Declaration // of the meters that no context declares
 	query            string
 	maintenance      []model.Pattern
 }
@@ -71,28 +72,11 @@ func parseSpec(kind string, get settings, now time.Time) (*spec, error) {
 		kind: kind, at: now.Truncate(time.Millisecond).In(zone), limit: get(settingLimit).Int64(), query: get(settingQuery).Text(),
 		target: get(settingTarget).Float64(), rollover: get(settingRollover).Float64(), readings: get(settingReadings).Bool(), logo: get(settingLogo).Text(),
 	}
-	var patterns, windows []string
-	for name, list := range map[string]*[]string{
-		settingPaths: &patterns, settingVariables: &s.variables, settingGroupBy: &s.groupBy, settingAggregate: &s.aggregates, settingSort: &s.sort,
-		settingMaintenance: &windows,
-	} {
-		if *list = controller.SplitList(get(name).Text()); len(*list) > maxListed {
-			return nil, invalid.Setting(name, "remove some", "%d entries, at most %d are allowed", len(*list), maxListed)
-		}
+	if err := s.parseLists(get); err != nil {
+		return nil, err
 	}
-	for _, text := range patterns {
-		pattern, err := model.ParsePattern(text)
-		if err != nil {
-			return nil, invalid.In(settingPaths, err)
-		}
-		s.paths = append(s.paths, pattern)
-	}
-	for _, text := range windows {
-		pattern, err := model.ParsePattern(text)
-		if err != nil {
-			return nil, invalid.In(settingMaintenance, err)
-		}
-		s.maintenance = append(s.maintenance, pattern)
+	if s.declared, err = parseDeclaration(get); err != nil {
+		return nil, err
 	}
 	for _, name := range []string{settingWhere, settingUp} {
 		if text := get(name).Text(); text != "" {
@@ -105,6 +89,33 @@ func parseSpec(kind string, get settings, now time.Time) (*spec, error) {
 		err = s.parsePeriod(get)
 	}
 	return s, cmp.Or(err, s.check())
+}
+
+func (s *spec) parseLists(get settings) error {
+	var patterns, windows []string
+	for name, list := range map[string]*[]string{
+		settingPaths: &patterns, settingVariables: &s.variables, settingGroupBy: &s.groupBy, settingAggregate: &s.aggregates, settingSort: &s.sort,
+		settingMaintenance: &windows,
+	} {
+		if *list = controller.SplitList(get(name).Text()); len(*list) > maxListed {
+			return invalid.Setting(name, "remove some", "%d entries, at most %d are allowed", len(*list), maxListed)
+		}
+	}
+	for _, text := range patterns {
+		pattern, err := model.ParsePattern(text)
+		if err != nil {
+			return invalid.In(settingPaths, err)
+		}
+		s.paths = append(s.paths, pattern)
+	}
+	for _, text := range windows {
+		pattern, err := model.ParsePattern(text)
+		if err != nil {
+			return invalid.In(settingMaintenance, err)
+		}
+		s.maintenance = append(s.maintenance, pattern)
+	}
+	return nil
 }
 
 func (s *spec) parsePeriod(get settings) (err error) {
@@ -159,6 +170,8 @@ func (s *spec) check() error {
 		return invalid.Setting(settingTarget, "use 0 to 100", "%v is out of range", s.target)
 	case !(s.rollover >= 0) || math.IsInf(s.rollover, 0):
 		return invalid.Setting(settingRollover, "use 0 or a positive number", "%v is out of range", s.rollover)
+	case s.rollover > 0 && s.declared.Type != tally.Auto && s.declared.Type != tally.Rising:
+		return invalid.Setting(settingRollover, "use 0, or meter_type=rising", "only a rising meter wraps around")
 	}
 	return nil
 }

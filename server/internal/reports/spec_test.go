@@ -32,16 +32,21 @@ func specOfQuery(text string) (*spec, error) {
 
 func TestMistakesNameTheirSetting(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                                       "variables: at least one",
-		"variables=a b":                          "variables: \"a b\" is not a name",
-		"variables=a&where=valeu > 1":            "where: the condition is wrong",
-		"variables=a&group_by=b":                 "group_by: \"b\" is not a column",
-		"variables=a&aggregate=mean":             "aggregate: there is no aggregate",
-		"variables=a&channel=/channels/x":        "there is no setting",
-		"type=alerts&timezone=Berlin":            "timezone: there is no time zone",
-		"type=alerts&period=this-year&step=hour": "step: the period has more than",
-		"type=availability&up=value > 1":         "up: variables and up belong together",
-		"type=availability&target=NaN":           "target:",
+		"":                                                       "variables: at least one",
+		"variables=a b":                                          "variables: \"a b\" is not a name",
+		"variables=a&where=valeu > 1":                            "where: the condition is wrong",
+		"variables=a&group_by=b":                                 "group_by: \"b\" is not a column",
+		"variables=a&aggregate=mean":                             "aggregate: there is no aggregate",
+		"variables=a&channel=/channels/x":                        "there is no setting",
+		"type=alerts&timezone=Berlin":                            "timezone: there is no time zone",
+		"type=alerts&period=this-year&step=hour":                 "step: the period has more than",
+		"type=availability&up=value > 1":                         "up: variables and up belong together",
+		"type=consumption&variables=a&meter_type=gas":            "meter_type: there is no meter type",
+		"type=consumption&variables=a&interval=1us":              "interval: 1µs is out of range",
+		"type=consumption&variables=a&reset_time=25:00":          "reset_time: \"25:00\" is not a time",
+		"type=consumption&variables=a&reset_time=06:00":          "reset_time: only a daily",
+		"type=consumption&variables=a&meter_type=net&rollover=9": "rollover: only a rising",
+		"type=availability&target=NaN":                           "target:",
 	} {
 		if _, err := specOfQuery(text); model.KindOf(err) != model.KindInvalid || !strings.HasPrefix(spelledOut(err).Error(), want) {
 			t.Errorf("%s: got %v, want %s", text, spelledOut(err), want)

@@ -8,6 +8,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/authors"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/meterscope"
 	"banyan/server/internal/references"
 	"banyan/server/internal/router"
 	"banyan/server/internal/tags"
@@ -39,7 +40,7 @@ func (h *handover) carry(ctx context.Context, dryRun bool) (carried []tree.Conte
 		for _, c := range h.referrers(root, hop.Node, device.Path) {
 			mentions, isDevice := mentionsIn(&c, texts, h.move), h.cfg.IsDevice(c.Schema.Kind)
 			switch {
-			case !h.seesAllOf(&c), c.Schema.Kind == kindMeterChange: // see meters.go
+			case !h.seesAllOf(&c), c.Schema.Kind == kindMeterChange, c.Schema.Kind == meterscope.Kind: // see meters.go
 			case isOwner && isDevice:
 				h.unsetReferences(&c, mentions)
 			case controller.Own(&c) && c.Schema.Kind != access.KindOverride: // it can name the new path, and follows

@@ -64,10 +64,10 @@ func (h *handover) plan(ctx context.Context) error {
 	if err := h.checkCreate(ctx); err != nil {
 		return err
 	}
-	h.meters = h.adoptMeterChanges(nil, model.Root, h.move)
+	h.meters = h.adoptMeters(nil, model.Root, h.move)
 	for _, a := range h.meters {
 		if h.sees(h.who, &a.original) {
-			h.note(&a.original, references.Note{Setting: settingMeter, Outcome: references.Carried, Detail: "to " + a.create.Path.String() + " at " + h.cfg.Name})
+			h.note(&a.original, references.Note{Setting: a.setting, Outcome: references.Carried, Detail: "to " + a.create.Path.String() + " at " + h.cfg.Name})
 		}
 	}
 	if h.q.GetDryRun() {

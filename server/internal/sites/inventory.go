@@ -114,9 +114,9 @@ func (s *Service) addHistory(ctx context.Context, list *inventory, found *site, 
 
 	if copied.Series > 0 && !deleteHistory {
 		before := len(found.meters)
-		found.meters = s.adoptMeterChanges(found.meters, point, &references.Move{From: point, To: point})
+		found.meters = s.adoptMeters(found.meters, point, &references.Move{From: point, To: point})
 		for _, a := range found.meters[before:] {
-			list.add(outcomeKept, "history", a.create.Path, "the meter change %s", a.original.Path)
+			list.add(outcomeKept, "history", a.create.Path, "the %s %s", strings.ReplaceAll(a.original.Schema.Kind, "-", " "), a.original.Path)
 		}
 	}
 	return nil

@@ -3,60 +3,94 @@ package sites
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"banyan/model"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/meterscope"
 	"banyan/server/internal/references"
 	"banyan/server/internal/tenancy"
 	"banyan/store"
 	"banyan/tree"
 )
 
-// A recorded meter change is needed for as long as the meter's past is read. That past outlives its
-// node here, so the change is recorded here too.
+// A meter change or type is needed for as long as the meter's past is read. That past outlives its
+// node here, so it is recorded here too.
 
 const (
 	kindMeterChange = "meter-change"
 	settingMeter    = "meter"
 )
 
-// adoption is a meter change of another node, and the context that records it at this one.
+// adoption is a meter change or meter type of another node, and the context that records it at this one.
 type adoption struct {
 	original tree.Context
+	setting  string // the one that names its meters
 	create   store.Create
 }
 
-// adoptMeterChanges adds to a plan the changes that other nodes below a root have of meters that move.
-func (s *Service) adoptMeterChanges(found []adoption, root model.Path, move *references.Move) []adoption {
-	var changes []tree.Context
+// adoptMeters adds to a plan the changes and types that other nodes below a root have of meters that move.
+func (s *Service) adoptMeters(found []adoption, root model.Path, move *references.Move) []adoption {
+	var records []tree.Context
 	s.cfg.Tree.Walk(root, nil, func(c *tree.Context) bool {
-		if c.Schema.Kind == kindMeterChange && !controller.Own(c) {
-			changes = append(changes, *c)
+		if (c.Schema.Kind == kindMeterChange || c.Schema.Kind == meterscope.Kind) && !controller.Own(c) {
+			records = append(records, *c)
 		}
 		return true
 	})
 
-	schema := s.cfg.Kinds[kindMeterChange].Schema
-	for _, c := range changes {
-		meter, known := s.meterOf(&c)
-		moved, moves := move.NewPath(meter.Path)
-		if !known || !moves {
+	for _, c := range records {
+		name, meters := s.movedMeters(&c, move)
+		if meters == "" {
 			continue
 		}
 
-		create := store.Create{Path: s.freeReportPath(moved, c.Path.Base(), found), Label: c.Label, Schema: schema.Hash}
+		schema := s.cfg.Kinds[c.Schema.Kind].Schema
+		create := store.Create{Path: s.freeReportPath(move.To, &c, found), Label: c.Label, Schema: schema.Hash}
 		for _, setting := range schema.Settings {
 			value := c.SettingNamed(setting.Name)
-			if setting.Name == settingMeter {
-				value = model.String(model.Address{Path: moved, Name: meter.Name}.String())
+			if setting.Name == name {
+				value = model.String(meters)
 			}
 			if value.Type() == setting.Type {
 				create.Settings = append(create.Settings, store.Setting{Name: setting.Name, Value: value})
 			}
 		}
-		found = append(found, adoption{c, create})
+		found = append(found, adoption{c, name, create})
 	}
 	return found
+}
+
+// movedMeters returns the setting that names the meters of a change or a type, and its text for
+// those that move. That is empty if none does.
+func (s *Service) movedMeters(c *tree.Context, move *references.Move) (setting, text string) {
+	if c.Schema.Kind == meterscope.Kind {
+		return meterscope.SettingPaths, strings.Join(s.movedPatterns(c, move), ",")
+	}
+
+	meter, known := s.meterOf(c)
+	if moved, moves := move.NewPath(meter.Path); known && moves {
+		text = model.Address{Path: moved, Name: meter.Name}.String()
+	}
+	return settingMeter, text
+}
+
+// movedPatterns returns patterns for the moved contexts that a meter type selects.
+func (s *Service) movedPatterns(c *tree.Context, move *references.Move) (texts []string) {
+	for _, pattern := range meterscope.Patterns(c) {
+		if move.From.Contains(c.Path) && move.From.Contains(pattern.Prefix()) { // its node is retired
+			texts = append(texts, pattern.String())
+			continue
+		}
+
+		s.cfg.Tree.Walk(move.From, nil, func(meter *tree.Context) bool {
+			if moved, moves := move.NewPath(meter.Path); moves && pattern.Matches(meter.Path) && meterscope.Reaches(c, meter) {
+				texts = append(texts, moved.String())
+			}
+			return true
+		})
+	}
+	return texts
 }
 
 // meterOf returns the address that the meter of another node's change has here.
@@ -74,16 +108,16 @@ func (s *Service) meterOf(change *tree.Context) (meter model.Address, known bool
 }
 
 // freeReportPath returns an unused path among the reports of the node, or of a meter's tenant.
-func (s *Service) freeReportPath(meter model.Path, name string, planned []adoption) model.Path {
+func (s *Service) freeReportPath(meter model.Path, original *tree.Context, planned []adoption) model.Path {
 	folder := "/reports/"
 	if tenant, inside := tenancy.Above(s.cfg.Tree, meter); inside {
 		folder = tenant.Path.String() + folder
 	}
 
 	for n := 1; ; n++ {
-		path, err := model.ParsePath(folder + name)
+		path, err := model.ParsePath(folder + original.Path.Base())
 		if n > 1 || err != nil {
-			path = model.MustPath(fmt.Sprintf("%s%s-%d", folder, kindMeterChange, n))
+			path = model.MustPath(fmt.Sprintf("%s%s-%d", folder, original.Schema.Kind, n))
 		}
 		if !s.cfg.Router.Has(path) && !slices.ContainsFunc(planned, func(a adoption) bool { return a.create.Path == path }) {
 			return path
@@ -93,11 +127,9 @@ func (s *Service) freeReportPath(meter model.Path, name string, planned []adopti
 
 // changesOf returns the commit's changes that make adoptions.
 func (s *Service) changesOf(adoptions []adoption) (changes []store.Change) {
-	for i, a := range adoptions {
-		if a.create.ID = s.cfg.Commits.NewID(); i == 0 {
-			changes = append(changes, store.PutSchema{Schema: s.cfg.Kinds[kindMeterChange].Schema})
-		}
-		changes = append(changes, a.create)
+	for _, a := range adoptions {
+		a.create.ID = s.cfg.Commits.NewID()
+		changes = append(changes, store.PutSchema{Schema: s.cfg.Kinds[a.original.Schema.Kind].Schema}, a.create)
 	}
 	return changes
 }

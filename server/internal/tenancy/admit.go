@@ -18,7 +18,7 @@ import (
 var Kinds = []string{
 	"dns", "http", "modbus", "mqtt", "ping", "plant", "prometheus", "simulator", "snmp", "sql", "tcp", "zabbix",
 	"alert", "check-override", "maintenance", "route", "alertmanager", "email", "webhook",
-	"table", "alert-report", "availability-report", "consumption-report", "query-report", "meter-change", "logo",
+	"table", "alert-report", "availability-report", "consumption-report", "query-report", "meter-change", "meter-type", "logo",
 	"dashboard", "site-plan", "folder", "prometheus-targets", KindProbe,
 }
 

@@ -37,12 +37,12 @@
     TYPES.find((t) => (route.params.saved ? t.kind === saved?.kind : t.id === (route.params.type ?? 'availability'))),
   );
 
-  const recordChange = () =>
+  const add = (name: string) =>
     openDialog(CreateDialog, {
-      noun: 'meter change',
+      noun: name.replace('-', ' '),
       site: '/',
       folder: '/reports',
-      accepts: (kind) => kind.name === 'meter-change',
+      accepts: (kind) => kind.name === name,
       opens: () => route.to('reports', route.params),
     });
 
@@ -99,7 +99,8 @@
     {/if}
     {#if catalog.value?.more}<p class="hint">The first 200 of each type are listed.</p>{/if}
     {#if type?.id === 'consumption' && session.can('/reports', 'configure')}
-      <button type="button" class="button compact" onclick={recordChange}>Record a meter change</button>
+      <button type="button" class="button compact" onclick={() => add('meter-type')}>Declare a meter type</button>
+      <button type="button" class="button compact" onclick={() => add('meter-change')}>Record a meter change</button>
     {/if}
   </nav>
   <div class="view">

@@ -20,29 +20,39 @@ const (
 	// A counter is steady if it has steadyRises, and none is jumpSpeed times as fast as a usual one. Of
 	// such a counter, a rise is a jump already if it is jumpSpeed times as large and as fast.
 	steadyRises = 200
-	// A variable is no counter if minFalls of its changes, and one in fallShare, are falls after a fall.
-	minFalls, fallShare = 20, 10
 	// changeSlack is how far the recorded time of a meter change may be from where the readings show it.
 	changeSlack = 24 * time.Hour
 )
 
 // clean removes wrong readings, adds those of recorded changes, and sets the offsets and doubts.
-func clean(all []reading, changes []Change, rollover float64) []reading {
-	c := cleaner{pace: paceOf(all), rollover: rollover, budget: searchBudget}
-	if len(changes) == 0 { // across a change, the readings of one meter could pass for wrong ones of the other
+// like is the declared type, or else the one that the meter resembles.
+func (m *Meter) clean(like Type) []reading {
+	all := slices.Clone(m.readings)
+	c := cleaner{pace: paceOf(all), rollover: m.Rollover, budget: searchBudget, declared: m.Type != Auto, restarts: like == Session}
+
+	switch {
+	case like == Net:
+		return joined(split(all, m.Changes), markLeaps)
+	case like == Daily && len(all) > 0:
+		return joined(m.days(all, c.pace), c.prepare)
+	case len(m.Changes) == 0: // across a change, the readings of one meter could pass for wrong ones of the other
 		all = c.dropExcursions(c.dropStrays(all), false)
 		c.pace = paceOf(all) // which they have distorted
 	}
-	return joined(c.dropUnread(all), changes, func(meter []reading) []reading {
-		meter = c.dropExcursions(c.dropExcursions(c.dropStrays(meter), false), true)
-		c.bridge(meter)
-		return meter
-	})
+	return joined(split(c.dropUnread(all), m.Changes), c.prepare)
+}
+
+// prepare cleans the readings of one rising counter.
+func (c *cleaner) prepare(meter []reading) []reading {
+	meter = c.dropExcursions(c.dropStrays(meter), false)
+	meter = c.dropFrozen(c.dropExcursions(meter, true))
+	c.bridge(meter)
+	return meter
 }
 
 // joined prepares the readings of each meter alone, and lets each count on from the one before.
-func joined(all []reading, changes []Change, prepare func([]reading) []reading) (whole []reading) {
-	for _, meter := range split(all, changes) {
+func joined(meters [][]reading, prepare func([]reading) []reading) (whole []reading) {
+	for _, meter := range meters {
 		meter = prepare(meter)
 		if n := len(whole); n > 0 {
 			offset := whole[n-1].value + whole[n-1].offset - meter[0].value
@@ -53,22 +63,6 @@ func joined(all []reading, changes []Change, prepare func([]reading) []reading) 
 		whole = append(whole, meter...)
 	}
 	return whole
-}
-
-// keepsFalling tells a net meter, a level or a power from a counter, whose falls are single events.
-func keepsFalling(all []reading) bool {
-	changes, falls, fell := 0, 0, false
-	for i := 1; i < len(all); i++ {
-		if all[i].value == all[i-1].value {
-			continue
-		}
-		falling := all[i].value < all[i-1].value
-		if changes++; falling && fell {
-			falls++
-		}
-		fell = falling
-	}
-	return falls >= minFalls && falls*fallShare >= changes
 }
 
 // dropUnread removes the zeros that a gateway reports until it has first read its meter. A few are
@@ -206,6 +200,8 @@ func (c *cleaner) jumps(all []reading) map[int]bool {
 		}
 	}
 	slices.SortFunc(rises, func(a, b rise) int { return cmp.Compare(b.fast, a.fast) })
+
+	idle := 2*len(rises) < len(all)
 	found := map[int]bool{}
 	for n := 1; n <= min(maxJumps, len(rises)-minRises); n++ {
 		peak, least := rises[n].fast, jumpSize*c.rise
@@ -214,9 +210,19 @@ func (c *cleaner) jumps(all []reading) map[int]bool {
 		}
 		for _, r := range rises[:n] {
 			previous := all[r.index-1].value
-			if size := all[r.index].value - previous; r.slow > jumpSpeed*peak && size > least {
-				amidWrong := all[r.index].doubts&(Dip|Spike) != 0
-				found[r.index] = amidWrong && r.slow > jumpSize*peak || r.slow > leftOutSpeed*peak && size >= math.Abs(previous)*dipShare
+			size := all[r.index].value - previous
+			amidWrong := all[r.index].doubts&(Dip|Spike) != 0
+			confirmed := previous != 0 && r.index < len(all)-1 && !amidWrong
+
+			switch {
+			case r.slow <= jumpSpeed*peak || size <= least:
+			case confirmed && c.declared: // a rising meter is believed
+			case confirmed && idle: // its other rises say little about what it can count
+				found[r.index] = false
+			case amidWrong && r.slow > jumpSize*peak:
+				found[r.index] = true
+			default:
+				found[r.index] = r.slow > leftOutSpeed*peak && size >= math.Abs(previous)*dipShare
 			}
 		}
 	}

@@ -1,9 +1,6 @@
 package tally
 
-import (
-	"sort"
-	"time"
-)
+import "time"
 
 // Mean is the mean weighted by time of one step.
 type Mean struct {
@@ -49,10 +46,8 @@ func (m *Means) add(of Period, value, share float64, doubts, ifCut Doubts) {
 	if m.sums == nil {
 		m.sums = make([]Mean, len(m.Steps))
 	}
-	first := sort.Search(len(m.Steps), func(i int) bool { return m.Steps[i].Until.After(of.From) })
-	for i := first; i < len(m.Steps) && m.Steps[i].From.Before(of.Until); i++ {
-		step, sum := m.Steps[i], &m.sums[i]
-		overlap := min(of.Until.Sub(step.From), step.Until.Sub(of.From), of.Length(), step.Length())
+	for i, overlap := range overlaps(m.Steps, of) {
+		sum := &m.sums[i]
 		if sum.Doubts |= doubts; overlap < of.Length() {
 			sum.Doubts |= ifCut
 		}

@@ -2,7 +2,6 @@ package tally
 
 import (
 	"math"
-	"slices"
 	"sort"
 	"time"
 )
@@ -42,6 +41,7 @@ type reading struct {
 // wrong readings, resets and meter changes apart. It needs some readings from before and after the
 // steps for that.
 type Meter struct {
+	Declaration
 	Steps    []Period // without time between them
 	Rollover float64  // the reading at which the counter wraps to 0; 0 if it does not
 	Changes  []Change // in order
@@ -95,7 +95,8 @@ func (m *Meter) add(r reading) {
 // redundant reports whether the middle one of three readings says nothing about any step.
 func (m *Meter) redundant(a, b, c reading) bool {
 	whole := Period{m.Steps[0].From, m.Steps[len(m.Steps)-1].Until}
-	if c.at-a.at > whole.Length()/steadyReadings || a.value > b.value || b.value > c.value || b.doubts != 0 {
+	fallMatters := m.Type != Net && (a.value > b.value || b.value > c.value)
+	if c.at-a.at > whole.Length()/steadyReadings || fallMatters || b.doubts != 0 {
 		return false
 	}
 	i := sort.Search(len(m.Steps), func(i int) bool { return since1970(m.Steps[i].Until) > c.at })
@@ -107,15 +108,14 @@ func (m *Meter) redundant(a, b, c reading) bool {
 
 // Usage returns the consumption of each step. Call Gap first, at the time where the data ends.
 func (m *Meter) Usage() []Usage {
-	c := curve{falling: m.Rollover == 0 && keepsFalling(m.readings)}
-	if c.falling {
-		c.readings = joined(slices.Clone(m.readings), m.Changes, func(meter []reading) []reading { return meter })
-	} else {
-		c.readings = clean(slices.Clone(m.readings), m.Changes, m.Rollover)
+	like := m.Type
+	var guess Doubts
+	if like == Auto && m.Rollover == 0 {
+		like = resemblance(m.readings)
+		guess = map[Type]Doubts{Net: Falling, Session: Undeclared}[like]
 	}
-	for _, step := range m.Steps {
-		c.near = max(c.near, min(step.Length()/nearShare, maxNear))
-	}
+
+	c := curve{readings: m.clean(like), near: nearness(m.Steps), falling: like == Net}
 	// A counter that stood still is taken to do so while its reading is valid. One that was moving is not.
 	if n := len(c.readings); n == 1 || n > 1 && c.readings[n-1].value == c.readings[n-2].value {
 		c.heldUntil = m.heldUntil
@@ -123,15 +123,24 @@ func (m *Meter) Usage() []Usage {
 	usage := make([]Usage, len(m.Steps))
 	for i, step := range m.Steps {
 		usage[i] = c.usage(step)
+		usage[i].Doubts |= guess
 	}
 	return usage
+}
+
+// nearness is how far from the boundary of a step a reading may be to stand for it.
+func nearness(steps []Period) (near time.Duration) {
+	for _, step := range steps {
+		near = max(near, min(step.Length()/nearShare, maxNear))
+	}
+	return near
 }
 
 // curve is the cleaned readings of a counter.
 type curve struct {
 	readings        []reading
 	near, heldUntil time.Duration
-	falling         bool // they are no counter's, and were not cleaned
+	falling         bool // they may fall, and were not cleaned
 }
 
 // position is the state of a counter at the start or end of a step.
@@ -160,7 +169,8 @@ func (c *curve) position(at time.Duration) position {
 		a, b := all[before], all[after]
 		rise := b.value - a.value + (b.offset - a.offset)
 		p.reading, p.before, p.after = a, before, after
-		if rise != 0 || a.rough || b.rough {
+		mayHaveMoved := rise != 0 || c.falling
+		if mayHaveMoved || a.rough || b.rough {
 			p.offset, p.rough = a.offset+rise*float64(at-a.at)/float64(b.at-a.at), true
 		}
 	}
@@ -184,11 +194,13 @@ func (c *curve) usage(step Period) Usage {
 		u.Doubts |= Estimated
 	}
 	for _, r := range c.readings[start.before+1 : end.after+1] {
-		u.Doubts, u.guessed = u.Doubts|r.doubts, u.guessed || r.doubts&Estimated != 0
+		u.Doubts |= r.doubts
+		if r.doubts&(Estimated|Dip|Spike) != 0 { // a reading that was dropped may have been right
+			u.Doubts |= Estimated
+			u.guessed = true
+		}
 	}
-	if u.Amount = rounded(end.value-start.value+(end.offset-start.offset), start.value, end.value); c.falling {
-		u.Doubts |= Falling
-	} else {
+	if u.Amount = rounded(end.value-start.value+(end.offset-start.offset), start.value, end.value); !c.falling {
 		u.Amount = max(0, u.Amount)
 	}
 	if next := start.before + 1; next < len(c.readings) && c.readings[next].at == start.at && !start.rough {

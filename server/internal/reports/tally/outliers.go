@@ -1,9 +1,6 @@
 package tally
 
-import (
-	"slices"
-	"time"
-)
+import "time"
 
 const (
 	// A rise is implausible if it is this many times what the counter usually counts in such a time.
@@ -35,10 +32,7 @@ func paceOf(all []reading) pace {
 	if len(rates) < 3 {
 		return pace{}
 	}
-	slices.Sort(rates)
-	slices.Sort(rises)
-	i := (len(rates) - 1) * 9 / 10
-	return pace{true, rates[i], rises[i]}
+	return pace{true, percentile(rates, 90), percentile(rises, 90)}
 }
 
 func (p pace) implausible(rise float64, within time.Duration) bool {
@@ -50,6 +44,8 @@ type cleaner struct {
 	pace
 	rollover float64
 	budget   int
+	declared bool // its type is known
+	restarts bool // it is reset routinely
 }
 
 // wrapped returns what the counter counted from a to a lower b if it wrapped around, and whether it can have.
@@ -134,5 +130,8 @@ func (c *cleaner) wrong(climb, suspects []reading, fall float64) (steepness floa
 		}
 	}
 	sharp, implausible := b.value-a.value > fall*sharpShare, c.implausible(b.value-a.value, b.at-a.at)
+	if c.restarts && !implausible {
+		return 0, false
+	}
 	return rate(a, b), sharp && (implausible || !c.known) || brief(suspects) && (sharp || implausible)
 }

@@ -3,6 +3,8 @@
 package tally
 
 import (
+	"iter"
+	"sort"
 	"strconv"
 	"strings"
 	"time"
@@ -22,6 +24,18 @@ type Period struct{ From, Until time.Time }
 
 // Length is the elapsed time: a day has 23 or 25 hours when the clocks change.
 func (p Period) Length() time.Duration { return p.Until.Sub(p.From) }
+
+// overlaps yields the index of each step that shares time with a period, and that time.
+func overlaps(steps []Period, of Period) iter.Seq2[int, time.Duration] {
+	return func(yield func(int, time.Duration) bool) {
+		first := sort.Search(len(steps), func(i int) bool { return steps[i].Until.After(of.From) })
+		for i := first; i < len(steps) && steps[i].From.Before(of.Until); i++ {
+			if !yield(i, min(of.Until.Sub(steps[i].From), steps[i].Until.Sub(of.From), of.Length(), steps[i].Length())) {
+				return
+			}
+		}
+	}
+}
 
 // midnight is the first instant of a day. Where the clocks skip midnight, that is 01:00.
 func midnight(year int, month time.Month, day int, zone *time.Location) time.Time {

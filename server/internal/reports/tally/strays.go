@@ -1,12 +1,15 @@
 package tally
 
 import (
+	"cmp"
 	"math"
 	"slices"
 )
 
 // strayReadings is how many readings in a row can be strays, or more within briefTime.
 const strayReadings = 12
+
+func byValue(a, b reading) int { return cmp.Compare(a.value, b.value) }
 
 // follows reports whether a counter can have gone from a to b by counting.
 func (c *cleaner) follows(a, b reading) bool {
@@ -29,6 +32,10 @@ func (c *cleaner) dropStrays(all []reading) []reading {
 	for i := 0; i < len(all); i++ {
 		if n := len(kept); n > 0 && c.known && (all[i].value < kept[n-1].value || !c.follows(kept[n-1], all[i])) {
 			count := c.strays(kept[n-1], all[i:])
+			if all[i].value >= kept[n-1].value && slices.IsSortedFunc(all[i:i+count+1], byValue) {
+				count = 0 // bursts, since nothing fell
+			}
+
 			next := &all[i+count]
 			for _, r := range all[i : i+count] {
 				if next.doubts |= r.doubts; r.value > max(kept[n-1].value, next.value) {

@@ -11,16 +11,17 @@ type Doubts uint8
 
 // The doubts, in the order of their words.
 const (
-	Partial   Doubts = 1 << iota // readings cover only a part of the time
-	Estimated                    // a part of the amount is interpolated
-	Reset                        // the counter started again, and what it counted just before may be lost
-	Dip                          // readings that were too low were ignored
-	Spike                        // readings that were too high were ignored
-	Jump                         // the reading jumped and stayed there, as after a meter change
-	Falling                      // it is no counter, and the amount is the difference of its readings
+	Partial    Doubts = 1 << iota // readings cover only a part of the time
+	Estimated                     // a part of the amount is interpolated
+	Reset                         // the counter started again, and what it counted just before may be lost
+	Dip                           // readings that were too low were ignored
+	Spike                         // readings that were too high were ignored
+	Jump                          // the reading jumped and stayed there, as after a meter change
+	Falling                       // it is no counter, and the amount is the difference of its readings
+	Undeclared                    // it does not look like a rising counter, and no declaration says what it is
 )
 
-var doubtWords = []string{"partial", "estimated", "reset", "dip", "spike", "jump", "falling"}
+var doubtWords = []string{"partial", "estimated", "reset", "dip", "spike", "jump", "falling", "undeclared"}
 
 // Complete is the status of an exact amount.
 const Complete = "complete"
