@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"banyan/internal/seedtest"
+	"banyan/internal/waittest"
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/reports/metertest"
@@ -73,6 +74,29 @@ func (s *meterSite) push(i int, readings []metertest.Reading) {
 	}
 }
 
+// pushWithErrors sends some of the readings with a wrong value, and returns their corrections.
+func (s *meterSite) pushWithErrors(i int, readings []metertest.Reading) (corrections []metertest.Reading) {
+	sent := slices.Clone(readings)
+	for k := range sent {
+		if s.rng.IntN(20) == 0 {
+			corrections = append(corrections, sent[k])
+			sent[k].Value += 1000
+		}
+	}
+	s.push(i, sent)
+	return corrections
+}
+
+func (s *meterSite) changeToFloats() {
+	s.must(router.Request{Op: controller.OpSet, Path: model.MustPath("/profiles/meter"), Name: "source", Value: model.String(meterProfile("float64"))})
+	for i := range s.meters {
+		waittest.Until(s.t, "the meter has floats", func() bool {
+			c, _ := s.env().Tree.Lookup(model.MustPath(meterDevice(i)))
+			return slices.ContainsFunc(c.Schema.Variables, func(v model.Variable) bool { return v.Name == "e" && v.Type == model.TypeFloat64 })
+		})
+	}
+}
+
 // check compares each day of a zone with what the meters consumed. With exact, a meter without holes
 // must not be marked.
 func (s *meterSite) check(phase, zoneName string, exact bool) {
@@ -102,7 +126,7 @@ func (s *meterSite) check(phase, zoneName string, exact bool) {
 }
 
 // TestHeavyDeclaredMetersAreExactOrMarked has all types of meters in one report, with and without
-// holes, across a change of the clocks.
+// holes, with corrections, and across a change of the clocks and of the numeric type.
 func TestHeavyDeclaredMetersAreExactOrMarked(t *testing.T) {
 	t.Parallel()
 	s := &meterSite{running: startNode(t), rng: seedtest.Rand(t), from: beforeClockChange(t)}
@@ -114,8 +138,13 @@ func TestHeavyDeclaredMetersAreExactOrMarked(t *testing.T) {
 		}
 	}
 
+	corrections := make([][]metertest.Reading, len(s.meters))
 	for i, m := range s.meters {
-		s.push(i, m.Readings)
+		corrections[i] = s.pushWithErrors(i, m.Readings[:len(m.Readings)/2])
+	}
+	s.changeToFloats()
+	for i, m := range s.meters {
+		s.push(i, slices.Concat(corrections[i], s.pushWithErrors(i, m.Readings[len(m.Readings)/2:])))
 	}
 	s.check("samples", "Europe/Berlin", true)
 	s.check("samples, in another zone", "Asia/Kolkata", true)
