@@ -69,7 +69,7 @@ func TestHeavySumWithoutBadSamplesIsIncomplete(t *testing.T) {
 	}
 	linkUp(site, hq, "site", "/site", "view")
 	for _, n := range []*linkedNode{site, hq} {
-		for hour, want := range []string{"20", "10 bad", "20", "10 bad", "20", "20", ""} {
+		for hour, want := range []string{"20", "10 bad", "20", "10 bad", "20", "20", "no-data"} {
 			waitForAnswer(t, n.Node, "sum(setpoint)", func() time.Time { return start.Add(time.Duration(hour) * time.Hour) }, want)
 		}
 		end := func() time.Time { return start.Add(4 * time.Hour) }

@@ -88,12 +88,14 @@ func TestHeavyQueriesThroughTwoLinks(t *testing.T) {
 			for _, inner := range []string{"setpoint", "rate(setpoint[10m]) * 8", "setpoint offset 1h > 500", "max_over_time(setpoint[1h:7m])", fmt.Sprint("setpoint @ ", end.Unix())} {
 				var answers [2]*apiv1.QueryResponse
 				for i, text := range []string{"%s (%s)", "%s ((%[2]s) and (%[2]s))"} { // the second needs all series at once
-					waittest.Until(t, "the answer is complete", func() bool { // a link drops when the machine is busy
+					waittest.Until(t, "the answer lacks only the time after the imports", func() bool { // a link drops when the machine is busy
 						var err error
 						if answers[i], err = hq.query.Range(t.Context(), administrator, fmt.Sprintf(text, operation, inner), end.Add(-60*time.Hour), end.Add(20*time.Minute), 10*time.Minute); err != nil {
 							t.Fatal(err)
 						}
-						return !answers[i].GetIncomplete()
+						return len(answers[i].GetMissing()) == 0 && !slices.ContainsFunc(answers[i].GetGaps(), func(g *apiv1.QueryGap) bool {
+							return g.GetReason() != "no-data" || g.GetFrom() <= end.UnixMilli()
+						})
 					})
 				}
 				if len(answers[0].GetSeries()) == 0 || !slices.EqualFunc(answers[0].GetSeries(), answers[1].GetSeries(), func(a, b *apiv1.QuerySeries) bool {
@@ -164,7 +166,7 @@ func TestHeavyQueriesThroughTwoLinks(t *testing.T) {
 		} {
 			waitForAnswer(t, hq.Node, text, then, want)
 		}
-		waitForAnswer(t, hq.Node, "count(count_over_time(setpoint[1d]))", time.Now, "3")
+		waitForAnswer(t, hq.Node, "count(count_over_time(setpoint[1d]))", time.Now, "3 no-data")
 		narrow := administrator
 		var err error
 		if narrow.Scope, err = access.NewScope("narrow", []access.Rule{{Pattern: model.MustPattern(devices + "/b"), Right: model.RightView}}); err != nil {
