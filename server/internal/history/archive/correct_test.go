@@ -76,6 +76,14 @@ func TestRedeliveryIsKnownAfterACrash(t *testing.T) {
 	}
 }
 
+func TestReadingThatYieldsLeavesTheFirst(t *testing.T) {
+	s := newSender(t)
+	s.tell(s.minute(-60), "1")
+	s.claim.Yields = true
+	s.must(s.take(s.minute(-60), 2))
+	s.shows("-60=1 -55=no-data")
+}
+
 func TestCoarseClockKeepsAll(t *testing.T) {
 	s := newSender(t)
 	s.rule.KeepsSameTime = true

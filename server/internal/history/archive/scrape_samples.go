@@ -105,6 +105,7 @@ func (r *recorder) storeStamped(s *series, p Point, source model.Time, sc *scrap
 	}
 
 	late := fill.Reading{Point: p, Hold: stampedHold, Until: p.Time + stampedHold, Live: current}
+	late.Claim = fill.Claim{Corrects: true, Yields: true} // the first sample of a time stays, also over a restart
 	if current {
 		late.Until = max(sc.at, end) + 1
 		s.last = p

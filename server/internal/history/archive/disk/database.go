@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"regexp"
 	"strings"
 
 	"banyan/model"
@@ -30,6 +31,8 @@ var (
 	extension string
 	// migrations[n] leads from version n to the next.
 	migrations = []string{Schema1, Schema2, schema3}
+	// layout is the comments and indentation of a script, which SQLite would store with the schema.
+	layout = regexp.MustCompile(`(\s|--.*)+`)
 )
 
 // maxUnpacked bounds a decompressed block or journal row.
@@ -130,7 +133,8 @@ func (d *DB) prepare(ctx context.Context) error {
 		return nil
 	}
 	return d.Write(ctx, func(ctx context.Context, tx *Tx) error {
-		if _, err := tx.ExecContext(ctx, strings.Join(migrations[min(version, len(migrations)):], "\n")+extension); err != nil {
+		script := strings.Join(migrations[min(version, len(migrations)):], "\n") + extension
+		if _, err := tx.ExecContext(ctx, layout.ReplaceAllString(script, " ")); err != nil {
 			return err
 		}
 		return tx.joinRetyped(ctx)

@@ -11,7 +11,7 @@ import (
 // Claim is what a reading means for a sample that has its time. With the zero value, both are kept.
 type Claim struct {
 	Corrects bool
-	// Yields is set besides if the message has no usable value. That destroys no sample.
+	// Yields is set besides if the stored sample is to stay, as when the message has no usable value.
 	Yields bool
 	// Redelivered is set if its message may have been taken before, and corrected since.
 	Redelivered bool
@@ -28,8 +28,10 @@ func (f *Filling) correct(r *Reading) bool {
 	if !r.Corrects || r.IsGap() {
 		return true
 	}
-	if _, clash := f.taken[r.Time]; clash && r.Yields {
-		return false
+	if stored, clash := f.taken[r.Time]; clash && r.Yields {
+		measured := r.Good()
+		r.Point = stored
+		return measured
 	}
 	at, found := f.target(r)
 	if f.sources[r.Time] = r.Source; !found {
