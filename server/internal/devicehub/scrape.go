@@ -9,6 +9,7 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/leftout"
 	"banyan/store"
 	"banyan/tree"
 )
@@ -43,7 +44,12 @@ func (p *contextSink) BeginScrape() (at model.Time, end func()) {
 	at, recorded := h.history.BeginScrape(s.path)
 	return at, func() {
 		grew, due := h.endScrape(t)
-		recorded(grew)
+		changed, err := p.storeLeftOut(s.path, at)
+		if err != nil {
+			h.log.Warn("cannot store which series a target leaves out", "path", s.path, "error", err)
+		}
+		recorded(grew || changed) // other nodes must have the period first
+
 		if err := p.remove(due); err != nil {
 			h.log.Warn("cannot remove the series that a target no longer has", "path", s.path, "error", err)
 			return
@@ -55,6 +61,23 @@ func (p *contextSink) BeginScrape() (at model.Time, end func()) {
 			delete(t.leaving, path)
 		}
 	}
+}
+
+// storeLeftOut stores what a scrape has left out, if that has changed. What it no longer leaves out is
+// still lacking in queries that do not see it yet.
+func (p *contextSink) storeLeftOut(device model.Path, at model.Time) (changed bool, err error) {
+	target, err := device.Child(devices.SegmentScrapeTarget)
+	live, _ := p.hub.tree.Read(model.Address{Path: target, Name: devices.LeftOutMetrics.Name})
+	if err != nil || live.Sample.Source != at { // the scrape was cancelled
+		return false, err
+	}
+
+	report := leftout.Report{Series: devices.LeftOut(live.Sample.Value.Text()), From: at.Std().UnixMilli(), Ended: live.Sample.Owner.Std().Add(lingerFor).UnixMilli()}
+	changes, err := report.Changes(p.hub.tree, target, p.hub.commits.NewID)
+	if err != nil {
+		return false, err
+	}
+	return len(changes) > 0, p.hub.commitChild(p.id, changes)
 }
 
 func (h *Hub) endScrape(t *scrapeTarget) (grew bool, due []model.Path) {

@@ -5,14 +5,12 @@ import (
 	"slices"
 	"sync"
 
-	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/history"
 	"banyan/server/internal/history/archive"
+	"banyan/server/internal/leftout"
 	"banyan/tree"
 )
-
-const kindReceiver = "metrics-receiver"
 
 // index finds the contexts that have a numeric variable of some name. It goes from names to schemas
 // and from those to paths, so it takes about 40 bytes for a context and nothing for a variable.
@@ -25,7 +23,7 @@ type index struct {
 	schemas map[string][]*model.Schema             // by the names of their numeric variables, and of their metrics
 	owning  map[*model.Schema]bool                 // whether one of its series may have a label like a built-in one
 	pushed  map[*model.Schema]map[string]*postings // by the names of the labels that queries have asked for
-	sources map[model.Path]struct{}                // of the contexts that say which series they leave out
+	leftOut map[model.Path][]leftout.Period        // by the context that has them
 	posted  int                                    // entries in all of them
 	change  uint64                                 // of the tree, up to which it is complete
 	size    int                                    // when it was built
@@ -66,12 +64,12 @@ func (x *index) candidates(t *tree.Tree, s *selector) (found []model.Path) {
 	return found
 }
 
-// sourcePaths returns the paths of scrape targets and receivers, in no order.
-func (x *index) sourcePaths(t *tree.Tree) []model.Path {
+// leftOutPeriods returns when series were left out. The caller must not change the lists.
+func (x *index) leftOutPeriods(t *tree.Tree) map[model.Path][]leftout.Period {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.update(t)
-	return slices.Collect(maps.Keys(x.sources))
+	return maps.Clone(x.leftOut)
 }
 
 func (x *index) update(t *tree.Tree) {
@@ -84,7 +82,7 @@ func (x *index) update(t *tree.Tree) {
 	}
 	x.paths, x.schemas = map[*model.Schema]map[model.Path]struct{}{}, map[string][]*model.Schema{}
 	x.owning = map[*model.Schema]bool{}
-	x.sources = map[model.Path]struct{}{}
+	x.leftOut = map[model.Path][]leftout.Period{}
 	x.change, x.size, x.changes, x.pushed, x.posted = t.ChangeHead(), 0, 0, nil, 0
 	t.Walk(model.Root, nil, func(c *tree.Context) bool {
 		x.add(c)
@@ -112,8 +110,8 @@ func (x *index) add(c *tree.Context) {
 	if paths != nil {
 		paths[c.Path] = struct{}{}
 	}
-	if c.Schema.Kind == devices.KindScrapeTarget || c.Schema.Kind == kindReceiver {
-		x.sources[c.Path] = struct{}{}
+	if c.Schema.Kind == leftout.Kind {
+		x.leftOut[c.Path] = leftout.Periods(c)
 	}
 	if history.MayHaveLabel(c, builtIn) {
 		x.owning[c.Schema] = true

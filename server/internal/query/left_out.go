@@ -1,6 +1,7 @@
 package query
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/history/archive"
+	"banyan/server/internal/leftout"
 	"banyan/server/internal/tags"
 
 	"github.com/prometheus/prometheus/model/labels"
@@ -18,35 +20,39 @@ import (
 // target or a receiver leaves out.
 const ReasonSourceLimit = "source-limit"
 
-// limitedSource is a device or receiver that leaves series out. Its kind is that of the series.
+// limitedSource is a device or receiver that has left series out. Its kind is that of the series.
 type limitedSource struct {
 	origin
-	leftOut devices.LeftOut
+	periods []leftout.Period
+	end     int64 // of a period that lasts
 }
 
 // limitedSources returns those of which a user may know it, in the order of their paths.
 func (e *Engine) limitedSources(who access.Principal) (found []limitedSource) {
-	decider, name := e.cfg.Policies.Decider(), devices.LeftOutMetrics.Name
-	for _, path := range e.index.sourcePaths(e.cfg.Tree) {
-		r, _ := e.cfg.Tree.Read(model.Address{Path: path, Name: name})
-		if r.Sample.Value.Text() == "" || r.Sample.Quality.Reason == model.ReasonDisabled {
-			continue
-		}
-		c, there := e.cfg.Tree.Lookup(path)
+	decider := e.cfg.Policies.Decider()
+	for stored, periods := range e.index.leftOutPeriods(e.cfg.Tree) {
+		c, there := e.cfg.Tree.Lookup(stored)
 		if !there {
 			continue
 		}
-		entity := access.Entity{Path: path, Kind: c.Schema.Kind, Name: name, Sort: model.EntryVariable}
+		entity := access.Entity{Path: stored, Kind: c.Schema.Kind, Name: leftout.Setting, Sort: model.EntrySetting}
 		if !decider.Decide(access.Question{Principal: who, Entity: entity, Need: model.RightView}).Allowed {
 			continue
 		}
 
-		source := limitedSource{e.originOf(&c), devices.LeftOut(r.Sample.Value.Text())}
+		path := stored.Parent()
+		source := limitedSource{e.originOf(&c), periods, lastTime}
+		live, _ := e.cfg.Tree.Read(model.Address{Path: path, Name: devices.LeftOutMetrics.Name})
+		if live.Sample.Quality.Reason == model.ReasonDisabled { // no scrape will end it
+			source.end = live.Sample.Owner.Std().UnixMilli()
+		}
+
+		source.path = path
 		source.tags = tags.NewReader(e.cfg.Tree, decider, who).At(path)
 		source.kind = archive.KindReceived
-		if c.Schema.Kind == devices.KindScrapeTarget {
+		if path.Base() == devices.SegmentScrapeTarget {
 			source.kind = devices.KindScraped
-			source.path = sourceOf(&c)
+			source.path = path.Parent()
 		}
 		found = append(found, source)
 	}
@@ -55,27 +61,36 @@ func (e *Engine) limitedSources(who access.Principal) (found []limitedSource) {
 	return found
 }
 
-// noteLeftOut adds a gap for each source that leaves out series which a selector may match.
+// noteLeftOut adds a gap for each time in which a source has left out series that a selector may match.
 func (s *source) noteLeftOut(one *selector, from, until int64) {
 	for _, source := range s.limited() {
-		name := source.selectedMetric(one.name)
-		if name == "" {
-			continue
-		}
-
-		v := variable{&model.Variable{Name: name}, &source.origin}
-		v.metric = &metric{name: name, own: source.leftOut.Labels(), source: source.path}
-		maps.DeleteFunc(v.metric.own, isUnusableLabel)
-		if mayMatchLeftOut(one, &v) {
-			v.metric.shown = &naming{} // only its own labels are certain
-			s.lacks.add(v, []gap{{ReasonSourceLimit, from, until}})
+		for _, p := range source.periods {
+			g := gap{ReasonSourceLimit, max(from, p.From), min(until, cmp.Or(p.Until, source.end))}
+			if g.from < g.until {
+				s.notePeriod(one, source.origin, p.Series, g)
+			}
 		}
 	}
 }
 
+func (s *source) notePeriod(one *selector, at origin, series devices.LeftOut, g gap) {
+	name := selectedMetric(series, one.name)
+	if name == "" {
+		return
+	}
+
+	v := variable{&model.Variable{Name: name}, &at}
+	v.metric = &metric{name: name, own: series.Labels(), source: at.path}
+	maps.DeleteFunc(v.metric.own, isUnusableLabel)
+	if mayMatchLeftOut(one, &v) {
+		v.metric.shown = &naming{} // only its own labels are certain
+		s.lacks.add(v, []gap{g})
+	}
+}
+
 // selectedMetric returns a metric with series left out whose name may match, or nothing.
-func (l *limitedSource) selectedMetric(matchers []*labels.Matcher) string {
-	for name := range l.leftOut.Metrics() {
+func selectedMetric(series devices.LeftOut, matchers []*labels.Matcher) string {
+	for name := range series.Metrics() {
 		prefix, shortened := strings.CutSuffix(name, "*")
 		if shortened && mayMatchPrefix(matchers, prefix) || !shortened && matchAll(matchers, name) {
 			return name

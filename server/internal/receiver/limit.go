@@ -1,6 +1,8 @@
 package receiver
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"hash/maphash"
 	"maps"
@@ -9,6 +11,7 @@ import (
 	"unique"
 
 	"banyan/devices"
+	"banyan/server/internal/leftout"
 	"banyan/server/internal/receiver/wire"
 	"banyan/tree"
 
@@ -33,6 +36,8 @@ type limit struct {
 	leftOut    map[uint64]rejection // by the hash of its key
 	overflowed int64                // when a series last found no room in leftOut; 0 if that has expired
 	described  devices.LeftOut      // empty if it has to be made anew
+	earliest   int64                // the time of the oldest sample that was turned away since storeLeftOut; 0 for none
+	stored     *leftout.Report      // nil after a start
 }
 
 // rejection is the last rejected sample of a series.
@@ -89,6 +94,41 @@ func (x *index) turnAway(receiver *tree.Context, batch *wire.Batch, s *wire.Seri
 	}
 	batch.Reject(len(s.Samples), reason)
 	x.noteLeftOut(s.Key, now)
+	for _, sample := range s.Samples {
+		if sample.Time > 0 {
+			x.earliest = min(cmp.Or(x.earliest, now), sample.Time)
+		}
+	}
+}
+
+// storeLeftOut stores what is left out and since when, if that has changed.
+func (x *index) storeLeftOut(ctx context.Context, receiver *tree.Context, now int64) error {
+	if x.stored == nil { // what was rejected before the start could still be valid
+		hold := receiver.SettingNamed("stale_after").Duration().Milliseconds()
+		if err := x.storeReport(ctx, receiver, leftout.Report{Ended: now + hold}); err != nil {
+			return err
+		}
+	}
+
+	report := leftout.Report{Series: x.leftOutMetrics(), From: cmp.Or(x.earliest, now), Ended: now}
+	if report.Series != x.stored.Series || report.From < x.stored.From {
+		if err := x.storeReport(ctx, receiver, report); err != nil {
+			return err
+		}
+	}
+	x.earliest = 0
+	return nil
+}
+
+func (x *index) storeReport(ctx context.Context, receiver *tree.Context, report leftout.Report) error {
+	changes, err := report.Changes(x.cfg.Tree, receiver.Path, x.cfg.Commits.NewID)
+	if len(changes) > 0 {
+		err = x.commit(ctx, receiver, changes)
+	}
+	if err == nil {
+		x.stored = &report
+	}
+	return err
 }
 
 func (l *limit) noteLeftOut(key wire.Key, now int64) {

@@ -122,7 +122,10 @@ func (x *index) store(ctx context.Context, receiver *tree.Context, batch *wire.B
 	if x.scratch = (scratch{found, points, additions, changed}); max(len(points), len(found)) > maxScratch {
 		x.scratch = scratch{}
 	}
-	if err := x.cfg.Archive.Append(ctx, additions); err != nil {
+	if err = x.storeLeftOut(ctx, receiver, now); err == nil {
+		err = x.cfg.Archive.Append(ctx, additions)
+	}
+	if err != nil {
 		for _, c := range slices.Backward(changed) {
 			c.tail = c.before // the sender will try again
 		}
@@ -252,7 +255,7 @@ func (x *index) sweep(ctx context.Context, receiver *tree.Context) error {
 		}
 	}
 	if x.publish(receiver, &live); len(removals) == 0 {
-		return nil
+		return x.storeLeftOut(ctx, receiver, now)
 	}
 	err := x.commit(ctx, receiver, removals)
 	if err != nil {
