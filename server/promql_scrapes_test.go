@@ -83,3 +83,30 @@ func TestDelayedSamplesAreFoundAtTheirTimes(t *testing.T) {
 	createFromText(t, n.Node, "/devices/cloud", "prometheus", address, "poll_interval=100ms", "timeout=1m")
 	awaitResults(t, n.Node, `sum(last_over_time(delayed[20m]))`, `{} 7`, `sum(delayed offset 10m)`, `{} 7`, `delayed`, ``)
 }
+
+func TestAllSamplesOfASeriesThatAreInOrderAreStored(t *testing.T) {
+	t.Parallel()
+	n := makeNode(t, "berlin")
+	now := time.Now().UnixMilli()
+	exposition := func(seconds ...int64) string {
+		var text strings.Builder
+		text.WriteString("# TYPE h histogram\n")
+		for _, s := range seconds {
+			fmt.Fprintf(&text, "a %[1]d %[2]d\nh_bucket{le=\"+Inf\"} %[1]d %[2]d\nh_sum %[1]d %[2]d\n", s, now+s*1000)
+		}
+		return text.String()
+	}
+	address, replace := exposing(t, exposition(-4000, -900, -800, -20, -30, -20, -10, 1))
+	createFromText(t, n.Node, "/devices/app", "prometheus", address, "poll_interval=100ms", "timeout=1m")
+	awaitResults(t, n.Node, `sum(sum_over_time(a[2h]))`, `{} -1729`, `sum(a)`, `{} 1`)
+	n.waits("/devices/app:left_out", is("6 good"))
+
+	replace(exposition(-4000, -900, -800, -20, -10, 1, 2, 3))
+	awaitResults(t, n.Node, `sum(a)`, `{} 3`, `sum(sum_over_time(a[2h]))`, `{} -1724`, `sum(count_over_time(h_bucket[2h]))`, `{} 7`)
+	n.waits("/devices/app:left_out", is("0 good"))
+
+	n.stop()
+	replace(exposition(-20, -10, 1, 2, 3, 4))
+	n.start("berlin")
+	awaitResults(t, n.Node, `sum(a)`, `{} 4`, `sum(count_over_time(a[2h]))`, `{} 8`)
+}

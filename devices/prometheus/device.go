@@ -67,6 +67,9 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	if err != nil {
 		return err
 	}
+	if d.series != nil {
+		leftOut -= d.series.inOrder
+	}
 	publish.Publish(append(own,
 		devices.Update{Variable: variableSeries, Value: model.Int64(int64(all.series)), Source: now},
 		devices.Update{Variable: variableLeftOut, Value: model.Int64(int64(leftOut + all.dropped)), Source: now},

@@ -17,8 +17,9 @@ type everything struct {
 	most   int
 	target *target
 
-	shown map[string]*shownFamily // by metric
-	namer devices.Namer
+	shown   map[string]*shownFamily // by metric
+	namer   devices.Namer
+	inOrder int // repeated samples of this scrape that were not dropped after all
 
 	placement
 }
@@ -41,10 +42,11 @@ const minStoreTime = 8 * time.Second
 
 // take publishes a scrape, and returns the segments of its folders, which are none of those that are taken.
 func (e *everything) take(ctx context.Context, publish devices.Publisher, all *scraped, now model.Time, taken []string) (folders []string, leftOut int, err error) {
+	e.inOrder = 0
 	if !all.repeated {
 		err = e.place(ctx, publish, all, now, taken)
 	} else if err = ctx.Err(); err == nil {
-		publishFamilies(publish, all.values, now, e.families...)
+		e.publish(publish, all.values, now, e.families...)
 	}
 	return e.folders, e.leftOut, err
 }
@@ -95,7 +97,7 @@ func (e *everything) place(ctx context.Context, publish devices.Publisher, all *
 		if err != nil {
 			return err
 		}
-		publishFamilies(publish, all.values, now, e.shown[name])
+		e.publish(publish, all.values, now, e.shown[name])
 		e.families = append(e.families, e.shown[name])
 		left.add(f, unnamed)
 		if isNew {
@@ -128,11 +130,15 @@ func (o *outgoing) flush(publish devices.Publisher) {
 	o.updates = o.updates[:0]
 }
 
-// publishFamilies publishes the values of a scrape to the series that were placed for its layout.
-func publishFamilies(publish devices.Publisher, values []measurement, now model.Time, families ...*shownFamily) {
+// publish publishes the values of a scrape to the series that were placed for its layout.
+func (e *everything) publish(publish devices.Publisher, values []measurement, now model.Time, families ...*shownFamily) {
 	o := outgoingPool.Get().(*outgoing)
 	for _, f := range families {
 		for i := range f.series {
+			if f.repeats != nil {
+				e.inOrder += f.publishEarlier(&f.series[i], values, now)
+			}
+
 			first := len(o.updates)
 			o.updates = f.series[i].readings(o.updates, f.shape, values, now)
 			o.batches = append(o.batches, devices.ChildUpdates{To: f.series[i].to, Updates: o.updates[first:]})

@@ -50,6 +50,7 @@ type family struct {
 	declared   names.MetricType // empty without a TYPE line
 	series     []*series        // ordered by name
 	byLabels   map[string]*series
+	repeats    repeats
 }
 
 // series is the samples of a metric that share their labels, apart from le and quantile. Its
@@ -71,11 +72,12 @@ type step struct {
 	label        string // the bound as the target wrote it; empty if the target left the bucket out
 }
 
-// group sorts samples into families. Of two samples of one series the first counts, as in Prometheus.
+// group sorts samples into families. Further samples of a series count as dropped, until they are
+// published as repeats.
 func (e *exposition) group() *scraped {
 	all := &scraped{families: map[string]*family{}, found: map[string]*family{}, samples: e.samples, values: e.values}
 	type identity struct{ name, labels string }
-	seen := make(map[identity]bool, len(e.samples))
+	last := make(map[identity]position, len(e.samples))
 	for i := range e.samples {
 		s := &e.samples[i]
 		name, declared, shape := e.classify(s.name)
@@ -86,10 +88,14 @@ func (e *exposition) group() *scraped {
 		}
 		id := identity{s.name, string(e.target.distinguishing(s.labels).Bytes(nil))}
 		all.identities = append(all.identities, maphash.Comparable(identitySeed, id))
-		if seen[id] || !f.add(s, s.name[len(name):]) {
+		before, seen := last[id]
+		if seen {
+			f.repeats.add(before, s.from)
+		}
+		if seen || !f.add(s, s.name[len(name):]) {
 			all.dropped++
 		}
-		seen[id] = true
+		last[id] = s.from
 	}
 	for _, f := range all.families {
 		f.finish()

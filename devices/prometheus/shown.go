@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"banyan/devices"
 	"banyan/model"
@@ -16,6 +17,7 @@ type shownFamily struct {
 	rows    devices.Rows
 	shape   shapeOf
 	schemas []keyedSchema
+	repeats repeats
 	series  []shownSeries // ordered by name
 }
 
@@ -33,6 +35,7 @@ type shownSeries struct {
 	// countless is set if relabeling may have dropped the count, for which no bucket must then stand in.
 	countless bool
 	counter   counterReading
+	published model.Time  // the time of its last readings
 	steps     *shownSteps // nil without buckets or quantiles
 }
 
@@ -82,6 +85,7 @@ func (f *shownFamily) place(publish devices.Publisher, t *target, metric *family
 		shown[i].to = to[i]
 	}
 	f.series = shown
+	f.repeats = metric.repeats
 	return leftOut, nil
 }
 
@@ -91,7 +95,7 @@ func (f *shownFamily) successor(s *series) shownSeries {
 	byName := func(last shownSeries, name string) int { return strings.Compare(last.name, name) }
 	if i, known := slices.BinarySearchFunc(f.series, s.name, byName); known {
 		last := &f.series[i]
-		next = shownSeries{name: last.name, labels: last.labels, counter: last.counter}
+		next = shownSeries{name: last.name, labels: last.labels, counter: last.counter, published: last.published}
 	}
 
 	next.from = s.from
@@ -156,6 +160,9 @@ func (one *shownSeries) readings(list []devices.Update, shape shapeOf, values []
 	s := series{from: one.from, steps: steps.all}
 	s.load(shape, values)
 	at := s.time(now)
+	if time.Duration(at-now) <= devices.MaxSampleAhead {
+		one.published = at
+	}
 
 	first := len(list)
 	list = append(list, reading(seriesValue, s.value))
