@@ -74,6 +74,20 @@ func TestSeriesComeAndGoWithTheirScrape(t *testing.T) {
 	expectThroughout(t, n.Node, scrapes, 15, surplus, `{} 0`, `max_over_time(`+surplus+`[61s:3ms])`, `{} 0`)
 }
 
+func TestBucketsComeAndGoWithTheirScrape(t *testing.T) {
+	t.Parallel()
+	n := makeNode(t, "berlin")
+	address, scrapes := countingExporter(t, func(scrape int64) string {
+		return fmt.Sprintf("# TYPE h histogram\nh_bucket{le=\"%d\"} 1\nh_bucket{le=\"+Inf\"} 1\n", min(scrape, 30))
+	})
+	createFromText(t, n.Node, "/devices/app", "prometheus", address, "poll_interval=100ms", "timeout=1m")
+
+	const surplus = `abs(count(h_bucket) - 2)`
+	expectThroughout(t, n.Node, scrapes, 30, surplus, `{} 0`)
+	n.waits("/devices/app/h/value:le_29", is("absent"))
+	awaitResults(t, n.Node, `max_over_time(`+surplus+`[1m:3ms])`, `{} 0`)
+}
+
 func TestDelayedSamplesAreFoundAtTheirTimes(t *testing.T) {
 	t.Parallel()
 	n := makeNode(t, "berlin")

@@ -99,6 +99,7 @@ func (e *everything) place(ctx context.Context, publish devices.Publisher, all *
 		}
 		e.publish(publish, all.values, now, e.shown[name])
 		e.families = append(e.families, e.shown[name])
+		e.unsettled = e.unsettled || slices.ContainsFunc(e.shown[name].series, hasLostSteps)
 		left.add(f, unnamed)
 		if isNew {
 			storeTime -= time.Since(began)

@@ -42,6 +42,36 @@ type shownSeries struct {
 type shownSteps struct {
 	all   []step
 	named []position // of those that are variables
+
+	// lost names further variables, which the series no longer has. They stay for keepLostFor,
+	// because a query that does not see that scrape yet must still find them.
+	lost   []string
+	lostAt time.Time
+}
+
+const keepLostFor = 5 * time.Second
+
+func hasLostSteps(one shownSeries) bool { return one.steps != nil && len(one.steps.lost) > 0 }
+
+// keepLost takes the steps of the last layout, and adds those that are lost to the names of the new ones.
+func (s *shownSteps) keepLost(before *shownSteps, shape shapeOf, names []string) []string {
+	if before == nil {
+		return names
+	}
+
+	stays := func(name string) bool { return slices.Contains(names, name) }
+	if time.Since(before.lostAt) < keepLostFor {
+		s.lost = slices.DeleteFunc(slices.Clone(before.lost), stays)
+		s.lostAt = before.lostAt
+	}
+	if !slices.EqualFunc(s.all, before.all, func(a, b step) bool { return a.label == b.label }) {
+		_, had := (&series{steps: before.all}).namedSteps(shape)
+		s.lost = append(slices.DeleteFunc(had, stays), s.lost...)
+		s.lostAt = time.Now()
+	}
+
+	s.lost = s.lost[:min(len(s.lost), maxSteps-len(names))]
+	return append(names, s.lost...)
 }
 
 // place gives each series its context. It returns those that PromQL does not get whole, because they
@@ -56,7 +86,7 @@ func (f *shownFamily) place(publish devices.Publisher, t *target, metric *family
 	stepNames := make([][]string, len(list))
 	stores := devices.StoresSeries(publish)
 	for i, s := range list {
-		one := f.successor(s)
+		one, before := f.successor(s)
 		if stores && one.labels == "" {
 			one.labels = t.labelsOf(s.labels)
 		}
@@ -66,6 +96,7 @@ func (f *shownFamily) place(publish devices.Publisher, t *target, metric *family
 		}
 		if one.labels != "" && one.steps != nil {
 			one.steps.named, stepNames[i] = s.namedSteps(f.shape)
+			stepNames[i] = one.steps.keepLost(before, f.shape, stepNames[i])
 		}
 
 		one.countless = stores && len(t.rules) > 0 && s.from.value == absent
@@ -90,19 +121,23 @@ func (f *shownFamily) place(publish devices.Publisher, t *target, metric *family
 }
 
 // successor returns a series of a new layout, with its labels and its counter from the last one.
-func (f *shownFamily) successor(s *series) shownSeries {
-	next := shownSeries{name: s.name}
+// before is the steps that it had as variables, or nil.
+func (f *shownFamily) successor(s *series) (next shownSeries, before *shownSteps) {
+	next = shownSeries{name: s.name}
 	byName := func(last shownSeries, name string) int { return strings.Compare(last.name, name) }
 	if i, known := slices.BinarySearchFunc(f.series, s.name, byName); known {
 		last := &f.series[i]
 		next = shownSeries{name: last.name, labels: last.labels, counter: last.counter, published: last.published}
+		if last.labels != "" {
+			before = last.steps
+		}
 	}
 
 	next.from = s.from
-	if len(s.steps) > 0 {
+	if len(s.steps) > 0 || before != nil {
 		next.steps = &shownSteps{all: s.steps}
 	}
-	return next
+	return next, before
 }
 
 // assignSchemas gives rows with the same buckets or quantiles one schema, which stays while it is used.
@@ -179,6 +214,9 @@ func (one *shownSeries) readings(list []devices.Update, shape shapeOf, values []
 	}
 	for _, from := range steps.named {
 		list = append(list, devices.Update{Variable: len(list) - first, Value: model.Float64(from.in(values))})
+	}
+	for range steps.lost {
+		list = append(list, devices.Update{Variable: len(list) - first, Quality: devices.QualityAbsent})
 	}
 
 	for i := first; i < len(list); i++ {
