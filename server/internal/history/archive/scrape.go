@@ -23,6 +23,8 @@ type scrape struct {
 	grew     bool                    // it has added series
 	recorded time.Time               // since when reads find all of it; zero before
 	stamped  map[model.Address]int64 // the times of its samples that have a timestamp
+	ahead    map[model.Address]int64 // the last such time of a series, if that is not before at
+	lead     time.Duration           // how far the latest of those is ahead
 }
 
 // scrapeLog has the scrapes that a running query may have to be kept from seeing.
@@ -92,6 +94,15 @@ func (l *scrapeLog) noteStamped(sc *scrape, of model.Address, at int64) {
 		sc.stamped = map[model.Address]int64{}
 	}
 	sc.stamped[of] = cmp.Or(sc.stamped[of], at)
+	if at < sc.at {
+		return
+	}
+
+	if sc.ahead == nil {
+		sc.ahead = map[model.Address]int64{}
+	}
+	sc.ahead[of] = at
+	sc.lead = max(sc.lead, time.Duration(at-sc.at)*time.Millisecond)
 }
 
 // settle notes which scrapes are whole, now that the ring is recorded up to a position. If others wait
@@ -123,12 +134,15 @@ func (l *scrapeLog) settle(position uint64) (again <-chan struct{}) {
 	return again
 }
 
-// prune drops the scrapes that every snapshot includes. mu is held.
+// prune drops the scrapes that every snapshot includes, once their samples are past. mu is held.
 func (l *scrapeLog) prune(now time.Time) {
 	l.pruned = now
-	oldest := &snapshot{taken: now.Add(-snapshotLifetime), remote: true}
+	outlived := func(sc *scrape) bool {
+		oldest := snapshot{taken: now.Add(-snapshotLifetime - sc.lead), remote: true}
+		return oldest.includes(sc)
+	}
 	for device, list := range l.byDevice {
-		if l.byDevice[device] = slices.DeleteFunc(list, oldest.includes); len(l.byDevice[device]) == 0 {
+		if l.byDevice[device] = slices.DeleteFunc(list, outlived); len(l.byDevice[device]) == 0 {
 			delete(l.byDevice, device)
 		}
 	}

@@ -101,6 +101,12 @@ func (l *scrapeLog) hidden(ctx context.Context, of model.Address) (from, scraped
 			from = min(from, at)
 		}
 	}
+	for _, sc := range slices.Backward(list[:first]) {
+		if at, ahead := sc.ahead[of]; ahead { // later scrapes add points only after it
+			from = max(from, at+1)
+			break
+		}
+	}
 	return from, list[first].at
 }
 

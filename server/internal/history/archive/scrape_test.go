@@ -151,3 +151,17 @@ func TestASnapshotHidesLaterScrapes(t *testing.T) {
 		})
 	}
 }
+
+func TestAHiddenScrapeSparesEarlierSamplesThatAreAhead(t *testing.T) {
+	for _, second := range []scraped{{70, 130, 1}, {70, 190, 2}, {70, 0, 0}} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newScrapeRig(t)
+			r.begin(scraped{10, 130, 1})(false)
+			time.Sleep(time.Minute)
+			r.recorder.settle(false)
+
+			defer r.begin(second)(false)
+			r.finds(WithSnapshot(t.Context()), 200, "[1@130]")
+		})
+	}
+}
