@@ -137,7 +137,7 @@
           <p class="hint foot">
             {#if all.length > lines.length}Only the first {lines.length} of {all.length} series are drawn.{/if}
             {#if table}
-              {@const corrected = all.reduce((sum, one) => sum + (one.corrected ?? 0), 0)}
+              {const corrected = $derived(all.reduce((sum, one) => sum + (one.corrected ?? 0), 0))}
               {query ? 'Evaluated every' : 'Means over'}
               {duration(grid.step)}. Hatched times have no good value.
               {#if corrected}{corrected} {corrected === 1 ? 'reading was' : 'readings were'} corrected.{/if}

@@ -55,6 +55,14 @@ func pastUnitOf(setting func(string) model.Value) (u pastUnit, err error) {
 // pastUnits are in the order of their names.
 type pastUnits []pastUnit
 
+// lookup returns Settings.UnitsOf.
+func (all pastUnits) lookup() func(archive.Key) []archive.Declaration {
+	if len(all) == 0 {
+		return nil
+	}
+	return all.of
+}
+
 func (all pastUnits) of(key archive.Key) (found []archive.Declaration) {
 	for i := range all {
 		if codec.OtherType(key.Type) != model.TypeNone && all[i].matches(key.Address) {

@@ -177,7 +177,7 @@ func settingsOf(configured map[model.ContextID]tree.Context) (*archive.Settings,
 		MaxBytes:  cmp.Or(limits.SettingNamed("max_bytes").Int64(), archive.FollowDisk),
 		MaxSeries: int(limits.SettingNamed("max_series").Int64()),
 		MaxRate:   int(limits.SettingNamed("max_rate").Int64()),
-		UnitsOf:   declared.of,
+		UnitsOf:   declared.lookup(),
 		RuleOf: func(key archive.Key) *archive.Rule {
 			if key.IsCopy() {
 				if rule := copied.of(key.Address); rule != nil {

@@ -26,6 +26,8 @@ type Addition struct {
 	Through int64
 	// Corrections name the points that Insert lets replace stored ones.
 	Corrections []codec.Correction
+	// Units are those of its points, where Insert is to record others than the series had.
+	Units []codec.UnitRange
 }
 
 // Append adds points to the buffers, and waits while those are half full: the rest is for the

@@ -45,7 +45,7 @@ type Settings struct {
 	RuleOf func(Key) *Rule
 	// Reaches is false where nothing at or below a path is recorded.
 	Reaches func(model.Path) bool
-	// UnitsOf returns what users have said about the past units of a series. It may be nil.
+	// UnitsOf returns what users have said about the past units of a series. It is nil if that is nothing.
 	UnitsOf func(Key) []Declaration
 }
 

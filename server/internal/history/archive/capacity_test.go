@@ -247,13 +247,10 @@ func TestValuesKeepTheirUnit(t *testing.T) {
 		}
 		r.put(2, "/devices/p", ports(1, "kW"))
 		points := r.result(key, always).Points
-		if _, err := r.Import(t.Context(), key, []Point{number(points[0].Time+1, 2)}, Hour); model.KindOf(err) != model.KindInvalid {
-			t.Errorf("kW were imported among V: %v", err)
-		}
-		_, err := r.Import(t.Context(), key, []Point{number(points[2].Time+1, 2)}, 9*Hour)
+		_, err := r.Import(t.Context(), key, []Point{number(points[0].Time+1, 3), number(points[2].Time+1, 2)}, 9*Hour)
 		r.must(err)
-		if span.AnyUnit = false; text() != "0other-unit 0other-unit 1 2 1 1500 1500 " {
-			t.Errorf("after an import of kW among W: %s", text())
+		if span.AnyUnit = false; text() != "0other-unit 3 0other-unit 1 2 1 1500 1500 " {
+			t.Errorf("after an import of kW among V and W: %s", text())
 		}
 	}
 }

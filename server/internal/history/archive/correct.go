@@ -23,7 +23,7 @@ func (a *Archive) WasReplaced(ctx context.Context, key Key, p Point) (replaced b
 }
 
 // InsertCopied is Insert for points that were read from the owner, and so replace what the copy has at
-// their times. They have the variable's present unit, and each is stored in the unit of its time.
+// their times. They have the variable's present unit.
 func (a *Archive) InsertCopied(ctx context.Context, additions []Addition) error {
 	if len(additions) == 0 {
 		return nil
@@ -43,22 +43,19 @@ func (a *Archive) prepareCopied(ctx context.Context, add *Addition) error {
 		if err != nil {
 			return err
 		}
-		if variable := disk.VariableOf(a.cfg.Tree, *add.Key); variable != nil {
-			c := a.conversionOf(&v, variable.Unit)
-			add.Points = slices.Clone(add.Points)
-			for i, p := range add.Points {
-				add.Points[i], _ = c.Stored(p) // otherwise reads show a gap
-			}
-		}
-		add.Corrections, err = a.differences(ctx, &v, add.Points)
+		f, err := a.fillingFor(ctx, &v, add.Points)
+		units := a.relabeler(&v, f.Stored)
+		f.Stored = units.Comparable()
+
+		add.Points = slices.Clone(add.Points)
+		add.Corrections = differences(&f, add.Points)
+		add.Units = units.Store(add.Points, add.Corrections)
 		return err
 	})
 }
 
-// differences returns a correction for each stored sample that some ordered points contradict. The
-// disk lock is held.
-func (a *Archive) differences(ctx context.Context, v *disk.View, points []Point) ([]codec.Correction, error) {
-	f, err := a.fillingFor(ctx, v, points)
+// differences returns a correction for each stored sample that some ordered points contradict.
+func differences(f *fill.Filling, points []Point) []codec.Correction {
 	readings := make([]fill.Reading, len(points))
 	for i, p := range points {
 		readings[i] = fill.Reading{Point: p, Claim: fill.Claim{Corrects: !p.Silent()}}
@@ -68,7 +65,7 @@ func (a *Archive) differences(ctx context.Context, v *disk.View, points []Point)
 	f.Stored = slices.DeleteFunc(f.Stored, Point.Silent) // replacing those corrects nothing
 	f.Place(readings)
 	_, corrections := f.Corrections()
-	return corrections, err
+	return corrections
 }
 
 // preferLeader makes what the present leader has inserted replace a sample from before its term. It
@@ -85,9 +82,11 @@ func (a *Archive) preferLeader(ctx context.Context, add *Addition) error {
 
 	return a.withDisk(ctx, true, func() error {
 		v, err := a.view(ctx, *add.Key)
-		if err == nil {
-			add.Corrections, err = a.differences(ctx, &v, points)
+		if err != nil {
+			return err
 		}
+		f, err := a.fillingFor(ctx, &v, points)
+		add.Corrections = differences(&f, points)
 		for i := range add.Corrections {
 			add.Corrections[i].Stamp = 1 // any correction that a leader has made wins
 		}

@@ -59,6 +59,7 @@ type insertion struct {
 	behind bool    // it begins before the end of the series
 
 	corrections []codec.Correction
+	units       []codec.UnitRange
 }
 
 // insertSome stores additions in one transaction. The disk lock is held.
@@ -66,7 +67,7 @@ func (a *Archive) insertSome(ctx context.Context, additions []Addition) (added i
 	var all []insertion
 	var revised []Key
 	for _, add := range additions {
-		in := insertion{key: *add.Key, points: codec.InOrder(slices.Clone(add.Points)), corrections: add.Corrections}
+		in := insertion{key: *add.Key, points: codec.InOrder(slices.Clone(add.Points)), corrections: add.Corrections, units: add.Units}
 		if len(in.points) == 0 {
 			continue
 		}
@@ -82,7 +83,7 @@ func (a *Archive) insertSome(ctx context.Context, additions []Addition) (added i
 		if n := len(stored); n > 0 && stored[n-1].Code == GapDeleted {
 			in.behind = true // what was deleted may have been sent on
 		}
-		if all = append(all, in); in.behind {
+		if all = append(all, in); in.behind || len(in.units) > 0 {
 			revised = append(revised, in.key)
 		}
 	}
@@ -120,7 +121,7 @@ func (a *Archive) insertOne(ctx context.Context, tx *disk.Tx, in *insertion) (ad
 		a.cfg.Log.Error("a damaged block of history was dropped", "variable", in.key.Address)
 	}
 	if err == nil {
-		err = errors.Join(tx.Correct(ctx, in.key, in.points, in.corrections), tx.NoteUnit(ctx, in.key))
+		err = errors.Join(tx.Correct(ctx, in.key, in.points, in.corrections), tx.NoteUnit(ctx, in.key), tx.Relabel(ctx, in.key, in.units))
 	}
 	if err != nil || !in.behind || in.key.IsCopy() || added+len(in.hidden) == 0 {
 		return added, err

@@ -11,7 +11,7 @@ import (
 // planned is how late readings of a series are to be stored, and what will become of them.
 type planned struct {
 	Imported
-	unit, filled, corrected Addition
+	filled, corrected Addition
 }
 
 // plan is fit, and reserves the times.
@@ -25,7 +25,7 @@ func (a *Archive) plan(ctx context.Context, key Key, readings []fill.Reading, im
 
 // fit works out how readings fit into their series, without any effect.
 func (a *Archive) fit(ctx context.Context, key Key, readings []fill.Reading, imported bool) (p planned, err error) {
-	p.unit.Key, p.filled.Key, p.corrected.Key = &key, &key, &key
+	p.filled.Key, p.corrected.Key = &key, &key
 	if len(readings) == 0 {
 		return p, nil
 	}
@@ -36,25 +36,25 @@ func (a *Archive) fit(ctx context.Context, key Key, readings []fill.Reading, imp
 	times = codec.InOrder(times)
 
 	var f fill.Filling
+	var units *disk.Relabeler
 	err = a.withDisk(ctx, false, func() error {
 		v, err := a.view(ctx, key)
 		if err != nil {
 			return err
 		}
-		if f, err = a.fillingFor(ctx, &v, times); err != nil {
-			return err
-		}
-		p.unit.Points = a.newUnit(&v, f.Stored, times)
-		readings, err = a.inUnitOfTheirTime(&v, readings, imported)
+		f, err = a.fillingFor(ctx, &v, times)
+		units = a.relabeler(&v, f.Stored)
 		return err
 	})
 	if err != nil {
 		return p, err
 	}
 
-	f.Imported = imported
+	f.Imported, f.Stored = imported, units.Comparable()
 	p.filled.Points, p.filled.Through = f.Fill(f.Place(readings))
 	p.corrected.Points, p.corrected.Corrections = f.Corrections()
+	p.filled.Units = units.Store(p.filled.Points, nil)
+	p.corrected.Units = units.Store(p.corrected.Points, p.corrected.Corrections)
 	p.Imported = Imported{Added: f.Fresh, Conflicting: f.Conflicting, Replaced: len(p.corrected.Points)}
 	return p, nil
 }
@@ -70,11 +70,8 @@ func (a *Archive) fillingFor(ctx context.Context, v *disk.View, times []Point) (
 
 // carryOut stores what was planned.
 func (a *Archive) carryOut(ctx context.Context, plans []planned) (done Imported, err error) {
-	var units, additions []Addition
+	var additions []Addition
 	for _, p := range plans {
-		if len(p.unit.Points) > 0 {
-			units = append(units, p.unit)
-		}
 		if additions = append(additions, p.filled); p.Replaced > 0 {
 			additions = append(additions, p.corrected)
 		}
@@ -82,14 +79,6 @@ func (a *Archive) carryOut(ctx context.Context, plans []planned) (done Imported,
 		done.Replaced += p.Replaced
 	}
 
-	if len(units) > 0 {
-		if err := a.Append(ctx, units); err != nil {
-			return Imported{}, err
-		}
-		if err := a.Sync(ctx); err != nil {
-			return Imported{}, err
-		}
-	}
 	if done.Added, err = a.insertEverywhere(ctx, additions); err != nil {
 		return done, err
 	}

@@ -63,6 +63,24 @@ func TestLoggerAddsUpOrIsMarked(t *testing.T) {
 	}
 }
 
+func TestEveryOtherReadingIsMissedForAWeek(t *testing.T) {
+	r := newRig(t)
+	began := r.now()/Day*Day - 20*Day
+	var points []Point
+	for i := range int64(12 * 96) {
+		if i < 96 || i%2 == 0 {
+			points = append(points, sampleAt(began+i*Hour/4, 1))
+		}
+	}
+	_, err := r.Import(t.Context(), measured, points, Hour)
+	r.must(err)
+	for day, want := range map[int64]bool{0: false, 1: true, 3: true, 10: false} {
+		if _, marked := r.addUp(measured, began+day*Day, began+(day+1)*Day, 1000); marked != want {
+			t.Errorf("day %d is marked: %v", day, marked)
+		}
+	}
+}
+
 func (r *rig) addUp(key Key, from, until int64, limit int) (sum float64, marked bool) {
 	for from != 0 {
 		page := r.result(key, Range{From: from, Until: until, Limit: limit, Cadence: cadence.Counted})

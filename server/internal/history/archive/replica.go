@@ -67,7 +67,9 @@ func (a *Archive) shipInsert(additions []Addition) (done func()) {
 	done = a.Replica().Inserting()
 	for i := range additions {
 		add := additions[i].widened()
-		a.Replica().Add(ship.Part{Key: add.Key.Text(), Points: convert[ship.Point](add.Points), Through: add.Through, Inserted: true, Corrections: add.Corrections})
+		a.Replica().Add(ship.Part{
+			Key: add.Key.Text(), Points: convert[ship.Point](add.Points), Through: add.Through, Inserted: true, Corrections: add.Corrections, Units: add.Units,
+		})
 	}
 	return done
 }

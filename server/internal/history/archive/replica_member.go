@@ -65,7 +65,7 @@ func (m member) Store(ctx context.Context, parts []ship.Part, current bool) (err
 		var appended, inserted []Addition
 		for kind := parts[0].Inserted; len(parts) > 0 && parts[0].Inserted == kind; parts = parts[1:] {
 			key, err := m.locate(parts[0].Key)
-			add := Addition{Key: &key, Points: convert[Point](parts[0].Points), Through: parts[0].Through, Corrections: parts[0].Corrections}
+			add := Addition{Key: &key, Points: convert[Point](parts[0].Points), Through: parts[0].Through, Corrections: parts[0].Corrections, Units: parts[0].Units}
 			if err == nil && kind && current {
 				err = m.preferLeader(ctx, &add)
 			}

@@ -33,7 +33,8 @@ func (add *Addition) widened() *Addition {
 	if t == add.Key.Type {
 		return add
 	}
-	key := *add.Key
-	key.Type = t
-	return &Addition{Key: &key, Points: points, Through: add.Through, Corrections: add.Corrections}
+	wide := *add
+	wide.Key, wide.Points = new(*add.Key), points
+	wide.Key.Type = t
+	return &wide
 }

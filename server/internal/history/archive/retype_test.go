@@ -7,6 +7,7 @@ import (
 
 	"banyan/model"
 	"banyan/server/internal/history/archive/disk"
+	"banyan/server/internal/history/archive/ship"
 	"banyan/tree"
 )
 
@@ -101,6 +102,26 @@ func TestDeclaredUnitOfThePast(t *testing.T) {
 		r.must(r.expire(t.Context(), &settings))
 		if revisions, err := r.Revisions(t.Context(), 0, 10); err != nil || len(revisions) != i+1 || !revisions[i].Corrected {
 			t.Errorf("copies must read it again once: %v, %v", revisions, err)
+		}
+	}
+}
+
+func TestLateReadingsKeepThePresentUnit(t *testing.T) {
+	for _, former := range []string{"", "kW", "MWh"} {
+		c := newMembers(t)
+		r, follower := c.add(ship.Leader), c.add(ship.Follower)
+		key := r.meter(model.TypeFloat64, former, 500, 1000, 1500)
+		old := r.result(key, always).Points
+		r.meter(model.TypeFloat64, "kWh", 4)
+		late := []Point{sampleAt(old[0].Time, 0.25), sampleAt(old[2].Time, 2), sampleAt(old[2].Time+1000, 3)}
+		_, err := r.ImportPart(t.Context(), key, Part{Samples: late, Hold: Hour, Replace: true})
+		r.must(err)
+		c.now = r.now()
+		c.pull(follower, r, true)
+
+		for _, member := range []*rig{r, follower} {
+			member.settings.Load().UnitsOf = func(Key) []Declaration { return []Declaration{{Until: r.now() + Day, RecordedAs: former, Unit: "Wh"}} }
+			member.expectMeter(key, "[0.25 1 2 3 4]")
 		}
 	}
 }

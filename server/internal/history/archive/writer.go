@@ -36,6 +36,9 @@ func (a *Archive) maintain(ctx context.Context) {
 	ticker := time.NewTicker(a.cfg.FlushEvery)
 	defer ticker.Stop()
 	compacted, expired, swept := time.Now(), time.Now(), a.settings.Load()
+	if swept.UnitsOf != nil { // the node may have stopped before it told copies of a declared unit
+		swept = nil
+	}
 	// The first round comes early on a large node too, so that frequent restarts do not prevent expiry.
 	for crowded, first := a.crowded, true; ; {
 		select {

@@ -30,6 +30,10 @@ const (
 // Neighbours is how many points on each side of a range Apply needs.
 const Neighbours = 4 * learnFrom
 
+// UsualAge is for how long a sender that has lost, say, every other reading is not taken to have
+// become slower.
+const UsualAge = 7 * codec.Day
+
 const minute = 60_000
 
 // Hole is the time from a missing reading until the next one that exists.
@@ -52,6 +56,8 @@ type Question struct {
 	Mode             Mode
 	Interval         int64 // as it is declared
 	From, Until, Now int64
+	// Usual is the interval that was learnt UsualAge before, or 0.
+	Usual int64
 	// Transient is set for a series that is meant to begin and end, like a container's metric.
 	Transient bool
 }
@@ -100,20 +106,14 @@ type stretch struct {
 
 // Apply returns points as the mode has them. They include the Neighbours of the range.
 func (q *Question) Apply(points []codec.Point) (out []codec.Point, holes []Hole) {
-	var readings []int
-	for i, p := range points {
-		if p.IsGap() || IsWait(p) {
-			continue
-		}
-		if n := len(readings); n > 0 && points[readings[n-1]].Time == p.Time-1 { // they came with one time
-			readings = readings[:n-1]
-		}
-		readings = append(readings, i)
-	}
-
-	done := 0
+	readings := readingsIn(points)
+	done, shortest := 0, q.shortest(points, readings)
 	for n, i := range readings {
 		s := stretchAt(points[i:])
+		prompt := n > 0 && s.closed && !shortest.isLate(s.end-s.reading.Time)
+		if len(s.waits) == 0 && (prompt || q.Mode != Counted) { // most are, and learning is slow
+			continue
+		}
 		if s.rhythm = q.rhythmAt(points, readings, n); s.interval == 0 {
 			continue
 		}
@@ -130,6 +130,9 @@ func (q *Question) Apply(points []codec.Point) (out []codec.Point, holes []Hole)
 			done = i + 1 + len(s.waits)
 		}
 	}
+	if done == 0 {
+		return points, Bounded(holes)
+	}
 	return append(out, points[done:]...), Bounded(holes)
 }
 
@@ -141,24 +144,6 @@ func stretchAt(points []codec.Point) stretch {
 		s.waits = s.waits[:n]
 	}
 	return s
-}
-
-// rhythmAt looks back from the nth reading, so that later ones do not change the answer. Only at
-// the start of a series does it look ahead.
-func (q *Question) rhythmAt(points []codec.Point, readings []int, n int) rhythm {
-	distances := make([]int64, 0, learnFrom)
-	for i := max(0, n-learnFrom) + 1; i < len(readings) && len(distances) < learnFrom; i++ {
-		distances = append(distances, points[readings[i]].Time-points[readings[i-1]].Time)
-	}
-
-	switch q.Interval {
-	case None:
-		return rhythm{}
-	case Learn:
-		return learn(distances)
-	}
-	r, _, _ := fit(distances, q.Interval)
-	return r
 }
 
 // beginsLate reports whether a sum has only the later part of its range. That is not held against a

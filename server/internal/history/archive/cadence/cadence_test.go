@@ -79,3 +79,14 @@ func TestHolesOfASum(t *testing.T) {
 		}
 	}
 }
+
+func BenchmarkSumOfAFullSeries(b *testing.B) {
+	points := make([]codec.Point, 10_000)
+	for i := range points {
+		points[i].Time = int64(i+1)*minute + int64(i*i%20)
+	}
+	q := Question{Mode: Counted, From: 1, Until: 10_000 * minute, Now: 10_000 * minute}
+	for b.Loop() {
+		q.Apply(points)
+	}
+}

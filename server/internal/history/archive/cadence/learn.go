@@ -1,6 +1,11 @@
 package cadence
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+
+	"banyan/server/internal/history/archive/codec"
+)
 
 const (
 	// learnFrom is how many distances between readings an interval is learnt from, and minDistances
@@ -55,3 +60,57 @@ func fit(distances []int64, interval int64) (r rhythm, singles, multiples int) {
 
 // isLate reports whether a reading is missing between two that have a distance.
 func (r rhythm) isLate(distance int64) bool { return distance > r.interval*3/2 }
+
+// readingsIn returns the indexes of the readings.
+func readingsIn(points []codec.Point) []int {
+	readings := make([]int, 0, len(points))
+	for i, p := range points {
+		if p.IsGap() || IsWait(p) {
+			continue
+		}
+		if n := len(readings); n > 0 && points[readings[n-1]].Time == p.Time-1 { // they came with one time
+			readings = readings[:n-1]
+		}
+		readings = append(readings, i)
+	}
+	return readings
+}
+
+// IntervalOf returns the interval with which some points begin, or 0 if they are irregular.
+func IntervalOf(points []codec.Point) int64 {
+	return (&Question{}).rhythmAt(points, readingsIn(points), 0).interval
+}
+
+// shortest returns a lower bound for the intervals of all readings.
+func (q *Question) shortest(points []codec.Point, readings []int) rhythm {
+	r := rhythm{interval: cmp.Or(q.Interval, q.Usual, codec.EndOfTime)}
+	for n := 1; n < len(readings) && q.Interval == Learn; n++ {
+		r.interval = min(r.interval, points[readings[n]].Time-points[readings[n-1]].Time)
+	}
+	return r
+}
+
+// rhythmAt looks back from the nth reading, so that later ones do not change the answer. Only at
+// the start of a series does it look ahead.
+func (q *Question) rhythmAt(points []codec.Point, readings []int, n int) rhythm {
+	distances := make([]int64, 0, learnFrom)
+	for i := max(0, n-learnFrom) + 1; i < len(readings) && len(distances) < learnFrom; i++ {
+		distances = append(distances, points[readings[i]].Time-points[readings[i-1]].Time)
+	}
+
+	switch q.Interval {
+	case None:
+		return rhythm{}
+	case Learn:
+		learnt := learn(distances)
+		if q.Usual == 0 || learnt.interval != 0 && learnt.interval <= q.Usual*3/2 {
+			return learnt
+		}
+		if usual, _, multiples := fit(distances, q.Usual); multiples == len(distances) {
+			return usual
+		}
+		return learnt
+	}
+	r, _, _ := fit(distances, q.Interval)
+	return r
+}

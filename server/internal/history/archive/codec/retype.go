@@ -53,3 +53,13 @@ func Widen(t model.Type, points []Point) (model.Type, []Point) {
 	}
 	return model.TypeFloat64, Retype(slices.Clone(points), t, model.TypeFloat64)
 }
+
+// UnitRange gives a unit to the values from one time until just before another, or until the next
+// change of unit if Until is 0. Members of a cluster send it to each other.
+type UnitRange struct {
+	From, Until int64
+	Unit        string
+}
+
+// Contains takes a range without an end to last for ever.
+func (u UnitRange) Contains(at int64) bool { return at >= u.From && (u.Until == 0 || at < u.Until) }

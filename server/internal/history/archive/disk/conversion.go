@@ -3,6 +3,7 @@ package disk
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"banyan/internal/units"
 	"banyan/model"
@@ -20,11 +21,20 @@ type Declaration struct {
 const AnyUnit = "*"
 
 // unitAt returns the index of the span that contains a time.
-func unitAt(spans []UnitSince, at int64) (i int) {
-	for i+1 < len(spans) && spans[i+1].Time <= at {
-		i++
+func unitAt(spans []UnitSince, at int64) int {
+	return max(0, sort.Search(len(spans), func(i int) bool { return spans[i].Time > at })-1)
+}
+
+// lasting returns a copy without the spans that another of the same time overrides.
+func lasting(spans []UnitSince) (left []UnitSince) {
+	for i, s := range spans {
+		if i == 0 {
+			left = append(left, UnitSince{Unit: s.Unit}) // it applies to all before it
+		} else if i+1 == len(spans) || spans[i+1].Time != s.Time {
+			left = append(left, s)
+		}
 	}
-	return i
+	return left
 }
 
 // withDeclared returns the spans that result from declarations, of which the first that fits applies.
@@ -73,7 +83,7 @@ func NewConversion(t model.Type, recorded []UnitSince, declared []Declaration, p
 		return Conversion{}
 	}
 
-	spans = slices.Clone(spans)
+	spans = lasting(spans)
 	next := present
 	for i, s := range slices.Backward(spans) {
 		next = cmp.Or(s.Unit, next)

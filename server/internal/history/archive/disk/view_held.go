@@ -58,6 +58,7 @@ func (v *View) ApplyCadence(ctx context.Context, r Range, now int64, result *Res
 		Mode: r.Cadence, Interval: v.Expected(v.Asked), From: max(r.From, result.SamplesFrom), Until: end, Now: now,
 		Transient: v.Asked.Kind == KindReceived,
 	}
+	q.Usual = v.usualInterval(ctx, &q, points)
 	points, result.Holes = q.Apply(points)
 
 	first, last := codec.FirstFrom(points, r.From), codec.FirstFrom(points, end)
@@ -71,6 +72,21 @@ func (v *View) ApplyCadence(ctx context.Context, r Range, now int64, result *Res
 	}
 	result.Points = points[max(0, first-1):last]
 	return nil
+}
+
+// usualInterval returns Question.Usual. It costs another block, which only a sum of few points is worth.
+func (v *View) usualInterval(ctx context.Context, q *cadence.Question, points []Point) int64 {
+	dense := points[len(points)-1].Time-points[0].Time < int64(len(points))*time.Minute.Milliseconds()
+	if q.Mode != cadence.Counted || q.Interval != cadence.Learn || dense {
+		return 0
+	}
+
+	var earlier []Point
+	_ = v.Scan(ctx, max(1, q.From-cadence.UsualAge), q.From, func(p Point) bool { // the range does not depend on that block
+		earlier = append(earlier, p)
+		return len(earlier) < cadence.Neighbours
+	})
+	return cadence.IntervalOf(earlier)
 }
 
 // withNeighbours adds to the points of a page those before it, and those from its end on.

@@ -87,7 +87,7 @@ func (l *Log) replayCorrections(ctx context.Context) error {
 		var f Frame
 		return eachRow(ctx, db, query, []any{correctedRun}, []any{&f.Stamp, &f.Data}, func() bool {
 			c, _ := decodeContent(f.Data) // a damaged one has nothing to store
-			c.Parts = slices.DeleteFunc(c.Parts, func(p Part) bool { return len(p.Corrections) == 0 })
+			c.Parts = slices.DeleteFunc(c.Parts, func(p Part) bool { return len(p.Corrections)+len(p.Units) == 0 })
 			parts = append(parts, l.dropDeleted(c.Parts, f.Stamp)...)
 			return ctx.Err() == nil
 		})

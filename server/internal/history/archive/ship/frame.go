@@ -56,6 +56,7 @@ type Part struct {
 	Inserted bool // it may lie behind the end of the series
 
 	Corrections []codec.Correction // of some inserted points
+	Units       []codec.UnitRange  // likewise
 }
 
 // Cursor is a row of the archive's table of that name. Its time only rises.
