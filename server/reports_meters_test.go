@@ -115,7 +115,7 @@ func TestHeavyConsumptionOfASitesMeters(t *testing.T) {
 	meters := []string{"type=consumption", "variables=setpoint", "paths=/site/devices/a,/site/devices/b", "period=2025-11-04"}
 	hq.reportHas("^/site/devices/a:setpoint,site,2025-11-04,24,,\"estimated, jump\"\n/site/devices/b:setpoint,site,2025-11-04,24,,\"estimated, jump\"\n", meters...)
 	change := []string{"time=2025-11-04T05:30:00Z", "old_reading=50029.5", "new_reading=47529.75"}
-	if _, err := site.execute(parsedCreation("/reports/a", "meter-change", append(change, "meter=/devices/a:setpoint")...)); err != nil {
+	if _, err := site.execute(parsedCreation("/devices/a-change", "meter-change", append(change, "meter=/devices/a:setpoint")...)); err != nil {
 		t.Fatal(err)
 	}
 	bob := hq.user("bob", rule("/reports/**", model.RightConfigure), rule("/site/**", model.RightView))

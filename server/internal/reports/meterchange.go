@@ -53,8 +53,10 @@ func (meterChanges) Check(_ context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
 	}
-	if slices.ContainsFunc(controller.OwnPlaces, func(place controller.OwnPlace) bool { return place.Path.Contains(p.Path) }) {
-		return &model.Error{Kind: model.KindInvalid, Detail: "a meter change cannot be at this path", Remedy: "choose one like /reports/NAME"}
+	root, besideTypes := meterscope.Root(p.Path)
+	reserved := slices.ContainsFunc(controller.OwnPlaces, func(place controller.OwnPlace) bool { return place.Path.Contains(p.Path) })
+	if reserved && (!besideTypes || !root.IsRoot()) {
+		return &model.Error{Kind: model.KindInvalid, Detail: "a meter change cannot be at this path", Remedy: "choose one like /reports/NAME or /devices/NAME"}
 	}
 	meter, err := model.ParseAddress(p.After(settingMeter).Text())
 	if err != nil || meter.Name == "" {

@@ -10,6 +10,10 @@ import (
 // sparse is a time between readings in which a daily counter may well pass the previous day's total.
 const sparse = 6 * time.Hour
 
+// finalWithin is how long before its reset a moving counter may be last read. Unlike at the boundary
+// of a step, what it counts meanwhile does not go to the next day, but is lost.
+const finalWithin = time.Minute
+
 // resets returns the times of a daily meter's resets, from the last one at or before from.
 func (d *Declaration) resets(from, until time.Duration) (times []time.Duration) {
 	year, month, day := time.Unix(0, int64(from)).In(d.Zone).Date()
@@ -111,5 +115,5 @@ func followsHole(day []reading, interval time.Duration) bool {
 func hasFinalReading(day []reading, reset, interval time.Duration) bool {
 	last := day[len(day)-1]
 	atRest := len(day) > 1 && day[len(day)-2].value == last.value
-	return reset-last.at <= maxNear || atRest && reset-last.at <= interval+interval/2
+	return reset-last.at <= finalWithin || atRest && reset-last.at <= interval+interval/2
 }

@@ -35,3 +35,13 @@ func (c *cleaner) caughtUp(first, last, next reading) bool {
 	spread := rate(first, next)
 	return sudden && spread >= c.rate/implausibleFactor && spread <= jumpSpeed*c.rate
 }
+
+// doubtZeros marks a total for as long as it stays at the 0 to which it has dropped. That is how many
+// gateways report a meter that they cannot read.
+func doubtZeros(all []reading) {
+	for i := 1; i < len(all); i++ {
+		if all[i].value == 0 && all[i-1].value == 0 {
+			all[i].doubts |= all[i-1].doubts & (Jump | Reset)
+		}
+	}
+}

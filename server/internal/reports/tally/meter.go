@@ -116,6 +116,9 @@ func (m *Meter) Usage() []Usage {
 	}
 
 	c := curve{readings: m.clean(like), near: nearness(m.Steps), falling: like == Net}
+	if like != Daily && like != Session {
+		doubtZeros(c.readings)
+	}
 	// A counter that stood still is taken to do so while its reading is valid. One that was moving is not.
 	if n := len(c.readings); n == 1 || n > 1 && c.readings[n-1].value == c.readings[n-2].value {
 		c.heldUntil = m.heldUntil
