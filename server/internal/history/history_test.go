@@ -21,7 +21,11 @@ func FuzzRequestsAndAnswers(f *testing.F) {
 		if got, err := decodeRequest(q, folder); err == nil && !folder.Contains(got.Addresses[0].Path) {
 			t.Fatalf("%q leaves the export's root", text)
 		}
+		if interval, err := parseExpected(text); err == nil && interval > 0 && interval < 1000 {
+			t.Fatalf("%q is an interval of %d ms", text, interval)
+		}
 		series := []Series{{Type: model.TypeInt64}}
+		_ = series[0].decodeRemarks(&linkv1.HistorySeries{Fractions: data, Holes: []int64{10, next}})
 		if decodeAnswer(q, &linkv1.HistoryResponse{Series: []*linkv1.HistorySeries{{Type: uint32(model.TypeInt64), Data: data, Next: next}}}, series) == nil {
 			if s := series[0]; s.Next != 0 && s.Next <= 10 || len(s.Points) > 0 && s.Points[len(s.Points)-1].Time >= 20 {
 				t.Fatalf("accepted %+v", s)

@@ -26,7 +26,7 @@ func TestOnlyGapsWithinTheWindowCount(t *testing.T) {
 		want   []gap
 	}{
 		"the device is newer": {[]archive.Point{good(150)}, nil},
-		"an import ends":      {[]archive.Point{good(90), lost(120, archive.GapNoData)}, nil},
+		"an import ends":      {[]archive.Point{good(90), lost(120, archive.GapNoData)}, []gap{{"no-data", 120, 200}}},
 		"it ends as it opens": {[]archive.Point{lost(50, archive.GapStopped), good(100)}, nil},
 		"it holds into it":    {[]archive.Point{lost(50, archive.GapStopped), good(110)}, []gap{{"node-stopped", 50, 110}}},
 		"two, one open":       {[]archive.Point{lost(110, archive.GapFailover), good(120), lost(130, archive.GapOverload)}, []gap{{"failover", 110, 120}, {"overload", 130, 200}}},
