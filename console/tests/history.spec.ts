@@ -89,6 +89,19 @@ test('a variable without a value has a chart', async ({ net, visit }) => {
   await net.at('hq', 'remove', '/devices/mill');
 });
 
+test('a chart counts the corrected readings', async ({ net, visit }) => {
+  await net.at('hq', 'create', '/devices/kiln-2', 'simulator', 'enabled=false');
+  const [file, now] = [join(net.home, 'corrected.csv'), Date.now()];
+  for (const value of [10, 11]) {
+    writeFileSync(file, `time,value\n${now - 1_800_000},${value}\n${now - 900_000},20`);
+    await expect(() => net.at('hq', 'history', 'import', '/devices/kiln-2:setpoint', file, '--replace')).toPass();
+  }
+  const page = await visit('tree?path=/devices/kiln-2');
+  await page.getByTitle('Chart the history of setpoint').click();
+  await expect(page.getByRole('dialog')).toContainText('1 reading was corrected.');
+  await net.at('hq', 'remove', '/devices/kiln-2');
+});
+
 test('delete a range of wrong values', async ({ net, visit }) => {
   await net.at('hq', 'create', '/devices/press', 'simulator', 'enabled=false');
   await importPast(net, 'hq', '/devices/press:setpoint');
