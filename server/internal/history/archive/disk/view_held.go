@@ -182,7 +182,7 @@ func (tx *Tx) storeHolds(ctx context.Context, s *Series, through int64) error {
 	var waits, held []Point
 	until := int64(math.MaxInt64)
 	err = v.Scan(ctx, s.rolled+1, until, func(p Point) bool {
-		if cadence.IsWait(p) {
+		if cadence.IsWait(p) && p.Time > s.rolled {
 			waits = append(waits, p)
 		} else if p.Time > through {
 			until = p.Time
