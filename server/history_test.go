@@ -123,6 +123,7 @@ func TestQueriesThroughALink(t *testing.T) {
 	end := time.Now().Add(-2 * time.Hour).Truncate(time.Second)
 	series := pastSeries(t, end)
 	reference := &plainSamples{}
+	createFromText(t, site.Node, "/history/plain", "history-policy", "expected_interval=none") // an hourly sample must not hold for an hour
 	var exported []string
 	for i, points := range append(series, series[0][:10]) { // the last one is not exported
 		path := fmt.Sprint("/devices/s", i)

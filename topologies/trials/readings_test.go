@@ -20,9 +20,11 @@ import (
 type readings struct {
 	address string
 	began   time.Time
+	coarse  bool // distinct readings can have one time
 
 	mu           sync.Mutex
 	sent         int
+	newest       int64                 // millisecond
 	acknowledged map[float64]time.Time // zero for a reading without a time
 }
 
@@ -30,12 +32,16 @@ type readings struct {
 func (r *readings) send(to func(message string) error) error {
 	r.mu.Lock()
 	r.sent++
-	n := r.sent
+	n, now := r.sent, time.Now()
+	if n%3 == 2 && !r.coarse { // otherwise it would correct the one before
+		r.newest = max(r.newest+1, now.UnixMilli())
+		now = time.UnixMilli(r.newest)
+	}
 	r.mu.Unlock()
 	var at time.Time
 	message := fmt.Sprintf(`{"v":%d}`, n)
 	if n%3 != 0 {
-		if at = time.Now(); n%3 == 1 {
+		if at = now; n%3 == 1 {
 			at = r.began.Add(-time.Duration(1+n*7919%100_003) * time.Second)
 		}
 		message = fmt.Sprintf(`{"v":%d,"ts":%d}`, n, at.UnixMilli())
@@ -84,6 +90,7 @@ func TestHeavyAcknowledgedReadingsSurviveKills(t *testing.T) {
 	for _, q := range []*apiv1.CreateRequest{
 		{Path: "/profiles/pushed", Kind: "device-profile", Texts: map[string]string{"source": "kind: push\noptions: {time: $.ts}\npoints:\n  v: {path: $.v}\n"}},
 		{Path: "/profiles/meter", Kind: "device-profile", Texts: map[string]string{"source": "kind: mqtt\noptions: {time: $.ts}\npoints:\n  v: {topic: m, path: $.v}\n"}},
+		{Path: "/history/coarse", Kind: "history-policy", Texts: map[string]string{"paths": "/devices/broker/**", "same_time": "keep"}},
 		{Path: "/devices/pushed", Kind: "push", Texts: map[string]string{"profile": "pushed"}},
 		{Path: "/devices/broker", Kind: "mqtt-broker", Texts: map[string]string{"listen": "127.0.0.1:0", "profiles": "meter", "anonymous_user": "admin"}},
 	} {
@@ -92,7 +99,7 @@ func TestHeavyAcknowledgedReadingsSurviveKills(t *testing.T) {
 		}
 	}
 	pushed := &readings{address: "/devices/pushed:v", began: time.Now(), acknowledged: map[float64]time.Time{}}
-	published := &readings{address: "/devices/broker/profiles/meter:v", began: time.Now(), acknowledged: map[float64]time.Time{}}
+	published := &readings{address: "/devices/broker/profiles/meter:v", coarse: true, began: time.Now(), acknowledged: map[float64]time.Time{}}
 	for range times(3, 100) {
 		ctx, cancel := context.WithCancel(t.Context())
 		client, broker, pid := tr.at("solo"), connectToBroker(tr), tr.pid("solo")

@@ -142,6 +142,7 @@ type series struct {
 	displaced    bool // another series has taken its slot
 	reserved     bool // it was recorded in the previous run, and keeps its place for a while
 	waiting      bool // it is in recorder.withholding
+	untimed      bool // a reading was stamped on arrival
 	noted        bool // it is in Archive.unbound
 	// unitDue means that the buffer lacks a mark for the unit, and formerUnit that the sample being
 	// recorded was published before the unit changed.

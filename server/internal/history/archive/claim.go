@@ -56,7 +56,9 @@ func (a *Archive) claim(r *Reading, head uint64, now int64) (c claimed, err erro
 		s.ahead = p.Time
 	}
 	sameMillisecond := r.Source != s.source && millis(r.Source) == millis(s.source)
-	if rule.KeepsSameTime || sameMillisecond {
+	s.untimed = s.untimed || !r.Timed
+	amongUntimed := s.untimed && now-p.Time < maxAhead // one of those may have got its time
+	if rule.KeepsSameTime || sameMillisecond || amongUntimed {
 		r.Claim = fill.Claim{}
 	}
 	if other := a.retyped(r.Key); other != nil {
