@@ -149,7 +149,8 @@ func TestRecoveryBehindADeadUpperLinkIsResolved(t *testing.T) {
 
 				r.mu.Lock()
 				defer r.mu.Unlock()
-				if len(r.lines) != 1 || !strings.HasPrefix(r.lines[0], "resolved hot") {
+				mentions := map[string]string{"recurring": "digest hot 0"}[name] // of the occurrence that came and went
+				if len(r.lines) == 0 || !strings.HasPrefix(r.lines[0], "resolved hot") || strings.Join(r.lines[1:], ",") != mentions {
 					n.Errorf("the receiver got %q", r.lines)
 				}
 			})
