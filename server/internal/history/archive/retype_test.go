@@ -137,7 +137,9 @@ func TestPastThatAReleaseHidComesBack(t *testing.T) {
 	old := r.meter(model.TypeInt64, "Wh", 500, 1000)
 	r.store()
 	execute("UPDATE series SET key = 'aside', identity = NULL")
-	r.meter(model.TypeFloat64, "kWh", 1.5)
+	between := sampleAt(r.now()-1000, 0.75)
+	_, err := r.Import(t.Context(), r.meter(model.TypeFloat64, "kWh", 1.5), []Point{between}, Hour)
+	r.must(err)
 	r.store()
 	identity := old.Identity()
 	execute("UPDATE series SET key = ?, identity = ? WHERE key = 'aside'", old.Text(), identity[:])
@@ -146,5 +148,5 @@ func TestPastThatAReleaseHidComesBack(t *testing.T) {
 
 	r.crash()
 	r.start()
-	r.expectMeter(r.meter(model.TypeFloat64, "kWh"), "[0.5 1 1.5]")
+	r.expectMeter(r.meter(model.TypeFloat64, "kWh"), "[0.5 0.75 1 1.5]")
 }

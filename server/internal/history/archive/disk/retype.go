@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 
 	"banyan/model"
 	"banyan/server/internal/history/archive/codec"
@@ -86,10 +85,15 @@ func (tx *Tx) joinRetyped(ctx context.Context) error {
 func (tx *Tx) joinOlder(ctx context.Context, key Key) error {
 	former, _ := key.Retyped()
 	old, err := tx.DB.FindSeries(ctx, tx, former)
-	if err != nil {
+	newer, failure := tx.DB.FindSeries(ctx, tx, key)
+	if err = cmp.Or(err, failure); err != nil {
 		return err
 	}
 	old.blockType = former.Type
+	spans, err := tx.joinedUnits(ctx, [2]View{{Series: old, DB: tx.DB, Typ: key.Type}, {Series: newer, DB: tx.DB, Typ: key.Type}})
+	if err != nil {
+		return err
+	}
 
 	for from := int64(1); from != 0; {
 		var page Result
@@ -112,11 +116,40 @@ func (tx *Tx) joinOlder(ctx context.Context, key Key) error {
 		return err
 	}
 
-	// A first unit that has no time is that of an import.
-	marks := withUnits(joined.units, nil)
-	if len(marks) > 0 {
-		marks[0].Time = cmp.Or(marks[0].Time, old.Last+1)
+	return errors.Join(tx.putUnits(ctx, joined, spans), tx.DropSeries(ctx, old.ID))
+}
+
+// joinedUnits returns the units of two series together. Imports can make their samples alternate, so
+// where they overlap each one counts. At equal times the second series wins.
+func (tx *Tx) joinedUnits(ctx context.Context, both [2]View) (_ []UnitSince, err error) {
+	var marks []UnitSince
+	var from int64
+	for i := range both {
+		v := &both[i]
+		if v.Spans = withUnits(v.units, nil); len(v.Spans) == 0 {
+			v.Spans = []UnitSince{{}}
+		}
+
+		// The first unit of an imported series has no time.
+		const oldest = "SELECT coalesce(min(first), 0) FROM blocks WHERE series = ? AND (level = 0 OR ?)"
+		var first int64
+		if err := tx.QueryRowContext(ctx, oldest, v.ID, v.Expired > 0 && v.Spans[0].Time == 0).Scan(&first); err != nil {
+			return nil, err
+		}
+		v.Spans[0].Time = min(first, cmp.Or(v.Spans[0].Time, first))
+		from = max(from, v.Spans[0].Time)
+		marks = append(marks, v.Spans...)
 	}
-	marks = SortUnits(slices.Concat(withUnits(old.units, nil), marks))
-	return errors.Join(tx.putUnits(ctx, joined, withUnits("", marks)), tx.DropSeries(ctx, old.ID))
+
+	for i := 0; i < len(both) && err == nil; i++ {
+		v := &both[i]
+		err = v.Scan(ctx, from, math.MaxInt64, func(p Point) bool {
+			if !p.HasValue() {
+				return true
+			}
+			marks = append(marks, UnitSince{p.Time, v.Spans[unitAt(v.Spans, p.Time)].Unit})
+			return p.Time <= both[1-i].Last
+		})
+	}
+	return withUnits("", lasting(SortUnits(marks))), err
 }
