@@ -15,7 +15,7 @@ func TestParseEndpoint(t *testing.T) {
 		{"192.0.2.1:80", 0, "192.0.2.1:80"}, {"[2001:db8::1]:80", 0, "[2001:db8::1]:80"}, {"a.example.org:1", 0, "a.example.org:1"},
 		{"192.0.2.1", 53, "192.0.2.1:53"}, {"2001:db8::1", 53, "[2001:db8::1]:53"}, {"[2001:db8::1]", 53, "[2001:db8::1]:53"}, {"a", 53, "a:53"}, {"a:5", 53, "a:5"},
 		{"[fe80::1%eth0]:80", 0, "[fe80::1%eth0]:80"},
-		{"", 53, "missing"}, {"a", 0, "not a host with a port"}, {"a:0", 0, "use a whole number"}, {"a:65536", 0, "use a number"}, {"a:http", 0, "use a number"},
+		{"", 53, "missing"}, {"a", 0, "not a host with a port"}, {"a:0", 0, "use a whole number"}, {"a:65536", 0, "use a whole number"}, {"a:http", 0, "use a whole number"},
 		{":80", 0, "host is missing"}, {"a b:80", 0, "neither"}, {"-a:80", 0, "neither"}, {"a/b:80", 0, "neither"}, {"a\x00b", 53, "neither"},
 		{strings.Repeat("a", 254) + ":80", 0, "neither"},
 	} {
