@@ -1,4 +1,4 @@
-# Each department runs its own node. The operations centre joins them, finds incidents that span
+# Each department runs its own node. The operations centre joins them, finds problems that span
 # departments, and passes a read-only view on for analytics. See docs/networks/digital-enterprise.md.
 network: digital-enterprise
 nodes:

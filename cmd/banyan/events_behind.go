@@ -15,10 +15,10 @@ func newEventsBehind(c *cli) *cobra.Command {
 	var after int64
 	cmd := &cobra.Command{
 		Use:   "behind KEY",
-		Short: "List the events that caused an incident",
-		Long: `List the events from which a correlation rule raised an incident, oldest first. They are
+		Short: "List the events that caused a correlated event",
+		Long: `List the events from which a rule raised a correlated event, oldest first. They are
 fetched from the node that runs the rule, so they need not have been replicated. KEY is the
-incident's key, the first column of "banyan events".`,
+correlated event's key, the first column of "banyan events".`,
 		Example: "  banyan events --name incident\n  banyan events behind 3638784512000000000",
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -27,20 +27,20 @@ incident's key, the first column of "banyan events".`,
 				return err
 			}
 			defer stop()
-			incident, err := at.event(ctx, log, args[0])
+			correlated, err := at.event(ctx, log, args[0])
 			if err != nil {
 				return err
 			}
-			rule, err := ruleBehind(incident)
+			rule, err := ruleBehind(correlated)
 			if err != nil {
 				return err
 			}
-			answer, err := at.call(ctx, model.Address{Path: rule, Name: "behind"}, named{texts: texts("position", incident.GetPosition(), "limit", strconv.Itoa(limit), "after", strconv.FormatInt(after, 10))})
+			answer, err := at.call(ctx, model.Address{Path: rule, Name: "behind"}, named{texts: texts("position", correlated.GetPosition(), "limit", strconv.Itoa(limit), "after", strconv.FormatInt(after, 10))})
 			if err != nil {
 				return err
 			}
 			if result(answer, "changed") == "true" {
-				c.note("the rule has changed since this incident: these events match its current settings")
+				c.note("the rule has changed since this correlated event: these events match its current settings")
 			}
 			rows := tableOf(answer, "events")
 			if c.json {
@@ -61,14 +61,14 @@ incident's key, the first column of "banyan events".`,
 	return cmd
 }
 
-// ruleBehind returns the path of the rule that raised an incident.
-func ruleBehind(incident *apiv1.Event) (model.Path, error) {
-	if incident.GetCount() > 0 && incident.GetPath() == "" {
-		return model.Path{}, &model.Error{Kind: model.KindNotFound, Detail: "the rule that raised this incident was removed", Remedy: "`banyan events search` finds the events of that time by their content"}
+// ruleBehind returns the path of the rule that raised a correlated event.
+func ruleBehind(correlated *apiv1.Event) (model.Path, error) {
+	if correlated.GetCount() > 0 && correlated.GetPath() == "" {
+		return model.Path{}, &model.Error{Kind: model.KindNotFound, Detail: "the rule that raised this correlated event was removed", Remedy: "`banyan events search` finds the events of that time by their content"}
 	}
-	rule, err := model.ParsePath(incident.GetPath())
-	if err != nil || incident.GetCount() == 0 {
-		return model.Path{}, &model.Error{Kind: model.KindInvalid, Detail: "event " + incident.GetKey() + " is not an incident", Remedy: "`banyan events --name incident` lists incidents"}
+	rule, err := model.ParsePath(correlated.GetPath())
+	if err != nil || correlated.GetCount() == 0 {
+		return model.Path{}, &model.Error{Kind: model.KindInvalid, Detail: "event " + correlated.GetKey() + " is not a correlated event", Remedy: "`banyan events --name incident` lists correlated events"}
 	}
 	return rule, nil
 }

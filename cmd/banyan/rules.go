@@ -14,7 +14,7 @@ func newRules(c *cli) *cobra.Command {
 		Use:   "rules",
 		Short: "List and test event correlation rules",
 		Long: `List a node's correlation rules. A rule detects that something happens often, in many
-places, after something else, or not at all, and raises an event named incident.
+places, after something else, or not at all, and raises a correlated event, named incident.
 "banyan events behind KEY" lists the events that caused it.
 
 Rules are contexts below /rules. Create one with "banyan create /rules/NAME rule when=...",
@@ -33,7 +33,7 @@ func newRulesTest(c *cli) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test [RULE] [SETTING=VALUE]...",
 		Short: "Dry-run a rule on stored events",
-		Long: `Run a rule on stored events and show the incidents it would have raised. Nothing is stored.
+		Long: `Run a rule on stored events and show the correlated events it would have raised. Nothing is stored.
 RULE names an existing rule; SETTING=VALUE overrides its settings, so you can try a change
 before making it.
 

@@ -86,7 +86,7 @@ export const SECTIONS: Section[] = [
     'Monitoring',
     'Event rules',
     'configure',
-    'Rules find incidents in many events. Processors parse and enrich single events.',
+    'Rules turn many events into one correlated event. Processors parse and enrich single events.',
     {
       folder: '/rules',
       noun: 'rule',

@@ -14,8 +14,8 @@
 
   let { event }: { event: LogEvent } = $props();
 
-  const isIncident = $derived(Boolean(event.path && event.name?.startsWith('incident')));
-  const address = $derived(isIncident ? `${event.path}:behind` : '');
+  const isCorrelated = $derived(Boolean(event.path && event.name?.startsWith('incident')));
+  const address = $derived(isCorrelated ? `${event.path}:behind` : '');
   const position = $derived(event.position);
   const behind = new Resource(async (signal) =>
     address ? ask(address, { position, limit: '200' }, signal) : undefined,
@@ -66,15 +66,15 @@
   {/if}
   {#if raw}<h3>As received</h3>
     <pre class="wrap soft">{raw}</pre>{/if}
-  {#if isIncident}
-    <h3>Events behind this incident</h3>
+  {#if isCorrelated}
+    <h3>Events behind this correlated event</h3>
     <div>
       <Loaded from={behind}>
         {#snippet children(found)}
           {#if isTable(found?.events)}<DataTable
               table={found.events}
               only={['time', 'source', 'message']}
-              label="Events behind this incident"
+              label="Events behind this correlated event"
               boxed
             />{/if}
           {#if found?.more}<p class="hint">These are the first 200.</p>{/if}

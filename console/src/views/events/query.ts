@@ -4,7 +4,7 @@
 export const FILTERS = {
   severity: 'This severity and above',
   source: 'From this host or address',
-  name: 'Of this sort: message, trap, incident…',
+  name: 'Of this sort: message, trap, incident (a correlated event)…',
   path: 'Of contexts at and below this path',
   log: 'Which log: event or alert',
   saved: 'A saved search',
