@@ -41,6 +41,9 @@ func (s *Selection) omits(e *Entity) Omission {
 			return why
 		}
 	}
+	if s.omitsQuote(e) {
+		return OmittedSubject
+	}
 	return ""
 }
 

@@ -66,6 +66,10 @@ func (p *Policy) MatchEntity(e *Entity) (right model.Right, rule int) {
 	if e.Subject == nil || e.Subject.Kind == KindAlert {
 		return p.Match(e.Path)
 	}
+	if rule, hidden := p.hiddenQuote(e.Subject); hidden {
+		return model.RightNone, rule
+	}
+
 	text, own, ahead := textOf(e.Path), verdict{}, p.rules
 	if i := slices.IndexFunc(p.rules, func(r policyRule) bool { return r.matches(text) }); i >= 0 {
 		own, ahead = verdict{p.rules[i].right, p.rules[i].number}, p.rules[:i+1]
@@ -87,7 +91,9 @@ func (rules ruleList) decide(e *Entity, ahead ruleList, own verdict) verdict {
 		return rules.onEveryAlert(e)
 	case s.Kind == KindOpenAlert:
 		return ahead.onAlert(e, own)
-	case s.Kind == KindChecks:
+	case OfIncident(s.Kind):
+		return ahead.onIncident(e, own)
+	case s.Kind == KindChecks, s.Kind == KindIncidents:
 		return own.or(ahead.onAnyBelow(e, s.Path))
 	case s.unborn:
 		return own.or(ahead.onAnyBelow(e, s.Root))

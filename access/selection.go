@@ -50,8 +50,11 @@ func NewSelection(e Export, areas Areas) (*Selection, error) {
 		p.without[sort], p.without[model.EntryUnknown] = true, true
 	}
 	for _, kinds := range []map[string]bool{p.kinds, p.except} {
-		if kinds[KindAlert] { // alerts go with their definitions
-			kinds[KindOpenAlert] = true
+		if kinds[KindAlert] { // alerts and incidents go with their definitions
+			kinds[KindOpenAlert], kinds[KindIncident] = true, true
+		}
+		if kinds[KindIncident] {
+			kinds[KindIncidents], kinds[KindIncidentEntry] = true, true
 		}
 	}
 	paths := minimal(e.Paths)

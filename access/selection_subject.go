@@ -15,6 +15,9 @@ func (s *Selection) In(subjects Subjects) *Selection {
 
 // Varies reports whether a change of its settings can hide a context of this kind.
 func (s *Selection) Varies(kind string) bool {
+	if s.subjects != nil && OfIncident(kind) { // a quote can be hidden by its kind or name too
+		return !s.showsAll(model.Everything)
+	}
 	return s.subjects != nil && HasSubject(kind) && !forAll(s.parts, func(p *part) bool { return p.whole })
 }
 

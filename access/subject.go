@@ -20,7 +20,7 @@ const KindRule = "rule"
 // HasSubject reports whether contexts of a kind are about other contexts.
 func HasSubject(kind string) bool {
 	switch kind {
-	case KindAlert, KindOpenAlert, KindMaintenance, KindChecks, KindOverride:
+	case KindAlert, KindOpenAlert, KindMaintenance, KindChecks, KindOverride, KindIncidents, KindIncident, KindIncidentEntry:
 		return true
 	}
 	return false
@@ -40,6 +40,11 @@ type Subject struct {
 	Patterns []model.Pattern
 	// Named are further contexts whose paths stand in a finding, or in the message of an alert.
 	Named []model.Path
+	// Quotes are the alerts and commands that an incident or an entry repeats. It is hidden with any
+	// of them. Its Path and Sites are those of the alert whose related rights extend to it, if any.
+	Quotes []Entity
+	// Unreadable means that the quotes are unknown, so that it is hidden from everyone.
+	Unreadable bool
 
 	unborn bool // a window or override that is yet to be created; its controller asks again
 	every  bool // stands for all alerts of a definition, or all findings of a rule
@@ -69,12 +74,15 @@ func (e *Entity) resolve(subjects Subjects) {
 }
 
 // relatedFolders are where a node keeps what is about its devices, with the kind of each.
-var relatedFolders = map[string]string{"alerts": KindAlert, "maintenance": KindMaintenance, "checks": KindOverride, "device-checks": KindOverride}
+var relatedFolders = map[string]string{
+	"alerts": KindAlert, "maintenance": KindMaintenance, "checks": KindOverride, "device-checks": KindOverride,
+	"incidents": KindIncident, "incident-log": KindIncident,
+}
 
 // carried returns the right on an entity that follows from a right on its subject.
 func (e *Entity) carried(right model.Right) model.Right {
 	switch kind := e.Subject.Kind; {
-	case kind == KindOpenAlert:
+	case kind == KindOpenAlert, kind == KindIncidents, OfIncident(kind):
 		return min(right, model.RightOperate)
 	case kind == KindMaintenance && right >= model.RightOperate:
 		return model.RightConfigure // a window does no more than shelving
