@@ -35,6 +35,7 @@ import (
 	"banyan/server/internal/models"
 	"banyan/server/internal/notify"
 	"banyan/server/internal/notify/explanation"
+	"banyan/server/internal/oncall"
 	"banyan/server/internal/outage"
 	"banyan/server/internal/proxies"
 	"banyan/server/internal/push"
@@ -63,8 +64,10 @@ import (
 // list is every module of a node. A new feature is one more line here. Observers are called, and
 // tasks are started, in this order: rights first, the API last.
 func (n *Node) list() []controller.Module {
+	onCall := oncall.New(oncall.Config{Env: n.env(), Router: n.router, Policies: n.auth.Policies, Storable: n.storable})
 	notifier := notify.New(notify.Config{
 		Env: n.env(), Alerts: n.alerts, Router: n.router, Pulse: n.alerts.Pulse, Address: n.APIAddress, Storable: n.storable, CheckNames: n.checks.Names,
+		OnCall: onCall,
 	})
 	reporter := reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, IsDevice: n.devices.IsDevice, Search: n.api.Search})
 	n.api.Reports = reporter
@@ -115,6 +118,7 @@ func (n *Node) list() []controller.Module {
 		n.catalog.Module(),
 		siteService.Module(),
 		notifier.Module(),
+		onCall.Module(), // after notify, which must know a channel before users are reached through it
 		reporter.Module(),
 		dashboards.Module(dashboards.Config{CheckQuery: n.query.Check}),
 		queues.Module(n.env()),

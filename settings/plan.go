@@ -389,7 +389,7 @@ func (p *planner) secret(w *wanted, present *Context, s *Setting, what field, e 
 
 // sort groups the edits by owner, in a valid order. Removals come first, children before parents.
 // Roles are created before the users that have them, and removed after them. Profiles come before
-// the devices, overrides and assignments that use them.
+// the devices, overrides and assignments that use them, and users before the rotas and routes.
 func (p *planner) sort() {
 	early := p.profilesAndTheirFolders()
 	slices.SortStableFunc(p.edits, func(a, b *Edit) int {
@@ -424,6 +424,15 @@ func (p *planner) profilesAndTheirFolders() map[model.Path]bool {
 	return paths
 }
 
+// needsUsers reports whether an edit is of a rota, or names a rota or a user in a setting.
+func needsUsers(e *Edit) bool {
+	isRota := e.Kind == "rota" || e.compared != nil && e.compared.Kind.Name == "rota"
+	return isRota || slices.ContainsFunc(e.Settings, func(a model.Argument) bool {
+		isTarget := slices.Contains([]string{"channel", "escalate", "fallback"}, a.Name)
+		return isTarget && (strings.Contains(a.Value.Text(), "/rotas/") || strings.Contains(a.Value.Text(), "/users/"))
+	})
+}
+
 func turn(e *Edit, early map[model.Path]bool) int {
 	kind := e.Kind
 	switch {
@@ -432,6 +441,8 @@ func turn(e *Edit, early map[model.Path]bool) int {
 	case e.Op == Remove && kind != kindRole:
 		return 1
 	case e.Op == Remove:
+		return 6
+	case needsUsers(e):
 		return 5
 	case kind == kindRole || early[e.Path]:
 		return 2

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -86,7 +87,11 @@ func explainFile(op, name string, err error) error {
 }
 
 func (at *client) fetch(ctx context.Context, route string) (*http.Response, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, at.target.url+route, nil)
+	return at.sendHTTP(ctx, http.MethodGet, route, nil)
+}
+
+func (at *client) sendHTTP(ctx context.Context, method, route string, body []byte) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, method, at.target.url+route, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}

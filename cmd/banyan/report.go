@@ -133,11 +133,16 @@ func (c *cli) fetchRoute(ctx context.Context, op, route string, query url.Values
 		return nil, nil, err
 	}
 	defer stop()
+	return at.exchange(ctx, op, http.MethodGet, route+"?"+query.Encode(), nil)
+}
+
+// exchange makes a request to a plain HTTP route, and logs in again if the session has ended.
+func (at *client) exchange(ctx context.Context, op, method, route string, body []byte) ([]byte, http.Header, error) {
 	for renew := false; ; renew = true {
 		if err := at.authenticate(ctx, renew); err != nil {
 			return nil, nil, loginError(op, model.Address{}, err)
 		}
-		answer, err := at.fetch(ctx, route+"?"+query.Encode())
+		answer, err := at.sendHTTP(ctx, method, route, body)
 		if err != nil {
 			return nil, nil, at.failure(ctx, op, model.Address{}, err)
 		}

@@ -5,6 +5,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/auth/contact"
 	"banyan/server/internal/controller"
 )
 
@@ -38,7 +39,7 @@ func rulesSetting(description string) model.Setting {
 
 var UserSchema = model.Schema{
 	Kind: controller.KindUser, Description: "A user who can log in to this node. The name is the last segment of the path.",
-	Settings: []model.Setting{
+	Settings: append([]model.Setting{
 		{Name: SettingPassword, Type: model.TypeString, Secret: true, Right: model.RightAdminister,
 			Description: "10 to 256 bytes, stored only as an argon2id hash. If unset, the user cannot log in with a password."},
 		{Name: SettingEnabled, Type: model.TypeBool, Default: model.Bool(true), Right: model.RightAdminister,
@@ -47,7 +48,7 @@ var UserSchema = model.Schema{
 			Description: "Role names, separated by commas. Their rules apply after the user's own, in this order."},
 		userRateSetting(),
 		rulesSetting("The user's access rules: a pattern and a right (none, view, operate, configure, administer)."),
-	},
+	}, contact.Settings()...),
 	Functions: []model.Function{{
 		Name: FunctionCreateToken, Right: model.RightAdminister, Local: true,
 		Description: "Creates an API token that acts as this user. The token is shown only once.",

@@ -6,6 +6,7 @@ import (
 
 	"banyan/access"
 	"banyan/model"
+	"banyan/server/internal/auth/contact"
 	"banyan/server/internal/controller"
 	"banyan/tree"
 )
@@ -34,6 +35,10 @@ func (u *users) Check(ctx context.Context, p *controller.Proposal) error {
 		return p.Rights.CanGrant(p.By, u.existingRules(p))
 	}
 	if err := CheckLimits(p); err != nil {
+		return err
+	}
+	given := controller.ArgumentsOf(p.Settings)
+	if _, err := contact.Parse(func(setting string) string { return given[setting].Text() }); err != nil {
 		return err
 	}
 	rules, err := rulesOf(p.After(SettingRules))

@@ -62,16 +62,25 @@ func (q *queue) carried(l *lane, sent *delivery) []*delivery {
 		if !slices.ContainsFunc(d.AlertIDs, in) {
 			continue
 		}
-		if rest := d.narrowed(func(id string) bool { return !in(id) }); len(rest.Alerts) > 0 {
-			part := d.narrowed(in)
-			part.ID, l.bytes = derivedID(d.ID, sent.ID), l.bytes-d.size+rest.size
-			*d, q.journal[d.key] = *rest, marshal(rest)
-			d = part
-		}
+		d = q.detach(l, d, in, sent.ID)
 		d.Attempts++
 		all = append(all, d)
 	}
 	return all
+}
+
+// detach takes some alerts out of a waiting delivery, and returns them as one whose ID depends on
+// salt. If they are all that it has, it returns the delivery itself.
+func (q *queue) detach(l *lane, d *delivery, in func(id string) bool, salt string) *delivery {
+	rest := d.narrowed(func(id string) bool { return !in(id) })
+	if len(rest.Alerts) == 0 {
+		return d
+	}
+
+	part := d.narrowed(in)
+	part.ID, l.bytes = derivedID(d.ID, salt), l.bytes-d.size+rest.size
+	*d, q.journal[d.key] = *rest, marshal(rest)
+	return part
 }
 
 // delivered ends what an attempt has delivered. The recipients in later still have to get it.

@@ -9,6 +9,7 @@ import (
 
 	"banyan/egress"
 	"banyan/internal/invalid"
+	"banyan/server/internal/auth/contact"
 	"banyan/server/internal/notify/inbound"
 	"banyan/server/internal/notify/message"
 	"banyan/server/internal/notify/transport"
@@ -32,10 +33,14 @@ type channel struct {
 	sender     sender
 	secrets    []string            // never shown, even if a receiver repeats them
 	allowed    func() *egress.List // the current allow-list of its tenant; nil if it has no tenant
+
+	medium       contact.Medium           // empty unless it is personal
+	onlyPersonal bool                     // it has no recipients of its own
+	addressOf    func(user string) string // empty if it cannot reach the user
 }
 
-// newChannel validates the settings of a channel. It opens no connection.
-func newChannel(kind string, get settings) (*channel, error) {
+// newSharedChannel makes a channel for the recipients in its settings.
+func newSharedChannel(kind string, get settings) (*channel, error) {
 	c := &channel{
 		kind: kind, enabled: get(settingEnabled).Bool(), batch: maxAlerts,
 		timeout: get(settingTimeout).Duration(), retryFor: get(settingRetryFor).Duration(),
@@ -136,6 +141,9 @@ func (c *channel) bound(ctx context.Context) (context.Context, context.CancelFun
 // attempt tries once to deliver a notification. It returns the receiver's answer, or a failure.
 // Both are one short line without secrets.
 func (c *channel) attempt(ctx context.Context, n *Notification) (string, *failure) {
+	if c.onlyPersonal {
+		return "", &failure{Text: detailOnlyPersonal, Permanent: true}
+	}
 	if n.Recipients != nil && len(n.Recipients) == 0 {
 		return "", nil // each has a lane of their own
 	}

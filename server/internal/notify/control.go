@@ -13,6 +13,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/notify/message"
+	"banyan/server/internal/oncall"
 	"banyan/server/internal/tenancy"
 	"banyan/tree"
 	"banyan/yamlfile"
@@ -28,6 +29,9 @@ type channels struct {
 func (c channels) Check(ctx context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
 		return nil
+	}
+	if err := checkPersonal(p); err != nil {
+		return err
 	}
 	get, err := c.service.proposed(ctx, p)
 	if err != nil {
@@ -78,6 +82,13 @@ func (s *Service) test(ctx context.Context, at *tree.Context, by access.Principa
 	ch, err := s.channelOf(ctx, at)
 	if err != nil {
 		return nil, err
+	}
+	if ch.onlyPersonal {
+		address := ch.addressOf(by.Chain.Person.Name)
+		if address == "" || by.Link != "" {
+			return nil, invalid.Input("set it with `banyan oncall contact` on the channel's node", "the test goes to your own %s address, and you have none", ch.medium)
+		}
+		ch = ch.to(address)
 	}
 	began := time.Now()
 	n := sample(newID(), s.cfg.Name, eventTest, model.SeverityInfo.String(), "Test of "+at.Path.String()+" by "+by.Chain.String(), s.cfg.Now())
@@ -194,7 +205,7 @@ func (c routes) Check(_ context.Context, p *controller.Proposal) error {
 	}
 	for _, use := range r.uses() {
 		if _, given := p.Given(use.setting); given {
-			if err := checkChannel(p, use); err != nil {
+			if err := checkChannel(p, use, c.service.isTarget); err != nil {
 				return err
 			}
 		}
@@ -202,7 +213,12 @@ func (c routes) Check(_ context.Context, p *controller.Proposal) error {
 	return nil
 }
 
-func checkChannel(p *controller.Proposal, use use) error {
+// isTarget reports whether a route can name a kind. Older members of a cluster know only channels.
+func (s *Service) isTarget(kind string) bool {
+	return isChannel(kind) || oncall.IsTarget(kind) && s.cfg.Storable(KindEmail, personalSetting.Name)
+}
+
+func checkChannel(p *controller.Proposal, use use, accepts func(kind string) bool) error {
 	path, err := model.ParsePath(use.channel)
 	if err != nil || path.String() != use.channel {
 		return invalid.Setting(use.setting, "write the channel's full path, like /channels/ops", "%.80q is not a path", use.channel)
@@ -213,10 +229,12 @@ func checkChannel(p *controller.Proposal, use use) error {
 		decision = p.Rights.Decide(access.Question{Principal: p.By, Entity: access.Entity{Path: path, Kind: c.Schema.Kind}, Need: model.RightOperate})
 	}
 	switch {
+	case !decision.Visible && (path.Parent() == oncall.Folder || path.Parent() == controller.UsersPath):
+		return invalid.Setting(use.setting, "create it first", "there is no rota or user %s", path)
 	case !decision.Visible:
 		return invalid.Setting(use.setting, tenancy.ChannelRemedy(p.Tree, p.Path, path), "there is no channel %s", path)
-	case !isChannel(c.Schema.Kind):
-		return invalid.Setting(use.setting, "name a context of kind webhook, email or alertmanager", "%s is of kind %s", path, c.Schema.Kind)
+	case !accepts(c.Schema.Kind):
+		return invalid.Setting(use.setting, "name a context of kind webhook, email, xmpp or alertmanager; a route also takes a rota or a user", "%s is of kind %s", path, c.Schema.Kind)
 	case !controller.Own(&c):
 		return invalid.Setting(use.setting, "create a channel on this node, or create the route on that node", "%s belongs to another node", path)
 	}

@@ -181,6 +181,7 @@ func (l *lane) digest(now time.Time) *delivery {
 func (l *lane) merge(threads []thread, present bool) *delivery {
 	first := threads[0].latest()
 	d := &delivery{Notification: first.Notification, Channel: first.Channel, Recipient: first.Recipient, Tenant: first.Tenant, covers: map[string]string{}}
+	d.Rota = first.Rota
 	d.Alerts = nil
 	var parts []string
 	for _, t := range threads {

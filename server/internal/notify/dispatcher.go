@@ -25,6 +25,7 @@ type dispatcher struct {
 	routes   map[string]*routed // by the ID of the route's context
 	channels map[string]*bound  // by path
 	open     map[string]*alerts.Alert
+	closed   map[string]*alerts.Alert // while users' rights on them may be asked for
 	notes    map[model.ContextID][]alerts.Note
 
 	results  chan result
@@ -51,8 +52,9 @@ func (s *Service) Run(ctx context.Context) error {
 	d := &dispatcher{
 		Service: s, routes: map[string]*routed{}, channels: map[string]*bound{}, open: map[string]*alerts.Alert{},
 		notes: map[model.ContextID][]alerts.Note{}, results: make(chan result), vanished: map[string]vanishing{},
+		closed: map[string]*alerts.Alert{},
 	}
-	d.queue = &queue{journal: journal{}, lanes: map[string]*lane{}, report: d.report, fellBack: d.fellBack, cutoff: s.cfg.Cutoff}
+	d.queue = &queue{journal: journal{}, lanes: map[string]*lane{}, report: d.report, sendCopy: d.sendCopy, cutoff: s.cfg.Cutoff}
 	feed := s.cfg.Alerts.Subscribe()
 	defer feed.Close()
 	if err := d.load(context.WithoutCancel(ctx), feed.Next()); err != nil {
@@ -123,14 +125,19 @@ func (d *dispatcher) step(ctx context.Context) (next time.Time) {
 			continue
 		}
 		if scan {
+			r.unseenBy = "" // the scan finds them again
 			r.tracker.Scan(now)
 		}
 		out, due := r.tracker.Flush(now)
 		d.enqueue(ctx, r, out, now)
 		sooner(due)
 	}
+	for _, l := range d.queue.lanes {
+		d.attend(l, now)
+	}
 	if scan {
 		d.queue.expire(now)
+		d.forgetClosed()
 	}
 	if !now.Before(d.saveAt) || d.saveAt.Sub(now) > saveTimeout {
 		d.save(ctx, now)
@@ -159,7 +166,7 @@ func (d *dispatcher) enqueue(ctx context.Context, r *routed, out []paging.Messag
 		if o.Fallback != "" {
 			next.Fallback, next.FallbackAt = o.Fallback, now.Add(r.route.fallbackAfter)
 		}
-		d.queue.add(next, now)
+		d.send(next, now)
 		r.notifications++
 		if o.Event == eventEscalated {
 			d.work.Go(func() { d.escalate(ctx, &o) })
@@ -170,6 +177,9 @@ func (d *dispatcher) enqueue(ctx context.Context, r *routed, out []paging.Messag
 // reachesPeople reports whether a channel is mail or a chat. One that cannot be used does not count,
 // so that its notifications go to the fallback at once.
 func (d *dispatcher) reachesPeople(channel string) bool {
+	if paging.RecipientOf(channel).User != "" {
+		return true
+	}
 	l := d.queue.lanes[channel]
 	return l != nil && l.channel != nil && l.channel.merges
 }
@@ -178,7 +188,7 @@ func (d *dispatcher) reachesPeople(channel string) bool {
 func (d *dispatcher) escalate(ctx context.Context, o *paging.Message) {
 	for i := range o.Alerts {
 		if a, open := d.cfg.Alerts.Lookup(o.Alerts[i].ID); open && len(a.Via) == 0 {
-			if err := d.cfg.Alerts.Escalate(ctx, access.Principal{}, a.ID, "sent to "+o.Channel); err != nil && ctx.Err() == nil {
+			if err := d.cfg.Alerts.Escalate(ctx, access.Principal{}, a.ID, "sent to "+paging.RecipientOf(o.Channel).Target); err != nil && ctx.Err() == nil {
 				d.cfg.Log.Warn("an alert could not be marked as escalated", "alert", a.ID, "error", err)
 			}
 		}
@@ -207,6 +217,7 @@ func (d *dispatcher) refresh(path string, l *lane, now time.Time) {
 }
 
 func (d *dispatcher) start(ctx context.Context, l *lane, now time.Time) {
+	d.attend(l, now) // a fallback may just have added to it
 	next := l.take(now)
 	if next == nil {
 		return
@@ -220,10 +231,10 @@ func (d *dispatcher) start(ctx context.Context, l *lane, now time.Time) {
 
 // report adds a delivery's outcome to the timeline of each of its alerts.
 func (d *dispatcher) report(of *delivery) {
-	if of.Outcome != outcomeRetrying {
+	if of.Outcome == outcomeDelivered || of.Outcome == outcomeFailed {
 		d.outcomes.WithLabelValues(of.Outcome).Inc()
 	}
-	if of.Outcome != outcomeDelivered {
+	if of.troubled() {
 		d.cfg.Log.Warn("a notification was not delivered", "channel", of.Channel, "outcome", of.Outcome, "alerts", len(of.AlertIDs), "error", of.Detail)
 	}
 	if of.Tenant != "" && of.Tenant != d.tenantOf(of.Channel) {
@@ -241,12 +252,6 @@ func (d *dispatcher) report(of *delivery) {
 	for _, id := range of.AlertIDs {
 		note.Alert = id
 		d.notes[owner] = append(d.notes[owner], note)
-	}
-}
-
-func (d *dispatcher) fellBack(of *delivery) {
-	if r := d.routeAt(of.Route); r != nil && r.tracker != nil {
-		r.tracker.Informed(of.Fallback, of.Alerts)
 	}
 }
 

@@ -30,20 +30,19 @@ func (q *queue) fallBack(l *lane, first *delivery, now time.Time) {
 	}
 	for _, d := range chain {
 		news := d.narrowed(func(id string) bool { return !overtaken[id] })
-		q.fellBack(news)
 		copied := delivery{Notification: news.Notification, Channel: fallback, Copy: true}
 		if samePlace(d.Channel, fallback) {
 			copied.Tenant = d.Tenant
 		}
 		q.clearFallback(l, d)
-		q.add(copied, now)
+		q.sendCopy(copied, now)
 	}
 }
 
 // after returns the deliveries that the lane's recipients get after d.
 func (l *lane) after(d *delivery) []*delivery {
 	at, _ := slices.BinarySearchFunc(l.waiting, d.key+"\x00", func(e *delivery, key string) int { return cmp.Compare(e.key, key) })
-	if l.parent != nil {
+	if l.parent != nil && l.user == "" {
 		return slices.Concat(l.waiting[at:], l.parent.waiting)
 	}
 	return l.waiting[at:]

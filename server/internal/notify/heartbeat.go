@@ -93,7 +93,7 @@ func (c heartbeats) Check(ctx context.Context, p *controller.Proposal) error {
 	}
 	if _, given := p.Given(settingChannel); given {
 		for _, path := range h.channels {
-			if err := checkChannel(p, use{settingChannel, path}); err != nil {
+			if err := checkChannel(p, use{settingChannel, path}, isChannel); err != nil {
 				return err
 			}
 		}

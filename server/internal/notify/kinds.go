@@ -94,6 +94,7 @@ var wordingSettings = []model.Setting{
 	text(message.SettingText, "Go template of the plain text. Empty lists the alerts."),
 	option(message.SettingTimezone, model.String("UTC"), "The time zone of the times in messages, like Europe/Berlin. Local is the node's."),
 	text(settingRateLimit, "The most messages in a period, like 10/1m. What it holds back is sent as one digest. Empty is no limit."),
+	personalSetting,
 }
 
 func channelSchema(kind, description string, own ...model.Setting) model.Schema {
@@ -200,7 +201,7 @@ var alertmanagerSchema = channelSchema(KindAlertmanager, "A channel that posts a
 var routeSchema = model.Schema{
 	Kind: KindRoute, Description: "Chooses which alerts of this node and of the nodes below it go to which channels.",
 	Settings: slices.Concat([]model.Setting{
-		text(settingChannel, "Paths of channels, separated by commas."),
+		text(settingChannel, "Paths of channels, rotas or users, separated by commas."),
 		text(settingSeverity, "The minimum severity: debug, info, notice, warning, error or critical. Empty is all."),
 		text(settingPaths, "Patterns of the contexts that alerts are about, separated by commas. A path without * includes all below it. Empty is all."),
 		text(settingDefinitions, "Patterns of alert definitions, like /**/alerts/hot. Empty is all."),
@@ -213,8 +214,8 @@ var routeSchema = model.Schema{
 		option(settingGroupInterval, model.Duration(5*time.Second), "The minimum time between notifications of a group."),
 		option(settingGather, model.Duration(2*time.Minute), "How long a site that comes back must be quiet before mail and chats get one summary of it. 0s sends each message at once."),
 		option(settingRepeat, model.Duration(4*time.Hour), "The time between reminders of an active, unacknowledged alert. 0s sends none."),
-		text(settingEscalate, "Further channels for an alert that stays unacknowledged, like 15m /channels/oncall, 1h /channels/boss."),
-		text(settingFallback, "The channel that gets a copy of a notification that fails or is late."),
+		text(settingEscalate, "Further channels, rotas or users for an alert that stays unacknowledged, like 15m /channels/oncall, 1h /channels/boss."),
+		text(settingFallback, "The channel, rota or user that gets a copy of a notification that fails or is late."),
 		option(settingFallbackAfter, model.Duration(30*time.Second), "How long a notification may wait before it counts as late."),
 		option(settingSendAcknowledged, model.Bool(true), "Whether acknowledgements are sent."),
 		option(settingSendResolved, model.Bool(true), "Whether the end of an alert is sent."),

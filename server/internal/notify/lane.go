@@ -14,8 +14,8 @@ import (
 // lanePrefix + the lane's name is the key of a laneRecord.
 const lanePrefix = "c/"
 
-// lane is the queue of one channel, or of one recipient whom the channel's server has deferred. It
-// makes one attempt at a time.
+// lane is the queue of one channel, of one user, or of one recipient whom the channel's server has
+// deferred. It makes one attempt at a time.
 type lane struct {
 	path     string   // of the channel
 	channel  *channel // nil if it cannot be used
@@ -26,6 +26,7 @@ type lane struct {
 	recipient string
 	deferred  map[string]*lane // the lanes of its recipients
 	audience  []string         // the channel's recipients when the attempt began
+	personal
 
 	waiting   []*delivery // oldest first
 	bytes     int
@@ -89,7 +90,7 @@ func (l *lane) followClock(now time.Time) {
 func (l *lane) take(now time.Time) *delivery {
 	l.inherit()
 	switch {
-	case l.busy != nil || l.channel == nil || now.Before(l.notBefore):
+	case l.busy != nil || l.channel == nil || now.Before(l.notBefore), l.resting:
 		return nil
 	case len(l.waiting) > 0 || l.owes(now):
 		if now.Before(l.limitEnd()) {
@@ -216,7 +217,9 @@ func (q *queue) tidy(exists func(path string) bool) {
 	for key, l := range q.lanes {
 		whole := cmp.Or(l.parent, l)
 		gone := !exists(whole.path) || q.lanes[whole.path] != whole || l.removedRecipient()
-		if len(l.waiting) > 0 || l.busy != nil || !gone && (l.parent == nil || len(l.owed) > 0) {
+		rateLimited := l.user != "" && len(l.sent) > 0
+		needed := !gone && (l.parent == nil || len(l.owed) > 0 || rateLimited)
+		if len(l.waiting) > 0 || l.busy != nil || needed {
 			continue
 		}
 		for id := range l.owed {

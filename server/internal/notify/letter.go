@@ -25,6 +25,9 @@ func (s *Service) Mail(ctx context.Context, at *tree.Context, letter Letter) (Re
 	if !isMail || !ch.enabled {
 		return Receipt{}, model.Errorf(model.KindUnavailable, "the channel is disabled, or does not send mail")
 	}
+	if ch.onlyPersonal {
+		return Receipt{}, model.Errorf(model.KindUnavailable, detailOnlyPersonal)
+	}
 	ctx, cancel := ch.bound(ctx)
 	defer cancel()
 	receipt, err := post.Mail(ctx, letter, s.cfg.Now())

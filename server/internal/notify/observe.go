@@ -38,6 +38,9 @@ func (d *dispatcher) apply(changes []alerts.Change) {
 		if delete(d.vanished, c.After.ID); len(d.routes) == 0 {
 			continue
 		}
+		if c.Closed {
+			d.closed[c.After.ID] = c.After
+		}
 		if a := c.After; c.Closed && a.Active && len(a.Via) > 0 {
 			if _, recorded := d.cfg.Alerts.End(a.ID); !recorded { // closeMissing decides
 				d.vanished[a.ID], d.missing = vanishing{a.EndReason, now}, true

@@ -36,7 +36,7 @@ func (q *queue) owe(l *lane, failed *delivery) {
 		untold := cmp.Or(a.Event, failed.Event) == eventRaised && a.Since.After(cmp.Or(l.parent, l).last) && !l.mentions(a.ID, failed.key)
 		d := &delivery{
 			Notification: failed.single(*a), AlertIDs: []string{a.ID}, Channel: failed.Channel, Recipient: failed.Recipient, Tenant: failed.Tenant,
-			Of: failed.key, Untold: untold || a.Missed,
+			Rota: failed.Rota, Of: failed.key, Untold: untold || a.Missed,
 			key: owedPrefix + l.name() + " " + a.ID, size: failed.size / len(failed.Alerts), urgency: a.Level(),
 		}
 		if before != nil {

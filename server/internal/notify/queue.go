@@ -18,6 +18,7 @@ const (
 	outcomeRetrying  = "retrying"
 	outcomeDelivered = "delivered"
 	outcomeFailed    = "failed"
+	outcomeSkipped   = "skipped" // quiet hours held it until its alert had ended
 )
 
 // Limits of the queue and the log. A delivery that is pushed out of a queue is logged as failed.
@@ -47,6 +48,12 @@ type delivery struct {
 	Detail       string    `json:"detail,omitempty"`
 	Updated      time.Time `json:"updated"`
 
+	// These are set if it is for a user.
+	Rota       string    `json:"rota,omitempty"`       // for which they were on call
+	Introduces []string  `json:"introduces,omitempty"` // the alerts that are new to them
+	Held       bool      `json:"held,omitempty"`       // by quiet hours
+	Released   time.Time `json:"released,omitzero"`    // when those ended
+
 	// These are set if it is owed: see owed.go.
 	Of     string `json:"of,omitempty"`     // the key of the delivery that failed
 	Untold bool   `json:"untold,omitempty"` // the notification that raised the alert failed too
@@ -60,6 +67,8 @@ type delivery struct {
 
 // order sorts the deliveries of a lane by the time at which they were queued.
 func (d *delivery) order() string { return cmp.Or(d.Of, d.key) }
+
+func (d *delivery) troubled() bool { return d.Outcome == outcomeFailed || d.Outcome == outcomeRetrying }
 
 func (d *delivery) series() map[string]bool {
 	all := map[string]bool{}
@@ -115,8 +124,8 @@ type queue struct {
 	log      []logged // oldest first
 	logBytes int
 
-	report   func(d *delivery) // is told of the first failed attempt and of the outcome
-	fellBack func(d *delivery) // is told before d is copied to d.Fallback
+	report   func(d *delivery)               // is told of the first failed attempt and of the outcome
+	sendCopy func(d delivery, now time.Time) // queues the copy for a fallback, which is its Channel
 }
 
 func (q *queue) lane(path string) *lane {
@@ -176,6 +185,9 @@ func (q *queue) add(d delivery, now time.Time) {
 			if a := &part.Alerts[i]; a.Current != "" && a.CurrentAt.IsZero() {
 				a.CurrentAt = d.Time
 			}
+			if a := &part.Alerts[i]; a.Introduced && l.user != "" {
+				part.Introduces = append(part.Introduces, a.ID)
+			}
 		}
 		q.push(l, part, now)
 	}
@@ -221,7 +233,7 @@ func (q *queue) giveUp(l *lane, d *delivery, detail string, now time.Time) {
 func (q *queue) finish(l *lane, d *delivery, outcome, detail string, now time.Time) {
 	if whole := cmp.Or(l.parent, l); outcome == outcomeDelivered {
 		whole.delivered, whole.last = whole.delivered+1, now
-	} else {
+	} else if outcome == outcomeFailed {
 		whole.failed++
 		q.fallBack(l, d, now)
 	}
@@ -250,6 +262,7 @@ func (q *queue) expire(now time.Time) {
 			case d.Alerts == nil: // pushed out by a copy for this channel
 			case d != l.busy && l.channel == nil:
 				q.giveUp(l, d, l.unusable, now)
+			case d.Held: // it is not late
 			case d != l.busy && l.failures > 0 && q.isOlder(d, l.channel.retryFor, now):
 				q.giveUp(l, d, "gave up after "+l.channel.retryFor.String()+": "+l.problem, now)
 			case d.Fallback != "" && !now.Before(d.FallbackAt):
@@ -261,7 +274,8 @@ func (q *queue) expire(now time.Time) {
 
 // isOlder reports whether a delivery has waited for some time. A jump of the clock does not count.
 func (q *queue) isOlder(d *delivery, age time.Duration, now time.Time) bool {
-	return now.Sub(d.Time) >= age && (q.cutoff == nil || !d.Time.After(q.cutoff(age)))
+	since := cmp.Or(d.Released, d.Time)
+	return now.Sub(since) >= age && (q.cutoff == nil || !since.After(q.cutoff(age)))
 }
 
 // restore puts a stored delivery back into its queue. A pause that the receiver asked for holds.

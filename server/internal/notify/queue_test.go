@@ -15,7 +15,8 @@ import (
 // testQueue has the channels "ops" and "spare". The list gets what is reported.
 func testQueue() (*queue, *[]string) {
 	var reported []string
-	q := &queue{journal: journal{}, lanes: map[string]*lane{}, fellBack: func(*delivery) {}}
+	q := &queue{journal: journal{}, lanes: map[string]*lane{}}
+	q.sendCopy = q.add
 	q.report = func(d *delivery) {
 		reported = append(reported, fmt.Sprintf("%s %s %s %d", d.Channel, d.Event, d.Outcome, d.Attempts))
 	}

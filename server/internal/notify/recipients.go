@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"banyan/server/internal/notify/explanation"
 )
 
 // A recipient whom the server defers, while it accepts others, gets a lane of their own. The others
@@ -16,6 +18,9 @@ func (q *queue) recipientLane(whole *lane, recipient string) *lane {
 	l := whole.deferred[recipient]
 	if l == nil {
 		l = &lane{path: whole.path, tenant: whole.tenant, parent: whole, recipient: recipient}
+		if user, is := strings.CutPrefix(recipient, userMark); is {
+			l.user = user
+		}
 		if whole.deferred == nil {
 			whole.deferred = map[string]*lane{}
 		}
@@ -29,6 +34,8 @@ func (q *queue) recipientLane(whole *lane, recipient string) *lane {
 func (l *lane) inherit() {
 	switch {
 	case l.parent == nil:
+	case l.user != "":
+		l.followUser()
 	case l.removedRecipient():
 		l.channel, l.unusable = nil, "no longer a recipient of the channel"
 	default:
@@ -37,11 +44,17 @@ func (l *lane) inherit() {
 }
 
 func (l *lane) removedRecipient() bool {
+	if l.user != "" {
+		return l.source != nil && l.address == ""
+	}
 	return l.parent != nil && l.parent.channel != nil && !slices.Contains(l.parent.channel.recipients, l.recipient)
 }
 
 // describe names the recipient in what is said of a recipient's lane.
 func (l *lane) describe(detail string) string {
+	if l.user != "" {
+		return explanation.ToUser(l.user, detail)
+	}
 	if l.recipient == "" || strings.Contains(detail, l.recipient) {
 		return detail
 	}
@@ -50,6 +63,9 @@ func (l *lane) describe(detail string) string {
 
 // recipients returns who gets the lane's next attempt: nil for all.
 func (l *lane) recipients() []string {
+	if l.channel.recipients == nil {
+		return nil
+	}
 	if l.parent != nil {
 		return []string{l.recipient}
 	}

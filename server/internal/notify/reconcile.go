@@ -38,6 +38,7 @@ type routed struct {
 	tracker       *paging.Tracker // nil while the route cannot be used
 	notifications int64
 	coverage      coverage
+	unseenBy      string // a user who may not view an unacknowledged alert that is for them
 }
 
 // reconcile brings channels and routes up to date with their settings. While the node is running,
@@ -120,6 +121,7 @@ func (d *dispatcher) reconcileRoute(c *tree.Context, running bool) {
 		r.tracker.Ended = d.ended
 		r.tracker.Unsent = func(alert string, why paging.Grounds) { d.noteUnsent(r, alert, why) }
 		r.tracker.ReachesPeople = d.reachesPeople
+		r.tracker.Resolve = func(target string, a *Alert, now time.Time) paging.Recipient { return d.recipient(r, target, a, now) }
 		r.tracker.MayGather = func() bool { return d.cfg.Storable(KindRoute, settingGather) }
 	}
 	r.route = settings
@@ -146,7 +148,8 @@ func (d *dispatcher) withdraw(ctx context.Context, r *routed, present map[string
 			pagesAgain := l != nil && l.channel != nil && l.channel.stateful // to these, withdrawn is a trigger
 			m.Alerts = slices.DeleteFunc(m.Alerts, func(a Alert) bool { return pagesAgain || d.sends(a.ID, m.Channel) })
 		}
-		if present[m.Channel] && len(m.Alerts) > 0 {
+		exists := present[m.Channel] || paging.RecipientOf(m.Channel).User != ""
+		if exists && len(m.Alerts) > 0 {
 			d.enqueue(ctx, r, []paging.Message{m}, now)
 		}
 	}
@@ -159,7 +162,7 @@ func (d *dispatcher) sends(id, channel string) bool {
 			continue
 		}
 		e := r.tracker.Entry(id)
-		if e != nil && (slices.Contains(e.Sent.Channels, channel) || e.Phase == paging.PhaseUntold && slices.Contains(r.route.Channels, channel)) {
+		if e != nil && (slices.Contains(e.Sent.Channels, channel) || e.Phase == paging.PhaseUntold && slices.Contains(r.route.Channels, paging.RecipientOf(channel).Target)) {
 			return true
 		}
 	}
@@ -199,9 +202,12 @@ func (d *dispatcher) routeState(r *routed, now time.Time) (state, detail string,
 	}
 	alerts = r.tracker.Len()
 	for _, use := range r.route.uses() {
-		if d.channels[use.channel] == nil {
-			return stateFailing, "there is no channel " + use.channel, alerts
+		if problem := d.targetProblem(use.channel, now); problem != "" {
+			return stateFailing, problem, alerts
 		}
+	}
+	if r.unseenBy != "" {
+		return stateFailing, r.unseenBy + " is not notified of an alert that they may not view", alerts
 	}
 	enabled := func(channel string) bool {
 		state, _ := d.channelState(channel)

@@ -73,12 +73,10 @@ func (s *Service) testRoute(at *tree.Context, given controller.Arguments, by acc
 	if window, covered := alerts.InMaintenance(s.cfg.Tree, decider, by, o.path, when); matches && covered {
 		reason, matches = "the maintenance window "+window.String()+" covers it", false
 	}
-	if matches && r.author != nil {
-		supposed := &alerts.Alert{Path: o.path, Definition: o.definition}
-		supposed.Root, supposed.Context = s.placeOfAlert(o)
-		if s.sightOf(r, supposed) == sightHidden {
-			reason, matches = "its author may not see that alert", false
-		}
+	supposed := &alerts.Alert{Path: o.path, Definition: o.definition}
+	supposed.Root, supposed.Context = s.placeOfAlert(o)
+	if matches && s.sightOf(r, supposed) == sightHidden {
+		reason, matches = "its author may not see that alert", false
 	}
 	if !inside || !defined && !given["definition"].IsNone() {
 		reason, matches = "its node does not see that alert", false
@@ -88,7 +86,7 @@ func (s *Service) testRoute(at *tree.Context, given controller.Arguments, by acc
 		path, _ := model.ParsePath(channel)
 		state := "missing"
 		if found, there := s.cfg.Tree.Lookup(path); there && controller.Sees(decider, by, &found) {
-			state = s.cfg.Variable(path, "state").Text()
+			state = cmp.Or(s.prospect(channel, supposed, when.Std().Add(after.Duration())), s.cfg.Variable(path, "state").Text())
 		} else if !decider.Decide(access.Question{Principal: by, Entity: access.Entity{Path: path, Kind: KindWebhook}, Need: model.RightView}).Allowed || there {
 			state = ""
 		}

@@ -1,8 +1,10 @@
 package notify
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"banyan/access"
@@ -104,7 +106,7 @@ func (d *dispatcher) addWaiting(s *explanation.Standing, route, id string) {
 				continue
 			}
 			s.Waiting = append(s.Waiting, w.shown())
-			if w.Fallback != "" {
+			if w.Fallback != "" && !w.Held {
 				s.Expect(explanation.EventFallback, w.FallbackAt, w.Fallback)
 			}
 		}
@@ -113,7 +115,11 @@ func (d *dispatcher) addWaiting(s *explanation.Standing, route, id string) {
 
 func (d *delivery) shown() explanation.Delivery {
 	channel, _ := model.ParsePath(d.Channel) // the route has checked it
-	return explanation.Delivery{Time: model.TimeOf(d.Updated), Channel: channel, Event: d.Event, Outcome: d.Outcome, Detail: d.Detail, Fallback: d.Copy}
+	detail := d.Detail
+	if user, is := strings.CutPrefix(d.Recipient, userMark); is {
+		detail = explanation.WithRota(cmp.Or(detail, explanation.ToUser(user, "not attempted yet")), d.Rota)
+	}
+	return explanation.Delivery{Time: model.TimeOf(d.Updated), Channel: channel, Event: d.Event, Outcome: d.Outcome, Detail: detail, Fallback: d.Copy}
 }
 
 // noteOf is the timeline entry for a delivery's outcome, without its alert.
@@ -123,7 +129,7 @@ func (d *dispatcher) noteOf(of *delivery) alerts.Note {
 		route = r.context.ID
 	}
 
-	note := alerts.Note{Failed: of.Outcome != outcomeDelivered, Entry: alerts.Entry{Time: model.TimeOf(of.Updated)}}
+	note := alerts.Note{Failed: of.troubled(), Entry: alerts.Entry{Time: model.TimeOf(of.Updated)}}
 	note.Text, note.Fields = explanation.DeliveryNote(route, of.shown())
 	return note
 }

@@ -11,6 +11,7 @@ import (
 	"banyan/server/internal/authors"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/notify/inbound"
+	"banyan/server/internal/oncall"
 	"banyan/server/internal/router"
 	"banyan/server/internal/tenancy"
 	"banyan/tree"
@@ -25,6 +26,7 @@ type Config struct {
 	Storable func(kind, setting string) bool
 	Alerts   alerts.Feed
 	Router   *router.Router
+	OnCall   *oncall.Service
 	// Pulse returns once the alert engine has committed all that it has.
 	Pulse func(ctx context.Context) error
 	// Address is the API listener's HOST:PORT, for links to the console.
@@ -131,6 +133,7 @@ func (s *Service) channelOf(ctx context.Context, c *tree.Context) (*channel, err
 	ch, err := newChannel(c.Schema.Kind, get)
 	if err == nil {
 		ch.wording.OwnConsole = s.consoleURL
+		ch.addressOf = func(user string) string { return s.cfg.OnCall.Address(user, ch.medium) }
 	}
 	if path := c.Path; err == nil && s.inTenant(path) {
 		ch.allowed = func() *egress.List { return tenancy.Egress(s.cfg.Tree, path) }

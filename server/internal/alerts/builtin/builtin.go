@@ -125,6 +125,11 @@ var Definitions = map[string]map[string]model.Value{
 		"severity": model.String("critical"), "message": model.String("the route {path} does not work: {vars.detail}"),
 		"delay": model.Duration(5 * time.Minute), "close_after": model.Duration(0),
 	},
+	"nobody-on-call": {
+		"watch": model.String("/rotas/*:problem"), "when": model.String(`kind == "rota" && value != ""`),
+		"severity": model.String("critical"), "message": model.String("nobody is on call for {path}: {value}"),
+		"delay": model.Duration(10 * time.Second), "close_after": model.Duration(0),
+	},
 	"author-lost": {
 		"watch": model.String("/**:author_problem"), "when": model.String(`value != ""`),
 		"message": model.String("{path} does not work: {value}"), "delay": model.Duration(time.Minute), "close_after": model.Duration(0),

@@ -179,6 +179,8 @@ func stateOf(deliveries []*apiv1.AlertDelivery) (state string) {
 			return StateNotified
 		case outcomeQueued:
 			state = cmp.Or(state, StatePending)
+		case outcomeSkipped:
+			state = cmp.Or(state, StateSkipped)
 		default:
 			state = StateFailing
 		}
@@ -237,8 +239,9 @@ func summaryOf(answer *apiv1.ExplainAlertResponse, seesAll bool) string {
 
 	var channels []string
 	for _, d := range deliveries {
-		if d.GetOutcome() == outcomeDelivered && !slices.Contains(channels, d.GetChannel()) {
-			channels = append(channels, d.GetChannel())
+		user, _ := userOf(d.GetDetail())
+		if to := cmp.Or(user, d.GetChannel()); d.GetOutcome() == outcomeDelivered && !slices.Contains(channels, to) {
+			channels = append(channels, to)
 		}
 	}
 	slices.Sort(channels)

@@ -29,11 +29,14 @@ func DeliveryNote(route model.ContextID, d Delivery) (text string, fields []mode
 	if d.Fallback {
 		fields = append(fields, lifecycle.TextFields(fieldFallback, "true")...)
 	}
+	if user, rest := userOf(d.Detail); user != "" {
+		return fmt.Sprintf("%s notification to %s through %s: %s (%s)", d.Event, user, d.Channel, d.Outcome, rest), fields
+	}
 	return fmt.Sprintf("%s notification to %s: %s (%s)", d.Event, d.Channel, d.Outcome, d.Detail), fields
 }
 
 // deliveryLine matches that text, which is all that releases up to 0.3.0 record.
-var deliveryLine = regexp.MustCompile(`(?s)^(\S+) notification to (\S+): (\S+) \((.*?)\)?$`)
+var deliveryLine = regexp.MustCompile(`(?s)^(\S+) notification to (?:(` + userPattern + `) through )?(\S+): (\S+) \((.*?)\)?$`)
 
 // UnsentNote is the timeline entry for an alert that a route has not sent. Its text mentions no
 // window and no root cause, which its reader may not be allowed to see.
@@ -98,8 +101,12 @@ func parseDelivery(text string) (Delivery, bool) {
 	if parts == nil {
 		return Delivery{}, false
 	}
-	channel, err := model.ParsePath(parts[2])
-	return Delivery{Event: parts[1], Channel: channel, Outcome: parts[3], Detail: parts[4]}, err == nil
+	channel, err := model.ParsePath(parts[3])
+	d := Delivery{Event: parts[1], Channel: channel, Outcome: parts[4], Detail: parts[5]}
+	if user := parts[2]; user != "" {
+		d.Detail = ToUser(user, d.Detail)
+	}
+	return d, err == nil
 }
 
 // channelOf returns the path here of a note's channel. If that was missing or has been removed, it
@@ -112,9 +119,12 @@ func channelOf(v Viewer, e *apiv1.Event, named model.Path) model.Path {
 	return path
 }
 
-// withoutRetries drops the failed attempts that a later state of the same delivery replaces.
+// withoutRetries drops the failed attempts and the waits that a later state of the same delivery replaces.
 func withoutRetries(list []Delivery, later Delivery) []Delivery {
+	laterUser, _ := userOf(later.Detail)
 	return slices.DeleteFunc(list, func(d Delivery) bool {
-		return d.Outcome == outcomeRetrying && d.Channel == later.Channel && d.Event == later.Event
+		user, _ := userOf(d.Detail)
+		same := d.Channel == later.Channel && d.Event == later.Event && user == laterUser
+		return same && (d.Outcome == outcomeRetrying || d.Outcome == outcomeQueued)
 	})
 }

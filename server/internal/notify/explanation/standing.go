@@ -56,7 +56,7 @@ type Standing struct {
 // Expect adds a message that is yet to come.
 func (s *Standing) Expect(event string, at time.Time, channels ...string) {
 	for _, channel := range channels {
-		path, _ := model.ParsePath(channel) // the route has checked it
+		path, _ := model.ParsePath(paging.RecipientOf(channel).Target) // the route has checked it
 		s.Next = append(s.Next, Delivery{Time: model.TimeOf(at), Channel: path, Event: event})
 	}
 }

@@ -32,6 +32,7 @@ const EventFallback = "fallback"
 
 // Outcomes of a delivery.
 const (
+	outcomeSkipped   = "skipped"
 	outcomeQueued    = "queued"
 	outcomeRetrying  = "retrying"
 	outcomeDelivered = "delivered"

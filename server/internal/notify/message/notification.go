@@ -85,6 +85,8 @@ type Alert struct {
 	Announced []string `json:"announced,omitempty"`
 
 	Link string `json:"link,omitempty"` // opens it in the console; the channel adds it
+
+	Introduced bool `json:"-"` // this is the route's first message about it to a user
 }
 
 // Notification is one message about one event of a group of alerts. It is the data of templates
@@ -118,10 +120,11 @@ func (n *Notification) Alert() Alert {
 // Urgent reports whether it asks somebody to act.
 func (n *Notification) Urgent() bool {
 	a := n.Alert()
-	return asksToAct(cmp.Or(a.Event, n.Event)) && !a.Restart
+	return AsksToAct(cmp.Or(a.Event, n.Event)) && !a.Restart
 }
 
-func asksToAct(event string) bool {
+// AsksToAct reports whether an event calls for attention.
+func AsksToAct(event string) bool {
 	return event == EventRaised || event == EventEscalated || event == EventReminder || event == EventTest
 }
 

@@ -12,6 +12,7 @@ type Situation struct {
 	*Policy
 	Now      time.Time
 	OnDuty   bool
+	Resolve  Resolver       // may be nil
 	Severity model.Severity // of the alert, or of the worst that it hides
 	Flapping bool           // it keeps ending and returning, and nobody has acknowledged that
 	Withheld bool           // people have yet to hear of it, in the summary of an outage or once it has settled
@@ -106,6 +107,8 @@ func decideActive(e *Entry, s Situation) Decision {
 		return send(message.EventReminder, e.Sent.Outdated)
 	case unattended && e.reminderDue(s):
 		return send(message.EventReminder, ReasonRepeat)
+	case unattended && !e.Sent.Folded && len(e.successors(s)) > 0:
+		return send(message.EventReminder, ReasonHandover)
 	case reportsInput && longUnknown && e.Sent.Input != InputUnknown:
 		return send(message.EventUnknown, ReasonInputLost)
 	case reportsInput && !e.Alert.Unknown && e.Sent.Input != InputKnown:
@@ -198,13 +201,16 @@ func (e *Entry) record(event string, s Situation) (shown message.Alert, to []str
 		shown.Missed = true
 		e.Phase = PhaseSkipped
 		e.Skipped = ReasonDuringOutage
-		return shown, s.Channels
+		return shown, e.resolve(s.Channels, s)
 
 	default:
 		e.Phase = PhaseEnded
 	}
 
-	sent.Channels = include(sent.Channels, to...)
+	if message.AsksToAct(event) { // all else goes to those who were asked
+		to = e.resolve(to, s)
+		sent.entrust(to...)
+	}
 	shown.Announced = sent.Severities
 	return shown, to
 }

@@ -90,7 +90,7 @@ func (t *Tracker) noteRaise(e *Entry, s Situation) {
 func (e *Entry) continueEscalation(first time.Time, steps int, s Situation) {
 	e.Sent.First = first
 	e.Sent.Steps = steps
-	e.Sent.Channels = include(e.Sent.Channels, s.reached(steps)...)
+	e.Sent.entrust(e.resolve(s.reached(steps), s)...)
 }
 
 // takeOver removes an alert that begins to flap from the outage that was gathering it.

@@ -17,7 +17,7 @@ import (
 // Message is what a tracker wants sent.
 type Message struct {
 	ID       string // the same if another leader makes this message again
-	Channel  string
+	Channel  string // a Recipient
 	Fallback string
 	Event    string
 	Alerts   []message.Alert  // most severe first
@@ -136,14 +136,24 @@ func (t *Tracker) reportAll(r *round, e *Entry, s Situation) (sent bool) {
 			t.settle(e, d.Reason, s.Now)
 			return sent
 		}
-		t.report(r, e, d.Event, s)
+		t.report(r, e, d, s)
 		sent = true
 	}
 }
 
 // report adds one event of an alert to the messages of its channels.
-func (t *Tracker) report(r *round, e *Entry, event string, s Situation) {
-	shown, channels := e.record(event, s)
+func (t *Tracker) report(r *round, e *Entry, d Decision, s Situation) {
+	event, gatherAs := d.Event, d.Event
+	informed := e.Sent.Channels
+
+	var shown message.Alert
+	var channels []string
+	if d.Reason == ReasonHandover {
+		shown, channels = e.recordHandover(s)
+		gatherAs = message.EventEscalated // which waits for no summary
+	} else {
+		shown, channels = e.record(event, s)
+	}
 	t.touch(e)
 
 	if e.Sent.Chain == "" && s.Now.Sub(e.Alert.Since) > rememberClosed { // it may have been sent, withdrawn and forgotten
@@ -152,15 +162,16 @@ func (t *Tracker) report(r *round, e *Entry, event string, s Situation) {
 	e.Sent.Chain = DeriveID(e.Sent.Chain, e.Alert.ID, event, s.Version)
 
 	meant := len(channels)
-	channels = t.gather(e, event, &shown, channels, s)
+	channels = t.gather(e, gatherAs, &shown, channels, s)
 	if event == message.EventRaised && shown.Was == "" && len(channels) < meant {
 		t.reportGathered(e)
 	}
 	fallback := s.Fallback
-	if slices.Contains(channels, fallback) {
+	if latestFor(channels, fallback) != "" {
 		fallback = "" // it gets this event anyway
 	}
-	for _, channel := range channels {
+	for _, channel := range oncePerUser(channels) {
+		shown.Introduced = isNewUser(channel, informed)
 		r.add(Message{Channel: channel, Fallback: fallback, Event: event}, shown, e.Sent.Chain)
 	}
 }

@@ -66,7 +66,9 @@ func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []stri
 	programs := slices.DeleteFunc(slices.Clone(to), t.reachesPeople)
 	people := slices.DeleteFunc(slices.Clone(to), func(channel string) bool { return !t.reachesPeople(channel) })
 	f := t.flaps[e.Alert.Series()]
+	var newcomers []string // have come on call since it was reported as flapping
 	if f.mark(shown); f.flapping() {
+		newcomers = slices.DeleteFunc(slices.Clone(people), func(channel string) bool { return !isNewUser(channel, f.Channels) })
 		f.Channels = include(f.Channels, people...)
 	}
 
@@ -82,7 +84,7 @@ func (t *Tracker) gather(e *Entry, event string, shown *message.Alert, to []stri
 		if f.passes(event, shown.Was != "" && shown.Was == shown.Severity, s) {
 			return to
 		}
-		return programs
+		return append(programs, newcomers...)
 	}
 
 	o := t.gatheringFor(e, event, fresh, s)

@@ -99,7 +99,7 @@ func (t *Tracker) update(e *Entry, o *Observation, now time.Time) {
 	}
 	e.updatePhase(o)
 
-	lacking := func(channel string) bool { return !slices.Contains(e.Sent.Channels, channel) }
+	lacking := func(channel string) bool { return latestFor(e.Sent.Channels, channel) == "" }
 	switch {
 	case e.Hold != "" && hold == "":
 		e.outdate(ReasonSuppressionEnded)

@@ -12,6 +12,7 @@ const (
 	ReasonSuppressionEnded Reason = "suppression-ended"
 	ReasonUnacknowledged   Reason = "unacknowledged"
 	ReasonNewChannel       Reason = "new-channel"
+	ReasonHandover         Reason = "handover"
 	ReasonInputLost        Reason = "input-lost"
 	ReasonInputBack        Reason = "input-back"
 )
@@ -47,6 +48,7 @@ var reasonTexts = map[Reason]string{
 	ReasonSuppressionEnded: "its suppression has ended",
 	ReasonUnacknowledged:   "its acknowledgement was taken back",
 	ReasonNewChannel:       "the route has a new channel",
+	ReasonHandover:         "somebody else is on call now",
 	ReasonInputLost:        "its input is stale or bad",
 	ReasonInputBack:        "its input is good again",
 

@@ -41,7 +41,7 @@ func (t *Tracker) summarize(o *outage, now time.Time) (out []Message) {
 	}
 
 	fallback := t.policy.Fallback
-	if slices.Contains(channels, fallback) {
+	if latestFor(channels, fallback) != "" {
 		fallback = "" // it gets a summary of its own
 	}
 	for _, channel := range channels {

@@ -18,6 +18,8 @@ type Tracker struct {
 	Ended func(*message.Alert) bool
 	// ReachesPeople reports whether a channel is mail or a chat, and not a program. It may be nil.
 	ReachesPeople func(channel string) bool
+	// Resolve may be nil if all targets are channels.
+	Resolve Resolver
 	// MayGather reports whether all who may lead next can read what is gathered. If nil, nothing is.
 	MayGather func() bool
 	// Unsent hears once of an alert that ends unsent, or whose raising is kept from people. It may be nil.
@@ -60,7 +62,7 @@ func (t *Tracker) Len() int { return len(t.entries) }
 func (t *Tracker) Decide(e *Entry, now time.Time) Decision { return t.decide(e, t.situation(now)) }
 
 func (t *Tracker) situation(now time.Time) Situation {
-	return Situation{Policy: t.policy, Now: now, OnDuty: t.policy.OnDuty(now)}
+	return Situation{Policy: t.policy, Now: now, OnDuty: t.policy.OnDuty(now), Resolve: t.Resolve}
 }
 
 func (t *Tracker) decide(e *Entry, s Situation) Decision {
@@ -208,7 +210,7 @@ func (t *Tracker) Withdraw(reason string, now time.Time) []Message {
 func (t *Tracker) Informed(channel string, alerts []message.Alert) {
 	for i := range alerts {
 		if e := t.entries[alerts[i].ID]; e != nil {
-			e.Sent.Channels = include(e.Sent.Channels, channel)
+			e.Sent.entrust(channel)
 			t.touch(e)
 		}
 	}

@@ -1,0 +1,142 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// askAccount sends a request about a user's account, and decodes the answer. It returns the node's URL.
+func (c *cli) askAccount(ctx context.Context, method, route string, body []byte, into any) (string, error) {
+	ctx, at, stop, err := c.connect(ctx)
+	if err != nil {
+		return "", err
+	}
+	defer stop()
+
+	ctx, cancel := at.bound(ctx)
+	defer cancel()
+	content, _, err := at.exchange(ctx, "oncall", method, route, body)
+	if err != nil {
+		return "", err
+	}
+	return strings.TrimSuffix(at.target.url, "/"), json.Unmarshal(content, into)
+}
+
+func newOnCallFeed(c *cli) *cobra.Command {
+	var revoke bool
+	var owner, only string
+	cmd := &cobra.Command{
+		Use: "feed ROTA", Short: "Print a link to a rota for a calendar program",
+		Long: `Print a new link to a rota's iCalendar feed, once. It shows the rota's shifts to whoever has it,
+and grants nothing else. Your previous link to that rota stops working.`,
+		Example: "  banyan oncall feed ops\n  banyan oncall feed ops --only alice\n  banyan oncall feed ops --revoke",
+		Args:    cobra.ExactArgs(1), ValidArgsFunction: c.completeChild(rotasPath),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			path, err := rotaPath(cmd, args[0])
+			if err != nil {
+				return err
+			}
+			route := "/v1/rota-feed?" + url.Values{"path": {path.String()}, "user": {owner}}.Encode()
+			if !revoke {
+				return c.printFeedLink(cmd.Context(), route, only)
+			}
+
+			if _, err := c.askAccount(cmd.Context(), http.MethodDelete, route, nil, &struct{}{}); err != nil {
+				return err
+			}
+			return c.printDone("revoked the calendar link for "+path.String(), doneJSON{Mirrored: true})
+		},
+	}
+	cmd.Flags().BoolVar(&revoke, "revoke", false, "revoke the link instead")
+	cmd.Flags().StringVar(&only, "only", "", "show only the shifts of this `USER`")
+	cmd.Flags().StringVar(&owner, "of", "", "the `USER` whose link it is, for administrators (default you)")
+	cmd.MarkFlagsMutuallyExclusive("revoke", "only")
+	return cmd
+}
+
+func (c *cli) printFeedLink(ctx context.Context, route, only string) error {
+	var issued struct{ Link string }
+	node, err := c.askAccount(ctx, http.MethodPost, route, nil, &issued)
+	if err != nil {
+		return err
+	}
+
+	link := node + issued.Link
+	if only != "" {
+		link += "&only=" + url.QueryEscape(only)
+	}
+	if c.json {
+		return c.printJSON(map[string]string{"link": link})
+	}
+	c.note("Subscribe to this link in your calendar program. It is shown only once:")
+	return c.printf("%s\n", clean(link))
+}
+
+// contactAnswer is how a user can be reached.
+type contactAnswer struct {
+	User     string            `json:"user"`
+	Settings map[string]string `json:"settings"`
+	Served   []string          `json:"served"` // the addresses for which there is a personal channel
+	Problem  string            `json:"problem"`
+}
+
+func newOnCallContact(c *cli) *cobra.Command {
+	var user string
+	cmd := &cobra.Command{
+		Use: "contact [NAME=VALUE...]", Short: "Show or change your addresses and quiet hours",
+		Long: `Show or change how you are notified. The names are email, phone, xmpp, telegram, ntfy, quiet_hours
+and timezone. An empty value removes one. You need no rights for your own.`,
+		Example: `  banyan oncall contact
+  banyan oncall contact phone=+15555550100 quiet_hours=22:00-07:00 timezone=Europe/Berlin
+  banyan oncall contact --of bob email=bob@example.com`,
+		Args: cobra.ArbitraryArgs, ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			given := map[string]string{}
+			for _, arg := range args {
+				name, value, isPair := strings.Cut(arg, "=")
+				if _, twice := given[name]; twice || !isPair {
+					return usagef(cmd, "expected NAME=VALUE, each name once, not %q", arg)
+				}
+				given[name] = value
+			}
+
+			method, body := http.MethodGet, []byte(nil)
+			if len(given) > 0 {
+				method = http.MethodPost
+				body, _ = json.Marshal(given) // cannot fail for texts
+			}
+			var answer contactAnswer
+			if _, err := c.askAccount(cmd.Context(), method, "/v1/contact?user="+url.QueryEscape(user), body, &answer); err != nil {
+				return err
+			}
+			return c.printContact(answer)
+		},
+	}
+	cmd.Flags().StringVar(&user, "of", "", "another `USER`, for administrators (default you)")
+	return cmd
+}
+
+func (c *cli) printContact(answer contactAnswer) error {
+	if answer.Problem != "" {
+		c.note("warning: %s", clean(answer.Problem))
+	}
+
+	t := &table{}
+	for _, name := range []string{"email", "phone", "xmpp", "telegram", "ntfy"} {
+		address := answer.Settings[name]
+		if address != "" && !slices.Contains(answer.Served, name) {
+			address += " (unused: no personal channel)"
+		}
+		t.add(name, orDash(address))
+	}
+	for _, name := range []string{"quiet_hours", "timezone"} {
+		t.add(name, orDash(answer.Settings[name]))
+	}
+	return printTableOrLines(c, t, []contactAnswer{answer})
+}

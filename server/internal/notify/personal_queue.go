@@ -1,0 +1,110 @@
+package notify
+
+import (
+	"slices"
+	"time"
+)
+
+// restGrace is how long a notification has after quiet hours before it counts as late.
+const restGrace = 30 * time.Second
+
+// attend applies a user's present rights and quiet hours to what waits in their lane.
+func (d *dispatcher) attend(l *lane, now time.Time) {
+	if l.user == "" || l.busy != nil || l.idle() {
+		return
+	}
+	if l.inherit(); l.channel == nil {
+		return // expire fails it all
+	}
+
+	if decider := d.cfg.Router.Decider(); decider != l.decider {
+		l.decider = decider
+		d.dropHidden(l, now)
+	}
+	if l.resting = d.cfg.OnCall.Resting(l.user, now); l.resting {
+		d.queue.hold(l, now)
+	} else {
+		d.queue.release(l, d.isActive, now)
+	}
+}
+
+func (d *dispatcher) dropHidden(l *lane, now time.Time) {
+	for _, w := range slices.Clone(l.waiting) {
+		d.queue.finishPart(l, w, d.hiddenFrom(l.user, w), outcomeFailed, mayNotView(l.user), now)
+	}
+	for id, debt := range l.owed {
+		if d.hiddenFrom(l.user, debt)(id) {
+			d.queue.settleDebt(l, id)
+		}
+	}
+}
+
+// isActive asks the routes, which still know a mounted alert that is missing after a restart.
+func (d *dispatcher) isActive(id string) bool {
+	for _, r := range d.routes {
+		if r.tracker == nil {
+			continue
+		}
+		if e := r.tracker.Entry(id); e != nil && e.Alert.Active && !e.Closed {
+			return true
+		}
+	}
+	return false
+}
+
+// hold marks what waits for the end of quiet hours.
+func (q *queue) hold(l *lane, now time.Time) {
+	for _, d := range l.waiting {
+		if d.Held {
+			continue
+		}
+		d.Held = true
+		d.Outcome, d.Detail, d.Updated = outcomeQueued, l.describe("it waits for the end of quiet hours"), now.UTC()
+		q.journal[d.key] = marshal(d)
+		q.report(d)
+	}
+}
+
+// release lets go of what quiet hours have held. Of an alert that is over, the user gets only the
+// end, and only if they had heard of it before.
+func (q *queue) release(l *lane, isActive func(id string) bool, now time.Time) {
+	type routedAlert struct{ route, id string }
+	unheard := map[routedAlert]bool{}
+
+	for _, d := range slices.Clone(l.waiting) {
+		if !d.Held {
+			continue
+		}
+		d.Held = false
+		d.Released = now.UTC()
+		if d.Fallback != "" {
+			d.FallbackAt = now.Add(restGrace)
+		}
+		q.journal[d.key] = marshal(d)
+
+		obsolete := map[string]bool{}
+		for i := range d.Alerts {
+			m := mention{d, &d.Alerts[i]}
+			key := routedAlert{d.Route, m.alert.ID}
+			unheard[key] = unheard[key] || m.news() || slices.Contains(d.Introduces, key.id)
+			obsolete[key.id] = !isActive(key.id) && (unheard[key] || !m.over())
+		}
+		q.finishPart(l, d, func(id string) bool { return obsolete[id] }, outcomeSkipped, "the alert ended during quiet hours", now)
+	}
+}
+
+// finishPart finishes a waiting delivery for some of its alerts. The rest keeps its place.
+func (q *queue) finishPart(l *lane, d *delivery, in func(id string) bool, outcome, detail string, now time.Time) {
+	if len(d.Alerts) > 0 && slices.ContainsFunc(d.AlertIDs, in) {
+		q.finish(l, q.detach(l, d, in, outcome), outcome, detail, now)
+	}
+}
+
+// fail logs a notification that has nobody to go to, and passes it to its fallback.
+func (q *queue) fail(d delivery, detail string, now time.Time) {
+	d.Time = now.UTC()
+	nowhere := &lane{path: d.Channel}
+	for _, part := range nowhere.split(d) {
+		q.finish(nowhere, part, outcomeFailed, detail, now)
+	}
+}
