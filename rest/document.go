@@ -45,6 +45,7 @@ func configuration() huma.Config {
 		{Name: "requests", Description: "Queued requests, which are retried until the owner answers."},
 		{Name: "events", Description: "Reading, searching and counting events."},
 		{Name: "alerts", Description: "What needs attention, on all tiers."},
+		{Name: "incidents", Description: "Alerts under one owner, with one timeline."},
 		{Name: "session", Description: "Logging in and out."},
 		{Name: "node", Description: "The node itself, and this document."},
 	}

@@ -24,6 +24,8 @@ type Config struct {
 	Enter Enter
 	// Alerts answers the operations on alerts.
 	Alerts Alerts
+	// Incidents answers the operations on incidents.
+	Incidents Incidents
 	// Catalog answers /find, /kinds, /moves and /spreadsheets, and Account /session/password.
 	Catalog Catalog
 	Account Account
@@ -94,6 +96,7 @@ func New(cfg Config) *Handler {
 	h.addCount()
 	h.addWatch()
 	h.addAlerts()
+	h.addIncidents()
 	h.addSession()
 	h.addNode()
 	h.addStatus()

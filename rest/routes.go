@@ -43,6 +43,11 @@ var Routes = access.Methods{
 	"GET " + Prefix + "/search":                  {Who: access.Filtered, Right: model.RightView},
 	"GET " + Prefix + "/count":                   {Who: access.Filtered, Right: model.RightView},
 	"GET " + Prefix + "/watch":                   {Who: access.Entitled, Right: model.RightView, Field: "address"},
+	"GET " + Prefix + "/incidents":               {Who: access.Filtered, Right: model.RightView},
+	"POST " + Prefix + "/incidents":              {Who: access.Declared, Right: model.RightView, Field: "at"},
+	"GET " + Prefix + "/incidents/{id}":          {Who: access.Filtered, Right: model.RightView},
+	"POST " + Prefix + "/incidents/{id}/actions": {Who: access.Declared, Right: model.RightView, Field: "id"},
+
 	"GET " + Prefix + "/alerts":                  {Who: access.Filtered, Right: model.RightView},
 	"GET " + Prefix + "/alerts/{id}":             {Who: access.Filtered, Right: model.RightView},
 	"GET " + Prefix + "/alerts/{id}/explanation": {Who: access.Filtered, Right: model.RightView},

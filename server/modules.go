@@ -31,6 +31,7 @@ import (
 	"banyan/server/internal/fleet"
 	"banyan/server/internal/health"
 	"banyan/server/internal/history"
+	"banyan/server/internal/incidents"
 	"banyan/server/internal/links"
 	"banyan/server/internal/models"
 	"banyan/server/internal/notify"
@@ -76,6 +77,10 @@ func (n *Node) list() []controller.Module {
 		Assignment: n.fleet.Containing,
 	})
 	n.api.Sites = siteService
+	incidentService := incidents.New(incidents.Config{
+		Env: n.env(), Router: n.router, Alerts: n.alerts, Search: n.api.Search, Grants: n.peers.Grants, Storable: n.storable,
+	})
+	n.api.Incidents = incidentService
 	return []controller.Module{
 		{Name: "folders", Kinds: []controller.Declaration{{Schema: controller.FolderSchema, Kind: controller.Kind{Controller: controller.Folders{}, Movable: true}}}},
 		n.commits.Module(),
@@ -120,6 +125,7 @@ func (n *Node) list() []controller.Module {
 		notifier.Module(),
 		onCall.Module(), // after notify, which must know a channel before users are reached through it
 		reporter.Module(),
+		incidentService.Module(),
 		dashboards.Module(dashboards.Config{CheckQuery: n.query.Check}),
 		queues.Module(n.env()),
 		n.status.Module(),

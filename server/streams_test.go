@@ -500,7 +500,7 @@ func TestReflection(t *testing.T) {
 		apiv1connect.StatusServiceName, apiv1connect.TreeServiceName,
 		"grpc.health.v1.Health",
 	}
-	want = append(want, apiv1connect.SiteServiceName, apiv1connect.SsoServiceName, apiv1connect.TotpServiceName)
+	want = append(want, apiv1connect.IncidentServiceName, apiv1connect.SiteServiceName, apiv1connect.SsoServiceName, apiv1connect.TotpServiceName)
 	slices.Sort(want)
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("%v, %v", got, err)

@@ -52,20 +52,21 @@ type logins interface {
 
 // client calls the API of one node.
 type client struct {
-	target  *target
-	over    *http.Client
-	trees   apiv1connect.TreeServiceClient
-	events  apiv1connect.EventServiceClient
-	alerts  apiv1connect.AlertServiceClient
-	status  apiv1connect.StatusServiceClient
-	session apiv1connect.SessionServiceClient
-	nodes   apiv1connect.NodeServiceClient
-	catalog apiv1connect.CatalogServiceClient
-	sites   apiv1connect.SiteServiceClient
-	account apiv1connect.AccountServiceClient
-	until   time.Time // deadline for the node's response; zero for none
-	limit   time.Duration
-	bearer  string
+	target    *target
+	over      *http.Client
+	trees     apiv1connect.TreeServiceClient
+	events    apiv1connect.EventServiceClient
+	alerts    apiv1connect.AlertServiceClient
+	status    apiv1connect.StatusServiceClient
+	session   apiv1connect.SessionServiceClient
+	nodes     apiv1connect.NodeServiceClient
+	catalog   apiv1connect.CatalogServiceClient
+	incidents apiv1connect.IncidentServiceClient
+	sites     apiv1connect.SiteServiceClient
+	account   apiv1connect.AccountServiceClient
+	until     time.Time // deadline for the node's response; zero for none
+	limit     time.Duration
+	bearer    string
 }
 
 var errOverdue = errors.New("no answer in time")
@@ -104,11 +105,12 @@ func (c *cli) dial(to *target) (*client, error) {
 	at := &client{
 		target: to, over: over, trees: apiv1connect.NewTreeServiceClient(over, to.url, limit),
 		catalog: apiv1connect.NewCatalogServiceClient(over, to.url, limit), account: apiv1connect.NewAccountServiceClient(over, to.url, limit),
-		sites:   apiv1connect.NewSiteServiceClient(over, to.url, limit),
-		events:  apiv1connect.NewEventServiceClient(over, to.url, limit),
-		alerts:  apiv1connect.NewAlertServiceClient(over, to.url, limit),
-		status:  apiv1connect.NewStatusServiceClient(over, to.url, limit),
-		session: apiv1connect.NewSessionServiceClient(over, to.url, limit), nodes: apiv1connect.NewNodeServiceClient(over, to.url, limit),
+		incidents: apiv1connect.NewIncidentServiceClient(over, to.url, limit),
+		sites:     apiv1connect.NewSiteServiceClient(over, to.url, limit),
+		events:    apiv1connect.NewEventServiceClient(over, to.url, limit),
+		alerts:    apiv1connect.NewAlertServiceClient(over, to.url, limit),
+		status:    apiv1connect.NewStatusServiceClient(over, to.url, limit),
+		session:   apiv1connect.NewSessionServiceClient(over, to.url, limit), nodes: apiv1connect.NewNodeServiceClient(over, to.url, limit),
 	}
 	if c.timeout > 0 {
 		at.limit, at.until = c.timeout, c.began.Add(c.timeout)

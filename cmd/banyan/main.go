@@ -145,7 +145,7 @@ func newRoot(c *cli) *cobra.Command {
 		}
 	}
 	add(groupTree, newTree(c), newLs(c), newGet(c), newFreshness(c), newSet(c), newCall(c), newCreate(c), newRemove(c), newWatch(c), newEvents(c), newQuarantine(c), newRules(c), newProcessors(c), newRequests(c), newDiscover(c), newProfiles(c))
-	add(groupTree, newStatus(c), newAlerts(c), newMaintenance(c), newChecks(c), newRoutes(c), newOnCall(c))
+	add(groupTree, newStatus(c), newAlerts(c), newIncidents(c), newMaintenance(c), newChecks(c), newRoutes(c), newOnCall(c))
 	add(groupTree, newFind(c), newKinds(c), newMove(c), newHandover(c), newPosition(c), newTags(c))
 	add(groupTree, newHistory(c), newQuery(c))
 	add(groupTree, newTable(c), newReport(c))

@@ -13,6 +13,7 @@ import (
 	"banyan/server/internal/alerts/lifecycle"
 	"banyan/server/internal/checks"
 	"banyan/server/internal/checks/rule"
+	"banyan/server/internal/controller"
 )
 
 // presence says whether a check finds its part.
@@ -194,7 +195,7 @@ func (s *Service) AcceptChecks(ctx context.Context, below model.Path, by access.
 	e := s.engine
 	e.lock()
 	entry := lifecycle.Entry{Text: "accepted as the expected state"}
-	entry.By, entry.Via = e.actor(by)
+	entry.By, entry.Via = controller.Actor(by, e.Name)
 	done, left := map[model.Path]bool{}, map[model.Path]bool{}
 	e.eachCheck(below, func(in *instance) {
 		c := in.check

@@ -129,18 +129,6 @@ func (o openAlerts) Call(ctx context.Context, at *tree.Context, function string,
 		Name: function, Alert: given[lifecycle.ParameterID].Text(), Token: given[lifecycle.ParameterToken].Text(), Comment: given[lifecycle.ParameterComment].Text(),
 		Assignee: given[lifecycle.ParameterAssignee].Text(), Until: given[lifecycle.ParameterUntil].Time(), Stage: int(given[lifecycle.ParameterStage].Int64()),
 	}
-	action.By, action.Via = o.engine.actor(by)
+	action.By, action.Via = controller.Actor(by, o.engine.Name)
 	return nil, o.engine.act(ctx, at.Path, action)
-}
-
-// actor names a user for a timeline, with the nodes that their request passed.
-func (e *engine) actor(by access.Principal) (name string, via []string) {
-	person := by.Chain.Person
-	if by.Link == "" {
-		person.Node = e.Name
-	}
-	for _, hop := range by.Chain.Hops {
-		via = append(via, lifecycle.Shorten(hop.Node, lifecycle.MaxNameBytes))
-	}
-	return person.String(), append(via, e.Name)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"banyan/model"
+	"banyan/server/internal/alerts/builtin"
 	"banyan/server/internal/alerts/dependents"
 	"banyan/server/internal/alerts/lifecycle"
 	"banyan/server/internal/alerts/series"
@@ -122,7 +123,7 @@ func (e *engine) labelOf(subject model.Path) string {
 // restate applies a changed definition to an active alert.
 func (e *engine) restate(in *instance) {
 	d, r := in.def, in.Record
-	if !in.Active() || !d.running() || d.builtin == builtinExternal {
+	if !in.Active() || !d.running() || builtin.Received(d.builtin) {
 		return
 	}
 	if r.Basis != "" && (r.Basis == basisOfEvents) != d.onEvents {

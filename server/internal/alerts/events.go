@@ -273,17 +273,22 @@ func (d *definition) group(identity string, path model.Path, create bool) *insta
 
 // Receive raises, updates and clears alerts that another system owns.
 func (s *Service) Receive(ctx context.Context, source model.Path, alerts []External) error {
+	return s.ReceiveAs(ctx, builtinExternal, source, alerts)
+}
+
+// ReceiveAs is Receive for any built-in definition whose alerts are builtin.Received.
+func (s *Service) ReceiveAs(ctx context.Context, name string, source model.Path, alerts []External) error {
 	for i := range alerts {
 		if n := len(alerts[i].Labels); n > maxLabels {
 			return model.Errorf(model.KindInvalid, "alert %d has %d labels; the limit is %d", i+1, n, maxLabels)
 		}
 	}
 	e := s.engine
-	path, _ := Root.Child(builtinExternal)
+	path, _ := Root.Child(name)
 	e.lock()
 	e.sync()
 	d := e.definitions[path]
-	if d == nil || d.builtin != builtinExternal || !d.running() {
+	if d == nil || d.builtin != name || !d.running() {
 		e.mu.Unlock()
 		return &model.Error{Kind: model.KindUnavailable, Detail: "alerts from other systems are not accepted", Remedy: "enable " + path.String()}
 	}
@@ -298,6 +303,7 @@ func (s *Service) Receive(ctx context.Context, source model.Path, alerts []Exter
 func (e *engine) applyExternal(in *instance, a *External) {
 	describe := func(r *lifecycle.Record) {
 		r.Severity, r.Message, r.Clearable = cmp.Or(a.Severity, in.def.severity), lifecycle.Shorten(strings.ToValidUTF8(a.Message, "?"), lifecycle.MaxMessageBytes), true
+		r.Named = a.Named
 		r.Expires, r.Labels = a.Expires, make(map[string]string, len(a.Labels))
 		for name, value := range a.Labels {
 			r.Labels[lifecycle.Shorten(name, maxLabelBytes)] = lifecycle.Shorten(value, maxLabelBytes)

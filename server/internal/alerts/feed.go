@@ -39,6 +39,8 @@ type External struct {
 	// Description and Runbook replace those of the definition, unless they are empty.
 	Description, Runbook string
 	Expires              model.Time // it clears then unless it is received again; zero means never
+	// Named are further contexts that its message is about. It is hidden with any of them.
+	Named []model.Path
 }
 
 // Feed is what other modules of a node need from this one. It checks no rights on reading.

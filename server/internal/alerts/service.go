@@ -151,3 +151,9 @@ func (s *Service) Escalate(ctx context.Context, who access.Principal, id, reason
 	}
 	return nil
 }
+
+// ActAsNode applies an action to an alert of this node, without checking rights.
+func (s *Service) ActAsNode(ctx context.Context, a *Alert, action lifecycle.Action) error {
+	action.Alert = a.IDAtOwner()
+	return s.engine.act(ctx, a.Context, action)
+}

@@ -42,9 +42,10 @@ type API struct {
 	Router    *router.Router
 	Streams   atomic.Int64
 	Follows   follows
-	Catalog   rest.Catalog // set before the API runs
-	Sites     rest.Sites   // likewise
-	Reports   http.Handler // likewise
+	Catalog   rest.Catalog   // set before the API runs
+	Sites     rest.Sites     // likewise
+	Incidents rest.Incidents // likewise
+	Reports   http.Handler   // likewise
 	appender  *dedup.Appender
 }
 

@@ -82,20 +82,5 @@ func (m *Monitor) Each(visit func(c *tree.Context, problem string)) {
 }
 
 func (m *Monitor) publish(c *tree.Context, problem string) {
-	value := model.String(problem)
-	shown, _ := m.env.Tree.Read(model.Address{Path: c.Path, Name: Variable.Name})
-	if shown.Sample.Quality.Level == model.Good && shown.Sample.Value.Equal(value) {
-		return
-	}
-
-	// The slots of a context that was removed meanwhile are another's.
-	now, there := m.env.Tree.Lookup(c.Path)
-	if !there || now.ID != c.ID {
-		return
-	}
-	if i := now.Schema.VariableIndex(Variable.Name); i >= 0 {
-		var batch tree.Batch
-		batch.Add(now.Slots.First+tree.Slot(i), model.Sample{Value: value, Source: model.TimeOf(m.env.Now())})
-		m.env.Tree.Publish(&batch)
-	}
+	m.env.PublishText(c, Variable.Name, problem)
 }

@@ -120,12 +120,7 @@ func (s *Service) createQuiet(ctx context.Context) error {
 	}
 	schema := s.cfg.Kinds[Kind].Schema
 	for _, path := range Places(model.Root) {
-		_, taken := s.cfg.Tree.Lookup(path)
-		below, _ := s.cfg.Tree.Children(path, "", 1)
-		for point := range controller.MountPoints(s.cfg.Tree) {
-			taken = taken || path.Contains(point)
-		}
-		if taken || len(below) > 0 {
+		if !controller.Free(s.cfg.Tree, path) {
 			continue
 		}
 		_, err := s.cfg.Commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: []store.Change{

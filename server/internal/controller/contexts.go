@@ -68,3 +68,23 @@ func OwnWhere(t *tree.Tree, wanted func(*tree.Context) bool) []tree.Context {
 const VariableStateName = "state"
 
 const VariableDetail = "detail"
+
+// PublishText sets a string variable of an own context, unless it already has that value.
+func (e *Env) PublishText(c *tree.Context, variable, text string) {
+	value := model.String(text)
+	shown, _ := e.Tree.Read(model.Address{Path: c.Path, Name: variable})
+	if shown.Sample.Quality.Level == model.Good && shown.Sample.Value.Equal(value) {
+		return
+	}
+
+	// The slots of a context that was removed meanwhile are another's.
+	now, there := e.Tree.Lookup(c.Path)
+	if !there || now.ID != c.ID {
+		return
+	}
+	if i := now.Schema.VariableIndex(variable); i >= 0 {
+		var batch tree.Batch
+		batch.Add(now.Slots.First+tree.Slot(i), model.Sample{Value: value, Source: model.TimeOf(e.Now())})
+		e.Tree.Publish(&batch)
+	}
+}

@@ -1,6 +1,9 @@
 package controller
 
-import "banyan/model"
+import (
+	"banyan/model"
+	"banyan/tree"
+)
 
 // Mounts is a set of mount points.
 type Mounts map[model.Path]bool
@@ -25,4 +28,14 @@ func (m Mounts) At(path model.Path) (model.Path, bool) {
 		}
 	}
 	return model.Root, false
+}
+
+// Free reports whether nothing is, or is to be mounted, at or below a path.
+func Free(t *tree.Tree, path model.Path) bool {
+	_, taken := t.Lookup(path)
+	below, _ := t.Children(path, "", 1)
+	for point := range MountPoints(t) {
+		taken = taken || path.Contains(point)
+	}
+	return !taken && len(below) == 0
 }

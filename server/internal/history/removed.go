@@ -94,7 +94,9 @@ func (l *removedList) mark(path model.Path, since staleSince) {
 
 // hasPast reports whether the removal of a context of this kind can leave series behind. The labels
 // of a pushed series go with its context, and open alerts come and go all the time.
-func hasPast(kind string) bool { return kind != archive.KindReceived && kind != access.KindOpenAlert }
+func hasPast(kind string) bool {
+	return kind != archive.KindReceived && kind != access.KindOpenAlert && !access.OfIncident(kind)
+}
 
 // removedListsAt returns the lists that may have series at or below a path.
 func (h *History) removedListsAt(below model.Path) (found []*removedList) {

@@ -50,6 +50,8 @@ var Forms = map[string]map[string]Form{
 	},
 	"maintenance":         {"paths": covering},
 	"route":               {"paths": subtrees, "definitions": subtrees},
+	"incident-policy":     {"paths": subtrees, "definitions": subtrees},
+	"procedure":           {"steps": patterns},
 	"rule":                {"when": code, "then": code, "unless": code},
 	"processor":           {"when": code, "contexts": patterns},
 	"search":              {"path": subtrees, "where": code},

@@ -59,8 +59,8 @@ func (s *Service) viewOf(who access.Principal) *view {
 func (v *view) survey(path model.Path, visit func(c *tree.Context, s *tree.Summary, r role, l level)) {
 	descend := func(at model.Path) bool { return v.decider.MayMatchBelow(v.who, at) }
 	v.cfg.Tree.Survey(path, descend, func(c *tree.Context, s *tree.Summary) {
-		if c.Schema.Kind == access.KindOpenAlert {
-			return // it counts as an alert
+		if c.Schema.Kind == access.KindOpenAlert || access.OfIncident(c.Schema.Kind) {
+			return // an alert counts by itself, and an incident by its alerts
 		}
 		r, known := v.roles[c.Schema]
 		if !known {

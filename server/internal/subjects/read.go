@@ -22,6 +22,8 @@ func (x *Index) read(c *tree.Context, root model.Path) access.Subject {
 	switch s.Kind {
 	case access.KindOpenAlert:
 		return x.readAlert(c, root)
+	case access.KindIncidents, access.KindIncident, access.KindIncidentEntry:
+		return x.readIncident(c)
 	case access.KindAlert:
 		s.Patterns = watched(c, root)
 	case access.KindMaintenance:

@@ -16,7 +16,12 @@ import (
 const (
 	External = "external" // holds the alerts of other systems
 	Checks   = "checks"   // holds the alerts of the checks that come with devices
+
+	IncidentWaiting = "incident-waiting" // holds the alerts that call someone to an incident
 )
+
+// Received reports whether a definition's alerts are handed to it, with their own texts.
+func Received(name string) bool { return name == External || name == IncidentWaiting }
 
 // linkDown holds for a link that should be up and is not. States such as invited and disabled are
 // intended, and a link that is starting has not proved itself yet.
@@ -144,6 +149,13 @@ var Definitions = map[string]map[string]model.Value{
 		"log":      model.String("alert"),
 		"when":     model.String(`!(name in ["incident_end", "incident_revoked", "gap"]) && !(name == "state" && path == "/events")`),
 		"severity": model.String("event"), "by": model.String("path,source,message"), "clear_after": model.Duration(time.Hour),
+	},
+	// Its log and its condition are not used. They make it a valid definition for older releases.
+	IncidentWaiting: {"log": model.String("alert"), "when": model.String("false"), "close_after": model.Duration(0)},
+	"incident-policy-failing": {
+		"watch": model.String("/incident-policies/**:problem"), "when": model.String(`kind == "incident-policy" && value != ""`),
+		"severity": model.String("error"), "message": model.String("the policy {path} does not work: {value}"),
+		"delay": model.Duration(time.Minute), "close_after": model.Duration(0),
 	},
 	External: {"close_after": model.Duration(0)},
 	// Its watch and its condition are not used. They make it a valid definition for release 0.2.0.

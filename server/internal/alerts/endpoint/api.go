@@ -204,8 +204,8 @@ func noAlert(id string) error {
 	}
 }
 
-// find returns the open alert that the caller means by an ID or a prefix of one.
-func (s *Server) find(ctx context.Context, id string) (*index.Alert, error) {
+// Find returns the open alert that the caller means by an ID or a prefix of one.
+func (s *Server) Find(ctx context.Context, id string) (*index.Alert, error) {
 	f, _ := s.filter(ctx, "", "")
 	if a, open := s.Index.Lookup(ctx, id); open && f.selects(a) {
 		return a, nil
@@ -275,7 +275,7 @@ func (s *Server) ActOnAlert(ctx context.Context, q *apiv1.ActOnAlertRequest) (*a
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.find(ctx, q.GetId())
+	a, err := s.Find(ctx, q.GetId())
 	if err != nil {
 		return nil, err
 	}

@@ -27,7 +27,7 @@ func (s *Server) ExplainAlert(ctx context.Context, q *apiv1.ExplainAlertRequest)
 
 // visibleAlert returns an alert, open or closed, or nil if the caller cannot be shown it.
 func (s *Server) visibleAlert(ctx context.Context, id string) *apiv1.Alert {
-	if a, err := s.find(ctx, id); err == nil {
+	if a, err := s.Find(ctx, id); err == nil {
 		return messageOf(a)
 	}
 	found, _, _ := s.detail(ctx, id)

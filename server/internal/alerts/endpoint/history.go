@@ -100,7 +100,7 @@ func (s *Server) GetAlert(ctx context.Context, q *apiv1.GetAlertRequest) (*apiv1
 
 // detail returns an alert with its timeline, and the events that are about it, newest first.
 func (s *Server) detail(ctx context.Context, id string) (*apiv1.GetAlertResponse, []*apiv1.Event, error) {
-	a, err := s.find(ctx, id)
+	a, err := s.Find(ctx, id)
 	if err == nil {
 		id = a.ID
 	} else if model.KindOf(err) != model.KindNotFound {

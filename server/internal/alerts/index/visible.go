@@ -67,6 +67,15 @@ var devicesPath = model.MustPath("/devices")
 
 var linkDownPath = model.MustPath(subjects.LinkDown)
 
+// Quote returns what decides who may see a copy of the alert.
+func (a *Alert) Quote() subjects.Quote {
+	q := subjects.Quote{Path: a.Context, Kind: access.KindOpenAlert, Subject: a.Path, Named: a.Named}
+	if a.isLinkDown() {
+		q.Sites = a.Covers
+	}
+	return q
+}
+
 // isLinkDown reports whether the alert is of the built-in definition link-down.
 func (a *Alert) isLinkDown() bool {
 	if len(a.Covers) == 0 {

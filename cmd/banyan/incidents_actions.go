@@ -1,0 +1,139 @@
+package main
+
+import (
+	"crypto/rand"
+	"strings"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/rest"
+
+	"github.com/spf13/cobra"
+)
+
+func newIncidentsOpen(c *cli) *cobra.Command {
+	q := &apiv1.OpenIncidentRequest{}
+	cmd := &cobra.Command{
+		Use:   "open TITLE",
+		Short: "Open an incident",
+		Long: `Open an incident. It lives at this node, where the sites below do not see it. To work on it together
+with a site, open it there with --at. One without alerts raises the alert incident-waiting,
+so that routes page for it.`,
+		Example: `  banyan incidents open "Flooded basement" --alert k3v9 --severity critical
+  banyan incidents open "Smell of gas" --at /sites/berlin --procedure gas`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, at, stop, err := c.connect(cmd.Context())
+			if err != nil {
+				return err
+			}
+			defer stop()
+
+			q.Title, q.Nonce = args[0], rand.Text()
+			opened, err := ask(ctx, at, "incidents open", model.Address{}, at.incidents.OpenIncident, q)
+			switch in := opened.GetIncident(); {
+			case err != nil:
+				return err
+			case c.json:
+				return c.printJSON(rest.IncidentOf(in))
+			default:
+				return c.printf("opened %s: %s\n", clean(joinGiven(" at ", in.GetId(), in.GetNode())), clean(in.GetTitle()))
+			}
+		},
+	}
+	cmd.Flags().StringSliceVar(&q.Alerts, "alert", nil, "the `ID` of an open alert; may be repeated")
+	cmd.Flags().StringVar(&q.Severity, "severity", "", "its `SEVERITY`; by default the highest of the alerts, or error")
+	cmd.Flags().StringVar(&q.Note, "note", "", "a first note with this `TEXT`")
+	cmd.Flags().StringVar(&q.Procedure, "procedure", "", "attach the procedure with this `NAME`")
+	cmd.Flags().StringVar(&q.At, "at", "", "open it at the node that is mounted at this `PATH`")
+	_ = cmd.RegisterFlagCompletionFunc("alert", c.completeAlert) // the flag exists
+	return cmd
+}
+
+// incidentAction is a command that adds an entry to an incident for each of its values.
+type incidentAction struct {
+	use, action, done string
+	short, example    string
+}
+
+var incidentActions = []incidentAction{
+	{"note ID TEXT", "note", "added the note to", "Add a note to the timeline", `"pump 2 isolated"`},
+	{"ack ID", "acknowledge", "acknowledged", "Acknowledge an incident and its alerts, and own it if nobody does", ""},
+	{"mitigate ID", "mitigate", "mitigated", "Record that the harm has stopped", `--note "running on pump 1"`},
+	{"resolve ID", "resolve", "resolved", "Resolve an incident, and those that were merged into it", `--note "seal replaced"`},
+	{"reopen ID", "reopen", "reopened", "Make an incident open again", ""},
+	{"escalate ID", "escalate", "escalated", "Call the tier above this node for help", `--note "we need a crane"`},
+	{"assign ID NAME", "assign", "assigned", "Name the owner; an empty name removes it", "bob"},
+	{"severity ID SEVERITY", "severity", "changed", "Change the severity", "critical"},
+	{"title ID TITLE", "title", "renamed", "Change the title", `"Burst main"`},
+	{"add ID ALERT...", "add", "added the alert to", "Add open alerts", "k3v9"},
+	{"merge ID OTHER...", "merge", "merged it into", "Merge other incidents into one of the same or a higher tier", "b4xe"},
+	{"unmerge ID OTHER...", "unmerge", "separated it from", "Undo a merge", "b4xe"},
+	{"attach ID PROCEDURE", "attach", "attached it to", "Attach a procedure of the incident's node", "flood"},
+	{"done ID STEP...", "done", "ticked the step of", "Tick steps of the procedure", "1 2"},
+	{"undo ID STEP...", "undo", "unticked the step of", "Untick steps of the procedure", "2"},
+	{"run ID STEP|COMMAND", "run", "ran it for", "Run the command of a step, or any other, and record it", `"set /devices/pump2:setpoint 0"`},
+}
+
+func (a incidentAction) command(c *cli) *cobra.Command {
+	words := strings.Fields(a.use)
+	q := &apiv1.ActOnIncidentRequest{Action: a.action}
+	cmd := &cobra.Command{
+		Use: a.use, Short: a.short, Example: "  " + joinGiven(" ", "banyan incidents", words[0], "q7m2", a.example),
+		Args: cobra.ExactArgs(len(words) - 1), ValidArgsFunction: c.completeIncident,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			q.Id = args[0]
+			switch {
+			case a.action == "note":
+				q.Text = args[1]
+			case len(args) > 1:
+				return c.actOnIncident(cmd, q, a.done, args[1:]...)
+			}
+			return c.actOnIncident(cmd, q, a.done, "")
+		},
+	}
+
+	if strings.HasSuffix(a.use, "...") {
+		cmd.Args = cobra.MinimumNArgs(len(words) - 1)
+	}
+	if words[0] != a.action {
+		cmd.Aliases = []string{a.action}
+	}
+	if a.action != "note" {
+		cmd.Flags().StringVar(&q.Text, "note", "", "add this `TEXT` to the timeline")
+	}
+	return cmd
+}
+
+// actOnIncident sends an action once for each value. done says what it did, before the incident's ID.
+func (c *cli) actOnIncident(cmd *cobra.Command, q *apiv1.ActOnIncidentRequest, done string, values ...string) error {
+	ctx, at, stop, err := c.connect(cmd.Context())
+	if err != nil {
+		return err
+	}
+	defer stop()
+
+	for _, value := range values {
+		q.Value, q.Nonce = value, rand.Text()
+		outcome, err := ask(ctx, at, "incidents "+cmd.Name(), model.Address{}, at.incidents.ActOnIncident, q)
+		if err != nil {
+			return err
+		}
+		for _, warning := range outcome.GetWarnings() {
+			c.note("warning: %s", clean(warning))
+		}
+
+		switch in := outcome.GetIncident(); {
+		case c.json:
+			err = c.printJSON(rest.IncidentOutcomeOf(outcome))
+		case outcome.GetPending():
+			err = c.printf("pending: it is stored here, and is sent when %s is reachable\n", clean(in.GetNode()))
+		default:
+			err = c.printf("%s %s (%s): %s\n", done, clean(in.GetId()), clean(in.GetState()), clean(in.GetTitle()))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

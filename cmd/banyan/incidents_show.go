@@ -1,0 +1,154 @@
+package main
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+	"banyan/rest"
+
+	"github.com/spf13/cobra"
+)
+
+func newIncidentsShow(c *cli) *cobra.Command {
+	return &cobra.Command{
+		Use:               "show ID",
+		Short:             "Show an incident with its alerts, procedure and timeline",
+		Example:           "  banyan incidents show q7m2",
+		Args:              cobra.ExactArgs(1),
+		ValidArgsFunction: c.completeIncident,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			found, err := c.readIncident(cmd, args[0])
+			if err != nil {
+				return err
+			}
+			for _, warning := range found.GetWarnings() {
+				c.note("%s", clean(warning))
+			}
+			if c.json {
+				return c.printJSON(rest.IncidentDetailOf(found))
+			}
+			return c.printIncident(found)
+		},
+	}
+}
+
+// readIncident returns an incident with its whole timeline.
+func (c *cli) readIncident(cmd *cobra.Command, id string) (*apiv1.GetIncidentResponse, error) {
+	ctx, at, stop, err := c.connect(cmd.Context())
+	if err != nil {
+		return nil, err
+	}
+	defer stop()
+
+	var earlier []*apiv1.IncidentEntry
+	for {
+		q := &apiv1.GetIncidentRequest{Id: id, SkipEntries: uint32(len(earlier))}
+		part, err := ask(ctx, at, "incidents show", model.Address{}, at.incidents.GetIncident, q)
+		if err != nil {
+			return nil, err
+		}
+		earlier = append(earlier, part.GetTimeline()...)
+		if part.GetMoreEntries() == 0 {
+			part.Timeline = earlier
+			return part, nil
+		}
+	}
+}
+
+func (c *cli) printIncident(found *apiv1.GetIncidentResponse) error {
+	tables := []*table{incidentFacts(found.GetIncident())}
+	section := func(rows int, header ...string) *table {
+		t := &table{}
+		if t.add(header...); rows > 0 {
+			tables = append(tables, t)
+		}
+		return t
+	}
+
+	alerts := section(len(found.GetAlerts()), "ALERT", "SEVERITY", "STATE", "PATH", "MESSAGE")
+	for _, a := range found.GetAlerts() {
+		alerts.add(a.GetId(), a.GetSeverity(), a.GetState(), a.GetPath(), a.GetMessage())
+	}
+
+	steps := section(len(found.GetSteps()), "STEP", "DONE", "BY", "WHAT", "COMMAND")
+	for _, s := range found.GetSteps() {
+		done := wholeSeconds(s.GetDoneAt())
+		if s.GetPending() {
+			done = "pending"
+		}
+		steps.add(number(int64(s.GetNumber())), orDash(done), orDash(s.GetDoneBy()), s.GetText(), orDash(s.GetCommand()))
+	}
+
+	timeline := section(len(found.GetTimeline()), "WRITTEN", "ARRIVED", "WHO", "WHAT")
+	for _, e := range found.GetTimeline() {
+		lines := strings.Split(strings.ReplaceAll(entryText(e, found.GetIncident().GetId()), "\r\n", "\n"), "\n")
+		timeline.add(wholeSeconds(e.GetWritten()), entryArrival(e), orDash(cmp.Or(e.GetSource(), e.GetBy(), route(e.GetVia()))), lines[0])
+		for _, line := range lines[1:] {
+			timeline.add("", "", "", line)
+		}
+	}
+	return c.printSections(tables...)
+}
+
+func incidentFacts(in *apiv1.Incident) *table {
+	after := func(t string) string {
+		if t == "" {
+			return ""
+		}
+		return wholeSeconds(t) + ", after " + span(timeBetween(in.GetOpenedAt(), t))
+	}
+
+	t, ticket := &table{}, in.GetTicket()
+	for _, row := range [][2]string{
+		{"incident", in.GetId()}, {"title", in.GetTitle()}, {"severity", in.GetSeverity()}, {"state", in.GetState()}, {"owner", in.GetOwner()},
+		{"node", in.GetNode()}, {"opened", wholeSeconds(in.GetOpenedAt()) + " by " + in.GetOpenedBy()},
+		{"acknowledged", after(in.GetAcknowledgedAt())}, {"mitigated", after(in.GetMitigatedAt())}, {"resolved", after(in.GetResolvedAt())},
+		{"ticket", joinGiven(", ", ticket.GetNumber(), ticket.GetStatus(), ticket.GetAssignee(), ticket.GetUrl())},
+		{"desk", joinGiven(" at ", ticket.GetDesk(), ticket.GetNode())}, {"notes", incidentNotes(in)},
+	} {
+		if row[1] != "" {
+			t.add(row[0], row[1])
+		}
+	}
+	return t
+}
+
+// timeBetween subtracts two times of an answer.
+func timeBetween(from, until string) time.Duration {
+	start, _ := model.ParseTime(from)
+	end, _ := model.ParseTime(until)
+	return time.Duration(end - start)
+}
+
+func joinGiven(separator string, texts ...string) string {
+	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), separator)
+}
+
+func entryArrival(e *apiv1.IncidentEntry) string {
+	switch {
+	case e.GetPending():
+		return "pending"
+	case e.GetUndelivered() != "":
+		return "undelivered"
+	case e.GetArrived() == "":
+		return "-"
+	case timeBetween(e.GetWritten(), e.GetArrived()).Abs() < 2*time.Second:
+		return "at once"
+	}
+	return wholeSeconds(e.GetArrived())
+}
+
+func entryText(e *apiv1.IncidentEntry, shown string) string {
+	text := joinGiven("\n", e.GetSummary(), e.GetText())
+	if e.GetIncident() != shown {
+		text = "[" + e.GetIncident() + "] " + text
+	}
+	if why := cmp.Or(e.GetOverruled(), e.GetUndelivered()); why != "" {
+		text += " (no effect: " + why + ")"
+	}
+	return text
+}

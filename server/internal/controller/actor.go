@@ -1,0 +1,17 @@
+package controller
+
+import "banyan/access"
+
+const maxNodeName = 255
+
+// Actor names a user for a timeline of this node, with the nodes that their request passed.
+func Actor(by access.Principal, node string) (name string, via []string) {
+	person := by.Chain.Person
+	if by.Link == "" {
+		person.Node = node
+	}
+	for _, hop := range by.Chain.Hops {
+		via = append(via, Clip(hop.Node, maxNodeName))
+	}
+	return person.String(), append(via, node)
+}

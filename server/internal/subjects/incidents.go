@@ -1,0 +1,101 @@
+package subjects
+
+import (
+	"encoding/json"
+	"slices"
+
+	"banyan/access"
+	"banyan/model"
+	"banyan/tree"
+)
+
+// SettingAbout is the setting of an incident, and of each entry, that holds its About as JSON.
+const SettingAbout = "about"
+
+// maxAboutBytes bounds what is decoded while the tree is locked.
+const maxAboutBytes = 64 << 10
+
+// About says what an incident or an entry repeats of other contexts. It is stored and sent to other
+// nodes. Its paths are in the owner's tree.
+type About struct {
+	Quotes []Quote `json:"quotes,omitempty"`
+	// Follows means that related rights on the subject of the first quote extend to it.
+	Follows bool `json:"follows,omitempty"`
+}
+
+// Quote is an alert, or the target of a command.
+type Quote struct {
+	Path model.Path      `json:"path"`
+	Kind string          `json:"kind"`
+	Name string          `json:"name,omitempty"`
+	Sort model.EntrySort `json:"sort,omitempty"`
+
+	// Of an alert, as in access.Subject.
+	Subject model.Path   `json:"subject,omitzero"`
+	Sites   []model.Path `json:"sites,omitempty"`
+	Named   []model.Path `json:"named,omitempty"`
+}
+
+// With returns a copy that also has these quotes.
+func (a About) With(quotes ...Quote) About {
+	a.Quotes = slices.Concat(a.Quotes, quotes)
+	return a
+}
+
+// Mapped returns a copy with other paths.
+func (q Quote) Mapped(to func(model.Path) model.Path) Quote {
+	q.Path, q.Sites, q.Named = to(q.Path), slices.Clone(q.Sites), slices.Clone(q.Named)
+	if q.Kind == access.KindOpenAlert {
+		q.Subject = to(q.Subject)
+	}
+	for _, paths := range [][]model.Path{q.Sites, q.Named} {
+		for i := range paths {
+			paths[i] = to(paths[i])
+		}
+	}
+	return q
+}
+
+// Entity returns what is quoted, in a tree that has the owner's at root.
+func (q Quote) Entity(root model.Path) access.Entity {
+	q = q.Mapped(func(path model.Path) model.Path { return below(root, path.String()) })
+	e := access.Entity{Path: q.Path, Kind: q.Kind, Name: q.Name, Sort: q.Sort}
+	if q.Kind == access.KindOpenAlert {
+		e.Subject = &access.Subject{Kind: q.Kind, Root: root, Path: q.Subject, Sites: q.Sites, Named: q.Named}
+	}
+	return e
+}
+
+// Subject returns the subject of a context of this kind, in a tree that has the owner's at root.
+func (a About) Subject(kind string, root model.Path) *access.Subject {
+	s := &access.Subject{Kind: kind, Root: root}
+	for i, q := range a.Quotes {
+		quoted := q.Entity(root)
+		s.Quotes = append(s.Quotes, quoted)
+		if i == 0 && a.Follows && quoted.Subject != nil {
+			s.Path, s.Sites = quoted.Subject.Path, quoted.Subject.Sites
+		}
+	}
+	return s
+}
+
+// readIncident derives the subject of ROOT/incidents, ROOT/incidents/ID or ROOT/incidents/ID/ENTRY.
+func (x *Index) readIncident(c *tree.Context) access.Subject {
+	kind, root := c.Schema.Kind, c.Path.Parent()
+	for range slices.Index([]string{access.KindIncidents, access.KindIncident, access.KindIncidentEntry}, kind) {
+		root = root.Parent()
+	}
+	if reach := x.reachOf(c); !reach.Contains(root) {
+		root = reach
+	}
+	if kind == access.KindIncidents {
+		return access.Subject{Kind: kind, Root: root, Path: root}
+	}
+
+	var about About
+	text := c.SettingNamed(SettingAbout).Text()
+	if len(text) > maxAboutBytes || json.Unmarshal([]byte(text), &about) != nil {
+		return access.Subject{Kind: kind, Root: root, Unreadable: true}
+	}
+	return *about.Subject(kind, root)
+}
