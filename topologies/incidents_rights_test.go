@@ -1,0 +1,69 @@
+package topologies
+
+import (
+	"fmt"
+	"testing"
+
+	"banyan/proto/apiv1"
+)
+
+func TestTimelineHidesWhatRightsHide(t *testing.T) {
+	inIncidentNetwork(t, func(n *alertNetwork) {
+		ids := map[string]string{}
+		for _, site := range []string{"berlin", "kiel"} {
+			n.create(site, "/procedures/flood", "procedure", "steps=Stop it => set {path}:setpoint 7\nLock up => set /devices/vault:setpoint 8")
+			pump, vault := n.flood(site, "pump"), n.flood(site, "vault")
+			n.openIncident(site, &apiv1.OpenIncidentRequest{Title: "Water in the vault", Alerts: []string{vault}})
+			ids[site] = n.openIncident(site, &apiv1.OpenIncidentRequest{Title: "Flood", Alerts: []string{pump, vault}, Procedure: "flood"})
+			n.workOn(site, ids[site], "run set /devices/vault:setpoint 5")
+		}
+
+		for place, site := range map[string]string{"partial@hq": "berlin", "plumber@hq": "berlin", "hq": "kiel"} {
+			id := ids[site]
+			refusal := fmt.Sprint(n.tryOn(place, id, "run 2"))
+			n.contains(place, refusal, "you may not see it")
+			n.workOn(place, id, "run 1", "acknowledge")
+
+			records := n.recordsAt(place, "/north/"+site+"/incidents")
+			n.contains(place, records, "pump is wet", "Lock up")
+			n.omits(place, refusal+records+n.incidentAt(place, id).String(), "vault")
+			if got := fmt.Sprint(n.get(site, "/devices/pump:setpoint"), n.get(site, "/devices/vault:setpoint")); got != "7 5" {
+				n.Errorf("%s leaves the devices at %s", place, got)
+			}
+		}
+
+		n.expect(0, "kiel", "kiel vault is wet", "kiel pump is wet [admin@hq]")
+		n.contains("the site", n.storyAt("kiel", ids["kiel"]), "admin@hq did step 1: Stop it", "vault is wet")
+		n.lists("plumber@hq", "berlin acknowledged 1: Flood")
+		n.refusedOn("viewer@hq", ids["berlin"], "note; hello", "denied")
+		n.refusedOn("hq", ids["berlin"], "run set /north/berlin/devices/pump:step 2", "configure is needed")
+		n.refusedOn("berlin", ids["berlin"], "run set /users/admin:password hush", "secret")
+	})
+}
+
+func TestNothingOfOneSiteReachesAnother(t *testing.T) {
+	inIncidentNetwork(t, func(n *alertNetwork) {
+		ofBerlin, ofKiel := n.flood("berlin", "pump"), n.flood("kiel", "pump")
+		berlin := n.openIncident("local@hq", &apiv1.OpenIncidentRequest{Title: "Wet", Alerts: []string{ofBerlin}})
+		kiel := n.openIncident("hq", &apiv1.OpenIncidentRequest{Title: "Damp", Alerts: []string{ofKiel}, At: "/north/kiel"})
+		storm := n.openIncident("plumber@hq", &apiv1.OpenIncidentRequest{Title: "Storm", Alerts: []string{ofBerlin}})
+		n.refusedOn("hq", berlin, "add "+ofKiel, "does not have this alert")
+		n.refusedOn("hq", berlin, "merge "+kiel, "different sites")
+		n.refusedOn("hq", berlin, "merge "+storm, "higher tier")
+		n.refusedOn("hq", berlin, "run set /north/kiel/devices/pump:setpoint 1", "does not have")
+		n.refusedOn("hq", storm, "merge "+storm, "into itself")
+
+		n.workOn("hq", storm, "merge "+berlin)
+		n.lists("plumber@hq", "hq open 1: Storm")
+		n.workOn("hq", storm, "merge "+kiel+"; kiel too", "note; kiel is worse", "resolve; kiel is dry")
+		n.workOn("kiel", kiel, "note; sandbags")
+		n.lists("hq", "hq resolved 2: Storm")
+		n.contains("hq", n.storyAt("hq", storm), "admin@kiel sandbags")
+		n.lists("plumber@hq", "berlin resolved 1: Wet")
+		n.omits("the plumber", n.recordsAt("plumber@hq", "/incidents"), "kiel")
+		n.omits("berlin", n.recordsAt("berlin", "/incidents")+n.timeline("berlin", ofBerlin), "kiel", "Storm", storm)
+
+		n.workOn("kiel", kiel, "reopen")
+		n.lists("hq", "kiel open 1: Damp", "hq resolved 2: Storm")
+	})
+}
