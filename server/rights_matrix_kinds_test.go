@@ -44,6 +44,12 @@ var matrixKinds = map[string]matrixEntry{
 	"email":          madeIn("/channels", "server={closed}", "tls=none", "from=a@example.com", "to=b@example.com"),
 	"xmpp":           madeIn("/channels", "server={closed}", "username=a@example.com", "password=x", "to=b@example.com"),
 
+	"incidents":       {at: "/incidents"},
+	"incident":        {at: "/incidents/{incident}"},
+	"incident-entry":  {only: "it has no functions, and the routes read those of the incident"},
+	"incident-policy": madeIn("/incident-policies", "group_by=site", "definitions=/alerts/acts"),
+	"procedure":       madeIn("/procedures", "steps=Stop it => set {path}:setpoint 0"),
+
 	"table":               madeIn("/reports", "paths=/devices/*", "variables=setpoint", "format=csv"),
 	"query-report":        madeIn("/reports", "query=setpoint", "period=1h", "format=csv"),
 	"alert-report":        madeIn("/reports", "period=1h", "format=csv"),
@@ -101,7 +107,9 @@ var matrixArguments = map[string][]string{
 	"acknowledge": {"id={id}"}, "unacknowledge": {"id={id}"}, "shelve": {"id={id}", "until={in an hour}"}, "unshelve": {"id={id}"}, "assign": {"id={id}"},
 	"comment": {"id={id}", "comment=seen"}, "clear": {"id={id}"}, "escalate": {"id={id}"},
 	"add_override": {"user=admin", "for=1h"}, "remove_override": {"id=none"},
-	"put": {"body=a"}, "ack": {"receipt=r"}, "release": {"receipt=r"}, "extend": {"receipt=r", "timeout=1s"}, "purge": {"state=dead"},
+	"incidents:open": {"title=without an alert"}, "incident:add": {`entry={"id":"u1","kind":"note","text":"seen"}`},
+	"incident:run": {"command=set " + hiddenDevice + ":setpoint 1"},
+	"put":          {"body=a"}, "ack": {"receipt=r"}, "release": {"receipt=r"}, "extend": {"receipt=r", "timeout=1s"}, "purge": {"state=dead"},
 	"fleet-assignment:prune": {"digest=0"}, "mqtt-broker:end_session": {"client=a"}, "clear_retained": {"filter=a"},
 	"publish": {"topic=a", "payload=b"}, "push": {"payload={}"}, "read": {"area=holding", "register=0"}, "walk": {"oid=1.3"}, "sleep": {"duration=1ms"},
 	"fault": {"for=1s"}, "disconnect": {"for=1s"}, "retry_quarantined": {"key=1"}, "drop_quarantined": {"key=1"},

@@ -29,7 +29,7 @@ const hiddenDevice = "/devices/" + secretWord
 // matrixPatterns are the restriction: configure on nearly everything but the hidden device.
 var matrixPatterns = strings.Fields(`
 	/devices /devices/pump/** /devices/new/** /alerts /alerts/* /maintenance/** /checks/** /models/** /tasks/** /routes/** /channels/**
-	/reports/** /dashboards/** /searches/** /queues/** /metrics/** /history/** /rules/** /fleet/** /sinks/** /events`)
+	/reports/** /dashboards/** /searches/** /queues/** /metrics/** /history/** /rules/** /fleet/** /sinks/** /incident-policies/** /procedures/** /events`)
 
 // placement is a network in which the restriction stands at one place.
 type placement struct {
@@ -137,6 +137,10 @@ func (p *placement) furnish() {
 	a := p.awaitAlert("/devices/pump", func(*alerts.Alert) bool { return true })
 	p.words["{alert}"], p.words["{id}"] = a.Context.String(), a.ID
 	p.awaitContext(a.Context.String())
+
+	hidden := p.awaitAlert(hiddenDevice, func(*alerts.Alert) bool { return true })
+	admin("call /incidents:open", "title="+secretWord, "alerts="+hidden.ID)
+	p.words["{incident}"] = p.site.ok(p.site.token, "call /incidents:open", "title=hot", "alerts="+a.ID+","+hidden.ID)["id"]
 }
 
 func (p *placement) awaitAlert(device string, holds func(*alerts.Alert) bool) (found *alerts.Alert) {
@@ -289,6 +293,8 @@ func (p *placement) tryRoutes() {
 	for _, path := range []string{cmp.Or(root, "/"), root + "/devices/pump", root + "/alerts/hot", root + "/alerts/failing", root + "/rules/worn", root + "/checks", root + "/maintenance"} {
 		visible = append(visible, aimsAt(path, path, p.fill("{id}"))[:2]...)
 	}
+
+	visible = append(visible, aimsAt(root+"/incidents", root+"/incidents", p.fill("{incident}"))[0])
 
 	for name, ask := range p.waysIn() {
 		if aboutNoPlace[name] != "" {

@@ -48,11 +48,11 @@ func aimsAt(path, own, alert string) []aim {
 		"events": []aim{{"message": "taken"}}, "samples": []aim{}, "edits": []aim{{"path": path, "change": aim{"label": "taken"}}},
 		"filter": aim{"path": path}, "query": "setpoint", "match[]": "setpoint", "by": "source", "last": 100,
 		"type": "table", "paths": strings.TrimSuffix(path, "/") + "/**", "variables": "setpoint",
-		"settings": aim{}, "content": "YQ==", "listServices": "",
+		"settings": aim{}, "content": "YQ==", "title": "taken", "alerts": []string{alert}, "listServices": "",
 	}
 	other := maps.Clone(plain)
 	maps.Copy(other, aim{
-		"saved": path, "id": queuedRequest, "log": "alert", "by": "path", "address": path + ":state", "function": "list", "addresses": []string{path + ":setpoint"},
+		"action": "acknowledge", "saved": path, "id": queuedRequest, "log": "alert", "by": "path", "address": path + ":state", "function": "list", "addresses": []string{path + ":setpoint"},
 		"query": "count by (path) ({__name__=~\".+\"})", "start": now.Add(-time.Hour).Unix(), "end": now.Add(2 * time.Hour).Unix(),
 	})
 	inward := maps.Clone(plain)

@@ -22,6 +22,7 @@ gate:
   - topologies/trials TestTreeOutlivesTheTierBetween # links
   - topologies/trials TestNotificationsSurviveAKill # paging
   - topologies TestHeavyClusterKeepsTOTP # a killed leader
+  - topologies TestIncidentIsOneStoryAfterACut # in virtual time
   - cmd/banyan TestCoreStories # rights and a restore
   - cmd/banyan TestGettingStarted
   # Rules, in a package that otherwise belongs to the suites.

@@ -34,6 +34,13 @@ nodes:
         severity: critical
         message: "{label}: bearing at {value} {unit}"
         close_after: 5m
+      /procedures/hot-bearing:
+        kind: procedure
+        steps: |
+          Read the pump again => call {path}:poll_now
+          Check the oil level and the cooling water
+          Switch to the standby pump if it stays above 85 °C
+      /incident-policies/pumps: {kind: incident-policy, definitions: /alerts/bearing-hot, procedure: hot-bearing, resolve_after: 2m}
       /alerts/door-forced: &door
         kind: alert
         label: Door forced open

@@ -185,15 +185,14 @@ func TestEscalationPagesTheTierAbove(t *testing.T) {
 func TestResolvedIncidentsExpire(t *testing.T) {
 	t.Parallel()
 	inNetworkOf(t, "network: one\nnodes: {hq: {}}", func(n *alertNetwork) {
-		n.set("hq", "/incidents:retention", "24h")
+		n.set("hq", "/incidents:retention", "1h")
 		n.openIncident("hq", &apiv1.OpenIncidentRequest{Title: "Stays", Nonce: "a"})
 		n.openIncident("hq", &apiv1.OpenIncidentRequest{Title: "Stays", Nonce: "a"})
 		n.workOn("hq", n.openIncident("hq", &apiv1.OpenIncidentRequest{Title: "Goes"}), "resolve")
-		time.Sleep(23 * time.Hour)
+		time.Sleep(55 * time.Minute)
 		n.restart("hq")
 		n.lists("hq", "hq open 0: Stays", "hq resolved 0: Goes")
-		time.Sleep(130 * time.Minute)
-		n.restart("hq")
+		time.Sleep(11 * time.Minute)
 		n.lists("hq", "hq open 0: Stays")
 	})
 }

@@ -82,7 +82,7 @@ const (
 	passRest = 250 * time.Millisecond
 	// The time between passes when nothing changes: with policies or pending entries, and without.
 	busyWait = time.Second
-	idleWait = time.Hour
+	idleWait = 10 * time.Minute
 )
 
 // run keeps incidents up to date with alerts, policies and the request queue, until ctx ends.

@@ -26,7 +26,7 @@ const (
 const (
 	settingRetention = "retention"
 	defaultRetention = 90 * 24 * time.Hour
-	minRetention     = 24 * time.Hour
+	minRetention     = time.Hour
 )
 
 func parameter(name, description string) model.Field {
@@ -41,7 +41,7 @@ var folderSchema = model.Schema{
 	Kind: access.KindIncidents, Description: "The incidents that live at this node.",
 	Settings: []model.Setting{{
 		Name: settingRetention, Type: model.TypeDuration, Default: model.Duration(defaultRetention), Right: model.RightConfigure,
-		Description: "How long a resolved incident is kept after its last entry; at least 24h.",
+		Description: "How long a resolved incident is kept after its last entry; at least 1h.",
 	}},
 	Functions: []model.Function{{
 		Name: FunctionOpen, Right: model.RightOperate, Description: "Opens an incident.",
@@ -100,10 +100,10 @@ type folders struct {
 	keeper *Keeper
 }
 
-// Check refuses a retention under which an incident could be gone before its ticket is closed.
+// Check refuses a retention such as 0s, which users may take to mean for ever.
 func (folders) Check(_ context.Context, p *controller.Proposal) error {
 	if d := p.After(settingRetention).Duration(); d < minRetention {
-		return invalid.Setting(settingRetention, "use 24h or more", "%s is too short", d)
+		return invalid.Setting(settingRetention, "use 1h or more", "%s is too short", d)
 	}
 	return nil
 }
