@@ -52,12 +52,14 @@ func aimsAt(path, own, alert string) []aim {
 	}
 	other := maps.Clone(plain)
 	maps.Copy(other, aim{
-		"action": "acknowledge", "saved": path, "id": queuedRequest, "log": "alert", "by": "path", "address": path + ":state", "function": "list", "addresses": []string{path + ":setpoint"},
+		"saved": path, "id": queuedRequest, "log": "alert", "by": "path", "address": path + ":state", "function": "list", "addresses": []string{path + ":setpoint"},
 		"query": "count by (path) ({__name__=~\".+\"})", "start": now.Add(-time.Hour).Unix(), "end": now.Add(2 * time.Hour).Unix(),
 	})
 	inward := maps.Clone(plain)
 	maps.Copy(inward, aim{"path": own, "to": path + "/taken"})
-	return []aim{plain, other, inward}
+	onIncident := maps.Clone(plain)
+	maps.Copy(onIncident, aim{"action": "assign", "value": "1"})
+	return []aim{plain, other, inward, onIncident}
 }
 
 // routeBodies are for the routes that have no schema, and need a body to get as far as deciding.

@@ -21,7 +21,7 @@ func newIncidentsShow(c *cli) *cobra.Command {
 		Args:              cobra.ExactArgs(1),
 		ValidArgsFunction: c.completeIncident,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			found, err := c.readIncident(cmd, args[0])
+			found, err := c.wholeIncident(cmd, args[0])
 			if err != nil {
 				return err
 			}
@@ -36,8 +36,8 @@ func newIncidentsShow(c *cli) *cobra.Command {
 	}
 }
 
-// readIncident returns an incident with its whole timeline.
-func (c *cli) readIncident(cmd *cobra.Command, id string) (*apiv1.GetIncidentResponse, error) {
+// wholeIncident returns an incident with its whole timeline.
+func (c *cli) wholeIncident(cmd *cobra.Command, id string) (*apiv1.GetIncidentResponse, error) {
 	ctx, at, stop, err := c.connect(cmd.Context())
 	if err != nil {
 		return nil, err

@@ -28,3 +28,23 @@ func TestRepeatedIDReachesNeitherIncident(t *testing.T) {
 		t.Errorf("%v", all.ByID)
 	}
 }
+
+func FuzzWhatAProviderSends(f *testing.F) {
+	f.Add(`{"state":"gone","ticket":{"holder":"a","url":"javascript:a"},"kind":"alert"}`)
+	f.Add(`{"kind":"offer","of":"7","alert":{"id":"a"},"steps":["b"]}`)
+	schema := &model.Schema{Settings: []model.Setting{{Name: SettingRecord, Type: model.TypeString}}}
+	f.Fuzz(func(t *testing.T, text string) {
+		var record timeline.Record
+		var entry timeline.Entry
+		c := &tree.Context{Schema: schema, Settings: []model.Value{model.String(text)}}
+		if !read(c, SettingRecord, &record) || !read(c, SettingRecord, &entry) {
+			return
+		}
+
+		tame(&record)
+		summary := timeline.New(record, []*timeline.Entry{&entry}).Summary(&entry)
+		if timeline.CheckState(record.State) != nil || record.Ticket != nil && record.Ticket.Check() != nil {
+			t.Errorf("%+v is shown, with %q", record, summary)
+		}
+	})
+}
