@@ -39,6 +39,8 @@ type Config struct {
 	History Historian
 	// Reports answers /report.
 	Reports http.Handler
+	// Reviews answers /incidents/{id}/review.
+	Reviews Reviewer
 	// MaxBody is the maximum size of a request body in bytes, default 4 MiB. Public operations
 	// accept at most 64 KiB.
 	MaxBody int64
@@ -88,6 +90,7 @@ func New(cfg Config) *Handler {
 	h.addValues()
 	h.addHistory()
 	h.addReport()
+	h.addIncidentReview()
 	h.addFunctions()
 	h.addRequests()
 	h.addEvents()

@@ -1893,6 +1893,409 @@ components:
         - time
         - value
       type: object
+    Incident:
+      properties:
+        acknowledged_at:
+          description: When a user first responded.
+          format: date-time
+          type: string
+        active_alerts:
+          description: How many alerts are not known to have ended.
+          format: int32
+          minimum: 0
+          type: integer
+        alerts:
+          description: The IDs of its alerts, with those of the incidents that it includes.
+          items:
+            type: string
+          type: array
+        escalated:
+          description: It waits for a tier above its node to acknowledge it.
+          type: boolean
+        escalated_here:
+          description: That tier is this node.
+          type: boolean
+        id:
+          description: The same on every tier.
+          type: string
+        includes:
+          description: The incidents that were merged into it.
+          items:
+            type: string
+          type: array
+        may_act:
+          description: By the caller's rights at this node.
+          type: boolean
+        mitigated_at:
+          description: When it was mitigated.
+          format: date-time
+          type: string
+        node:
+          description: The node where it lives.
+          type: string
+        node_id:
+          description: The ID of that node.
+          type: string
+        opened_at:
+          description: When it was opened.
+          format: date-time
+          type: string
+        opened_by:
+          description: A user, or a policy.
+          type: string
+        owner:
+          description: The user who is responsible, or empty.
+          type: string
+        part_of:
+          description: The incident that stands for it in lists.
+          type: string
+        path:
+          description: Of its context.
+          type: string
+        pending:
+          description: Entries that were written here and wait for its node.
+          format: int32
+          minimum: 0
+          type: integer
+        pending_state:
+          description: The state that those would give it, if that is another one.
+          type: string
+        reopened:
+          description: How often it was reopened.
+          format: int32
+          minimum: 0
+          type: integer
+        resolved_at:
+          description: When it was resolved.
+          format: date-time
+          type: string
+        severity:
+          description: From debug to critical.
+          type: string
+        state:
+          description: open, acknowledged, mitigated or resolved.
+          type: string
+        ticket:
+          description: The number of its ticket, or empty.
+          type: string
+        ticket_detail:
+          $ref: "#/components/schemas/IncidentTicket"
+          description: Present once a desk has claimed it.
+        title:
+          description: What is wrong.
+          type: string
+        undelivered:
+          description: Entries that were written here and will not arrive.
+          format: int32
+          minimum: 0
+          type: integer
+        unknown:
+          description: Its node is unreachable, so this is the last known state.
+          type: boolean
+        unknown_reason:
+          description: Which node, and since when.
+          type: string
+        updated:
+          description: When its latest entry arrived at its node.
+          format: date-time
+          type: string
+        via:
+          description: The route to that node, nearest first.
+          items:
+            type: string
+          type: array
+      required:
+        - id
+        - title
+        - state
+        - severity
+        - owner
+        - alerts
+        - ticket
+        - active_alerts
+        - node
+        - node_id
+        - path
+        - opened_by
+        - unknown
+        - may_act
+      type: object
+    IncidentAction:
+      additionalProperties: false
+      properties:
+        action:
+          description: "note, acknowledge, mitigate, resolve, reopen, escalate or release-ticket; or with a value: assign, severity, title, add, merge, unmerge, attach, done, undo or run."
+          examples:
+            - note
+          type: string
+        nonce:
+          description: A repeat with the same nonce adds no second entry.
+          maxLength: 255
+          type: string
+        text:
+          description: The note, or a comment on another action; at most 8000 bytes.
+          type: string
+        value:
+          description: The owner, severity or title; the ID of an alert or of another incident; a procedure; a step's number; or a command.
+          type: string
+      required:
+        - action
+      type: object
+    IncidentAlert:
+      properties:
+        acknowledged_by:
+          description: Like alice@hq.
+          type: string
+        ended_at:
+          description: When it cleared or was withdrawn.
+          format: date-time
+          type: string
+        id:
+          description: The alert's ID.
+          type: string
+        incident:
+          description: The incident to which it was added.
+          type: string
+        label:
+          description: The name of its subject for people.
+          type: string
+        message:
+          description: It may contain text from devices.
+          type: string
+        node:
+          description: The node that raised it.
+          type: string
+        path:
+          description: What it is about.
+          type: string
+        severity:
+          description: From debug to critical.
+          type: string
+        since:
+          description: When it was raised.
+          format: date-time
+          type: string
+        state:
+          description: active, cleared, withdrawn or unknown.
+          type: string
+        variable:
+          description: The variable that raised it.
+          type: string
+      required:
+        - id
+        - incident
+        - path
+        - node
+        - severity
+        - message
+        - state
+        - since
+      type: object
+    IncidentDetail:
+      properties:
+        alerts:
+          description: In the order in which they joined.
+          items:
+            $ref: "#/components/schemas/IncidentAlert"
+          type: array
+        incident:
+          $ref: "#/components/schemas/Incident"
+          description: As in a list.
+        included:
+          description: The incidents that were merged into it, directly or not.
+          items:
+            $ref: "#/components/schemas/Incident"
+          type: array
+        more_entries:
+          description: "Entries that did not fit into 2 MiB: ask again with skip_entries."
+          format: int32
+          minimum: 0
+          type: integer
+        steps:
+          description: Of its procedures.
+          items:
+            $ref: "#/components/schemas/IncidentStep"
+          type: array
+        timeline:
+          description: Oldest first.
+          items:
+            $ref: "#/components/schemas/IncidentEntry"
+          type: array
+        warnings:
+          description: What the timeline may lack.
+          items:
+            type: string
+          type: array
+      required:
+        - incident
+        - alerts
+        - steps
+        - timeline
+        - included
+      type: object
+    IncidentEntry:
+      properties:
+        alert:
+          description: The ID of the alert that it is about.
+          type: string
+        arrived:
+          description: At the incident's node; absent for notified, and until it has.
+          format: date-time
+          type: string
+        by:
+          description: Like alice@hq; absent for what a node did.
+          type: string
+        failed:
+          description: Of an outcome or a notification.
+          type: boolean
+        id:
+          description: Unique within its incident.
+          type: string
+        incident:
+          description: This incident, or one that it includes.
+          type: string
+        kind:
+          description: opened, note, state, owner, severity, title, alert, alert-change, merged, unmerged, escalated, procedure, done, undone, command, outcome, ticket, ticket-released or notified.
+          type: string
+        overruled:
+          description: Why it had no effect.
+          type: string
+        pending:
+          description: It waits for the incident's node.
+          type: boolean
+        source:
+          description: Who wrote it at a service desk; by is then the desk's author.
+          type: string
+        summary:
+          description: What happened, as a phrase; absent for a note.
+          type: string
+        text:
+          description: A user's or a device's own words.
+          type: string
+        undelivered:
+          description: Why it will not arrive.
+          type: string
+        value:
+          description: The new state, owner, severity or title, another incident's ID, or the command.
+          type: string
+        via:
+          description: The nodes from where it was written to the incident's.
+          items:
+            type: string
+          type: array
+        written:
+          description: By the clock of the node where it was written.
+          format: date-time
+          type: string
+      required:
+        - id
+        - incident
+        - kind
+        - written
+      type: object
+    IncidentOutcome:
+      properties:
+        incident:
+          $ref: "#/components/schemas/Incident"
+          description: As this node knows it now.
+        pending:
+          description: The entry is stored here, and waits for the incident's node.
+          type: boolean
+        warnings:
+          description: It was overruled, or did not reach some alerts or included incidents.
+          items:
+            type: string
+          type: array
+      required:
+        - incident
+        - pending
+      type: object
+    IncidentPage:
+      properties:
+        incidents:
+          description: Unresolved ones by severity, then resolved ones, newest first.
+          items:
+            $ref: "#/components/schemas/Incident"
+          type: array
+        next:
+          description: Pass it as after for the next page.
+          type: string
+        total:
+          description: On all pages.
+          format: int32
+          minimum: 0
+          type: integer
+        unreachable:
+          description: Nodes whose newest incidents may be missing.
+          items:
+            type: string
+          type: array
+      required:
+        - incidents
+        - total
+      type: object
+    IncidentStep:
+      properties:
+        command:
+          description: What it offers to run.
+          type: string
+        done_at:
+          description: Absent unless it is done.
+          format: date-time
+          type: string
+        done_by:
+          description: Who did it.
+          type: string
+        number:
+          description: From 1.
+          format: int32
+          minimum: 0
+          type: integer
+        pending:
+          description: That has not reached the incident's node.
+          type: boolean
+        procedure:
+          description: The name of its procedure.
+          type: string
+        text:
+          description: What to do.
+          type: string
+      required:
+        - number
+        - procedure
+        - text
+      type: object
+    IncidentTicket:
+      properties:
+        assignee:
+          description: Who has it at the desk.
+          type: string
+        desk:
+          description: That desk's name.
+          type: string
+        holder:
+          description: Identifies the one desk that may create and update it.
+          type: string
+        node:
+          description: That desk's node.
+          type: string
+        number:
+          description: Absent until it is created.
+          type: string
+        problem:
+          description: Why it is not up to date.
+          type: string
+        status:
+          description: In the desk's own words.
+          type: string
+        url:
+          description: Its page, with http or https.
+          type: string
+      required:
+        - holder
+        - desk
+        - node
+      type: object
     KeptRequest:
       properties:
         attempts:
@@ -2273,6 +2676,42 @@ components:
       required:
         - path
         - kind
+      type: object
+    NewIncident:
+      additionalProperties: false
+      properties:
+        alerts:
+          description: The IDs of open alerts.
+          items:
+            type: string
+          type: array
+        at:
+          description: Where the node is mounted at which it is to live; by default this node.
+          examples:
+            - /sites/berlin
+          type: string
+        nonce:
+          description: A repeat with the same nonce opens no second incident.
+          maxLength: 255
+          type: string
+        note:
+          description: What is known so far; at most 8000 bytes.
+          type: string
+        procedure:
+          description: The name or path of a procedure of the incident's node.
+          type: string
+        severity:
+          description: By default the highest of the alerts, or error.
+          examples:
+            - critical
+          type: string
+        title:
+          description: One line of at most 300 bytes.
+          examples:
+            - Flooded basement
+          type: string
+      required:
+        - title
       type: object
     NewValue:
       additionalProperties: false
@@ -5831,6 +6270,506 @@ paths:
       summary: Add past values to a variable
       tags:
         - values
+  /incidents:
+    get:
+      description: One that was merged into another is listed as part of that.
+      operationId: listIncidents
+      parameters:
+        - description: By default all but resolved.
+          explode: false
+          in: query
+          name: state
+          schema:
+            description: By default all but resolved.
+            enum:
+              - open
+              - acknowledged
+              - mitigated
+              - resolved
+              - all
+            type: string
+        - description: Only incidents that live, or have an alert, at or below this path.
+          explode: false
+          in: query
+          name: path
+          schema:
+            description: Only incidents that live, or have an alert, at or below this path.
+            examples:
+              - /sites/berlin
+            maxLength: 1024
+            type: string
+        - description: Only incidents that have this alert, or that it calls attention to.
+          explode: false
+          in: query
+          name: alert
+          schema:
+            description: Only incidents that have this alert, or that it calls attention to.
+            maxLength: 64
+            type: string
+        - description: The maximum number of incidents; 0 means 200.
+          explode: false
+          in: query
+          name: limit
+          schema:
+            description: The maximum number of incidents; 0 means 200.
+            format: int32
+            maximum: 1000
+            minimum: 0
+            type: integer
+        - description: The field next of the previous page.
+          explode: false
+          in: query
+          name: after
+          schema:
+            description: The field next of the previous page.
+            maxLength: 512
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/IncidentPage"
+          description: OK
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request is malformed or invalid.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The token is missing, invalid or expired.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An internal error. The node's log has the details.
+      summary: List the incidents of all tiers
+      tags:
+        - incidents
+    post:
+      description: If the caller may not open it at this node, it is opened at the node of its alerts.
+      operationId: openIncident
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/NewIncident"
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/IncidentOutcome"
+          description: OK
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request is malformed or invalid.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The token is missing, invalid or expired.
+        "403":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The caller may see the resource, but lacks the right for this operation. The problem names the node and the rule.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The resource does not exist, or is hidden from the caller.
+        "409":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The name is already taken, or the change conflicts with the current state.
+        "413":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The body is too large.
+        "415":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The body is not JSON, or is compressed.
+        "422":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: This kind of context, or the owner's version, does not support the operation.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An internal error. The node's log has the details.
+        "502":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The outcome is unknown, because the connection to the owner ended. It is safe to retry with the same Idempotency-Key.
+        "503":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The owner is unreachable. A later retry may succeed.
+        "504":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The owner did not answer in time.
+      summary: Open an incident
+      tags:
+        - incidents
+  /incidents/{id}:
+    get:
+      description: It has the alerts and entries of the incidents that were merged into it.
+      operationId: getIncident
+      parameters:
+        - description: The incident's ID, or a unique prefix of at least 4 characters.
+          in: path
+          name: id
+          required: true
+          schema:
+            description: The incident's ID, or a unique prefix of at least 4 characters.
+            examples:
+              - q7m2xk4bda
+            maxLength: 64
+            type: string
+        - description: Leave out who was notified, which needs a search of all tiers.
+          explode: false
+          in: query
+          name: skip_notified
+          schema:
+            description: Leave out who was notified, which needs a search of all tiers.
+            type: boolean
+        - description: Leave out so many of the oldest entries.
+          explode: false
+          in: query
+          name: skip_entries
+          schema:
+            description: Leave out so many of the oldest entries.
+            format: int32
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/IncidentDetail"
+          description: OK
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request is malformed or invalid.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The token is missing, invalid or expired.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The resource does not exist, or is hidden from the caller.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An internal error. The node's log has the details.
+      summary: Read an incident and its timeline
+      tags:
+        - incidents
+  /incidents/{id}/actions:
+    post:
+      description: While the incident's node is unreachable the entry is pending, and this node retries for 7 days. A command is never queued.
+      operationId: actOnIncident
+      parameters:
+        - description: The incident's ID, or a unique prefix of at least 4 characters.
+          in: path
+          name: id
+          required: true
+          schema:
+            description: The incident's ID, or a unique prefix of at least 4 characters.
+            examples:
+              - q7m2xk4bda
+            maxLength: 64
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/IncidentAction"
+        required: true
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/IncidentOutcome"
+          description: OK
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request is malformed or invalid.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The token is missing, invalid or expired.
+        "403":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The caller may see the resource, but lacks the right for this operation. The problem names the node and the rule.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The resource does not exist, or is hidden from the caller.
+        "409":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The name is already taken, or the change conflicts with the current state.
+        "413":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The body is too large.
+        "415":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The body is not JSON, or is compressed.
+        "422":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: This kind of context, or the owner's version, does not support the operation.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An internal error. The node's log has the details.
+        "502":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The outcome is unknown, because the connection to the owner ended. It is safe to retry with the same Idempotency-Key.
+        "503":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The owner is unreachable. A later retry may succeed.
+        "504":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The owner did not answer in time.
+      summary: Add a note to an incident, or change it
+      tags:
+        - incidents
+  /incidents/{id}/review:
+    get:
+      description: Its times to acknowledge, mitigate and resolve, charts, alerts, procedure and timeline, as far as the caller may see them.
+      operationId: reviewIncident
+      parameters:
+        - description: The incident's ID, or a unique prefix of at least 4 characters.
+          in: path
+          name: id
+          required: true
+          schema:
+            description: The incident's ID, or a unique prefix of at least 4 characters.
+            examples:
+              - q7m2xk4bda
+            maxLength: 64
+            type: string
+        - description: pdf (the default), html, xlsx, json, or csv for the timeline alone.
+          explode: false
+          in: query
+          name: format
+          schema:
+            description: pdf (the default), html, xlsx, json, or csv for the timeline alone.
+            type: string
+        - description: Like Europe/Berlin; default the node's.
+          explode: false
+          in: query
+          name: timezone
+          schema:
+            description: Like Europe/Berlin; default the node's.
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Report"
+            application/pdf:
+              schema:
+                contentMediaType: application/octet-stream
+                format: binary
+                type: string
+            application/vnd.openxmlformats-officedocument.spreadsheetml.sheet:
+              schema:
+                contentMediaType: application/octet-stream
+                format: binary
+                type: string
+            text/csv:
+              schema:
+                contentMediaType: application/octet-stream
+                format: binary
+                type: string
+            text/html:
+              schema:
+                contentMediaType: application/octet-stream
+                format: binary
+                type: string
+          description: The report, in the format that was asked for.
+          headers:
+            Banyan-Incomplete:
+              description: Once for each of the first problems, percent-encoded.
+              schema:
+                type: string
+            Banyan-Missing-Nodes:
+              description: How many nodes did not answer.
+              schema:
+                type: integer
+        "400":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The request is malformed or invalid.
+        "401":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The token is missing, invalid or expired.
+        "404":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The resource does not exist, or is hidden from the caller.
+        "409":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: The timeline changed while it was being read. Try again.
+        "429":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait.
+          headers:
+            Retry-After:
+              description: Seconds to wait.
+              schema:
+                type: integer
+        "500":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: An internal error. The node's log has the details.
+        "504":
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+          description: It took too long.
+      summary: Download the review of an incident
+      tags:
+        - incidents
   /kinds:
     get:
       description: For a mounted path, a kind that its owner does not use yet is described as this node knows it.
@@ -8178,6 +9117,8 @@ tags:
     name: events
   - description: What needs attention, on all tiers.
     name: alerts
+  - description: Alerts under one owner, with one timeline.
+    name: incidents
   - description: Logging in and out.
     name: session
   - description: The node itself, and this document.

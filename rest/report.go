@@ -102,11 +102,19 @@ type reportQuery struct {
 	Stored      string `query:"stored" doc:"With saved, which may then be a mounted report, and nothing else: the ID of a stored run to download. The report's function stored lists them."`
 }
 
-func (h *Handler) addReport() {
+// reportResponse describes a report in each of its formats.
+func (h *Handler) reportResponse() *huma.Response {
 	content := map[string]*huma.MediaType{"application/json": {Schema: h.api.OpenAPI().Components.Schemas.Schema(reflect.TypeFor[Report](), true, "Report")}}
 	for _, file := range []string{"text/csv", "text/html", "application/pdf", "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"} {
 		content[file] = &huma.MediaType{Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}
 	}
+	return &huma.Response{Description: "The report, in the format that was asked for.", Content: content, Headers: map[string]*huma.Param{
+		"Banyan-Missing-Nodes": {Description: "How many nodes did not answer.", Schema: &huma.Schema{Type: huma.TypeInteger}},
+		"Banyan-Incomplete":    {Description: "Once for each of the first problems, percent-encoded.", Schema: &huma.Schema{Type: huma.TypeString}},
+	}}
+}
+
+func (h *Handler) addReport() {
 	register(h, operation{
 		id: "runReport", tag: "values", method: http.MethodGet, path: "/report", summary: "Run a table or a report",
 		description: "A saved or ad-hoc one, with the caller's rights. It is also served at /v1/report, without the prefix /api.",
@@ -116,10 +124,7 @@ func (h *Handler) addReport() {
 			{http.StatusServiceUnavailable, "The node cannot make it now."},
 			{http.StatusGatewayTimeout, "It took too long."},
 		},
-		success: &huma.Response{Description: "The report, in the format that was asked for.", Content: content, Headers: map[string]*huma.Param{
-			"Banyan-Missing-Nodes": {Description: "How many nodes did not answer.", Schema: &huma.Schema{Type: huma.TypeInteger}},
-			"Banyan-Incomplete":    {Description: "Once for each of the first problems, percent-encoded.", Schema: &huma.Schema{Type: huma.TypeString}},
-		}},
+		success: h.reportResponse(),
 	}, func(context.Context, *reportQuery) (*huma.StreamResponse, error) {
 		return &huma.StreamResponse{Body: func(ctx huma.Context) {
 			r, w := humago.Unwrap(ctx)

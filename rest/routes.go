@@ -34,6 +34,7 @@ var Routes = access.Methods{
 	"DELETE " + Prefix + "/history/{address}":    {Who: access.Entitled, Right: model.RightConfigure, Field: "address"},
 	"POST " + Prefix + "/history/{address}":      {Who: access.Entitled, Right: model.RightConfigure, Field: "address"},
 	"GET " + Prefix + "/report":                  {Who: access.Filtered, Right: model.RightView},
+	"GET " + Prefix + "/incidents/{id}/review":   {Who: access.Filtered, Right: model.RightView},
 	"POST " + Prefix + "/functions/{address}":    {Who: access.Declared, Right: model.RightView, Field: "address"},
 	"GET " + Prefix + "/requests":                {Who: access.Filtered, Right: model.RightView},
 	"GET " + Prefix + "/requests/{id}":           {Who: access.Filtered, Right: model.RightView},

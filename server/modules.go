@@ -32,6 +32,7 @@ import (
 	"banyan/server/internal/health"
 	"banyan/server/internal/history"
 	"banyan/server/internal/incidents"
+	"banyan/server/internal/incidents/review"
 	"banyan/server/internal/links"
 	"banyan/server/internal/models"
 	"banyan/server/internal/notify"
@@ -81,6 +82,7 @@ func (n *Node) list() []controller.Module {
 		Env: n.env(), Router: n.router, Alerts: n.alerts, Search: n.api.Search, Grants: n.peers.Grants, Storable: n.storable,
 	})
 	n.api.Incidents = incidentService
+	n.api.Reviews = review.New(review.Config{Node: n.cfg.Name, Now: n.cfg.Now, Incident: incidentService.GetIncident, History: n.history.History})
 	return []controller.Module{
 		{Name: "folders", Kinds: []controller.Declaration{{Schema: controller.FolderSchema, Kind: controller.Kind{Controller: controller.Folders{}, Movable: true}}}},
 		n.commits.Module(),

@@ -18,7 +18,7 @@ const modulesFolder = "server/internal/"
 var modules = strings.Fields(`
 	config subjects controller tags tenancy authors audit auth references meterscope router eventlog search leftout devicehub correlation backups
 	links replication offsite enrolment federation withdrawal history query
-	checks alerts storedprofiles fleet status incidents oncall notify browser
+	checks alerts storedprofiles fleet status oncall notify reports incidents browser
 	tasks topology cluster api system`)
 
 // Size limits in lines, without tests. That of a module is a warning, since a hard limit gets

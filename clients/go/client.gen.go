@@ -455,6 +455,33 @@ func (e ListEventsParamsSeverity) Valid() bool {
 	}
 }
 
+// Defines values for ListIncidentsParamsState.
+const (
+	ListIncidentsParamsStateAcknowledged ListIncidentsParamsState = "acknowledged"
+	ListIncidentsParamsStateAll          ListIncidentsParamsState = "all"
+	ListIncidentsParamsStateMitigated    ListIncidentsParamsState = "mitigated"
+	ListIncidentsParamsStateOpen         ListIncidentsParamsState = "open"
+	ListIncidentsParamsStateResolved     ListIncidentsParamsState = "resolved"
+)
+
+// Valid indicates whether the value is a known member of the ListIncidentsParamsState enum.
+func (e ListIncidentsParamsState) Valid() bool {
+	switch e {
+	case ListIncidentsParamsStateAcknowledged:
+		return true
+	case ListIncidentsParamsStateAll:
+		return true
+	case ListIncidentsParamsStateMitigated:
+		return true
+	case ListIncidentsParamsStateOpen:
+		return true
+	case ListIncidentsParamsStateResolved:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for SearchEventsParamsLog.
 const (
 	SearchEventsParamsLogAlert SearchEventsParamsLog = "alert"
@@ -2017,6 +2044,303 @@ type HistorySample struct {
 	Value Value `json:"value"`
 }
 
+// Incident defines model for Incident.
+type Incident struct {
+	// AcknowledgedAt When a user first responded.
+	AcknowledgedAt *time.Time `json:"acknowledged_at,omitempty"`
+
+	// ActiveAlerts How many alerts are not known to have ended.
+	ActiveAlerts int32 `json:"active_alerts"`
+
+	// Alerts The IDs of its alerts, with those of the incidents that it includes.
+	Alerts []string `json:"alerts"`
+
+	// Escalated It waits for a tier above its node to acknowledge it.
+	Escalated *bool `json:"escalated,omitempty"`
+
+	// EscalatedHere That tier is this node.
+	EscalatedHere *bool `json:"escalated_here,omitempty"`
+
+	// Id The same on every tier.
+	Id string `json:"id"`
+
+	// Includes The incidents that were merged into it.
+	Includes *[]string `json:"includes,omitempty"`
+
+	// MayAct By the caller's rights at this node.
+	MayAct bool `json:"may_act"`
+
+	// MitigatedAt When it was mitigated.
+	MitigatedAt *time.Time `json:"mitigated_at,omitempty"`
+
+	// Node The node where it lives.
+	Node string `json:"node"`
+
+	// NodeId The ID of that node.
+	NodeId string `json:"node_id"`
+
+	// OpenedAt When it was opened.
+	OpenedAt *time.Time `json:"opened_at,omitempty"`
+
+	// OpenedBy A user, or a policy.
+	OpenedBy string `json:"opened_by"`
+
+	// Owner The user who is responsible, or empty.
+	Owner string `json:"owner"`
+
+	// PartOf The incident that stands for it in lists.
+	PartOf *string `json:"part_of,omitempty"`
+
+	// Path Of its context.
+	Path string `json:"path"`
+
+	// Pending Entries that were written here and wait for its node.
+	Pending *int32 `json:"pending,omitempty"`
+
+	// PendingState The state that those would give it, if that is another one.
+	PendingState *string `json:"pending_state,omitempty"`
+
+	// Reopened How often it was reopened.
+	Reopened *int32 `json:"reopened,omitempty"`
+
+	// ResolvedAt When it was resolved.
+	ResolvedAt *time.Time `json:"resolved_at,omitempty"`
+
+	// Severity From debug to critical.
+	Severity string `json:"severity"`
+
+	// State open, acknowledged, mitigated or resolved.
+	State string `json:"state"`
+
+	// Ticket The number of its ticket, or empty.
+	Ticket       string          `json:"ticket"`
+	TicketDetail *IncidentTicket `json:"ticket_detail,omitempty"`
+
+	// Title What is wrong.
+	Title string `json:"title"`
+
+	// Undelivered Entries that were written here and will not arrive.
+	Undelivered *int32 `json:"undelivered,omitempty"`
+
+	// Unknown Its node is unreachable, so this is the last known state.
+	Unknown bool `json:"unknown"`
+
+	// UnknownReason Which node, and since when.
+	UnknownReason *string `json:"unknown_reason,omitempty"`
+
+	// Updated When its latest entry arrived at its node.
+	Updated *time.Time `json:"updated,omitempty"`
+
+	// Via The route to that node, nearest first.
+	Via *[]string `json:"via,omitempty"`
+}
+
+// IncidentAction defines model for IncidentAction.
+type IncidentAction struct {
+	// Action note, acknowledge, mitigate, resolve, reopen, escalate or release-ticket; or with a value: assign, severity, title, add, merge, unmerge, attach, done, undo or run.
+	//
+	// Examples: note
+	Action string `json:"action"`
+
+	// Nonce A repeat with the same nonce adds no second entry.
+	Nonce *string `json:"nonce,omitempty"`
+
+	// Text The note, or a comment on another action; at most 8000 bytes.
+	Text *string `json:"text,omitempty"`
+
+	// Value The owner, severity or title; the ID of an alert or of another incident; a procedure; a step's number; or a command.
+	Value *string `json:"value,omitempty"`
+}
+
+// IncidentAlert defines model for IncidentAlert.
+type IncidentAlert struct {
+	// AcknowledgedBy Like alice@hq.
+	AcknowledgedBy *string `json:"acknowledged_by,omitempty"`
+
+	// EndedAt When it cleared or was withdrawn.
+	EndedAt *time.Time `json:"ended_at,omitempty"`
+
+	// Id The alert's ID.
+	Id string `json:"id"`
+
+	// Incident The incident to which it was added.
+	Incident string `json:"incident"`
+
+	// Label The name of its subject for people.
+	Label *string `json:"label,omitempty"`
+
+	// Message It may contain text from devices.
+	Message string `json:"message"`
+
+	// Node The node that raised it.
+	Node string `json:"node"`
+
+	// Path What it is about.
+	Path string `json:"path"`
+
+	// Severity From debug to critical.
+	Severity string `json:"severity"`
+
+	// Since When it was raised.
+	Since time.Time `json:"since"`
+
+	// State active, cleared, withdrawn or unknown.
+	State string `json:"state"`
+
+	// Variable The variable that raised it.
+	Variable *string `json:"variable,omitempty"`
+}
+
+// IncidentDetail defines model for IncidentDetail.
+type IncidentDetail struct {
+	// Alerts In the order in which they joined.
+	Alerts   []IncidentAlert `json:"alerts"`
+	Incident Incident        `json:"incident"`
+
+	// Included The incidents that were merged into it, directly or not.
+	Included []Incident `json:"included"`
+
+	// MoreEntries Entries that did not fit into 2 MiB: ask again with skip_entries.
+	MoreEntries *int32 `json:"more_entries,omitempty"`
+
+	// Steps Of its procedures.
+	Steps []IncidentStep `json:"steps"`
+
+	// Timeline Oldest first.
+	Timeline []IncidentEntry `json:"timeline"`
+
+	// Warnings What the timeline may lack.
+	Warnings *[]string `json:"warnings,omitempty"`
+}
+
+// IncidentEntry defines model for IncidentEntry.
+type IncidentEntry struct {
+	// Alert The ID of the alert that it is about.
+	Alert *string `json:"alert,omitempty"`
+
+	// Arrived At the incident's node; absent for notified, and until it has.
+	Arrived *time.Time `json:"arrived,omitempty"`
+
+	// By Like alice@hq; absent for what a node did.
+	By *string `json:"by,omitempty"`
+
+	// Failed Of an outcome or a notification.
+	Failed *bool `json:"failed,omitempty"`
+
+	// Id Unique within its incident.
+	Id string `json:"id"`
+
+	// Incident This incident, or one that it includes.
+	Incident string `json:"incident"`
+
+	// Kind opened, note, state, owner, severity, title, alert, alert-change, merged, unmerged, escalated, procedure, done, undone, command, outcome, ticket, ticket-released or notified.
+	Kind string `json:"kind"`
+
+	// Overruled Why it had no effect.
+	Overruled *string `json:"overruled,omitempty"`
+
+	// Pending It waits for the incident's node.
+	Pending *bool `json:"pending,omitempty"`
+
+	// Source Who wrote it at a service desk; by is then the desk's author.
+	Source *string `json:"source,omitempty"`
+
+	// Summary What happened, as a phrase; absent for a note.
+	Summary *string `json:"summary,omitempty"`
+
+	// Text A user's or a device's own words.
+	Text *string `json:"text,omitempty"`
+
+	// Undelivered Why it will not arrive.
+	Undelivered *string `json:"undelivered,omitempty"`
+
+	// Value The new state, owner, severity or title, another incident's ID, or the command.
+	Value *string `json:"value,omitempty"`
+
+	// Via The nodes from where it was written to the incident's.
+	Via *[]string `json:"via,omitempty"`
+
+	// Written By the clock of the node where it was written.
+	Written time.Time `json:"written"`
+}
+
+// IncidentOutcome defines model for IncidentOutcome.
+type IncidentOutcome struct {
+	Incident Incident `json:"incident"`
+
+	// Pending The entry is stored here, and waits for the incident's node.
+	Pending bool `json:"pending"`
+
+	// Warnings It was overruled, or did not reach some alerts or included incidents.
+	Warnings *[]string `json:"warnings,omitempty"`
+}
+
+// IncidentPage defines model for IncidentPage.
+type IncidentPage struct {
+	// Incidents Unresolved ones by severity, then resolved ones, newest first.
+	Incidents []Incident `json:"incidents"`
+
+	// Next Pass it as after for the next page.
+	Next *string `json:"next,omitempty"`
+
+	// Total On all pages.
+	Total int32 `json:"total"`
+
+	// Unreachable Nodes whose newest incidents may be missing.
+	Unreachable *[]string `json:"unreachable,omitempty"`
+}
+
+// IncidentStep defines model for IncidentStep.
+type IncidentStep struct {
+	// Command What it offers to run.
+	Command *string `json:"command,omitempty"`
+
+	// DoneAt Absent unless it is done.
+	DoneAt *time.Time `json:"done_at,omitempty"`
+
+	// DoneBy Who did it.
+	DoneBy *string `json:"done_by,omitempty"`
+
+	// Number From 1.
+	Number int32 `json:"number"`
+
+	// Pending That has not reached the incident's node.
+	Pending *bool `json:"pending,omitempty"`
+
+	// Procedure The name of its procedure.
+	Procedure string `json:"procedure"`
+
+	// Text What to do.
+	Text string `json:"text"`
+}
+
+// IncidentTicket defines model for IncidentTicket.
+type IncidentTicket struct {
+	// Assignee Who has it at the desk.
+	Assignee *string `json:"assignee,omitempty"`
+
+	// Desk That desk's name.
+	Desk string `json:"desk"`
+
+	// Holder Identifies the one desk that may create and update it.
+	Holder string `json:"holder"`
+
+	// Node That desk's node.
+	Node string `json:"node"`
+
+	// Number Absent until it is created.
+	Number *string `json:"number,omitempty"`
+
+	// Problem Why it is not up to date.
+	Problem *string `json:"problem,omitempty"`
+
+	// Status In the desk's own words.
+	Status *string `json:"status,omitempty"`
+
+	// Url Its page, with http or https.
+	Url *string `json:"url,omitempty"`
+}
+
 // KeptRequest defines model for KeptRequest.
 type KeptRequest struct {
 	// Attempts How often it was sent from here.
@@ -2296,6 +2620,36 @@ type NewContext struct {
 
 	// Texts Settings by name as text, as on the command line. An alternative to settings.
 	Texts *map[string]string `json:"texts,omitempty"`
+}
+
+// NewIncident defines model for NewIncident.
+type NewIncident struct {
+	// Alerts The IDs of open alerts.
+	Alerts *[]string `json:"alerts,omitempty"`
+
+	// At Where the node is mounted at which it is to live; by default this node.
+	//
+	// Examples: /sites/berlin
+	At *string `json:"at,omitempty"`
+
+	// Nonce A repeat with the same nonce opens no second incident.
+	Nonce *string `json:"nonce,omitempty"`
+
+	// Note What is known so far; at most 8000 bytes.
+	Note *string `json:"note,omitempty"`
+
+	// Procedure The name or path of a procedure of the incident's node.
+	Procedure *string `json:"procedure,omitempty"`
+
+	// Severity By default the highest of the alerts, or error.
+	//
+	// Examples: critical
+	Severity *string `json:"severity,omitempty"`
+
+	// Title One line of at most 300 bytes.
+	//
+	// Examples: Flooded basement
+	Title string `json:"title"`
 }
 
 // NewValue defines model for NewValue.
@@ -3564,6 +3918,45 @@ type GetHistoryParams struct {
 	Zone *string `form:"zone,omitempty" json:"zone,omitempty"`
 }
 
+// ListIncidentsParams defines parameters for ListIncidents.
+type ListIncidentsParams struct {
+	// State By default all but resolved.
+	State *ListIncidentsParamsState `form:"state,omitempty" json:"state,omitempty"`
+
+	// Path Only incidents that live, or have an alert, at or below this path.
+	Path *string `form:"path,omitempty" json:"path,omitempty"`
+
+	// Alert Only incidents that have this alert, or that it calls attention to.
+	Alert *string `form:"alert,omitempty" json:"alert,omitempty"`
+
+	// Limit The maximum number of incidents; 0 means 200.
+	Limit *int32 `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// After The field next of the previous page.
+	After *string `form:"after,omitempty" json:"after,omitempty"`
+}
+
+// ListIncidentsParamsState defines parameters for ListIncidents.
+type ListIncidentsParamsState string
+
+// GetIncidentParams defines parameters for GetIncident.
+type GetIncidentParams struct {
+	// SkipNotified Leave out who was notified, which needs a search of all tiers.
+	SkipNotified *bool `form:"skip_notified,omitempty" json:"skip_notified,omitempty"`
+
+	// SkipEntries Leave out so many of the oldest entries.
+	SkipEntries *int32 `form:"skip_entries,omitempty" json:"skip_entries,omitempty"`
+}
+
+// ReviewIncidentParams defines parameters for ReviewIncident.
+type ReviewIncidentParams struct {
+	// Format pdf (the default), html, xlsx, json, or csv for the timeline alone.
+	Format *string `form:"format,omitempty" json:"format,omitempty"`
+
+	// Timezone Like Europe/Berlin; default the node's.
+	Timezone *string `form:"timezone,omitempty" json:"timezone,omitempty"`
+}
+
 // ListKindsParams defines parameters for ListKinds.
 type ListKindsParams struct {
 	// Path List the kinds of the node that owns this path, not of this node.
@@ -3848,6 +4241,12 @@ type HandOverDeviceJSONRequestBody = Handover
 
 // ImportHistoryJSONRequestBody defines body for ImportHistory for application/json ContentType.
 type ImportHistoryJSONRequestBody = HistoryImport
+
+// OpenIncidentJSONRequestBody defines body for OpenIncident for application/json ContentType.
+type OpenIncidentJSONRequestBody = NewIncident
+
+// ActOnIncidentJSONRequestBody defines body for ActOnIncident for application/json ContentType.
+type ActOnIncidentJSONRequestBody = IncidentAction
 
 // MoveContextJSONRequestBody defines body for MoveContext for application/json ContentType.
 type MoveContextJSONRequestBody = Move
@@ -4160,6 +4559,63 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /history/{address} (the `ImportHistory` operationId).
 	ImportHistory(ctx context.Context, address string, body ImportHistoryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListIncidents List the incidents of all tiers
+	//
+	// One that was merged into another is listed as part of that.
+	//
+	// Corresponds with GET /incidents (the `ListIncidents` operationId).
+	ListIncidents(ctx context.Context, params *ListIncidentsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// OpenIncidentWithBody Open an incident
+	//
+	// If the caller may not open it at this node, it is opened at the node of its alerts.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /incidents (the `OpenIncident` operationId).
+	OpenIncidentWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// OpenIncident Open an incident
+	//
+	// If the caller may not open it at this node, it is opened at the node of its alerts.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /incidents (the `OpenIncident` operationId).
+	OpenIncident(ctx context.Context, body OpenIncidentJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetIncident Read an incident and its timeline
+	//
+	// It has the alerts and entries of the incidents that were merged into it.
+	//
+	// Corresponds with GET /incidents/{id} (the `GetIncident` operationId).
+	GetIncident(ctx context.Context, id string, params *GetIncidentParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ActOnIncidentWithBody Add a note to an incident, or change it
+	//
+	// While the incident's node is unreachable the entry is pending, and this node retries for 7 days. A command is never queued.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /incidents/{id}/actions (the `ActOnIncident` operationId).
+	ActOnIncidentWithBody(ctx context.Context, id string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ActOnIncident Add a note to an incident, or change it
+	//
+	// While the incident's node is unreachable the entry is pending, and this node retries for 7 days. A command is never queued.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /incidents/{id}/actions (the `ActOnIncident` operationId).
+	ActOnIncident(ctx context.Context, id string, body ActOnIncidentJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ReviewIncident Download the review of an incident
+	//
+	// Its times to acknowledge, mitigate and resolve, charts, alerts, procedure and timeline, as far as the caller may see them.
+	//
+	// Corresponds with GET /incidents/{id}/review (the `ReviewIncident` operationId).
+	ReviewIncident(ctx context.Context, id string, params *ReviewIncidentParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListKinds List the kinds of contexts with their settings
 	//
@@ -4888,6 +5344,133 @@ func (c *Client) ImportHistoryWithBody(ctx context.Context, address string, cont
 // Corresponds with POST /history/{address} (the `ImportHistory` operationId).
 func (c *Client) ImportHistory(ctx context.Context, address string, body ImportHistoryJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewImportHistoryRequest(c.Server, address, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListIncidents List the incidents of all tiers
+//
+// One that was merged into another is listed as part of that.
+//
+// Corresponds with GET /incidents (the `ListIncidents` operationId).
+func (c *Client) ListIncidents(ctx context.Context, params *ListIncidentsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListIncidentsRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// OpenIncidentWithBody Open an incident
+//
+// If the caller may not open it at this node, it is opened at the node of its alerts.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /incidents (the `OpenIncident` operationId).
+func (c *Client) OpenIncidentWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewOpenIncidentRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// OpenIncident Open an incident
+//
+// If the caller may not open it at this node, it is opened at the node of its alerts.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /incidents (the `OpenIncident` operationId).
+func (c *Client) OpenIncident(ctx context.Context, body OpenIncidentJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewOpenIncidentRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetIncident Read an incident and its timeline
+//
+// It has the alerts and entries of the incidents that were merged into it.
+//
+// Corresponds with GET /incidents/{id} (the `GetIncident` operationId).
+func (c *Client) GetIncident(ctx context.Context, id string, params *GetIncidentParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetIncidentRequest(c.Server, id, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ActOnIncidentWithBody Add a note to an incident, or change it
+//
+// While the incident's node is unreachable the entry is pending, and this node retries for 7 days. A command is never queued.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /incidents/{id}/actions (the `ActOnIncident` operationId).
+func (c *Client) ActOnIncidentWithBody(ctx context.Context, id string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewActOnIncidentRequestWithBody(c.Server, id, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ActOnIncident Add a note to an incident, or change it
+//
+// While the incident's node is unreachable the entry is pending, and this node retries for 7 days. A command is never queued.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /incidents/{id}/actions (the `ActOnIncident` operationId).
+func (c *Client) ActOnIncident(ctx context.Context, id string, body ActOnIncidentJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewActOnIncidentRequest(c.Server, id, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ReviewIncident Download the review of an incident
+//
+// Its times to acknowledge, mitigate and resolve, charts, alerts, procedure and timeline, as far as the caller may see them.
+//
+// Corresponds with GET /incidents/{id}/review (the `ReviewIncident` operationId).
+func (c *Client) ReviewIncident(ctx context.Context, id string, params *ReviewIncidentParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewReviewIncidentRequest(c.Server, id, params)
 	if err != nil {
 		return nil, err
 	}
@@ -7225,6 +7808,341 @@ func NewImportHistoryRequestWithBody(server string, address string, contentType 
 	return req, nil
 }
 
+// NewListIncidentsRequest constructs an http.Request for the ListIncidents method
+func NewListIncidentsRequest(server string, params *ListIncidentsParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/incidents")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.State != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "state", *params.State, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Path != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "path", *params.Path, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Alert != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "alert", *params.Alert, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Limit != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "limit", *params.Limit, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int32"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.After != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "after", *params.After, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewOpenIncidentRequest calls the generic OpenIncident builder with application/json body
+func NewOpenIncidentRequest(server string, body OpenIncidentJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewOpenIncidentRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewOpenIncidentRequestWithBody constructs an http.Request for the OpenIncident method, with any body, and a specified content type
+func NewOpenIncidentRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/incidents")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewGetIncidentRequest constructs an http.Request for the GetIncident method
+func NewGetIncidentRequest(server string, id string, params *GetIncidentParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/incidents/%s", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.SkipNotified != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "skip_notified", *params.SkipNotified, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.SkipEntries != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "skip_entries", *params.SkipEntries, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int32"}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewActOnIncidentRequest calls the generic ActOnIncident builder with application/json body
+func NewActOnIncidentRequest(server string, id string, body ActOnIncidentJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewActOnIncidentRequestWithBody(server, id, "application/json", bodyReader)
+}
+
+// NewActOnIncidentRequestWithBody constructs an http.Request for the ActOnIncident method, with any body, and a specified content type
+func NewActOnIncidentRequestWithBody(server string, id string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/incidents/%s/actions", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewReviewIncidentRequest constructs an http.Request for the ReviewIncident method
+func NewReviewIncidentRequest(server string, id string, params *ReviewIncidentParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/incidents/%s/review", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Format != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "format", *params.Format, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Timezone != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", false, "timezone", *params.Timezone, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewListKindsRequest constructs an http.Request for the ListKinds method
 func NewListKindsRequest(server string, params *ListKindsParams) (*http.Request, error) {
 	var err error
@@ -9274,6 +10192,69 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /history/{address} (the `ImportHistory` operationId).
 	ImportHistoryWithResponse(ctx context.Context, address string, body ImportHistoryJSONRequestBody, reqEditors ...RequestEditorFn) (*ImportHistoryResponse, error)
 
+	// ListIncidentsWithResponse List the incidents of all tiers
+	//
+	// One that was merged into another is listed as part of that.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /incidents (the `ListIncidents` operationId).
+	ListIncidentsWithResponse(ctx context.Context, params *ListIncidentsParams, reqEditors ...RequestEditorFn) (*ListIncidentsResponse, error)
+
+	// OpenIncidentWithBodyWithResponse Open an incident
+	//
+	// If the caller may not open it at this node, it is opened at the node of its alerts.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /incidents (the `OpenIncident` operationId).
+	OpenIncidentWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*OpenIncidentResponse, error)
+
+	// OpenIncidentWithResponse Open an incident
+	//
+	// If the caller may not open it at this node, it is opened at the node of its alerts.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /incidents (the `OpenIncident` operationId).
+	OpenIncidentWithResponse(ctx context.Context, body OpenIncidentJSONRequestBody, reqEditors ...RequestEditorFn) (*OpenIncidentResponse, error)
+
+	// GetIncidentWithResponse Read an incident and its timeline
+	//
+	// It has the alerts and entries of the incidents that were merged into it.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /incidents/{id} (the `GetIncident` operationId).
+	GetIncidentWithResponse(ctx context.Context, id string, params *GetIncidentParams, reqEditors ...RequestEditorFn) (*GetIncidentResponse, error)
+
+	// ActOnIncidentWithBodyWithResponse Add a note to an incident, or change it
+	//
+	// While the incident's node is unreachable the entry is pending, and this node retries for 7 days. A command is never queued.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /incidents/{id}/actions (the `ActOnIncident` operationId).
+	ActOnIncidentWithBodyWithResponse(ctx context.Context, id string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ActOnIncidentResponse, error)
+
+	// ActOnIncidentWithResponse Add a note to an incident, or change it
+	//
+	// While the incident's node is unreachable the entry is pending, and this node retries for 7 days. A command is never queued.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /incidents/{id}/actions (the `ActOnIncident` operationId).
+	ActOnIncidentWithResponse(ctx context.Context, id string, body ActOnIncidentJSONRequestBody, reqEditors ...RequestEditorFn) (*ActOnIncidentResponse, error)
+
+	// ReviewIncidentWithResponse Download the review of an incident
+	//
+	// Its times to acknowledge, mitigate and resolve, charts, alerts, procedure and timeline, as far as the caller may see them.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /incidents/{id}/review (the `ReviewIncident` operationId).
+	ReviewIncidentWithResponse(ctx context.Context, id string, params *ReviewIncidentParams, reqEditors ...RequestEditorFn) (*ReviewIncidentResponse, error)
+
 	// ListKindsWithResponse List the kinds of contexts with their settings
 	//
 	// For a mounted path, a kind that its owner does not use yet is described as this node knows it.
@@ -10602,6 +11583,254 @@ func (r ImportHistoryResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ImportHistoryResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ListIncidentsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *IncidentPage
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListIncidentsResponse) GetJSON200() *IncidentPage {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListIncidentsResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListIncidentsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListIncidentsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListIncidentsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListIncidentsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type OpenIncidentResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *IncidentOutcome
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r OpenIncidentResponse) GetJSON200() *IncidentOutcome {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r OpenIncidentResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r OpenIncidentResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r OpenIncidentResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r OpenIncidentResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r OpenIncidentResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetIncidentResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *IncidentDetail
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetIncidentResponse) GetJSON200() *IncidentDetail {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetIncidentResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetIncidentResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetIncidentResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetIncidentResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetIncidentResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type ActOnIncidentResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *IncidentOutcome
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ActOnIncidentResponse) GetJSON200() *IncidentOutcome {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ActOnIncidentResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ActOnIncidentResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ActOnIncidentResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ActOnIncidentResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ActOnIncidentResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// ReviewIncidentResponse200Headers the declared response headers of an HTTP 200 response for ReviewIncident
+type ReviewIncidentResponse200Headers struct {
+	BanyanIncomplete   *string
+	BanyanMissingNodes *int
+}
+
+type ReviewIncidentResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Report
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *ReviewIncidentResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ReviewIncidentResponse) GetJSON200() *Report {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ReviewIncidentResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ReviewIncidentResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ReviewIncidentResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ReviewIncidentResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ReviewIncidentResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -12117,6 +13346,111 @@ func (c *ClientWithResponses) ImportHistoryWithResponse(ctx context.Context, add
 	return ParseImportHistoryResponse(rsp)
 }
 
+// ListIncidentsWithResponse List the incidents of all tiers
+//
+// One that was merged into another is listed as part of that.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /incidents (the `ListIncidents` operationId).
+func (c *ClientWithResponses) ListIncidentsWithResponse(ctx context.Context, params *ListIncidentsParams, reqEditors ...RequestEditorFn) (*ListIncidentsResponse, error) {
+	rsp, err := c.ListIncidents(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListIncidentsResponse(rsp)
+}
+
+// OpenIncidentWithBodyWithResponse Open an incident
+//
+// If the caller may not open it at this node, it is opened at the node of its alerts.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /incidents (the `OpenIncident` operationId).
+func (c *ClientWithResponses) OpenIncidentWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*OpenIncidentResponse, error) {
+	rsp, err := c.OpenIncidentWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseOpenIncidentResponse(rsp)
+}
+
+// OpenIncidentWithResponse Open an incident
+//
+// If the caller may not open it at this node, it is opened at the node of its alerts.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /incidents (the `OpenIncident` operationId).
+func (c *ClientWithResponses) OpenIncidentWithResponse(ctx context.Context, body OpenIncidentJSONRequestBody, reqEditors ...RequestEditorFn) (*OpenIncidentResponse, error) {
+	rsp, err := c.OpenIncident(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseOpenIncidentResponse(rsp)
+}
+
+// GetIncidentWithResponse Read an incident and its timeline
+//
+// It has the alerts and entries of the incidents that were merged into it.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /incidents/{id} (the `GetIncident` operationId).
+func (c *ClientWithResponses) GetIncidentWithResponse(ctx context.Context, id string, params *GetIncidentParams, reqEditors ...RequestEditorFn) (*GetIncidentResponse, error) {
+	rsp, err := c.GetIncident(ctx, id, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetIncidentResponse(rsp)
+}
+
+// ActOnIncidentWithBodyWithResponse Add a note to an incident, or change it
+//
+// While the incident's node is unreachable the entry is pending, and this node retries for 7 days. A command is never queued.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /incidents/{id}/actions (the `ActOnIncident` operationId).
+func (c *ClientWithResponses) ActOnIncidentWithBodyWithResponse(ctx context.Context, id string, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ActOnIncidentResponse, error) {
+	rsp, err := c.ActOnIncidentWithBody(ctx, id, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseActOnIncidentResponse(rsp)
+}
+
+// ActOnIncidentWithResponse Add a note to an incident, or change it
+//
+// While the incident's node is unreachable the entry is pending, and this node retries for 7 days. A command is never queued.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /incidents/{id}/actions (the `ActOnIncident` operationId).
+func (c *ClientWithResponses) ActOnIncidentWithResponse(ctx context.Context, id string, body ActOnIncidentJSONRequestBody, reqEditors ...RequestEditorFn) (*ActOnIncidentResponse, error) {
+	rsp, err := c.ActOnIncident(ctx, id, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseActOnIncidentResponse(rsp)
+}
+
+// ReviewIncidentWithResponse Download the review of an incident
+//
+// Its times to acknowledge, mitigate and resolve, charts, alerts, procedure and timeline, as far as the caller may see them.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /incidents/{id}/review (the `ReviewIncident` operationId).
+func (c *ClientWithResponses) ReviewIncidentWithResponse(ctx context.Context, id string, params *ReviewIncidentParams, reqEditors ...RequestEditorFn) (*ReviewIncidentResponse, error) {
+	rsp, err := c.ReviewIncident(ctx, id, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseReviewIncidentResponse(rsp)
+}
+
 // ListKindsWithResponse List the kinds of contexts with their settings
 //
 // For a mounted path, a kind that its owner does not use yet is described as this node knows it.
@@ -13403,6 +14737,194 @@ func ParseImportHistoryResponse(rsp *http.Response) (*ImportHistoryResponse, err
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
+	}
+
+	return response, nil
+}
+
+// ParseListIncidentsResponse parses an HTTP response from a ListIncidentsWithResponse call
+func ParseListIncidentsResponse(rsp *http.Response) (*ListIncidentsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListIncidentsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest IncidentPage
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseOpenIncidentResponse parses an HTTP response from a OpenIncidentWithResponse call
+func ParseOpenIncidentResponse(rsp *http.Response) (*OpenIncidentResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &OpenIncidentResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest IncidentOutcome
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseGetIncidentResponse parses an HTTP response from a GetIncidentWithResponse call
+func ParseGetIncidentResponse(rsp *http.Response) (*GetIncidentResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetIncidentResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest IncidentDetail
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseActOnIncidentResponse parses an HTTP response from a ActOnIncidentWithResponse call
+func ParseActOnIncidentResponse(rsp *http.Response) (*ActOnIncidentResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ActOnIncidentResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest IncidentOutcome
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseReviewIncidentResponse parses an HTTP response from a ReviewIncidentWithResponse call
+func ParseReviewIncidentResponse(rsp *http.Response) (*ReviewIncidentResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ReviewIncidentResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Report
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	case rsp.StatusCode == 200:
+		// Content-type (text/html) unsupported
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers ReviewIncidentResponse200Headers
+		if values := rsp.Header.Values("Banyan-Incomplete"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Banyan-Incomplete", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.BanyanIncomplete = &value
+		}
+		if values := rsp.Header.Values("Banyan-Missing-Nodes"); len(values) > 0 {
+			var value int
+			if err := runtime.BindStyledParameterWithOptions("simple", "Banyan-Missing-Nodes", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.BanyanMissingNodes = &value
+		}
+		response.Headers200 = &headers
 	}
 
 	return response, nil

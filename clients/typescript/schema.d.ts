@@ -364,6 +364,90 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/incidents": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the incidents of all tiers
+         * @description One that was merged into another is listed as part of that.
+         */
+        get: operations["listIncidents"];
+        put?: never;
+        /**
+         * Open an incident
+         * @description If the caller may not open it at this node, it is opened at the node of its alerts.
+         */
+        post: operations["openIncident"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/incidents/{id}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Read an incident and its timeline
+         * @description It has the alerts and entries of the incidents that were merged into it.
+         */
+        get: operations["getIncident"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/incidents/{id}/actions": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Add a note to an incident, or change it
+         * @description While the incident's node is unreachable the entry is pending, and this node retries for 7 days. A command is never queued.
+         */
+        post: operations["actOnIncident"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/incidents/{id}/review": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Download the review of an incident
+         * @description Its times to acknowledge, mitigate and resolve, charts, alerts, procedure and timeline, as far as the caller may see them.
+         */
+        get: operations["reviewIncident"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/kinds": {
         parameters: {
             query?: never;
@@ -2055,6 +2139,260 @@ export interface components {
             /** @description In the JSON form of the variable's type; null for a gap. */
             value: components["schemas"]["Value"];
         };
+        Incident: {
+            /**
+             * Format: date-time
+             * @description When a user first responded.
+             */
+            acknowledged_at?: string;
+            /**
+             * Format: int32
+             * @description How many alerts are not known to have ended.
+             */
+            active_alerts: number;
+            /** @description The IDs of its alerts, with those of the incidents that it includes. */
+            alerts: string[];
+            /** @description It waits for a tier above its node to acknowledge it. */
+            escalated?: boolean;
+            /** @description That tier is this node. */
+            escalated_here?: boolean;
+            /** @description The same on every tier. */
+            id: string;
+            /** @description The incidents that were merged into it. */
+            includes?: string[];
+            /** @description By the caller's rights at this node. */
+            may_act: boolean;
+            /**
+             * Format: date-time
+             * @description When it was mitigated.
+             */
+            mitigated_at?: string;
+            /** @description The node where it lives. */
+            node: string;
+            /** @description The ID of that node. */
+            node_id: string;
+            /**
+             * Format: date-time
+             * @description When it was opened.
+             */
+            opened_at?: string;
+            /** @description A user, or a policy. */
+            opened_by: string;
+            /** @description The user who is responsible, or empty. */
+            owner: string;
+            /** @description The incident that stands for it in lists. */
+            part_of?: string;
+            /** @description Of its context. */
+            path: string;
+            /**
+             * Format: int32
+             * @description Entries that were written here and wait for its node.
+             */
+            pending?: number;
+            /** @description The state that those would give it, if that is another one. */
+            pending_state?: string;
+            /**
+             * Format: int32
+             * @description How often it was reopened.
+             */
+            reopened?: number;
+            /**
+             * Format: date-time
+             * @description When it was resolved.
+             */
+            resolved_at?: string;
+            /** @description From debug to critical. */
+            severity: string;
+            /** @description open, acknowledged, mitigated or resolved. */
+            state: string;
+            /** @description The number of its ticket, or empty. */
+            ticket: string;
+            /** @description Present once a desk has claimed it. */
+            ticket_detail?: components["schemas"]["IncidentTicket"];
+            /** @description What is wrong. */
+            title: string;
+            /**
+             * Format: int32
+             * @description Entries that were written here and will not arrive.
+             */
+            undelivered?: number;
+            /** @description Its node is unreachable, so this is the last known state. */
+            unknown: boolean;
+            /** @description Which node, and since when. */
+            unknown_reason?: string;
+            /**
+             * Format: date-time
+             * @description When its latest entry arrived at its node.
+             */
+            updated?: string;
+            /** @description The route to that node, nearest first. */
+            via?: string[];
+        };
+        IncidentAction: {
+            /**
+             * @description note, acknowledge, mitigate, resolve, reopen, escalate or release-ticket; or with a value: assign, severity, title, add, merge, unmerge, attach, done, undo or run.
+             * @example note
+             */
+            action: string;
+            /** @description A repeat with the same nonce adds no second entry. */
+            nonce?: string;
+            /** @description The note, or a comment on another action; at most 8000 bytes. */
+            text?: string;
+            /** @description The owner, severity or title; the ID of an alert or of another incident; a procedure; a step's number; or a command. */
+            value?: string;
+        };
+        IncidentAlert: {
+            /** @description Like alice@hq. */
+            acknowledged_by?: string;
+            /**
+             * Format: date-time
+             * @description When it cleared or was withdrawn.
+             */
+            ended_at?: string;
+            /** @description The alert's ID. */
+            id: string;
+            /** @description The incident to which it was added. */
+            incident: string;
+            /** @description The name of its subject for people. */
+            label?: string;
+            /** @description It may contain text from devices. */
+            message: string;
+            /** @description The node that raised it. */
+            node: string;
+            /** @description What it is about. */
+            path: string;
+            /** @description From debug to critical. */
+            severity: string;
+            /**
+             * Format: date-time
+             * @description When it was raised.
+             */
+            since: string;
+            /** @description active, cleared, withdrawn or unknown. */
+            state: string;
+            /** @description The variable that raised it. */
+            variable?: string;
+        };
+        IncidentDetail: {
+            /** @description In the order in which they joined. */
+            alerts: components["schemas"]["IncidentAlert"][];
+            /** @description As in a list. */
+            incident: components["schemas"]["Incident"];
+            /** @description The incidents that were merged into it, directly or not. */
+            included: components["schemas"]["Incident"][];
+            /**
+             * Format: int32
+             * @description Entries that did not fit into 2 MiB: ask again with skip_entries.
+             */
+            more_entries?: number;
+            /** @description Of its procedures. */
+            steps: components["schemas"]["IncidentStep"][];
+            /** @description Oldest first. */
+            timeline: components["schemas"]["IncidentEntry"][];
+            /** @description What the timeline may lack. */
+            warnings?: string[];
+        };
+        IncidentEntry: {
+            /** @description The ID of the alert that it is about. */
+            alert?: string;
+            /**
+             * Format: date-time
+             * @description At the incident's node; absent for notified, and until it has.
+             */
+            arrived?: string;
+            /** @description Like alice@hq; absent for what a node did. */
+            by?: string;
+            /** @description Of an outcome or a notification. */
+            failed?: boolean;
+            /** @description Unique within its incident. */
+            id: string;
+            /** @description This incident, or one that it includes. */
+            incident: string;
+            /** @description opened, note, state, owner, severity, title, alert, alert-change, merged, unmerged, escalated, procedure, done, undone, command, outcome, ticket, ticket-released or notified. */
+            kind: string;
+            /** @description Why it had no effect. */
+            overruled?: string;
+            /** @description It waits for the incident's node. */
+            pending?: boolean;
+            /** @description Who wrote it at a service desk; by is then the desk's author. */
+            source?: string;
+            /** @description What happened, as a phrase; absent for a note. */
+            summary?: string;
+            /** @description A user's or a device's own words. */
+            text?: string;
+            /** @description Why it will not arrive. */
+            undelivered?: string;
+            /** @description The new state, owner, severity or title, another incident's ID, or the command. */
+            value?: string;
+            /** @description The nodes from where it was written to the incident's. */
+            via?: string[];
+            /**
+             * Format: date-time
+             * @description By the clock of the node where it was written.
+             */
+            written: string;
+        };
+        IncidentOutcome: {
+            /** @description As this node knows it now. */
+            incident: components["schemas"]["Incident"];
+            /** @description The entry is stored here, and waits for the incident's node. */
+            pending: boolean;
+            /** @description It was overruled, or did not reach some alerts or included incidents. */
+            warnings?: string[];
+        };
+        IncidentPage: {
+            /** @description Unresolved ones by severity, then resolved ones, newest first. */
+            incidents: components["schemas"]["Incident"][];
+            /** @description Pass it as after for the next page. */
+            next?: string;
+            /**
+             * Format: int32
+             * @description On all pages.
+             */
+            total: number;
+            /** @description Nodes whose newest incidents may be missing. */
+            unreachable?: string[];
+        };
+        IncidentStep: {
+            /** @description What it offers to run. */
+            command?: string;
+            /**
+             * Format: date-time
+             * @description Absent unless it is done.
+             */
+            done_at?: string;
+            /** @description Who did it. */
+            done_by?: string;
+            /**
+             * Format: int32
+             * @description From 1.
+             */
+            number: number;
+            /** @description That has not reached the incident's node. */
+            pending?: boolean;
+            /** @description The name of its procedure. */
+            procedure: string;
+            /** @description What to do. */
+            text: string;
+        };
+        IncidentTicket: {
+            /** @description Who has it at the desk. */
+            assignee?: string;
+            /** @description That desk's name. */
+            desk: string;
+            /** @description Identifies the one desk that may create and update it. */
+            holder: string;
+            /** @description That desk's node. */
+            node: string;
+            /** @description Absent until it is created. */
+            number?: string;
+            /** @description Why it is not up to date. */
+            problem?: string;
+            /** @description In the desk's own words. */
+            status?: string;
+            /** @description Its page, with http or https. */
+            url?: string;
+        };
         KeptRequest: {
             /**
              * Format: int64
@@ -2320,6 +2658,31 @@ export interface components {
             texts?: {
                 [key: string]: string;
             };
+        };
+        NewIncident: {
+            /** @description The IDs of open alerts. */
+            alerts?: string[];
+            /**
+             * @description Where the node is mounted at which it is to live; by default this node.
+             * @example /sites/berlin
+             */
+            at?: string;
+            /** @description A repeat with the same nonce opens no second incident. */
+            nonce?: string;
+            /** @description What is known so far; at most 8000 bytes. */
+            note?: string;
+            /** @description The name or path of a procedure of the incident's node. */
+            procedure?: string;
+            /**
+             * @description By default the highest of the alerts, or error.
+             * @example critical
+             */
+            severity?: string;
+            /**
+             * @description One line of at most 300 bytes.
+             * @example Flooded basement
+             */
+            title: string;
         };
         NewValue: {
             /**
@@ -5263,6 +5626,540 @@ export interface operations {
             };
             /** @description An internal error. The node's log has the details. */
             500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listIncidents: {
+        parameters: {
+            query?: {
+                /** @description By default all but resolved. */
+                state?: "open" | "acknowledged" | "mitigated" | "resolved" | "all";
+                /** @description Only incidents that live, or have an alert, at or below this path. */
+                path?: string;
+                /** @description Only incidents that have this alert, or that it calls attention to. */
+                alert?: string;
+                /** @description The maximum number of incidents; 0 means 200. */
+                limit?: number;
+                /** @description The field next of the previous page. */
+                after?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["IncidentPage"];
+                };
+            };
+            /** @description The request is malformed or invalid. */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The token is missing, invalid or expired. */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description An internal error. The node's log has the details. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    openIncident: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["NewIncident"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["IncidentOutcome"];
+                };
+            };
+            /** @description The request is malformed or invalid. */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The token is missing, invalid or expired. */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The caller may see the resource, but lacks the right for this operation. The problem names the node and the rule. */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The resource does not exist, or is hidden from the caller. */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The name is already taken, or the change conflicts with the current state. */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The body is too large. */
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The body is not JSON, or is compressed. */
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description This kind of context, or the owner's version, does not support the operation. */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description An internal error. The node's log has the details. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The outcome is unknown, because the connection to the owner ended. It is safe to retry with the same Idempotency-Key. */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The owner is unreachable. A later retry may succeed. */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The owner did not answer in time. */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getIncident: {
+        parameters: {
+            query?: {
+                /** @description Leave out who was notified, which needs a search of all tiers. */
+                skip_notified?: boolean;
+                /** @description Leave out so many of the oldest entries. */
+                skip_entries?: number;
+            };
+            header?: never;
+            path: {
+                /** @description The incident's ID, or a unique prefix of at least 4 characters. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["IncidentDetail"];
+                };
+            };
+            /** @description The request is malformed or invalid. */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The token is missing, invalid or expired. */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The resource does not exist, or is hidden from the caller. */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description An internal error. The node's log has the details. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    actOnIncident: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The incident's ID, or a unique prefix of at least 4 characters. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["IncidentAction"];
+            };
+        };
+        responses: {
+            /** @description OK */
+            200: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["IncidentOutcome"];
+                };
+            };
+            /** @description The request is malformed or invalid. */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The token is missing, invalid or expired. */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The caller may see the resource, but lacks the right for this operation. The problem names the node and the rule. */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The resource does not exist, or is hidden from the caller. */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The name is already taken, or the change conflicts with the current state. */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The body is too large. */
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The body is not JSON, or is compressed. */
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description This kind of context, or the owner's version, does not support the operation. */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description An internal error. The node's log has the details. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The outcome is unknown, because the connection to the owner ended. It is safe to retry with the same Idempotency-Key. */
+            502: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The owner is unreachable. A later retry may succeed. */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The owner did not answer in time. */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    reviewIncident: {
+        parameters: {
+            query?: {
+                /** @description pdf (the default), html, xlsx, json, or csv for the timeline alone. */
+                format?: string;
+                /** @description Like Europe/Berlin; default the node's. */
+                timezone?: string;
+            };
+            header?: never;
+            path: {
+                /** @description The incident's ID, or a unique prefix of at least 4 characters. */
+                id: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The report, in the format that was asked for. */
+            200: {
+                headers: {
+                    /** @description Once for each of the first problems, percent-encoded. */
+                    "Banyan-Incomplete"?: string;
+                    /** @description How many nodes did not answer. */
+                    "Banyan-Missing-Nodes"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Report"];
+                    "application/pdf": string;
+                    "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet": string;
+                    "text/csv": string;
+                    "text/html": string;
+                };
+            };
+            /** @description The request is malformed or invalid. */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The token is missing, invalid or expired. */
+            401: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The resource does not exist, or is hidden from the caller. */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The timeline changed while it was being read. Try again. */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description A rate limit or resource limit was reached. The Retry-After header, if present, gives the seconds to wait. */
+            429: {
+                headers: {
+                    /** @description Seconds to wait. */
+                    "Retry-After"?: number;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description An internal error. The node's log has the details. */
+            500: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description It took too long. */
+            504: {
                 headers: {
                     [name: string]: unknown;
                 };

@@ -81,10 +81,9 @@ node, and --stored downloads one, under its own name unless you give --output.` 
 
 // reportCommand completes a command whose first argument chooses the report.
 func reportCommand(c *cli, cmd *cobra.Command, choose func(first string) url.Values) *cobra.Command {
-	var output, format string
+	var to reportOutput
 	cmd.Args = cobra.MinimumNArgs(1)
-	cmd.Flags().StringVarP(&output, "output", "o", "", "write the result to this `FILE`")
-	cmd.Flags().StringVar(&format, "format", "", "`FORMAT` of the file or of standard output: csv, xlsx, html, pdf or json")
+	to.addFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		query := choose(args[0])
 		for _, arg := range args[1:] {
@@ -94,36 +93,49 @@ func reportCommand(c *cli, cmd *cobra.Command, choose func(first string) url.Val
 			}
 			query.Add(name, value)
 		}
-		format := cmp.Or(format, query.Get("format"), strings.ToLower(strings.TrimPrefix(filepath.Ext(output), ".")))
-		if format == "" && output != "" {
-			return usagef(cmd, "--output needs an extension such as .pdf, or --format")
-		}
-		if query.Set("format", cmp.Or(format, "json")); !cmd.Flags().Changed("timeout") {
-			c.timeout = 130 * time.Second // a node gives a report two minutes
-		}
-		content, header, err := c.fetchRoute(cmd.Context(), cmd.Name(), "/v1/report", query)
-		switch {
-		case err != nil:
-			return err
-		case output != "":
-			err = explainFile(cmd.Name(), output, os.WriteFile(output, content, 0o666))
-		case format == "" && !c.json:
-			err = c.printReport(content, cmd.Name() != "table")
-		case query.Get("format") == "json":
-			err = c.printJSON(json.RawMessage(content))
-		default:
-			_, err = c.out.Write(content)
-		}
-		for _, escaped := range header.Values("Banyan-Incomplete") {
-			problem, _ := url.PathUnescape(escaped)
-			c.note("Incomplete: %s", clean(problem))
-		}
-		if err == nil && header.Get("Banyan-Missing-Nodes") != "0" {
-			return endedWith{code: exitUnavailable}
-		}
-		return err
+		return c.runReport(cmd, "/v1/report", query, to)
 	}
 	return cmd
+}
+
+// reportOutput says where a report is written, and how.
+type reportOutput struct{ file, format string }
+
+func (o *reportOutput) addFlags(cmd *cobra.Command) {
+	cmd.Flags().StringVarP(&o.file, "output", "o", "", "write the result to this `FILE`")
+	cmd.Flags().StringVar(&o.format, "format", "", "`FORMAT` of the file or of standard output: csv, xlsx, html, pdf or json")
+}
+
+// runReport fetches a report, prints or saves it, and names its gaps.
+func (c *cli) runReport(cmd *cobra.Command, route string, query url.Values, to reportOutput) error {
+	format := cmp.Or(to.format, query.Get("format"), strings.ToLower(strings.TrimPrefix(filepath.Ext(to.file), ".")))
+	if format == "" && to.file != "" {
+		return usagef(cmd, "--output needs an extension such as .pdf, or --format")
+	}
+	if query.Set("format", cmp.Or(format, "json")); !cmd.Flags().Changed("timeout") {
+		c.timeout = 130 * time.Second // a node gives a report two minutes
+	}
+	content, header, err := c.fetchRoute(cmd.Context(), cmd.Name(), route, query)
+	switch {
+	case err != nil:
+		return err
+	case to.file != "":
+		err = explainFile(cmd.Name(), to.file, os.WriteFile(to.file, content, 0o666))
+	case format == "" && !c.json:
+		err = c.printReport(content, cmd.Name() != "table")
+	case query.Get("format") == "json":
+		err = c.printJSON(json.RawMessage(content))
+	default:
+		_, err = c.out.Write(content)
+	}
+	for _, escaped := range header.Values("Banyan-Incomplete") {
+		problem, _ := url.PathUnescape(escaped)
+		c.note("Incomplete: %s", clean(problem))
+	}
+	if err == nil && header.Get("Banyan-Missing-Nodes") != "0" {
+		return endedWith{code: exitUnavailable}
+	}
+	return err
 }
 
 // fetchRoute returns the response to a GET request.

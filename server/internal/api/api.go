@@ -45,6 +45,7 @@ type API struct {
 	Catalog   rest.Catalog   // set before the API runs
 	Sites     rest.Sites     // likewise
 	Incidents rest.Incidents // likewise
+	Reviews   rest.Reviewer  // likewise
 	Reports   http.Handler   // likewise
 	appender  *dedup.Appender
 }

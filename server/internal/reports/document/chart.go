@@ -22,6 +22,14 @@ type Chart struct {
 	Unit       string   `json:"unit,omitempty"`
 	Categories []string `json:"categories"`
 	Series     []Series `json:"series"`
+	// Marks, from left to right, are drawn in HTML and PDF, except among Bars.
+	Marks []Mark `json:"-"`
+}
+
+// Mark is a named moment in a chart over time.
+type Mark struct {
+	Name string
+	At   float64 // in categories, from the beginning of the first
 }
 
 // Series has a point for each category of its chart.

@@ -21,7 +21,7 @@ const (
 	MaxRows    = 50_000
 	MaxCells   = 500_000
 	maxPDFRows = 10_000
-	maxText    = 2000 // characters of a cell
+	MaxText    = 2000 // characters of a cell
 )
 
 // Document is a titled list of tables, with everything that limits how far they can be trusted.
@@ -74,6 +74,8 @@ type Column struct {
 	Paths bool `json:"-"`
 	// Main says that its numbers get the mark of a row that is Inexact.
 	Main bool `json:"-"`
+	// Prose gives it the width of a PDF page that the other columns leave.
+	Prose bool `json:"-"`
 }
 
 // Row has one cell for each column: nil, string, bool, int64, float64, Percent, time.Duration or
@@ -155,8 +157,8 @@ func durationText(d time.Duration) string {
 // direction overrides.
 func printable(text string) string {
 	runes := []rune(text)
-	if len(runes) > maxText {
-		runes = append(runes[:maxText-1], '…')
+	if len(runes) > MaxText {
+		runes = append(runes[:MaxText-1], '…')
 	}
 	for i, r := range runes {
 		if unicode.IsControl(r) || unicode.In(r, unicode.Zl, unicode.Zp, unicode.Bidi_Control) {

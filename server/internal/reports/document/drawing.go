@@ -131,7 +131,10 @@ func (c Chart) drawBars(d *drawing) {
 }
 
 func (c Chart) drawOverTime(d *drawing) {
-	const top = 2.0
+	top := 2.0
+	if len(c.Marks) > 0 {
+		top += 3 // for their names
+	}
 	ticks, left, widest := c.ticks(), 0.0, 0.0
 	low, high := ticks[0], ticks[len(ticks)-1]
 	y := func(v float64) float64 { return top + (high/2-v/2)/(high/2-low/2)*plotHeight } // halves do not overflow
@@ -179,5 +182,20 @@ func (c Chart) drawOverTime(d *drawing) {
 			d.box(x(i)-size/2, y(*p.Value)-size/2, size, size, palette[j], p.Inexact)
 		}
 	}
+	c.drawMarks(d, left, top, pitch)
 	d.Height = top + plotHeight + 6
+}
+
+// drawMarks ends each name at its line, or further left if the next name is in the way.
+func (c Chart) drawMarks(d *drawing, left, top, pitch float64) {
+	free := chartWidth
+	for _, mark := range slices.Backward(c.Marks) {
+		x := left + mark.At*pitch
+		d.box(x, top-1, 0.2, plotHeight+1, muted, false)
+
+		width := letters(mark.Name) * letterWidth
+		end := max(min(x+1, free), width)
+		d.text(end, top-2, "end", mark.Name)
+		free = end - width - 2
+	}
 }

@@ -1,5 +1,7 @@
 package document
 
+import "slices"
+
 // band is the columns of a table that fit across one page.
 type band struct {
 	table   *Table
@@ -48,6 +50,9 @@ func (p *printer) bands(t *Table) []*band {
 		total += widths[i]
 	}
 	narrowText(t, widths, total-pageWidth)
+	if i := slices.IndexFunc(t.Columns, func(c Column) bool { return c.Prose }); i >= 0 {
+		widths[i] += max(pageWidth-total, 0)
+	}
 	var all []*band
 	for next := 1; len(all) == 0 || next < len(widths); {
 		b, used := &band{t, []int{0}, []float64{widths[0]}, bars}, widths[0]
