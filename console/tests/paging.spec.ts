@@ -67,7 +67,7 @@ test('read the mail on a phone, and acknowledge from its link', async ({ net, br
     await expect(button(page, 'Acknowledge')).toBeInViewport({ ratio: 1 });
     await page.reload(); // now with a session, as a scanner in the user's browser would
     await expect(main).toContainText(/Kiln 2 at berlin.*71.*value > 60.*burner <valve>/is);
-    await expect(main.getByRole('button')).toHaveText(['Acknowledge']);
+    await expect(main.getByRole('button')).toHaveText(['Open incident…', 'Acknowledge']);
     await expect(main.getByRole('region', { name: 'Notifications' })).toContainText(/Raised to phone: delivered/i);
     await look(page, 'alert');
     expect([changes, await isAcknowledged()]).toEqual([[], false]);

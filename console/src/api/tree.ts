@@ -31,6 +31,10 @@ export async function readExisting(paths: string[], name: string, signal?: Abort
 export const children = (path: string, query: Query = {}, signal?: AbortSignal) =>
   api<Page>('GET', at('children', path), { query: { limit: 1000, ...query }, signal });
 
+/** Alerts and incidents are contexts too. They have their own views, so lists of contexts leave them out. */
+export const isListed = ({ kind = '' }: { kind?: string }) =>
+  !['open-alert', 'incident', 'incident-entry'].includes(kind);
+
 export const find = (query: Query, signal?: AbortSignal) => api<Page>('GET', 'find', { query, signal });
 
 export const kinds = async (path: string, signal?: AbortSignal) =>

@@ -2,7 +2,7 @@
 <script lang="ts">
   import { Problem } from '../api/http';
   import { Resource } from '../api/resource.svelte';
-  import { children as list, describe } from '../api/tree';
+  import { children as list, describe, isListed } from '../api/tree';
   import { Faults } from '../device/faults.svelte';
   import { areRows, hasProfile, isDevice, isPlain, PORT_KIND, PORTS } from '../device/layout';
   import { base, segments, within } from '../format/paths';
@@ -36,7 +36,7 @@
       describe(path, signal).catch(absent),
       list(path, { limit: 200 }, signal),
     ]);
-    return { context, below: { ...below, children: below.children.filter((c) => c.kind !== 'open-alert') } };
+    return { context, below: { ...below, children: below.children.filter(isListed) } };
   }, 2000);
 
   const checkNodes = useCheckNodes();

@@ -2,7 +2,7 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import { Resource } from '../api/resource.svelte';
-  import { find } from '../api/tree';
+  import { find, isListed } from '../api/tree';
   import { title as titleOf, within } from '../format/paths';
   import { useSites } from '../state/overview.svelte';
   import Dialog from '../ui/Dialog.svelte';
@@ -56,7 +56,7 @@
   <Loaded from={found}>
     {#snippet children(page)}
       <div class="stack tight">
-        {#each [...offeredSites, ...page.children.filter((c) => c.kind !== 'open-alert')] as one, i (i)}
+        {#each [...offeredSites, ...page.children.filter(isListed)] as one, i (i)}
           <label class="choice">
             <input
               type={single ? 'radio' : 'checkbox'}

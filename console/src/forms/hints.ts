@@ -20,6 +20,8 @@ const OF_SINK = words('data directory address tls username password database tab
 /** Replaces ESSENTIAL for these kinds. */
 const OF_KIND = new Map([
   ['mqtt-broker', words('listen listen_tls profiles')],
+  ['desk', words('preset url token username password project automatic severity')],
+  ['incident-policy', words('severity paths group_by within title owner procedure')],
   ['push', words('profile stale_after offline_after')],
   ['opcua', words('url security server_fingerprint user password profile')],
   ['coap', words('url resources profile psk_identity psk poll_interval')],
@@ -38,7 +40,7 @@ const INTERNAL = words(
 );
 
 export const MULTILINE = words(
-  'ca client_ca push_ca certificate key client_certificate client_key nats-sink:credentials template text body headers script points_yaml widgets formulas file device-profile:source sql:queries secret_macros ' +
+  'ca client_ca push_ca certificate key client_certificate client_key nats-sink:credentials template text body headers script points_yaml widgets formulas file procedure:steps desk:fields desk:resolve_fields device-profile:source sql:queries secret_macros ' +
     'static_configs relabel_configs metric_relabel_configs source_ca prometheus-targets:params prometheus-targets:url',
 );
 export const CODE = words(
@@ -53,6 +55,7 @@ const EXAMPLES = new Map([
   ['formulas', 'power [kW] = sum(values("/devices/*:power"))'],
   ['meter', '/devices/main-meter:energy'],
   ['meter-type:variables', 'energy_today'],
+  ['procedure:steps', 'Stop the pump => set {path}:setpoint 0'],
   ['opcua:url', 'opc.tcp://plc.example.org:4840'],
   ['coap:url', 'coaps://sensor.example.org'],
   ['coap:resources', '/sensors/temp, /battery'],
@@ -132,6 +135,7 @@ export function choices(spec: Pick<FieldSpec, 'name'>, kind = ''): string[] | un
   if (kind.endsWith('-sink') && spec.name === 'start') return words('oldest now');
   if (kind === 'kafka-sink' && spec.name === 'mechanism') return words('scram-sha-512 scram-sha-256 plain');
   if (kind === 'email' && spec.name === 'tls') return words('starttls tls none');
+  if (kind === 'desk' && spec.name === 'preset') return words('servicenow jira zammad redmine');
   if (kind === 'webhook' && spec.name === 'preset') return words('banyan slack teams telegram ntfy pagerduty twilio');
 }
 
@@ -143,6 +147,8 @@ export async function suggestions(name: string, kind: string, site: string): Pro
   if (isReport(kind) && name === 'period')
     return words('24h 7d 30d today yesterday this-week last-week this-month last-month this-year');
   if (kind === 'heartbeat' && name === 'route') return (await names('routes')).map((n) => `/routes/${n}`);
+  if (kind === 'incident-policy' && name === 'group_by') return words('cause site definition');
+  if (name === 'procedure') return (await names('procedures')).map((n) => `/procedures/${n}`);
   if (name === 'roles') return names('roles');
   if (name === 'link' || name === 'links') return names('links');
   if (name === 'timezone') return Intl.supportedValuesOf('timeZone');

@@ -1,5 +1,5 @@
 // Which settings name contexts, and what their patterns match.
-import { describe, find } from '../api/tree';
+import { describe, find, isListed } from '../api/tree';
 import type { FieldSpec } from '../api/types';
 import { join, lineage, segments } from '../format/paths';
 import { splitAddress } from '../history/series';
@@ -71,7 +71,7 @@ export async function match(root: string, pattern: string, kind: string | undefi
   do {
     const page = await find({ path: prefix, kind, after, limit: wild < 0 ? 1 : 1000 }, signal);
     // A mount point or an implied folder is only seen in the paths below it.
-    for (const child of page.children.filter((c) => c.kind !== 'open-alert'))
+    for (const child of page.children.filter(isListed))
       for (const one of kind || name ? [child.path] : ['/', ...lineage(child.path)])
         if (matches(wanted, segments(one))) contexts.add(one);
     after = wild < 0 ? undefined : page.next;

@@ -7,6 +7,7 @@
   import { alerts } from '../state/alerts.svelte';
   import { CheckNodes, provideCheckNodes } from '../state/checks.svelte';
   import { display } from '../state/display.svelte';
+  import { provideIncidents, Unresolved } from '../state/incidents.svelte';
   import { members } from '../state/members.svelte';
   import { overlays } from '../state/overlays.svelte';
   import { provideSites, Sites } from '../state/overview.svelte';
@@ -14,6 +15,7 @@
   import { session } from '../state/session.svelte';
   import Empty from '../ui/Empty.svelte';
   import Icon from '../ui/Icon.svelte';
+  import { onDemand } from '../ui/onDemand';
   import Panel from '../ui/Panel.svelte';
   import Time from '../ui/Time.svelte';
   import AlertDetail from '../views/alerts/AlertDetail.svelte';
@@ -27,7 +29,10 @@
   import { VIEWS } from './views';
   import { holdWall } from './wall';
 
+  const IncidentPage = onDemand(() => import('../views/incidents/IncidentPage.svelte'));
+
   provideSites(new Sites());
+  provideIncidents(new Unresolved());
   provideCheckNodes(new CheckNodes());
   onMount(() => live.start());
   onMount(() => alerts.start());
@@ -41,10 +46,11 @@
   const view = $derived(VIEWS.find((v) => v.id === route.view));
   /** The alert that a notification's link names. */
   const linked = $derived(route.view === 'alert' ? route.params.id : undefined);
+  const incident = $derived(route.view === 'incident' ? route.params.id : undefined);
   const wall = $derived(display.active || Boolean(route.params.wall));
   const context = $derived(route.params.context);
   const alert = $derived(route.params.alert);
-  const heading = $derived(view?.title ?? (linked ? 'Alert' : 'Not found'));
+  const heading = $derived(view?.title ?? (linked ? 'Alert' : incident ? 'Incident' : 'Not found'));
   const prefix = $derived(
     live.lostSince ? 'Disconnected · ' : alerts.unacknowledged.length ? `(${alerts.unacknowledged.length}) ` : '',
   );
@@ -88,7 +94,9 @@
     {#if !wall && !live.lostSince}<QuietBanner />{/if}
     <main>
       <svelte:boundary onerror={crashed}>
-        {#if view}<view.component />{:else if linked}{#key linked}<AlertPage id={linked} />{/key}{:else}<Empty
+        {#if view}<view.component />
+        {:else if incident}{#key incident}<IncidentPage />{/key}
+        {:else if linked}{#key linked}<AlertPage id={linked} />{/key}{:else}<Empty
             icon="search"
             title="There is no such page"
           >

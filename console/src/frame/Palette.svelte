@@ -1,7 +1,7 @@
 <!-- The command palette: views, actions, open alerts, and the contexts of all tiers. -->
 <script lang="ts">
   import { Resource } from '../api/resource.svelte';
-  import { find } from '../api/tree';
+  import { find, isListed } from '../api/tree';
   import type { Child } from '../api/types';
   import { title } from '../format/paths';
   import { alerts } from '../state/alerts.svelte';
@@ -32,7 +32,7 @@
   const options = $derived.by((): Command[] => {
     const fixed = commands(sites.remote.map((s) => s.path)).filter((c) => matches(c.label));
     if (!query) return fixed;
-    const contexts = found.value?.filter((c) => c.kind !== 'open-alert').toSorted((a, b) => rank(b) - rank(a)) ?? [];
+    const contexts = found.value?.filter(isListed).toSorted((a, b) => rank(b) - rank(a)) ?? [];
     return [
       ...fixed,
       ...contexts.slice(0, 8).map((c) => ({

@@ -1,6 +1,7 @@
 <script lang="ts">
   import { toneOf } from '../format/tones';
   import { alerts } from '../state/alerts.svelte';
+  import { useIncidents } from '../state/incidents.svelte';
   import { useSites } from '../state/overview.svelte';
   import { route } from '../state/route.svelte';
   import { session } from '../state/session.svelte';
@@ -10,12 +11,19 @@
   import { offeredViews } from './views';
 
   const sites = useSites();
+  const incidents = useIncidents();
+  const current = $derived(route.view === 'incident' ? 'incidents' : route.view);
   const views = $derived(offeredViews());
   const more = $derived(views.filter((view) => view.group !== 'Operate'));
   const badges = $derived<Record<string, { count: number; tone: string; what: string }>>({
     alerts: {
       count: alerts.unacknowledged.length,
       tone: toneOf(alerts.unacknowledged[0]?.severity ?? ''),
+      what: 'unacknowledged',
+    },
+    incidents: {
+      count: incidents.unacknowledged.length,
+      tone: incidents.problem ? 'unknown' : toneOf(incidents.unacknowledged[0]?.severity ?? ''),
       what: 'unacknowledged',
     },
     network: { count: sites.unreachable.length, tone: 'unknown', what: 'unreachable' },
@@ -31,7 +39,7 @@
       <a
         class={{ 'wide-only': group !== 'Operate' }}
         href={route.to(view.id)}
-        aria-current={route.view === view.id ? 'page' : undefined}
+        aria-current={current === view.id ? 'page' : undefined}
         title="{view.title} (G then {view.key.toUpperCase()})"
       >
         <Icon name={view.id} size={16} /><span class="name">{view.title}</span>
@@ -122,7 +130,7 @@
       border-radius: var(--radius);
       color: var(--text-2);
       font-weight: 500;
-      flex: 1;
+      flex: auto;
       flex-direction: column;
       justify-content: center;
       gap: 2px;

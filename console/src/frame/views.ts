@@ -13,6 +13,7 @@ const Dashboards = onDemand(() => import('../views/dashboards/Dashboards.svelte'
 const Devices = onDemand(() => import('../views/devices/Devices.svelte'));
 const Explore = onDemand(() => import('../views/explore/Explore.svelte'));
 const Fleet = onDemand(() => import('../views/fleet/Fleet.svelte'));
+const Incidents = onDemand(() => import('../views/incidents/Incidents.svelte'));
 const Maintenance = onDemand(() => import('../maintenance/Maintenance.svelte'));
 const Queues = onDemand(() => import('../views/queues/Queues.svelte'));
 const Reports = onDemand(() => import('../views/reports/Reports.svelte'));
@@ -33,6 +34,7 @@ export interface View {
 export const VIEWS: View[] = [
   { id: 'situation', title: 'Situation', key: 's', group: 'Operate', component: Situation },
   { id: 'alerts', title: 'Alerts', key: 'a', group: 'Operate', component: Alerts },
+  { id: 'incidents', title: 'Incidents', key: 'i', group: 'Operate', component: Incidents },
   { id: 'devices', title: 'Devices', key: 'v', group: 'Operate', component: Devices },
   { id: 'dashboards', title: 'Dashboards', key: 'b', group: 'Operate', component: Dashboards },
   { id: 'tree', title: 'Tree', key: 't', group: 'Operate', component: Tree },
@@ -50,5 +52,10 @@ export const VIEWS: View[] = [
   { id: 'admin', title: 'Admin', key: 'd', group: 'Manage', needs: 'configure', component: Admin },
 ];
 
+const NOT_FOR_TENANTS = ['incidents', 'tasks'];
+
 export const offeredViews = () =>
-  VIEWS.filter((view) => (!view.needs || session.canAnywhere(view.needs)) && !(view.id === 'tasks' && session.tenant));
+  VIEWS.filter(
+    (view) =>
+      (!view.needs || session.canAnywhere(view.needs)) && !(NOT_FOR_TENANTS.includes(view.id) && session.tenant),
+  );

@@ -2,7 +2,7 @@
 <script lang="ts">
   import { untrack } from 'svelte';
   import { Resource } from '../api/resource.svelte';
-  import { describe, find } from '../api/tree';
+  import { describe, find, isListed } from '../api/tree';
   import type { Context } from '../api/types';
   import { title } from '../format/paths';
   import { caption } from '../format/words';
@@ -34,7 +34,7 @@
   const found = new Resource(async (signal) => {
     const query = { text: text.trim(), path: root, limit: 200 };
     const page = await find(query.text ? query : { ...query, kind: 'device' }, signal);
-    return { ...page, children: page.children.filter((c) => !['folder', 'open-alert'].includes(c.kind ?? 'folder')) };
+    return { ...page, children: page.children.filter((c) => isListed(c) && (c.kind ?? 'folder') !== 'folder') };
   });
   const path = $derived(opened || found.value?.children[0]?.path);
   const context = new Resource(async (signal) => (path ? describe(path, signal) : null));

@@ -122,6 +122,33 @@ export const SECTIONS: Section[] = [
     kinds: ['route'],
     columns: ['channel', 'severity', 'enabled', 'notifications', 'schedule', 'paths'],
   }),
+  folder('Incidents', 'Incident policies', 'configure', 'Which alerts open an incident, and which belong together.', {
+    folder: '/incident-policies',
+    noun: 'incident policy',
+    icon: 'incidents',
+    kinds: ['incident-policy'],
+    columns: ['enabled', 'severity', 'group_by', 'within', 'procedure', 'problem'],
+  }),
+  folder('Incidents', 'Procedures', 'configure', 'Checklists for incidents. A step can offer a command.', {
+    folder: '/procedures',
+    noun: 'procedure',
+    icon: 'procedure',
+    kinds: ['procedure'],
+    columns: ['steps'],
+  }),
+  folder(
+    'Incidents',
+    'Service desks',
+    'configure',
+    'Where incidents become tickets, whose state and comments come back.',
+    {
+      folder: '/desks',
+      noun: 'service desk',
+      icon: 'desk',
+      kinds: ['desk'],
+      columns: ['state', 'preset', 'tickets', 'failing', 'url', 'detail'],
+    },
+  ),
   folder('Access', 'Users', 'administer', 'Who can sign in to this node.', {
     folder: '/users',
     noun: 'user',

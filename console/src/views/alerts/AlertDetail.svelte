@@ -22,6 +22,7 @@
   import Status from '../../ui/Status.svelte';
   import Time from '../../ui/Time.svelte';
   import Value from '../../ui/Value.svelte';
+  import OfAlert from '../incidents/OfAlert.svelte';
   import ActionDialog from './ActionDialog.svelte';
   import { mayAct, perform, person, stateOf } from './actions';
   import Guidance from './Guidance.svelte';
@@ -101,6 +102,7 @@
           <p>This is the last known state. {capital(alert.unknown_reason ?? '')}</p>
         </div>
       {/if}
+      <OfAlert id={alert.id} {current} />
       {#if reading && reading.type !== 'none'}
         {#await import('./AlertChart.svelte') then { default: AlertChart }}
           {#key alert.id}<AlertChart {alert} {reading} closed={!current} />{/key}

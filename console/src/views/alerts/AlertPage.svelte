@@ -18,6 +18,7 @@
   import Status from '../../ui/Status.svelte';
   import Time from '../../ui/Time.svelte';
   import Value from '../../ui/Value.svelte';
+  import OfAlert from '../incidents/OfAlert.svelte';
   import { mayAct, perform, person, stateOf } from './actions';
   import Guidance from './Guidance.svelte';
   import Notified from './Notified.svelte';
@@ -67,6 +68,7 @@
             <p>This is the last known state. {capital(alert.unknown_reason ?? '')}</p>
           </div>
         {/if}
+        <OfAlert id={alert.id} {current} />
         <dl class="facts">
           <dt>Where</dt>
           <dd>{alert.label || labelOf(alert.path)} at {sites.titleOf(alert.node)}</dd>

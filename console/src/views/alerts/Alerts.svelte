@@ -19,6 +19,8 @@
   import Loaded from '../../ui/Loaded.svelte';
   import { onDemand } from '../../ui/onDemand';
   import { defineAlert } from '../admin/sections';
+  import { mayOpen } from '../incidents/actions';
+  import AlertButtons from '../incidents/AlertButtons.svelte';
   import ActionDialog from './ActionDialog.svelte';
   import { acknowledge, mayAct, person } from './actions';
   import AlertList from './AlertList.svelte';
@@ -170,6 +172,7 @@
             {capital(action)}…
           </button>
         {/each}
+        {#if mayOpen()}<AlertButtons alerts={selection} />{/if}
         <button class="button quiet" onclick={() => checked.clear()}>Clear selection</button>
       {:else}
         {#each [['J K', 'Move'], ['Enter', 'Open'], ['X', 'Select'], ['A', 'Acknowledge'], ['S', 'Shelve'], ['I', 'Assign'], ['C', 'Comment']] as [key, what] (key)}
@@ -192,8 +195,9 @@
   }
   footer {
     flex: none;
-    height: 48px;
-    padding: 0 16px;
+    flex-wrap: wrap;
+    min-height: 48px;
+    padding: 8px 16px;
     border-top: 1px solid var(--line);
   }
   .selecting {

@@ -1,10 +1,12 @@
 <script lang="ts">
   import { isInMaintenance, isParked, isShelved } from '../../api/alerts';
+  import { live } from '../../api/live.svelte';
   import { Resource } from '../../api/resource.svelte';
   import { HOUR, MINUTE } from '../../format/time';
   import { plural } from '../../format/words';
   import { alerts } from '../../state/alerts.svelte';
   import { clock } from '../../state/clock.svelte';
+  import { useIncidents } from '../../state/incidents.svelte';
   import { useSites } from '../../state/overview.svelte';
   import { route } from '../../state/route.svelte';
   import Icon from '../../ui/Icon.svelte';
@@ -18,10 +20,14 @@
   import Tiers from '../network/Tiers.svelte';
   import Calm from './Calm.svelte';
   import Figures from './Figures.svelte';
+  import IncidentsCard from './IncidentsCard.svelte';
   import SiteMap from './SiteMap.svelte';
   import LeftOut from '../alerts/LeftOut.svelte';
 
   const sites = useSites();
+  const incidents = useIncidents();
+  /** No card means no incidents, so it also appears when they cannot be read. */
+  const withIncidents = $derived(incidents.all.length > 0 || (incidents.problem && !live.lostSince));
   const open = $derived(alerts.value?.filter((alert) => !isParked(alert)) ?? []);
   const parked = $derived(
     [
@@ -47,9 +53,10 @@
   }, 10_000);
 </script>
 
-<div class={['situation', { wall: route.params.wall }]}>
+<div class={['situation', { wall: route.params.wall, 'with-incidents': withIncidents }]}>
   <h1 class="unseen">Situation</h1>
   <Figures />
+  {#if withIncidents}<IncidentsCard />{/if}
   <section
     class={['card alerts', { footed: parked.length }]}
     aria-labelledby="open-alerts"
@@ -129,15 +136,18 @@
   .situation {
     display: grid;
     flex: 1;
-    grid-template: auto minmax(280px, 1fr) 238px / minmax(0, 1fr) minmax(0, 1fr);
+    grid-template: var(--top, auto) minmax(280px, 1fr) 238px / minmax(0, 1fr) minmax(0, 1fr);
     gap: 12px;
     min-width: 0;
     overflow: auto;
     padding: 12px;
   }
+  .with-incidents {
+    --top: max-content max-content;
+  }
   /* Nobody scrolls a wall display, so the alerts get the full height. */
   .wall {
-    grid-template-rows: auto minmax(0, 2fr) minmax(0, 1fr);
+    grid-template-rows: var(--top, auto) minmax(0, 2fr) minmax(0, 1fr);
   }
   .wall .alerts {
     grid-row: span 2;

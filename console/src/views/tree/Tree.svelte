@@ -1,7 +1,7 @@
 <script lang="ts">
   import { onMount, untrack } from 'svelte';
   import { Resource } from '../../api/resource.svelte';
-  import { find } from '../../api/tree';
+  import { find, isListed } from '../../api/tree';
   import ContextDetail from '../../context/ContextDetail.svelte';
   import Health from '../../context/Health.svelte';
   import { parent, title } from '../../format/paths';
@@ -37,9 +37,7 @@
       signal,
     );
   }, 5000);
-  const matches = $derived(
-    found.value?.children.filter((c) => c.kind !== 'open-alert').map((child): Row => ({ child, depth: 0 })),
-  );
+  const matches = $derived(found.value?.children.filter(isListed).map((child): Row => ({ child, depth: 0 })));
 
   // A resource runs on a timer, after each change and after a reconnect, which is what the tree needs.
   new Resource(async () => untrack(() => tree.refresh(visible)), 2000);

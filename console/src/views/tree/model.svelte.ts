@@ -1,7 +1,7 @@
 // The part of the tree that has been loaded. It is kept outside deep reactive state, so that
 // 100,000 rows cost one array and not 100,000 proxies.
 import { asProblem, type Problem } from '../../api/http';
-import { children } from '../../api/tree';
+import { children, isListed } from '../../api/tree';
 import type { Child } from '../../api/types';
 import { byTitle } from '../../format/order';
 import { base, lineage, parent } from '../../format/paths';
@@ -12,7 +12,7 @@ const PAGE = 500;
 
 /** What every node has for its own administration. The Network and Admin views show these. */
 const SYSTEM = new Set(
-  'alerts channels checks dashboards device-checks displays events exports fleet links maintenance mounts profiles roles routes rules searches system users'.split(
+  'alerts channels checks dashboards desks device-checks displays events exports fleet incident-policies incidents links maintenance mounts procedures profiles roles routes rules searches system users'.split(
     ' ',
   ),
 );
@@ -55,7 +55,7 @@ export class TreeModel {
         const optional = (name: string) => OPTIONAL.has(name) || (name === 'devices' && occupied);
         for (const row of page.rows) {
           const { path, kind } = row.child;
-          if (kind === 'open-alert' || (isNode && SYSTEM.has(base(path)) && !this.#revealed.includes(path))) continue;
+          if (!isListed({ kind }) || (isNode && SYSTEM.has(base(path)) && !this.#revealed.includes(path))) continue;
           if (isNode && optional(base(path)) && !row.child.parent && !this.#revealed.includes(path)) continue;
           rows.push(row);
           if (this.#expanded.has(path)) walk(path);

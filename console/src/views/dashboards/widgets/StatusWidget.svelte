@@ -1,7 +1,7 @@
 <!-- A tile for each site below a path, or else for each context directly in it. -->
 <script lang="ts">
   import { Resource } from '../../../api/resource.svelte';
-  import { children as list } from '../../../api/tree';
+  import { children as list, isListed } from '../../../api/tree';
   import type { Child } from '../../../api/types';
   import Health from '../../../context/Health.svelte';
   import { join, title, within } from '../../../format/paths';
@@ -34,7 +34,7 @@
           stale: site.stale,
           down: site.down,
         }))
-      : (page.value?.children.filter((child) => child.kind !== 'open-alert') ?? []),
+      : (page.value?.children.filter(isListed) ?? []),
   );
   const problem = $derived(ofSites ? sites.problem : page.problem);
 </script>
