@@ -80,6 +80,7 @@ var withSecrets = map[string][]model.Argument{
 	"prometheus-targets": {textArgument("url", "http://127.0.0.1:1/"), textArgument("source_user", "u"), textArgument("credentials_for", "127.0.0.1"), textArgument("user", "u")},
 
 	"remote-write": {textArgument("url", "http://127.0.0.1:1"), textArgument("username", "u")},
+	"desk":         {textArgument("url", "http://127.0.0.1:1"), textArgument("preset", "servicenow"), {Name: "enabled", Value: model.Bool(false)}},
 	"oidc":         {textArgument("issuer", "http://127.0.0.1:1"), textArgument("client_id", "c"), textArgument("redirect_url", "http://127.0.0.1:1/")},
 
 	"fleet-assignment": {textArgument("sites", "/sites/*"), textArgument("file", "contexts: {/a: {kind: folder}}")},
@@ -190,6 +191,8 @@ func (r *running) giveSecrets(t *testing.T, found canaries) {
 			path = model.MustPath("/users/canary")
 		case kind == "remote-write":
 			path = model.MustPath("/history/canary")
+		case kind == "desk":
+			path = model.MustPath("/desks/canary")
 		case strings.HasSuffix(kind, "-sink"):
 			path = model.MustPath("/sinks/" + kind)
 		case kind == "oidc":

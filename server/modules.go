@@ -25,6 +25,7 @@ import (
 	"banyan/server/internal/controller"
 	"banyan/server/internal/correlation"
 	"banyan/server/internal/dashboards"
+	"banyan/server/internal/desks"
 	"banyan/server/internal/devicehub"
 	"banyan/server/internal/displays"
 	"banyan/server/internal/federation"
@@ -37,6 +38,7 @@ import (
 	"banyan/server/internal/models"
 	"banyan/server/internal/notify"
 	"banyan/server/internal/notify/explanation"
+	"banyan/server/internal/notify/pagerduty"
 	"banyan/server/internal/oncall"
 	"banyan/server/internal/outage"
 	"banyan/server/internal/proxies"
@@ -128,6 +130,8 @@ func (n *Node) list() []controller.Module {
 		onCall.Module(), // after notify, which must know a channel before users are reached through it
 		reporter.Module(),
 		incidentService.Module(),
+		desks.Module(desks.Config{Env: n.env(), Decider: n.router.Decider, Incidents: incidentService}),
+		pagerduty.Module(pagerduty.Config{Env: n.env(), Router: n.router, Alerts: n.alerts}),
 		dashboards.Module(dashboards.Config{CheckQuery: n.query.Check}),
 		queues.Module(n.env()),
 		n.status.Module(),

@@ -43,6 +43,7 @@ var matrixKinds = map[string]matrixEntry{
 	"alertmanager":   madeIn("/channels", "url=http://{inbox}"),
 	"email":          madeIn("/channels", "server={closed}", "tls=none", "from=a@example.com", "to=b@example.com"),
 	"xmpp":           madeIn("/channels", "server={closed}", "username=a@example.com", "password=x", "to=b@example.com"),
+	"desk":           {only: "only a local administrator can create one; TestDeskActsWithItsAuthorsAndItsCallersRights has it"},
 
 	"incidents":       {at: "/incidents"},
 	"incident":        {at: "/incidents/{incident}"},

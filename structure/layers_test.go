@@ -40,6 +40,8 @@ var folders = []folder{
 
 	{name: "internal/porttest", layer: 1, shared: true,
 		above: "the tests of fault open no port"},
+	{name: "internal/desktest", layer: 1, shared: true,
+		above: "the tests of fault need no service desk"},
 	{name: "internal/seedtest", layer: 1, shared: true,
 		above: "the tests of fault are not randomized"},
 	{name: "internal/waittest", layer: 1, shared: true,

@@ -16,7 +16,7 @@ const modulesFolder = "server/internal/"
 // module that is not listed may import all of them, and only server imports it. List a module when
 // another one needs it.
 var modules = strings.Fields(`
-	config subjects controller tags tenancy authors audit auth references meterscope router eventlog search leftout devicehub correlation backups
+	config subjects controller jsonapi tags tenancy authors audit auth references meterscope router eventlog search leftout devicehub correlation backups
 	links replication offsite enrolment federation withdrawal history query
 	checks alerts storedprofiles fleet status oncall notify reports incidents browser
 	tasks topology cluster api system`)

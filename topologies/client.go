@@ -36,6 +36,8 @@ type Client struct {
 	History apiv1connect.HistoryServiceClient
 	Queries apiv1connect.QueryServiceClient
 
+	Incidents apiv1connect.IncidentServiceClient
+
 	name  string
 	url   string
 	http  *http.Client
@@ -63,6 +65,7 @@ func newClient(name, address string, ca []byte, dial dialer) (*Client, error) {
 	c.Node = apiv1connect.NewNodeServiceClient(c.http, c.url, limit)
 	c.History = apiv1connect.NewHistoryServiceClient(c.http, c.url, limit)
 	c.Queries = apiv1connect.NewQueryServiceClient(c.http, c.url, limit)
+	c.Incidents = apiv1connect.NewIncidentServiceClient(c.http, c.url, limit)
 	return c, nil
 }
 

@@ -33,7 +33,7 @@ characters are enough if they are unique.`,
 	cmd.Flags().StringVar(&q.State, "state", "", "only incidents in this `STATE`, or all")
 	cmd.Flags().StringVar(&q.Path, "path", "", "only incidents that live, or have an alert, at or below this `PATH`")
 	c.sortable(cmd)
-	cmd.AddCommand(newIncidentsOpen(c), newIncidentsShow(c), newIncidentsReview(c))
+	cmd.AddCommand(newIncidentsOpen(c), newIncidentsShow(c), newIncidentsReview(c), newIncidentsTicket(c))
 	for _, action := range incidentActions {
 		cmd.AddCommand(action.command(c))
 	}

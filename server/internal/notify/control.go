@@ -13,6 +13,7 @@ import (
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/notify/message"
+	"banyan/server/internal/notify/pagerduty"
 	"banyan/server/internal/oncall"
 	"banyan/server/internal/tenancy"
 	"banyan/tree"
@@ -41,7 +42,7 @@ func (c channels) Check(ctx context.Context, p *controller.Proposal) error {
 	if err != nil {
 		return err
 	}
-	return ch.checkTemplates()
+	return cmp.Or(ch.checkTemplates(), pagerduty.Check(p, get))
 }
 
 // proposed returns the settings as they would be after a proposal, with the secrets that it keeps.

@@ -238,7 +238,7 @@ func (s *Service) publishValues(b *bound, now time.Time, values ...model.Value) 
 		return
 	}
 	c, there := s.cfg.Tree.Lookup(b.context.Path)
-	if !there || c.ID != b.context.ID || int(c.Slots.Count) != len(values) {
+	if !there || c.ID != b.context.ID || int(c.Slots.Count) < len(values) {
 		return // it has just been removed
 	}
 	var batch tree.Batch

@@ -11,6 +11,7 @@ import (
 	"banyan/server/internal/authors"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/notify/inbound"
+	"banyan/server/internal/notify/pagerduty"
 	"banyan/server/internal/oncall"
 	"banyan/server/internal/router"
 	"banyan/server/internal/tenancy"
@@ -69,11 +70,11 @@ func New(cfg Config) *Service {
 // Module describes the module to the node.
 func (s *Service) Module() controller.Module {
 	channelsPath, routesPath := model.MustPath("/channels"), model.MustPath("/routes")
-	channel := controller.Kind{Controller: channels{service: s}, Folder: channelsPath, Shows: map[string]bool{functionPreview: true, functionDeliveries: true}}
+	channel := controller.Kind{Controller: channels{service: s}, Folder: channelsPath, Implied: authors.Implied, Shows: map[string]bool{functionPreview: true, functionDeliveries: true}}
 	return controller.Module{
 		Name: "notify",
 		Kinds: []controller.Declaration{
-			{Schema: webhookSchema, Kind: channel}, {Schema: emailSchema, Kind: channel}, {Schema: alertmanagerSchema, Kind: channel},
+			{Schema: pagerduty.Extend(webhookSchema), Kind: channel}, {Schema: emailSchema, Kind: channel}, {Schema: alertmanagerSchema, Kind: channel},
 			{Schema: xmppSchema, Kind: channel},
 			{Schema: heartbeatSchema, Kind: controller.Kind{Controller: heartbeats{service: s}, Folder: channelsPath}},
 			{Schema: routeSchema, Kind: controller.Kind{Controller: routes{service: s}, Folder: routesPath, Implied: authors.Implied, Shows: map[string]bool{functionCheck: true, functionTest: true}}},

@@ -35,7 +35,7 @@ const (
 
 var serviceKinds = map[string]bool{
 	"mount": true, "rule": true, "processor": true, "route": true, "webhook": true, "email": true, "alertmanager": true,
-	"xmpp": true, "heartbeat": true, "tenant": true, "tenant-probe": true,
+	"xmpp": true, "heartbeat": true, "tenant": true, "tenant-probe": true, "desk": true,
 }
 
 // roleOf goes by the schema, because a mounted context may be of a driver that this node lacks.

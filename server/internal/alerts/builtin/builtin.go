@@ -135,6 +135,15 @@ var Definitions = map[string]map[string]model.Value{
 		"severity": model.String("critical"), "message": model.String("nobody is on call for {path}: {value}"),
 		"delay": model.Duration(10 * time.Second), "close_after": model.Duration(0),
 	},
+	"desk-failing": {
+		"watch": model.String("/desks/*:state"), "when": model.String(`value == "failing" && kind == "desk"`),
+		"severity": model.String("error"), "message": model.String("the desk {path} does not work: {vars.detail}"),
+		"delay": model.Duration(5 * time.Minute), "close_after": model.Duration(0),
+	},
+	"pagerduty-failing": {
+		"watch": model.String("/**:api_problem"), "when": model.String(`kind == "webhook" && value != ""`),
+		"message": model.String("{path} gets no acknowledgements from PagerDuty: {value}"), "delay": model.Duration(5 * time.Minute), "close_after": model.Duration(0),
+	},
 	"author-lost": {
 		"watch": model.String("/**:author_problem"), "when": model.String(`value != ""`),
 		"message": model.String("{path} does not work: {value}"), "delay": model.Duration(time.Minute), "close_after": model.Duration(0),

@@ -1,0 +1,202 @@
+package desktest
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+func (d *Desk) redmine() {
+	d.header, d.credential = "X-Redmine-API-Key", Token
+	d.Statuses = []string{"New", "In Progress", "Resolved", "Rejected"}
+	priorities := []string{"Low", "Normal", "High", "Urgent"}
+	listed := func(names []string) (list []object) {
+		for i, name := range names {
+			list = append(list, object{"id": i + 1, "name": name})
+		}
+		return list
+	}
+	named := func(names []string, id string) string { return append([]string{""}, names...)[number(id)] }
+	show := func(t *Ticket) object {
+		journals := t.comments(func(id int, c Comment) object {
+			return object{"id": id, "user": object{"name": c.Author}, "notes": strings.ReplaceAll(c.Text, "\n", "\r\n"), "created_on": commentTime}
+		})
+		return object{"id": t.ID, "subject": t.Title, "status": object{"name": t.Status}, "assigned_to": object{"name": t.Assignee}, "journals": journals}
+	}
+
+	d.constant("/users/current.json", object{})
+	d.constant("/projects/"+Project+".json", object{})
+	d.constant("/issue_statuses.json", object{"issue_statuses": listed(d.Statuses)})
+	d.constant("/enumerations/issue_priorities.json", object{"issue_priorities": listed(priorities)})
+	d.handle("GET /issues.json", "search", func(c call) any {
+		found := d.search(show, func(t *Ticket) bool { return strings.Contains(t.Title, c.FormValue("subject")[1:]) })
+		return object{"issues": page(found, number(c.FormValue("offset")), shortPage), "total_count": len(found)}
+	})
+	d.handle("POST /issues.json", "create", func(c call) any {
+		return object{"issue": show(d.add(&Ticket{
+			Title: c.text("issue", "subject"), Text: c.text("issue", "description"),
+			Priority: named(priorities, c.text("issue", "priority_id")), Fields: c.body["issue"].(object),
+		}))}
+	})
+	d.handle("GET /issues/{id}", "read", func(c call) any { return object{"issue": show(c.ticket)} })
+	d.handle("PUT /issues/{id}", "write", func(c call) any {
+		d.change(c.ticket, named(d.Statuses, c.text("issue", "status_id")), named(priorities, c.text("issue", "priority_id")), c.text("issue", "notes"))
+		return nil
+	})
+}
+
+func (d *Desk) jira(search string) {
+	const api = "/rest/api/2"
+	d.header, d.credential = "Authorization", "Bearer "+Token
+	d.Statuses = []string{"Open", "Work in progress", "Completed", "Canceled"}
+	show := func(t *Ticket) object {
+		category := []string{"new", "indeterminate", "done", "done"}[slices.Index(d.Statuses, t.Status)]
+		fields := object{"labels": []string{t.Reference}, "status": object{"name": t.Status, "statusCategory": object{"key": category}}, "assignee": nil}
+		if t.Assignee != "" {
+			fields["assignee"] = object{"displayName": t.Assignee}
+		}
+		return object{"id": strconv.Itoa(t.ID), "key": fmt.Sprint("OPS-", t.ID), "fields": fields}
+	}
+
+	d.constant(api+"/myself", object{})
+	d.constant(api+"/project/"+Project, object{})
+	d.handle("GET "+api+search, "search", func(c call) any {
+		return object{"issues": d.search(show, func(t *Ticket) bool { return strings.HasPrefix(c.FormValue("jql"), `labels = "`+t.Reference+`"`) })}
+	})
+	d.handle("POST "+api+"/issue", "create", func(c call) any {
+		if c.text("fields", "project", "key") != Project || c.text("fields", "issuetype", "name") == "" {
+			return refusal{http.StatusBadRequest, "project and issuetype are required"}
+		}
+		return show(d.add(&Ticket{
+			Title: c.text("fields", "summary"), Text: c.text("fields", "description"), Reference: strings.Trim(c.text("fields", "labels"), "[]"),
+			Priority: c.text("fields", "priority", "name"), Fields: c.body["fields"].(object),
+		}))
+	})
+	d.handle("GET "+api+"/issue/{id}", "read", func(c call) any { return show(c.ticket) })
+	d.handle("PUT "+api+"/issue/{id}", "write", func(c call) any {
+		d.change(c.ticket, "", c.text("fields", "priority", "name"), "")
+		return nil
+	})
+
+	d.handle("GET "+api+"/issue/{id}/comment", "read", func(c call) any {
+		all := c.ticket.comments(func(id int, c Comment) object {
+			return object{"id": strconv.Itoa(id), "author": object{"displayName": c.Author}, "body": c.Text, "created": commentTime.Format("2006-01-02T15:04:05.000-0700")}
+		})
+		return object{"comments": page(all, number(c.FormValue("startAt")), shortPage), "total": len(all)}
+	})
+	d.handle("POST "+api+"/issue/{id}/comment", "write", func(c call) any {
+		d.change(c.ticket, "", "", c.text("body"))
+		return object{}
+	})
+
+	d.handle("GET "+api+"/issue/{id}/transitions", "read", func(call) any {
+		var offered []object
+		for i, status := range d.Statuses {
+			offered = append(offered, object{"id": strconv.Itoa(i), "name": "Move", "to": object{"name": status}})
+		}
+		return object{"transitions": offered}
+	})
+	d.handle("POST "+api+"/issue/{id}/transitions", "write", func(c call) any {
+		d.change(c.ticket, d.Statuses[number(c.text("transition", "id"))], "", "")
+		return nil
+	})
+}
+
+func (d *Desk) serviceNow() {
+	const table = "/api/now/table/incident"
+	d.header, d.credential = "x-sn-apikey", Token
+	d.Statuses = []string{"1", "2", "6", "8"}
+	labels := map[string]string{"1": "New", "2": "In Progress", "6": "Resolved", "8": "Canceled"}
+	field := func(value any, display string) object {
+		return object{"value": fmt.Sprint(value), "display_value": display}
+	}
+	show := func(t *Ticket) object {
+		return object{
+			"sys_id": field(t.ID, ""), "number": field(fmt.Sprintf("INC%07d", t.ID), ""), "correlation_id": field(t.Reference, ""),
+			"state": field(t.Status, labels[t.Status]), "assigned_to": field("", t.Assignee),
+		}
+	}
+	paged := func(c call, all []object) any {
+		return object{"result": page(all, number(c.FormValue("sysparm_offset")), number(c.FormValue("sysparm_limit")))}
+	}
+
+	d.handle("GET "+table, "search", func(c call) any {
+		return paged(c, d.search(show, func(t *Ticket) bool {
+			return strings.HasPrefix(c.FormValue("sysparm_query"), "correlation_id="+t.Reference+"^")
+		}))
+	})
+	d.handle("POST "+table, "create", func(c call) any {
+		return object{"result": show(d.add(&Ticket{
+			Title: c.text("short_description"), Text: c.text("description"), Reference: c.text("correlation_id"), Priority: c.text("urgency"), Fields: c.body,
+		}))}
+	})
+	d.handle("GET "+table+"/{id}", "read", func(c call) any { return object{"result": show(c.ticket)} })
+	d.handle("PATCH "+table+"/{id}", "write", func(c call) any {
+		if c.text("state") == "6" && c.text("close_code") == "" {
+			return refusal{http.StatusForbidden, "a data policy requires close_code"}
+		}
+		d.change(c.ticket, c.text("state"), c.text("urgency"), c.text("work_notes"))
+		return object{"result": show(c.ticket)}
+	})
+	d.handle("GET /api/now/table/sys_journal_field", "read", func(c call) any {
+		t := cmp.Or(d.ticket(strings.TrimPrefix(c.FormValue("sysparm_query"), "element_id=")), &Ticket{})
+		return paged(c, t.comments(func(id int, c Comment) object {
+			return object{
+				"sys_id": field(id, ""), "element_id": field(t.ID, ""), "value": field(c.Text, ""),
+				"sys_created_by": field(c.Author, ""), "sys_created_on": field(commentTime.Format(time.DateTime), "01/01/2000"),
+			}
+		}))
+	})
+}
+
+func (d *Desk) zammad() {
+	const api = "/api/v1"
+	d.header, d.credential = "Authorization", "Token token="+Token
+	d.Statuses = []string{"open", "open", "closed", "closed"}
+	show := func(t *Ticket) object {
+		return object{"id": t.ID, "number": strconv.Itoa(71000 + t.ID), "title": t.Title, "state": t.Status, "owner": cmp.Or(t.Assignee, "-")}
+	}
+
+	d.constant(api+"/users/me", object{"id": 3})
+	d.handle("GET "+api+"/tickets/search", "search", func(c call) any {
+		found := d.search(show, func(t *Ticket) bool {
+			return strings.Contains(fmt.Sprint(t.Title, t.Text, t.Comments), c.FormValue("query"))
+		})
+		return page(found, (number(c.FormValue("page"))-1)*shortPage, shortPage)
+	})
+	d.handle("POST "+api+"/tickets", "create", func(c call) any {
+		if c.text("group") != Project || c.text("customer_id") == "" {
+			return refusal{http.StatusUnprocessableEntity, "group and customer are required"}
+		}
+		return show(d.add(&Ticket{Title: c.text("title"), Text: c.text("article", "body"), Priority: c.text("priority"), Fields: c.body}))
+	})
+	d.handle("GET "+api+"/tickets/{id}", "read", func(c call) any { return show(c.ticket) })
+	d.handle("PUT "+api+"/tickets/{id}", "write", func(c call) any {
+		d.change(c.ticket, c.text("state"), c.text("priority"), "")
+		return show(c.ticket)
+	})
+
+	d.handle("GET "+api+"/ticket_articles/by_ticket/{id}", "read", func(c call) any {
+		article := func(id int, c Comment) object {
+			a := object{"id": id, "from": c.Author, "sender": "Agent", "body": c.Text, "content_type": "text/plain", "created_at": commentTime}
+			if c.Author != Account {
+				a["content_type"] = "text/html"
+				a["body"] = "<div>" + strings.NewReplacer("&", "&amp;", "<", "&lt;", "\n", "<br>").Replace(c.Text) + "</div>"
+			}
+			return a
+		}
+		return append([]object{article(0, Comment{Account, c.ticket.Text})}, c.ticket.comments(article)...)
+	})
+	d.handle("POST "+api+"/ticket_articles", "write", func(c call) any {
+		t := d.ticket(c.text("ticket_id"))
+		if t == nil || c.text("content_type") != "text/plain" {
+			return refusal{http.StatusUnprocessableEntity, "expected a ticket and plain text"}
+		}
+		d.change(t, "", "", c.text("body"))
+		return object{}
+	})
+}

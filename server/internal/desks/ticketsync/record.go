@@ -1,0 +1,159 @@
+package ticketsync
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"banyan/model"
+	"banyan/proto/apiv1"
+)
+
+// Keys in the Store. The prefixes are followed by a reference.
+const (
+	recordPrefix = "ticket/"
+	takePrefix   = "take/" // a user's request that the loop has not read yet
+	startKey     = "start"
+)
+
+// digest is a short hash in hexadecimal.
+func digest(size int, parts ...string) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", parts))
+	return hex.EncodeToString(sum[:size])
+}
+
+// referenceOf is the word by which an incident's ticket is found. It covers the node's ID, so a site
+// that copies another's incident ID gets another ticket.
+func referenceOf(in *apiv1.Incident) string { return "banyan" + digest(12, in.GetNodeId(), in.GetId()) }
+
+// write is what is known of the last request that must not be repeated: a creation or a comment.
+type write string
+
+const (
+	writeSettled  write = ""
+	writeUnknown  write = "unknown"  // it may still appear
+	writeAccepted write = "accepted" // the desk has confirmed a comment, but has not shown it
+)
+
+// record is the durable state of one ticket.
+type record struct {
+	Address string `json:"address"`
+	Wanted  bool   `json:"wanted,omitempty"` // it was selected or handed over, so a ticket may be created
+	ID      string `json:"id,omitempty"`     // at the desk
+	Write   write  `json:"write,omitempty"`
+	Gone    bool   `json:"gone,omitempty"` // the desk no longer has it
+
+	Sent     map[string]model.Time `json:"sent,omitempty"`     // by incident, when the last entry that was sent had arrived
+	Received []string              `json:"received,omitempty"` // digests of comments
+
+	// The ticket as the incident last reflected it.
+	DeskState string `json:"desk_state,omitempty"`
+	Assignee  string `json:"assignee,omitempty"`
+
+	// The incident as the ticket last reflected it.
+	State    string     `json:"state,omitempty"`
+	Priority string     `json:"priority,omitempty"`
+	Reopened uint32     `json:"reopened,omitempty"`
+	Seen     model.Time `json:"seen,omitzero"`
+
+	// Reported is how many changes of state by desks the timeline has once it shows ours. Until
+	// then this node's copy of the incident is too old to set the ticket's status by.
+	Reported   int        `json:"reported,omitempty"`
+	ReportedAt model.Time `json:"reported_at,omitzero"`
+
+	Missing model.Time `json:"missing,omitzero"` // since when the incident is not visible
+}
+
+// tracked is a record with its schedule.
+type tracked struct {
+	record
+	reference string
+	stored    []byte
+
+	version   string    // of the incident at the last exchange
+	due       time.Time // of the next exchange
+	settles   time.Time // when an unknown write must have appeared
+	unknown   error     // the failure that is being waited out, if this process saw it
+	commented time.Time
+	failures  int
+	problem   string
+	shown     *apiv1.IncidentTicket // what the incident was last told
+}
+
+// track returns the state of a ticket, which may be new.
+func (s *Syncer) track(reference string) *tracked {
+	if s.tickets[reference] == nil {
+		s.tickets[reference] = &tracked{reference: reference, record: record{Address: s.Address}}
+	}
+	return s.tickets[reference]
+}
+
+// doubt notes that another process may have a request under way.
+func (s *Syncer) doubt(t *tracked) {
+	t.Write = writeUnknown
+	t.settles = time.Now().Add(s.Timeout + s.SearchLag)
+}
+
+func (s *Syncer) load(ctx context.Context) error {
+	stored, err := s.Store.List(ctx, recordPrefix)
+	if err != nil {
+		return err
+	}
+
+	for reference, value := range stored {
+		t := s.track(reference)
+		t.stored = value
+		if json.Unmarshal(value, &t.record) != nil || t.Address != s.Address {
+			// If it is still the same desk, the search and the marks in the comments restore the rest.
+			t.record = record{Address: s.Address, Wanted: t.Wanted && t.State != stateResolved, Write: writeUnknown}
+		}
+		if t.Write == writeUnknown {
+			s.doubt(t)
+		}
+		if t.State == stateResolved {
+			t.due = time.Now() // after the others
+		}
+	}
+	return s.loadStart(ctx)
+}
+
+// save commits a record if it has changed.
+func (s *Syncer) save(ctx context.Context, t *tracked) error {
+	encoded, err := json.Marshal(t.record)
+	if err != nil || bytes.Equal(encoded, t.stored) {
+		return err
+	}
+
+	t.stored = nil // a failed commit may have been applied
+	if err := s.Store.Put(ctx, recordPrefix+t.reference, encoded); err != nil {
+		return fmt.Errorf("storing the ticket's state: %w", err)
+	}
+	t.stored = encoded
+	return nil
+}
+
+// forgetMissing deletes the records of incidents that have long been invisible. A short absence can
+// be a mount that is loading, or a mistake in the author's rights.
+func (s *Syncer) forgetMissing(ctx context.Context, visible map[string]*apiv1.Incident) error {
+	for reference, t := range s.tickets {
+		switch {
+		case visible[reference] != nil:
+			t.Missing = 0
+		case t.Missing == 0:
+			t.Missing = model.TimeOf(s.Now())
+			if err := s.save(ctx, t); err != nil {
+				return err
+			}
+		case s.Now().Sub(t.Missing.Std()) > watchResolved:
+			if err := s.Store.Delete(ctx, recordPrefix+reference); err != nil {
+				return err
+			}
+			delete(s.tickets, reference)
+		}
+	}
+	return nil
+}
