@@ -11,7 +11,7 @@ const words = (text: string) => text.split(' ');
 /** Settings that are shown first, in this order. The others are folded away when adding. */
 const ESSENTIAL = words(
   'sites file profiles address host url broker server listen path program profile preset version community formulas watch query when warning_at critical_at direction hysteresis clear channel severity ' +
-    'message paths related from until to tls username password roles rules links link right count window points poll_interval',
+    'message paths related from until to personal tls username password roles rules links link right count window points poll_interval',
 );
 
 const OF_PROVIDER = words('issuer client_id client_secret redirect_url groups');
@@ -31,12 +31,13 @@ const OF_KIND = new Map([
   ['meter-type', words('paths variables meter_type interval reset_time timezone')],
   ['amqp', words('url queue user password store_as')],
   ['heartbeat', words('url secret_url channel route interval')],
-  ['xmpp', words('username password to rooms server')],
+  ['xmpp', words('username password to rooms personal server')],
+  ['rota', words('users shift start timezone')],
 ]);
 
 /** Settings that the node writes itself. */
 const INTERNAL = words(
-  'renewed author principal builtin roots hash invitation invitation_attempt peer_epoch peer_restores peer_left peer_members',
+  'renewed author principal builtin roots hash invitation invitation_attempt peer_epoch peer_restores peer_left peer_members rota:overrides',
 );
 
 export const MULTILINE = words(
@@ -105,7 +106,7 @@ export function placeholder(spec: FieldSpec, kind: string): string {
 }
 
 export function arrange<T extends FieldSpec>(specs: T[], kind = ''): { first: T[]; rest: T[] } {
-  const shown = specs.filter((s) => !INTERNAL.includes(s.name));
+  const shown = specs.filter((s) => !INTERNAL.includes(s.name) && !INTERNAL.includes(`${kind}:${s.name}`));
   // The few settings of a report are all essential, and in a useful order.
   if (['format', 'schedule'].every((name) => shown.some((s) => s.name === name))) return { first: shown, rest: [] };
   const has = (name: string) => specs.some((s) => s.name === name);

@@ -14,9 +14,12 @@ export interface Naming {
   /** Whether it names variables, as PATH:NAME. */
   variables?: boolean;
   patterns?: boolean;
+  /** Whether a choice is added as a step of an escalation. */
+  steps?: boolean;
 }
 
 const CHANNELS = 'email,webhook,xmpp,alertmanager';
+const TARGETS = `${CHANNELS},rota,user`;
 /** The kinds whose `paths` are in the tree. Those of a log file, for one, are not. */
 const WITH_PATHS = /^(maintenance|route|export|table|meter-type|remote-write|history-.*|.*-sink|.*-report)$/;
 
@@ -27,8 +30,9 @@ export function namingOf({ name }: FieldSpec, kind: string): Naming | undefined 
     ['alert:watch', { noun: 'variables', variables: true, patterns: true }],
     ['meter-change:meter', { noun: 'a variable', variables: true, single: true }],
     ['route:definitions', { noun: 'alert definitions', kind: 'alert', patterns: true }],
-    ['route:channel', { noun: 'channels', kind: CHANNELS }],
-    ['route:fallback', { noun: 'a channel', kind: CHANNELS, single: true }],
+    ['route:channel', { noun: 'channels, rotas or users', kind: TARGETS }],
+    ['route:escalate', { noun: 'the next step', kind: TARGETS, single: true, steps: true }],
+    ['route:fallback', { noun: 'a channel, rota or user', kind: TARGETS, single: true }],
     ['heartbeat:channel', { noun: 'a channel', kind: CHANNELS, single: true }],
     ['heartbeat:route', { noun: 'a route', kind: 'route', single: true }],
   ]).get(`${kind}:${name}`);

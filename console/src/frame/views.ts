@@ -15,6 +15,7 @@ const Explore = onDemand(() => import('../views/explore/Explore.svelte'));
 const Fleet = onDemand(() => import('../views/fleet/Fleet.svelte'));
 const Incidents = onDemand(() => import('../views/incidents/Incidents.svelte'));
 const Maintenance = onDemand(() => import('../maintenance/Maintenance.svelte'));
+const OnCall = onDemand(() => import('../views/oncall/OnCall.svelte'));
 const Queues = onDemand(() => import('../views/queues/Queues.svelte'));
 const Reports = onDemand(() => import('../views/reports/Reports.svelte'));
 const Tasks = onDemand(() => import('../views/tasks/Tasks.svelte'));
@@ -45,6 +46,7 @@ export const VIEWS: View[] = [
 
   { id: 'network', title: 'Network', key: 'n', group: 'Manage', component: Network },
   { id: 'maintenance', title: 'Maintenance', key: 'm', group: 'Manage', component: Maintenance },
+  { id: 'oncall', title: 'On-call', key: 'o', group: 'Manage', component: OnCall },
   { id: 'queues', title: 'Queues', key: 'q', group: 'Manage', component: Queues },
   { id: 'fleet', title: 'Fleet', key: 'f', group: 'Manage', needs: 'configure', component: Fleet },
   { id: 'tasks', title: 'Tasks', key: 'k', group: 'Manage', needs: 'operate', component: Tasks },
@@ -52,7 +54,7 @@ export const VIEWS: View[] = [
   { id: 'admin', title: 'Admin', key: 'd', group: 'Manage', needs: 'configure', component: Admin },
 ];
 
-const NOT_FOR_TENANTS = ['incidents', 'tasks'];
+const NOT_FOR_TENANTS = ['incidents', 'oncall', 'tasks'];
 
 export const offeredViews = () =>
   VIEWS.filter(

@@ -122,6 +122,13 @@ export const SECTIONS: Section[] = [
     kinds: ['route'],
     columns: ['channel', 'severity', 'enabled', 'notifications', 'schedule', 'paths'],
   }),
+  folder('Notifications', 'Rotas', 'configure', 'Who is on call when. The view On-call has their calendars.', {
+    folder: '/rotas',
+    noun: 'rota',
+    icon: 'oncall',
+    kinds: ['rota'],
+    columns: ['on_call', 'until', 'users', 'timezone', 'problem'],
+  }),
   folder('Incidents', 'Incident policies', 'configure', 'Which alerts open an incident, and which belong together.', {
     folder: '/incident-policies',
     noun: 'incident policy',

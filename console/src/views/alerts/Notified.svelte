@@ -54,10 +54,15 @@
 
 {#snippet deliveries(list: AlertDelivery[])}
   {#each list as delivery, i (i)}
+    {const [prefix = '', user] = $derived(/^to ([^\s:]+(?: \(on call for \S+\))?): /.exec(delivery.detail ?? '') ?? [])}
     <div class="line">
       <div class="grow wrap">
-        {capital(delivery.event)} to {@render link(delivery.channel)}{delivery.fallback ? ' as fallback' : ''}: {delivery.outcome}
-        {#if delivery.detail && delivery.outcome !== 'delivered'}<p class="soft">{delivery.detail}</p>{/if}
+        {capital(delivery.event)} to {user ? `${user} through ` : ''}{@render link(delivery.channel)}{delivery.fallback
+          ? ' as fallback'
+          : ''}: {delivery.outcome}
+        {#if delivery.detail && delivery.outcome !== 'delivered'}<p class="soft">
+            {delivery.detail.slice(prefix.length)}
+          </p>{/if}
       </div>
       <span class="muted small"><Time at={delivery.time} /></span>
     </div>

@@ -18,7 +18,7 @@ const SYSTEM = new Set(
 );
 
 /** Built-in folders that are worth a row only once something is in them. */
-const OPTIONAL = new Set(['models', 'queues', 'reports', 'sinks', 'tasks']);
+const OPTIONAL = new Set(['models', 'queues', 'reports', 'rotas', 'sinks', 'tasks']);
 
 export interface Row {
   child: Child;
