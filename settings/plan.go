@@ -266,6 +266,8 @@ func (p *planner) settings(w *wanted, present *Context, kind *Kind, e *Edit) {
 			}
 		} else if present != nil && holdsOutside(present.value(s)) {
 			continue // an exported file lacks it, and the caller could not set it again
+		} else if kind.Name == kindUser && (name == "quiet_hours" || name == "timezone") {
+			continue // users set these themselves
 		}
 		p.compare(present, s, v, e)
 	}

@@ -64,7 +64,7 @@ var schema = model.Schema{
 		option(settingLayers, model.TableValue(&model.Table{Columns: textColumns(layerFields...)}),
 			"Further rotations, each of which wins over those before it during its hours. holidays is off, all-day, only or empty."),
 		option(settingHolidays, model.String(""), "Dates for the holiday rules of layers, like 2030-04-19, or 12-25 for every year, separated by commas."),
-		{Name: settingOverrides, Type: model.TypeTable, Default: model.TableValue(&model.Table{Columns: overrideColumns}),
+		{Name: settingOverrides, Type: model.TypeTable, Right: model.RightConfigure, Default: model.TableValue(&model.Table{Columns: overrideColumns}),
 			Description: "Who stands in when. The functions add_override and remove_override change it."},
 	},
 	Variables: []model.Variable{
