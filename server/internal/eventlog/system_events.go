@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"banyan/access"
 	"banyan/devices"
 	"banyan/model"
 	"banyan/peering"
@@ -305,8 +306,7 @@ func (w *systemEvents) act(row *store.Audit) seenEvent {
 
 	of, summary, references := model.ContextID{}, row.What, []model.Argument(nil)
 	path, err := model.ParsePath(row.Path)
-	_, ofTenant := tenancy.At(w.tree, path) // its users read all events of its contexts, and must not read the audit log
-	if c, there := w.tree.Lookup(path); err == nil && there && controller.Own(&c) && !ofTenant {
+	if c, there := w.tree.Lookup(path); err == nil && there && w.showsActs(&c) {
 		of = c.ID
 		summary, references = splitReferences(c.Schema, row)
 	}
@@ -320,6 +320,14 @@ func (w *systemEvents) act(row *store.Audit) seenEvent {
 	}
 	e.Fields = append(e.Fields, references...)
 	return seenEvent{of, e}
+}
+
+// showsActs reports whether all who read a context's events may read what users did to it. A tenant's
+// users must not read the audit log, and the entries of incidents are hidden one by one.
+func (w *systemEvents) showsActs(c *tree.Context) bool {
+	_, ofTenant := tenancy.At(w.tree, c.Path)
+	ofIncidents := c.Schema.Kind == access.KindIncidents || access.OfIncident(c.Schema.Kind)
+	return controller.Own(c) && !ofTenant && !ofIncidents
 }
 
 // sourceOfAct returns the IP address of an action. The port and session are only in the audit log.
