@@ -7,10 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
+	"time"
 
+	"banyan/model"
 	"banyan/server/internal/alerts"
 	alertindex "banyan/server/internal/alerts/index"
 	"banyan/server/internal/alerts/lifecycle"
+	"banyan/server/internal/controller"
 	"banyan/server/internal/incidents/index"
 	"banyan/server/internal/incidents/timeline"
 
@@ -23,6 +27,7 @@ const (
 	// maxQueuedAlerts leaves half of a user's share of the request queue for notes.
 	maxQueuedAlerts = 50
 	cascadeWorkers  = 16
+	attemptTimeout  = 5 * time.Second
 )
 
 // sendAll sends an entry, and passes a change of state on to what the incident includes. Only the
@@ -77,17 +82,11 @@ func (s sender) unacknowledged(head *index.Stored, e *timeline.Entry) (found []*
 func (s sender) acknowledge(ctx context.Context, list []*alerts.Alert) (warnings []string) {
 	var workers errgroup.Group
 	workers.SetLimit(cascadeWorkers)
-	failures, queued := make([]error, len(list)), 0
+	var queued atomic.Int32
+	failures := make([]error, len(list))
 	for i, a := range list {
-		q := s.Alerts.RequestOf(a, &lifecycle.Action{Name: lifecycle.Acknowledge, Alert: a.IDAtOwner(), Token: rand.Text(), Comment: commentOfCascade})
-		if s.queue(&q) && q.Async {
-			if queued++; queued > maxQueuedAlerts {
-				failures[i] = errors.New("too many wait for a node that is unreachable; acknowledge the incident again when it is back")
-				continue
-			}
-		}
 		workers.Go(func() error {
-			_, failures[i] = s.Router.Execute(ctx, s.who, q)
+			failures[i] = s.acknowledgeOne(ctx, a, &queued)
 			return nil
 		})
 	}
@@ -98,4 +97,29 @@ func (s sender) acknowledge(ctx context.Context, list []*alerts.Alert) (warnings
 		return nil
 	}
 	return []string{fmt.Sprintf("%d of its alerts could not be acknowledged: %v", len(failures), cmp.Or(failures...))}
+}
+
+// acknowledgeOne uses the durable queue only if it must, since that costs several commits at each node.
+func (s sender) acknowledgeOne(ctx context.Context, a *alerts.Alert, queued *atomic.Int32) error {
+	q := s.Alerts.RequestOf(a, &lifecycle.Action{Name: lifecycle.Acknowledge, Alert: a.IDAtOwner(), Token: rand.Text(), Comment: commentOfCascade})
+	var err error = model.Errorf(model.KindUnavailable, "%s is unreachable", a.Node)
+	if index.Unreachable(s.Tree, a.Context) == 0 {
+		attempt, cancel := context.WithTimeout(ctx, attemptTimeout)
+		defer cancel()
+		_, err = s.Router.Execute(attempt, s.who, q)
+	}
+
+	temporary := model.KindOf(err) == model.KindUnavailable || controller.Unknown(err)
+	switch {
+	case err == nil, model.KindOf(err) == model.KindNotFound: // it has closed meanwhile
+		return nil
+	case !temporary || !s.queue(&q):
+		return err
+	case queued.Add(1) > maxQueuedAlerts:
+		return errors.New("too many wait for a node that is unreachable; repeat this when it is back")
+	}
+
+	q.Async = true
+	_, err = s.Router.Execute(ctx, s.who, q)
+	return err
 }
