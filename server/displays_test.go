@@ -281,6 +281,7 @@ func TestDisplayChangesNothing(t *testing.T) {
 	bodies := map[string]string{
 		"CancelRequest": `{"id":"` + id + `"}`,
 		"Logout":        `{"all":true}`, "ActOnAlert": `{"id":"` + n.alerts.Open()[0].ID + `","action":"acknowledge"}`,
+		"OpenIncident": `{"title":"x"}`, "ActOnIncident": `{"id":"` + n.incidentOfFirstAlert() + `","action":"acknowledge"}`,
 		"ChangePassword":               `{"current":"` + n.password + `","password":"correct horse"}`,
 		"PUT /api/v1/session/password": `{"current":"` + n.password + `","password":"correct horse"}`,
 		"BeginTotp":                    `{"password":"` + n.password + `"}`,

@@ -147,6 +147,9 @@ var routeAsks = map[string]ask{
 	"GET /api/v1/tail":                 {},
 	"GET /api/v1/search":               {},
 	"GET /api/v1/alerts":               {}, "GET /api/v1/alert-stream": {}, "GET /api/v1/alert-stats": {}, "GET /api/v1/alerts/{id}": {hides: true},
+	"GET /api/v1/incidents": {}, "GET /api/v1/incidents/{id}": {hides: true}, "GET /api/v1/incidents/{id}/review": {hides: true},
+	"POST /api/v1/incidents":              {body: `{"title":"x","alerts":["{alert}"]}`, need: model.RightOperate},
+	"POST /api/v1/incidents/{id}/actions": {body: `{"action":"note","text":"x"}`, need: model.RightOperate},
 	"GET /api/v1/alerts/{id}/explanation": {hides: true},
 	"POST /api/v1/alerts/{id}/actions":    {body: `{"action":"comment","comment":"x"}`, need: model.RightOperate},
 
@@ -307,6 +310,10 @@ func (r *running) callRoute(pattern, token, body string, number int) string {
 	if strings.Contains(path, "/alerts/{id}") {
 		path = strings.Replace(path, "{id}", r.alerts.Open()[0].ID, 1)
 	}
+	if strings.Contains(path, "/incidents") {
+		path = strings.Replace(path, "{id}", r.incidentOfFirstAlert(), 1)
+		body = strings.Replace(body, "{alert}", r.alerts.Open()[0].ID, 1)
+	}
 	if strings.HasSuffix(path, "/watch") {
 		path += "?address=/devices/sim:step"
 	}
@@ -448,4 +455,13 @@ func TestEveryEntryByNeighbours(t *testing.T) {
 		}
 	}
 	t.Logf("asked %d times", asked)
+}
+
+// incidentOfFirstAlert returns the ID of an incident. Only the first call opens it.
+func (r *running) incidentOfFirstAlert() string {
+	if open := controller.DirectlyBelow(r.tree, model.MustPath("/incidents")); len(open) > 0 {
+		return open[0].Path.Base()
+	}
+	arguments := []model.Argument{textArgument("title", "x"), textArgument("alerts", r.alerts.Open()[0].ID)}
+	return r.must(router.Request{Op: controller.OpCall, Path: model.MustPath("/incidents"), Name: "open", Arguments: arguments}).Results[0].Value.Text()
 }

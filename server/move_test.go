@@ -15,7 +15,7 @@ import (
 func TestEverySettingWithPathsFollowsAMove(t *testing.T) {
 	t.Parallel()
 	others := strings.Fields(`mount:path mount:copy_where mount:enrol_paths fleet-assignment:file alert:message alert:by rule:by processor:match
-		route:channel route:group_by task:queue availability-report:maintenance prometheus-targets:files prometheus-targets:metrics_path`)
+		incident-policy:owner route:channel route:group_by task:queue availability-report:maintenance prometheus-targets:files prometheus-targets:metrics_path`)
 	speaksOfPaths := regexp.MustCompile(`(?i)\bpaths?\b|patterns of|/devices/|/sites/`)
 
 	n := makeNode(t, "hq")

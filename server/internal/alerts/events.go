@@ -303,7 +303,7 @@ func (s *Service) ReceiveAs(ctx context.Context, name string, source model.Path,
 func (e *engine) applyExternal(in *instance, a *External) {
 	describe := func(r *lifecycle.Record) {
 		r.Severity, r.Message, r.Clearable = cmp.Or(a.Severity, in.def.severity), lifecycle.Shorten(strings.ToValidUTF8(a.Message, "?"), lifecycle.MaxMessageBytes), true
-		r.Named = a.Named
+		r.Named, r.Label = a.Named, cmp.Or(a.Label, r.Label)
 		r.Expires, r.Labels = a.Expires, make(map[string]string, len(a.Labels))
 		for name, value := range a.Labels {
 			r.Labels[lifecycle.Shorten(name, maxLabelBytes)] = lifecycle.Shorten(value, maxLabelBytes)

@@ -41,6 +41,7 @@ type External struct {
 	Expires              model.Time // it clears then unless it is received again; zero means never
 	// Named are further contexts that its message is about. It is hidden with any of them.
 	Named []model.Path
+	Label string // replaces that of its subject, unless it is empty
 }
 
 // Feed is what other modules of a node need from this one. It checks no rights on reading.

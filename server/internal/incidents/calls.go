@@ -92,7 +92,7 @@ func (s *Service) callFor(all *index.Snapshot, in *index.Stored) (call alerts.Ex
 	alone := len(in.Members)+len(in.Includes) == 0
 	switch {
 	case in.Tier() == 0 && in.State == timeline.Open && alone:
-		call.Active = len(all.Including(in.ID)) == 0
+		call.Active = len(all.Including(in.ID)) == 0 && in.Escalation.Tier == 0
 		call.Message = "incident: " + in.Title
 		call.Description = in.OpenedBy + " has opened incident " + in.ID + "."
 	case in.Tier() > 0 && in.Escalation.Tier == in.Tier():
@@ -103,7 +103,7 @@ func (s *Service) callFor(all *index.Snapshot, in *index.Stored) (call alerts.Ex
 		return call
 	}
 
-	call.Severity = in.Severity
+	call.Severity, call.Label = in.Severity, "Incident "+in.ID
 	call.Labels = map[string]string{labelCall: timeline.Digest(in.Round, in.Escalation.Arrived)}
 	for _, quote := range in.About.Quotes { // the title may repeat that alert's message
 		for _, path := range append(slices.Clip(quote.Named), quote.Subject) {

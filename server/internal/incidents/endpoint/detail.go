@@ -75,13 +75,25 @@ func (v *view) detail(head *index.Stored) (answer *apiv1.GetIncidentResponse, li
 		answer.Warnings = append(answer.Warnings, v.gapsOf(in)...)
 
 		for _, e := range in.Entries {
-			followsIncident := e.Value == lifecycle.Acknowledged && e.Text == commentOfCascade
-			if e.Kind != timeline.KindOffer && !followsIncident && v.sees(in, e) {
+			if hasLine(e) && v.sees(in, e) {
 				lines = append(lines, lineOf(in, e))
 			}
 		}
 	}
 	return answer, lines
+}
+
+// hasLine reports whether an entry says something that no other line and no step does.
+func hasLine(e *timeline.Entry) bool {
+	switch e.Kind {
+	case timeline.KindOffer:
+		return false
+	case timeline.KindOutcome:
+		return e.Text != ""
+	case timeline.KindAlertChange:
+		return e.Value != lifecycle.Acknowledged || e.Text != commentOfCascade
+	}
+	return true
 }
 
 func (v *view) gapsOf(in *index.Stored) (warnings []string) {
@@ -117,7 +129,7 @@ func lineOf(in *index.Stored, stored *timeline.Entry) line {
 	shown := &apiv1.IncidentEntry{
 		Id: e.ID, Incident: in.ID, Kind: string(e.Kind), Written: e.Written.String(), Arrived: e.Arrived.String(), By: e.By, Via: e.Via,
 		Summary: in.Summary(&e), Text: e.Text, Value: e.Value, Alert: e.Of, Source: e.Source, Overruled: e.Overruled,
-		Failed: e.Kind == timeline.KindOutcome && e.Text != "",
+		Failed: e.Kind == timeline.KindOutcome,
 	}
 	if e.Alert != nil {
 		shown.Alert = e.Alert.ID

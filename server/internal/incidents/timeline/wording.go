@@ -53,12 +53,12 @@ func (in *Incident) Summary(e *Entry) string {
 	case KindUndone:
 		return "unticked " + in.stepSummary(e)
 	case KindCommand:
+		if in.Entry(NodeID(e.ID)) == nil {
+			return "started " + e.Value + "; its outcome is not known"
+		}
 		return "ran " + e.Value
 	case KindOutcome:
-		if e.Text != "" {
-			return "got an error from " + e.Value
-		}
-		return "completed " + e.Value
+		return "got an error from " + e.Value // a success is not shown by itself
 	case KindTicket:
 		return e.Ticket.summary()
 	case KindReleased:
