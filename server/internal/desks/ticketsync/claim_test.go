@@ -172,3 +172,17 @@ func TestNewAddressUsesNoOldID(t *testing.T) {
 		r.expect("received", len(in.received()), 0)
 	})
 }
+
+func TestTicketOfAVanishedIncidentIsReported(t *testing.T) {
+	for state, want := range map[string]int{stateOpen: 1, stateResolved: 0} {
+		withDesk(t, "redmine", func(r *rig) {
+			in, _ := r.opened()
+			in.setState(state)
+			r.run(time.Minute)
+			clear(r.incidents)
+			r.restart()
+			r.run(time.Minute)
+			r.expect("failing tickets", r.status.Failing, want)
+		})
+	}
+}

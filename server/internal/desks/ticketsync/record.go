@@ -66,6 +66,8 @@ type record struct {
 	ReportedAt model.Time `json:"reported_at,omitzero"`
 
 	Missing model.Time `json:"missing,omitzero"` // since when the incident is not visible
+	// Unresolved means that, when it was last visible, the incident was that and this desk held its ticket.
+	Unresolved bool `json:"unresolved,omitempty"`
 }
 
 // tracked is a record with its schedule.
@@ -140,9 +142,10 @@ func (s *Syncer) save(ctx context.Context, t *tracked) error {
 // be a mount that is loading, or a mistake in the author's rights.
 func (s *Syncer) forgetMissing(ctx context.Context, visible map[string]*apiv1.Incident) error {
 	for reference, t := range s.tickets {
-		switch {
-		case visible[reference] != nil:
+		switch in := visible[reference]; {
+		case in != nil:
 			t.Missing = 0
+			t.Unresolved = in.GetState() != stateResolved && in.GetTicket().GetHolder() == s.Holder
 		case t.Missing == 0:
 			t.Missing = model.TimeOf(s.Now())
 			if err := s.save(ctx, t); err != nil {

@@ -20,6 +20,7 @@ const (
 	maxIdle       = 10 * time.Second // between rounds, since nothing signals a change of rights
 	probeEvery    = 5 * time.Minute
 	watchResolved = 30 * 24 * time.Hour
+	reportMissing = 24 * time.Hour // not for ever, since its site may have been retired
 	// quietFailures is how many failures in a row are kept out of the timeline.
 	quietFailures = 2
 )
@@ -263,6 +264,12 @@ func (s *Syncer) status(v *view, held []*tracked) Status {
 		}
 		if t.problem != "" {
 			problems = append(problems, "incident "+in.GetId()+": "+t.problem)
+		}
+	}
+
+	for _, t := range s.tickets {
+		if t.Unresolved && t.Missing != 0 && s.Now().Sub(t.Missing.Std()) < reportMissing {
+			problems = append(problems, "the ticket with the reference "+t.reference+" is not updated: its incident is gone, or hidden from the desk's author")
 		}
 	}
 
