@@ -101,6 +101,11 @@ var withSecrets = map[string][]model.Argument{
 // beforeSecrets is what stands before a secret in settings that are more than the secret, by the setting's name.
 var beforeSecrets = map[string]string{"secrets": "a: ", "secret_headers": "X-Key: ", "push_headers": "X-Key: ", "secret_environment": "KEY=", "secret_macros": "{$KEY}=", "users": "v sha256 ", "secret_url": "http://127.0.0.1:1/"}
 
+// addressCanaries replace those that are not valid as a user's address.
+var addressCanaries = map[string]string{
+	"email": "canary@mail.example.com", "xmpp": "canary@chat.example.com", "phone": "+155501004711081", "telegram": "8154711081547110815", "ntfy": "canary-topic",
+}
+
 // certified gives a secret that is a private key in PEM one behind it, which may have any text before it, and adds the certificate to the settings.
 func certified(t *testing.T, secrets []model.Argument) []model.Argument {
 	t.Helper()
@@ -203,6 +208,10 @@ func (r *running) giveSecrets(t *testing.T, found canaries) {
 		}
 		for i := range secrets {
 			secrets[i].Value = model.String(beforeSecrets[secrets[i].Name] + secrets[i].Value.Text())
+			if address := addressCanaries[secrets[i].Name]; kind == controller.KindUser && address != "" {
+				found["setting "+secrets[i].Name+" of the kind user"] = address
+				secrets[i].Value = model.String(address)
+			}
 		}
 		arguments := append(certified(t, secrets), withSecrets[kind]...)
 		if strings.HasSuffix(kind, "-sink") { // it fails at the node's own API, and shows the error

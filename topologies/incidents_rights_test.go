@@ -3,6 +3,7 @@ package topologies
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"banyan/proto/apiv1"
 )
@@ -45,7 +46,7 @@ func TestNothingOfOneSiteReachesAnother(t *testing.T) {
 	inIncidentNetwork(t, func(n *alertNetwork) {
 		ofBerlin, ofKiel := n.flood("berlin", "pump"), n.flood("kiel", "pump")
 		berlin := n.openIncident("local@hq", &apiv1.OpenIncidentRequest{Title: "Wet", Alerts: []string{ofBerlin}})
-		kiel := n.openIncident("hq", &apiv1.OpenIncidentRequest{Title: "Damp", Alerts: []string{ofKiel}, At: "/north/kiel"})
+		kiel := n.openIncident("hq", &apiv1.OpenIncidentRequest{Title: "Damp", Severity: "critical", Alerts: []string{ofKiel}, At: "/north/kiel"})
 		storm := n.openIncident("plumber@hq", &apiv1.OpenIncidentRequest{Title: "Storm", Alerts: []string{ofBerlin}})
 		n.refusedOn("hq", berlin, "add "+ofKiel, "does not have this alert")
 		n.refusedOn("hq", berlin, "merge "+kiel, "different sites")
@@ -55,7 +56,9 @@ func TestNothingOfOneSiteReachesAnother(t *testing.T) {
 
 		n.workOn("hq", storm, "merge "+berlin)
 		n.lists("plumber@hq", "hq open 1: Storm")
-		n.workOn("hq", storm, "merge "+kiel+"; kiel too", "note; kiel is worse", "resolve; kiel is dry")
+		n.workOn("hq", storm, "merge "+kiel+"; kiel too")
+		n.lists("hq", "hq open 2: Storm")
+		n.workOn("hq", storm, "note; kiel is worse", "resolve; kiel is dry")
 		n.workOn("kiel", kiel, "note; sandbags")
 		n.lists("hq", "hq resolved 2: Storm")
 		n.contains("hq", n.storyAt("hq", storm), "admin@kiel sandbags")
@@ -65,5 +68,29 @@ func TestNothingOfOneSiteReachesAnother(t *testing.T) {
 
 		n.workOn("kiel", kiel, "reopen")
 		n.lists("hq", "kiel open 1: Damp", "hq resolved 2: Storm")
+	})
+}
+
+func TestIncidentFollowsAMove(t *testing.T) {
+	inIncidentNetwork(t, func(n *alertNetwork) {
+		n.create("berlin", "/procedures/flood", "procedure", "steps=Stop it => set {path}:setpoint 7")
+		both := []string{n.flood("berlin", "pump"), n.flood("berlin", "vault")}
+		atSite := n.openIncident("berlin", &apiv1.OpenIncidentRequest{Title: "Flood", Alerts: both, Procedure: "flood"})
+		atHQ := n.openIncident("hq", &apiv1.OpenIncidentRequest{Title: "Storm", Alerts: both})
+
+		n.move("hq", "/north", "/germany/north", true)
+		time.Sleep(10 * time.Second)
+		n.lists("plumber@hq", "hq open 1: Storm", "berlin open 1: Flood")
+		n.omits("a user without the vault", n.storyAt("partial@hq", atHQ), "vault")
+
+		n.move("berlin", "/devices/pump", "/devices/spare", false)
+		time.Sleep(time.Second)
+		n.create("berlin", "/devices/pump", "simulator", "poll_interval=2s")
+		later := n.openIncident("berlin", &apiv1.OpenIncidentRequest{Title: "Leak", Alerts: []string{n.flood("berlin", "pump")}, Procedure: "flood"})
+		n.restart("berlin")
+		time.Sleep(10 * time.Second)
+		n.contains("the old step", n.incidentAt("berlin", atSite).GetSteps()[0].GetCommand(), "set /devices/spare:")
+		n.contains("the new step", n.incidentAt("berlin", later).GetSteps()[0].GetCommand(), "set /devices/pump:")
+		n.lists("plumber@hq", "berlin open 1: Leak")
 	})
 }

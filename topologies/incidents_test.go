@@ -37,7 +37,7 @@ func TestIncidentIsOneStoryAfterACut(t *testing.T) {
 		if first, second, third := strings.Index(story, "first"), strings.Index(story, "second"), strings.Index(story, "third"); first < 0 || second < first || third < second {
 			n.Errorf("the notes are out of order:\n%s", story)
 		}
-		n.contains("the alert", n.timeline("berlin", pump), "acknowledged admin@hq")
+		n.contains("the alert", n.timeline("berlin", pump), "admin@hq hq>north>berlin together with its incident")
 		n.contains("north", n.storyAt("north", id), story)
 		n.contains("hq", story, n.storyAt("hq", id))
 	})

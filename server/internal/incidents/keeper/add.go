@@ -59,7 +59,7 @@ func (k *Keeper) take(by access.Principal, d *draft, e timeline.Entry) (err erro
 	case timeline.KindAlert:
 		e.Alert, err = k.verified(by, e.Alert)
 	case timeline.KindMerged:
-		err = k.prepareMerge(by, d, e.Value)
+		return k.merge(by, d, e)
 	}
 	if err != nil {
 		return err
@@ -85,9 +85,9 @@ func (k *Keeper) verified(by access.Principal, sent *timeline.Alert) (*timeline.
 	return sent, nil
 }
 
-// prepareMerge refuses an incident that the user may not act on, or that includes this one.
-func (k *Keeper) prepareMerge(by access.Principal, d *draft, id string) error {
-	all := k.Index.Snapshot()
+// merge includes an incident on which the user may act, and takes its severity if that is higher.
+func (k *Keeper) merge(by access.Principal, d *draft, e timeline.Entry) error {
+	all, id := k.Index.Snapshot(), e.Value
 	allowed := slices.IndexFunc(all.ByID[id], func(s *index.Stored) bool {
 		return k.Router.Decide(by, s.Function(FunctionAdd), model.RightOperate, true).Allowed
 	})
@@ -103,7 +103,10 @@ func (k *Keeper) prepareMerge(by access.Principal, d *draft, id string) error {
 	if d.About.Follows && !sameSite(d.stored, other) {
 		d.About.Follows = false
 	}
-	return nil
+	if err := d.Add(e, k.now()); err != nil || other.Severity <= d.Severity {
+		return err
+	}
+	return d.Write(timeline.Entry{ID: timeline.NodeID(e.ID), Kind: timeline.KindSeverity, Value: other.Severity.String()}, k.now())
 }
 
 // sameSite reports whether two incidents are about one site, and only that.

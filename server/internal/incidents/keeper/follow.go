@@ -24,6 +24,10 @@ func (k *Keeper) Reconcile(ctx context.Context, open, closed Alerts) (busy bool,
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
+	if err := k.followMoves(ctx); err != nil {
+		return true, err
+	}
+
 	snapshot, now := k.Index.Snapshot(), k.now()
 	all := draftsOf(snapshot)
 	for _, d := range all {
