@@ -66,6 +66,7 @@
     flex-direction: column;
     gap: 2px;
     width: 168px;
+    overflow-y: auto;
     padding: 0 8px 12px;
     border-right: 1px solid var(--line);
   }

@@ -15,7 +15,7 @@ import (
 const (
 	maxCharts = 12
 	maxPoints = 180
-	minMargin = 5 * time.Minute
+	minMargin = 2 * time.Minute
 	day       = 24 * time.Hour
 	// historyTimeout lets all charts wait for a silent node within maxDuration.
 	historyTimeout = 8 * time.Second

@@ -87,7 +87,7 @@ func TestReviewHasEachFactOnce(t *testing.T) {
 			`"2026-11-03 11:05:00","2026-11-03 11:50:00","alice@hq"`, `"bob@berlin","2026-11-03 11:09:00"`,
 		},
 		"html": {"Asia/Tokyo", "&lt;b&gt;pump 2", "overruled: it was reopened", "not done", ">Acknowledged</text>"},
-		"csv":  {"opened it", "pump 2", "mitigated it", "resolved it"},
+		"csv":  {"opened it", "note: <b>pump 2", "mitigated it", "resolved it"},
 		"":     {"%PDF-"},
 		"xlsx": nil,
 	} {
@@ -149,7 +149,7 @@ func TestReviewNamesWhatItLacks(t *testing.T) {
 		"No answer from bremen": func(n *node) { n.detail.Included = []*apiv1.Incident{{Node: "bremen", Unknown: true}} },
 		"is not resolved":       func(n *node) { n.detail.Incident.State = "open" },
 		"still wait":            func(n *node) { n.detail.Incident.Pending = 1 },
-		"who was notified":      func(n *node) { n.detail.Warnings = []string{"who was notified is unknown"} },
+		"Who was notified":      func(n *node) { n.detail.Warnings = []string{"who was notified is unknown"} },
 		"no values":             func(n *node) { n.past = &apiv1.HistoryResponse{} },
 		"No chart of Sump":      func(n *node) { n.historyErr = model.Errorf(model.KindNotFound, "hidden") },
 		"Left out: /d: v11.": func(n *node) {

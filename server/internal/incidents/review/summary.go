@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"banyan/proto/apiv1"
 	"banyan/server/internal/reports/document"
@@ -24,10 +26,11 @@ type review struct {
 func newReview(detail *apiv1.GetIncidentResponse, now time.Time) *review {
 	incident := detail.GetIncident()
 	r := &review{detail: detail, now: now, missing: map[string]bool{}}
+	opened := r.instant(incident.GetOpenedAt())
 	r.doc = &document.Document{
 		Title:    incident.GetTitle(),
-		Subtitle: fmt.Sprintf("Review of incident %s at %s. Times are in %s.", incident.GetId(), incident.GetNode(), zoneName(now)),
-		From:     r.instant(incident.GetOpenedAt()),
+		Subtitle: fmt.Sprintf("Review of incident %s, opened at %s on %s. Times are in %s.", incident.GetId(), incident.GetNode(), opened.Format(time.DateOnly), zoneName(now)),
+		From:     opened,
 		Until:    cmp.Or(r.instant(incident.GetResolvedAt()), now),
 		Notes: []string{
 			"The times to acknowledge, mitigate and resolve count from when the incident was opened.",
@@ -142,7 +145,10 @@ func (r *review) nameGaps() {
 	if problem := incident.GetTicket().GetProblem(); problem != "" {
 		r.doc.Warn("The ticket is not up to date: %s", problem)
 	}
-	r.doc.Warnings = append(r.doc.Warnings, slices.Compact(slices.Sorted(slices.Values(r.detail.GetWarnings())))...)
+	for _, warning := range slices.Compact(slices.Sorted(slices.Values(r.detail.GetWarnings()))) {
+		first, size := utf8.DecodeRuneInString(warning)
+		r.doc.Warn("%c%s.", unicode.ToUpper(first), warning[size:])
+	}
 }
 
 func (r *review) miss(node string) {

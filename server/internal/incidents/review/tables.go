@@ -21,7 +21,7 @@ func (r *review) timeline() *document.Table {
 		}
 
 		by := joined(", through ", e.GetSource(), e.GetBy())
-		text := joined(": ", e.GetSummary(), e.GetText())
+		text := joined(": ", cmp.Or(e.GetSummary(), "note"), e.GetText()) // so that no note passes for an action
 		remark := remarkOn(e)
 		addRow(t, remark != "", r.timeCell(e.GetWritten()), r.timeCell(e.GetArrived()), by, included, text, remark)
 	}

@@ -133,7 +133,7 @@ func (c Chart) drawBars(d *drawing) {
 func (c Chart) drawOverTime(d *drawing) {
 	top := 2.0
 	if len(c.Marks) > 0 {
-		top += 3 // for their names
+		top += 4 // for their names
 	}
 	ticks, left, widest := c.ticks(), 0.0, 0.0
 	low, high := ticks[0], ticks[len(ticks)-1]
@@ -191,11 +191,12 @@ func (c Chart) drawMarks(d *drawing, left, top, pitch float64) {
 	free := chartWidth
 	for _, mark := range slices.Backward(c.Marks) {
 		x := left + mark.At*pitch
-		d.box(x, top-1, 0.2, plotHeight+1, muted, false)
+		d.box(x-0.15, top, 0.3, plotHeight, muted, false)
 
 		width := letters(mark.Name) * letterWidth
 		end := max(min(x+1, free), width)
-		d.text(end, top-2, "end", mark.Name)
+		d.text(end, top-3, "end", mark.Name)
+		d.Shapes = append(d.Shapes, shape{Kind: "line", X: x, Y: top, Width: end - 1 - x, Height: -2.3, Colour: muted})
 		free = end - width - 2
 	}
 }
