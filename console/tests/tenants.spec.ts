@@ -47,6 +47,10 @@ test('add a tenant, whose administrator adds a device, a user and a probe', asyn
   await expect(provider.getByRole('row', { name: /Acme Water/ })).toContainText('2 of 2');
   expect(await net.at('plant', 'ls', '/devices')).toContain('filter');
 
+  await go(page, 'situation');
+  expect((await page.waitForResponse(/v1\/incidents/)).status()).toBe(200);
+  await expect(page.getByText('Incidents', { exact: true })).toHaveCount(0);
+
   await go(page, 'admin?section=tenants');
   await button(page, 'Probes').click();
   await net.topology('stop', 'plant');

@@ -78,7 +78,7 @@
 <Loaded from={listing.page}>
   {#snippet children({ children: rows })}
     {#if rows.length === 0}
-      <Empty icon={spec.icon} title="No {spec.noun}s here" text={spec.empty} children={actions} />
+      <Empty icon={spec.icon} title="No {spec.noun.replace(/cy$/, 'cie')}s here" text={spec.empty} children={actions} />
     {:else}
       <div class="scroll">
         <SortedTable {rows} key={(r) => r.path} {...listing.table} {columns}>

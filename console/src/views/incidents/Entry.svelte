@@ -33,7 +33,8 @@
   };
 
   const sites = useSites();
-  const who = $derived(entry.source || person(entry.by));
+  /** A desk reports on its ticket in the name of whoever set it up. */
+  const who = $derived(entry.kind === 'ticket' ? '' : entry.source || person(entry.by));
   const origin = $derived(included.find(({ id }) => id === entry.incident));
   const merged = $derived(included.find(({ id }) => entry.kind === 'merged' && id === entry.value));
   const summary = $derived(merged ? `merged “${merged.title}” into it` : (entry.summary ?? ''));

@@ -65,7 +65,7 @@ func (s *Service) Review(ctx context.Context, id, format, timezone string) (*res
 		return nil, model.Errorf(model.KindTimeout, "the review waited too long: %d others are being made", maxRunning)
 	}
 
-	detail, err := s.read(ctx, id)
+	detail, err := s.allPages(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -87,9 +87,9 @@ func (s *Service) Review(ctx context.Context, id, format, timezone string) (*res
 	}, nil
 }
 
-// read returns an incident with its whole timeline. A late entry moves those after it, so pages
+// allPages returns an incident with its whole timeline. A late entry moves those after it, so pages
 // overlap by one entry to show that none was skipped or repeated.
-func (s *Service) read(ctx context.Context, id string) (*apiv1.GetIncidentResponse, error) {
+func (s *Service) allPages(ctx context.Context, id string) (*apiv1.GetIncidentResponse, error) {
 	detail, err := s.cfg.Incident(ctx, &apiv1.GetIncidentRequest{Id: id})
 	if err != nil {
 		return nil, err
