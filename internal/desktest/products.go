@@ -44,6 +44,7 @@ func (d *Desk) redmine() {
 	})
 	d.handle("GET /issues/{id}", "read", func(c call) any { return object{"issue": show(c.ticket)} })
 	d.handle("PUT /issues/{id}", "write", func(c call) any {
+		c.ticket.Title = cmp.Or(c.text("issue", "subject"), c.ticket.Title)
 		d.change(c.ticket, named(d.Statuses, c.text("issue", "status_id")), named(priorities, c.text("issue", "priority_id")), c.text("issue", "notes"))
 		return nil
 	})
@@ -78,6 +79,7 @@ func (d *Desk) jira(search string) {
 	})
 	d.handle("GET "+api+"/issue/{id}", "read", func(c call) any { return show(c.ticket) })
 	d.handle("PUT "+api+"/issue/{id}", "write", func(c call) any {
+		c.ticket.Title = cmp.Or(c.text("fields", "summary"), c.ticket.Title)
 		d.change(c.ticket, "", c.text("fields", "priority", "name"), "")
 		return nil
 	})
@@ -139,6 +141,7 @@ func (d *Desk) serviceNow() {
 		if c.text("state") == "6" && c.text("close_code") == "" {
 			return refusal{http.StatusForbidden, "a data policy requires close_code"}
 		}
+		c.ticket.Title = cmp.Or(c.text("short_description"), c.ticket.Title)
 		d.change(c.ticket, c.text("state"), c.text("urgency"), c.text("work_notes"))
 		return object{"result": show(c.ticket)}
 	})
@@ -176,6 +179,7 @@ func (d *Desk) zammad() {
 	})
 	d.handle("GET "+api+"/tickets/{id}", "read", func(c call) any { return show(c.ticket) })
 	d.handle("PUT "+api+"/tickets/{id}", "write", func(c call) any {
+		c.ticket.Title = cmp.Or(c.text("title"), c.ticket.Title)
 		d.change(c.ticket, c.text("state"), c.text("priority"), "")
 		return show(c.ticket)
 	})

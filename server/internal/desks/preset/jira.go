@@ -86,7 +86,7 @@ func (j jira) Create(ctx context.Context, d Draft) (string, error) {
 	labels, _ := j.Fields["labels"].([]any)
 	fields := merged(j.Fields, Fields{
 		"project": Fields{"key": j.Project}, "issuetype": Fields{"name": j.Type}, "labels": append([]any{d.Reference}, labels...),
-		"summary": controller.Clip(d.Title, 250), "description": jiraBlock(d.Text),
+		"summary": jiraSummary(d), "description": jiraBlock(d.Text),
 	})
 	if d.Priority != "" {
 		fields["priority"] = Fields{"name": d.Priority}
@@ -163,3 +163,9 @@ func (j jira) SetStatus(ctx context.Context, id string, statuses []string, field
 func (j jira) SetPriority(ctx context.Context, id, priority string) error {
 	return j.API.Do(ctx, http.MethodPut, jiraPath(id), Fields{"fields": Fields{"priority": Fields{"name": priority}}}, nil)
 }
+
+func (j jira) SetTitle(ctx context.Context, id string, d Draft) error {
+	return j.API.Do(ctx, http.MethodPut, jiraPath(id), Fields{"fields": Fields{"summary": jiraSummary(d)}}, nil)
+}
+
+func jiraSummary(d Draft) string { return controller.Clip(d.Title, 250) }

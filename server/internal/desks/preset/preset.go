@@ -23,6 +23,8 @@ type Desk interface {
 	// SetStatus asks for the first of the statuses that the desk offers. The desk may ignore it.
 	SetStatus(ctx context.Context, id string, statuses []string, fields Fields) error
 	SetPriority(ctx context.Context, id, priority string) error
+	// SetTitle gives a ticket the subject that it would get from this draft.
+	SetTitle(ctx context.Context, id string, draft Draft) error
 }
 
 // Draft is a ticket to be created.

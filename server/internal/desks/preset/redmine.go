@@ -163,3 +163,7 @@ func (r redmine) SetPriority(ctx context.Context, id, name string) error {
 	}
 	return r.update(ctx, id, Fields{"priority_id": priority})
 }
+
+func (r redmine) SetTitle(ctx context.Context, id string, d Draft) error {
+	return r.update(ctx, id, Fields{"subject": subject(d)})
+}

@@ -78,7 +78,7 @@ func (s serviceNow) Find(ctx context.Context, reference string) (string, error) 
 func (s serviceNow) Create(ctx context.Context, d Draft) (string, error) {
 	fields := merged(s.Fields, Fields{
 		"correlation_id": d.Reference, "correlation_display": "Banyan",
-		"short_description": controller.Clip(defuse(serviceNowActive, d.Title), 155), "description": defuse(serviceNowActive, d.Text),
+		"short_description": serviceNowSubject(d), "description": defuse(serviceNowActive, d.Text),
 	})
 	if s.Project != "" {
 		fields["assignment_group"] = s.Project
@@ -145,4 +145,12 @@ func (s serviceNow) SetStatus(ctx context.Context, id string, statuses []string,
 
 func (s serviceNow) SetPriority(ctx context.Context, id, priority string) error {
 	return s.update(ctx, id, serviceNowPriority(priority))
+}
+
+func (s serviceNow) SetTitle(ctx context.Context, id string, d Draft) error {
+	return s.update(ctx, id, Fields{"short_description": serviceNowSubject(d)})
+}
+
+func serviceNowSubject(d Draft) string {
+	return controller.Clip(defuse(serviceNowActive, d.Title), 155)
 }

@@ -138,3 +138,7 @@ func (z zammad) SetStatus(ctx context.Context, id string, statuses []string, fie
 func (z zammad) SetPriority(ctx context.Context, id, priority string) error {
 	return z.API.Do(ctx, http.MethodPut, "/api/v1/tickets/"+id, Fields{"priority": priority}, &Fields{})
 }
+
+func (z zammad) SetTitle(ctx context.Context, id string, d Draft) error {
+	return z.API.Do(ctx, http.MethodPut, "/api/v1/tickets/"+id, Fields{"title": subject(d)}, &Fields{})
+}

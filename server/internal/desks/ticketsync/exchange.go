@@ -83,11 +83,12 @@ func (x *exchange) run(ctx context.Context) (first error) {
 	}
 
 	// A closed ticket may refuse changes, so it is reopened first and closed last.
-	steps := []func(context.Context) error{x.sendState, x.sendPriority, x.sendEntries}
+	steps := []func(context.Context) error{x.sendState, x.sendTitle, x.sendPriority, x.sendEntries}
 	if x.in.GetState() == stateResolved {
-		steps = []func(context.Context) error{x.sendPriority, x.sendEntries, x.sendState}
+		steps = []func(context.Context) error{x.sendTitle, x.sendPriority, x.sendEntries, x.sendState}
 	}
 	if !x.in.GetUnknown() {
+		x.noteRestore()
 		steps = append([]func(context.Context) error{x.receiveComments, x.receiveAssignee, x.receiveState}, steps...)
 	}
 
@@ -146,11 +147,12 @@ func (x *exchange) findOrCreate(ctx context.Context) error {
 
 func (x *exchange) create(ctx context.Context) (id string, err error) {
 	t := x.t
+	t.Title = line(x.in.GetTitle(), maxLine)
 	t.Priority = x.priorityOf(x.in)
 	t.Reopened = x.in.GetReopened()
 	t.Seen = timeOf(x.in.GetUpdated())
 
-	draft := preset.Draft{Reference: t.reference, Title: line(x.in.GetTitle(), maxLine), Text: description(x.in), Priority: t.Priority}
+	draft := preset.Draft{Reference: t.reference, Title: t.Title, Text: description(x.in), Priority: t.Priority}
 	err = x.once(ctx, "creating the ticket", func() (err error) {
 		id, err = x.Desk.Create(ctx, draft)
 		return err

@@ -19,6 +19,28 @@ func (x *exchange) source(name string) string {
 	return cmp.Or(line(name, maxName), "someone") + " in " + x.Product
 }
 
+// noteRestore notices an incident that has lost entries, because its node was restored from a backup.
+// The ticket is then the newer of the two, so all of it is reported again.
+func (x *exchange) noteRestore() {
+	t, latest, whole := x.t, model.Time(0), x.t.Latest == 0
+	for _, e := range x.detail.GetTimeline() {
+		if arrived := timeOf(e.GetArrived()); e.GetIncident() == x.in.GetId() {
+			latest = max(latest, arrived)
+			whole = whole || arrived == t.Latest
+		}
+	}
+	t.Latest = latest
+	if whole {
+		return
+	}
+
+	t.DeskState = stateOpen
+	t.Reopened = min(t.Reopened, x.in.GetReopened())
+	t.Received, t.shown = nil, nil
+	t.Assignee = ""
+	t.Reported = 0
+}
+
 // receiveComments reports the new comments of people. Their keys are the same for every holder.
 func (x *exchange) receiveComments(ctx context.Context) error {
 	for _, c := range x.remote.Comments {
@@ -30,7 +52,7 @@ func (x *exchange) receiveComments(ctx context.Context) error {
 			continue
 		}
 
-		for i, part := range split(printable(c.Text), ticket.MaxComment) {
+		for i, part := range split(withoutQuotes(printable(c.Text), x.remote.Comments), ticket.MaxComment) {
 			news := ticket.News{Key: key + strconv.Itoa(i), Comment: part, Source: x.source(c.Author)}
 			if c.Time.Unix() > 0 {
 				news.Time = model.TimeOf(c.Time)

@@ -56,9 +56,13 @@ type record struct {
 
 	// The incident as the ticket last reflected it.
 	State    string     `json:"state,omitempty"`
+	Title    string     `json:"title,omitempty"`
 	Priority string     `json:"priority,omitempty"`
 	Reopened uint32     `json:"reopened,omitempty"`
 	Seen     model.Time `json:"seen,omitzero"`
+
+	// Latest is when the newest entry that this desk has seen arrived.
+	Latest model.Time `json:"latest,omitzero"`
 
 	// Reported is how many changes of state by desks the timeline has once it shows ours. Until
 	// then this node's copy of the incident is too old to set the ticket's status by.

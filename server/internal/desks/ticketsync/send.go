@@ -24,7 +24,7 @@ var sentKinds = []string{"opened", "note", "state", "owner", "severity", "title"
 // unsent returns the entries that the ticket lacks, in the order of their arrival.
 func (x *exchange) unsent() (entries []*apiv1.IncidentEntry) {
 	for _, e := range x.detail.GetTimeline() {
-		goesOut := e.GetSource() == "" && slices.Contains(sentKinds, e.GetKind())
+		goesOut := e.GetSource() == "" && (slices.Contains(sentKinds, e.GetKind()) || isOfAlert(e) && x.wantsChanges())
 		if goesOut && timeOf(e.GetArrived()) > x.t.Sent[e.GetIncident()] {
 			entries = append(entries, e)
 		}
@@ -34,6 +34,9 @@ func (x *exchange) unsent() (entries []*apiv1.IncidentEntry) {
 	})
 	return entries
 }
+
+// wantsChanges reports whether the ticket is to be told what becomes of alerts. A closed one is not.
+func (x *exchange) wantsChanges() bool { return x.t.DeskState != stateResolved }
 
 // noteMarks moves the position to the entries that the ticket's comments name. Nothing else moves it,
 // so a lost answer, a failover and a new holder all continue from what the desk really has.
@@ -47,8 +50,8 @@ func (x *exchange) noteMarks() {
 	if x.t.Sent == nil {
 		x.t.Sent = map[string]model.Time{}
 	}
-	for _, e := range x.unsent() {
-		if slices.Contains(marks, markOf(e)) {
+	for _, e := range x.detail.GetTimeline() {
+		if timeOf(e.GetArrived()) > x.t.Sent[e.GetIncident()] && slices.Contains(marks, markOf(e)) {
 			x.t.Sent[e.GetIncident()] = timeOf(e.GetArrived())
 			x.t.Write = writeSettled
 		}
@@ -91,10 +94,25 @@ func (x *exchange) commentDelay(entries []*apiv1.IncidentEntry) time.Duration {
 	switch {
 	case x.in.GetState() == stateResolved && x.t.DeskState != stateResolved: // the last ones before it is closed
 		return 0
-	case slices.ContainsFunc(entries, func(e *apiv1.IncidentEntry) bool { return e.GetKind() != kindAlert }):
+	case slices.ContainsFunc(entries, func(e *apiv1.IncidentEntry) bool { return !isOfAlert(e) }):
 		return x.CommentInterval
 	}
 	return alertIntervals * x.CommentInterval
+}
+
+// sendTitle acts only on a change of the title, so the desk's people can write their own.
+func (x *exchange) sendTitle(ctx context.Context) error {
+	title := line(x.in.GetTitle(), maxLine)
+	x.t.Title = cmp.Or(x.t.Title, title) // another holder created the ticket
+	if title == x.t.Title || x.t.DeskState == stateResolved {
+		return nil
+	}
+
+	if err := x.Desk.SetTitle(ctx, x.t.ID, preset.Draft{Reference: x.t.reference, Title: title}); err != nil {
+		return fmt.Errorf("setting the subject: %w", err)
+	}
+	x.t.Title = title
+	return nil
 }
 
 // sendPriority acts only on a change of severity, so the desk's people can set their own.

@@ -43,6 +43,35 @@ func marksIn(comment string) (marks []string, own bool) {
 	return strings.Fields(found[1]), true
 }
 
+// withoutQuotes shortens the lines of a reply that repeat an entry which Banyan has sent. The timeline has
+// those already, and shows each only to those who may see it.
+func withoutQuotes(reply string, comments []preset.Comment) string {
+	lines := strings.Split(reply, "\n")
+	for i, text := range lines {
+		stamp := entryStamp.FindStringIndex(text)
+		if stamp == nil {
+			continue
+		}
+
+		sent := slices.ContainsFunc(comments, func(c preset.Comment) bool {
+			_, own := marksIn(c.Text)
+			return own && strings.Contains(c.Text, text[stamp[0]:stamp[1]])
+		})
+		if sent {
+			lines[i] = text[:stamp[1]] + " [entry of the timeline]"
+		}
+	}
+	return strings.Join(lines, "\n")
+}
+
+// entryStamp matches what clock returns.
+var entryStamp = regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC`)
+
+// isOfAlert reports whether an entry says that an alert has come, got worse or ended.
+func isOfAlert(e *apiv1.IncidentEntry) bool {
+	return e.GetKind() == kindAlert || e.GetKind() == "alert-change" && slices.Contains([]string{"cleared", "withdrawn", "worsened"}, e.GetValue())
+}
+
 func markOf(e *apiv1.IncidentEntry) string { return digest(6, e.GetIncident(), e.GetId()) }
 
 func description(in *apiv1.Incident) string {
@@ -56,7 +85,7 @@ func comment(entries []*apiv1.IncidentEntry, d *apiv1.GetIncidentResponse) strin
 	marks := map[string]string{}
 	alerts := 0
 	for _, e := range entries {
-		isAlert := e.GetKind() == kindAlert
+		isAlert := isOfAlert(e)
 		if !isAlert || alerts < maxAlertLines {
 			words := wording(e, d)
 			if text.Len() > 0 && text.Len()+len(words) > maxCommentBytes {
@@ -81,7 +110,7 @@ func comment(entries []*apiv1.IncidentEntry, d *apiv1.GetIncidentResponse) strin
 func wording(e *apiv1.IncidentEntry, d *apiv1.GetIncidentResponse) string {
 	heading := clock(e.GetWritten()) + " " + e.GetBy() + " " + cmp.Or(e.GetSummary(), "wrote")
 	for _, a := range d.GetAlerts() {
-		if e.GetKind() == kindAlert && a.GetId() == e.GetAlert() {
+		if isOfAlert(e) && a.GetId() == e.GetAlert() {
 			heading += " (" + a.GetPath() + ")"
 			break
 		}
