@@ -75,16 +75,16 @@ func (n *Node) list() []controller.Module {
 	})
 	reporter := reports.New(reports.Config{Env: n.env(), Router: n.router, History: n.history, Query: n.query, Notify: notifier, IsDevice: n.devices.IsDevice, Search: n.api.Search})
 	n.api.Reports = reporter
-	siteService := sites.New(sites.Config{
-		Env: n.env(), Router: n.router, Audit: n.audit, Links: n.peers.Links, Backups: n.peers.Shelf, History: n.history, IsDevice: n.devices.IsDevice,
-		Assignment: n.fleet.Containing,
-	})
-	n.api.Sites = siteService
 	incidentService := incidents.New(incidents.Config{
 		Env: n.env(), Router: n.router, Alerts: n.alerts, Search: n.api.Search, Grants: n.peers.Grants, Storable: n.storable,
 	})
 	n.api.Incidents = incidentService
 	n.api.Reviews = review.New(review.Config{Node: n.cfg.Name, Now: n.cfg.Now, Incident: incidentService.GetIncident, History: n.history.History})
+	siteService := sites.New(sites.Config{
+		Env: n.env(), Router: n.router, Audit: n.audit, Links: n.peers.Links, Backups: n.peers.Shelf, History: n.history, IsDevice: n.devices.IsDevice,
+		Assignment: n.fleet.Containing, Incidents: incidentService.Index,
+	})
+	n.api.Sites = siteService
 	return []controller.Module{
 		{Name: "folders", Kinds: []controller.Declaration{{Schema: controller.FolderSchema, Kind: controller.Kind{Controller: controller.Folders{}, Movable: true}}}},
 		n.commits.Module(),

@@ -17,6 +17,7 @@ func TestTimelineHidesWhatRightsHide(t *testing.T) {
 			n.openIncident(site, &apiv1.OpenIncidentRequest{Title: "Water in the vault", Alerts: []string{vault}})
 			ids[site] = n.openIncident(site, &apiv1.OpenIncidentRequest{Title: "Flood", Alerts: []string{pump, vault}, Procedure: "flood"})
 			n.workOn(site, ids[site], "run set /devices/vault:setpoint 5")
+			n.refusedOn(site, ids[site], "run call /devices/pump:poll_now like=/devices/vault", "no parameter")
 		}
 
 		for place, site := range map[string]string{"partial@hq": "berlin", "plumber@hq": "berlin", "hq": "kiel"} {
@@ -24,6 +25,7 @@ func TestTimelineHidesWhatRightsHide(t *testing.T) {
 			refusal := fmt.Sprint(n.tryOn(place, id, "run 2"))
 			n.contains(place, refusal, "you may not see it")
 			n.workOn(place, id, "run 1", "acknowledge")
+			n.refusedOn(place, id, "resolve", "an active alert that you may not see")
 
 			records := n.recordsAt(place, "/north/"+site+"/incidents")
 			n.contains(place, records, "pump is wet", "Lock up")
@@ -92,5 +94,14 @@ func TestIncidentFollowsAMove(t *testing.T) {
 		n.contains("the old step", n.incidentAt("berlin", atSite).GetSteps()[0].GetCommand(), "set /devices/spare:")
 		n.contains("the new step", n.incidentAt("berlin", later).GetSteps()[0].GetCommand(), "set /devices/pump:")
 		n.lists("plumber@hq", "berlin open 1: Leak")
+
+		n.create("berlin", "/incident-policies/all", "incident-policy")
+		n.drain("berlin", "spare")
+		n.flood("berlin", "spare")
+		n.lists("berlin", "berlin open 1: Leak", "berlin open 3: Flood")
+
+		retired, err := n.sites("north").Retire(n.Context(), &apiv1.RetireRequest{Path: "/berlin", DryRun: true})
+		n.must(err)
+		n.contains("retiring the site", retired.String(), "unresolved: 2")
 	})
 }

@@ -183,6 +183,25 @@ func TestEscalationPagesTheTierAbove(t *testing.T) {
 	})
 }
 
+func TestOldAcknowledgementSilencesNoNewIncident(t *testing.T) {
+	inIncidentNetwork(t, func(n *alertNetwork) {
+		const known = "berlin pump is wet [admin@hq]"
+		pump := n.flood("berlin", "pump")
+		_, err := n.act("hq", &apiv1.ActOnAlertRequest{Id: pump, Action: "acknowledge"})
+		n.must(err)
+		time.Sleep(time.Minute)
+
+		id := n.openIncident("berlin", &apiv1.OpenIncidentRequest{Title: "Fire", Severity: "critical", Alerts: []string{pump}})
+		n.expect(time.Second, "berlin", "incident: Fire", known)
+		n.lists("hq", "berlin open 1: Fire")
+		n.workOn("berlin", id, "resolve")
+		n.expect(0, "berlin", known)
+		n.workOn("berlin", id, "reopen")
+		n.expect(0, "berlin", "incident: Fire", known)
+		n.refusedOn("berlin", id, "assign /rotas/none", "is not a rota")
+	})
+}
+
 func TestResolvedIncidentsExpire(t *testing.T) {
 	t.Parallel()
 	inNetworkOf(t, "network: one\nnodes: {hq: {}}", func(n *alertNetwork) {

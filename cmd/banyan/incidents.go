@@ -90,6 +90,9 @@ func incidentNotes(in *apiv1.Incident) string {
 		}
 	}
 	note(in.GetUnknown(), "last known state: "+in.GetUnknownReason())
+	resolved := in.GetState() == "resolved"
+	note(!resolved && len(in.GetAlerts()) > 0 && in.GetActiveAlerts() == 0, "its alerts have ended")
+	note(resolved && in.GetActiveAlerts() > 0, fmt.Sprint("alerts that have not ended: ", in.GetActiveAlerts()))
 	note(in.GetEscalated(), "escalated")
 	note(in.GetPendingState() != "", "to be "+in.GetPendingState())
 	note(in.GetPending() > 0, fmt.Sprint("pending entries: ", in.GetPending()))

@@ -3,6 +3,7 @@ package main
 import (
 	"crypto/rand"
 	"strings"
+	"unicode/utf8"
 
 	"banyan/model"
 	"banyan/proto/apiv1"
@@ -17,7 +18,7 @@ func newIncidentsOpen(c *cli) *cobra.Command {
 		Use:   "open TITLE",
 		Short: "Open an incident",
 		Long: `Open an incident. It lives at this node, where the sites below do not see it. To work on it together
-with a site, open it there with --at. One without alerts raises the alert incident-waiting,
+with a site, open it there with --at. One without an alert that pages raises the alert incident-waiting,
 so that routes page for it.`,
 		Example: `  banyan incidents open "Flooded basement" --alert k3v9 --severity critical
   banyan incidents open "Smell of gas" --at /sites/berlin --procedure gas`,
@@ -29,6 +30,9 @@ so that routes page for it.`,
 			}
 			defer stop()
 
+			if err := checkUTF8(args[0], q.GetNote()); err != nil {
+				return err
+			}
 			q.Title, q.Nonce = args[0], rand.Text()
 			opened, err := ask(ctx, at, "incidents open", model.Address{}, at.incidents.OpenIncident, q)
 			switch in := opened.GetIncident(); {
@@ -63,7 +67,7 @@ var incidentActions = []incidentAction{
 	{"resolve ID", "resolve", "resolved", "Resolve an incident, and those that were merged into it", `--note "seal replaced"`},
 	{"reopen ID", "reopen", "reopened", "Make an incident open again", ""},
 	{"escalate ID", "escalate", "escalated", "Call the tier above this node for help", `--note "we need a crane"`},
-	{"assign ID NAME", "assign", "assigned", "Name the owner; an empty name removes it", "bob"},
+	{"assign ID NAME", "assign", "assigned", "Name the owner, or a rota for whoever is on call; an empty name removes it", "bob"},
 	{"severity ID SEVERITY", "severity", "changed", "Change the severity", "critical"},
 	{"title ID TITLE", "title", "renamed", "Change the title", `"Burst main"`},
 	{"add ID ALERT...", "add", "added the alert to", "Add open alerts", "k3v9"},
@@ -107,6 +111,9 @@ func (a incidentAction) command(c *cli) *cobra.Command {
 
 // actOnIncident sends an action once for each value. done says what it did, before the incident's ID.
 func (c *cli) actOnIncident(cmd *cobra.Command, q *apiv1.ActOnIncidentRequest, done string, values ...string) error {
+	if err := checkUTF8(append(values, q.GetText())...); err != nil {
+		return err
+	}
 	ctx, at, stop, err := c.connect(cmd.Context())
 	if err != nil {
 		return err
@@ -128,12 +135,21 @@ func (c *cli) actOnIncident(cmd *cobra.Command, q *apiv1.ActOnIncidentRequest, d
 			err = c.printJSON(rest.IncidentOutcomeOf(outcome))
 		case outcome.GetPending():
 			err = c.printf("pending: it is stored here, and is sent when %s is reachable\n", clean(in.GetNode()))
+		case len(outcome.GetWarnings()) > 0: // it may have been overruled
+			err = c.printf("%s is %s: %s\n", clean(in.GetId()), clean(in.GetState()), clean(in.GetTitle()))
 		default:
 			err = c.printf("%s %s (%s): %s\n", done, clean(in.GetId()), clean(in.GetState()), clean(in.GetTitle()))
 		}
 		if err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+func checkUTF8(texts ...string) error {
+	if !utf8.ValidString(strings.Join(texts, " ")) {
+		return &model.Error{Kind: model.KindInvalid, Detail: "the text is not UTF-8", Remedy: "convert it with iconv"}
 	}
 	return nil
 }

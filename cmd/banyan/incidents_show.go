@@ -99,7 +99,7 @@ func incidentFacts(in *apiv1.Incident) *table {
 		if t == "" {
 			return ""
 		}
-		return wholeSeconds(t) + ", after " + span(timeBetween(in.GetOpenedAt(), t))
+		return wholeSeconds(t) + ", after " + timeBetween(in.GetOpenedAt(), t).Round(time.Second).String()
 	}
 
 	t, ticket := &table{}, in.GetTicket()

@@ -87,14 +87,13 @@ func (s *Service) responder(in *index.Stored) string {
 }
 
 // callFor returns an active alert for an incident that was escalated to this node, or that is open here
-// and has no alert of its own that could page.
+// with no alert of its own that pages.
 func (s *Service) callFor(all *index.Snapshot, in *index.Stored) (call alerts.External) {
-	alone := len(in.Members)+len(in.Includes) == 0
 	switch {
-	case in.Tier() == 0 && in.State == timeline.Open && alone:
+	case in.Tier() == 0 && in.State == timeline.Open && in.Unpaged:
 		call.Active = len(all.Including(in.ID)) == 0 && in.Escalation.Tier == 0
 		call.Message = "incident: " + in.Title
-		call.Description = in.OpenedBy + " has opened incident " + in.ID + "."
+		call.Description = "Incident " + in.ID + " is open, and nobody has acknowledged it."
 	case in.Tier() > 0 && in.Escalation.Tier == in.Tier():
 		call.Active = s.Outbox.Projected(in).Escalation.Tier == in.Tier()
 		call.Message = "incident escalated from " + subjects.OwnerOf(&in.Context).Name + ": " + in.Title

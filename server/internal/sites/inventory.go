@@ -12,6 +12,8 @@ import (
 	"banyan/proto/apiv1"
 	"banyan/server/internal/alerts/lifecycle"
 	"banyan/server/internal/controller"
+	"banyan/server/internal/incidents/index"
+	"banyan/server/internal/incidents/timeline"
 	"banyan/server/internal/references"
 	"banyan/server/internal/tenancy"
 	"banyan/tree"
@@ -94,6 +96,24 @@ func (s *Service) addContexts(list *inventory, who access.Principal, point model
 		}
 	}
 	list.add(outcomeRemoved, "contexts", point, "nodes: %d, devices: %d, alerts: %d", nodes, devices, alerts)
+	s.addIncidents(list, who, point)
+}
+
+func (s *Service) addIncidents(list *inventory, who access.Principal, point model.Path) {
+	all, unresolved := 0, 0
+	for _, routes := range s.cfg.Incidents.Snapshot().ByID {
+		elsewhere := slices.ContainsFunc(routes, func(in *index.Stored) bool { return !point.Contains(in.Context.Path) })
+		if elsewhere || !s.sees(who, &routes[0].Context) {
+			continue
+		}
+		all++
+		if routes[0].State != timeline.Resolved {
+			unresolved++
+		}
+	}
+	if all > 0 {
+		list.add(outcomeRemoved, "contexts", point, "incidents with their reviews: %d, unresolved: %d; their tickets stay as they are", all, unresolved)
+	}
 }
 
 // addHistory also plans to keep the site's meter changes with its history.

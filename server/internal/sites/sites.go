@@ -15,6 +15,7 @@ import (
 	"banyan/server/internal/auth"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/history"
+	"banyan/server/internal/incidents/index"
 	"banyan/server/internal/links"
 	"banyan/server/internal/offsite"
 	"banyan/server/internal/router"
@@ -30,11 +31,12 @@ const finishWithin = 5 * time.Minute
 // Config holds the module's dependencies.
 type Config struct {
 	controller.Env
-	Router  *router.Router
-	Audit   *audit.Log
-	Links   *links.Links
-	Backups *offsite.KeptShelf
-	History *history.History
+	Incidents *index.Index
+	Router    *router.Router
+	Audit     *audit.Log
+	Links     *links.Links
+	Backups   *offsite.KeptShelf
+	History   *history.History
 	// IsDevice reports whether a kind is that of one of this node's drivers.
 	IsDevice func(kind string) bool
 	// Assignment returns the fleet assignment that contains a mounted context.

@@ -58,6 +58,19 @@ func Parse(text string) (*Action, error) {
 	return a, nil
 }
 
+// Named returns the paths among the operands.
+func (a *Action) Named() (paths []model.Path) {
+	for _, text := range a.operands {
+		if a.Op == controller.OpCall {
+			_, text, _ = strings.Cut(text, "=")
+		}
+		if address, err := model.ParseAddress(text); err == nil && !address.Path.IsRoot() {
+			paths = append(paths, address.Path)
+		}
+	}
+	return paths
+}
+
 // Typed converts the operands to the types that the target declares. The router refuses names that
 // the target does not have.
 func (a *Action) Typed(s *model.Schema) (value model.Value, arguments []model.Argument, err error) {

@@ -104,6 +104,8 @@ func (s sender) complete(ctx context.Context, in *index.Stored, projected *timel
 		if e.Value == timeline.Open && projected.State == timeline.Open {
 			return invalid.Input("", "the incident is already open")
 		}
+	case timeline.KindOwner:
+		e.Value, err = s.owner(e.Value)
 	case timeline.KindAlert:
 		e.Alert, err = s.alertFor(ctx, in, e.Value)
 		e.Value = ""
@@ -123,6 +125,14 @@ func (s sender) complete(ctx context.Context, in *index.Stored, projected *timel
 		}
 	}
 	return err
+}
+
+func (s sender) owner(asked string) (string, error) {
+	name, err := keeper.OwnerNamed(&s.Env, s.Router, s.who, asked)
+	if err == nil && name == "" && asked != "" {
+		return "", invalid.Input("see `banyan oncall`", "nobody is known to be on call for %s", asked)
+	}
+	return name, err
 }
 
 const hintOpenHere = "open an incident here, and merge the site's into it"

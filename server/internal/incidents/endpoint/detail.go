@@ -68,6 +68,9 @@ func (v *view) detail(head *index.Stored) (answer *apiv1.GetIncidentResponse, li
 		if in != head {
 			included := v.summary(in)
 			answer.Included = append(answer.Included, included)
+			if head.State == timeline.Resolved && in.State != timeline.Resolved {
+				answer.Warnings = append(answer.Warnings, "it is resolved, but its part "+in.ID+" at "+included.GetNode()+" is "+in.State)
+			}
 			if included.GetUnknown() {
 				answer.Warnings = append(answer.Warnings, "the newest entries of "+in.ID+" may be missing: "+included.GetUnknownReason())
 			}
@@ -102,7 +105,7 @@ func (v *view) gapsOf(in *index.Stored) (warnings []string) {
 	}
 	for _, id := range in.Includes {
 		if v.incident(id) == nil {
-			warnings = append(warnings, fmt.Sprintf("the merged incident %.64s is not shown: it has expired, or you may not see it", id))
+			warnings = append(warnings, fmt.Sprintf("the merged incident %.64s is not shown: it has expired, its site was retired, or you may not see it", id))
 		}
 	}
 	return warnings

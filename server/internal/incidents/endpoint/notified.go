@@ -71,7 +71,7 @@ func (v *view) notified(ctx context.Context, head *index.Stored) (lines []line, 
 func (f *finder) addCalls(ctx context.Context, family []*index.Stored, incidentOf map[string]string) {
 	called := map[string]string{}
 	for _, in := range family {
-		if len(in.About.Quotes) == 0 || in.Last(func(e *timeline.Entry) bool { return e.Kind == timeline.KindEscalated }) != nil {
+		if in.Unpaged || in.Round > 0 || in.Last(func(e *timeline.Entry) bool { return e.Kind == timeline.KindEscalated }) != nil {
 			called[in.Context.Path.Base()] = in.ID
 			f.from = min(f.from, in.OpenedAt)
 		}

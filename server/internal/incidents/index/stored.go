@@ -76,7 +76,7 @@ func Describe(t *tree.Tree, root model.Path, a *alerts.Alert) *timeline.Alert {
 	}
 	return &timeline.Alert{
 		ID: a.ID, Quote: a.Quote().Mapped(translate), Site: translate(SiteOf(t, a)), Variable: a.Variable, Label: a.Label, Node: a.Node,
-		Severity: a.Severity, Message: a.Message, Since: a.Since, Active: a.Active,
+		Severity: a.Severity, Message: a.Message, Since: a.Since, Active: a.Active, Quiet: a.AcknowledgedBy != "" || a.Silenced(),
 	}
 }
 

@@ -56,6 +56,8 @@ func (k *Keeper) take(by access.Principal, d *draft, e timeline.Entry) (err erro
 	switch e.Kind {
 	case timeline.KindProcedure:
 		return k.attach(by, d, e)
+	case timeline.KindState:
+		err = k.checkSight(by, d, &e)
 	case timeline.KindAlert:
 		e.Alert, err = k.verified(by, e.Alert)
 	case timeline.KindMerged:
@@ -65,6 +67,22 @@ func (k *Keeper) take(by access.Principal, d *draft, e timeline.Entry) (err erro
 		return err
 	}
 	return d.Add(e, k.now())
+}
+
+// checkSight keeps a writer from declaring an incident over while it has an active alert that is hidden
+// from them. A desk's change is overruled instead of refused, so that it reopens the ticket.
+func (k *Keeper) checkSight(by access.Principal, d *draft, e *timeline.Entry) error {
+	hidden := func(m *timeline.Member) bool {
+		return m.Active && !k.Router.Decide(by, m.Quote.Entity(model.Root), model.RightView, false).Allowed
+	}
+	switch {
+	case !timeline.Before(timeline.Acknowledged, e.Value), !slices.ContainsFunc(d.Members, hidden):
+		return nil
+	case e.Source != "":
+		e.Overruled = "it has an active alert that the desk may not see"
+		return nil
+	}
+	return &model.Error{Kind: model.KindDenied, Detail: "denied by " + k.Name + ": the incident has an active alert that you may not see", Remedy: "add a note instead"}
 }
 
 // verified returns an alert as this node knows it. The writer's description counts only if the alert

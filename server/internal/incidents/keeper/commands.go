@@ -58,9 +58,8 @@ func (k *Keeper) attach(by access.Principal, d *draft, e timeline.Entry) error {
 		if err != nil {
 			return err
 		}
-		target := k.targetOf(command)
 		offers = append(offers, timeline.Entry{
-			ID: timeline.NodeID(e.ID, i), Kind: timeline.KindOffer, Of: strconv.Itoa(len(d.Steps) + i + 1), Value: command.Text, Target: &target,
+			ID: timeline.NodeID(e.ID, i), Kind: timeline.KindOffer, Of: strconv.Itoa(len(d.Steps) + i + 1), Value: command.Text, Targets: k.targetsOf(command),
 		})
 	}
 
@@ -81,6 +80,17 @@ func absolute(command *corrective.Action, in *timeline.Incident) (*corrective.Ac
 		return nil, invalid.Input("add an alert first", "a command uses {path}, and the incident has no alert")
 	}
 	return corrective.Parse(strings.Replace(command.Text, "{path}", in.Members[0].Quote.Subject.String(), 1))
+}
+
+// targetsOf returns what a command acts on, and the contexts among its operands.
+func (k *Keeper) targetsOf(command *corrective.Action) []subjects.Quote {
+	targets := []subjects.Quote{k.targetOf(command)}
+	for _, path := range command.Named() {
+		if c, there := k.Tree.Lookup(path); there {
+			targets = append(targets, subjects.Quote{Path: path, Kind: c.Schema.Kind})
+		}
+	}
+	return targets
 }
 
 func (k *Keeper) targetOf(command *corrective.Action) subjects.Quote {
@@ -149,7 +159,7 @@ func (k *Keeper) run(ctx context.Context, by access.Principal, path model.Path, 
 		}
 
 		request = &q
-		started.Value, started.Target = command.Text, new(k.targetOf(command))
+		started.Value, started.Targets = command.Text, k.targetsOf(command)
 		return d.Write(started, k.now())
 	})
 	if err != nil || request == nil {

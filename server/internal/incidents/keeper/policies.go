@@ -3,9 +3,7 @@ package keeper
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"banyan/access"
@@ -74,30 +72,11 @@ func (k *Keeper) prepare(r *running) error {
 	}
 	r.Policy, r.author, r.tags = settings, author.Principal, tags.NewReader(k.Tree, decider, author.Principal)
 
-	if r.owner, err = k.ownerFor(r); err != nil || r.Procedure == "" {
+	if r.owner, err = OwnerNamed(&k.Env, k.Router, r.author, r.Owner); err != nil || r.Procedure == "" {
 		return err
 	}
 	_, _, err = k.stepsOf(r.author, r.Procedure)
 	return err
-}
-
-// ownerFor returns the name in the setting owner, or that of whoever is on call in the rota there.
-func (k *Keeper) ownerFor(r *running) (string, error) {
-	if !strings.HasPrefix(r.Owner, "/") {
-		return r.Owner, nil
-	}
-
-	path, _ := model.ParsePath(r.Owner)
-	rota, there := k.Tree.Lookup(path)
-	isRota := there && rota.Schema.Kind == "rota" && controller.Own(&rota)
-	if !isRota || !controller.Sees(k.Router.Decider(), r.author, &rota) {
-		return "", fmt.Errorf("its owner %s is not a rota of this node", r.Owner)
-	}
-	onCall, _ := k.Tree.Read(model.Address{Path: path, Name: "on_call"})
-	if name := onCall.Sample.Value.Text(); name != "" && onCall.Sample.Quality.Level == model.Good {
-		return name + "@" + k.Name, nil
-	}
-	return "", nil
 }
 
 // candidates returns the alerts that need an incident: root causes first, then the most severe.
@@ -206,6 +185,7 @@ func (p *pass) begin(r *running, f *policy.Facts, group string) (err error) {
 		return err
 	}
 	d.Policy, d.Group = r.Path, group
+	d.Unpaged = false // a policy says nothing that its alert has not
 	p.all = append(p.all, d)
 
 	if r.owner != "" {

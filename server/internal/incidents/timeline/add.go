@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -29,7 +30,13 @@ func Begin(opened Entry, severity model.Severity, alerts []*Alert, now model.Tim
 	}
 
 	in.Severity = severity // only now, so that the alerts do not raise it
+	in.Unpaged = !in.pages()
 	return in, nil
+}
+
+// pages reports whether one of the alerts still calls for someone.
+func (in *Incident) pages() bool {
+	return slices.ContainsFunc(in.Members, func(m *Member) bool { return m.Active && !m.Quiet && m.AcknowledgedBy == "" })
 }
 
 // Write adds an entry that is written at the incident's node, in knowledge of all others.
@@ -58,7 +65,7 @@ func (in *Incident) Add(e Entry, now model.Time) error {
 
 	e.Seen = min(max(e.Seen, in.OpenedAt), in.Updated)
 	e.Arrived = max(now, in.Updated+1)
-	e.Overruled = in.overrules(&e)
+	e.Overruled = cmp.Or(e.Overruled, in.overrules(&e))
 	in.Updated = e.Arrived
 	if e.Kind == KindState {
 		in.noteResponse(&e)
@@ -146,6 +153,7 @@ func (in *Incident) applyState(e *Entry) {
 	if e.Round > in.Round {
 		in.Round, in.State = e.Round, Open
 		in.MitigatedAt, in.ResolvedAt = 0, 0
+		in.Unpaged = e.By != "" && !in.pages()
 	}
 	if Before(in.State, e.Value) {
 		in.State = e.Value
@@ -194,12 +202,20 @@ func (in *Incident) consequences(e *Entry) (next []Entry) {
 		next = append(next, Entry{Kind: KindSeverity, Value: e.Alert.Severity.String()})
 	}
 
-	acknowledges := e.Kind == KindAlertChange && e.Value == lifecycle.Acknowledged
+	acknowledges := e.Kind == KindAlertChange && e.Value == lifecycle.Acknowledged && e.Written >= in.openSince()
 	unattended := func(m *Member) bool { return m.Active && m.AcknowledgedBy == "" }
 	if acknowledges && in.State == Open && !slices.ContainsFunc(in.Members, unattended) {
 		next = append(next, Entry{Kind: KindState, Value: Acknowledged, By: e.By, Text: "All its active alerts are acknowledged."})
 	}
 	return next
+}
+
+// openSince is when the incident was last opened. An earlier acknowledgement of an alert is no answer to it.
+func (in *Incident) openSince() model.Time {
+	if reopened := in.Last(func(e *Entry) bool { return e.Kind == KindState && e.Value == Open }); reopened != nil {
+		return reopened.Arrived
+	}
+	return in.OpenedAt
 }
 
 // wasGradedDespite reports whether the severity was chosen when such an alert was already known.

@@ -62,8 +62,8 @@ type Entry struct {
 	Of        string     `json:"of,omitempty"`
 	Steps     []string   `json:"steps,omitempty"`
 
-	// Target is what a command acts on. It is stored as part of the entry's subjects.About.
-	Target *subjects.Quote `json:"-"`
+	// Targets are what a command acts on or names. They are stored as part of the entry's subjects.About.
+	Targets []subjects.Quote `json:"-"`
 }
 
 // Alert is an alert as it was when it joined, or got worse. Its paths are those of the incident's node.
@@ -78,6 +78,8 @@ type Alert struct {
 	Message  string         `json:"message"`
 	Since    model.Time     `json:"since"`
 	Active   bool           `json:"active,omitempty"`
+	// Quiet means that it was acknowledged or suppressed, and so pages nobody.
+	Quiet bool `json:"quiet,omitempty"`
 }
 
 // Ticket is what an incident knows of its ticket.

@@ -39,6 +39,8 @@ type Record struct {
 	Policy model.Path `json:"policy,omitzero"` // the one that opened it
 	Group  string     `json:"group,omitempty"` // a digest of that policy and what it grouped by
 
+	// Unpaged means that none of its alerts was paging when someone opened or reopened it.
+	Unpaged    bool       `json:"unpaged,omitempty"`
 	Escalation Escalation `json:"escalation,omitzero"`
 
 	OpenedBy       string     `json:"opened_by"`
@@ -132,12 +134,10 @@ func (in *Incident) AboutEntry(e *Entry) subjects.About {
 	switch m := in.Member(e.Of); {
 	case e.Alert != nil:
 		return in.About.With(e.Alert.Quote)
-	case e.Target != nil:
-		return in.About.With(*e.Target)
 	case m != nil:
 		return in.About.With(m.Quote)
 	}
-	return in.About
+	return in.About.With(e.Targets...)
 }
 
 // remember appends an entry, and derives the alerts and steps from it.
