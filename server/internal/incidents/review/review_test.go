@@ -189,3 +189,17 @@ func TestBadParametersAreNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestMergedIncidentBeginsWithItsFirstPart(t *testing.T) {
+	detail := flood().detail
+	detail.Incident.ActiveAlerts = 5
+	detail.Included = []*apiv1.Incident{{OpenedAt: minute(-30), AcknowledgedAt: minute(-10)}, {OpenedAt: minute(1)}}
+	doc := newReview(detail, opened.Add(day)).doc
+
+	got := fmt.Sprint(doc.Figures, doc.Warnings)
+	for _, want := range []string{"acknowledge " + document.Text(20*time.Minute), "resolve " + document.Text(110*time.Minute), "not ended: 5"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%s lacks %q", got, want)
+		}
+	}
+}

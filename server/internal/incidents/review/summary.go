@@ -30,10 +30,10 @@ func newReview(detail *apiv1.GetIncidentResponse, now time.Time) *review {
 	r.doc = &document.Document{
 		Title:    incident.GetTitle(),
 		Subtitle: fmt.Sprintf("Review of incident %s, opened at %s on %s. Times are in %s.", incident.GetId(), incident.GetNode(), opened.Format(time.DateOnly), zoneName(now)),
-		From:     opened,
+		From:     r.instant(r.earliest((*apiv1.Incident).GetOpenedAt)),
 		Until:    cmp.Or(r.instant(incident.GetResolvedAt()), now),
 		Notes: []string{
-			"The times to acknowledge, mitigate and resolve count from when the incident was opened.",
+			"The times to acknowledge, mitigate and resolve count from when the incident, or the first that it includes, was opened.",
 			"Written is by the clock of the node where an entry was made. Arrived is when the incident's node stored it.",
 			"Alerts and entries that are hidden from the maker of this review are left out.",
 		},
@@ -41,7 +41,7 @@ func newReview(detail *apiv1.GetIncidentResponse, now time.Time) *review {
 	r.doc.Figures = []document.Figure{
 		{Label: "State", Value: stateOf(incident)},
 		{Label: "Severity", Value: incident.GetSeverity()},
-		{Label: "Time to acknowledge", Value: r.timeTo(incident.GetAcknowledgedAt())},
+		{Label: "Time to acknowledge", Value: r.timeTo(r.earliest((*apiv1.Incident).GetAcknowledgedAt))},
 		{Label: "Time to mitigate", Value: r.timeTo(incident.GetMitigatedAt())},
 		{Label: "Time to resolve", Value: r.timeTo(incident.GetResolvedAt())},
 		{Label: "Alerts", Value: strconv.Itoa(len(detail.GetAlerts()))},
@@ -55,6 +55,17 @@ func newReview(detail *apiv1.GetIncidentResponse, now time.Time) *review {
 	}
 	r.nameGaps()
 	return r
+}
+
+// earliest returns the first of a time among the incident and those that it includes, or "".
+func (r *review) earliest(timeOf func(*apiv1.Incident) string) string {
+	first := timeOf(r.detail.GetIncident())
+	for _, part := range r.detail.GetIncluded() {
+		if t := timeOf(part); t != "" && (first == "" || r.instant(t).Before(r.instant(first))) {
+			first = t
+		}
+	}
+	return first
 }
 
 func zoneName(t time.Time) string {
@@ -122,7 +133,8 @@ func (r *review) summary() *document.Table {
 	add("Ticket", ticket.GetDesk(), ticket.GetNumber(), ticket.GetStatus(), prefixed("assigned to ", ticket.GetAssignee()), ticket.GetUrl())
 	add("Part of", incident.GetPartOf())
 	for _, other := range r.detail.GetIncluded() {
-		add("Includes", other.GetId()+" at "+other.GetNode()+": "+other.GetTitle(), stateOf(other))
+		add("Includes", other.GetId()+" at "+other.GetNode()+": "+other.GetTitle(), stateOf(other),
+			prefixed("opened ", when(other.GetOpenedAt())), prefixed("acknowledged ", when(other.GetAcknowledgedAt())))
 	}
 	return t
 }
@@ -138,6 +150,8 @@ func (r *review) nameGaps() {
 
 	if incident.GetState() != "resolved" {
 		r.doc.Warn("The incident is not resolved.")
+	} else if active := incident.GetActiveAlerts(); active > 0 {
+		r.doc.Warn("Alerts that have not ended: %d.", active)
 	}
 	if waiting := incident.GetPending(); waiting > 0 {
 		r.doc.Warn("Entries that still wait for the incident's node: %d.", waiting)

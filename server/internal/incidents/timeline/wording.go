@@ -94,14 +94,14 @@ func (t *Ticket) summary() string {
 	case t == nil:
 		return string(KindTicket)
 	case t.Problem != "":
-		return "the ticket is not up to date: " + t.Problem
+		return "could not update the ticket: " + t.Problem
 	case t.Number == "":
 		return "handed it to the desk " + t.Desk + " at " + t.Node
 	}
 
-	text := "ticket " + t.Number
+	text := "synced ticket " + t.Number
 	if t.Status != "" {
-		text += " is " + t.Status
+		text += ": " + t.Status
 	}
 	if t.Assignee != "" {
 		text += ", assigned to " + t.Assignee
