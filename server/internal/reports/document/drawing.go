@@ -133,7 +133,7 @@ func (c Chart) drawBars(d *drawing) {
 func (c Chart) drawOverTime(d *drawing) {
 	top := 2.0
 	if len(c.Marks) > 0 {
-		top += 4 // for their names
+		top += 3 // for their names; with more, a first page has room for only one chart
 	}
 	ticks, left, widest := c.ticks(), 0.0, 0.0
 	low, high := ticks[0], ticks[len(ticks)-1]
