@@ -137,6 +137,9 @@ func lineOf(in *index.Stored, stored *timeline.Entry) line {
 	if e.Alert != nil {
 		shown.Alert = e.Alert.ID
 	}
+	if e.Ticket != nil {
+		shown.Source = "desk " + e.Ticket.Desk
+	}
 	return line{stored, shown}
 }
 
