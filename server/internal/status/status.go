@@ -59,7 +59,7 @@ func (s *Service) viewOf(who access.Principal) *view {
 func (v *view) survey(path model.Path, visit func(c *tree.Context, s *tree.Summary, r role, l level)) {
 	descend := func(at model.Path) bool { return v.decider.MayMatchBelow(v.who, at) }
 	v.cfg.Tree.Survey(path, descend, func(c *tree.Context, s *tree.Summary) {
-		if c.Schema.Kind == access.KindOpenAlert || access.OfIncident(c.Schema.Kind) {
+		if kind := c.Schema.Kind; kind == access.KindOpenAlert || kind == access.KindIncidents || access.OfIncident(kind) {
 			return // an alert counts by itself, and an incident by its alerts
 		}
 		r, known := v.roles[c.Schema]
