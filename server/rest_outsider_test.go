@@ -398,6 +398,22 @@ func (o *outsider) handlesAlert() {
 	if member(done, "alert", "acknowledged_by") != "admin@hq" || listed["total"] != 1.0 || len(shown["timeline"].([]any)) < 2 || stats["open"] != 1.0 {
 		o.t.Errorf("%v, %v, %v, %v", done, listed, shown, stats)
 	}
+	o.worksOnIncident(id)
+}
+
+// worksOnIncident takes an alert from the opening of its incident to the review.
+func (o *outsider) worksOnIncident(alert any) {
+	o.t.Helper()
+	id := member(o.good("openIncident", outsiderGiven{"body": map[string]any{"title": "Flood", "alerts": []any{alert}}}), "incident", "id")
+	done := o.good("actOnIncident", outsiderGiven{"id": id, "body": map[string]any{"action": "resolve", "text": "dry again"}})
+	if listed := o.good("listIncidents", outsiderGiven{"state": "resolved"}); member(done, "incident", "state") != "resolved" || listed["total"] != 1.0 {
+		o.t.Errorf("%v, %v", done, listed)
+	}
+
+	shown, review := o.good("getIncident", outsiderGiven{"id": id}), o.good("reviewIncident", outsiderGiven{"id": id, "format": "json"})
+	if !strings.Contains(fmt.Sprint(shown["timeline"]), "dry again") || review["title"] != "Flood" {
+		o.t.Errorf("%v, %v", shown, review)
+	}
 }
 
 // TestOutsiderDoesEveryTask of the README, from the served document alone, and uses every operation that it has.
