@@ -152,6 +152,8 @@ test('sort alerts, and the events that are loaded', async ({ net, visit }) => {
 
 test('the Tree hides built-in folders while they are empty', async ({ net, visit }) => {
   const page = await visit('tree?path=/sites/hamburg/devices');
+  // The tree draws only the rows in view, and the system folders of two nodes fill a screen.
+  await page.setViewportSize({ width: 1440, height: 3000 });
   // Only hamburg is open at this depth.
   const folder = (name: string) => page.getByRole('treeitem', { name, level: 3 });
   try {
