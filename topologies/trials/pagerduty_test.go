@@ -84,7 +84,7 @@ func TestAlertIsAcknowledgedInPagerDuty(t *testing.T) {
 
 	const users = `users: {hq: {bob: [{pattern: "/channels/**", right: administer}, {pattern: "/**", right: view}]}}`
 	n := deskTrial{start(t, alertTiers+users, nil)}
-	hot := hotAlert{n.trial}
+	hot := hotAlert(n)
 	n.create("berlin", "/alerts/hot", "alert", "watch=/devices/*:setpoint", "warning_at=80", "critical_at=90", "message=hot")
 	n.create("berlin", "/incident-policies/all", "incident-policy")
 	n.create("hq", "/channels/pd", "webhook", "preset=pagerduty", "url="+server.URL+"/v2/enqueue", "token=routing-key",
