@@ -33,7 +33,7 @@ func newOnCallFeed(c *cli) *cobra.Command {
 	var owner, only string
 	cmd := &cobra.Command{
 		Use: "feed ROTA", Short: "Print a link to a rota for a calendar program",
-		Long: `Print a new link to a rota's iCalendar feed, once. It shows the rota's shifts to whoever has it,
+		Long: `Print a new link to a rota's iCalendar feed, once. It shows the rota's shifts to anyone who has it,
 and grants nothing else. Your previous link to that rota stops working.`,
 		Example: "  banyan oncall feed ops\n  banyan oncall feed ops --only alice\n  banyan oncall feed ops --revoke",
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: c.completeChild(rotasPath),

@@ -218,7 +218,8 @@ func (q *queue) tidy(exists func(path string) bool) {
 		whole := cmp.Or(l.parent, l)
 		gone := !exists(whole.path) || q.lanes[whole.path] != whole || l.removedRecipient()
 		rateLimited := l.user != "" && len(l.sent) > 0
-		needed := !gone && (l.parent == nil || len(l.owed) > 0 || rateLimited)
+		hasState := len(l.owed) > 0 || rateLimited
+		needed := !gone && (l.parent == nil || hasState)
 		if len(l.waiting) > 0 || l.busy != nil || needed {
 			continue
 		}

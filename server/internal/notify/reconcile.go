@@ -162,7 +162,12 @@ func (d *dispatcher) sends(id, channel string) bool {
 			continue
 		}
 		e := r.tracker.Entry(id)
-		if e != nil && (slices.Contains(e.Sent.Channels, channel) || e.Phase == paging.PhaseUntold && slices.Contains(r.route.Channels, paging.RecipientOf(channel).Target)) {
+		if e == nil {
+			continue
+		}
+
+		willSend := e.Phase == paging.PhaseUntold && slices.Contains(r.route.Channels, paging.RecipientOf(channel).Target)
+		if willSend || slices.Contains(e.Sent.Channels, channel) {
 			return true
 		}
 	}

@@ -33,7 +33,7 @@
   };
 
   const sites = useSites();
-  /** A desk reports on its ticket in the name of whoever set it up. */
+  /** A desk reports on its ticket in the name of its author. */
   const who = $derived(entry.kind === 'ticket' ? '' : entry.source || person(entry.by));
   const origin = $derived(included.find(({ id }) => id === entry.incident));
   const merged = $derived(included.find(({ id }) => entry.kind === 'merged' && id === entry.value));

@@ -35,7 +35,7 @@
     <label class="row"><input type="checkbox" bind:checked={mine} />Only your shifts</label>
   {:else}
     <p class="soft">
-      The link shows this rota's shifts to whoever has it, and grants nothing else. Your previous link to this rota
+      The link shows this rota's shifts to anyone who has it, and grants nothing else. Your previous link to this rota
       stops working.
     </p>
   {/if}

@@ -38,7 +38,7 @@
     const address = `${path}:remove_override`;
     openDialog(Confirm, {
       title: `Remove the override of ${override.user}?`,
-      text: `From ${periodText(override)}, whoever it replaces is on call again.`,
+      text: `From ${periodText(override)}, the user it replaces is on call again.`,
       submit: 'Remove override',
       run: () => call(address, { texts: { id: override.id } }),
     });

@@ -24,7 +24,8 @@ var sentKinds = []string{"opened", "note", "state", "owner", "severity", "title"
 // unsent returns the entries that the ticket lacks, in the order of their arrival.
 func (x *exchange) unsent() (entries []*apiv1.IncidentEntry) {
 	for _, e := range x.detail.GetTimeline() {
-		goesOut := e.GetSource() == "" && (slices.Contains(sentKinds, e.GetKind()) || isOfAlert(e) && x.wantsChanges())
+		wanted := slices.Contains(sentKinds, e.GetKind()) || isOfAlert(e) && x.wantsChanges()
+		goesOut := wanted && e.GetSource() == ""
 		if goesOut && timeOf(e.GetArrived()) > x.t.Sent[e.GetIncident()] {
 			entries = append(entries, e)
 		}

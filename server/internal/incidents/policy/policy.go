@@ -161,5 +161,6 @@ func (p *Policy) Matches(a *alerts.Alert, tagsAt func(model.Path) model.Tags) bo
 	cutOff := slices.ContainsFunc(a.Quote().Sites, func(site model.Path) bool {
 		return slices.ContainsFunc(p.paths, func(pattern model.Pattern) bool { return pattern.MayMatchBelow(site) })
 	})
-	return (cutOff || selects(p.paths, a.Path)) && (p.tags.IsZero() || p.tags.Matches(tagsAt(a.Path)))
+	inPaths := cutOff || selects(p.paths, a.Path)
+	return inPaths && (p.tags.IsZero() || p.tags.Matches(tagsAt(a.Path)))
 }
