@@ -52,6 +52,8 @@ var folders = []folder{
 		above: "injecting a bug converts no values"},
 	{name: "internal/backoff", layer: 1, shared: true,
 		above: "injecting a bug is never retried"},
+	{name: "internal/bacnet/wire", layer: 1, shared: true,
+		above: "injecting a bug needs no protocol"},
 
 	{name: "internal/invalid", layer: 2, shared: true,
 		above: "model defines the errors that this package makes"},
