@@ -3,6 +3,7 @@ package devices
 import (
 	"context"
 	"net/netip"
+	"time"
 )
 
 // Discoverer is a driver that can probe an address for a device of its kind.
@@ -15,6 +16,24 @@ type Discoverer interface {
 	// addresses, such as an SNMP community. They can be secret, so errors and logs must not include
 	// them. An error means that the probe could not be made, for example because a hint is invalid.
 	Discover(ctx context.Context, at netip.Addr, hints Settings) (Found, bool, error)
+}
+
+// Surveyor is a driver that searches all addresses at once, because its protocol uses broadcasts, and
+// one address can have many devices.
+type Surveyor interface {
+	Identified
+
+	// Survey is like Discoverer.Discover, and waits timeout for answers. If ctx ends, or with an error
+	// that says why the result is incomplete, it still returns what it has found.
+	Survey(ctx context.Context, addresses []netip.Addr, hints Settings, timeout time.Duration) ([]Sighting, error)
+}
+
+// Identified is a driver whose devices are known by something other than their address.
+type Identified interface {
+	Driver
+
+	// IdentitySetting returns the name of the setting that says which equipment a device is.
+	IdentitySetting() string
 }
 
 // Found describes a discovered device, with what is needed to create it.

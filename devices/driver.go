@@ -65,6 +65,16 @@ type Confidant interface {
 	SecretsGoBy() []string
 }
 
+// Permitter is a driver with Local settings that allow dangerous commands. While one is true, changing
+// which equipment the device talks to needs the rights to set it. Otherwise a remote user could turn
+// what the site allowed for one controller on another.
+type Permitter interface {
+	Driver
+
+	// Permits returns the names of those settings, and of the ones that select the equipment.
+	Permits() (permits, selectors []string)
+}
+
 // Streamer is a device that also publishes unprompted, between polls.
 type Streamer interface {
 	Device

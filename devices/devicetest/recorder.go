@@ -35,6 +35,9 @@ type Recorder struct {
 	refuse   error
 	readings []devices.Reading
 	stalled  chan struct{}
+
+	alarms      []devices.Alarm
+	obligations devices.Obligations
 }
 
 var _ devices.Sink = (*Recorder)(nil)
