@@ -55,7 +55,7 @@ var folders = []folder{
 	{name: "internal/bacnet/wire", layer: 1, shared: true,
 		above: "injecting a bug needs no protocol"},
 
-	{name: "internal/bacnet/simulated", layer: 2,
+	{name: "internal/bacnet/simulated", layer: 2, shared: true,
 		above: "the wire format is shared with the driver, and knows no simulated device"},
 	{name: "internal/invalid", layer: 2, shared: true,
 		above: "model defines the errors that this package makes"},
