@@ -58,6 +58,7 @@ type Hub struct {
 	left            map[model.ContextID]bool // of those, the ones that were removed or moved
 	changedProfiles []string                 // names of the profiles that changed since then
 	sinks           map[model.ContextID]*contextSink
+	deviceSinks     map[model.ContextID]*deviceSink // of each device's latest run
 	pendingByParent map[model.ContextID]*pendingChildren
 	scraped         map[model.Path]*scrapeTarget
 	schemas         map[*model.Schema]*model.Schema // encoded schemas of children, by declaration
@@ -88,7 +89,7 @@ func New(cfg Config) (*Hub, error) {
 		drivers: cfg.Drivers, wake: make(chan struct{}, 1), kinds: map[string]bool{},
 		specs: map[model.ContextID]devices.Spec{}, touched: map[model.ContextID]bool{}, left: map[model.ContextID]bool{},
 		sinks: map[model.ContextID]*contextSink{}, pendingByParent: map[model.ContextID]*pendingChildren{}, schemas: map[*model.Schema]*model.Schema{},
-		scraped: map[model.Path]*scrapeTarget{},
+		scraped: map[model.Path]*scrapeTarget{}, deviceSinks: map[model.ContextID]*deviceSink{},
 	}
 	var err error
 	options := devices.Config{Drivers: cfg.Drivers, Sink: h.Sink, Log: h.log}
@@ -148,6 +149,7 @@ func (h *Hub) observe(changed []tree.Context, removed []tree.Tombstone) {
 		}
 		if h.kinds[removed[i].Kind] {
 			h.touched[id], h.left[id] = true, true
+			delete(h.deviceSinks, id)
 			delete(h.scraped, removed[i].Path)
 		}
 	}
@@ -289,7 +291,7 @@ func (h *Hub) openSecrets(ctx context.Context, spec *devices.Spec) error {
 // Check rejects invalid settings by opening a device with the proposed ones, without starting it.
 func (h *Hub) Check(ctx context.Context, p *controller.Proposal) error {
 	if p.Op == controller.OpRemove {
-		return nil
+		return h.checkObligations(ctx, p)
 	}
 	if folder := folderOf(p.Tree, p.Path); p.Op == controller.OpCreate && !folder.Contains(p.Path.Parent()) {
 		return model.Errorf(model.KindInvalid, "a device must be below %s", folder)
@@ -298,6 +300,9 @@ func (h *Hub) Check(ctx context.Context, p *controller.Proposal) error {
 	if p.At != nil {
 		spec.ID, spec.Settings = p.At.ID, settingsOf(p.At)
 		if err := h.openSecrets(ctx, &spec); err != nil {
+			return err
+		}
+		if err := h.checkPermits(p); err != nil {
 			return err
 		}
 		if err := h.checkSecretsRedirect(p, spec.Settings); err != nil {
@@ -314,7 +319,10 @@ func (h *Hub) Check(ctx context.Context, p *controller.Proposal) error {
 	if err := h.checkSettings(p.Tree, p.Schema.Kind, spec.Settings); err != nil {
 		return err
 	}
-	return h.checkParent(p, spec.Settings[devices.SettingParent])
+	if err := h.checkParent(p, spec.Settings[devices.SettingParent]); err != nil {
+		return err
+	}
+	return h.checkObligations(ctx, p)
 }
 
 // checkParent rejects a parent that is not a device of this node, or that would form a cycle. A

@@ -3,6 +3,7 @@ package devicehub
 import (
 	"context"
 
+	"banyan/devices"
 	"banyan/server/internal/controller"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -29,6 +30,24 @@ func (h *Hub) Module() controller.Module {
 
 // IsDevice reports whether a kind is that of a driver.
 func (h *Hub) IsDevice(kind string) bool { return h.kinds[kind] }
+
+// driver returns the driver of a kind, or nil.
+func (h *Hub) driver(kind string) devices.Driver {
+	for _, d := range h.drivers {
+		if d.Kind() == kind {
+			return d
+		}
+	}
+	return nil
+}
+
+// identitySetting returns the setting that identifies the devices of a kind, or "".
+func (h *Hub) identitySetting(kind string) string {
+	if d, is := h.driver(kind).(devices.Identified); is {
+		return d.IdentitySetting()
+	}
+	return ""
+}
 
 // Count returns how many devices the node has.
 func (h *Hub) Count() int { return h.Manager.Stats().Devices }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"banyan/access"
 	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/controller"
@@ -12,9 +13,8 @@ import (
 )
 
 // parts is the controller of the contexts that devices create below themselves. Users set
-// nothing on them, and writes to their variables go to the device.
+// nothing on them, and calls and writes go to the device.
 type parts struct {
-	controller.Passive
 	hub *Hub
 }
 
@@ -36,6 +36,19 @@ func (p parts) Write(ctx context.Context, at *tree.Context, variable string, val
 	p.hub.Reconcile(ctx)
 	defer p.hub.values.SaveSoon(at.ID)
 	return p.hub.Manager.WriteChild(ctx, device.ID, slices.Collect(below.Segments()), variable, value)
+}
+
+// Call hands a call to the device that made the context.
+func (p parts) Call(ctx context.Context, at *tree.Context, function string, arguments []model.Argument, _ access.Principal) ([]model.Argument, error) {
+	device, there := p.hub.deviceAbove(at)
+	if !there {
+		return nil, model.Errorf(model.KindNotFound, "the device was removed")
+	}
+
+	below, _ := device.Path.Below(at.Path)
+	p.hub.Reconcile(ctx)
+	defer p.hub.values.SaveSoon(at.ID)
+	return p.hub.Manager.CallChild(ctx, device.ID, slices.Collect(below.Segments()), function, arguments)
 }
 
 // deviceAbove returns the device that is an ancestor of one of this node's contexts, of whatever

@@ -42,13 +42,9 @@ func (h *Hub) checkSecretsRedirect(p *controller.Proposal, before devices.Settin
 // moved returns a setting that the proposal changes and that determines where secrets are sent, or
 // "".
 func (h *Hub) moved(p *controller.Proposal) string {
-	for _, d := range h.drivers {
-		confidant, is := d.(devices.Confidant)
-		if !is || d.Kind() != p.Schema.Kind {
-			continue
-		}
+	if confidant, is := h.driver(p.Schema.Kind).(devices.Confidant); is {
 		for _, name := range confidant.SecretsGoBy() {
-			if !p.After(name).Equal(p.At.SettingNamed(name)) {
+			if changes(p, name) {
 				return name
 			}
 		}

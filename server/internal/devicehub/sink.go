@@ -40,8 +40,16 @@ var (
 	_ devices.ChildLister = (*contextSink)(nil)
 )
 
-// Sink returns the sink of a device.
-func (h *Hub) Sink(id model.ContextID) devices.Sink { return h.contextSink(id) }
+// Sink returns the sink for a new run of a device.
+func (h *Hub) Sink(id model.ContextID) devices.Sink {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	sink := &deviceSink{contextSink: h.sinkLocked(id)}
+	if sink.slots.Load() != nil {
+		h.deviceSinks[id] = sink
+	}
+	return sink
+}
 
 func (h *Hub) contextSink(id model.ContextID) *contextSink {
 	h.mu.Lock()
