@@ -29,6 +29,8 @@ const (
 type Sweep struct {
 	// Drivers each probe every address.
 	Drivers []Discoverer
+	// Surveyors each search all addresses at once, at the same time as the Drivers.
+	Surveyors []Surveyor
 	// Hints are the settings for each driver's probes, by kind.
 	Hints map[string]Settings
 	// Timeout is how long one driver has for one address.
@@ -56,11 +58,14 @@ type Swept struct {
 // Run probes all addresses, at most 128 at a time and 250 probes a second. If ctx ends first, it
 // soon returns what it has found so far. A driver that ignores cancellation is abandoned.
 func (s *Sweep) Run(ctx context.Context, addresses []netip.Addr) Swept {
-	r := &sweeping{Sweep: s}
+	r := &sweeping{Sweep: s, surveying: len(s.Surveyors)}
 	pace := time.NewTicker(time.Second / sweepRate)
 	defer pace.Stop()
 	room := make(chan struct{}, sweepConcurrency)
 	var asking sync.WaitGroup
+	for _, d := range s.Surveyors {
+		asking.Go(func() { r.survey(ctx, d, addresses) })
+	}
 	for _, at := range addresses {
 		if !enter(ctx, room) {
 			break
@@ -74,15 +79,17 @@ func (s *Sweep) Run(ctx context.Context, addresses []netip.Addr) Swept {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	swept := r.swept
+	swept.Done = r.done()
 	swept.Found = slices.Clone(swept.Found) // an abandoned probe may still append
-	slices.SortFunc(swept.Found, func(a, b Sighting) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Kind, b.Kind)) })
+	slices.SortStableFunc(swept.Found, func(a, b Sighting) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Kind, b.Kind)) })
 	return swept
 }
 
 type sweeping struct {
 	*Sweep
-	mu    sync.Mutex // guards swept; held while Progress runs
-	swept Swept
+	mu        sync.Mutex // guards the rest; held while Progress runs
+	swept     Swept
+	surveying int // surveys that have not run to their end
 }
 
 // address probes one address with all drivers concurrently.
@@ -104,39 +111,61 @@ func (r *sweeping) address(ctx context.Context, at netip.Addr, pace <-chan time.
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.swept.Done++
-	r.Progress(r.swept.Done, len(r.swept.Found))
+	r.Progress(r.done(), len(r.swept.Found))
 }
 
 // ask probes one address with one driver, and abandons the probe if it hangs.
 func (r *sweeping) ask(ctx context.Context, d Discoverer, at netip.Addr) {
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
-	ended := make(chan struct{})
-	go func() { // awaited below, until the grace period ends
-		defer close(ended)
-		found, there, err := r.recovering(ctx, d, at)
+
+	returned := r.await(ctx, func() {
+		var found Found
+		var there bool
+		err := r.recovering(d, func() (err error) {
+			found, there, err = d.Discover(ctx, at, r.Hints[d.Kind()])
+			return err
+		})
+
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		switch {
 		case err != nil && ctx.Err() == nil:
 			r.problem(d.Kind() + ": " + plain(err))
 		case err == nil && there:
-			found.Kind, found.Name, found.Description = d.Kind(), oneLine(found.Name), oneLine(found.Description)
-			r.swept.Found = append(r.swept.Found, Sighting{at, found})
+			r.add(d, Sighting{at, found})
 		}
+	})
+	if !returned {
+		r.Log.Warn("discovery probe did not end when it was cancelled", "kind", d.Kind(), "address", at)
+	}
+}
+
+// await runs work, and abandons it if it outlasts ctx by the grace period.
+func (*sweeping) await(ctx context.Context, work func()) (returned bool) {
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		work()
 	}()
 	select {
 	case <-ended:
-		return
+		return true
 	case <-ctx.Done():
 	}
-	timer := time.NewTimer(grace)
-	defer timer.Stop()
+
 	select {
 	case <-ended:
-	case <-timer.C:
-		r.Log.Warn("discovery probe did not end when it was cancelled", "kind", d.Kind(), "address", at)
+		return true
+	case <-time.After(grace):
+		return false
 	}
+}
+
+// add records a sighting with its texts cleaned. The caller holds mu.
+func (r *sweeping) add(d Driver, s Sighting) {
+	s.Kind, s.Name, s.Description = d.Kind(), oneLine(s.Name), oneLine(s.Description)
+	r.swept.Found = append(r.swept.Found, s)
 }
 
 // problem records up to maxProblems distinct errors. The caller holds mu.
@@ -153,12 +182,12 @@ func oneLine(text string) string {
 	return strings.ToValidUTF8(text[:min(len(text), most)], "")
 }
 
-func (r *sweeping) recovering(ctx context.Context, d Discoverer, at netip.Addr) (found Found, there bool, err error) {
+func (r *sweeping) recovering(d Driver, call func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			r.Log.Error("driver panicked", "kind", d.Kind(), "call", "discover", "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
-			there, err = false, model.Errorf(model.KindInternal, "the %s driver failed unexpectedly; the node's log has the details", d.Kind())
+			err = model.Errorf(model.KindInternal, "the %s driver failed unexpectedly; the node's log has the details", d.Kind())
 		}
 	}()
-	return d.Discover(ctx, at, r.Hints[d.Kind()])
+	return call()
 }

@@ -41,6 +41,7 @@ of the process list. --create adds each new device to the tree. When interrupted
 --timeout (default 10m), the command ends with the devices found so far.`,
 		Example: `  banyan discover 10.0.0.0/24 --kinds snmp --hint community=public
   echo "$COMMUNITY" | banyan discover 10.0.0.0/22 --stdin community --create /devices/hall
+  banyan discover 10.0.5.0/24 --kinds bacnet
   banyan discover 192.168.7.1-192.168.7.40 --at /sites/berlin/devices`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -60,7 +61,7 @@ of the process list. --create adds each new device to the tree. When interrupted
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&d.at, "at", "/devices", "devices folder of the node that runs the scan")
-	flags.StringVar(&d.kinds, "kinds", "", "comma-separated device kinds (default all discoverable kinds)")
+	flags.StringVar(&d.kinds, "kinds", "", "comma-separated device kinds (default all discoverable kinds except bacnet)")
 	flags.StringArrayVar(&d.hints, "hint", nil, "setting to use for every address, as `NAME=VALUE`")
 	flags.StringVar(&d.stdin, "stdin", "", "`NAME` of a hint to read from standard input")
 	flags.StringVar(&d.create, "create", "", "create devices below this `PATH` on the scanning node")
@@ -171,9 +172,19 @@ func (c *cli) printDiscovered(answer *apiv1.CallResponse) error {
 	if len(found.rows) > 0 {
 		t.add("ADDRESS", "KIND", "PROFILE", "NAME", "DEVICE", "DESCRIPTION")
 	}
+
+	place := func(row int) string { return found.cell(row, "kind") + " " + found.cell(row, "address") }
+	devicesAt := map[string]int{}
+	for row := range found.rows {
+		devicesAt[place(row)]++
+	}
+
 	for row := range found.rows {
 		description := found.cell(row, "description")
-		if problem := found.cell(row, "problem"); problem != "" {
+		switch problem := found.cell(row, "problem"); {
+		case problem != "" && devicesAt[place(row)] > 1: // only the description tells them apart
+			description += ": " + problem
+		case problem != "":
 			description = problem
 		}
 		t.add(found.cell(row, "address"), found.cell(row, "kind"), found.cell(row, "profile"), found.cell(row, "name"), found.cell(row, "device"), description)

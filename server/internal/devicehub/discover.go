@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"net"
 	"net/netip"
-	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -17,7 +15,6 @@ import (
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/router"
-	"banyan/tree"
 )
 
 // The states of a discovery.
@@ -79,7 +76,7 @@ func (d *discovery) begin(ctx context.Context) (context.Context, func(), error) 
 // discoveryRequest is a parsed discovery request. Its hints can be secret, and must not appear in messages.
 type discoveryRequest struct {
 	addresses []netip.Addr
-	drivers   []devices.Discoverer
+	drivers   []devices.Driver            // each a Discoverer or a Surveyor
 	hints     map[string]devices.Settings // by kind
 	timeout   time.Duration
 	create    bool
@@ -107,12 +104,21 @@ func (k *folderController) discover(ctx context.Context, arguments []model.Argum
 	}
 	show(discoveryRunning, 0, 0)
 	var shown time.Time
-	sweep := &devices.Sweep{Drivers: w.drivers, Hints: w.hints, Timeout: w.timeout, Log: hub.log, Progress: func(done, found int) {
+	sweep := &devices.Sweep{Hints: w.hints, Timeout: w.timeout, Log: hub.log, Progress: func(done, found int) {
 		if at := time.Now(); at.Sub(shown) >= progressEvery {
 			shown = at
 			show(discoveryRunning, done, found)
 		}
 	}}
+	for _, d := range w.drivers {
+		switch d := d.(type) {
+		case devices.Surveyor:
+			sweep.Surveyors = append(sweep.Surveyors, d)
+		case devices.Discoverer:
+			sweep.Drivers = append(sweep.Drivers, d)
+		}
+	}
+
 	swept := sweep.Run(asking, w.addresses)
 	ended := discoveryComplete
 	switch {
@@ -172,25 +178,31 @@ func (h *Hub) discoveryRequest(arguments []model.Argument) (*discoveryRequest, e
 	return w, err
 }
 
-// discoverers returns the drivers of the named kinds, or all that support discovery if kinds is
-// empty.
-func (h *Hub) discoverers(kinds string) ([]devices.Discoverer, error) {
-	able := map[string]devices.Discoverer{}
+// discoverers returns the drivers of the named kinds, or all that probe single addresses if kinds is
+// empty. A Surveyor must be named, because it broadcasts.
+func (h *Hub) discoverers(kinds string) ([]devices.Driver, error) {
+	able := map[string]devices.Driver{}
+	var names []string
 	for _, d := range h.drivers {
-		if discoverer, can := d.(devices.Discoverer); can {
-			able[d.Kind()] = discoverer
+		switch d.(type) {
+		case devices.Surveyor:
+			able[d.Kind()] = d
+		case devices.Discoverer:
+			able[d.Kind()] = d
+			names = append(names, d.Kind())
 		}
 	}
 	if len(able) == 0 {
 		return nil, model.Errorf(model.KindUnsupported, "no driver of this node supports discovery")
 	}
-	names := sortedKeys(able)
+
 	if kinds = strings.TrimSpace(kinds); kinds != "" {
 		names = strings.FieldsFunc(kinds, func(c rune) bool { return c == ',' || c == ' ' })
-		slices.Sort(names)
-		names = slices.Compact(names)
 	}
-	var chosen []devices.Discoverer
+	slices.Sort(names)
+	names = slices.Compact(names)
+
+	var chosen []devices.Driver
 	for _, name := range names {
 		d := able[name]
 		if d == nil {
@@ -223,7 +235,7 @@ func hintTexts(table, community model.Value) (map[string]string, error) {
 
 // hints passes each hint to the kinds that have a setting of that name. It rejects a hint that no
 // kind has, and one for a local-only setting.
-func (h *Hub) hints(drivers []devices.Discoverer, texts map[string]string) (map[string]devices.Settings, error) {
+func (h *Hub) hints(drivers []devices.Driver, texts map[string]string) (map[string]devices.Settings, error) {
 	hints := map[string]devices.Settings{}
 	used := map[string]bool{}
 	for _, d := range drivers {
@@ -252,47 +264,6 @@ func (h *Hub) hints(drivers []devices.Discoverer, texts map[string]string) (map[
 	return hints, nil
 }
 
-// knownAddresses maps "KIND ADDRESS" to the existing device whose settings contain that address.
-// Devices that the caller may not view map to the root.
-func (k *folderController) knownAddresses(by access.Principal) map[string]model.Path {
-	known := map[string]model.Path{}
-	k.hub.tree.Walk(controller.DevicesPath, nil, func(c *tree.Context) bool {
-		if !controller.Own(c) || !k.hub.kinds[c.Schema.Kind] {
-			return true
-		}
-		for _, v := range c.Settings {
-			at, yes := addressIn(v)
-			if !yes {
-				continue
-			}
-			name := c.Schema.Kind + " " + at.String()
-			if k.hub.router.Sees(by, c) {
-				known[name] = c.Path
-			} else if _, there := known[name]; !there {
-				known[name] = model.Root
-			}
-		}
-		return true
-	})
-	return known
-}
-
-// addressIn is the IP address in a setting: ADDRESS, ADDRESS:PORT, or a URL with one of them.
-func addressIn(v model.Value) (netip.Addr, bool) {
-	if v.Type() != model.TypeString {
-		return netip.Addr{}, false
-	}
-	text := v.Text()
-	if u, err := url.Parse(text); err == nil && u.Host != "" {
-		text = u.Host
-	}
-	if host, _, err := net.SplitHostPort(text); err == nil {
-		text = host
-	}
-	at, err := netip.ParseAddr(strings.Trim(text, "[]"))
-	return at, err == nil
-}
-
 // sightings builds the table of results, and creates the devices if that was requested.
 func (k *folderController) sightings(ctx context.Context, w *discoveryRequest, found []devices.Sighting, by access.Principal) model.Value {
 	table := &model.Table{Columns: []model.Column{
@@ -300,17 +271,24 @@ func (k *folderController) sightings(ctx context.Context, w *discoveryRequest, f
 		{Name: "name", Type: model.TypeString}, {Name: "description", Type: model.TypeString}, {Name: "settings", Type: model.TypeString},
 		{Name: "device", Type: model.TypeRef}, {Name: "problem", Type: model.TypeString},
 	}}
-	known := k.knownAddresses(by)
+	known := k.hub.knownDevices(by)
+	seen := map[equipment]int{}
+	for i := range found {
+		seen[k.hub.sighted(&found[i]).atAnyAddress()]++
+	}
+
 	for i := range found {
 		s := &found[i]
 		device, problem := model.Value{}, ""
-		path, there := known[s.Kind+" "+s.At.String()]
+		e := k.hub.sighted(s)
+		path, there := known.find(e, seen[e.atAnyAddress()] == 1)
 		if !there && w.create {
 			var err error
 			if path, err = k.create(ctx, w, s, by); err != nil {
 				problem = err.Error()
 			} else {
 				there = true
+				known[e] = path
 			}
 		}
 		switch {
@@ -356,8 +334,14 @@ func (k *folderController) create(ctx context.Context, w *discoveryRequest, s *d
 	if s.Name == "" {
 		q.Label = s.At.String()
 	}
+
+	names := []string{q.Label, q.Label + "-" + s.At.String(), s.Kind + "-" + s.At.String()}
+	if identity := k.hub.sighted(s).identity; identity != "" {
+		names = []string{q.Label, q.Label + "-" + identity, s.Kind + "-" + s.At.String() + "-" + identity}
+	}
+
 	var err error
-	for _, name := range []string{q.Label, q.Label + "-" + s.At.String(), s.Kind + "-" + s.At.String()} {
+	for _, name := range names {
 		var namer devices.Namer
 		if q.Path, err = w.under.Child(namer.Segment(name)); err != nil {
 			return q.Path, err
@@ -369,7 +353,7 @@ func (k *folderController) create(ctx context.Context, w *discoveryRequest, s *d
 			return q.Path, err
 		}
 	}
-	return q.Path, err
+	return q.Path, model.Errorf(model.KindExists, "every name for it is in use below %s", w.under)
 }
 
 func sortedKeys[V any](of map[string]V) []string { return slices.Sorted(maps.Keys(of)) }

@@ -54,7 +54,7 @@ var DevicesSchema = model.Schema{
 			Description: "Scans addresses for devices. Only one discovery runs at a time. If the caller's deadline is near, it returns what it has found so far.",
 			Parameters: []model.Field{
 				{Name: "subnet", Type: model.TypeString, Description: "Comma-separated prefixes, ranges and addresses, at most 4096 addresses in all."},
-				{Name: "kinds", Type: model.TypeString, Optional: true, Description: "Comma-separated device kinds. By default, all that support discovery."},
+				{Name: "kinds", Type: model.TypeString, Optional: true, Description: "Comma-separated device kinds. By default, all that support discovery except bacnet, which broadcasts."},
 				{Name: "community", Type: model.TypeString, Optional: true, Secret: true, Description: "SNMP community string to try. Shorthand for the hint community."},
 				{Name: "hints", Type: model.TypeTable, Optional: true, Secret: true, Description: "Settings to use at every address, as a table with the columns name and value. Secrets in it are not recorded."},
 				{Name: "timeout", Type: model.TypeDuration, Optional: true, Description: "Timeout for each address and kind, 100ms to 30s. The default is 2s."},
