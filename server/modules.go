@@ -26,6 +26,7 @@ import (
 	"banyan/server/internal/correlation"
 	"banyan/server/internal/dashboards"
 	"banyan/server/internal/desks"
+	"banyan/server/internal/devicealarms"
 	"banyan/server/internal/devicehub"
 	"banyan/server/internal/displays"
 	"banyan/server/internal/federation"
@@ -85,6 +86,8 @@ func (n *Node) list() []controller.Module {
 		Assignment: n.fleet.Containing, Incidents: incidentService.Index,
 	})
 	n.api.Sites = siteService
+	deviceAlarms := devicealarms.New(devicealarms.Config{Env: n.env(), Alerts: n.alerts, Devices: n.devices, Logs: n.logs})
+	n.devices.Alarms = deviceAlarms
 	return []controller.Module{
 		{Name: "folders", Kinds: []controller.Declaration{{Schema: controller.FolderSchema, Kind: controller.Kind{Controller: controller.Folders{}, Movable: true}}}},
 		n.commits.Module(),
@@ -112,6 +115,7 @@ func (n *Node) list() []controller.Module {
 		n.topology.Module(), // before alerts, which ask it about those that they restore
 		n.checks.Module(),   // before alerts, which evaluate them
 		n.alerts.Module(),
+		deviceAlarms.Module(),
 		n.models.Module(),
 		ruleapi.Module(n.alerts.Rules, n.models.Rules),
 		n.cluster.Module(),

@@ -13,6 +13,7 @@ import (
 	"banyan/condition"
 	"banyan/internal/backoff"
 	"banyan/model"
+	"banyan/server/internal/alerts/builtin"
 	"banyan/server/internal/alerts/lifecycle"
 	"banyan/server/internal/alerts/template"
 	"banyan/server/internal/controller"
@@ -233,6 +234,10 @@ func (e *engine) applyEvent(m match) {
 // listen marks an alert on events as unknown while its subject is behind a link that is down, since
 // neither a repetition nor the clearing event could arrive. That also pauses clear_after.
 func (e *engine) listen(in *instance) {
+	if in.def.builtin == builtin.DeviceAlarm { // its device decides
+		return
+	}
+
 	overlay, stale := e.Tree.Staleness(in.path)
 	switch cut, v := stale && overlay.Before == 0, in.Verdict(); {
 	case cut && v != lifecycle.Unknown:

@@ -28,6 +28,7 @@ type Hub struct {
 	store    *store.Store
 	commits  *controller.Commits
 	Manager  *devices.Manager
+	Alarms   Alarms // set before the hub runs, since it needs modules that are made later
 	drivers  []devices.Driver
 	events   eventLog         // nil if the node stores no events
 	alerts   eventLog         // the alert log
@@ -150,6 +151,7 @@ func (h *Hub) observe(changed []tree.Context, removed []tree.Tombstone) {
 		if h.kinds[removed[i].Kind] {
 			h.touched[id], h.left[id] = true, true
 			delete(h.deviceSinks, id)
+			h.Alarms.Forget(id)
 			delete(h.scraped, removed[i].Path)
 		}
 	}
@@ -232,7 +234,7 @@ func (h *Hub) Reconcile(ctx context.Context) {
 
 // specOf returns a device's desired state, or false if the device no longer exists.
 func (h *Hub) specOf(ctx context.Context, id model.ContextID) (devices.Spec, bool) {
-	c, there := h.device(id)
+	c, there := h.Device(id)
 	if !there {
 		return devices.Spec{}, false
 	}
@@ -247,8 +249,8 @@ func (h *Hub) specOf(ctx context.Context, id model.ContextID) (devices.Spec, boo
 	return spec, true
 }
 
-// device returns the context of one of this node's devices.
-func (h *Hub) device(id model.ContextID) (tree.Context, bool) {
+// Device returns the context of one of this node's devices.
+func (h *Hub) Device(id model.ContextID) (tree.Context, bool) {
 	for _, path := range h.tree.ByID(id) {
 		if c, there := h.tree.Lookup(path); there && controller.Own(&c) && c.ID == id && h.kinds[c.Schema.Kind] && folderOf(h.tree, path).Contains(path) {
 			return c, true

@@ -146,7 +146,7 @@ func (h *Hub) stoppingChange(p *controller.Proposal) string {
 func (h *Hub) checkDependents(ctx context.Context, p *controller.Proposal) error {
 	return h.store.Records(ctx, obligationSpace, "", func(key string, _ []byte) error {
 		id, _ := model.ParseContextID(key)
-		c, there := h.device(id)
+		c, there := h.Device(id)
 		if there {
 			c, there = p.Tree.Lookup(c.Path) // the same batch may have changed its parent
 		}

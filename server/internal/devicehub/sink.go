@@ -42,6 +42,8 @@ var (
 
 // Sink returns the sink for a new run of a device.
 func (h *Hub) Sink(id model.ContextID) devices.Sink {
+	h.Alarms.Forget(id)
+
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	sink := &deviceSink{contextSink: h.sinkLocked(id)}

@@ -18,10 +18,13 @@ const (
 	Checks   = "checks"   // holds the alerts of the checks that come with devices
 
 	IncidentWaiting = "incident-waiting" // holds the alerts that call someone to an incident
+	DeviceAlarm     = "device-alarm"     // holds the alarms that devices detect themselves
 )
 
 // Received reports whether a definition's alerts are handed to it, with their own texts.
-func Received(name string) bool { return name == External || name == IncidentWaiting }
+func Received(name string) bool {
+	return name == External || name == IncidentWaiting || name == DeviceAlarm
+}
 
 // linkDown holds for a link that should be up and is not. States such as invited and disabled are
 // intended, and a link that is starting has not proved itself yet.
@@ -159,7 +162,8 @@ var Definitions = map[string]map[string]model.Value{
 		"when":     model.String(`!(name in ["incident_end", "incident_revoked", "gap"]) && !(name == "state" && path == "/events")`),
 		"severity": model.String("event"), "by": model.String("path,source,message"), "clear_after": model.Duration(time.Hour),
 	},
-	// Its log and its condition are not used. They make it a valid definition for older releases.
+	// The log and the condition of these two are not used. They make them valid for older releases.
+	DeviceAlarm:     {"log": model.String("alert"), "when": model.String("false")},
 	IncidentWaiting: {"log": model.String("alert"), "when": model.String("false"), "close_after": model.Duration(0)},
 	"incident-policy-failing": {
 		"watch": model.String("/incident-policies/**:problem"), "when": model.String(`kind == "incident-policy" && value != ""`),

@@ -147,6 +147,9 @@ func (m *Machine) Listen(s Step) {
 // not cleared: nothing says that the problem has ended.
 func (m *Machine) Retire(s Step, why string) {
 	m.verdict, m.Timer = 0, Timer{}
+	if m.Record != nil {
+		m.Record.Alarm.Listed = false
+	}
 	if m.Active() {
 		m.Record.Note(s, Entry{Kind: Withdrawn, Text: why})
 	}
@@ -306,6 +309,9 @@ func (m *Machine) close(s Step, why string) {
 func (m *Machine) Disposable(s Step, logged uint64) bool {
 	r := m.Record
 	if r == nil || r.Open() || len(r.Due) > 0 || s.Now < max(after(m.start(r.ClosedAt), linger), m.shelvedUntil()) {
+		return false
+	}
+	if r.Alarm.Listed { // it may owe the device an acknowledgement, and must not be raised twice
 		return false
 	}
 	if n := len(r.Raises); n > 0 && s.Now < after(m.start(r.Raises[n-1]), s.Policy.FlapWindow) {

@@ -81,6 +81,8 @@ type Record struct {
 
 	Thresholds Thresholds `json:"thresholds,omitzero"`
 
+	Alarm Alarm `json:"alarm,omitzero"`
+
 	// Of a Prometheus alerting rule. Series has the labels before those of the rule were added.
 	Series      map[string]string `json:"series,omitzero"`
 	Annotations map[string]string `json:"annotations,omitempty"`
