@@ -9,6 +9,7 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/amqp"
+	"banyan/devices/bacnet"
 	"banyan/devices/coap"
 	"banyan/devices/dns"
 	"banyan/devices/exec"
@@ -62,6 +63,7 @@ func Drivers(env DriverEnv) []devices.Driver {
 	}
 	return []devices.Driver{
 		amqp.Driver{Profiles: env.Profiles},
+		&bacnet.Driver{},
 		coap.Driver{Profiles: env.Profiles},
 		dns.Driver{},
 		exec.New(programs),

@@ -31,8 +31,12 @@ const (
 	linkType = 0x81
 )
 
-// RejectToNetwork is the network layer message of a router that cannot deliver (clause 6.4.4).
-const RejectToNetwork = 0x03
+// Network layer messages (clause 6.4).
+const (
+	RejectToNetwork     = 0x03
+	WhatIsNetworkNumber = 0x12
+	NetworkNumberIs     = 0x13
+)
 
 // AllNetworks is the network number of a global broadcast.
 const AllNetworks = 0xffff

@@ -1,0 +1,196 @@
+package bacnet
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"banyan/devices"
+	"banyan/devices/bacnet/internal/client"
+	"banyan/internal/backoff"
+	"banyan/internal/bacnet/wire"
+	"banyan/model"
+)
+
+// searchBackoff spaces the broadcasts for a device that stays away.
+var searchBackoff = backoff.Policy{First: 2 * time.Second, Max: 2 * time.Minute}
+
+// binding is the state of finding a device.
+type binding struct {
+	socket  *client.Socket
+	unwatch func()
+
+	announced atomic.Bool // an I-Am has come since the last search
+	searches  int         // that have failed in a row
+	searchDue time.Time
+	outcome   error // of the last search
+}
+
+func (b *binding) release() {
+	if b.socket != nil {
+		b.unwatch()
+		b.socket.Release()
+		b.socket = nil
+	}
+}
+
+// connect returns the session, and finds the device if there is none.
+func (d *device) connect(ctx context.Context, out outlet) (*session, error) {
+	if err := d.connecting.Take(ctx); err != nil {
+		return nil, err
+	}
+	defer d.connecting.Free()
+	if s := d.current(); s != nil {
+		return s, nil
+	}
+	if err := d.restore(ctx, out); err != nil {
+		return nil, err
+	}
+
+	configured, err := resolve(ctx, d.address)
+	if err != nil {
+		return nil, err
+	}
+	if err := d.openSocket(ctx, configured); err != nil {
+		return nil, err
+	}
+
+	s, err := d.locate(ctx, client.Address{IP: configured, Station: d.station})
+	if err != nil {
+		return nil, err
+	}
+	d.binding.searches, d.binding.searchDue = 0, time.Time{}
+	d.binding.announced.Store(false)
+	d.begin(s)
+	return s, nil
+}
+
+func (d *device) openSocket(ctx context.Context, configured netip.AddrPort) error {
+	near := configured
+	if bbmd, _ := resolve(ctx, d.bbmd); !near.IsValid() { // the search reports an error
+		near = netip.AddrPortFrom(bbmd.Addr(), near.Port())
+	}
+	socket, err := d.driver.pool.Acquire(d.listen, near) // anew, because a port that was taken may be free now
+	if err != nil {
+		return devices.NetworkError("opening the node's BACnet port", err)
+	}
+
+	d.binding.release()
+	d.binding.socket = socket
+	d.binding.unwatch = socket.Watch(d.instance, d.enqueue)
+	d.driver.claims.Store(d, claim{d.instance, configured})
+	return nil
+}
+
+// locate tries the last known address, the configured one, and then Who-Is.
+func (d *device) locate(ctx context.Context, configured client.Address) (*session, error) {
+	var last client.Address
+	d.locked(func() { last = d.memory.Place.address() })
+
+	var failure error
+	for _, at := range slices.Compact([]client.Address{last, configured}) {
+		if !at.IP.IsValid() {
+			continue
+		}
+		s, err := d.try(ctx, at, configured.IP)
+		if err == nil {
+			return s, nil
+		}
+		failure = cmp.Or(failure, err)
+	}
+
+	b := &d.binding
+	if b.announced.Load() || !time.Now().Before(b.searchDue) {
+		b.announced.Store(true) // so that the answers to this search prompt no poll
+		s, err := d.search(ctx, configured.IP)
+		if b.announced.Store(false); err == nil {
+			return s, nil
+		}
+		b.searches++
+		b.searchDue = time.Now().Add(searchBackoff.Exact(b.searches))
+		b.outcome = err
+	}
+
+	if failure == nil || failure.Error() == b.outcome.Error() {
+		return nil, model.Errorf(model.KindUnavailable, "%v", b.outcome)
+	}
+	return nil, model.Errorf(model.KindUnavailable, "%v; %v", failure, b.outcome)
+}
+
+func (d *device) search(ctx context.Context, configured netip.AddrPort) (*session, error) {
+	bbmd, unresolved := resolve(ctx, d.bbmd)
+	q := client.Search{Instance: d.instance, Port: configured.Port(), BBMD: bbmd, Wait: d.requestTimeout() / 3}
+	if configured.IsValid() {
+		q.Hosts = []netip.Addr{configured.Addr()}
+	}
+	found, err := d.binding.socket.Find(ctx, q)
+
+	if slices.ContainsFunc(found, func(a client.Announced) bool { return a.IP == configured }) {
+		found = slices.DeleteFunc(found, func(a client.Announced) bool { return a.IP != configured })
+	}
+	switch local := d.binding.socket.Local(); {
+	case len(found) == 1:
+		return d.try(ctx, found[0].Address, configured)
+	case len(found) > 1:
+		return nil, fmt.Errorf("%d devices have instance %d, among them %s and %s", len(found), d.instance, found[0].Address, found[1].Address)
+	case err != nil || unresolved != nil:
+		return nil, cmp.Or(unresolved, err)
+	case local.Port() != q.Port && !bbmd.IsValid():
+		return nil, fmt.Errorf("no answer to Who-Is for instance %d (the node does not listen on port %d, so it hears no broadcasts)", d.instance, q.Port)
+	}
+	return nil, fmt.Errorf("no answer to Who-Is for instance %d", d.instance)
+}
+
+// try starts a session at an address. Instances are often duplicated by mistake, so anywhere but at
+// the configured address the device must also be the one that was seen before.
+func (d *device) try(ctx context.Context, at client.Address, configured netip.AddrPort) (*session, error) {
+	var known memory
+	d.locked(func() { known = d.memory })
+	home := configured
+	if !home.IsValid() {
+		home = cmp.Or(known.Place.IP, at.IP)
+	}
+
+	moved := at.IP != home
+	elsewhere := fmt.Errorf("a device with instance %d is at %s: if it is the right one, set address to it", d.instance, at.IP)
+	if moved && (!d.follow || d.driver.isClaimed(claim{d.instance, at.IP})) {
+		return nil, elsewhere
+	}
+
+	conn := client.Conn{Socket: d.binding.socket, Address: at, Device: wire.Device.Instance(d.instance), Timeout: d.requestTimeout, Rate: d.rate}
+	s, err := handshake(ctx, conn)
+	if errors.Is(err, client.ErrWrongDevice) {
+		if other, ok := instanceAt(ctx, conn); ok {
+			err = fmt.Errorf("the device there has instance %d", other)
+		}
+	}
+
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("%s: %w", at, err)
+	case moved && s.nameplate.identity() != known.Identity:
+		return nil, elsewhere
+	}
+	return s, nil
+}
+
+// instanceAt asks whichever device is at an address for its instance.
+func instanceAt(ctx context.Context, conn client.Conn) (uint32, bool) {
+	ref := client.Ref{Object: wire.Device.Instance(wire.AnyInstance), Property: wire.ObjectIdentifier}
+	id, ok := conn.Get(ctx, ref).Value.At(0).Object()
+	return id.Instance(), ok && id.Type() == wire.Device && id != ref.Object
+}
+
+// stayRegistered renews the registration with the BBMD, through which broadcast notifications come.
+func (d *device) stayRegistered(ctx context.Context, s *session) {
+	bbmd, err := resolve(ctx, d.bbmd)
+	if bbmd.IsValid() {
+		err = s.Socket.Register(ctx, bbmd, d.requestTimeout(), client.RegistrationLife/3)
+	}
+	d.warn("broadcasts", err)
+}

@@ -1,0 +1,283 @@
+package bacnet
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"banyan/devices"
+	"banyan/devices/bacnet/internal/client"
+	"banyan/internal/backoff"
+	"banyan/internal/bacnet/wire"
+)
+
+const (
+	describeEvery = time.Hour
+	// removeAfter keeps the contexts of a controller that lists nothing while it loads a program.
+	removeAfter = 10 * time.Minute
+	// restFactor is the pause after describing, as a multiple of its duration. Some devices change
+	// their database revision all the time.
+	restFactor = 4
+)
+
+// retryBackoff spaces the requests for an object that fails.
+var retryBackoff = backoff.Policy{First: 5 * time.Second, Max: 5 * time.Minute}
+
+// catalog is the objects of a device.
+type catalog struct {
+	objects map[wire.Object]*object
+	order   []*object // by identifier; replaced, never modified
+
+	listing *listing // nil before the first
+	listDue time.Time
+	rested  time.Time
+}
+
+// listing is a device's object list. It is not modified.
+type listing struct {
+	ids     []wire.Object // sorted
+	partial error
+	leftOut []wire.Object
+
+	doorMembers []wire.Object
+	doorsUnread bool // so any binary output may be a lock
+}
+
+func (l *listing) ofType(t wire.Type) []wire.Object {
+	if l == nil {
+		return nil
+	}
+	from, _ := slices.BinarySearch(l.ids, t.Instance(0))
+	to, _ := slices.BinarySearch(l.ids, t.Instance(wire.AnyInstance))
+	return l.ids[from:to]
+}
+
+// usedTypes serve the driver without having contexts.
+var usedTypes = []wire.Type{wire.Device, wire.NotificationClass, wire.TrendLog, wire.EventEnrollment}
+
+// adopt lets the contexts of an earlier run keep their labels and units until their objects are described.
+func (d *device) adopt(children []devices.StoredChild) {
+	for _, child := range children {
+		if id, ok := wire.ObjectNamed(child.Segment); ok && d.shows(id) {
+			d.objects[id] = &object{id: id, label: child.Label, layout: newLayout(child.Schema)}
+		}
+	}
+}
+
+// outdate has the list and all descriptions read again. The caller holds mu.
+func (d *device) outdate() {
+	d.listDue = time.Time{}
+	for _, o := range d.objects {
+		o.describeDue = time.Time{}
+	}
+	d.wake(jobCatalog)
+}
+
+// maintainCatalog continues where the first poll has stopped, so that describing never delays values.
+func (d *device) maintainCatalog(ctx context.Context, out outlet) time.Duration {
+	var s *session
+	var rest time.Duration
+	d.locked(func() {
+		if d.listing != nil {
+			s, rest = d.session, time.Until(d.rested)
+		}
+	})
+	switch {
+	case s == nil:
+		return idle
+	case rest > 0:
+		return rest
+	}
+
+	began := time.Now()
+	d.warn("describing objects", d.updateCatalog(ctx, out, s, idle))
+	d.locked(func() { d.rested = time.Now().Add(min(restFactor*time.Since(began), removeAfter)) })
+	d.stayRegistered(ctx, s)
+	return time.Minute
+}
+
+// updateCatalog reads what is due, for about a limited time.
+func (d *device) updateCatalog(ctx context.Context, out outlet, s *session, limit time.Duration) error {
+	if err := d.cataloguing.Take(ctx); err != nil {
+		return err
+	}
+	defer d.cataloguing.Free()
+
+	began, listDue := time.Now(), false
+	d.locked(func() { listDue = d.listing == nil || !began.Before(d.listDue) })
+	if listDue {
+		if err := d.list(ctx, out, s); err != nil {
+			d.locked(func() { d.listDue = time.Time{} })
+			return err
+		}
+	}
+
+	for chunk := range slices.Chunk(d.undescribed(), s.chunkSize()) {
+		if err := d.describeAll(ctx, out, s, chunk); err != nil || time.Since(began) > limit {
+			return err
+		}
+	}
+	return nil
+}
+
+// chunkSize is how many objects are read before they are published.
+func (s *session) chunkSize() int {
+	if s.Multiple {
+		return 10 + s.APDU()/10
+	}
+	return 5
+}
+
+func (d *device) list(ctx context.Context, out outlet, s *session) error {
+	d.locked(func() { d.listDue = time.Now().Add(describeEvery) })
+	s.values.Reset()
+	l, err := s.list(ctx)
+	if err != nil {
+		return err
+	}
+	d.warn("the object list is incomplete", l.partial)
+
+	p, err := s.ofDevice(ctx, nameplateProperties...)
+	if err != nil {
+		return err
+	}
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if p[wire.ObjectName].Err == nil {
+		d.setNameplate(nameplateOf(p))
+	}
+	return d.arrange(out, l)
+}
+
+func (s *session) list(ctx context.Context) (*listing, error) {
+	array, err := s.texts.Array(ctx, client.Ref{Object: s.Device, Property: wire.ObjectList})
+	if err != nil {
+		return nil, err
+	}
+	if array.Err != nil && len(array.Value) == 0 {
+		return nil, fmt.Errorf("the object list cannot be read: %v", array.Err) //nolint:errorlint // the device is not gone
+	}
+
+	l := &listing{partial: array.Err}
+	for _, e := range array.Value {
+		if id, ok := e.Object(); !ok {
+			l.partial = errWrongType
+		} else if id.Instance() != wire.AnyInstance {
+			l.ids = append(l.ids, id)
+		}
+	}
+	slices.Sort(l.ids)
+	l.ids = slices.Compact(l.ids)
+
+	for _, id := range l.ids {
+		if objectTypes[id.Type()] == nil && !slices.Contains(usedTypes, id.Type()) {
+			l.leftOut = append(l.leftOut, id)
+		}
+	}
+	return l, s.findDoorMembers(ctx, l)
+}
+
+// arrange brings the objects in line with a listing. The caller holds mu.
+func (d *device) arrange(out outlet, l *listing) (err error) {
+	d.listing = l
+	for _, id := range l.ids {
+		if d.objects[id] == nil && d.shows(id) {
+			d.objects[id] = &object{id: id, label: id.String(), layout: d.driver.layoutOf(shape{of: id.Type()})}
+		}
+	}
+
+	now := time.Now()
+	var segments []string
+	for id, o := range d.objects {
+		switch _, listed := slices.BinarySearch(l.ids, id); {
+		case listed || l.partial != nil:
+			o.missing = time.Time{}
+		case o.missing.IsZero():
+			*o = object{id: id, label: o.label, layout: o.layout, missing: now}
+			o.valueProblem = problem{qualityUnsupported, "the device no longer lists it"}
+			err = cmp.Or(err, d.show(out, o))
+		case now.Sub(o.missing) >= removeAfter:
+			delete(d.objects, id)
+			continue
+		}
+
+		segments = append(segments, id.String())
+		unsettled := !o.missing.IsZero() || l.partial != nil || l.doorsUnread
+		if soon := now.Add(time.Minute); unsettled && soon.Before(d.listDue) {
+			d.listDue = soon
+		}
+	}
+
+	d.order = slices.SortedFunc(maps.Values(d.objects), func(a, b *object) int { return cmp.Compare(a.id, b.id) })
+	out.Keep(segments)
+	return err
+}
+
+// undescribed returns the objects whose description is due, the new ones first.
+func (d *device) undescribed() []*object {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	var pending, others []*object
+	now := time.Now()
+	for _, o := range d.order {
+		switch {
+		case o.isPending():
+			pending = append(pending, o)
+		case o.missing.IsZero() && !now.Before(o.describeDue):
+			others = append(others, o)
+		}
+	}
+	return append(pending, others...)
+}
+
+// describeAll describes objects, gives them contexts, and publishes their values.
+func (d *device) describeAll(ctx context.Context, out outlet, s *session, objects []*object) error {
+	reads := make([]objectRead, len(objects))
+	for i, o := range objects {
+		reads[i] = objectRead{object: o, list: describing(o.id.Type())}
+	}
+	if err := fetch(ctx, &s.texts, reads); err != nil {
+		return err
+	}
+
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.session != s {
+		return errSessionEnded
+	}
+	for _, r := range reads { // all before any is published, so that one commit creates them
+		if err := d.place(out, r); err != nil {
+			return err
+		}
+	}
+	d.wake(jobSubscriptions)
+	return d.applyAll(out, reads)
+}
+
+// place gives an object and its context a description. If there is none, both keep what they have.
+func (d *device) place(out outlet, r objectRead) error {
+	o := r.object
+	about, err := describe(o.id, byProperty(client.Refs(o.id, r.list...), r.results))
+	if err != nil {
+		o.failures++
+		o.describeDue = time.Now().Add(retryBackoff.Exact(o.failures))
+		o.valueProblem = problemOf(err)
+		_, err = out.sink(o)
+		return err
+	}
+
+	label, layout := cmp.Or(about.name, o.label), d.driver.layoutOf(about.shape)
+	if _, err := out.Child(o.id.String(), label, layout.schema); err != nil {
+		return err
+	}
+	if o.about == nil || o.about.shape != about.shape || !slices.Equal(o.about.reads, about.reads) {
+		o.reading = reading{}
+	}
+	o.about, o.label, o.layout = about, label, layout
+	o.describeDue = time.Now().Add(describeEvery)
+	return nil
+}

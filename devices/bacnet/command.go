@@ -1,0 +1,305 @@
+package bacnet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"banyan/devices"
+	"banyan/devices/bacnet/internal/client"
+	"banyan/internal/bacnet/wire"
+	"banyan/model"
+)
+
+// command is a write or a release.
+type command struct {
+	object   *object
+	about    *description
+	value    wire.Element // null releases
+	priority int          // 0 for an object that is not commandable
+	until    time.Time
+
+	mustTakeEffect bool
+}
+
+// WriteChild sets an object's value or text. Its caller gets no results, so it writes nothing that a
+// higher priority would hide.
+func (d *device) WriteChild(ctx context.Context, at []string, variable string, value model.Value, publish devices.Publisher) error {
+	c, err := d.commandFor(at, []model.Argument{{Name: variable, Value: value}}, false)
+	if err != nil {
+		return err
+	}
+
+	c.mustTakeEffect = true
+	after, err := d.execute(ctx, outlet{publish, outletCall}, c)
+	if err == nil && c.isHidden(&after) {
+		return model.Errorf(model.KindUnknownFate, "%s", c.note(&after))
+	}
+	return err
+}
+
+// CallChild runs write and release.
+func (d *device) CallChild(ctx context.Context, at []string, function string, arguments []model.Argument, publish devices.Publisher) ([]model.Argument, error) {
+	c, err := d.commandFor(at, arguments, function == "release")
+	if err != nil {
+		return nil, err
+	}
+	if c.priority == 0 {
+		return nil, model.Errorf(model.KindUnsupported, "the object has no priorities")
+	}
+
+	after, err := d.execute(ctx, outlet{publish, outletCall}, c)
+	if err != nil {
+		return nil, err
+	}
+	value := ""
+	if !after.value.IsNone() && after.valueProblem == (problem{}) {
+		value = c.about.show(after.value)
+	}
+
+	results := []model.Argument{
+		{Name: "value", Value: model.String(value)}, {Name: "priority", Value: model.Int64(int64(after.slots.inControl()))},
+		{Name: "note", Value: model.String(c.note(&after))},
+	}
+	if !c.releases() {
+		results = append(results, model.Argument{Name: "hidden", Value: model.Bool(c.isHidden(&after))})
+		results = append(results, model.Argument{Name: "doubtful", Value: model.Bool(c.doubt(&after) != "")})
+	}
+	return results, nil
+}
+
+// commandFor checks a command against the object and what the site allows.
+func (d *device) commandFor(at []string, arguments []model.Argument, release bool) (c *command, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	id, named := wire.ObjectNamed(strings.Join(at, "/"))
+	switch o := d.objects[id]; {
+	case !named || o == nil && d.listing != nil:
+		return nil, model.Errorf(model.KindNotFound, "the device has no such object")
+	case o == nil || o.isPending():
+		return nil, model.Errorf(model.KindUnavailable, "nothing was written: the object has not been read since the device was started")
+	case !o.isReadable():
+		return nil, model.Errorf(model.KindUnavailable, "nothing was written: the object cannot be read: %s", o.status())
+	case o.about.role < settable:
+		return nil, model.Errorf(model.KindUnsupported, "the object is read-only")
+	case d.listing.isDoor(id) && !d.allowDoors:
+		return nil, notAllowed("commands to doors and their locks", "allow_doors")
+	default:
+		c = &command{object: o, about: o.about, value: wire.Null()}
+	}
+
+	if c.about.commandable {
+		if c.priority, err = d.priorityIn(arguments); err != nil {
+			return nil, err
+		}
+	}
+	if release {
+		return c, nil
+	}
+	if c.until, err = endIn(arguments); err != nil {
+		return nil, err
+	}
+	c.value, err = c.about.valueIn(arguments)
+	return c, err
+}
+
+func notAllowed(what, setting string) error {
+	return &model.Error{
+		Kind: model.KindDenied, Detail: "the site does not allow " + what,
+		Remedy: "an administrator at the device's own node can set " + setting + " on the device",
+	}
+}
+
+func (d *device) priorityIn(arguments []model.Argument) (int, error) {
+	given := devices.Argument(arguments, "priority")
+	switch priority := given.Int64(); {
+	case given.IsNone():
+		return d.writePriority, nil
+	case priority < 1 || priority > lowestPriority:
+		return 0, invalid("priority %d is outside of 1 to 16", priority)
+	case priority == minimumOnOff:
+		return 0, invalid("priority 6 belongs to the device's minimum on and off times")
+	case priority <= automaticLifeSafety && !d.allowLifeSafety:
+		return 0, notAllowed("the life-safety priorities 1 and 2", "allow_life_safety")
+	default:
+		return int(priority), nil
+	}
+}
+
+func endIn(arguments []model.Argument) (time.Time, error) {
+	length, until := devices.Argument(arguments, "for"), devices.Argument(arguments, "until")
+	now := time.Now().Round(0) // the wall clock, as after a restart
+	end := now.Add(length.Duration())
+	switch {
+	case length.IsNone() && until.IsNone():
+		return time.Time{}, nil
+	case length.IsNone():
+		end = until.Time().Std()
+	case !until.IsNone():
+		return end, invalid("give either for or until")
+	}
+
+	if !end.After(now) || end.Sub(now) > maxOverride {
+		return end, invalid("the end must be in the future and within 366 days; it is %s at the device's node", now.UTC().Format(time.RFC3339))
+	}
+	return end, nil
+}
+
+func (d *description) valueIn(arguments []model.Argument) (e wire.Element, err error) {
+	value, text := devices.Argument(arguments, "value"), devices.Argument(arguments, "text")
+	if value.IsNone() == text.IsNone() {
+		return e, invalid("give either value or text")
+	}
+	if value.IsNone() {
+		if value, err = d.stateNamed(text.Text()); err != nil {
+			return e, err
+		}
+	}
+	return d.elementOf(value)
+}
+
+// execute sends a command, and returns the object's state afterwards, which is empty if it could not be read.
+func (d *device) execute(ctx context.Context, out outlet, c *command) (after reading, err error) {
+	if err := d.commanding.Take(ctx); err != nil {
+		return after, err
+	}
+	defer d.commanding.Free()
+
+	s, err := d.prepare(ctx, out, c)
+	if err != nil {
+		return after, err
+	}
+	timed := override{Object: c.object.id, Priority: c.priority, Until: c.until}
+	if err := d.promise(ctx, out, timed); err != nil {
+		return after, err
+	}
+
+	if err := s.write(ctx, c.object.id, c.value, c.priority); err != nil {
+		if model.KindOf(err) != model.KindUnknownFate {
+			d.retract(ctx, out, timed)
+		}
+		return after, err
+	}
+
+	after, _ = d.reread(ctx, out, s, c.object) // the write is done in any case
+	if written := c.about.slotText(c.value); after.slots != nil && after.slots[c.priority] == written {
+		timed.Value = written
+	}
+	return after, d.settle(ctx, out, s, c.object, timed)
+}
+
+// prepare checks that the right device is there, and would take the command.
+func (d *device) prepare(ctx context.Context, out outlet, c *command) (*session, error) {
+	s, err := d.connect(ctx, out)
+	if err == nil {
+		err = s.failure(s.Ping(ctx))
+	}
+	var before reading
+	if err == nil && c.mustTakeEffect && c.priority != 0 {
+		before, err = d.reread(ctx, out, s, c.object)
+	}
+
+	const overhead = 20 // of WriteProperty
+	switch {
+	case err != nil:
+		return nil, model.Errorf(model.KindUnavailable, "nothing was written: %v", err)
+	case len(c.value.Data)+overhead > s.APDU():
+		return nil, invalid("the text is too long: the device takes %d bytes", s.APDU()-overhead-1)
+	case c.isHidden(&before):
+		return nil, &model.Error{
+			Kind: model.KindConflict, Detail: fmt.Sprintf("nothing was written: %s, and would hide priority %d", c.control(&before), c.priority),
+			Remedy: "release that priority, or call write to store the value below it",
+		}
+	}
+	return s, nil
+}
+
+// reread reads one object and publishes it.
+func (d *device) reread(ctx context.Context, out outlet, s *session, o *object) (now reading, err error) {
+	r := objectRead{object: o}
+	d.locked(func() {
+		if o.isReadable() {
+			r.list = o.about.reads
+		}
+		o.verified = time.Time{}
+	})
+
+	if err = d.refresh(ctx, out, s, []objectRead{r}); err == nil {
+		d.locked(func() { now = o.reading })
+	}
+	return now, err
+}
+
+func (s *session) write(ctx context.Context, id wire.Object, value wire.Element, priority int) error {
+	parameters := client.Ref{Object: id, Property: wire.PresentValue}.With(wire.Group(3, value))
+	if priority != 0 {
+		parameters = append(parameters, wire.Unsigned(uint64(priority)).In(4))
+	}
+
+	result := s.Request(ctx, wire.WriteProperty, parameters...)
+	switch refusal, refused := errors.AsType[wire.Refusal](result.Err); {
+	case result.Err == nil:
+		return nil
+	case !refused || refusal.Type == wire.Abort:
+		return model.Errorf(model.KindUnknownFate, "the device has not confirmed the write (%v): it may or may not have been done", result.Err)
+	case refusal == wire.ErrOutOfRange:
+		return invalid("the device has refused the write: %v", refusal)
+	default:
+		return model.Errorf(model.KindConflict, "the device has refused the write: %v", refusal)
+	}
+}
+
+func (c *command) releases() bool { return c.value.Is(wire.TagNull) }
+
+func (c *command) isHidden(r *reading) bool {
+	return r.slots.inControl() > 0 && r.slots.inControl() < c.priority
+}
+
+// control says what decides an object's value.
+func (c *command) control(r *reading) string {
+	priority := r.slots.inControl()
+	switch {
+	case priority < 0:
+		return "the priority array could not be read"
+	case priority == 0:
+		return "the default is in control"
+	}
+
+	name := wire.Priorities[uint64(priority)]
+	if name != "" {
+		name = " (" + name + ")"
+	}
+	return fmt.Sprintf("priority %d%s holds the value at %s", priority, name, c.about.showSlot(r.slots[priority]))
+}
+
+func (c *command) note(after *reading) string {
+	if c.releases() {
+		return fmt.Sprintf("priority %d is released; %s", c.priority, c.control(after))
+	}
+
+	note := fmt.Sprintf("written at priority %d", c.priority)
+	if !c.until.IsZero() {
+		note += " until " + c.until.UTC().Format(time.RFC3339)
+	}
+	if doubt := c.doubt(after); doubt != "" {
+		note += ", but " + doubt
+	}
+	return note
+}
+
+// doubt says why a write may have no effect, or is empty.
+func (c *command) doubt(after *reading) string {
+	switch {
+	case c.isHidden(after):
+		return "hidden: " + c.control(after)
+	case after.slots.inControl() != c.priority:
+		return c.control(after)
+	case after.allFlags()&wire.FlagOutOfService != 0:
+		return "the object is out of service, so its output does not follow"
+	case after.flags&wire.FlagOverridden != 0:
+		return "the device flags the object as overridden, so its output may not follow"
+	}
+	return ""
+}

@@ -1,0 +1,176 @@
+package bacnet
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"banyan/devices/bacnet/internal/client"
+	"banyan/internal/bacnet/wire"
+	"banyan/model"
+)
+
+// description is what seldom changes about an object. It is not modified.
+type description struct {
+	*objectType
+	shape
+	name, text string
+	names      wire.Names // of its states
+	stateCount uint64     // of a multi-state object, or 0
+	scale      float64
+	increment  float64 // a smaller change is not reported; negative if that is not known
+
+	// reads are the changing properties that the object has. The first quick of them are read at every
+	// poll even where each takes a request.
+	reads []wire.Property
+	quick int
+}
+
+// properties are the results for one object.
+type properties map[wire.Property]client.Result
+
+func byProperty(refs []client.Ref, results []client.Result) properties {
+	p := make(properties, len(refs))
+	for i, ref := range refs {
+		p[ref.Property] = results[i]
+	}
+	return p
+}
+
+func (p properties) first(property wire.Property) wire.Element { return p[property].Value.At(0) }
+
+func (p properties) text(property wire.Property) string { return textOf(p.first(property)) }
+
+// maxText is the length of the longest text that history records.
+const maxText = 1024
+
+// textOf returns a name or a message, which shows it if it had to be shortened.
+func textOf(e wire.Element) string {
+	text, _ := e.Text()
+	if len(text) > maxText {
+		return strings.ToValidUTF8(text[:maxText-len("…")], "") + "…"
+	}
+	return text
+}
+
+// lacks reports whether an error says that an object has no such property. Devices differ in how they say it.
+func lacks(err error) bool {
+	refusal, refused := errors.AsType[wire.Refusal](err)
+	unspecific := refusal.Type == wire.Reject || refusal == wire.Refusal{Type: wire.Error}
+	return refused && (unspecific || client.IsAny(err, wire.ErrUnknownProperty, wire.ErrUnknownObject, wire.ErrReadDenied, wire.ErrOptional))
+}
+
+// changing returns the properties of a type that polls read, and how many of them are quick.
+func changing(of wire.Type) (all []wire.Property, quick int) {
+	t := objectTypes[of]
+	if of == wire.AccessPoint {
+		all = append(all, wire.AccessEventTag) // also read last, to tell whether all is of one event
+	}
+	all = append(append(all, valueProperty(of), wire.StatusFlags), t.extra...)
+	quick = len(all)
+
+	all = append(all, wire.Reliability, wire.OutOfService)
+	if t.role >= settable {
+		all = append(all, wire.PriorityArray, wire.RelinquishDefault)
+	}
+	if of == wire.Schedule {
+		all = append(all, wire.WeeklySchedule)
+	}
+	return all, quick
+}
+
+// describing returns the properties that describe takes.
+func describing(of wire.Type) []wire.Property {
+	all, _ := changing(of)
+	return slices.Concat(all, []wire.Property{wire.ObjectName, wire.Description}, objectTypes[of].static)
+}
+
+// describe fails if a value could not be shown correctly with what was read.
+func describe(id wire.Object, p properties) (*description, error) {
+	if err := p[wire.ObjectName].Err; client.IsBusy(err) || err != nil && p[valueProperty(id.Type())].Err != nil {
+		return nil, err
+	}
+	for _, essential := range []wire.Property{wire.Units, wire.OutputUnits, wire.Scale} {
+		if err := p[essential].Err; err != nil && !lacks(err) {
+			return nil, fmt.Errorf("%s: %w", essential, err)
+		}
+	}
+
+	d := &description{objectType: objectTypes[id.Type()], shape: shape{of: id.Type()}, name: p.text(wire.ObjectName), text: p.text(wire.Description)}
+	d.chooseReads(p)
+	d.nameStates(p)
+	for _, property := range []wire.Property{wire.Units, wire.OutputUnits} {
+		if code, given := p.first(property).Unsigned(); given {
+			d.unit = wire.UnitSymbols.Of(min(code, math.MaxUint16), "unit")
+		}
+	}
+
+	increment, given := numberOf(p.first(wire.COVIncrement))
+	if d.increment = increment; !given && slices.Contains(d.static, wire.COVIncrement) {
+		d.increment = -1
+	}
+
+	var err error
+	d.scale, err = scaleOf(p.first(wire.Scale))
+	return d, err
+}
+
+func (d *description) chooseReads(p properties) {
+	all, quick := changing(d.of)
+	for i, property := range all {
+		err := p[property].Err
+		absent := lacks(err) || property != wire.StatusFlags && errors.Is(err, client.ErrSilent)
+		if absent && property != valueProperty(d.of) {
+			continue
+		}
+
+		d.reads = append(d.reads, property)
+		if i < quick {
+			d.quick++
+		}
+	}
+
+	if !slices.Contains(d.reads, wire.StatusFlags) {
+		d.quick = len(d.reads) // nothing would announce a fault
+	}
+	d.commandable = d.role == output || slices.Contains(d.reads, wire.PriorityArray)
+}
+
+func (d *description) nameStates(p properties) {
+	switch {
+	case d.value == model.TypeBool:
+		d.names = wire.Names{0: cmp.Or(p.text(wire.InactiveText), "inactive"), 1: cmp.Or(p.text(wire.ActiveText), "active")}
+	case !d.isMultiState():
+		d.names = d.states
+	default:
+		d.stateCount, _ = p.first(wire.NumberOfStates).Unsigned()
+		d.names = wire.Names{}
+		if p[wire.StateText].Err != nil {
+			return // a part of the array would give states the wrong names
+		}
+		for i, e := range p[wire.StateText].Value {
+			if text := textOf(e); text != "" {
+				d.names[uint64(i+1)] = text
+			}
+		}
+	}
+}
+
+// scaleOf reads an accumulator's scale: a factor, or a power of ten.
+func scaleOf(e wire.Element) (float64, error) {
+	scale, ok := e.Float()
+	if exponent, isInteger := e.Signed(); isInteger && !e.IsField(0) {
+		scale, ok = math.Pow10(int(max(min(exponent, 400), -400))), true
+	}
+
+	switch {
+	case e.Class == wire.Absent:
+		return 1, nil
+	case !ok || scale == 0 || !isFinite(scale):
+		return 0, fmt.Errorf("its scale %s is not usable", e)
+	}
+	return scale, nil
+}

@@ -1,0 +1,169 @@
+package client
+
+import (
+	"context"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"banyan/internal/bacnet/wire"
+)
+
+// answer is a packet for the request that is under way, or a router's refusal to deliver that.
+type answer struct {
+	wire.APDU
+	Arrival
+	err error
+}
+
+// peer is an address that the socket talks to, one request at a time.
+type peer struct {
+	turn    Lock
+	answers chan answer
+	users   int // guarded by the socket's mu
+
+	// These belong to the request whose turn it is.
+	invoke byte
+	heard  bool // it has ever answered, so its invoke IDs must not start over
+	silent bool // the last request got no answer
+
+	registered   time.Time // when the node last tried to register with this BBMD
+	registration error
+}
+
+func (p *peer) offer(a answer) {
+	select {
+	case p.answers <- a:
+	default:
+	}
+}
+
+func (s *Socket) deliver(from Address, a answer) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if p := s.peers[from]; p != nil {
+		p.offer(a)
+	}
+}
+
+func (s *Socket) knows(at Address) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.peers[at] != nil
+}
+
+// withPeer runs an exchange when it is its turn.
+func (s *Socket) withPeer(ctx context.Context, at Address, exchange func(*peer) error) error {
+	s.mu.Lock()
+	p := s.peers[at]
+	if p == nil {
+		p = &peer{turn: NewLock(), answers: make(chan answer, 16), invoke: byte(rand.Uint32())}
+		s.peers[at] = p
+	}
+	p.users++
+	s.mu.Unlock()
+
+	defer func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if p.users--; p.users == 0 && !p.heard {
+			delete(s.peers, at)
+		}
+	}()
+
+	if err := p.turn.Take(ctx); err != nil {
+		return err
+	}
+	defer p.turn.Free()
+	return exchange(p)
+}
+
+// discard drops the answers that came too late for earlier requests.
+func (p *peer) discard() {
+	for range len(p.answers) {
+		<-p.answers
+	}
+}
+
+// Lock is a fair mutex that a caller can stop waiting for.
+type Lock chan struct{}
+
+// NewLock returns a free lock.
+func NewLock() Lock { return make(Lock, 1) }
+
+// Take takes the lock, unless ctx ends first.
+func (l Lock) Take(ctx context.Context) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	select {
+	case l <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// Free releases it.
+func (l Lock) Free() { <-l }
+
+const (
+	// trunkRequests is how many requests are under way on a routed network. Routers have few buffers.
+	trunkRequests = 2
+	// trunkHold is how long an unanswered request counts as under way. An MS/TP device must answer
+	// within 255 ms or give up the line.
+	trunkHold = time.Second
+)
+
+// trunk limits the load on a network behind a router.
+type trunk struct {
+	requests Lock
+	probes   Lock // for devices that may be dead, which so take at most one place in requests
+	pace     *rate.Limiter
+}
+
+// admit waits until a request may be sent to an address.
+func (s *Socket) admit(ctx context.Context, to Address, perSecond int, probe bool) (done func(), err error) {
+	if to.Network == 0 {
+		return func() {}, nil
+	}
+
+	to.MAC = ""
+	s.mu.Lock()
+	t := s.trunks[to]
+	if t == nil {
+		t = &trunk{requests: make(Lock, trunkRequests), probes: NewLock(), pace: rate.NewLimiter(1, 1)}
+		s.trunks[to] = t
+	}
+	s.mu.Unlock()
+
+	needed := []Lock{t.probes, t.requests}
+	if !probe {
+		needed = needed[1:]
+	}
+	taken := 0
+	free := sync.OnceFunc(func() {
+		for _, lock := range needed[:taken] {
+			lock.Free()
+		}
+	})
+	for ; taken < len(needed); taken++ {
+		if err := needed[taken].Take(ctx); err != nil {
+			free()
+			return nil, err
+		}
+	}
+
+	t.pace.SetLimit(rate.Limit(perSecond))
+	if err := wait(ctx, t.pace); err != nil {
+		free()
+		return nil, err
+	}
+	timer := time.AfterFunc(trunkHold, free)
+	return func() {
+		timer.Stop()
+		free()
+	}, nil
+}

@@ -1,0 +1,213 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"banyan/internal/backoff"
+	"banyan/internal/bacnet/wire"
+)
+
+// Errors of a request, besides a wire.Refusal, wire.ErrMalformed and that of its context.
+var (
+	ErrSilent      = errors.New("no answer")
+	ErrUnreachable = errors.New("unreachable")
+	ErrWrongDevice = errors.New("the device there has another instance")
+)
+
+const (
+	attempts   = 3
+	busyPause  = 250 * time.Millisecond
+	routedAPDU = 480 // the most that MS/TP carries
+)
+
+// Conn describes how to talk to one device. It has no state, and may be copied.
+type Conn struct {
+	Socket *Socket
+	Address
+	Device  wire.Object
+	Timeout func() time.Duration // for all attempts of a request
+	Rate    int                  // requests a second on its network, if that is routed
+	Probing bool                 // the device is not known to be alive
+
+	MaxAPDU  int // the device's own limit, or 0
+	Multiple bool
+}
+
+// APDU is the size of the largest message that fits both the device and the way to it.
+func (c *Conn) APDU() int {
+	size := wire.MaxAPDU
+	if c.Network != 0 {
+		size = routedAPDU
+	}
+	if c.MaxAPDU > 0 {
+		return min(size, c.MaxAPDU)
+	}
+	return size
+}
+
+// Result is the outcome of a request, or of one property in it.
+type Result struct {
+	Value wire.List
+	Err   error
+	Arrival
+}
+
+// Request sends a confirmed request, and repeats it while the device is silent or busy.
+func (c *Conn) Request(ctx context.Context, service byte, parameters ...wire.Element) Result {
+	request := wire.APDU{Type: wire.ConfirmedRequest, Service: service, MaxAnswer: c.APDU(), AcceptsSegments: true, Body: wire.Encode(parameters...)}
+	for attempt := 1; ; attempt++ {
+		var got answer
+		err := c.Socket.withPeer(ctx, c.Address, func(p *peer) (err error) {
+			got, err = c.exchange(ctx, p, request)
+			return err
+		})
+
+		result := c.resultOf(got, err)
+		if !IsBusy(result.Err) || attempt == attempts {
+			return result
+		}
+		backoff.Sleep(ctx, time.Duration(attempt)*busyPause)
+	}
+}
+
+// IsBusy reports whether a device has refused only for now.
+func IsBusy(err error) bool {
+	return IsAny(err, wire.ErrDeviceBusy, wire.ErrBusy, wire.ErrPreempted, wire.ErrNoResources)
+}
+
+// IsAny is errors.Is for several targets.
+func IsAny(err error, targets ...error) bool {
+	for _, target := range targets {
+		if errors.Is(err, target) {
+			return true
+		}
+	}
+	return false
+}
+
+// IsAnswer reports whether an error, or nil, stands for an answer of the device.
+func IsAnswer(err error) bool {
+	_, refused := errors.AsType[wire.Refusal](err)
+	return err == nil || refused || errors.Is(err, wire.ErrMalformed)
+}
+
+func (c *Conn) resultOf(got answer, err error) Result {
+	result := Result{Err: err, Arrival: got.Arrival}
+	switch {
+	case err != nil:
+		result.Arrival = Arrival{c.Socket.packets.Load(), time.Now()}
+	case got.Type == wire.Reject, got.Type == wire.Abort:
+		result.Err = wire.Refusal{Type: got.Type, Code: uint64(got.Service)}
+	case got.Type == wire.Error:
+		body, _ := wire.Decode(got.Body) // it is an error in any case
+		result.Err = body.Refusal()
+	default:
+		result.Value, result.Err = wire.Decode(got.Body)
+	}
+
+	if errors.Is(result.Err, wire.ErrMalformed) {
+		c.Socket.malformed.Add(1)
+	}
+	return result
+}
+
+// Mismatch counts an answer that is not what its request asked for, and returns the error for it.
+func (c *Conn) Mismatch() error {
+	c.Socket.malformed.Add(1)
+	return fmt.Errorf("%w: the answer does not match the request", wire.ErrMalformed)
+}
+
+// exchange runs one transaction. All attempts have the same invoke ID, so a late answer counts.
+func (c *Conn) exchange(ctx context.Context, p *peer, request wire.APDU) (got answer, err error) {
+	done, err := c.Socket.admit(ctx, c.Address, c.Rate, c.Probing || p.silent)
+	if err != nil {
+		return got, err
+	}
+	defer done()
+
+	p.discard()
+	p.invoke++
+	request.Invoke = p.invoke
+	asked := c.Socket.packets.Load()
+
+	left := attempts
+	if p.silent && !c.Probing {
+		left = 1 // or each of the queued requests would delay the news that the device is dead
+	}
+	for err = ErrSilent; left > 0 && errors.Is(err, ErrSilent); left-- {
+		if err = c.Socket.sendAPDU(c.Address, request); err == nil {
+			got, err = p.await(ctx, request, time.Now().Add(c.Timeout()/attempts))
+		}
+	}
+	if err == nil && got.Segmented {
+		got, err = c.reassemble(ctx, p, request, got)
+	}
+
+	got.Seq = asked
+	p.heard = p.heard || err == nil
+	p.silent = errors.Is(err, ErrSilent)
+	return got, err
+}
+
+// await returns the next packet that answers a request.
+func (p *peer) await(ctx context.Context, request wire.APDU, deadline time.Time) (answer, error) {
+	timer := time.NewTimer(time.Until(deadline))
+	defer timer.Stop()
+	for {
+		select {
+		case got := <-p.answers:
+			if got.err != nil || got.matches(request) {
+				return got, got.err
+			}
+		case <-timer.C:
+			return answer{}, ErrSilent
+		case <-ctx.Done():
+			return answer{}, ctx.Err()
+		}
+	}
+}
+
+func (a *answer) matches(request wire.APDU) bool {
+	hasReason := a.Type == wire.Reject || a.Type == wire.Abort
+	sameService := a.Type != wire.SegmentAck && a.Service == request.Service
+	return a.Invoke == request.Invoke && (hasReason || sameService)
+}
+
+// reassemble collects a segmented answer. Its window is one segment, which every router can buffer.
+func (c *Conn) reassemble(ctx context.Context, p *peer, request wire.APDU, got answer) (whole answer, err error) {
+	whole = answer{APDU: wire.APDU{Type: wire.ComplexAck}, Arrival: got.Arrival}
+	deadline := time.Now().Add(c.Timeout())
+
+	for count := byte(0); count < wire.MaxSegments; {
+		inOrder := got.Sequence == count
+		if inOrder {
+			whole.Body = append(whole.Body, got.Body...)
+			count++
+			deadline = time.Now().Add(c.Timeout())
+		}
+		if count > 0 {
+			c.Socket.reply(c.Address, wire.APDU{Type: wire.SegmentAck, Invoke: request.Invoke, Sequence: count - 1, Window: 1, Negative: !inOrder})
+		}
+		if inOrder && !got.More {
+			return whole, nil
+		}
+
+		if got, err = p.await(ctx, request, deadline); err != nil || !got.Segmented {
+			return got, err
+		}
+	}
+
+	c.Socket.reply(c.Address, wire.APDU{Type: wire.Abort, Invoke: request.Invoke, Service: byte(wire.ErrOverflow.Code)})
+	return whole, fmt.Errorf("%w: more than %d segments", wire.ErrMalformed, wire.MaxSegments)
+}
+
+// wait is Limiter.Wait with the error of ctx.
+func wait(ctx context.Context, limiter *rate.Limiter) error {
+	backoff.Sleep(ctx, limiter.Reserve().Delay())
+	return ctx.Err()
+}

@@ -1,0 +1,231 @@
+package bacnet
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"banyan/devices"
+	"banyan/devices/bacnet/internal/client"
+	"banyan/internal/bacnet/wire"
+	"banyan/model"
+)
+
+// Priorities with a special treatment (clause 19.2.2).
+const (
+	manualLifeSafety    = 1
+	automaticLifeSafety = 2
+	minimumOnOff        = 6
+	manualOperator      = 8
+	lowestPriority      = 16
+)
+
+// object is an object with a context. Its device's mu guards all but id.
+type object struct {
+	id     wire.Object
+	label  string
+	layout *layout
+	sinks  [outletCall]devices.Publisher
+
+	about       *description // nil until it could be described
+	describeDue time.Time
+	missing     time.Time // since when the device does not list it
+	failures    int       // in a row, of describing it or of getting an answer
+	mute        bool      // its last request got no answer
+
+	reading
+	verified  time.Time // when all its properties were last read
+	firstRead time.Time // in this session
+	cov       subscription
+	shown     shown
+}
+
+// reading is the last known state of an object.
+type reading struct {
+	client.Arrival
+	value model.Value
+	health
+	valueProblem, healthProblem problem
+
+	slots    *slots // nil if the priority array could not be read
+	fallback model.Value
+	week     string // encoded
+	door     [len(doorNames)]string
+	access   access
+}
+
+// slots is a priority array, as texts. A priority that is not in use has none. It is not modified.
+type slots [lowestPriority + 1]string
+
+// inControl returns the highest priority in use, 0 if none is, and -1 for nil.
+func (s *slots) inControl() int {
+	if s == nil {
+		return -1
+	}
+	return max(0, slices.IndexFunc(s[:], func(text string) bool { return text != "" }))
+}
+
+func (o *object) isPending() bool { return o.about == nil && o.valueProblem == problem{} }
+
+func (o *object) isReadable() bool { return o.about != nil && o.missing.IsZero() }
+
+func (o *object) problem() problem { return cmp.Or(o.valueProblem, o.healthProblem) }
+
+func (o *object) quality() model.Quality {
+	if o.about == nil {
+		return o.problem().quality.Worse(model.QualityNotRead)
+	}
+	return o.health.quality(o.about.role).Worse(o.problem().quality)
+}
+
+func (o *object) status() string {
+	words := o.words()
+	if text := o.problem().text; text != "" {
+		words = append(words, text)
+	}
+	return cmp.Or(strings.Join(words, ", "), "ok")
+}
+
+// take applies properties that were read or notified together. It skips those that a notification has overtaken.
+func (o *object) take(list []wire.Property, results []client.Result) {
+	newest, tags := o.Seq, 0
+	var unhealthy error
+	for i, property := range list {
+		r := &results[i]
+		if !slices.Contains(o.about.reads, property) || r.Seq < newest && !isDetail(property) {
+			continue
+		}
+
+		switch e := r.Value.At(0); property {
+		case wire.PresentValue, wire.AccessEvent:
+			o.takeValue(r)
+		case wire.StatusFlags, wire.Reliability, wire.OutOfService:
+			unhealthy = cmp.Or(unhealthy, o.takeHealth(property, r))
+			if unhealthy != nil || len(list) >= len(o.about.reads) {
+				o.healthProblem = problemOf(unhealthy)
+			}
+		case wire.PriorityArray:
+			o.takeSlots(r)
+		case wire.RelinquishDefault:
+			o.fallback, _ = o.about.valueOf(e)
+		case wire.WeeklySchedule:
+			if o.week = ""; r.Err == nil {
+				o.week = string(wire.Encode(r.Value...))
+			}
+		case wire.DoorStatus, wire.LockStatus, wire.DoorAlarmState:
+			at := slices.Index(o.about.extra, property)
+			o.door[at] = nameOf(e, doorNames[at], "state")
+		case wire.AccessEventCredential:
+			o.access.credential = credentialOf(r.Value)
+		case wire.AccessEventTag:
+			tag, _ := e.Unsigned()
+			o.access.torn = tags > 0 && tag != o.access.tag
+			o.access.tag = tag
+			tags++
+		}
+	}
+}
+
+// isDetail reports whether no notification says anything about a property.
+func isDetail(property wire.Property) bool {
+	switch property {
+	case wire.PriorityArray, wire.RelinquishDefault, wire.WeeklySchedule, wire.DoorStatus, wire.LockStatus:
+		return true
+	}
+	return false
+}
+
+// nameOf names an enumerated value, and returns "" for anything else.
+func nameOf(e wire.Element, names wire.Names, prefix string) string {
+	if n, ok := e.Unsigned(); ok {
+		return names.Of(n, prefix)
+	}
+	return ""
+}
+
+// takeValue keeps the last value, with its time, if there is no new one.
+func (o *object) takeValue(r *client.Result) {
+	var value model.Value
+	if o.valueProblem = problemOf(r.Err); r.Err == nil {
+		value, o.valueProblem = o.about.valueOf(r.Value.At(0))
+	}
+
+	o.Seq = r.Seq
+	if !value.IsNone() {
+		o.value, o.Time = value, r.Time
+	}
+	if o.firstRead.IsZero() {
+		o.firstRead = r.Time
+	}
+}
+
+var errWrongType = errors.New("it has the wrong type")
+
+func (o *object) takeHealth(property wire.Property, r *client.Result) error {
+	e, ok := r.Value.At(0), false
+	switch property {
+	case wire.Reliability:
+		o.reliability, ok = e.Unsigned()
+	case wire.OutOfService:
+		var n float64
+		n, ok = numberOf(e)
+		o.outOfService = n != 0
+	default:
+		before := o.flags
+		o.flags, ok = e.Bits()
+
+		// What a flag stood for has ended with it.
+		cleared := before &^ o.flags
+		if cleared&wire.FlagFault != 0 {
+			o.reliability = 0
+		}
+		if cleared&wire.FlagOutOfService != 0 {
+			o.outOfService = false
+		}
+	}
+
+	if !ok {
+		return fmt.Errorf("%s: %w", property, cmp.Or(r.Err, errWrongType))
+	}
+	return nil
+}
+
+func (o *object) takeSlots(r *client.Result) {
+	if r.Err != nil || len(r.Value) != lowestPriority {
+		o.slots = nil
+		return
+	}
+
+	var now slots
+	for i, e := range r.Value {
+		now[i+1] = o.about.slotText(e)
+	}
+	if o.slots == nil || *o.slots != now {
+		o.slots = new(now)
+	}
+}
+
+// slotText identifies the value in a slot, whatever the states are called.
+func (d *description) slotText(e wire.Element) string {
+	if e.Class == wire.Constructed { // older revisions wrap the types that they did not list
+		e = e.List.At(0)
+	}
+	if e.Is(wire.TagNull) {
+		return ""
+	}
+	if v, _ := d.valueOf(e); !v.IsNone() {
+		return cmp.Or(v.String(), `""`)
+	}
+	return cmp.Or(e.String(), "?")
+}
+
+// showSlot returns the text of a slot as users read it.
+func (d *description) showSlot(text string) string {
+	if v, err := model.ParseText(d.value, text); err == nil {
+		return d.show(v)
+	}
+	return text
+}

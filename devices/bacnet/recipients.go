@@ -1,0 +1,95 @@
+package bacnet
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"banyan/devices/bacnet/internal/client"
+	"banyan/internal/bacnet/wire"
+)
+
+// registerEvery restores an entry that a download of the device's program has removed.
+const registerEvery = 10 * time.Minute
+
+// register keeps the node in the recipient lists of all notification classes, if it should be there,
+// and removes the address that it had in an earlier run.
+func (d *device) register(ctx context.Context, out outlet, s *session) {
+	var old place
+	var classes []wire.Object
+	due := false
+	d.locked(func() {
+		old, classes = d.memory.Recipient, d.listing.ofType(wire.NotificationClass)
+		if due = time.Since(d.alarms.registered) > registerEvery; due {
+			d.alarms.registered = time.Now()
+		}
+	})
+	if !due {
+		return
+	}
+
+	own, err := d.recipient(ctx, s)
+	if old != own && old.IP.IsValid() {
+		if failure := s.editRecipients(ctx, wire.RemoveListElement, classes, old); !client.IsAnswer(failure) {
+			return // while a refusal means that it is not there
+		}
+	}
+	d.locked(func() { d.memory.Recipient = own })
+
+	if own.IP.IsValid() {
+		d.recordEvents(ctx, out) // so that it can be removed after a crash
+		err = s.editRecipients(ctx, wire.AddListElement, classes, own)
+	}
+	d.warn("registering for alarms", err)
+}
+
+// recipient returns the node's address as the device must use it, or none.
+func (d *device) recipient(ctx context.Context, s *session) (own place, err error) {
+	if d.alarmMode != alarmsRegister {
+		return own, nil
+	}
+
+	if s.Network != 0 {
+		if s.ownNetwork = cmp.Or(d.localNetwork, s.ownNetwork); s.ownNetwork == 0 {
+			s.ownNetwork = s.Socket.NetworkNumber(ctx, s.IP, d.requestTimeout()/3)
+		}
+		if own.Network = s.ownNetwork; own.Network == 0 {
+			return own, errors.New("the router does not say which number its BACnet/IP network has: set local_network to it")
+		}
+	}
+
+	if own.IP, err = s.Socket.LocalFor(s.IP); err != nil {
+		return place{}, err
+	}
+	return own, nil
+}
+
+// unregister spares the device from notifying a node that no longer listens.
+func (d *device) unregister(ctx context.Context) {
+	var own place
+	var classes []wire.Object
+	d.locked(func() { own, classes = d.memory.Recipient, d.listing.ofType(wire.NotificationClass) })
+	if s := d.current(); s != nil && own.IP.IsValid() {
+		_ = s.editRecipients(ctx, wire.RemoveListElement, classes, own) // the next run tries again
+	}
+}
+
+func (s *session) editRecipients(ctx context.Context, service byte, classes []wire.Object, recipient place) (failure error) {
+	const everyDay, everyTransition = 0x7f, 0x07
+	destination := wire.Group(3,
+		wire.Bits(7, everyDay), wire.Primitive(wire.TagTime, 0, 0, 0, 0), wire.Primitive(wire.TagTime, 23, 59, 59, 99),
+		wire.Group(1, wire.Unsigned(uint64(recipient.Network)), wire.Primitive(wire.TagOctets, wire.MACOf(recipient.IP)...)),
+		wire.Unsigned(processID), wire.Bool(true), wire.Bits(3, everyTransition))
+
+	for _, class := range classes {
+		switch err := s.Request(ctx, service, client.Ref{Object: class, Property: wire.RecipientList}.With(destination)...).Err; {
+		case !client.IsAnswer(err):
+			return err
+		case err != nil:
+			failure = cmp.Or(failure, fmt.Errorf("%s: %w", class, err))
+		}
+	}
+	return failure
+}

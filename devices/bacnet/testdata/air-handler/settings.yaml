@@ -1,0 +1,2 @@
+kind: bacnet
+instance: 1234

@@ -1,0 +1,2 @@
+kind: bacnet
+address: 192.0.2.10

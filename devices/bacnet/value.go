@@ -1,0 +1,207 @@
+package bacnet
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"banyan/devices/bacnet/internal/client"
+	"banyan/internal/bacnet/wire"
+	"banyan/model"
+)
+
+var (
+	qualityFailed      = model.Quality{Level: model.Bad, Reason: model.ReasonFailed}
+	qualityRange       = model.Quality{Level: model.Bad, Reason: model.ReasonRange}
+	qualityUnsupported = model.Quality{Level: model.Bad, Reason: model.ReasonUnsupported}
+	qualityOutOfUse    = model.Quality{Level: model.Bad, Reason: model.ReasonDisabled}
+	qualityOverridden  = model.Quality{Level: model.Uncertain, Reason: model.ReasonDisabled}
+	qualityHalted      = model.Quality{Level: model.Uncertain, Reason: model.ReasonFailed}
+)
+
+// problem is why a value is not good. The zero value is none.
+type problem struct {
+	quality model.Quality
+	text    string
+}
+
+func problemOf(err error) problem {
+	switch {
+	case err == nil:
+		return problem{}
+	case errors.Is(err, client.ErrSilent):
+		return problem{model.QualityNoReply, err.Error()}
+	case client.IsAny(err, wire.ErrUnknownObject, wire.ErrUnknownProperty):
+		return problem{qualityUnsupported, err.Error()}
+	}
+	return problem{qualityFailed, err.Error()}
+}
+
+// maxExact is the largest integer up to which a float64 has all.
+const maxExact = 1 << 53
+
+// numberOf takes any numeric type, because schedules have all of them and gateways mix them up.
+func numberOf(e wire.Element) (float64, bool) {
+	if e.Class != wire.Application {
+		return 0, false
+	}
+	if n, ok := e.Unsigned(); ok {
+		return float64(n), n <= maxExact
+	}
+	if n, ok := e.Signed(); ok {
+		return float64(n), n >= -maxExact && n <= maxExact
+	}
+	if b, ok := e.Bool(); ok {
+		return float64(model.Bool(b).Bits()), true
+	}
+	return e.Float()
+}
+
+func isFinite(n float64) bool { return !math.IsNaN(n) && !math.IsInf(n, 0) }
+
+// valueOf converts a present value. With a problem there may be no value.
+func (d *description) valueOf(e wire.Element) (model.Value, problem) {
+	if text, ok := e.Text(); ok && d.value == model.TypeString {
+		return model.String(text), problem{}
+	}
+
+	n, ok := numberOf(e)
+	switch {
+	case e.Is(wire.TagNull):
+		return model.Value{}, problem{qualityUnsupported, "the value is null"}
+	case !ok || !isFinite(n*d.scale):
+	case d.value == model.TypeFloat64:
+		return model.Float64(d.scaled(n)), problem{}
+	case d.value == model.TypeBool && (n == 0 || n == 1):
+		return model.Bool(n == 1), problem{}
+	case d.value == model.TypeInt64 && n == math.Trunc(n) && math.Abs(n) <= maxExact:
+		if !d.hasState(int64(n)) {
+			return model.Int64(int64(n)), problem{qualityRange, fmt.Sprintf("it has no state %.0f", n)}
+		}
+		return model.Int64(int64(n)), problem{}
+	}
+	return model.Value{}, problem{qualityFailed, fmt.Sprintf("the value %.40q is not valid for its type", e)}
+}
+
+// scaled rounds off what a factor like 0.1 adds in the last digit.
+func (d *description) scaled(n float64) float64 {
+	if d.scale != 1 {
+		n, _ = strconv.ParseFloat(strconv.FormatFloat(n*d.scale, 'g', 15, 64), 64)
+	}
+	return n
+}
+
+func (d *description) hasState(n int64) bool {
+	tooHigh := d.stateCount > 0 && uint64(n) > d.stateCount
+	return !d.isMultiState() || n >= 1 && !tooHigh
+}
+
+// show returns a value as users read it.
+func (d *description) show(v model.Value) string {
+	if name, named := d.names[v.Bits()]; named && !v.IsNone() {
+		return name
+	}
+	return v.String()
+}
+
+// stateNamed is the inverse of show, for objects with states.
+func (d *description) stateNamed(text string) (model.Value, error) {
+	var found []model.Value
+	var names []string
+	for _, n := range slices.Sorted(maps.Keys(d.names)) {
+		if names = append(names, d.names[n]); strings.EqualFold(d.names[n], text) {
+			found = append(found, model.Scalar(d.value, n))
+		}
+	}
+
+	switch {
+	case len(found) > 1:
+		return model.Value{}, invalid("several states are called %.60q: give the value instead", text)
+	case len(names) == 0:
+		return model.Value{}, invalid("its states have no names: give the value instead")
+	case len(found) == 0:
+		return model.Value{}, invalid("it has no state %.60q: use one of %.500s", text, strings.Join(names, ", "))
+	}
+	return found[0], nil
+}
+
+// elementOf converts a value to write, and refuses one that the object's type cannot hold.
+func (d *description) elementOf(v model.Value) (wire.Element, error) {
+	n, f := int64(v.Bits()), v.Float64()
+	_, isState := d.states[v.Bits()]
+	switch {
+	case v.Type() != d.value:
+		return wire.Element{}, invalid("give a value of the type %s, or the text of a state", d.value)
+	case !d.hasState(n), d.states != nil && !isState:
+		return wire.Element{}, invalid("it has no state %d: see its variable states", n)
+	}
+
+	fits, e := true, wire.Text(v.Text())
+	switch d.tag {
+	case wire.TagReal:
+		losesDigits := math.Abs(f) > 1<<24 && float64(float32(f)) != f
+		fits, e = isFinite(f) && !losesDigits, wire.Real(float32(f))
+	case wire.TagDouble:
+		fits, e = isFinite(f), wire.Double(f)
+	case wire.TagEnum:
+		e = wire.Enum(v.Bits())
+	case wire.TagUnsigned:
+		fits, e = n >= 0 && n <= math.MaxUint32, wire.Unsigned(v.Bits())
+	case wire.TagSigned:
+		fits, e = n >= math.MinInt32 && n <= math.MaxInt32, wire.Signed(n)
+	}
+	if !fits {
+		return e, invalid("an object of the type %s cannot hold %s", d.of, v)
+	}
+	return e, nil
+}
+
+// health is what a device says about the value of an object.
+type health struct {
+	flags, reliability uint64
+	outOfService       bool
+}
+
+var faultQualities = map[string]model.Quality{
+	"over-range": qualityRange, "under-range": qualityRange, "multi-state-out-of-range": qualityRange, "communication-failure": model.QualityNoReply,
+}
+
+// allFlags includes the flags that some devices fail to set.
+func (h health) allFlags() uint64 {
+	if h.reliability != 0 {
+		h.flags |= wire.FlagFault
+	}
+	if h.outOfService {
+		h.flags |= wire.FlagOutOfService
+	}
+	return h.flags
+}
+
+func (h health) quality(r role) model.Quality {
+	switch flags := h.allFlags(); {
+	case flags&wire.FlagOutOfService != 0:
+		return qualityOutOfUse
+	case flags&wire.FlagFault != 0:
+		return faultQualities[wire.Reliabilities[h.reliability]].Worse(qualityFailed)
+	case flags&wire.FlagOverridden != 0 && r == input:
+		return qualityOverridden
+	}
+	return model.QualityGood
+}
+
+func (h health) words() []string {
+	var words []string
+	for i, word := range []string{"alarm", "fault", "overridden", "out-of-service"} {
+		if 1<<i == wire.FlagFault && h.reliability != 0 {
+			word += " (" + wire.Reliabilities.Of(h.reliability, "reliability") + ")"
+		}
+		if h.allFlags()&(1<<i) != 0 {
+			words = append(words, word)
+		}
+	}
+	return words
+}
