@@ -49,7 +49,8 @@ func transitionTo(state uint64) int {
 // alarmBook has the objects that are not normal, or await an acknowledgement.
 type alarmBook struct {
 	byObject map[wire.Object]*alarm
-	complete bool // the device has been asked for all
+	complete bool       // the device has been asked for all
+	ended    []override // that were overdue, and are yet to be reported as over
 
 	registered  time.Time // when the node was last added to the recipient lists
 	unsupported time.Time // when GetEventInformation last failed for good
@@ -117,13 +118,17 @@ func (d *device) reportAlarms(ctx context.Context, out outlet) error {
 
 	var list []devices.Alarm
 	var complete bool
+	var ended int
 	d.locked(func() {
 		list = append(d.listAlarms(), d.overdueAlarms()...)
-		complete = d.restored && (d.alarms.complete || d.alarmMode == alarmsOff)
+		complete = d.alarms.complete
+		ended = len(d.alarms.ended)
 	})
 
 	err := devices.ReportAlarms(ctx, out.Publisher, list, complete)
-	d.warn("raising alerts", err)
+	if d.warn("raising alerts", err); err == nil {
+		d.locked(func() { d.alarms.ended = d.alarms.ended[ended:] })
+	}
 	return err
 }
 
@@ -147,7 +152,7 @@ func (d *device) listAlarms() []devices.Alarm {
 }
 
 func (d *device) childOf(id wire.Object) string {
-	if d.objects[id] == nil {
+	if !d.shows(id) {
 		return ""
 	}
 	return id.String()
@@ -223,5 +228,5 @@ func (s *session) acknowledge(ctx context.Context, id wire.Object, kind int, t t
 			return s.failure(err)
 		}
 	}
-	return model.Errorf(model.KindConflict, "the device has refused the acknowledgement: %w", err)
+	return model.Errorf(model.KindConflict, "%w", err)
 }

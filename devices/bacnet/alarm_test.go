@@ -78,7 +78,7 @@ func TestAlarmsAreReadAfterARestart(t *testing.T) {
 		pass(time.Minute)
 		s.equal(len(r.Alarms()), 21)
 		r.shows("warning reading alarms: service-request-denied")
-		s.has(r.acknowledge(r.Alarms()[0]), "refused the acknowledgement")
+		s.has(r.acknowledge(r.Alarms()[0]), "service-request-denied")
 	})
 }
 

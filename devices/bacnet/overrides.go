@@ -39,6 +39,8 @@ func (o override) sharesSlot(other override) bool {
 
 func (o override) is(other override) bool { return o.sharesSlot(other) && o.Until.Equal(other.Until) }
 
+func (o override) isOverdue() bool { return time.Since(o.Until) >= overdueAfter }
+
 func (o override) owns(slot string) bool { return slot != "" && (o.Value == "" || o.Value == slot) }
 
 // overrideBook has a device's timed overrides. A slot has several if the outcome of a write is unknown.
@@ -86,6 +88,11 @@ func (d *device) editOverrides(ctx context.Context, out outlet, remove func(over
 	err := devices.SaveObligations(saving, out.Publisher, stored)
 
 	d.locked(func() {
+		for _, old := range b.list {
+			if old.isOverdue() && !slices.Contains(list, old) {
+				d.alarms.ended = append(d.alarms.ended, old)
+			}
+		}
 		*b = overrideBook{list: list, version: b.version + 1, unsaved: err != nil}
 		out.Publish([]devices.Update{{Variable: variableTimed, Value: model.Int64(int64(len(list))), Source: model.TimeOf(time.Now())}})
 	})
@@ -230,12 +237,15 @@ func (d *device) release(ctx context.Context, out outlet, s *session, timed over
 // overdueAlarms is called with mu held.
 func (d *device) overdueAlarms() []devices.Alarm {
 	var list []devices.Alarm
-	for i, timed := range d.overrides.list {
-		if time.Since(timed.Until) < overdueAfter || slices.ContainsFunc(d.overrides.list[:i], timed.sharesSlot) {
+	overdue := slices.DeleteFunc(slices.Clone(d.overrides.list), func(o override) bool { return !o.isOverdue() })
+	all := slices.Concat(overdue, d.alarms.ended)
+	for i, timed := range all {
+		if slices.ContainsFunc(all[:i], timed.sharesSlot) {
 			continue
 		}
 		list = append(list, devices.Alarm{
-			Key: fmt.Sprintf("%s override %d", timed.Object, timed.Priority), Child: d.childOf(timed.Object), Active: true, Severity: model.SeverityError,
+			Key: fmt.Sprintf("%s override %d", timed.Object, timed.Priority), Child: d.childOf(timed.Object),
+			Active: i < len(overdue), Severity: model.SeverityError,
 			Message: fmt.Sprintf("%s: the override at priority %d was to end at %s, and cannot be released",
 				d.title(timed.Object, ""), timed.Priority, timed.Until.UTC().Format(time.RFC3339)),
 		})

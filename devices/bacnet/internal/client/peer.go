@@ -25,9 +25,10 @@ type peer struct {
 	users   int // guarded by the socket's mu
 
 	// These belong to the request whose turn it is.
-	invoke byte
-	heard  bool // it has ever answered, so its invoke IDs must not start over
-	silent bool // the last request got no answer
+	invoke, service byte
+	expected        time.Time // until when the answer to the last request may still come
+	heard           bool      // it has ever answered, so its invoke IDs must not start over
+	silent          bool      // the last request got no answer
 
 	registered   time.Time // when the node last tried to register with this BBMD
 	registration error

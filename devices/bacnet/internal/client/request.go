@@ -124,6 +124,12 @@ func (c *Conn) Mismatch() error {
 
 // exchange runs one transaction. All attempts have the same invoke ID, so a late answer counts.
 func (c *Conn) exchange(ctx context.Context, p *peer, request wire.APDU) (got answer, err error) {
+	if time.Now().Before(p.expected) { // the device still works on a request whose caller has left
+		_, _ = p.await(ctx, wire.APDU{Invoke: p.invoke, Service: p.service}, p.expected)
+	}
+	if ctx.Err() != nil {
+		return got, ctx.Err()
+	}
 	done, err := c.Socket.admit(ctx, c.Address, c.Rate, c.Probing || p.silent)
 	if err != nil {
 		return got, err
@@ -132,6 +138,7 @@ func (c *Conn) exchange(ctx context.Context, p *peer, request wire.APDU) (got an
 
 	p.discard()
 	p.invoke++
+	p.service = request.Service
 	request.Invoke = p.invoke
 	asked := c.Socket.packets.Load()
 
@@ -141,8 +148,12 @@ func (c *Conn) exchange(ctx context.Context, p *peer, request wire.APDU) (got an
 	}
 	for err = ErrSilent; left > 0 && errors.Is(err, ErrSilent); left-- {
 		if err = c.Socket.sendAPDU(c.Address, request); err == nil {
-			got, err = p.await(ctx, request, time.Now().Add(c.Timeout()/attempts))
+			p.expected = time.Now().Add(c.Timeout() / attempts)
+			got, err = p.await(ctx, request, p.expected)
 		}
+	}
+	if err == nil || ctx.Err() == nil {
+		p.expected = time.Time{}
 	}
 	if err == nil && got.Segmented {
 		got, err = c.reassemble(ctx, p, request, got)
