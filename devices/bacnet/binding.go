@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -87,39 +88,70 @@ func (d *device) openSocket(ctx context.Context, configured netip.AddrPort) erro
 	return nil
 }
 
-// locate tries the last known address, the configured one, and then Who-Is.
+// locate tries the last known address, the configured one, and Who-Is.
 func (d *device) locate(ctx context.Context, configured client.Address) (*session, error) {
 	var last client.Address
 	d.locked(func() { last = d.memory.Place.address() })
 
-	var failure error
-	for _, at := range slices.Compact([]client.Address{last, configured}) {
-		if !at.IP.IsValid() {
-			continue
+	var failures []string
+	attempt := func(s *session, err error) *session {
+		if err != nil && !slices.Contains(failures, err.Error()) {
+			failures = append(failures, err.Error())
 		}
-		s, err := d.try(ctx, at, configured.IP)
-		if err == nil {
-			return s, nil
-		}
-		failure = cmp.Or(failure, err)
+		return s
+	}
+	var s *session
+	if last.IP.IsValid() {
+		s = attempt(d.try(ctx, last, configured.IP))
 	}
 
+	// A router need not be a device itself, so its silence must not hold up the search.
+	untried := configured.IP.IsValid() && configured != last
+	if s == nil && untried && d.answers(ctx, configured, d.requestTimeout()/9) {
+		s, untried = attempt(d.try(ctx, configured, configured.IP)), false
+	}
+	if s == nil {
+		s = attempt(d.searchIfDue(ctx, configured.IP))
+	}
+
+	if s == nil && untried && last.IP != configured.IP {
+		if d.answers(ctx, configured, d.requestTimeout()) {
+			s = attempt(d.try(ctx, configured, configured.IP))
+		} else {
+			failures = slices.Insert(failures, 0, fmt.Sprintf("%s: %v", configured, client.ErrSilent))
+		}
+	}
+	if s == nil {
+		return nil, model.Errorf(model.KindUnavailable, "%s", strings.Join(failures, "; "))
+	}
+	return s, nil
+}
+
+// answers reports whether an address is worth trying. The limit includes the wait for other devices that ask the same router.
+func (d *device) answers(ctx context.Context, at client.Address, limit time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	conn := d.connTo(at)
+	conn.Probing = true
+	return at.Network != 0 || !client.IsAny(conn.Ping(ctx), client.ErrSilent, context.DeadlineExceeded)
+}
+
+func (d *device) connTo(at client.Address) client.Conn {
+	return client.Conn{Socket: d.binding.socket, Address: at, Device: wire.Device.Instance(d.instance), Timeout: d.requestTimeout, Rate: d.rate}
+}
+
+func (d *device) searchIfDue(ctx context.Context, configured netip.AddrPort) (s *session, err error) {
 	b := &d.binding
-	if b.announced.Load() || !time.Now().Before(b.searchDue) {
-		b.announced.Store(true) // so that the answers to this search prompt no poll
-		s, err := d.search(ctx, configured.IP)
-		if b.announced.Store(false); err == nil {
-			return s, nil
-		}
-		b.searches++
-		b.searchDue = time.Now().Add(searchBackoff.Exact(b.searches))
-		b.outcome = err
+	announced := b.announced.Swap(true) // so that the answers to this search prompt no poll
+	defer b.announced.Store(false)
+	if !announced && time.Now().Before(b.searchDue) {
+		return nil, b.outcome
 	}
 
-	if failure == nil || failure.Error() == b.outcome.Error() {
-		return nil, model.Errorf(model.KindUnavailable, "%v", b.outcome)
-	}
-	return nil, model.Errorf(model.KindUnavailable, "%v; %v", failure, b.outcome)
+	s, b.outcome = d.search(ctx, configured)
+	b.searches++
+	b.searchDue = time.Now().Add(searchBackoff.Exact(b.searches))
+	return s, b.outcome
 }
 
 func (d *device) search(ctx context.Context, configured netip.AddrPort) (*session, error) {
@@ -162,7 +194,7 @@ func (d *device) try(ctx context.Context, at client.Address, configured netip.Ad
 		return nil, elsewhere
 	}
 
-	conn := client.Conn{Socket: d.binding.socket, Address: at, Device: wire.Device.Instance(d.instance), Timeout: d.requestTimeout, Rate: d.rate}
+	conn := d.connTo(at)
 	s, err := handshake(ctx, conn)
 	if errors.Is(err, client.ErrWrongDevice) {
 		if other, ok := instanceAt(ctx, conn); ok {

@@ -81,6 +81,36 @@ func TestRouterOnAnotherSubnet(t *testing.T) {
 	})
 }
 
+func TestRouterWithoutADevice(t *testing.T) {
+	inSite(t, func(s *site) {
+		s.serve("10.0.0.5", simulated.Server{Routed: trunk(20, simulated.Options{}, nil)})
+		var rooms []*running
+		for i := range 20 {
+			rooms = append(rooms, s.start(fmt.Sprint("instance=", 100+i), "network_rate=1000"))
+		}
+		pass(5 * time.Second)
+		for i, room := range rooms {
+			room.shows(fmt.Sprint("analog-input-1:value ", i))
+		}
+	})
+}
+
+func TestSlowDeviceThatIgnoresWhoIs(t *testing.T) {
+	inSite(t, func(s *site) {
+		d := airHandler(simulated.Options{})
+		d.SetHook(func(r request, run execute) *wire.APDU {
+			if r.Type == wire.UnconfirmedRequest {
+				return nil
+			}
+			time.Sleep(2 * time.Second)
+			return run()
+		})
+		r := s.monitor(d)
+		pass(time.Minute)
+		r.shows("analog-input-1:value 21.3")
+	})
+}
+
 func TestPortIsTaken(t *testing.T) {
 	inSite(t, func(s *site) {
 		s.serve("10.0.0.1", simulated.Server{})
@@ -152,6 +182,10 @@ func TestSurvey(t *testing.T) {
 			return fmt.Sprint(strings.Join(texts, "|"), " ", err)
 		}
 
+		s.filter(func(p packet) bool {
+			s.equal(p.to == at("10.0.0.77"), false) // it would wait for ARP
+			return false
+		})
 		s.equal(survey("10.0.0.0/24"), "10.0.0.5 Room instance 100, network 5, MAC 0|10.0.0.5 Room instance 101, network 5, MAC 1|10.0.0.5 AHU 1 instance 1234 <nil>")
 		s.equal(survey("10.0.0.6"), " <nil>")
 		s.equal(survey("10.0.9.0/24"), "10.0.9.5 Far instance 9 <nil>")

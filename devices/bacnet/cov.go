@@ -203,7 +203,9 @@ func (d *device) takeCOV(out outlet, n *client.Notice) {
 
 	r := objectRead{object: d.objects[id]}
 	for _, record := range n.Body.Field(4).List.Split(0) {
-		if property, ok := record.Field(0).Unsigned(); ok && record.Field(1).Class == wire.Absent {
+		index, indexed := record.Field(1).Unsigned()
+		whole := !indexed || index == math.MaxUint32 // some stacks send their own marker for no index
+		if property, ok := record.Field(0).Unsigned(); ok && whole {
 			r.list = append(r.list, wire.Property(property))
 			r.results = append(r.results, client.Result{Value: record.Field(2).List, Arrival: n.Arrival})
 		}

@@ -93,7 +93,7 @@ func TestSmallAndOldDevices(t *testing.T) {
 				})
 
 				r := s.monitor(d, "cov=false")
-				pass(20 * time.Minute)
+				pass(6 * time.Minute)
 				d.Set(supply, wire.PresentValue, wire.Real(18.5))
 				pass(12 * time.Second)
 				r.showsRooms(120)

@@ -20,7 +20,7 @@ import (
 )
 
 // surveyConcurrency is how many addresses are asked at once.
-const surveyConcurrency = 128
+const surveyConcurrency = 64
 
 // survey is one discovery.
 type survey struct {
@@ -110,10 +110,15 @@ func union(a, b []client.Announced) []client.Announced {
 	return slices.Compact(slices.SortedFunc(slices.Values(append(a, b...)), client.Announced.Compare))
 }
 
-// askEach finds the devices whose I-Am does not reach the node, because they broadcast it on another subnet.
+// askEach finds the devices whose I-Am does not reach the node, because they broadcast it on another subnet or port.
 func (s *survey) askEach(ctx context.Context) []client.Announced {
-	found := make([]client.Announced, len(s.Hosts))
-	each(s.Hosts, func(i int, host netip.Addr) {
+	hosts := s.Hosts
+	if s.socket.Local().Port() == s.Port {
+		hosts = s.socket.Unreached(s.Search)
+	}
+
+	found := make([]client.Announced, len(hosts))
+	each(hosts, func(i int, host netip.Addr) {
 		a := client.Announced{Address: client.Address{IP: netip.AddrPortFrom(host, s.Port)}}
 		instance, ok := instanceAt(ctx, s.conn(a))
 		if a.Instance = instance; ok && (instance == s.Instance || s.Instance == wire.AnyInstance) {

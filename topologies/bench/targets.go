@@ -60,6 +60,7 @@ var targets = []target{
 
 // extras are measured only when they are named.
 var extras = []target{
+	{"BACNET", "200 BACnet devices of 100 objects and a tenth of that, polled and subscribed", measuredBy(measureBACnet)},
 	{"E12", "latency of updates during a flood of events", measuredBy(measureFlood)},
 	{"R8", "a monitoring server behind a reporting server", func(ctx context.Context, o *options) (reporter, error) {
 		return measureRoles(ctx, o.lasts, o.profile)

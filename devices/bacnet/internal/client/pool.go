@@ -11,8 +11,9 @@ import (
 	"syscall"
 )
 
-// receiveBuffer holds the I-Am of a few thousand devices that answer at once.
-const receiveBuffer = 2 << 20
+// bufferSize holds the I-Am of a few thousand devices that answer at once, and the requests to dead
+// ones, which wait for ARP. The kernel may grant less.
+const bufferSize = 2 << 20
 
 // Pool has the open sockets. The zero value is ready.
 type Pool struct {
@@ -99,7 +100,7 @@ func (p *Pool) listen(local netip.AddrPort) (net.PacketConn, error) {
 	if err != nil {
 		return nil, err
 	}
-	_ = conn.SetReadBuffer(receiveBuffer) // the default works too
+	_ = errors.Join(conn.SetReadBuffer(bufferSize), conn.SetWriteBuffer(bufferSize)) // the defaults work too
 	return conn, nil
 }
 

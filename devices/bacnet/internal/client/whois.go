@@ -32,7 +32,7 @@ type Announced struct {
 // Search is a Who-Is.
 type Search struct {
 	Instance uint32       // or wire.AnyInstance
-	Hosts    []netip.Addr // each is asked, and so are those of the node's subnets that have one; none stands for all subnets
+	Hosts    []netip.Addr // none stands for all subnets of the node
 	Port     uint16
 	BBMD     netip.AddrPort // optional
 	Wait     time.Duration
@@ -93,7 +93,7 @@ func (s *Socket) whoIs(ctx context.Context, q Search) (failure error) {
 	}
 
 	pace := rate.NewLimiter(unicastRate, 1)
-	for _, host := range q.Hosts {
+	for _, host := range s.Unreached(q) {
 		if err := wait(ctx, pace); err != nil {
 			return err
 		}
@@ -113,4 +113,18 @@ func (s *Socket) broadcastsTo(subnet netip.Prefix, q Search) bool {
 	default:
 		return subnet.Contains(own)
 	}
+}
+
+// Unreached returns the hosts that have to be asked one by one. If there are many, it leaves out those that
+// a broadcast reaches: a packet to an unused address of the subnet waits for ARP in the socket's buffer,
+// and a few hundred would block the polls of all devices.
+func (s *Socket) Unreached(q Search) []netip.Addr {
+	const few = 16
+	hosts := slices.Clone(q.Hosts)
+	for _, subnet := range s.pool.subnets() {
+		if len(q.Hosts) > few && !subnet.Addr().IsLoopback() && s.broadcastsTo(subnet, q) {
+			hosts = slices.DeleteFunc(hosts, subnet.Contains)
+		}
+	}
+	return hosts
 }
