@@ -105,7 +105,7 @@ func TestDeviceAlarmFollowsItsDevice(t *testing.T) {
 		n.alertOf("device-alarm", what, func(a *alerts.Alert) bool { return a.ID == id && holds(a) })
 	}
 	known := func(a *alerts.Alert) bool { return a.Active && !a.Unknown && a.Message == "the belt is torn" }
-	unknown := func(a *alerts.Alert) bool { return a.Active && a.Unknown }
+	unknown := func(a *alerts.Alert) bool { return a.Active && a.Unknown && !a.Blind } // device-down would suppress a blind one
 	move := func(from, to string) {
 		n.succeeds(batchRequest(router.Edit{Op: controller.OpMove, Path: model.MustPath(from), To: model.MustPath(to)}))
 		becomes("it moves to "+to, func(a *alerts.Alert) bool { return a.Path.String() == to+"/fan" })

@@ -91,7 +91,7 @@ var matrixKinds = map[string]matrixEntry{
 	"prometheus": idleDevice("url=http://{closed}"), "prometheus-targets": madeIn("/devices/new", "url=http://{closed}"), "push": idleDevice(),
 	"simulator": idleDevice(), "snmp": idleDevice("address={closed}"), "snmptrap": idleDevice("listen={closed}", "any_community=true"),
 	"sql": idleDevice("url=postgres://{closed}/d", "user=u"), "syslog": idleDevice("udp={closed}"), "tcp": idleDevice("address={closed}"),
-	"zabbix": idleDevice("address={closed}"),
+	"zabbix": idleDevice("address={closed}"), "bacnet": idleDevice("address={closed}", "instance=1"),
 
 	"node": notOverALink, "links": notOverALink, "link": notOverALink, "export": notOverALink, "mount": notOverALink, "oidc": notOverALink,
 	"display": notOverALink, "user": aboutUsers, "role": aboutUsers, "token": aboutUsers, "foreign-user": aboutUsers, "tenant-users": aboutUsers,
@@ -112,6 +112,8 @@ var matrixArguments = map[string][]string{
 	"incident:run": {"command=call /devices/pump:poll_now"},
 	"put":          {"body=a"}, "ack": {"receipt=r"}, "release": {"receipt=r"}, "extend": {"receipt=r", "timeout=1s"}, "purge": {"state=dead"},
 	"fleet-assignment:prune": {"digest=0"}, "mqtt-broker:end_session": {"client=a"}, "clear_retained": {"filter=a"},
-	"publish": {"topic=a", "payload=b"}, "push": {"payload={}"}, "read": {"area=holding", "register=0"}, "walk": {"oid=1.3"}, "sleep": {"duration=1ms"},
+	"publish": {"topic=a", "payload=b"}, "push": {"payload={}"}, "modbus:read": {"area=holding", "register=0"}, "walk": {"oid=1.3"}, "sleep": {"duration=1ms"},
+	"bacnet:read": {"object=device-1", "property=object-name"},
+
 	"fault": {"for=1s"}, "disconnect": {"for=1s"}, "retry_quarantined": {"key=1"}, "drop_quarantined": {"key=1"},
 }
