@@ -20,6 +20,7 @@ var listens = map[string]string{
 	"devices/devicetest/port.go":               "finds a free port for a test, and closes it at once",
 	"internal/porttest/*.go":                   "reserves a port for a test, without listening",
 	"server/internal/broker/engine/listen.go":  "takes MQTT clients, behind the same limits for unauthenticated connections",
+	"devices/bacnet/internal/client/pool.go":   "hears answers and notifications, and replies only to the devices that it asks",
 	"devices/flows/*.go":                       "takes datagrams of exporters, which nobody can connect to",
 	"devices/snmptrap/*.go":                    "takes datagrams of agents, which nobody can connect to",
 	"devices/syslog/*.go":                      "takes messages of hosts, by limits of its own",

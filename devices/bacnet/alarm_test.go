@@ -113,8 +113,17 @@ func TestNotificationIsConfirmedOnceStored(t *testing.T) {
 }
 
 func TestRecipientListsKeepNoOldAddress(t *testing.T) {
+	testRecipients(t)
+	testRecipients(t, wire.AddListElement, wire.RemoveListElement)
+}
+
+func testRecipients(t *testing.T, without ...byte) {
 	inSite(t, func(s *site) {
-		d := airHandler(simulated.Options{})
+		d := airHandler(simulated.Options{Without: without})
+		d.SetHook(onWrite(func(r request, _ execute) *wire.APDU {
+			d.Set(class, wire.RecipientList, r.Args.Field(3).List...)
+			return r.Ack()
+		}))
 		others := simulated.Recipient(0, at("10.0.0.99"), false)
 		d.Set(class, wire.RecipientList, others...)
 		r := s.monitor(d)

@@ -10,8 +10,12 @@ import (
 	"banyan/devices"
 	"banyan/devices/bacnet/internal/client"
 	"banyan/internal/bacnet/wire"
+	"banyan/internal/invalid"
 	"banyan/model"
 )
+
+// writeOverhead is the size of a WriteProperty without its value.
+const writeOverhead = 20
 
 // command is a write or a release.
 type command struct {
@@ -118,9 +122,9 @@ func (d *device) priorityIn(arguments []model.Argument) (int, error) {
 	case given.IsNone():
 		return d.writePriority, nil
 	case priority < 1 || priority > lowestPriority:
-		return 0, invalid("priority %d is outside of 1 to 16", priority)
+		return 0, invalid.Input("", "priority %d is outside of 1 to 16", priority)
 	case priority == minimumOnOff:
-		return 0, invalid("priority 6 belongs to the device's minimum on and off times")
+		return 0, invalid.Input("", "priority 6 belongs to the device's minimum on and off times")
 	case priority <= automaticLifeSafety && !d.allowLifeSafety:
 		return 0, notAllowed("the life-safety priorities 1 and 2", "allow_life_safety")
 	default:
@@ -138,11 +142,11 @@ func endIn(arguments []model.Argument) (time.Time, error) {
 	case length.IsNone():
 		end = until.Time().Std()
 	case !until.IsNone():
-		return end, invalid("give either for or until")
+		return end, invalid.Input("", "give either for or until")
 	}
 
 	if !end.After(now) || end.Sub(now) > maxOverride {
-		return end, invalid("the end must be in the future and within 366 days; it is %s at the device's node", now.UTC().Format(time.RFC3339))
+		return end, invalid.Input("", "the end must be in the future and within 366 days; it is %s at the device's node", now.UTC().Format(time.RFC3339))
 	}
 	return end, nil
 }
@@ -150,7 +154,7 @@ func endIn(arguments []model.Argument) (time.Time, error) {
 func (d *description) valueIn(arguments []model.Argument) (e wire.Element, err error) {
 	value, text := devices.Argument(arguments, "value"), devices.Argument(arguments, "text")
 	if value.IsNone() == text.IsNone() {
-		return e, invalid("give either value or text")
+		return e, invalid.Input("", "give either value or text")
 	}
 	if value.IsNone() {
 		if value, err = d.stateNamed(text.Text()); err != nil {
@@ -201,12 +205,11 @@ func (d *device) prepare(ctx context.Context, out outlet, c *command) (*session,
 		before, err = d.reread(ctx, out, s, c.object)
 	}
 
-	const overhead = 20 // of WriteProperty
 	switch {
 	case err != nil:
 		return nil, model.Errorf(model.KindUnavailable, "nothing was written: %v", err)
-	case len(c.value.Data)+overhead > s.APDU():
-		return nil, invalid("the text is too long: the device takes %d bytes", s.APDU()-overhead-1)
+	case len(c.value.Data)+writeOverhead > s.APDU():
+		return nil, invalid.Input("", "the text is too long: the device takes %d bytes", s.APDU()-writeOverhead-1)
 	case c.isHidden(&before):
 		return nil, &model.Error{
 			Kind: model.KindConflict, Detail: fmt.Sprintf("nothing was written: %s, and would hide priority %d", c.control(&before), c.priority),
@@ -245,7 +248,7 @@ func (s *session) write(ctx context.Context, id wire.Object, value wire.Element,
 	case !refused || refusal.Type == wire.Abort:
 		return model.Errorf(model.KindUnknownFate, "the device has not confirmed the write (%v): it may or may not have been done", result.Err)
 	case refusal == wire.ErrOutOfRange:
-		return invalid("the device has refused the write: %v", refusal)
+		return invalid.Input("", "the device has refused the write: %v", refusal)
 	default:
 		return model.Errorf(model.KindConflict, "the device has refused the write: %v", refusal)
 	}

@@ -13,7 +13,6 @@ import (
 
 	"banyan/devices"
 	"banyan/internal/bacnet/wire"
-	"banyan/model"
 )
 
 // Values of the setting alarms.
@@ -187,8 +186,4 @@ func resolve(ctx context.Context, e devices.Endpoint) (netip.AddrPort, error) {
 		return netip.AddrPort{}, devices.NetworkError("resolving "+e.Host, err)
 	}
 	return netip.AddrPortFrom(ips[0].Unmap(), e.Port), nil
-}
-
-func invalid(format string, args ...any) error {
-	return model.Errorf(model.KindInvalid, format, args...)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"banyan/devices/bacnet/internal/client"
@@ -84,7 +85,13 @@ func (s *session) editRecipients(ctx context.Context, service byte, classes []wi
 		wire.Unsigned(processID), wire.Bool(true), wire.Bits(3, everyTransition))
 
 	for _, class := range classes {
-		switch err := s.Request(ctx, service, client.Ref{Object: class, Property: wire.RecipientList}.With(destination)...).Err; {
+		list := client.Ref{Object: class, Property: wire.RecipientList}
+		err := s.Request(ctx, service, list.With(destination)...).Err
+		if errors.Is(err, wire.ErrUnknownService) {
+			err = s.rewriteRecipients(ctx, list, destination.List, service == wire.AddListElement)
+		}
+
+		switch {
 		case !client.IsAnswer(err):
 			return err
 		case err != nil:
@@ -92,4 +99,35 @@ func (s *session) editRecipients(ctx context.Context, service byte, classes []wi
 		}
 	}
 	return failure
+}
+
+// rewriteRecipients stands in for the list services. It writes only if the list has to change, because
+// it would undo what another workstation changes in the same moment.
+func (s *session) rewriteRecipients(ctx context.Context, list client.Ref, own wire.List, wanted bool) error {
+	before := s.Get(ctx, list)
+	switch {
+	case before.Err != nil:
+		return before.Err
+	case len(before.Value)%len(own) != 0:
+		return s.Mismatch()
+	}
+
+	const recipient, process = 3, 4
+	var after wire.List
+	for entry := range slices.Chunk(before.Value, len(own)) {
+		if entry[recipient:process+1].String() != own[recipient:process+1].String() {
+			after = append(after, entry...)
+		}
+	}
+	if wanted {
+		after = append(after, own...)
+	}
+
+	switch {
+	case len(after) == len(before.Value):
+		return nil
+	case len(wire.Encode(after...))+writeOverhead > s.APDU():
+		return wire.ErrNoSpace
+	}
+	return s.Request(ctx, wire.WriteProperty, list.With(wire.Group(3, after...))...).Err
 }

@@ -12,6 +12,7 @@ import (
 	"banyan/devices"
 	"banyan/devices/bacnet/internal/client"
 	"banyan/internal/bacnet/wire"
+	"banyan/internal/invalid"
 	"banyan/model"
 )
 
@@ -94,7 +95,7 @@ func (d *device) problems(offset int64) ([]model.Argument, error) {
 	defer d.mu.Unlock()
 	switch {
 	case offset < 0:
-		return nil, invalid("offset is negative")
+		return nil, invalid.Input("", "offset is negative")
 	case d.session == nil || d.listing == nil:
 		return nil, model.Errorf(model.KindUnavailable, "the device has not answered: see its %s", devices.VariableLastError)
 	}
@@ -123,11 +124,11 @@ func (d *device) anyProperty(ctx context.Context, out outlet, arguments []model.
 	index := devices.Argument(arguments, "index")
 	switch {
 	case !isObject:
-		return nil, invalid("object must be like analog-input-1, device-%d or type-130-1", d.instance)
+		return nil, invalid.Input("", "object must be like analog-input-1, device-%d or type-130-1", d.instance)
 	case !isProperty:
-		return nil, invalid("the name of this property is not known: give its number")
+		return nil, invalid.Input("give its number", "the name of this property is not known")
 	case index.Int64() < 0 || index.Int64() > math.MaxUint32:
-		return nil, invalid("index is out of range")
+		return nil, invalid.Input("", "index is out of range")
 	case id.Type() == wire.AccessCredential && !d.allowDoors: // its card numbers and PINs open doors
 		return nil, notAllowed("reading credentials", "allow_doors")
 	}

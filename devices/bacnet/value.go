@@ -11,6 +11,7 @@ import (
 
 	"banyan/devices/bacnet/internal/client"
 	"banyan/internal/bacnet/wire"
+	"banyan/internal/invalid"
 	"banyan/model"
 )
 
@@ -120,11 +121,11 @@ func (d *description) stateNamed(text string) (model.Value, error) {
 
 	switch {
 	case len(found) > 1:
-		return model.Value{}, invalid("several states are called %.60q: give the value instead", text)
+		return model.Value{}, invalid.Input("give the value instead", "several states are called %.60q", text)
 	case len(names) == 0:
-		return model.Value{}, invalid("its states have no names: give the value instead")
+		return model.Value{}, invalid.Input("give the value instead", "its states have no names")
 	case len(found) == 0:
-		return model.Value{}, invalid("it has no state %.60q: use one of %.500s", text, strings.Join(names, ", "))
+		return model.Value{}, invalid.Input("", "it has no state %.60q: use one of %.500s", text, strings.Join(names, ", "))
 	}
 	return found[0], nil
 }
@@ -135,9 +136,9 @@ func (d *description) elementOf(v model.Value) (wire.Element, error) {
 	_, isState := d.states[v.Bits()]
 	switch {
 	case v.Type() != d.value:
-		return wire.Element{}, invalid("give a value of the type %s, or the text of a state", d.value)
+		return wire.Element{}, invalid.Input("", "give a value of the type %s, or the text of a state", d.value)
 	case !d.hasState(n), d.states != nil && !isState:
-		return wire.Element{}, invalid("it has no state %d: see its variable states", n)
+		return wire.Element{}, invalid.Input("see its variable states", "it has no state %d", n)
 	}
 
 	fits, e := true, wire.Text(v.Text())
@@ -155,7 +156,7 @@ func (d *description) elementOf(v model.Value) (wire.Element, error) {
 		fits, e = n >= math.MinInt32 && n <= math.MaxInt32, wire.Signed(n)
 	}
 	if !fits {
-		return e, invalid("an object of the type %s cannot hold %s", d.of, v)
+		return e, invalid.Input("", "an object of the type %s cannot hold %s", d.of, v)
 	}
 	return e, nil
 }
