@@ -4,7 +4,7 @@
   import { Resource } from '../api/resource.svelte';
   import { children as list, describe, isListed } from '../api/tree';
   import { Faults } from '../device/faults.svelte';
-  import { areRows, hasProfile, isDevice, isPlain, PORT_KIND, PORTS } from '../device/layout';
+  import { areRows, hasProfile, isBacnet, isDevice, isPlain, PORT_KIND, PORTS } from '../device/layout';
   import { base, segments, within } from '../format/paths';
   import SettingsForm from '../forms/SettingsForm.svelte';
   import { alerts } from '../state/alerts.svelte';
@@ -61,14 +61,14 @@
       : [],
   );
   const tabs = $derived.by(() => {
-    const isDefinition = context?.kind === 'alert';
+    const listedElsewhere = context?.kind === 'alert' || isBacnet(context);
     return [
-      { id: 'overview', label: 'Overview', shown: device },
+      { id: 'overview', label: 'Overview', shown: device || isBacnet(context) },
       { id: 'ports', label: 'Ports', shown: device && ports },
       { id: 'tables', label: 'Tables', shown: folders.length },
       {
         id: 'values',
-        label: device ? 'All values' : 'Values',
+        label: device || isBacnet(context) ? 'All values' : 'Values',
         shown: context?.variables.length && !(device && isPlain(device, folders)),
       },
       {
@@ -76,7 +76,7 @@
         label: 'Contents',
         count: below?.next ? undefined : below?.children.length,
         shown:
-          !isDefinition &&
+          !listedElsewhere &&
           (!context ||
             inside.length > folders.length + (device && ports ? 1 : 0) ||
             ['folder', 'devices'].includes(context.kind)),

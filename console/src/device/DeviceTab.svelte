@@ -2,7 +2,9 @@
 <script lang="ts">
   import type { Child, Context } from '../api/types';
   import { title } from '../format/paths';
+  import BacnetPage from './bacnet/Page.svelte';
   import type { Faults } from './faults.svelte';
+  import { isBacnet } from './layout';
   import Overview from './Overview.svelte';
   import PortTable from './PortTable.svelte';
   import RowTable from './RowTable.svelte';
@@ -22,7 +24,9 @@
   const path = $derived(context.path);
 </script>
 
-{#if tab === 'overview'}
+{#if isBacnet(context)}
+  <BacnetPage {context} {faults} />
+{:else if tab === 'overview'}
   <Overview device={context} {folders} {ports} {faults} {link} />
 {:else if tab === 'tables'}
   <Tables device={context} {folders} {faults} {link} />

@@ -56,7 +56,7 @@ export function withSensorUnit(reading: Reading | undefined, kind: Reading | und
 
 /** Whether there is nothing to lay out but tiles, so that the overview lists all values. */
 export const isPlain = (context: Context, folders: Child[]) =>
-  context.kind !== 'snmp' && !context.layout?.groups && folders.length === 0;
+  !['snmp', 'bacnet'].includes(context.kind) && !context.layout?.groups && folders.length === 0;
 
 export function titleOf(context: Context | undefined, name: string, table?: string): string {
   const [titles, key] = [context?.layout?.titles ?? {}, table ? `${table}.${name}` : name];
@@ -84,6 +84,11 @@ export const areRows = (rows: Child[]) =>
     ({ kind = '', path }) =>
       kind === rows[0]?.kind && (kind.endsWith(`.${base(parent(path))}`) || /^host\.|\.process$/.test(kind)),
   );
+
+export const BACNET_OBJECT = 'bacnet.object';
+
+/** A BACnet device and its objects have an overview of their own. */
+export const isBacnet = (context?: Context) => context?.kind === 'bacnet' || context?.kind === BACNET_OBJECT;
 
 export const PORTS = 'interfaces';
 export const PORT_KIND = 'snmp.interfaces';

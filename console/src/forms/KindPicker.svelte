@@ -8,6 +8,7 @@
   const KNOWN = [
     ['Equipment', 'snmp', 'SNMP', 'Switches, routers, UPS, printers'],
     ['Equipment', 'modbus', 'Modbus', 'Meters, drives and controllers'],
+    ['Equipment', 'bacnet', 'BACnet/IP', 'Building controllers and doors'],
     ['Equipment', 'mqtt', 'MQTT', 'Topics and Sparkplug B, at another broker'],
     ['Equipment', 'mqtt-broker', 'MQTT broker', 'Clients connect to the node itself'],
     ['Equipment', 'opcua', 'OPC UA', 'PLCs and SCADA servers'],

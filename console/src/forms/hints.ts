@@ -24,6 +24,7 @@ const OF_KIND = new Map([
   ['incident-policy', words('severity paths group_by within title owner procedure')],
   ['push', words('profile stale_after offline_after')],
   ['opcua', words('url security server_fingerprint user password profile')],
+  ['bacnet', words('instance address alarms')],
   ['coap', words('url resources profile psk_identity psk poll_interval')],
   ['sql', words('url user password tls profile poll_interval')],
   ['prometheus-targets', words('static_configs files url metrics_path params relabel_configs profile poll_interval')],
@@ -58,6 +59,9 @@ const EXAMPLES = new Map([
   ['meter-type:variables', 'energy_today'],
   ['procedure:steps', 'Stop the pump => set {path}:setpoint 0'],
   ['opcua:url', 'opc.tcp://plc.example.org:4840'],
+  ['bacnet:instance', '1234'],
+  ['bacnet:address', '192.0.2.10'],
+  ['bacnet:objects', 'analog-*, binary-output-3'],
   ['coap:url', 'coaps://sensor.example.org'],
   ['coap:resources', '/sensors/temp, /battery'],
   ['sql:url', 'postgres://db.example.org/postgres'],
@@ -130,6 +134,7 @@ export function choices(spec: Pick<FieldSpec, 'name'>, kind = ''): string[] | un
   if (spec.name === 'severity') return kind === 'alert' ? [...SEVERITIES, 'event'] : SEVERITIES;
   if (kind === 'alert' && spec.name === 'direction') return words('above below');
   if (kind === 'opcua' && spec.name === 'security') return words('encrypt sign none');
+  if (kind === 'bacnet' && spec.name === 'alarms') return words('read register off');
   if (kind === 'amqp' && spec.name === 'store_as') return words('events values');
   if (kind === 'xmpp' && spec.name === 'tls') return words('starttls tls');
   if (kind.endsWith('-sink') && spec.name === 'data') return words('events alerts history alert-log');

@@ -1,9 +1,10 @@
 <!-- Scans a subnet from a node, shows what answered, and adds it on request. -->
 <script lang="ts">
+  import { Problem } from '../../api/http';
   import { Readings } from '../../api/readings.svelte';
   import { Action } from '../../api/resource.svelte';
   import { byName, call, isTable, records } from '../../api/tree';
-  import type { Value } from '../../api/types';
+  import type { Table, Value } from '../../api/types';
   import { join } from '../../format/paths';
   import { plural } from '../../format/words';
   import SitePicker from '../../forms/SitePicker.svelte';
@@ -13,6 +14,10 @@
 
   let { site, close }: { site: string; close: () => void } = $props();
 
+  type Found = Record<string, string>;
+
+  const COLUMNS = ['address', 'kind', 'instance', 'profile', 'name', 'device', 'problem'];
+  const KINDS = ['bacnet', 'dns', 'http', 'ping', 'snmp', 'tcp'];
   const HINT_COLUMNS = ['name', 'value'].map((name) => ({ name, type: 'string' }));
 
   const id = $props.id();
@@ -20,6 +25,7 @@
   let subnet = $state('');
   let kinds = $state('');
   let community = $state('');
+  let bbmd = $state('');
   let port = $state<number | null>(null);
   let results = $state.raw<Record<string, Value>>();
   let added = $state(false);
@@ -28,17 +34,69 @@
   const readings = new Readings(() => (action.busy ? [folder] : []));
   const progress = (name: string) => Number(readings.get(folder, `discovery_${name}`)?.value ?? 0);
   const fresh = $derived(records(results?.found).filter((row) => !row.device).length);
+  const named = $derived(kinds.split(/[ ,]+/).filter(Boolean));
+  const seeks = (kind: string) => named.length === 0 || named.includes(kind);
+
+  /** Many BACnet devices can share an address. Their instances tell them apart. */
+  const instanceOf = (row: Found) => (row.kind === 'bacnet' ? /\binstance=(\d+)/.exec(row.settings ?? '')?.[1] : '');
+  function withInstances(table: Table): Table {
+    const instances = records(table).map(instanceOf);
+    return {
+      columns: [...table.columns, { name: 'instance', type: 'string' }],
+      rows: table.rows.map((row, i) => [...row, instances[i]]),
+    };
+  }
+
+  /** Empty columns are left out, to leave room for the buttons. */
+  const columns = $derived.by(() => {
+    const rows = isTable(results?.found) ? records(withInstances(results.found)) : [];
+    return COLUMNS.filter((name) => name === 'address' || rows.some((row) => row[name]));
+  });
+
+  async function discover(texts: Record<string, string>, create: boolean, instance = '') {
+    const filled = (all: Record<string, string>) => Object.entries(all).filter(([, text]) => text);
+
+    // Drivers use only the port of this hint, but most require a host.
+    const host = texts.kinds === 'bacnet' ? '' : '0.0.0.0';
+    const rows = filled({ address: port ? `${host}:${port}` : '', bbmd: seeks('bacnet') ? bbmd.trim() : '', instance });
+
+    const values: Record<string, Value> = { create };
+    if (rows.length) values.hints = { columns: HINT_COLUMNS, rows };
+    return byName((await call(`${folder}:discover`, { texts: Object.fromEntries(filled(texts)), values })).results);
+  }
 
   async function scan() {
     const create = Boolean(results);
-    const texts = Object.fromEntries(Object.entries({ subnet, kinds, community }).filter(([, text]) => text));
-    const values: Record<string, Value> = { create };
-    // Drivers use only the port of this hint.
-    if (port) values.hints = { columns: HINT_COLUMNS, rows: [['address', `0.0.0.0:${port}`]] };
-    results = byName((await call(`${folder}:discover`, { texts, values })).results);
+    results = await discover({ subnet, kinds: named.join(), community: seeks('snmp') ? community : '' }, create);
     added = create;
   }
+
+  /** Discovers one BACnet device again to add it, and replaces its row with the outcome. */
+  async function addOne(row: Found) {
+    const { found, problems } = await discover({ subnet: row.address ?? '', kinds: 'bacnet' }, true, instanceOf(row));
+    const outcome = isTable(found) && found.rows[0];
+    if (!outcome)
+      throw new Problem({ detail: `Device ${instanceOf(row)} no longer answers`, remedy: String(problems ?? '') });
+
+    const table = results?.found as Table;
+    const index = records(table).findIndex((other) => other.settings === row.settings);
+    results = { ...results, found: { ...table, rows: table.rows.with(index, outcome) } };
+  }
 </script>
+
+{#snippet addButton(row: Found)}
+  {#if instanceOf(row) && !row.device}
+    <button
+      type="button"
+      class="button compact"
+      aria-label="Add device {instanceOf(row)}"
+      disabled={action.busy}
+      onclick={() => action.run(() => addOne(row))}
+    >
+      Add
+    </button>
+  {/if}
+{/snippet}
 
 <Dialog
   title="Discover devices"
@@ -53,8 +111,9 @@
       Asked {results.done} of {results.total} addresses and found {plural(records(results.found).length, 'device')}. {results.problems}
     </p>
     {#if isTable(results.found)}<DataTable
-        table={results.found}
-        only={['address', 'kind', 'profile', 'name', 'device', 'problem']}
+        table={withInstances(results.found)}
+        only={columns}
+        actions={columns.includes('instance') ? addButton : undefined}
         label="Devices found"
         boxed
       />{/if}
@@ -70,13 +129,22 @@
     </label>
     <div class="columns">
       <label class="field">
-        <span>Kinds</span><input class="input" placeholder="All that can be found" bind:value={kinds} />
+        <span>Kinds</span><input
+          class="input"
+          placeholder="All that can be found"
+          list="{id}-kinds"
+          bind:value={kinds}
+        />
       </label>
+      <datalist id="{id}-kinds">
+        {#each KINDS as kind (kind)}<option value={kind}></option>{/each}
+      </datalist>
       <label class="field">
         <span>SNMP community</span><input
           class="input"
           type="password"
           autocomplete="new-password"
+          disabled={!seeks('snmp')}
           bind:value={community}
         />
       </label>
@@ -84,8 +152,17 @@
     <div class="field">
       <label for="{id}-port">Port</label>
       <input id="{id}-port" class="input" type="number" min="1" max="65535" placeholder="Optional" bind:value={port} />
-      <span class="hint">For SNMP, which otherwise uses 161, and for TCP, which needs one.</span>
+      <span class="hint">By default 161 for SNMP and 47808 for BACnet. TCP needs one.</span>
     </div>
+    {#if seeks('bacnet')}
+      <div class="field">
+        <label for="{id}-bbmd">BBMD</label>
+        <input id="{id}-bbmd" class="input" placeholder="Optional" autocapitalize="off" bind:value={bbmd} />
+        <span class="hint">
+          For BACnet devices on another subnet: the host, or host:port, that forwards broadcasts there.
+        </span>
+      </div>
+    {/if}
   {/if}
   {#if action.busy}
     <div class="row">

@@ -1,0 +1,73 @@
+<!-- Confirms a command to an object. It stays open if the outcome is not simply what was asked for. -->
+<script lang="ts">
+  import type { Snippet } from 'svelte';
+  import { byName, type Answer } from '../../api/tree';
+  import type { Context } from '../../api/types';
+  import { title } from '../../format/paths';
+  import { withLocalTimes } from '../../format/time';
+  import { capital } from '../../format/words';
+  import Owner from '../../forms/Owner.svelte';
+  import { toast } from '../../state/overlays.svelte';
+  import Dialog from '../../ui/Dialog.svelte';
+  import Icon from '../../ui/Icon.svelte';
+  import { withUnit } from './objects';
+  import { levelText } from './priorities';
+
+  interface Props {
+    context: Context;
+    verb: string;
+    /** `queue` is how long the command may wait for a site that is unreachable. */
+    send: (queue?: string) => Promise<Partial<Answer>>;
+    close: () => void;
+    children: Snippet;
+  }
+  let { context, verb, send, close, children }: Props = $props();
+
+  let answer = $state.raw<Partial<Answer>>();
+
+  const queued = $derived(answer?.request && answer.request.fate !== 'done');
+  const { hidden, value, priority, note } = $derived(byName(answer?.results ?? []));
+  const outcome = $derived.by(() => {
+    const level = Number(priority ?? NaN);
+    if (!value || Number.isNaN(level)) return `Written to ${title(context)}.`;
+
+    const unit = context.variables.find((v) => v.name === 'value')?.unit;
+    return `${title(context)} is ${withUnit(String(value), unit)}, and ${levelText(level)} is in control.`;
+  });
+
+  async function run() {
+    answer = await send(context.stale ? '10m' : undefined);
+    if (queued || hidden || note) return;
+
+    toast(outcome);
+    close();
+  }
+</script>
+
+<Dialog
+  title="{verb} {title(context)}"
+  submit={context.stale ? 'Queue for 10 minutes' : verb}
+  onsubmit={answer ? undefined : run}
+  {close}
+>
+  {#if !answer}
+    {@render children()}
+    <Owner {context} />
+  {:else if queued}
+    <p class="notice" data-tone="unknown" role="status">
+      <Icon name="shelve" />Queued, not done yet. Admin › Queued requests shows the outcome.
+    </p>
+  {:else if hidden}
+    <div class="notice" data-tone="warning" role="alert">
+      <Icon name="warning" />
+      <div>
+        <strong>Written, but hidden by a higher priority</strong>
+        <p>{outcome}</p>
+        <p>Your value stays in the priority array. It takes effect when all higher priorities are released.</p>
+      </div>
+    </div>
+  {:else}
+    <p role="status">{outcome}</p>
+  {/if}
+  {#if note}<p class="soft">{capital(withLocalTimes(String(note)))}</p>{/if}
+</Dialog>
