@@ -26,18 +26,22 @@
   let answer = $state.raw<Partial<Answer>>();
 
   const queued = $derived(answer?.request && answer.request.fate !== 'done');
-  const { hidden, value, priority, note } = $derived(byName(answer?.results ?? []));
+  const { hidden, doubtful, value, priority, note } = $derived(byName(answer?.results ?? []));
+  const remark = $derived(capital(withLocalTimes(String(note))));
+  /** Whether the node could not read the priority array back. */
+  const unconfirmed = $derived(Number(priority) < 0);
   const outcome = $derived.by(() => {
-    const level = Number(priority ?? NaN);
-    if (!value || Number.isNaN(level)) return `Written to ${title(context)}.`;
+    if (!note) return `Written to ${title(context)}.`;
+    if (!value || unconfirmed) return remark;
 
     const unit = context.variables.find((v) => v.name === 'value')?.unit;
-    return `${title(context)} is ${withUnit(String(value), unit)}, and ${levelText(level)} is in control.`;
+    return `${title(context)} is ${withUnit(String(value), unit)}, and ${levelText(Number(priority))} is in control.`;
   });
 
   async function run() {
     answer = await send(context.stale ? '10m' : undefined);
-    if (queued || hidden || note) return;
+    const surprising = hidden || doubtful || unconfirmed;
+    if (queued || surprising) return;
 
     toast(outcome);
     close();
@@ -67,7 +71,6 @@
       </div>
     </div>
   {:else}
-    <p role="status">{outcome}</p>
+    <p class="notice" data-tone="warning" role="alert"><Icon name="warning" />{remark}</p>
   {/if}
-  {#if note}<p class="soft">{capital(withLocalTimes(String(note)))}</p>{/if}
 </Dialog>

@@ -37,8 +37,8 @@
     const named = records(read('states')?.value);
     if (variable.type !== 'bool') return named;
     return [
-      { value: 'false', text: named.find((state) => state.value === '0')?.text ?? 'Off' },
-      { value: 'true', text: named.find((state) => state.value === '1')?.text ?? 'On' },
+      { value: 'false', text: named.find((state) => state.value === 'false')?.text ?? 'Off' },
+      { value: 'true', text: named.find((state) => state.value === 'true')?.text ?? 'On' },
     ];
   });
   const control = $derived(isGood(read('priority')) ? controlOf(read) : undefined);
