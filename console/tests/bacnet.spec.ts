@@ -75,6 +75,10 @@ test('BACnet objects are live, and never good once their device or site is lost'
   await expect(names(page)).toContainText(['Supply air', 'Außenluft <b>Nord</b>', 'Return air']);
   await expect(cells(page, 'Mode').nth(1)).toHaveText('Auto');
   await expect(page.getByRole('region', { name: 'Overview' })).toContainText(`Bound to ${site.address}`);
+  await expect(page.getByRole('list', { name: 'Problems' })).toContainText('Return air');
+
+  site.controllers.type('break-in');
+  await patiently(cells(page, 'Plant room door').nth(1)).toContainText('forced-open');
 
   await test.step('filters follow the values, and survive a reload', async () => {
     await button(page, 'Bad').click();
@@ -87,7 +91,7 @@ test('BACnet objects are live, and never good once their device or site is lost'
     await expect(names(page)).toHaveText(['Return air']);
     await button(page, 'All').click();
     await site.net.at('campus', 'call', '/devices/ahu/analog-output-1:write', 'value=60', 'for=30m');
-    await expect(cells(page, 'Cooling valve').nth(4)).toHaveText(/Priority 8, ends\s+in \d\d min/);
+    await expect(cells(page, 'Cooling valve').nth(4)).toHaveText(/Priority 8, ends\s*in \d\d min/);
     await inspect(page, 'device');
   });
 
@@ -95,8 +99,9 @@ test('BACnet objects are live, and never good once their device or site is lost'
     await link(page, 'Mode').press('ArrowDown');
     await page.keyboard.press('Enter');
     await expect(page.getByRole('link', { name: 'Close panel' })).toBeFocused();
-    await expect(rows(page, 'Week')).toContainText([/Monday.*06:00.*21.*18:00.*17/s, /Sunday\s+No entries/]);
+    await expect(rows(page, 'Week')).toContainText([/Monday.*06:00.*21.*18:00.*17/s, /Sunday\s*No entries/]);
     await inspect(page, 'schedule');
+    await page.getByRole('complementary', { name: 'Context' }).getByRole('link', { name: 'All values' }).press('Enter');
     await page.keyboard.press('Escape');
     await expect(link(page, 'Office hours')).toBeFocused();
   });
@@ -105,6 +110,7 @@ test('BACnet objects are live, and never good once their device or site is lost'
     await site.net.topology('stop', 'campus');
     await expect(cells(page, 'Supply air').nth(2)).toHaveText('Stale');
     await expect(rows(page).getByText(/^\s*(Good|OK|No|COV)\s*$/)).toHaveCount(0);
+    await expect(page.getByText('cannot be reached, so these')).toBeVisible();
     await inspect(page, 'stale');
 
     await button(page, 'Overridden').click();
@@ -119,10 +125,12 @@ test('BACnet objects are live, and never good once their device or site is lost'
     await submit(page, 'Done');
   });
 
-  await test.step('the device falls silent', async () => {
+  await test.step('the device halts, and falls silent', async () => {
     await site.net.topology('start', 'campus');
     await go(page, `tree?path=${DEVICES}/ahu`);
     await patiently(cells(page, 'Supply air').nth(2)).toHaveText('Good');
+    site.controllers.type('halt');
+    await expect(page.getByRole('status').filter({ hasText: 'The device is non-operational' })).toBeVisible();
     site.controllers.type('silence');
     await patiently(cells(page, 'Supply air').nth(2)).toHaveText('No response');
     await expect(rows(page).getByText(/^\s*(Good|OK|No|COV)\s*$/)).toHaveCount(0);
@@ -138,7 +146,7 @@ test('override and release BACnet objects', async ({ site }) => {
   await test.step('a number, for a time, at the device’s priority', async () => {
     await link(page, 'Cooling valve').click();
     await expect(page.getByText('Chilled water, coil 1')).toBeVisible();
-    await expect(level(page, 16)).toHaveText(/35 %\s+In control/);
+    await expect(level(page, 16)).toHaveText(/35 %\s*In control/);
 
     await button(page, 'Override…').click();
     await expect(dialog.getByRole('option', { disabled: true })).toHaveText([/^1 /, /^2 /, /^6 /]);
@@ -146,7 +154,7 @@ test('override and release BACnet objects', async ({ site }) => {
     await fill(page, { Value: '72.5', Duration: '30m' });
     await inspect(page, 'override');
     await submit(page, 'Override');
-    await expect(level(page, 10)).toHaveText(/72.5 %\s+In control\s+ends\s+in (29|30) min/);
+    await expect(level(page, 10)).toHaveText(/72.5 %\s*In control\s*ends\s*in (29|30) min/);
     await expect(dialog).toBeHidden();
     await inspect(page, 'object');
 
@@ -165,7 +173,7 @@ test('override and release BACnet objects', async ({ site }) => {
     await expect(dialog.getByRole('alert')).toContainText(/hidden.*Supply fan is On, and priority 5/s);
     await inspect(page, 'hidden');
     await submit(page, 'Done');
-    await expect(level(page, 8)).toHaveText(/Off\s+Release/);
+    await expect(level(page, 8)).toHaveText(/Off\s*Release/);
   });
 
   await test.step('a value without a priority array', async () => {
@@ -179,7 +187,7 @@ test('override and release BACnet objects', async ({ site }) => {
   await test.step('a door, once the site allows it', async () => {
     await open(page, 'access-door-1');
     await expect(page.getByRole('region', { name: 'Object', exact: true })).toContainText(
-      /does not allow commands to doors.*Door\s+closed\s*Lock\s+locked/s,
+      /does not allow commands to doors.*Door\s*closed\s*Lock\s*locked/s,
     );
     await expect(button(page, 'Override…')).toBeDisabled();
     await inspect(page, 'door');
@@ -203,7 +211,7 @@ test('override and release BACnet objects', async ({ site }) => {
     await submit(operator, 'Override');
 
     const viewer = await site.visit(`tree?path=${DEVICES}/ahu/analog-output-1`, 'viewer');
-    await expect(level(viewer, 10)).toHaveText(/\s0 %\s+In control/);
+    await expect(level(viewer, 10)).toHaveText(/\s0 %\s*In control/);
     await expect(button(viewer, /Override|Release|Set…/)).toHaveCount(0);
   });
 
@@ -223,6 +231,7 @@ test('search and filter thousands of BACnet objects', async ({ site }) => {
   await patiently(page.getByText('2,501 objects')).toBeVisible();
   await button(page, 'Next').click();
   await expect(rows(page).first()).toHaveText(/Room 101.*21 °C/s);
+  await expect(rows(page).first()).toBeInViewport();
 
   await button(page, 'Bad').click();
   await patiently(names(page)).toHaveText(['Room 2500']);
@@ -261,10 +270,10 @@ test('add and discover BACnet devices that share an address', async ({ site }) =
   await submit(page, 'Scan');
   await expect(button(page, 'Add 3 devices')).toBeVisible();
   await submit(page, 'Add device 3002');
-  await expect(dialog.getByRole('row', { name: 'VAV west' })).toContainText(`${DEVICES}/vav-west`);
+  await expect(dialog.getByRole('row', { name: 'VAV west' })).toContainText(`${DEVICES}/VAV-west`);
   await inspect(page, 'discovered');
-  expect(await site.net.at('campus', 'get', '/devices/vav-west:instance')).toContain('3002');
-  expect(await site.net.at('campus', 'find', '--kind', 'bacnet')).not.toContain('vav-east');
+  expect(await site.net.at('campus', 'get', '/devices/VAV-west:instance')).toContain('3002');
+  expect(await site.net.at('campus', 'find', '--kind', 'bacnet')).not.toContain('VAV-east');
 
   await submit(page, 'Add 2 devices');
   await expect(dialog.getByRole('link')).toHaveCount(4);

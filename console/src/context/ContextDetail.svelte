@@ -96,14 +96,17 @@
     if (context && ['alert', 'route', 'user', 'export'].includes(context.kind)) return 'settings';
     return tabs[0]?.id ?? '';
   });
-  const tab = $derived(tabs.find((t) => t.id === route.params.tab)?.id ?? usual);
+  /** While the side panel shows another context, the tab in the URL is the panel's. */
+  const covered = $derived((route.params.context ?? path) !== path);
+  const tab = $derived(tabs.find((t) => t.id === route.params.tab && !covered)?.id ?? usual);
+  const tabLink = (tab: string) => (covered ? route.panel({ tab }) : route.with({ tab }));
 </script>
 
 <Loaded from={loaded}>
   {#snippet children({ context, below })}
-    <Heading {path} {context} {faults} {link} />
+    <Heading {path} {context} {faults} {covered} {link} />
     {#if tab !== 'alerts' && segments(path).includes('devices')}<LeftOut {path} />{/if}
-    <Tabs label="Parts of the context" {tabs} current={tab} link={(id) => route.with({ tab: id })} />
+    <Tabs label="Parts of the context{covered ? ' behind the panel' : ''}" {tabs} current={tab} link={tabLink} />
     {#if context && (['overview', 'ports', 'tables'].includes(tab) || (tab === 'contents' && table))}
       {#await import('../device/DeviceTab.svelte')}
         <div role="status" aria-busy="true" aria-label="Loading"></div>

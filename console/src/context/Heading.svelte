@@ -29,9 +29,11 @@
     path: string;
     context: Context | undefined;
     faults: Faults;
+    /** The side panel shows another context. */
+    covered: boolean;
     link: (path: string) => string;
   }
-  let { path, context, faults, link }: Props = $props();
+  let { path, context, faults, covered, link }: Props = $props();
 
   /** Functions that only look, and so get a button that runs them at once. */
   const CHECKS = new Map([
@@ -166,7 +168,7 @@
     <Menu label="Actions" {items} />
   </div>
   {#if context && isDevice(context)}<Identity {context} />{/if}
-  <nav class="muted small" aria-label="Path">
+  <nav class="muted small" aria-label={covered ? 'Path behind the panel' : 'Path'}>
     {#each lineage(path) as step (step)}<span aria-hidden="true">/</span><a href={link(step)}>{base(step)}</a>{/each}
   </nav>
   {#if context?.tags}

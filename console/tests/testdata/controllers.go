@@ -13,10 +13,16 @@ import (
 	"banyan/internal/bacnet/wire"
 )
 
+const rooms = 2500
+
+// Values of the standard's enumerations.
 const (
-	celsius, percent    = 62, 98 // units
-	highLimit, openLoop = 3, 4   // an event state and a reliability
-	rooms               = 2500
+	celsius        = 62
+	percent        = 98
+	highLimit      = 3
+	openLoop       = 4
+	forcedOpen     = 3
+	nonOperational = 4
 )
 
 func main() {
@@ -40,6 +46,10 @@ func main() {
 			ahu.Set(wire.AnalogInput.Instance(2), wire.Reliability, wire.Enum(openLoop))
 		case "hand-switch":
 			ahu.Set(wire.AnalogOutput.Instance(1), wire.StatusFlags, wire.Bits(4, wire.FlagOverridden))
+		case "break-in":
+			ahu.Set(wire.AccessDoor.Instance(1), wire.DoorAlarmState, wire.Enum(forcedOpen))
+		case "halt":
+			ahu.Set(ahu.ID(), wire.SystemStatus, wire.Enum(nonOperational))
 		case "silence":
 			_ = conn.Close()
 		}
@@ -50,7 +60,7 @@ func airHandler() *simulated.Device {
 	d := simulated.NewDevice(1234, "AHU-1", simulated.Options{})
 	addSensor(d, 1, "Supply air", 16.5)
 	addSensor(d, 2, "Außenluft <b>Nord</b>", 7.25)
-	d.Set(addSensor(d, 10, "Return air", 31), wire.EventState, wire.Enum(highLimit))
+	d.Transition(addSensor(d, 10, "Return air", 31), highLimit, "")
 
 	valve := d.Add(wire.AnalogOutput.Instance(1), "Cooling valve", simulated.Unit(percent))
 	d.Set(valve, wire.Description, wire.Text("Chilled water, coil 1"))

@@ -19,6 +19,8 @@
     firmware: 'Firmware',
     system_status: 'System status',
     bound_to: 'Bound to',
+  });
+  const COUNTS = Object.entries({
     subscribed: 'COV',
     polled: 'Polled',
     overridden_objects: 'Overridden',
@@ -41,6 +43,15 @@
   }
 </script>
 
+{#snippet facts(list: [string, string][])}
+  {#each list as [name, label] (name)}
+    <div>
+      <dt class="hint">{label}</dt>
+      <dd><Cell reading={read(name)} tone={toneOfFact(name)} /></dd>
+    </div>
+  {/each}
+{/snippet}
+
 <Failure problem={readings.problem} />
 {#if warning?.value}
   <p class={['notice', { stale: !isGood(warning) }]} data-tone="warning" role="status">
@@ -52,13 +63,9 @@
     <dt class="hint">Instance</dt>
     <dd class="number">{read('instance')?.value ?? '–'}</dd>
   </div>
-  {#each FACTS as [name, label] (name)}
-    <div>
-      <dt class="hint">{label}</dt>
-      <dd><Cell reading={read(name)} tone={toneOfFact(name)} /></dd>
-    </div>
-  {/each}
+  {@render facts(FACTS)}
 </dl>
+<dl>{@render facts(COUNTS)}</dl>
 {#if pending}
   <label class="row">
     <span class="soft number">Reading objects: {pending.toLocaleString('en')} to go</span>

@@ -114,12 +114,16 @@
     gap: 8px 24px;
   }
   .cards {
-    display: grid;
-    grid-template-columns: repeat(auto-fit, minmax(min(400px, 100%), 1fr));
-    align-items: start;
+    display: flex;
+    flex-wrap: wrap;
+    align-items: flex-start;
     gap: 12px;
   }
-  .history {
+  .cards > :global(*) {
+    flex: 1 1 360px;
+  }
+  .cards > .history {
+    flex: 2 1 450px;
     height: 340px;
   }
 </style>

@@ -6,6 +6,7 @@
   import { Held } from '../../ui/held.svelte';
   import { Sort, type Column } from '../../ui/sort.svelte';
   import SortHeaders from '../../ui/SortHeaders.svelte';
+  import Cell from '../Cell.svelte';
   import Pager from '../Pager.svelte';
   import ObjectFact from './ObjectFact.svelte';
   import { isGood, type BacnetObject } from './objects';
@@ -19,6 +20,7 @@
     { title: 'Identifier', by: (object) => object.id, class: 'roomy' },
   ];
 
+  let table: HTMLElement | undefined;
   let pointed = $state(false);
   const release = () => (pointed = false);
 
@@ -38,6 +40,13 @@
     return () => setTimeout(() => document.activeElement === document.body && link.focus());
   }
 
+  function turnTo(row: number) {
+    if (row === first) return;
+
+    first = row;
+    table?.scrollIntoView();
+  }
+
   function step(event: KeyboardEvent & { currentTarget: HTMLElement }) {
     const row = event.currentTarget.closest('tr');
     const next = { ArrowDown: row?.nextElementSibling, ArrowUp: row?.previousElementSibling }[event.key];
@@ -51,7 +60,7 @@
 <svelte:window oninput={release} onkeydown={release} onhashchange={release} />
 
 {#if readings.problem}<div class="pad"><Failure problem={readings.problem} /></div>{/if}
-<table class="table" aria-label="Objects">
+<table class="table" aria-label="Objects" bind:this={table}>
   <thead>
     <tr>
       <SortHeaders columns={SORTABLE} {sort} />
@@ -83,6 +92,11 @@
         <td class="roomy muted">{id}</td>
         <td class="right value">
           <ObjectFact fact="value" {read} />
+          <!-- A door's value is only its command: it can be locked and stand open. -->
+          {#if read('door')?.value}<div class="small soft"><Cell reading={read('door')} /></div>{/if}
+          {#if read('door_alarm')?.value && read('door_alarm')?.value !== 'normal'}
+            <div class="small"><Cell reading={read('door_alarm')} tone="error" /></div>
+          {/if}
           {#if stale}<div class="cramped small"><ObjectFact fact="quality" {read} /></div>{/if}
         </td>
         <td class="roomy"><ObjectFact fact="quality" {read} /></td>
@@ -95,7 +109,7 @@
     {/each}
   </tbody>
 </table>
-<Pager bind:first size={PAGE} total={objects.length} />
+<Pager bind:first={() => first, turnTo} size={PAGE} total={objects.length} />
 
 <style>
   .table :global(:is(th, td):not(:first-child, :last-child)) {

@@ -57,7 +57,7 @@
           class="input"
           type="search"
           aria-label="Search objects"
-          placeholder="Name or identifier"
+          placeholder="Search objects"
           value={search}
           oninput={(event) => choose({ objects: event.currentTarget.value })}
         />

@@ -63,6 +63,7 @@
     font-weight: 400;
   }
   .table td.right {
+    min-width: 64px;
     padding-inline: 0;
     white-space: normal;
   }

@@ -29,7 +29,9 @@
             <td class="fill prose">
               <div class="row wrapping">
                 {#each changes.get(day) ?? [] as { time, value }, i (i)}
-                  <span class="badge number">{time} <strong><bdi>{value || 'default'}</bdi></strong></span>
+                  <span class="badge number">
+                    {time?.replace(/^(\d+:\d+):00$/, '$1')} → <strong><bdi>{value || 'default'}</bdi></strong>
+                  </span>
                 {:else}
                   <span class="muted">No entries</span>
                 {/each}

@@ -88,7 +88,7 @@
   {#if instanceOf(row) && !row.device}
     <button
       type="button"
-      class="button compact"
+      class="button compact add"
       aria-label="Add device {instanceOf(row)}"
       disabled={action.busy}
       onclick={() => action.run(() => addOne(row))}
@@ -185,6 +185,11 @@
 </Dialog>
 
 <style>
+  /* The button stays in view where the table scrolls sideways. */
+  :global(td):has(> .add) {
+    position: sticky;
+    right: 0;
+  }
   progress {
     accent-color: var(--accent-solid);
   }
