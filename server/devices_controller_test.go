@@ -33,7 +33,7 @@ func (*ddc) Permits() (permits, selectors []string) {
 }
 
 func (*ddc) Schema() *model.Schema {
-	return &model.Schema{Kind: "ddc", Settings: []model.Setting{
+	return &model.Schema{Kind: "ddc", Variables: []model.Variable{{Name: "bound_to", Type: model.TypeString}}, Settings: []model.Setting{
 		{Name: "address", Type: model.TypeString, Default: model.String(""), Right: model.RightConfigure},
 		{Name: "instance", Type: model.TypeInt64, Default: model.Int64(0), Right: model.RightConfigure},
 		{Name: "allow_doors", Type: model.TypeBool, Default: model.Bool(false), Local: true, Right: model.RightAdminister},
@@ -44,13 +44,21 @@ func (d *ddc) Survey(context.Context, []netip.Addr, devices.Settings, time.Durat
 	return d.sightings, nil
 }
 
-func (*ddc) Open(devices.Settings) (devices.Device, error) { return ddcDevice{}, nil }
+func (*ddc) Open(s devices.Settings) (devices.Device, error) {
+	return ddcDevice{moved: s["address"].Text() == "127.0.0.9"}, nil
+}
 
-type ddcDevice struct{ devices.Device }
+type ddcDevice struct {
+	devices.Device
+	moved bool
+}
 
 func (ddcDevice) Close() error { return nil }
 
-func (ddcDevice) Poll(ctx context.Context, p devices.Publisher) error {
+func (d ddcDevice) Poll(ctx context.Context, p devices.Publisher) error {
+	if d.moved {
+		p.Publish([]devices.Update{{Value: model.String("127.0.0.1:47808, network 5, MAC 3"), Source: model.TimeOf(time.Now())}})
+	}
 	fan, err := p.Child("fan", "Fan", fanSchema)
 	if err != nil {
 		return err
@@ -188,6 +196,7 @@ func TestSurveyMatchesDevicesByIdentity(t *testing.T) {
 	instance := func(i int64) model.Argument { return model.Argument{Name: "instance", Value: model.Int64(i)} }
 	createDDC(n, "/devices/readdressed", instance(3), textArgument("address", "127.0.0.9"))
 	createDDC(n, "/devices/twin", instance(4), textArgument("address", "127.0.0.2"))
+	createDDC(n, "/devices/other-building", instance(1), textArgument("address", "127.0.0.8"))
 	createDDC(n, "/devices/anywhere", instance(5))
 
 	found := n.call("/devices", devicehub.FunctionDiscover, discoverArguments("127.0.0.0/30")...)["found"].Table()

@@ -272,16 +272,11 @@ func (k *folderController) sightings(ctx context.Context, w *discoveryRequest, f
 		{Name: "device", Type: model.TypeRef}, {Name: "problem", Type: model.TypeString},
 	}}
 	known := k.hub.knownDevices(by)
-	seen := map[equipment]int{}
-	for i := range found {
-		seen[k.hub.sighted(&found[i]).atAnyAddress()]++
-	}
-
 	for i := range found {
 		s := &found[i]
 		device, problem := model.Value{}, ""
 		e := k.hub.sighted(s)
-		path, there := known.find(e, seen[e.atAnyAddress()] == 1)
+		path, there := known.find(e)
 		if !there && w.create {
 			var err error
 			if path, err = k.create(ctx, w, s, by); err != nil {

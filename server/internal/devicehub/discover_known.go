@@ -1,6 +1,7 @@
 package devicehub
 
 import (
+	"cmp"
 	"net"
 	"net/netip"
 	"net/url"
@@ -17,12 +18,7 @@ import (
 type equipment struct {
 	kind     string
 	identity string     // empty unless the kind is devices.Identified
-	at       netip.Addr // zero for an identified device that names no IP address
-	anywhere bool       // stands for all addresses
-}
-
-func (e equipment) atAnyAddress() equipment {
-	return equipment{kind: e.kind, identity: e.identity, anywhere: true}
+	at       netip.Addr // zero for an identified device whose IP address is not known
 }
 
 // knownDevices holds the paths of existing devices, and the root for those that the caller may not view.
@@ -46,14 +42,10 @@ func (h *Hub) knownDevices(by access.Principal) knownDevices {
 	return known
 }
 
-// find returns the device for a sighting. If its identity was seen only once, the address need not match.
-func (known knownDevices) find(e equipment, seenOnce bool) (model.Path, bool) {
+// find returns the device for a sighting.
+func (known knownDevices) find(e equipment) (model.Path, bool) {
 	path, there := known[e]
-	switch {
-	case there || e.identity == "":
-	case seenOnce:
-		path, there = known[e.atAnyAddress()]
-	default:
+	if !there && e.identity != "" {
 		path, there = known[equipment{kind: e.kind, identity: e.identity}]
 	}
 	return path, there
@@ -62,9 +54,14 @@ func (known knownDevices) find(e equipment, seenOnce bool) (model.Path, bool) {
 // equipmentOf returns the keys under which an existing device is found.
 func (h *Hub) equipmentOf(c *tree.Context) (keys []equipment) {
 	if setting := h.identitySetting(c.Schema.Kind); setting != "" {
-		at, _ := addressIn(c.SettingNamed("address"))
-		e := equipment{kind: c.Schema.Kind, identity: c.SettingNamed(setting).String(), at: at}
-		return []equipment{e, e.atAnyAddress()}
+		// It may have been followed to another address than the one in its settings.
+		bound, _ := h.tree.Read(model.Address{Path: c.Path, Name: "bound_to"})
+		endpoint, _, _ := strings.Cut(bound.Sample.Value.Text(), ",")
+		found, _ := addressIn(model.String(endpoint))
+		configured, _ := addressIn(c.SettingNamed("address"))
+
+		identity := c.SettingNamed(setting).String()
+		return []equipment{{c.Schema.Kind, identity, cmp.Or(configured, found)}, {c.Schema.Kind, identity, cmp.Or(found, configured)}}
 	}
 
 	for _, v := range c.Settings {
