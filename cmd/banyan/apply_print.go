@@ -60,10 +60,14 @@ func (c *cli) printLines(lines []settings.Line) error {
 	return nil
 }
 
+func (c *cli) onTerminal() bool {
+	file, is := c.out.(*os.File)
+	return is && term.IsTerminal(int(file.Fd()))
+}
+
 // colours returns the escape codes of diff lines, or nil without a terminal or with NO_COLOR.
 func (c *cli) colours() map[rune]string {
-	file, is := c.out.(*os.File)
-	if !is || !term.IsTerminal(int(file.Fd())) || os.Getenv("NO_COLOR") != "" || os.Getenv("TERM") == "dumb" {
+	if !c.onTerminal() || os.Getenv("NO_COLOR") != "" || os.Getenv("TERM") == "dumb" {
 		return nil
 	}
 	return map[rune]string{'-': "\x1b[31m", '+': "\x1b[32m", '@': "\x1b[36m"}

@@ -56,7 +56,10 @@ of the process list. --create adds each new device to the tree. When interrupted
 			if err != nil {
 				return err
 			}
-			return c.discover(cmd.Context(), at, given)
+			if err = c.discover(cmd.Context(), at, given); err == nil && d.kinds == "" && !c.json {
+				c.note("To find building controllers, which takes a broadcast, add --kinds bacnet.")
+			}
+			return err
 		},
 	}
 	flags := cmd.Flags()

@@ -64,6 +64,12 @@ func (c *cli) get(ctx context.Context, at *client, address model.Address, named 
 	switch {
 	case c.json:
 		return c.printJSON(r)
+	case c.onTerminal() && got.GetType() == model.TypeTable.String() && got.GetValue().GetStructValue() != nil: // scripts get one line
+		content := readTable(got.GetValue())
+		if err := c.printf("%s  %s\n", clean(r.address()), r.standing(time.Now())); err != nil {
+			return err
+		}
+		return content.print(content.names...).write(c.out)
 	case named:
 		return c.printf("%s  %s\n", clean(r.address()), r.line(time.Now()))
 	}

@@ -119,8 +119,11 @@ func (r reading) newest(now time.Time) string {
 }
 
 // line is value, unit, quality and age.
-func (r reading) line(now time.Time) string {
-	parts := []string{clean(r.text()), clean(r.quality(now)), clean(r.newest(now))}
+func (r reading) line(now time.Time) string { return clean(r.text()) + "  " + r.standing(now) }
+
+// standing is the quality and the age.
+func (r reading) standing(now time.Time) string {
+	parts := []string{clean(r.quality(now)), clean(r.newest(now))}
 	if asOf := age(r.GetAsOf(), now); asOf != "" {
 		parts = append(parts, "last confirmed "+clean(asOf))
 	}
