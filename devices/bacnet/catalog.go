@@ -10,7 +10,6 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/bacnet/internal/client"
-	"banyan/internal/backoff"
 	"banyan/internal/bacnet/wire"
 )
 
@@ -22,9 +21,6 @@ const (
 	// their database revision all the time.
 	restFactor = 4
 )
-
-// retryBackoff spaces the requests for an object that fails.
-var retryBackoff = backoff.Policy{First: 5 * time.Second, Max: 5 * time.Minute}
 
 // catalog is the objects of a device.
 type catalog struct {
@@ -215,69 +211,4 @@ func (d *device) arrange(out outlet, l *listing) (err error) {
 	d.order = slices.SortedFunc(maps.Values(d.objects), func(a, b *object) int { return cmp.Compare(a.id, b.id) })
 	out.Keep(segments)
 	return err
-}
-
-// undescribed returns the objects whose description is due, the new ones first.
-func (d *device) undescribed() []*object {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	var pending, others []*object
-	now := time.Now()
-	for _, o := range d.order {
-		switch {
-		case o.isPending():
-			pending = append(pending, o)
-		case o.missing.IsZero() && !now.Before(o.describeDue):
-			others = append(others, o)
-		}
-	}
-	return append(pending, others...)
-}
-
-// describeAll describes objects, gives them contexts, and publishes their values.
-func (d *device) describeAll(ctx context.Context, out outlet, s *session, objects []*object) error {
-	reads := make([]objectRead, len(objects))
-	for i, o := range objects {
-		reads[i] = objectRead{object: o, list: describing(o.id.Type())}
-	}
-	if err := fetch(ctx, &s.texts, reads); err != nil {
-		return err
-	}
-
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.session != s {
-		return errSessionEnded
-	}
-	for _, r := range reads { // all before any is published, so that one commit creates them
-		if err := d.place(out, r); err != nil {
-			return err
-		}
-	}
-	d.wake(jobSubscriptions)
-	return d.applyAll(out, reads)
-}
-
-// place gives an object and its context a description. If there is none, both keep what they have.
-func (d *device) place(out outlet, r objectRead) error {
-	o := r.object
-	about, err := describe(o.id, byProperty(client.Refs(o.id, r.list...), r.results))
-	if err != nil {
-		o.failures++
-		o.describeDue = time.Now().Add(retryBackoff.Exact(o.failures))
-		o.valueProblem = problemOf(err)
-		_, err = out.sink(o)
-		return err
-	}
-
-	label, layout := cmp.Or(about.name, o.label), d.driver.layoutOf(about.shape)
-	if _, err := out.Child(o.id.String(), label, layout.schema); err != nil {
-		return err
-	}
-	if o.about == nil || o.about.shape != about.shape || !slices.Equal(o.about.reads, about.reads) {
-		o.reading = reading{}
-	}
-	o.about, o.label, o.layout = about, label, layout
-	o.describeDue = time.Now().Add(describeEvery)
-	return nil
 }

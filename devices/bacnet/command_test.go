@@ -169,7 +169,13 @@ func TestOverdueOverrideRaisesAnAlarm(t *testing.T) {
 		pass(3 * time.Minute)
 		s.has(r.alarms(), "binary-output-1 error active=true awaiting=0 Fan: the override at priority 8 was to end")
 
+		d.SetHook(onWrite(func(r request, _ execute) *wire.APDU { return r.Ack() }))
 		s.heal()
+		pass(time.Minute)
+		s.has(r.call("binary-output-1:release"), "still shows a value")
+		s.has(r.alarms(), "active=true")
+
+		d.SetHook(nil)
 		pass(30 * time.Second)
 		r.shows("binary-output-1:value false", "warning ")
 		s.equal(r.alarms(), "")

@@ -34,6 +34,7 @@ type object struct {
 	describeDue time.Time
 	missing     time.Time // since when the device does not list it
 	failures    int       // in a row, of describing it or of getting an answer
+	doubts      int       // descriptions in a row with an unanswered property
 	mute        bool      // its last request got no answer
 
 	reading

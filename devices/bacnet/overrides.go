@@ -210,16 +210,12 @@ func (d *device) release(ctx context.Context, out outlet, s *session, timed over
 		return nil // replaced meanwhile
 	}
 
-	slot := s.Get(ctx, client.Ref{Object: timed.Object, Property: wire.PriorityArray}.At(uint32(timed.Priority)))
-	bare := description{objectType: objectTypes[timed.Object.Type()], scale: 1}
-	outcome := "was released"
-	if text := bare.slotText(slot.Value.At(0)); len(slot.Value) == 1 && text != "" && !timed.owns(text) {
-		outcome = "was left, because another value has been written there since"
-	} else if err := s.write(ctx, timed.Object, wire.Null(), timed.Priority); err != nil {
+	outcome, err := s.relinquish(ctx, timed)
+	if err != nil {
 		return err
 	}
 
-	err := d.editOverrides(ctx, out, func(other override) bool { return other == timed })
+	err = d.editOverrides(ctx, out, func(other override) bool { return other == timed })
 	var o *object
 	d.locked(func() {
 		message := fmt.Sprintf("%s: the timed override has ended, and priority %d %s", d.title(timed.Object, ""), timed.Priority, outcome)
@@ -232,6 +228,33 @@ func (d *device) release(ctx context.Context, out outlet, s *session, timed over
 		_, _ = d.reread(ctx, out, s, o) // or the next poll does
 	}
 	return err
+}
+
+// relinquish empties an override's slot unless that has another's value, and says which it was.
+func (s *session) relinquish(ctx context.Context, timed override) (outcome string, err error) {
+	bare := description{objectType: objectTypes[timed.Object.Type()], scale: 1}
+	slot := func() string { // empty if it cannot be read
+		value := s.Get(ctx, client.Ref{Object: timed.Object, Property: wire.PriorityArray}.At(uint32(timed.Priority))).Value
+		switch len(value) {
+		case 1:
+			return bare.slotText(value[0])
+		case lowestPriority: // the device ignores the index
+			return bare.slotText(value[timed.Priority-1])
+		}
+		return ""
+	}
+
+	before := slot()
+	if before != "" && !timed.owns(before) {
+		return "was left, because another value has been written there since", nil
+	}
+	if err := s.write(ctx, timed.Object, wire.Null(), timed.Priority); err != nil {
+		return "", err
+	}
+	if before != "" && slot() == before {
+		return "", errNotReleased()
+	}
+	return "was released", nil
 }
 
 // overdueAlarms is called with mu held.

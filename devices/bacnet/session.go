@@ -59,7 +59,8 @@ func handshake(ctx context.Context, conn client.Conn) (*session, error) {
 	}
 	s.services, _ = p.first(wire.ProtocolServicesSupported).Bits()
 
-	if s.offers(wire.ReadPropertyMultiple) { // some claim it and then fail
+	// Some claim it and then fail. Lost packets must not pass for that, so there is a second try.
+	for try := 0; try < 2 && !s.Multiple && s.offers(wire.ReadPropertyMultiple); try++ {
 		failure := s.GetMultiple(ctx, client.Refs(s.Device, wire.ObjectIdentifier, wire.SystemStatus), make([]client.Result, 2))
 		if err := s.Gone(ctx, failure); err != nil {
 			return nil, err
