@@ -1,6 +1,6 @@
 # The city that `make demo` shows: a control centre, two districts and five buildings. Each node dials
-# the one above it. `banyan topology up` starts it too, without the demo's incidents, syslog traffic
-# and SNMP devices.
+# the one above it. `banyan topology up` starts it too, without the demo's incidents, syslog traffic,
+# SNMP devices and BACnet controllers.
 network: city
 nodes:
   hq:

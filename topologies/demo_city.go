@@ -24,7 +24,7 @@ const maxShownAlerts = 6
 // headline is the variables that the overview shows of a device, in this order.
 var headline = []string{
 	"cpu_percent", "memory_used_percent", "flow", "bearing_temperature", "supply_temperature", "power", "voltage", "open", "received",
-	"battery_charge", "pages",
+	"battery_charge", "pages", "subscribed", "polled",
 }
 
 // overview is the demo city as one node sees it: its links, open alerts and moving values.

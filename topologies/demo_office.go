@@ -9,10 +9,12 @@ import (
 
 	"banyan/model"
 	"banyan/server"
+	"banyan/topologies/internal/refbuilding"
 	"banyan/topologies/internal/refsite"
 )
 
-// officeNode is the node of the demo city that monitors an office network over SNMP.
+// officeNode is the node of the demo city that monitors an office network over SNMP, and its
+// building over BACnet.
 const officeNode = "paris"
 
 // officeFaults happen one after the other, again and again.
@@ -24,18 +26,26 @@ var officeFaults = []struct {
 // An office fault comes after a quiet time, and lasts long enough for its check to raise an alert.
 const officeQuiet, officeFaultLasts = 30 * time.Second, 70 * time.Second
 
-// openOffice starts the agents of a small site, adds them to the office's node, and starts the
-// faults. stop removes the devices again, since their agents end with the demo.
+// openOffice starts the agents of a small site and the controllers of a building, adds them to the
+// office's node, and starts the faults. stop removes the devices again, since they end with the demo.
 func openOffice(ctx context.Context, n *Network) (stop func(), err error) {
 	site, err := refsite.Start(refsite.Config{Switches: refsite.Office})
 	if err != nil {
 		return nil, err
 	}
-	client, err := n.Client(ctx, officeNode, server.AdminName)
+	house, err := refbuilding.Start(0)
 	if err != nil {
 		site.Close()
 		return nil, err
 	}
+	client, err := n.Client(ctx, officeNode, server.AdminName)
+	if err != nil {
+		house.Close()
+		site.Close()
+		return nil, err
+	}
+
+	devices := officeDevices(site, house)
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	stop = func() {
@@ -43,13 +53,14 @@ func openOffice(ctx context.Context, n *Network) (stop func(), err error) {
 		running.Wait()
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
 		defer cancel()
-		for _, d := range site.Devices() {
-			_ = client.remove(ctx, officePath(d)) // the next demo in this directory adopts what is left
+		for _, d := range devices {
+			_ = client.remove(ctx, d.path) // the next demo in this directory adopts what is left
 		}
 		client.Close()
+		house.Close()
 		site.Close()
 	}
-	if err := addOffice(ctx, client, site); err != nil {
+	if err := addOffice(ctx, client, devices); err != nil {
 		stop()
 		return nil, err
 	}
@@ -61,14 +72,22 @@ func openOffice(ctx context.Context, n *Network) (stop func(), err error) {
 	return stop, nil
 }
 
-func officePath(d *refsite.Device) model.Path { return model.MustPath("/devices/" + d.Name) }
-
-func addOffice(ctx context.Context, client *Client, site *refsite.Site) error {
+func officeDevices(site *refsite.Site, house *refbuilding.Building) (devices []demoContext) {
 	for _, d := range site.Devices() {
-		address := model.String(d.Address())
-		err := client.create(ctx, officePath(d), "snmp", d.Name, map[string]model.Value{"address": address})
+		settings := map[string]model.Value{"address": model.String(d.Address())}
+		devices = append(devices, demoContext{model.MustPath("/devices/" + d.Name), "snmp", d.Name, settings})
+	}
+	for _, c := range house.Controllers {
+		devices = append(devices, controllerContext(c))
+	}
+	return devices
+}
+
+func addOffice(ctx context.Context, client *Client, devices []demoContext) error {
+	for _, d := range devices {
+		err := client.create(ctx, d.path, d.kind, d.label, d.settings)
 		if model.KindOf(err) == model.KindExists {
-			err = client.set(ctx, officePath(d), "address", address)
+			err = client.set(ctx, d.path, "address", d.settings["address"])
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", officeNode, err)

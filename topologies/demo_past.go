@@ -22,7 +22,18 @@ import (
 var demoFiles embed.FS
 
 // demoDashboard has its widgets in demo/NAME.json, and the picture of its plan in the file plan.
-type demoDashboard struct{ name, label, description, plan, variables string }
+type demoDashboard struct {
+	name, label, description, plan, variables string
+
+	span time.Duration // of its charts; default a day
+}
+
+// demoContext is a context to create for a simulation.
+type demoContext struct {
+	path        model.Path
+	kind, label string
+	settings    map[string]model.Value
+}
 
 // demoDashboards are stored at the node whose paths they use.
 var demoDashboards = map[string][]demoDashboard{
@@ -37,6 +48,7 @@ var demoDashboards = map[string][]demoDashboard{
 		{name: "waterworks", label: "Waterworks", description: "The pump hall at Berlin Street.", plan: "pump-hall.png"},
 		{name: "station", label: "Pump station", description: "A mimic diagram. Try starting the standby pump.", plan: "station.svg"},
 	},
+	officeNode: {airHandlerMimic},
 }
 
 // demoStandby is the pump that is stopped when the demo begins, by node and path.
@@ -93,27 +105,39 @@ func furnish(ctx context.Context, n *Network) error {
 
 // addDashboard leaves alone what an earlier run in this directory has made.
 func addDashboard(ctx context.Context, client *Client, d demoDashboard) error {
+	contexts, err := d.contexts()
+	if err != nil {
+		return err
+	}
+	if _, there, err := client.there(ctx, contexts[0].path); there || err != nil {
+		return err
+	}
+
+	for _, c := range contexts {
+		if err := client.create(ctx, c.path, c.kind, c.label, c.settings); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// contexts returns the dashboard, and then its picture if it has one.
+func (d demoDashboard) contexts() ([]demoContext, error) {
 	path := model.MustPath("/dashboards/" + d.name)
-	if _, there, err := client.there(ctx, path); there || err != nil {
-		return err
-	}
 	widgets, err := demoFiles.ReadFile("demo/" + d.name + ".json")
-	if err != nil {
-		return err
-	}
-	err = client.create(ctx, path, "dashboard", d.label, map[string]model.Value{
-		"description": model.String(d.description), "range": model.Duration(24 * time.Hour), "widgets": model.String(string(widgets)),
-		"variables": model.String(cmp.Or(d.variables, "[]")),
-	})
+	contexts := []demoContext{{path, "dashboard", d.label, map[string]model.Value{
+		"description": model.String(d.description),
+		"range":       model.Duration(cmp.Or(d.span, 24*time.Hour)),
+		"widgets":     model.String(string(widgets)),
+		"variables":   model.String(cmp.Or(d.variables, "[]")),
+	}}}
 	if err != nil || d.plan == "" {
-		return err
+		return contexts, err
 	}
+
 	image, err := demoFiles.ReadFile("demo/" + d.plan)
-	if err != nil {
-		return err
-	}
 	name, _, _ := strings.Cut(d.plan, ".")
-	return client.create(ctx, child(path, name), "site-plan", "", map[string]model.Value{"image": model.Bytes(image)})
+	return append(contexts, demoContext{child(path, name), "site-plan", "", map[string]model.Value{"image": model.Bytes(image)}}), err
 }
 
 // pastTimes is a day in steps of two minutes, and of ten seconds in its last hour.

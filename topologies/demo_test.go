@@ -66,7 +66,7 @@ func checkFurnished(t *testing.T, temporary string) error {
 	const berlin = "/regions/north/sites/berlin"
 	for _, path := range []string{
 		"/dashboards/city", "/dashboards/pump", berlin + "/dashboards/waterworks", berlin + "/dashboards/waterworks/pump-hall",
-		berlin + "/dashboards/station/station",
+		berlin + "/dashboards/station/station", "/regions/south/sites/paris/dashboards/air-handler/air-handler",
 	} {
 		if _, err := client.describe(t.Context(), model.MustPath(path)); err != nil {
 			return err
@@ -95,7 +95,7 @@ func TestDemo(t *testing.T) {
 		t.Fatal(err)
 	}
 	var shown strings.Builder
-	office := regexp.MustCompile(`access-002 +cpu \d`)
+	office := regexp.MustCompile(`access-002 +cpu \d(?s:.*)Air handler 1 +subscribed [1-9]`)
 	for lines := bufio.NewScanner(out); !(strings.Contains(shown.String(), "Booster pump: bearing at") && office.MatchString(shown.String())) && lines.Scan(); {
 		shown.WriteString(lines.Text() + "\n")
 	}

@@ -17,9 +17,9 @@ func newDemo(c *cli) *cobra.Command {
 		Use:   "demo",
 		Short: "Run a small simulated city and show it live",
 		Long: `Start a small city on this machine: a control centre, two districts and five buildings with
-simulated equipment, syslog and an office network. Something goes wrong every 40 seconds. The
-terminal shows alerts, links and values, and an address of the console that signs in once, within
-15 minutes.
+simulated equipment, syslog, an office network and BACnet controllers. Something goes wrong every
+40 seconds. The terminal shows alerts, links and values, and an address of the console that signs
+in once, within 15 minutes.
 
 Ctrl-C stops the network and removes its data. Without a terminal, the page is printed five times.
 With --dir the data is kept, and other commands can connect with --net DIR. With --file, that

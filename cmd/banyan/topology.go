@@ -24,7 +24,7 @@ Networks in different directories are independent.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(t.check(), t.up(), t.status(), t.start(), t.stop(), t.restart(), t.down(), t.site())
+	cmd.AddCommand(t.check(), t.up(), t.status(), t.start(), t.stop(), t.restart(), t.down(), t.site(), t.building())
 	return cmd
 }
 
