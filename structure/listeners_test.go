@@ -28,6 +28,7 @@ var listens = map[string]string{
 	"devices/snmp/wire.go":                     "hears the answers to its own requests; from another address only with their ID and community",
 	"topologies/ports.go":                      "looks for free ports, and closes them at once",
 	"topologies/internal/refsite/agent.go":     "simulates a device on loopback, and is no part of a node",
+	"topologies/internal/refbuilding/*.go":     "simulates controllers on loopback, and is no part of a node",
 	"topologies/bench/*.go":                    "measures, and is no part of a node",
 	"topologies/hostile/*.go":                  "throws bombs, and is no part of a node",
 	"topologies/trials/*.go":                   "tries, and is no part of a node",
