@@ -182,9 +182,13 @@ func TestSurvey(t *testing.T) {
 			return fmt.Sprint(strings.Join(texts, "|"), " ", err)
 		}
 
+		began, sent := time.Now(), 0
 		s.filter(func(p packet) bool {
-			s.equal(p.to == at("10.0.0.77"), false) // it would wait for ARP
-			return false
+			if time.Since(began) < 3*time.Second { // in which packets wait for ARP
+				sent++
+				s.equal(sent < 200, true)
+			}
+			return p.from.Addr() == nodeIP && p.to == at("10.0.0.255") // as if the router heard no broadcasts
 		})
 		s.equal(survey("10.0.0.0/24"), "10.0.0.5 Room instance 100, network 5, MAC 0|10.0.0.5 Room instance 101, network 5, MAC 1|10.0.0.5 AHU 1 instance 1234 <nil>")
 		s.equal(survey("10.0.0.6"), " <nil>")

@@ -79,11 +79,17 @@ func (s *survey) find(ctx context.Context) (found []client.Announced, failure er
 	var asking sync.WaitGroup
 	asking.Go(func() { direct = s.askEach(ctx) })
 
+	q := s.Search
 	for range maxRounds {
 		before := len(found)
-		more, err := s.socket.Find(ctx, s.Search)
+		more, err := s.socket.Find(ctx, q)
 		failure = cmp.Or(failure, err)
-		if found = union(found, more); len(found) == before {
+		found = union(found, more)
+
+		q.Hosts = slices.DeleteFunc(slices.Clone(q.Hosts), func(host netip.Addr) bool {
+			return !slices.ContainsFunc(found, func(a client.Announced) bool { return a.IP.Addr() == host })
+		})
+		if len(found) == before || len(q.Hosts) == 0 {
 			break
 		}
 	}
@@ -114,7 +120,7 @@ func union(a, b []client.Announced) []client.Announced {
 func (s *survey) askEach(ctx context.Context) []client.Announced {
 	hosts := s.Hosts
 	if s.socket.Local().Port() == s.Port {
-		hosts = s.socket.Unreached(s.Search)
+		hosts = slices.DeleteFunc(slices.Clone(hosts), s.socket.Neighbours())
 	}
 
 	found := make([]client.Announced, len(hosts))

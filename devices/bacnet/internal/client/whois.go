@@ -8,15 +8,16 @@ import (
 	"slices"
 	"time"
 
-	"golang.org/x/time/rate"
-
 	"banyan/internal/backoff"
 	"banyan/internal/bacnet/wire"
 )
 
 const (
-	searchRate  = 10  // Who-Is broadcasts a second; routers repeat each on every network
-	unicastRate = 250 // addresses a second
+	searchRate = 10 // Who-Is broadcasts a second; routers repeat each on every network
+	hostPause  = 4 * time.Millisecond
+	// neighbourPause is longer, because a packet to an unused address waits three seconds for ARP in the
+	// socket's buffer. A few hundred would block the polls of all devices.
+	neighbourPause = 20 * time.Millisecond
 	// twinWait is how long a search for one instance waits for a second device that has it.
 	twinWait = 500 * time.Millisecond
 	// MaxAnnounced is the number of devices at which a search stops collecting.
@@ -92,12 +93,17 @@ func (s *Socket) whoIs(ctx context.Context, q Search) (failure error) {
 		}
 	}
 
-	pace := rate.NewLimiter(unicastRate, 1)
-	for _, host := range s.Unreached(q) {
-		if err := wait(ctx, pace); err != nil {
-			return err
-		}
+	// Some routers hear no broadcasts.
+	isNeighbour := s.Neighbours()
+	for _, host := range q.Hosts {
 		send(wire.LinkUnicast, netip.AddrPortFrom(host, q.Port))
+		pause := hostPause
+		if isNeighbour(host) {
+			pause = neighbourPause
+		}
+		if backoff.Sleep(ctx, pause); ctx.Err() != nil {
+			return ctx.Err()
+		}
 	}
 	return failure
 }
@@ -115,16 +121,10 @@ func (s *Socket) broadcastsTo(subnet netip.Prefix, q Search) bool {
 	}
 }
 
-// Unreached returns the hosts that have to be asked one by one. If there are many, it leaves out those that
-// a broadcast reaches: a packet to an unused address of the subnet waits for ARP in the socket's buffer,
-// and a few hundred would block the polls of all devices.
-func (s *Socket) Unreached(q Search) []netip.Addr {
-	const few = 16
-	hosts := slices.Clone(q.Hosts)
-	for _, subnet := range s.pool.subnets() {
-		if len(q.Hosts) > few && !subnet.Addr().IsLoopback() && s.broadcastsTo(subnet, q) {
-			hosts = slices.DeleteFunc(hosts, subnet.Contains)
-		}
+// Neighbours returns a test for the hosts that share a subnet with the node, other than loopback.
+func (s *Socket) Neighbours() func(netip.Addr) bool {
+	subnets := s.pool.subnets()
+	return func(host netip.Addr) bool {
+		return !host.IsLoopback() && slices.ContainsFunc(subnets, func(subnet netip.Prefix) bool { return subnet.Contains(host) })
 	}
-	return hosts
 }
