@@ -244,6 +244,14 @@ test('search and filter thousands of BACnet objects', async ({ site }) => {
   await page.getByLabel('Search objects').clear();
   await page.getByLabel('Object type').selectOption('binary-output');
   await expect(names(page)).toHaveText(['Roof lights']);
+  await expect(page.getByRole('progressbar')).toBeHidden();
+
+  await test.step('behind a router, reading as many takes a while', async () => {
+    await site.add('east', 3001);
+    await go(page, `tree?path=${DEVICES}/east`);
+    await patiently(page.getByRole('progressbar', { name: /Reading objects: [\d,]+ to go/ })).toBeVisible();
+    await inspect(page, 'progress');
+  });
 });
 
 test('add and discover BACnet devices that share an address', async ({ site }) => {

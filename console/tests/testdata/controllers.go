@@ -32,9 +32,9 @@ func main() {
 	}
 
 	ahu := airHandler()
-	server := simulated.Server{Direct: tower(), Routed: map[wire.Station]*simulated.Device{
+	server := simulated.Server{Direct: withRooms(2000, "Tower"), Routed: map[wire.Station]*simulated.Device{
 		{Network: 5, MAC: "\x01"}: ahu,
-		{Network: 5, MAC: "\x02"}: simulated.NewDevice(3001, "VAV east", simulated.Options{}),
+		{Network: 5, MAC: "\x02"}: withRooms(3001, "VAV east"),
 		{Network: 5, MAC: "\x03"}: simulated.NewDevice(3002, "VAV west", simulated.Options{}),
 	}}
 	go server.Serve(conn)
@@ -78,9 +78,10 @@ func airHandler() *simulated.Device {
 	return d
 }
 
-// tower has more objects than a page of children or a stream can have. The abnormal ones come last.
-func tower() *simulated.Device {
-	d := simulated.NewDevice(2000, "Tower", simulated.Options{})
+// withRooms returns a device with more objects than a page of children or a stream can have.
+// The abnormal ones come last.
+func withRooms(instance uint32, name string) *simulated.Device {
+	d := simulated.NewDevice(instance, name, simulated.Options{})
 	for n := range uint32(rooms) {
 		addSensor(d, n+1, fmt.Sprintf("Room %d", n+1), 21)
 	}

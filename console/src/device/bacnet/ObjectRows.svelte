@@ -132,6 +132,9 @@
     width: 104px;
     font-weight: 500;
   }
+  .value .small {
+    white-space: nowrap;
+  }
   .cramped {
     display: none;
   }

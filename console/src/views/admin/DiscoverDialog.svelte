@@ -16,7 +16,7 @@
 
   type Found = Record<string, string>;
 
-  const COLUMNS = ['address', 'kind', 'instance', 'profile', 'name', 'device', 'problem'];
+  const COLUMNS = ['address', 'instance', 'name', 'kind', 'profile', 'device', 'problem'];
   const KINDS = ['bacnet', 'dns', 'http', 'ping', 'snmp', 'tcp'];
   const HINT_COLUMNS = ['name', 'value'].map((name) => ({ name, type: 'string' }));
 
