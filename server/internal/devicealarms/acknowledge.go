@@ -18,13 +18,17 @@ const eventRefused = "acknowledgement_refused"
 
 var retries = backoff.Policy{First: time.Second, Max: 30 * time.Second}
 
+// refusedPause spaces the repetitions of an acknowledgement that a device has refused, and still awaits.
+const refusedPause = 5 * time.Minute
+
 // temporary are the kinds of errors that are no refusal.
 var temporary = []model.ErrorKind{model.KindUnavailable, model.KindTimeout, model.KindCanceled, model.KindExhausted, model.KindUnknownFate}
 
 // isDue reports whether an acknowledgement is to be sent now. A driver that has not reported the alarm
 // since it started might answer that nothing is awaited.
 func (s *Service) isDue(r *lifecycle.Record) bool {
-	return owesAcknowledgement(r) && s.isReported(&r.Alarm)
+	again := wasRefused(r) && time.Duration(model.TimeOf(s.Now())-r.Alarm.Answer.Tried).Abs() >= refusedPause
+	return (owesAcknowledgement(r) || again) && s.isReported(&r.Alarm)
 }
 
 // sendAll sends a device its acknowledgements, one at a time, until none is due.
@@ -68,7 +72,8 @@ func (s *Service) send(ctx context.Context, r *lifecycle.Record) error {
 		what += " of the return to normal"
 	}
 	text := "the device has accepted " + what
-	if refusal != nil {
+	isNews := refusal == nil || !wasRefused(r)
+	if refusal != nil && isNews {
 		text = lifecycle.Shorten("the device has refused "+what+": "+router.ReasonOf(refusal), lifecycle.MaxValueBytes)
 		if err := s.announce(ctx, r, text); err != nil {
 			return err
@@ -83,8 +88,10 @@ func (s *Service) send(ctx context.Context, r *lifecycle.Record) error {
 				continue
 			}
 			alert.Change(func(m *lifecycle.Machine, step lifecycle.Step) {
-				m.Record.Alarm.Answer = lifecycle.Answer{To: r.Alarm.Awaiting, Given: r.AcknowledgedAt, Refused: refusal != nil}
-				m.Record.Note(step, lifecycle.Entry{Kind: lifecycle.ActionRun, Text: text})
+				m.Record.Alarm.Answer = lifecycle.Answer{To: r.Alarm.Awaiting, Given: r.AcknowledgedAt, Refused: refusal != nil, Tried: model.TimeOf(s.Now())}
+				if isNews {
+					m.Record.Note(step, lifecycle.Entry{Kind: lifecycle.ActionRun, Text: text})
+				}
 			})
 		}
 		return nil

@@ -144,6 +144,13 @@ func owesAcknowledgement(r *lifecycle.Record) bool {
 	return awaited && given && !answered
 }
 
+// wasRefused reports whether the device has refused the acknowledgement that it still awaits.
+func wasRefused(r *lifecycle.Record) bool {
+	answer := r.Alarm.Answer
+	current := answer.To == r.Alarm.Awaiting && answer.Given == r.AcknowledgedAt
+	return r.Alarm.Listed && answer.Refused && current
+}
+
 // observe marks an active alert as unknown, unless its device runs and its latest report had the alarm.
 func observe(m *lifecycle.Machine, s lifecycle.Step, state string, reported bool) {
 	switch {

@@ -18,4 +18,5 @@ type Answer struct {
 	To      uint8      `json:"to"`    // what it was Awaiting
 	Given   model.Time `json:"given"` // when the user acknowledged
 	Refused bool       `json:"refused,omitempty"`
+	Tried   model.Time `json:"tried,omitempty"`
 }
