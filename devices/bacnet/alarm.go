@@ -50,7 +50,7 @@ func transitionTo(state uint64) int {
 type alarmBook struct {
 	byObject map[wire.Object]*alarm
 	complete bool       // the device has been asked for all
-	ended    []override // that were overdue, and are yet to be reported as over
+	ended    []override // that had an alarm, and are yet to be reported as over
 
 	registered  time.Time // when the node was last added to the recipient lists
 	unsupported time.Time // when GetEventInformation last failed for good
@@ -120,7 +120,7 @@ func (d *device) reportAlarms(ctx context.Context, out outlet) error {
 	var complete bool
 	var ended int
 	d.locked(func() {
-		list = append(d.listAlarms(), d.overdueAlarms()...)
+		list = append(d.listAlarms(), d.overrideAlarms()...)
 		complete = d.alarms.complete
 		ended = len(d.alarms.ended)
 	})
@@ -142,7 +142,7 @@ func (d *device) listAlarms() []devices.Alarm {
 			// Until the list is complete, leaving an alarm out does not end it.
 			if active || a.awaiting(kind) != devices.AwaitingNone || !d.alarms.complete {
 				list = append(list, devices.Alarm{
-					Key: id.String() + " " + name, Child: d.childOf(id), Occurrence: t.occurrence(), Active: active, Awaiting: a.awaiting(kind),
+					Key: id.String() + " " + name, Child: childOf(id), Occurrence: t.occurrence(), Active: active, Awaiting: a.awaiting(kind),
 					Severity: severityOf(t.priority, t.state), Message: t.message(d.title(id, a.name), kind),
 				})
 			}
@@ -151,8 +151,9 @@ func (d *device) listAlarms() []devices.Alarm {
 	return list
 }
 
-func (d *device) childOf(id wire.Object) string {
-	if !d.shows(id) {
+// childOf names an object even if it has no context now, so that a rule which hides its path hides its alarms.
+func childOf(id wire.Object) string {
+	if objectTypes[id.Type()] == nil {
 		return ""
 	}
 	return id.String()

@@ -116,19 +116,28 @@ func alarmOfSummary(summary wire.List) (wire.Object, *alarm) {
 	}
 
 	a := &alarm{state: state}
+	a.takeStamps(acked, summary.Field(3).List)
 	for kind := range a.transitions {
-		priority, given := summary.Field(6).List.At(kind).Unsigned()
-		if !given {
-			priority = usualPriority
+		if priority, given := summary.Field(6).List.At(kind).Unsigned(); given {
+			a.transitions[kind].priority = priority
+		}
+	}
+	return id, a
+}
+
+// takeStamps applies the time of each kind's last transition, and which of them are acknowledged.
+func (a *alarm) takeStamps(acked uint64, stamps wire.List) {
+	for kind := range a.transitions {
+		t := &a.transitions[kind]
+		if stamp := string(wire.Encode(stamps.At(kind))); stamp != t.stamp || stamp == "" {
+			*t = transition{stamp: stamp, priority: usualPriority}
 		}
 
 		// Some devices start with nothing acknowledged, though nothing has happened.
-		stamp := summary.Field(3).List.At(kind)
-		happened := kind == transitionTo(state) || !isNever(stamp)
-		a.transitions[kind] = transition{stamp: string(wire.Encode(stamp)), unacked: happened && acked&(1<<kind) == 0, priority: priority}
+		happened := kind == transitionTo(a.state) || !isNever(stamps.At(kind))
+		t.unacked = happened && acked&(1<<kind) == 0
 	}
-	a.transitions[transitionTo(state)].state = state
-	return id, a
+	a.transitions[transitionTo(a.state)].state = a.state
 }
 
 // isNever reports whether a time stamp is that of a transition that has not happened: an unspecified
@@ -142,20 +151,25 @@ func isNever(stamp wire.Element) bool {
 	return !hasTime && !hasDateTime
 }
 
+var stateProperties = []wire.Property{wire.EventState, wire.AckedTransitions, wire.EventTimeStamps}
+
 // eventStates stands in for GetEventInformation: it asks the objects that may be in alarm for their state.
 func (d *device) eventStates(ctx context.Context, s *session) (found map[wire.Object]*alarm, complete bool, err error) {
 	found, complete = d.alarmCandidates()
 	var refs []client.Ref
 	for _, id := range slices.Sorted(maps.Keys(found)) {
-		refs = append(refs, client.Ref{Object: id, Property: wire.EventState})
+		refs = append(refs, client.Refs(id, stateProperties...)...)
 	}
 
-	results, err := s.values.All(ctx, refs)
-	for i, r := range results {
-		id := refs[i].Object
+	results, err := s.texts.All(ctx, refs)
+	for i := 0; i < len(results); i += len(stateProperties) {
+		id, r := refs[i].Object, results[i]
 		a := found[id]
 		if state, ok := r.Value.At(0).Unsigned(); ok {
 			a.enter(state)
+		}
+		if acked, ok := results[i+1].Value.At(0).Bits(); ok && len(results[i+2].Value) == len(a.transitions) {
+			a.takeStamps(acked, results[i+2].Value)
 		}
 
 		settled := a.state == stateNormal && !slices.ContainsFunc(a.transitions[:], func(t transition) bool { return t.unacked })

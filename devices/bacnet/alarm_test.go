@@ -64,7 +64,7 @@ func TestAlarmsAreReadAfterARestart(t *testing.T) {
 		s.has(r.alarms(), "Room 120: fault| error active=true awaiting=1 Frost: offnormal")
 
 		s.must(r.acknowledge(r.Alarms()[0]))
-		s.equal(d.Get(supply, simulated.AckedTransitions), "111")
+		s.equal(d.Get(supply, wire.AckedTransitions), "111")
 		pass(10 * time.Second)
 		s.equal(len(r.Alarms()), 21)
 
@@ -87,7 +87,10 @@ func TestAlarmsWithoutEventInformation(t *testing.T) {
 		d := airHandler(simulated.Options{Without: []byte{wire.GetEventInformation}})
 		r := s.monitor(d)
 		d.Transition(supply, simulated.AboveLimit, "")
-		s.equal(r.alarms(), "analog-input-1 warning active=true awaiting=0 Supply air: high-limit")
+		s.equal(r.alarms(), "analog-input-1 warning active=true awaiting=1 Supply air: high-limit")
+		s.must(r.acknowledge(r.Alarms()[0]))
+		s.equal(d.AcknowledgedBy(supply), "operator@hq")
+		pass(time.Second)
 		d.Transition(supply, simulated.Normal, "")
 		s.equal(r.alarms(), "")
 	})
@@ -178,4 +181,16 @@ func TestDoorEvents(t *testing.T) {
 			s.equal(r.alarms(), "")
 		})
 	}
+}
+
+func TestEventsOfAnObjectStayAtItsPath(t *testing.T) {
+	inSite(t, func(s *site) {
+		d := airHandler(simulated.Options{})
+		r := s.monitor(d, "alarms=register", "objects=binary-*")
+		d.Transition(supply, simulated.AboveLimit, "Left out")
+		d.Transition(d.Add(wire.BinaryInput.Instance(5), "Not listed yet"), simulated.Offnormal, "New")
+		s.has(r.alarms(), "analog-input-1 error active=true")
+		s.has(r.events("binary-input-5"), "New")
+		s.equal(r.events(), "")
+	})
 }

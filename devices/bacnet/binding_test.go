@@ -199,3 +199,16 @@ func TestSurvey(t *testing.T) {
 		s.has(survey("10.0.0.5", "bbmd=10.0.9.3"), "instance 1234 the BBMD at 10.0.9.3:47808: no answer")
 	})
 }
+
+func TestAnswersFromAnotherPort(t *testing.T) {
+	inSite(t, func(s *site) {
+		s.filter(func(p packet) bool {
+			moved := p.from == at("10.0.0.5")
+			if moved {
+				go s.send(packet{netip.MustParseAddrPort("10.0.0.5:50123"), p.to, p.data})
+			}
+			return moved
+		})
+		s.monitor(airHandler(simulated.Options{})).shows("analog-input-1:value 21.3")
+	})
+}

@@ -39,7 +39,8 @@ type listing struct {
 	leftOut []wire.Object
 
 	doorMembers []wire.Object
-	doorsUnread bool // so any binary output may be a lock
+	otherLocks  string // members that are objects of other devices; see lockName
+	doorsUnread bool   // so any binary output may be a lock
 }
 
 func (l *listing) ofType(t wire.Type) []wire.Object {
@@ -61,6 +62,10 @@ func (d *device) adopt(children []devices.StoredChild) {
 			d.objects[id] = &object{id: id, label: child.Label, layout: newLayout(child.Schema)}
 		}
 	}
+}
+
+func (d *device) addObject(id wire.Object) {
+	d.objects[id] = &object{id: id, label: id.String(), layout: d.driver.layoutOf(shape{of: id.Type()})}
 }
 
 // outdate has the list and all descriptions read again. The caller holds mu.
@@ -124,7 +129,7 @@ func (s *session) chunkSize() int {
 	if s.Multiple {
 		return 10 + s.APDU()/10
 	}
-	return 5
+	return 1
 }
 
 func (d *device) list(ctx context.Context, out outlet, s *session) error {
@@ -180,9 +185,14 @@ func (s *session) list(ctx context.Context) (*listing, error) {
 // arrange brings the objects in line with a listing. The caller holds mu.
 func (d *device) arrange(out outlet, l *listing) (err error) {
 	d.listing = l
+	if !l.doorsUnread || l.otherLocks != "" {
+		d.memory.Locks = l.otherLocks
+		d.driver.locks.Store(d, l.otherLocks)
+	}
+
 	for _, id := range l.ids {
 		if d.objects[id] == nil && d.shows(id) {
-			d.objects[id] = &object{id: id, label: id.String(), layout: d.driver.layoutOf(shape{of: id.Type()})}
+			d.addObject(id)
 		}
 	}
 

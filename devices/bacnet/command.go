@@ -25,6 +25,7 @@ type command struct {
 	until    time.Time
 
 	mustTakeEffect bool
+	replaced       string // what its slot held before
 }
 
 // WriteChild sets an object's value or text. Its caller gets no results, so it writes nothing that a
@@ -116,7 +117,7 @@ func (d *device) prepare(ctx context.Context, out outlet, c *command) (*session,
 		err = s.failure(s.Ping(ctx))
 	}
 	var before reading
-	if err == nil && c.mustTakeEffect && c.priority != 0 {
+	if err == nil && !c.releases() && c.priority != 0 {
 		before, err = d.reread(ctx, out, s, c.object)
 	}
 
@@ -125,11 +126,13 @@ func (d *device) prepare(ctx context.Context, out outlet, c *command) (*session,
 		return nil, model.Errorf(model.KindUnavailable, "nothing was written: %v", err)
 	case len(c.value.Data)+writeOverhead > s.APDU():
 		return nil, invalid.Input("", "the text is too long: the device takes %d bytes", s.APDU()-writeOverhead-1)
-	case c.isHidden(&before):
+	case c.mustTakeEffect && c.isHidden(&before):
 		return nil, &model.Error{
 			Kind: model.KindConflict, Detail: fmt.Sprintf("nothing was written: %s, and would hide priority %d", c.control(&before), c.priority),
 			Remedy: "release that priority, or call write to store the value below it",
 		}
+	case before.slots != nil:
+		c.replaced = before.slots[c.priority]
 	}
 	return s, nil
 }
@@ -200,6 +203,9 @@ func (c *command) note(after *reading) string {
 	note := fmt.Sprintf("written at priority %d", c.priority)
 	if !c.until.IsZero() {
 		note += " until " + c.until.UTC().Format(time.RFC3339)
+	}
+	if c.replaced != "" {
+		note += " in place of " + c.about.showSlot(c.replaced)
 	}
 	if doubt := c.doubt(after); doubt != "" {
 		note += ", but " + doubt

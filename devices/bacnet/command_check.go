@@ -24,7 +24,7 @@ func (d *device) commandFor(at []string, arguments []model.Argument, release boo
 		return nil, model.Errorf(model.KindUnavailable, "nothing was written: the object cannot be read: %s", o.status())
 	case o.about.role < settable:
 		return nil, model.Errorf(model.KindUnsupported, "the object is read-only")
-	case d.listing.isDoor(id) && !d.allowDoors:
+	case d.isDoor(id) && !d.allowDoors:
 		return nil, notAllowed("commands to doors and their locks", "allow_doors")
 	default:
 		c = &command{object: o, about: o.about, value: wire.Null()}

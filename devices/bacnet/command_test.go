@@ -193,3 +193,45 @@ func TestNoOverrideWithoutAStoredEnd(t *testing.T) {
 		r.shows("timed_overrides 0")
 	})
 }
+
+func TestLostOverrideRaisesAnAlarm(t *testing.T) {
+	inSite(t, func(s *site) {
+		d := airHandler(simulated.Options{})
+		r := s.monitor(d)
+		d.Command(valve, 8, wire.Real(5))
+		s.has(r.call("analog-output-1:write value=55 for=1h"), "in place of 5|")
+		pass(time.Minute)
+		s.equal(r.alarms(), "")
+
+		d.Restart()
+		d.Command(valve, 8, wire.Null())
+		pass(30 * time.Second)
+		s.has(r.alarms(), "the device no longer has it")
+
+		r.call("analog-output-1:write value=55 for=30s")
+		d.SetHook(onWrite(func(_ request, run execute) *wire.APDU { run(); return nil }))
+		r.call("analog-output-1:write value=66 for=40s")
+		d.SetHook(nil)
+		pass(time.Minute)
+		s.equal(r.alarms(), "")
+		s.equal(r.events("analog-output-1"), "Valve: the timed override has ended, and priority 8 was released")
+	})
+}
+
+func TestLockOfAnotherControllersDoor(t *testing.T) {
+	inSite(t, func(s *site) {
+		d, doors := airHandler(simulated.Options{}), simulated.NewDevice(7, "Doors", simulated.Options{})
+		doors.Add(door, "Entrance", simulated.Properties{wire.DoorMembers: {wire.ID(d.ID()).In(0), wire.ID(fan).In(1)}})
+		stop := s.serve("10.0.0.7", simulated.Server{Direct: doors})
+		other := s.start("address=10.0.0.7", "instance=7")
+		r := s.monitor(d)
+		for range 2 {
+			s.has(r.set(fan, model.Bool(true)), "commands to doors")
+			s.must(r.set(valve, model.Float64(1)))
+			stop()
+			other.stop()
+			other.resume()
+			pass(time.Second)
+		}
+	})
+}

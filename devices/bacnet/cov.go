@@ -51,6 +51,9 @@ type covState struct {
 // loseSubscriptions has all objects polled until they are subscribed again. The caller holds mu.
 func (d *device) loseSubscriptions() {
 	for _, o := range d.objects {
+		if o.cov.isLive() && !o.stale {
+			o.confirmed = d.heard // or it would be overdue before its first poll
+		}
 		if o.cov.misses <= maxMisses {
 			o.cov = subscription{misses: o.cov.misses}
 		}

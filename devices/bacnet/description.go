@@ -63,6 +63,27 @@ func lacks(err error) bool {
 	return refused && (unspecific || client.IsAny(err, wire.ErrUnknownProperty, wire.ErrUnknownObject, wire.ErrReadDenied, wire.ErrOptional))
 }
 
+// essentials give a number its meaning. Polls read them too, since they can change without a new database revision.
+var essentials = []wire.Property{wire.Units, wire.OutputUnits, wire.Scale}
+
+func isEssential(p wire.Property) bool { return slices.Contains(essentials, p) }
+
+// agrees reports whether an essential property is as it was described.
+func (d *description) agrees(property wire.Property, e wire.Element) bool {
+	if property == wire.Scale {
+		scale, _ := scaleOf(e)
+		return scale == d.scale
+	}
+	return unitOf(e) == d.unit
+}
+
+func unitOf(e wire.Element) string {
+	if code, given := e.Unsigned(); given {
+		return wire.UnitSymbols.Of(min(code, math.MaxUint16), "unit")
+	}
+	return ""
+}
+
 // changing returns the properties of a type that polls read, and how many of them are quick.
 func changing(of wire.Type) (all []wire.Property, quick int) {
 	t := objectTypes[of]
@@ -73,6 +94,7 @@ func changing(of wire.Type) (all []wire.Property, quick int) {
 	quick = len(all)
 
 	all = append(all, wire.Reliability, wire.OutOfService)
+	all = append(all, slices.DeleteFunc(slices.Clone(t.static), func(p wire.Property) bool { return !isEssential(p) })...)
 	if t.role >= settable {
 		all = append(all, wire.PriorityArray, wire.RelinquishDefault)
 	}
@@ -85,7 +107,7 @@ func changing(of wire.Type) (all []wire.Property, quick int) {
 // describing returns the properties that describe takes.
 func describing(of wire.Type) []wire.Property {
 	all, _ := changing(of)
-	return slices.Concat(all, []wire.Property{wire.ObjectName, wire.Description}, objectTypes[of].static)
+	return slices.Concat(all, []wire.Property{wire.ObjectName, wire.Description}, slices.DeleteFunc(slices.Clone(objectTypes[of].static), isEssential))
 }
 
 // describe fails if a value could not be shown correctly with what was read.
@@ -93,7 +115,7 @@ func describe(id wire.Object, p properties) (*description, error) {
 	if err := p[wire.ObjectName].Err; client.IsBusy(err) || err != nil && p[valueProperty(id.Type())].Err != nil {
 		return nil, err
 	}
-	for _, essential := range []wire.Property{wire.Units, wire.OutputUnits, wire.Scale} {
+	for _, essential := range essentials {
 		if err := p[essential].Err; err != nil && !lacks(err) {
 			return nil, fmt.Errorf("%s: %w", essential, err)
 		}
@@ -102,11 +124,7 @@ func describe(id wire.Object, p properties) (*description, error) {
 	d := &description{objectType: objectTypes[id.Type()], shape: shape{of: id.Type()}, name: p.text(wire.ObjectName), text: p.text(wire.Description)}
 	d.chooseReads(p)
 	d.nameStates(p)
-	for _, property := range []wire.Property{wire.Units, wire.OutputUnits} {
-		if code, given := p.first(property).Unsigned(); given {
-			d.unit = wire.UnitSymbols.Of(min(code, math.MaxUint16), "unit")
-		}
-	}
+	d.unit = cmp.Or(d.fixedUnit, unitOf(p.first(wire.Units)), unitOf(p.first(wire.OutputUnits)))
 
 	increment, given := numberOf(p.first(wire.COVIncrement))
 	if d.increment = increment; !given && slices.Contains(d.static, wire.COVIncrement) {

@@ -27,6 +27,7 @@ const (
 	jobAlarms
 	jobOverrides
 	jobTrends
+	jobAges
 	jobs
 )
 
@@ -45,15 +46,19 @@ type device struct {
 	// Each of these is held across requests or writes to the disk, and is taken before mu.
 	commanding, cataloguing, connecting, reporting, recording client.Lock
 
-	binding binding // guarded by connecting
+	binding     binding   // guarded by connecting
+	lastOverdue time.Time // of jobAges
 
-	mu        sync.Mutex // guards the rest, and is held while objects are published, so that their order holds
-	restored  bool
-	memory    memory
-	session   *session // nil while the device is not known to answer
-	nameplate nameplate
-	pulse     pulse
-	lastPoll  time.Time // when the last successful one began
+	mu           sync.Mutex // guards the rest, and is held while objects are published, so that their order holds
+	restored     bool
+	memory       memory
+	session      *session // nil while the device is not known to answer
+	nameplate    nameplate
+	pulse        pulse
+	lastPoll     time.Time     // when the last successful one began
+	interval     time.Duration // that of the last poll
+	heard        time.Time     // the last pulse or value
+	nextAgeCheck time.Time
 	catalog
 	alarms     alarmBook
 	overrides  overrideBook
@@ -126,7 +131,7 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	group, running := errgroup.WithContext(ctx)
 	for job, step := range [jobs]func(context.Context, outlet) time.Duration{
 		jobNotices: d.takeNotices, jobEvents: d.recordEvents, jobCatalog: d.maintainCatalog, jobSubscriptions: d.maintainSubscriptions,
-		jobAlarms: d.maintainAlarms, jobOverrides: d.endOverrides, jobTrends: d.fillGap,
+		jobAlarms: d.maintainAlarms, jobOverrides: d.endOverrides, jobTrends: d.fillGap, jobAges: d.markOverdue,
 	} {
 		group.Go(func() error {
 			return repeat(running, d.wakeups[job], func() time.Duration { return step(running, out) })
@@ -208,6 +213,7 @@ func (*device) Write(context.Context, int, model.Value, devices.Publisher) error
 // Close leaves the subscriptions to expire, because another device of the node may share them.
 func (d *device) Close() error {
 	d.driver.claims.Delete(d)
+	d.driver.locks.Delete(d)
 	d.binding.release()
 	return nil
 }

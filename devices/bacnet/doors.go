@@ -2,6 +2,7 @@ package bacnet
 
 import (
 	"context"
+	"fmt"
 	"hash/maphash"
 	"slices"
 	"strings"
@@ -96,6 +97,8 @@ func (s *session) findDoorMembers(ctx context.Context, l *listing) error {
 			}
 			if s.isOwn(owner) {
 				l.doorMembers = append(l.doorMembers, id)
+			} else if t := objectTypes[id.Type()]; t != nil && t.role >= settable {
+				l.otherLocks += lockName(owner.Instance(), id)
 			}
 			owner = s.Device
 		}
@@ -108,8 +111,17 @@ func (s *session) isOwn(device wire.Object) bool {
 	return device == s.Device || device.Instance() == wire.AnyInstance
 }
 
-// isDoor reports whether commanding an object may open a door.
-func (l *listing) isDoor(id wire.Object) bool {
-	mayBeLock := l.doorsUnread && id.Type() == wire.BinaryOutput
-	return id.Type() == wire.AccessDoor || mayBeLock || slices.Contains(l.doorMembers, id)
+func lockName(device uint32, id wire.Object) string { return fmt.Sprintf("(%d %d)", device, id) }
+
+// isDoor reports whether commanding an object may open a door of any of the node's devices. The caller holds mu.
+func (d *device) isDoor(id wire.Object) bool {
+	name := lockName(d.instance, id)
+	for _, locks := range d.driver.locks.Range {
+		if strings.Contains(locks.(string), name) {
+			return true
+		}
+	}
+
+	mayBeLock := d.listing.doorsUnread && id.Type() == wire.BinaryOutput
+	return id.Type() == wire.AccessDoor || mayBeLock || slices.Contains(d.listing.doorMembers, id)
 }

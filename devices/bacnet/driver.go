@@ -21,6 +21,7 @@ type Driver struct {
 	pool    client.Pool
 	layouts sync.Map // *layout by shape
 	claims  sync.Map // claim by *device
+	locks   sync.Map // memory.Locks by *device
 }
 
 // claim says that a device of this node is configured for an instance at an address.

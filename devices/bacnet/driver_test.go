@@ -65,6 +65,7 @@ func TestObjects(t *testing.T) {
 		d.Add(wire.IntegerValue.Instance(1), "Offset", simulated.Value(wire.Signed(-129)))
 		d.Add(wire.CharacterstringValue.Instance(1), "Note", simulated.Value(wire.Text("<b>")))
 		d.Add(door, "Entrance")
+		d.Add(wire.LightingOutput.Instance(1), "Hall", simulated.Commandable(wire.Real(40)))
 		d.Add(wire.Type(130).Instance(1), "Vendor's own")
 
 		r := s.monitor(d)
@@ -76,6 +77,7 @@ func TestObjects(t *testing.T) {
 			"characterstring-value-1:value <b>", "access-door-1:text lock", "access-door-1:door closed")
 		s.equal(r.At("analog-input-1").Label(), "Supply air")
 		s.equal(r.At("analog-input-1").Schema().Variables[0].Unit, "°C")
+		s.has(r.call("lighting-output-1:write value=80"), "80|8|")
 		s.has(r.call(":problems"), "is not usable type-130-1")
 		s.equal(r.call(":read object=type-130-1 property=77"), "Vendor's own")
 		s.has(r.call(":read object=analog-input-1 property=high-limit"), "unknown-property")
@@ -148,5 +150,23 @@ func TestReprogrammedDevice(t *testing.T) {
 		s.equal(r.At("analog-input-2").Label(), "Outside air")
 		pass(3 * time.Minute)
 		s.equal(r.Children(), "[analog-input-1 analog-input-101]")
+	})
+}
+
+func TestUnitChangesWithoutARevision(t *testing.T) {
+	inSite(t, func(s *site) {
+		d := airHandler(simulated.Options{})
+		r := s.monitor(d, "cov=false")
+		d.Set(supply, wire.Units, wire.Enum(64))
+		d.Set(supply, wire.PresentValue, wire.Real(72))
+		d.SetHook(func(_ request, run execute) *wire.APDU {
+			time.Sleep(time.Second)
+			return run()
+		})
+		pass(11500 * time.Millisecond)
+		r.shows("analog-input-1:value 72 bad/not-configured")
+		pass(5 * time.Second)
+		r.shows("analog-input-1:value 72")
+		s.equal(r.At("analog-input-1").Schema().Variables[0].Unit, "°F")
 	})
 }

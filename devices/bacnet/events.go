@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"banyan/devices"
+	"banyan/devices/bacnet/internal/client"
 	"banyan/internal/bacnet/wire"
 	"banyan/model"
 )
@@ -54,6 +55,14 @@ type entry struct {
 
 // note queues an event, whose fields are in the order of its type. The caller holds mu.
 func (d *device) note(about wire.Object, t *model.EventType, severity model.Severity, message string, fields ...model.Value) {
+	// On the device's own context, the event would escape the rules for the object's path.
+	if childOf(about) != "" && d.objects[about] == nil {
+		if !d.shows(about) || len(d.objects) >= client.MaxArray {
+			return
+		}
+		d.addObject(about)
+		d.listDue = time.Time{}
+	}
 	if len(d.journal.pending) >= maxUnrecorded {
 		d.journal.dropped++
 		return

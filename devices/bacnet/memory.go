@@ -23,6 +23,7 @@ type memory struct {
 	Place     place  `json:"place,omitzero"`
 	Identity  string `json:"identity,omitempty"`
 	Recipient place  `json:"recipient,omitzero"` // what the node has added to the device's recipient lists
+	Locks     string `json:"locks,omitempty"`    // listing.otherLocks, which protects them while this device is away
 
 	Clock clock `json:"clock,omitzero"`
 	Gap   gap   `json:"gap,omitzero"`
@@ -63,6 +64,7 @@ func (d *device) restore(ctx context.Context, out outlet) error {
 		d.memory = memory{Instance: d.instance}
 	}
 	d.journal.saved = d.memory
+	d.driver.locks.Store(d, d.memory.Locks)
 	if target := fmt.Sprintf("%s %d %x %t", d.address, d.station.Network, d.station.MAC, d.follow); target != d.memory.Target {
 		d.memory.Target = target
 		d.memory.Place = place{}

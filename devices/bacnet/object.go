@@ -39,6 +39,8 @@ type object struct {
 
 	reading
 	verified  time.Time // when all its properties were last read
+	confirmed time.Time // when its value was last read or notified
+	stale     bool      // that is too long ago
 	firstRead time.Time // in this session
 	cov       subscription
 	shown     shown
@@ -50,8 +52,10 @@ type reading struct {
 	value model.Value
 	health
 	valueProblem, healthProblem problem
+	redefined                   bool // its unit or scale is no longer that of its description
 
 	slots    *slots // nil if the priority array could not be read
+	slotsSeq uint64
 	fallback model.Value
 	week     string // encoded
 	door     [len(doorNames)]string
@@ -73,7 +77,12 @@ func (o *object) isPending() bool { return o.about == nil && o.valueProblem == p
 
 func (o *object) isReadable() bool { return o.about != nil && o.missing.IsZero() }
 
-func (o *object) problem() problem { return cmp.Or(o.valueProblem, o.healthProblem) }
+func (o *object) problem() problem {
+	if o.redefined {
+		return problem{model.Quality{Level: model.Bad, Reason: model.ReasonNotSet}, "its unit or scale has changed"}
+	}
+	return cmp.Or(o.valueProblem, o.healthProblem)
+}
 
 func (o *object) quality() model.Quality {
 	if o.about == nil {
@@ -108,6 +117,8 @@ func (o *object) take(list []wire.Property, results []client.Result) {
 			if unhealthy != nil || len(list) >= len(o.about.reads) {
 				o.healthProblem = problemOf(unhealthy)
 			}
+		case wire.Units, wire.OutputUnits, wire.Scale:
+			o.redefined = o.redefined || r.Err == nil && !o.about.agrees(property, e)
 		case wire.PriorityArray:
 			o.takeSlots(r)
 		case wire.RelinquishDefault:
@@ -136,7 +147,7 @@ func isDetail(property wire.Property) bool {
 	case wire.PriorityArray, wire.RelinquishDefault, wire.WeeklySchedule, wire.DoorStatus, wire.LockStatus:
 		return true
 	}
-	return false
+	return isEssential(property)
 }
 
 // nameOf names an enumerated value, and returns "" for anything else.
@@ -155,6 +166,7 @@ func (o *object) takeValue(r *client.Result) {
 	}
 
 	o.Seq = r.Seq
+	o.confirmed, o.stale = r.Time, false
 	if !value.IsNone() {
 		o.value, o.Time = value, r.Time
 	}
@@ -195,6 +207,10 @@ func (o *object) takeHealth(property wire.Property, r *client.Result) error {
 }
 
 func (o *object) takeSlots(r *client.Result) {
+	if r.Seq < o.slotsSeq {
+		return // a write has read it since
+	}
+	o.slotsSeq = r.Seq
 	if r.Err != nil || len(r.Value) != lowestPriority {
 		o.slots = nil
 		return

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"banyan/devices"
-	"banyan/devices/bacnet/internal/client"
 	"banyan/internal/bacnet/wire"
 	"banyan/model"
 )
@@ -31,6 +30,8 @@ type override struct {
 	Until    time.Time   `json:"until"`
 	// Value is set once the array has shown the value as written. Any other there is then not the node's.
 	Value string `json:"value,omitempty"`
+	// Lost is set while the slot is empty before its time, as after a restart of the device.
+	Lost bool `json:"lost,omitempty"`
 }
 
 func (o override) sharesSlot(other override) bool {
@@ -40,6 +41,8 @@ func (o override) sharesSlot(other override) bool {
 func (o override) is(other override) bool { return o.sharesSlot(other) && o.Until.Equal(other.Until) }
 
 func (o override) isOverdue() bool { return time.Since(o.Until) >= overdueAfter }
+
+func (o override) isAlarming() bool { return o.Lost || o.isOverdue() }
 
 func (o override) owns(slot string) bool { return slot != "" && (o.Value == "" || o.Value == slot) }
 
@@ -89,7 +92,7 @@ func (d *device) editOverrides(ctx context.Context, out outlet, remove func(over
 
 	d.locked(func() {
 		for _, old := range b.list {
-			if old.isOverdue() && !slices.Contains(list, old) {
+			if old.isAlarming() && !slices.Contains(list, old) {
 				d.alarms.ended = append(d.alarms.ended, old)
 			}
 		}
@@ -103,6 +106,8 @@ func (d *device) editOverrides(ctx context.Context, out outlet, remove func(over
 }
 
 func none(override) bool { return false }
+
+func every(override) bool { return true }
 
 // promise stores an end time before its value is written, so that no crash leaves that in the device for good.
 func (d *device) promise(ctx context.Context, out outlet, timed override) error {
@@ -151,127 +156,4 @@ func (d *device) settle(ctx context.Context, out outlet, s *session, o *object, 
 		return model.Errorf(model.KindUnknownFate, "it was written, but after a restart the earlier end time may apply: %v", err)
 	}
 	return nil
-}
-
-// endOverrides releases those that are due.
-func (d *device) endOverrides(ctx context.Context, out outlet) time.Duration {
-	if d.restore(ctx, out) != nil { // the poll reports it
-		return overrideRetry
-	}
-	var book overrideBook
-	d.locked(func() { book = d.overrides })
-	if len(book.list) == 0 && !book.unsaved {
-		d.warn(topicOverrides, nil)
-		return idle
-	}
-
-	if book.unsaved && d.commanding.Take(ctx) == nil {
-		d.warn(topicOverrides, d.editOverrides(ctx, out, none))
-		d.commanding.Free()
-	}
-
-	due, next := book.list, time.Now().Add(idle)
-	if at := slices.IndexFunc(due, func(o override) bool { return o.Until.After(time.Now()) }); at >= 0 {
-		due, next = due[:at], due[at].Until
-	}
-	if len(due) > 0 {
-		d.warn(topicOverrides, d.releaseAll(ctx, out, due))
-		_ = d.reportAlarms(ctx, out) // it sets the warning
-	}
-	return min(time.Until(next), overrideRetry)
-}
-
-const topicOverrides = "ending overrides"
-
-func (d *device) releaseAll(ctx context.Context, out outlet, due []override) (failure error) {
-	s, err := d.connect(ctx, out)
-	if err != nil {
-		return err
-	}
-
-	for _, timed := range due {
-		if err := s.Ping(ctx); err != nil {
-			return err
-		}
-		if err := d.release(ctx, out, s, timed); err != nil {
-			failure = err
-		}
-	}
-	return failure
-}
-
-// release needs no description, so it also works for an object that is no longer shown.
-func (d *device) release(ctx context.Context, out outlet, s *session, timed override) error {
-	if err := d.commanding.Take(ctx); err != nil {
-		return err
-	}
-	defer d.commanding.Free()
-	if !slices.Contains(d.overrides.list, timed) {
-		return nil // replaced meanwhile
-	}
-
-	outcome, err := s.relinquish(ctx, timed)
-	if err != nil {
-		return err
-	}
-
-	err = d.editOverrides(ctx, out, func(other override) bool { return other == timed })
-	var o *object
-	d.locked(func() {
-		message := fmt.Sprintf("%s: the timed override has ended, and priority %d %s", d.title(timed.Object, ""), timed.Priority, outcome)
-		d.note(timed.Object, &eventOverrideEnded, model.SeverityInfo, message, model.Int64(int64(timed.Priority)))
-		if shown := d.objects[timed.Object]; shown != nil && shown.isReadable() {
-			o = shown
-		}
-	})
-	if o != nil {
-		_, _ = d.reread(ctx, out, s, o) // or the next poll does
-	}
-	return err
-}
-
-// relinquish empties an override's slot unless that has another's value, and says which it was.
-func (s *session) relinquish(ctx context.Context, timed override) (outcome string, err error) {
-	bare := description{objectType: objectTypes[timed.Object.Type()], scale: 1}
-	slot := func() string { // empty if it cannot be read
-		value := s.Get(ctx, client.Ref{Object: timed.Object, Property: wire.PriorityArray}.At(uint32(timed.Priority))).Value
-		switch len(value) {
-		case 1:
-			return bare.slotText(value[0])
-		case lowestPriority: // the device ignores the index
-			return bare.slotText(value[timed.Priority-1])
-		}
-		return ""
-	}
-
-	before := slot()
-	if before != "" && !timed.owns(before) {
-		return "was left, because another value has been written there since", nil
-	}
-	if err := s.write(ctx, timed.Object, wire.Null(), timed.Priority); err != nil {
-		return "", err
-	}
-	if before != "" && slot() == before {
-		return "", errNotReleased()
-	}
-	return "was released", nil
-}
-
-// overdueAlarms is called with mu held.
-func (d *device) overdueAlarms() []devices.Alarm {
-	var list []devices.Alarm
-	overdue := slices.DeleteFunc(slices.Clone(d.overrides.list), func(o override) bool { return !o.isOverdue() })
-	all := slices.Concat(overdue, d.alarms.ended)
-	for i, timed := range all {
-		if slices.ContainsFunc(all[:i], timed.sharesSlot) {
-			continue
-		}
-		list = append(list, devices.Alarm{
-			Key: fmt.Sprintf("%s override %d", timed.Object, timed.Priority), Child: d.childOf(timed.Object),
-			Active: i < len(overdue), Severity: model.SeverityError,
-			Message: fmt.Sprintf("%s: the override at priority %d was to end at %s, and cannot be released",
-				d.title(timed.Object, ""), timed.Priority, timed.Until.UTC().Format(time.RFC3339)),
-		})
-	}
-	return list
 }

@@ -34,6 +34,17 @@ func (d *device) undescribed() []*object {
 	return append(pending, others...)
 }
 
+// announce gives the pending objects contexts, so that users see what is still to come. The caller holds mu.
+func (d *device) announce(out outlet) {
+	pending := slices.DeleteFunc(slices.Clone(d.order), func(o *object) bool { return !o.isPending() || o.label != o.id.String() })
+	for _, o := range pending {
+		_, _ = out.sink(o) // describing reports an error
+	}
+	for _, o := range pending {
+		_ = d.show(out, o)
+	}
+}
+
 // describeAll describes objects, gives them contexts, and publishes their values.
 func (d *device) describeAll(ctx context.Context, out outlet, s *session, objects []*object) error {
 	reads := make([]objectRead, len(objects))
@@ -74,7 +85,8 @@ func (d *device) place(out outlet, r objectRead) error {
 	if _, err := out.Child(o.id.String(), label, layout.schema); err != nil {
 		return err
 	}
-	if o.about == nil || o.about.shape != about.shape || !slices.Equal(o.about.reads, about.reads) {
+	continues := o.about != nil && o.about.shape == about.shape && slices.Equal(o.about.reads, about.reads)
+	if !continues || o.redefined {
 		o.reading = reading{}
 	}
 	o.about, o.label, o.layout = about, label, layout

@@ -30,6 +30,7 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 		d.timeout.Store(int64(max(time.Until(deadline), time.Millisecond)))
 	}
 	interval := pace.Interval()
+	d.locked(func() { d.interval = interval })
 	pace.Pause()
 
 	out := outlet{publish, outletPoll}
@@ -56,6 +57,7 @@ func (d *device) poll(ctx context.Context, out outlet, s *session, interval time
 	d.locked(func() {
 		all = d.notePulse(now) || !pace.Routine() || !s.polled
 		first = d.listing == nil
+		d.heard = time.Now()
 	})
 
 	if first {
@@ -69,6 +71,9 @@ func (d *device) poll(ctx context.Context, out outlet, s *session, interval time
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if first && !s.Multiple { // describing can take many minutes
+		d.announce(out)
+	}
 	s.polled = true
 	d.lastPoll = began
 	d.report(out, s)
@@ -94,7 +99,6 @@ func (d *device) due(s *session, all bool, interval time.Duration) []objectRead 
 	share := 1 + len(d.order)/max(int(verifyEvery/max(interval, time.Millisecond)), 1)
 
 	reads := make([]objectRead, 0, len(d.order))
-	now := time.Now()
 	for _, o := range oldestFirst {
 		if all {
 			o.shown = shown{}
@@ -106,12 +110,14 @@ func (d *device) due(s *session, all bool, interval time.Duration) []objectRead 
 			continue
 		}
 
-		verify := share > 0 || now.Sub(o.verified)+interval > verifyEvery
-		share--
+		verify := share > 0 || o.verified.IsZero() // not by age, which would add load where polls are late
+		if !o.verified.IsZero() {
+			share--
+		}
 		switch {
 		case all || verify:
 			reads = append(reads, objectRead{object: o, list: o.about.reads})
-		case o.cov.isLive() && len(o.about.extra) == 0:
+		case o.cov.isLive() && !o.stale && len(o.about.extra) == 0:
 		case s.Multiple:
 			reads = append(reads, objectRead{object: o, list: o.about.reads})
 		default:
@@ -182,7 +188,12 @@ func (d *device) applyAll(out outlet, reads []objectRead) (err error) {
 func (d *device) apply(r objectRead) {
 	o, before := r.object, r.object.reading
 	o.take(r.list, r.results)
+	d.noteFresh(o)
 	d.noteAccess(o, &before)
+	if o.redefined && !before.redefined {
+		o.describeDue, d.rested = time.Time{}, time.Time{}
+		d.wake(jobCatalog)
+	}
 
 	mayHaveOtherPriority := o.about.commandable && !o.value.Equal(before.value)
 	switch {

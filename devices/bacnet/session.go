@@ -119,7 +119,7 @@ func (d *device) begin(s *session) {
 	d.loseSubscriptions()
 	d.alarms.registered = time.Time{}
 	for _, o := range d.objects {
-		o.Seq = 0 // the socket may be another
+		o.Seq, o.slotsSeq = 0, 0 // the socket may be another
 		o.firstRead = time.Time{}
 	}
 	d.wake(jobEvents, jobOverrides)

@@ -40,6 +40,7 @@ func (out outlet) sink(o *object) (devices.Publisher, error) {
 // published again when it differs, so the zero value has all of them published.
 type shown struct {
 	about *description
+	stale bool
 	state shownState
 	array shownArray
 }
@@ -63,6 +64,7 @@ type shownArray struct {
 type batch struct {
 	layout  *layout
 	now     model.Time
+	atBest  model.Quality
 	updates []devices.Update
 }
 
@@ -72,7 +74,7 @@ func (b *batch) add(variable int, v model.Value, q model.Quality) {
 		q = qualityUnsupported
 	}
 	if at := b.layout.index[variable]; at >= 0 {
-		b.updates = append(b.updates, devices.Update{Variable: at, Value: v, Quality: q, Source: b.now})
+		b.updates = append(b.updates, devices.Update{Variable: at, Value: v, Quality: q.Worse(b.atBest), Source: b.now})
 	}
 }
 
@@ -84,6 +86,9 @@ func (d *device) show(out outlet, o *object) error {
 	}
 
 	b := batch{layout: o.layout, now: model.TimeOf(time.Now()), updates: d.updates[:0]}
+	if o.stale {
+		b.atBest = model.QualityStale
+	}
 	if o.isReadable() {
 		d.addValue(&b, o)
 		d.addChanges(&b, o)
@@ -126,12 +131,12 @@ func (d *device) addValue(b *batch, o *object) {
 
 func (d *device) addChanges(b *batch, o *object) {
 	before := o.shown
-	o.shown = shown{about: o.about, state: shownState{o.health, o.problem(), o.cov.isLive(), d.isOverridden(o), o.week, o.door}}
+	o.shown = shown{about: o.about, stale: o.stale, state: shownState{o.health, o.problem(), o.cov.isLive(), d.isOverridden(o), o.week, o.door}}
 	if o.about.commandable {
 		o.shown.array = shownArray{o.slots, o.fallback.String(), d.overrides.version}
 	}
 
-	all := before.about != o.about
+	all := before.about != o.about || before.stale != o.stale
 	if all {
 		b.add(objectDescription, model.String(o.about.text), model.QualityGood)
 		b.add(objectStates, o.about.statesTable(), model.QualityGood)

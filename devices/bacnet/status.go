@@ -158,7 +158,7 @@ func (d *device) forgetOverrides(ctx context.Context, out outlet) ([]model.Argum
 		count = len(d.overrides.list)
 		d.overrides.unsaved = d.overrides.unsaved || unreadable
 	})
-	if err := d.editOverrides(ctx, out, func(override) bool { return true }); err != nil {
+	if err := d.editOverrides(ctx, out, every); err != nil {
 		return nil, err
 	}
 	return []model.Argument{{Name: "forgotten", Value: model.Int64(int64(count))}}, d.reportAlarms(ctx, out)

@@ -25,6 +25,8 @@ type objectType struct {
 	extra  []wire.Property // read at every poll, with or without a subscription
 	states wire.Names      // if the standard defines them
 	noCOV  bool
+
+	fixedUnit string
 }
 
 var (
@@ -55,6 +57,9 @@ var objectTypes = map[wire.Type]*objectType{
 	wire.IntegerValue:         {value: model.TypeInt64, role: settable, tag: wire.TagSigned, static: ofAnalog},
 	wire.PositiveIntegerValue: {value: model.TypeInt64, role: settable, tag: wire.TagUnsigned, static: ofAnalog},
 	wire.CharacterstringValue: {value: model.TypeString, role: settable, tag: wire.TagText},
+
+	wire.LightingOutput:       {value: model.TypeFloat64, role: output, tag: wire.TagReal, static: []wire.Property{wire.COVIncrement}, fixedUnit: "%"},
+	wire.BinaryLightingOutput: {value: model.TypeBool, role: output, tag: wire.TagEnum},
 
 	wire.LifeSafetyPoint: {value: model.TypeInt64, role: input, states: wire.LifeSafetyStates},
 	wire.LifeSafetyZone:  {value: model.TypeInt64, role: input, states: wire.LifeSafetyStates},

@@ -40,10 +40,10 @@ var never = wire.Group(2, wire.Primitive(wire.TagDate, 255, 255, 255, 255), wire
 // ReportsTo gives an object its notification class. Without it, that is notification-class-1.
 func ReportsTo(class wire.Object) Properties {
 	return Properties{
-		notificationClass: {wire.Unsigned(uint64(class.Instance()))},
-		NotifyType:        {wire.Enum(notifyAlarm)},
-		AckedTransitions:  {wire.Bits(transitions, allTransitions)},
-		EventTimeStamps:   {never, never, never},
+		notificationClass:     {wire.Unsigned(uint64(class.Instance()))},
+		NotifyType:            {wire.Enum(notifyAlarm)},
+		wire.AckedTransitions: {wire.Bits(transitions, allTransitions)},
+		wire.EventTimeStamps:  {never, never, never},
 	}
 }
 
@@ -105,8 +105,8 @@ func (d *Device) transition(o *object, state uint64, message string) {
 	needsAck := d.classOf(o).bits(AckRequired)&(1<<kind) != 0
 
 	o.set(wire.EventState, wire.Enum(state))
-	o.setAt(EventTimeStamps, kind, stamp)
-	o.setBit(AckedTransitions, transitions, 1<<kind, !needsAck)
+	o.setAt(wire.EventTimeStamps, kind, stamp)
+	o.setBit(wire.AckedTransitions, transitions, 1<<kind, !needsAck)
 	o.announced[kind] = state
 	if state != Normal {
 		o.acknowledgedBy = ""
@@ -171,9 +171,9 @@ func (d *Device) serveAcknowledge(r Request) *wire.APDU {
 	switch {
 	case o == nil:
 		return r.Refuse(wire.ErrUnknownObject)
-	case !o.has(EventTimeStamps):
+	case !o.has(wire.EventTimeStamps):
 		return r.Refuse(errNoAlarm)
-	case !equal(r.Args.Field(3).List, wire.List{o.properties[EventTimeStamps].At(kind)}):
+	case !equal(r.Args.Field(3).List, wire.List{o.properties[wire.EventTimeStamps].At(kind)}):
 		return r.Refuse(wire.ErrTimeStamp)
 	case state != o.announced[kind] && state != Offnormal: // which stands for any such state
 		return r.Refuse(errEventState)
@@ -185,7 +185,7 @@ func (d *Device) serveAcknowledge(r Request) *wire.APDU {
 }
 
 func (d *Device) acknowledge(o *object, kind int, source string) {
-	o.setBit(AckedTransitions, transitions, 1<<kind, true)
+	o.setBit(wire.AckedTransitions, transitions, 1<<kind, true)
 	o.acknowledgedBy = source
 
 	state := o.announced[kind]
@@ -206,14 +206,14 @@ func (d *Device) serveEventInformation(r Request) *wire.APDU {
 	var page wire.List
 	space := d.answerSize(r) - overhead
 	for _, o := range d.order[last+1:] {
-		settled := number(o.first(wire.EventState)) == Normal && o.bits(AckedTransitions) == allTransitions
-		if settled || !o.has(AckedTransitions) {
+		settled := number(o.first(wire.EventState)) == Normal && o.bits(wire.AckedTransitions) == allTransitions
+		if settled || !o.has(wire.AckedTransitions) {
 			continue
 		}
 
 		summary := wire.List{
-			wire.ID(o.id).In(0), o.first(wire.EventState).In(1), o.first(AckedTransitions).In(2),
-			wire.Group(3, o.properties[EventTimeStamps]...), o.first(NotifyType).In(4),
+			wire.ID(o.id).In(0), o.first(wire.EventState).In(1), o.first(wire.AckedTransitions).In(2),
+			wire.Group(3, o.properties[wire.EventTimeStamps]...), o.first(NotifyType).In(4),
 			wire.Bits(transitions, allTransitions).In(5), wire.Group(6, d.classOf(o).properties[Priority]...),
 		}
 		if space -= len(wire.Encode(summary...)); space < 0 && len(page) > 0 {

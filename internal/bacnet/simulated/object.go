@@ -9,15 +9,13 @@ import (
 
 // Properties that package wire does not name.
 const (
-	AckedTransitions wire.Property = 0
-	AckRequired      wire.Property = 1
-	HighLimit        wire.Property = 45
-	LowLimit         wire.Property = 59
-	MaxPresentValue  wire.Property = 65
-	MinPresentValue  wire.Property = 69
-	NotifyType       wire.Property = 72
-	Priority         wire.Property = 86
-	EventTimeStamps  wire.Property = 130
+	AckRequired     wire.Property = 1
+	HighLimit       wire.Property = 45
+	LowLimit        wire.Property = 59
+	MaxPresentValue wire.Property = 65
+	MinPresentValue wire.Property = 69
+	NotifyType      wire.Property = 72
+	Priority        wire.Property = 86
 
 	notificationClass wire.Property = 17
 	objectType        wire.Property = 79

@@ -8,7 +8,7 @@ import (
 )
 
 var arrays = []wire.Property{
-	wire.ObjectList, wire.PriorityArray, wire.StateText, wire.WeeklySchedule, wire.DoorMembers, EventTimeStamps, Priority,
+	wire.ObjectList, wire.PriorityArray, wire.StateText, wire.WeeklySchedule, wire.DoorMembers, wire.EventTimeStamps, Priority,
 }
 
 // valueTypes can be written although they are in service and have no priority array.

@@ -14,13 +14,8 @@ import (
 	"banyan/internal/bacnet/wire"
 )
 
-// Network layer messages (clause 6.4).
-const (
-	whatIsNetworkNumber = 0x12
-	networkNumberIs     = 0x13
-
-	reasonNoRoute = 1
-)
+// reasonNoRoute is that of a Reject-Message-To-Network for an unknown network (clause 6.4.4).
+const reasonNoRoute = 1
 
 // notBBMD has the result codes for functions that only a BBMD performs (Annex J.2.1).
 var notBBMD = map[byte]byte{wire.LinkRegister: 0x30, wire.LinkDistribute: 0x60}
@@ -90,9 +85,9 @@ func (p *port) route(frame wire.Frame, from netip.AddrPort, links []*link) {
 		p.send(from, wire.Frame{Function: wire.LinkUnicast, Network: true, Payload: reject})
 
 	case frame.Network:
-		if isRouter && frame.Payload[0] == whatIsNetworkNumber {
+		if isRouter && frame.Payload[0] == wire.WhatIsNetworkNumber {
 			const configured = 1
-			number := binary.BigEndian.AppendUint16([]byte{networkNumberIs}, p.Network)
+			number := binary.BigEndian.AppendUint16([]byte{wire.NetworkNumberIs}, p.Network)
 			p.broadcast(from, wire.Frame{Network: true, Payload: append(number, configured)})
 		}
 

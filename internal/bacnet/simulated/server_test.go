@@ -186,7 +186,7 @@ func TestAlarmIsListedUntilAcknowledged(t *testing.T) {
 		c.ask(wire.GetEventInformation).expect("}}, [1]01")
 		c.ask(wire.GetEventInformation, wire.ID(valve).In(0)).expect("[0]{[0]00c00001")
 
-		stamps := d.Get(valve, EventTimeStamps)
+		stamps := d.Get(valve, wire.EventTimeStamps)
 		for kind, want := range map[int]string{toNormal: "invalid-time-stamp", toOffnormal: "ok"} {
 			c.ask(wire.AcknowledgeAlarm, wire.Unsigned(1).In(0), wire.ID(valve).In(1), wire.Enum(AboveLimit).In(2),
 				wire.Group(3, stamps[kind]), wire.Text("admin").In(4), wire.Group(5, never)).expect(want)

@@ -79,10 +79,13 @@ const (
 	IntegerValue         Type = 45
 	LargeAnalogValue     Type = 46
 	PositiveIntegerValue Type = 48
+	LightingOutput       Type = 54
+	BinaryLightingOutput Type = 55
 )
 
 // Properties.
 const (
+	AckedTransitions          Property = 0
 	ActiveText                Property = 4
 	COVIncrement              Property = 22
 	Description               Property = 28
@@ -112,6 +115,7 @@ const (
 	Units                     Property = 117
 	VendorName                Property = 121
 	WeeklySchedule            Property = 123
+	EventTimeStamps           Property = 130
 	LogBuffer                 Property = 131
 	LogDeviceObjectProperty   Property = 132
 	LogInterval               Property = 134

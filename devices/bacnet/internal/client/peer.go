@@ -46,6 +46,18 @@ func (s *Socket) deliver(from Address, a answer) {
 	defer s.mu.Unlock()
 	if p := s.peers[from]; p != nil {
 		p.offer(a)
+		return
+	}
+
+	// Some devices answer from another port. That is unambiguous while only one at their address is asked.
+	var asked []*peer
+	for at, p := range s.peers {
+		if p.users > 0 && at.IP.Addr() == from.IP.Addr() && at.Station == from.Station {
+			asked = append(asked, p)
+		}
+	}
+	if len(asked) == 1 {
+		asked[0].offer(a)
 	}
 }
 

@@ -25,7 +25,7 @@ const (
 var propertySizes = map[wire.Property]int{
 	wire.OutOfService: 5, wire.Reliability: 6, wire.StatusFlags: 7, wire.PriorityArray: 36, wire.TimeOfDeviceRestart: 16,
 	wire.ObjectName: 40, wire.Description: 60, wire.ActiveText: 20, wire.InactiveText: 20, wire.StateText: 100, wire.WeeklySchedule: 200,
-	wire.VendorName: 40, wire.ModelName: 30, wire.FirmwareRevision: 20, wire.SerialNumber: 20,
+	wire.Units: 6, wire.EventTimeStamps: 40, wire.VendorName: 40, wire.ModelName: 30, wire.FirmwareRevision: 20, wire.SerialNumber: 20,
 }
 
 // arrays are the properties that can be read by index if they do not fit into an answer.
@@ -47,7 +47,7 @@ func (r *Reader) Reset() { r.budget.Store(0) }
 // All returns a result for each property; those of an object must be adjacent. It fails only if ctx
 // ends or the device is gone. If the first property of an object gets no answer, the others are not tried.
 func (r *Reader) All(ctx context.Context, refs []Ref) ([]Result, error) {
-	b := batch{Reader: r, refs: refs, results: make([]Result, len(refs))}
+	b := batch{Reader: r, Conn: *r.Conn, refs: refs, results: make([]Result, len(refs))}
 	for from := 0; from < len(refs); {
 		to := b.fit(from)
 		if _, err := b.get(ctx, from, to); err != nil {
@@ -61,6 +61,7 @@ func (r *Reader) All(ctx context.Context, refs []Ref) ([]Result, error) {
 // batch is one call of All.
 type batch struct {
 	*Reader
+	Conn    Conn // hasty once a request has got no answer
 	refs    []Ref
 	results []Result
 	mute    *Result // of the first property of the last object that has not answered
@@ -114,11 +115,15 @@ func (b *batch) get(ctx context.Context, from, to int) (culprit bool, err error)
 		return false, err
 	}
 
+	silent := errors.Is(failure, ErrSilent)
+	mayBeLost := silent && b.Conn.hasty && b.refs[from].Object == b.refs[to-1].Object
+	b.Conn.hasty = b.Conn.hasty || silent
+
 	size := headerSize
 	for i := from; i < to; i++ {
 		size += b.size(from, i)
 	}
-	for _, end := range b.parts(from, to) {
+	for _, end := range b.parts(from, to, silent) {
 		found, err := b.get(ctx, from, end)
 		if err != nil {
 			return false, err
@@ -127,14 +132,15 @@ func (b *batch) get(ctx context.Context, from, to int) (culprit bool, err error)
 		from = end
 	}
 
-	if !culprit {
-		b.budget.Store(int64(min(b.Budget(), size*3/4)))
+	if !culprit && !mayBeLost {
+		b.budget.Store(int64(min(b.Budget(), size*2/3)))
 	}
 	return culprit, nil
 }
 
-// parts returns the ends of the two halves of a range, or of each property if it has only one object.
-func (b *batch) parts(from, to int) []int {
+// parts returns the ends of the two halves of a range, or of each property if it has only one object. After
+// silence it returns those of each object, since every half that fails would take another timeout.
+func (b *batch) parts(from, to int, silent bool) []int {
 	var all, between []int
 	for i := from + 1; i < to; i++ {
 		all = append(all, i)
@@ -144,6 +150,9 @@ func (b *batch) parts(from, to int) []int {
 	}
 	if len(between) == 0 {
 		return append(all, to)
+	}
+	if silent {
+		return append(between, to)
 	}
 	return []int{between[len(between)/2], to}
 }

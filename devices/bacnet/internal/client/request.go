@@ -33,6 +33,7 @@ type Conn struct {
 	Timeout func() time.Duration // for all attempts of a request
 	Rate    int                  // requests a second on its network, if that is routed
 	Probing bool                 // the device is not known to be alive
+	hasty   bool                 // a request is sent only once
 
 	MaxAPDU  int // the device's own limit, or 0
 	Multiple bool
@@ -143,7 +144,7 @@ func (c *Conn) exchange(ctx context.Context, p *peer, request wire.APDU) (got an
 	asked := c.Socket.packets.Load()
 
 	left := attempts
-	if p.silent && !c.Probing {
+	if c.hasty || p.silent && !c.Probing {
 		left = 1 // or each of the queued requests would delay the news that the device is dead
 	}
 	for err = ErrSilent; left > 0 && errors.Is(err, ErrSilent); left-- {
