@@ -224,6 +224,72 @@ test('override and release BACnet objects', async ({ site }) => {
   });
 });
 
+test('a mimic commands BACnet objects, and marks their overrides and alarms', async ({ site }) => {
+  const [valve, fan] = ['/devices/ahu/analog-output-1', '/devices/ahu/binary-output-1'];
+  const controls = (path: string) => [{ target: `${path}:write` }, { target: `${path}:release` }];
+  const pins = [
+    { label: 'Valve', variable: `${valve}:value`, x: 20, y: 20, controls: controls(valve) },
+    { label: 'Fan', variable: `${fan}:value`, x: 50, y: 20, symbol: 'fan', controls: controls(fan) },
+    { label: 'Return', variable: '/devices/ahu/analog-input-10:value', x: 80, y: 20 },
+    { label: 'Updates', variable: '/devices/ahu/analog-input-10:updates', x: 80, y: 60 },
+  ];
+  const widgets = [
+    { type: 'plan', width: 8, height: 8, path: '/dashboards/ahu/plan', pins },
+    { type: 'value', title: 'State', width: 4, height: 3, variables: [`${fan}:text`] },
+    { type: 'table', width: 4, height: 3, variables: [`${valve}:value`] },
+    { type: 'command', width: 4, height: 2, target: `${valve}:write` },
+  ];
+  const image = btoa('<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 200 100"></svg>');
+  await site.add('ahu', 1234);
+  await site.net.at('campus', 'create', '/dashboards/ahu', 'dashboard', `widgets=${JSON.stringify(widgets)}`);
+  await site.net.at('campus', 'create', '/dashboards/ahu/plan', 'site-plan', `image=${image}`);
+
+  const page = await site.visit('dashboards?path=/sites/campus/dashboards/ahu');
+  const dialog = page.getByRole('dialog');
+  const pin = (name: string) => page.getByRole('group', { name, exact: true });
+  const press = (label: string, name: string) => pin(label).getByRole('button', { name }).click();
+
+  await test.step('a device alarm marks the present value only', async () => {
+    await expect(pin('Return').getByRole('link')).toHaveAttribute('data-tone', /warning|error|critical/);
+    await expect(pin('Updates').getByRole('link')).toHaveAttribute('data-tone', 'normal');
+  });
+
+  await test.step('a hidden override says so, and is marked once it is in control', async () => {
+    await press('Fan', 'Write');
+    await expect(dialog.getByLabel('Duration')).toHaveValue('1h');
+    await fill(page, { Value: 'Off' });
+    await submit(page, 'Override');
+    await expect(dialog.getByRole('alert')).toContainText(/hidden.*priority 5/s);
+    await submit(page, 'Done');
+    await expect(pin('Fan')).not.toContainText('Overridden');
+
+    await press('Fan', 'Release');
+    await expect(dialog).toContainText(/value Off\s+from priority 8/);
+    await fill(page, { Priority: '5' });
+    await submit(page, 'Release');
+    await expect(pin('Fan')).toContainText('Overridden');
+    await expect(page.getByRole('region', { name: 'State' })).toContainText(/Off\s*Overridden/);
+  });
+
+  await test.step('an occupied priority is warned of, and a release ends the mark', async () => {
+    await button(page, 'Write…').click();
+    await fill(page, { Value: '60', Priority: '16' });
+    await expect(dialog.getByRole('status')).toContainText(/already holds 35 %.*not restored/);
+    await fill(page, { Priority: '8' });
+    await submit(page, 'Override');
+    await expect(pin('Valve')).toContainText(/60 %\s*Overridden/);
+    await expect(page.getByRole('region', { name: 'Values' })).toContainText('Overridden');
+    await inspect(page, 'mimic');
+
+    await press('Valve', 'Release');
+    await submit(page, 'Release');
+    await expect(pin('Valve').getByRole('link')).toHaveText('Valve 35 %');
+  });
+
+  await site.net.topology('stop', 'campus');
+  await expect(pin('Fan')).toContainText('Was overridden');
+});
+
 test('search and filter thousands of BACnet objects', async ({ site }) => {
   await site.add('tower', 2000, '5s');
   const page = await site.visit(`tree?path=${DEVICES}/tower`);

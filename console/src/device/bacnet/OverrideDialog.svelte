@@ -120,7 +120,8 @@
       {/if}
     </p>
     {#if replaced}
-      <p class="soft">This replaces <bdi>{withUnit(replaced.value, variable.unit)}</bdi> at priority {priority}.</p>
+      {const held = $derived(withUnit(replaced.value, variable.unit))}
+      {@render warning(`Priority ${priority} already holds ${held}. That value will be replaced, and not restored.`)}
     {/if}
     {#if control && control < Number(priority)}
       {@render warning(`${capital(levelText(control))} is in control, and will hide this value.`)}

@@ -7,6 +7,7 @@ import { Readings } from '../../api/readings.svelte';
 import { Resource } from '../../api/resource.svelte';
 import { describe } from '../../api/tree';
 import type { Context } from '../../api/types';
+import { BACNET_OBJECT } from '../../device/layout';
 import { within } from '../../format/paths';
 import { parseDuration, SECOND } from '../../format/time';
 import { isAbnormal, toneOf, type Tone } from '../../format/tones';
@@ -35,6 +36,8 @@ export interface Shown {
   alarm?: { tone: Tone; word: string };
   /** Why the value is not good, and since when. */
   doubt?: { tone: Tone; word: string; detail?: string; since?: string | number };
+  /** The value is that of a BACnet object which is overridden. */
+  override?: { tone: Tone; word: string };
   loading?: boolean;
 }
 
@@ -49,8 +52,12 @@ export const unknown = (word: string, detail?: string, since?: number | string) 
 /** A value is marked even if its alert is shelved or in maintenance: that silences it, but it is not well. */
 const raised = () => [...alerts.active, ...(alerts.value?.filter((a) => a.active && isParked(a)) ?? [])];
 
+/** Whether a variable stands for its whole context, as the present value of a BACnet object does. */
+const isPresentValue = (name?: string) => name === 'value' || name === 'text';
+
 function alarmOf(number: number | undefined, widget: Widget, { path, __name__: name }: Labels): Shown['alarm'] {
-  const alert = raised().find((a) => a.path === path && a.variable === name && isAbnormal(toneOf(a.severity)));
+  const concerns = (variable?: string) => (variable ? variable === name : isPresentValue(name));
+  const alert = raised().find((a) => a.path === path && concerns(a.variable) && isAbnormal(toneOf(a.severity)));
   const tones = [limitTone(number, widget), alert && toneOf(alert.severity)];
   const tone = RANK.find((one) => tones.includes(one));
   return tone && { tone, word: capital(tone) };
@@ -91,7 +98,10 @@ export class Board {
       };
       return new Map(await Promise.all(paths.split(' ').filter(Boolean).map(one)));
     }, 15 * SECOND);
-    this.#readings = new Readings(() => watched.filter((address) => this.#variable(address)));
+    const flags = $derived(watched.flatMap((address) => this.#overrideFlag(address) ?? []));
+    this.#readings = new Readings(() =>
+      [...new Set([...watched, ...flags])].filter((address) => this.#variable(address)),
+    );
     $effect(() => {
       if (this.#readings.problem) this.#contexts.refresh();
     });
@@ -140,6 +150,21 @@ export class Board {
     return this.context(path)?.variables.find((variable) => variable.name === name);
   }
 
+  /** The address of the variable that says whether this one is overridden. */
+  #overrideFlag(address: string): string | undefined {
+    const [path, name] = splitAddress(address);
+    return isPresentValue(name) && this.context(path)?.kind === BACNET_OBJECT ? `${path}:overridden` : undefined;
+  }
+
+  #override(address: string): Shown['override'] {
+    const flag = this.#overrideFlag(address);
+    const reading = flag ? this.#readings.get(...splitAddress(flag)) : undefined;
+    if (!reading?.value) return undefined;
+
+    const current = reading.quality === 'good' && !live.lostSince;
+    return current ? { tone: 'warning', word: 'Overridden' } : unknown('Was overridden');
+  }
+
   /** The value of a variable, given its address as the dashboard stores it. */
   shown(stored: string, widget: Widget): Shown {
     const address = resolve(this.root, stored);
@@ -156,7 +181,16 @@ export class Board {
     const unit = type === 'duration' ? 's' : reading.unit;
     const numeric = value !== null && ['int64', 'float64', 'bool'].includes(type) ? Number(value) : undefined;
     const number = value !== null && type === 'duration' ? parseDuration(String(value)) / SECOND : numeric;
-    const shown = { labels, text: display(value, type, reading.unit), number, unit, type, raw: String(value) };
+    const override = this.#override(address);
+    const shown = {
+      labels,
+      text: display(value, type, reading.unit),
+      number,
+      unit,
+      type,
+      raw: String(value),
+      override,
+    };
     if (quality === 'good' && live.lostSince)
       return { ...shown, doubt: unknown('Disconnected', undefined, live.lostSince) };
     if (quality === 'good' && Number.isNaN(number)) return { ...shown, doubt: unknown('Not a number') };

@@ -3,11 +3,11 @@
   import { describe } from '../../../api/tree';
   import { title } from '../../../format/paths';
   import { caption } from '../../../format/words';
-  import CallDialog from '../../../forms/CallDialog.svelte';
   import WriteDialog from '../../../forms/WriteDialog.svelte';
   import { splitAddress } from '../../../history/series';
   import { toastFailure } from '../../../state/overlays.svelte';
   import { useSites } from '../../../state/overview.svelte';
+  import { openCall } from '../calls';
   import { resolve, type Widget } from '../model';
   import { unknown, useBoard } from '../values.svelte';
   import Verdict from './Verdict.svelte';
@@ -26,7 +26,7 @@
     const context = await describe(path);
     const fn = context.functions.find((one) => one.name === name);
     const variable = context.variables.find((one) => one.name === name);
-    if (fn) board.open(CallDialog, { context, fn });
+    if (fn) await openCall(board, context, fn);
     else if (variable) board.open(WriteDialog, { context, variable });
   }
 </script>

@@ -2,13 +2,13 @@
 <script lang="ts">
   import { describe } from '../../../api/tree';
   import { caption } from '../../../format/words';
-  import CallDialog from '../../../forms/CallDialog.svelte';
   import { splitAddress } from '../../../history/series';
   import { labelOf } from '../../../state/labels.svelte';
   import { toastFailure } from '../../../state/overlays.svelte';
   import { useSites } from '../../../state/overview.svelte';
   import Mark from '../../../ui/Mark.svelte';
   import ControlDialog from '../ControlDialog.svelte';
+  import { openCall } from '../calls';
   import { resolve, type Control } from '../model';
   import { useBoard } from '../values.svelte';
 
@@ -26,7 +26,7 @@
     const fn = context.functions.find((one) => one.name === wanted);
     const variable = context.variables.find((one) => one.name === wanted);
     const present = () => board.shown(chosen.target, { type: 'plan' });
-    if (fn) board.open(CallDialog, { context, fn });
+    if (fn) await openCall(board, context, fn);
     else if (variable) board.open(ControlDialog, { context, variable, control: chosen, present });
   }
 </script>

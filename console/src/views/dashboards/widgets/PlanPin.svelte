@@ -8,6 +8,7 @@
   import type { Pin } from '../model';
   import { stateOf, symbolOf } from '../symbols';
   import { alarmIn, useBoard } from '../values.svelte';
+  import Overridden from './Overridden.svelte';
   import PlanControl from './PlanControl.svelte';
 
   /** `claimed` holds the addresses that the plan's symbols show. */
@@ -41,6 +42,7 @@
         {#if alarm}<span class="row toned" data-tone={alarm.tone}>
             <Mark tone={alarm.tone} size={10} />{alarm.word}
           </span>{/if}
+        <Overridden of={shown} />
       </p>
       {#each pin.controls ?? [] as control, i (i)}<PlanControl {control} />{/each}
     </div>
@@ -56,6 +58,7 @@
       <span class="row number">
         {#if verdict}<Mark tone={verdict.tone} size={10} />{/if}<strong>{shown.text}</strong>
       </span>
+      <Overridden of={shown} />
     </a>
     <div class="below">
       {#each pin.controls ?? [] as control, i (i)}<PlanControl {control} />{/each}

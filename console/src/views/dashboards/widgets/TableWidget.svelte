@@ -7,6 +7,7 @@
   import type { Widget } from '../model';
   import { Values } from '../values.svelte';
   import Doubt from './Doubt.svelte';
+  import Overridden from './Overridden.svelte';
   import Verdict from './Verdict.svelte';
 
   let { widget }: { widget: Widget } = $props();
@@ -43,6 +44,7 @@
         <td class={['right number', { toned: row.alarm }]} data-tone={row.alarm?.tone}>
           {#if row.alarm}<Mark tone={row.alarm.tone} label={row.alarm.word} size={10} />{/if}
           {#if row.doubt && row.doubt.word !== values.doubt?.word}<Verdict of={{ doubt: row.doubt }} />{/if}
+          <Overridden of={row} />
           {row.text}
         </td>
       </tr>

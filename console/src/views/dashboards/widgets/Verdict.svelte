@@ -3,8 +3,9 @@
   import Status from '../../../ui/Status.svelte';
   import Time from '../../../ui/Time.svelte';
   import type { Shown } from '../values.svelte';
+  import Overridden from './Overridden.svelte';
 
-  let { of: shown }: { of: Pick<Shown, 'doubt' | 'alarm'> } = $props();
+  let { of: shown }: { of: Pick<Shown, 'doubt' | 'alarm' | 'override'> } = $props();
   const [doubt, alarm] = $derived([shown.doubt, shown.alarm]);
 </script>
 
@@ -16,6 +17,7 @@
 {#if alarm}
   <span class="row small verdict"><Status word="" tone={alarm.tone} text={alarm.word} /></span>
 {/if}
+<Overridden of={shown} />
 
 <style>
   .verdict {
