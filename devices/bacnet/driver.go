@@ -22,6 +22,9 @@ type Driver struct {
 	layouts sync.Map // *layout by shape
 	claims  sync.Map // claim by *device
 	locks   sync.Map // memory.Locks by *device
+
+	once    sync.Once
+	placing client.Lock
 }
 
 // claim says that a device of this node is configured for an instance at an address.

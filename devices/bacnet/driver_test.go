@@ -5,6 +5,7 @@ import (
 	"net"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -168,5 +169,37 @@ func TestUnitChangesWithoutARevision(t *testing.T) {
 		pass(5 * time.Second)
 		r.shows("analog-input-1:value 72")
 		s.equal(r.At("analog-input-1").Schema().Variables[0].Unit, "°F")
+	})
+}
+
+// slowDisk drops the values of children, as a node does while it cannot store their contexts.
+type slowDisk struct {
+	*devicetest.Recorder
+	stored *atomic.Bool
+}
+
+func (s slowDisk) Child(segment, label string, schema *model.Schema) (devices.Publisher, error) {
+	_, err := s.Recorder.Child(segment, label, schema)
+	return slowDisk{s.At(segment), s.stored}, err
+}
+
+func (s slowDisk) Publish(batch []devices.Update) {
+	if s.stored.Load() {
+		s.Recorder.Publish(batch)
+	}
+}
+
+func TestContextsThatAreStoredLateGetAllValues(t *testing.T) {
+	inSite(t, func(s *site) {
+		r := s.start()
+		r.stop()
+		s.serve("10.0.0.5", simulated.Server{Direct: airHandler(simulated.Options{})})
+		var stored atomic.Bool
+		r.sink = slowDisk{r.Recorder, &stored}
+		r.resume()
+		pass(15 * time.Second)
+		stored.Store(true)
+		pass(10 * time.Second)
+		r.shows("analog-input-1:value 21.3", "analog-input-1:status ok", "binary-output-1:priority 0", "binary-output-1:states false Off true On")
 	})
 }

@@ -11,6 +11,9 @@ import (
 	"banyan/internal/bacnet/wire"
 )
 
+// maxPlacing is how many devices create contexts at once. Hundreds would make all other commits of the node wait.
+const maxPlacing = 4
+
 // retryBackoff spaces the requests for an object that fails.
 var retryBackoff = backoff.Policy{First: 5 * time.Second, Max: 5 * time.Minute}
 
@@ -54,6 +57,13 @@ func (d *device) describeAll(ctx context.Context, out outlet, s *session, object
 	if err := fetch(ctx, &s.texts, reads); err != nil {
 		return err
 	}
+
+	dr := d.driver
+	dr.once.Do(func() { dr.placing = make(client.Lock, maxPlacing) })
+	if err := dr.placing.Take(ctx); err != nil {
+		return err
+	}
+	defer dr.placing.Free()
 
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -30,8 +30,8 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 		d.timeout.Store(int64(max(time.Until(deadline), time.Millisecond)))
 	}
 	interval := pace.Interval()
+	pace.Pause() // before mu, whose holder may wait for the disk
 	d.locked(func() { d.interval = interval })
-	pace.Pause()
 
 	out := outlet{publish, outletPoll}
 	s, err := d.connect(ctx, out)

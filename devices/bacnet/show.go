@@ -85,6 +85,7 @@ func (d *device) show(out outlet, o *object) error {
 		return err
 	}
 
+	first := o.shown.about == nil
 	b := batch{layout: o.layout, now: model.TimeOf(time.Now()), updates: d.updates[:0]}
 	if o.stale {
 		b.atBest = model.QualityStale
@@ -97,6 +98,11 @@ func (d *device) show(out outlet, o *object) error {
 	}
 	to.Publish(b.updates)
 	d.updates = b.updates
+
+	// Until its context could be stored, what is published is dropped.
+	if first && devices.Newest(to, o.layout.index[objectStatus]) == 0 {
+		o.shown, o.verified = shown{}, time.Time{}
+	}
 	return nil
 }
 

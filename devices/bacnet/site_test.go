@@ -100,6 +100,7 @@ type running struct {
 	manager *devices.Manager
 	pairs   []string
 	stop    func()
+	sink    devices.Sink // instead of the recorder
 }
 
 var deviceID = model.ContextID{Number: 1}
@@ -136,7 +137,8 @@ func (r *running) resume(pairs ...string) {
 	r.pairs = append(r.pairs, pairs...)
 	r.Recorder.Fail(model.QualityStale, 0)
 	manager, err := devices.New(devices.Config{
-		Drivers: []devices.Driver{r.driver}, Sink: func(model.ContextID) devices.Sink { return r.Recorder }, Random: func() float64 { return 0 },
+		Drivers: []devices.Driver{r.driver}, Sink: func(model.ContextID) devices.Sink { return cmp.Or[devices.Sink](r.sink, r.Recorder) },
+		Random: func() float64 { return 0 },
 	})
 	r.must(err)
 	r.must(manager.Reconcile([]devices.Spec{{ID: deviceID, Kind: Kind, Settings: settingsOf(r.T, r.pairs...)}}))
