@@ -146,7 +146,7 @@ func TestDashboardsAreValidated(t *testing.T) {
 	expect(t, "range", check(settingRange, model.Duration(time.Second)), "between 1m")
 
 	files, _ := filepath.Glob("../../../topologies/demo/*.json")
-	if len(files) != 4 {
+	if len(files) != 5 {
 		t.Errorf("the demo's dashboards are %v", files)
 	}
 	for _, file := range files {

@@ -25,20 +25,24 @@ type equipment struct {
 type knownDevices map[equipment]model.Path
 
 func (h *Hub) knownDevices(by access.Principal) knownDevices {
-	known := knownDevices{}
+	var all []tree.Context // equipmentOf reads the tree, which a visit must not
 	h.tree.Walk(controller.DevicesPath, nil, func(c *tree.Context) bool {
-		if !controller.Own(c) || !h.kinds[c.Schema.Kind] {
-			return true
+		if controller.Own(c) && h.kinds[c.Schema.Kind] {
+			all = append(all, *c)
 		}
-		for _, e := range h.equipmentOf(c) {
-			if h.router.Sees(by, c) {
+		return true
+	})
+
+	known := knownDevices{}
+	for _, c := range all {
+		for _, e := range h.equipmentOf(&c) {
+			if h.router.Sees(by, &c) {
 				known[e] = c.Path
 			} else if _, there := known[e]; !there {
 				known[e] = model.Root
 			}
 		}
-		return true
-	})
+	}
 	return known
 }
 

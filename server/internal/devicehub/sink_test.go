@@ -13,7 +13,7 @@ import (
 func TestFailureLeavesTheStateGood(t *testing.T) {
 	schema := devices.Complete(&model.Schema{Kind: "meter", Variables: []model.Variable{{Name: "power", Type: model.TypeFloat64}}})
 	id, path := model.ContextID{Node: model.NodeID{1}, Number: 1}, model.MustPath("/devices/meter")
-	hub := &Hub{tree: tree.New(tree.Config{}), sinks: map[model.ContextID]*contextSink{}}
+	hub := &Hub{tree: tree.New(tree.Config{}), sinks: map[model.ContextID]*contextSink{}, deviceSinks: map[model.ContextID]*deviceSink{}, Alarms: noAlarms{}}
 	hub.tree.Apply([]tree.Put{{ID: id, Path: path, Schema: schema}}, nil)
 	sink := hub.Sink(id)
 	sink.Publish([]devices.Update{{Variable: 0, Value: model.Float64(3)}, {Variable: 1, Value: model.String(devices.StateNoResponse)}})
@@ -25,9 +25,13 @@ func TestFailureLeavesTheStateGood(t *testing.T) {
 	}
 }
 
+type noAlarms struct{ Alarms }
+
+func (noAlarms) Forget(model.ContextID) {}
+
 func TestPublishAllGoesOnAfterARemovedContext(t *testing.T) {
 	schema := &model.Schema{Kind: "meter", Variables: []model.Variable{{Name: "power", Type: model.TypeInt64}}}
-	hub := &Hub{tree: tree.New(tree.Config{}), sinks: map[model.ContextID]*contextSink{}}
+	hub := &Hub{tree: tree.New(tree.Config{}), sinks: map[model.ContextID]*contextSink{}, deviceSinks: map[model.ContextID]*deviceSink{}, Alarms: noAlarms{}}
 	paths := []string{"/a", "/b", "/removed", "/c"}
 	var all []devices.ChildUpdates
 	for i, path := range paths {
@@ -35,7 +39,7 @@ func TestPublishAllGoesOnAfterARemovedContext(t *testing.T) {
 		if path != "/removed" {
 			hub.tree.Apply([]tree.Put{{ID: id, Path: model.MustPath(path), Schema: schema}}, nil)
 		}
-		all = append(all, devices.ChildUpdates{To: hub.Sink(id), Updates: []devices.Update{{Value: model.Int64(int64(i))}}})
+		all = append(all, devices.ChildUpdates{To: hub.contextSink(id), Updates: []devices.Update{{Value: model.Int64(int64(i))}}})
 	}
 
 	devices.PublishAll(all[0].To, all)
