@@ -13,7 +13,7 @@ import (
 	"banyan/model"
 )
 
-// description is what seldom changes about an object. It is not modified.
+// description is what rarely changes about an object. It is not modified.
 type description struct {
 	*objectType
 	shape

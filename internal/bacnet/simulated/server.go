@@ -25,7 +25,7 @@ type Server struct {
 	Direct *Device
 	Routed map[wire.Station]*Device
 
-	// Broadcast receives I-Am. If it is zero, I-Am goes to whoever asked.
+	// Broadcast receives I-Am. If it is zero, I-Am goes to the sender of Who-Is.
 	Broadcast netip.AddrPort
 
 	// Network is the number of the IP network; default 1. The recipient list of a routed device must

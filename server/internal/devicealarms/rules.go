@@ -8,7 +8,7 @@ import (
 	"banyan/server/internal/alerts/lifecycle"
 )
 
-// atDevice stands for whoever acknowledged at the device. No user has this name, since it lacks a node.
+// atDevice stands for the person who acknowledged at the device. No user has this name, since it lacks a node.
 const atDevice = "a user at the device"
 
 // needsAlert reports whether an alarm that has no alert yet gets one.

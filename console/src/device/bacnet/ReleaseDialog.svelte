@@ -22,6 +22,6 @@
   {@render children?.()}
   <p>
     This removes {#if value}the value <strong><bdi>{value}</bdi></strong>{:else}any value{/if} from {levelText(level)},
-    whoever wrote it. The highest remaining priority, or the default, is then in control.
+    no matter who wrote it. The highest remaining priority, or the default, is then in control.
   </p>
 </CommandDialog>
