@@ -127,6 +127,8 @@ var folders = []folder{
 		above:  "what a context is does not depend on which file somebody keeps it in",
 		beside: "a file is compared with what a node tells of itself; it is neither stored, nor followed, nor a description of devices"},
 
+	{name: "internal/connection", layer: 4, shared: true,
+		above: "storage, subscriptions and file formats connect to no broker"},
 	{name: "peering", layer: 4,
 		above:  "what is stored and what is decided must not depend on which links there are",
 		beside: "links carry what the others make; whoever needs a link of them says which by an interface, so that both run in simulation apart"},

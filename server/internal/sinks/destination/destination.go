@@ -4,14 +4,9 @@ package destination
 
 import (
 	"context"
-	"crypto/tls"
-	"net"
-	"strconv"
-	"strings"
 	"time"
 
-	"banyan/internal/httpclient"
-	"banyan/internal/invalid"
+	"banyan/internal/connection"
 )
 
 // timeout bounds connecting, and the delivery of one batch.
@@ -65,31 +60,4 @@ type confirming struct{}
 func (confirming) Flush() error { return nil }
 
 // Server is how to reach and sign in to a network destination.
-type Server struct {
-	Addresses          []string // HOST:PORT
-	TLS                bool
-	CA                 string // PEM; empty for the system's
-	Certificate, Key   string // PEM; a client certificate
-	Username, Password string
-}
-
-// validate returns the TLS configuration, or nil for plain text.
-func (s *Server) validate(example string) (*tls.Config, error) {
-	if len(s.Addresses) == 0 {
-		return nil, invalid.Setting("address", "write it like "+example, "it is required")
-	}
-	for _, address := range s.Addresses {
-		host, port, err := net.SplitHostPort(address)
-		if number, _ := strconv.ParseUint(port, 10, 32); err != nil || host == "" || number < 1 || number > 65535 || strings.ContainsAny(host, "/@?#'\\ \t\r\n") {
-			// The address is not quoted: it may be a URL with a password.
-			return nil, invalid.Setting("address", "write it like "+example, "expected HOST:PORT, or several separated by commas")
-		}
-	}
-	if !s.TLS {
-		if s.CA != "" || s.Certificate != "" {
-			return nil, invalid.Setting("tls", "switch it on, or remove them", "it is off, but ca or certificate is set")
-		}
-		return nil, nil
-	}
-	return httpclient.TLS{CA: s.CA, Certificate: s.Certificate, Key: s.Key}.Config()
-}
+type Server = connection.Server

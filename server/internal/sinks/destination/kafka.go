@@ -3,19 +3,14 @@ package destination
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
-	"regexp"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/sasl"
-	"github.com/twmb/franz-go/pkg/sasl/plain"
-	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"banyan/internal/invalid"
+	"banyan/internal/connection"
 )
 
 const (
@@ -29,54 +24,28 @@ const (
 	kafkaFraming = 32
 )
 
-var kafkaTopic = regexp.MustCompile(`^[A-Za-z0-9._-]{1,249}$`)
-
 type kafka struct {
-	Server
-	tls       *tls.Config
-	topic     string
-	mechanism sasl.Mechanism
+	cluster *connection.Kafka
+	topic   string
 }
 
 // Kafka produces one message for each record, and waits for all in-sync replicas.
 func Kafka(server Server, topic, mechanism string) (Destination, error) {
-	config, err := server.validate("kafka.example:9093")
-	if err != nil {
+	cluster, err := connection.NewKafka(server, mechanism)
+	if err = cmp.Or(err, connection.CheckTopic(topic)); err != nil {
 		return nil, err
 	}
-	if !kafkaTopic.MatchString(topic) || topic == "." || topic == ".." {
-		return nil, invalid.Setting("topic", "write it like banyan.events", "expected up to 249 letters, digits, dots, dashes and underscores")
-	}
-	k := &kafka{Server: server, tls: config, topic: topic}
-	switch auth := (scram.Auth{User: server.Username, Pass: server.Password}); mechanism {
-	case "scram-sha-512":
-		k.mechanism = auth.AsSha512Mechanism()
-	case "scram-sha-256":
-		k.mechanism = auth.AsSha256Mechanism()
-	case "plain":
-		k.mechanism = plain.Auth{User: auth.User, Pass: auth.Pass}.AsMechanism()
-	default:
-		return nil, invalid.Setting("mechanism", "use scram-sha-512, scram-sha-256 or plain", "%.40q is not supported", mechanism)
-	}
-	return k, nil
+	return &kafka{cluster: cluster, topic: topic}, nil
 }
 
 func (k *kafka) Open(ctx context.Context, layout *Layout) (Writer, error) {
-	options := []kgo.Opt{
-		kgo.SeedBrokers(k.Addresses...), kgo.ClientID("banyan"), kgo.DefaultProduceTopic(k.topic),
-		kgo.AllowAutoTopicCreation(), kgo.DisableClientMetrics(),
+	client, err := k.cluster.Client(ctx,
+		kgo.DefaultProduceTopic(k.topic), kgo.AllowAutoTopicCreation(),
 		// Otherwise a write to a broker that has gone silent would never return.
 		kgo.AllowIdempotentProduceCancellation(),
 		// One batch for each partition at a time, so that no message overtakes a rejected batch.
-		kgo.ManualFlushing(), kgo.ProducerBatchMaxBytes(maxKafkaResent), kgo.MaxBufferedRecords(maxKafkaBatch / kafkaFraming),
-	}
-	if k.tls != nil {
-		options = append(options, kgo.DialTLSConfig(k.tls))
-	}
-	if k.Username != "" {
-		options = append(options, kgo.SASL(k.mechanism))
-	}
-	client, err := kgo.NewClient(options...)
+		kgo.ManualFlushing(), kgo.ProducerBatchMaxBytes(maxKafkaResent), kgo.MaxBufferedRecords(maxKafkaBatch/kafkaFraming),
+	)
 	if err != nil {
 		return nil, err
 	}

@@ -3,17 +3,16 @@ package destination
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"regexp"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"banyan/internal/connection"
 	"banyan/internal/invalid"
 )
 
@@ -36,38 +35,24 @@ const (
 var natsSubject = regexp.MustCompile(`^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$`)
 
 type jetStream struct {
-	Server
-	tls                         *tls.Config
-	subject, token, credentials string
+	cluster *connection.NATS
+	subject string
 }
 
 // NATS publishes one message for each record to a JetStream stream, which must exist. credentials
 // is the content of a .creds file.
 func NATS(server Server, subject, token, credentials string) (Destination, error) {
-	config, err := server.validate("nats.example:4222")
+	cluster, err := connection.NewNATS(server, token, credentials)
 	if err != nil {
 		return nil, err
 	}
 	if !natsSubject.MatchString(subject) || len(subject) > 255 {
 		return nil, invalid.Setting("subject", "write it like banyan.events", "expected words of letters, digits, dashes and underscores, separated by dots")
 	}
-	return &jetStream{Server: server, tls: config, subject: subject, token: token, credentials: credentials}, nil
+	return &jetStream{cluster: cluster, subject: subject}, nil
 }
 
-func (j *jetStream) Open(_ context.Context, layout *Layout) (Writer, error) {
-	// After a reconnect the library would send later messages past those that were lost.
-	options := []nats.Option{nats.Name("banyan"), nats.NoReconnect(), nats.FlusherTimeout(timeout)}
-	if j.tls != nil {
-		options = append(options, nats.Secure(j.tls.Clone()))
-	}
-	switch {
-	case j.credentials != "":
-		options = append(options, nats.UserCredentialBytes([]byte(j.credentials)))
-	case j.token != "":
-		options = append(options, nats.Token(j.token))
-	case j.Username != "":
-		options = append(options, nats.UserInfo(j.Username, j.Password))
-	}
+func (j *jetStream) Open(ctx context.Context, layout *Layout) (Writer, error) {
 	w := &natsWriter{layout: layout, subject: j.subject, broken: make(chan error, 1)}
 	report := func(err error) {
 		select {
@@ -75,11 +60,8 @@ func (j *jetStream) Open(_ context.Context, layout *Layout) (Writer, error) {
 		default:
 		}
 	}
-	options = append(options,
-		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { report(err) }), // such as a missing permission
-		nats.ClosedHandler(func(c *nats.Conn) { report(errors.Join(nats.ErrConnectionClosed, c.LastError())) }))
 	var err error
-	if w.conn, err = nats.Connect("nats://"+strings.Join(j.Addresses, ",nats://"), options...); err != nil {
+	if w.conn, err = j.cluster.Connect(ctx, report); err != nil {
 		return nil, fmt.Errorf("connecting to NATS: %w", err)
 	}
 	if w.stream, err = jetstream.New(w.conn); err != nil {

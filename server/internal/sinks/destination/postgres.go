@@ -31,7 +31,7 @@ type postgres struct {
 // Postgres inserts one row for each record, unless the table has its ID already. It creates the
 // table if there is none. Of several addresses it uses the first that accepts writes.
 func Postgres(server Server, database, table string) (Destination, error) {
-	config, err := server.validate("db.example:5432")
+	config, err := server.Validate("db.example:5432")
 	switch {
 	case err != nil:
 		return nil, err
@@ -56,7 +56,7 @@ func (p *postgres) config() (*pgconn.Config, error) {
 	config.RuntimeParams = map[string]string{"application_name": "banyan", "client_encoding": "UTF8"}
 	var all []*pgconn.FallbackConfig
 	for _, address := range p.Addresses {
-		host, port, _ := net.SplitHostPort(address) // validate has checked both
+		host, port, _ := net.SplitHostPort(address) // Validate has checked both
 		number, _ := strconv.ParseUint(port, 10, 16)
 		one := &pgconn.FallbackConfig{Host: host, Port: uint16(number), TLSConfig: p.tls.Clone()}
 		if one.TLSConfig != nil {
