@@ -59,7 +59,7 @@ func takeAliases(e *model.Event, keys []model.Argument, has given) {
 // event name must not pass for one of them.
 func isReserved(name string) bool {
 	switch name {
-	case "incident", "incident_end", "gap", "quarantine_settled", "state", "act":
+	case "incident", "incident_end", "incident_revoked", "gap", "quarantined", "quarantine_settled", "state", "act":
 		return true
 	}
 	return false

@@ -22,6 +22,7 @@ type plainLogs struct {
 	scratch    fields
 	top        []model.Argument // the fields in scratch that were top-level keys
 	fieldArena fieldArena
+	lenient    bool // see Decoder
 }
 
 // recordError is the error of one record in a request.
@@ -39,7 +40,15 @@ func (e *recordError) Unwrap() error { return e.err }
 var errTooMany = errors.New("the request has too many events")
 
 func decodePlain(text string, cfg *Config) ([]model.Event, error) {
-	d := plainLogs{scanner: scanner{in: strings.TrimPrefix(text, "\uFEFF")}, cfg: cfg, room: cfg.room()}
+	d := plainLogs{cfg: cfg}
+	return d.decode(text)
+}
+
+// decode returns the events of a text. The next call overwrites the slice.
+func (d *plainLogs) decode(text string) ([]model.Event, error) {
+	d.scanner = scanner{in: strings.TrimPrefix(text, "\uFEFF")}
+	d.room, d.size, d.events = d.cfg.room(), 0, d.events[:0]
+
 	var err error
 	if d.peek() == '[' {
 		for d.enter('['); err == nil && d.more(']'); {
@@ -95,7 +104,7 @@ func (d *plainLogs) event() (model.Event, error) {
 		if d.peek() == '{' && strings.EqualFold(key, "fields") {
 			key = "fields"
 		}
-		switch key {
+		switch d.meaning(key) {
 		case "time":
 			e.Time, has.time = d.time(), true
 		case "severity":
