@@ -39,8 +39,9 @@ func scan(from Source, q Query, columns Columns) (rows []Row, damaged []int64, f
 	if f, err = Open(from); err != nil {
 		return nil, nil, nil, err
 	}
+	scratches := []*Scratch{nil, {}}
 	for _, block := range f.Blocks(&q) {
-		c := f.Scan(from, block, &q)
+		c := f.ScanWith(scratches[block%2], from, block, &q)
 		for c.Next() {
 			if !c.Damaged && c.Load(columns) {
 				r := c.Row
@@ -202,6 +203,44 @@ func TestSkipEmpty(t *testing.T) {
 	}
 }
 
+// TestEncodersMakeTheSameFile: blocks that are put in any order, with filters made from templates,
+// equal those of one writer that is given every word.
+func TestEncodersMakeTheSameFile(t *testing.T) {
+	rows, got := sample(rand.New(rand.NewPCG(1, 2)), 256), parts{}
+	w, _ := NewWriter(func(id int64, part []byte) error { got[id] = part; return nil }, 64)
+	for _, blocks := range [][]int{{1, 3}, {0, 2}} {
+		e, err := NewEncoder(func(to, text []byte) []byte { return append(append(to, text...), ' ') })
+		for _, block := range blocks {
+			for i := range 64 {
+				err = errors.Join(err, e.Add(&rows[64*block+i]))
+			}
+			if err := errors.Join(err, w.Put(e.Finish(block))); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	if err := w.Close(); err != nil || !reflect.DeepEqual(got, write(t, rows, 64)) {
+		t.Errorf("the files differ: %v", err)
+	}
+}
+
+func TestDigitsAreFoundAtEveryPosition(t *testing.T) {
+	for shift := range span {
+		text := bytes.Repeat([]byte("x"), shift)
+		for c := range 256 {
+			text = append(text, byte(c), '7', byte(255-c))
+		}
+		template := bytes.Clone(text)
+		digits := takeDigits(nil, template)
+		if string(template) != Template(string(text)) {
+			t.Fatalf("the template of %q is %q", text, template)
+		}
+		if putDigits(template, digits, 0, 1); !bytes.Equal(template, text) {
+			t.Fatalf("%q came back as %q", text, template)
+		}
+	}
+}
+
 // FuzzRoundTrip: whatever is written comes back.
 func FuzzRoundTrip(f *testing.F) {
 	f.Add([]byte("a1 b22\na3 b44\n\n000\n\xff0"), int64(math.MinInt64), int64(1e9))
@@ -221,7 +260,7 @@ func FuzzRoundTrip(f *testing.F) {
 func FuzzDecode(f *testing.F) {
 	p := write(f, sample(rand.New(rand.NewPCG(9, 10)), 5), 0)
 	for id, part := range p {
-		content, _ := unpack(id, part)
+		content, _ := unpack(id, part, nil)
 		f.Add(id, content)
 		f.Add(id, content[:len(content)/2])
 	}

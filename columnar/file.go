@@ -27,7 +27,7 @@ type File struct {
 // Open reads the directory.
 func Open(from Source) (*File, error) {
 	f := &File{}
-	content, err := f.contentOrSpare(from, directoryID)
+	content, err := f.contentOrSpare(from, directoryID, nil)
 	if err == nil {
 		f.blocks, err = decodeDirectory(content)
 	}
@@ -77,10 +77,10 @@ func (f *File) Keys(block int) (first, last int64) {
 	return f.blocks[block].first, f.blocks[block].last
 }
 
-func (f *File) content(from Source, id int64) ([]byte, error) {
+func (f *File) content(from Source, id int64, scratch *Scratch) ([]byte, error) {
 	part, err := from(id)
 	if err == nil {
-		part, err = unpack(id, part)
+		part, err = unpack(id, part, scratch)
 	}
 	if errors.Is(err, ErrDamaged) {
 		f.damaged.Store(true)
@@ -88,10 +88,10 @@ func (f *File) content(from Source, id int64) ([]byte, error) {
 	return part, err
 }
 
-func (f *File) contentOrSpare(from Source, id int64) ([]byte, error) {
-	content, err := f.content(from, id)
+func (f *File) contentOrSpare(from Source, id int64, scratch *Scratch) ([]byte, error) {
+	content, err := f.content(from, id, scratch)
 	if err != nil {
-		if spare, failed := f.content(from, id+1); failed == nil {
+		if spare, failed := f.content(from, id+1, scratch); failed == nil {
 			return spare, nil
 		}
 	}
@@ -143,8 +143,7 @@ func (l *lazy[T]) get(fetch func() ([]byte, error), decode func([]byte) (*T, err
 	return column, nil
 }
 
-func decodeIdentity(content []byte, of *summary) (*identity, error) {
-	in := input{left: content}
+func decodeIdentity(in input, of *summary) (*identity, error) {
 	c := &identity{in.deltas(of.rows), in.deltas(of.rows), in.values(of.rows)}
 	for row := 1; row < of.rows; row++ {
 		in.bad = in.bad || c.keys[row] <= c.keys[row-1]
@@ -153,14 +152,12 @@ func decodeIdentity(content []byte, of *summary) (*identity, error) {
 	return c, in.end()
 }
 
-func decodeAttributes(content []byte, rows int) (*attributes, error) {
-	in := input{left: content}
+func decodeAttributes(in input, rows int) (*attributes, error) {
 	c := &attributes{in.deltas(rows), in.values(rows), in.values(rows), in.values(rows)}
 	return c, in.end()
 }
 
-func decodeTimes(content []byte, rows int) (*[]int64, error) {
-	in := input{left: content}
+func decodeTimes(in input, rows int) (*[]int64, error) {
 	times := in.deltas(rows)
 	return &times, in.end()
 }

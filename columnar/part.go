@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"sync"
 
 	"github.com/klauspost/compress/zstd"
@@ -80,7 +81,7 @@ var decoders = sync.Pool{New: func() any {
 }}
 
 // unpack verifies a part and returns its content.
-func unpack(id int64, part []byte) ([]byte, error) {
+func unpack(id int64, part []byte, scratch *Scratch) ([]byte, error) {
 	if len(part) < 5 || binary.BigEndian.Uint32(part) != checksum(id, part[4:]) || part[4] > compressed {
 		return nil, fmt.Errorf("%w: part %d has the wrong checksum", ErrDamaged, id)
 	}
@@ -89,10 +90,12 @@ func unpack(id int64, part []byte) ([]byte, error) {
 	}
 	decoder, _ := decoders.Get().(*zstd.Decoder)
 	defer decoders.Put(decoder)
-	content, err := decoder.DecodeAll(part[5:], nil)
+	buffer := scratch.content(id)
+	content, err := decoder.DecodeAll(part[5:], (*buffer)[:0])
 	if err != nil {
 		return nil, fmt.Errorf("%w: part %d: %w", ErrDamaged, id, err)
 	}
+	*buffer = content
 	return content, nil
 }
 
@@ -100,8 +103,9 @@ var errMalformed = fmt.Errorf("%w: a part cannot be decoded", ErrDamaged)
 
 // input reads the content of a part. After a value that does not fit, it returns zeros.
 type input struct {
-	left []byte
-	bad  bool
+	left    []byte
+	bad     bool
+	scratch *Scratch
 }
 
 func (in *input) uvarint() uint64 {
@@ -120,7 +124,7 @@ func unzigzag(n uint64) int64 { return int64(n>>1) ^ -int64(n&1) }
 
 // values reads a column that was written with appendValues.
 func (in *input) values(rows int) []int64 {
-	column := make([]int64, rows)
+	column := in.scratch.column(rows)
 	if in.uvarint() == constant {
 		value := int64(in.uvarint())
 		for i := range column {
@@ -128,13 +132,20 @@ func (in *input) values(rows int) []int64 {
 		}
 		return column
 	}
+
+	left, at := in.left, 0
 	for i := range column {
-		if len(in.left) > 0 && in.left[0] < 0x80 {
-			column[i], in.left = int64(in.left[0]), in.left[1:]
-		} else {
-			column[i] = int64(in.uvarint())
+		if at+1 < len(left) && left[at]&left[at+1] < 0x80 { // one or two bytes, told apart without a branch
+			second := int64(left[at] >> 7)
+			column[i] = int64(left[at]&0x7f) | int64(left[at+1])<<7&-second
+			at += 1 + int(second)
+			continue
 		}
+		value, size := binary.Uvarint(left[at:])
+		in.bad = in.bad || size <= 0
+		column[i], at = int64(value), at+max(size, 0)
 	}
+	in.left = left[at:]
 	return column
 }
 
@@ -171,7 +182,7 @@ func appendValues(to []byte, column []int64) []byte {
 	if same {
 		return binary.AppendUvarint(append(to, constant), uint64(column[0]))
 	}
-	to = append(to, varying)
+	to = append(slices.Grow(to, 2*len(column)), varying)
 	for _, value := range column {
 		to = binary.AppendUvarint(to, uint64(value))
 	}
@@ -180,18 +191,23 @@ func appendValues(to []byte, column []int64) []byte {
 
 // appendDeltas writes the differences between neighbours, in the largest power of 1,000 that divides
 // them all: most timestamps have seconds or milliseconds only. Differences may overflow, as the sums
-// that restore them overflow alike.
+// that restore them overflow alike. It overwrites the column.
 func appendDeltas(to []byte, column []int64) []byte {
-	deltas, unit := make([]int64, len(column)), int64(1e9)
-	for i := 1; i < len(column); i++ {
-		deltas[i] = column[i] - column[i-1]
-		for unit > 1 && deltas[i]%unit != 0 {
+	first, unit := column[0], int64(1e9)
+	deltas := column
+	for i := len(column) - 1; i > 0; i-- {
+		deltas[i] -= column[i-1]
+		for unit > 1 && deltas[i] != 0 && deltas[i]%unit != 0 {
 			unit /= 1000
 		}
 	}
+	deltas[0] = 0
+
 	for i, delta := range deltas {
-		delta /= unit
+		if unit > 1 && delta != 0 { // a division costs more than the rest
+			delta /= unit
+		}
 		deltas[i] = delta<<1 ^ delta>>63
 	}
-	return appendValues(binary.AppendUvarint(binary.AppendVarint(to, column[0]), uint64(unit)), deltas)
+	return appendValues(binary.AppendUvarint(binary.AppendVarint(to, first), uint64(unit)), deltas)
 }

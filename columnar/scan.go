@@ -48,30 +48,41 @@ type Cursor struct {
 	// key, number and severity are valid.
 	Damaged bool
 
-	file   *File
-	from   Source
-	query  *Query
-	block  *block
-	err    error
-	broken uint16 // parts that are damaged
+	file    *File
+	from    Source
+	query   *Query
+	block   *block
+	scratch *Scratch
+	err     error
+	broken  uint16 // parts that are damaged
 
 	identity   *identity
 	row, step  int
 	left       int
 	loaded     Columns
 	buffers    [3][]byte
-	admissible []int8 // by template: 1 or -1, and 0 before Query.Template was asked
+	admissible []int8  // by template: 1 or -1, and 0 before Query.Template was asked
+	templateOf []int64 // by row; set with admissible
 }
 
 // Scan returns a cursor before the first row of a block.
-func (f *File) Scan(from Source, block int, q *Query) *Cursor {
-	c := &Cursor{file: f, from: from, query: q, block: f.block(block), step: 1}
+func (f *File) Scan(from Source, block int, q *Query) *Cursor { return f.ScanWith(nil, from, block, q) }
+
+// ScanWith is Scan for a reader that does not come back to the block. It ends the previous cursor
+// with the same scratch.
+func (f *File) ScanWith(scratch *Scratch, from Source, index int, q *Query) *Cursor {
+	c := &Cursor{file: f, from: from, query: q, scratch: scratch, step: 1}
+	if scratch == nil {
+		c.block = f.block(index)
+	} else {
+		c.block, scratch.used = &block{index: index}, 0
+	}
 	if !c.mayHaveWords() {
 		return c
 	}
 	c.identity, c.err = c.block.identity.get(
-		func() ([]byte, error) { return f.contentOrSpare(from, partID(block, partIdentity)) },
-		func(content []byte) (*identity, error) { return decodeIdentity(content, &f.blocks[block]) })
+		func() ([]byte, error) { return f.contentOrSpare(from, partID(index, partIdentity), scratch) },
+		func(content []byte) (*identity, error) { return decodeIdentity(c.input(content), &f.blocks[index]) })
 	if c.err != nil {
 		return c
 	}
@@ -84,11 +95,13 @@ func (f *File) Scan(from Source, block int, q *Query) *Cursor {
 	return c
 }
 
+func (c *Cursor) input(content []byte) input { return input{left: content, scratch: c.scratch} }
+
 func (c *Cursor) mayHaveWords() bool {
 	if len(c.query.Words) == 0 {
 		return true
 	}
-	filter, err := c.file.content(c.from, partID(c.block.index, partFilter))
+	filter, err := c.file.content(c.from, partID(c.block.index, partFilter), nil)
 	if errors.Is(err, ErrDamaged) {
 		return true // the messages decide
 	}
@@ -104,7 +117,7 @@ func (c *Cursor) Next() bool {
 	for c.left > 0 && c.err == nil {
 		c.left--
 		c.row += c.step
-		if c.identity.severities[c.row] < c.query.Severity {
+		if c.identity.severities[c.row] < c.query.Severity || c.admissible != nil && c.admissible[c.templateOf[c.row]] < 0 {
 			continue
 		}
 		c.Row.Key, c.Damaged, c.loaded = c.identity.keys[c.row], false, 0
@@ -135,7 +148,7 @@ func (c *Cursor) admits() bool {
 		return false
 	}
 	if c.admissible == nil {
-		c.admissible = make([]int8, len(column.templates))
+		c.admissible, c.templateOf = make([]int8, len(column.templates)), column.rows
 	}
 	id := column.rows[c.row]
 	if c.admissible[id] == 0 {
@@ -148,17 +161,24 @@ func (c *Cursor) admits() bool {
 
 // Load adds columns to Row. If it reports false, either Damaged or Err is set.
 func (c *Cursor) Load(columns Columns) bool {
-	columns &^= c.loaded
+	return columns&^c.loaded == 0 || c.load(columns&^c.loaded)
+}
+
+// Loaded returns a cursor that has no block. Its user fills in Row, Template and Damaged, so that
+// rows from another source can pass through the same code.
+func Loaded() *Cursor { return &Cursor{loaded: All | MessageTemplate} }
+
+func (c *Cursor) load(columns Columns) bool {
 	r, rows := &c.Row, len(c.identity.keys)
 	if columns&Attributes != 0 {
-		a := column(c, &c.block.attributes, partAttributes, func(content []byte) (*attributes, error) { return decodeAttributes(content, rows) })
+		a := column(c, &c.block.attributes, partAttributes, func(content []byte) (*attributes, error) { return decodeAttributes(c.input(content), rows) })
 		if a == nil {
 			return false
 		}
 		r.Late, r.Context, r.Source, r.Name = a.late[c.row], a.contexts[c.row], a.sources[c.row], a.names[c.row]
 	}
 	if columns&Time != 0 {
-		times := column(c, &c.block.times, partTimes, func(content []byte) (*[]int64, error) { return decodeTimes(content, rows) })
+		times := column(c, &c.block.times, partTimes, func(content []byte) (*[]int64, error) { return decodeTimes(c.input(content), rows) })
 		if times == nil {
 			return false
 		}
@@ -180,7 +200,7 @@ func (c *Cursor) Load(columns Columns) bool {
 
 func (c *Cursor) templates(text int) *templateColumn {
 	return column(c, &c.block.templates[text], partMessage+2*text, func(content []byte) (*templateColumn, error) {
-		return decodeTemplates(content, len(c.identity.keys))
+		return decodeTemplates(c.input(content), len(c.identity.keys))
 	})
 }
 
@@ -204,7 +224,7 @@ func column[T any](c *Cursor, of *lazy[T], part int, decode func([]byte) (*T, er
 		return decoded
 	}
 	if c.broken&(1<<part) == 0 {
-		decoded, err := of.get(func() ([]byte, error) { return c.file.content(c.from, partID(c.block.index, part)) }, decode)
+		decoded, err := of.get(func() ([]byte, error) { return c.file.content(c.from, partID(c.block.index, part), c.scratch) }, decode)
 		if !errors.Is(err, ErrDamaged) {
 			if err != nil {
 				c.err = err

@@ -2,11 +2,10 @@ package columnar
 
 import (
 	"encoding/binary"
+	"slices"
 	"strings"
 	"unsafe"
 )
-
-func isDigit(c byte) bool { return c-'0' <= 9 }
 
 // Template returns a text with each ASCII digit replaced by 0. If one text contains another, its
 // template contains the other's template.
@@ -29,41 +28,40 @@ type textWriter struct {
 	rows      []int64
 	digits    []byte // in the order of rows
 	scratch   []byte
+	parts     [2][]byte // the last results of finish
 }
 
-func (t *textWriter) add(text []byte) {
+// add appends a row. The template and the digits that it returns are valid until the next call.
+func (t *textWriter) add(text []byte) (id int64, template, digits []byte) {
 	template, before := append(t.scratch[:0], text...), len(t.digits)
-	digits := t.digits
-	for i, c := range template {
-		if isDigit(c) {
-			digits, template[i] = append(digits, c), '0'
-		}
-	}
-	t.scratch, t.digits = template, digits
+	t.scratch, t.digits = template, takeDigits(t.digits, template)
+	digits = t.digits[before:]
+
 	id, known := t.ids[string(template)]
 	if !known {
 		if t.ids == nil {
 			t.ids = map[string]int64{}
 		}
 		id = int64(len(t.templates))
-		t.templates, t.widths, t.uses = append(t.templates, string(template)), append(t.widths, len(digits)-before), append(t.uses, 0)
+		t.templates, t.widths, t.uses = append(t.templates, string(template)), append(t.widths, len(digits)), append(t.uses, 0)
 		t.ids[t.templates[id]] = id
 	}
 	t.uses[id]++
 	t.rows = append(t.rows, id)
+	return id, template, digits
 }
 
-// finish returns the content of the two parts, and empties the writer.
+// finish returns the content of the two parts, valid until the next call, and empties the writer.
 func (t *textWriter) finish() (templates, digits []byte) {
-	templates = binary.AppendUvarint(nil, uint64(len(t.templates)))
+	templates = binary.AppendUvarint(t.parts[0][:0], uint64(len(t.templates)))
 	next, total := make([]int, len(t.templates)), 0
 	for id, template := range t.templates {
 		templates = binary.AppendUvarint(templates, uint64(len(template)))
 		next[id], total = total, total+t.widths[id]*t.uses[id]
 	}
 	// Each row that brings a new template is written as 0, so a column of unique texts costs nothing here.
-	refs, seen := make([]int64, len(t.rows)), int64(0)
-	digits = make([]byte, total)
+	refs, seen := t.rows, int64(0)
+	digits = slices.Grow(t.parts[1][:0], total)[:total]
 	left := t.digits
 	for row, id := range t.rows {
 		if refs[row] = id + 1; id == seen {
@@ -81,6 +79,7 @@ func (t *textWriter) finish() (templates, digits []byte) {
 	for _, template := range t.templates {
 		templates = append(templates, template...)
 	}
+	t.parts = [2][]byte{templates, digits}
 	clear(t.ids)
 	t.templates, t.widths, t.uses, t.rows, t.digits = t.templates[:0], t.widths[:0], t.uses[:0], t.rows[:0], t.digits[:0]
 	return templates, digits
@@ -92,8 +91,7 @@ type templateColumn struct {
 	rows      []int64 // the template of each row
 }
 
-func decodeTemplates(content []byte, rows int) (*templateColumn, error) {
-	in := input{left: content}
+func decodeTemplates(in input, rows int) (*templateColumn, error) {
 	count := in.uvarint()
 	if count > uint64(rows) {
 		return nil, errMalformed
@@ -117,7 +115,7 @@ func decodeTemplates(content []byte, rows int) (*templateColumn, error) {
 		if length > uint64(len(in.left)) {
 			return nil, errMalformed
 		}
-		// The content is never written to again.
+		// The content does not change while the block is in use.
 		c.templates[id], in.left = unsafe.String(unsafe.SliceData(in.left), length), in.left[length:]
 	}
 	return c, in.end()
@@ -154,12 +152,6 @@ func decodeDigits(content []byte, of *templateColumn) (*digitColumn, error) {
 func (c *digitColumn) text(buffer []byte, of *templateColumn, row int) []byte {
 	id := of.rows[row]
 	buffer = append(buffer[:0], of.templates[id]...)
-	at, step := c.first[row], c.steps[id]
-	for i, b := range buffer {
-		if b == '0' {
-			buffer[i] = c.digits[at]
-			at += step
-		}
-	}
+	putDigits(buffer, c.digits, int(c.first[row]), int(c.steps[id]))
 	return buffer
 }

@@ -3,17 +3,13 @@ package columnar
 import (
 	"encoding/binary"
 	"errors"
-	"fmt"
-	"math"
-
-	"github.com/klauspost/compress/zstd"
 )
 
 // A block ends at either limit. Larger blocks compress better; smaller ones make reading a few rows
 // cheaper, and lose fewer to one damaged part.
 const (
 	MaxBlockRows = 8192
-	blockBytes   = 4 << 20
+	BlockBytes   = 4 << 20
 )
 
 // Row is a stored event.
@@ -43,18 +39,9 @@ type summary struct {
 // Writer makes the parts of one file. After an error it must not be used again.
 type Writer struct {
 	put       func(id int64, part []byte) error
-	encoder   *zstd.Encoder
-	fast      *zstd.Encoder // for digits, in which a thorough search finds only chance matches
 	blockRows int
 	blocks    []summary
-	last      int64 // key
-
-	// The block that is being filled.
-	block   summary
-	bytes   int
-	numbers [8][]int64
-	texts   [3]textWriter
-	words   wordSet
+	encoder   *Encoder // for Add
 }
 
 // NewWriter returns a writer that hands each part to put. Blocks have at most so many rows; 0 is
@@ -63,71 +50,42 @@ func NewWriter(put func(id int64, part []byte) error, blockRows int) (*Writer, e
 	if blockRows <= 0 || blockRows > MaxBlockRows {
 		blockRows = MaxBlockRows
 	}
-	encoder, err := newEncoder(zstd.SpeedDefault)
-	fast, another := newEncoder(zstd.SpeedFastest)
-	return &Writer{put: put, encoder: encoder, fast: fast, blockRows: blockRows}, errors.Join(err, another)
-}
-
-func newEncoder(level zstd.EncoderLevel) (*zstd.Encoder, error) {
-	return zstd.NewWriter(nil, zstd.WithEncoderLevel(level), zstd.WithEncoderConcurrency(1), zstd.WithEncoderCRC(false), zstd.WithWindowSize(1<<20),
-		zstd.WithAllLitEntropyCompression(true), zstd.WithZeroFrames(true))
+	encoder, err := NewEncoder(func(to, _ []byte) []byte { return to })
+	return &Writer{put: put, encoder: encoder, blockRows: blockRows}, err
 }
 
 // Add appends a row, whose key must be positive and above all before it. words are those of its
 // message, each followed by a space.
 func (w *Writer) Add(r *Row, words []byte) error {
-	size := len(r.Message) + len(r.Header) + len(r.Fields)
-	if r.Key <= w.last || size > maxPartBytes/2 {
-		return fmt.Errorf("row %d of %d bytes cannot follow row %d", r.Key, size, w.last)
+	e := w.encoder
+	if err := e.Add(r); err != nil {
+		return err
 	}
-	b, committed := &w.block, r.Committed()
-	if b.rows == 0 {
-		*b = summary{first: r.Key, earliest: committed, latest: committed, severity: math.MinInt64}
-	}
-	b.rows, b.last, w.last = b.rows+1, r.Key, r.Key
-	b.earliest, b.latest, b.severity = min(b.earliest, committed), max(b.latest, committed), max(b.severity, r.Severity)
-	for i, value := range [...]int64{r.Key, r.Number, r.Severity, r.Late, r.Context, r.Source, r.Name, r.Time} {
-		w.numbers[i] = append(w.numbers[i], value)
-	}
-	for i, text := range [...][]byte{r.Message, r.Header, r.Fields} {
-		w.texts[i].add(text)
-	}
-	w.words.add(words)
-	if w.bytes += size; b.rows < w.blockRows && w.bytes < blockBytes {
+	if e.words.add(words); e.block.rows < w.blockRows && e.bytes < BlockBytes {
 		return nil
 	}
 	return w.flush()
 }
 
 func (w *Writer) flush() error {
-	if w.block.rows == 0 {
+	if w.encoder.block.rows == 0 {
 		return nil
 	}
-	var parts [partFilter + 1][]byte
-	n := &w.numbers
-	parts[partIdentity] = appendValues(appendDeltas(appendDeltas(nil, n[0]), n[1]), n[2])
-	parts[partIdentitySpare] = parts[partIdentity]
-	parts[partAttributes] = appendValues(appendValues(appendValues(appendDeltas(nil, n[3]), n[4]), n[5]), n[6])
-	parts[partTimes] = appendDeltas(nil, n[7])
-	for i := range w.texts {
-		parts[partMessage+2*i], parts[partMessageDigits+2*i] = w.texts[i].finish()
+	return w.Put(w.encoder.Finish(len(w.blocks)))
+}
+
+// Put writes a block of an Encoder, instead of Add. Blocks may come in any order, but their keys
+// must rise with their indexes, and none may be missing in the end.
+func (w *Writer) Put(b *Block) error {
+	for len(w.blocks) <= b.index {
+		w.blocks = append(w.blocks, summary{})
 	}
-	parts[partFilter] = w.words.finish()
-	for part, content := range parts {
-		id, encoder := partID(len(w.blocks), part), w.encoder
-		switch part {
-		case partMessageDigits, partHeaderDigits, partFieldsDigits:
-			encoder = w.fast
-		case partFilter:
-			encoder = nil // it is random
-		}
-		if err := w.put(id, pack(id, content, encoder)); err != nil {
+	w.blocks[b.index] = b.summary
+
+	for part, data := range b.parts {
+		if err := w.put(partID(b.index, part), data); err != nil {
 			return err
 		}
-	}
-	w.blocks, w.block, w.bytes = append(w.blocks, w.block), summary{}, 0
-	for i := range n {
-		n[i] = n[i][:0]
 	}
 	return nil
 }

@@ -1,0 +1,126 @@
+package columnar
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math"
+
+	"github.com/klauspost/compress/zstd"
+)
+
+// Splitter appends the words of a text, each followed by a space. It must treat all ASCII digits
+// alike, and keep each of them as part of a word.
+type Splitter func(to, text []byte) []byte
+
+// Encoder turns rows into blocks. Several can work for one Writer, each on a goroutine of its own.
+type Encoder struct {
+	split    Splitter
+	thorough *zstd.Encoder
+	fast     *zstd.Encoder // for digits, in which a thorough search finds only chance matches
+
+	// The block that is being filled.
+	block    summary
+	bytes    int
+	numbers  [8][]int64
+	texts    [3]textWriter
+	words    wordSet
+	numbered [][]byte // for each template of a message, its words that have digits
+	scratch  []byte
+}
+
+// Block is a finished block.
+type Block struct {
+	index   int
+	summary summary
+	parts   [partFilter + 1][]byte
+}
+
+// NewEncoder returns an encoder whose filters have the words that split finds in the messages.
+func NewEncoder(split Splitter) (*Encoder, error) {
+	thorough, err := newCompressor(zstd.SpeedDefault)
+	fast, another := newCompressor(zstd.SpeedFastest)
+	return &Encoder{split: split, thorough: thorough, fast: fast}, errors.Join(err, another)
+}
+
+func newCompressor(level zstd.EncoderLevel) (*zstd.Encoder, error) {
+	return zstd.NewWriter(nil, zstd.WithEncoderLevel(level), zstd.WithEncoderConcurrency(1), zstd.WithEncoderCRC(false), zstd.WithWindowSize(1<<20),
+		zstd.WithAllLitEntropyCompression(true), zstd.WithZeroFrames(true))
+}
+
+// Add appends a row, whose key must be positive and above all before it. The caller ends a block at
+// MaxBlockRows, or once it has BlockBytes.
+func (e *Encoder) Add(r *Row) error {
+	b, committed := &e.block, r.Committed()
+	size := len(r.Message) + len(r.Header) + len(r.Fields)
+	if r.Key <= b.last || size > maxPartBytes/2 || b.rows == MaxBlockRows {
+		return fmt.Errorf("row %d of %d bytes cannot follow row %d", r.Key, size, b.last)
+	}
+
+	if b.rows == 0 {
+		*b = summary{first: r.Key, earliest: committed, latest: committed, severity: math.MinInt64}
+	}
+	b.rows, b.last = b.rows+1, r.Key
+	b.earliest, b.latest, b.severity = min(b.earliest, committed), max(b.latest, committed), max(b.severity, r.Severity)
+	e.bytes += size
+
+	for i, value := range [...]int64{r.Key, r.Number, r.Severity, r.Late, r.Context, r.Source, r.Name, r.Time} {
+		e.numbers[i] = append(e.numbers[i], value)
+	}
+	e.addWords(e.texts[0].add(r.Message))
+	e.texts[1].add(r.Header)
+	e.texts[2].add(r.Fields)
+	return nil
+}
+
+// addWords adds a message to the filter. Messages of one template differ only in the words that
+// have digits, so a template is split once.
+func (e *Encoder) addWords(id int64, template, digits []byte) {
+	if id == int64(len(e.numbered)) {
+		e.scratch = e.split(e.scratch[:0], template)
+		numbered := e.scratch[:0]
+		for word := range bytes.SplitAfterSeq(e.scratch, []byte(" ")) {
+			if bytes.IndexByte(word, '0') >= 0 {
+				numbered = append(numbered, word...)
+			} else {
+				e.words.add(word)
+			}
+		}
+		e.numbered = append(e.numbered, bytes.Clone(numbered))
+	}
+
+	e.scratch = append(e.scratch[:0], e.numbered[id]...)
+	putDigits(e.scratch, digits, 0, 1)
+	e.words.add(e.scratch)
+}
+
+// Finish returns the rows added so far, at least one, as the block with this index in its file.
+func (e *Encoder) Finish(index int) *Block {
+	b := &Block{index: index, summary: e.block}
+	n, parts := &e.numbers, &b.parts
+	parts[partIdentity] = appendValues(appendDeltas(appendDeltas(nil, n[0]), n[1]), n[2])
+	parts[partIdentitySpare] = parts[partIdentity]
+	parts[partAttributes] = appendValues(appendValues(appendValues(appendDeltas(nil, n[3]), n[4]), n[5]), n[6])
+	parts[partTimes] = appendDeltas(nil, n[7])
+	for i := range e.texts {
+		parts[partMessage+2*i], parts[partMessageDigits+2*i] = e.texts[i].finish()
+	}
+	parts[partFilter] = e.words.finish()
+
+	for part, content := range parts {
+		compressor := e.thorough
+		switch part {
+		case partMessageDigits, partHeaderDigits, partFieldsDigits:
+			compressor = e.fast
+		case partFilter:
+			compressor = nil // it is random
+		}
+		parts[part] = pack(partID(index, part), content, compressor)
+	}
+
+	e.block, e.bytes, e.numbered = summary{last: e.block.last}, 0, e.numbered[:0]
+	for i := range n {
+		n[i] = n[i][:0]
+	}
+	return b
+}
