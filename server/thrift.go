@@ -30,6 +30,11 @@ const (
 	thriftBacks = 30 * time.Second // so often what is not used is given back: by SQLite always, by the heap while little is made
 	// A small heap is collected in some milliseconds, too, in which updates wait. Each second that would be one update of a hundred, to save a few MiB.
 	thriftApart = 10 * time.Second
+	// During a flood, a small heap would be collected many times a second. It may then grow by what is
+	// allocated in floodApart, up to floodBytes.
+	floodApart   = 500 * time.Millisecond
+	floodBytes   = 96 << 20
+	floodPercent = 400
 )
 
 // What thrift looks at.
@@ -129,5 +134,7 @@ func (t *thrift) look(now time.Time, made, live uint64) int {
 		most = max(most, r.rate)
 	}
 	percent := max(most/thriftBytes, 100*most*thriftApart.Seconds()/float64(max(live, 1)))
-	return max(thriftLeast, int(math.Ceil(min(percent, thriftMost)/10))*10)
+	flood := 100 * min(most*floodApart.Seconds(), floodBytes) / float64(max(live, 1))
+	percent = max(min(percent, thriftMost), min(flood, floodPercent))
+	return max(thriftLeast, int(math.Ceil(percent/10))*10)
 }

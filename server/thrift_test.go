@@ -33,6 +33,19 @@ func TestThrift(t *testing.T) {
 	}
 }
 
+func TestSmallHeapGrowsDuringAFlood(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		rate, live uint64 // MiB
+		want       int
+	}{{20, 30, 100}, {120, 30, 200}, {900, 32, 300}, {900, 10, 400}, {900, 500, 100}} {
+		to := thrift{at: time.Unix(0, 0)}
+		if got := to.look(time.Unix(5, 0), 5*c.rate<<20, c.live<<20); got != c.want {
+			t.Errorf("%d MiB/s with %d MiB live: %d percent, want %d", c.rate, c.live, got, c.want)
+		}
+	}
+}
+
 // TestCollectorIsNoticed: each run of the collector is, not only the first.
 func TestCollectorIsNoticed(t *testing.T) {
 	// Not parallel: it watches the garbage collector of the process.
