@@ -84,7 +84,7 @@ func run() error {
 	var o options
 	flag.StringVar(&o.only, "only", "", "targets to measure, separated by commas, like P1,P3; all when empty")
 	list := flag.Bool("list", false, "list the targets, and measure nothing")
-	flag.StringVar(&o.release, "release", "", "released commit that P6 and P10 compare with")
+	flag.StringVar(&o.release, "release", "", "released commit that P10 compares with")
 	flag.StringVar(&o.compare, "compare", "", "banyan programs, separated by commas: measure only P1 to P3 of each, over one hop and without peers")
 	flag.StringVar(&o.logs, "logs", "", "pattern of log files whose lines P6 stores, in place of built-in samples")
 	flag.DurationVar(&o.lasts, "for", 3*time.Second, "how long each rate is held")

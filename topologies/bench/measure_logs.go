@@ -3,12 +3,8 @@ package main
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"io/fs"
-	"net"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
@@ -19,18 +15,17 @@ import (
 )
 
 // P6: one node stores syslog lines that arrive over TCP. Counts are compared with grep on the raw
-// text, and the search by a word with the release.
+// text, and the rest with 0.2.0 and VictoriaLogs.
 const (
 	logLines     = 3_000_000
 	logWord      = "Failed"
 	logSubstring = "nvalid user"
-	releaseLines = 300_000 // the search that is compared takes as long in any number of lines
+	logsRelease  = "07674a17" // 0.2.0
 	logsWithin   = 15 * time.Minute
 
-	maxBytesPerEvent  = 60
-	maxSubstringRatio = 2.0 // of grep's time
-	maxBySourceRatio  = 0.1
-	minIndexedShare   = 0.8 // of the storing rate
+	maxSubstringRatio = 1.0 // of grep's time
+	maxBySourceRatio  = 0.02
+	minIndexedRatio   = 2.0 // of the release's rate
 )
 
 // logsResult holds times in seconds, one for each repetition.
@@ -38,21 +33,21 @@ type logsResult struct {
 	lines               int
 	matches             uint64 // lines with the substring, according to grep
 	grep                []float64
-	ours, release       loadedLogs
-	substring, bySource []float64
-	uncompacted         []float64     // the substring count before the newest segment is compacted too
-	substringCPU        time.Duration // of one count
-	peak                string        // resident memory of the node
-	peer                victoriaLogs
+	ours, release, peer loadedLogs
 	peerProblem         error
 }
 
-// loadedLogs is what is measured of both programs.
+// loadedLogs is what is measured of one program.
 type loadedLogs struct {
 	stored, indexed time.Duration // since the first line was sent
-	newest          []float64
-	bytes           int64
+	cpu             time.Duration // until they were indexed
+	bytes, peak     int64         // on disk, and resident
+
+	logQueries
+	uncompacted logQueries // before the newest segment is compacted too
 }
+
+type logQueries struct{ newest, substring, bySource []float64 }
 
 func measureLogs(ctx context.Context, o *options) (*logsResult, error) {
 	r := &logsResult{lines: cmp.Or(o.events, logLines)}
@@ -61,10 +56,6 @@ func measureLogs(ctx context.Context, o *options) (*logsResult, error) {
 		return nil, err
 	}
 	return r, inDirectory(func(dir string) error {
-		current, release, err := buildPrograms(ctx, dir, o)
-		if err != nil {
-			return err
-		}
 		text := filepath.Join(dir, "lines.log")
 		if err := writeLogLines(text, messages, r.lines); err != nil {
 			return err
@@ -72,14 +63,20 @@ func measureLogs(ctx context.Context, o *options) (*logsResult, error) {
 		if r.grep, err = timeRuns(3, func() error { return r.runGrep(ctx, text) }); err != nil {
 			return err
 		}
-		if r.ours, err = r.load(ctx, dir, "current", current, text, r.lines, r.timeCounts); err != nil {
+		if o.profile != "" {
+			r.ours, err = r.load(ctx, text, func() (*node, error) { return startNode(ctx, dir, "logs", o.profile) })
+			return err
+		}
+
+		current, release, err := buildPrograms(ctx, dir, &options{release: logsRelease})
+		if err != nil {
+			return err
+		}
+		if r.ours, err = r.load(ctx, text, func() (*node, error) { return startProduct(ctx, dir, "current", current) }); err != nil {
 			return err
 		}
 		r.peer, r.peerProblem = r.loadVictoriaLogs(ctx, dir, text)
-		if err := writeLogLines(text, messages, min(r.lines, releaseLines)); err != nil {
-			return err
-		}
-		r.release, err = r.load(ctx, dir, "release", release, text, min(r.lines, releaseLines), func(context.Context, *node) error { return nil })
+		r.release, err = r.load(ctx, text, func() (*node, error) { return startProduct(ctx, dir, "release", release) })
 		return err
 	})
 }
@@ -104,117 +101,57 @@ func (r *logsResult) runGrep(ctx context.Context, text string) error {
 	return err
 }
 
-// load has a program store the text, runs more, and times the search by a word.
-func (r *logsResult) load(ctx context.Context, dir, name, program, text string, lines int, more func(context.Context, *node) error) (l loadedLogs, err error) {
-	n, err := startProduct(ctx, dir, name, program)
+// load has a node store the text, and times the queries before and after compacting all of it.
+func (r *logsResult) load(ctx context.Context, text string, start func() (*node, error)) (l loadedLogs, err error) {
+	n, err := start()
 	if err != nil {
 		return l, err
 	}
 	defer n.stop()
-	if l.stored, l.indexed, err = sendLogs(ctx, n, text, lines); err != nil {
+	address, err := listenForLogs(ctx, n)
+	if err != nil {
 		return l, err
 	}
-	fmt.Fprintf(os.Stderr, "  %s: stored after %.1f s, indexed after %.1f s\n", name, l.stored.Seconds(), l.indexed.Seconds())
-	if err := more(ctx, n); err != nil {
+
+	before, _ := cpu(n.pid())
+	if l.stored, l.indexed, err = sendLogs(ctx, n, address, text, r.lines); err != nil {
 		return l, err
 	}
-	l.newest, err = timeRuns(9, func() error {
+	after, _ := cpu(n.pid())
+	l.cpu = after - before
+
+	if l.uncompacted, err = r.timeQueries(ctx, n); err != nil {
+		return l, err
+	}
+	if _, err := n.trees.Call(ctx, &apiv1.CallRequest{Path: "/events", Function: "compact"}); err != nil {
+		return l, err
+	}
+	if l.logQueries, err = r.timeQueries(ctx, n); err != nil {
+		return l, err
+	}
+
+	_, l.peak, _ = memory(n.pid())
+	n.stop() // checkpoints the write-ahead logs, which are not part of the lasting size
+	l.bytes, err = sizeOf(filepath.Join(n.dir, "events"))
+	return l, err
+}
+
+func (r *logsResult) timeQueries(ctx context.Context, n *node) (q logQueries, err error) {
+	if q.bySource, err = timeRuns(9, func() error { return countLines(ctx, n, uint64(r.lines), "source", "") }); err != nil {
+		return q, err
+	}
+	contains := fmt.Sprintf("message.contains(%q)", logSubstring)
+	if q.substring, err = timeRuns(5, func() error { return countLines(ctx, n, r.matches, "", contains) }); err != nil {
+		return q, err
+	}
+	q.newest, err = timeRuns(21, func() error {
 		found, err := n.events.Search(ctx, &apiv1.SearchRequest{Filter: &apiv1.EventFilter{Text: logWord}, Newest: true, Limit: 100})
 		if err == nil && len(found.GetEvents()) != 100 {
 			err = fmt.Errorf("found %d events with the word %s, not 100", len(found.GetEvents()), logWord)
 		}
 		return err
 	})
-	if err != nil {
-		return l, err
-	}
-	n.stop() // checkpoints the write-ahead logs, which are not part of the lasting size
-	l.bytes, err = sizeOf(n.dir)
-	return l, err
-}
-
-// sendLogs sends the text to a new syslog device and waits until it is stored, and then indexed.
-func sendLogs(ctx context.Context, n *node, text string, lines int) (stored, indexed time.Duration, err error) {
-	for address, value := range map[string]string{"/system:api_rate": "0", "/events:max_bytes": fmt.Sprint(int64(100) << 30)} {
-		if _, err := n.trees.Set(ctx, &apiv1.SetRequest{Address: address, Text: value}); err != nil {
-			return 0, 0, err
-		}
-	}
-	address, err := freeAddress()
-	if err != nil {
-		return 0, 0, err
-	}
-	if _, err := n.trees.Create(ctx, &apiv1.CreateRequest{Path: "/devices/log", Kind: "syslog", Texts: map[string]string{"tcp": address, "udp": ""}}); err != nil {
-		return 0, 0, err
-	}
-	if err := reachable(address); err != nil {
-		return 0, 0, err
-	}
-	began := time.Now()
-	if err := sendFile(text, address); err != nil {
-		return 0, 0, err
-	}
-	await := func(variable string, done func(string) bool) (time.Duration, error) {
-		for ; ; time.Sleep(50 * time.Millisecond) {
-			value, err := n.variable(ctx, variable)
-			if err != nil || done(value) {
-				return time.Since(began), err
-			}
-			if time.Since(began) > logsWithin {
-				return 0, fmt.Errorf("%s is still %s after %s", variable, value, logsWithin)
-			}
-		}
-	}
-	if stored, err = await("/events:info", func(value string) bool { count, _ := strconv.Atoi(value); return count >= lines }); err != nil {
-		return 0, 0, err
-	}
-	indexed, err = await("/events:unindexed", func(value string) bool { return value == "0s" })
-	return stored, indexed, err
-}
-
-func sendFile(name, address string) error {
-	file, err := os.Open(name)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	conn, err := net.Dial("tcp", address)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(conn, file)
-	return errors.Join(err, conn.Close())
-}
-
-// timeCounts compacts the log and times the two counts. A wrong or partial count is an error, however fast it was.
-func (r *logsResult) timeCounts(ctx context.Context, n *node) (err error) {
-	count := func(runs int, want uint64, by, where string) ([]float64, error) {
-		return timeRuns(runs, func() error {
-			answer, err := n.events.Count(ctx, &apiv1.CountRequest{Filter: &apiv1.EventFilter{Name: "message", Where: where}, By: by, Timeout: "60s"})
-			if err == nil && answer.GetTotal() != want {
-				err = fmt.Errorf("counted %d events by %q where %q, not %d", answer.GetTotal(), by, where, want)
-			}
-			return err
-		})
-	}
-	contains := fmt.Sprintf("message.contains(%q)", logSubstring)
-	if r.uncompacted, err = count(1, r.matches, "", contains); err != nil {
-		return err
-	}
-	if _, err := n.trees.Call(ctx, &apiv1.CallRequest{Path: "/events", Function: "compact"}); err != nil {
-		return err
-	}
-	if r.bySource, err = count(5, uint64(r.lines), "source", ""); err != nil {
-		return err
-	}
-	before, _ := cpu(n.pid())
-	r.substring, err = count(5, r.matches, "", contains)
-	after, _ := cpu(n.pid())
-	r.substringCPU = (after - before) / 5
-	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.pid())) // only Linux has it
-	_, peak, _ := strings.Cut(string(status), "VmHWM:")
-	r.peak, _, _ = strings.Cut(strings.TrimSpace(peak), "\n")
-	return err
+	return q, err
 }
 
 func sizeOf(dir string) (total int64, err error) {
@@ -231,29 +168,45 @@ func sizeOf(dir string) (total int64, err error) {
 	return total, err
 }
 
+func (q logQueries) String() string {
+	return fmt.Sprintf("count by a substring %.0f ms, by source %.1f ms, newest 100 by a word %.1f ms", 1e3*median(q.substring), 1e3*median(q.bySource), 1e3*median(q.newest))
+}
+
+func (r *logsResult) describe(name string, l *loadedLogs) {
+	lines := float64(r.lines)
+	fmt.Printf("P6  %s: stored %.0f/s, indexed %.0f/s, %.1f us of CPU time and %.2f bytes a line, peak memory %d MiB\n",
+		name, lines/l.stored.Seconds(), lines/l.indexed.Seconds(), micros(l.cpu)/lines, float64(l.bytes)/lines, l.peak>>20)
+	fmt.Printf("P6  %s: %s\n", name, l.logQueries)
+	if l.uncompacted.newest != nil {
+		fmt.Printf("P6  %s, before /events:compact: %s\n", name, l.uncompacted)
+	}
+}
+
 func (r *logsResult) report() {
-	lines, grep := float64(r.lines), median(r.grep)
-	size := float64(r.ours.bytes) / lines
-	fmt.Printf("P6  %d syslog lines on disk, compacted: %.0f bytes each, the release %.0f (target: at most %d): %s\n",
-		r.lines, size, float64(r.release.bytes)/min(lines, releaseLines), maxBytesPerEvent, verdictOf(size <= maxBytesPerEvent))
-	compare := func(what string, seconds []float64, limit float64) {
+	ours, release, grep := &r.ours, &r.release, median(r.grep)
+	r.describe("Banyan", ours)
+	count := func(what string, seconds []float64, limit float64) {
 		ratio := median(seconds) / grep
-		fmt.Printf("P6  count by %s: %.0f ms, %.2f times the %.0f ms of grep -cF (target: at most %g): %s\n",
-			what, 1e3*median(seconds), ratio, 1e3*grep, limit, verdictOf(ratio <= limit))
+		fmt.Printf("P6  count by %s: %.3f times the %.0f ms of grep -cF (target: at most %g): %s\n", what, ratio, 1e3*grep, limit, verdictOf(ratio <= limit))
 	}
-	compare("a substring", r.substring, maxSubstringRatio)
-	compare("source", r.bySource, maxBySourceRatio)
-	fmt.Printf("P6  newest 100 by a word: %.1f ms, the release %.1f ms (target: no slower, within 10 %%): %s\n",
-		1e3*median(r.ours.newest), 1e3*median(r.release.newest), verdictOf(noSlower(r.ours.newest, r.release.newest)))
-	share := r.ours.stored.Seconds() / r.ours.indexed.Seconds()
-	fmt.Printf("P6  stored %.0f/s, indexed %.0f/s: %.0f %% of the storing rate (target: at least %.0f %%): %s\n",
-		lines/r.ours.stored.Seconds(), lines/r.ours.indexed.Seconds(), 100*share, 100*minIndexedShare, verdictOf(share >= minIndexedShare))
-	fmt.Printf("P6  count by a substring: %.0f ns of CPU a line; before /events:compact %.0f ms; peak resident memory: %s\n",
-		float64(r.substringCPU)/lines, 1e3*median(r.uncompacted), r.peak)
-	if v := &r.peer; r.peerProblem == nil {
-		fmt.Printf("P6  VictoriaLogs, without fsync: %.0f bytes each, stored %.0f/s, count by a substring %.0f ms, by source %.0f ms, newest 100 by a word %.0f ms\n",
-			float64(v.bytes)/lines, lines/v.stored.Seconds(), 1e3*median(v.substring), 1e3*median(v.bySource), 1e3*median(v.newest))
-	} else {
+	count("a substring", ours.substring, maxSubstringRatio)
+	count("source", ours.bySource, maxBySourceRatio)
+	if release.stored == 0 {
+		return // a run for a profile
+	}
+
+	rate := func(name string, other *loadedLogs, target float64) {
+		r.describe(name, other)
+		ratio := other.indexed.Seconds() / ours.indexed.Seconds()
+		fmt.Printf("P6  stored and indexed: %.2f times the rate of %s (target: at least %g): %s\n", ratio, name, target, verdictOf(ratio >= target))
+	}
+	rate("0.2.0", release, minIndexedRatio)
+	fmt.Printf("P6  on disk: %.3f times 0.2.0 (target: no larger): %s\n", float64(ours.bytes)/float64(release.bytes), verdictOf(ours.bytes <= release.bytes))
+	fmt.Printf("P6  newest 100 by a word (target: no slower than 0.2.0, within 10 %%): %s; before /events:compact: %s\n",
+		verdictOf(noSlower(ours.newest, release.newest)), verdictOf(noSlower(ours.uncompacted.newest, release.uncompacted.newest)))
+	if r.peerProblem != nil {
 		fmt.Printf("P6  VictoriaLogs was not measured: %v\n", r.peerProblem)
+		return
 	}
+	rate("VictoriaLogs without fsync", &r.peer, 1)
 }

@@ -69,6 +69,7 @@ var extras = []target{
 	{"X50", "one export with fifty consumers", func(_ context.Context, o *options) (reporter, error) { return measureFifty(o.profile) }},
 	{"TENANTS", "a thousand tenants with 100,000 devices on three workers", measuredBy(measureTenants)},
 	{"SEARCH", "searches across four nodes", measuredBy(measureSearch)},
+	{"STEADY", "syslog at 80 % of the highest rate for 15 minutes: compaction backlog and memory", measuredBy(measureSteady)},
 	{"QUEUE", "the queue's part of P13 alone", measuredBy(measureQueues)},
 	{"RULES", "a thousand correlation rules", func(ctx context.Context, _ *options) (reporter, error) { return measureRules(ctx) }},
 }

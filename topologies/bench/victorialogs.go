@@ -15,15 +15,9 @@ import (
 	"time"
 )
 
-// victoriaLogs is what P6 measures of VictoriaLogs, which does not fsync each batch.
-type victoriaLogs struct {
-	loadedLogs
-	substring, bySource []float64
-}
-
 var errNoVictoriaLogs = errors.New("victoria-logs is not on PATH")
 
-func (r *logsResult) loadVictoriaLogs(ctx context.Context, dir, text string) (v victoriaLogs, err error) {
+func (r *logsResult) loadVictoriaLogs(ctx context.Context, dir, text string) (v loadedLogs, err error) {
 	program, err := exec.LookPath("victoria-logs")
 	if err != nil {
 		if program, err = exec.LookPath("victoria-logs-prod"); err != nil { // its name in release archives
@@ -54,6 +48,9 @@ func (r *logsResult) loadVictoriaLogs(ctx context.Context, dir, text string) (v 
 		}
 		v.stored = time.Since(began)
 	}
+	v.indexed = v.stored
+	v.cpu, _ = cpu(p.cmd.Process.Pid)
+
 	timed := func(query string, want uint64) []float64 {
 		seconds, failed := timeRuns(3, func() error {
 			rows, sum, err := askVictoriaLogs(ctx, api, query)
@@ -71,6 +68,7 @@ func (r *logsResult) loadVictoriaLogs(ctx context.Context, dir, text string) (v 
 	if err != nil {
 		return v, err
 	}
+	_, v.peak, _ = memory(p.cmd.Process.Pid)
 	p.stop() // writes what is in memory
 	v.bytes, err = sizeOf(data)
 	return v, err
