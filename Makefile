@@ -9,7 +9,7 @@ MAKEFLAGS   += --no-builtin-rules
 
 # One set of flags for building, testing, vetting and linting: SQLite is C code
 # that takes about 45 s to compile, and each set of flags compiles it anew.
-#   sqlite_fts5      full text search in SQLite
+#   sqlite_fts5      needed by releases up to 0.3.0, which the checks build from the same cache
 #   -trimpath        no local paths in the program, and one build cache for all worktrees
 #   -buildvcs=false  the version is given by VERSION below, and by nothing else
 export GOFLAGS := -tags=sqlite_fts5 -trimpath -buildvcs=false

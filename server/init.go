@@ -60,9 +60,6 @@ func Init(ctx context.Context, dir, name string, hosts []string) (InitResult, er
 // with a password that is drawn. A directory in which a node is already is refused, and one that has anything else in it; one that was left half-made is
 // completed. Where the result has a password the node is made, and the password holds, whatever the error says.
 func InitNode(ctx context.Context, cfg InitConfig) (InitResult, error) {
-	if err := checkBuild(); err != nil {
-		return InitResult{}, err
-	}
 	dir, name := cfg.Dir, cfg.Name
 	if err := model.CheckName(name); err != nil {
 		return InitResult{}, model.Errorf(model.KindInvalid, "the node's name: %w", err)

@@ -29,7 +29,7 @@ func JoinCluster(ctx context.Context, j JoinConfig) (node string, err error) {
 	}
 	cfg := config.Config{File: config.File{Name: "joining", Data: j.Dir, Listeners: j.Listeners}}
 	member, listen := cluster.Describe(j.Member, j.Address, j.Listeners.API, j.Listeners.Links, j.Hosts), cmp.Or(j.Listen, j.Address)
-	if err := cmp.Or(checkBuild(), member.Validate(), cfg.Validate()); err != nil {
+	if err := cmp.Or(member.Validate(), cfg.Validate()); err != nil {
 		return "", err
 	}
 	if err := cluster.CheckListen(&cfg, listen); err != nil {

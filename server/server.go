@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -41,7 +40,7 @@ func (r role) newCommitter(cfg failover.Config) (committer, error) {
 
 // NewServer checks a configuration. Nothing is opened before Run.
 func NewServer(cfg Config) (*Server, error) {
-	if err := cmp.Or(checkBuild(), cfg.Validate()); err != nil {
+	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
 	cfg.Serving = sync.OnceFunc(cfg.Serving)

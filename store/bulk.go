@@ -1,23 +1,19 @@
 package store
 
 import (
-	"context"
-	"database/sql/driver"
 	"errors"
 	"strings"
 
-	"github.com/mattn/go-sqlite3"
+	"banyan/store/internal/sqlbatch"
 )
 
-// bulk inserts many rows per statement, directly through the driver. A statement's overhead exceeds
-// the cost of a row, and database/sql adds a third on top. It is not safe for concurrent use, and
-// is closed with its session.
+// bulk inserts many rows per statement, because a statement's overhead exceeds the cost of a row.
+// It is not safe for concurrent use, and is closed with its session.
 type bulk struct {
 	begin, end string // the statement's text around VALUES
 	columns    int
 	session    *session
-	statements [len(bulkRows)]*sqlite3.SQLiteStmt
-	arguments  []driver.NamedValue
+	statements [len(bulkRows)]*sqlbatch.Statement
 }
 
 // bulkRows lists the statement sizes, largest first. A thousand rows per statement is no faster,
@@ -28,7 +24,7 @@ var bulkRows = [...]int{64, 1}
 func (s *session) bulk(begin string, columns int, end string) *bulk {
 	b := s.bulks[begin]
 	if b == nil {
-		b = &bulk{begin: begin, end: end, columns: columns, session: s, arguments: make([]driver.NamedValue, 0, bulkRows[0]*columns)}
+		b = &bulk{begin: begin, end: end, columns: columns, session: s}
 		s.bulks[begin] = b
 	}
 	return b
@@ -36,7 +32,10 @@ func (s *session) bulk(begin string, columns int, end string) *bulk {
 
 // write inserts the given number of rows. row must add one row's values, and must not use the
 // session.
-func (b *bulk) write(rows int, row func(i int) error) error {
+func (b *bulk) write(rows int, row func(i int, to *sqlbatch.Values) error) error {
+	values := sqlbatch.New()
+	defer values.Release()
+
 	return b.session.conn.Raw(func(conn any) error {
 		at := 0
 		for size, each := range bulkRows {
@@ -48,40 +47,27 @@ func (b *bulk) write(rows int, row func(i int) error) error {
 				return err
 			}
 			for ; rows-at >= each; at += each {
-				b.arguments = b.arguments[:0]
+				values.Reset()
 				for i := range each {
-					if err := row(at + i); err != nil {
+					if err := row(at+i, values); err != nil {
 						return err
 					}
 				}
-				if _, err := statement.ExecContext(context.Background(), b.arguments); err != nil {
+				if err := statement.Exec(values); err != nil {
 					return err
 				}
 			}
 		}
-		clear(b.arguments[:cap(b.arguments)]) // drop the references, since these values may later be withdrawn
 		return nil
 	})
 }
 
-// add appends column values, which must be of the driver's native types.
-func (b *bulk) add(values ...driver.Value) {
-	for _, v := range values {
-		b.arguments = append(b.arguments, driver.NamedValue{Ordinal: len(b.arguments) + 1, Value: v})
+func (b *bulk) prepared(conn any, size int) (_ *sqlbatch.Statement, err error) {
+	if b.statements[size] == nil {
+		one := "(?" + strings.Repeat(", ?", b.columns-1) + ")"
+		b.statements[size], err = sqlbatch.Prepare(conn, b.begin+" VALUES "+one+strings.Repeat(", "+one, bulkRows[size]-1)+" "+b.end)
 	}
-}
-
-func (b *bulk) prepared(conn any, size int) (*sqlite3.SQLiteStmt, error) {
-	if b.statements[size] != nil {
-		return b.statements[size], nil
-	}
-	one := "(?" + strings.Repeat(", ?", b.columns-1) + ")"
-	statement, err := conn.(*sqlite3.SQLiteConn).Prepare(b.begin + " VALUES " + one + strings.Repeat(", "+one, bulkRows[size]-1) + " " + b.end)
-	if err != nil {
-		return nil, err
-	}
-	b.statements[size] = statement.(*sqlite3.SQLiteStmt)
-	return b.statements[size], nil
+	return b.statements[size], err
 }
 
 func (b *bulk) close() error {

@@ -37,8 +37,6 @@ type durability struct {
 var (
 	truth = durability{fullUnlessPlanted(), 8 << 10}
 	cache = durability{"NORMAL", 2 << 10}
-	// index is for append-only files that can be rebuilt from a file beside them.
-	index = durability{"NORMAL", 4 << 10}
 )
 
 func fullUnlessPlanted() string {
@@ -62,6 +60,7 @@ func (d durability) open(file string, connections int, readOnly bool) *sql.DB {
 	values := url.Values{
 		"_journal_mode": {"WAL"}, "_synchronous": {d.synchronous}, "_foreign_keys": {"1"}, "_busy_timeout": {"5000"},
 		"_cache_size": {strconv.Itoa(-d.cachePages)}, "mode": {"rwc"},
+		"_mutex": {"no"}, // database/sql gives a connection to one goroutine at a time
 	}
 	if d == cache {
 		values.Set("_secure_delete", "1") // withdrawn data must not remain in the file
@@ -93,7 +92,7 @@ func (d durability) open(file string, connections int, readOnly bool) *sql.DB {
 
 // openCopy opens an immutable file for reading. It writes nothing, not even a WAL or its index.
 func openCopy(file string) *sql.DB {
-	values := url.Values{"mode": {"ro"}, "immutable": {"1"}, "_foreign_keys": {"1"}, "_query_only": {"1"}, "_cache_size": {"-4096"}}
+	values := url.Values{"mode": {"ro"}, "immutable": {"1"}, "_foreign_keys": {"1"}, "_query_only": {"1"}, "_cache_size": {"-4096"}, "_mutex": {"no"}}
 	name := (&url.URL{Scheme: "file", Opaque: (&url.URL{Path: file}).EscapedPath(), RawQuery: values.Encode()}).String()
 	hook := func(c *sqlite3.SQLiteConn) error {
 		_, err := c.Exec("PRAGMA trusted_schema = 0", nil)
@@ -198,7 +197,7 @@ func isDamaged(err error) bool {
 // version promises. Other causes, such as a bad statement, an integer overflow or an open
 // transaction, say nothing about the file, and must not cause it to be discarded.
 var wrongLayout = []string{
-	"no such table", "no such column", "no such index", "no such collation", "no such function", "unknown function", "no such tokenizer",
+	"no such table", "no such column", "no such index", "no such collation", "no such function", "unknown function",
 	"has no column named", "already exists", "duplicate column name", "values were supplied", "foreign key mismatch", "ON CONFLICT clause does not match",
-	"unsupported file format", "invalid fts5 file format", "vtable constructor failed", "unrecognized option", "malformed",
+	"unsupported file format", "malformed",
 }

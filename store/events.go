@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"banyan/columnar"
 	"banyan/durable"
 	"banyan/model"
 
@@ -37,6 +38,9 @@ type EventLogConfig struct {
 func (c *EventLogConfig) validate() {
 	if c.SegmentBytes == 0 {
 		c.SegmentBytes = 256 << 20
+	}
+	if c.BlockRows <= 0 || c.BlockRows > columnar.MaxBlockRows {
+		c.BlockRows = columnar.MaxBlockRows
 	}
 	if c.Fault == nil {
 		c.Fault = func(string) error { return nil }
@@ -65,17 +69,16 @@ type EventLog struct {
 	extent   *extentFile      // nil if none is kept
 	looked   time.Time        // when noticeMissing last did its work
 
+	reading   sync.RWMutex // read-locked by readers of several segments; a merge only ever tries it
 	dropping  sync.RWMutex // held while a segment is dropped; see hold
 	mu        sync.RWMutex // guards the rest of this group
 	segments  []*segment   // oldest first; the last one is written to
 	damaged   numbers      // local events found damaged; see lose
 	keptAfter tally        // see Holding.After; changed with writing held too
 
-	background chan struct{} // held while compacting or indexing; guards texts and forgot
-	texts      textWriter
-	forgot     time.Time    // when forgetWords last did its work
-	urgent     atomic.Int32 // callers waiting in Compact
-	compacting atomic.Bool  // a temporary compactingFile may exist
+	background chan struct{} // held while compacting or indexing; guards forgot
+	forgot     time.Time     // when forgetWords last did its work
+	compacting atomic.Bool   // a temporary compactingFile may exist
 
 	last     atomic.Int64  // key of the newest event
 	numbered atomic.Uint64 // number of the newest local event
@@ -138,6 +141,9 @@ func (l *EventLog) open(ctx context.Context, x *extent) error {
 		if err != nil {
 			return fmt.Errorf("segment %d: %w", ordinal, err)
 		}
+		if err := l.finishMerge(sealed); err != nil {
+			return errors.Join(err, sealed.close())
+		}
 		l.segments = append(l.segments, sealed)
 	}
 	l.segments = append(l.segments, l.active.segment)
@@ -198,8 +204,7 @@ func (l *EventLog) openActive(ctx context.Context, ordinals []uint64, x *extent)
 	return nil, err
 }
 
-// files returns the ordinals of the existing segments, and removes orphaned index files. It is
-// called at start-up.
+// files returns the ordinals of the existing segments. It is called at start-up.
 func (l *EventLog) files() ([]uint64, error) {
 	names, err := filepath.Glob(filepath.Join(l.dir, "*.db"))
 	if err != nil {
@@ -212,18 +217,18 @@ func (l *EventLog) files() ([]uint64, error) {
 		}
 	}
 	slices.Sort(ordinals)
-	return ordinals, l.removeTexts(ordinals)
+	return ordinals, l.removeTexts()
 }
 
-// removeTexts removes full-text indexes whose segments are gone.
-func (l *EventLog) removeTexts(segments []uint64) error {
+// removeTexts removes the files in which releases up to 0.3.0 stored their full-text indexes.
+func (l *EventLog) removeTexts() error {
 	names, err := filepath.Glob(filepath.Join(l.dir, "*.text*"))
 	if err != nil {
 		return err
 	}
 	for _, name := range names {
 		of, _, _ := strings.Cut(filepath.Base(name), ".")
-		if ordinal, err := strconv.ParseUint(of, 10, 63); err != nil || slices.Contains(segments, ordinal) {
+		if _, err := strconv.ParseUint(of, 10, 63); err != nil {
 			continue
 		}
 		if err := os.Remove(name); err != nil {
@@ -241,13 +246,18 @@ func (l *EventLog) file(ordinal uint64) string {
 // mistaken for those of a later segment.
 func (l *EventLog) removeFile(ordinal uint64) error {
 	for _, suffix := range []string{"-wal", "-shm", ""} {
-		for _, file := range []string{textFile(l.file(ordinal)), l.file(ordinal)} {
-			if err := os.Remove(file + suffix); err != nil && !errors.Is(err, os.ErrNotExist) {
-				return err
-			}
+		if err := removeIfThere(l.file(ordinal) + suffix); err != nil {
+			return err
 		}
 	}
 	return durable.SyncDir(l.dir)
+}
+
+// listed returns a copy of the list of segments.
+func (l *EventLog) listed() []*segment {
+	l.mu.RLock()
+	defer l.mu.RUnlock()
+	return slices.Clone(l.segments)
 }
 
 // Last returns the key of the newest event, or 0.
@@ -260,7 +270,7 @@ func (l *EventLog) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.closeExtent()
-	problems := []error{l.texts.close()}
+	var problems []error
 	for _, s := range l.segments {
 		problems = append(problems, s.close())
 	}

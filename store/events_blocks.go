@@ -36,7 +36,7 @@ func isCompacted(file string) (bool, error) {
 	return binary.BigEndian.Uint32(header[60:]) == compactedLayout || binary.BigEndian.Uint32(header[68:]) == compactedApplication, nil
 }
 
-// openCompacted opens a compacted segment, and removes what a crash may have left of its rows.
+// openCompacted opens a compacted segment.
 func (l *EventLog) openCompacted(ctx context.Context, s *segment) (*segment, error) {
 	s.db = openCopy(s.file)
 	s.length.settle(s.file)
@@ -46,7 +46,7 @@ func (l *EventLog) openCompacted(ctx context.Context, s *segment) (*segment, err
 		err = s.loadSealed(ctx)
 	}
 	if err == nil {
-		err = s.text.remove()
+		err = s.loadMerged(ctx)
 	}
 	if err != nil {
 		return nil, errors.Join(err, s.close())
@@ -122,7 +122,7 @@ func (s *segment) lockRows() bool {
 	return true
 }
 
-// errCompacted ends a count by SQL in a segment that was compacted after it began.
+// errCompacted ends the reading of rows in a segment that was compacted after it began.
 var errCompacted = errors.New("the segment was compacted")
 
 // identities calls do with the key, number and severity of the compacted events from key first to

@@ -2,20 +2,12 @@ package store
 
 import (
 	"context"
-	"database/sql"
-	"fmt"
-	"strconv"
-	"strings"
+	"errors"
+	"runtime"
+	"slices"
 
+	"banyan/columnar"
 	"banyan/model"
-)
-
-// A statement that scans without an index also returns about every thousandth non-matching row as a
-// progress marker, and stops after a few, because the writer waits for it. Markers are chosen by
-// key, which is free to test.
-const (
-	signEvery = 1021 // a prime, so that no periodic arrival pattern avoids the markers
-	maxSigns  = 5
 )
 
 // chunk reads the next rows and advances the query past them. Its key range is empty once all are
@@ -49,78 +41,78 @@ func (s *segment) chunk(ctx context.Context, q *EventQuery, page *EventPage) err
 	return nil
 }
 
+// rows examines about readAtOnce rows, or fewer if they fill the page. It fetches as many as the
+// page lacks, and more each time that they were not enough.
 func (s *segment) rows(ctx context.Context, q *EventQuery, page *EventPage) error {
-	if !s.lockRows() {
+	if s.blocks.Load() != nil {
 		return s.blockRows(ctx, q, page)
 	}
-	defer s.mu.RUnlock()
-	if s.db == nil {
-		return errSegmentGone
-	}
-	rows, err := s.db.QueryContext(ctx, q.statement(), int64(q.After), int64(q.Before), readAtOnce)
-	if err != nil {
-		return err
-	}
-	defer rows.Close()
-	var scratch, words []byte
-	for count, signs := 0, 0; !q.full(page) && signs < maxSigns; count++ {
-		if !rows.Next() {
-			if count < readAtOnce {
-				q.pass(q.end())
-			}
-			break
+	r, batch := s.newReader(ctx, q, nil), newRowBatch()
+	defer batch.Release()
+
+	for end := q.fetched + readAtOnce; ; {
+		lacks := max(q.Limit-len(page.Events), 1)
+		limit := min(max(lacks, q.fetched), end-q.fetched)
+		through, fetching := s.fetch(ctx, *q, limit, fetchedBytes, batch)
+		if errors.Is(fetching, errCompacted) {
+			return s.blockRows(ctx, q, page)
 		}
-		r, details, sum, err := scanEvent(rows)
-		if err != nil && (r.key == 0 || ctx.Err() != nil) {
+		q.fetched += batch.rows()
+
+		page.Events = slices.Grow(page.Events, min(lacks, batch.rows()))
+		reached, err := r.eachRow(ctx, batch, func(c *columnar.Cursor) (bool, error) { return r.collect(c, page) })
+		if reached != 0 {
+			page.Reached = reached
+		}
+		if err != nil || q.full(page) { // what could not be fetched beyond a full page does not matter
 			return err
 		}
-		page.Reached = model.EventKey(r.key)
-		q.pass(page.Reached)
-		if err == nil && !q.selects(r) {
-			if q.among == nil {
-				signs++
-			}
-			continue
+		if fetching != nil {
+			return fetching
 		}
-		var expected uint32
-		if err == nil {
-			expected, scratch = r.sum(details, scratch)
-		}
-		if err != nil || sum != expected {
-			page.Damaged = append(page.Damaged, page.Reached)
-			continue
-		}
-		if words, err = s.take(ctx, q, page, r, details, words); err != nil {
-			return err
+		if q.pass(through); batch.rows() < limit || q.fetched == end {
+			return nil
 		}
 	}
-	return rows.Err()
 }
 
-// take adds an intact row's event to the page if it matches. words is scratch space, which it
-// returns.
-func (s *segment) take(ctx context.Context, q *EventQuery, page *EventPage, r *eventRow, details, words []byte) ([]byte, error) {
-	if !(messageTest{contains: q.Pushdown.Contains}).holds(r.message) {
-		return words, nil
+// blocksTried is how many blocks each CPU tries before the reader reports its progress.
+const blocksTried = 8
+
+// blockRows is segment.rows for a compacted segment. It reads the next block. If that has no match,
+// matches are rare, so all CPUs search for the next block that has one.
+func (s *segment) blockRows(ctx context.Context, q *EventQuery, page *EventPage) error {
+	file, query := s.blocks.Load(), q.blockQuery()
+	blocks := file.Blocks(query)
+	if len(blocks) == 0 {
+		q.pass(q.end())
+		return nil
 	}
-	anywhere := q.Words.IsAnywhere()
-	if len(q.Words) > 0 && !anywhere {
-		var has bool
-		if has, words = q.Words.in(r.message, words); !has {
-			return words, nil
-		}
+	r, met := s.newReader(ctx, q, query), false
+	err := r.each(ctx, blocks[0], func(c *columnar.Cursor) (bool, error) {
+		met = true
+		return r.collect(c, page)
+	})
+	if err != nil || q.full(page) {
+		return err
 	}
-	kept, err := s.event(ctx, r, details)
-	if err == nil && anywhere {
-		var has bool
-		if has, words = q.Words.in(q.Words.searched(&kept.Event), words); !has {
-			return words, nil
-		}
+	done := 0
+	if !met {
+		done = columnar.SkipEmpty(blocks[1:], blocksTried*runtime.GOMAXPROCS(0), func(block int) bool {
+			empty := true
+			err := s.newReader(ctx, q, query).each(ctx, block, func(*columnar.Cursor) (bool, error) {
+				empty = false
+				return false, nil
+			})
+			return empty && err == nil // the error recurs when the block is read
+		})
 	}
-	if err == nil && (q.Wanted == nil || q.Wanted(kept)) {
-		page.Events, page.bytes = append(page.Events, *kept), page.bytes+kept.Size()
+	first, last := file.Keys(blocks[done])
+	if page.Reached = model.EventKey(min(last, query.Before-1)); q.Newest {
+		page.Reached = model.EventKey(max(first, query.After+1))
 	}
-	return words, err
+	q.pass(page.Reached)
+	return nil
 }
 
 // pass advances the query past a key.
@@ -138,88 +130,4 @@ func (q *EventQuery) end() model.EventKey {
 		return q.After + 1
 	}
 	return q.Before - 1
-}
-
-// selects reports whether a row is a real match rather than a progress marker.
-func (q *EventQuery) selects(r *eventRow) bool {
-	committed := r.key>>11 - r.late
-	return r.severity >= int64(q.Least) && (q.committedTo == 0 || committed >= q.committedFrom && committed <= q.committedTo)
-}
-
-const eventColumns = "key, number, time, late, severity, context, source, name, message, details, checksum"
-
-// scanEvent reads eventColumns. The details are valid until the next row is read.
-func scanEvent(rows *sql.Rows) (*eventRow, sql.RawBytes, uint32, error) {
-	var r eventRow
-	var details sql.RawBytes
-	var sum uint32
-	err := rows.Scan(&r.key, &r.number, &r.time, &r.late, &r.severity, &r.context, &r.source, &r.name, &r.message, &details, &sum)
-	return &r, details, sum, err
-}
-
-// statement returns the SQL for one chunk. Severe events use their index, with one branch per
-// severity. Each branch is already in order, so only the rows needed are read. Hits from the
-// full-text index are fetched by key, many per statement, because parsing a statement costs more
-// than finding an event.
-func (q *EventQuery) statement() string {
-	order := "ORDER BY key LIMIT ?3"
-	if q.Newest {
-		order = "ORDER BY key DESC LIMIT ?3"
-	}
-	if q.among != nil {
-		text := []byte("SELECT " + eventColumns + " FROM events WHERE key > ?1 AND key < ?2 AND key IN (")
-		for _, key := range q.among {
-			text = append(strconv.AppendInt(text, int64(key), 10), ',')
-		}
-		return string(text[:len(text)-1]) + ") " + order
-	}
-	committed := ""
-	if q.committedTo != 0 {
-		committed = fmt.Sprintf(" AND (key >> 11) - late BETWEEN %d AND %d", q.committedFrom, q.committedTo)
-	}
-	if q.Least < model.SeverityWarning {
-		return fmt.Sprintf("SELECT %s FROM events WHERE key > ?1 AND key < ?2 AND (severity >= %d%s OR key %% %d = 0) %s", eventColumns, q.Least, committed, signEvery, order)
-	}
-	var branches []string
-	for severity := q.Least; severity <= model.SeverityCritical; severity++ {
-		branches = append(branches, "SELECT "+eventColumns+" FROM events INDEXED BY events_severe WHERE severity >= 4 AND severity = "+strconv.Itoa(int(severity))+" AND key > ?1 AND key < ?2"+committed)
-	}
-	return strings.Join(branches, " UNION ALL ") + " " + order
-}
-
-// event builds an event from an intact row. The caller holds mu for reading.
-func (s *segment) event(ctx context.Context, r *eventRow, encoded []byte) (*model.KeptEvent, error) {
-	kept := &model.KeptEvent{
-		Key: model.EventKey(r.key), Event: model.Event{Time: model.Time(r.time), Severity: model.Severity(r.severity), Message: r.message},
-	}
-	err := s.name(ctx, &kept.Event, r.context, r.source, r.name)
-	if err == nil {
-		err = (&details{left: encoded}).into(&kept.Event, func(id int64) (string, error) { return s.word(ctx, id) })
-	}
-	if err != nil {
-		return nil, err
-	}
-	of, known := s.runs.of(kept.Key)
-	if !known {
-		return nil, model.Errorf(model.KindCorrupt, "segment %d of the event log has no source for event %d", s.ordinal, r.key)
-	}
-	kept.Origin, kept.Position = of.origin, model.Position{Epoch: of.epoch, Number: uint64(r.number)}
-	kept.Committed = kept.Key.Time() - model.Time(r.late)*1000
-	return kept, nil
-}
-
-// name resolves an event's context, source and name from the segment's dictionary. The caller holds
-// mu for reading.
-func (s *segment) name(ctx context.Context, e *model.Event, context, source, name int64) error {
-	raw, err := s.word(ctx, context)
-	if err == nil {
-		e.Context, err = decodeID([]byte(raw))
-	}
-	if err == nil {
-		e.Source, err = s.word(ctx, source)
-	}
-	if err == nil {
-		e.Name, err = s.word(ctx, name)
-	}
-	return err
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"banyan/aside"
 	"banyan/columnar"
 	"banyan/durable"
 	"banyan/model"
@@ -22,7 +21,8 @@ const compactingFile = "compacting.tmp"
 const wordsKept = time.Minute
 
 // Maintain compacts the sealed segments, the newest first, and brings the full-text index of the
-// others up to date. It runs beside everything else. After an error all events are still there.
+// others up to date, except during a flood. It runs beside everything else. After an error
+// all events are still there.
 func (l *EventLog) Maintain(ctx context.Context) error {
 	for more := true; more; more = l.nextToCompact() != nil {
 		err := l.inBackground(ctx, func() error {
@@ -33,7 +33,9 @@ func (l *EventLog) Maintain(ctx context.Context) error {
 					compacting = nil // already logged; the segment is skipped from now on
 				}
 			}
-			return errors.Join(compacting, l.indexText(ctx, true))
+			flooded := l.watchForFlood()
+			yield := func() bool { return flooded() || compacting == nil && l.nextToCompact() != nil }
+			return errors.Join(compacting, l.indexText(ctx, yield))
 		})
 		if err != nil {
 			return err
@@ -51,8 +53,6 @@ func (l *EventLog) Compact(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	l.urgent.Add(1)
-	defer l.urgent.Add(-1)
 	return l.inBackground(ctx, func() (problems error) {
 		for _, s := range slices.Backward(sealed[:len(sealed)-1]) {
 			if s.blocks.Load() != nil || s.unreadable {
@@ -114,13 +114,10 @@ func (l *EventLog) forgetWords() {
 // compact replaces the file of a sealed segment by its compacted form. That is written under another
 // name, fsynced and read back first, so a crash at any step leaves one whole form of the segment.
 func (l *EventLog) compact(ctx context.Context, s *segment) (err error) {
-	var worker aside.Worker
-	defer worker.Done()
-	worker.Busy(true)
 	file, began, before := filepath.Join(l.dir, compactingFile), time.Now(), sizeOf(s.file)
 	l.compacting.Store(true)
 	defer l.compacting.Store(false)
-	blocks, err := l.writeCompacted(ctx, s, file)
+	blocks, err := l.writeCompacted(ctx, &sealedRows{segment: s}, file)
 	if err == nil {
 		err = l.replace(s, file, blocks)
 	}
@@ -151,9 +148,6 @@ func (l *EventLog) compact(ctx context.Context, s *segment) (err error) {
 // replace swaps the compacted file in for a segment's. Readers wait meanwhile, since they open
 // connections by file name.
 func (l *EventLog) replace(s *segment, file string, blocks *columnar.File) error {
-	if l.texts.index == &s.text {
-		_ = l.texts.close() // the index is about to be removed
-	}
 	// A program that reads the segment may have left a write-ahead log. All of it is in the file, and
 	// SQLite would apply it to the new one.
 	err := errors.Join(removeIfThere(s.file+"-wal"), removeIfThere(s.file+"-shm"), durable.SyncDir(l.dir), l.cfg.Fault("events compact replace"))
@@ -165,10 +159,8 @@ func (l *EventLog) replace(s *segment, file string, blocks *columnar.File) error
 		return err
 	}
 	defer old.Close() // this frees the space, which takes a while, so no lock is held
-	if err := errors.Join(l.cfg.Fault("events compact finish"), durable.SyncDir(l.dir)); err != nil {
-		return err
-	}
-	return s.text.remove()
+	s.text.forget()
+	return errors.Join(l.cfg.Fault("events compact finish"), durable.SyncDir(l.dir))
 }
 
 func (l *EventLog) rename(s *segment, file string, blocks *columnar.File) (old *os.File, err error) {

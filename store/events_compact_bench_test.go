@@ -13,7 +13,7 @@ func BenchmarkCompact(b *testing.B) {
 	l.mustWrite(logLines(rand.New(rand.NewPCG(1, 2)), 100_000, l.node.NewID())...)
 	l.mustSeal()
 	for file := filepath.Join(l.dir, compactingFile); b.Loop(); _ = os.Remove(file) {
-		if _, err := l.writeCompacted(b.Context(), l.segments[0], file); err != nil {
+		if _, err := l.writeCompacted(b.Context(), &sealedRows{segment: l.segments[0]}, file); err != nil {
 			b.Fatal(err)
 		}
 	}

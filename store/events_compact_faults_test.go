@@ -62,7 +62,15 @@ func TestCompactionStepsCanFail(t *testing.T) {
 // TestHeavyPowerCutDuringCompaction cuts the power before each step that compaction takes on the disk.
 func TestHeavyPowerCutDuringCompaction(t *testing.T) {
 	made, all := mixed(t, 200)
-	if err := errors.Join(made.IndexText(t.Context()), made.Close()); err != nil {
+	cutPowerDuring(t, made, all, []uint64{2},
+		func(l *EventLog) error { return l.compact(t.Context(), l.segments[0]) },
+		func(l *EventLog) bool { return l.nextToCompact() == nil })
+}
+
+// cutPowerDuring cuts the power before each step of some work on the sealed segments with the given
+// ordinals. Once the work has returned, it must be finished on the disk too.
+func cutPowerDuring(t *testing.T, made *eventLog, all []model.KeptEvent, ordinals []uint64, work func(*EventLog) error, finished func(*EventLog) bool) {
+	if err := made.Close(); err != nil {
 		t.Fatal(err)
 	}
 	seed := seedtest.Seed(t)
@@ -72,15 +80,15 @@ func TestHeavyPowerCutDuringCompaction(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// Only the sealed segment is opened: SQLite maps files of the active one, which a disk that is off cannot serve.
-		l := &EventLog{cfg: made.EventLog.cfg, dir: filepath.Join(dir, "events"), log: made.log, segments: make([]*segment, 1)}
+		// Only sealed segments are opened: SQLite maps files of the active one, which a disk that is off cannot serve.
+		l := &EventLog{cfg: made.EventLog.cfg, dir: filepath.Join(dir, "events"), log: made.log, segments: make([]*segment, len(ordinals))}
 		err = errors.Join(os.CopyFS(l.dir, os.DirFS(made.dir)), syncAll(dir))
-		if err == nil {
-			l.segments[0], err = l.openSealed(t.Context(), 2)
+		for i := 0; i < len(ordinals) && err == nil; i++ {
+			l.segments[i], err = l.openSealed(t.Context(), ordinals[i])
 		}
 		if err == nil {
 			d.Set(disk.Plan{CutBefore: d.Steps() + cut})
-			done = l.compact(t.Context(), l.segments[0]) == nil
+			done = work(l) == nil
 			_ = l.Close() // the disk is off
 		}
 		if err := errors.Join(err, unmount()); err != nil {
@@ -93,8 +101,8 @@ func TestHeavyPowerCutDuringCompaction(t *testing.T) {
 		}
 		after := openEventsOf(t, openNode(t, Config{Dir: left}), EventLogConfig{})
 		after.mustHave("after the cut", all)
-		if done && (after.nextToCompact() != nil || cut < 10) {
-			t.Errorf("compaction ended after %d steps, and was not durable", cut)
+		if done && (!finished(after.EventLog) || cut < 10) {
+			t.Errorf("the work ended after %d steps, and was not durable", cut)
 		}
 		after.mustCompact()
 		after.mustHave("compacted after the cut", all)

@@ -237,13 +237,17 @@ func TestSearchOracleOverCompactedSegments(t *testing.T) {
 // TestCountSurvivesCompactionUnderWay: a count that began on rows ends on blocks.
 func TestCountSurvivesCompactionUnderWay(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
-	l.mustWrite(sampleEvents(100, 0, l.node.NewID())...)
-	s, sum := l.segments[0], uint64(0)
-	after, before := s.span()
-	l.mustCompact()
-	q := EventQuery{After: after, Before: before, Limit: readAtOnce, committedTo: 1 << 60}
-	if err := s.countGrouped(t.Context(), q, 100, true, &EventScan{Alike: true, Numbers: allNumbers}, func(_ *model.KeptEvent, n uint64) { sum += n }); err != nil || sum != 100 {
-		t.Errorf("%d events: %v", sum, err)
+	const total = 4 * countedAtOnce
+	l.mustWrite(sampleEvents(total, 0, l.node.NewID())...)
+	seen, sum := map[model.EventKey]bool{}, uint64(0)
+	err := l.Scan(t.Context(), EventScan{Numbers: allNumbers}, func(e *model.KeptEvent, n uint64) {
+		if sum == 0 {
+			l.mustCompact()
+		}
+		seen[e.Key], sum = true, sum+n
+	})
+	if err != nil || sum != total || len(seen) != total {
+		t.Errorf("%d events, %d distinct: %v", sum, len(seen), err)
 	}
 }
 

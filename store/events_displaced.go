@@ -77,9 +77,7 @@ func (l *EventLog) Arrived(q *EventQuery, from, until model.Time) {
 
 // displaced returns the ranges of all segments, oldest first.
 func (l *EventLog) displaced() (spans []displaced) {
-	l.mu.RLock()
-	segments := slices.Clone(l.segments)
-	l.mu.RUnlock()
+	segments := l.listed()
 	for _, s := range segments {
 		s.mu.RLock()
 		if d := s.late.displaced; d.first != 0 {

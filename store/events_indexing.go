@@ -3,126 +3,89 @@ package store
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
 	"banyan/aside"
 	"banyan/model"
+	"banyan/store/internal/sqlbatch"
 )
 
-// textWriter is the full-text index currently open for writing.
-type textWriter struct {
-	index   *textIndex
-	session *session
-	rows    textRows
-}
+// indexedAtOnce is how many messages are read for the index per hold of the segment's lock.
+const indexedAtOnce = 2000
 
-func (w *textWriter) close() error {
-	if w.session == nil {
-		return nil
+// floodRate is the number of events a second above which a segment is not indexed: it is compacted
+// within a minute, and searches scan it until then.
+const floodRate = 30_000
+
+// watchForFlood returns a function that reports whether events have arrived at floodRate since.
+func (l *EventLog) watchForFlood() func() bool {
+	began, before := time.Now(), l.total.Load()
+	return func() bool {
+		arrived := l.total.Load() - before
+		return arrived > indexedAtOnce && float64(arrived) > floodRate*time.Since(began).Seconds()
 	}
-	err := errors.Join(w.session.shorten(true), w.session.close())
-	w.index, w.session = nil, nil
-	return err
 }
 
 // IndexText brings the full-text index up to date, newest segment first. It runs concurrently with
 // everything else. Compacted segments need no index.
 func (l *EventLog) IndexText(ctx context.Context) error {
-	return l.inBackground(ctx, func() error { return l.indexText(ctx, false) })
+	return l.inBackground(ctx, func() error { return l.indexText(ctx, func() bool { return false }) })
 }
 
-// indexText does the work of IndexText. If compacting is set, it skips segments that await
-// compaction, and yields to compaction during a flood of events.
-func (l *EventLog) indexText(ctx context.Context, compacting bool) error {
-	l.mu.RLock()
-	segments := slices.Clone(l.segments)
-	l.mu.RUnlock()
+// indexText does the work of IndexText, until yield reports that other work is waiting.
+func (l *EventLog) indexText(ctx context.Context, yield func() bool) error {
 	var worker aside.Worker
 	defer worker.Done()
-	for i := len(segments) - 1; i >= 0; i-- {
-		if t := &segments[i].text; t.whole.Load() && !t.damaged.Load() {
-			continue
-		}
-		if segments[i].blocks.Load() != nil || compacting && segments[i].awaitsCompaction() {
-			continue
-		}
-		if err := l.indexSegment(ctx, &worker, &segments[i].text, i < len(segments)-1, compacting); err != nil && !errors.Is(err, errSegmentGone) {
-			return errors.Join(err, l.texts.close())
-		}
-	}
-	return nil
-}
 
-func (l *EventLog) indexSegment(ctx context.Context, worker *aside.Worker, t *textIndex, sealed, compacting bool) error {
-	w := &l.texts
-	if damaged := t.damaged.Load(); damaged || w.index != t {
-		if damaged {
-			l.log.Warn("a full-text index is damaged and is being rebuilt", "file", t.file())
-		}
-		if err := w.close(); err != nil && !damaged {
-			return err
-		}
-		session, err := l.openText(ctx, t)
-		if err != nil {
-			return err
-		}
-		w.index, w.session = t, session
-	}
-	for {
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		began, before := time.Now(), l.total.Load()
-		n, err := t.add(ctx, w.session, &w.rows)
-		if err != nil {
-			return err
-		}
-		flood := l.total.Load()-before > uint64(n)/floodShare
-		if l.urgent.Load() > 0 || compacting && (t.of.awaitsCompaction() || flood && l.nextToCompact() != nil) {
-			return nil
-		}
-		worker.Busy(flood && n == indexedAtOnce)
-		if flood && l.Last().Time()-model.EventKey(t.reached.Load()).Time() < maxBehind {
-			// During a flood, leave the CPU to writers; searches work without the index.
-			select {
-			case <-time.After(floodShare * time.Since(began)):
-			case <-ctx.Done():
+	for _, s := range slices.Backward(l.listed()) {
+		for more := s.unindexed() > 0; more; worker.Busy(more) {
+			if yield() {
+				return nil
+			}
+			var err error
+			if more, err = s.indexNext(ctx); err != nil && !errors.Is(err, errSegmentGone) {
+				return err
 			}
 		}
-		if n < indexedAtOnce {
-			break
-		}
 	}
-	if !sealed {
-		return nil
-	}
-	t.whole.Store(true)
-	if err := w.close(); err != nil {
-		return err
-	}
-	t.length.settle(t.file())
 	return nil
 }
 
-// openText opens an index, unless its segment has been dropped, which would leave an orphaned file.
-func (l *EventLog) openText(ctx context.Context, t *textIndex) (*session, error) {
-	defer l.hold()()
-	t.of.mu.RLock()
-	gone := t.of.db == nil
-	t.of.mu.RUnlock()
-	if gone {
-		return nil, errSegmentGone
+// indexNext adds the next events to the index, and reports whether more may follow.
+func (s *segment) indexNext(ctx context.Context) (more bool, err error) {
+	values, f := sqlbatch.New(), s.text.open()
+	defer values.Release()
+	err = s.query(ctx, fmt.Sprintf("SELECT key, message FROM events WHERE key > %d ORDER BY key", f.last), func(rows *sqlbatch.Statement) (err error) {
+		more, err = rows.Fetch(values, indexedAtOnce, fetchedBytes)
+		return err
+	})
+	if err != nil || values.Len() == 0 {
+		return false, err
 	}
-	return t.open(ctx)
+
+	var words []byte
+	for i := 0; i < values.Len(); i += 2 {
+		key := model.EventKey(values.Int(i))
+		if key <= f.last {
+			return false, s.errDisorder()
+		}
+		if f.full() {
+			s.text.put(f)
+			f = s.text.open()
+		}
+		words = appendWords(words[:0], values.Bytes(i+1))
+		f.add(key, words)
+	}
+	s.text.put(f)
+	return more, nil
 }
 
 // Unindexed returns the age of the oldest event that the full-text index does not cover yet, or 0
 // if it covers all. Such events are found by scanning.
 func (l *EventLog) Unindexed(now model.Time) model.Time {
-	l.mu.RLock()
-	defer l.mu.RUnlock()
-	for _, s := range l.segments {
+	for _, s := range l.listed() {
 		if first := s.unindexed(); first > 0 {
 			return max(now-first.Time(), 0)
 		}
@@ -132,12 +95,13 @@ func (l *EventLog) Unindexed(now model.Time) model.Time {
 
 // unindexed returns roughly the key of the first event not yet indexed, or 0.
 func (s *segment) unindexed() model.EventKey {
-	reached := s.text.through()
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	first, last := s.runs.bounds()
-	if first == 0 || s.blocks.Load() != nil || reached > 0 && s.text.whole.Load() || reached >= last {
+	if s.blocks.Load() != nil {
 		return 0
 	}
-	return max(reached, first)
+	reached := s.text.through()
+	after, before := s.span()
+	if reached+1 >= before {
+		return 0
+	}
+	return max(reached, after+1)
 }

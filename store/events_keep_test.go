@@ -79,14 +79,14 @@ func TestLengthsOfOldSegments(t *testing.T) {
 		}
 		var sum int64
 		for _, file := range files {
-			if filepath.Ext(file) != ".db-shm" && filepath.Ext(file) != ".text-shm" {
+			if filepath.Ext(file) != ".db-shm" {
 				sum += sizeOf(file)
 			}
 		}
 		if l.Bytes() != sum {
 			t.Errorf("%s it takes %d bytes, and says %d", when, sum, l.Bytes())
 		}
-		for _, file := range []string{l.file(1), textFile(l.file(1))} {
+		for _, file := range []string{l.file(1), l.file(2)} {
 			whole, err := os.ReadFile(file)
 			if err != nil {
 				t.Fatal(err)

@@ -91,7 +91,6 @@ func (l *EventLog) LostIn(q *EventQuery, page *EventPage) (events uint64) {
 func (l *EventLog) missingSegment(ordinal uint64, begin tally) *segment {
 	s := newSegment(ordinal, l.file(ordinal))
 	s.unreadable, s.missing, s.begin = true, true, begin
-	s.text.whole.Store(true)
 	l.log.Error("a file of the event log is missing or incomplete: its events cannot be read", "file", s.file,
 		"remedy", "if a backup has the file, put it back while the node is stopped")
 	return s
@@ -123,7 +122,7 @@ func (l *EventLog) findMissing(ctx context.Context) error {
 		case s.unreadable:
 			s.begin = reached
 		default:
-			all = append(all, l.missingSegment(s.ordinal-1, reached))
+			all = append(all, l.missingSegment(s.firstOrdinal-1, reached))
 		}
 		if all = append(all, s); s.unreadable {
 			continue

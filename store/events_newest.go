@@ -16,6 +16,9 @@ const maxNewest = 8
 // Newest returns the commit time of each given node's newest wanted event. Nodes without one are
 // omitted.
 func (l *EventLog) Newest(ctx context.Context, of map[model.NodeID]bool, wanted func(*model.KeptEvent) bool) map[model.NodeID]model.Time {
+	l.reading.RLock()
+	defer l.reading.RUnlock()
+
 	runs, newest := l.runsOf(of), map[model.NodeID]model.Time{}
 	for origin, list := range runs {
 		for _, s := range list {

@@ -9,14 +9,14 @@ import (
 	"banyan/model"
 )
 
-// Pushdown restates parts of a query's Wanted and Where in a form that compacted segments check on
-// single columns, and on all CPUs. It must admit every event that those admit; they still decide.
+// Pushdown restates parts of a query's Wanted and Where in a form that is checked before an
+// event is built, and on all CPUs. It must admit every event that those admit; they still decide.
 // The zero value admits all.
 type Pushdown struct {
 	Source, Name string   // empty for any
 	Contains     []string // substrings of the message
-	// Test must be safe for concurrent use and must not retain the event. The event has no context
-	// and no raw bytes, and has message, fields, count and time only if flagged below.
+	// Test must be safe for concurrent use and must not retain the event. The event has no raw
+	// bytes, and has message, fields, count and time only if flagged below.
 	Test                         func(*model.KeptEvent) bool
 	Message, Fields, Count, Time bool
 	// AnyDigits means that Test's result does not depend on which digits the message has.
@@ -42,22 +42,9 @@ func (p *Pushdown) columns() (columns columnar.Columns) {
 func (q *EventQuery) blockQuery() *columnar.Query {
 	b := &columnar.Query{
 		After: int64(q.After), Before: int64(q.Before), Newest: q.Newest, Severity: int64(q.Least),
-		Timed: q.committedTo != 0, From: q.committedFrom, To: q.committedTo,
+		Timed: q.committedTo != 0, From: q.committedFrom, To: q.committedTo, Words: q.Words.whole(),
 	}
-	exact := messageTest{contains: slices.Clone(q.Pushdown.Contains)}
-	if !q.Words.IsAnywhere() {
-		exact.words = q.Words
-	}
-	for _, word := range exact.words {
-		if !isMarked(word) && !strings.HasSuffix(word, "*") {
-			b.Words = append(b.Words, word)
-		}
-		// Case folding does not change a number or an address, so search for it as a substring, which is
-		// much faster than matching a word.
-		if text := strings.Trim(word, literalMark+"*"); !strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII || r == ' ' || unicode.IsLetter(r) }) {
-			exact.contains = append(exact.contains, text)
-		}
-	}
+	exact := q.messageTest()
 	terms := slices.Concat(exact.contains, exact.words)
 	if len(terms) == 0 {
 		return b
@@ -68,6 +55,22 @@ func (q *EventQuery) blockQuery() *columnar.Query {
 		b.Message = exact.holds
 	}
 	return b
+}
+
+// messageTest returns what a query asks of the message alone.
+func (q *EventQuery) messageTest() messageTest {
+	exact := messageTest{contains: slices.Clone(q.Pushdown.Contains)}
+	if !q.Words.IsAnywhere() {
+		exact.words = q.Words
+	}
+	for _, word := range exact.words {
+		// Case folding does not change a number or an address, so search for it as a substring, which is
+		// much faster than matching a word.
+		if text := strings.Trim(word, literalMark+"*"); !strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII || r == ' ' || unicode.IsLetter(r) }) {
+			exact.contains = append(exact.contains, text)
+		}
+	}
+	return exact
 }
 
 func templates(texts []string) (all []string) {
@@ -88,10 +91,5 @@ func (t messageTest) holds(message string) bool {
 			return false
 		}
 	}
-	if len(t.words) == 0 {
-		return true
-	}
-	var scratch [512]byte
-	has, _ := t.words.in(message, scratch[:0])
-	return has
+	return len(t.words) == 0 || t.words.In(message)
 }

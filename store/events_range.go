@@ -14,6 +14,9 @@ import (
 // search.
 const seekFrom = 1000
 
+// smallestEvent is the Size of an event without any text.
+const smallestEvent = 64
+
 // stretch is a run together with its segment.
 type stretch struct {
 	*segment
@@ -54,7 +57,10 @@ func (l *EventLog) read(ctx context.Context, of model.EventRange, most int) (*Pi
 		if len(damaged) > 0 {
 			l.lose(of.EventSource, damaged)
 		}
-		read, piece.Last = append(read, events...), min(piece.Last, through)
+		if read != nil {
+			events = append(read, events...)
+		}
+		read, piece.Last = events, min(piece.Last, through)
 	}
 	// Check only now, since a segment may have been dropped during the read.
 	here := l.has(piece.EventRange)
@@ -121,9 +127,14 @@ func (s *stretch) numbered(ctx context.Context, first, last uint64, least model.
 		Limit:  int(min(last-first+1, readAtOnce)), // stop at last, so that an unreadable later event does not matter
 		Wanted: func(e *model.KeptEvent) bool { return e.Position.Number >= first },
 	}
-	size := 0
+	if least <= model.SeverityDebug { // probably every number has an event
+		shared := max(int64(min(last, s.last)-max(first, s.first))+1, 0)
+		events = make([]model.KeptEvent, 0, min(shared, int64(max(most, 0)/smallestEvent), 2*CountedEvery))
+	}
+
+	page, size := &EventPage{}, 0
 	for q.After+1 < q.Before {
-		page := &EventPage{}
+		*page = EventPage{Events: events[len(events):]} // read in place, where there is capacity
 		if err := s.chunk(ctx, &q, page); err != nil {
 			return nil, nil, 0, err
 		}

@@ -17,15 +17,16 @@ type EventQuery struct {
 	Words         Words          // terms that the message must have
 	Limit         int            // maximum number of events, default 1,000
 	Bytes         int            // a page also ends once it reaches this size; 0 for no limit
-	// Wanted filters events; nil accepts all. It is called in reading order, and must be fast.
+	// Wanted filters events; nil accepts all. It is called in reading order, must be fast, and must
+	// not retain the pointer.
 	Wanted func(*model.KeptEvent) bool
 	// Where is a second filter that may be slow. It runs without locks, on the events that Wanted
 	// accepts.
 	Where    func(*model.KeptEvent) bool
 	Pushdown Pushdown
 
-	committedFrom, committedTo int64            // microseconds, inclusive; both 0 for any time
-	among                      []model.EventKey // only these keys; nil for all
+	committedFrom, committedTo int64 // microseconds, inclusive; both 0 for any time
+	fetched                    int   // rows fetched for this query so far
 }
 
 // EventPage is the result of one read.
@@ -52,6 +53,9 @@ const readAtOnce = 1000
 // Read reads a page of events, and sees everything written before the call. If ctx ends, it returns
 // an error together with the partial page, from which reading can continue unless Reached is 0.
 func (l *EventLog) Read(ctx context.Context, q EventQuery) (*EventPage, error) {
+	l.reading.RLock()
+	defer l.reading.RUnlock()
+
 	if q.Limit <= 0 {
 		q.Limit = readAtOnce
 	}
@@ -113,57 +117,6 @@ func (l *EventLog) between(after, before model.EventKey) (found []*segment) {
 
 // read continues until the page is full or the segment ends.
 func (s *segment) read(ctx context.Context, q EventQuery, page *EventPage) error {
-	if len(q.Words) == 0 || q.Words.IsAnywhere() || s.blocks.Load() != nil {
-		return s.scan(ctx, q, page)
-	}
-	// Events that the index has not reached are scanned.
-	reached := s.text.through()
-	indexed, others := q, q
-	indexed.Before, others.After = min(q.Before, reached+1), max(q.After, reached)
-	if q.Newest {
-		if err := s.scan(ctx, others, page); err != nil || q.full(page) {
-			return err
-		}
-		return s.search(ctx, indexed, page)
-	}
-	if err := s.search(ctx, indexed, page); err != nil || q.full(page) {
-		return err
-	}
-	return s.scan(ctx, others, page)
-}
-
-// search reads the events that the full-text index finds. If the index is unreadable, it scans
-// instead.
-func (s *segment) search(ctx context.Context, q EventQuery, page *EventPage) error {
-	for q.After+1 < q.Before {
-		keys, err := s.text.find(ctx, q.Words, q.After, q.Before, q.Newest, readAtOnce)
-		if isUnreadable(err) {
-			s.text.damaged.Store(true)
-			return s.scan(ctx, q, page)
-		}
-		if errors.Is(err, errSegmentGone) { // also returned when the index was closed for a rebuild
-			return s.scan(ctx, q, page)
-		}
-		if err != nil {
-			return err
-		}
-		if len(keys) > 0 {
-			named, last := q, keys[len(keys)-1]
-			named.among, named.After, named.Before = keys, min(keys[0], last)-1, max(keys[0], last)+1
-			if err := s.scan(ctx, named, page); err != nil || q.full(page) {
-				return err
-			}
-			q.pass(last)
-		}
-		if len(keys) < readAtOnce {
-			return nil
-		}
-	}
-	return nil
-}
-
-// scan reads events without using the full-text index.
-func (s *segment) scan(ctx context.Context, q EventQuery, page *EventPage) error {
 	for q.After+1 < q.Before && !q.full(page) {
 		if err := s.chunk(ctx, &q, page); err != nil {
 			return err

@@ -5,29 +5,25 @@ import (
 	"hash/crc32"
 	"math"
 	"strings"
+	"unsafe"
 
+	"banyan/columnar"
 	"banyan/model"
+	"banyan/store/internal/sqlbatch"
 )
 
-// eventRow is one row of the events table.
-type eventRow struct {
-	key, number, time, late   int64
-	severity                  int64
-	context, source, name     int64 // IDs in the segment's dictionary
-	message                   string
-	detailsFrom, detailsUntil int // range in the writer's arena; empty if there are none
-}
-
-// sum returns a row's checksum, and the scratch buffer it used.
-func (r *eventRow) sum(details, scratch []byte) (uint32, []byte) {
+// rowSum returns a row's checksum, and the scratch buffer, which then ends with the row's details.
+func rowSum(r *columnar.Row, scratch []byte) (uint32, []byte) {
 	scratch = scratch[:0]
-	for _, n := range [...]int64{r.key, r.number, r.time, r.late, r.severity, r.context, r.source, r.name} {
+	for _, n := range [...]int64{r.Key, r.Number, r.Time, r.Late, r.Severity, r.Context, r.Source, r.Name} {
 		scratch = binary.LittleEndian.AppendUint64(scratch, uint64(n))
 	}
-	scratch = append(scratch, r.message...)
-	scratch = append(scratch, details...)
+	scratch = append(append(append(scratch, r.Message...), r.Header...), r.Fields...)
 	return crc32.Checksum(scratch, castagnoli), scratch
 }
+
+// borrowed returns bytes as a string without copying. It is valid only while they do not change.
+func borrowed(text []byte) string { return unsafe.String(unsafe.SliceData(text), len(text)) }
 
 // Flags in the first byte of encoded details.
 const (
@@ -145,6 +141,24 @@ func (d *details) take(n uint64) []byte {
 	return taken
 }
 
+// fieldsOf returns the tail of encoded details, which holds the fields.
+func fieldsOf(encoded []byte) []byte {
+	if len(encoded) == 0 {
+		return nil
+	}
+	d := details{left: encoded[1:]}
+	if encoded[0]&detailCount != 0 {
+		_, _, _ = d.uvarint(), d.varint(), d.varint()
+	}
+	if encoded[0]&detailRawAround != 0 {
+		_, _ = d.bytes(), d.bytes()
+	}
+	if encoded[0]&detailRaw != 0 {
+		d.bytes()
+	}
+	return d.left
+}
+
 // into decodes details into an event whose message is already set.
 func (d *details) into(e *model.Event, word func(int64) (string, error)) error {
 	if len(d.left) == 0 {
@@ -250,25 +264,20 @@ func (w *segmentWriter) encode(e *model.Event, number uint64, arrived model.Time
 		late = int64(w.now.key.Time()-max(*committed, 0)) / 1000
 		w.late.add(late)
 	}
-	w.rows = append(w.rows, eventRow{
-		key: int64(w.now.key), number: int64(number), time: int64(e.Time), late: late, severity: int64(e.Severity), context: w.contextID, source: source,
-		name: name, message: e.Message, detailsFrom: from, detailsUntil: len(w.arena),
+	w.rows = append(w.rows, columnar.Row{
+		Key: int64(w.now.key), Number: int64(number), Time: int64(e.Time), Late: late, Severity: int64(e.Severity), Context: w.contextID, Source: source,
+		Name: name, Message: unsafe.Slice(unsafe.StringData(e.Message), len(e.Message)), Header: w.arena[from:], // with the fields
 	})
 	return nil
 }
 
 // insert writes the rows.
 func (w *segmentWriter) insert() error {
-	to := w.session.bulk("INSERT INTO events (key, number, time, late, severity, context, source, name, message, details, checksum)", 11, "")
-	err := to.write(len(w.rows), func(i int) error {
-		r := &w.rows[i]
-		var details []byte
-		if r.detailsUntil > r.detailsFrom {
-			details = w.arena[r.detailsFrom:r.detailsUntil]
-		}
-		var sum uint32
-		sum, w.scratch = r.sum(details, w.scratch)
-		to.add(r.key, r.number, r.time, r.late, r.severity, r.context, r.source, r.name, r.message, details, int64(sum))
+	var batch rowBatch
+	table := w.session.bulk("INSERT INTO events ("+eventColumns+")", eventColumnCount, "")
+	err := table.write(len(w.rows), func(i int, to *sqlbatch.Values) error {
+		batch.Values = to
+		batch.add(&w.rows[i])
 		return nil
 	})
 	clear(w.rows) // release the messages now

@@ -54,6 +54,9 @@ type EventsFound struct {
 // at which a better match could still have arrived. If ctx ends, it returns that error with the
 // results so far.
 func (l *EventLog) Search(ctx context.Context, q EventSearch) (*EventsFound, error) {
+	l.reading.RLock()
+	defer l.reading.RUnlock()
+
 	if q.Limit <= 0 {
 		q.Limit = readAtOnce
 	}
@@ -64,9 +67,7 @@ func (l *EventLog) Search(ctx context.Context, q EventSearch) (*EventsFound, err
 	if q.Newest && !q.After.IsZero() && q.After.Compare(r.end) < 0 {
 		r.end = q.After
 	}
-	l.mu.RLock()
-	segments := slices.Clone(l.segments)
-	l.mu.RUnlock()
+	segments := l.listed()
 	if q.Newest {
 		slices.Reverse(segments)
 	}

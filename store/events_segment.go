@@ -4,7 +4,6 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"fmt"
 	"hash/crc32"
 	"os"
 	"sync"
@@ -22,9 +21,12 @@ var journal = durability{fullUnlessPlanted(), 4 << 10}
 // segment is one file of the event log, opened for reading.
 type segment struct {
 	ordinal uint64
-	file    string
-	text    textIndex
-	length  fileLength
+	// firstOrdinal is that of the oldest segment that was merged into this one, or else its own.
+	firstOrdinal uint64
+	unmergeable  bool // a merge has failed for good; guarded by the log's background
+	file         string
+	text         textIndex
+	length       fileLength
 	// unreadable marks a segment that was damaged when opened, or is missing. It has only a position
 	// and a size.
 	unreadable bool
@@ -49,8 +51,7 @@ type tally struct {
 }
 
 func newSegment(ordinal uint64, file string) *segment {
-	s := &segment{ordinal: ordinal, file: file}
-	s.text.of = s
+	s := &segment{ordinal: ordinal, firstOrdinal: ordinal, file: file}
 	s.runs.scratch = file + ".runs"
 	return s
 }
@@ -136,77 +137,21 @@ func readTally(ctx context.Context, from queryer, at int) (t tally, err error) {
 	return t, err
 }
 
-// word returns the dictionary text for an ID. Words are committed with their events, so the word of
-// any readable event exists. The caller holds mu for reading; it is released briefly if the word
-// must be loaded.
-func (s *segment) word(ctx context.Context, id int64) (string, error) {
-	if id >= 0 && id < int64(len(s.words)) {
-		return s.words[id], nil
-	}
-	s.mu.RUnlock()
-	words, err := s.learnWords(ctx)
-	s.mu.RLock()
-	if err != nil {
-		return "", err
-	}
-	if id < 0 || id >= int64(len(words)) {
-		return "", model.Errorf(model.KindCorrupt, "segment %d of the event log has no word %d", s.ordinal, id)
-	}
-	return words[id], nil
-}
-
-// learnWords loads the dictionary entries not yet in memory. It returns them all, because sealing
-// may clear s.words at any time.
-func (s *segment) learnWords(ctx context.Context) ([]string, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.db == nil {
-		return nil, errSegmentGone
-	}
-	rows, err := s.db.QueryContext(ctx, "SELECT id, text, checksum FROM words WHERE id >= ?1 ORDER BY id", max(len(s.words), 1))
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	if len(s.words) == 0 {
-		s.words = []string{""} // IDs begin at 1
-	}
-	for rows.Next() {
-		var id int64
-		var text []byte
-		var sum uint32
-		if err := rows.Scan(&id, &text, &sum); err != nil {
-			return nil, err
-		}
-		if id != int64(len(s.words)) || sum != wordSum(id, string(text)) {
-			return nil, model.Errorf(model.KindCorrupt, "word %d of segment %d of the event log is damaged", id, s.ordinal)
-		}
-		s.words = append(s.words, string(text))
-	}
-	return s.words, rows.Err()
-}
-
 // errSegmentGone means that a segment was dropped just before it was read.
 var errSegmentGone = model.Errorf(model.KindNotFound, "the segment was dropped")
 
 // castagnoli is the CRC polynomial that CPUs have an instruction for.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// wordSum returns the checksum of a dictionary row.
-func wordSum(id int64, text string) uint32 {
-	return crc32.Checksum(fmt.Appendf(nil, "%d:%s", id, text), castagnoli)
-}
-
 func (s *segment) close() error {
-	problem := s.text.close()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.db == nil {
-		return problem
+		return nil
 	}
 	err := s.db.Close()
 	s.db = nil
-	return errors.Join(problem, err)
+	return err
 }
 
 // begin creates the segment that follows another. One transaction carries over the state that
@@ -246,8 +191,8 @@ func (l *EventLog) begin(ctx context.Context, ordinal uint64, before *segmentWri
 	return w, nil
 }
 
-// openWhileWritten opens the active segment for reading, with an unlimited pool. A reader that
-// holds a connection may wait for a lock held by readers that are waiting for one.
+// openWhileWritten opens the active segment for reading, with an unlimited pool. Readers hold the
+// segment's lock, so the writer would wait for those that wait for a connection.
 func openWhileWritten(file string) *sql.DB {
 	db := journal.open(file, 4, true)
 	db.SetMaxOpenConns(0)

@@ -16,11 +16,8 @@ func (l *EventLog) Bytes() int64 {
 	defer l.mu.RUnlock()
 	var sum int64
 	for _, s := range l.segments {
-		if s.missing {
-			continue
-		}
-		if sum += s.length.of(s.file); s.blocks.Load() == nil {
-			sum += s.text.length.of(s.text.file())
+		if !s.missing {
+			sum += s.length.of(s.file)
 		}
 	}
 	if l.compacting.Load() {

@@ -1,13 +1,12 @@
 package store
 
 import (
-	"context"
-	"database/sql"
 	"encoding/binary"
 	"hash/crc32"
 	"slices"
 	"time"
 
+	"banyan/columnar"
 	"banyan/model"
 )
 
@@ -45,13 +44,16 @@ type summedSource struct {
 type sumKey struct{ of, hour, severity, context, source, name int64 }
 
 // add counts the next event.
-func (s *sums) add(r *eventRow, of model.EventSource) {
-	committed, number := r.key>>11-r.late, uint64(r.number)
+func (s *sums) add(r *columnar.Row, of model.EventSource) {
+	committed, number := r.Committed(), uint64(r.Number)
 	if s.events == 0 {
-		*s = sums{first: model.EventKey(r.key), least: committed, most: committed, places: map[sumKey]int{}}
+		*s = sums{first: model.EventKey(r.Key), least: committed, most: committed, places: s.places, groups: s.groups[:0]}
+		if clear(s.places); s.places == nil {
+			s.places = map[sumKey]int{}
+		}
 	}
 	s.events++
-	s.last, s.least, s.most = model.EventKey(r.key), min(s.least, committed), max(s.most, committed)
+	s.last, s.least, s.most = model.EventKey(r.Key), min(s.least, committed), max(s.most, committed)
 	if s.at == len(s.sources) || s.sources[s.at].EventSource != of { // usually the same as the previous event's
 		if s.at = slices.IndexFunc(s.sources, func(known summedSource) bool { return known.EventSource == of }); s.at < 0 {
 			s.at = len(s.sources)
@@ -60,7 +62,7 @@ func (s *sums) add(r *eventRow, of model.EventSource) {
 	}
 	known := &s.sources[s.at]
 	known.first, known.last = min(known.first, number), max(known.last, number)
-	key := sumKey{int64(s.at), committed / summedTime, r.severity, r.context, r.source, r.name}
+	key := sumKey{int64(s.at), committed / summedTime, r.Severity, r.Context, r.Source, r.Name}
 	place, there := s.places[key]
 	if !there {
 		place = len(s.groups)
@@ -82,7 +84,7 @@ func (w *segmentWriter) sum(of model.EventSource) error {
 // putSums writes the pending sums and starts new ones.
 func (w *segmentWriter) putSums() error {
 	s := w.sums
-	w.sums = sums{}
+	w.sums.events = 0
 	if s.events == 0 {
 		return nil
 	}
@@ -143,6 +145,7 @@ func decodeSums(raw []byte) (*sums, error) {
 		of.first, of.last = unsigned(), unsigned()
 		s.sources = append(s.sources, of)
 	}
+	s.groups = make([]summedGroup, 0, len(left)/7) // each has seven numbers
 	for len(left) > 0 && !bad {
 		k := sumKey{signed(), signed(), signed(), signed(), signed(), signed()}
 		s.groups = append(s.groups, summedGroup{k, unsigned()})
@@ -152,118 +155,4 @@ func decodeSums(raw []byte) (*sums, error) {
 		return nil, damaged
 	}
 	return s, nil
-}
-
-// outside reports whether none of these events was committed between two times.
-func (s *sums) outside(from, to int64) bool { return s.most < from || s.least > to }
-
-// answer reports whether the sums suffice for a count: each source, and the time range, is either
-// wholly included or wholly excluded.
-func (s *sums) answer(q *EventScan, from, to int64) bool {
-	if s.outside(from, to) {
-		return true
-	}
-	if s.least < from || s.most > to {
-		return false
-	}
-	if length := q.Period.Microseconds(); length > 0 && length%summedTime != 0 && s.least/length != s.most/length {
-		return false
-	}
-	for i := range s.sources {
-		if below := q.Numbers(s.sources[i].EventSource); below > s.sources[i].first && below <= s.sources[i].last {
-			return false
-		}
-	}
-	return true
-}
-
-// summed reports the sums that suffice for a count, and returns the key ranges that must still be
-// scanned.
-func (s *segment) summed(ctx context.Context, scan *EventQuery, q *EventScan, do func(*model.KeptEvent, uint64)) (rest []keyRange, err error) {
-	first, last := scan.After+1, scan.Before-1
-	all, err := s.sumsBetween(ctx, first, last)
-	if err != nil && !isDamaged(err) { // damaged sums fall back to a scan, like files from before sums existed
-		return nil, err
-	}
-	for _, part := range all {
-		if !part.answer(q, scan.committedFrom, scan.committedTo) {
-			continue
-		}
-		var told []group
-		if !part.outside(scan.committedFrom, scan.committedTo) {
-			told, err = s.like(ctx, part, q)
-		}
-		if model.KindOf(err) == model.KindCorrupt {
-			continue // scan the events instead
-		}
-		if err != nil {
-			return nil, err
-		}
-		for i := range told {
-			do(told[i].event, told[i].count)
-		}
-		if part.first > first {
-			rest = append(rest, keyRange{from: first, to: part.first - 1})
-		}
-		first = part.last + 1
-	}
-	if first <= last {
-		rest = append(rest, keyRange{from: first, to: last})
-	}
-	return rest, nil
-}
-
-// like returns a representative event and a count for each matching group of sums.
-func (s *segment) like(ctx context.Context, part *sums, q *EventScan) (told []group, err error) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	length := q.Period.Microseconds()
-	for i := range part.groups {
-		k := &part.groups[i]
-		of := &part.sources[k.of]
-		if model.Severity(k.severity) < q.Least || q.Numbers(of.EventSource) <= of.first {
-			continue
-		}
-		e := &model.KeptEvent{Key: part.first, Event: model.Event{Severity: model.Severity(k.severity)}, Origin: of.Origin, Position: model.Position{Epoch: of.Epoch, Number: of.first}}
-		switch {
-		case length == 0:
-		case length%summedTime == 0:
-			e.Committed = model.Time(k.hour * summedTime / length * length * 1000)
-		default: // all the summed events fall into one period
-			e.Committed = model.Time(part.least / length * length * 1000)
-		}
-		if err := s.name(ctx, &e.Event, k.context, k.source, k.name); err != nil {
-			return nil, err
-		}
-		if q.Wanted == nil || q.Wanted(e) {
-			told = append(told, group{e, k.count})
-		}
-	}
-	return told, nil
-}
-
-// sumsBetween reads the sums that lie between two keys.
-func (s *segment) sumsBetween(ctx context.Context, first, last model.EventKey) (all []*sums, err error) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	if s.db == nil {
-		return nil, errSegmentGone
-	}
-	rows, err := s.db.QueryContext(ctx, "SELECT first, last, sums FROM sums WHERE last BETWEEN ?1 AND ?2 AND first >= ?1 ORDER BY last", int64(first), int64(last))
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	for rows.Next() {
-		var raw sql.RawBytes
-		var from, to model.EventKey
-		if err := rows.Scan(&from, &to, &raw); err != nil {
-			return nil, err
-		}
-		if one, err := decodeSums(raw); err == nil { // otherwise the events are scanned
-			one.first, one.last = from, to
-			all = append(all, one)
-		}
-	}
-	return all, rows.Err()
 }

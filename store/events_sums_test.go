@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"banyan/columnar"
 	"banyan/internal/seedtest"
 	"banyan/model"
 )
@@ -70,7 +71,7 @@ func TestSumsAreAsCounted(t *testing.T) {
 func FuzzSums(f *testing.F) {
 	s := sums{}
 	for i := range 9 {
-		s.add(&eventRow{key: int64(i+1) << 11, number: int64(i), severity: int64(i % 3), context: 1, source: int64(i % 2), name: 3}, model.EventSource{Epoch: model.Epoch{Ordinal: uint64(i / 5)}})
+		s.add(&columnar.Row{Key: int64(i+1) << 11, Number: int64(i), Severity: int64(i % 3), Context: 1, Source: int64(i % 2), Name: 3}, model.EventSource{Epoch: model.Epoch{Ordinal: uint64(i / 5)}})
 	}
 	f.Add(s.encode())
 	f.Fuzz(func(t *testing.T, raw []byte) {

@@ -1,202 +1,150 @@
 package store
 
 import (
-	"context"
-	"database/sql"
-	"errors"
-	"os"
+	"hash/maphash"
+	"slices"
+	"sort"
 	"strings"
 	"sync"
-	"sync/atomic"
-	"time"
 
 	"banyan/model"
 )
 
+// A filter is closed when a third of its bits are set, which lets 0.4 % of absent words pass. It
+// covers at least minFilterText all the same, so an index takes at most a fourteenth of the text.
 const (
-	indexedAtOnce = 20_000 // events per transaction
-	floodShare    = 9      // in a flood (over a ninth of a batch arrives meanwhile), pause nine times the batch's duration
-	maxBehind     = model.Time(5 * time.Minute)
+	filterBits    = 1 << 12
+	filterProbes  = 5
+	maxFilterRows = 256
+	minFilterText = 8 << 10
 )
 
-// textIndex is the full-text index of one segment's messages. It is a cache in its own file,
-// written after the events and rebuilt from them if needed.
-type textIndex struct {
-	of      *segment
-	reached atomic.Int64 // all events up to this key are indexed
-	whole   atomic.Bool  // the segment is sealed and fully indexed
-	damaged atomic.Bool  // not used until it is rebuilt
-	length  fileLength
-
-	mu sync.RWMutex // guards db; read-locked during queries
-	db *sql.DB      // nil before opening and after closing
+// wordFilter is a Bloom filter of the words in consecutive messages.
+type wordFilter struct {
+	after, last      model.EventKey // it covers the keys above after, up to last
+	rows, bytes, set int
+	bits             [filterBits / 64]uint64
 }
 
-// textFile returns the name of a segment's index file.
-func textFile(segment string) string { return strings.TrimSuffix(segment, ".db") + ".text" }
+var wordSeed = maphash.MakeSeed()
 
-func (t *textIndex) file() string { return textFile(t.of.file) }
-
-// through returns the key up to which the index finds every event.
-func (t *textIndex) through() model.EventKey {
-	if t.damaged.Load() {
-		return 0
+// add takes the next event's words, as appendWords returns them.
+func (f *wordFilter) add(key model.EventKey, words []byte) {
+	f.last, f.rows, f.bytes = key, f.rows+1, f.bytes+len(words)
+	from := 0
+	for at, c := range words {
+		if c != ' ' {
+			continue
+		}
+		hash := maphash.Bytes(wordSeed, words[from:at])
+		for range filterProbes {
+			slot := &f.bits[hash%filterBits/64]
+			f.set += int(^*slot >> (hash % 64) & 1)
+			*slot |= 1 << (hash % 64)
+			hash /= filterBits
+		}
+		from = at + 1
 	}
-	return model.EventKey(t.reached.Load())
 }
 
-// open opens the index, creating it if it is missing or damaged.
-func (t *textIndex) open(ctx context.Context) (*session, error) {
-	var writer *session
-	var reached int64
-	var err error = errTextDamaged
-	if !t.damaged.Load() {
-		writer, reached, err = t.openFile(ctx)
-	}
-	if isUnreadable(err) {
-		if err = t.remove(); err == nil {
-			writer, reached, err = t.openFile(ctx)
+func (f *wordFilter) full() bool {
+	return f.rows >= maxFilterRows || f.set >= filterBits/3 && f.bytes >= minFilterText
+}
+
+func (f *wordFilter) mayHave(hashes []uint64) bool {
+	for _, hash := range hashes {
+		for range filterProbes {
+			if f.bits[hash%filterBits/64]>>(hash%64)&1 == 0 {
+				return false
+			}
+			hash /= filterBits
 		}
 	}
-	if err != nil {
-		return nil, err
-	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.db == nil {
-		t.db = index.open(t.file(), 4, true)
-		t.db.SetConnMaxIdleTime(idleConnection)
-	}
-	t.reached.Store(reached)
-	t.damaged.Store(false)
-	return writer, nil
+	return true
 }
 
-var errTextDamaged = model.Errorf(model.KindCorrupt, "the full-text index is damaged")
-
-func (t *textIndex) openFile(ctx context.Context) (writer *session, reached int64, err error) {
-	if writer, err = openSession(ctx, t.file(), index, "text"); err != nil {
-		return nil, 0, err
-	}
-	err = writer.conn.QueryRowContext(ctx, "SELECT key FROM reached").Scan(&reached)
-	if errors.Is(err, sql.ErrNoRows) {
-		err = errTextDamaged
-	}
-	if err != nil {
-		return nil, 0, errors.Join(err, writer.close())
-	}
-	return writer, reached, nil
-}
-
-func (t *textIndex) close() error {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.db == nil {
+// whole returns the words that a matching message has in full, and that filters can therefore test.
+func (w Words) whole() []string {
+	if w.IsAnywhere() {
 		return nil
 	}
-	err := t.db.Close()
-	t.db = nil
-	return err
+	return slices.DeleteFunc(slices.Clone(w), func(word string) bool { return isMarked(word) || strings.HasSuffix(word, "*") })
 }
 
-func (t *textIndex) remove() error {
-	problems := []error{t.close()}
-	t.whole.Store(false)
-	t.length.last.Store(0)
-	for _, suffix := range []string{"-wal", "-shm", ""} {
-		if err := os.Remove(t.file() + suffix); !errors.Is(err, os.ErrNotExist) {
-			problems = append(problems, err)
-		}
-	}
-	return errors.Join(problems...)
+// textIndex is the full-text index of an uncompacted segment. It says which stretches of rows a
+// search can skip. It is in memory only, and is built after the events are written.
+type textIndex struct {
+	mu      sync.RWMutex  // guards filters
+	filters []*wordFilter // in key order, without gaps; a filter does not change once it is here
 }
 
-// add indexes the next batch of events, and returns their number.
-func (t *textIndex) add(ctx context.Context, to *session, rows *textRows) (int, error) {
-	if err := t.of.messagesAfter(ctx, t.reached.Load(), rows); err != nil || len(rows.keys) == 0 {
-		return 0, err
-	}
-	last := rows.keys[len(rows.keys)-1]
-	err := to.transaction(func() error {
-		into := to.bulk("INSERT INTO text (rowid, words)", 2, "")
-		err := into.write(len(rows.keys), func(i int) error {
-			from := 0
-			if i > 0 {
-				from = rows.ends[i-1]
-			}
-			into.add(rows.keys[i], string(rows.words[from:rows.ends[i]]))
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-		return to.exec("UPDATE reached SET key = ?1", last)
-	})
-	if err == nil {
-		t.reached.Store(last)
-		err = to.shorten(false)
-	}
-	if isUnreadable(err) {
-		t.damaged.Store(true)
-	}
-	return len(rows.keys), err
-}
+// through returns the key up to which the index covers every event.
+func (t *textIndex) through() model.EventKey { return t.open().last }
 
-// textRows holds the words of several events, concatenated.
-type textRows struct {
-	keys  []int64
-	words []byte
-	ends  []int // end of each event in words
-}
-
-// messagesAfter reads the words of the next events.
-func (s *segment) messagesAfter(ctx context.Context, after int64, into *textRows) error {
-	into.keys, into.words, into.ends = into.keys[:0], into.words[:0], into.ends[:0]
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	if s.db == nil {
-		return errSegmentGone
-	}
-	rows, err := s.db.QueryContext(ctx, "SELECT key, message FROM events WHERE key > ?1 ORDER BY key LIMIT ?2", after, indexedAtOnce)
-	if err != nil {
-		return err
-	}
-	defer rows.Close()
-	for rows.Next() {
-		var key int64
-		var message sql.RawBytes
-		if err := rows.Scan(&key, &message); err != nil {
-			return err
-		}
-		into.words = appendWords(into.words, message)
-		into.keys, into.ends = append(into.keys, key), append(into.ends, len(into.words))
-	}
-	return rows.Err()
-}
-
-// find returns the keys of events that have the words, between two keys, in either order.
-func (t *textIndex) find(ctx context.Context, words Words, after, before model.EventKey, newest bool, most int) (keys []model.EventKey, err error) {
+// open returns the filter for the next event, to be filled and put.
+func (t *textIndex) open() *wordFilter {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	if t.db == nil {
-		return nil, errSegmentGone
+	if len(t.filters) == 0 {
+		return &wordFilter{}
 	}
-	order := ""
-	if newest {
-		order = " DESC"
+	f := *t.filters[len(t.filters)-1]
+	if f.full() {
+		f = wordFilter{after: f.last, last: f.last}
 	}
-	rows, err := t.db.QueryContext(ctx, "SELECT rowid FROM text WHERE text MATCH ?1 AND rowid > ?2 AND rowid < ?3 ORDER BY rowid"+order+" LIMIT ?4",
-		words.query(), int64(after), int64(before), most)
-	if err != nil {
-		return nil, err
+	return &f
+}
+
+// put adds a filter, or replaces the one that it extends.
+func (t *textIndex) put(f *wordFilter) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if n := len(t.filters); n > 0 && t.filters[n-1].after == f.after {
+		t.filters = t.filters[:n-1]
 	}
-	defer rows.Close()
-	for rows.Next() {
-		var key int64
-		if err := rows.Scan(&key); err != nil {
-			return nil, err
+	t.filters = append(t.filters, f)
+}
+
+func (t *textIndex) forget() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.filters = nil
+}
+
+// narrow shrinks a query to the first stretch, in its order, that may have matches. If there is
+// none, the query is left empty at its end.
+func (t *textIndex) narrow(q *EventQuery) {
+	var hashes []uint64
+	for _, word := range q.Words.whole() {
+		hashes = append(hashes, maphash.String(wordSeed, word))
+	}
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	from := sort.Search(len(t.filters), func(i int) bool { return t.filters[i].last > q.After })
+	until := sort.Search(len(t.filters), func(i int) bool { return t.filters[i].after+1 >= q.Before })
+	if len(hashes) == 0 || from >= until {
+		return
+	}
+
+	filters := slices.All(t.filters[from:until])
+	if q.Newest {
+		filters = slices.Backward(t.filters[from:until])
+	}
+	begun, rows := q.Newest && t.filters[until-1].last+1 < q.Before, 0 // rows beyond the index may match
+	for _, f := range filters {
+		switch {
+		case rows < readAtOnce && f.mayHave(hashes):
+			begun, rows = true, rows+f.rows
+		case begun && q.Newest:
+			q.After = f.last
+			return
+		case begun:
+			q.Before = f.after + 1
+			return
+		case q.Newest:
+			q.Before = max(f.after, q.After) + 1
+		default:
+			q.After = min(f.last, q.Before-1)
 		}
-		keys = append(keys, model.EventKey(key))
 	}
-	return keys, rows.Err()
 }

@@ -1,8 +1,7 @@
 package store
 
 import (
-	"database/sql"
-	"errors"
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -10,8 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"unicode"
 
-	"banyan/aside"
 	"banyan/internal/seedtest"
 	"banyan/model"
 )
@@ -26,7 +25,7 @@ func texts(random *rand.Rand) string {
 	return strings.Join(text, " ")
 }
 
-// TestWordsAreFound: the index and going through all find the same, wherever the index is: nowhere, behind, at the end, damaged, in earlier segments.
+// TestWordsAreFound: the index and going through all find the same, wherever the index is: nowhere, behind, at the end, rebuilt, in earlier segments.
 func TestWordsAreFound(t *testing.T) {
 	random := seedtest.Rand(t)
 	l := openEvents(t, EventLogConfig{SegmentBytes: 64 << 10})
@@ -106,99 +105,89 @@ func TestWordsAreFound(t *testing.T) {
 		t.Errorf("it is %d behind", behind)
 	}
 	compare("with all segments in the index")
-	if err := l.Close(); err != nil {
+	l = l.reopen()
+	if err := l.IndexText(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	files, _ := os.ReadDir(l.dir)
-	for _, file := range files {
-		if strings.HasSuffix(file.Name(), ".text") {
-			if err := os.WriteFile(l.dir+"/"+file.Name(), []byte(fmt.Sprintf("no database %4096d", 1)), 0o600); err != nil {
+	compare("after a restart")
+}
+
+// TestIndexSkipsRows: a rare word is found within any bounds, in a fraction of the rows.
+func TestIndexSkipsRows(t *testing.T) {
+	random, l := seedtest.Rand(t), openEvents(t, EventLogConfig{})
+	const total = 20_000
+	for from := 0; from < total; from += 250 {
+		if err := l.IndexText(t.Context()); err != nil { // so the last events stay outside
+			t.Fatal(err)
+		}
+		l.mustWrite(sampleEvents(250, from, l.node.NewID())...)
+	}
+	all, s := l.all(EventQuery{}), l.segments[0]
+	edge := func() model.EventKey {
+		return s.text.filters[random.IntN(len(s.text.filters))].last + model.EventKey(random.IntN(3)-1)
+	}
+	for round := range 200 {
+		q := EventQuery{After: edge(), Before: edge(), Newest: random.IntN(2) == 0, Limit: total}
+		if q.After > q.Before {
+			q.Before = l.Last() + 1
+		}
+		at, _ := slices.BinarySearchFunc(all, []model.EventKey{q.After + 1, q.Before - 1, edge()}[round%3], func(e model.KeptEvent, key model.EventKey) int { return cmp.Compare(e.Key, key) })
+		word := fmt.Sprint("u", at%977)
+		q.Words = Words{word, "password"}
+
+		want := 0
+		for i := at % 977; i < total; i += 977 {
+			if all[i].Key > q.After && all[i].Key < q.Before {
+				want++
+			}
+		}
+		page := &EventPage{}
+		for q.After+1 < q.Before {
+			if err := s.chunk(t.Context(), &q, page); err != nil {
 				t.Fatal(err)
 			}
 		}
-	}
-	l = l.reopen()
-	if err := l.IndexText(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	compare("after the index was damaged")
-}
-
-// TestIndexThatCannotBeRead: a page of an index turns out to be damaged long after it was opened. Everything is found all the same, and the index is made anew.
-func TestIndexThatCannotBeRead(t *testing.T) {
-	l := openEvents(t, EventLogConfig{SegmentBytes: 64 << 10})
-	for i := range 4 {
-		l.mustWrite(sampleEvents(300, i*300, l.node.NewID())...)
-		if err := l.Tend(t.Context(), arrival, Retention{}); err != nil {
-			t.Fatal(err)
+		if len(page.Events) != want || q.fetched > total/4 {
+			t.Fatalf("%s is in %d events; found %d in %d rows", word, want, len(page.Events), q.fetched)
 		}
-	}
-	l.mustWrite(sampleEvents(300, 1200, l.node.NewID())...)
-	if err := l.IndexText(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	files, err := filepath.Glob(filepath.Join(l.dir, "*.text"))
-	if err != nil || len(files) < 3 {
-		t.Fatal(files, err)
-	}
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
-	for _, file := range files {
-		db, err := sql.Open("sqlite3", file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := db.ExecContext(t.Context(), "UPDATE text_data SET block = zeroblob(9) WHERE id > 10"); err != nil { // all but how it is made up
-			t.Fatal(err)
-		}
-		_ = db.Close()
-	}
-	l = l.reopen()
-	if err := l.IndexText(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	words, err := ParseWords("password invalid")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, when := range []string{"with damage", "once it was made anew"} {
-		for _, newest := range []bool{false, true} {
-			if n := len(l.all(EventQuery{Words: words, Newest: newest, Limit: 70})); n != 1500 {
-				t.Errorf("%s, newest first %v: %d events are found of 1500", when, newest, n)
-			}
-		}
-		if damaged := l.segments[0].text.damaged.Load(); damaged != (when == "with damage") {
-			t.Errorf("%s: that it is damaged is %v", when, damaged)
-		}
-		if err := l.IndexText(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if keys, err := l.segments[0].text.find(t.Context(), words, 0, l.Last(), false, 10); err != nil || len(keys) != 10 {
-		t.Errorf("the index finds %v: %v", keys, err)
 	}
 }
 
-// TestDroppedSegmentsHaveNoIndex: an index is not made for a segment that was dropped before its turn came, and one that a crash has left behind goes at the next start.
-func TestDroppedSegmentsHaveNoIndex(t *testing.T) {
+func TestIndexFilesOfEarlierReleasesAreRemoved(t *testing.T) {
 	l := openEvents(t, EventLogConfig{})
-	l.mustWrite(sampleEvents(10, 0, l.node.NewID())...)
-	dropped, file := &l.segments[0].text, textFile(l.file(1))
-	l.dropAllButNewest()
-	if err := l.indexSegment(t.Context(), &aside.Worker{}, dropped, true, false); !errors.Is(err, errSegmentGone) {
-		t.Errorf("its turn came: %v", err)
-	}
-	if _, err := os.Stat(file); err == nil {
-		t.Error("there is an index without a segment")
-	}
-	if err := os.WriteFile(file, nil, 0o600); err != nil {
-		t.Fatal(err)
+	for _, name := range []string{"00000001.text", "00000001.text-wal", "notes.text"} {
+		if err := os.WriteFile(filepath.Join(l.dir, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
 	}
 	l.reopen()
-	if _, err := os.Stat(file); err == nil {
-		t.Error("it is still there after a start")
+	if left, _ := filepath.Glob(filepath.Join(l.dir, "*.text*")); len(left) != 1 || filepath.Base(left[0]) != "notes.text" {
+		t.Errorf("left are %v", left)
 	}
+}
+
+// FuzzWords compares splitting, folding and matching with their plain definitions. Compacted files
+// depend on the splitting.
+func FuzzWords(f *testing.F) {
+	for _, text := range []string{"Link DOWN on Gi0/1: @AZ[`az{", "1234567  a\tb\u00a0 c         d", "ȺȺȺȺ İK \xff e\u0301tat 圧力…à", "\x7f\x00\x1f!      "} {
+		f.Add(text, "down")
+		f.Add("x"+text, "a")
+	}
+	f.Fuzz(func(t *testing.T, text, other string) {
+		lower := strings.Map(unicode.ToLower, text)
+		words := strings.FieldsFunc(lower, func(r rune) bool { return !isWordRune(r) })
+		if got := string(appendWords(nil, []byte(text))); got != strings.Join(append(slices.Clone(words), ""), " ") {
+			t.Errorf("%q has the words %q, not %q", text, words, got)
+		}
+		if got, want := string(appendFolded(nil, "."+text+".")), strings.Join(strings.Fields("."+lower+"."), " "); got != want {
+			t.Errorf("%q is folded to %q, not %q", text, got, want)
+		}
+		for _, word := range append(strings.Fields(string(appendWords(nil, []byte(other)))), words...) {
+			if found := (Words{word}).In(text); found != slices.Contains(words, word) {
+				t.Errorf("%q in %q: %v", word, text, found)
+			}
+		}
+	})
 }
 
 func BenchmarkIndexText(b *testing.B) {

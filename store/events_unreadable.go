@@ -36,7 +36,6 @@ func (l *EventLog) placeholder(ordinal uint64, reason error) *segment {
 	s := newSegment(ordinal, l.file(ordinal))
 	s.unreadable = true
 	s.length.settle(s.file)
-	s.text.whole.Store(true)
 	l.log.Error("an old segment of the event log is damaged: its events cannot be read, and count as dropped", "file", s.file, "error", reason,
 		"remedy", "check the disk; if a backup has the file intact, put it back while the node is stopped")
 	return s

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"encoding/binary"
 	"slices"
 	"strings"
 	"unicode"
@@ -12,34 +13,39 @@ import (
 // maxQueried limits the words in one query.
 const maxQueried = 32
 
-// appendWords appends the words of a text, in lower case and separated by spaces. A word is a run
-// of letters and digits in any script.
-func appendWords(to, text []byte) []byte {
-	within := false
-	for i := 0; i < len(text); {
-		c := text[i]
-		if c < utf8.RuneSelf {
-			i++
-			if 'A' <= c && c <= 'Z' {
-				c += 'a' - 'A'
-			}
-			if within = 'a' <= c && c <= 'z' || '0' <= c && c <= '9'; within {
-				to = append(to, c)
-				continue
-			}
-		} else {
-			r, size := utf8.DecodeRune(text[i:])
-			i += size
-			if within = isWordRune(r); within {
-				to = utf8.AppendRune(to, unicode.ToLower(r))
-				continue
-			}
-		}
-		if n := len(to); n > 0 && to[n-1] != ' ' {
-			to = append(to, ' ')
+// asciiWords has each ASCII letter in lower case, each digit as it is, and a space for all else.
+var asciiWords = func() (table [utf8.RuneSelf]byte) {
+	for c := range table {
+		if table[c] = ' '; isWordRune(rune(c)) {
+			table[c] = byte(unicode.ToLower(rune(c)))
 		}
 	}
-	if n := len(to); n > 0 && to[n-1] != ' ' {
+	return table
+}()
+
+// appendWords appends the words of a text in lower case, each followed by a space. A word is a run
+// of letters and digits in any script.
+func appendWords(to, text []byte) []byte {
+	n, last := len(to), byte(' ')
+	to = slices.Grow(to, 2*len(text)+1) // a letter's lower case can be longer
+	to = to[:cap(to)]
+	for i := 0; i < len(text); i++ {
+		c := byte(' ')
+		if text[i] < utf8.RuneSelf {
+			c = asciiWords[text[i]]
+		} else {
+			r, size := utf8.DecodeRune(text[i:])
+			if i += size - 1; isWordRune(r) {
+				n += utf8.EncodeRune(to[n:], unicode.ToLower(r)) - 1
+				c = to[n]
+			}
+		}
+		to[n] = c
+		n += (int(c^' '|(last^' ')) + 255) >> 8 // 0 for a second space; a branch would often be mispredicted
+		last = c
+	}
+
+	if to = to[:n]; last != ' ' {
 		to = append(to, ' ')
 	}
 	return to
@@ -113,14 +119,36 @@ func isWordRune(r rune) bool {
 
 // appendFolded appends a text in lower case, with one space for each run of white space.
 func appendFolded(to []byte, text string) []byte {
-	for _, r := range text {
+	for len(text) > 0 {
+		afterSpace := len(to) > 0 && to[len(to)-1] == ' '
+		if lower, plain := foldEight(text); plain && (!afterSpace || text[0] != ' ') {
+			to, text = binary.LittleEndian.AppendUint64(to, lower), text[8:]
+			continue
+		}
+
+		r, size := utf8.DecodeRuneInString(text)
+		text = text[size:]
 		if !unicode.IsSpace(r) {
 			to = utf8.AppendRune(to, unicode.ToLower(r))
-		} else if len(to) == 0 || to[len(to)-1] != ' ' {
+		} else if !afterSpace {
 			to = append(to, ' ')
 		}
 	}
 	return to
+}
+
+// foldEight returns the first eight bytes of a text in lower case, if they are printable ASCII
+// without adjacent spaces. Most of a log is, and a scan for words spends its time here.
+func foldEight(text string) (lower uint64, plain bool) {
+	const each, high = 0x0101010101010101, 0x8080808080808080
+	if len(text) < 8 {
+		return 0, false
+	}
+	eight := binary.LittleEndian.Uint64([]byte(text[:8]))
+	below := func(c uint64) uint64 { return ^(eight + (0x80-c)*each) & high }
+
+	spaces, capitals := below(' '+1), below('Z'+1)&^below('A')
+	return eight | capitals>>2, eight&high|below(' ')|spaces&(spaces<<8) == 0
 }
 
 // Anywhere returns a query whose terms may also occur in an event's host or program. The index does
@@ -161,24 +189,13 @@ func (w Words) searched(e *model.Event) string {
 
 // in reports whether a message has all terms. It reuses and returns scratch.
 func (w Words) in(message string, scratch []byte) (bool, []byte) {
-	scratch = appendWords(append(scratch[:0], ' '), []byte(message))
-	text, folded := string(scratch), ""
-	for _, word := range w {
-		sought, open := strings.CutSuffix(word, "*")
-		if literal, is := strings.CutPrefix(word, literalMark); is {
-			if folded == "" {
-				scratch = appendFolded(scratch[:0], message)
-				folded = string(scratch)
-			}
-			if !hasLiteral(folded, literal[:len(literal)-1], open) {
-				return false, scratch
-			}
-			continue
+	scratch = appendFolded(scratch[:0], message)
+	for _, term := range w {
+		sought, open := strings.CutSuffix(term, "*")
+		if literal, is := strings.CutPrefix(term, literalMark); is {
+			sought = literal[:len(literal)-1]
 		}
-		if !open {
-			sought += " "
-		}
-		if word != anywhereMark && !strings.Contains(text, " "+sought) {
+		if term != anywhereMark && !hasLiteral(borrowed(scratch), sought, open) {
 			return false, scratch
 		}
 	}
@@ -206,25 +223,7 @@ func hasLiteral(text, literal string, open bool) bool {
 
 // In reports whether a message has all terms.
 func (w Words) In(message string) bool {
-	has, _ := w.in(message, nil)
+	var scratch [512]byte
+	has, _ := w.in(message, scratch[:0])
 	return has
-}
-
-// query returns the FTS5 query for the index.
-func (w Words) query() string {
-	var q strings.Builder
-	for _, word := range w {
-		if isMarked(word) {
-			continue
-		}
-		if q.Len() > 0 {
-			q.WriteString(" AND ")
-		}
-		sought, open := strings.CutSuffix(word, "*")
-		q.WriteString(`"` + sought + `"`)
-		if open {
-			q.WriteByte('*')
-		}
-	}
-	return q.String()
 }

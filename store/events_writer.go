@@ -7,6 +7,7 @@ import (
 	"errors"
 	"strings"
 
+	"banyan/columnar"
 	"banyan/model"
 )
 
@@ -39,10 +40,10 @@ type segmentWriter struct {
 	own      model.SeverityCounts                  // cumulative counts of this node's own events
 
 	// Buffers and caches that transactions reuse.
-	contextOf      model.ContextID // context of the last row written
-	contextID      int64           // dictionary ID of contextOf; 0 for none
-	rows           []eventRow
-	arena, scratch []byte
+	contextOf model.ContextID // context of the last row written
+	contextID int64           // dictionary ID of contextOf; 0 for none
+	rows      []columnar.Row
+	arena     []byte // the details of rows
 }
 
 // resume reopens the newest segment for writing. It returns nil if the segment was never

@@ -2,7 +2,6 @@ package store
 
 import (
 	"bytes"
-	"slices"
 	"strings"
 	"testing"
 
@@ -40,8 +39,11 @@ func FuzzParseWords(f *testing.F) {
 		if has, _ := words.in("before "+text+" behind", nil); !has || !words.Anywhere().In(text) {
 			t.Errorf("%q is said not to have %q", text, words)
 		}
-		if q := words.query(); strings.Count(q, `"`) != 2*len(slices.DeleteFunc(words, isMarked)) {
-			t.Errorf("%q asks for %s", text, q)
+		var filter wordFilter
+		filter.add(1, appendWords(nil, []byte(text)))
+		q := EventQuery{Words: words, Before: 2}
+		if (&textIndex{filters: []*wordFilter{&filter}}).narrow(&q); q.After != 0 {
+			t.Errorf("the index skips %q", text)
 		}
 	})
 }

@@ -10,6 +10,7 @@ import (
 
 	"banyan/model"
 	wire "banyan/proto"
+	"banyan/store/internal/sqlbatch"
 
 	"google.golang.org/protobuf/proto"
 )
@@ -349,18 +350,22 @@ func (m *Mirror) writeRows(by map[model.Path]MirrorRow) error {
 	if err != nil {
 		return err
 	}
-	to := m.session.bulk(`INSERT INTO contexts
+	table := m.session.bulk(`INSERT INTO contexts
 		(path, origin, number, label, schema, settings, version_ordinal, version_random, version, provider_change, change, route, extra)`, 13,
 		`ON CONFLICT (path) DO UPDATE SET
 		origin = excluded.origin, number = excluded.number, label = excluded.label, schema = excluded.schema, settings = excluded.settings,
 		version_ordinal = excluded.version_ordinal, version_random = excluded.version_random, version = excluded.version,
 		provider_change = excluded.provider_change, change = excluded.change, route = excluded.route, extra = excluded.extra`)
-	err = to.write(len(rows), func(i int) error {
+	err = table.write(len(rows), func(i int, to *sqlbatch.Values) error {
 		r := &rows[i]
 		settings, err := encodeSettings(r.Settings)
-		to.add(r.Path.String(), r.origin, int64(r.ID.Number), r.Label, r.Schema.Hash[:], settings,
-			int64(r.Version.Epoch.Ordinal), int64(r.Version.Epoch.Random), int64(r.Version.Number), int64(r.ProviderChange), int64(r.Change),
-			r.route, []byte(r.Extra))
+		to.AddText(r.Path.String())
+		to.AddInts(r.origin, int64(r.ID.Number))
+		to.AddText(r.Label)
+		to.AddBlob(r.Schema.Hash[:])
+		to.AddBlob(settings)
+		to.AddInts(int64(r.Version.Epoch.Ordinal), int64(r.Version.Epoch.Random), int64(r.Version.Number), int64(r.ProviderChange), int64(r.Change), r.route)
+		to.AddBlob([]byte(r.Extra))
 		return err
 	})
 	if err != nil {

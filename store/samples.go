@@ -13,6 +13,7 @@ import (
 
 	"banyan/model"
 	wire "banyan/proto"
+	"banyan/store/internal/sqlbatch"
 
 	"github.com/hashicorp/go-hclog"
 )
@@ -128,11 +129,14 @@ func writeSamples(s *session, rows []sampleRow) error {
 	}
 
 	slices.SortFunc(rows, func(a, b sampleRow) int { return strings.Compare(a.path.String(), b.path.String()) })
-	to := s.bulk("INSERT INTO samples (path, context, schema, body)", 4,
+	table := s.bulk("INSERT INTO samples (path, context, schema, body)", 4,
 		"ON CONFLICT (path) DO UPDATE SET context = excluded.context, schema = excluded.schema, body = excluded.body")
-	return to.write(len(rows), func(i int) error {
+	return table.write(len(rows), func(i int, to *sqlbatch.Values) error {
 		r := &rows[i]
-		to.add(r.path.String(), encodeID(r.id), r.schema[:], r.body)
+		to.AddText(r.path.String())
+		to.AddBlob(encodeID(r.id))
+		to.AddBlob(r.schema[:])
+		to.AddBlob(r.body)
 		return nil
 	})
 }

@@ -7,19 +7,19 @@ import (
 
 func TestBlockedCheckpointIsNotDone(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "a.db")
-	s, err := openSession(t.Context(), file, index, "text")
+	s, err := openSession(t.Context(), file, journal, "events")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.close()
-	readers := index.open(file, 1, true)
+	readers := journal.open(file, 1, true)
 	defer readers.Close()
-	rows, err := readers.QueryContext(t.Context(), "SELECT key FROM reached")
+	rows, err := readers.QueryContext(t.Context(), "SELECT name FROM sqlite_schema LIMIT 1")
 	if err != nil || !rows.Next() {
 		t.Fatal(err)
 	}
 	defer rows.Close()
-	if _, err := s.conn.ExecContext(t.Context(), "PRAGMA busy_timeout = 1; UPDATE reached SET key = 1"); err != nil {
+	if _, err := s.conn.ExecContext(t.Context(), "PRAGMA busy_timeout = 1; INSERT INTO meta VALUES ('a', x'00')"); err != nil {
 		t.Fatal(err)
 	}
 	if emptied, err := s.truncateLog(); emptied || err != nil {
@@ -34,7 +34,7 @@ func TestBlockedCheckpointIsNotDone(t *testing.T) {
 }
 
 func TestGeneralErrorIsNoDamage(t *testing.T) {
-	s, err := openSession(t.Context(), filepath.Join(t.TempDir(), "a.db"), index, "text")
+	s, err := openSession(t.Context(), filepath.Join(t.TempDir(), "a.db"), journal, "events")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -105,7 +105,7 @@ func (n *node) reopen(mounts ...Mount) *node {
 	if err := n.Close(); err != nil {
 		n.t.Fatal(err)
 	}
-	return openNode(n.t, Config{Dir: n.cfg.Dir}, mounts...)
+	return openNode(n.t, Config{Dir: n.cfg.Dir, Node: n.cfg.Node}, mounts...)
 }
 
 // submit does commits in one transaction and shows them.

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"strconv"
 
@@ -82,13 +83,12 @@ func fromEvent(m *apiv1.Event) (model.Event, error) {
 			return e, err
 		}
 	}
-	for _, t := range []struct {
-		name, text string
-		to         *model.Time
-	}{{"time", m.GetTime(), &e.Time}, {"first", m.GetFirst(), &e.First}, {"last", m.GetLast(), &e.Last}} {
-		if *t.to, err = timeOf(t.name, t.text); err != nil {
-			return e, err
-		}
+	var problems [3]error
+	e.Time, problems[0] = timeOf("time", m.GetTime())
+	e.First, problems[1] = timeOf("first", m.GetFirst())
+	e.Last, problems[2] = timeOf("last", m.GetLast())
+	if err := cmp.Or(problems[:]...); err != nil {
+		return e, err
 	}
 	for _, field := range m.GetFields() {
 		t := model.TypeString

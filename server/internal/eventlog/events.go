@@ -173,6 +173,9 @@ func (e *Log) Run(ctx context.Context) error {
 		if now := e.Kept.Bytes(); now != size { // compaction changes it without a new event
 			size, idle = now, 0
 		}
+		if e.Kept.Unindexed(model.TimeOf(e.Now())) > 0 {
+			idle = 0
+		}
 		// Also publish once after the last event, to reset the rate, and every 30 ticks, for
 		// retention.
 		if now := e.Kept.Last(); now != last || idle == 1 || idle%30 == 0 {

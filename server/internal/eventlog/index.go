@@ -12,15 +12,25 @@ const (
 	indexRetry = time.Minute
 )
 
-// index compacts sealed segments and updates the full-text index until ctx ends. Events that are
-// not yet indexed are still found, by scanning.
+// mergeEvery is how often small files are looked for.
+const mergeEvery = time.Minute
+
+// index compacts sealed segments, merges small ones and updates the full-text index until ctx ends.
+// Events that are not yet indexed are still found, by scanning.
 func (e *Log) index(ctx context.Context) error {
-	for ctx.Err() == nil {
+	for merged := time.Now(); ctx.Err() == nil; {
 		came, rest := e.Came.Next(), indexDelay
 		if err := e.Kept.Maintain(ctx); err != nil && ctx.Err() == nil {
 			e.Log.Warn("events cannot be compacted or indexed; searches are slower meanwhile", "error", err)
 			rest = indexRetry
 		}
+		if time.Since(merged) >= mergeEvery {
+			merged = time.Now()
+			if err := e.Kept.Merge(ctx, e.keep()); err != nil && ctx.Err() == nil {
+				e.Log.Warn("small event files cannot be merged", "error", err)
+			}
+		}
+
 		select {
 		case <-came:
 		case <-time.After(indexRetry): // a backup seals a segment, too

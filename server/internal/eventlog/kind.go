@@ -59,7 +59,7 @@ var EventsSchema = model.Schema{
 		variableEventsRate:     {Name: "rate", Type: model.TypeFloat64, Unit: "1/s", Description: "Recent rate of incoming events."},
 		variableEventsOldest:   {Name: "oldest", Type: model.TypeTime, Description: "Arrival time of the oldest stored event."},
 		variableEventsNewest:   {Name: "newest", Type: model.TypeTime, Description: "Arrival time of the newest event."},
-		variableEventsBytes:    {Name: "bytes", Type: model.TypeInt64, Unit: "B", Description: "Disk space used, including the full-text index."},
+		variableEventsBytes:    {Name: "bytes", Type: model.TypeInt64, Unit: "B", Description: "Disk space used."},
 		variableEventsUnindexed: {Name: "unindexed", Type: model.TypeDuration,
 			Description: "Age of the oldest event that is not yet in the full-text index. Such events are still found, but more slowly."},
 		variableEventsLost: {Name: "lost", Type: model.TypeInt64,

@@ -19,7 +19,7 @@ var (
 	metricEvents        = controller.Describe("events_total", "Events stored since the node was created, including replicated ones.", "log", "severity")
 	metricEventsDropped = controller.Describe("events_dropped_total", "Events deleted because of the age or size limit.", "log")
 	metricEventsLost    = controller.Describe("events_lost_total", "Events that other nodes deleted before they could be replicated.", "log")
-	metricEventBytes    = controller.Describe("event_log_bytes", "Disk space used by a log, including its full-text index.", "log")
+	metricEventBytes    = controller.Describe("event_log_bytes", "Disk space used by a log.", "log")
 	metricCompacted     = controller.Describe("event_log_compacted_bytes", "Size of the compacted segments of a log.", "log")
 	metricBacklog       = controller.Describe("event_log_compaction_backlog_bytes", "Size of the sealed segments that wait to be compacted.", "log")
 	metricUnindexed     = controller.Describe("events_unindexed_seconds", "Age of the oldest event that is not yet in the full-text index.", "log")

@@ -256,6 +256,9 @@ func (t *eventFilter) allows(e *model.KeptEvent) bool {
 	for i := range e.Fields {
 		e.Fields[i].Value = t.export.view.Relative(e.Fields[i].Value)
 	}
+	if t.where == nil {
+		return true
+	}
 	below, _ := t.export.view.Root.Below(c.Path)
 	return t.where.Holds(&condition.Subject{KeptEvent: e, Path: below.String()})
 }

@@ -1,0 +1,215 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"banyan/durable"
+	"banyan/internal/backoff"
+	"banyan/model"
+)
+
+const (
+	// Retention drops whole files. So a merged one spans at most a tenth of the age limit, and has
+	// at most a quarter of the size of a segment.
+	maxMergedBytes = 8 << 20
+	maxMergedSpan  = 30 * 24 * time.Hour
+	// mergedAtOnce is how many files must be there while more could join them. Merging each new one
+	// would rewrite the same events over and over.
+	mergedAtOnce = 8
+	// A merge looks this often for a moment without readers, 10 ms apart.
+	mergeAttempts = 200
+)
+
+var errMergeLater = errors.New("the segments cannot be replaced now")
+
+// Merge joins adjacent small compacted files, such as each backup leaves. It runs beside everything
+// else, and gives way to compaction and to readers. After an error all events are still there.
+func (l *EventLog) Merge(ctx context.Context, keep Retention) error {
+	return l.inBackground(ctx, func() error {
+		for group := l.nextToMerge(keep); group != nil && l.nextToCompact() == nil; group = l.nextToMerge(keep) {
+			switch err := l.merge(ctx, group); {
+			case errors.Is(err, errMergeLater), err != nil && l.placeOf(group) < 0: // retention came first
+				return nil
+			case isUnreadable(err):
+				for _, s := range group {
+					s.unmergeable = true
+				}
+				return err
+			case err != nil:
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// nextToMerge returns the oldest segments that are due to become one, or nil.
+func (l *EventLog) nextToMerge(keep Retention) []*segment {
+	maxBytes, _ := l.limits(keep)
+	maxBytes, maxSpan := min(maxBytes/4, maxMergedBytes), maxMergedSpan
+	if keep.Age > 0 {
+		maxSpan = min(maxSpan, keep.Age/10)
+	}
+
+	var group []*segment
+	var bytes int64
+	for _, s := range l.listed() {
+		if s.blocks.Load() == nil && !s.unreadable && !s.damaged.Load() {
+			break // it may join once it is compacted
+		}
+		size := s.length.of(s.file)
+		small := s.mergeable() && size <= maxBytes/2
+		if small && bytes+size <= maxBytes && s.continues(group, maxSpan) {
+			group, bytes = append(group, s), bytes+size
+			continue
+		}
+
+		if len(group) > 1 {
+			return group
+		}
+		if group, bytes = nil, 0; small {
+			group, bytes = []*segment{s}, size
+		}
+	}
+	if len(group) < mergedAtOnce {
+		return nil
+	}
+	return group
+}
+
+// mergeable leaves out damaged segments, and those during which the clock was set back: a segment
+// can note only one range of such keys.
+func (s *segment) mergeable() bool {
+	intact := s.blocks.Load() != nil && !s.partlyDamaged() && !s.unmergeable
+	return intact && s.late.displaced.first == 0
+}
+
+// continues reports whether a segment begins where a group ends, and ends soon enough after the
+// group's first event.
+func (s *segment) continues(group []*segment, within time.Duration) bool {
+	if len(group) == 0 {
+		return false
+	}
+	first, _ := group[0].span()
+	_, reached := group[len(group)-1].span()
+	_, end := s.span()
+	return s.begin.key == reached-1 && end.Time()-first.Time() <= model.Time(within)
+}
+
+// placeOf returns the index of a group among the segments, or -1 if one of it is gone.
+func (l *EventLog) placeOf(group []*segment) int {
+	all := l.listed()
+	at := slices.Index(all, group[0])
+	if at < 0 || !slices.Equal(all[at:min(at+len(group), len(all))], group) {
+		return -1
+	}
+	return at
+}
+
+// merge replaces the newest file of a group by one that has all its events, and then removes the
+// others. After a crash in between, the next start removes them.
+func (l *EventLog) merge(ctx context.Context, group []*segment) (err error) {
+	file, newest := filepath.Join(l.dir, compactingFile), group[len(group)-1]
+	l.compacting.Store(true)
+	defer l.compacting.Store(false)
+	defer func() { err = errors.Join(err, removeIfThere(file)) }()
+
+	blocks, err := l.writeCompacted(ctx, &mergedRows{group: group}, file)
+	if err != nil {
+		return err
+	}
+	merged := newSegment(newest.ordinal, newest.file)
+	merged.db, merged.firstOrdinal = openCopy(file), group[0].firstOrdinal
+	merged.blocks.Store(blocks)
+	merged.length.settle(file)
+	if err := errors.Join(merged.loadSealed(ctx), merged.close(), l.cfg.Fault("events merge replace")); err != nil {
+		return err
+	}
+
+	for range mergeAttempts {
+		if err = l.swap(group, merged, file); !errors.Is(err, errMergeLater) || !backoff.Sleep(ctx, 10*time.Millisecond) {
+			break
+		}
+	}
+	if err != nil {
+		return err
+	}
+	for _, s := range group {
+		_ = s.close() // it was only read
+	}
+	return l.removeMerged(group[:len(group)-1])
+}
+
+// swap puts a merged segment in the place of its group. A reader would take the closed segments for
+// dropped ones, and miss their events. So there must be none, but nobody is made to wait for that.
+func (l *EventLog) swap(group []*segment, merged *segment, file string) error {
+	l.writing.Lock()
+	defer l.writing.Unlock()
+	if !l.dropping.TryLock() {
+		return errMergeLater
+	}
+	defer l.dropping.Unlock()
+	if !l.reading.TryLock() {
+		return errMergeLater
+	}
+	defer l.reading.Unlock()
+
+	at := l.placeOf(group)
+	if at < 0 {
+		return errSegmentGone
+	}
+	if err := os.Rename(file, merged.file); err != nil {
+		return err
+	}
+	merged.db = openCopy(merged.file)
+	l.mu.Lock()
+	l.segments = slices.Concat(l.segments[:at], []*segment{merged}, l.segments[at+len(group):])
+	l.mu.Unlock()
+
+	l.covering.Lock()
+	defer l.covering.Unlock()
+	for _, all := range l.counted {
+		for i := range all.kept {
+			if c := &all.kept[i]; c.segment >= merged.firstOrdinal && c.segment < merged.ordinal {
+				c.segment = merged.ordinal
+			}
+		}
+	}
+	return nil
+}
+
+// removeMerged removes the files of closed segments, once the file that has their events is durable.
+func (l *EventLog) removeMerged(old []*segment) error {
+	if err := errors.Join(l.cfg.Fault("events merge finish"), durable.SyncDir(l.dir)); err != nil {
+		return err
+	}
+	for _, s := range old {
+		if err := l.removeFile(s.ordinal); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// finishMerge removes the segments before a merged one whose events it has, at start-up. Both their
+// names and their keys must say so, so that one damaged value deletes nothing.
+func (l *EventLog) finishMerge(merged *segment) error {
+	var old []*segment
+	l.segments = slices.DeleteFunc(l.segments, func(s *segment) bool {
+		contained := !s.unreadable && s.ordinal >= merged.firstOrdinal && s.begin.key >= merged.begin.key
+		if contained {
+			_ = s.close() // it was only read
+			old = append(old, s)
+		}
+		return contained
+	})
+	if len(old) == 0 {
+		return nil
+	}
+	return l.removeMerged(old)
+}

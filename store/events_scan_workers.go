@@ -1,0 +1,222 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"math"
+	"sync"
+
+	"banyan/columnar"
+	"banyan/model"
+)
+
+// A worker passes on what it has collected when it reaches either limit.
+const (
+	groupsAtOnce = 20_000
+	bytesAtOnce  = 256 << 10
+)
+
+// rangeScan is a Scan of one range of a segment.
+type rangeScan struct {
+	scan *EventScan
+	// grouped is set if the columns alone decide what counts, so that no event has to be built.
+	grouped bool
+	period  int64 // microseconds
+
+	mu sync.Mutex // serialises calls of do and of the scan's functions
+	do func(*model.KeptEvent, uint64)
+}
+
+// The workers take an uncompacted segment in shares of about countedAtOnce rows. The number of rows
+// is only an estimate, and far too high for a filtered copy.
+const (
+	countedAtOnce = 5000
+	maxShares     = 256
+)
+
+// scanRange scans a range of about so many events on all CPUs.
+func (s *segment) scanRange(ctx context.Context, q EventQuery, events uint64, scan *EventScan, do func(*model.KeptEvent, uint64)) error {
+	count := &rangeScan{scan: scan, do: do, grouped: scan.Alike && (q.Where == nil || q.Pushdown.Exact), period: scan.Period.Microseconds()}
+	if count.period == 0 {
+		count.period = math.MaxInt64
+	}
+	if q.committedTo != 0 && s.allCommitted(&q) {
+		q.committedFrom, q.committedTo = 0, 0 // so no row needs the test
+	}
+
+	var shares []int
+	file, query := s.blocks.Load(), q.blockQuery()
+	if file != nil {
+		shares = file.Blocks(query)
+	} else {
+		for share := range int(min(events/countedAtOnce+1, maxShares)) {
+			shares = append(shares, share)
+		}
+	}
+	return columnar.Parallel(shares, func(next func() (int, bool)) (err error) {
+		w := &scanWorker{rangeScan: count, reader: s.newReader(ctx, &q, query), sources: map[model.EventSource]countedSource{}, places: map[sumKey]int{}}
+		w.reader.scratch = &columnar.Scratch{}
+		for share, more := next(); more; share, more = next() {
+			if file != nil {
+				err = w.reader.each(ctx, share, w.taker(ctx))
+			} else {
+				err = w.rows(ctx, q.share(share, len(shares)))
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return w.handOver(ctx)
+	})
+}
+
+// allCommitted reports whether all of a query's keys are of events within its commit times.
+func (s *segment) allCommitted(q *EventQuery) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	first, last := columnar.Row{Key: int64(q.After + 1), Late: s.late.most}, columnar.Row{Key: int64(q.Before - 1), Late: s.late.least}
+	return first.Committed() >= q.committedFrom && last.Committed() <= q.committedTo
+}
+
+// share returns one of so many equal parts of a query's keys.
+func (q *EventQuery) share(index, of int) EventQuery {
+	part, step := *q, (q.Before-q.After-1)/model.EventKey(of)
+	if part.After += model.EventKey(index) * step; index+1 < of {
+		part.Before = part.After + step + 1
+	}
+	return part
+}
+
+// scanWorker is one goroutine of a rangeScan.
+type scanWorker struct {
+	*rangeScan
+	reader *eventReader
+
+	sources map[model.EventSource]countedSource
+	current countedSource  // event source of the last row
+	from    model.EventKey // first key of the current source's run
+
+	groups []group
+	places map[sumKey]int // index in groups; a key's hour field holds the scan's period
+	bytes  int            // size of the complete events collected
+}
+
+// countedSource is a source's ID within a worker, and the number below which its events count.
+type countedSource struct {
+	id    int64
+	below uint64
+}
+
+// rows scans a share of an uncompacted segment.
+func (w *scanWorker) rows(ctx context.Context, q EventQuery) error {
+	s, batch := w.reader.segment, newRowBatch()
+	defer batch.Release()
+
+	for q.After+1 < q.Before {
+		through, err := s.fetch(ctx, q, readAtOnce, fetchedBytes, batch)
+		if errors.Is(err, errCompacted) {
+			return w.blocks(ctx, q)
+		}
+		if err == nil {
+			_, err = w.reader.eachRow(ctx, batch, w.taker(ctx))
+		}
+		if err != nil {
+			return err
+		}
+		q.pass(through)
+	}
+	return nil
+}
+
+// blocks finishes a share whose segment was compacted meanwhile.
+func (w *scanWorker) blocks(ctx context.Context, q EventQuery) error {
+	r := w.reader
+	r.query = q.blockQuery()
+	for _, block := range r.segment.blocks.Load().Blocks(r.query) {
+		if err := r.each(ctx, block, w.taker(ctx)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// taker returns the function to which the reader passes rows.
+func (w *scanWorker) taker(ctx context.Context) func(*columnar.Cursor) (bool, error) {
+	return func(c *columnar.Cursor) (bool, error) {
+		err := w.add(c)
+		if err == nil && (len(w.groups) >= groupsAtOnce || w.bytes >= bytesAtOnce) {
+			err = w.handOver(ctx)
+		}
+		return true, err
+	}
+}
+
+// add takes a row that the reader has admitted, or that is damaged.
+func (w *scanWorker) add(c *columnar.Cursor) error {
+	row := &c.Row
+	if !c.Damaged && uint64(row.Number) >= w.source().below {
+		return nil
+	}
+	if !w.grouped && !c.Damaged && c.Load(columnar.All) {
+		e := &model.KeptEvent{}
+		err := w.reader.build(e, row)
+		if err == nil {
+			w.groups, w.bytes = append(w.groups, group{e, 1}), w.bytes+e.Size()
+		}
+		return err
+	}
+	if c.Damaged && w.scan.Damaged != nil {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.scan.Damaged(model.EventKey(row.Key))
+	}
+	if c.Damaged || !w.grouped {
+		return nil
+	}
+	key := sumKey{w.current.id, row.Committed() / w.period, row.Severity, row.Context, row.Source, row.Name}
+	if place, there := w.places[key]; there {
+		w.groups[place].count++
+		return nil
+	}
+	e := &model.KeptEvent{}
+	if err := w.reader.identify(e, row); err != nil {
+		return err
+	}
+	e.Committed = model.Time(key.hour * w.period * 1000)
+	w.places[key], w.groups = len(w.groups), append(w.groups, group{e, 1})
+	return nil
+}
+
+// source returns the source of the row that the reader admitted last.
+func (w *scanWorker) source() countedSource {
+	if w.from == w.reader.run.from {
+		return w.current
+	}
+	of, known := w.reader.run.source(), false
+	if w.current, known = w.sources[of]; !known {
+		w.mu.Lock()
+		w.current = countedSource{int64(len(w.sources)), w.scan.Numbers(of)}
+		w.mu.Unlock()
+		w.sources[of] = w.current
+	}
+	w.from = w.reader.run.from
+	return w.current
+}
+
+func (w *scanWorker) handOver(ctx context.Context) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	wanted, where := w.scan.Wanted, w.scan.Where
+	for _, g := range w.groups {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		if (wanted == nil || wanted(g.event)) && (w.grouped || where == nil || where(g.event)) {
+			w.do(g.event, g.count)
+		}
+	}
+	clear(w.groups)
+	clear(w.places)
+	w.groups, w.bytes = w.groups[:0], 0
+	return nil
+}
