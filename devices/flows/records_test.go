@@ -147,3 +147,28 @@ func recordOfSFlow(t testing.TB, text string) []byte {
 	w := wire{}.u32(5, 1).u8(192, 0, 2, 1).u32(0, 1, 0, 1, 1, uint32(40+len(record)), 1, 3, 1000, 0, 0, 3, 4, 1, number, uint32(len(record)))
 	return append(w, record...)
 }
+
+// A record is cut at every byte. Its boot time follows the uptime that needs it, and fields of
+// variable length in both forms.
+func TestRecordsThatAreCutShort(t *testing.T) {
+	template := wire{}.u16(2, 28, 256, 5, 21, 4, 82, variable, 83, variable, 160, 8, 1, 4)
+	boot := uint64(now().UnixMilli() - 5000)
+	record := append(wire{}.u32(5000).u8(0xff).u16(300), make([]byte, 300)...)
+	record = record.u8(2, 'u', 'p').u32(uint32(boot>>32), uint32(boot), 1500)
+
+	const smallest = 18 // anything shorter is padding
+	for size := smallest; size <= len(record); size++ {
+		datagram := wire{}.u16(10, uint16(20+len(template)+size)).u32(uint32(now().Unix())+60, 0, 0)
+		datagram = append(append(datagram, template...).u16(256, uint16(4+size)), record[:size]...)
+		c := newCollector(^part(0), maxTop)
+		c.take(router, datagram, model.TimeOf(now()))
+
+		if size < len(record) {
+			if c.counts != (counts{unparsed: 1}) {
+				t.Fatalf("%d of %d bytes give %+v", size, len(record), c.counts)
+			}
+		} else if e := c.next().events()[0]; number64(&e, "bytes") != 1500 || e.Last != model.TimeOf(now()) {
+			t.Errorf("the whole record gives %+v", e)
+		}
+	}
+}

@@ -1,7 +1,6 @@
 package flows
 
 import (
-	"bytes"
 	"encoding/binary"
 
 	"banyan/model"
@@ -116,12 +115,12 @@ func (c *collector) takeRecords(e *exporter, d *domain, f format, id uint16, set
 		c.wait(waitingSet{exporter: e, domain: d, format: f, id: id, origin: at, data: set})
 		return 0, false
 	}
-	data := bytes.NewBuffer(set)
-	for data.Len() >= t.smallest {
+	for data := set; len(data) >= t.smallest; {
 		at.begun = d.begun
 		r := &c.record
 		*r = reading{}
-		if !t.read(r, data, &at) {
+		var whole bool
+		if data, whole = t.read(r, data, &at); !whole {
 			c.unread(e.address, set, "it has a record that is cut short")
 			return records, false
 		}

@@ -17,8 +17,7 @@ const (
 	firstDataSet = 256    // lower set IDs are for templates
 )
 
-// template is the layout of records, as given to the decoder. Adjacent unused fields are merged,
-// because the decoder allocates for each field of each record.
+// template is the layout of records. Adjacent unused fields are merged, and so skipped at once.
 type template struct {
 	fields   []netflow.Field
 	means    []element // the information element of each field
@@ -149,27 +148,55 @@ func templateSize(set []byte, f format, options bool) (int, error) {
 	return at, nil
 }
 
-// read takes the next record from data, which has at least the template's smallest size. False means that it is cut short.
-func (t *template) read(r *reading, data *bytes.Buffer, at *origin) bool {
-	values, err := netflow.DecodeDataSetUsingFields(0, data, t.fields)
-	if err != nil {
-		return false
-	}
+// read takes the next record from data, which has at least the template's smallest size, and returns
+// the rest. False means that it is cut short.
+func (t *template) read(r *reading, data []byte, at *origin) (rest []byte, whole bool) {
 	if t.begun >= 0 {
-		if value, ok := values[t.begun].Value.([]byte); ok {
-			r.begun = since(0, number(value), time.Millisecond)
-			at.begun = r.begun
-		}
+		r.begun = t.bootTime(data)
+		at.begun = r.begun
 	}
+
 	for i, e := range t.means {
-		if e == notRead || i == t.begun {
-			continue
+		length := int(t.fields[i].Length)
+		if length == variable {
+			length, data = variableLength(data)
 		}
-		value, ok := values[i].Value.([]byte)
-		if length := t.fields[i].Length; !ok || length != variable && len(value) != int(length) {
-			return false
+		if length > len(data) {
+			return nil, false
 		}
-		r.set(e, value, at)
+
+		if e != notRead && i != t.begun {
+			r.set(e, data[:length], at)
+		}
+		data = data[length:]
 	}
-	return true
+	return data, true
+}
+
+// bootTime looks ahead for the field that the uptimes before it in the record need.
+func (t *template) bootTime(data []byte) model.Time {
+	var value []byte
+	for _, f := range t.fields[:t.begun+1] {
+		length := int(f.Length)
+		if length == variable {
+			length, data = variableLength(data)
+		}
+		if length > len(data) {
+			return 0
+		}
+		value, data = data[:length], data[length:]
+	}
+	return since(0, number(value), time.Millisecond)
+}
+
+// variableLength reads the prefix of a variable-length field (RFC 7011, section 7). If that is cut
+// short, the length exceeds the rest.
+func variableLength(data []byte) (length int, rest []byte) {
+	switch {
+	case len(data) >= 1 && data[0] < 0xff:
+		return int(data[0]), data[1:]
+	case len(data) >= 3:
+		return int(binary.BigEndian.Uint16(data[1:])), data[3:]
+	}
+	return 1, nil
 }
