@@ -1,6 +1,7 @@
 package flows
 
 import (
+	"math/bits"
 	"net/netip"
 	"slices"
 
@@ -9,7 +10,7 @@ import (
 
 // Limits of a window, which can last long while events cannot be stored.
 const (
-	maxGroups     = 100_000 // each group takes about 250 bytes
+	maxGroups     = 100_000 // each group takes about 170 bytes
 	maxOthers     = 10_000
 	maxComplaints = 1000
 	maxRaw        = 2048 // bytes kept of unparsed data
@@ -21,7 +22,7 @@ const (
 type window struct {
 	by         part
 	top        int
-	at         map[key]int32 // index in groups
+	at         index
 	groups     []group
 	others     map[[16]byte]*sum // by exporter
 	complaints map[netip.Addr]*complaint
@@ -29,6 +30,7 @@ type window struct {
 
 type group struct {
 	key
+	keyHash uint64
 	sum
 }
 
@@ -41,42 +43,66 @@ type complaint struct {
 }
 
 func newWindow(by part, top int) *window {
-	return &window{by: by, top: top, at: map[key]int32{}, others: map[[16]byte]*sum{}, complaints: map[netip.Addr]*complaint{}}
+	return &window{by: by, top: top, at: make(index, 2), others: map[[16]byte]*sum{}, complaints: map[netip.Addr]*complaint{}}
 }
 
 func (w *window) add(f *flow) {
 	k := f.key
 	k.only(w.by | partExporter)
-	at, there := w.at[k]
-	if !there {
-		if len(w.groups) >= maxGroups {
-			w.shrink(maxGroups / 2)
-		}
-		at = int32(len(w.groups))
-		w.at[k] = at
-		w.groups = append(w.groups, group{key: k})
+	hash := k.hash()
+	if g := w.at.find(w.groups, &k, hash); g != nil {
+		g.sum.add(f)
+		return
 	}
-	w.groups[at].sum.add(f)
+
+	if len(w.groups) >= maxGroups {
+		w.shrink(maxGroups / 2)
+	}
+	n := len(w.groups)
+	if 2*n >= len(w.at) { // double both; append alone would copy large tables five times over
+		w.at = w.at.rebuilt(w.groups)
+		w.groups = append(make([]group, 0, min(len(w.at)/2, maxGroups)), w.groups...)
+	}
+	w.at.put(n, hash)
+	w.groups = append(w.groups, group{key: k, keyHash: hash})
+	w.groups[n].sum.add(f)
 }
 
-// shrink keeps the groups with the most bytes, and merges the rest into others. It sorts only the
-// sizes, not the groups, because it delays incoming datagrams.
+// threshold returns the smallest size among the count largest groups, and how many of them have it.
+// It sorts only the sizes of that order of magnitude, because it delays incoming datagrams.
+func (w *window) threshold(count int) (least uint64, equal int) {
+	var ofLength [65]int
+	for i := range w.groups {
+		ofLength[bits.Len64(w.groups[i].bytes)]++
+	}
+	length := len(ofLength) - 1
+	for ; count > ofLength[length]; length-- {
+		count -= ofLength[length]
+	}
+
+	sizes := make([]uint64, 0, ofLength[length])
+	for i := range w.groups {
+		if size := w.groups[i].bytes; bits.Len64(size) == length {
+			sizes = append(sizes, size)
+		}
+	}
+	slices.Sort(sizes)
+
+	sizes = sizes[len(sizes)-count:]
+	for equal < count && sizes[equal] == sizes[0] {
+		equal++
+	}
+	return sizes[0], equal
+}
+
+// shrink keeps the groups with the most bytes, and merges the rest into others.
 func (w *window) shrink(to int) {
 	if len(w.groups) <= to {
 		return
 	}
-	sizes := make([]uint64, len(w.groups))
-	for i := range w.groups {
-		sizes[i] = w.groups[i].bytes
-	}
-	slices.Sort(sizes)
-	sizes = sizes[len(sizes)-to:]
-	least, equal := sizes[0], 0 // the smallest size kept, and how many groups of that size fit
-	for equal < to && sizes[equal] == least {
-		equal++
-	}
+
+	least, equal := w.threshold(to)
 	kept := w.groups[:0]
-	clear(w.at)
 	for i := range w.groups {
 		g := &w.groups[i]
 		if g.bytes < least || g.bytes == least && equal == 0 {
@@ -86,23 +112,23 @@ func (w *window) shrink(to int) {
 		if g.bytes == least {
 			equal--
 		}
-		w.at[g.key] = int32(len(kept))
 		kept = append(kept, *g)
 	}
-	w.groups = kept
+	w.groups, w.at = kept, w.at.rebuilt(kept)
 }
 
 func (w *window) other(g *group) {
 	from := g.exporter
-	if w.others[from] == nil {
-		if len(w.others) >= maxOthers {
-			from = [16]byte{} // too many exporters: use one shared overflow entry
-		}
-		if w.others[from] == nil {
-			w.others[from] = &sum{}
-		}
+	rest := w.others[from]
+	if rest == nil && len(w.others) >= maxOthers {
+		from = [16]byte{} // too many exporters: use one shared overflow entry
+		rest = w.others[from]
 	}
-	w.others[from].merge(&g.sum)
+	if rest == nil {
+		rest = &sum{}
+		w.others[from] = rest
+	}
+	rest.merge(&g.sum)
 }
 
 // complain counts a datagram that could not be decoded, and keeps each sender's first one as an
