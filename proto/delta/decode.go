@@ -53,13 +53,16 @@ func (b *decoding) step() error {
 		b.next.bits += uint64(protowire.DecodeZigZag(uint64(operand)))
 		return b.emit(1)
 	case opLarge:
-		var whole [8]byte
 		low, size := operand>>3, operand&7+1
-		if copy(whole[:size], b.rest) < size {
+		if len(b.rest) < size {
 			return errDamaged()
 		}
+		var whole uint64
+		for i := size - 1; i >= 0; i-- {
+			whole = whole<<8 | uint64(b.rest[i])
+		}
 		b.rest = b.rest[size:]
-		b.next.bits += uint64(protowire.DecodeZigZag(binary.LittleEndian.Uint64(whole[:])) << (8 * low))
+		b.next.bits += uint64(protowire.DecodeZigZag(whole) << (8 * low))
 		return b.emit(1)
 	}
 
@@ -132,8 +135,7 @@ func (b *decoding) emit(count int) error {
 		s.Source = append(s.Source, b.sources[b.next.clock])
 		s.Owner = append(s.Owner, b.owner)
 
-		b.store(&b.next)
-		b.next = b.load()
+		b.advance(&b.next)
 	}
 	if b.valueBytes > MaxValueBytes {
 		return model.Errorf(model.KindExhausted, "received samples whose differences stand for more than %d bytes of values", MaxValueBytes)

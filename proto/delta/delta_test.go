@@ -142,3 +142,38 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+// Keys that never have a box take a shorter way at both ends.
+func TestPollsOfNumbersArriveAsTheyWere(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	e, d := &Encoder{}, &Decoder{Limit: 2 * pageCost} // the third page does not fit
+	encoded := e.AppendReset(nil, d.Limit)
+	for poll := range model.Time(50) {
+		var s proto.Samples
+		for key := uint32(0); key < 3*pageKeys; key += oneOf[uint32](r, 1, 1, 1, 2) {
+			add(&s, key, model.Int64(oneOf(r, 0, 0, 1, r.Int64())), oneOf[uint16](r, 0, 0, 0, 1), oneOf(r, poll, poll, poll, 0), poll)
+		}
+		expectRoundTrip(t, d, e.Append(encoded, &s), &s)
+		encoded = nil
+		if e.MostlyUnused() {
+			t.Fatal("polled keys count as unused")
+		}
+	}
+}
+
+func BenchmarkPollOf1000Counters(b *testing.B) {
+	var sent, got proto.Samples
+	for key := range uint32(1000) {
+		add(&sent, key, model.Int64(0), 0, 1, 2)
+	}
+	e, d := &Encoder{}, &Decoder{Limit: 1 << 20}
+	for encoded := e.AppendReset(nil, d.Limit); b.Loop(); encoded = encoded[:0] {
+		for i := range sent.Bits {
+			sent.Bits[i] += uint64(i)
+		}
+		encoded = e.Append(encoded, &sent)
+		if err := d.Decode(&got, encoded); err != nil {
+			b.Fatal(err)
+		}
+	}
+}

@@ -13,7 +13,10 @@ import (
 
 // Encoder is the sending end of a stream. All that it appends must reach one Decoder, in order. It
 // remembers no key before its first AppendReset.
-type Encoder struct{ memory }
+type Encoder struct {
+	memory
+	runEnd int // the length of the output after the latest opSame of this batch
+}
 
 // AppendReset makes both ends forget everything, and use at most limit bytes of memory each.
 func (e *Encoder) AppendReset(to []byte, limit int64) []byte {
@@ -37,38 +40,57 @@ func (e *Encoder) MostlyUnused() bool {
 // Append appends a batch as proto.Samples.Decode gives it, with boxed values of at most MaxValueBytes.
 func (e *Encoder) Append(to []byte, s *proto.Samples) []byte {
 	boxed := s.Boxed
-	runEnd := -1 // the length of to after the latest opSame
+	e.runEnd = -1
 	var newest model.Time
 	for i, key := range s.Keys {
 		if i == 0 || s.Owner[i] != s.Owner[i-1] {
 			newest = newestSource(s, i)
-		}
-		var value model.Value
-		if len(boxed) > 0 && boxed[0].Index == i {
-			value, boxed = boxed[0].Value, boxed[1:]
 		}
 		var quality uint16
 		if len(s.Quality) > 0 {
 			quality = s.Quality[i]
 		}
 
-		to = e.appendPlace(to, key, s.Owner[i])
+		isBoxed := len(boxed) > 0 && boxed[0].Index == i
+		if key != e.key || s.Owner[i] != e.owner {
+			to = e.appendPlace(to, key, s.Owner[i])
+		}
+
+		// Most samples are numbers that differ from their cell in nothing but their bits.
+		if p, at := e.page(), key%pageKeys; !isBoxed && p.isPlain(at) {
+			if p.quality[at] == quality && e.sources[p.clock[at]] == s.Source[i] {
+				to = e.appendBits(to, int64(s.Bits[i]-p.bits[at]))
+				p.bits[at], p.used = s.Bits[i], true
+				e.key++
+				continue
+			}
+		}
+
+		var value model.Value
+		if isBoxed {
+			value, boxed = boxed[0].Value, boxed[1:]
+		}
 		c := e.load()
 		to = e.appendSource(to, &c, s.Source[i], newest)
 		to = c.appendChanges(to, quality, value)
-		switch {
-		case s.Bits[i] != c.bits:
-			to = appendDifference(to, int64(s.Bits[i]-c.bits))
-		case runEnd == len(to) && to[runEnd-1] < opSame|operandMask:
-			to[runEnd-1]++
-		default:
-			to = append(to, opSame)
-			runEnd = len(to)
-		}
+		to = e.appendBits(to, int64(s.Bits[i]-c.bits))
 		c.bits = s.Bits[i]
 		e.store(&c)
 	}
 	return to
+}
+
+// appendBits appends the instruction that ends a sample.
+func (e *Encoder) appendBits(to []byte, difference int64) []byte {
+	switch {
+	case difference != 0:
+		return appendDifference(to, difference)
+	case e.runEnd == len(to) && to[e.runEnd-1] < opSame|operandMask:
+		to[e.runEnd-1]++
+		return to
+	}
+	e.runEnd = len(to) + 1
+	return append(to, opSame)
 }
 
 // newestSource returns the newest source time of the samples that were published together, from first on.

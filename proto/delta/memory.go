@@ -39,6 +39,9 @@ type page struct {
 	used    bool // since Encoder.MostlyUnused
 }
 
+// isPlain reports whether a key is remembered, and has never had a box. p may be nil.
+func (p *page) isPlain(at uint32) bool { return p != nil && p.boxAt[at] == 0 }
+
 // memory is the state that is equal at both ends.
 type memory struct {
 	key     uint32
@@ -109,6 +112,22 @@ func (m *memory) store(c *cell) {
 	if m.reserve(c.cost()) {
 		*stored = c.box
 	}
+}
+
+// advance stores c, and loads the following key's cell into it.
+func (m *memory) advance(c *cell) {
+	p, at := m.page(), m.key%pageKeys
+	betweenNumbers := at+1 < pageKeys && p.isPlain(at) && p.isPlain(at+1)
+	if !betweenNumbers || c.size > 0 {
+		m.store(c)
+		*c = m.load()
+		return
+	}
+
+	p.bits[at], p.quality[at], p.clock[at] = c.bits, c.quality, c.clock
+	c.bits, c.quality, c.clock = p.bits[at+1], p.quality[at+1], p.clock[at+1]
+	p.used = true
+	m.key++
 }
 
 func (m *memory) reset(limit int64) { *m = memory{free: limit, pages: map[uint32]*page{}} }
