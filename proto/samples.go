@@ -231,21 +231,11 @@ func (s *Samples) decode(from []byte) error {
 func (s *Samples) decodeColumn(number protowire.Number, column []byte) (err error) {
 	switch number {
 	case fieldKeySteps:
-		s.Keys, err = decodeVarints(s.Keys, column)
-		previous := uint32(0)
-		for i, step := range s.Keys {
-			previous += (step>>1 ^ -(step & 1)) + 1
-			s.Keys[i] = previous
-		}
+		s.Keys, err = decodeSteps(s.Keys, column, 1)
 	case fieldBits:
 		s.Bits, err = decodeFixed(s.Bits, column)
 	case fieldSourceSteps:
-		s.Source, err = decodeVarints(s.Source, column)
-		last := model.Time(0)
-		for i, step := range s.Source {
-			last += unzigzag(step)
-			s.Source[i] = last
-		}
+		s.Source, err = decodeSteps(s.Source, column, 0)
 	case fieldQuality:
 		s.Quality, err = decodeVarints(s.Quality, column)
 	case fieldBoxed:
@@ -315,6 +305,8 @@ func decodeVarints[T ~uint16 | ~uint32 | ~int64](into []T, column []byte) ([]T, 
 		if v >= 0x80 {
 			if next := uint64(column[at+1]); next < 0x80 {
 				v, length = v&0x7f|next<<7, 2
+			} else if third := uint64(column[at+2]); third < 0x80 { // an owner time up to 1 ms after the source
+				v, length = v&0x7f|next&0x7f<<7|third<<14, 3
 			} else if v, length = binary.Uvarint(column[at:]); length <= 0 {
 				return into, damaged("samples")
 			}
@@ -323,6 +315,40 @@ func decodeVarints[T ~uint16 | ~uint32 | ~int64](into []T, column []byte) ([]T, 
 		at += length
 	}
 	if at != len(column) {
+		return into, damaged("samples")
+	}
+	return into, nil
+}
+
+// decodeSteps parses a column of zigzag-encoded differences, each less stride, reusing into.
+func decodeSteps[T ~uint32 | ~int64](into []T, column []byte, stride T) ([]T, error) {
+	n := countVarints(column)
+	if n > MaxSamples {
+		return into, tooManySamples()
+	}
+	into = slices.Grow(into[:0], n)[:n]
+
+	var last T
+	for rest := into; len(rest) > 0; {
+		// Samples that were published together have consecutive keys and one time, and so steps of zero.
+		if len(column) >= 8 && binary.LittleEndian.Uint64(column) == 0 {
+			eight := (*[8]T)(rest)
+			eight[0], eight[1], eight[2], eight[3] = last+stride, last+2*stride, last+3*stride, last+4*stride
+			eight[4], eight[5], eight[6], eight[7] = last+5*stride, last+6*stride, last+7*stride, last+8*stride
+			last += 8 * stride
+			rest, column = rest[8:], column[8:]
+			continue
+		}
+
+		step, length := binary.Uvarint(column)
+		if length <= 0 {
+			return into, damaged("samples")
+		}
+		last += T(protowire.DecodeZigZag(uint64(T(step)))) + stride
+		rest[0] = last
+		rest, column = rest[1:], column[length:]
+	}
+	if len(column) > 0 {
 		return into, damaged("samples")
 	}
 	return into, nil

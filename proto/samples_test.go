@@ -274,3 +274,20 @@ func TestCountVarints(t *testing.T) {
 		}
 	})
 }
+
+// Runs of every length up to 40 have consecutive keys and one time, as publications do.
+func TestSamplesInRuns(t *testing.T) {
+	var sent, got Samples
+	for length := range uint32(41) {
+		for i := range length {
+			source := model.Time(length%7) << length
+			sent.Keys = append(sent.Keys, length%5<<29+i-10)
+			sent.Bits = append(sent.Bits, uint64(i))
+			sent.Source = append(sent.Source, source)
+			sent.Owner = append(sent.Owner, source+0x5a5a5a5a5a>>length)
+		}
+		if err := got.Decode(sent.Append(nil)); err != nil || !sameSamples(&sent, &got) {
+			t.Fatalf("with a run of %d: %v\nsent %v\ngot %v", length, err, sent, got)
+		}
+	}
+}
