@@ -45,8 +45,7 @@ func (a *Archive) buffer(s *series, p Point) {
 		s.buffer = codec.AppendLoose(s.buffer, s.key.Type, p)
 		// Until the journal is read, its pulses are unknown. A received series is alone in its context.
 		if a.buffered += len(s.buffer) - before; a.recovered && !p.IsGap() && !s.key.received {
-			_, size := binary.Uvarint(s.buffer[before:])
-			s.base = int32(before + size)
+			s.base = int32(before + codec.TimeSize(p.Time))
 		}
 	}
 	s.until = p.Time
@@ -55,6 +54,10 @@ func (a *Archive) buffer(s *series, p Point) {
 // repeat extends the run at the end of a buffer by a point, if it can.
 func (a *Archive) repeat(s *series, p Point) bool {
 	if s.base == 0 || p.Time <= s.until {
+		return false
+	}
+	// Most values that have changed show it here, and reading the buffer would miss the CPU's cache.
+	if s.last.Time == s.until && s.last.Bits != p.Bits {
 		return false
 	}
 	if a.compared = codec.AppendContent(a.compared[:0], s.key.Type, p); !bytes.Equal(s.buffer[s.base:], a.compared) {

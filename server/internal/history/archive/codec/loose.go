@@ -34,8 +34,19 @@ func NewestLoose(t model.Type, data []byte) (newest Point) {
 
 // AppendLoose appends a point or a mark to a buffer.
 func AppendLoose(to []byte, t model.Type, p Point) []byte {
-	return AppendContent(binary.AppendUvarint(to, uint64(p.Time)), t, p)
+	if !t.IsScalar() || p.Code != 0 {
+		return AppendContent(binary.AppendUvarint(to, uint64(p.Time)), t, p)
+	}
+
+	// Nearly all points are good numbers. They take 17 bytes or so, too many to append one by one.
+	var point [2*binary.MaxVarintLen64 + 1]byte
+	n := putUvarint(point[:], uint64(p.Time)) + 1 // the code is a zero byte
+	n += putUvarint(point[n:], p.Bits)
+	return append(to, point[:n]...)
 }
+
+// TimeSize returns how many bytes precede the content in what AppendLoose writes.
+func TimeSize(time int64) int { return uvarintSize(uint64(time)) }
 
 func AppendContent(to []byte, t model.Type, p Point) []byte {
 	if to = binary.AppendUvarint(to, uint64(p.Code)); t.IsScalar() && p.Code != MarkUnit {

@@ -1,0 +1,23 @@
+package codec
+
+import (
+	"encoding/binary"
+	"math/bits"
+)
+
+func uvarintSize(v uint64) int { return (bits.Len64(v|1) + 6) / 7 }
+
+// putUvarint is binary.PutUvarint without a loop. It pads the number with zeros to ten bytes.
+func putUvarint(to []byte, v uint64) (size int) {
+	size = uvarintSize(v)
+
+	// Spread the low 56 bits over eight bytes, by halves.
+	low := v&0x0fffffff | v<<4&0x0fffffff_00000000
+	low = low&0x00003fff_00003fff | low<<2&0x3fff0000_3fff0000
+	low = low&0x007f007f_007f007f | low<<1&0x7f007f00_7f007f00
+	continued := 0x80808080_80808080 & (uint64(1)<<(8*uint(size-1)) - 1)
+
+	binary.LittleEndian.PutUint64(to, low|continued)
+	to[8], to[9] = byte(v>>56), byte(v>>63) // bit 63 is also the ninth byte's continuation bit
+	return size
+}
