@@ -96,7 +96,7 @@ func (t *Tree) Release() {
 	t.changes.reserved = 0
 	t.changes.head.Store(t.changes.visible())
 	t.mu.Unlock()
-	t.wakeReaders()
+	t.wakeForStructure()
 }
 
 // Apply applies removals and then puts atomically. It writes the assigned change numbers and slots
@@ -121,7 +121,7 @@ func (t *Tree) Apply(puts []Put, removals []Removal) (first uint64) {
 	t.sweep()
 	t.changes.head.Store(t.changes.visible())
 	t.mu.Unlock()
-	t.wakeReaders()
+	t.wakeForStructure()
 	return first
 }
 

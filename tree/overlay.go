@@ -86,7 +86,7 @@ func (t *Tree) SetOverlay(o Overlay) {
 	}
 	t.mu.Unlock()
 	if changed {
-		t.wakeReaders()
+		t.wakeForStructure()
 	}
 }
 
@@ -120,7 +120,7 @@ func (t *Tree) ReplaceOverlays(drop func(Overlay) bool, lay []Overlay) {
 	}
 	t.mu.Unlock()
 	if changed {
-		t.wakeReaders()
+		t.wakeForStructure()
 	}
 }
 

@@ -1,6 +1,8 @@
 package tree
 
 import (
+	"math/bits"
+
 	"banyan/model"
 )
 
@@ -134,9 +136,16 @@ func (t *Tree) contiguous(slots []Slot, end Slot) int {
 	}
 	p, s := t.slots.page(first)
 	n := min(len(slots), int(end-first), pageSlots-int(s))
-	for i := range n {
-		if slots[i] != first+Slot(i) || !p.kind[s+uint32(i)].IsScalar() || p.watched[(s+uint32(i))/64]&(1<<((s+uint32(i))%64)) != 0 {
-			return i
+	kinds := p.kind[s:][:n]
+	for i := 0; i < n; { // by words of the bitmap of watched slots
+		at := s + uint32(i)
+		if watched := p.watched[at/64] >> (at % 64); watched != 0 {
+			n = min(n, i+bits.TrailingZeros64(watched))
+		}
+		for stop := min(n, i+64-int(at%64)); i < stop; i++ {
+			if slots[i] != first+Slot(i) || !kinds[i].IsScalar() {
+				return i
+			}
 		}
 	}
 	return n

@@ -2,6 +2,7 @@ package tree
 
 import (
 	"math"
+	"slices"
 	"sync/atomic"
 
 	"banyan/model"
@@ -31,6 +32,8 @@ type Run struct {
 	// lapped runs and by Latest; otherwise positions follow from First.
 	Versions []uint64
 	walk     walk // the walk's state before this run, for Unread
+
+	spareBoxed []model.Value // empty; becomes Boxed when the first value needs it
 }
 
 // walk is a lapped reader's catch-up scan over all slots. It runs in parts, since there may be ten
@@ -52,16 +55,17 @@ const (
 // Reader follows all samples and is woken for every change of the tree. It reads from its own
 // position, so a slow or idle reader costs only its memory. It is not safe for concurrent use.
 type Reader struct {
-	tree     *Tree
-	position uint64
-	conflate uint64 // up to this position, deliver only latest values even if the ring has every sample
-	stop     uint64 // a walk must not go beyond this position
-	walk     walk
-	behind   atomic.Uint64 // oldest position still needed: the last run's start, which Unread may restore
-	wake     chan struct{}
-	idle     atomic.Bool
-	holds    atomic.Bool
-	seen     uint64 // value of Tree.happened when the reader last checked
+	tree      *Tree
+	position  uint64
+	conflate  uint64 // up to this position, deliver only latest values even if the ring has every sample
+	stop      uint64 // a walk must not go beyond this position
+	walk      walk
+	behind    atomic.Uint64 // oldest position still needed: the last run's start, which Unread may restore
+	wake      chan struct{}
+	idle      atomic.Bool
+	holds     atomic.Bool
+	noSamples atomic.Bool // see StructureOnly
+	seen      uint64      // value of Tree.happened when the reader last checked
 }
 
 // NewReader returns a reader of everything published from now on. Close it when done.
@@ -133,6 +137,15 @@ func (r *Reader) Wake() <-chan struct{} {
 		r.seen = now
 		r.Signal()
 	}
+	return r.wake
+}
+
+// StructureOnly is for a reader that reads no samples, in place of Wake. The channel is signalled
+// after each later change of contexts or overlays, and the ring keeps nothing for the reader.
+func (r *Reader) StructureOnly() <-chan struct{} {
+	r.Rest()
+	r.noSamples.Store(true)
+	r.idle.Store(false)
 	return r.wake
 }
 
@@ -226,6 +239,9 @@ func (t *Tree) appendLatest(run *Run, p *page, slot Slot) {
 	run.Quality = append(run.Quality, p.quality[s])
 	run.Versions = append(run.Versions, p.version[s])
 	if run.Boxed != nil || !p.kind[s].IsScalar() {
+		if run.Boxed == nil {
+			run.Boxed = slices.Grow(run.spareBoxed, cap(run.Slots))
+		}
 		for len(run.Boxed) < len(run.Slots)-1 {
 			run.Boxed = append(run.Boxed, model.Value{})
 		}
@@ -235,53 +251,6 @@ func (t *Tree) appendLatest(run *Run, p *page, slot Slot) {
 		}
 		run.Boxed = append(run.Boxed, value)
 	}
-}
-
-// LatestSince scans the contexts from index from, and returns up to most that have a sample at or
-// after position since, with their latest samples as in LatestIn. next is the index to continue
-// from, or 0 at the end. The results overwrite and reuse contexts and latest.
-func (t *Tree) LatestSince(from Index, since uint64, most int, contexts []Context, latest *Run) (found []Context, next Index) {
-	t.mu.RLock()
-	defer t.mu.RUnlock()
-	t.samples.Lock()
-	defer t.samples.Unlock()
-	found = contexts[:0]
-	*latest = Run{
-		Next: t.ring.head.Load(), Slots: latest.Slots[:0], Bits: latest.Bits[:0], Source: latest.Source[:0], Owner: latest.Owner[:0],
-		Quality: latest.Quality[:0], Versions: latest.Versions[:0],
-	}
-	records := t.contexts.records
-	last := min(len(records), int(from)+maxScanned)
-	for i := max(int(from), int(root)); i < last; i++ {
-		r := &records[i]
-		if r.schema == nil || !t.publishedSince(r.slots, since) {
-			continue
-		}
-		if len(found) == most || len(latest.Slots) >= maxScanned {
-			return found, Index(i)
-		}
-		found = append(found, t.contexts.context(Index(i)))
-		t.appendRun(latest, r.slots, t.overlays.before(r.path))
-	}
-	if last < len(records) {
-		next = Index(last)
-	}
-	return found, next
-}
-
-// maxScanned limits the contexts scanned, and roughly the samples collected, while publishers are
-// blocked.
-const maxScanned = 65_536
-
-func (t *Tree) publishedSince(slots SlotRun, since uint64) bool {
-	for slot := slots.First; slot < slots.First+Slot(slots.Count); slot++ {
-		if p, s := t.slots.page(slot); p.newest <= since {
-			slot |= pageMask // skip the rest of the page
-		} else if p.version[s] > since {
-			return true
-		}
-	}
-	return false
 }
 
 // Latest returns the current samples of the given slots, omitting slots that have none, and the
@@ -385,6 +354,16 @@ func (t *Tree) wakeReaders() {
 	t.happened.Add(1)
 	for _, r := range *t.readers.Load() {
 		if r.idle.Load() && r.idle.CompareAndSwap(true, false) {
+			r.Signal()
+		}
+	}
+}
+
+// wakeForStructure is wakeReaders after a change of contexts or overlays.
+func (t *Tree) wakeForStructure() {
+	t.wakeReaders()
+	for _, r := range *t.readers.Load() {
+		if r.noSamples.Load() {
 			r.Signal()
 		}
 	}

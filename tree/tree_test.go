@@ -487,3 +487,50 @@ func TestFreshnessLeavesOutWhatHasNoValueYet(t *testing.T) {
 		t.Errorf("with one good value the context is %+v", f)
 	}
 }
+
+func TestStructureOnlyIsNotWokenBySamples(t *testing.T) {
+	tr := New(Config{})
+	changed := tr.NewReader().StructureOnly()
+	expect := func(after string, signals int) {
+		t.Helper()
+		if len(changed) != signals {
+			t.Fatalf("%d signals after %s", len(changed), after)
+		}
+		for range signals {
+			<-changed
+		}
+	}
+
+	tr.Apply([]Put{put(1, "/a", schemaOf("probe", model.TypeFloat64))}, nil)
+	expect("a new context", 1)
+	tr.Publish(&Batch{Slots: []Slot{0}, Bits: []uint64{1}, Source: []model.Time{1}})
+	expect("a sample", 0)
+	tr.SetOverlay(Overlay{Path: model.MustPath("/a"), Since: 1})
+	expect("a new overlay", 1)
+	tr.ClearOverlay(model.MustPath("/a"))
+	expect("its removal", 1)
+}
+
+func TestContiguousEndsAtTheFirstWatchedSlot(t *testing.T) {
+	tr := New(Config{})
+	slots := make([]Slot, 200)
+	tr.Apply([]Put{put(1, "/a", schemaOf("probe", slices.Repeat([]model.Type{model.TypeInt64}, len(slots))...))}, nil)
+	for i := range slots {
+		slots[i] = Slot(i)
+	}
+
+	bitmap := tr.slots.pages[0].watched[:]
+	for watched := range slots {
+		clear(bitmap)
+		bitmap[watched/64] = 1 << (watched % 64)
+		for from := range len(slots) - minContiguous {
+			want := len(slots) - from
+			if watched >= from {
+				want = watched - from
+			}
+			if got := tr.contiguous(slots[from:], Slot(len(slots))); got != want {
+				t.Fatalf("from %d with %d watched: %d, not %d", from, watched, got, want)
+			}
+		}
+	}
+}

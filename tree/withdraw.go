@@ -77,7 +77,7 @@ func (t *Tree) ForgetWithdrawn(before model.Time) {
 	}
 	t.mu.Unlock()
 	if forgotten {
-		t.wakeReaders()
+		t.wakeForStructure()
 	}
 }
 
@@ -122,7 +122,7 @@ func (t *Tree) WithdrawTombstones(changes map[uint64]bool) (last uint64) {
 	}
 	l.head.Store(l.visible())
 	t.mu.Unlock()
-	t.wakeReaders()
+	t.wakeForStructure()
 	return last
 }
 

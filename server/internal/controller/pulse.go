@@ -18,8 +18,7 @@ type Pulse struct {
 	beat chan struct{}
 }
 
-// pulseInterval is the minimum interval between checks. Samples also wake the reader, usually
-// needlessly.
+// pulseInterval is the minimum interval between checks.
 const pulseInterval = 5 * time.Millisecond
 
 func newPulse(t *tree.Tree) *Pulse { return &Pulse{tree: t, beat: make(chan struct{})} }
@@ -50,7 +49,7 @@ func (p *Pulse) Until(ctx context.Context, holds func() bool) bool {
 func (p *Pulse) Run(ctx context.Context) error {
 	reader := p.tree.NewReader()
 	defer reader.Close()
-	reader.Rest()
+	changed := reader.StructureOnly()
 	rest := time.NewTimer(0)
 	defer rest.Stop()
 	for {
@@ -62,7 +61,7 @@ func (p *Pulse) Run(ctx context.Context) error {
 			return nil
 		}
 		select {
-		case <-reader.Wake():
+		case <-changed:
 		case <-ctx.Done():
 			return nil
 		}
