@@ -185,10 +185,7 @@ func (c *Consumer) ReceiveRaw(raw *proto.RawFrame, now model.Time) error {
 		return model.Errorf(model.KindInvalid, "received samples before the welcome")
 	}
 	c.bytes += uint64(len(raw.Bytes))
-	if err := c.decodeSamples(raw, samples); err != nil {
-		return err
-	}
-	if err := c.mirror.publish(through); err != nil {
+	if err := c.takeSamples(raw, samples, through); err != nil {
 		return err
 	}
 	c.heartbeats.moved(linkv1.LaneKind_LANE_KIND_SAMPLES, c.mirror.place.Samples, now)

@@ -73,10 +73,18 @@ func (d *differences) nextReset() (Out, bool) {
 	return Out{Raw: proto.AppendDifferencesHead(nil, len(encoded), 0, 0), Batch: encoded}, true
 }
 
-// decodeSamples decodes a frame's batch into the mirror's buffer.
-func (c *Consumer) decodeSamples(raw *proto.RawFrame, plain []byte) error {
+// takeSamples decodes a frame's batch and publishes it.
+func (c *Consumer) takeSamples(raw *proto.RawFrame, plain []byte, through uint64) (err error) {
+	b := spareBuffers.Get().(*sampleBuffers)
 	if len(plain) > 0 {
-		return c.mirror.columns.Decode(plain)
+		err = b.columns.Decode(plain)
+	} else {
+		err = c.decoder.Decode(&b.columns, raw.Differences())
 	}
-	return c.decoder.Decode(&c.mirror.columns, raw.Differences())
+	if err != nil {
+		return err // the buffers are dropped, since it is not known how much of them to erase
+	}
+
+	defer b.release()
+	return c.mirror.publish(b, through)
 }

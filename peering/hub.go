@@ -136,6 +136,7 @@ type Hub struct {
 }
 
 type running struct {
+	mounts []Mount // as of the last Reconcile, which alone uses it
 	link   *link
 	cancel context.CancelFunc
 	done   chan struct{}
@@ -229,16 +230,19 @@ func (h *Hub) all() []*running {
 func (h *Hub) Reconcile(wanted []LinkConfig) {
 	h.reconciling.Lock()
 	defer h.reconciling.Unlock()
-	byName := make(map[string]LinkConfig, len(wanted))
-	for _, cfg := range wanted {
-		byName[cfg.Name] = cfg
+	byName := make(map[string]*LinkConfig, len(wanted))
+	for i := range wanted {
+		byName[wanted[i].Name] = &wanted[i]
 	}
 	var work sync.WaitGroup
 	h.mu.Lock()
 	for name, r := range h.links {
 		cfg, keep := byName[name]
 		if keep && cfg.sameLink(&r.link.cfg) {
-			work.Go(func() { r.link.drop(&cfg) })
+			if cfg.Role == pki.RoleProvider || !slices.Equal(r.mounts, cfg.Mounts) { // or there is nothing to drop
+				work.Go(func() { r.link.drop(cfg) })
+			}
+			r.mounts = slices.Clone(cfg.Mounts)
 			continue
 		}
 		h.refusals[name] = pki.Revoked
@@ -254,9 +258,7 @@ func (h *Hub) Reconcile(wanted []LinkConfig) {
 	h.starting = slices.DeleteFunc(slices.Clone(wanted), func(c LinkConfig) bool { return h.links[c.Name] != nil })
 	h.mu.Unlock()
 	work.Wait()
-	h.cfg.Lines.Forget(func(link string) bool {
-		return slices.ContainsFunc(wanted, func(c LinkConfig) bool { return c.Name == link })
-	})
+	h.cfg.Lines.Forget(func(link string) bool { return byName[link] != nil })
 	h.mu.Lock()
 	h.starting = nil
 	var kept []*running
@@ -265,7 +267,7 @@ func (h *Hub) Reconcile(wanted []LinkConfig) {
 			kept = append(kept, r)
 			continue
 		}
-		r := &running{link: newLink(h, cfg)}
+		r := &running{link: newLink(h, *cfg), mounts: slices.Clone(cfg.Mounts)}
 		h.links[name] = r
 		if h.ctx != nil && h.ctx.Err() == nil {
 			h.start(r)
@@ -273,8 +275,7 @@ func (h *Hub) Reconcile(wanted []LinkConfig) {
 	}
 	h.mu.Unlock()
 	for _, r := range kept {
-		cfg := byName[r.link.cfg.Name]
-		r.link.carry(&cfg)
+		r.link.carry(byName[r.link.cfg.Name])
 	}
 }
 

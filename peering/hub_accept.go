@@ -99,7 +99,7 @@ func (h *Hub) admit(who pki.Peer) error {
 	var unusable []*link
 	known, bothDial := false, false
 	for _, r := range h.links {
-		cfg := r.link.cfg
+		cfg := &r.link.cfg
 		if cfg.Peer != who.Node {
 			continue
 		}
@@ -165,7 +165,7 @@ func (h *Hub) linkOf(who pki.Peer) *link {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, r := range h.links {
-		if cfg := r.link.cfg; cfg.Peer == who.Node && cfg.Role == who.Role().Other() && !cfg.Dials && !cfg.Refused {
+		if cfg := &r.link.cfg; cfg.Peer == who.Node && cfg.Role == who.Role().Other() && !cfg.Dials && !cfg.Refused {
 			return r.link
 		}
 	}

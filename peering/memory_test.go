@@ -1,7 +1,6 @@
 package peering
 
 import (
-	"errors"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -91,7 +90,7 @@ func mountsShareOfTheRing(t *testing.T) {
 	}
 	encoded := s.Append(nil)
 	for i := range uint64(200) {
-		if err := errors.Join(c.mirror.columns.Decode(encoded), c.mirror.publish(i)); err != nil {
+		if err := c.takeSamples(nil, encoded, i); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -107,5 +106,13 @@ func mountsShareOfTheRing(t *testing.T) {
 	}
 	if got := holds(); got < 200*4096 {
 		t.Errorf("the ring holds %d samples where the node's own are %d", got, 200*4096)
+	}
+}
+
+func TestMirrorsShareEqualSchemas(t *testing.T) {
+	first, other := &model.Schema{Hash: model.SchemaHash{0xfe, 1}}, &model.Schema{Hash: model.SchemaHash{0xfe, 2}}
+	first = shareSchema(first)
+	if shareSchema(&model.Schema{Hash: first.Hash}) != first || shareSchema(other) == first {
+		t.Error("schemas are not shared by their hashes")
 	}
 }

@@ -6,7 +6,6 @@ import (
 
 	"banyan/follow"
 	"banyan/model"
-	"banyan/proto"
 	"banyan/tree"
 )
 
@@ -106,8 +105,6 @@ type Mirror struct {
 	admitted    *Permission                // policy in force; nil if unrestricted
 	refusedNow  []refusedContext           // refused in the current delta
 	loop        string                     // route of the last context refused as a loop
-	batch       tree.Batch
-	columns     proto.Samples
 	stale       staleness
 	remoteHops  remoteHops // safe for concurrent use
 	wanted      atomic.Pointer[[]follow.InterestRule]

@@ -45,7 +45,7 @@ func (m *Mirror) learn(body *linkv1.SchemaBody) error {
 	if err := m.checkMemory(schemaCost*int64(len(s.Raw)) + schemaLeast); err != nil {
 		return err
 	}
-	m.schemas[s.Hash] = s
+	m.schemas[s.Hash] = shareSchema(s)
 	m.schemaBytes += len(s.Raw)
 	return nil
 }
@@ -65,7 +65,6 @@ func (m *Mirror) withdraw() {
 			m.schemaBytes += len(c.schema.Raw)
 		}
 	})
-	m.columns, m.batch = proto.Samples{}, tree.Batch{}
 }
 
 // forgetSchemas evicts unused schemas. If the provider later refers to one, the session fails, and

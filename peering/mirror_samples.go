@@ -88,18 +88,17 @@ func (m *Mirror) unbindAll() {
 	m.keys, m.waiting, m.place.Bindings = keyTable{}, nil, 0
 }
 
-// publish publishes the batch in columns to the tree.
-func (m *Mirror) publish(through uint64) error {
-	m.batch.Reset()
+// publish publishes the batch in b.columns to the tree.
+func (m *Mirror) publish(b *sampleBuffers, through uint64) error {
 	m.ring.Bound((m.memoryLimit() - m.held()) / tree.SampleCost)
-	m.batch.Of = &m.ring
-	if m.publishWhole() {
+	b.batch.Of = &m.ring
+	if m.publishWhole(b) {
 		m.place.Samples = max(m.place.Samples, through)
 		m.progress()
 		return nil
 	}
-	boxed := m.columns.Boxed
-	for i, key := range m.columns.Keys {
+	boxed := b.columns.Boxed
+	for i, key := range b.columns.Keys {
 		var value model.Value
 		if len(boxed) > 0 && boxed[0].Index == i {
 			value, boxed = m.local(boxed[0].Value), boxed[1:]
@@ -108,27 +107,25 @@ func (m *Mirror) publish(through uint64) error {
 		if !bound {
 			continue
 		}
-		if len(m.columns.Boxed) > 0 {
+		if len(b.columns.Boxed) > 0 {
 			if err := m.long(slot, value); err != nil {
 				return err
 			}
 		}
-		m.batch.Slots = append(m.batch.Slots, slot)
-		m.batch.Bits = append(m.batch.Bits, m.columns.Bits[i])
-		m.batch.Source = append(m.batch.Source, m.columns.Source[i])
-		m.batch.Owner = append(m.batch.Owner, m.columns.Owner[i])
-		if len(m.columns.Quality) > 0 {
-			m.batch.Quality = append(m.batch.Quality, m.columns.Quality[i])
+		b.batch.Slots = append(b.batch.Slots, slot)
+		b.batch.Bits = append(b.batch.Bits, b.columns.Bits[i])
+		b.batch.Source = append(b.batch.Source, b.columns.Source[i])
+		b.batch.Owner = append(b.batch.Owner, b.columns.Owner[i])
+		if len(b.columns.Quality) > 0 {
+			b.batch.Quality = append(b.batch.Quality, b.columns.Quality[i])
 		}
-		if len(m.columns.Boxed) > 0 {
-			m.batch.Boxed = append(m.batch.Boxed, value)
+		if len(b.columns.Boxed) > 0 {
+			b.batch.Boxed = append(b.batch.Boxed, value)
 		}
 	}
-	if len(m.batch.Slots) > 0 {
-		m.cfg.Tree.Publish(&m.batch)
+	if len(b.batch.Slots) > 0 {
+		m.cfg.Tree.Publish(&b.batch)
 	}
-	m.columns.Reset() // now, since these values may be withdrawn and no next batch may come
-	m.batch.Reset()
 	m.place.Samples = max(m.place.Samples, through)
 	m.progress()
 	return nil
@@ -136,20 +133,20 @@ func (m *Mirror) publish(through uint64) error {
 
 // publishWhole is the fast path for the usual batch, in which every key is bound and no value is
 // boxed. It reports whether it published the batch.
-func (m *Mirror) publishWhole() bool {
-	if len(m.columns.Boxed) > 0 || len(m.columns.Keys) == 0 {
+func (m *Mirror) publishWhole(b *sampleBuffers) bool {
+	if len(b.columns.Boxed) > 0 || len(b.columns.Keys) == 0 {
 		return false
 	}
-	slots := slices.Grow(m.batch.Slots, len(m.columns.Keys))
-	for _, key := range m.columns.Keys {
+	slots := slices.Grow(b.batch.Slots, len(b.columns.Keys))
+	for _, key := range b.columns.Keys {
 		slot, bound := m.keys.slot(key)
 		if !bound {
 			return false
 		}
 		slots = append(slots, slot)
 	}
-	m.batch.Slots = slots[:0]
-	m.cfg.Tree.Publish(&tree.Batch{Slots: slots, Bits: m.columns.Bits, Source: m.columns.Source, Owner: m.columns.Owner, Quality: m.columns.Quality, Of: &m.ring})
+	b.batch.Slots = slots[:0]
+	m.cfg.Tree.Publish(&tree.Batch{Slots: slots, Bits: b.columns.Bits, Source: b.columns.Source, Owner: b.columns.Owner, Quality: b.columns.Quality, Of: &m.ring})
 	return true
 }
 

@@ -227,6 +227,10 @@ func (m *Mirror) refuseNode(hop tree.Hop, why string) bool {
 
 // Refused lists the rejected nodes behind the provider with reasons, or returns "".
 func (m *Mirror) Refused() string {
+	if len(m.enrol.refused) == 0 {
+		return "" // as at nearly every heartbeat; sorting would allocate
+	}
+
 	var list []string
 	for _, name := range slices.Sorted(maps.Keys(m.enrol.refused)) {
 		list = append(list, name+": "+m.enrol.refused[name])

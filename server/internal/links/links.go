@@ -101,7 +101,6 @@ func (l *Links) Reconcile(ctx context.Context) {
 	if l.forgot.Swap(false) {
 		l.trim(ctx)
 	}
-	var wanted []peering.LinkConfig
 	roots := make(map[model.NodeID][]*x509.Certificate)
 	used := make(map[model.ContextID]bool)
 	views := make(map[uint64]*follow.View)
@@ -116,6 +115,7 @@ func (l *Links) Reconcile(ctx context.Context) {
 		}
 	}
 	l.Mu.Unlock()
+	wanted := make([]peering.LinkConfig, 0, len(rows))
 	for i := range rows {
 		c := &rows[i]
 		cfg, ok := l.configOf(ctx, c, roots)
