@@ -19,9 +19,8 @@ type fleet struct {
 	dir    string
 	centre *node
 	probes *process
-	count  int   // of probes
-	each   int   // contexts of each
-	alone  int64 // the centre's resident memory before the first probe joined
+	count  int // of probes
+	each   int // contexts of each
 
 	profiled bool
 }
@@ -41,9 +40,6 @@ func startFleet(ctx context.Context, dir string, count, each int, profile string
 		if _, err := f.centre.trees.Set(ctx, &apiv1.SetRequest{Address: "/system:" + limit, Text: "0"}); err != nil {
 			return nil, err
 		}
-	}
-	if f.alone, _, err = memory(f.centre.pid()); err != nil {
-		return nil, err
 	}
 	var tokens []string
 	for i := range count {

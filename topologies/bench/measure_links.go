@@ -9,18 +9,18 @@ import (
 
 // P7: the centre's resource use with 1,000 idle links, before and after it is killed and restarted.
 const (
-	linkedProbes    = 1000
-	linkedContexts  = 10              // of each probe
-	linkedSettle    = 2 * time.Minute // mirror files close after 40 s without use, which frees memory
-	linkedMeasured  = 20 * time.Second
-	allowedResident = 250 << 20
-	allowedReturn   = 120 * time.Second
+	linkedProbes   = 1000
+	linkedContexts = 10              // of each probe
+	linkedSettle   = 2 * time.Minute // mirror files close after 40 s without use, which frees memory
+	linkedMeasured = 20 * time.Second
+	allowedGrowth  = 150 << 20 // of resident memory, over a node without links
+	allowedReturn  = 120 * time.Second
 )
 
 // linkedResult is what was measured.
 type linkedResult struct {
 	probes        int
-	alone         int64 // resident before the first probe joined
+	alone         int64 // resident memory of a node without links, which has settled as long
 	joined        time.Duration
 	before, after idleLinks // and after the restart
 	start         time.Duration
@@ -41,13 +41,20 @@ func measureLinked(ctx context.Context, probes int, profile string) (*linkedResu
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	r := &linkedResult{probes: probes}
+
+	// The centre's own memory before the first link would include what hashing a password left behind.
+	unlinked, err := startNode(ctx, dir, "unlinked", profile)
+	if err != nil {
+		return nil, err
+	}
+	defer unlinked.stop()
+
 	began := time.Now()
 	f, err := startFleet(ctx, dir, probes, linkedContexts, profile)
 	if err != nil {
 		return nil, err
 	}
 	defer f.stop()
-	r.alone = f.alone
 	if _, err := f.order("up"); err != nil {
 		return nil, err
 	}
@@ -59,6 +66,10 @@ func measureLinked(ctx context.Context, probes int, profile string) (*linkedResu
 	if r.before, err = f.idle(); err != nil {
 		return nil, err
 	}
+	if r.alone, _, err = memory(unlinked.pid()); err != nil {
+		return nil, err
+	}
+
 	began = time.Now()
 	if r.start, err = f.centre.restart(ctx, profile); err != nil {
 		return nil, err
@@ -103,9 +114,10 @@ func (f *fleet) idle() (is idleLinks, err error) {
 }
 
 func (r *linkedResult) report() {
-	fmt.Printf("P7  %d idle links: %.0f MiB without them; %.1f %% of a CPU and %.0f MiB, after a restart %.1f %% and %.0f MiB (target: at most %.0f MiB): %s\n",
+	growth := max(r.before.resident, r.after.resident) - r.alone
+	fmt.Printf("P7  %d idle links: %.0f MiB without them; %.1f %% of a CPU and %.0f MiB, after a restart %.1f %% and %.0f MiB; %.0f MiB more (target: at most %.0f): %s\n",
 		r.probes, mebibytes(r.alone), 100*r.before.share, mebibytes(r.before.resident), 100*r.after.share, mebibytes(r.after.resident),
-		mebibytes(allowedResident), verdictOf(max(r.before.resident, r.after.resident) <= allowedResident))
+		mebibytes(growth), mebibytes(allowedGrowth), verdictOf(growth <= allowedGrowth))
 	fmt.Printf("P7  after a kill it answers in %.1f s and peaks at %.0f MiB; all are back in %.1f s (target: at most %.0f s): %s\n",
 		r.start.Seconds(), mebibytes(r.peak), r.returned.Seconds(), allowedReturn.Seconds(), verdictOf(r.returned <= allowedReturn))
 }
