@@ -62,6 +62,7 @@ var targets = []target{
 var extras = []target{
 	{"BACNET", "200 BACnet devices of 100 objects and a tenth of that, polled and subscribed", measuredBy(measureBACnet)},
 	{"E12", "latency of updates during a flood of events", measuredBy(measureFlood)},
+	{"FLOWS", "NetFlow records per CPU second beside nfcapd", measuredBy(measureFlows)},
 	{"R8", "a monitoring server behind a reporting server", func(ctx context.Context, o *options) (reporter, error) {
 		return measureRoles(ctx, o.lasts, o.profile)
 	}},
