@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -29,13 +30,41 @@ func buildPrograms(ctx context.Context, dir string, o *options) (current, releas
 	return current, filepath.Join("bin", "compat", o.release, "banyan"), nil
 }
 
-// comparePrograms measures P1 to P3 over one hop for each banyan program that -compare names, back
-// to back and without peers. A program may be named more than once, to see the noise.
+// comparePrograms measures P1 to P4, or those that -only names, for each banyan program that -compare
+// names, back to back and without peers. A program may be named more than once, to see the noise.
 func comparePrograms(ctx context.Context, o *options) error {
-	if o.only == "P2" {
-		return inDirectory(func(dir string) error { return compareLatency(ctx, dir, o) })
+	want, err := comparedTargets(o.only)
+	if err != nil {
+		return err
 	}
 
+	switch {
+	case want["P1"] || want["P3"]:
+		err = compareUpdates(ctx, o)
+	case want["P2"]:
+		err = inDirectory(func(dir string) error { return compareLatency(ctx, dir, o) })
+	}
+	if err != nil || !want["P4"] {
+		return err
+	}
+	return compareEvents(ctx, o)
+}
+
+func comparedTargets(only string) (map[string]bool, error) {
+	all := []string{"P1", "P2", "P3", "P4"}
+	chosen, err := choose(cmp.Or(only, strings.Join(all, ",")))
+	want := map[string]bool{}
+	for _, t := range chosen {
+		if !slices.Contains(all, t.id) {
+			return nil, fmt.Errorf("-compare measures P1 to P4, not %s", t.id)
+		}
+		want[t.id] = true
+	}
+	return want, err
+}
+
+// compareUpdates measures P1 to P3 over one hop.
+func compareUpdates(ctx context.Context, o *options) error {
 	want := map[string]bool{"P1": true, "P2": true}
 	var first result
 	for i, program := range strings.Split(o.compare, ",") {

@@ -15,3 +15,15 @@ func TestChoose(t *testing.T) {
 		t.Errorf("got %v, want an error that names P99", err)
 	}
 }
+
+func TestComparedTargets(t *testing.T) {
+	if want, err := comparedTargets(""); err != nil || len(want) != 4 || !want["P4"] {
+		t.Errorf("by default: %v, %v", want, err)
+	}
+	if want, err := comparedTargets("p4"); err != nil || len(want) != 1 || !want["P4"] {
+		t.Errorf("p4: %v, %v", want, err)
+	}
+	if _, err := comparedTargets("P1,P7"); err == nil {
+		t.Error("P7 is accepted, although it would not be measured")
+	}
+}
