@@ -52,10 +52,19 @@ func alone(m *linkv1.FetchEventsResponse, of *linkv1.EventRange, copied *linkv1.
 	return one
 }
 
+// isPlaceholder tells a placeholder from a device's quarantined record, which has a context and says
+// where it came from. A producer chose that record's bytes, so they must never be read as an event.
+func isPlaceholder(e *model.Event) bool {
+	return e.Name == EventQuarantined && e.Context == model.ContextID{} && len(e.Fields) <= 1
+}
+
 // ReadQuarantined decodes the event that a placeholder holds, or says why that still fails.
 func ReadQuarantined(e *model.Event) (model.KeptEvent, error) {
 	if e.Name != EventQuarantined {
 		return model.KeptEvent{}, model.Errorf(model.KindNotFound, "this event is not in quarantine")
+	}
+	if !isPlaceholder(e) {
+		return model.KeptEvent{}, model.Errorf(model.KindInvalid, "it is a producer's record: have it sent again in a readable form, and drop this one")
 	}
 	for _, f := range e.Fields {
 		if f.Name == "bytes" && f.Value.Int64() > int64(len(e.Raw)) {

@@ -51,7 +51,7 @@ func ToFound(m *linkv1.FetchEventsResponse) (found []model.KeptEvent, err error)
 		if err != nil {
 			return nil, err
 		}
-		found = append(found, slices.DeleteFunc(events, func(e model.KeptEvent) bool { return e.Name == EventQuarantined })...)
+		found = append(found, slices.DeleteFunc(events, func(e model.KeptEvent) bool { return isPlaceholder(&e.Event) })...)
 	}
 	return found, nil
 }

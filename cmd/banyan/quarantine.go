@@ -21,10 +21,11 @@ func newQuarantine(c *cli) *cobra.Command {
 	var log string
 	cmd := &cobra.Command{
 		Use:   "quarantine",
-		Short: "Manage replicated events that cannot be decoded",
+		Short: "Manage events that cannot be decoded",
 		Long: `List replicated events that this node cannot decode, typically because the peer runs a newer
 version. Their raw bytes are kept, and they do not block later events. Use "retry" after an
-upgrade, or "drop" to remove one from the list.`,
+upgrade, or "drop" to remove one from the list. Undecodable Kafka and NATS records are listed
+too; they can be shown and dropped.`,
 		Example: "  banyan quarantine\n  banyan quarantine show 3638784512000000000\n  banyan quarantine retry 3638784512000000000",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listQuarantine(cmd, log) },
