@@ -60,6 +60,8 @@ func (c canaries) searched(t *testing.T, where string, raw []byte) {
 // withSecrets are how a context of each kind that has secret settings is made. A kind that is not here fails the test.
 var withSecrets = map[string][]model.Argument{
 	"amqp":       {textArgument("url", "amqp://127.0.0.1:1"), textArgument("user", "u"), textArgument("queue", "q")},
+	"kafka":      {textArgument("address", "127.0.0.1:1"), textArgument("username", "u"), textArgument("topic", "t")},
+	"nats":       {textArgument("address", "127.0.0.1:1"), textArgument("username", "u"), textArgument("stream", "s")},
 	"coap":       {textArgument("url", "coaps://127.0.0.1:1"), textArgument("psk_identity", "u")},
 	"opcua":      {textArgument("url", "opc.tcp://127.0.0.1:1"), textArgument("user", "u")},
 	"exec":       {textArgument("points", "a:int64")},

@@ -16,9 +16,11 @@ import (
 	"banyan/devices/flows"
 	"banyan/devices/host"
 	"banyan/devices/http"
+	"banyan/devices/kafka"
 	"banyan/devices/logfile"
 	"banyan/devices/modbus"
 	"banyan/devices/mqtt"
+	"banyan/devices/nats"
 	"banyan/devices/opcua"
 	"banyan/devices/ping"
 	"banyan/devices/plant"
@@ -71,10 +73,12 @@ func Drivers(env DriverEnv) []devices.Driver {
 		flows.Driver{},
 		host.Driver{},
 		http.Driver{Profiles: env.Profiles},
+		kafka.Driver{Formats: streamFormats},
 		logfile.Driver{},
 		simulator.Driver{},
 		modbus.Driver{Profiles: env.Profiles},
 		mqtt.Driver{Profiles: env.Profiles},
+		nats.Driver{Formats: streamFormats},
 		opcua.Driver{Profiles: env.Profiles, Dir: env.Dir, Secret: env.secret},
 		broker.Driver{Profiles: env.Profiles, Certificate: env.Certificate, Listen: env.Listen, Node: env.broker},
 		ping.New(),

@@ -84,6 +84,7 @@ var matrixKinds = map[string]matrixEntry{
 	"parquet-sink":     idleSink("directory={temp}"),
 
 	"amqp": idleDevice("url=amqp://{closed}", "queue=q", "user=u", "password=secret"), "coap": idleDevice("url=coap://{closed}", "resources=/a"),
+	"kafka": idleDevice("address={closed}", "topic=t", "password=secret"), "nats": idleDevice("address={closed}", "stream=s", "token=secret"),
 	"dns": idleDevice("server={closed}", "name=example.com"), "exec": {only: "only a local administrator can name its program"}, "nagios": idleDevice("program=/bin/true"),
 	"flows": idleDevice("listen={closed}"), "host": idleDevice(), "http": idleDevice("url=http://{closed}"), "logfile": idleDevice("path={temp}/log"),
 	"modbus": idleDevice("address={closed}", "profile=power-meter"), "mqtt": idleDevice("url=mqtt://{closed}", "topics=a"), "mqtt-broker": idleDevice("listen={closed}"),

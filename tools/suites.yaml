@@ -77,6 +77,7 @@ suites:
       - topologies TestHeavy(Queue|Broker|PostgresSink)SurvivesKills
       - topologies/trials Test.*(Backup|Disk).*|TestKilledAtEachStep|TestConfirmedSetOutlivesItsOwner|TestLastValuesOf.*
       - topologies/trials TestFindingsSurviveKills|TestHeavyAcknowledgedReadingsSurviveKills
+      - topologies/trials TestHeavySharedStream.*
 
   - name: attacks
     tests:

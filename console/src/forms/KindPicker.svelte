@@ -30,6 +30,8 @@
     ['Logs and events', 'snmptrap', 'SNMP traps', 'Receive traps and informs'],
     ['Logs and events', 'flows', 'Flows', 'NetFlow, IPFIX and sFlow'],
     ['Logs and events', 'amqp', 'AMQP', 'Consume a RabbitMQ queue'],
+    ['Logs and events', 'kafka', 'Kafka', 'Consume a topic'],
+    ['Logs and events', 'nats', 'NATS JetStream', 'Consume a stream'],
     ['Sinks', 'postgres-sink', 'PostgreSQL', 'A row for each record, exactly once'],
     ['Sinks', 'kafka-sink', 'Kafka', 'JSON messages in a topic'],
     ['Sinks', 'nats-sink', 'NATS JetStream', 'JSON messages in a stream'],

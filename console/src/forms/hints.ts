@@ -31,6 +31,8 @@ const OF_KIND = new Map([
   ['meter-change', words('meter time old_reading new_reading')],
   ['meter-type', words('paths variables meter_type interval reset_time timezone')],
   ['amqp', words('url queue user password store_as')],
+  ['kafka', words('address topic group start tls username password')],
+  ['nats', words('address stream group start tls username password')],
   ['heartbeat', words('url secret_url channel route interval')],
   ['xmpp', words('username password to rooms personal server')],
   ['rota', words('users shift start timezone')],
@@ -43,7 +45,7 @@ const INTERNAL = words(
 
 export const MULTILINE = words(
   'ca client_ca push_ca certificate key client_certificate client_key nats-sink:credentials template text body headers script points_yaml widgets formulas file procedure:steps desk:fields desk:resolve_fields device-profile:source sql:queries secret_macros ' +
-    'static_configs relabel_configs metric_relabel_configs source_ca prometheus-targets:params prometheus-targets:url',
+    'static_configs relabel_configs metric_relabel_configs source_ca prometheus-targets:params prometheus-targets:url nats:credentials',
 );
 export const CODE = words(
   'formulas query when clear unless where watch paths definitions template on_raise on_clear on_escalate',
@@ -66,6 +68,9 @@ const EXAMPLES = new Map([
   ['coap:resources', '/sensors/temp, /battery'],
   ['sql:url', 'postgres://db.example.org/postgres'],
   ['amqp:url', 'amqps://broker.example.org'],
+  ['kafka:address', 'kafka.example.org:9093'],
+  ['nats:address', 'nats.example.org:4222'],
+  ['nats:subject', 'logs.>'],
   ['xmpp:username', 'banyan@example.org'],
   ['xmpp:server', 'chat.example.org:5222'],
   ['static_configs', '- targets: [web1:9100, web2:9100]'],
@@ -86,6 +91,7 @@ const BROKER_EXAMPLES = new Map([
 ]);
 
 const isReport = (kind: string) => kind === 'table' || kind.endsWith('-report');
+const isStream = (kind: string) => kind === 'kafka' || kind === 'nats';
 
 const REPORT_EXAMPLES = new Map([
   ['schedule', '0 6 * * mon'],
@@ -136,10 +142,12 @@ export function choices(spec: Pick<FieldSpec, 'name'>, kind = ''): string[] | un
   if (kind === 'opcua' && spec.name === 'security') return words('encrypt sign none');
   if (kind === 'bacnet' && spec.name === 'alarms') return words('read register off');
   if (kind === 'amqp' && spec.name === 'store_as') return words('events values');
+  if (isStream(kind) && spec.name === 'format') return words('auto json syslog text');
+  if (isStream(kind) && spec.name === 'start') return words('oldest now');
   if (kind === 'xmpp' && spec.name === 'tls') return words('starttls tls');
   if (kind.endsWith('-sink') && spec.name === 'data') return words('events alerts history alert-log');
   if (kind.endsWith('-sink') && spec.name === 'start') return words('oldest now');
-  if (kind === 'kafka-sink' && spec.name === 'mechanism') return words('scram-sha-512 scram-sha-256 plain');
+  if (kind.startsWith('kafka') && spec.name === 'mechanism') return words('scram-sha-512 scram-sha-256 plain');
   if (kind === 'email' && spec.name === 'tls') return words('starttls tls none');
   if (kind === 'desk' && spec.name === 'preset') return words('servicenow jira zammad redmine');
   if (kind === 'webhook' && spec.name === 'preset') return words('banyan slack teams telegram ntfy pagerduty twilio');

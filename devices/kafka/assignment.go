@@ -1,0 +1,159 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"banyan/devices/internal/consumer"
+	"banyan/internal/backoff"
+)
+
+var commitBackoff = backoff.Policy{First: 50 * time.Millisecond, Max: time.Second}
+
+// assignment is a member's partitions in one generation of its group.
+type assignment struct {
+	*topic
+	member, instance string
+	generation       int32
+	claim            string             // the metadata of its commits; unique to it
+	next             map[int32]position // behind the last record that was read
+}
+
+type offsets = map[string]map[int32]kgo.Offset
+
+// assign decides where newly assigned partitions are read from, and commits that under a new claim.
+func (m *member) assign(ctx context.Context, assigned offsets) (offsets, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.ended {
+		return nil, context.Canceled
+	}
+	ctx, release := consumer.Graceful(ctx) // the next rebalance should find the mark committed
+	defer release()
+	ctx, cancel := context.WithTimeout(ctx, consumer.RequestTimeout)
+	defer cancel()
+
+	t, err := m.describe(ctx, m.client)
+	if err != nil {
+		return nil, err
+	}
+	a := &assignment{topic: t, instance: m.mark.Instance, claim: claimOn(t.id) + rand.Text()}
+	a.member, a.generation = m.client.GroupMetadata()
+	if a.next, err = m.resume(ctx, t, slices.Collect(maps.Keys(assigned[m.topic]))); err != nil {
+		return nil, err
+	}
+	if err := a.commit(ctx, a.next); err != nil {
+		return nil, err
+	}
+	m.assignment, m.uncommitted = a, false
+	m.mark = mark{Instance: a.instance, Started: m.subscription(), Claim: a.claim}
+	if err := m.batch.Store(context.WithoutCancel(ctx), m.mark); err != nil {
+		m.ended = true
+		m.fail(err)
+		return nil, err
+	}
+
+	for p := range assigned[m.topic] {
+		assigned[m.topic][p] = kgo.NewOffset().At(a.next[p].Offset).WithEpoch(a.next[p].Epoch)
+	}
+	m.setAssigned(len(assigned[m.topic]))
+	m.reportAssigned(m.publish)
+	return assigned, nil
+}
+
+func (d *device) subscription() string { return d.topic + " " + d.Group }
+
+// resume returns the positions to commit for newly assigned partitions.
+func (m *member) resume(ctx context.Context, t *topic, partitions []int32) (map[int32]position, error) {
+	if slices.ContainsFunc(partitions, func(p int32) bool { return !slices.Contains(t.partitions, p) }) {
+		return nil, errIncomplete // this broker has not heard of a new partition yet
+	}
+	commits, err := t.commits(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	started := m.mark.Started == m.subscription()
+	if m.StartNow && !started && len(commits) == 0 {
+		// For the other members too, so that a partition without a commit is always a new one.
+		return t.ends(ctx, newest, t.partitions)
+	}
+
+	positions := map[int32]position{}
+	var unread []int32
+	for _, p := range partitions {
+		committed, known := commits[p]
+		stored, marked := m.mark.Positions[p]
+		switch {
+		case !known:
+			unread = append(unread, p)
+		case marked && committed.claim == m.mark.Claim: // nobody else has committed since
+			positions[p] = stored
+		default:
+			positions[p] = committed.position
+		}
+	}
+	first, err := t.ends(ctx, oldest, unread)
+	if err != nil {
+		return nil, err
+	}
+	maps.Copy(positions, first)
+
+	if started && t.isForeign(m.mark.Claim) {
+		m.batch.Gap(0, "the topic %s was replaced: records that the old one had left are not read", m.topic)
+	}
+	return positions, nil
+}
+
+// commit stores positions at the group's coordinator, which refuses once the generation is over.
+func (a *assignment) commit(ctx context.Context, positions map[int32]position) error {
+	ctx, cancel := context.WithTimeout(ctx, consumer.RequestTimeout)
+	defer cancel()
+	for failures := 1; ; failures++ {
+		err := a.commitOnce(ctx, positions)
+		if err == nil {
+			return nil
+		}
+		topicIsGone := errors.Is(err, kerr.UnknownTopicID) || errors.Is(err, kerr.UnknownTopicOrPartition)
+		if topicIsGone || !kerr.IsRetriable(err) || !commitBackoff.Wait(ctx, failures) {
+			return fmt.Errorf("committing offsets: %w", err)
+		}
+	}
+}
+
+func (a *assignment) commitOnce(ctx context.Context, positions map[int32]position) error {
+	asked := kmsg.OffsetCommitRequestTopic{Topic: a.name, TopicID: a.id}
+	for p, at := range positions {
+		asked.Partitions = append(asked.Partitions, kmsg.OffsetCommitRequestTopicPartition{Partition: p, Offset: at.Offset, LeaderEpoch: at.Epoch, Metadata: &a.claim})
+	}
+	request := kmsg.NewPtrOffsetCommitRequest()
+	request.Group, request.Generation = a.group, a.generation
+	request.MemberID, request.InstanceID = a.member, &a.instance
+	request.Topics = append(request.Topics, asked)
+	answer, err := request.RequestWith(ctx, a.client)
+	if err != nil {
+		return err
+	}
+
+	answered := 0
+	for _, listed := range answer.Topics {
+		for _, p := range listed.Partitions {
+			err = cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
+			answered++
+		}
+	}
+	if err == nil && answered != len(positions) {
+		return errIncomplete
+	}
+	return err
+}

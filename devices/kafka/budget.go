@@ -1,0 +1,57 @@
+package kafka
+
+import (
+	"errors"
+	"sync/atomic"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+const (
+	// fetchBytes is what one broker sends at a time, compressed. It exceeds that for a larger batch.
+	fetchBytes = 1 << 20
+	// maxDecompressed limits one batch of a producer. It is also the budget between two polls.
+	maxDecompressed = 32 << 20
+)
+
+// errOverBudget makes the client fetch a batch again later.
+var errOverBudget = errors.New("too many decompressed records are waiting")
+
+// budget limits what is decompressed ahead of the consumer. The client limits only single batches,
+// and one fetch can hold a thousand that each expand to that limit.
+type budget struct {
+	codecs kgo.Decompressor
+	spent  atomic.Int64
+}
+
+func newBudget() (*budget, error) {
+	// The library offers its size-limited decompressor only through a client. This one never connects.
+	client, err := kgo.NewClient(kgo.MaxDecompressBatchBytes(maxDecompressed), kgo.DisableClientMetrics())
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+
+	codecs, found := client.OptValue(kgo.WithDecompressor).(kgo.Decompressor)
+	if !found {
+		return nil, errors.New("the Kafka client has no decompressor")
+	}
+	return &budget{codecs: codecs}, nil
+}
+
+// Decompress implements kgo.Decompressor.
+func (b *budget) Decompress(compressed []byte, codec kgo.CompressionCodecType) ([]byte, error) {
+	if b.spent.Load() >= maxDecompressed {
+		return nil, errOverBudget
+	}
+	plain, err := b.codecs.Decompress(compressed, codec)
+	if err != nil {
+		// The checksum was right, so a retry is futile. Only with this error does the client say
+		// where the batch ends.
+		return nil, kgo.ErrMaxDecompress
+	}
+	b.spent.Add(int64(len(plain)))
+	return plain, nil
+}
+
+func (b *budget) renew() { b.spent.Store(0) }

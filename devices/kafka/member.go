@@ -1,0 +1,152 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"banyan/devices"
+	"banyan/devices/internal/consumer"
+)
+
+// leaveTimeout keeps a silent broker from delaying a stop.
+const leaveTimeout = 2 * time.Second
+
+// mark is stored with each batch of events.
+type mark struct {
+	// Instance is the static member ID, with which a restarted node gets its partitions back.
+	Instance string `json:"instance"`
+	// Started is the group and topic to which the setting start has been applied.
+	Started string `json:"started"`
+	// Positions are those behind the batch. Each holds only while the partition's commit has Claim.
+	Claim     string             `json:"claim"`
+	Positions map[int32]position `json:"positions"`
+}
+
+// member is one run of a device in its group. It stores a batch, commits it, and only then stores
+// the next or lets the group rebalance. So at most one batch is ever stored but not committed.
+type member struct {
+	*device
+	publish devices.Publisher
+	client  *kgo.Client
+	budget  *budget
+	fail    context.CancelCauseFunc // ends the run from a callback
+
+	mu          sync.Mutex // guards the rest, which the client's callbacks use too
+	batch       *consumer.Batch
+	mark        mark
+	assignment  *assignment
+	pending     map[int32]position // behind the records in batch
+	uncommitted bool               // the stored mark may be ahead of the group
+	ended       bool
+}
+
+// Stream consumes the partitions that the group assigns to this node.
+func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	m := &member{device: d, publish: publish, fail: fail, batch: d.NewBatch(publish), pending: map[int32]position{}}
+	if err := m.restore(ctx); err != nil {
+		return err
+	}
+
+	connected, disconnect := context.WithCancel(context.WithoutCancel(ctx))
+	defer disconnect()
+	if err := m.join(connected); err != nil {
+		return err
+	}
+	err := m.consume(ctx)
+	disconnect()
+	m.client.CloseAllowingRebalance()
+	d.setAssigned(0)
+
+	m.leave(ctx, err)
+	return d.failure(cmp.Or(context.Cause(ctx), err))
+}
+
+// restore loads the mark and stores it again, so that a node with a full disk stays out of the group.
+func (m *member) restore(ctx context.Context) (err error) {
+	if m.mark, err = consumer.LoadMark[mark](ctx, m.publish); err != nil {
+		return err
+	}
+	if m.mark.Instance == "" {
+		m.mark.Instance = "banyan-" + rand.Text()
+	}
+	m.uncommitted = len(m.mark.Positions) > 0
+	return m.batch.Store(ctx, m.mark)
+}
+
+func (m *member) join(ctx context.Context) (err error) {
+	if m.budget, err = newBudget(); err != nil {
+		return err
+	}
+	revoked := func(context.Context, *kgo.Client, map[string][]int32) { m.setAssigned(0) }
+
+	m.mu.Lock() // the callbacks use m.client
+	defer m.mu.Unlock()
+	m.client, err = m.cluster.Client(ctx, kgo.WithContext(ctx),
+		kgo.ConsumeTopics(m.topic), kgo.ConsumerGroup(m.Group), kgo.InstanceID(m.mark.Instance),
+		kgo.SessionTimeout(m.session), kgo.HeartbeatInterval(min(time.Second, m.session/5)), kgo.RebalanceTimeout(max(time.Minute, m.session)),
+		kgo.Balancers(kgo.RoundRobinBalancer()), kgo.BlockRebalanceOnPoll(), kgo.DisableAutoCommit(),
+		kgo.OnPartitionsAssigned(m.joined), kgo.AdjustFetchOffsetsFn(m.assign), kgo.OnPartitionsRevoked(revoked),
+		kgo.MetadataMinAge(time.Second), kgo.MetadataMaxAge(min(time.Minute, m.session)), // finds new partitions
+		kgo.ConsumeResetOffset(kgo.NoResetOffset()), // the client would skip a gap silently
+		// Without the markers of transactions, the commits would never reach a partition's end.
+		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
+		kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxWait(time.Second), kgo.WithDecompressor(m.budget),
+	)
+	return err
+}
+
+// joined handles an empty assignment, for which the client does not call assign.
+func (m *member) joined(_ context.Context, _ *kgo.Client, assigned map[string][]int32) {
+	if len(assigned[m.topic]) > 0 {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.uncommitted = false
+	m.reportAssigned(m.publish)
+}
+
+// leave hands the partitions over at once, unless the next owner would repeat a batch. Then they
+// wait for this node until its session expires, as they do if leaving fails.
+func (m *member) leave(ctx context.Context, cause error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.batch.InDoubt() {
+		return
+	}
+	if errors.Is(cause, kerr.FencedInstanceID) { // a copy of this node is in the group
+		m.mark.Instance = ""
+		_ = m.NewBatch(m.publish).Store(ctx, m.mark) // or else at the next conflict
+		return
+	}
+	if m.uncommitted {
+		return
+	}
+	if len(m.mark.Positions) > 0 {
+		m.mark.Positions = nil
+		_ = m.NewBatch(m.publish).Store(ctx, m.mark) // only lets the next run leave before its first commit
+	}
+
+	// The member's own client is closed, since it would join again.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
+	defer cancel()
+	client, err := m.cluster.Client(ctx, kgo.WithContext(ctx), kgo.RequestRetries(2))
+	if err != nil {
+		return
+	}
+	defer client.Close()
+	request := kmsg.NewPtrLeaveGroupRequest()
+	request.Group = m.Group
+	request.Members = []kmsg.LeaveGroupRequestMember{{InstanceID: &m.mark.Instance}}
+	_, _ = request.RequestWith(ctx, client)
+}

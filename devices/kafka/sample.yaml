@@ -1,0 +1,16 @@
+kind: kafka
+address: kafka.example.com:9093
+topic: logs
+mechanism: scram-sha-512
+session_timeout: 45s
+group: banyan
+start: oldest
+format: auto
+timezone: UTC
+metadata: false
+tls: true
+username: ""
+password: ""
+ca: ""
+certificate: ""
+key: ""

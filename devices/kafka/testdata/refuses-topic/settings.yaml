@@ -1,0 +1,2 @@
+kind: kafka
+address: kafka.example.com:9093

@@ -1,0 +1,107 @@
+// Package nats consumes a NATS JetStream stream as events, through a durable pull consumer that
+// several nodes can share. It does not publish, and does not subscribe to subjects without a stream.
+package nats
+
+import (
+	"context"
+	"errors"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"banyan/devices"
+	"banyan/devices/internal/consumer"
+	"banyan/internal/connection"
+	"banyan/model"
+)
+
+// Kind is the driver's kind.
+const Kind = "nats"
+
+// minAckWait leaves time for a pull, and for the first report of progress after it.
+const minAckWait = time.Second
+
+var (
+	validName    = regexp.MustCompile(`^[^\s\pC.*>/\\]{1,255}$`)
+	validSubject = regexp.MustCompile(`^(([^\s\pC.*>]+|\*)\.)*([^\s\pC.*>]+|\*|>)$`)
+)
+
+var schema = &model.Schema{
+	Kind: Kind, Description: "Consumes a NATS JetStream stream as events, alone or shared with other nodes.",
+	Settings: slices.Concat(consumer.Settings, []model.Setting{
+		consumer.Required("stream", "The stream to consume. It must exist."),
+		consumer.Setting("subject", model.String(""), "Reads only this subject of the stream, which may have the wildcards * and >."),
+		consumer.Setting("ack_wait", model.Duration(45*time.Second), "For a new group: how long the messages of a silent node wait for it before other nodes take them, 1s to 30m."),
+		consumer.Secret("token", "A token, instead of username and password."),
+		consumer.Secret("credentials", "The content of a .creds file, instead of username and password."),
+	}),
+	Variables: consumer.Variables,
+	Events:    consumer.Events,
+}
+
+// Formats are the parsers of messages.
+type Formats = consumer.Formats
+
+// Driver opens consumers.
+type Driver struct{ Formats Formats }
+
+var _ devices.Confidant = Driver{}
+
+// Kind is "nats".
+func (Driver) Kind() string { return Kind }
+
+// Schema declares what all such devices have.
+func (Driver) Schema() *model.Schema { return schema }
+
+// SecretsGoBy names the settings that decide who can read the password or the token.
+func (Driver) SecretsGoBy() []string { return []string{"address", "tls", "ca"} }
+
+// Open validates the settings.
+func (driver Driver) Open(s devices.Settings) (_ devices.Device, err error) {
+	d := &device{name: s["stream"].Text(), subject: s["subject"].Text(), ackWait: s["ack_wait"].Duration()}
+	if d.cluster, err = connection.NewNATS(consumer.ServerOf(s), s["token"].Text(), s["credentials"].Text()); err != nil {
+		return nil, err
+	}
+	for _, setting := range []string{"stream", "group"} {
+		if !validName.MatchString(s[setting].Text()) {
+			return nil, devices.BadSetting(setting, "expected a name of 1 to 255 characters, without spaces, dots, slashes, * and >")
+		}
+	}
+	if d.subject != "" && !validSubject.MatchString(d.subject) {
+		return nil, devices.BadSetting("subject", "write it like logs.berlin, logs.*.errors or logs.>")
+	}
+	if d.ackWait < minAckWait || d.ackWait > 30*time.Minute {
+		return nil, devices.BadSetting("ack_wait", "use 1s to 30m")
+	}
+	if d.Device, err = consumer.Open(s, driver.Formats); err != nil {
+		return nil, err
+	}
+	return d, nil
+}
+
+type device struct {
+	*consumer.Device
+	cluster       *connection.NATS
+	name, subject string // of the stream
+	ackWait       time.Duration
+}
+
+var _ devices.Streamer = (*device)(nil)
+
+// Poll measures the group's lag. It changes nothing at the server.
+func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
+	return d.connected(ctx, func(ctx context.Context, s *session) error {
+		info, err := s.groupInfo(ctx)
+		switch {
+		case errors.Is(err, jetstream.ErrConsumerNotFound): // Stream is about to create it
+			d.ReportUnknownLag(publish)
+		case err != nil:
+			return err
+		default:
+			d.Report(publish, int64(info.NumPending)+int64(info.NumAckPending))
+		}
+		return nil
+	})
+}

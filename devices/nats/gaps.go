@@ -1,0 +1,90 @@
+package nats
+
+import (
+	"context"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+)
+
+// sequences place a delivery in the stream, and among all deliveries to the group.
+type sequences struct {
+	Stream   uint64 `json:"stream"`
+	Consumer uint64 `json:"consumer"`
+}
+
+// advance returns at least how many messages the server has passed over: it does not say so, but
+// then the stream's sequence grows faster than the consumer's, whichever nodes got the deliveries.
+func (s *sequences) advance(to sequences) (skipped int64) {
+	from := *s
+	*s = to
+	if to.Consumer < from.Consumer || to.Stream < from.Stream { // the consumer was reset
+		return 0
+	}
+	return max(int64(to.Stream-from.Stream)-int64(to.Consumer-from.Consumer), 0)
+}
+
+// checkAbsence reports what was lost while this node was away.
+func (m *member) checkAbsence() {
+	now := sequences{Stream: m.group.Delivered.Stream, Consumer: m.group.Delivered.Consumer}
+	// The servers of a cluster differ slightly in when they created a consumer.
+	same := m.group.Created.Sub(m.mark.Created).Abs() < time.Second && now.Consumer >= m.mark.Seen.Consumer
+
+	switch {
+	case m.mark.Created.IsZero():
+		m.mark.Seen = now
+	case !same:
+		m.batch.Gap(0, "%s: the stream or the consumer %s was replaced or reset, so messages may be missing or repeated", m.name, m.Group)
+		m.mark.Seen = now
+	case m.subject == "":
+		m.reportSkipped(m.mark.Seen.advance(now))
+	}
+	m.mark.Created = m.group.Created
+}
+
+// checkDeliveries reports the gaps before and between messages, which are in the order of delivery.
+func (m *member) checkDeliveries(messages []message) {
+	if m.subject != "" { // it passes over other subjects anyway
+		return
+	}
+	var skipped int64
+	for i := range messages {
+		if messages[i].deliveries == 1 {
+			skipped += m.mark.Seen.advance(messages[i].at)
+		} else {
+			m.mark.Seen.Consumer++
+		}
+	}
+	m.reportSkipped(skipped)
+}
+
+func (m *member) reportSkipped(skipped int64) {
+	if skipped > 0 {
+		m.batch.Gap(skipped, "%s: %d messages up to sequence %d were deleted before the group had read them", m.name, skipped, m.mark.Seen.Stream)
+	}
+}
+
+// checkRetention reports when the stream's limits have overtaken a group that reads one subject.
+// Nobody can tell any more which of the deleted messages had that subject.
+func (m *member) checkRetention(ctx context.Context) error {
+	if m.subject == "" || m.stream.CachedInfo().Config.Retention != jetstream.LimitsPolicy {
+		return nil
+	}
+
+	stream, err := m.stream.Info(ctx)
+	if err != nil {
+		return err
+	}
+	group, err := m.groupInfo(ctx)
+	if err != nil {
+		return err
+	}
+	next := max(group.Delivered.Stream, m.mark.Seen.Stream) + 1
+	if stream.State.FirstSeq <= next {
+		return nil
+	}
+
+	m.mark.Seen.Stream = stream.State.FirstSeq - 1
+	m.batch.Gap(0, "%s: sequences %d to %d were deleted before the group had looked for %.255s in them", m.name, next, m.mark.Seen.Stream, m.subject)
+	return m.batch.Store(ctx, m.mark)
+}

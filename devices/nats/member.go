@@ -1,0 +1,211 @@
+package nats
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/nats-io/nats.go/jetstream"
+
+	"banyan/devices"
+	"banyan/devices/internal/consumer"
+	"banyan/model"
+)
+
+// mark is stored with each batch of events.
+type mark struct {
+	// Started is the stream and group that the rest is about. The setting start has been applied.
+	Started string `json:"started"`
+
+	// The batch's messages: their stream sequences in order, each as the difference from the one
+	// before, and the time of the last, by which the stream is told from another of the same name.
+	Steps     []uint64 `json:"steps"`
+	LastTime  int64    `json:"last_time"`
+	AckPrefix string   `json:"ack_prefix"`
+
+	// Seen is how far gaps have been reported, for the consumer that was created at Created.
+	Seen    sequences `json:"seen"`
+	Created time.Time `json:"created"`
+}
+
+// member is one run of a device in its group. It stores a batch, and has its acknowledgements
+// confirmed before it stores the next. So at most one batch is ever stored but not acknowledged.
+type member struct {
+	*session
+	group *jetstream.ConsumerInfo // at the start
+	batch *consumer.Batch
+	mark  mark
+}
+
+// Stream consumes the messages that the server hands to this node.
+func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
+	return d.connected(ctx, func(ctx context.Context, s *session) error {
+		m := &member{session: s, batch: d.NewBatch(publish)}
+		if err := m.restore(ctx, publish); err != nil {
+			return err
+		}
+		puller, err := newPuller(s.conn, m.group)
+		if err != nil {
+			return err
+		}
+
+		working := sync.OnceFunc(func() { d.ReportCounters(publish) })
+		for ctx.Err() == nil {
+			if err := m.checkRetention(ctx); err != nil {
+				return err
+			}
+			messages, err := puller.pull(ctx)
+			if err != nil { // they could probably not be acknowledged, and will be delivered again
+				return err
+			}
+			if err := m.take(ctx, messages); err != nil {
+				return err
+			}
+			working()
+		}
+		return ctx.Err()
+	})
+}
+
+// restore settles the last run's batch. It stores a mark, so that a node with a full disk pulls nothing.
+func (m *member) restore(ctx context.Context, from devices.EventRecorder) (err error) {
+	if m.mark, err = consumer.LoadMark[mark](ctx, from); err != nil {
+		return err
+	}
+	subscription := m.name + " " + m.Group
+	isNew := m.mark.Started != subscription
+	if isNew {
+		m.mark = mark{Started: subscription}
+	}
+
+	if m.group, err = m.ensureGroup(ctx, m.StartNow && isNew); err != nil {
+		return err
+	}
+	if err := m.acknowledgeMarked(ctx); err != nil {
+		return err
+	}
+	m.mark.Steps = nil
+	m.checkAbsence()
+	return m.batch.Store(ctx, m.mark)
+}
+
+// acknowledgeMarked acknowledges the stored batch again, before any node gets it a second time.
+func (m *member) acknowledgeMarked(ctx context.Context) error {
+	var last uint64
+	var replies []string
+	for _, step := range m.mark.Steps {
+		last += step
+		replies = append(replies, fmt.Sprintf("%s1.%d.1.0.0", m.mark.AckPrefix, last)) // the server goes by the stream sequence
+	}
+	if last <= m.group.AckFloor.Stream || last > m.group.Delivered.Stream {
+		return nil
+	}
+
+	found, err := m.stream.GetMsg(ctx, last)
+	switch {
+	case errors.Is(err, jetstream.ErrMsgNotFound): // acknowledged in a work queue, or expired
+		return nil
+	case err != nil:
+		return err
+	case found.Time.UnixNano() != m.mark.LastTime: // another stream
+		return nil
+	}
+	return m.acknowledge(ctx, len(replies), func(i int) string { return replies[i] })
+}
+
+// take stores and acknowledges the messages of a pull.
+func (m *member) take(ctx context.Context, messages []message) error {
+	if len(messages) == 0 {
+		return nil
+	}
+	m.checkDeliveries(messages)
+	slices.SortFunc(messages, func(a, b message) int { return cmp.Compare(a.at.Stream, b.at.Stream) })
+	messages = slices.CompactFunc(messages, func(a, b message) bool { return a.at.Stream == b.at.Stream })
+	defer m.hold(messages)()
+
+	first := 0
+	for i := range messages {
+		m.add(&messages[i])
+		if m.batch.Full() || i == len(messages)-1 {
+			if err := m.flush(ctx, messages[first:i+1]); err != nil {
+				return err
+			}
+			first = i + 1
+		}
+	}
+	return nil
+}
+
+func (m *member) add(msg *message) {
+	record := consumer.Record{Value: msg.Data, Time: time.Unix(0, msg.time), Source: msg.Subject}
+	if m.Metadata {
+		record.Fields = []model.Argument{
+			{Name: "nats.subject", Value: model.String(msg.Subject)}, {Name: "nats.sequence", Value: model.Int64(int64(msg.at.Stream))},
+		}
+	}
+	if err := m.batch.Add(&record); err != nil {
+		m.batch.Quarantine(fmt.Sprintf("%s, sequence %d", m.name, msg.at.Stream), 1, msg.Data, err)
+	}
+}
+
+// hold reports progress until it is released, so that a slow disk causes no redelivery.
+func (m *member) hold(messages []message) (release func()) {
+	done := make(chan struct{})
+	var holding sync.WaitGroup
+	holding.Go(func() {
+		for {
+			select {
+			case <-done:
+				return
+			case <-time.After(m.group.Config.AckWait / 4):
+			}
+			for i := range messages {
+				_ = m.conn.Publish(messages[i].Reply, []byte("+WPI")) // the acknowledgement will fail too
+			}
+		}
+	})
+	return func() {
+		close(done)
+		holding.Wait()
+	}
+}
+
+// flush stores the batch, which has these messages, and then acknowledges them.
+func (m *member) flush(ctx context.Context, messages []message) error {
+	last := &messages[len(messages)-1]
+	m.mark.LastTime, m.mark.AckPrefix = last.time, last.ackPrefix
+	m.mark.Steps = m.mark.Steps[:0]
+	var before uint64
+	for i := range messages {
+		m.mark.Steps = append(m.mark.Steps, messages[i].at.Stream-before)
+		before = messages[i].at.Stream
+	}
+
+	if err := m.batch.Store(ctx, m.mark); err != nil {
+		return err
+	}
+	return m.acknowledge(ctx, len(messages), func(i int) string { return messages[i].Reply })
+}
+
+// acknowledge waits only for the last confirmation, since the server works in order.
+func (m *member) acknowledge(ctx context.Context, count int, reply func(int) string) (err error) {
+	ctx, release := consumer.Graceful(ctx)
+	defer release()
+	ctx, cancel := context.WithTimeout(ctx, maxSilence)
+	defer cancel()
+
+	for i := 0; i < count-1 && err == nil; i++ {
+		err = m.conn.Publish(reply(i), nil)
+	}
+	if err == nil {
+		_, err = m.conn.RequestWithContext(ctx, reply(count-1), nil)
+	}
+	if err != nil {
+		return fmt.Errorf("acknowledging: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,2 @@
+kind: nats
+address: nats.example.com:4222
