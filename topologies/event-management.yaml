@@ -1,5 +1,5 @@
-# Two sites with a local event server each, which takes in what its probes and its devices tell and keeps all of it, for weeks. The centre keeps what it has to
-# act on, from warnings up, and can see the rest where it is. Rules find at each site what many lines mean together, and at the centre what happens at several sites.
+# Three storage nodes share the topic "logs" of a Kafka broker that you run at 127.0.0.1:9092. Two sites store their own syslog
+# and traps, and work without it. The centre copies warnings and above, correlates across sites, and searches the rest where it is.
 network: event-management
 nodes:
   centre:
@@ -15,6 +15,11 @@ nodes:
         message: "{address} guesses passwords at several sites, {count} times so far: {distinct}"
     searches:
       last-night: {severity: error, since: 12h}
+  store-1: &store
+    devices:
+      /devices/logs: {kind: kafka, address: "127.0.0.1:9092", tls: false, topic: logs}
+  store-2: *store
+  store-3: *store
   events-north:
     devices:
       /devices/syslog: {kind: syslog, udp: "127.0.0.1:15140", tcp: "127.0.0.1:15140"}
@@ -38,6 +43,9 @@ nodes:
   probe-n2: *probe
   probe-s1: *probe
 links:
+  - {provider: store-1, consumer: centre, dials: provider, export: {paths: ["/**"], right: configure}, mount: /storage/store-1, events: warning}
+  - {provider: store-2, consumer: centre, dials: provider, export: {paths: ["/**"], right: configure}, mount: /storage/store-2, events: warning}
+  - {provider: store-3, consumer: centre, dials: provider, export: {paths: ["/**"], right: configure}, mount: /storage/store-3, events: warning}
   - {provider: probe-n1, consumer: events-north, dials: provider, export: {paths: ["/**"], right: configure}, mount: /probes/n1, events: debug}
   - {provider: probe-n2, consumer: events-north, dials: provider, export: {paths: ["/**"], right: configure}, mount: /probes/n2, events: debug}
   - {provider: probe-s1, consumer: events-south, dials: provider, export: {paths: ["/**"], right: configure}, mount: /probes/s1, events: debug}

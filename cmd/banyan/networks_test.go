@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"banyan/internal/waittest"
+
+	"github.com/twmb/franz-go/pkg/kfake"
 )
 
 // TestHeavyReferenceNetworks runs the page of each reference network on real processes. Like a
@@ -25,12 +27,22 @@ func TestHeavyReferenceNetworks(t *testing.T) {
 				t.Fatalf("the page has no commands: %v", err)
 			}
 			sh := startShell(t)
+			if name == "event-management" {
+				sh.do(t, step{command: "fake-kafka &"})
+			}
 			sh.do(t, step{command: fmt.Sprintf("ln -s '%s' topologies", files)})
 			for _, s := range steps {
 				sh.eventually(t, s)
 			}
 		})
 	}
+}
+
+// fakeKafka is the broker that the reader of event-management provides. It is a command, because the
+// page's shell has a network of its own, and it ends with that shell.
+func fakeKafka() {
+	kfake.MustCluster(kfake.Ports(9092), kfake.SeedTopics(12, "logs"))
+	select {}
 }
 
 func (s *shell) eventually(t *testing.T, step step) {

@@ -28,7 +28,7 @@ import (
 const beganFile = "STORY_BEGAN_FILE"
 
 func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){"banyan": func() {
+	testscript.Main(m, map[string]func(){"fake-kafka": fakeKafka, "banyan": func() {
 		began := time.Now()
 		if file := os.Getenv(beganFile); file != "" {
 			_ = os.WriteFile(file, []byte(began.Format(time.RFC3339Nano)), 0o600) // within fails without it

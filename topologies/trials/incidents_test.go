@@ -196,7 +196,7 @@ func TestEventManagement(t *testing.T) {
 		t.Fatal(err)
 	}
 	text, ports := string(source), map[string]string{}
-	for _, fixed := range []string{"15140", "15141", "11620"} {
+	for _, fixed := range []string{"15140", "15141", "11620", "9092"} {
 		ports[fixed] = strconv.Itoa(porttest.ReserveLow(t, 1)) // traps use UDP
 		text = strings.ReplaceAll(text, "127.0.0.1:"+fixed, "127.0.0.2:"+ports[fixed])
 	}
