@@ -15,6 +15,9 @@ const (
 	// minSegments is the minimum number of files in a size-limited log, so that dropping the oldest
 	// does not empty it.
 	minSegments = 8
+	// maxSegmentEvents also ends a segment. Its rows take about a microsecond each to scan, and a
+	// count over millions of short ones would run into its timeout.
+	maxSegmentEvents = 1 << 20
 )
 
 // Retention is how long events are kept.
@@ -71,7 +74,9 @@ func (l *EventLog) rotate(ctx context.Context, segment, log int64) error {
 	if err := l.shorten(w, log); err != nil {
 		return eventFailure("checkpointing the write-ahead log", err)
 	}
-	if w.now.key > w.begin.key && (w.grown(log) >= segment || len(w.ids) >= maxWords) {
+	events := w.now.counts.Sum() - w.begin.counts.Sum()
+	full := w.grown(log) >= segment || len(w.ids) >= maxWords || events >= maxSegmentEvents
+	if w.now.key > w.begin.key && full {
 		return eventFailure("starting a segment", l.next(ctx))
 	}
 	return nil

@@ -112,3 +112,14 @@ func TestLengthsOfOldSegments(t *testing.T) {
 	l = l.reopen()
 	check("after a restart")
 }
+
+func TestSegmentEndsAtItsNumberOfEvents(t *testing.T) {
+	l := openEvents(t, EventLogConfig{})
+	l.active.now.counts[model.SeverityInfo] = maxSegmentEvents - 2
+	for _, want := range []int{1, 2, 2} {
+		l.mustWrite(sampleEvents(1, 1, l.node.NewID())...)
+		if err := l.Tend(t.Context(), arrival, Retention{}); err != nil || len(l.segments) != want {
+			t.Fatalf("%d segments, want %d: %v", len(l.segments), want, err)
+		}
+	}
+}

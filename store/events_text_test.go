@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 	"unicode"
 
 	"banyan/internal/seedtest"
@@ -202,4 +204,21 @@ func BenchmarkIndexText(b *testing.B) {
 	if err := l.IndexText(b.Context()); err != nil {
 		b.Fatal(err)
 	}
+}
+
+func TestFloodIsRecognised(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var l EventLog
+		for _, c := range []struct {
+			events uint64
+			within time.Duration
+			flood  bool
+		}{{1000, time.Millisecond, false}, {5000, 100 * time.Millisecond, true}, {5000, time.Second, false}} {
+			flooded := l.watchForFlood()
+			l.total.Add(c.events)
+			if time.Sleep(c.within); flooded() != c.flood {
+				t.Errorf("%d events in %s: flood is %v", c.events, c.within, !c.flood)
+			}
+		}
+	})
 }
