@@ -72,20 +72,17 @@ func (w *window) add(f *flow) {
 // It sorts only the sizes of that order of magnitude, because it delays incoming datagrams.
 func (w *window) threshold(count int) (least uint64, equal int) {
 	var ofLength [65]int
+	sizes := make([]uint64, len(w.groups))
 	for i := range w.groups {
-		ofLength[bits.Len64(w.groups[i].bytes)]++
+		sizes[i] = w.groups[i].bytes
+		ofLength[bits.Len64(sizes[i])]++
 	}
 	length := len(ofLength) - 1
 	for ; count > ofLength[length]; length-- {
 		count -= ofLength[length]
 	}
 
-	sizes := make([]uint64, 0, ofLength[length])
-	for i := range w.groups {
-		if size := w.groups[i].bytes; bits.Len64(size) == length {
-			sizes = append(sizes, size)
-		}
-	}
+	sizes = slices.DeleteFunc(sizes, func(size uint64) bool { return bits.Len64(size) != length })
 	slices.Sort(sizes)
 
 	sizes = sizes[len(sizes)-count:]
