@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"banyan/model"
@@ -137,10 +138,16 @@ func (l *Links) publishMount(c *tree.Context, feed *peering.FeedStatus, cut stri
 	l.PublishValues(c, values)
 }
 
+// spareBatches saves garbage when a thousand links and mounts publish their statistics in turn.
+var spareBatches = sync.Pool{New: func() any { return new(tree.Batch) }}
+
 // PublishValues publishes the changed values of a local context.
 func (l *Links) PublishValues(c *tree.Context, values map[string]model.Value) {
 	now := model.TimeOf(l.Config.Now())
-	var batch tree.Batch
+	batch := spareBatches.Get().(*tree.Batch)
+	defer spareBatches.Put(batch)
+	defer batch.Reset()
+
 	for i := range c.Schema.Variables {
 		name := c.Schema.Variables[i].Name
 		value, given := values[name]
@@ -153,7 +160,7 @@ func (l *Links) PublishValues(c *tree.Context, values map[string]model.Value) {
 		}
 		batch.Add(c.Slots.First+tree.Slot(i), model.Sample{Value: value, Source: now})
 	}
-	l.Tree.Publish(&batch)
+	l.Tree.Publish(batch)
 }
 
 // PublishChanged publishes the status of links whose settings or mounts have changed since the last
