@@ -59,7 +59,12 @@ func measureEvents(ctx context.Context, lasts time.Duration, profile string) (r 
 func micros(d time.Duration) float64 { return float64(d.Nanoseconds()) / 1e3 }
 
 // keepEvents measures a producer that appends events to a node, with or without a consumer above it.
-func keepEvents(ctx context.Context, dir string, above bool, lasts time.Duration, profile string) (k kept, err error) {
+func keepEvents(ctx context.Context, dir string, above bool, lasts time.Duration, profile string) (kept, error) {
+	return keepEventsAt(ctx, above, lasts, func(name string) (*node, error) { return startNode(ctx, dir, name, profile) })
+}
+
+// keepEventsAt is keepEvents with the nodes that begin starts.
+func keepEventsAt(ctx context.Context, above bool, lasts time.Duration, begin func(name string) (*node, error)) (k kept, err error) {
 	c := &chain{}
 	defer c.stop()
 	names := []string{"single"} // so that its profile is not overwritten by that of the edge
@@ -67,7 +72,7 @@ func keepEvents(ctx context.Context, dir string, above bool, lasts time.Duration
 		names = []string{"edge", "centre"}
 	}
 	for _, name := range names {
-		n, err := startNode(ctx, dir, name, profile)
+		n, err := begin(name)
 		if err != nil {
 			return k, err
 		}
