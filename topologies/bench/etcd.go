@@ -17,48 +17,52 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 )
 
-// measureEtcd returns the rate of puts to the leader of three etcd members with default settings.
-func measureEtcd(ctx context.Context, dir string, lasts time.Duration) (float64, error) {
+// measureEtcd measures puts to the leader of three etcd members with default settings.
+func measureEtcd(ctx context.Context, dir string, lasts time.Duration) (writeLoad, error) {
 	program, err := exec.LookPath("etcd")
 	if err != nil {
-		return 0, fmt.Errorf("install the Debian package etcd-server: %w", err)
+		return writeLoad{}, fmt.Errorf("install the Debian package etcd-server: %w", err)
 	}
 	addresses, err := freeAddresses(6)
 	if err != nil {
-		return 0, err
+		return writeLoad{}, err
 	}
 	clients, peers := addresses[:3], addresses[3:]
 	var initial []string
 	for i, peer := range peers {
 		initial = append(initial, fmt.Sprintf("m%d=http://%s", i, peer))
 	}
+	var members []int
 	for i := range peers {
 		name, client, peer := fmt.Sprint("m", i), "http://"+clients[i], "http://"+peers[i]
 		p, err := startProgram(io.Discard, program, "--name", name, "--data-dir", filepath.Join(dir, name), "--initial-cluster", strings.Join(initial, ","),
 			"--listen-client-urls", client, "--advertise-client-urls", client, "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer)
 		if err != nil {
-			return 0, err
+			return writeLoad{}, err
 		}
 		defer p.stop()
+		members = append(members, p.pid())
 	}
 	// Each member is tried in turn, and the fastest counts: that is the leader.
-	best := 0.0
+	var best writeLoad
 	for _, address := range clients {
-		rate, err := etcdRate(ctx, address, lasts)
+		load, err := etcdLoad(ctx, address, members, lasts)
 		if err != nil {
-			return 0, fmt.Errorf("etcd: %w", err)
+			return writeLoad{}, fmt.Errorf("etcd: %w", err)
 		}
-		best = max(best, rate)
+		if load.rate > best.rate {
+			best = load
+		}
 	}
 	return best, nil
 }
 
-func etcdRate(ctx context.Context, address string, lasts time.Duration) (float64, error) {
+func etcdLoad(ctx context.Context, address string, members []int, lasts time.Duration) (writeLoad, error) {
 	conns := make([]*grpc.ClientConn, clusterConnections)
 	for i := range conns {
 		var err error
 		if conns[i], err = grpc.NewClient(address, grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithNoProxy()); err != nil {
-			return 0, err
+			return writeLoad{}, err
 		}
 		defer conns[i].Close()
 	}
@@ -71,9 +75,9 @@ func etcdRate(ctx context.Context, address string, lasts time.Duration) (float64
 		return conns[writer%len(conns)].Invoke(ctx, "/etcdserverpb.KV/Put", request, &emptypb.Empty{}, grpc.WaitForReady(true))
 	}
 	if err := retry(ctx, func(ctx context.Context) error { return put(ctx, 0) }); err != nil {
-		return 0, err
+		return writeLoad{}, err
 	}
-	return writeRate(ctx, lasts, put)
+	return measureWrites(ctx, lasts, members, put)
 }
 
 func freeAddresses(count int) (addresses []string, err error) {

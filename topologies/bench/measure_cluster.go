@@ -9,7 +9,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -33,9 +32,10 @@ const (
 )
 
 type clusterResult struct {
-	rate, etcdRate float64
-	small, large   []float64 // seconds from a kill to the first confirmed write
-	contexts       int
+	ours, etcd   writeLoad
+	writesOnly   bool
+	small, large []float64 // seconds from a kill to the first confirmed write
+	contexts     int
 }
 
 // runMember runs the node or member whose configuration file is o.path.
@@ -66,14 +66,23 @@ func runMember(o *options) error {
 
 func measureCluster(ctx context.Context, o *options) (*clusterResult, error) {
 	r := &clusterResult{contexts: cmp.Or(o.contexts, clusterContexts)}
+	return r, r.compare(ctx, o)
+}
+
+func measureClusterWrites(ctx context.Context, o *options) (*clusterResult, error) {
+	r := &clusterResult{writesOnly: true}
+	return r, r.compare(ctx, o)
+}
+
+func (r *clusterResult) compare(ctx context.Context, o *options) error {
 	err := inDirectory(func(dir string) (err error) {
-		r.etcdRate, err = measureEtcd(ctx, dir, 3*o.lasts)
+		r.etcd, err = measureEtcd(ctx, dir, 3*o.lasts)
 		return err
 	})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return r, inDirectory(func(dir string) error { return r.measure(ctx, dir, o) })
+	return inDirectory(func(dir string) error { return r.measure(ctx, dir, o) })
 }
 
 func (r *clusterResult) measure(ctx context.Context, dir string, o *options) error {
@@ -119,13 +128,17 @@ func (r *clusterResult) measure(ctx context.Context, dir string, o *options) err
 		_, err := clients[writer%len(clients)].Tree.Set(ctx, &apiv1.SetRequest{Address: fmt.Sprint("/devices/w", writer, ":poll_interval"), Value: value})
 		return err
 	}
-	if r.rate, err = writeRate(ctx, 3*o.lasts, set); err != nil {
+	members, err := processesOf(ctx, n)
+	if err != nil {
+		return err
+	}
+	if r.ours, err = measureWrites(ctx, 3*o.lasts, members, set); err != nil || r.writesOnly {
 		return err
 	}
 	if err := n.Restart(ctx, "hq"); err != nil { // writes the profiles
 		return err
 	}
-	fmt.Fprintf(os.Stderr, "%.0f writes/s, etcd %.0f/s; killing leaders ...\n", r.rate, r.etcdRate)
+	fmt.Fprintf(os.Stderr, "%.0f writes/s, etcd %.0f/s; killing leaders ...\n", r.ours.rate, r.etcd.rate)
 	if r.small, err = killLeaders(ctx, n, smallKills, set); err != nil {
 		return err
 	}
@@ -134,6 +147,17 @@ func (r *clusterResult) measure(ctx context.Context, dir string, o *options) err
 		r.large, err = killLeaders(ctx, n, largeKills, set)
 	}
 	return err
+}
+
+func processesOf(ctx context.Context, n *topologies.Network) (pids []int, err error) {
+	status, err := n.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, row := range status.Rows {
+		pids = append(pids, row.PID)
+	}
+	return pids, nil
 }
 
 func createMany(ctx context.Context, c *topologies.Client, count int, edit func(int) *apiv1.Edit) error {
@@ -147,23 +171,6 @@ func createMany(ctx context.Context, c *topologies.Client, count int, edit func(
 		}
 	}
 	return nil
-}
-
-// writeRate is how many writes a second are confirmed to writers that each wait for their last one.
-func writeRate(ctx context.Context, lasts time.Duration, write func(context.Context, int) error) (float64, error) {
-	var confirmed atomic.Int64
-	var writers sync.WaitGroup
-	problems, began := make([]error, clusterWriters), time.Now()
-	for i := range problems {
-		writers.Go(func() {
-			for problems[i] == nil && time.Since(began) < lasts {
-				problems[i] = write(ctx, i)
-				confirmed.Add(1)
-			}
-		})
-	}
-	writers.Wait()
-	return float64(confirmed.Load()) / time.Since(began).Seconds(), cmp.Or(problems...)
 }
 
 // retry repeats something until it succeeds, for a minute at most.
@@ -210,11 +217,18 @@ func killLeaders(ctx context.Context, n *topologies.Network, kills int, write fu
 }
 
 func (r *clusterResult) report() {
+	if !r.writesOnly {
+		r.reportFailover()
+	}
+	fmt.Printf("P8 settings written by %d clients to 3 members: %.0f/s; etcd without TLS and users: %.0f/s (%.2f times; target: 1): %s\n",
+		clusterWriters, r.ours.rate, r.etcd.rate, r.ours.rate/r.etcd.rate, verdictOf(r.ours.rate >= r.etcd.rate))
+	fmt.Printf("P8 CPU time per write: %s; etcd: %s\n", r.ours.cost(), r.etcd.cost())
+}
+
+func (r *clusterResult) reportFailover() {
 	fmt.Printf("P8 first write after each of %d leader kills: median %.2f s, maximum %.2f s (target: %s and %s): %s\n",
 		len(r.small), median(r.small), slices.Max(r.small), wantedFailover, wantedWorst,
 		verdictOf(median(r.small) <= wantedFailover.Seconds() && slices.Max(r.small) <= wantedWorst.Seconds()))
 	fmt.Printf("P8 the same with %d contexts, %d kills: median %.2f s, maximum %.2f s (target: a median of %s): %s\n",
 		r.contexts, len(r.large), median(r.large), slices.Max(r.large), wantedWorst, verdictOf(median(r.large) <= wantedWorst.Seconds()))
-	fmt.Printf("P8 settings written by %d clients to 3 members: %.0f/s; etcd without TLS and users: %.0f/s (%.2f times; target: 1): %s\n",
-		clusterWriters, r.rate, r.etcdRate, r.rate/r.etcdRate, verdictOf(r.rate >= r.etcdRate))
 }
