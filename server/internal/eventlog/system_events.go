@@ -10,6 +10,7 @@ import (
 
 	"banyan/access"
 	"banyan/devices"
+	"banyan/internal/backoff"
 	"banyan/model"
 	"banyan/peering"
 	"banyan/server/internal/audit"
@@ -160,31 +161,41 @@ type seenEvent struct {
 	event model.Event
 }
 
-// record stores events in order. It retries until ctx ends, so that a full disk loses none.
+// record stores events in order. Those of different contexts share one write, and so its fsync.
 func (w *systemEvents) record(ctx context.Context, seen []seenEvent) {
-	for len(seen) > 0 {
-		n := 1
-		for n < len(seen) && seen[n].of == seen[0].of {
-			n++
+	all := make([]model.Event, 0, len(seen))
+	for i := range seen {
+		one := []model.Event{seen[i].event}
+		one[0].Context = seen[i].of
+		if w.events.Process != nil {
+			one = w.events.Process(seen[i].of, one)
 		}
-		together := make([]model.Event, n)
-		for i := range together {
-			together[i] = seen[i].event
-		}
-		_, err := w.events.Add(ctx, seen[0].of, together, nil)
-		if model.KindOf(err) == model.KindInvalid {
+		all = append(all, one...)
+	}
+
+	if len(all) > 0 {
+		w.store(ctx, all)
+	}
+}
+
+// store retries until ctx ends, so that a full disk loses no event. It halves a batch that is too
+// large or has an invalid event.
+func (w *systemEvents) store(ctx context.Context, events []model.Event) {
+	for {
+		_, err := w.events.Store(ctx, store.Recording{Events: events})
+		switch {
+		case err == nil:
+		case model.KindOf(err) != model.KindInvalid:
+			if backoff.Sleep(ctx, recordPause) {
+				continue
+			}
+		case len(events) > 1:
+			w.store(ctx, events[:len(events)/2])
+			w.store(ctx, events[len(events)/2:])
+		default:
 			w.log.Error("a system event is invalid and was not stored", "error", err)
-			err = nil
 		}
-		if err == nil {
-			seen = seen[n:]
-			continue
-		}
-		select {
-		case <-time.After(recordPause):
-		case <-ctx.Done():
-			return
-		}
+		return
 	}
 }
 
