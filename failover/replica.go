@@ -35,6 +35,8 @@ type replica struct {
 	progress [files]atomic.Pointer[progress]
 	digests  digester
 
+	proposedIn atomic.Uint64 // the last term that this member led; only its entries have a tree to update
+
 	diverged   atomic.Pointer[divergence]      // nil unless the member differs from the cluster
 	holdings   atomic.Pointer[[]store.Holding] // by model.Log; see noteEventFiles
 	rebuilding atomic.Bool                     // it has set its files aside, and not caught up since
@@ -232,7 +234,12 @@ func (r *replica) applyCommits(at store.Stamp, e *entry, out *outcome) error {
 	if err := tx.SetStamp(at); err != nil {
 		return err
 	}
-	if out.shown, err = tx.Commit(e.firstChange); err != nil {
+	if e.term == r.proposedIn.Load() {
+		out.shown, err = tx.Commit(e.firstChange)
+	} else {
+		err = tx.CommitUnseen(e.firstChange)
+	}
+	if err != nil {
 		return err
 	}
 	r.noteCommits(at)

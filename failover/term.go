@@ -39,6 +39,7 @@ type Term struct {
 
 func newTerm(g *Group) *Term {
 	t := &Term{Store: g.store, Logs: g.logs, group: g, number: g.raft.CurrentTerm(), listeners: map[string]*handoff{}, asked: make(chan struct{}, 1)}
+	g.proposedIn.Store(t.number)
 	for name, l := range g.cfg.Listeners {
 		t.listeners[name] = newHandoff(l.Addr())
 	}

@@ -76,26 +76,26 @@ func (t *Transaction) set(c *Set) error {
 	if err := t.writeSettings(row.key, schema, c.Settings); err != nil {
 		return err
 	}
-	return t.touch(row)
+	t.addOp(op{key: row.key, path: row.path, row: row})
+	return nil
 }
 
-// touch sets a context's revision to that of this commit.
-func (t *Transaction) touch(row *contextRow) error {
-	t.put(row.key, row.path)
-	return t.exec("UPDATE contexts SET revision_epoch = ?1, revision = ?2 WHERE key = ?3", t.now.Epoch.Ordinal, t.now.Number, row.key)
-}
-
-func (t *Transaction) writeSettings(key int64, schema *model.Schema, settings []Setting) error {
+// writeSettings writes nothing unless all settings are valid; see checksBeforeWriting.
+func (t *Transaction) writeSettings(key int64, schema *model.Schema, settings []Setting) (err error) {
+	values := make([][]byte, len(settings))
 	for i := range settings {
 		s := &settings[i]
 		at := schema.SettingIndex(s.Name)
 		if at < 0 {
 			return &model.Error{Kind: model.KindNotFound, Detail: fmt.Sprintf("the kind %s has no setting %s", schema.Kind, s.Name)}
 		}
-		encoded, err := s.encode(&schema.Settings[at])
-		if err != nil {
+		if values[i], err = s.encode(&schema.Settings[at]); err != nil {
 			return err
 		}
+	}
+
+	for i, encoded := range values {
+		s := &settings[i]
 		if encoded == nil {
 			err = t.exec("DELETE FROM settings WHERE context = ?1 AND name = ?2", key, s.Name)
 		} else {
@@ -159,7 +159,8 @@ func (t *Transaction) rebind(c *Rebind) error {
 	if err := t.exec("UPDATE contexts SET schema = ?1, kind = ?2 WHERE key = ?3", c.Schema[:], after.Kind, row.key); err != nil {
 		return err
 	}
-	return t.touch(row)
+	t.put(row.key, row.path)
+	return nil
 }
 
 func (t *Transaction) remove(c *Remove) error {
@@ -218,7 +219,8 @@ func (t *Transaction) move(c *Move) error {
 		return err
 	}
 	if c.Path.IsRoot() || c.Path == row.path {
-		return t.touch(row)
+		t.put(row.key, row.path)
+		return nil
 	}
 	if row.path.Contains(c.Path) {
 		return model.Errorf(model.KindInvalid, "%s cannot be moved below itself, to %s", row.path, c.Path)
@@ -253,7 +255,7 @@ func (t *Transaction) moveOne(row *contextRow, from, to model.Path) error {
 	case model.KindOf(err) != model.KindNotFound:
 		return err
 	}
-	err = t.exec("UPDATE contexts SET path = ?1, revision_epoch = ?2, revision = ?3 WHERE key = ?4", path.String(), t.now.Epoch.Ordinal, t.now.Number, row.key)
+	err = t.exec("UPDATE contexts SET path = ?1 WHERE key = ?2", path.String(), row.key)
 	if err != nil {
 		return err
 	}

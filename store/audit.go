@@ -130,18 +130,26 @@ func (a *Audit) check() (size int, err error) {
 	return size + 160, nil
 }
 
-// writeAudit appends a row.
-func (t *Transaction) writeAudit(a *Audit) error {
+// addAudit appends a row to the chain. writeAudit stores it.
+func (t *Transaction) addAudit(a *Audit) {
 	row := AuditRow{Audit: *a, Seq: t.audit.Seq + 1, Time: t.time, Revision: t.now}
 	row.Hash = row.hashAfter(t.audit.Hash)
-	err := t.exec(`INSERT INTO audit (seq, time, epoch, revision, who, origin, operation, path, name, what, decision, outcome, request, hash)
-		VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14)`,
-		row.Seq, int64(row.Time), row.Revision.Epoch.Ordinal, row.Revision.Number, row.Who, row.From, row.Operation, row.Path, row.Name, row.What,
-		row.Decision, row.Outcome, row.requestBytes(), row.Hash[:])
-	if err != nil {
-		return err
-	}
+	t.auditRows = append(t.auditRows, row)
 	t.audit = AuditHead{row.Seq, row.Hash}
+}
+
+// writeAudit inserts the rows that are not in the file yet.
+func (t *Transaction) writeAudit() error {
+	for ; t.auditWritten < len(t.auditRows); t.auditWritten++ {
+		r := &t.auditRows[t.auditWritten]
+		err := t.exec(`INSERT INTO audit (seq, time, epoch, revision, who, origin, operation, path, name, what, decision, outcome, request, hash)
+			VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14)`,
+			r.Seq, int64(r.Time), r.Revision.Epoch.Ordinal, r.Revision.Number, r.Who, r.From, r.Operation, r.Path, r.Name, r.What,
+			r.Decision, r.Outcome, r.requestBytes(), r.Hash[:])
+		if err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -154,6 +162,10 @@ func (t *Transaction) trimAudit(c TrimAudit) error {
 		return model.Errorf(model.KindInvalid, "the audit log has the rows %d to %d: up to %d of them can be trimmed at once, and not the last one",
 			t.audited.Seq+1, t.audit.Seq, MaxAuditTrim)
 	}
+	if err := t.writeAudit(); err != nil {
+		return err
+	}
+
 	last := AuditHead{Seq: c.Through}
 	found := false
 	err := t.query(func(rows *sql.Rows) error {
@@ -174,7 +186,8 @@ func (t *Transaction) trimAudit(c TrimAudit) error {
 		return err
 	}
 	t.audited = last
-	return t.writeAudit(&Audit{Who: "the node", Operation: OperationTrim, What: trimText(last), Outcome: "done"})
+	t.addAudit(&Audit{Who: "the node", Operation: OperationTrim, What: trimText(last), Outcome: "done"})
+	return nil
 }
 
 // trimText returns the text of the row that records a trim.

@@ -80,6 +80,9 @@ type Set struct {
 	Target   Target
 	Settings []Setting
 	Expected model.Revision
+	// Schema is the target's, if the caller knows it. Prepare then looks the target up only to
+	// encrypt a secret. It is not encoded.
+	Schema *model.Schema
 }
 
 // Move changes a context's path (with everything below it), label, location or tags. A zero Path,

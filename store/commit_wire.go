@@ -209,7 +209,7 @@ func toChange(m *storev1.Change) (Change, error) {
 			return nil, err
 		}
 		settings, err := toSettings(kind.Set.GetSettings())
-		return Set{target, settings, wire.ToPosition(kind.Set.GetExpected())}, err
+		return Set{Target: target, Settings: settings, Expected: wire.ToPosition(kind.Set.GetExpected())}, err
 	case *storev1.Change_Move:
 		target, err := toTarget(kind.Move.GetTarget())
 		if err != nil {

@@ -13,6 +13,7 @@ type op struct {
 	key   int64 // key of the context's row
 	path  model.Path
 	gone  *contextRow // for a removal, the row as it was
+	row   *contextRow // the row, if only its settings changed, which saves reading it again
 	by    model.Revision
 	of    *Result
 	comes bool   // the context is new at this path
@@ -21,20 +22,39 @@ type op struct {
 	given uint64 // the change number assigned to this op
 }
 
+// addOp records an effect of the current commit, which becomes the context's revision.
+func (t *Transaction) addOp(o op) {
+	o.by = t.now
+	t.ops = append(t.ops, o)
+	t.revised[o.key] = o.by
+}
+
+// dropOps forgets all but the first ops.
+func (t *Transaction) dropOps(keep int) {
+	if keep == len(t.ops) {
+		return
+	}
+	t.ops = t.ops[:keep]
+	clear(t.revised)
+	for i := range t.ops {
+		t.revised[t.ops[i].key] = t.ops[i].by
+	}
+}
+
 // put records that a context changed.
 func (t *Transaction) put(key int64, path model.Path) {
-	t.ops = append(t.ops, op{key: key, path: path, by: t.now})
+	t.addOp(op{key: key, path: path})
 }
 
 // arrive records that a context was created at or moved to a path.
 func (t *Transaction) arrive(key int64, path model.Path) {
-	t.ops = append(t.ops, op{key: key, path: path, by: t.now, comes: true})
+	t.addOp(op{key: key, path: path, comes: true})
 }
 
 // bury records that a context has left the path in its row.
 func (t *Transaction) bury(row *contextRow) {
 	gone := *row
-	t.ops = append(t.ops, op{key: row.key, path: row.path, gone: &gone, by: t.now})
+	t.addOp(op{key: row.key, path: row.path, gone: &gone})
 }
 
 // Shown is a transaction's effect on the live tree, for tree.Tree.Apply. Removals refer to the
@@ -44,8 +64,8 @@ type Shown struct {
 	Removals []tree.Removal
 }
 
-// number assigns and stores the ops' change numbers, starting at first, and returns their effect.
-func (t *Transaction) number(first uint64) (Shown, error) {
+// number assigns and stores the ops' change numbers, starting at first, and their revisions.
+func (t *Transaction) number(first uint64) error {
 	t.coalesce()
 	next := first
 	for i := range t.ops {
@@ -60,10 +80,10 @@ func (t *Transaction) number(first uint64) (Shown, error) {
 		if o.gone != nil {
 			err = t.writeTombstone(o)
 		} else {
-			err = t.exec("UPDATE contexts SET change = ?1 WHERE key = ?2", o.given, o.key)
+			err = t.exec("UPDATE contexts SET change = ?1, revision_epoch = ?2, revision = ?3 WHERE key = ?4", o.given, o.by.Epoch.Ordinal, o.by.Number, o.key)
 		}
 		if err != nil {
-			return Shown{}, err
+			return err
 		}
 	}
 	for i := range t.ops {
@@ -74,7 +94,7 @@ func (t *Transaction) number(first uint64) (Shown, error) {
 		}
 		o.of.Change = max(o.of.Change, shown.given)
 	}
-	return t.shown()
+	return nil
 }
 
 // coalesce drops ops that are superseded within the transaction: all but the last put of a context
@@ -120,7 +140,7 @@ func (t *Transaction) shown() (Shown, error) {
 		case o.gone != nil:
 			shown.Removals = append(shown.Removals, tree.Removal{Path: o.path, Version: o.by, Number: o.given})
 		default:
-			put, err := t.read(o.key)
+			put, err := t.read(o)
 			if err != nil {
 				return Shown{}, err
 			}
@@ -131,17 +151,21 @@ func (t *Transaction) shown() (Shown, error) {
 }
 
 // read loads a context from its current rows.
-func (t *Transaction) read(key int64) (tree.Put, error) {
-	var row contextRow
-	err := t.query(func(rows *sql.Rows) error { return row.scan(rows, &t.chains) }, "SELECT "+contextColumns+" FROM contexts WHERE key = ?1", key)
-	if err != nil {
-		return tree.Put{}, err
+func (t *Transaction) read(o *op) (tree.Put, error) {
+	row := o.row
+	if row == nil {
+		row = &contextRow{}
+		err := t.query(func(rows *sql.Rows) error { return row.scan(rows, &t.chains) }, "SELECT "+contextColumns+" FROM contexts WHERE key = ?1", o.key)
+		if err != nil {
+			return tree.Put{}, err
+		}
 	}
+
 	schema, err := t.schema(row.schema)
 	if err != nil {
 		return tree.Put{}, err
 	}
-	put := tree.Put{ID: row.id, Path: row.path, Label: row.label, Extra: row.extra, Schema: schema, Version: row.revision, Number: row.change}
+	put := tree.Put{ID: row.id, Path: row.path, Label: row.label, Extra: row.extra, Schema: schema, Version: o.by, Number: o.given}
 	err = t.query(func(rows *sql.Rows) error {
 		var name string
 		var value sql.RawBytes
@@ -149,7 +173,7 @@ func (t *Transaction) read(key int64) (tree.Put, error) {
 			return err
 		}
 		return setValue(&put, name, value)
-	}, "SELECT name, value FROM settings WHERE context = ?1 AND sealed = 0", key)
+	}, "SELECT name, value FROM settings WHERE context = ?1 AND sealed = 0", o.key)
 	return put, err
 }
 

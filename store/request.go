@@ -61,6 +61,29 @@ func (s *Store) RequestsCutoff(now model.Time) model.Time {
 	return model.TimeOf(s.Cutoff(now.Std(), memory).Add(memory))
 }
 
+// isWholeRequest reports whether a commit both starts and ends one request.
+func (c *Commit) isWholeRequest() bool {
+	return c.Start != nil && c.Done != nil && c.Start.ID == c.Done.ID
+}
+
+// recordRequest stores what a commit starts and ends.
+func (t *Transaction) recordRequest(c *Commit) error {
+	if c.isWholeRequest() {
+		return t.exec("INSERT INTO requests (id, "+requestColumns+") VALUES (?1, ?2, ?3, ?4, 1, ?5, ?6, ?7)",
+			c.Start.ID[:], c.Start.Digest, int64(c.Time), int64(c.Start.Expiry), c.Done.Result, t.now.Epoch.Ordinal, t.now.Number)
+	}
+
+	if c.Start != nil {
+		if err := t.startRequest(c.Start, c.Time); err != nil {
+			return err
+		}
+	}
+	if c.Done != nil {
+		return t.endRequest(c.Done)
+	}
+	return nil
+}
+
 func (t *Transaction) startRequest(start *RequestStart, now model.Time) error {
 	return t.exec("INSERT INTO requests (id, digest, started, expiry, done) VALUES (?1, ?2, ?3, ?4, 0)",
 		start.ID[:], start.Digest, int64(now), int64(start.Expiry))

@@ -55,12 +55,21 @@ func (r *contextRow) expect(revision model.Revision) error {
 	}
 }
 
+// scanRow reads a row, with the revision that it has in this transaction.
+func (t *Transaction) scanRow(rows *sql.Rows, into *contextRow) error {
+	err := into.scan(rows, &t.chains)
+	if revision, changed := t.revised[into.key]; changed {
+		into.revision = revision
+	}
+	return err
+}
+
 // find returns the row of a target.
 func (t *Transaction) find(target Target) (*contextRow, error) {
 	var found *contextRow
 	scan := func(rows *sql.Rows) error {
 		found = &contextRow{}
-		return found.scan(rows, &t.chains)
+		return t.scanRow(rows, found)
 	}
 	var err error
 	if id := target.ID; !id.IsZero() {
@@ -81,7 +90,7 @@ func (t *Transaction) below(path model.Path, most int) ([]contextRow, error) {
 	var found []contextRow
 	err := t.query(func(rows *sql.Rows) error {
 		found = append(found, contextRow{})
-		return found[len(found)-1].scan(rows, &t.chains)
+		return t.scanRow(rows, &found[len(found)-1])
 	}, "SELECT "+contextColumns+" FROM contexts WHERE path > ?1 AND path < ?2 ORDER BY path LIMIT ?3", from, to, most)
 	return found, err
 }
@@ -96,6 +105,10 @@ func beneath(path model.Path) (from, to string) {
 
 // schema returns the schema with a hash, which must be stored in the file.
 func (t *Transaction) schema(hash model.SchemaHash) (*model.Schema, error) {
+	if found := t.schemas[hash]; found != nil {
+		return found, nil
+	}
+
 	var there bool
 	err := t.query(func(rows *sql.Rows) error { return rows.Scan(&there) }, "SELECT 1 FROM schemas WHERE hash = ?1", hash[:])
 	if err != nil {
@@ -105,6 +118,7 @@ func (t *Transaction) schema(hash model.SchemaHash) (*model.Schema, error) {
 		return nil, model.Errorf(model.KindNotFound, "there is no schema %s: it must be stored before it is used", hash)
 	}
 	if known := t.store.knownSchema(hash); known != nil {
+		t.schemas[hash] = known
 		return known, nil
 	}
 	var schema *model.Schema

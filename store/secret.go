@@ -42,7 +42,7 @@ func (s *Store) Prepare(ctx context.Context, c Commit) (Commit, error) {
 			err = at(err, "create", change.Path)
 			changes[i] = change
 		case Set:
-			if len(change.Settings) > 0 {
+			if change.mayHaveSecret() {
 				err = at(s.sealSet(ctx, &change, created, put), "set", change.Target.Path)
 				changes[i] = change
 			}
@@ -53,6 +53,17 @@ func (s *Store) Prepare(ctx context.Context, c Commit) (Commit, error) {
 	}
 	c.Changes = changes
 	return c, nil
+}
+
+// mayHaveSecret reports false if no setting of a Set can need encryption.
+func (c Set) mayHaveSecret() bool {
+	return slices.ContainsFunc(c.Settings, func(s Setting) bool {
+		if c.Schema == nil {
+			return true
+		}
+		at := c.Schema.SettingIndex(s.Name)
+		return at < 0 || c.Schema.Settings[at].Secret
+	})
 }
 
 // sealSet encrypts the secrets of a Set. Its context may be created by the same commit, and so not

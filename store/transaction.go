@@ -52,12 +52,22 @@ type Transaction struct {
 	time   model.Time     // that commit's time
 	ops    []op
 	given  []*Result // one result per commit; Commit fills in their Change
+
+	// revised holds the revisions that ops give to rows, by key. Commit writes them together with
+	// the change numbers.
+	revised map[int64]model.Revision
+	// schemas are those that this transaction has found in the file.
+	schemas map[model.SchemaHash]*model.Schema
+	// auditRows are inserted together, by Commit or before a trim. The first auditWritten are in the file.
+	auditRows    []AuditRow
+	auditWritten int
 }
 
 // Begin starts a transaction, waiting for the previous one to end.
 func (s *Store) Begin() (*Transaction, error) {
 	s.writing.Lock()
 	t := &Transaction{store: s, counters: s.state.counters, chains: s.state.chains}
+	t.revised, t.schemas = map[int64]model.Revision{}, map[model.SchemaHash]*model.Schema{}
 	err := s.logFits()
 	if err == nil {
 		s.writer.shedPages()
@@ -88,27 +98,25 @@ func (t *Transaction) Apply(c *Commit) (*Result, error) {
 	if _, err := c.Validate(); err != nil {
 		return nil, err
 	}
-	if err := t.exec("SAVEPOINT one"); err != nil {
+	before, err := t.save(c)
+	if err != nil {
 		return nil, err
 	}
-	before, chainsBefore, opsBefore := t.counters, t.chains, len(t.ops)
+
 	result, err := t.apply(c)
 	if err != nil {
 		var failed *Failure
 		if errors.As(err, &failed) {
 			return nil, err
 		}
-		t.counters, t.chains, t.ops = before, chainsBefore, t.ops[:opsBefore]
-		if failed := errors.Join(t.exec("ROLLBACK TO one"), t.exec("RELEASE one")); failed != nil {
-			return nil, failed
-		}
-		return nil, err
+		return nil, cmp.Or(t.undo(&before), err)
 	}
+
 	t.given = append(t.given, result)
-	for i := opsBefore; i < len(t.ops); i++ {
+	for i := before.ops; i < len(t.ops); i++ {
 		t.ops[i].of = result
 	}
-	return result, t.exec("RELEASE one")
+	return result, t.release(&before)
 }
 
 func (t *Transaction) apply(c *Commit) (*Result, error) {
@@ -133,11 +141,6 @@ func (t *Transaction) apply(c *Commit) (*Result, error) {
 	}
 	t.revision++
 	t.now, t.time = model.Revision{Epoch: t.chains.revision.Last().Epoch, Number: t.revision}, c.Time
-	if c.Start != nil {
-		if err := t.startRequest(c.Start, c.Time); err != nil {
-			return nil, err
-		}
-	}
 	for _, change := range c.Changes {
 		if err := t.do(change); err != nil {
 			return nil, err
@@ -146,11 +149,8 @@ func (t *Transaction) apply(c *Commit) (*Result, error) {
 	result := &Result{Revision: t.now}
 	if c.Done != nil {
 		result.Done, result.Recorded = true, c.Done.Result
-		if err := t.endRequest(c.Done); err != nil {
-			return nil, err
-		}
 	}
-	return result, nil
+	return result, t.recordRequest(c)
 }
 
 func (t *Transaction) do(change Change) error {
@@ -170,7 +170,8 @@ func (t *Transaction) do(change Change) error {
 	case Trim:
 		return t.trim(&c)
 	case Audit:
-		return t.writeAudit(&c)
+		t.addAudit(&c)
+		return nil
 	case TrimAudit:
 		return t.trimAudit(c)
 	case Ledger:
@@ -230,14 +231,30 @@ func (t *Transaction) Changes() int { return len(t.ops) }
 // Commit assigns change numbers from first, makes everything durable, and returns the effect on the
 // live tree. After an error, nothing may be shown and those numbers must not be reused. The caller
 // rolls back, and exits unless the error is a Failure with Full.
-func (t *Transaction) Commit(first uint64) (Shown, error) {
+func (t *Transaction) Commit(first uint64) (Shown, error) { return t.commit(first, true) }
+
+// CommitUnseen is Commit for a replica without a live tree. It does not read the effect back.
+func (t *Transaction) CommitUnseen(first uint64) error {
+	_, err := t.commit(first, false)
+	return err
+}
+
+func (t *Transaction) commit(first uint64, show bool) (shown Shown, err error) {
 	if len(t.ops) > 0 && first <= t.change {
 		return Shown{}, model.Errorf(model.KindInternal, "change number %d was given before: the greatest is %d", first, t.change)
 	}
-	shown, err := t.number(first)
-	if err != nil {
+	if err := t.number(first); err != nil {
 		return Shown{}, err
 	}
+	if err := t.writeAudit(); err != nil {
+		return Shown{}, err
+	}
+	if show {
+		if shown, err = t.shown(); err != nil {
+			return Shown{}, err
+		}
+	}
+
 	err = t.exec(`UPDATE counters SET revision = ?1, change = ?2, context = ?3, horizon = ?4, audit = ?5, audit_hash = ?6, audit_trimmed = ?7,
 		audit_trimmed_hash = ?8 WHERE key = 1`, t.revision, t.change, t.context, t.horizon, t.audit.Seq, t.audit.Hash[:], t.audited.Seq, t.audited.Hash[:])
 	if err != nil {

@@ -69,7 +69,7 @@ func (r *Router) SetSetting(ctx context.Context, who access.Principal, q *Reques
 	if err != nil {
 		return Response{}, err
 	}
-	set := store.Set{Target: controller.Target(c), Settings: toSettings(p.Settings), Expected: q.Expected}
+	set := store.Set{Target: controller.Target(c), Settings: toSettings(p.Settings), Expected: q.Expected, Schema: c.Schema}
 	result, err := r.confirm(ctx, who, q, []store.Change{set}, nil)
 	if err != nil {
 		return Response{}, err
