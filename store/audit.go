@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"banyan/model"
+	"banyan/store/internal/sqlbatch"
 )
 
 // Audit is a change that appends a row to the audit log. It goes in the same commit as the action
@@ -140,17 +141,20 @@ func (t *Transaction) addAudit(a *Audit) {
 
 // writeAudit inserts the rows that are not in the file yet.
 func (t *Transaction) writeAudit() error {
-	for ; t.auditWritten < len(t.auditRows); t.auditWritten++ {
-		r := &t.auditRows[t.auditWritten]
-		err := t.exec(`INSERT INTO audit (seq, time, epoch, revision, who, origin, operation, path, name, what, decision, outcome, request, hash)
-			VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14)`,
-			r.Seq, int64(r.Time), r.Revision.Epoch.Ordinal, r.Revision.Number, r.Who, r.From, r.Operation, r.Path, r.Name, r.What,
-			r.Decision, r.Outcome, r.requestBytes(), r.Hash[:])
-		if err != nil {
-			return err
+	rows := t.auditRows[t.auditWritten:]
+	t.auditWritten = len(t.auditRows)
+
+	insert := t.store.writer.bulk("INSERT INTO audit (seq, time, epoch, revision, who, origin, operation, path, name, what, decision, outcome, request, hash)", 14, "")
+	return failure("writing", insert.write(len(rows), func(i int, to *sqlbatch.Values) error {
+		r := &rows[i]
+		to.AddInts(int64(r.Seq), int64(r.Time), int64(r.Revision.Epoch.Ordinal), int64(r.Revision.Number))
+		for _, text := range r.texts() {
+			to.AddText(text)
 		}
-	}
-	return nil
+		to.AddBlob(r.requestBytes())
+		to.AddBlob(r.Hash[:])
+		return t.store.cfg.Fault("write")
+	}))
 }
 
 // trimAudit deletes the oldest rows and records that in a new one.
