@@ -83,7 +83,8 @@ func (a *API) httpServer(ctx context.Context) *http.Server {
 	protocols.SetHTTP1(true)
 	protocols.SetUnencryptedHTTP2(true) // the listener has already terminated TLS
 	return &http.Server{
-		Handler: a.wrapped(closeUnauthenticated(limitBody(a.counts.counted(a.Routes())))), Protocols: protocols, MaxHeaderBytes: MaxHeaderBytes, ReadHeaderTimeout: headerTimeout, IdleTimeout: idleConnection,
+		Handler:   withLargeStack(a.wrapped(closeUnauthenticated(limitBody(a.counts.counted(a.Routes()))))),
+		Protocols: protocols, MaxHeaderBytes: MaxHeaderBytes, ReadHeaderTimeout: headerTimeout, IdleTimeout: idleConnection,
 		HTTP2: &http.HTTP2Config{
 			MaxConcurrentStreams: streamsPerConnection, SendPingTimeout: pingIdle, PingTimeout: pingTimeout, WriteByteTimeout: writeStallLimit,
 			MaxReceiveBufferPerConnection: 1 << 20, MaxReceiveBufferPerStream: 256 << 10,
