@@ -61,6 +61,7 @@ func runMember(o *options) error {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
+	go server.KeepThrift(ctx)
 	return s.Run(ctx)
 }
 
