@@ -3,6 +3,7 @@ package kafka
 import (
 	"errors"
 	"sync/atomic"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -10,6 +11,8 @@ import (
 const (
 	// fetchBytes is what one broker sends at a time, compressed. It exceeds that for a larger batch.
 	fetchBytes = 1 << 20
+	// fetchWait is how long a broker collects a small fetch, which costs a write and a commit too.
+	fetchWait = 250 * time.Millisecond
 	// maxDecompressed limits one batch of a producer. It is also the budget between two polls.
 	maxDecompressed = 32 << 20
 )

@@ -100,7 +100,7 @@ func (m *member) join(ctx context.Context) (err error) {
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()), // the client would skip a gap silently
 		// Without the markers of transactions, the commits would never reach a partition's end.
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
-		kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxWait(time.Second), kgo.WithDecompressor(m.budget),
+		kgo.FetchMaxBytes(fetchBytes), kgo.FetchMinBytes(fetchBytes/4), kgo.FetchMaxWait(fetchWait), kgo.WithDecompressor(m.budget),
 	)
 	return err
 }
