@@ -117,7 +117,14 @@ func (r *linkedResult) report() {
 	growth := max(r.before.resident, r.after.resident) - r.alone
 	fmt.Printf("P7  %d idle links: %.0f MiB without them; %.1f %% of a CPU and %.0f MiB, after a restart %.1f %% and %.0f MiB; %.0f MiB more (target: at most %.0f): %s\n",
 		r.probes, mebibytes(r.alone), 100*r.before.share, mebibytes(r.before.resident), 100*r.after.share, mebibytes(r.after.resident),
-		mebibytes(growth), mebibytes(allowedGrowth), verdictOf(growth <= allowedGrowth))
+		mebibytes(growth), mebibytes(allowedGrowth), r.verdict(growth <= allowedGrowth))
 	fmt.Printf("P7  after a kill it answers in %.1f s and peaks at %.0f MiB; all are back in %.1f s (target: at most %.0f s): %s\n",
-		r.start.Seconds(), mebibytes(r.peak), r.returned.Seconds(), allowedReturn.Seconds(), verdictOf(r.returned <= allowedReturn))
+		r.start.Seconds(), mebibytes(r.peak), r.returned.Seconds(), allowedReturn.Seconds(), r.verdict(r.returned <= allowedReturn))
+}
+
+func (r *linkedResult) verdict(holds bool) string {
+	if r.probes != linkedProbes {
+		return fmt.Sprintf("no verdict, the target is for %d links", linkedProbes)
+	}
+	return verdictOf(holds)
 }
