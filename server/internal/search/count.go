@@ -77,9 +77,10 @@ type countAnswer struct {
 // count theirs. Whatever nobody counted is then counted from local copies.
 func (c *Census) Run(ctx context.Context, timeout time.Duration) countAnswer {
 	self, began := c.Node.ID, time.Now()
-	asking, cancel := context.WithTimeout(ctx, timeout*7/10)
-	defer cancel()
 	mounts := c.Node.remote.Search(c.Query)
+	reserve := reserveOf(timeout, len(mounts))
+	asking, cancel := context.WithDeadline(ctx, began.Add(timeout-reserve))
+	defer cancel()
 	parts := make([]CountedPart, len(mounts))
 	var work sync.WaitGroup
 	for i, m := range mounts {
@@ -95,7 +96,7 @@ func (c *Census) Run(ctx context.Context, timeout time.Duration) countAnswer {
 	a, left := countAnswer{}, c.Leftover(mounts, parts)
 	left.join(&a.Tally)
 
-	copying, cancel := context.WithTimeout(ctx, max(timeout*9/10-time.Since(began), timeout/5))
+	copying, cancel := context.WithTimeout(ctx, max(timeout-reserve/3-time.Since(began), reserve*2/3))
 	defer cancel()
 	copies, err := left.Count(copying, &a.Tally)
 	a.take(&own.Tally)
@@ -104,7 +105,7 @@ func (c *Census) Run(ctx context.Context, timeout time.Duration) countAnswer {
 	if err = errors.Join(own.Err, err); err != nil {
 		a.Here = outcomeOfSearch(err)
 	}
-	looking, cancel := context.WithTimeout(ctx, max(timeout*19/20-time.Since(began), timeout/20))
+	looking, cancel := context.WithTimeout(ctx, max(timeout-reserve/6-time.Since(began), reserve/6))
 	defer cancel()
 	a.Missing, a.More = c.Missing(looking, &a.Responses, nil)
 	return a

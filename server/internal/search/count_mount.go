@@ -15,7 +15,7 @@ import (
 func (m *Mount) count(ctx context.Context, c *Census) (p CountedPart) {
 	request := &linkv1.CountRequest{Search: m.Request(), By: c.By, EveryNanoseconds: int64(c.Every), Of: c.Of}
 	deadline, _ := ctx.Deadline()
-	request.Search.TimeoutNanoseconds = int64(time.Until(deadline) * 4 / 5)
+	request.Search.TimeoutNanoseconds = int64(peerTimeout(time.Until(deadline)))
 	answer, err := withBreaker(ctx, m, request, m.Hub.AskCount)
 	var counts map[model.EventClass]uint64
 	if err == nil {

@@ -1,0 +1,23 @@
+package search
+
+import "time"
+
+// Each tier holds back a part of a count's timeout. Fixed fractions would leave a node two links
+// away a fifth of it, so the parts of a usual timeout are of a fixed length.
+const (
+	usualReserve = 600 * time.Millisecond
+	usualTransit = 400 * time.Millisecond
+)
+
+// reserveOf returns the time for counting copies in the place of silent nodes, and for naming those.
+func reserveOf(timeout time.Duration, mounts int) time.Duration {
+	if mounts == 0 {
+		return timeout / 10
+	}
+	return min(max(usualReserve, timeout/10), timeout*3/10)
+}
+
+// peerTimeout returns how long a peer may count, so that its answer arrives in the time that is left.
+func peerTimeout(left time.Duration) time.Duration {
+	return left - min(max(usualTransit, left/20), left/5)
+}
