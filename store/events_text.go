@@ -68,7 +68,7 @@ func (w Words) whole() []string {
 	if w.IsAnywhere() {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(w), func(word string) bool { return isMarked(word) || strings.HasSuffix(word, "*") })
+	return slices.DeleteFunc(slices.Clone(w), func(word string) bool { return isMarked(word) || strings.HasSuffix(word, "*") || !isFiltered(word) })
 }
 
 // textIndex is the full-text index of an uncompacted segment. It says which stretches of rows a

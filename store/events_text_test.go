@@ -2,6 +2,7 @@ package store
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -177,15 +178,15 @@ func FuzzWords(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text, other string) {
 		lower := strings.Map(unicode.ToLower, text)
-		words := strings.FieldsFunc(lower, func(r rune) bool { return !isWordRune(r) })
+		words := strings.FieldsFunc(lower, func(r rune) bool { return !continuesWord(r) })
 		if got := string(appendWords(nil, []byte(text))); got != strings.Join(append(slices.Clone(words), ""), " ") {
 			t.Errorf("%q has the words %q, not %q", text, words, got)
 		}
-		if got, want := string(appendFolded(nil, "."+text+".")), strings.Join(strings.Fields("."+lower+"."), " "); got != want {
+		if got, want := string(appendFolded(nil, "."+text+".")), strings.Join(strings.Fields("."+strings.ReplaceAll(lower, "ς", "σ")+"."), " "); got != want {
 			t.Errorf("%q is folded to %q, not %q", text, got, want)
 		}
 		for _, word := range append(strings.Fields(string(appendWords(nil, []byte(other)))), words...) {
-			if found := (Words{word}).In(text); found != slices.Contains(words, word) {
+			if found := (Words{word}).In(text); found != slices.Contains(words, word) && !strings.ContainsAny(word, "ςσ") {
 				t.Errorf("%q in %q: %v", word, text, found)
 			}
 		}
@@ -221,4 +222,24 @@ func TestFloodIsRecognised(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestWordsOfOtherScripts(t *testing.T) {
+	l := openEvents(t, EventLogConfig{BlockRows: 1})
+	for _, text := range []string{"数据库连接失败", "用户admin从10.0.0.7登录", "ユーザーrootが接続", "การเชื่อมต่อล้มเหลว", "ΟΔΟΣ", "οδος 5", "administrator"} {
+		l.mustWrite(model.Event{Name: "message", Severity: model.SeverityInfo, Message: text})
+	}
+	for i, prepare := range []func(context.Context) error{context.Context.Err, l.IndexText, l.Compact} {
+		if err := prepare(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		for query, want := range map[string]int{
+			"连接": 1, "数据库连接失败": 1, "接连": 0, "接": 2, "admin": 1, "adm": 0, "10.0.0.7": 1, "户admin": 1, "户adm": 0, "root 接続": 1, "ล้มเหลว": 1, "οδος": 2, "ΟΔΟΣ": 2,
+		} {
+			words, err := ParseWords(query)
+			if got := len(l.all(EventQuery{Words: words})); err != nil || got != want {
+				t.Errorf("stage %d: %s finds %d events, want %d: %v", i, query, got, want, err)
+			}
+		}
+	}
 }

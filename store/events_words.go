@@ -1,7 +1,6 @@
 package store
 
 import (
-	"encoding/binary"
 	"slices"
 	"strings"
 	"unicode"
@@ -12,44 +11,6 @@ import (
 
 // maxQueried limits the words in one query.
 const maxQueried = 32
-
-// asciiWords has each ASCII letter in lower case, each digit as it is, and a space for all else.
-var asciiWords = func() (table [utf8.RuneSelf]byte) {
-	for c := range table {
-		if table[c] = ' '; isWordRune(rune(c)) {
-			table[c] = byte(unicode.ToLower(rune(c)))
-		}
-	}
-	return table
-}()
-
-// appendWords appends the words of a text in lower case, each followed by a space. A word is a run
-// of letters and digits in any script.
-func appendWords(to, text []byte) []byte {
-	n, last := len(to), byte(' ')
-	to = slices.Grow(to, 2*len(text)+1) // a letter's lower case can be longer
-	to = to[:cap(to)]
-	for i := 0; i < len(text); i++ {
-		c := byte(' ')
-		if text[i] < utf8.RuneSelf {
-			c = asciiWords[text[i]]
-		} else {
-			r, size := utf8.DecodeRune(text[i:])
-			if i += size - 1; isWordRune(r) {
-				n += utf8.EncodeRune(to[n:], unicode.ToLower(r)) - 1
-				c = to[n]
-			}
-		}
-		to[n] = c
-		n += (int(c^' '|(last^' ')) + 255) >> 8 // 0 for a second space; a branch would often be mispredicted
-		last = c
-	}
-
-	if to = to[:n]; last != ' ' {
-		to = append(to, ' ')
-	}
-	return to
-}
 
 // Words are the terms of a full-text query. An event matches if its message has all of them, in any
 // case and order:
@@ -76,7 +37,7 @@ func ParseWords(text string) (Words, error) {
 		var term string
 		var open, quoted bool
 		term, rest, open, quoted = cutTerm(rest)
-		found := strings.Fields(string(appendWords(nil, []byte(term))))
+		found := strings.FieldsFunc(string(appendFolded(nil, term)), func(r rune) bool { return !isWordRune(r) })
 		if len(found) == 0 && !quoted || term == "" {
 			continue
 		}
@@ -111,44 +72,6 @@ func cutTerm(query string) (term, rest string, open, quoted bool) {
 		query, rest = query[:end], query[end:]
 	}
 	return strings.Trim(query, "*"), rest, strings.HasSuffix(query, "*"), false
-}
-
-func isWordRune(r rune) bool {
-	return r != utf8.RuneError && (unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.Is(unicode.Mn, r))
-}
-
-// appendFolded appends a text in lower case, with one space for each run of white space.
-func appendFolded(to []byte, text string) []byte {
-	for len(text) > 0 {
-		afterSpace := len(to) > 0 && to[len(to)-1] == ' '
-		if lower, plain := foldEight(text); plain && (!afterSpace || text[0] != ' ') {
-			to, text = binary.LittleEndian.AppendUint64(to, lower), text[8:]
-			continue
-		}
-
-		r, size := utf8.DecodeRuneInString(text)
-		text = text[size:]
-		if !unicode.IsSpace(r) {
-			to = utf8.AppendRune(to, unicode.ToLower(r))
-		} else if !afterSpace {
-			to = append(to, ' ')
-		}
-	}
-	return to
-}
-
-// foldEight returns the first eight bytes of a text in lower case, if they are printable ASCII
-// without adjacent spaces. Most of a log is, and a scan for words spends its time here.
-func foldEight(text string) (lower uint64, plain bool) {
-	const each, high = 0x0101010101010101, 0x8080808080808080
-	if len(text) < 8 {
-		return 0, false
-	}
-	eight := binary.LittleEndian.Uint64([]byte(text[:8]))
-	below := func(c uint64) uint64 { return ^(eight + (0x80-c)*each) & high }
-
-	spaces, capitals := below(' '+1), below('Z'+1)&^below('A')
-	return eight | capitals>>2, eight&high|below(' ')|spaces&(spaces<<8) == 0
 }
 
 // Anywhere returns a query whose terms may also occur in an event's host or program. The index does
@@ -200,25 +123,6 @@ func (w Words) in(message string, scratch []byte) (bool, []byte) {
 		}
 	}
 	return true, scratch
-}
-
-// hasLiteral reports whether a text has a literal that does not begin or, unless it is open, end in the
-// middle of a word.
-func hasLiteral(text, literal string, open bool) bool {
-	splitsWord := func(at int) bool {
-		before, _ := utf8.DecodeLastRuneInString(text[:at])
-		after, _ := utf8.DecodeRuneInString(text[at:])
-		return isWordRune(before) && isWordRune(after)
-	}
-	for from := 0; ; from++ {
-		at := strings.Index(text[from:], literal)
-		if at < 0 {
-			return false
-		}
-		if from += at; !splitsWord(from) && (open || !splitsWord(from+len(literal))) {
-			return true
-		}
-	}
 }
 
 // In reports whether a message has all terms.
