@@ -1,6 +1,7 @@
 package ingest
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,7 +17,7 @@ type given struct{ time, severity, message, source, name bool }
 // takeAliases fills the parts of an event that its own keys left open from the keys that other programs
 // use, in any case: Severity, level, msg, timestamp, host. They stay fields as well, and one whose value
 // makes no sense for the part is only a field.
-func takeAliases(e *model.Event, keys []model.Argument, has given) {
+func takeAliases(e *model.Event, keys []model.Argument, has *given) {
 	for _, own := range [...]bool{true, false} { // Message counts before msg
 		for _, f := range keys {
 			if len(f.Name) > len("leveldisplayname") {
@@ -39,8 +40,9 @@ func takeAliases(e *model.Event, keys []model.Argument, has given) {
 					e.Severity, has.severity = level, true
 				}
 			case "message", "msg", "@m", "renderedmessage", "short_message":
-				if text != "" && !has.message && e.Size()+len(text)+model.MaxEventSource <= model.MaxEventBytes {
-					e.Message, has.message = dialect.Plain(text), true
+				if text != "" && !has.message {
+					takeMessage(e, f.Name, text)
+					has.message = true
 				}
 			case "source", "host", "hostname", "host.name", "machinename", "computername":
 				if text != "" && !has.source && len(text) <= model.MaxEventSource {
@@ -53,6 +55,40 @@ func takeAliases(e *model.Event, keys []model.Argument, has given) {
 			}
 		}
 	}
+}
+
+// takeShipperKeys fills what is still open from the keys of Fluent Bit, Docker and Logstash. Only a
+// stream takes source and severity from them: over HTTP, rules may rely on the defaults.
+func takeShipperKeys(e *model.Event, keys []model.Argument, has given, stream bool) {
+	for _, f := range keys {
+		if f.Value.Type() != model.TypeString || f.Value.Text() == "" {
+			continue
+		}
+		switch text := f.Value.Text(); f.Name {
+		case "log":
+			if !has.message {
+				takeMessage(e, f.Name, strings.TrimRight(text, "\r\n"))
+			}
+		case "host.hostname", "kubernetes.host", "kubernetes.node.name":
+			if stream && !has.source && len(text) <= model.MaxEventSource {
+				e.Source, has.source = text, true
+			}
+		case "severity_label", "severity_text", "syslog_severity", "log.syslog.severity.name":
+			if level := severity.OfLevel(text); stream && !has.severity && level != 0 {
+				e.Severity, has.severity = level, true
+			}
+		}
+	}
+}
+
+// takeMessage makes a field's text the message, and removes the field if both do not fit.
+func takeMessage(e *model.Event, field, text string) {
+	if e.Size()+len(text)+model.MaxEventSource <= model.MaxEventBytes {
+		e.Message = dialect.Plain(text)
+		return
+	}
+	e.Message = text // the only copy, so it keeps its colour codes
+	e.Fields = slices.DeleteFunc(e.Fields, func(f model.Argument) bool { return f.Name == field })
 }
 
 // isReserved reports whether a name is that of events which the node makes itself. A logging library's

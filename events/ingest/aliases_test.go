@@ -50,3 +50,28 @@ func TestTimesInOtherSpellings(t *testing.T) {
 		}
 	}
 }
+
+func TestLongTextIsTheMessage(t *testing.T) {
+	for _, key := range []string{"msg", "log"} {
+		for size, fields := range map[int]int{75_000: 2, 150_000: 1} {
+			text := strings.Repeat("x", size)
+			events, err := Events(fmt.Sprintf(`{%q:%q,"a":1}`, key, text))
+			if err != nil || events[0].Message != text || len(events[0].Fields) != fields {
+				t.Errorf("%s of %d bytes is not the message beside %d fields: %v", key, size, fields, err)
+			}
+		}
+	}
+}
+
+func TestKeysOfShippers(t *testing.T) {
+	for text, want := range map[string]string{
+		`{"log":"a\nb\tc\n","kubernetes":{"host":"k1"}}`:                     "info|k1|a\nb\tc",
+		`{"host":{"hostname":"web3"},"severity":3,"severity_label":"Error"}`: "error|web3|",
+		`{"log":"x","msg":"m","host":{"hostname":"x","name":"h"}}`:           "info|h|m",
+	} {
+		events, err := NewDecoder().Decode(text)
+		if err != nil || fmt.Sprintf("%s|%s|%s", events[0].Severity, events[0].Source, events[0].Message) != want {
+			t.Errorf("%s: %v, %v", text, events, err)
+		}
+	}
+}

@@ -135,7 +135,8 @@ func (d *plainLogs) event() (model.Event, error) {
 		e.Raw = raw
 	}
 	e.Fields = d.scratch.all
-	takeAliases(&e, d.top, has)
+	takeAliases(&e, d.top, &has)
+	takeShipperKeys(&e, d.top, has, d.lenient)
 	return e, d.scratch.err
 }
 

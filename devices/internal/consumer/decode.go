@@ -51,7 +51,7 @@ func (b *Batch) decode(r *Record) ([]model.Event, error) {
 	size := 0
 	for i := range events {
 		r.complete(&events[i])
-		if err := events[i].Validate(); err != nil {
+		if err := r.fit(&events[i]); err != nil {
 			return nil, err
 		}
 		if size += events[i].Size(); size > maxRecordBytes {
@@ -69,12 +69,7 @@ func (b *Batch) parse(text string, r *Record) ([]model.Event, error) {
 
 	switch {
 	case format == formatJSON:
-		events, err := b.json(strings.TrimRight(text, "\x00"))
-		lacksMessage := len(events) == 1 && events[0].Message == ""
-		if lacksMessage && events[0].Size()+len(text) < model.MaxEventBytes/2 {
-			events[0].Message = strings.ToValidUTF8(text, "\uFFFD") // so that a search finds its words
-		}
-		return events, err
+		return b.parseJSON(strings.TrimRight(text, "\x00"), r)
 	case isBinary(text):
 		return nil, errBinary
 	case format == formatSyslog:

@@ -1,0 +1,79 @@
+package consumer
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"banyan/logging/dialect"
+	"banyan/model"
+)
+
+// headroom is what a message made from JSON leaves for metadata and for the fields of processors.
+const headroom = 16 << 10
+
+var escapes = regexp.MustCompile(`(\\u[0-9a-fA-F]{4}|\\.)+`)
+
+// parseJSON decodes a legacy encoding as for text, and gives a single object a message in any case.
+func (b *Batch) parseJSON(text string, r *Record) ([]model.Event, error) {
+	readable, _ := dialect.Charset{}.Decode(text)
+	events, err := b.json(readable)
+	if err != nil || len(events) == 0 {
+		return nil, err
+	}
+
+	first := &events[0]
+	if readable != text {
+		first.Raw = r.Value
+	}
+	room := model.MaxEventBytes - headroom - first.Size()
+	if len(events) == 1 && first.Message == "" && room > 0 {
+		first.Message = searchable(readable, room)
+	}
+	return events, nil
+}
+
+// searchable returns about limit bytes of JSON without its escapes, which would join words.
+func searchable(text string, limit int) string {
+	if strings.Contains(text, `\`) {
+		text = dialect.Plain(escapes.ReplaceAllStringFunc(text, func(run string) string {
+			_ = json.Unmarshal([]byte(`"`+run+`"`), &run) // or else it stays as it is
+			return run
+		}))
+	}
+	if len(text) > limit { // the fields have all of it
+		return strings.ToValidUTF8(text[:limit], "") + "…"
+	}
+	return text
+}
+
+// fit validates an event of the record. One that is too large first loses the copies of its message.
+func (r *Record) fit(e *model.Event) error {
+	if e.Size() <= model.MaxEventBytes {
+		return e.Validate()
+	}
+
+	e.Fields = slices.DeleteFunc(e.Fields, func(f model.Argument) bool {
+		return f.Value.Type() == model.TypeString && f.Value.Text() == e.Message
+	})
+	if e.Size() > model.MaxEventBytes && len(e.Raw) > 0 {
+		if !isReadable(e.Raw) {
+			return fmt.Errorf("it has %d bytes in an unknown encoding, too many to store beside their text", len(r.Value))
+		}
+		e.Fields = append(slices.Clip(e.Fields), model.Argument{Name: "raw_omitted", Value: model.Bool(true)})
+		e.Raw = nil
+	}
+	if e.Size() > model.MaxEventBytes {
+		return fmt.Errorf("it has %d bytes, and an event with its fields may have %d", len(r.Value), model.MaxEventBytes)
+	}
+	return e.Validate()
+}
+
+// isReadable reports whether decoding keeps every character.
+func isReadable(raw []byte) bool {
+	text, sure := dialect.Charset{}.Decode(string(raw))
+	return sure || !strings.ContainsRune(text, utf8.RuneError)
+}
