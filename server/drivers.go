@@ -55,6 +55,8 @@ type DriverEnv struct {
 	broker func() broker.Node // nil where there is no node
 	secret *secretFunc        // nil where there is no node
 	mibs   snmp.MIBs          // nil where there is no node
+
+	lastRestore func(context.Context) string // nil where there is no node
 }
 
 // Drivers are the kinds of devices that come with the program.
@@ -73,12 +75,12 @@ func Drivers(env DriverEnv) []devices.Driver {
 		flows.Driver{},
 		host.Driver{},
 		http.Driver{Profiles: env.Profiles},
-		kafka.Driver{Formats: streamFormats},
+		kafka.Driver{Formats: streamFormats, LastRestore: env.lastRestore},
 		logfile.Driver{},
 		simulator.Driver{},
 		modbus.Driver{Profiles: env.Profiles},
 		mqtt.Driver{Profiles: env.Profiles},
-		nats.Driver{Formats: streamFormats},
+		nats.Driver{Formats: streamFormats, LastRestore: env.lastRestore},
 		opcua.Driver{Profiles: env.Profiles, Dir: env.Dir, Secret: env.secret},
 		broker.Driver{Profiles: env.Profiles, Certificate: env.Certificate, Listen: env.Listen, Node: env.broker},
 		ping.New(),
@@ -154,6 +156,7 @@ func (n *Node) openProfiles(context.Context) error {
 		env.broker = func() broker.Node {
 			return broker.Node{Env: n.env(), Auth: n.auth, Audit: n.audit, Router: n.router, API: n.api, Alerts: n.alerts, Storage: n.brokers, Look: n.peers.Look}
 		}
+		env.lastRestore = n.lastRestoreOfDevice
 		env.secret = new(n.driverSecrets())
 		if n.term != nil {
 			env.Listen = n.term.Listen

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 
+	"banyan/devices"
 	"banyan/model"
 	"banyan/server/internal/controller"
 	"banyan/server/internal/links"
@@ -33,4 +34,19 @@ func (n *Node) restored(ctx context.Context) error {
 	}
 	_, err := n.commits.Do(ctx, commit)
 	return err
+}
+
+// lastRestoreOfDevice returns the ID of the latest restore, unless the device whose Stream was given
+// ctx was created after it.
+func (n *Node) lastRestoreOfDevice(ctx context.Context) string {
+	restores := n.store.Restores()
+	if len(restores) == 0 {
+		return ""
+	}
+	last := restores[len(restores)-1]
+	device, found := n.tree.Lookup(devices.PathOf(ctx))
+	if !found || device.ID.Epoch.Ordinal > last.After.Ordinal {
+		return ""
+	}
+	return last.ID.String()
 }

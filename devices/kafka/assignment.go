@@ -25,7 +25,8 @@ type assignment struct {
 	*topic
 	member, instance string
 	generation       int32
-	claim            string             // the metadata of its commits; unique to it
+	claim            string             // starts the metadata of its commits; unique to it
+	inherited        map[int32]commit   // the commits before its own
 	next             map[int32]position // behind the last record that was read
 }
 
@@ -43,23 +44,22 @@ func (m *member) assign(ctx context.Context, assigned offsets) (offsets, error) 
 	ctx, cancel := context.WithTimeout(ctx, consumer.RequestTimeout)
 	defer cancel()
 
-	t, err := m.describe(ctx, m.client)
+	t, commits, err := m.inspect(ctx)
 	if err != nil {
 		return nil, err
 	}
-	a := &assignment{topic: t, instance: m.mark.Instance, claim: claimOn(t.id) + rand.Text()}
+	a := &assignment{topic: t, inherited: commits, instance: m.mark.Instance, claim: claimOn(t.id) + rand.Text()}
 	a.member, a.generation = m.client.GroupMetadata()
-	if a.next, err = m.resume(ctx, t, slices.Collect(maps.Keys(assigned[m.topic]))); err != nil {
+	if a.next, err = m.resume(ctx, t, commits, slices.Collect(maps.Keys(assigned[m.topic]))); err != nil {
 		return nil, err
 	}
-	if err := a.commit(ctx, a.next); err != nil {
+	if err := a.commit(ctx, a.next, m.mark.Batches); err != nil {
 		return nil, err
 	}
 	m.assignment, m.uncommitted = a, false
-	m.mark = mark{Instance: a.instance, Started: m.subscription(), Claim: a.claim}
-	if err := m.batch.Store(context.WithoutCancel(ctx), m.mark); err != nil {
-		m.ended = true
-		m.fail(err)
+	m.mark.Started, m.mark.Claim, m.mark.Positions = m.subscription(), a.claim, nil
+	m.mark.Offsets = movedTo(offsetsOf(t, commits), a.next)
+	if err := m.storeMark(ctx, m.mark); err != nil {
 		return nil, err
 	}
 
@@ -71,16 +71,36 @@ func (m *member) assign(ctx context.Context, assigned offsets) (offsets, error) 
 	return assigned, nil
 }
 
-func (d *device) subscription() string { return d.topic + " " + d.Group }
-
-// resume returns the positions to commit for newly assigned partitions.
-func (m *member) resume(ctx context.Context, t *topic, partitions []int32) (map[int32]position, error) {
-	if slices.ContainsFunc(partitions, func(p int32) bool { return !slices.Contains(t.partitions, p) }) {
-		return nil, errIncomplete // this broker has not heard of a new partition yet
+// inspect returns the topic and the group's commits, which it has checked against the mark.
+func (m *member) inspect(ctx context.Context) (*topic, map[int32]commit, error) {
+	t, err := m.describe(ctx, m.client)
+	if err != nil {
+		return nil, nil, err
 	}
 	commits, err := t.commits(ctx)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
+	}
+	return t, commits, m.checkRollback(ctx, t, commits)
+}
+
+// storeMark stores a mark from a callback of the client. A failure ends the run.
+func (m *member) storeMark(ctx context.Context, next mark) error {
+	if err := m.batch.Store(context.WithoutCancel(ctx), next); err != nil {
+		m.ended = true
+		m.fail(err)
+		return err
+	}
+	m.mark = next
+	return nil
+}
+
+func (d *device) subscription() string { return d.topic + " " + d.Group }
+
+// resume returns the positions to commit for newly assigned partitions.
+func (m *member) resume(ctx context.Context, t *topic, commits map[int32]commit, partitions []int32) (map[int32]position, error) {
+	if slices.ContainsFunc(partitions, func(p int32) bool { return !slices.Contains(t.partitions, p) }) {
+		return nil, errIncomplete // this broker has not heard of a new partition yet
 	}
 
 	started := m.mark.Started == m.subscription()
@@ -116,11 +136,11 @@ func (m *member) resume(ctx context.Context, t *topic, partitions []int32) (map[
 }
 
 // commit stores positions at the group's coordinator, which refuses once the generation is over.
-func (a *assignment) commit(ctx context.Context, positions map[int32]position) error {
+func (a *assignment) commit(ctx context.Context, positions map[int32]position, batches uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, consumer.RequestTimeout)
 	defer cancel()
 	for failures := 1; ; failures++ {
-		err := a.commitOnce(ctx, positions)
+		err := a.commitOnce(ctx, positions, batches)
 		if err == nil {
 			return nil
 		}
@@ -131,10 +151,13 @@ func (a *assignment) commit(ctx context.Context, positions map[int32]position) e
 	}
 }
 
-func (a *assignment) commitOnce(ctx context.Context, positions map[int32]position) error {
+func (a *assignment) commitOnce(ctx context.Context, positions map[int32]position, batches uint64) error {
 	asked := kmsg.OffsetCommitRequestTopic{Topic: a.name, TopicID: a.id}
+	prefix := ownerPrefix(a.instance)
+	own := fmt.Sprint(a.claim, ownerSeparator, prefix, batches)
 	for p, at := range positions {
-		asked.Partitions = append(asked.Partitions, kmsg.OffsetCommitRequestTopicPartition{Partition: p, Offset: at.Offset, LeaderEpoch: at.Epoch, Metadata: &a.claim})
+		metadata := own + a.inherited[p].otherOwners(prefix)
+		asked.Partitions = append(asked.Partitions, kmsg.OffsetCommitRequestTopicPartition{Partition: p, Offset: at.Offset, LeaderEpoch: at.Epoch, Metadata: &metadata})
 	}
 	request := kmsg.NewPtrOffsetCommitRequest()
 	request.Group, request.Generation = a.group, a.generation

@@ -16,7 +16,7 @@ import (
 	"banyan/model"
 )
 
-var driver = Driver{Formats: consumertest.Formats}
+var driver = Driver{Formats: consumertest.Formats, LastRestore: consumertest.LastRestore}
 
 // broker is a cluster with the topic logs, of one partition.
 type broker struct {

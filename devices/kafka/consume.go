@@ -175,7 +175,9 @@ func (m *member) flush(ctx context.Context) error {
 		return ctx.Err()
 	}
 	next := m.mark
-	next.Positions = m.pending
+	next.Positions, next.Offsets = m.pending, movedTo(next.Offsets, m.pending)
+	next.Batches++
+	next.Advance()
 	if err := m.batch.Store(ctx, next); err != nil {
 		return err
 	}
@@ -183,7 +185,7 @@ func (m *member) flush(ctx context.Context) error {
 
 	ctx, cancel := consumer.Graceful(ctx)
 	defer cancel()
-	err := m.assignment.commit(ctx, next.Positions)
+	err := m.assignment.commit(ctx, next.Positions, next.Batches)
 	m.uncommitted = err != nil
 	return err
 }

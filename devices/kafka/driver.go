@@ -42,7 +42,10 @@ var schema = &model.Schema{
 type Formats = consumer.Formats
 
 // Driver opens consumers.
-type Driver struct{ Formats Formats }
+type Driver struct {
+	Formats     Formats
+	LastRestore consumer.LastRestore
+}
 
 var _ devices.Confidant = Driver{}
 
@@ -68,14 +71,16 @@ func (driver Driver) Open(s devices.Settings) (devices.Device, error) {
 	if d.Device, err = consumer.Open(s, driver.Formats); err != nil {
 		return nil, err
 	}
+	d.lastRestore = driver.LastRestore
 	return d, nil
 }
 
 type device struct {
 	*consumer.Device
-	cluster *connection.Kafka
-	topic   string
-	session time.Duration
+	lastRestore consumer.LastRestore
+	cluster     *connection.Kafka
+	topic       string
+	session     time.Duration
 
 	reporting sync.Mutex // guards assigned, and orders its publication
 	assigned  int

@@ -213,6 +213,7 @@ func TestBudget(t *testing.T) {
 
 func TestLargestMarkFits(t *testing.T) {
 	m := mark{Started: strings.Repeat("\x00", 505), Claim: strings.Repeat("c", 200), Positions: map[int32]position{}}
+	m.Offsets, m.Restore = slices.Repeat([]int64{math.MaxInt64}, maxTracked), strings.Repeat("r", 32)
 	for p := range int32(maxMarked) {
 		m.Positions[math.MaxInt32-p] = position{math.MaxInt64, math.MaxInt32}
 	}
@@ -250,5 +251,18 @@ func TestAdvertisedBrokersMustBeAllowed(t *testing.T) {
 	n := b.Node(false)
 	if err := n.Open().Poll(egress.With(t.Context(), list), n); model.KindOf(err) != model.KindDenied {
 		t.Errorf("the poll ended with %v", err)
+	}
+}
+
+func TestRevertedDiskIsReported(t *testing.T) {
+	t.Parallel()
+	b := startBroker(t)
+	n := b.Node(false)
+	consumertest.RollBack(b, n)
+	for i := range 2 {
+		b.Produce("more")
+		n.Start().Expect(append(numbers(0, 10), slices.Repeat([]string{"more"}, i+1)...))
+		n.Stop()
+		n.Reported("gap", "partition 0, offsets 5 to 14")
 	}
 }

@@ -21,6 +21,8 @@ const leaveTimeout = 2 * time.Second
 
 // mark is stored with each batch of events.
 type mark struct {
+	consumer.Progress
+
 	// Instance is the static member ID, with which a restarted node gets its partitions back.
 	Instance string `json:"instance"`
 	// Started is the group and topic to which the setting start has been applied.
@@ -28,16 +30,21 @@ type mark struct {
 	// Positions are those behind the batch. Each holds only while the partition's commit has Claim.
 	Claim     string             `json:"claim"`
 	Positions map[int32]position `json:"positions"`
+	// Batches counts those stored. Commits repeat it, so a higher count there shows a rollback.
+	Batches uint64 `json:"batches"`
+	// Offsets has, by partition, how far the group had read at least.
+	Offsets []int64 `json:"offsets"`
 }
 
 // member is one run of a device in its group. It stores a batch, commits it, and only then stores
 // the next or lets the group rebalance. So at most one batch is ever stored but not committed.
 type member struct {
 	*device
-	publish devices.Publisher
-	client  *kgo.Client
-	budget  *budget
-	fail    context.CancelCauseFunc // ends the run from a callback
+	publish   devices.Publisher
+	client    *kgo.Client
+	budget    *budget
+	fail      context.CancelCauseFunc // ends the run from a callback
+	restoreID string                  // see consumer.LastRestore
 
 	mu          sync.Mutex // guards the rest, which the client's callbacks use too
 	batch       *consumer.Batch
@@ -79,6 +86,7 @@ func (m *member) restore(ctx context.Context) (err error) {
 	if m.mark.Instance == "" {
 		m.mark.Instance = "banyan-" + rand.Text()
 	}
+	m.restoreID = m.lastRestore.ID(ctx)
 	m.uncommitted = len(m.mark.Positions) > 0
 	return m.batch.Store(ctx, m.mark)
 }
@@ -106,13 +114,24 @@ func (m *member) join(ctx context.Context) (err error) {
 }
 
 // joined handles an empty assignment, for which the client does not call assign.
-func (m *member) joined(_ context.Context, _ *kgo.Client, assigned map[string][]int32) {
+func (m *member) joined(ctx context.Context, _ *kgo.Client, assigned map[string][]int32) {
 	if len(assigned[m.topic]) > 0 {
 		return
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.uncommitted = false
+	if m.ended {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, consumer.RequestTimeout)
+	defer cancel()
+	if _, _, err := m.inspect(ctx); err != nil && !errors.Is(ctx.Err(), context.Canceled) {
+		m.fail(err)
+		return
+	}
+	m.setAssigned(0)
 	m.reportAssigned(m.publish)
 }
 

@@ -41,7 +41,8 @@ type position struct {
 // commit is a position that the group has stored.
 type commit struct {
 	position
-	claim string // its metadata
+	claim  string   // the start of its metadata
+	owners []string // the rest, latest first
 }
 
 func (d *device) describe(ctx context.Context, client *kgo.Client) (*topic, error) {
@@ -124,8 +125,9 @@ func (t *topic) commits(ctx context.Context) (map[int32]commit, error) {
 				return nil, fmt.Errorf("partition %d: %w", p.Partition, err)
 			}
 			c := commit{position: position{p.Offset, p.LeaderEpoch}}
-			if p.Metadata != nil {
-				c.claim = *p.Metadata
+			if p.Metadata != nil && strings.HasPrefix(*p.Metadata, claimPrefix) {
+				parts := strings.Split(*p.Metadata, ownerSeparator)
+				c.claim, c.owners = parts[0], parts[1:]
 			}
 			if c.Offset >= 0 && !t.isForeign(c.claim) {
 				commits[p.Partition] = c

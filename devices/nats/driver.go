@@ -45,7 +45,10 @@ var schema = &model.Schema{
 type Formats = consumer.Formats
 
 // Driver opens consumers.
-type Driver struct{ Formats Formats }
+type Driver struct {
+	Formats     Formats
+	LastRestore consumer.LastRestore
+}
 
 var _ devices.Confidant = Driver{}
 
@@ -78,11 +81,13 @@ func (driver Driver) Open(s devices.Settings) (_ devices.Device, err error) {
 	if d.Device, err = consumer.Open(s, driver.Formats); err != nil {
 		return nil, err
 	}
+	d.lastRestore = driver.LastRestore
 	return d, nil
 }
 
 type device struct {
 	*consumer.Device
+	lastRestore   consumer.LastRestore
 	cluster       *connection.NATS
 	name, subject string // of the stream
 	ackWait       time.Duration

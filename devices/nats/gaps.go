@@ -2,6 +2,7 @@ package nats
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
@@ -24,16 +25,60 @@ func (s *sequences) advance(to sequences) (skipped int64) {
 	return max(int64(to.Stream-from.Stream)-int64(to.Consumer-from.Consumer), 0)
 }
 
+// floorInterval spaces the updates of the sequence from which a restored node would read again.
+const floorInterval = 5 * time.Second
+
+// sameConsumer reports whether the mark is about the consumer. The servers of a cluster differ
+// slightly in when they created it.
+func (m *member) sameConsumer() bool {
+	return m.group.Created.Sub(m.mark.Created).Abs() < time.Second && m.group.Delivered.Consumer >= m.mark.Seen.Consumer
+}
+
+// checkRollback reports a new restore of this node, if the group has read on since the mark.
+func (m *member) checkRollback(restore string) {
+	if !m.sameConsumer() {
+		m.mark.Floor = 0
+	}
+	if restore != "" && restore != m.mark.Restore {
+		if last := m.group.Delivered; last.Consumer > 0 && last.Stream > m.mark.Floor {
+			m.batch.RolledBack(m.name, m.mark.Progress, fmt.Sprintf("sequence %d to %d", m.mark.Floor+1, last.Stream))
+		}
+		m.mark.Restore = restore
+	}
+	m.mark.Floor = m.group.AckFloor.Stream
+	m.floorDue = time.Now().Add(floorInterval)
+}
+
+// updateFloor stores the group's ack floor from time to time, until it has passed this node's batches.
+func (m *member) updateFloor(ctx context.Context) error {
+	if time.Now().Before(m.floorDue) {
+		return nil
+	}
+	m.floorDue = time.Now().Add(floorInterval)
+	var last uint64
+	for _, step := range m.mark.Steps {
+		last += step
+	}
+	if last <= m.mark.Floor {
+		return nil
+	}
+
+	group, err := m.groupInfo(ctx)
+	if err != nil {
+		return err
+	}
+	m.mark.Floor = group.AckFloor.Stream
+	return m.batch.Store(ctx, m.mark)
+}
+
 // checkAbsence reports what was lost while this node was away.
 func (m *member) checkAbsence() {
 	now := sequences{Stream: m.group.Delivered.Stream, Consumer: m.group.Delivered.Consumer}
-	// The servers of a cluster differ slightly in when they created a consumer.
-	same := m.group.Created.Sub(m.mark.Created).Abs() < time.Second && now.Consumer >= m.mark.Seen.Consumer
 
 	switch {
 	case m.mark.Created.IsZero():
 		m.mark.Seen = now
-	case !same:
+	case !m.sameConsumer():
 		m.batch.Gap(0, "%s: the stream or the consumer %s was replaced or reset, so messages may be missing or repeated", m.name, m.Group)
 		m.mark.Seen = now
 	case m.subject == "":

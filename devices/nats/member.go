@@ -18,6 +18,8 @@ import (
 
 // mark is stored with each batch of events.
 type mark struct {
+	consumer.Progress
+
 	// Started is the stream and group that the rest is about. The setting start has been applied.
 	Started string `json:"started"`
 
@@ -30,6 +32,9 @@ type mark struct {
 	// Seen is how far gaps have been reported, for the consumer that was created at Created.
 	Seen    sequences `json:"seen"`
 	Created time.Time `json:"created"`
+
+	// Floor is a stream sequence up to which the group had stored everything.
+	Floor uint64 `json:"floor"`
 }
 
 // member is one run of a device in its group. It stores a batch, and has its acknowledgements
@@ -39,6 +44,8 @@ type member struct {
 	group *jetstream.ConsumerInfo // at the start
 	batch *consumer.Batch
 	mark  mark
+
+	floorDue time.Time // of the next update of mark.Floor
 }
 
 // Stream consumes the messages that the server hands to this node.
@@ -66,6 +73,9 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 				return err
 			}
 			working()
+			if err := m.updateFloor(ctx); err != nil {
+				return err
+			}
 		}
 		return ctx.Err()
 	})
@@ -79,7 +89,7 @@ func (m *member) restore(ctx context.Context, from devices.EventRecorder) (err e
 	subscription := m.name + " " + m.Group
 	isNew := m.mark.Started != subscription
 	if isNew {
-		m.mark = mark{Started: subscription}
+		m.mark = mark{Started: subscription, Progress: m.mark.Progress}
 	}
 
 	if m.group, err = m.ensureGroup(ctx, m.StartNow && isNew); err != nil {
@@ -89,6 +99,7 @@ func (m *member) restore(ctx context.Context, from devices.EventRecorder) (err e
 		return err
 	}
 	m.mark.Steps = nil
+	m.checkRollback(m.lastRestore.ID(ctx))
 	m.checkAbsence()
 	return m.batch.Store(ctx, m.mark)
 }
@@ -178,6 +189,7 @@ func (m *member) hold(messages []message) (release func()) {
 func (m *member) flush(ctx context.Context, messages []message) error {
 	last := &messages[len(messages)-1]
 	m.mark.LastTime, m.mark.AckPrefix = last.time, last.ackPrefix
+	m.mark.Advance()
 	m.mark.Steps = m.mark.Steps[:0]
 	var before uint64
 	for i := range messages {

@@ -1,6 +1,7 @@
 package nats
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
@@ -11,13 +12,14 @@ import (
 
 	"banyan/devices"
 	"banyan/devices/devicetest"
+	"banyan/devices/internal/consumer"
 	"banyan/devices/internal/consumertest"
 	"banyan/internal/waittest"
 	"banyan/model"
 )
 
 var (
-	driver  = Driver{Formats: consumertest.Formats}
+	driver  = Driver{Formats: consumertest.Formats, LastRestore: consumertest.LastRestore}
 	numbers = consumertest.Numbers
 )
 
@@ -220,4 +222,27 @@ func FuzzParseReply(f *testing.F) {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	})
+}
+
+func TestRestoreNamesTheSequences(t *testing.T) {
+	t.Parallel()
+	b := startBroker(t, jetstream.StreamConfig{})
+	b.Produce(numbers(0, 5)...)
+	n := b.Node(false).Start()
+	var backup mark
+	waittest.Until(t, "the floor is stored", func() bool {
+		backup, _ = consumer.LoadMark[mark](t.Context(), n)
+		return backup.Floor == 5
+	})
+	b.Produce(numbers(5, 10)...)
+	n.Await("lag", 0)
+	n.Stop()
+
+	encoded, err := json.Marshal(backup)
+	must(t, err)
+	must(t, n.Record(t.Context(), nil, encoded))
+	n.Restore = "first"
+	b.Produce("more")
+	n.Start().Await("lag", 0)
+	n.Reported("gap", "sequence 6 to 10")
 }

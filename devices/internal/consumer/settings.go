@@ -84,5 +84,5 @@ var Events = []model.EventType{
 	{Name: eventMessage, Description: "A record of text or syslog."},
 	{Name: "log", Description: "A JSON record without a name of its own."},
 	{Name: eventQuarantined, Description: "A record that could not be decoded, with its bytes."},
-	{Name: eventGap, Description: "The broker has deleted or lost records."},
+	{Name: eventGap, Description: "The broker has deleted or lost records, or this node was restored to an earlier state."},
 }

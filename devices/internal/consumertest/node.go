@@ -44,12 +44,21 @@ type Node struct {
 	T        *testing.T
 	Driver   devices.Driver
 	Settings devices.Settings
+	Restore  string // what LastRestore returns in the next run
 
 	device devices.Streamer
 	ended  chan error
 	cancel func()
 	stop   func()
 	hook   atomic.Pointer[func() error]
+}
+
+type restoreKey struct{}
+
+// LastRestore is the consumer.LastRestore of a Node.
+func LastRestore(ctx context.Context) string {
+	id, _ := ctx.Value(restoreKey{}).(string)
+	return id
 }
 
 // AfterWrite calls do once, when the next events have been stored. Its error is that of the write.
@@ -82,7 +91,7 @@ func (n *Node) Open() devices.Streamer {
 
 // Start runs the stream once.
 func (n *Node) Start() *Node {
-	ctx, cancel := context.WithCancel(n.T.Context())
+	ctx, cancel := context.WithCancel(context.WithValue(n.T.Context(), restoreKey{}, n.Restore))
 	n.device, n.ended = n.Open(), make(chan error, 1)
 	n.cancel = cancel
 	var running sync.WaitGroup

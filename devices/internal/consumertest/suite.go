@@ -33,6 +33,7 @@ func Run(t *testing.T, start func(*testing.T) Broker) {
 	for name, test := range map[string]func(*testing.T, Broker){
 		"crash": crash, "takeover": takeover, "handover": handover, "full disk": fullDisk, "odd records": oddRecords,
 		"retention": retention, "stale mark": staleMark, "recreated": recreated, "reset": reset, "outage": outage, "allow-list": allowList,
+		"restore": restore,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -187,5 +188,43 @@ func allowList(t *testing.T, b Broker) {
 	n := b.Node(false)
 	if err := n.Open().Poll(egress.With(t.Context(), list), n); model.KindOf(err) != model.KindDenied {
 		t.Errorf("the poll ended with %v", err)
+	}
+}
+
+// RollBack has a node read ten records and another node five more. Then it gives the first the mark
+// that it had after five.
+func RollBack(b Broker, n *Node) {
+	b.Produce(Numbers(0, 5)...)
+	n.Start().Expect(Numbers(0, 5))
+	n.Stop()
+	old, err := n.Mark(n.T.Context())
+	if err != nil {
+		n.T.Fatal(err)
+	}
+
+	b.Produce(Numbers(5, 10)...)
+	n.Start().Expect(Numbers(0, 10))
+	n.Stop()
+	b.Produce(Numbers(10, 15)...)
+	other := b.Node(false).Start()
+	other.Expect(Numbers(10, 15))
+	other.Stop()
+
+	if err := n.Record(n.T.Context(), nil, old); err != nil {
+		n.T.Fatal(err)
+	}
+}
+
+func restore(_ *testing.T, b Broker) {
+	withEvents := b.Node(false)
+	RollBack(b, withEvents)
+	for want, n := range map[string]*Node{"that it stored after 2": withEvents, "all events": b.Node(false)} {
+		n.Restore = "first"
+		for range 2 {
+			b.Produce("more")
+			n.Start().Await("lag", 0)
+			n.Stop()
+			n.Reported("gap", want)
+		}
 	}
 }

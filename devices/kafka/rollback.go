@@ -1,0 +1,117 @@
+package kafka
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+const (
+	// maxOwners is how many of a partition's latest owners its commit names.
+	maxOwners = 16
+	// maxTracked is the most partitions whose offsets fit into a mark beside those of a batch.
+	maxTracked = 128
+	// ownerSeparator precedes each owner in a commit's metadata: "CLAIM;MEMBER=BATCHES;...".
+	ownerSeparator = ";"
+)
+
+// ownerPrefix starts a member's entry among the owners.
+func ownerPrefix(instance string) string {
+	sum := sha256.Sum256([]byte(instance))
+	return fmt.Sprintf("%x=", sum[:6])
+}
+
+// otherOwners returns the end of the metadata with which a member replaces the commit.
+func (c commit) otherOwners(prefix string) string {
+	kept := []string{""}
+	for _, owner := range c.owners {
+		if len(kept) < maxOwners && !strings.HasPrefix(owner, prefix) {
+			kept = append(kept, owner)
+		}
+	}
+	return strings.Join(kept, ownerSeparator)
+}
+
+// committedBatches returns how many batches the group knows a member to have stored.
+func committedBatches(commits map[int32]commit, instance string) (most uint64) {
+	prefix := ownerPrefix(instance)
+	for _, c := range commits {
+		for _, owner := range c.owners {
+			if count, own := strings.CutPrefix(owner, prefix); own {
+				batches, _ := strconv.ParseUint(count, 10, 63) // 0 proves nothing
+				most = max(most, batches)
+			}
+		}
+	}
+	return most
+}
+
+// checkRollback reports if this node has lost batches that it had committed.
+func (m *member) checkRollback(ctx context.Context, t *topic, commits map[int32]commit) error {
+	batches := committedBatches(commits, m.mark.Instance)
+	restored := m.restoreID != "" && m.restoreID != m.mark.Restore
+	if !restored && batches <= m.mark.Batches {
+		return nil
+	}
+
+	if from := m.readSince(t, commits); from != "" {
+		m.batch.RolledBack(m.topic, m.mark.Progress, from)
+	}
+	next := m.mark
+	next.Restore, next.Batches = m.restoreID, max(batches, next.Batches)
+	return m.storeMark(ctx, next)
+}
+
+// readSince describes what the group has read since the mark, or returns "" if it has not moved.
+func (m *member) readSince(t *topic, commits map[int32]commit) string {
+	tracked := len(m.mark.Offsets) > 0 && m.mark.Started == m.subscription() && !t.isForeign(m.mark.Claim)
+	switch {
+	case len(commits) == 0: // it reads everything anyway
+		return ""
+	case !tracked && m.mark.Stored == 0:
+		return "the oldest record"
+	case !tracked:
+		return "that time, less the lag that it had then"
+	}
+
+	var ranges []string
+	for _, p := range slices.Sorted(slices.Values(t.partitions)) {
+		var first int64
+		if p >= 0 && int(p) < len(m.mark.Offsets) {
+			first = m.mark.Offsets[p]
+		}
+		if end := commits[p].Offset; end > first {
+			ranges = append(ranges, fmt.Sprintf("partition %d, offsets %d to %d", p, first, end-1))
+		}
+	}
+	if len(ranges) > maxTracked {
+		ranges = append(ranges[:maxTracked], "the other partitions' start")
+	}
+	return strings.Join(ranges, "; ")
+}
+
+// offsetsOf lists the commits by partition, or returns nil if there are too many.
+func offsetsOf(t *topic, commits map[int32]commit) []int64 {
+	if len(t.partitions) > maxTracked {
+		return nil
+	}
+	all := make([]int64, len(t.partitions))
+	for p := range all {
+		all[p] = commits[int32(p)].Offset
+	}
+	return all
+}
+
+// movedTo returns a copy of a list by partition, with new positions.
+func movedTo(all []int64, positions map[int32]position) []int64 {
+	all = slices.Clone(all)
+	for p := range all {
+		if at, moved := positions[int32(p)]; moved {
+			all[p] = at.Offset
+		}
+	}
+	return all
+}
