@@ -83,7 +83,7 @@ func (b *broker) Rewind() { b.setOffset(position{0, -1}, "") }
 // setOffset commits from outside the group, which works once it is empty.
 func (b *broker) setOffset(to position, metadata string) {
 	request := kmsg.NewPtrOffsetCommitRequest()
-	request.Group = "banyan"
+	request.Group = "banyan-logs"
 	request.Topics = []kmsg.OffsetCommitRequestTopic{{
 		Topic: "logs", TopicID: b.TopicInfo("logs").TopicID,
 		Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: to.Offset, LeaderEpoch: to.Epoch, Metadata: &metadata}},

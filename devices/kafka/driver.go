@@ -6,10 +6,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
+	"net"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -25,10 +29,14 @@ const Kind = "kafka"
 
 const variablePartitions = consumer.VariableOwn
 
+// joinPatience exceeds an ordinary rebalance, and the 3 s by which brokers delay a new group.
+const joinPatience = 8 * time.Second
+
 var schema = &model.Schema{
 	Kind: Kind, Description: "Consumes a Kafka topic as events, alone or shared with other nodes.",
 	Settings: slices.Concat(consumer.Settings, []model.Setting{
 		consumer.Required("topic", "The topic to consume. It must exist."),
+		consumer.Setting("group", model.String(""), "The consumer group; banyan-TOPIC if empty. Nodes with the same group share the records."),
 		consumer.Setting("mechanism", model.String("scram-sha-512"), "SASL mechanism, used with a username: scram-sha-512, scram-sha-256 or plain."),
 		consumer.Setting("session_timeout", model.Duration(45*time.Second), "How long the partitions of a silent node wait for it before other nodes take them, 1s to 30m."),
 	}),
@@ -61,7 +69,7 @@ func (Driver) SecretsGoBy() []string { return []string{"address", "tls", "ca", "
 // Open validates the settings.
 func (driver Driver) Open(s devices.Settings) (devices.Device, error) {
 	cluster, err := connection.NewKafka(consumer.ServerOf(s), strings.ToLower(s["mechanism"].Text()))
-	d := &device{cluster: cluster, topic: s["topic"].Text(), session: s["session_timeout"].Duration()}
+	d := &device{cluster: cluster, tls: s["tls"].Bool(), topic: s["topic"].Text(), session: s["session_timeout"].Duration()}
 	if err = cmp.Or(err, connection.CheckTopic(d.topic)); err != nil {
 		return nil, err
 	}
@@ -72,6 +80,7 @@ func (driver Driver) Open(s devices.Settings) (devices.Device, error) {
 		return nil, err
 	}
 	d.lastRestore = driver.LastRestore
+	d.Group = cmp.Or(d.Group, "banyan-"+d.topic) // a rebalance pauses all topics of a group
 	return d, nil
 }
 
@@ -79,11 +88,13 @@ type device struct {
 	*consumer.Device
 	lastRestore consumer.LastRestore
 	cluster     *connection.Kafka
+	tls         bool
 	topic       string
 	session     time.Duration
 
-	reporting sync.Mutex // guards assigned, and orders its publication
+	reporting sync.Mutex // guards the rest, and orders its publication
 	assigned  int
+	joining   time.Time // since when it waits for an assignment, if it does
 }
 
 var _ devices.Streamer = (*device)(nil)
@@ -91,7 +102,8 @@ var _ devices.Streamer = (*device)(nil)
 // Poll measures the group's lag. It connects anew, because the stream's client hides an outage
 // behind its retries.
 func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
-	client, err := d.cluster.Client(ctx, kgo.WithContext(ctx), kgo.RequestRetries(3),
+	var watch dialWatch
+	client, err := d.cluster.Client(ctx, kgo.WithContext(ctx), kgo.WithHooks(&watch), kgo.RequestRetries(3),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 100 * time.Millisecond }))
 	if err != nil {
 		return err
@@ -100,7 +112,11 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 
 	t, err := d.describe(ctx, client)
 	if err != nil {
-		return d.failure(cmp.Or(ctx.Err(), err))
+		err = d.failure(cmp.Or(ctx.Err(), err))
+		if d.tls && !watch.connected.Load() && model.KindOf(err) == model.KindTimeout {
+			return model.Errorf(model.KindTimeout, "%v; if the broker does not use TLS, set tls=false", err)
+		}
+		return err
 	}
 	lag, err := t.lag(ctx)
 	if err != nil {
@@ -108,13 +124,32 @@ func (d *device) Poll(ctx context.Context, publish devices.Publisher) error {
 	}
 	d.Report(publish, lag)
 	d.reportAssigned(publish)
-	return nil
+	return d.checkJoined()
+}
+
+// checkJoined fails while the group keeps this node waiting.
+func (d *device) checkJoined() error {
+	d.reporting.Lock()
+	defer d.reporting.Unlock()
+	if d.joining.IsZero() || time.Since(d.joining) < joinPatience {
+		return nil
+	}
+	return fmt.Errorf("waiting to join the group %s: a silent member holds it up until its session_timeout has passed", d.Group)
+}
+
+func (d *device) setJoining() {
+	d.reporting.Lock()
+	defer d.reporting.Unlock()
+	d.assigned = 0
+	if d.joining.IsZero() {
+		d.joining = time.Now()
+	}
 }
 
 func (d *device) setAssigned(partitions int) {
 	d.reporting.Lock()
 	defer d.reporting.Unlock()
-	d.assigned = partitions
+	d.assigned, d.joining = partitions, time.Time{}
 }
 
 func (d *device) reportAssigned(publish devices.Publisher) {
@@ -123,9 +158,25 @@ func (d *device) reportAssigned(publish devices.Publisher) {
 	publish.PublishScalars(variablePartitions, model.TimeOf(time.Now()), []uint64{uint64(d.assigned)})
 }
 
+// notKafka matches errors for which the client exports no type.
+var notKafka = regexp.MustCompile(`invalid (large|negative) response size`)
+
+// dialWatch notes whether a connection to any broker was set up, including TLS.
+type dialWatch struct{ connected atomic.Bool }
+
+// OnBrokerConnect implements kgo.HookBrokerConnect.
+func (w *dialWatch) OnBrokerConnect(_ kgo.BrokerMetadata, _ time.Duration, _ net.Conn, err error) {
+	if err == nil {
+		w.connected.Store(true)
+	}
+}
+
 func (d *device) failure(err error) error {
 	if errors.Is(err, io.EOF) { // which is how many brokers refuse a client
 		return errors.New("the broker closed the connection: if that lasts, check tls and the SASL credentials")
+	}
+	if err != nil && notKafka.MatchString(err.Error()) {
+		return errors.New("the answer is not Kafka's protocol, or has over 100 MiB: check the port in address, and tls")
 	}
 	return devices.NetworkError("reading the topic "+d.topic, err)
 }

@@ -58,7 +58,7 @@ func TestRebalanceWaitsForTheCommit(t *testing.T) {
 	b.produce(b.client(), 1, numbers(5000, 10000)...)
 	first := b.Node(false)
 	first.AfterWrite(func() error {
-		_, err := b.WaitGroupInfo(t.Context(), "banyan", func(g *kfake.GroupInfo) bool { return g.State == "PreparingRebalance" })
+		_, err := b.WaitGroupInfo(t.Context(), "banyan-logs", func(g *kfake.GroupInfo) bool { return g.State == "PreparingRebalance" })
 		time.Sleep(2 * time.Second) // a slow disk; a heartbeat learns of the rebalance meanwhile
 		return err
 	})
@@ -83,8 +83,8 @@ func TestFailedCommit(t *testing.T) {
 	refuse(kerr.IllegalGeneration) // as after a freeze
 	b.Produce(numbers(1, 9000)...)
 	n.Fails("ILLEGAL_GENERATION")
-	if stored := len(n.Events()) - 1; stored > consumer.MaxRecords || len(b.GroupInfo("banyan").Members) != 1 {
-		t.Errorf("%d records are not committed, and the group is %+v", stored, b.GroupInfo("banyan"))
+	if stored := len(n.Events()) - 1; stored > consumer.MaxRecords || len(b.GroupInfo("banyan-logs").Members) != 1 {
+		t.Errorf("%d records are not committed, and the group is %+v", stored, b.GroupInfo("banyan-logs"))
 	}
 	n.Start().Expect(numbers(0, 9000))
 }
@@ -193,6 +193,17 @@ func TestCompression(t *testing.T) {
 	n.Expect(slices.Repeat([]string{line}, 5))
 	n.Await("empty", 4)
 	n.Reported("quarantined", "offsets 4 to 4")
+
+	n.Stop()
+	b.Produce("unread")
+	failing := func() string { return new(devicetest.Checker).Failing(t, n.Open(), n.Recorder.(*devicetest.Recorder)) }
+	before := failing()
+	b.Expire()
+	b.Produce("last")
+	n.Start().Await("lost", 1)
+	if after := failing(); before != "quarantined records-quarantined warning" || after != "lost records-lost warning" {
+		t.Errorf("the failing checks are %q, and then %q", before, after)
+	}
 }
 
 func TestBudget(t *testing.T) {

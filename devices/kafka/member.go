@@ -67,6 +67,7 @@ func (d *device) Stream(ctx context.Context, publish devices.Publisher) error {
 	connected, disconnect := context.WithCancel(context.WithoutCancel(ctx))
 	defer disconnect()
 	if err := m.join(connected); err != nil {
+		d.setAssigned(0)
 		return err
 	}
 	err := m.consume(ctx)
@@ -95,7 +96,8 @@ func (m *member) join(ctx context.Context) (err error) {
 	if m.budget, err = newBudget(); err != nil {
 		return err
 	}
-	revoked := func(context.Context, *kgo.Client, map[string][]int32) { m.setAssigned(0) }
+	revoked := func(context.Context, *kgo.Client, map[string][]int32) { m.setJoining() }
+	m.setJoining()
 
 	m.mu.Lock() // the callbacks use m.client
 	defer m.mu.Unlock()

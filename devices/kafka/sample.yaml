@@ -3,7 +3,7 @@ address: kafka.example.com:9093
 topic: logs
 mechanism: scram-sha-512
 session_timeout: 45s
-group: banyan
+group: ""
 start: oldest
 format: auto
 timezone: UTC

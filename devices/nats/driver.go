@@ -25,6 +25,7 @@ const minAckWait = time.Second
 
 var (
 	validName    = regexp.MustCompile(`^[^\s\pC.*>/\\]{1,255}$`)
+	filePath     = regexp.MustCompile(`^(([/~.\\]|[A-Za-z]:\\|\w+/).*|.*\.\w{1,5})$`)
 	validSubject = regexp.MustCompile(`^(([^\s\pC.*>]+|\*)\.)*([^\s\pC.*>]+|\*|>)$`)
 )
 
@@ -32,6 +33,7 @@ var schema = &model.Schema{
 	Kind: Kind, Description: "Consumes a NATS JetStream stream as events, alone or shared with other nodes.",
 	Settings: slices.Concat(consumer.Settings, []model.Setting{
 		consumer.Required("stream", "The stream to consume. It must exist."),
+		consumer.Setting("group", model.String("banyan"), "The durable consumer. Nodes with the same group share the messages."),
 		consumer.Setting("subject", model.String(""), "Reads only this subject of the stream, which may have the wildcards * and >."),
 		consumer.Setting("ack_wait", model.Duration(45*time.Second), "For a new group: how long the messages of a silent node wait for it before other nodes take them, 1s to 30m."),
 		consumer.Secret("token", "A token, instead of username and password."),
@@ -66,6 +68,9 @@ func (driver Driver) Open(s devices.Settings) (_ devices.Device, err error) {
 	d := &device{name: s["stream"].Text(), subject: s["subject"].Text(), ackWait: s["ack_wait"].Duration()}
 	if d.cluster, err = connection.NewNATS(consumer.ServerOf(s), s["token"].Text(), s["credentials"].Text()); err != nil {
 		return nil, err
+	}
+	if filePath.MatchString(s["credentials"].Text()) {
+		return nil, devices.BadSetting("credentials", "expected the content of the .creds file, not its path")
 	}
 	for _, setting := range []string{"stream", "group"} {
 		if !validName.MatchString(s[setting].Text()) {

@@ -28,15 +28,15 @@ func (s *sequences) advance(to sequences) (skipped int64) {
 // floorInterval spaces the updates of the sequence from which a restored node would read again.
 const floorInterval = 5 * time.Second
 
-// sameConsumer reports whether the mark is about the consumer. The servers of a cluster differ
+// isAbout reports whether the mark is about the consumer. The servers of a cluster differ
 // slightly in when they created it.
-func (m *member) sameConsumer() bool {
-	return m.group.Created.Sub(m.mark.Created).Abs() < time.Second && m.group.Delivered.Consumer >= m.mark.Seen.Consumer
+func (m *mark) isAbout(group *jetstream.ConsumerInfo) bool {
+	return group.Created.Sub(m.Created).Abs() < time.Second && group.Delivered.Consumer >= m.Seen.Consumer
 }
 
 // checkRollback reports a new restore of this node, if the group has read on since the mark.
 func (m *member) checkRollback(restore string) {
-	if !m.sameConsumer() {
+	if !m.mark.isAbout(m.group) {
 		m.mark.Floor = 0
 	}
 	if restore != "" && restore != m.mark.Restore {
@@ -78,7 +78,7 @@ func (m *member) checkAbsence() {
 	switch {
 	case m.mark.Created.IsZero():
 		m.mark.Seen = now
-	case !m.sameConsumer():
+	case !m.mark.isAbout(m.group):
 		m.batch.Gap(0, "%s: the stream or the consumer %s was replaced or reset, so messages may be missing or repeated", m.name, m.Group)
 		m.mark.Seen = now
 	case m.subject == "":
@@ -116,7 +116,7 @@ func (m *member) checkRetention(ctx context.Context) error {
 		return nil
 	}
 
-	stream, err := m.stream.Info(ctx)
+	stream, err := m.streamInfo(ctx)
 	if err != nil {
 		return err
 	}

@@ -9,10 +9,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"banyan/devices"
 	"banyan/devices/internal/consumer"
+	"banyan/internal/backoff"
 	"banyan/model"
 )
 
@@ -116,7 +118,7 @@ func (m *member) acknowledgeMarked(ctx context.Context) error {
 		return nil
 	}
 
-	found, err := m.stream.GetMsg(ctx, last)
+	found, err := retry(ctx, func(ctx context.Context) (*jetstream.RawStreamMsg, error) { return m.stream.GetMsg(ctx, last) })
 	switch {
 	case errors.Is(err, jetstream.ErrMsgNotFound): // acknowledged in a work queue, or expired
 		return nil
@@ -203,21 +205,47 @@ func (m *member) flush(ctx context.Context, messages []message) error {
 	return m.acknowledge(ctx, len(messages), func(i int) string { return messages[i].Reply })
 }
 
-// acknowledge waits only for the last confirmation, since the server works in order.
-func (m *member) acknowledge(ctx context.Context, count int, reply func(int) string) (err error) {
+// acknowledge repeats all acknowledgements until they are confirmed. Before it does, it waits for the
+// consumer to have a leader: one that came in the middle would confirm the last without the first.
+func (m *member) acknowledge(ctx context.Context, count int, reply func(int) string) error {
 	ctx, release := consumer.Graceful(ctx)
 	defer release()
-	ctx, cancel := context.WithTimeout(ctx, maxSilence)
+	ctx, cancel := context.WithTimeout(ctx, consumer.RequestTimeout)
 	defer cancel()
 
-	for i := 0; i < count-1 && err == nil; i++ {
-		err = m.conn.Publish(reply(i), nil)
+	for limit := firstAttempt; ; limit += firstAttempt {
+		err := m.acknowledgeOnce(ctx, limit, count, reply)
+		if err == nil {
+			return nil
+		}
+		if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, nats.ErrNoResponders) {
+			err = m.awaitLeader(ctx)
+		}
+		if err != nil {
+			return fmt.Errorf("acknowledging: %w", err)
+		}
 	}
-	if err == nil {
-		_, err = m.conn.RequestWithContext(ctx, reply(count-1), nil)
+}
+
+// acknowledgeOnce waits only for the last confirmation, since the server works in order.
+func (m *member) acknowledgeOnce(ctx context.Context, limit time.Duration, count int, reply func(int) string) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	for i := range count - 1 {
+		if err := m.conn.Publish(reply(i), nil); err != nil {
+			return err
+		}
 	}
-	if err != nil {
-		return fmt.Errorf("acknowledging: %w", err)
+	_, err := m.conn.RequestWithContext(ctx, reply(count-1), nil)
+	return err
+}
+
+// awaitLeader fails if the consumer is no longer the same, since its sequences may be other messages.
+func (m *member) awaitLeader(ctx context.Context) error {
+	backoff.Sleep(ctx, retryPause)
+	group, err := m.groupInfo(ctx)
+	if err == nil && !m.mark.isAbout(group) {
+		return errors.New("the consumer was replaced or reset")
 	}
-	return nil
+	return err
 }

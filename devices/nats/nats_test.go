@@ -235,7 +235,7 @@ func TestRestoreNamesTheSequences(t *testing.T) {
 		return backup.Floor == 5
 	})
 	b.Produce(numbers(5, 10)...)
-	n.Await("lag", 0)
+	n.Await("records", 10)
 	n.Stop()
 
 	encoded, err := json.Marshal(backup)
@@ -243,6 +243,6 @@ func TestRestoreNamesTheSequences(t *testing.T) {
 	must(t, n.Record(t.Context(), nil, encoded))
 	n.Restore = "first"
 	b.Produce("more")
-	n.Start().Await("lag", 0)
+	n.Start().Await("records", 1)
 	n.Reported("gap", "sequence 6 to 10")
 }

@@ -19,7 +19,7 @@ const (
 	pullWait  = 250 * time.Millisecond
 	pullBytes = 2 << 20
 	// maxSilence is how long a server may take to end a pull.
-	maxSilence = 10 * time.Second
+	maxSilence = 5 * time.Second
 )
 
 // message is a delivery, with what its reply subject says about it.

@@ -39,9 +39,13 @@ func (d *device) connected(ctx context.Context, work func(context.Context, *sess
 	if err != nil {
 		return err
 	}
-	stream, err := api.Stream(alive, d.name)
+	stream, err := retry(alive, func(ctx context.Context) (jetstream.Stream, error) { return api.Stream(ctx, d.name) })
+	s := &session{device: d, conn: conn, stream: stream}
 	if err == nil {
-		err = work(alive, &session{device: d, conn: conn, stream: stream})
+		err = s.checkSubject(alive)
+	}
+	if err == nil {
+		err = work(alive, s)
 	}
 
 	switch {
@@ -53,9 +57,13 @@ func (d *device) connected(ctx context.Context, work func(context.Context, *sess
 	return devices.NetworkError("reading the stream "+d.name, cmp.Or(context.Cause(alive), err))
 }
 
+func (s *session) streamInfo(ctx context.Context, options ...jetstream.StreamInfoOpt) (*jetstream.StreamInfo, error) {
+	return retry(ctx, func(ctx context.Context) (*jetstream.StreamInfo, error) { return s.stream.Info(ctx, options...) })
+}
+
 // groupInfo returns the state of the group's consumer, or an error if it could lose messages.
 func (s *session) groupInfo(ctx context.Context) (*jetstream.ConsumerInfo, error) {
-	found, err := s.stream.Consumer(ctx, s.Group)
+	found, err := retry(ctx, func(ctx context.Context) (jetstream.Consumer, error) { return s.stream.Consumer(ctx, s.Group) })
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +108,8 @@ func (s *session) ensureGroup(ctx context.Context, skipExisting bool) (*jetstrea
 	if skipExisting {
 		config.DeliverPolicy = jetstream.DeliverNewPolicy
 	}
-	if _, err := s.stream.CreateConsumer(ctx, config); err != nil && !errors.Is(err, jetstream.ErrConsumerExists) {
+	_, err = retry(ctx, func(ctx context.Context) (jetstream.Consumer, error) { return s.stream.CreateConsumer(ctx, config) })
+	if err != nil && !errors.Is(err, jetstream.ErrConsumerExists) {
 		return nil, fmt.Errorf("creating the consumer %s: %w", s.Group, err)
 	}
 	return s.groupInfo(ctx)

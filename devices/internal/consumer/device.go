@@ -37,8 +37,8 @@ func Open(s devices.Settings, formats Formats) (*Device, error) {
 	start := s["start"].Text()
 	d := &Device{Group: s["group"].Text(), StartNow: start == "now", Metadata: s["metadata"].Bool(), formats: formats, format: s["format"].Text()}
 	switch {
-	case d.Group == "" || len(d.Group) > 255:
-		return nil, devices.BadSetting("group", "it must have 1 to 255 bytes")
+	case len(d.Group) > 255:
+		return nil, devices.BadSetting("group", "it may have at most 255 bytes")
 	case start != "oldest" && start != "now":
 		return nil, devices.BadSetting("start", "use oldest or now")
 	case !slices.Contains([]string{formatAuto, formatJSON, formatSyslog, formatText}, d.format):

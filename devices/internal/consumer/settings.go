@@ -28,7 +28,6 @@ func Secret(name, description string) model.Setting {
 // Settings are those of both drivers. The connection's have the names that sinks use.
 var Settings = []model.Setting{
 	Required("address", "HOST:PORT, or several separated by commas."),
-	Setting("group", model.String("banyan"), "The consumer group. Nodes with the same group share the records."),
 	Setting("start", model.String("oldest"), "Where a new group starts: oldest or now."),
 	Setting("format", model.String(formatAuto), "How records are read: auto, json, syslog or text."),
 	Setting("timezone", model.String("UTC"), "Time zone for syslog timestamps that have none, like Europe/Berlin."),

@@ -123,6 +123,9 @@ func (n *Node) Crash() {
 	n.Start().Fails("leadership lost")
 }
 
+// Poll polls the running device.
+func (n *Node) Poll() error { return n.device.Poll(n.T.Context(), n) }
+
 // Await polls until a variable has a value.
 func (n *Node) Await(variable string, want int64) {
 	n.T.Helper()
@@ -130,7 +133,7 @@ func (n *Node) Await(variable string, want int64) {
 		if len(n.ended) > 0 {
 			n.T.Fatalf("the stream ended: %v", <-n.ended)
 		}
-		if err := n.device.Poll(n.T.Context(), n); err != nil {
+		if err := n.Poll(); err != nil {
 			return err
 		}
 		if got := n.Named(variable).Value; !got.Equal(model.Int64(want)) {

@@ -1,0 +1,17 @@
+package consumer
+
+import "banyan/profiles"
+
+// checks look at totals and not at changes, since the first value of a run may already be above 0.
+var checks = []profiles.DeviceCheck{{
+	Name: "records-lost", Variable: "lost", Warning: profiles.At(1),
+	Message:     "{device}: the broker deleted {value} records before they were read",
+	Description: "The device's gap events say which. Raise the retention or add nodes; then disable and enable the device.",
+}, {
+	Name: "records-quarantined", Variable: "quarantined", Warning: profiles.At(1),
+	Message:     "{device}: {value} records could not be decoded",
+	Description: "They are in the quarantine. Correct the producer or the format; then disable and enable the device.",
+}}
+
+// Checks warn of lost and quarantined records.
+func (*Device) Checks() (_ []profiles.DeviceCheck, known bool) { return checks, true }
