@@ -34,5 +34,5 @@ func (b *Batch) RolledBack(source string, to Progress, from string) {
 	if to.Stored != 0 {
 		missing = "the events that it stored after " + to.Stored.String()
 	}
-	b.Gap(0, "%s: this node was restored from a backup or a copy, so %s are missing. To get them back, have the group read again from %s", source, missing, from)
+	b.Gap(0, "%s: this node was restored from a backup or a copy, so %s may be missing. To get them back, have the group read again from %s", source, missing, from)
 }
