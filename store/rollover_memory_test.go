@@ -13,7 +13,7 @@ import (
 
 // Segments are written, sealed, compacted, read and dropped, each with new sources and contexts.
 func TestHeavyRolloverLeavesNothingBehind(t *testing.T) {
-	l, now := openEvents(t, EventLogConfig{}), model.Time(arrival)
+	l, now := openEvents(t, EventLogConfig{}), arrival
 	roll := func(segments int) (heap, sqlite int64, files, goroutines int) {
 		for range segments {
 			now += model.Time(24 * time.Hour)
