@@ -54,7 +54,7 @@ func TestSearchAndCountEndExactly(t *testing.T) {
 		busy              bool
 		searched, counted time.Duration
 		missing           int
-	}{{false, timeout * 9 / 10, timeout * 7 / 10, 1}, {true, timeout * 9 / 10, timeout * 9 / 10, 2}} {
+	}{{false, timeout * 9 / 10, timeout * 9 / 10, 1}, {true, timeout * 9 / 10, timeout - timeout/30, 2}} {
 		synctest.Test(t, func(t *testing.T) {
 			s, _, _, err := n.api.NewSearch(auth.WithCaller(t.Context(), auth.Caller{Principal: administrator}), &apiv1.SearchRequest{Filter: &apiv1.EventFilter{Name: "drip"}, Newest: true})
 			if err != nil {
