@@ -30,7 +30,9 @@ func (r *logsResult) loadVictoriaLogs(ctx context.Context, dir, text string) (v 
 		return v, err
 	}
 	data := filepath.Join(dir, "victorialogs")
-	p, err := startProgram(io.Discard, program, "-storageDataPath", data, "-httpListenAddr", api, "-syslog.listenAddr.tcp", syslog)
+	// By default each process ID begins a stream, and these lines would make millions of them.
+	p, err := startProgram(io.Discard, program, "-storageDataPath", data, "-httpListenAddr", api, "-syslog.listenAddr.tcp", syslog,
+		"-syslog.streamFields.tcp", `["hostname","app_name"]`)
 	if err != nil {
 		return v, err
 	}
