@@ -105,6 +105,9 @@ func (e *Encoder) Finish(index int) *Block {
 	for i := range e.texts {
 		parts[partMessage+2*i], parts[partMessageDigits+2*i] = e.texts[i].finish()
 	}
+	for _, mark := range splitMarks {
+		e.words.put(hashWord(mark))
+	}
 	parts[partFilter] = e.words.finish()
 
 	for part, content := range parts {

@@ -16,6 +16,7 @@ type Source func(id int64) ([]byte, error)
 // File is the directory of a set of blocks. It is safe for concurrent use.
 type File struct {
 	blocks  []summary
+	spaced  []atomic.Bool // by block; see Cursor.mayHaveUnspaced
 	damaged atomic.Bool
 
 	mu sync.Mutex // guards recent
@@ -34,6 +35,7 @@ func Open(from Source) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
+	f.spaced = make([]atomic.Bool, len(f.blocks))
 	return f, nil
 }
 

@@ -1,10 +1,23 @@
 package columnar
 
+import (
+	"errors"
+	"slices"
+	"strings"
+)
+
 // A Bloom filter with 8 bits a word and 5 probes lets about 2 % of the blocks without a word pass.
 const (
 	filterBytesPerWord = 1
 	filterProbes       = 5
 )
+
+// splitMarks are in every filter written after release 0.3.0. Earlier filters lack the words that
+// touch a script without spaces, such as Chinese. There are so many that no filter has all by chance.
+var splitMarks = []string{"#1", "#2", "#3", "#4", "#5", "#6", "#7", "#8"}
+
+// firstUnspaced begins Thai, the first of those scripts in Unicode.
+const firstUnspaced = 0x0e00
 
 // hashWord is FNV-1a with a final mix. It is part of the format.
 func hashWord[T string | []byte](word T) uint64 {
@@ -34,6 +47,45 @@ func mayHave(filter []byte, word string) bool {
 		}
 	}
 	return true
+}
+
+func mayHaveAll(filter []byte, words []string) bool {
+	return !slices.ContainsFunc(words, func(word string) bool { return !mayHave(filter, word) })
+}
+
+// mayHaveWords reports whether the block's messages have to be read for the query's words.
+func (c *Cursor) mayHaveWords() bool {
+	if len(c.query.Words) == 0 {
+		return true
+	}
+	filter, err := c.file.content(c.from, partID(c.block.index, partFilter), nil)
+	if errors.Is(err, ErrDamaged) {
+		return true // the messages decide
+	}
+	if c.err = err; err != nil {
+		return false
+	}
+	return mayHaveAll(filter, c.query.Words) || !mayHaveAll(filter, splitMarks) && c.mayHaveUnspaced()
+}
+
+// mayHaveUnspaced reports whether a message of the block may be in a script without spaces.
+func (c *Cursor) mayHaveUnspaced() bool {
+	spaced := &c.file.spaced[c.block.index]
+	if spaced.Load() {
+		return false
+	}
+
+	messages := c.templates(0)
+	if messages == nil {
+		return true // the scan reports why
+	}
+	for _, template := range messages.templates {
+		if strings.ContainsFunc(template, func(r rune) bool { return r >= firstUnspaced }) {
+			return true
+		}
+	}
+	spaced.Store(true)
+	return false
 }
 
 // wordSet has the hashes of distinct words, by open addressing. Their number sizes the filter.

@@ -97,18 +97,6 @@ func (f *File) ScanWith(scratch *Scratch, from Source, index int, q *Query) *Cur
 
 func (c *Cursor) input(content []byte) input { return input{left: content, scratch: c.scratch} }
 
-func (c *Cursor) mayHaveWords() bool {
-	if len(c.query.Words) == 0 {
-		return true
-	}
-	filter, err := c.file.content(c.from, partID(c.block.index, partFilter), nil)
-	if errors.Is(err, ErrDamaged) {
-		return true // the messages decide
-	}
-	c.err = err
-	return err == nil && !slices.ContainsFunc(c.query.Words, func(word string) bool { return !mayHave(filter, word) })
-}
-
 // Err returns why the cursor ended early. It wraps ErrDamaged if not even the keys can be read.
 func (c *Cursor) Err() error { return c.err }
 
@@ -200,7 +188,7 @@ func (c *Cursor) load(columns Columns) bool {
 
 func (c *Cursor) templates(text int) *templateColumn {
 	return column(c, &c.block.templates[text], partMessage+2*text, func(content []byte) (*templateColumn, error) {
-		return decodeTemplates(c.input(content), len(c.identity.keys))
+		return decodeTemplates(c.input(content), c.file.blocks[c.block.index].rows)
 	})
 }
 
