@@ -204,6 +204,13 @@ func TestCompression(t *testing.T) {
 	if after := failing(); before != "quarantined records-quarantined warning" || after != "lost records-lost warning" {
 		t.Errorf("the failing checks are %q, and then %q", before, after)
 	}
+
+	n.Stop()
+	b.Recreate()
+	n.Start().Await("gaps", 1)
+	if got := failing(); got != "gaps records-missing warning" {
+		t.Errorf("with a new topic, the failing checks are %q", got)
+	}
 }
 
 func TestBudget(t *testing.T) {

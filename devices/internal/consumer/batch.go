@@ -74,11 +74,12 @@ func (b *Batch) Quarantine(where string, records int64, value []byte, why error)
 
 // Gap adds a warning about records that the broker no longer has. lost is 0 if their number is unknown.
 func (b *Batch) Gap(lost int64, format string, args ...any) {
-	b.counts[variableLost] += lost
-
 	e := warning(eventGap, fmt.Sprintf(format, args...))
 	if lost > 0 {
 		e.Fields = []model.Argument{{Name: "lost", Value: model.Int64(lost)}}
+		b.counts[variableLost] += lost
+	} else {
+		b.counts[variableGaps]++
 	}
 	b.append(e)
 }

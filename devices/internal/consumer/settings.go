@@ -58,6 +58,7 @@ const (
 	variableQuarantined
 	variableEmpty
 	variableLost
+	variableGaps
 	variableLag
 	// VariableOwn is the index of a driver's first own variable.
 	VariableOwn
@@ -69,6 +70,7 @@ var Variables = []model.Variable{
 	variableQuarantined: {Name: "quarantined", Type: model.TypeInt64, Description: "Records that could not be decoded, and were quarantined."},
 	variableEmpty:       {Name: "empty", Type: model.TypeInt64, Description: "Records without content, such as tombstones. They make no event."},
 	variableLost:        {Name: "lost", Type: model.TypeInt64, Description: "Records that the broker deleted before the group had read them."},
+	variableGaps:        {Name: "gaps", Type: model.TypeInt64, Description: "Times that an unknown number of records may have gone missing, as after a restore."},
 	variableLag:         {Name: "lag", Type: model.TypeInt64, Description: "Records that the whole group has yet to store."},
 }
 

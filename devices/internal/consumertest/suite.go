@@ -128,6 +128,7 @@ func retention(_ *testing.T, b Broker) {
 	b.Produce("last")
 	n.Start().Expect([]string{"first", "last"})
 	n.Await("lost", 7)
+	n.Await("gaps", 0)
 	n.Stop()
 
 	b.Produce("more")
@@ -221,9 +222,10 @@ func restore(_ *testing.T, b Broker) {
 	RollBack(b, withEvents)
 	for want, n := range map[string]*Node{"that it stored after 2": withEvents, "all events": b.Node(false)} {
 		n.Restore = "first"
-		for range 2 {
+		for _, gaps := range []int64{1, 0} {
 			b.Produce("more")
 			n.Start().Await("records", 1)
+			n.Await("gaps", gaps)
 			n.Stop()
 			n.Reported("gap", want)
 		}
