@@ -165,7 +165,9 @@ func (h *Hub) linkOf(who pki.Peer) *link {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, r := range h.links {
-		if cfg := &r.link.cfg; cfg.Peer == who.Node && cfg.Role == who.Role().Other() && !cfg.Dials && !cfg.Refused {
+		cfg := &r.link.cfg
+		accepts := !cfg.Dials && !cfg.Refused
+		if accepts && cfg.Peer == who.Node && cfg.Role == who.Role().Other() {
 			return r.link
 		}
 	}

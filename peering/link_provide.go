@@ -236,7 +236,7 @@ func (l *link) idle() bool {
 	state, detail := l.status.State, l.status.Detail
 	switch {
 	case l.current != nil && l.current.heard.Load() != 0:
-		state, detail = StateIdle, "the other node has not mounted any of the exports"
+		state, detail = StateIdle, "the other node has not mounted any of the exports, or has yet to resume them"
 		if len(l.exports) == 0 {
 			detail = "the link has no exports"
 		}
