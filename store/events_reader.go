@@ -92,8 +92,12 @@ func (r *eventReader) admits(c *columnar.Cursor) (bool, error) {
 	if c.Damaged || !c.Load(columnar.Attributes) {
 		return false, nil
 	}
-	if err := r.identify(e, &c.Row); err != nil || p.Source != "" && p.Source != e.Source || p.Name != "" && p.Name != e.Name {
+	if err := r.identify(e, &c.Row); err != nil {
 		return false, err
+	}
+	otherSource := p.Source != "" && p.Source != e.Source
+	if otherSource || p.Name != "" && p.Name != e.Name {
+		return false, nil
 	}
 	if p.Test == nil && !r.anywhere {
 		return true, nil
@@ -114,8 +118,10 @@ func (r *eventReader) admits(c *columnar.Cursor) (bool, error) {
 			return false, err
 		}
 	}
-	words := r.question.Words
-	return (!r.anywhere || words.In(words.searched(&e.Event))) && (p.Test == nil || p.Test(e)), nil
+	if words := r.question.Words; r.anywhere && !words.In(words.searched(&e.Event)) {
+		return false, nil
+	}
+	return p.Test == nil || p.Test(e), nil
 }
 
 // identify copies a row's identity and attributes into an event.

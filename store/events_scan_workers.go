@@ -211,7 +211,10 @@ func (w *scanWorker) handOver(ctx context.Context) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if (wanted == nil || wanted(g.event)) && (w.grouped || where == nil || where(g.event)) {
+		if wanted != nil && !wanted(g.event) {
+			continue
+		}
+		if w.grouped || where == nil || where(g.event) {
 			w.do(g.event, g.count)
 		}
 	}

@@ -47,7 +47,7 @@ func appendWords(to, text []byte) []byte {
 }
 
 func isWordRune(r rune) bool {
-	return r != utf8.RuneError && (unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.Is(unicode.Mn, r))
+	return unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.Is(unicode.Mn, r)
 }
 
 // isUnspaced reports whether a letter is of a script that has no spaces between its words. A word

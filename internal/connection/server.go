@@ -31,8 +31,7 @@ func (s *Server) Validate(example string) (*tls.Config, error) {
 		return nil, invalid.Setting("address", "write it like "+example, "it is required")
 	}
 	for _, address := range s.Addresses {
-		host, port, err := net.SplitHostPort(address)
-		if number, _ := strconv.ParseUint(port, 10, 32); err != nil || host == "" || number < 1 || number > 65535 || strings.ContainsAny(host, "/@?#'\\ \t\r\n") {
+		if !isHostPort(address) {
 			// The address is not quoted: it may be a URL with a password.
 			return nil, invalid.Setting("address", "write it like "+example, "expected HOST:PORT, or several separated by commas")
 		}
@@ -44,4 +43,13 @@ func (s *Server) Validate(example string) (*tls.Config, error) {
 		return nil, nil
 	}
 	return httpclient.TLS{CA: s.CA, Certificate: s.Certificate, Key: s.Key}.Config()
+}
+
+func isHostPort(address string) bool {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil || host == "" || strings.ContainsAny(host, "/@?#'\\ \t\r\n") {
+		return false
+	}
+	number, err := strconv.ParseUint(port, 10, 16)
+	return err == nil && number > 0
 }
