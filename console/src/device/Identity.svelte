@@ -58,6 +58,11 @@
       '',
     ),
   );
+  const consumed = $derived(
+    ['kafka', 'nats'].includes(context.kind)
+      ? ['topic', 'stream', 'subject', 'group'].filter(setting).map((name) => `${name} ${setting(name)}`)
+      : [],
+  );
   /** An agent can be restarted without its host. An uptime that is not current is left out. */
   const uptime = $derived([variable('system_uptime'), variable('uptime')].find((v) => v?.quality === 'good'));
   const facts = $derived(
@@ -65,6 +70,7 @@
       sites.title(sites.of(context.path)),
       model,
       address,
+      ...consumed,
       uptime && `up ${display(uptime.value, uptime.type, uptime.unit)}`,
     ].filter(Boolean),
   );
