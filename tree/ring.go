@@ -3,6 +3,7 @@ package tree
 import (
 	"sync/atomic"
 	"time"
+	"weak"
 
 	"banyan/fault"
 	"banyan/model"
@@ -96,6 +97,10 @@ type ring struct {
 	maxChunks int
 	bytes     int      // total size of boxed values
 	spare     []*chunk // unused chunks, recycled so that writes stay in the CPU cache
+
+	// surplus has the unused chunks beyond maxSpare, until the next garbage collection. A reader that
+	// catches up frees hundreds at once, and they are needed again when it falls behind.
+	surplus []weak.Pointer[chunk]
 }
 
 const (
@@ -138,8 +143,8 @@ func (r *ring) current(now model.Time, wanted func() (first, held uint64), of *S
 	}
 	if drop > 0 {
 		for _, old := range r.chunks[:drop] {
-			if old.first+chunkSamples <= first && old.boxed.Load() == nil && len(r.spare) < maxSpare {
-				r.spare = append(r.spare, old)
+			if old.first+chunkSamples <= first && old.boxed.Load() == nil {
+				r.recycle(old)
 			}
 		}
 		n := copy(r.chunks, r.chunks[drop:])
@@ -152,16 +157,33 @@ func (r *ring) current(now model.Time, wanted func() (first, held uint64), of *S
 	return c
 }
 
+func (r *ring) recycle(c *chunk) {
+	if len(r.spare) < maxSpare {
+		r.spare = append(r.spare, c)
+	} else {
+		r.surplus = append(r.surplus, weak.Make(c))
+	}
+}
+
+// recycled returns an unused chunk, or nil if there is none.
+func (r *ring) recycled() (c *chunk) {
+	if last := len(r.spare) - 1; last >= 0 {
+		c, r.spare[last] = r.spare[last], nil
+		r.spare = r.spare[:last]
+	}
+	for last := len(r.surplus) - 1; c == nil && last >= 0; last-- {
+		c, r.surplus = r.surplus[last].Value(), r.surplus[:last]
+	}
+	return c
+}
+
 // fresh returns an empty chunk. A recycled one needs only its qualities reset, since the other
 // columns are written before they are read.
 func (r *ring) fresh() *chunk {
-	last := len(r.spare) - 1
-	if last < 0 {
+	c := r.recycled()
+	if c == nil {
 		return &chunk{}
 	}
-	c := r.spare[last]
-	r.spare[last] = nil
-	r.spare = r.spare[:last]
 	c.filled.Store(0)
 	c.full, c.bytes = false, 0
 	clear(c.quality[:])
