@@ -24,7 +24,7 @@ const Kind = "nats"
 const minAckWait = time.Second
 
 var (
-	validName    = regexp.MustCompile(`^[^\s\pC.*>/\\]{1,255}$`)
+	validName    = regexp.MustCompile(`^[^\s\pC.*>/\\]+$`)
 	filePath     = regexp.MustCompile(`^(([/~.\\]|[A-Za-z]:\\|\w+/).*|.*\.\w{1,5})$`)
 	validSubject = regexp.MustCompile(`^(([^\s\pC.*>]+|\*)\.)*([^\s\pC.*>]+|\*|>)$`)
 )
@@ -73,8 +73,8 @@ func (driver Driver) Open(s devices.Settings) (_ devices.Device, err error) {
 		return nil, devices.BadSetting("credentials", "expected the content of the .creds file, not its path")
 	}
 	for _, setting := range []string{"stream", "group"} {
-		if !validName.MatchString(s[setting].Text()) {
-			return nil, devices.BadSetting(setting, "expected a name of 1 to 255 characters, without spaces, dots, slashes, * and >")
+		if name := s[setting].Text(); len(name) > 255 || !validName.MatchString(name) {
+			return nil, devices.BadSetting(setting, "expected a name of 1 to 255 bytes, without spaces, dots, slashes, * and >")
 		}
 	}
 	if d.subject != "" && !validSubject.MatchString(d.subject) {
