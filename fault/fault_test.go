@@ -4,7 +4,11 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"os"
+	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -47,5 +51,28 @@ func TestNamesAreComplete(t *testing.T) {
 	}
 	if len(declared) < 9 {
 		t.Errorf("found %d declarations, expected 9 at least", len(declared))
+	}
+}
+
+// TestCatchersExist notices a moved or renamed test without the long run of `make faults`.
+func TestCatchersExist(t *testing.T) {
+	list, err := os.ReadFile("caught.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for line := range strings.Lines(string(list)) {
+		fields := strings.Fields(line)
+		if len(fields) == 0 || fields[0] == "#" {
+			continue
+		}
+
+		files, _ := filepath.Glob(filepath.Join("..", fields[1], "*_test.go"))
+		found := slices.ContainsFunc(files, func(file string) bool {
+			source, err := os.ReadFile(file)
+			return err == nil && strings.Contains(string(source), "func "+fields[2]+"(")
+		})
+		if !found {
+			t.Errorf("%s: %s has no %s", fields[0], fields[1], fields[2])
+		}
 	}
 }
