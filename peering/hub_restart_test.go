@@ -33,8 +33,7 @@ func TestRevokedLinkDoesNotSpeakForItsReplacement(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			known, gap := pins{}, &betweenLinks{}
-			hq, berlin := newLinked(t, "hq", known), newLinked(t, "berlin", known)
-			berlin.hub.cfg.Lines = gap
+			hq, berlin := newLinked(t, "hq", known), newLinked(t, "berlin", known, func(c *HubConfig) { c.Lines = gap })
 			berlin.put("/a")
 			up, old := provide(berlin, hq, false), provide(berlin, hq, false)
 			old.Name, old.Refused, old.Refusal = "old", true, pki.Revoked

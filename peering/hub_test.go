@@ -39,12 +39,12 @@ type linked struct {
 	stop    func()
 }
 
-func newLinked(t *testing.T, name string, known pins) *linked {
+func newLinked(t *testing.T, name string, known pins, changes ...func(*HubConfig)) *linked {
 	t.Helper()
-	return newLinkedBeating(t, name, known, 300*time.Millisecond)
+	return newLinkedBeating(t, name, known, 300*time.Millisecond, changes...)
 }
 
-func newLinkedBeating(t *testing.T, name string, known pins, beat time.Duration) *linked {
+func newLinkedBeating(t *testing.T, name string, known pins, beat time.Duration, changes ...func(*HubConfig)) *linked {
 	t.Helper()
 	n := &linked{node: newNode(name)}
 	authority, err := pki.Create(t.TempDir(), name, time.Now())
@@ -66,6 +66,9 @@ func newLinkedBeating(t *testing.T, name string, known pins, beat time.Duration)
 		Self: n.hop, Epoch: n.epoch, Chain: n.chain, Tree: n.tree, Certificate: leaf.Current, Pins: known,
 		Logger: hclog.NewNullLogger(), Beat: beat,
 	})
+	for _, change := range changes {
+		change(&n.hub.cfg)
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {
@@ -151,8 +154,7 @@ func (c widestConn) Write(p []byte) (int, error) {
 // TestRecordsOfLinksGoOutTogether: a link writes what is longer than a TLS record with one system call.
 func TestRecordsOfLinksGoOutTogether(t *testing.T) {
 	known, written := pins{}, &widest{}
-	hq, berlin := newLinked(t, "hq", known), newLinked(t, "berlin", known)
-	berlin.hub.cfg.Lines = written
+	hq, berlin := newLinked(t, "hq", known), newLinked(t, "berlin", known, func(c *HubConfig) { c.Lines = written })
 	berlin.put("/d")
 	berlin.publish("/d", 7, strings.Repeat("long ", 20_000), 1)
 	hq.hub.Reconcile([]LinkConfig{consume(hq, berlin, false)})
