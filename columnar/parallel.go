@@ -1,9 +1,10 @@
 package columnar
 
 import (
-	"runtime"
 	"sync"
 	"sync/atomic"
+
+	"banyan/aside"
 )
 
 // Parallel shares blocks among one worker per CPU. A worker calls next until it reports false, which
@@ -19,7 +20,7 @@ func Parallel(blocks []int, worker func(next func() (block int, more bool)) erro
 		return blocks[n], true
 	}
 	var workers sync.WaitGroup
-	for range min(runtime.GOMAXPROCS(0), len(blocks)) {
+	for range min(aside.CPUs(), len(blocks)) {
 		workers.Go(func() {
 			if err := worker(next); err != nil {
 				failed.CompareAndSwap(nil, &err)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"hash/maphash"
 	"math"
-	"runtime"
 	"sync/atomic"
 
 	"banyan/aside"
@@ -26,11 +25,13 @@ const (
 // with the one that writes the log.
 const maxCompactors = 4
 
+var compactors = min(max(aside.CPUs()-1, 1), maxCompactors)
+
 // onSpareCPUs runs a function on as many goroutines as there are CPUs for bulk work. Its context
 // ends when one of them fails.
 func onSpareCPUs(ctx context.Context, work func(context.Context) error) error {
 	group, ctx := errgroup.WithContext(ctx)
-	for range min(max(runtime.GOMAXPROCS(0)-1, 1), maxCompactors) {
+	for range compactors {
 		group.Go(func() error {
 			var worker aside.Worker
 			defer worker.Done()
