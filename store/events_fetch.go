@@ -28,6 +28,10 @@ const (
 	maxSigns  = 5
 )
 
+// maxStretches is how many of the stretches that the full-text index selects are read with one
+// statement, and so per hold of the segment's lock.
+const maxStretches = 64
+
 // rowBatch holds rows of the events table. They are examined after the segment's lock is released.
 type rowBatch struct {
 	*sqlbatch.Values
@@ -101,38 +105,63 @@ func (s *segment) query(ctx context.Context, query string, do func(*sqlbatch.Sta
 // that preceded it.
 func (s *segment) fetch(ctx context.Context, q EventQuery, limit, size int, into *rowBatch) (through model.EventKey, err error) {
 	into.Reset()
-	if s.text.narrow(&q); q.After+1 >= q.Before {
+	rest, stretch := q, q
+	if s.text.narrow(&stretch); stretch.After+1 >= stretch.Before {
 		return q.end(), nil
 	}
 
-	var last columnar.Row
-	more, signs := true, 0
+	f := fetcher{into: into, limit: limit, size: size}
+	more := false
 	err = s.query(ctx, q.statement(), func(rows *sqlbatch.Statement) (err error) {
-		for more && into.Size() < size {
-			from, step := into.rows(), limit-into.rows()
-			if q.skipsRows() {
-				step = min(step, maxSigns-signs)
+		for left := maxStretches - 1; stretch.After+1 < stretch.Before; left-- {
+			if more, err = f.read(rows, &stretch); err != nil || more || left == 0 {
+				return err
 			}
-			if step == 0 {
-				break
-			}
-			more, err = rows.Fetch(into.Values, step, size)
-			for row := from; row < into.rows(); row++ {
-				if into.numbers(row, &last); !q.selects(&last) {
-					signs++
-				}
-			}
+			rest.pass(stretch.end())
+			stretch = rest
+			s.text.narrow(&stretch)
 		}
-		return err
+		return nil
 	})
 
-	switch through = model.EventKey(last.Key); {
+	switch through = model.EventKey(f.last.Key); {
 	case err != nil || !more:
-		return q.end(), err
+		return stretch.end(), err
 	case through <= q.After || through >= q.Before: // the caller would read the same rows for ever
 		return 0, s.errDisorder()
 	}
 	return through, nil
+}
+
+// fetcher fills one batch.
+type fetcher struct {
+	into        *rowBatch
+	limit, size int
+
+	last  columnar.Row
+	signs int
+}
+
+// read adds the rows of a stretch, and reports whether it has stopped before their end.
+func (f *fetcher) read(rows *sqlbatch.Statement, q *EventQuery) (more bool, err error) {
+	err = rows.Start(int64(q.After), int64(q.Before))
+	for more = err == nil; more && f.into.Size() < f.size; {
+		from, step := f.into.rows(), f.limit-f.into.rows()
+		if q.skipsRows() {
+			step = min(step, maxSigns-f.signs)
+		}
+		if step == 0 {
+			break
+		}
+
+		more, err = rows.Fetch(f.into.Values, step, f.size)
+		for row := from; row < f.into.rows(); row++ {
+			if f.into.numbers(row, &f.last); !q.selects(&f.last) {
+				f.signs++
+			}
+		}
+	}
+	return more, err
 }
 
 func (s *segment) errDisorder() error {
@@ -148,10 +177,10 @@ func (q *EventQuery) selects(r *columnar.Row) bool {
 // skipsRows reports whether the query's statement has a condition besides its range of keys.
 func (q *EventQuery) skipsRows() bool { return q.Least > model.SeverityDebug || q.committedTo != 0 }
 
-// statement returns the SQL for a query's rows. Severe events use their index, with one branch per
-// severity. Each branch is already in order, so only the rows needed are read.
+// statement returns the SQL for a query's rows between two keys. Severe events use their index, with
+// one branch per severity. Each branch is already in order, so only the rows needed are read.
 func (q *EventQuery) statement() string {
-	keys, order := fmt.Sprintf("key > %d AND key < %d", q.After, q.Before), " ORDER BY key"
+	keys, order := "key > ?1 AND key < ?2", " ORDER BY key"
 	if q.Newest {
 		order += " DESC"
 	}

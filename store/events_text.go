@@ -11,12 +11,13 @@ import (
 )
 
 // A filter is closed when a third of its bits are set, which lets 0.4 % of absent words pass. It
-// covers at least minFilterText all the same, so an index takes at most a fourteenth of the text.
+// covers at least minFilterText all the same, so an index takes at most an eighth of the text.
+// Filters are small, since each match costs reading all rows of its filter.
 const (
-	filterBits    = 1 << 12
+	filterBits    = 1 << 10
 	filterProbes  = 5
-	maxFilterRows = 256
-	minFilterText = 8 << 10
+	maxFilterRows = 64
+	minFilterText = 1536
 )
 
 // wordFilter is a Bloom filter of the words in consecutive messages.
@@ -122,7 +123,7 @@ func (t *textIndex) narrow(q *EventQuery) {
 	defer t.mu.RUnlock()
 	from := sort.Search(len(t.filters), func(i int) bool { return t.filters[i].last > q.After })
 	until := sort.Search(len(t.filters), func(i int) bool { return t.filters[i].after+1 >= q.Before })
-	if len(hashes) == 0 || from >= until {
+	if len(hashes) == 0 || from >= until || q.After+1 >= q.Before {
 		return
 	}
 

@@ -150,8 +150,33 @@ func TestIndexSkipsRows(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if len(page.Events) != want || q.fetched > total/4 {
+		if len(page.Events) != want || q.fetched > total/10 {
 			t.Fatalf("%s is in %d events; found %d in %d rows", word, want, len(page.Events), q.fetched)
+		}
+	}
+}
+
+// TestManyStretches has more stretches than one statement reads, and half lack the severity.
+func TestManyStretches(t *testing.T) {
+	const apart, needles = 3 * maxFilterRows, 3 * maxStretches
+	l := openEvents(t, EventLogConfig{})
+	for i := range needles {
+		events := slices.Repeat([]model.Event{{Name: "message", Severity: model.SeverityInfo, Message: "hay"}}, apart)
+		if events[i%apart].Message = "needle"; i%2 == 0 {
+			events[i%apart].Severity = model.SeverityError
+		}
+		l.mustWrite(events...)
+	}
+	if err := l.IndexText(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+
+	for least, want := range map[model.Severity]int{0: needles, model.SeverityNotice: needles / 2, model.SeverityError: needles / 2} {
+		for _, newest := range []bool{false, true} {
+			page, err := l.Read(t.Context(), EventQuery{Words: Words{"needle"}, Least: least, Newest: newest})
+			if err != nil || len(page.Events) != want {
+				t.Errorf("from severity %d, newest first %v: %d events, want %d: %v", least, newest, len(page.Events), want, err)
+			}
 		}
 	}
 }

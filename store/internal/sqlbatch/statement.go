@@ -139,9 +139,20 @@ func (s *Statement) Exec(v *Values) error {
 	return nil
 }
 
-// Fetch appends the next rows of a query that has no parameters: at most so many, and none once
-// the list has the given size in bytes. It reports whether more may follow; if not, it must not be
-// called again. Rows that precede an error are appended too.
+// Start begins a query, or begins it again, with these parameters.
+func (s *Statement) Start(parameters ...int64) error {
+	C.sqlite3_reset(s.handle) // Fetch has reported its error
+	for i, value := range parameters {
+		if result := C.sqlite3_bind_int64(s.handle, C.int(i+1), C.longlong(value)); result != C.OK {
+			return s.failure(result)
+		}
+	}
+	return nil
+}
+
+// Fetch appends the next rows of a query: at most so many, and none once the list has the given
+// size in bytes. It reports whether more may follow; if not, only Start or Close may come next.
+// Rows that precede an error are appended too.
 func (s *Statement) Fetch(v *Values, rows, size int) (more bool, err error) {
 	columns := int(C.sqlite3_column_count(s.handle))
 	v.cells = slices.Grow(v.cells, rows*columns)
