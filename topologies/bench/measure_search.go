@@ -65,6 +65,9 @@ func measureSearch(ctx context.Context, o *options) (*searchResult, error) {
 		if err != nil {
 			return nil, fmt.Errorf("what was made in %s; remove it to make it anew: %w", o.data, err)
 		}
+		if err := star.awaitIndexes(ctx); err != nil { // each start rebuilds them
+			return nil, err
+		}
 		return r, star.measure(ctx, r)
 	}
 	return r, inDirectory(func(dir string) error {
@@ -139,19 +142,27 @@ func (c *chain) fill(ctx context.Context, events int, f *filling) error {
 		return err
 	}
 	f.Ended = time.Now()
+	if err := c.awaitIndexes(ctx); err != nil {
+		return err
+	}
+	f.Took, f.Index = time.Since(f.Began), time.Since(f.Ended)
+	fmt.Fprintf(os.Stderr, "  %d events are kept, and their words indexed, after %s\n", events, f.Took.Round(time.Second))
+	return nil
+}
+
+func (c *chain) awaitIndexes(ctx context.Context) error {
+	began := time.Now()
 	for _, n := range c.nodes {
 		for late := ""; late != "0s"; time.Sleep(100 * time.Millisecond) {
 			var err error
 			if late, err = n.variable(ctx, "/events:unindexed"); err != nil {
 				return err
 			}
-			if time.Since(f.Ended) > indexedWithin {
+			if time.Since(began) > indexedWithin {
 				return fmt.Errorf("the words of %s are not indexed: the oldest one that is not has waited for %s", n.name, late)
 			}
 		}
 	}
-	f.Took, f.Index = time.Since(f.Began), time.Since(f.Ended)
-	fmt.Fprintf(os.Stderr, "  %d events are kept, and their words indexed, after %s\n", events, f.Took.Round(time.Second))
 	return nil
 }
 
