@@ -93,12 +93,23 @@ func (n *linkedNode) openedAt(name, address string) *Node {
 	return made
 }
 
-// run runs a node that was made.
+// run runs a node that was made, and waits until it serves: tests call its router directly.
 func (n *linkedNode) run(name string) {
 	made := n.Node
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
-	go func() { done <- made.Run(ctx) }()
+	starting, started := context.WithCancel(context.Background())
+	serving := made.cfg.Serving
+	made.cfg.Serving = func() {
+		serving()
+		started()
+	}
+	go func() {
+		defer started()
+		done <- made.Run(ctx)
+	}()
+	<-starting.Done()
+
 	stopped := false
 	n.stop = func() {
 		if stopped {
