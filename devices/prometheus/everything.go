@@ -135,6 +135,10 @@ func (o *outgoing) flush(publish devices.Publisher) {
 func (e *everything) publish(publish devices.Publisher, values []measurement, now model.Time, families ...*shownFamily) {
 	o := outgoingPool.Get().(*outgoing)
 	for _, f := range families {
+		if f.repeats != nil {
+			o.flush(publish) // publishEarlier bypasses the batch, and must not overtake other metrics
+		}
+
 		for i := range f.series {
 			if f.repeats != nil {
 				e.inOrder += f.publishEarlier(&f.series[i], values, now)

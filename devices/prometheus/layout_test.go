@@ -163,6 +163,14 @@ func TestAKnownLayoutPublishesWhatParsingDoes(t *testing.T) {
 	})
 }
 
+func TestRepeatsDoNotOvertakeOtherMetrics(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		warm, cold := newTranscript(t, 100, true), newTranscript(t, 100, true)
+		compare(t, warm, cold, "a 1\nb 1 1000\nb 2 2000\n")
+		compare(t, warm, cold, "a 2\nb 3 3000\nb 4 4000\n")
+	})
+}
+
 func FuzzLayout(f *testing.F) {
 	for _, value := range slices.Concat(usualValues, oddValues) {
 		f.Add("g $\n", "1", strings.ReplaceAll(value, "%", "7"))
