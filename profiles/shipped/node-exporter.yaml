@@ -17,7 +17,7 @@ points:
     metric: node_cpu_seconds_total
     sum: true
     rate: true
-    compute: 'value > 0.0 ? dyn(value > vars.cpu_idle_seconds_rate + vars.cpu_wait_seconds_rate ? 100.0 * (value - vars.cpu_idle_seconds_rate - vars.cpu_wait_seconds_rate) / value : 0.0) : null'
+    compute: 'value > 0.0 ? dyn(value > vars.cpu_idle_seconds_rate + vars.cpu_wait_seconds_rate ? 100.0 * ((value - vars.cpu_idle_seconds_rate - vars.cpu_wait_seconds_rate) / value) : 0.0) : null'
     unit: "%"
     description: "CPU utilization: the average of all cores, without waiting for I/O."
   load1: {metric: node_load1, description: Load average over 1 minute.}
@@ -66,7 +66,7 @@ tables:
       in_error_percent:
         metric: node_network_receive_errs_total
         rate: true
-        compute: 'value < 0.1 ? 0.0 : 100.0 * value / (value + vars.in_packet_rate)'
+        compute: 'value < 0.1 ? 0.0 : 100.0 * (value / (value + vars.in_packet_rate))'
         unit: "%"
         description: Share of packets with errors in this direction; 0 below one error in ten seconds.
       out_bytes: {metric: node_network_transmit_bytes_total, type: int64, unit: B, description: Bytes sent.}
@@ -78,7 +78,7 @@ tables:
       out_error_percent:
         metric: node_network_transmit_errs_total
         rate: true
-        compute: 'value < 0.1 ? 0.0 : 100.0 * value / (value + vars.out_packet_rate)'
+        compute: 'value < 0.1 ? 0.0 : 100.0 * (value / (value + vars.out_packet_rate))'
         unit: "%"
         description: Share of packets with errors in this direction; 0 below one error in ten seconds.
   disks_io:

@@ -67,7 +67,7 @@ tables:
       in_error_percent:
         metric: windows_net_packets_received_errors_total
         rate: true
-        compute: 'value < 0.1 ? 0.0 : 100.0 * value / (value + vars.in_packet_rate)'
+        compute: 'value < 0.1 ? 0.0 : 100.0 * (value / (value + vars.in_packet_rate))'
         unit: "%"
         description: Share of packets with errors in this direction; 0 below one error in ten seconds.
       out_bytes: {metric: windows_net_bytes_sent_total, type: int64, unit: B, description: Bytes sent.}
@@ -79,7 +79,7 @@ tables:
       out_error_percent:
         metric: windows_net_packets_outbound_errors_total
         rate: true
-        compute: 'value < 0.1 ? 0.0 : 100.0 * value / (value + vars.out_packet_rate)'
+        compute: 'value < 0.1 ? 0.0 : 100.0 * (value / (value + vars.out_packet_rate))'
         unit: "%"
         description: Share of packets with errors in this direction; 0 below one error in ten seconds.
   services:
