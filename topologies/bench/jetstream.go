@@ -91,6 +91,7 @@ func runJetStreamProducer(o *options) error {
 	if err != nil {
 		return err
 	}
+	patient := jetstream.WithStallWait(time.Minute) // by default, a server that pauses for 200 ms ends the run
 	began, sent := time.Now(), uint64(0)
 	for ; sent%1000 != 0 || time.Since(began) < o.lasts; sent++ {
 		// The fields that a Banyan event has besides its message: time, severity, source and name.
@@ -98,7 +99,7 @@ func runJetStreamProducer(o *options) error {
 		if err != nil {
 			return err
 		}
-		if _, err := js.PublishAsync("event.system", message); err != nil {
+		if _, err := js.PublishAsync("event.system", message, patient); err != nil {
 			return err
 		}
 	}
