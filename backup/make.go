@@ -272,7 +272,13 @@ func encrypt(ctx context.Context, to io.Writer, m *Manifest, parts []origin, ver
 			done += sizes[i].Size
 		}
 	}
-	return errors.Join(archive.Close(), packed.Close(), sealed.Close())
+	if err := archive.Close(); err != nil {
+		return err
+	}
+	if err := packed.Close(); err != nil {
+		return err
+	}
+	return sealed.Close()
 }
 
 func writePart(ctx context.Context, archive *tar.Writer, o *origin, size int64, tell func(int64)) error {

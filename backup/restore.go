@@ -228,7 +228,13 @@ func place(work, dir string, there bool) error {
 	if err := durable.SyncDir(dir); err != nil {
 		return err
 	}
-	if err := errors.Join(move(partRoot), os.Chmod(dir, 0o700), os.Remove(work)); err != nil {
+	if err := move(partRoot); err != nil {
+		return err
+	}
+	if err := os.Chmod(dir, 0o700); err != nil {
+		return err
+	}
+	if err := os.Remove(work); err != nil {
 		return err
 	}
 	return durable.SyncDir(dir)

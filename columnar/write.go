@@ -2,7 +2,6 @@ package columnar
 
 import (
 	"encoding/binary"
-	"errors"
 )
 
 // A block ends at either limit. Larger blocks compress better; smaller ones make reading a few rows
@@ -101,5 +100,8 @@ func (w *Writer) Close() error {
 			content = binary.AppendVarint(content, n)
 		}
 	}
-	return errors.Join(w.put(directoryID, pack(directoryID, content, nil)), w.put(directoryID+1, pack(directoryID+1, content, nil)))
+	if err := w.put(directoryID, pack(directoryID, content, nil)); err != nil {
+		return err
+	}
+	return w.put(directoryID+1, pack(directoryID+1, content, nil))
 }

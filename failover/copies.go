@@ -115,14 +115,17 @@ func (c *copier) asFollower(change func() error) error {
 // old file, and would corrupt the new one.
 func replaceCopy(from, to string) error {
 	if _, err := os.Stat(to + "-wal"); !errors.Is(err, fs.ErrNotExist) {
-		if err := errors.Join(os.RemoveAll(to), os.RemoveAll(to+"-wal"), os.RemoveAll(to+"-shm"), durable.SyncDir(filepath.Dir(to))); err != nil {
+		if err := removeDatabase(to); err != nil {
 			return err
 		}
 	}
 	if err := durable.MakeDirs(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}
-	return errors.Join(os.Rename(from, to), durable.SyncDir(filepath.Dir(to)))
+	if err := os.Rename(from, to); err != nil {
+		return err
+	}
+	return durable.SyncDir(filepath.Dir(to))
 }
 
 // removeOthers deletes the copies of files that the leader no longer has.
@@ -165,7 +168,10 @@ func (g *Group) serveCopies(conn net.Conn) error {
 		files, copyOf[cache.Name] = append(files, fileHeader{Name: cache.Name, Writes: cache.Writes + 1}), cache.CopyTo
 	}
 	var wanted []string
-	if err := errors.Join(send(conn, &reply{Term: t.number, Files: files}), receive(conn, &wanted)); err != nil {
+	if err := send(conn, &reply{Term: t.number, Files: files}); err != nil {
+		return err
+	}
+	if err := receive(conn, &wanted); err != nil {
 		return err
 	}
 	for _, f := range files {

@@ -154,7 +154,10 @@ func (r *replica) withSnapshot(read func(*store.Snapshot) error) error {
 func (g *Group) serveItems(ctx context.Context, conn net.Conn) error {
 	return g.withSnapshot(func(s *store.Snapshot) error {
 		var shared uint64
-		if err := errors.Join(send(conn, &reply{Progress: g.allProgress()}), receive(conn, &shared)); err != nil {
+		if err := send(conn, &reply{Progress: g.allProgress()}); err != nil {
+			return err
+		}
+		if err := receive(conn, &shared); err != nil {
 			return err
 		}
 		var batch []store.Item
@@ -169,7 +172,10 @@ func (g *Group) serveItems(ctx context.Context, conn net.Conn) error {
 			}
 			return flush()
 		}
-		if err := errors.Join(s.AuditAfter(ctx, shared, add), s.Items(ctx, add)); err != nil {
+		if err := s.AuditAfter(ctx, shared, add); err != nil {
+			return err
+		}
+		if err := s.Items(ctx, add); err != nil {
 			return err
 		}
 		return flush()

@@ -96,11 +96,25 @@ func receiveFiles(conn net.Conn, dir string, done func(header *fileHeader, path 
 			return err
 		}
 		err = copyPieces(conn, file, conn, header.Size)
-		if err = errors.Join(err, os.Chtimes(path, header.Time, header.Time), durable.Sync(file), file.Close(), durable.SyncDir(filepath.Dir(path))); err != nil {
+		if err == nil {
+			err = os.Chtimes(path, header.Time, header.Time) // which marks the copy as current
+		}
+		if err = errors.Join(err, durable.Sync(file), file.Close(), durable.SyncDir(filepath.Dir(path))); err != nil {
 			return err
 		}
 		if err := done(&header, path); err != nil {
 			return err
 		}
 	}
+}
+
+// removeDatabase durably removes a SQLite file with its write-ahead log, or a folder of such files.
+// The log goes only after the file, which would lack its latest commits without it.
+func removeDatabase(name string) error {
+	for _, suffix := range []string{"", "-wal", "-shm"} {
+		if err := os.RemoveAll(name + suffix); err != nil {
+			return err
+		}
+	}
+	return durable.SyncDir(filepath.Dir(name))
 }

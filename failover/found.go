@@ -71,7 +71,10 @@ func Found(ctx context.Context, cfg store.Config, f Founding) (err error) {
 		if err != nil {
 			return err
 		}
-		return errors.Join(log.file.Put(termKey, binary.BigEndian.AppendUint64(nil, 1)), log.setSnapshot(&raft.SnapshotMeta{
+		if err := log.file.Put(termKey, binary.BigEndian.AppendUint64(nil, 1)); err != nil {
+			return errors.Join(err, log.file.Close())
+		}
+		return errors.Join(log.setSnapshot(&raft.SnapshotMeta{
 			Version: raft.SnapshotVersionMax, ID: strconv.FormatUint(index, 10), Index: index, Term: 1, ConfigurationIndex: index,
 			Configuration: raft.Configuration{Servers: []raft.Server{{ID: m.id(), Address: raft.ServerAddress(m.id())}}},
 		}), log.file.Close())
@@ -141,8 +144,10 @@ func Recover(ctx context.Context, cfg store.Config, apply bool) (plan Recovery, 
 	if err := store.MarkRestored(ctx, filepath.Join(r.dir, databaseFile), restore); err != nil {
 		return plan, err
 	}
-	err, r.raftLog = r.raftLog.file.Close(), nil
-	return plan, errors.Join(err, removeFolder(r.dir))
+	if err, r.raftLog = r.raftLog.file.Close(), nil; err != nil {
+		return plan, err
+	}
+	return plan, removeFolder(r.dir)
 }
 
 // othersAhead lists the running members with a longer log. It fails if one of them is a leader.

@@ -157,7 +157,10 @@ func Join(ctx context.Context, dir, text string, m Member, listen string) (node 
 		return "", err
 	}
 	return welcome.Node, createFolder(dir, self, welcome.Roster, func(string) error {
-		return errors.Join(durable.Replace(filepath.Join(dir, pki.SecretFile), welcome.Secrets, 0o600), welcome.Roster.writeFiles(dir))
+		if err := durable.Replace(filepath.Join(dir, pki.SecretFile), welcome.Secrets, 0o600); err != nil {
+			return err
+		}
+		return welcome.Roster.writeFiles(dir)
 	})
 }
 

@@ -192,7 +192,10 @@ func (g *Group) storeMoves(left moves) error {
 	if left.Self != nil || len(left.Members) > 0 {
 		return saveJSON(g.path(movesFile), left)
 	}
-	return errors.Join(os.RemoveAll(g.path(movesFile)), durable.SyncDir(g.path()))
+	if err := os.RemoveAll(g.path(movesFile)); err != nil {
+		return err
+	}
+	return durable.SyncDir(g.path())
 }
 
 // serveMoved takes the caller's new addresses. A member can move only itself.

@@ -151,7 +151,10 @@ func (r *replica) setAside(ctx context.Context) error {
 		return nil
 	}
 	aside := filepath.Join(r.dir, ReplacedFolder, filepath.Base(plan.Folder))
-	if err := errors.Join(durable.MakeDirs(aside, 0o700), os.RemoveAll(r.path(incomingFolder))); err != nil {
+	if err := durable.MakeDirs(aside, 0o700); err != nil {
+		return err
+	}
+	if err := os.RemoveAll(r.path(incomingFolder)); err != nil {
 		return err
 	}
 	moved := []string{r.path(divergedFile)}
@@ -197,7 +200,11 @@ func (g *Group) finishRebuild(ctx context.Context, leader *Member) {
 	}
 	// The events of a damaged member would double its disk usage for good. Its database stays.
 	damaged := filepath.Join(g.dir, ReplacedFolder, damagedFolder, logFolder(model.LogEvent))
-	if err := errors.Join(os.RemoveAll(damaged), os.Remove(g.path(rebuildFile)), durable.SyncDir(g.path())); err != nil {
+	if err := os.RemoveAll(damaged); err != nil {
+		g.fail(err)
+		return
+	}
+	if err := errors.Join(os.Remove(g.path(rebuildFile)), durable.SyncDir(g.path())); err != nil {
 		g.fail(err)
 		return
 	}

@@ -1,7 +1,6 @@
 package failover
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -75,10 +74,16 @@ func (r *replica) open(ctx context.Context, cfg store.Config) error {
 	}
 	r.self, r.lock = self, lock
 	r.roster.Store(roster)
-	if err := errors.Join(os.RemoveAll(r.path(scratchFolder)), os.Mkdir(r.path(scratchFolder), 0o700)); err != nil {
+	if err := os.RemoveAll(r.path(scratchFolder)); err != nil {
 		return err
 	}
-	if err := cmp.Or(r.setAside(ctx), r.loadDivergence()); err != nil {
+	if err := os.Mkdir(r.path(scratchFolder), 0o700); err != nil {
+		return err
+	}
+	if err := r.setAside(ctx); err != nil {
+		return err
+	}
+	if err := r.loadDivergence(); err != nil {
 		return err
 	}
 	if r.raftLog, err = openRaftLog(ctx, r.path(logFile), r.failOnFile); err != nil {

@@ -119,7 +119,10 @@ func (r *reporters) ask(ctx context.Context, n *network, m *Member) (answer repo
 				return answer, err
 			}
 		}
-		if err = errors.Join(conn.SetDeadline(deadline), writeFrame(conn, nil), receive(conn, &answer)); err == nil {
+		if err = errors.Join(conn.SetDeadline(deadline), writeFrame(conn, nil)); err == nil {
+			err = receive(conn, &answer)
+		}
+		if err == nil {
 			return answer, nil
 		}
 		_ = conn.Close()

@@ -209,10 +209,19 @@ func saveJSON(file string, value any) error {
 // createFolder makes a directory that of a member in one atomic step. fill adds further files.
 func createFolder(dir string, self identity, roster *Roster, fill func(folder string) error) error {
 	folder := filepath.Join(dir, Folder+".new")
-	if err := errors.Join(os.RemoveAll(folder), durable.MakeDirs(folder, 0o700)); err != nil {
+	if err := os.RemoveAll(folder); err != nil {
 		return err
 	}
-	err := errors.Join(saveJSON(filepath.Join(folder, identityFile), self), saveJSON(filepath.Join(folder, rosterFile), roster), fill(folder))
+	if err := durable.MakeDirs(folder, 0o700); err != nil {
+		return err
+	}
+	err := saveJSON(filepath.Join(folder, identityFile), self)
+	if err == nil {
+		err = saveJSON(filepath.Join(folder, rosterFile), roster)
+	}
+	if err == nil {
+		err = fill(folder) // it may write outside the folder
+	}
 	if err == nil {
 		err = os.Rename(folder, filepath.Join(dir, Folder))
 	}
@@ -228,7 +237,13 @@ func removeFolder(dir string) error {
 		return err
 	}
 	old := filepath.Join(dir, Folder+".old")
-	if err := errors.Join(os.RemoveAll(old), os.Rename(filepath.Join(dir, Folder), old), durable.SyncDir(dir)); err != nil {
+	if err := os.RemoveAll(old); err != nil {
+		return err
+	}
+	if err := os.Rename(filepath.Join(dir, Folder), old); err != nil {
+		return err
+	}
+	if err := durable.SyncDir(dir); err != nil {
 		return err
 	}
 	return os.RemoveAll(old)

@@ -97,7 +97,10 @@ func (s *snapshotSink) Close() error {
 	g := s.group
 	if s.own {
 		defer g.reached("snapshot taken")
-		return cmp.Or(g.storeFloor(), g.raftLog.setSnapshot(&s.meta))
+		if err := g.storeFloor(); err != nil {
+			return err
+		}
+		return g.raftLog.setSnapshot(&s.meta)
 	}
 	have, err := g.raftLog.snapshot()
 	if err != nil {
@@ -161,7 +164,10 @@ func (g *Group) fetchSnapshot(ctx context.Context, meta *raft.SnapshotMeta) erro
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	incoming := g.path(incomingFolder)
-	if err := errors.Join(os.RemoveAll(incoming), durable.MakeDirs(incoming, 0o700)); err != nil {
+	if err := os.RemoveAll(incoming); err != nil {
+		return err
+	}
+	if err := durable.MakeDirs(incoming, 0o700); err != nil {
 		return err
 	}
 	err = receiveFiles(conn, incoming, func(*fileHeader, string) error {
@@ -241,7 +247,10 @@ func (r *replica) install() error {
 	if meta.Index == 0 || meta.Index < have.Index || r.diverged.Load() != nil {
 		return discard(incoming)
 	}
-	if err := cmp.Or(r.raftLog.file.Put(floorKey, nil), r.installFiles(incoming)); err != nil {
+	if err := r.raftLog.file.Put(floorKey, nil); err != nil {
+		return err
+	}
+	if err := r.installFiles(incoming); err != nil {
 		return err
 	}
 	if err := r.raftLog.setSnapshot(&meta); err != nil {
@@ -275,11 +284,17 @@ func (r *replica) installFiles(incoming string) error {
 		if _, err := os.Stat(from); errors.Is(err, fs.ErrNotExist) {
 			continue // moved before a crash
 		}
-		if err := errors.Join(os.RemoveAll(to), os.RemoveAll(to+"-wal"), os.RemoveAll(to+"-shm"), durable.SyncDir(r.dir)); err != nil {
+		if err := removeDatabase(to); err != nil {
 			return err
 		}
 		r.reached("snapshot replaces " + name)
-		if err := errors.Join(os.Rename(from, to), durable.SyncDir(r.dir), durable.SyncDir(incoming)); err != nil {
+		if err := os.Rename(from, to); err != nil {
+			return err
+		}
+		if err := durable.SyncDir(r.dir); err != nil {
+			return err
+		}
+		if err := durable.SyncDir(incoming); err != nil {
 			return err
 		}
 	}

@@ -160,7 +160,10 @@ func (l *EventLog) replace(s *segment, file string, blocks *columnar.File) error
 	}
 	defer old.Close() // this frees the space, which takes a while, so no lock is held
 	s.text.forget()
-	return errors.Join(l.cfg.Fault("events compact finish"), durable.SyncDir(l.dir))
+	if err := l.cfg.Fault("events compact finish"); err != nil {
+		return err
+	}
+	return durable.SyncDir(l.dir)
 }
 
 func (l *EventLog) rename(s *segment, file string, blocks *columnar.File) (old *os.File, err error) {

@@ -69,7 +69,13 @@ func (c *compaction) copyEvents(ctx context.Context) (err error) {
 	if want := now.counts.Sum() - begin.counts.Sum(); errors.Is(err, sql.ErrNoRows) || err == nil && c.events != want {
 		return model.Errorf(model.KindCorrupt, "it has %d events, and its counters say %d", c.events, want)
 	}
-	return errors.Join(err, c.summing.putSums(), c.blocks.Close())
+	if err != nil {
+		return err
+	}
+	if err := c.summing.putSums(); err != nil {
+		return err
+	}
+	return c.blocks.Close()
 }
 
 // encode makes blocks until no rows are left.

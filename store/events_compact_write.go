@@ -44,7 +44,10 @@ type compaction struct {
 
 // writeCompacted writes a file, makes it durable, and checks that it has every row.
 func (l *EventLog) writeCompacted(ctx context.Context, from compactable, file string) (*columnar.File, error) {
-	if err := errors.Join(l.cfg.Fault("events compact make"), removeIfThere(file)); err != nil {
+	if err := l.cfg.Fault("events compact make"); err != nil {
+		return nil, err
+	}
+	if err := removeIfThere(file); err != nil {
 		return nil, err
 	}
 	made, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -61,7 +64,10 @@ func (l *EventLog) writeCompacted(ctx context.Context, from compactable, file st
 	if err := errors.Join(err, c.to.close()); err != nil {
 		return nil, err
 	}
-	if err := errors.Join(l.cfg.Fault("events compact sync"), durable.Sync(made)); err != nil {
+	if err := l.cfg.Fault("events compact sync"); err != nil {
+		return nil, err
+	}
+	if err := durable.Sync(made); err != nil {
 		return nil, err
 	}
 	blocks, err := c.verify(ctx, file)

@@ -3,7 +3,6 @@ package store
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"hash/crc32"
 	"os"
 	"path/filepath"
@@ -190,7 +189,10 @@ func (l *EventLog) removeExtent() error {
 	if isGone(l.extentName()) {
 		return nil
 	}
-	return errors.Join(os.Remove(l.extentName()), durable.SyncDir(filepath.Dir(l.dir)))
+	if err := os.Remove(l.extentName()); err != nil {
+		return err
+	}
+	return durable.SyncDir(filepath.Dir(l.dir))
 }
 
 func (l *EventLog) closeExtent() {

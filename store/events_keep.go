@@ -208,7 +208,13 @@ func (l *EventLog) drop(oldest *segment) error {
 				return err
 			}
 		}
-		return errors.Join(l.noteDropped(w, oldest), w.keepCounted(oldest.ordinal), w.putKept(w.applied, &after))
+		if err := l.noteDropped(w, oldest); err != nil {
+			return err
+		}
+		if err := w.keepCounted(oldest.ordinal); err != nil {
+			return err
+		}
+		return w.putKept(w.applied, &after)
 	}); err != nil {
 		return err
 	}

@@ -36,7 +36,10 @@ func later(t model.Time, by int64) model.Time {
 func (w *segmentWriter) putLate() error {
 	raw := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, uint64(w.late.least)), uint64(w.late.most))
 	err := w.session.exec("INSERT INTO meta (key, value) VALUES ('late', ?1) ON CONFLICT (key) DO UPDATE SET value = excluded.value", raw)
-	return errors.Join(err, w.putDisplaced())
+	if err != nil {
+		return err
+	}
+	return w.putDisplaced()
 }
 
 // loadLate reads the bounds, or computes them from the events if they were not stored.

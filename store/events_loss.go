@@ -157,7 +157,10 @@ func (l *EventLog) noticeMissing(ctx context.Context) error {
 	}
 	l.looked = time.Now()
 	if active {
-		if err := errors.Join(durable.MakeDirs(l.dir, 0o700), l.next(ctx)); err != nil {
+		if err := durable.MakeDirs(l.dir, 0o700); err != nil {
+			return eventFailure("starting a segment", err)
+		}
+		if err := l.next(ctx); err != nil {
 			return eventFailure("starting a segment", err)
 		}
 	}

@@ -185,7 +185,10 @@ func (l *EventLog) swap(group []*segment, merged *segment, file string) error {
 
 // removeMerged removes the files of closed segments, once the file that has their events is durable.
 func (l *EventLog) removeMerged(old []*segment) error {
-	if err := errors.Join(l.cfg.Fault("events merge finish"), durable.SyncDir(l.dir)); err != nil {
+	if err := l.cfg.Fault("events merge finish"); err != nil {
+		return err
+	}
+	if err := durable.SyncDir(l.dir); err != nil {
 		return err
 	}
 	for _, s := range old {

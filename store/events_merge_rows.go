@@ -38,12 +38,18 @@ func (m *mergedRows) tables(_ context.Context, to *session) error {
 	for i, s := range slices.Backward(m.group) {
 		err := attached(to, s, func() error {
 			if i == len(m.group)-1 {
-				return errors.Join(copyTables(to, late), to.exec("DELETE FROM main.words"))
+				if err := copyTables(to, late); err != nil {
+					return err
+				}
+				return to.exec("DELETE FROM main.words")
 			}
-			return errors.Join(
-				to.exec("INSERT INTO main.runs SELECT * FROM old.runs"),
-				to.exec("INSERT OR IGNORE INTO main.counted SELECT * FROM old.counted"),
-				to.exec("INSERT OR REPLACE INTO main.counters SELECT * FROM old.counters WHERE at = 0"))
+			if err := to.exec("INSERT INTO main.runs SELECT * FROM old.runs"); err != nil {
+				return err
+			}
+			if err := to.exec("INSERT OR IGNORE INTO main.counted SELECT * FROM old.counted"); err != nil {
+				return err
+			}
+			return to.exec("INSERT OR REPLACE INTO main.counters SELECT * FROM old.counters WHERE at = 0")
 		})
 		if err != nil {
 			return err

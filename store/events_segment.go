@@ -176,7 +176,12 @@ func (l *EventLog) begin(ctx context.Context, ordinal uint64, before *segmentWri
 	}
 	if err == nil {
 		w.segment = newSegment(ordinal, file)
-		err = session.transaction(func() error { return errors.Join(w.carryOver(), w.noteCountedOwn(l.node)) })
+		err = session.transaction(func() error {
+			if err := w.carryOver(); err != nil {
+				return err
+			}
+			return w.noteCountedOwn(l.node)
+		})
 	}
 	if err == nil {
 		err = session.shorten(true) // no readers yet, and the carried-over state may be large

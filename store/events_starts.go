@@ -1,7 +1,6 @@
 package store
 
 import (
-	"errors"
 	"slices"
 
 	"banyan/model"
@@ -64,12 +63,15 @@ func (l *EventLog) forgetStarts() error {
 		}
 		slices.SortFunc(starts, compareSources)
 		old := starts[:len(starts)-keptStarts]
-		if err := l.transaction(func(w *segmentWriter) (err error) {
+		if err := l.transaction(func(w *segmentWriter) error {
 			for _, of := range old {
-				err = errors.Join(err, w.session.exec("DELETE FROM covered WHERE origin = ?1 AND ordinal = ?2 AND random = ?3",
-					of.Origin[:], int64(of.Epoch.Ordinal), int64(of.Epoch.Random)))
+				err := w.session.exec("DELETE FROM covered WHERE origin = ?1 AND ordinal = ?2 AND random = ?3",
+					of.Origin[:], int64(of.Epoch.Ordinal), int64(of.Epoch.Random))
+				if err != nil {
+					return err
+				}
 			}
-			return err
+			return nil
 		}); err != nil {
 			return err
 		}

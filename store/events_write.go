@@ -84,7 +84,10 @@ func (l *EventLog) write(group []*Recording, at Stamp) ([]model.Position, error)
 		if first, err = w.write(l, group); err != nil {
 			return err
 		}
-		return errors.Join(w.session.putApplied(at), w.putKept(at, w.keptAfter))
+		if err := w.session.putApplied(at); err != nil {
+			return err
+		}
+		return w.putKept(at, w.keptAfter)
 	})
 	if err != nil {
 		return nil, err
@@ -170,7 +173,10 @@ func (l *EventLog) show(w *segmentWriter) {
 func (w *segmentWriter) write(l *EventLog, group []*Recording) ([]model.Position, error) {
 	if w.epochs.Last().Epoch != l.epoch {
 		begin := model.Begin{Epoch: l.epoch, First: w.now.number + 1}
-		if err := errors.Join(w.insertEpoch(begin), w.noteCountedOwn(l.node)); err != nil {
+		if err := w.insertEpoch(begin); err != nil {
+			return nil, err
+		}
+		if err := w.noteCountedOwn(l.node); err != nil {
 			return nil, err
 		}
 		w.epochs = append(w.epochs[:len(w.epochs):len(w.epochs)], begin)

@@ -136,15 +136,32 @@ func (w *segmentWriter) carryOver() error {
 			return problem
 		}
 	}
-	return errors.Join(w.putLate(), w.putTally(0), w.putTally(1), w.session.putApplied(w.applied), w.putKept(w.applied, w.keptAfter), w.noteBegun())
+	if err := w.putLate(); err != nil {
+		return err
+	}
+	if err := w.putTally(0); err != nil {
+		return err
+	}
+	if err := w.putTally(1); err != nil {
+		return err
+	}
+	if err := w.session.putApplied(w.applied); err != nil {
+		return err
+	}
+	if err := w.putKept(w.applied, w.keptAfter); err != nil {
+		return err
+	}
+	return w.noteBegun()
 }
 
 // noteBegun records the file's size before any events are added. The carried-over state may exceed
 // the segment size limit, and the next segment would inherit it too, so it does not count.
 func (w *segmentWriter) noteBegun() error {
-	err := w.session.query(func(rows *sql.Rows) error { return rows.Scan(&w.begun) }, "PRAGMA page_count")
+	if err := w.session.query(func(rows *sql.Rows) error { return rows.Scan(&w.begun) }, "PRAGMA page_count"); err != nil {
+		return err
+	}
 	w.begun *= pageBytes
-	return errors.Join(err, w.session.exec("INSERT INTO meta (key, value) VALUES ('begun', ?1)", binary.BigEndian.AppendUint64(nil, uint64(w.begun))))
+	return w.session.exec("INSERT INTO meta (key, value) VALUES ('begun', ?1)", binary.BigEndian.AppendUint64(nil, uint64(w.begun)))
 }
 
 func (w *segmentWriter) loadBegun() error {

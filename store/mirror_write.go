@@ -258,7 +258,8 @@ func (m *Mirror) giveUp(cause error) {
 	problem := m.session.close()
 	m.session = nil
 	if isDamaged(cause) {
-		problem = errors.Join(problem, setAside(m.file))
+		unmoved := setAside(m.file) // even if closing has failed, as it may with a damaged file
+		problem = errors.Join(problem, unmoved)
 	}
 	if problem != nil {
 		m.log.Warn("mirror was not closed cleanly", "error", problem)

@@ -143,7 +143,10 @@ func (d *Directory) drain(ctx context.Context, log hclog.Logger, apply func(cont
 			log.Warn("a user was reset by the owner of the data directory", "user", pending[i].User, "by", pending[i].By)
 		}
 	}
-	return errors.Join(os.RemoveAll(filepath.Join(d.Path, resetsFile)), durable.SyncDir(d.Path))
+	if err := os.RemoveAll(filepath.Join(d.Path, resetsFile)); err != nil {
+		return err
+	}
+	return durable.SyncDir(d.Path)
 }
 
 // Forward sends a member's pending resets to the leader, as soon as there is one or until ctx ends.

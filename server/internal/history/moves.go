@@ -69,7 +69,13 @@ func (h *History) moveCopies(ctx context.Context) error {
 	for _, m := range h.cfg.Links().AllMounts() {
 		if from, known := h.places.of[m.ID]; known && from != m.Path {
 			move := &references.Move{From: from, To: m.Path}
-			err := errors.Join(h.archive.MoveCopies(ctx, m.Peer(), from, m.Path), h.moveHandovers(ctx, move), h.moveNames(ctx, move))
+			err := h.archive.MoveCopies(ctx, m.Peer(), from, m.Path)
+			if err == nil {
+				err = h.moveHandovers(ctx, move)
+			}
+			if err == nil {
+				err = h.moveNames(ctx, move)
+			}
 			h.orphans.stale.Store(true)
 			if err != nil {
 				return err

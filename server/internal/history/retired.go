@@ -1,7 +1,6 @@
 package history
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -84,7 +83,10 @@ func (h *History) Retire(ctx context.Context, site model.Path, deleteCopies bool
 	err = h.forgetNames(ctx, func(all []namedContext) []namedContext {
 		return slices.DeleteFunc(all, func(c namedContext) bool { return !site.Contains(c.Path) })
 	})
-	if err = cmp.Or(err, h.forgetHandovers(ctx, site)); err != nil || len(keys) == 0 {
+	if err != nil {
+		return err
+	}
+	if err := h.forgetHandovers(ctx, site); err != nil || len(keys) == 0 {
 		return err
 	}
 	return h.archive.Erase(ctx, keys)

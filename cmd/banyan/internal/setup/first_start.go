@@ -2,7 +2,6 @@ package setup
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -86,7 +85,10 @@ func (b *FirstStart) Finish(ctx context.Context, node *server.Server) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(os.Remove(filepath.Join(b.File.Data, UnfinishedFile)), durable.SyncDir(b.File.Data)); err != nil {
+	if err := os.Remove(filepath.Join(b.File.Data, UnfinishedFile)); err != nil {
+		return err
+	}
+	if err := durable.SyncDir(b.File.Data); err != nil {
 		return err
 	}
 	b.Log.Info("first start complete")

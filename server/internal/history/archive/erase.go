@@ -108,7 +108,10 @@ func (a *Archive) erase(ctx context.Context, keys []Key) error {
 	}
 	err = a.transact(ctx, func(ctx context.Context, tx *disk.Tx) error { return tx.RewriteKeys(ctx) })
 	a.scrubs.Store(3) // now and at the next flushes, since a follower has yet to rewrite its frames
-	return errors.Join(err, a.scrub(ctx))
+	if err != nil {
+		return err
+	}
+	return a.scrub(ctx)
 }
 
 // transact does not apply the budget, which must not evict anything for a passing need of space.

@@ -121,7 +121,13 @@ func (a *Archive) insertOne(ctx context.Context, tx *disk.Tx, in *insertion) (ad
 		a.cfg.Log.Error("a damaged block of history was dropped", "variable", in.key.Address)
 	}
 	if err == nil {
-		err = errors.Join(tx.Correct(ctx, in.key, in.points, in.corrections), tx.NoteUnit(ctx, in.key), tx.Relabel(ctx, in.key, in.units))
+		err = tx.Correct(ctx, in.key, in.points, in.corrections)
+	}
+	if err == nil {
+		err = tx.NoteUnit(ctx, in.key)
+	}
+	if err == nil {
+		err = tx.Relabel(ctx, in.key, in.units)
 	}
 	if err != nil || !in.behind || in.key.IsCopy() || added+len(in.hidden) == 0 {
 		return added, err

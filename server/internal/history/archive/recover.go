@@ -21,7 +21,10 @@ func (a *Archive) recoverFrom(ctx context.Context, db *disk.DB, continues bool) 
 	var alive int64
 	var packed []byte
 	var replay journal.Replay
-	if err := errors.Join(a.mergeOldJournal(ctx, db), db.SQL.QueryRowContext(ctx, "SELECT alive FROM state").Scan(&alive)); err != nil {
+	if err := a.mergeOldJournal(ctx, db); err != nil {
+		return err
+	}
+	if err := db.SQL.QueryRowContext(ctx, "SELECT alive FROM state").Scan(&alive); err != nil {
 		return err
 	}
 	err := disk.EachRow(ctx, db.SQL, "SELECT data FROM journal ORDER BY id", nil, []any{&packed}, func() error {

@@ -116,8 +116,11 @@ func (a *Archive) expireSeries(ctx context.Context, tx *disk.Tx, id int64, rule 
 		return nil
 	}
 	hours, err := tx.IsDue(ctx, id, disk.LevelRollups, rollups)
-	if err != nil || !hours {
-		return errors.Join(err, tx.ShortenIfDue(ctx, id, disk.LevelDays, rollups))
+	if err != nil {
+		return err
+	}
+	if !hours {
+		return tx.ShortenIfDue(ctx, id, disk.LevelDays, rollups)
 	}
 	if err := tx.Shorten(ctx, id, disk.LevelRollups, rollups); err != nil {
 		return err

@@ -66,15 +66,24 @@ func (tx *Tx) adopt(ctx context.Context, key Key, c Coarse, daily, hourly []Buck
 		// Own hours give way to their days only if those have more samples.
 		lacking := CountOf(daily)
 		for _, l := range r.Parts(c.HoursFrom) {
-			err = errors.Join(err, l.replace(ctx, tx, s.ID, 0, l.Until-1, func(own []Bucket) []Bucket {
+			err = l.replace(ctx, tx, s.ID, 0, l.Until-1, func(own []Bucket) []Bucket {
 				lacking -= CountOf(between(own, c.KeptFrom-c.KeptFrom%Day, l.Until))
 				return own
-			}))
+			})
+			if err != nil {
+				return err
+			}
 		}
 		if lacking <= 0 {
 			daily = nil
-		} else if r.HoursFrom = c.HoursFrom; err == nil {
-			err = errors.Join(tx.shortenHours(ctx, &s, key.Type, c.HoursFrom-1), tx.noteReach(ctx, s.ID, reach{c.HoursFrom, max(r.KeptFrom, c.KeptFrom)}))
+		} else {
+			r.HoursFrom = c.HoursFrom
+			if err := tx.shortenHours(ctx, &s, key.Type, c.HoursFrom-1); err != nil {
+				return err
+			}
+			if err := tx.noteReach(ctx, s.ID, reach{c.HoursFrom, max(r.KeptFrom, c.KeptFrom)}); err != nil {
+				return err
+			}
 		}
 	}
 	for _, b := range between(hourly, 0, r.HoursFrom) {

@@ -2,7 +2,6 @@ package disk
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"banyan/model"
@@ -60,7 +59,10 @@ func (tx *Tx) DeleteRange(ctx context.Context, key Key, from, until int64) (dele
 		err = tx.deleteRollups(ctx, s, key.Type, parts[i], gap, until)
 	}
 	if err == nil {
-		err = errors.Join(tx.forgetCorrections(ctx, &s, from, until), tx.Revise(ctx, key, gap.Time, until, true))
+		err = tx.forgetCorrections(ctx, &s, from, until)
+	}
+	if err == nil {
+		err = tx.Revise(ctx, key, gap.Time, until, true)
 	}
 	return deleted, gap, err
 }

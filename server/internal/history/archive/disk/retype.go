@@ -116,7 +116,10 @@ func (tx *Tx) joinOlder(ctx context.Context, key Key) error {
 		return err
 	}
 
-	return errors.Join(tx.putUnits(ctx, joined, spans), tx.DropSeries(ctx, old.ID))
+	if err := tx.putUnits(ctx, joined, spans); err != nil {
+		return err
+	}
+	return tx.DropSeries(ctx, old.ID)
 }
 
 // joinedUnits returns the units of two series together. Imports can make their samples alternate, so

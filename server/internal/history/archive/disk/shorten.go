@@ -55,7 +55,10 @@ func (tx *Tx) DropSeries(ctx context.Context, series int64) error {
 	}
 	s := Series{ID: series}
 	err := EachRow(ctx, tx, "DELETE FROM series WHERE id = ? RETURNING corrected", []any{series}, []any{&s.corrected}, func() error { return nil })
-	return errors.Join(err, tx.forgetCorrections(ctx, &s, 0, codec.EndOfTime))
+	if err != nil {
+		return err
+	}
+	return tx.forgetCorrections(ctx, &s, 0, codec.EndOfTime)
 }
 
 // markRemnant hides the blocks up to a time from the disk budget, once they have given way.
@@ -126,7 +129,10 @@ func (tx *Tx) shortenSamples(ctx context.Context, s *Series, t model.Type, throu
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(s.samples(t).put(ctx, tx, s.ID, points[max(0, n-1):n]), s.samples(t).put(ctx, tx, s.ID, points[n:])); err != nil {
+	if err := s.samples(t).put(ctx, tx, s.ID, points[max(0, n-1):n]); err != nil {
+		return err
+	}
+	if err := s.samples(t).put(ctx, tx, s.ID, points[n:]); err != nil {
 		return err
 	}
 	if _, err := tx.ExecContext(ctx, markRemnant, s.ID, LevelSamples, last); err != nil {
@@ -137,7 +143,10 @@ func (tx *Tx) shortenSamples(ctx context.Context, s *Series, t model.Type, throu
 	}
 	s.Expired = max(s.Expired, expired)
 	_, err = tx.ExecContext(ctx, "UPDATE series SET expired = ? WHERE id = ?", s.Expired, s.ID)
-	return errors.Join(err, tx.forgetCorrections(ctx, s, 0, s.Expired+1))
+	if err != nil {
+		return err
+	}
+	return tx.forgetCorrections(ctx, s, 0, s.Expired+1)
 }
 
 // shortenHours folds the hourly rollups that end by a time into daily ones.

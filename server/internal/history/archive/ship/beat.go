@@ -11,7 +11,10 @@ const noteSynced = "REPLACE INTO replica_synced (run, number) VALUES (?, ?)"
 // Beat is to be called every few seconds. A leader stores a frame, even an empty one, which says
 // that it still records.
 func (l *Log) Beat(ctx context.Context) error {
-	if err := errors.Join(l.Ready(ctx), l.cfg.Writable()); err != nil {
+	if err := l.Ready(ctx); err != nil {
+		return err
+	}
+	if err := l.cfg.Writable(); err != nil {
 		return err
 	}
 	if l.cfg.Role != Leader {

@@ -141,7 +141,13 @@ func (l *Log) Cut() (store func(context.Context, SQL) error, done func(error)) {
 		} else if frame.Data, err = encodeContent(&p.content); err == nil {
 			err = l.logFrame(ctx, tx, &frame)
 		}
-		return errors.Join(err, l.noteLateIn(ctx, tx, p.Parts, frame.Cut), putRuns(ctx, tx, []runs.Run{run}))
+		if err != nil {
+			return err
+		}
+		if err := l.noteLateIn(ctx, tx, p.Parts, frame.Cut); err != nil {
+			return err
+		}
+		return putRuns(ctx, tx, []runs.Run{run})
 	}
 	return store, func(err error) {
 		l.mu.Lock()

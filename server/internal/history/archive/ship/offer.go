@@ -2,7 +2,6 @@ package ship
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"banyan/server/internal/history/archive/runs"
@@ -104,7 +103,10 @@ func (l *Log) Accept(ctx context.Context, member string, offer *Offer) error {
 		return nil
 	}
 	// New frames would push those that are to be replayed out of the log.
-	if err := errors.Join(l.cfg.Writable(), l.replay(ctx)); err != nil {
+	if err := l.cfg.Writable(); err != nil {
+		return err
+	}
+	if err := l.replay(ctx); err != nil {
 		return err
 	}
 	l.accepting.Lock()
@@ -147,14 +149,22 @@ func (l *Log) acceptFrames(ctx context.Context, member string, offer *Offer) err
 	if err := l.cfg.Series.Sync(ctx); err != nil {
 		return err
 	}
-	return l.changeRuns(ctx, member, offer.Runs, reached, func(ctx context.Context, tx SQL) (err error) {
-		for i := 0; i < len(frames) && err == nil; i++ {
+	return l.changeRuns(ctx, member, offer.Runs, reached, func(ctx context.Context, tx SQL) error {
+		for i := range frames {
 			l.mu.Lock()
 			l.stamp = max(l.stamp, frames[i].Stamp)
 			l.mu.Unlock()
-			err = errors.Join(l.logFrame(ctx, tx, &frames[i]), l.noteLateIn(ctx, tx, contents[i].Parts, frames[i].Cut), l.raise(ctx, tx, contents[i].Cursors))
+			if err := l.logFrame(ctx, tx, &frames[i]); err != nil {
+				return err
+			}
+			if err := l.noteLateIn(ctx, tx, contents[i].Parts, frames[i].Cut); err != nil {
+				return err
+			}
+			if err := l.raise(ctx, tx, contents[i].Cursors); err != nil {
+				return err
+			}
 		}
-		return err
+		return nil
 	})
 }
 

@@ -203,7 +203,10 @@ func (l *Log) AcceptPage(ctx context.Context, member string, sweep *Sweep, page 
 			for i := 0; i < len(page.Late) && err == nil; i++ {
 				err = noteLate(ctx, tx, page.Late[i].Identity, page.Late[i].Oldest, page.Late[i].Cut)
 			}
-			return errors.Join(err, l.raise(ctx, tx, page.Cursors))
+			if err != nil {
+				return err
+			}
+			return l.raise(ctx, tx, page.Cursors)
 		})
 		if err != nil {
 			return err
