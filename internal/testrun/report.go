@@ -44,10 +44,16 @@ type report struct {
 	output   map[string]map[string][]byte // of unfinished tests, by package and test
 	finished []event
 	failures []failure
+
+	// whole has all that unfinished top-level tests have printed, also in subtests that passed. A
+	// package's own output has no test, and that of builds no package.
+	whole map[failure][]byte
+	// keep stores the whole output of a failure. It may be nil.
+	keep func(f failure, output []byte)
 }
 
 func newReport(out io.Writer) *report {
-	return &report{out: out, output: map[string]map[string][]byte{}}
+	return &report{out: out, output: map[string]map[string][]byte{}, whole: map[failure][]byte{}}
 }
 
 // read consumes the output of one command, and returns whether it named a failure.
@@ -75,6 +81,12 @@ func (r *report) add(e event) {
 	if r.output[e.Package] == nil {
 		r.output[e.Package] = map[string][]byte{}
 	}
+	if e.Output != "" {
+		top, _, _ := strings.Cut(e.Test, "/")
+		source := failure{pkg: e.Package, test: top}
+		r.whole[source] = append(r.whole[source], e.Output...)
+	}
+
 	tests := r.output[e.Package]
 	passedPackage := e.Test == "" && strings.HasPrefix(e.Output, "ok  \t")
 	switch {
@@ -109,7 +121,32 @@ func (r *report) finishTest(e event) {
 	case e.Action == "fail":
 		fmt.Fprint(r.out, output)
 		r.failures = append(r.failures, failure{e.Package, e.Test, output})
+		r.keepWhole(failure{pkg: e.Package, test: e.Test})
 	}
+
+	if !isSubtest && !crash.MatchString(output) { // the package's failure needs a crash's stack traces
+		delete(r.whole, failure{pkg: e.Package, test: e.Test})
+	}
+}
+
+// keepWhole hands over the output of a test, or else all that is left of a package and of builds.
+func (r *report) keepWhole(f failure) {
+	if r.keep == nil {
+		return
+	}
+	if f.test != "" {
+		r.keep(f, r.whole[f])
+		return
+	}
+
+	var output []byte
+	byName := func(a, b failure) int { return strings.Compare(a.String(), b.String()) }
+	for _, source := range slices.SortedFunc(maps.Keys(r.whole), byName) {
+		if source.pkg == f.pkg || source.pkg == "" {
+			output = append(output, r.whole[source]...)
+		}
+	}
+	r.keep(f, output)
 }
 
 // failPackage counts a package's failure, unless its failed tests explain it. A test that never
@@ -126,6 +163,7 @@ func (r *report) failPackage(pkg string) {
 	hasFailedTest := slices.ContainsFunc(r.failures, func(f failure) bool { return f.pkg == pkg })
 	if !hasFailedTest || len(tests) > 0 || crash.MatchString(own) {
 		r.failures = append(r.failures, failure{pkg: pkg})
+		r.keepWhole(failure{pkg: pkg})
 	}
 }
 

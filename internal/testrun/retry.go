@@ -37,7 +37,7 @@ func (g goTest) retry(first *report, chosen selection) error {
 // passesAlone requires a pass, and not a skip, of the test and of each subtest that had failed.
 func (g goTest) passesAlone(f failure, first *report) bool {
 	fmt.Fprintf(g.out, "\nRunning %s once more, alone.\n", f)
-	second := newReport(g.out)
+	second := g.newReport()
 	if err := g.run(second, "-count=1", "-run=^"+f.test+"$", f.pkg); err != nil || len(second.failures) > 0 {
 		return false
 	}
@@ -62,6 +62,6 @@ func (g goTest) passesLeakCheck(dir string, chosen selection) bool {
 	}
 
 	fmt.Fprintf(g.out, "Running %s again, for its check of leaked goroutines.\n", dir)
-	again := newReport(g.out)
+	again := g.newReport()
 	return g.run(again, append([]string{"-count=1"}, chosen.arguments(dir)...)...) == nil && len(again.failures) == 0
 }

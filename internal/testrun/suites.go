@@ -66,6 +66,9 @@ func runSuite(suite testplan.Suite, out io.Writer) record {
 
 	r.Seconds = int(time.Since(r.Started).Seconds())
 	r.Result, r.Notes = judge(output.String(), err)
+	if r.Result == failed { // a suite may fail outside Go tests
+		keepOutput(out, "suite "+suite.Name, r.Seed, []byte(output.String()))
+	}
 	return r
 }
 

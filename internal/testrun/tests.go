@@ -32,6 +32,7 @@ var narrowing = regexp.MustCompile(`^-(run|skip|list|race)\b`)
 // goTest runs `go test` with the flags and the environment of one set of tests.
 type goTest struct {
 	flags, env []string
+	seed       string
 	out        io.Writer
 }
 
@@ -61,7 +62,8 @@ func runTests(plan testplan.Plan, name string, flags []string, out io.Writer) er
 		return err
 	}
 
-	g, first := newGoTest(suite, flags, races, out), newReport(out)
+	g := newGoTest(suite, flags, races, out)
+	first := g.newReport()
 	return errors.Join(
 		g.runPhases(first, chosen.phases()),
 		os.WriteFile(filepath.Join(timesFolder, name+".tsv"), first.times(), 0o600),
@@ -86,7 +88,14 @@ func newGoTest(suite testplan.Suite, flags []string, races string, out io.Writer
 
 	// Race reports go to files, so that a race in a node that a test has started is noticed too.
 	env = append(env, fmt.Sprintf("GORACE=log_path=%q atexit_sleep_ms=0", filepath.Join(races, "report")))
-	return goTest{flags: append(common, flags...), env: env, out: out}
+	return goTest{flags: append(common, flags...), env: env, seed: seed, out: out}
+}
+
+// newReport returns a report that keeps the output of each failure in a file.
+func (g goTest) newReport() *report {
+	r := newReport(g.out)
+	r.keep = func(f failure, output []byte) { keepOutput(g.out, f.String(), g.seed, output) }
+	return r
 }
 
 func (g goTest) runPhases(r *report, phases []phase) (err error) {

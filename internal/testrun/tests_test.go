@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -70,6 +71,40 @@ func TestGateVerdicts(t *testing.T) {
 			}
 			if !strings.Contains(out.String(), c.shown) {
 				t.Errorf("the output lacks %q:\n%s", c.shown, &out)
+			}
+		})
+	}
+}
+
+func TestFailuresKeepTheirOutput(t *testing.T) {
+	const flaky = `f := first(t); t.Run("good", func(t *testing.T) { t.Log("before it") }); if f { t.Error("unlucky") }`
+	for name, c := range map[string]struct {
+		source string
+		files  int
+		kept   []string
+	}{
+		"passes":         {source(`t.Log("fine")`), 0, nil},
+		"is flaky":       {source(flaky), 1, []string{"sample/a Test0, with BANYAN_SEED=1", "before it", "unlucky"}},
+		"fails twice":    {source(`t.Error("wrong")`), 2, []string{"wrong"}},
+		"exits early":    {source(`t.Log("last words"); os.Exit(1)`), 1, []string{"last words"}},
+		"does not build": {source(`missing()`), 1, []string{"undefined: missing"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			enter(t, map[string]string{testplan.File: "suites: []", "a/a_test.go": c.source})
+
+			var out strings.Builder
+			_ = run([]string{"tests", "gate", "-count=1"}, &out) // TestGateVerdicts checks the verdict
+			named := regexp.MustCompile(`(?m)^OUTPUT of .*: (.+)$`).FindAllStringSubmatch(out.String(), -1)
+			if len(named) != c.files {
+				t.Fatalf("%d files are named, want %d:\n%s", len(named), c.files, &out)
+			}
+			for _, match := range named {
+				text, err := os.ReadFile(match[1])
+				for _, want := range c.kept {
+					if !strings.Contains(string(text), want) {
+						t.Errorf("%s lacks %q: %v\n%s", match[1], want, err, text)
+					}
+				}
 			}
 		})
 	}
