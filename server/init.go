@@ -187,7 +187,7 @@ func populate(ctx context.Context, s *store.Store, cfg *InitConfig, password str
 	if err != nil {
 		return err
 	}
-	first := store.Commit{Class: store.ClassPeople, Time: model.TimeOf(time.Now())}
+	first := store.Commit{Class: store.ClassPeople, Time: model.TimeOf(time.Now()), Changes: []store.Change{controller.OriginNew.Record()}}
 	schemas := map[string]model.SchemaHash{}
 	for _, schema := range []model.Schema{system.NodeSchema, controller.FolderSchema, devicehub.DevicesSchema, eventlog.EventsSchema, correlation.RulesSchema, federation.LinksSchema, auth.UserSchema, checks.Schema} {
 		encoded, err := proto.NewSchema(schema)

@@ -104,6 +104,7 @@ type Node struct {
 	catalog     *catalog.Catalog
 	system      *system.System
 
+	origin        controller.Origin
 	deviceSchemas map[model.SchemaHash]bool // with which devices are created
 
 	// driversWith makes the built-in drivers for other profiles. It is nil if the program brings its own.
@@ -151,6 +152,9 @@ func (n *Node) openStore(ctx context.Context) error {
 	if n.term != nil {
 		n.store, n.authority.Share = n.term.Store, n.term.Share
 	} else if n.store, err = store.Open(ctx, storeConfig(&n.cfg, n.ID(), n.sealer)); err != nil {
+		return err
+	}
+	if n.origin, err = controller.ReadOrigin(ctx, n.store); err != nil {
 		return err
 	}
 	n.subjects = subjects.New()

@@ -70,6 +70,9 @@ func (n *Node) upgrade(ctx context.Context) error {
 			changes = append(changes, store.Set{Target: controller.Target(&c), Settings: []store.Setting{{Name: controller.SettingLinks, Value: one}}})
 		}
 	}
+	if len(changes) > 0 { // first, because the old schemas are the only other evidence of it
+		changes = slices.Insert(changes, 0, n.origin.Record())
+	}
 	for len(changes) > 0 {
 		some := changes[:min(len(changes), 5000)]
 		if _, err := n.commits.Do(ctx, store.Commit{Class: store.ClassSettings, Changes: some}); err != nil {

@@ -32,6 +32,7 @@ type Env struct {
 	Commits  *Commits
 	Kinds    Kinds   // of all modules; complete before the tree is loaded
 	Cluster  Cluster // nil on a single node
+	Origin   Origin  // the release that the node was upgraded from
 }
 
 // Cutoff returns the time before which data is older than age, for deleting it. Unlike Now, it does
